@@ -51,6 +51,7 @@ rules:
     verbs:
       [
         enroll,
+        adopt,
         reboot,
         reboot --hard,
         drill,

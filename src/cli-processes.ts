@@ -80,6 +80,7 @@ export async function runWorker(): Promise<number> {
     redisPrefix: prefix,
     inventory,
     credentialsDirectory,
+    importDirectory,
     leaseMs,
     sweepMs,
     unreachableMs,
@@ -92,6 +93,7 @@ export async function runWorker(): Promise<number> {
   const worker = async () => {
     const started = await startWorker({
       ...{ endpoint, prefix, inventory, credentialsDirectory, leaseMs, sweepMs, unreachableMs, hcloud, monitor },
+      importDirectory,
       modules: MODULES,
       assemble: assembleScript,
       ssh: {

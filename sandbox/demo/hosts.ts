@@ -112,7 +112,7 @@ function deployInitially(world: World): void {
 /** Starts simulations of all 52 hosts of the platform. The site's key can log in to them. */
 export async function openHosts({ hosts, publicKey, credentialsDirectory }: Site): Promise<DemoHosts> {
   const fleet = await startFleet({ hosts, authorizedKey: publicKey });
-  await openCredentials(credentialsDirectory).load(rabbitmq.name, rabbitmq.credentials, true);
+  await openCredentials(credentialsDirectory).save(rabbitmq.name, rabbitmq.credentials, 'generated');
   deployInitially(fleet.world);
   return {
     knownHosts: fleet.knownHosts,

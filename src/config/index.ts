@@ -200,6 +200,8 @@ interface WorkerPart {
   };
   /** Contains the `<module>.env` files; may not exist yet. */
   credentialsDirectory: string;
+  /** Contains the credentials files of the running fleet; may not exist. */
+  importDirectory: string;
   /** A step's result is `unknown` once its host has been unreachable for this long. */
   unreachableMs: number;
   /** Interval of the monitor, and the modules it checks; undefined: all. */
@@ -227,5 +229,6 @@ function readWorker(reading: Reading): WorkerPart | undefined {
   const ssh = { key, knownHostsFile };
   const hcloud = { token: found.HCLOUD_TOKEN, endpoint: found.HCLOUD_ENDPOINT };
   const monitor = { everyMs: found.KEYBUZZ_MONITOR_MS, only: found.KEYBUZZ_MONITOR };
-  return { ssh, credentialsDirectory, unreachableMs: found.KEYBUZZ_UNREACHABLE_MS, monitor, hcloud };
+  const { KEYBUZZ_IMPORT: importDirectory, KEYBUZZ_UNREACHABLE_MS: unreachableMs } = found;
+  return { ssh, credentialsDirectory, importDirectory, unreachableMs, monitor, hcloud };
 }

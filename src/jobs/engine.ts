@@ -22,6 +22,7 @@ import type { RunEvent, EventBody } from './run/events.ts';
 import { applyEvent, reduce } from './run/reduce.ts';
 import { type StartRequest, checkRunId, runIdOf } from './run/run-id.ts';
 import type { RunState } from './run/state.ts';
+import { readAdopted } from './store/adopted.ts';
 import { tryAppend } from './store/append.ts';
 import { openIdempotencyKeys, staleInteraction } from './store/idempotency-keys.ts';
 import { keysOf } from './store/keys.ts';
@@ -50,6 +51,8 @@ export interface Engine extends FreezeSwitch, MaintenanceLocks, SharedRateLimits
   review(decision: Decision & { note: string }): Promise<RunState>;
   /** Break-glass runs that still need a review, oldest first. */
   unreviewed(): Promise<RunState[]>;
+  /** Names of the adopted modules. */
+  adopted(): Promise<string[]>;
   audit: Audit;
   totp: Totp;
   /** Throws CommandError when there is no such run. */
@@ -184,6 +187,7 @@ export function openEngine(options: EngineOptions): Engine {
     },
     ...decisionMethods(base, warn),
     unreviewed: async () => loadAll(await answered(store.redis.zrange(keys.unreviewed, 0, '-1'))),
+    adopted: () => readAdopted(store),
     audit: openAudit(store),
     ...openFreeze(store),
     totp: openTotp(store, options.totpKey),

@@ -36,6 +36,8 @@ interface WorkerSettings {
   ssh: { keyFile: string | undefined; agentSocket: string | undefined; port: number };
   knownHostsFile: string;
   credentialsDirectory: string;
+  /** Has the credentials files of the running fleet, for `adopt`. */
+  importDirectory?: string;
   /** Without a token nothing at Hetzner is read or changed. */
   hcloud?: { token: Secret | undefined; endpoint: string; pace?: typeof HETZNER_PACE };
   leaseMs: number;
@@ -70,12 +72,11 @@ function openProject(hcloud: WorkerSettings['hcloud']) {
 }
 
 /** An invalid file is only a warning: it must not keep the worker from the other modules. */
-async function openCheckedCredentials({ credentialsDirectory, modules, warn }: WorkerSettings): Promise<Credentials> {
-  const credentials = openCredentials(credentialsDirectory);
+async function openCheckedCredentials(settings: WorkerSettings): Promise<Credentials> {
+  const { credentialsDirectory, importDirectory, modules, warn } = settings;
+  const credentials = openCredentials(credentialsDirectory, importDirectory);
   for (const { name, credentials: specs } of modules) {
-    await credentials
-      .load(name, specs, false)
-      .catch((error: unknown) => warn(`can't read the credentials of ${name}`, error));
+    await credentials.load(name, specs).catch((error: unknown) => warn(`can't read the credentials of ${name}`, error));
   }
   return credentials;
 }

@@ -194,6 +194,7 @@ export function createFakeEngine(): FakeEngine {
     unlock: unused,
     runs: () => Promise.resolve([]),
     output: () => Promise.resolve(''),
+    adopted: () => Promise.resolve([]),
     hasWorker: () => Promise.resolve(true),
     watch: () => {
       throw new Error('not part of this test');

@@ -184,6 +184,7 @@ export function fakeEngine(): FakeEngine {
     events: (runId) => Promise.resolve(logs.get(runId) ?? []),
     firstBrokenEvent: () => Promise.resolve(undefined),
     runs: ({ limit }) => Promise.resolve([...logs.keys()].map(stateOf).reverse().slice(0, limit)),
+    adopted: () => Promise.resolve([]),
     hasWorker: () => Promise.resolve(true),
     output: (runId, step, host) => Promise.resolve(`${runId} ${step} ${host}`),
     locks: () => Promise.resolve([...held.values()]),

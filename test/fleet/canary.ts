@@ -22,7 +22,7 @@ def holds(path):
             last = chunk
     return False
 for directory, directories, names in os.walk("/"):
-    if directory == "/": directories[:] = [name for name in directories if name not in ("proc", "sys", "dev")]
+    if directory == "/": directories[:] = [name for name in directories if name not in ("proc", "sys", "dev", "srv")]
     for path in (os.path.join(directory, name) for name in names):
         try:
             facts = os.lstat(path)

@@ -1,8 +1,9 @@
-import { CommandError } from '../../core/errors.ts';
+import { CommandError, RefusedError } from '../../core/errors.ts';
 import { hashOf as hashOfValue } from '../../core/hash.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import { isChange, type OfferedVerb, type Plan, type Step } from '../../modules/contract/plan.ts';
-import { stepsOf } from '../../modules/shared/steps.ts';
+import { whatWorksOn } from '../../modules/contract/adopted.ts';
+import { adoptSteps, stepsOf } from '../../modules/shared/steps.ts';
 import { ALL } from '../grammar/spec.ts';
 import type { AccessRequest } from '../policy/rules.ts';
 import { planEmergency } from './emergency-failover.ts';
@@ -25,6 +26,8 @@ export interface ModuleRequest {
   module: string;
   /** Also remove what isn't ours. */
   prune?: true | undefined;
+  /** Forget an adoption. */
+  undo?: true | undefined;
   /** Why to go ahead although required checks may fail. */
   override?: string | undefined;
   /** Host of the lost primary; it is turned off first. */
@@ -55,6 +58,28 @@ function refusePrune({ verb, module: name, prune }: ModuleRequest, module: Modul
   });
 }
 
+/** Throws CommandError when the module lacks the verb, RefusedError when that is because it was adopted. */
+function refuseUnlessOffered(module: Module, verb: OfferedVerb): void {
+  const { name, verbs, isAdopted } = module;
+  if (verb === 'status' || verbs.includes(verb)) return;
+  const code = 'KEYBUZZ_VERB_NOT_OFFERED';
+  if (isAdopted !== true) {
+    throw new CommandError(`${name} doesn't support \`${verb}\`.`, { code, fix: `Choose from ${verbs.join(', ')}.` });
+  }
+  const reason = ['validate', 'failover', 'drill'].includes(verb)
+    ? `\`${verb}\` is not tested on an adopted ${module.title}.`
+    : `Can't ${verb} ${name}: it was adopted, so KeyBuzz doesn't manage its installation.`;
+  throw new RefusedError(reason, { code, fix: whatWorksOn(module) });
+}
+
+function stepsFor({ verb, override, prune, undo }: ModuleRequest, module: Module, sources: PlanSources): Step[] {
+  if (verb === 'status') return statusSteps(module);
+  if (undo === true) return adoptSteps(module, sources.inventory, sources.hashOf, true);
+  if (verb !== 'deploy') return stepsOf(module, verb, sources.inventory, sources.hashOf);
+  const { requirements, steps } = deploySteps(module, sources, { override, prune: prune === true });
+  return [...requirements, ...steps];
+}
+
 /**
  * The plan for a request. Pure: the same request, modules and inventory give the same plan, and `plan redis` gives
  * exactly the plan of `deploy redis`. Throws CommandError when the module lacks the verb, ConfigError when the
@@ -68,25 +93,16 @@ export function planOf(request: ModuleRequest, sources: PlanSources): PlannedRun
     return { ...planAll(requested === 'plan' ? 'plan' : 'deploy', sources, override), ...preview };
   }
   if (requested === 'validate' && request.module === '') return planChecklist(sources);
-  const { inventory, modules, hashOf } = sources;
+  const { inventory, modules } = sources;
   const module = findModule(request.module, modules);
   const verb = requested === 'plan' ? 'deploy' : requested;
-  if (verb !== 'status' && !module.verbs.includes(verb)) {
-    throw new CommandError(`${module.name} doesn't support \`${verb}\`.`, {
-      code: 'KEYBUZZ_VERB_NOT_OFFERED',
-      fix: `Choose from ${module.verbs.join(', ')}.`,
-    });
-  }
+  refuseUnlessOffered(module, verb);
   if (emergency !== undefined) return planEmergency(module, emergency, sources);
   refusePrune(request, module);
-  const prune = request.prune === true;
-  const { requirements, steps: own } =
-    verb === 'deploy'
-      ? deploySteps(module, sources, { override, prune })
-      : { requirements: [], steps: verb === 'status' ? statusSteps(module) : stepsOf(module, verb, inventory, hashOf) };
-  const steps = [...requirements, ...own];
+  const steps = stepsFor({ ...request, verb }, module, sources);
+  const flag = request.prune === true ? ' --prune' : request.undo === true ? ' --undo' : '';
   const plan: Plan = {
-    ...{ title: `${verb} ${module.name}${prune ? ' --prune' : ''}`, verb, module: module.name, steps },
+    ...{ title: `${verb} ${module.name}${flag}`, verb, module: module.name, steps },
     locks: steps.some(isChange) ? [...new Set(module.locks)].sort() : [],
   };
   const isRead = requested === 'plan' || requested === 'status' ? { isRead: true as const } : {};

@@ -17,7 +17,8 @@ const RECOVERY_SECONDS = 300;
 /** The deployable modules that use this host, in their order. */
 export function modulesOn(host: Host, { inventory, modules }: PlanSources): Module[] {
   return modules.filter(
-    (module) => module.verbs.includes('deploy') && hostsOfModule(module, inventory).includes(host.name),
+    (module) =>
+      (module.isAdopted ?? module.verbs.includes('deploy')) && hostsOfModule(module, inventory).includes(host.name),
   );
 }
 

@@ -79,7 +79,7 @@ function planOfStages(title: string, verb: string, staged: readonly Staged[]): P
   };
 }
 
-const canDeploy = ({ verbs }: Module): boolean => verbs.includes('deploy');
+const canDeploy = ({ verbs, isAdopted }: Module): boolean => verbs.includes('deploy') && isAdopted !== true;
 
 /** The stage of a module that can't be deployed, only checked. Others require it. */
 function checkStage(module: Module, override: string | undefined): Staged {

@@ -43,6 +43,7 @@ export const VERBS: readonly Verb[] = [
   freeze.unfreeze,
   hosts.inventory,
   hosts.enroll,
+  modules.adopt,
   modules.migrate,
   modules.remove,
   decisions.review,

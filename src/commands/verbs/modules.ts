@@ -69,6 +69,16 @@ export const validate = plannedVerb({
   plan: ({ module }, sources) => planOf({ verb: 'validate', module }, sources),
 });
 
+export const adopt = plannedVerb({
+  name: 'adopt',
+  summary: 'Take over a service that already runs',
+  risk: 'disruptive',
+  parameters: { module: MODULE },
+  flags: { undo: { kind: 'switch', summary: 'forget the adoption; the service keeps running' } },
+  examples: ['adopt redis', 'adopt redis --undo'],
+  plan: ({ module, undo }, sources) => planOf({ verb: 'adopt', module, undo }, sources),
+});
+
 export const migrate = plannedVerb({
   name: 'migrate',
   summary: 'Move PostgreSQL from RAFT to etcd',

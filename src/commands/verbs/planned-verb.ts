@@ -2,6 +2,7 @@ import { count } from '../../core/text.ts';
 import type { Origin } from '../../jobs/run/events.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import { isChange, type Plan } from '../../modules/contract/plan.ts';
+import { withAdopted } from '../../modules/contract/adopted.ts';
 import type { Reply } from '../../presenters/reply.ts';
 import { format } from '../grammar/format.ts';
 import type { Args, Flag, Parameter, Values } from '../grammar/spec.ts';
@@ -29,9 +30,10 @@ export function plannedVerb<P extends Readonly<Record<string, Parameter>>, F ext
   const descriptor: Verb = verb<P, F>({
     policy: [{ name, grantedBy: 'rules', approval: risk === 'none' ? 'never' : 'by risk' }],
     ...rest,
-    prepare(context, args, text) {
+    async prepare(context, args, text) {
+      const modules = withAdopted(context.modules, await context.engine.adopted());
       const breakGlass = 'break-glass' in flags ? { breakGlass: breakGlassOf(descriptor, args) } : {};
-      return preparePlanned(context, { planned: plan(args, context), text, ...breakGlass });
+      return preparePlanned(context, { planned: plan(args, { ...context, modules }), text, ...breakGlass });
     },
   });
   return descriptor;

@@ -63,7 +63,7 @@ interface HostReply {
 async function askHost(context: WorkerContext, module: Module, probe: Probe, signal: AbortSignal): Promise<HostReply> {
   try {
     const scriptHash = context.assemble(probe.script).hash;
-    const input = await loadScriptInput(context, module.name, { ...probe, scriptHash }, false);
+    const input = await loadScriptInput(context, module.name, { ...probe, scriptHash }, 'imported');
     const result = await runRead(context.pool, targetOf(context, probe.host), {
       ...input,
       args: probe.args,
@@ -110,6 +110,8 @@ interface CheckRequest {
 export interface ProbeAnswers {
   answers: Answers;
   unreachable: HostProblem[];
+  /** Names of the hosts on which a service rejects our password. */
+  wrongPassword: string[];
 }
 
 /**
@@ -139,6 +141,9 @@ export async function askProbes(
       hosts: answers.map((answer) => ({ ...problemIn(answer), outcome: answer.outcome })),
     },
     unreachable: replies.filter(({ isUnreachable }) => isUnreachable).map(({ answer }) => problemIn(answer)),
+    wrongPassword: answers
+      .filter(({ facts }) => Object.values(facts).includes('wrong-password'))
+      .map(({ host }) => host),
   };
 }
 

@@ -38,7 +38,7 @@ export async function confirmOnHost(context: WorkerContext, task: HostTask, at: 
   const { confirm, host, state, result } = at;
   const target = targetOf(context, task.host);
   const module = moduleOfStep(state.plan, task.step.id);
-  const input = await loadScriptInput(context, module, { ...confirm, secrets: [] }, false);
+  const input = await loadScriptInput(context, module, { ...confirm, secrets: [] });
   const key: RunKey = { run: state.runId, step: `${task.step.id}-confirm`, attempt: host.work };
   const withinMs = Math.max(context.unreachableMs, confirm.timeoutSeconds * 1000);
   context.pool.renew(target);

@@ -10,15 +10,25 @@ import type { CredentialSpec, Module } from '../../modules/contract/module.ts';
 
 const octal = (mode: number): string => `0${mode.toString(8).padStart(3, '0')}`;
 
+/**
+ * Where credentials come from that a module's file lacks: random ones for a deploy, or the files of the running fleet for
+ * a module that has no file yet.
+ */
+export type Fallback = 'generated' | 'imported';
+
 /** The modules' credentials on the worker. Values only leave this file as Secret. */
 export interface Credentials {
   /**
-   * The credentials of the specs that exist. With `generate`, missing ones are created first (random bytes as hex), so
-   * that all do. Throws ConfigError for a file that others may read, or that can't be parsed.
+   * The credentials of the specs that exist; writes nothing. Throws ConfigError for a file that others may read, or that
+   * can't be parsed.
    */
-  load(module: string, specs: readonly CredentialSpec[], generate: boolean): Promise<Map<string, Secret>>;
+  load(module: string, specs: readonly CredentialSpec[], fallback?: Fallback): Promise<Map<string, Secret>>;
+  /** Like `load`, and adds those of the fallback to the module's file. */
+  save(module: string, specs: readonly CredentialSpec[], fallback: Fallback): Promise<Map<string, Secret>>;
+  /** What `save` would import, each with the path of its file. Throws ConfigError when one is missing there. */
+  listImports(module: string, specs: readonly CredentialSpec[]): Promise<{ name: string; from: string }[]>;
   /** The state of the directory and the modules' files, without values. Modules without credentials have no file. */
-  survey(modules: readonly Pick<Module, 'name' | 'credentials'>[]): Promise<CredentialsSurvey>;
+  survey(modules: readonly Pick<Module, 'name' | 'credentials' | 'isAdopted'>[]): Promise<CredentialsSurvey>;
 }
 
 /** Modes are permission bits, undefined for what doesn't exist. */
@@ -125,60 +135,118 @@ async function write(file: string, text: string, isNew: boolean): Promise<boolea
   }
 }
 
-/** Opens the credentials in a directory, which is created with mode 0700 when needed. */
-export function openCredentials(directory: string): Credentials {
-  const fileOf = (module: string) => join(directory, `${module}.env`);
+/** The file and variable that a credential is imported from; undefined when it isn't. */
+function sourceOf(directory: string | undefined, { importedFrom }: CredentialSpec) {
+  const [file, variable] = importedFrom?.split(':') ?? [];
+  if (directory === undefined || file === undefined || variable === undefined) return undefined;
+  return { file: join(directory, file), variable };
+}
 
-  async function complete(module: string, specs: readonly CredentialSpec[]): Promise<Map<string, Secret>> {
-    await mkdir(directory, { recursive: true, mode: 0o700 });
-    for (;;) {
-      const existing = await read(fileOf(module));
-      const missing = specs.filter(({ name }) => existing?.secrets.has(name) !== true);
-      if (existing !== undefined && missing.length === 0) return existing.secrets;
-      const made = missing.map(({ name, bytes }) => new Secret(name, randomBytes(bytes).toString('hex')));
-      const kept = existing === undefined || existing.text === '' ? '' : `${existing.text.replace(/\n*$/, '')}\n`;
-      const text = kept + made.map((secret) => `${secret.name}=${secret.reveal()}\n`).join('');
-      if (!(await write(fileOf(module), text, existing === undefined))) continue;
-      return new Map([...(existing?.secrets ?? []), ...made.map((secret) => [secret.name, secret] as const)]);
-    }
-  }
+/** Reads a variable of a shell script: the last assignment that has nothing to expand. Other lines don't matter. */
+async function readImported(directory: string | undefined, spec: CredentialSpec): Promise<Secret | undefined> {
+  const source = sourceOf(directory, spec);
+  if (source === undefined) return undefined;
+  const text = await readFile(source.file).then(visibleText, (error: unknown) => {
+    const { code = 'unknown error' } = error as NodeJS.ErrnoException;
+    if (code === 'ENOENT') return '';
+    throw fault(source.file, `can't be read (${code})`, "Let the worker's user read it.");
+  });
+  const values = text.split('\n').map((line) => {
+    const [, name, written = ''] = ASSIGNMENT.exec(line.trim()) ?? [];
+    const isLiteral = written.startsWith("'") || !/[$`\\]/.test(written);
+    return name === source.variable && isLiteral ? unquote(written) : undefined;
+  });
+  const value = values.findLast(Boolean);
+  return value === undefined ? undefined : new Secret(spec.name, value);
+}
 
-  async function surveyFile({ name, all }: { name: string; all: readonly string[] }) {
-    const file = fileOf(name);
-    const known = await read(file).catch((error: unknown) => sentenceOf(error));
-    const secrets = typeof known === 'string' ? undefined : known?.secrets;
-    return {
-      module: name,
-      mode: await modeOf(file),
-      missing: all.filter((credential) => secrets?.has(credential) !== true),
-      fault: typeof known === 'string' ? known : '',
-    };
-  }
-
+async function surveyFile(directory: string, module: string, names: readonly string[]) {
+  const file = join(directory, `${module}.env`);
+  const known = await read(file).catch((error: unknown) => sentenceOf(error));
+  const secrets = typeof known === 'string' ? undefined : known?.secrets;
   return {
-    async survey(modules) {
-      // A credential that belongs to another module (`of`) is only in that module's file.
-      const given = modules.flatMap(({ name, credentials }) =>
-        credentials.map((spec) => ({ name: spec.name, owner: spec.of ?? name })),
-      );
-      const namesOf = (owner: string) => given.filter((spec) => spec.owner === owner).map(({ name }) => name);
-      const holders = modules.map(({ name }) => ({ name, all: [...new Set(namesOf(name))] }));
-      const files = await Promise.all(holders.filter(({ all }) => all.length > 0).map(surveyFile));
-      return { directory, directoryMode: await modeOf(directory), files };
-    },
-    async load(module, specs, generate) {
-      const loaded = new Map<string, Secret>();
-      for (const owner of new Set(specs.map((spec) => spec.of ?? module))) {
-        const owned = specs.filter((spec) => (spec.of ?? module) === owner);
-        const all = generate ? await complete(owner, owned) : (await read(fileOf(owner)))?.secrets;
-        for (const { name } of owned) {
-          const secret = all?.get(name);
-          if (secret !== undefined) loaded.set(name, secret);
-        }
-      }
-      return loaded;
-    },
+    module,
+    mode: await modeOf(file),
+    missing: names.filter((name) => secrets?.has(name) !== true),
+    fault: typeof known === 'string' ? known : '',
   };
+}
+
+async function survey(directory: string, modules: Parameters<Credentials['survey']>[0]): Promise<CredentialsSurvey> {
+  // A credential that belongs to another module (`of`) is only in that module's file.
+  const specs = modules.flatMap(({ name, credentials }) => credentials.map((spec) => ({ of: name, ...spec })));
+  const files = modules.flatMap(({ name, isAdopted }) => {
+    const needed = specs.filter(({ of, bytes, importedFrom }) => of === name && (isAdopted ? importedFrom : bytes));
+    return needed.length === 0 ? [] : [surveyFile(directory, name, [...new Set(needed.map((spec) => spec.name))])];
+  });
+  return { directory, files: await Promise.all(files), directoryMode: await modeOf(directory) };
+}
+
+/**
+ * Opens the credentials in a directory, which is created with mode 0700 when needed. `importDirectory` has the files of
+ * the running fleet, and is only read.
+ */
+export function openCredentials(directory: string, importDirectory?: string): Credentials {
+  const fileOf = (module: string) => join(directory, `${module}.env`);
+  // Kept, so that a deploy saves the values that it previewed.
+  const generated = new Map<string, Secret>();
+
+  function generate(module: string, { name, bytes }: CredentialSpec): Secret | undefined {
+    if (bytes === undefined) return undefined;
+    const secret = generated.get(`${module} ${name}`) ?? new Secret(name, randomBytes(bytes).toString('hex'));
+    generated.set(`${module} ${name}`, secret);
+    return secret;
+  }
+
+  async function complete(module: string, specs: readonly CredentialSpec[], fallback: Fallback | undefined) {
+    const file = await read(fileOf(module));
+    const missing = specs.filter(({ name }) => file?.secrets.has(name) !== true);
+    const found = missing.map(async (spec) => {
+      if (fallback === 'generated') return generate(module, spec);
+      return fallback === 'imported' && file === undefined ? readImported(importDirectory, spec) : undefined;
+    });
+    return { file, added: (await Promise.all(found)).filter((secret) => secret !== undefined) };
+  }
+
+  const byOwner = (module: string, specs: readonly CredentialSpec[]) =>
+    new Map(specs.map(({ of = module }) => [of, specs.filter((spec) => (spec.of ?? module) === of)]));
+
+  const load: Credentials['load'] = async (module, specs, fallback) => {
+    const secrets: Secret[] = [];
+    for (const [owner, owned] of byOwner(module, specs)) {
+      const { file, added } = await complete(owner, owned, fallback);
+      secrets.push(...owned.flatMap(({ name }) => file?.secrets.get(name) ?? []), ...added);
+    }
+    return new Map(secrets.map((secret) => [secret.name, secret]));
+  };
+
+  const save: Credentials['save'] = async (module, specs, fallback) => {
+    for (const [owner, owned] of byOwner(module, specs)) {
+      const { file, added } = await complete(owner, owned, fallback);
+      if (added.length === 0) continue;
+      await mkdir(directory, { recursive: true, mode: 0o700 });
+      const kept = file === undefined || file.text === '' ? '' : `${file.text.replace(/\n*$/, '')}\n`;
+      const text = kept + added.map((secret) => `${secret.name}=${secret.reveal()}\n`).join('');
+      if (!(await write(fileOf(owner), text, file === undefined))) return save(module, specs, fallback);
+      for (const { name } of added) generated.delete(`${owner} ${name}`);
+    }
+    return load(module, specs);
+  };
+
+  const listImports: Credentials['listImports'] = async (module, specs) => {
+    const found = await load(module, specs, 'imported');
+    const imports = [];
+    for (const spec of specs) {
+      const [source, own] = [sourceOf(importDirectory, spec), fileOf(spec.of ?? module)];
+      if (source === undefined || (await modeOf(own)) !== undefined) continue;
+      const fix = `Set KEYBUZZ_IMPORT to the directory of your credentials, or write ${own} yourself.`;
+      if (!found.has(spec.name)) throw fault(source.file, `is missing or has no ${source.variable}`, fix);
+      imports.push({ name: spec.name, from: source.file });
+    }
+    return imports;
+  };
+
+  return { load, save, listImports, survey: (modules) => survey(directory, modules) };
 }
 
 /** Whether every credential is there, in files that nobody else may read. `host` is the machine they are on. */

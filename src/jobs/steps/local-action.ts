@@ -1,24 +1,27 @@
 import { HostError } from '../../core/errors.ts';
 import { sha256 } from '../../core/hash.ts';
 import { HetznerError, isLost } from '../../hetzner/index.ts';
-import type { EnrollStep, ForceUnlockStep } from '../../modules/contract/plan.ts';
+import type { AdoptStep, EnrollStep, ForceUnlockStep } from '../../modules/contract/plan.ts';
 import type { Change } from '../run/events.ts';
 import { problemOf, type Preview } from '../run/preview.ts';
 import type { RunState } from '../run/state.ts';
 import { isRedisUnreachable } from '../store/redis.ts';
 import type { RunLog } from '../store/run-log.ts';
+import { previewAdopt, recordAdoption } from './adopt.ts';
 import { writeApprovedKey, previewEnroll } from './enroll.ts';
 import { previewForceUnlock, forceUnlockApproved } from './force-unlock.ts';
 import type { WorkerContext } from './worker-context.ts';
 
 /** A step that the worker does itself, without a script on a host. */
-export type LocalStep = EnrollStep | ForceUnlockStep;
+export type LocalStep = EnrollStep | ForceUnlockStep | AdoptStep;
 
-export function previewLocal(context: WorkerContext, step: LocalStep): Promise<Preview> {
+export function previewLocal(context: WorkerContext, step: LocalStep, signal: AbortSignal): Promise<Preview> {
+  if (step.kind === 'adopt') return previewAdopt(context, step, signal);
   return step.kind === 'enroll' ? previewEnroll(context, step) : previewForceUnlock(context, step);
 }
 
 function perform(context: WorkerContext, state: RunState, step: LocalStep): Promise<Change[]> {
+  if (step.kind === 'adopt') return recordAdoption(context, step);
   return step.kind === 'enroll' ? writeApprovedKey(context, state, step) : forceUnlockApproved(context, state, step);
 }
 

@@ -186,7 +186,7 @@ async function finish(context: WorkerContext, task: HostTask, attempt: number, r
  */
 export async function workOnHost(context: WorkerContext, task: HostTask): Promise<void> {
   const state = await task.log.newest();
-  const input = await loadScriptInput(context, moduleOfStep(state.plan, task.step.id), task.step, false);
+  const input = await loadScriptInput(context, moduleOfStep(state.plan, task.step.id), task.step);
   const started = await begin(context, task, state);
   if (started === undefined) return;
   const args = task.step.work.find((work) => work.host === task.host)?.args ?? [];

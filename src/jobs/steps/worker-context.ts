@@ -3,7 +3,7 @@ import { sha256 } from '../../core/hash.ts';
 import { createRedact, type Redact, type Secret } from '../../core/secret.ts';
 import type { Hetzner } from '../../hetzner/index.ts';
 import { hostNamed, type Inventory } from '../../inventory/index.ts';
-import type { Module } from '../../modules/contract/module.ts';
+import { isOptional, type Module } from '../../modules/contract/module.ts';
 import type { ScriptStep } from '../../modules/contract/plan.ts';
 import type { AssembledScript, SshPool, SshTarget } from '../../ssh/index.ts';
 import type { ChangeFreeze } from '../approvals/change-freeze.ts';
@@ -12,7 +12,7 @@ import { keysOf } from '../store/keys.ts';
 import type { Queues } from '../store/queues.ts';
 import { answered } from '../store/redis.ts';
 import type { LogStore } from '../store/run-log.ts';
-import type { Credentials } from './credentials.ts';
+import type { Credentials, Fallback } from './credentials.ts';
 
 export interface WorkerContext {
   store: LogStore;
@@ -122,7 +122,11 @@ export async function plannedScript(
 }
 
 /** The error for a missing credential. Without any in its file, the module it belongs to is not deployed yet. */
-function missingCredential({ name, credentials }: Module, missing: string, known: ReadonlyMap<string, Secret>) {
+function missingCredential(
+  { name, credentials, adoption }: Module,
+  missing: string,
+  known: ReadonlyMap<string, Secret>,
+) {
   const ownerOf = (credential: string) => credentials.find((spec) => spec.name === credential)?.of ?? name;
   const owner = ownerOf(missing);
   const isDeployed = [...known.keys()].some((credential) => ownerOf(credential) === owner);
@@ -130,27 +134,31 @@ function missingCredential({ name, credentials }: Module, missing: string, known
     code: 'KEYBUZZ_CREDENTIAL_MISSING',
     fix: isDeployed
       ? `Deploy ${owner} again to create it, or add it to the file.`
-      : `Deploy it, or add its credentials to ${owner}.env (mode 0600).`,
+      : `${adoption === undefined ? 'Deploy' : 'Deploy or adopt'} it, or add its credentials to ${owner}.env (mode 0600).`,
   });
 }
 
 /**
  * Loads the input of a step's script. Throws ConfigError when the script has changed since the plan, or a credential is
- * missing; with `generate` missing credentials are created.
+ * missing, also in `fallback`.
  */
 export async function loadScriptInput(
   context: WorkerContext,
   moduleName: string,
   step: Pick<ScriptStep, 'script' | 'scriptHash' | 'secrets'>,
-  generate: boolean,
+  fallback?: Fallback,
 ): Promise<ScriptInput> {
   const module = moduleOf(context, moduleName);
   const script = await plannedScript(context, step);
-  const known = await context.credentials.load(module.name, module.credentials, generate);
-  const secrets = step.secrets.map((name) => {
+  const known = await context.credentials.load(module.name, module.credentials, fallback);
+  const specOf = (name: string) => module.credentials.find((spec) => spec.name === name);
+  const secrets = step.secrets.flatMap((name) => {
     const secret = known.get(name);
-    if (secret !== undefined) return secret;
+    if (secret !== undefined) return [secret];
+    const spec = specOf(name);
+    if (spec !== undefined && known.size > 0 && isOptional(module, spec)) return [];
     throw missingCredential(module, name, known);
   });
-  return { script, secrets, redact: createRedact(known.values()) };
+  const hidden = [...known.values()].filter(({ name }) => specOf(name)?.isName !== true);
+  return { script, secrets, redact: createRedact(hidden) };
 }

@@ -48,6 +48,8 @@ export interface Keys {
   totpTries(person: string): string;
   /** Sorted set: ids of break-glass runs that need a review, by request time (epoch ms). */
   unreviewed: string;
+  /** Set: names of the adopted modules. */
+  adopted: string;
   /** Hash: module -> every check's newest answer, as JSON. */
   latestResults: string;
   /** Hash: monitored module -> interval, ms. */
@@ -98,6 +100,7 @@ export function keysOf(prefix: string): Keys {
     totpUsed: (person) => at('totp', person, 'used'),
     totpTries: (person) => at('totp', person, 'tries'),
     unreviewed: at('unreviewed'),
+    adopted: at('adopted'),
     latestResults: at('latest-results'),
     monitored: at('monitored'),
     asking: (module) => at('asking', module),

@@ -5,6 +5,8 @@ import { ConfigError, ExternalError, KeybuzzError, sentenceOf } from '../../core
 import type { CheckResult } from '../../modules/contract/checks.ts';
 import { isChange, type Step, moduleOfStep } from '../../modules/contract/plan.ts';
 import { readProofs } from '../audit/failover-history.ts';
+import { withAdopted } from '../../modules/contract/adopted.ts';
+import { readAdopted } from '../store/adopted.ts';
 import { decide, type NextAction } from '../run/decide.ts';
 import type { EventBody } from '../run/events.ts';
 import { currentStage } from '../run/preconditions.ts';
@@ -120,7 +122,7 @@ async function work(job: RunJob, state: RunState, next: ActionOf<'work'>): Promi
       queue.add(async () => {
         signal.throwIfAborted();
         if (step.kind === 'script') await workOnHost(context, { log, step, host, signal });
-        if (step.kind === 'enroll' || step.kind === 'force-unlock')
+        if (step.kind === 'enroll' || step.kind === 'force-unlock' || step.kind === 'adopt')
           await workLocally(context, { log, step, host, signal });
         if (step.kind === 'hetzner') await workAtHetzner(context, { log, step, host, signal });
       }),
@@ -226,6 +228,6 @@ export async function advance(context: WorkerContext, runId: string, signal: Abo
 /** Checks the credentials files, and when each module last failed over successfully. */
 async function readFailoverHistory(context: WorkerContext): Promise<CheckResult[]> {
   const { modules, credentials } = context;
-  const survey = await credentials.survey(modules);
+  const survey = await credentials.survey(withAdopted(modules, await readAdopted(context.store)));
   return [assessCredentials(survey, hostname()), ...(await readProofs(context.store, modules))];
 }

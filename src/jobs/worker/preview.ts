@@ -2,13 +2,16 @@ import PQueue from 'p-queue';
 import { needsDeploy, type CheckResult } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import {
+  BOT_ITSELF,
   isChange,
+  modulesOf,
   type HetznerStep,
   type ScriptStep,
   moduleOfStep,
   hostsOfStep,
   type ChecksStep,
 } from '../../modules/contract/plan.ts';
+import { whatWorksOn, withAdopted } from '../../modules/contract/adopted.ts';
 import { runRead, type ScriptResult } from '../../ssh/index.ts';
 import type { Change, EventBody, Problem } from '../run/events.ts';
 import { currentStage } from '../run/preconditions.ts';
@@ -27,6 +30,7 @@ import {
   type WorkerContext,
   moduleOf,
 } from '../steps/worker-context.ts';
+import { readAdopted } from '../store/adopted.ts';
 import { isRedisUnreachable } from '../store/redis.ts';
 
 /** A script whose check mode takes longer than this is faulty. */
@@ -42,12 +46,17 @@ function problemsOf(step: string, host: string, result: ScriptResult): Problem[]
 async function previewScript(
   context: WorkerContext,
   state: RunState,
-  at: { step: ScriptStep; host: string; args: string[] },
+  at: { step: ScriptStep; host: string; args: string[]; isNew: boolean },
   signal: AbortSignal,
 ): Promise<Preview> {
-  const { step, host, args } = at;
+  const { step, host, args, isNew } = at;
   try {
-    const input = await loadScriptInput(context, moduleOfStep(state.plan, step.id), step, true);
+    const input = await loadScriptInput(
+      context,
+      moduleOfStep(state.plan, step.id),
+      step,
+      isNew ? 'generated' : undefined,
+    );
     const result = await runRead(context.pool, targetOf(context, host), {
       ...input,
       args,
@@ -90,6 +99,22 @@ function previousChanges(state: RunState, stage: string | undefined): Change[] {
   return state.preview.changes.filter(({ step }) => isPending(step));
 }
 
+/** Names of the modules that the run installs something of, and may therefore generate credentials for. */
+async function installedBy({ store }: WorkerContext, { plan }: RunState): Promise<string[]> {
+  if (plan.verb !== 'deploy' && plan.verb !== 'migrate') return [];
+  const adopted = await readAdopted(store);
+  return modulesOf(plan).filter((name) => !adopted.includes(name));
+}
+
+async function saveCredentials(context: WorkerContext, modules: readonly string[]): Promise<Problem[]> {
+  try {
+    for (const name of modules) await context.credentials.save(name, moduleOf(context, name).credentials, 'generated');
+    return [];
+  } catch (error) {
+    return [problemOf('', BOT_ITSELF, error)];
+  }
+}
+
 /**
  * Runs the remaining scripts in check mode on their remaining hosts; nothing changes. With `stage` only that stage's
  * steps are previewed, and the others keep their previous result. Never throws for a host: its error becomes a problem
@@ -105,19 +130,28 @@ export async function takePreview(
   const pending = remaining(state).filter(
     ({ step }) => stage === undefined || moduleOfStep(state.plan, step.id) === stage,
   );
+  const installed = await installedBy(context, state);
   const previews = await Promise.all(
     pending.map(({ step, host, args }) =>
       queue.add(() =>
         step.kind === 'script'
-          ? previewScript(context, state, { step, host, args }, signal)
+          ? previewScript(
+              context,
+              state,
+              { step, host, args, isNew: installed.includes(moduleOfStep(state.plan, step.id)) },
+              signal,
+            )
           : step.kind === 'hetzner'
             ? previewAtHetzner(context, state, { step, host }, signal)
-            : previewLocal(context, step),
+            : previewLocal(context, step, signal),
       ),
     ),
   );
   // Previews that we aborted ourselves say nothing about their hosts.
   signal.throwIfAborted();
+  const problems = sortProblems(previews);
+  // Only now is it certain that no host runs the service with other credentials.
+  if (problems.length === 0 && !state.previewOnly) problems.push(...(await saveCredentials(context, installed)));
   const changes = [...previousChanges(state, stage), ...previews.flatMap((preview) => preview.changes)];
   const takenFor = state.plan.stages === undefined ? undefined : (stage ?? currentStage(state)?.module);
   return {
@@ -128,7 +162,7 @@ export async function takePreview(
     hash: hashPreview(changes),
     changes,
     diffs: previews.flatMap((preview) => preview.diffs).slice(0, DIFFS_MAX),
-    problems: sortProblems(previews),
+    problems,
   };
 }
 
@@ -136,11 +170,20 @@ export async function takePreview(
 export type ReadAction = Extract<NextAction, { do: 'preview' | 'ask-checks' }>;
 
 /** What to do about failed checks. */
-function fixOf(step: ChecksStep, { name, verbs, checks }: Module, failing: readonly CheckResult[]): string {
+function fixOf(step: ChecksStep, module: Module, failing: readonly CheckResult[]): string {
+  const { name, verbs, checks, adoption, isAdopted } = module;
+  if (isAdopted === true) {
+    const needsRepair = failing.some(({ check, answer }) => check === adoption?.repair?.check && answer === 'fail');
+    return needsRepair ? `Type \`deploy ${name}\` to repair this first.` : whatWorksOn(module);
+  }
   if (step.isRequirement !== true) return `Type \`status ${name}\` to see all checks.`;
   if (verbs.includes('deploy') && needsDeploy(checks, failing)) return `Deploy ${name} first.`;
   const isUnreachable = failing.every(({ answer }) => answer === 'unknown');
   return isUnreachable ? 'Check power and network of the host.' : 'Fix the cause, then try again.';
+}
+
+async function asItIsNow({ store }: WorkerContext, module: Module): Promise<Module> {
+  return withAdopted([module], await readAdopted(store))[0] ?? module;
 }
 
 async function runChecks(
@@ -165,7 +208,7 @@ async function runChecks(
       step: step.id,
       outcome: failing.length === 0 ? 'ok' : isUnreachable ? 'unknown' : 'failed',
       reason: sentenceOfChecks(failing),
-      fix: failing.length === 0 ? '' : (loginFix ?? fixOf(step, module, failing)),
+      fix: failing.length === 0 ? '' : (loginFix ?? fixOf(step, await asItIsNow(context, module), failing)),
     },
   ];
 }

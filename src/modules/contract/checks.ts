@@ -19,6 +19,8 @@ export interface CheckSpec {
   isVital?: true;
   /** Something that makes other checks fail, such as a full disk: named first as their cause. */
   isCause?: true;
+  /** It judges configuration, not health. On an adopted module it is shown, but neither alerts nor blocks a failover. */
+  isSetting?: true;
   /** The section of the daily digest that shows its result, also when it passes. */
   upkeep?: 'certificates' | 'backups' | 'end of life';
 }

@@ -14,11 +14,19 @@ export interface Probe {
   timeoutSeconds: number;
 }
 
-/** A credential in `<module>.env`, or in that of module `of`. If missing, the worker creates it: random bytes in hex. */
+/** A credential in `<module>.env`, or in that of module `of`. */
 export interface CredentialSpec {
   name: string;
   of?: string;
-  bytes: number;
+  /** A deploy creates it from this many random bytes, in hex. Left out: only adopted services have it. */
+  bytes?: number;
+  /**
+   * Where `adopt` finds it below KEYBUZZ_IMPORT: `redis.env:REDIS_PASSWORD`. Left out: an adopted service may lack it, and
+   * scripts then run without it.
+   */
+  importedFrom?: string;
+  /** The name of a user or database. It isn't redacted, as it is often a common word such as `keybuzz`. */
+  isName?: true;
   /** The only files on hosts that may contain it, each with mode 0640 or stricter. */
   files: string[];
 }
@@ -37,6 +45,16 @@ export interface Promotion {
   ports: number[];
   /** Promote the best remaining member, and prove that the endpoints accept writes. */
   steps: Step[];
+}
+
+/** How to take over a service that KeyBuzz didn't deploy. */
+export interface Adoption {
+  /** By role, one port of each service on its hosts; `6432?` for a service that a cluster may lack. */
+  ports: Readonly<Record<string, readonly string[]>>;
+  /** `validate`, `failover` and `drill` were tested on adopted services; otherwise they are refused. */
+  canFailOver: boolean;
+  /** The only thing that `deploy` does. Until `check` passes, no node is stopped. */
+  repair?: { check: string; plan(inventory: Inventory, hashOf: ScriptHash): Step[] };
 }
 
 /** Equivalent hosts that a module needs. They must reach each other, and only some of them are changed at a time. */
@@ -122,6 +140,10 @@ export interface Module {
    * base/status-service.sh. Left out when the module installs no service on hosts.
    */
   traces?: readonly string[];
+  /** For modules that offer `adopt`. */
+  adoption?: Adoption;
+  /** Set by `withAdopted`. */
+  isAdopted?: true;
   /** Every host the module touches. Throws ConfigError when the inventory lacks roles it needs. */
   hosts(inventory: Inventory): Host[];
   /** The steps of a verb; the caller hashes them. Throws ConfigError like `hosts`. */
@@ -148,6 +170,11 @@ export function requiredChecksOf({
   checks,
 }: Pick<Module, 'requiredChecks' | 'checks'>): readonly string[] {
   return requiredChecks ?? checks.map(({ id }) => id);
+}
+
+/** True for a credential that only deployed services have, or only adopted ones. Scripts say when they need it. */
+export function isOptional({ adoption }: Pick<Module, 'adoption'>, { bytes, importedFrom }: CredentialSpec): boolean {
+  return adoption !== undefined && (bytes === undefined || importedFrom === undefined);
 }
 
 /** An empty list when the inventory lacks the module's roles; the module's own commands report that. */

@@ -11,8 +11,8 @@ export const VERBS = ['status', 'plan', 'deploy', 'failover', 'drill', 'validate
 export const Verb = z.enum(VERBS);
 export type Verb = z.infer<typeof Verb>;
 
-/** Also `migrate`, by which a few modules replace a discontinued component with its successor. */
-export type OfferedVerb = Verb | 'migrate';
+/** Also `adopt`, and `migrate`, by which a few modules replace a discontinued component with its successor. */
+export type OfferedVerb = Verb | 'adopt' | 'migrate';
 
 /** One host's share of a step: its positional arguments, never secrets. */
 export const HostWork = z.object({ host: z.string(), args: z.array(z.string()) });
@@ -96,6 +96,10 @@ export type EnrollStep = z.infer<typeof EnrollStep>;
 export const ForceUnlockStep = z.object({ ...stepBase, kind: z.literal('force-unlock'), lock: z.string() });
 export type ForceUnlockStep = z.infer<typeof ForceUnlockStep>;
 
+/** Import a module's credentials and mark it as adopted; with `isUndo`, remove the mark. */
+export const AdoptStep = z.object({ ...stepBase, kind: z.literal('adopt'), module: z.string(), isUndo: z.boolean() });
+export type AdoptStep = z.infer<typeof AdoptStep>;
+
 /** Report what only the worker knows: the credentials files, and the last successful failover of each primary. */
 export const FailoverHistoryStep = z.object({ ...stepBase, kind: z.literal('failover-history') });
 export type FailoverHistoryStep = z.infer<typeof FailoverHistoryStep>;
@@ -120,6 +124,7 @@ export const Step = z.discriminatedUnion('kind', [
   ChecksStep,
   EnrollStep,
   ForceUnlockStep,
+  AdoptStep,
   FailoverHistoryStep,
   HetznerStep,
 ]);
@@ -214,6 +219,7 @@ export function hostsOfStep(step: Step): string[] {
     case 'enroll':
       return [step.host];
     case 'force-unlock':
+    case 'adopt':
       return [BOT_ITSELF];
     case 'checks':
     case 'failover-history':
@@ -223,6 +229,7 @@ export function hostsOfStep(step: Step): string[] {
 
 /** What a person needs permission for. DNS records are not included: they follow from the hosts they belong to. */
 export function targetsOfStep(step: Step): string[] {
+  if (step.kind === 'adopt') return [];
   if (step.kind !== 'hetzner') return hostsOfStep(step);
   return step.work.filter((work) => work.do !== 'records').map(placeOf);
 }

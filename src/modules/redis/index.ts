@@ -23,12 +23,13 @@ export const redis: Module = {
   number: 4,
   title: 'Redis',
   requires: ['base'],
-  verbs: ['status', 'plan', 'deploy', 'failover', 'drill', 'validate', 'remove'],
+  verbs: ['status', 'plan', 'deploy', 'failover', 'drill', 'validate', 'remove', 'adopt'],
   locks: ['haproxy', 'redis'],
   credentials: [
     {
       name: 'REDIS_PASSWORD',
       bytes: 32,
+      importedFrom: 'redis.env:REDIS_PASSWORD',
       files: [
         '/etc/redis/keybuzz.conf',
         '/etc/redis/redis.conf',
@@ -52,6 +53,7 @@ export const redis: Module = {
     { section: 'failovers', title: 'Redis' },
   ],
   traces: ['6379', 'redis-server.service', '/opt/keybuzz/redis/data'],
+  adoption: { ports: { servers: ['6379', '26379'], proxies: ['6379'] }, canFailOver: true },
   hosts: (inventory) => {
     const { servers, proxies } = findMembers(inventory);
     const probeHost = probeHostOf(inventory);

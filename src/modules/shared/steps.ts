@@ -154,8 +154,31 @@ export function failoverSteps(parts: FailoverParts): (ScriptStep | ChecksStep)[]
   ];
 }
 
+/** The steps of `adopt`, or with `isUndo` those that forget the adoption. They change no service. */
+export function adoptSteps(module: Module, inventory: Inventory, hashOf: ScriptHash, isUndo = false): Step[] {
+  const work = Object.entries(module.roles ?? {}).flatMap(([role, { hosts }]) => {
+    const ports = module.adoption?.ports[role];
+    if (ports === undefined) return [];
+    return select(inventory, hosts).map(({ name }) => ({ host: name, args: [isUndo ? 'undo' : 'adopt', ...ports] }));
+  });
+  const services = { id: 'services', script: 'base/adopt-services.sh', work, secrets: [], timeoutSeconds: 60 };
+  const record = { kind: 'adopt', id: 'adopt', risk: 'disruptive', module: module.name, isUndo } as const;
+  if (isUndo) {
+    return [
+      scriptStep(hashOf, { ...services, title: 'Forget the services' }),
+      { ...record, title: 'Forget the adoption', effect: 'No service changes now, but deploy can change them later' },
+    ];
+  }
+  return [
+    { ...checksStep('checks', 'Check health', [], 0), isRequirement: true },
+    scriptStep(hashOf, { ...services, title: 'Record the services' }),
+    { ...record, title: 'Import the credentials', effect: 'No service changes now, but failover can stop them later' },
+  ];
+}
+
 /** The steps of a verb that the module offers. Throws ConfigError when the inventory lacks roles it needs. */
 export function stepsOf(module: Module, verb: OfferedVerb, inventory: Inventory, hashOf: ScriptHash): Step[] {
-  if (verb !== 'migrate') return module.plan({ verb, inventory }, hashOf);
-  return module.migration?.(inventory, hashOf) ?? [];
+  if (verb === 'adopt') return adoptSteps(module, inventory, hashOf);
+  if (verb === 'migrate') return module.migration?.(inventory, hashOf) ?? [];
+  return module.plan({ verb, inventory }, hashOf);
 }

@@ -119,6 +119,8 @@ export function openNoopEngine(
       assemble: () => NOOP_SCRIPT,
       credentials: {
         load: () => Promise.resolve(new Map()),
+        save: () => Promise.resolve(new Map()),
+        listImports: () => Promise.resolve([]),
         survey: () => Promise.resolve({ directory: '', directoryMode: undefined, files: [] }),
       },
       knownHostsFile: '/nowhere',

@@ -52,8 +52,8 @@ boot() {
   exec env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin SYSTEMD_NSPAWN_API_VFS_WRITABLE=network \
     systemd-nspawn --boot --quiet --register=no --keep-unit --directory="$dir/merged" \
     --machine="$fleet-$host" --hostname="$host" --network-namespace-path="/run/netns/host.net" \
-    --capability=CAP_NET_ADMIN,CAP_IPC_LOCK --system-call-filter=@swap --console=read-only --resolv-conf=off \
-    --timezone=off --link-journal=no --bind-ro="$repo:/srv/repo"
+    --capability=CAP_NET_ADMIN,CAP_IPC_LOCK --system-call-filter='@swap add_key keyctl bpf' --console=read-only \
+    --resolv-conf=off --timezone=off --link-journal=no --bind-ro="$repo:/srv/repo"
 }
 
 run() {

@@ -25,6 +25,15 @@ function hashOf(parts: readonly string[]): string {
   return createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 12);
 }
 
+/** Adds the image of test containers to the repository, unless it is there. */
+export async function ensureContainerImage(settings: FleetSettings): Promise<void> {
+  const { base, repo } = await ensureImage(settings, () => undefined);
+  await withLock(join(settings.cacheDir, 'containers.lock'), async () => {
+    if (existsSync(join(repo, 'containers'))) return;
+    await must(['unshare', '--mount', '--net', join(codeDir, 'container-image.sh'), base, repo]);
+  });
+}
+
 /** Returns the image, and builds what isn't cached. The cache key is a hash of everything that goes into it. */
 export async function ensureImage(settings: FleetSettings, progress: (text: string) => void): Promise<Image> {
   const script = join(codeDir, 'image.sh');

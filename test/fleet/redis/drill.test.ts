@@ -10,7 +10,7 @@ const FILE = `/etc/systemd/system/${UNIT}`;
 /** What finds the primary and waits for the next one is played; units, systemd and SIGKILL are real. */
 const PLAYED = `
 find_master() { MASTER=10.0.0.124 MASTER_FROM=sentinels; }
-unit_of_port() { UNIT=${UNIT}; }
+require_service() { RUNTIME=systemd SERVICE=${UNIT}; }
 use_secrets() { :; }
 run_perl() { fact awaited yes; }
 `;

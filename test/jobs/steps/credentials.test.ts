@@ -23,8 +23,8 @@ describe('credentials', () => {
   });
 
   it('creates missing ones once, readable only by the worker', async () => {
-    const first = await openCredentials(directory).load('redis', SPECS, true);
-    const second = await openCredentials(directory).load('redis', SPECS, true);
+    const first = await openCredentials(directory).save('redis', SPECS, 'generated');
+    const second = await openCredentials(directory).save('redis', SPECS, 'generated');
     expect([...second].map(([name, secret]) => [name, secret.reveal()])).toEqual(
       [...first].map(([name, secret]) => [name, secret.reveal()]),
     );
@@ -35,14 +35,16 @@ describe('credentials', () => {
   });
 
   it('gives the same values to workers that start at the same time', async () => {
-    const both = await Promise.all([1, 2, 3, 4].map(() => openCredentials(directory).load('redis', SPECS, true)));
+    const both = await Promise.all(
+      [1, 2, 3, 4].map(() => openCredentials(directory).save('redis', SPECS, 'generated')),
+    );
     expect(new Set(both.map((all) => all.get('REDIS_PASSWORD')?.reveal())).size).toBe(1);
   });
 
   it('keeps imported values and adds only what is missing', async () => {
-    await openCredentials(directory).load('other', SPECS, true);
+    await openCredentials(directory).save('other', SPECS, 'generated');
     await writeFile(join(directory, 'redis.env'), '# imported\nREDIS_PASSWORD=hunter2!\n', { mode: 0o600 });
-    const all = await openCredentials(directory).load('redis', SPECS, true);
+    const all = await openCredentials(directory).save('redis', SPECS, 'generated');
     expect(all.get('REDIS_PASSWORD')?.reveal()).toBe('hunter2!');
     expect(await readFile(join(directory, 'redis.env'), 'utf8')).toMatch(
       /^# imported\nREDIS_PASSWORD=hunter2!\nSENTINEL_PASSWORD=/,
@@ -51,16 +53,12 @@ describe('credentials', () => {
 
   it("reads and creates a credential of another module in that module's file", async () => {
     const specs = [...SPECS, { name: 'APP_PASSWORD', bytes: 32, files: [], of: 'other' }];
-    const made = await openCredentials(directory).load('redis', specs, true);
-    const other = await openCredentials(directory).load(
-      'other',
-      [{ name: 'APP_PASSWORD', bytes: 32, files: [] }],
-      false,
-    );
+    const made = await openCredentials(directory).save('redis', specs, 'generated');
+    const other = await openCredentials(directory).load('other', [{ name: 'APP_PASSWORD', bytes: 32, files: [] }]);
     expect(made.get('APP_PASSWORD')?.reveal()).toBe(other.get('APP_PASSWORD')?.reveal());
     expect((await readdir(directory)).sort()).toEqual(['other.env', 'redis.env']);
     expect(await readFile(join(directory, 'redis.env'), 'utf8')).not.toContain('APP_PASSWORD');
-    expect((await openCredentials(directory).load('redis', specs, false)).size).toBe(3);
+    expect((await openCredentials(directory).load('redis', specs)).size).toBe(3);
   });
 
   it('reports none as missing that is in the file of the module it belongs to', async () => {
@@ -72,14 +70,14 @@ describe('credentials', () => {
       { name: 'apps', credentials: apps },
       { name: 'reader', credentials: given },
     ];
-    await credentials.load('apps', apps, true);
+    await credentials.save('apps', apps, 'generated');
     const missingOf = async () =>
       (await credentials.survey(modules)).files.map(({ module, missing }) => [module, missing]);
     expect(await missingOf()).toEqual([
       ['redis', ['SENTINEL_PASSWORD']],
       ['apps', []],
     ]);
-    await credentials.load('redis', SPECS, true);
+    await credentials.save('redis', SPECS, 'generated');
     expect(await missingOf()).toEqual([
       ['redis', []],
       ['apps', []],
@@ -87,14 +85,14 @@ describe('credentials', () => {
   });
 
   it('creates nothing when it only reads', async () => {
-    expect((await openCredentials(directory).load('redis', SPECS, false)).size).toBe(0);
+    expect((await openCredentials(directory).load('redis', SPECS)).size).toBe(0);
     expect(await readdir(parent)).toEqual([]);
   });
 
   it('refuses a file that others may read, and says how to fix it', async () => {
-    await openCredentials(directory).load('redis', SPECS, true);
+    await openCredentials(directory).save('redis', SPECS, 'generated');
     await chmod(join(directory, 'redis.env'), 0o644);
-    await expect(openCredentials(directory).load('redis', SPECS, true)).rejects.toMatchObject({
+    await expect(openCredentials(directory).save('redis', SPECS, 'generated')).rejects.toMatchObject({
       fix: `Run: chmod 600 ${join(directory, 'redis.env')}`,
     });
   });
@@ -112,8 +110,8 @@ describe('credentials', () => {
   ])('reads %j as %s, in UTF-8 and UTF-16, also after adding to the file', async (text, expected) => {
     for (const encoding of ['utf8', 'utf16le'] as const) {
       await writeFile(join(parent, 'redis.env'), text, { mode: 0o600, encoding });
-      for (const generate of [true, false]) {
-        const all = await openCredentials(parent).load('redis', SPECS, generate);
+      for (const use of ['save', 'load'] as const) {
+        const all = await openCredentials(parent)[use]('redis', SPECS, 'generated');
         expect(all.get('REDIS_PASSWORD')?.reveal()).toBe(expected);
       }
     }

@@ -51,7 +51,7 @@ describe('the plan of minio', () => {
     const reversed = inventoryOf();
     reversed.hosts.reverse();
     for (const verb of minio.verbs) {
-      if (verb !== 'migrate') expect(plan(verb, reversed)).toEqual(plan(verb));
+      if (verb !== 'migrate' && verb !== 'adopt') expect(plan(verb, reversed)).toEqual(plan(verb));
     }
   });
 
@@ -66,7 +66,7 @@ describe('the plan of minio', () => {
   ])('refuses an inventory in which %s, for every verb', (_, name, roles, message) => {
     const inventory = inventoryOf((host) => (host.name === name ? { ...host, ...roles } : host));
     for (const verb of minio.verbs) {
-      if (verb === 'migrate') continue;
+      if (verb === 'migrate' || verb === 'adopt') continue;
       expect(() => plan(verb, inventory)).toThrow(ConfigError);
       expect(() => plan(verb, inventory)).toThrow(message);
     }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh k3s.sh units.sh failover.sh
+# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh k3s.sh services.sh failover.sh
 #
 # Purpose: if this host is the chosen master, kill K3s without warning and check that the other masters take over.
 # Arguments: <own name> <name=address of each master>...
@@ -21,14 +21,14 @@ main() {
     choose_master
     if [[ $CHOSEN != "$OWN" ]]; then return 0; fi
   fi
-  unit_of_port "$API_PORT"
-  change master "$UNIT" "killed (SIGKILL), kept stopped until the other masters report it as not ready"
+  require_service "$API_PORT"
+  change master "$SERVICE" "killed (SIGKILL), kept stopped until the other masters report it as not ready"
   require_all_masters
   if ! applying; then return 0; fi
-  keep_stopped "$UNIT"
+  keep_stopped
   fact master "$OWN"
   read -r start _ </proc/uptime
-  kill_unit "$UNIT" "$API_PORT"
+  service_kill "$API_PORT"
   if ! wait_for "$TAKEOVER_SECONDS" others_ready; then
     fail "The API of the other masters is not ready $TAKEOVER_SECONDS s after $OWN was killed." "Run status k3s to find the cause."
   fi

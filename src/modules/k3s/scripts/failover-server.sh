@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh k3s.sh units.sh failover.sh
+# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh k3s.sh services.sh failover.sh
 #
 # Purpose: if this host is the chosen master, take it out for maintenance and back: cordon, drain, restart, uncordon.
 # Arguments: <own name> <name=address of each master>...
@@ -19,8 +19,8 @@ main() {
     choose_master
     if [[ $CHOSEN != "$OWN" ]]; then return 0; fi
   fi
-  unit_of_port "$API_PORT"
-  change master "$UNIT" "cordoned, drained and restarted; its pods move"
+  require_service "$API_PORT"
+  change master "$SERVICE" "cordoned, drained and restarted; its pods move"
   require_all_masters
   if ! applying; then return 0; fi
   fact master "$OWN"
@@ -32,9 +32,9 @@ main() {
     fail "Could not drain $OWN within $DRAIN_SECONDS s." "See the log: a PodDisruptionBudget may block it. KeyBuzz uncordons the node."
   fi
   fact drained-after "$(seconds_since "$start")"
-  if ! systemctl restart "$UNIT"; then fail_unit "$UNIT" restart; fi
+  if ! systemctl restart "$SERVICE"; then fail_unit "$SERVICE" restart; fi
   if ! wait_for 120 master_recovered; then
-    fail "$OWN is not healthy 120 s after its restart." "See journalctl -u $UNIT on the host."
+    fail "$OWN is not healthy 120 s after its restart." "See journalctl -u $SERVICE on the host."
   fi
   kube uncordon "$OWN"
   rm -f -- "$DRAINED_FILE"

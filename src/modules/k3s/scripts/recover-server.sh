@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh k3s.sh units.sh failover.sh
+# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh k3s.sh services.sh failover.sh
 #
 # Purpose: after a failover or drill, start K3s again if it is stopped, and uncordon the node if it is still drained.
 # Arguments: <own name> <name=address of each master>...
@@ -17,7 +17,7 @@ main() {
     return 0
   fi
   read -r start _ </proc/uptime
-  start_again "$K3S_UNIT"
+  start_again "$API_PORT" "$K3S_UNIT"
   if ((STARTED == 0)) && [[ ! -e $DRAINED_FILE ]]; then return 0; fi
   if ! wait_for 150 master_recovered; then
     fail "K3s is running on $OWN again, but the node is not healthy after 150 s." "See journalctl -u $K3S_UNIT on the host."

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh mariadb.sh units.sh server.sh
+# needs: lib.sh system.sh preflight.sh mariadb.sh services.sh server.sh
 #
 # Purpose: bootstrap the cluster on this host if no node runs and this one may: the one that Galera marked as the last to leave
 #          (safe_to_bootstrap), or the seed for a new cluster. The check `bootstrap` has already compared all nodes' positions.

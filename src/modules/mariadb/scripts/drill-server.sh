@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh mariadb.sh units.sh failover.sh
+# needs: lib.sh system.sh preflight.sh mariadb.sh services.sh failover.sh
 #
 # Purpose: if this host is the chosen node, kill MariaDB without warning and check that the others take over;
 #          recover-server.sh starts it again.
@@ -16,13 +16,13 @@ main() {
   know_members "$1" "${@:2}"
   use_client_file "$APP" APP_PASSWORD
   if ! is_chosen; then return 0; fi
-  unit_of_port "$MARIADB_PORT"
-  change member "$UNIT" "killed (SIGKILL), started again after the test"
+  require_service "$MARIADB_PORT"
+  change member "$SERVICE" "killed (SIGKILL), started again after the test"
   if ! applying; then return 0; fi
-  keep_stopped "$UNIT"
+  keep_stopped
   remember_state
   read -r start _ </proc/uptime
-  kill_unit "$UNIT" "$MARIADB_PORT"
+  service_kill "$MARIADB_PORT"
   await_others "$start" takeover
 }
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh mariadb.sh units.sh failover.sh
+# needs: lib.sh system.sh preflight.sh mariadb.sh services.sh failover.sh
 #
 # Purpose: if this host is the chosen node, stop MariaDB cleanly; recover-server.sh starts it again.
 # Arguments: <own name> <name=address of each node>...
@@ -20,20 +20,18 @@ main() {
   know_members "$1" "${@:2}"
   use_client_file "$APP" APP_PASSWORD
   if ! is_chosen; then return 0; fi
-  unit_of_port "$MARIADB_PORT"
-  change member "$UNIT" "stopped, then started again; its sessions end"
+  require_service "$MARIADB_PORT"
+  change member "$SERVICE" "stopped, then started again; its sessions end"
   # Only root sees all transactions. Without root access this test is skipped.
   if count=$(ask_root <<<"$LONG_TRANSACTIONS_SQL") && ((count > 0)); then
     refuse "Transactions older than $TRANSACTION_SECONDS s on $OWN: $count. Stopping MariaDB would abort them." \
       "Wait for them or kill them (see information_schema.innodb_trx), then try again."
   fi
   if ! applying; then return 0; fi
-  keep_stopped "$UNIT"
+  keep_stopped
   remember_state
   read -r start _ </proc/uptime
-  if ! systemctl stop "$UNIT" || ! wait_for 60 is_down "$UNIT"; then
-    fail "Can't stop $UNIT." "See journalctl -u $UNIT on the host."
-  fi
+  service_stop
   await_others "$start" leave
 }
 

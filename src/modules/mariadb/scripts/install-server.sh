@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh mariadb.sh units.sh server.sh
+# needs: lib.sh system.sh preflight.sh mariadb.sh services.sh server.sh
 #
 # Purpose: install MariaDB and Galera without starting them, and find the position of a node that crashed.
 # Arguments: <own name> <cluster's name> <size of gcache> <name=address of each node, the seed first>...

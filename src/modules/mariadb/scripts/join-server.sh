@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh mariadb.sh server.sh
+# needs: lib.sh system.sh preflight.sh services.sh mariadb.sh server.sh
 #
 # Purpose: make this host a synced node with our configuration.
 # Arguments: <own name> <cluster's name> <size of gcache> <name=address of each node, the seed first>...

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh mariadb.sh units.sh failover.sh
+# needs: lib.sh system.sh preflight.sh mariadb.sh services.sh failover.sh
 #
 # Purpose: after a failover or drill, start MariaDB again, wait until it is synced, and report how it caught up.
 # Arguments: <own name> <name=address of each node>...

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh units.sh perl.sh json.sh http.sh s3.sh minio.sh
+# needs: lib.sh system.sh preflight.sh services.sh perl.sh json.sh http.sh s3.sh minio.sh
 #
 # Purpose: if this host is the chosen node, kill MinIO without warning and check that the others serve.
 # Arguments: <own name> <name=address of each node>...
@@ -14,13 +14,13 @@ main() {
   local start
   know_members "$1" "${@:2}"
   if ! is_chosen; then return 0; fi
-  unit_of_port "$API_PORT"
-  change node "$UNIT" "killed (SIGKILL), restarted once the other nodes work without it"
+  require_service "$API_PORT"
+  change node "$SERVICE" "killed (SIGKILL), restarted once the other nodes work without it"
   if ! applying; then return 0; fi
   fact node "$OWN"
-  keep_stopped "$UNIT"
+  keep_stopped
   read -r start _ </proc/uptime
-  kill_unit "$UNIT" "$API_PORT"
+  service_kill "$API_PORT"
   if ! wait_for 60 other_nodes_serve; then
     fail "Reads or writes through the other nodes still fail after 60 s." "Run status minio to find the cause."
   fi

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh units.sh perl.sh json.sh http.sh s3.sh minio.sh
+# needs: lib.sh system.sh preflight.sh services.sh perl.sh json.sh http.sh s3.sh minio.sh
 #
 # Purpose: if this host is the chosen node and MinIO can spare it, stop it in order and check that the others serve;
 #          recover-server.sh starts it again.
@@ -15,8 +15,8 @@ main() {
   local start code
   know_members "$1" "${@:2}"
   if ! is_chosen; then return 0; fi
-  unit_of_port "$API_PORT"
-  change node "$UNIT" "stopped for maintenance, then started again"
+  require_service "$API_PORT"
+  change node "$SERVICE" "stopped for maintenance, then started again"
   code=$(minio_health "$SELF" 'cluster?maintenance=true')
   if [[ $code != 200 ]]; then
     refuse "MinIO can't spare $OWN: writes would stop (HTTP ${code:-none})." \
@@ -24,11 +24,9 @@ main() {
   fi
   if ! applying; then return 0; fi
   fact node "$OWN"
-  keep_stopped "$UNIT"
+  keep_stopped
   read -r start _ </proc/uptime
-  if ! systemctl stop "$UNIT" || ! wait_for 60 is_down "$UNIT"; then
-    fail "Could not stop $UNIT." "See journalctl -u $UNIT on the host."
-  fi
+  service_stop
   if ! wait_for 60 other_nodes_serve; then
     fail "Reads or writes through the other nodes still fail after 60 s." "Run status minio to find the cause."
   fi

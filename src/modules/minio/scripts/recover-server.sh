@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh units.sh perl.sh json.sh http.sh s3.sh minio.sh
+# needs: lib.sh system.sh preflight.sh services.sh perl.sh json.sh http.sh s3.sh minio.sh
 #
 # Purpose: after a failover or drill, start MinIO again and wait until every node sees all drives online and healed.
 # Arguments: <own name> <name=address of each node>...
@@ -18,7 +18,7 @@ main() {
     return 0
   fi
   read -r start _ </proc/uptime
-  start_again "$MINIO_UNIT"
+  start_again "$API_PORT" "$MINIO_UNIT"
   if ((STARTED == 0)); then return 0; fi
   if ! wait_for 150 all_drives_online; then
     fail "MinIO is running again, but some drives are still offline or healing after 150 s." "See the checks drives and healing of minio."

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh perl.sh http.sh postgresql.sh units.sh
+# needs: lib.sh system.sh preflight.sh perl.sh http.sh postgresql.sh services.sh
 #
 # Purpose: kill Patroni and PostgreSQL on this host if it is the primary, and wait for another primary.
 # Arguments: <own name> <name=address of each member>...
@@ -21,13 +21,13 @@ main() {
   find_primary
   if [[ -z $PRIMARY ]]; then refuse "There is no primary to kill." "See status postgresql."; fi
   if [[ $PRIMARY != "$SELF" ]]; then return 0; fi
-  unit_of_port "$PATRONI_PORT"
-  change primary "$UNIT" "killed (SIGKILL) with PostgreSQL, stays down until another node is primary"
+  require_service "$PATRONI_PORT"
+  change primary "$SERVICE" "killed (SIGKILL) with PostgreSQL, stays down until another node is primary"
   if ! applying; then return 0; fi
-  keep_stopped "$UNIT"
+  keep_stopped
   fact old-leader "$SELF"
   read -r start _ </proc/uptime
-  kill_unit "$UNIT" "$POSTGRES_PORT"
+  service_kill "$POSTGRES_PORT"
   if ! wait_for "$TAKEOVER_SECONDS" is_replaced; then
     fail "No replica became primary within $TAKEOVER_SECONDS s." \
       "See journalctl -u patroni on each node, and status postgresql."

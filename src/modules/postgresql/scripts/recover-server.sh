@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh perl.sh http.sh postgresql.sh units.sh
+# needs: lib.sh system.sh preflight.sh perl.sh http.sh postgresql.sh services.sh
 #
 # Purpose: restart what a drill stopped on this host, and wait until it follows the primary.
 # Arguments: <own name> <name=address of each member>...
@@ -15,7 +15,7 @@ main() {
     change service "$PATRONI_UNIT" "started again if it is stopped"
     return 0
   fi
-  start_again "$PATRONI_UNIT"
+  start_again "$PATRONI_PORT" "$PATRONI_UNIT"
   # pg_rewind may first have to undo the old primary's last writes.
   if ((STARTED > 0)) && ! wait_for 150 member_healthy; then
     fail "Patroni is running again, but PostgreSQL on this host does not follow the primary after 150 s." \

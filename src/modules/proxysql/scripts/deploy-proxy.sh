@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh mariadb/mariadb.sh proxysql.sh configuration.sh
+# needs: lib.sh system.sh preflight.sh services.sh mariadb/mariadb.sh proxysql.sh configuration.sh
 #
 # Purpose: install ProxySQL, and route port 3306 of this host to the Galera node that takes the writes.
 # Arguments: <own address> <pinned version, or `any`> <writer is also reader: 0|1|2> <address of each node>...

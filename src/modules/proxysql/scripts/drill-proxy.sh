@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh mariadb/mariadb.sh units.sh mariadb/failover.sh proxysql.sh failover.sh
+# needs: lib.sh system.sh preflight.sh mariadb/mariadb.sh services.sh mariadb/failover.sh proxysql.sh failover.sh
 #
 # Purpose: if this host is the chosen proxy, kill ProxySQL without warning and check that the other one serves.
 # Arguments: <own address> <address of the proxy to kill> <address of the other>
@@ -16,12 +16,12 @@ main() {
   local start
   if [[ $1 != "$2" ]]; then return 0; fi
   use_client_file "$APP" APP_PASSWORD
-  unit_of_port "$MARIADB_PORT"
-  change proxy "$UNIT" "killed (SIGKILL), started again after the test"
+  require_service "$MARIADB_PORT"
+  change proxy "$SERVICE" "killed (SIGKILL), started again after the test"
   if ! applying; then return 0; fi
-  keep_stopped "$UNIT"
+  keep_stopped
   read -r start _ </proc/uptime
-  kill_unit "$UNIT" "$MARIADB_PORT"
+  service_kill "$MARIADB_PORT"
   if ! wait_for 10 other_serves "$3"; then
     fail "The other proxy ($3) can't reach MariaDB." "See entry in status proxysql."
   fi

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh mariadb/mariadb.sh units.sh mariadb/failover.sh proxysql.sh failover.sh
+# needs: lib.sh system.sh preflight.sh mariadb/mariadb.sh services.sh mariadb/failover.sh proxysql.sh failover.sh
 #
 # Purpose: if this host is the writer, kill MariaDB without warning and check that the proxies switch to another node.
 # Arguments: <own name> <addresses of the proxies, comma-separated> <name=address of each node>...
@@ -14,13 +14,13 @@ main() {
   local start
   take_failover_args "$@"
   if ! is_writer; then return 0; fi
-  unit_of_port "$MARIADB_PORT"
-  change member "$UNIT" "killed (SIGKILL), started again after the test"
+  require_service "$MARIADB_PORT"
+  change member "$SERVICE" "killed (SIGKILL), started again after the test"
   if ! applying; then return 0; fi
-  keep_stopped "$UNIT"
+  keep_stopped
   remember_state
   read -r start _ </proc/uptime
-  kill_unit "$UNIT" "$MARIADB_PORT"
+  service_kill "$MARIADB_PORT"
   # The proxies switch at once, but no node takes writes until the others have dropped this one from the cluster. If it started
   # before that, they would have to form the cluster again, and writes would stall for some seconds more.
   await_others "$start" others

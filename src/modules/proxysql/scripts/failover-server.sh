@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh mariadb/mariadb.sh units.sh mariadb/failover.sh proxysql.sh failover.sh
+# needs: lib.sh system.sh preflight.sh mariadb/mariadb.sh services.sh mariadb/failover.sh proxysql.sh failover.sh
 #
 # Purpose: if this host is the writer, make the proxies switch to another node; this one stays in the cluster.
 # Arguments: <own name> <addresses of the proxies, comma-separated> <name=address of each node>...

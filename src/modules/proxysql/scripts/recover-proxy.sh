@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh mariadb/mariadb.sh units.sh mariadb/failover.sh proxysql.sh failover.sh
+# needs: lib.sh system.sh preflight.sh mariadb/mariadb.sh services.sh mariadb/failover.sh proxysql.sh failover.sh
 #
 # Purpose: after a drill, start ProxySQL again and wait until it listens.
 # Arguments: none
@@ -13,7 +13,7 @@ main() {
     change service "$PROXYSQL_UNIT" "started again if it is stopped"
     return 0
   fi
-  start_again "$PROXYSQL_UNIT"
+  start_again "$MARIADB_PORT" "$PROXYSQL_UNIT"
   if ! wait_for 30 listens "$MARIADB_PORT"; then
     fail "ProxySQL is running, but port $MARIADB_PORT is closed." "See journalctl -u $PROXYSQL_UNIT on the host."
   fi

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh mariadb/mariadb.sh units.sh mariadb/failover.sh
+# needs: lib.sh system.sh preflight.sh mariadb/mariadb.sh services.sh mariadb/failover.sh
 #
 # Purpose: after a failover or drill, start MariaDB again or let it take clients again, and wait until it is synced.
 # Arguments: <own name> <addresses of the proxies, comma-separated> <name=address of each node>...

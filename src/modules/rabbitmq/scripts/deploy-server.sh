@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh rabbitmq.sh cli.sh
+# needs: lib.sh system.sh preflight.sh services.sh perl.sh json.sh http.sh rabbitmq.sh cli.sh
 #
 # Purpose: make this host a node of the RabbitMQ cluster.
 # Arguments: <own name> <cluster name> <name=address of each member, the seed first>... The seed bootstraps the cluster

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh rabbitmq.sh units.sh
+# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh rabbitmq.sh services.sh
 #
 # Purpose: kill the chosen node without warning if it is on this host, and wait until other nodes lead its queues.
 # Arguments: <own name> <name=address of each member>...
@@ -37,14 +37,14 @@ main() {
     choose_node
     if [[ $CHOSEN != "$OWN" ]]; then return 0; fi
   fi
-  unit_of_port "$AMQP_PORT"
-  change node "$UNIT" "killed (SIGKILL), kept stopped until other nodes lead its queues"
+  require_service "$AMQP_PORT"
+  change node "$SERVICE" "killed (SIGKILL), kept stopped until other nodes lead its queues"
   refuse_when_critical
   if ! applying; then return 0; fi
-  keep_stopped "$UNIT"
+  keep_stopped
   fact node "$OWN"
   read -r start _ </proc/uptime
-  kill_unit "$UNIT" "$AMQP_PORT"
+  service_kill "$AMQP_PORT"
   if ! wait_for "$TAKEOVER_SECONDS" others_lead; then
     fail "The other nodes have not taken over the queues of $OWN after $TAKEOVER_SECONDS s." \
       "See /var/log/rabbitmq on the other nodes, and status rabbitmq."

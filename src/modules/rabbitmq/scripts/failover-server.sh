@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh rabbitmq.sh cli.sh units.sh
+# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh rabbitmq.sh cli.sh services.sh
 #
 # Purpose: drain and restart the chosen node if it is on this host, and wait until it is back in service.
 # Arguments: <own name> <name=address of each member>...
@@ -18,8 +18,8 @@ main() {
     choose_node
     if [[ $CHOSEN != "$OWN" ]]; then return 0; fi
   fi
-  unit_of_port "$AMQP_PORT"
-  change node "$UNIT" "drained and restarted, while clients use the other nodes"
+  require_service "$AMQP_PORT"
+  change node "$SERVICE" "drained and restarted, while clients use the other nodes"
   refuse_when_critical
   if ! applying; then return 0; fi
   fact node "$OWN"
@@ -28,11 +28,11 @@ main() {
   run_cli rabbitmq-upgrade --timeout 60 await_online_quorum_plus_one
   run_cli rabbitmq-upgrade drain
   fact drained-after "$(seconds_since "$start")"
-  if ! systemctl restart "$UNIT"; then fail_unit "$UNIT" restart; fi
+  if ! systemctl restart "$SERVICE"; then fail_unit "$SERVICE" restart; fi
   # No revive needed: a restart also ends maintenance mode.
   if ! wait_for 100 node_healthy; then
     fail "RabbitMQ on $OWN is not in service, or does not see all other nodes, 100 s after its restart." \
-      "See journalctl -u $UNIT on the host, and status rabbitmq."
+      "See journalctl -u $SERVICE on the host, and status rabbitmq."
   fi
   check switch pass "$(seconds_since "$start")s" "$OWN was drained and restarted, and is back in service"
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh rabbitmq.sh cli.sh units.sh
+# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh rabbitmq.sh cli.sh services.sh
 #
 # Purpose: restart what a failover or drill stopped on this host, and revive a node that is still drained.
 # Arguments: <own name> <name=address of each member>...
@@ -18,7 +18,7 @@ main() {
     change service "$RABBITMQ_UNIT" "started again if it is stopped, revived if it is drained"
     return 0
   fi
-  start_again "$RABBITMQ_UNIT"
+  start_again "$AMQP_PORT" "$RABBITMQ_UNIT"
   if ((STARTED == 0)) && serves; then return 0; fi
   # The unit runs without its listeners, so the node is drained.
   if ((STARTED == 0)); then

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh perl.sh redis.sh http.sh haproxy.sh client.sh haproxy-master.sh
+# needs: lib.sh system.sh preflight.sh services.sh perl.sh redis.sh http.sh haproxy.sh client.sh haproxy-master.sh
 #
 # Purpose: route port 6379 of this HAProxy to the Redis primary, and only there.
 # Arguments: <own address> <master name> <name=address of each member>...

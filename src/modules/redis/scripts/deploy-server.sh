@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh perl.sh redis.sh
+# needs: lib.sh system.sh preflight.sh services.sh perl.sh redis.sh
 #
 # Purpose: make this host a node of the Redis cluster, with one Redis and one Sentinel.
 # Arguments: <own address> <seed address> <master name> <address of each member>... The seed becomes the first primary

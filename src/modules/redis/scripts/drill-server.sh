@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh perl.sh redis.sh client.sh units.sh
+# needs: lib.sh system.sh preflight.sh perl.sh redis.sh client.sh services.sh
 #
 # Purpose: kill Redis on this host without warning if it is the primary, and wait for another primary.
 # Arguments: <own address> <master name> <address of each member>...
@@ -41,12 +41,12 @@ main() {
   fi
   if [[ $MASTER != "$address" ]]; then return 0; fi
   refuse_outside_candidates "$@"
-  unit_of_port "$REDIS_PORT"
-  change primary "$UNIT" "killed (SIGKILL), kept stopped until a replica is promoted"
+  require_service "$REDIS_PORT"
+  change primary "$SERVICE" "killed (SIGKILL), kept stopped until a replica is promoted"
   if ! applying; then return 0; fi
-  keep_stopped "$UNIT"
+  keep_stopped
   fact old-master "$address"
-  kill_unit "$UNIT" "$REDIS_PORT"
+  service_kill "$REDIS_PORT"
   run_perl "$AWAIT_MASTER" "$TAKEOVER_SECONDS" "$address" "$name" "${members[@]}"
 }
 

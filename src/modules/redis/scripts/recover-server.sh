@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh perl.sh redis.sh units.sh
+# needs: lib.sh system.sh preflight.sh perl.sh redis.sh services.sh
 #
 # Purpose: restart what a drill stopped on this host, and make it follow the primary.
 # Arguments: <own address> <master name> <address of each member>...
@@ -28,7 +28,7 @@ main() {
     change service redis-server.service "started again if it is stopped"
     return 0
   fi
-  start_again redis-server.service redis-sentinel.service
+  start_again "$SENTINEL_PORT" redis-sentinel.service "$REDIS_PORT" redis-server.service
   if ((STARTED > 0)) && ! wait_for 30 follow_master; then
     fail "Redis is running again but does not follow the primary after 30 s." \
       "See journalctl -u redis-server on the host, and status redis."

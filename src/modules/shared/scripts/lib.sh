@@ -88,6 +88,13 @@ use_secrets() {
   done
 }
 
+# use_optional_secrets <name>...: after use_secrets, declares those that an adopted service may lack; they are empty then.
+use_optional_secrets() {
+  local name
+  SECRETS+=("$@")
+  for name; do printf -v "$name" '%s' "${!name:-}"; done
+}
+
 # wait_for <seconds> <command...>: polls until the command succeeds; returns 1 on timeout.
 wait_for() {
   local end=$((SECONDS + $1))

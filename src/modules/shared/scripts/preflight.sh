@@ -37,20 +37,6 @@ listener_of() {
 # listens <port>: succeeds when a process listens on the TCP port.
 listens() { [[ -n $(listener_of "$1") ]]; }
 
-# require_port <port> <unit>: the port is free, or in use by that unit.
-require_port() {
-  local program pid group
-  if ! command -v ss >/dev/null; then refuse "The program ss is missing." "Run apt-get install iproute2, then try again."; fi
-  while read -r program pid; do
-    group=''
-    IFS= read -r -d '' group 2>/dev/null <"/proc/$pid/cgroup" || true
-    if [[ -n $pid && $group != *"/$2"$'\n'* ]]; then
-      refuse "Port $1 is in use by $program (PID $pid), not by $2." \
-        "Stop it permanently (a container: docker rm -f; a service: systemctl disable --now), then try again."
-    fi
-  done < <(listener_of "$1")
-}
-
 # require_plain <name of a secret>...: the secret needs no quotes in any of the services' configuration files.
 require_plain() {
   local name

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Purpose: take a node out for a failover or drill, and bring it back.
 # Arguments: none; prepended to each script with
-#            `# needs: lib.sh system.sh preflight.sh mariadb.sh units.sh failover.sh`.
+#            `# needs: lib.sh system.sh preflight.sh mariadb.sh services.sh failover.sh`.
 # Secrets: the file written by use_client_file.
 # Changes: files in /run that mark the node's data and wsrep_desync; starts MariaDB.
 # Exit codes: those of lib.sh.
@@ -93,7 +93,7 @@ desync() {
 bring_back() {
   local start
   read -r start _ </proc/uptime
-  start_again "$MARIADB_UNIT"
+  start_again "$MARIADB_PORT" "$MARIADB_UNIT"
   # A restart resets wsrep_desync.
   if ((STARTED > 0)); then rm -f -- "$DESYNCED_FILE"; fi
   if [[ -e $DESYNCED_FILE ]]; then

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Purpose: find the proxies' current writer, and wait until they have another.
 # Arguments: none; prepended to each script with
-#            `# needs: lib.sh system.sh preflight.sh mariadb/mariadb.sh units.sh mariadb/failover.sh proxysql.sh failover.sh`.
+#            `# needs: lib.sh system.sh preflight.sh mariadb/mariadb.sh services.sh mariadb/failover.sh proxysql.sh failover.sh`.
 # Secrets: the file written by use_client_file.
 # Changes: nothing.
 # Exit codes: those of lib.sh.

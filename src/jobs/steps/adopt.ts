@@ -1,0 +1,55 @@
+import { ConfigError } from '../../core/errors.ts';
+import { listNames } from '../../core/text.ts';
+import { BOT_ITSELF, type AdoptStep } from '../../modules/contract/plan.ts';
+import type { Change } from '../run/events.ts';
+import { problemOf, type Preview } from '../run/preview.ts';
+import { readAdopted, setAdopted } from '../store/adopted.ts';
+import { askProbes } from './checks.ts';
+import { moduleOf, type WorkerContext } from './worker-context.ts';
+
+/** What is left to do; credentials appear by name. Throws ConfigError when one that is needed can't be found. */
+async function findChanges(context: WorkerContext, step: AdoptStep): Promise<Change[]> {
+  const { name, credentials } = moduleOf(context, step.module);
+  const at = { host: BOT_ITSELF, step: step.id };
+  const isAdopted = (await readAdopted(context.store)).includes(name);
+  const adoption = { ...at, kind: 'module', target: name, detail: step.isUndo ? 'released' : 'adopted' };
+  if (step.isUndo) return isAdopted ? [adoption] : [];
+  const imports = await context.credentials.listImports(name, credentials);
+  return [
+    ...imports.map(({ name: target, from }) => ({ ...at, kind: 'credential', target, detail: `copy from ${from}` })),
+    ...(isAdopted ? [] : [adoption]),
+  ];
+}
+
+/** Throws ConfigError when a service rejects the credentials. */
+async function tryCredentials(context: WorkerContext, step: AdoptStep, signal: AbortSignal): Promise<void> {
+  const module = moduleOf(context, step.module);
+  const { wrongPassword } = await askProbes(context, { module }, signal);
+  if (wrongPassword.length === 0) return;
+  const [first] = await context.credentials.listImports(module.name, module.credentials);
+  throw new ConfigError(`${module.title} rejects the password on ${listNames(wrongPassword)}.`, {
+    code: 'KEYBUZZ_CREDENTIALS_INVALID',
+    fix: `Correct it in ${first?.from ?? `KeyBuzz's ${module.name}.env`}, then try again.`,
+  });
+}
+
+/** The credentials that would be imported, after trying them on the hosts. */
+export async function previewAdopt(context: WorkerContext, step: AdoptStep, signal: AbortSignal): Promise<Preview> {
+  try {
+    const changes = await findChanges(context, step);
+    if (!step.isUndo) await tryCredentials(context, step, signal);
+    return { changes, diffs: [], problems: [], isUnreachable: false };
+  } catch (error) {
+    if (!(error instanceof ConfigError)) throw error;
+    return { changes: [], diffs: [], problems: [problemOf(step.id, BOT_ITSELF, error)], isUnreachable: false };
+  }
+}
+
+/** Imports the credentials and marks the module as adopted, or removes that mark. Safe to repeat. */
+export async function recordAdoption(context: WorkerContext, step: AdoptStep): Promise<Change[]> {
+  const changes = await findChanges(context, step);
+  const { name, credentials } = moduleOf(context, step.module);
+  if (!step.isUndo) await context.credentials.save(name, credentials, 'imported');
+  await setAdopted(context.store, name, !step.isUndo);
+  return changes;
+}

@@ -1,0 +1,13 @@
+import { keysOf } from './keys.ts';
+import { answered } from './redis.ts';
+import type { LogStore } from './run-log.ts';
+
+/** Names of the adopted modules. */
+export function readAdopted({ redis, prefix }: LogStore): Promise<string[]> {
+  return answered(redis.smembers(keysOf(prefix).adopted));
+}
+
+export async function setAdopted({ redis, prefix }: LogStore, module: string, isAdopted: boolean): Promise<void> {
+  const { adopted } = keysOf(prefix);
+  await answered(isAdopted ? redis.sadd(adopted, module) : redis.srem(adopted, module));
+}

@@ -1,0 +1,49 @@
+import { requiredChecksOf, type Module } from './module.ts';
+import type { ChecksStep } from './plan.ts';
+
+/** The check that refuses to stop a node of an adopted module before its repair; none for other modules. */
+export function requireRepair({ name, adoption, isAdopted }: Module): ChecksStep[] {
+  if (isAdopted !== true || adoption?.repair === undefined) return [];
+  const step = { id: `${name}-repaired`, title: `Check that ${name} can fail over`, must: [adoption.repair.check] };
+  return [{ ...step, kind: 'checks', risk: 'none', of: name, deadlineSeconds: 0, isRequirement: true }];
+}
+
+/**
+ * What a module is once it was adopted: it needs no other module, `deploy` is only its repair, and its settings, which
+ * someone else chose, block nothing but `validate`.
+ */
+function asAdopted(module: Module): Module {
+  const { repair, canFailOver = false } = module.adoption ?? {};
+  const isHealth = (id: string) => module.checks.every((check) => check.id !== id || check.isSetting !== true);
+  const adopted: Module = {
+    ...module,
+    isAdopted: true,
+    requires: [],
+    requiredChecks: requiredChecksOf(module).filter(isHealth),
+    verbs: [
+      ...(['status', 'adopt'] as const),
+      ...(canFailOver ? (['validate', 'failover', 'drill'] as const) : []),
+      ...(repair === undefined ? [] : (['plan', 'deploy'] as const)),
+    ],
+    plan(request, hashOf) {
+      if (request.verb === 'validate') return module.plan(request, hashOf);
+      const steps =
+        request.verb === 'deploy'
+          ? (repair?.plan(request.inventory, hashOf) ?? [])
+          : [...requireRepair(adopted), ...module.plan(request, hashOf)];
+      return steps.map((step) => (step.kind === 'checks' ? { ...step, must: step.must.filter(isHealth) } : step));
+    },
+  };
+  return adopted;
+}
+
+/** The modules, with those named in `adopted` as they behave after `adopt`. */
+export function withAdopted(modules: readonly Module[], adopted: readonly string[]): Module[] {
+  return modules.map((module) => (adopted.includes(module.name) ? asAdopted(module) : module));
+}
+
+/** What to type instead of a command that an adopted module refuses. */
+export function whatWorksOn({ name, adoption }: Pick<Module, 'name' | 'adoption'>): string {
+  const moves = adoption?.canFailOver === true ? '`validate`, `failover`, `drill`, ' : '';
+  return `Type \`status ${name}\` to see what is wrong. You can also use ${moves}\`restart\` and \`logs\`.`;
+}

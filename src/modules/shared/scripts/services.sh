@@ -1,0 +1,293 @@
+# shellcheck shell=bash
+# Purpose: find the service behind a port, a systemd unit or a Docker container, whoever started it; stop it, start it, and
+#          run its clients. The service_* functions act on the one that was found last.
+# Arguments: none; put before each script that says `# needs: lib.sh system.sh preflight.sh services.sh`.
+# Secrets: none. The arguments and environment of a container may hold some, so they are never printed.
+# Changes: a drop-in in /run (no reboot survives it), which start_again removes.
+# Exit codes: those of lib.sh.
+# Safe to repeat: yes.
+
+# Written by adopt, a line for each port: `6379 docker redis`.
+ADOPTED_SERVICES=/var/lib/keybuzz/services
+# systemd applies drop-ins in order of name, so this one overrides the others.
+STAY_STOPPED=zz-keybuzz-drill.conf
+RUNTIME_UNITS=/run/systemd/system
+# Docker's default of 10 s would kill a database that is shutting down.
+CONTAINER_STOP_SECONDS=300
+
+# RUNTIME is systemd, docker or kubernetes; SERVICE is the name of the unit or container. CONTAINER is where its programs
+# are: a unit has one too if it runs `docker run`.
+RUNTIME='' SERVICE='' CONTAINER=''
+
+# Ask this first: any docker command would start a stopped daemon through its socket.
+docker_runs() { [[ -e /run/docker.pid ]]; }
+
+ask_docker() { docker_runs && timeout 10 docker "$@" 2>/dev/null; }
+
+# inspect_container <container> <Go template>
+inspect_container() { ask_docker container inspect --format "$2" "$1"; }
+
+# cgroup_of <pid>: prints its control group; nothing when the process has ended.
+cgroup_of() { sed -n 's/^0:://p' "/proc/$1/cgroup" 2>/dev/null || true; }
+
+# use_container <ID or name>: makes it the service; or the unit that runs it, which would undo a `docker stop`.
+use_container() {
+  local pid
+  CONTAINER=$(inspect_container "$1" '{{.Name}}') || return 1
+  CONTAINER=${CONTAINER#/}
+  RUNTIME=docker SERVICE=$CONTAINER
+  for pid in $(pgrep -f "^[^ ]*docker (run .*--name[= ]|start (-a|--attach) )$CONTAINER( |\$)"); do
+    if [[ $(cgroup_of "$pid") =~ /([^/]+\.service)$ ]]; then RUNTIME=systemd SERVICE=${BASH_REMATCH[1]}; fi
+  done
+}
+
+# list_containers [<option of docker ps>...]: prints `<name> <state> <network> <image> <program> <published port>...` of each.
+list_containers() {
+  local ids
+  ids=$(ask_docker ps --quiet "$@") || return 1
+  if [[ -z $ids ]]; then return 0; fi
+  # shellcheck disable=SC2086 # a list of IDs
+  ask_docker container inspect --format '{{slice .Name 1}} {{.State.Status}} {{.HostConfig.NetworkMode}} {{.Config.Image}}
+    {{- ""}} {{.Path}}{{range .HostConfig.PortBindings}}{{range .}} {{.HostPort}}{{end}}{{end}}' $ids
+}
+
+# find_listener <port>: makes whatever listens there the service. Fails for a free port, or a process that is no service.
+find_listener() {
+  local pid='' group name ports
+  RUNTIME='' SERVICE='' CONTAINER=''
+  read -r _ pid < <(listener_of "$1") || return 1
+  group=$(cgroup_of "$pid")
+  if [[ $group == *kubepods* ]]; then
+    RUNTIME=kubernetes SERVICE='a Kubernetes pod'
+  elif [[ $group =~ /docker[-/]([0-9a-f]{64}) ]]; then
+    use_container "${BASH_REMATCH[1]}"
+  elif [[ $group =~ /([^/]+\.service)$ ]]; then
+    RUNTIME=systemd SERVICE=${BASH_REMATCH[1]}
+    if [[ $SERVICE != docker.service ]]; then return 0; fi
+    while read -r name _ _ _ _ ports; do
+      if [[ " $ports " == *" $1 "* ]]; then use_container "$name" || return 1; fi
+    done < <(list_containers)
+  else
+    return 1
+  fi
+}
+
+# adopted_service <port>: prints `<runtime> <name>`; nothing when the port's service was not adopted.
+adopted_service() { if [[ -f $ADOPTED_SERVICES ]]; then sed -n "s/^$1 //p" "$ADOPTED_SERVICES"; fi; }
+
+# find_service <port> <the module's own unit>: the service that listens there, else the adopted one, else that unit.
+find_service() {
+  if find_listener "$1"; then return 0; fi
+  read -r RUNTIME SERVICE < <(adopted_service "$1") || RUNTIME=systemd SERVICE=$2
+  if [[ $RUNTIME == docker ]]; then CONTAINER=$SERVICE; fi
+}
+
+# Refuses Docker, which runs all containers; SSH and systemd, which we need to reach the host; and what can't be started again.
+require_stoppable() {
+  if [[ $RUNTIME == kubernetes ]]; then refuse "Kubernetes manages this service." "Use kubectl instead."; fi
+  if [[ $RUNTIME == systemd && $SERVICE =~ ^(docker|containerd|sshd?|systemd-[^.@]+)([.@]|$) ]]; then
+    refuse "The whole host depends on $SERVICE, so KeyBuzz never stops it." "If it has to be, do it on the host."
+  fi
+  if [[ $RUNTIME == docker && $(inspect_container "$SERVICE" '{{.HostConfig.AutoRemove}}') == true ]]; then
+    refuse "Stopping the container $SERVICE would delete it." "Recreate it without --rm, then try again."
+  fi
+}
+
+# require_service <port>: finds the running service of a port in order to stop it, or refuses.
+require_service() {
+  local program=''
+  if ! find_listener "$1"; then
+    read -r program _ < <(listener_of "$1") || true
+    refuse "No systemd unit or Docker container is running on port $1 (found: ${program:-nothing})." "Run the service as one first."
+  fi
+  require_stoppable
+  # Once it is stopped, only this record leads back to it.
+  if [[ -n $CONTAINER && $(adopted_service "$1") != "$RUNTIME $SERVICE" ]]; then
+    refuse "The container $CONTAINER on port $1 is not adopted." "Adopt the module, then try again."
+  fi
+}
+
+# refuse_containers <port> <program>: refuses when a container would take the port as soon as it runs. On the host's network
+# nothing declares the port, so the program's name has to do.
+refuse_containers() {
+  local containers name state network image program ports unit
+  local fix='Start it and adopt the module, instead of deploying it.'
+  if ! containers=$(list_containers --all) && compgen -G '/var/lib/docker/containers/*' >/dev/null; then
+    refuse "Docker is not responding, and one of its containers may use port $1." "Start Docker, then try again."
+  fi
+  while read -r name state network image program ports; do
+    if [[ " $ports " == *" $1 "* || ($network == host && "$name $image $program" == *"$2"* && $image != *exporter*) ]]; then
+      refuse "The container $name ($state) may need port $1." "$fix"
+    fi
+  done <<<"$containers"
+  # A container with --rm doesn't exist while its unit is stopped.
+  for unit in /etc/systemd/system/*"$2"*.service; do
+    if [[ $unit != *exporter* ]] && grep -qs 'docker run' "$unit"; then refuse "The container of ${unit##*/} may need port $1." "$fix"; fi
+  done
+}
+
+# require_port <port> <unit>: the port is in use by that unit, or free and not meant for another service.
+require_port() {
+  local program pid
+  if ! command -v ss >/dev/null; then refuse "The program ss is missing." "Run apt-get install iproute2, then try again."; fi
+  if [[ -n $(adopted_service "$1") ]]; then
+    refuse "Port $1 belongs to an adopted service ($(adopted_service "$1"))." "Adopt the module, instead of deploying it."
+  fi
+  while read -r program pid; do
+    if [[ $(cgroup_of "$pid") == */"$2" ]]; then continue; fi
+    if find_listener "$1" && [[ -n $CONTAINER ]]; then
+      refuse "Port $1 is in use by the container $CONTAINER." "Adopt the module, instead of deploying it."
+    fi
+    refuse "Port $1 is in use by $program (PID $pid), not by $2." "Adopt the module if that is its service. Otherwise free the port."
+  done < <(listener_of "$1")
+  if ! unit_is "$2" active; then refuse_containers "$1" "${2%%[-.]*}"; fi
+}
+
+# service_run <seconds> [--user <name>] <program> [<argument>...]: runs a client where the service is installed. Secrets go on
+# stdin. Returns 124 after that many seconds, and 126 or 127 when the program is missing.
+service_run() {
+  local seconds=$1 user=''
+  shift
+  if [[ $1 == --user ]]; then
+    user=$2
+    shift 2
+  fi
+  if [[ -z $CONTAINER ]]; then
+    timeout "$seconds" ${user:+runuser -u "$user" --} "$@"
+  else
+    docker_runs && timeout "$seconds" docker exec --interactive ${user:+--user "$user"} "$CONTAINER" "$@"
+  fi
+}
+
+# container_mounts: prints `<path in the container> <path on the host>` of each mount, parents first.
+container_mounts() { inspect_container "$CONTAINER" '{{range .Mounts}}{{println .Destination .Source}}{{end}}' | sed '/^$/d' | sort; }
+
+# service_file <path as the service sees it>: prints its path on the host; fails when it exists only in the container.
+service_file() {
+  local inside outside found=$1
+  if [[ -n $CONTAINER ]]; then
+    found=''
+    while read -r inside outside; do
+      if [[ $1/ == "$inside"/* ]]; then found=$outside${1#"$inside"}; fi
+    done < <(container_mounts)
+  fi
+  [[ -n $found ]] && printf '%s' "$found"
+}
+
+# service_logs <number of lines>: indented, so that none is taken for a line of our protocol.
+service_logs() {
+  if [[ $RUNTIME == docker ]]; then
+    docker_runs && timeout 10 docker logs --tail "$1" "$SERVICE" 2>&1
+  else
+    journalctl --no-pager --quiet --lines "$1" --unit "$SERVICE"
+  fi | sed 's/^/ /'
+}
+
+# fail_service <what it did not do>: ends the script, after the end of the service's log.
+fail_service() {
+  service_logs 20 || true
+  fail "$SERVICE did not $1." "See the log for the cause."
+}
+
+unit_processes() {
+  local group
+  group=$(systemctl show -p ControlGroup --value "$1")
+  if [[ -n $group && -e /sys/fs/cgroup$group/cgroup.procs ]]; then cat "/sys/fs/cgroup$group/cgroup.procs"; fi
+}
+
+# is_down <unit>
+is_down() { [[ $(systemctl show -p ActiveState --value "$1") =~ ^(inactive|failed)$ && -z $(unit_processes "$1") ]]; }
+
+# service_is_down [<port that must be closed>]: it has no process, and none is about to start.
+service_is_down() {
+  if (($# > 0)) && listens "$1"; then return 1; fi
+  if [[ $RUNTIME == docker ]]; then
+    [[ $(inspect_container "$SERVICE" '{{.State.Status}}') =~ ^(created|exited|dead)$ ]]
+  else
+    is_down "$SERVICE"
+  fi
+}
+
+# keep_stopped: keeps systemd from restarting the service. Docker never restarts what it was told to stop or kill.
+keep_stopped() {
+  require_stoppable
+  if [[ $RUNTIME == docker ]]; then return 0; fi
+  mkdir -p "$RUNTIME_UNITS/$SERVICE.d"
+  printf '# Written by keybuzz for a drill.\n[Service]\nRestart=no\n' >"$RUNTIME_UNITS/$SERVICE.d/$STAY_STOPPED"
+  systemctl daemon-reload
+  if [[ $(systemctl show -p Restart --value "$SERVICE") != no ]]; then
+    fail "systemd would restart $SERVICE at once, so there would be no failover. It was not killed." \
+      "See systemctl cat $SERVICE on the host: another drop-in overrides ours."
+  fi
+}
+
+# let_restart <unit>: undoes keep_stopped.
+let_restart() {
+  rm -f -- "$RUNTIME_UNITS/$1.d/$STAY_STOPPED"
+  rmdir -- "$RUNTIME_UNITS/$1.d" 2>/dev/null || true
+  systemctl daemon-reload
+}
+
+# service_kill <port>: kills all its processes, and waits until nothing listens on the port. Call keep_stopped first.
+service_kill() {
+  require_stoppable
+  if [[ -n $CONTAINER ]]; then docker kill "$CONTAINER" >/dev/null; else systemctl kill --signal=KILL --kill-whom=all "$SERVICE"; fi
+  if ! wait_for 5 service_is_down "$1"; then
+    fail "$SERVICE is still running after SIGKILL, or was restarted." "See its log for the cause."
+  fi
+}
+
+# control_service <start|stop|restart>
+control_service() {
+  if [[ $RUNTIME == systemd ]]; then
+    systemctl reset-failed "$SERVICE" 2>/dev/null || true
+    systemctl "$1" "$SERVICE"
+  elif [[ $1 == start ]]; then
+    docker_runs && docker start "$SERVICE" >/dev/null
+  else
+    docker_runs && docker "$1" -t "$CONTAINER_STOP_SECONDS" "$SERVICE" >/dev/null
+  fi || fail_service "$1"
+}
+
+service_start() { control_service start; }
+
+service_stop() {
+  require_stoppable
+  control_service stop
+  if ! wait_for 60 service_is_down; then fail_service stop; fi
+}
+
+service_restart() {
+  require_stoppable
+  control_service restart
+}
+
+start_if_stopped() {
+  if [[ $RUNTIME == docker ]]; then
+    if [[ $(inspect_container "$SERVICE" '{{.State.Running}}') == true ]]; then return 0; fi
+  elif unit_is "$SERVICE" active; then
+    return 0
+  fi
+  change service "$SERVICE" start
+  service_start
+  STARTED=$((STARTED + 1))
+}
+
+# start_again <port> <the module's own unit>...: starts what a drill keeps stopped on this host, and the services of these
+# ports unless they run or are disabled. Sets STARTED to their number.
+start_again() {
+  local file
+  STARTED=0
+  for file in "$RUNTIME_UNITS"/*.d/"$STAY_STOPPED"; do
+    if [[ ! -e $file ]]; then continue; fi
+    file=${file%.d/*}
+    RUNTIME=systemd SERVICE=${file##*/} CONTAINER=''
+    let_restart "$SERVICE"
+    start_if_stopped
+  done
+  while (($# > 0)); do
+    find_service "$1" "$2"
+    if [[ $RUNTIME == docker ]] || unit_is "$SERVICE" enabled; then start_if_stopped; fi
+    shift 2
+  done
+}

@@ -1,0 +1,71 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect } from '@jest/globals';
+import { dumpRedis, hasCanary } from '../canary.ts';
+import type { RealOptions } from '../deployment.ts';
+import { ensureContainerImage } from '../host/image.ts';
+import { fleetSettings } from '../host/settings.ts';
+import { openMovable, type Movable } from '../operator.ts';
+
+/** The end of the options of `docker run`: the one test image, which has every service. */
+export const IMAGE = '-v /srv/repo/containers/usr:/usr:ro fleet';
+
+/** How the running fleet starts most containers. */
+export const DOCKER_RUN = 'docker run -d --restart unless-stopped --network host';
+
+// The host's disk is an overlay, on which Docker can't stack another.
+const INSTALL_DOCKER = `
+mkdir -p /etc/docker
+echo '{ "storage-driver": "vfs" }' >/etc/docker/daemon.json
+apt-get -qq update
+DEBIAN_FRONTEND=noninteractive apt-get -qqy --no-install-recommends install docker.io docker-cli iptables
+docker import /srv/repo/containers/image.tar fleet
+${DOCKER_RUN} --name bystander --stop-signal KILL ${IMAGE} sleep infinity`;
+
+const START_TIMES = `
+systemctl show -p MainPID,ActiveEnterTimestampMonotonic docker.service containerd.service
+docker inspect --format '{{.State.Status}} {{.State.Pid}} {{.State.StartedAt}}' bystander`;
+
+/** Hosts with Docker and a bystander container, and a KeyBuzz that has no credentials of its own. */
+export interface RunningFleet extends Movable {
+  /** Runs bash with `set -e` on a host, and returns its output. Throws when it fails. */
+  sh(host: string, script: string): Promise<string>;
+  /** Docker and the bystanders were never restarted, and no canary is in Slack, the logs or the bot's Redis. */
+  expectNoHarm(): Promise<void>;
+}
+
+/** Boots these hosts and install-01. `imports` are the fleet's credentials files by name, with canaries as passwords. */
+export async function openRunningFleet(
+  hosts: readonly string[],
+  imports: Record<string, string>,
+  options: RealOptions = {},
+): Promise<RunningFleet> {
+  await ensureContainerImage(fleetSettings());
+  const directory = await mkdtemp(join(tmpdir(), 'keybuzz-import-'));
+  for (const [name, text] of Object.entries(imports)) await writeFile(join(directory, name), text);
+  const environment = { ...options.environment, KEYBUZZ_IMPORT: directory };
+  const real = await openMovable([...hosts, 'install-01'], { hasBase: true, ...options, environment });
+  const sh = async (host: string, script: string) => {
+    const { exitCode, stdout, stderr } = await real.fleet.exec(host, `set -e\n${script}`);
+    if (exitCode !== 0) throw new Error(`A script on ${host} ended with ${exitCode}:\n${stdout}${stderr}`);
+    return stdout.trim();
+  };
+  const everywhere = (script: string) => Promise.all(hosts.map((host) => sh(host, script)));
+  await everywhere(INSTALL_DOCKER);
+  const before = await everywhere(START_TIMES);
+  const canaries = Object.values(imports).flatMap((text) => text.match(/canary\w+/g) ?? []);
+  return {
+    ...real,
+    sh,
+    async expectNoHarm() {
+      expect(await everywhere(START_TIMES)).toEqual(before);
+      const places = { slack: real.slack.wire(), logs: real.logs(), redis: dumpRedis(real.redis.port) };
+      expect(Object.entries(places).flatMap(([name, text]) => (hasCanary(text, canaries) ? [name] : []))).toEqual([]);
+    },
+    async close() {
+      await real.close();
+      await rm(directory, { recursive: true });
+    },
+  };
+}
