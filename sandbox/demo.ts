@@ -28,7 +28,7 @@ async function tour(url: string, directory: string, browser: Browser): Promise<n
 async function showPage(stage: Stage, options: Options & { browser: Browser | undefined }, stopped: Promise<never>) {
   const page = await openPage(stage, options.port);
   try {
-    print(`\nOpen ${page.url} in a browser.`);
+    print(`\nOpen ${page.url}${options.isRunning ? '#first-day' : ''} in a browser.`);
     print(`In a terminal, you are Olga: ${writeCommand(stage)} status`);
     print('Ctrl-C stops the demo.');
     const toured = options.browser === undefined ? [] : [tour(page.url, options.screens, options.browser)];
@@ -48,7 +48,7 @@ async function main(options: Options): Promise<number> {
   // Start the browser first: it's the only dependency that may be missing.
   const headless = options.isTour ? await (await import('./web/browser.ts')).openBrowser() : undefined;
   try {
-    const stage = await setStage(print);
+    const stage = await setStage(print, options.isRunning);
     try {
       return await showPage(stage, { ...options, browser: headless?.browser }, stopped);
     } finally {

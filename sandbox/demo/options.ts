@@ -1,7 +1,8 @@
 import { parseArgs } from 'node:util';
 import { fileURLToPath } from 'node:url';
 
-export const USAGE = `npm run demo -- [--port N] [--script tour [--screens DIR]]
+export const USAGE = `npm run demo -- [--port N] [--running | --script tour [--screens DIR]]
+  --running       the first day: services already run in containers, and no host is enrolled
   --port N        port of the page (default: a free one)
   --script tour   run the page's tour and save screenshots; needs Debian's chromium
   --screens DIR   where to save them (default: docs/screens)
@@ -11,6 +12,8 @@ export const USAGE = `npm run demo -- [--port N] [--script tour [--screens DIR]]
 export interface Options {
   /** Run the page's tour automatically. */
   isTour: boolean;
+  /** Start with a running fleet that KeyBuzz doesn't know yet. */
+  isRunning: boolean;
   /** Directory for its screenshots. */
   screens: string;
   /** Undefined: any free port. */
@@ -29,9 +32,13 @@ function readPort(text: string | undefined): number | undefined {
 /** Parses the command line. Throws an Error with the mistake. */
 export function readOptions(args: readonly string[]): Options {
   const text = { type: 'string' } as const;
-  const { values } = parseArgs({ args: [...args], options: { script: text, screens: text, port: text } });
-  const { script, screens } = values;
+  const { values } = parseArgs({
+    args: [...args],
+    options: { script: text, screens: text, port: text, running: { type: 'boolean' } },
+  });
+  const { script, screens, running: isRunning = false } = values;
+  if (isRunning && script !== undefined) throw new Error('Use either --running or --script.');
   if (script !== undefined && script !== 'tour') throw new Error(`Unknown script '${script}'. Use --script tour.`);
   if (screens !== undefined && script === undefined) throw new Error('--screens needs --script tour.');
-  return { isTour: script !== undefined, screens: screens ?? SCREENS, port: readPort(values.port) };
+  return { isTour: script !== undefined, isRunning, screens: screens ?? SCREENS, port: readPort(values.port) };
 }

@@ -52,6 +52,8 @@ export interface Site {
   knownHostsFile: string;
   keyFile: string;
   credentialsDirectory: string;
+  /** For the credentials of a running fleet. */
+  importDirectory: string;
   /** Runs `keybuzz` in a terminal, once it is written. */
   commandFile: string;
   /** Where a process logs to, by its name. */
@@ -78,6 +80,7 @@ export function createSite(logins: readonly string[] = []): Site {
     knownHostsFile: pathOf('known_hosts'),
     keyFile: pathOf('id_ed25519'),
     credentialsDirectory: pathOf('credentials'),
+    importDirectory: pathOf('fleet-credentials'),
     commandFile: pathOf('keybuzz'),
     logFile: (name) => pathOf(`${name}.log`),
     pinHosts: (knownHosts) => writeFileSync(pathOf('known_hosts'), knownHosts),

@@ -54,8 +54,8 @@ export function sharedVariables({ redis, site }: Pick<Stage, 'redis' | 'site'>):
   };
 }
 
-/** Starts hosts, Redis, Slack, bot and worker. `log` gets a line about each slow step. */
-export async function setStage(log: (line: string) => void): Promise<Stage> {
+/** Starts hosts, Redis, Slack, bot and worker. `log` gets a line about each slow step. `isRunning`: see Options. */
+export async function setStage(log: (line: string) => void, isRunning = false): Promise<Stage> {
   const closers: (() => Promise<void> | void)[] = [];
   const close = async () => {
     for (const closer of closers.splice(0).reverse()) await closer();
@@ -69,9 +69,9 @@ export async function setStage(log: (line: string) => void): Promise<Stage> {
     closers.push(slack.close);
     // The bot posts alerts in #ops, too.
     slack.admin.archive('#ops-alerts');
-    const hosts = await openHosts(site);
+    const hosts = await openHosts(site, isRunning);
     closers.push(hosts.close);
-    site.pinHosts(hosts.knownHosts);
+    site.pinHosts(isRunning ? '' : hosts.knownHosts);
     const hetzner = await openProject(site, hosts);
     closers.push(hetzner.close);
 
@@ -98,6 +98,7 @@ export async function setStage(log: (line: string) => void): Promise<Stage> {
         KEYBUZZ_UNREACHABLE_MS: UNREACHABLE_MS,
         KEYBUZZ_MONITOR_MS: MONITOR_MS,
         KEYBUZZ_CREDENTIALS: site.credentialsDirectory,
+        KEYBUZZ_IMPORT: site.importDirectory,
         HCLOUD_TOKEN: hetzner.token,
         HCLOUD_ENDPOINT: hetzner.endpoint,
       },

@@ -3,6 +3,7 @@ import { BASE_DEPLOYED } from '../../sandbox/fleet/base.ts';
 import { startHetznerSandbox, type HetznerSandbox } from '../../sandbox/hetzner/index.ts';
 import { loadInventory } from '../../src/inventory/index.ts';
 import type { RunState } from '../../src/jobs/index.ts';
+import { openCredentials } from '../../src/jobs/steps/credentials.ts';
 import { createBase } from '../../src/modules/base/index.ts';
 import { createInventory } from '../../src/modules/inventory/index.ts';
 import { postgresql } from '../../src/modules/postgresql/index.ts';
@@ -22,6 +23,7 @@ describe('an emergency failover, from the slash command to the new leader', () =
 
   beforeAll(async () => {
     platform = await openPlatform(MODULES);
+    await openCredentials(platform.site.credentialsDirectory).save('postgresql', postgresql.credentials, 'generated');
   });
 
   afterAll(async () => {

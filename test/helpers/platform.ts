@@ -1,6 +1,6 @@
 import { expect } from '@jest/globals';
 import { pino } from 'pino';
-import { createSite } from '../../sandbox/demo/site.ts';
+import { createSite, type Site } from '../../sandbox/demo/site.ts';
 import { startFleet, type Fleet } from '../../sandbox/fleet/index.ts';
 import type { HetznerSandbox } from '../../sandbox/hetzner/index.ts';
 import { startSlackSandbox, type Message, type SlackSandbox } from '../../sandbox/slack/index.ts';
@@ -74,6 +74,7 @@ export interface Setup extends SlackRuns {
 export interface Platform {
   fleet: Fleet;
   inventoryFile: string;
+  site: Site;
   /** With `hetzner`, the worker gets the project's token. */
   openSetup(hetzner?: HetznerSandbox): Promise<Setup>;
   close: Closer;
@@ -116,7 +117,7 @@ export async function openPlatform(modules: readonly Module[], morePolicy = ''):
         ...{ endpoint, prefix, inventory, modules, assemble: assembleScript, ...PARTS },
         ssh: { keyFile: site.keyFile, agentSocket: undefined, port: fleet.port },
         ...{ knownHostsFile: site.knownHostsFile, credentialsDirectory: site.credentialsDirectory },
-        ...{ leaseMs: 1000, unreachableMs: 5000 },
+        ...{ importDirectory: site.importDirectory, leaseMs: 1000, unreachableMs: 5000 },
         ...(hetzner === undefined ? {} : { hcloud: hcloudOf(hetzner) }),
       });
     let worker = await open();
@@ -181,6 +182,7 @@ export async function openPlatform(modules: readonly Module[], morePolicy = ''):
   return {
     fleet,
     inventoryFile: site.inventoryFile,
+    site,
     openSetup,
     async close() {
       await fleet.close();

@@ -1,7 +1,7 @@
 import { useState } from 'react';
 import { Sentence } from './blocks.tsx';
 
-const STEPS = [
+const FROM_NOTHING = [
   ['Check a service', 'Type `/keybuzz status redis` in #ops. Redis is not deployed yet.'],
   ['Plan a deploy', 'Type `/keybuzz deploy redis`. The plan is in its thread, followed by a request for approval.'],
   ['Approve it yourself', "Click Approve. You can't, because it's your own run."],
@@ -16,7 +16,21 @@ const STEPS = [
   ],
 ] as const;
 
-const SEEN_KEY = 'keybuzz-tour';
+const FIRST_DAY = [
+  ['Trust the hosts', 'Type `/keybuzz enroll all`. Under Act as, select Anne Approver, then click Approve.'],
+  ['See what runs', 'Type `/keybuzz services`, then `/keybuzz services redis-01` and `/keybuzz logs redis-01 redis`.'],
+  [
+    'Adopt Redis',
+    'Type `/keybuzz adopt redis`. The plan in its thread shows what is wrong. Approve it as someone else.',
+  ],
+  ['Repair its HAProxy', '`/keybuzz failover redis` is refused. Type `/keybuzz deploy redis` and approve it.'],
+  ['Fail over', 'Type `/keybuzz failover redis` again. The result says for how long writes stopped.'],
+  ['Get an alert', 'Under Simulate failures, stop Qdrant on vector-db-01. Restart it from the alert.'],
+] as const;
+
+const STEPS = location.hash === '#first-day' ? FIRST_DAY : FROM_NOTHING;
+
+const SEEN_KEY = `keybuzz-tour${location.hash}`;
 
 function isSeen(): boolean {
   return localStorage.getItem(SEEN_KEY) !== null;

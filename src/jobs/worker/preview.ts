@@ -107,8 +107,12 @@ async function installedBy({ store }: WorkerContext, { plan }: RunState): Promis
 }
 
 async function saveCredentials(context: WorkerContext, modules: readonly string[]): Promise<Problem[]> {
+  const adopted = modules.length === 0 ? [] : await readAdopted(context.store);
   try {
-    for (const name of modules) await context.credentials.save(name, moduleOf(context, name).credentials, 'generated');
+    for (const name of modules) {
+      const specs = moduleOf(context, name).credentials.filter(({ of = name }) => !adopted.includes(of));
+      await context.credentials.save(name, specs, 'generated');
+    }
     return [];
   } catch (error) {
     return [problemOf('', BOT_ITSELF, error)];

@@ -28,6 +28,8 @@ const VERBS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   package: { '': 'Install' },
   artifact: { '': 'Install' },
   file: { removed: 'Remove', '': 'Write' },
+  credential: { '': 'Import' },
+  module: { adopted: 'Adopt', released: 'Release' },
   manifest: { '': 'Apply' },
   directory: { '': 'Create' },
   link: { '': 'Link' },

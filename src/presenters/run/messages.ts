@@ -7,6 +7,7 @@ import { findModule } from '../../modules/index.ts';
 import { needsDeploy } from '../../modules/contract/checks.ts';
 import { isAlways, isChange } from '../../modules/contract/plan.ts';
 import type { Action } from '../message/actions.ts';
+import { adoptionResult } from './adoption.ts';
 import { changeCount } from './changes.ts';
 import { measuredResult } from './failover-result.ts';
 import { paragraph, type Message, type Part } from '../message/message.ts';
@@ -171,6 +172,7 @@ function endedMessage(state: RunState): Message {
     case 'abandoned':
       return { mark: 'stopped', title: [bold(`Abandoned ${words.noun}`)], lines: rest };
     default: {
+      if (state.plan.verb === 'adopt') return adoptionResult(state);
       if (!previewOnly) return doneTitle(state);
       const changes = preview?.changes ?? [];
       const title = changes.length === 0 ? `${subjectOf(state)} is up to date` : `Planned ${words.noun}`;

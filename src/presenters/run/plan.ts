@@ -4,6 +4,7 @@ import { plannedSteps } from '../../jobs/run/results.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import { riskAtLeast, targetsOfStep } from '../../modules/contract/plan.ts';
 import type { Action } from '../message/actions.ts';
+import { adoptionFindings } from './adoption.ts';
 import { changeCount, groupChanges } from './changes.ts';
 import { paragraph, type Fact, type Message, type Part } from '../message/message.ts';
 import { bold, join, person, say, time, type Text } from '../message/rich-text.ts';
@@ -52,6 +53,7 @@ export function planMessage(state: RunState, withDiff = false): Message {
     notification: [`Plan for ${state.plan.title}: ${changeCount(changes)}`],
     parts: [
       ...paragraph(...problemLines(state)),
+      ...adoptionFindings(state),
       ...changeParts(state),
       ...(diff === '' || (isDiffLong(state) && !withDiff)
         ? []

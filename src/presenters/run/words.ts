@@ -21,6 +21,8 @@ const WORDS: Readonly<Record<string, (what: string) => RunWords>> = {
       `Kill the primary of ${what}`,
     ),
   validate: (what) => words(`validation of ${what}`, `Validating ${what}`, `Validated ${what}`, `Validate ${what}`),
+  adopt: (what) => words(`adoption of ${what}`, `Adopting ${what}`, `Adopted ${what}`, `Adopt ${what}`),
+  undo: (what) => words(`release of ${what}`, `Releasing ${what}`, `Released ${what}`, `Release ${what}`),
   migrate: (what) => words(`migration of ${what}`, `Migrating ${what}`, `Migrated ${what}`, `Migrate ${what}`),
   remove: (what) => words(`removal of ${what}`, `Removing ${what}`, `Removed ${what}`, `Remove ${what}`),
   reboot: (what) => words(`reboot of ${what}`, `Rebooting ${what}`, `Rebooted ${what}`, `Reboot ${what}`),
@@ -43,7 +45,8 @@ export function subjectOf({ plan }: Pick<RunState, 'plan'>): string {
 /** The words for a run of any verb. */
 export function wordsOf(state: Pick<RunState, 'plan'>): RunWords {
   const subject = subjectOf(state);
-  const [verb = ''] = state.plan.verb.split(' ');
+  const isUndo = state.plan.steps.some((step) => step.kind === 'adopt' && step.isUndo);
+  const [verb = ''] = isUndo ? ['undo'] : state.plan.verb.split(' ');
   return WORDS[verb]?.(subject) ?? words(`${verb} of ${subject}`, `Running ${verb}`, `Finished ${verb}`, `Run ${verb}`);
 }
 

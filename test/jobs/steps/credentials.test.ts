@@ -22,6 +22,26 @@ describe('credentials', () => {
     await rm(parent, { recursive: true });
   });
 
+  it('writes nothing for a plan, and saves the values that it was made with', async () => {
+    const credentials = openCredentials(directory);
+    const planned = await credentials.load('redis', SPECS, 'generated');
+    expect(await readdir(parent)).toEqual([]);
+    const saved = await credentials.save('redis', SPECS, 'generated');
+    expect(saved.get('REDIS_PASSWORD')?.reveal()).toBe(planned.get('REDIS_PASSWORD')?.reveal());
+  });
+
+  it('imports only the named variable from a shell script, and says when it is missing', async () => {
+    const specs = [{ name: 'OURS', importedFrom: 'fleet.env:THEIRS', files: [] }, ...SPECS];
+    const credentials = openCredentials(directory, parent);
+    await expect(credentials.listImports('redis', specs)).rejects.toThrow('fleet.env is missing or has no THEIRS');
+    const script = ['#!/bin/bash', 'set -a', 'THEIRS=old', 'THEIRS="a/b+c="', 'export THEIRS="${THEIRS}"', 'OTHER=1'];
+    await writeFile(join(parent, 'fleet.env'), script.join('\n'));
+    expect(await credentials.listImports('redis', specs)).toEqual([{ name: 'OURS', from: join(parent, 'fleet.env') }]);
+    await credentials.save('redis', specs, 'imported');
+    expect(await readFile(join(directory, 'redis.env'), 'utf8')).toBe('OURS=a/b+c=\n');
+    expect(await credentials.listImports('redis', specs)).toEqual([]);
+  });
+
   it('creates missing ones once, readable only by the worker', async () => {
     const first = await openCredentials(directory).save('redis', SPECS, 'generated');
     const second = await openCredentials(directory).save('redis', SPECS, 'generated');

@@ -1,48 +1,46 @@
 import { describe, expect, it } from '@jest/globals';
 import { runShell } from '../shell.ts';
 
-const needs = ['lib.sh', 'preflight.sh', 'units.sh'];
+/** Runs shell on a host without Docker, where a process of this control group listens on every port. */
+function withListener(group: string, body: string) {
+  const host = `
+    ss() { echo 'LISTEN 0 4096 0.0.0.0:6379 0.0.0.0:* users:(("program",pid=4711,fd=4))'; }
+    cgroup_of() { echo ${group}; }
+    docker_runs() { false; }
+    systemctl() { echo "systemctl $*"; }
+    RUNTIME_UNITS=/dev/null`;
+  return runShell(`${host}\n${body}`, { needs: ['lib.sh', 'system.sh', 'preflight.sh', 'services.sh'] });
+}
 
-/** Fakes `ss` and the cgroup of the process it names: docker-proxy runs in Docker's own cgroup. */
-const fakes = (program: string, unit: string): string => `
-ss() { echo 'LISTEN 0 4096 0.0.0.0:6379 0.0.0.0:* users:(("${program}",pid=4711,fd=4))'; }
-sed() { command sed "$1" "$2" <<<'0::/system.slice/${unit}'; }
-systemctl() { echo "systemctl $*"; }
-RUNTIME_UNITS=/dev/null`;
-
-describe('the unit that a drill or a failover stops', () => {
+describe('the service that a drill or a failover stops', () => {
   it('is the one whose process listens on the port', async () => {
-    const { facts } = await runShell(
-      `${fakes('redis-server', 'redis-server.service')}
-       unit_of_port 6379; fact unit "$UNIT"`,
-      { needs },
+    const { output } = await withListener(
+      '/system.slice/cache.service',
+      'require_service 6379; echo $RUNTIME $SERVICE',
     );
-    expect(facts).toEqual({ unit: 'redis-server.service' });
+    expect(output).toBe('systemd cache.service\n');
   });
 
-  it.each([
-    ['docker-proxy', 'docker.service'],
-    ['containerd', 'containerd.service'],
-    ['sshd', 'ssh.service'],
-    ['sshd', 'sshd.service'],
-    ['systemd-resolve', 'systemd-resolved.service'],
-  ])('is never the one of %s, %s', async (program, unit) => {
-    const { exitCode, facts } = await runShell(`${fakes(program, unit)}\nunit_of_port 6379; fact unit "$UNIT"`, {
-      needs,
-    });
-    expect([exitCode, facts]).toEqual([
+  it.each(['docker', 'containerd', 'ssh', 'sshd', 'systemd-resolved'])('is never %s', async (name) => {
+    const { exitCode, facts } = await withListener(`/system.slice/${name}.service`, 'require_service 6379');
+    expect([exitCode, facts.reason]).toEqual([
       69,
-      {
-        reason: `The whole host depends on ${unit}, so KeyBuzz never stops it.`,
-        fix: 'If it publishes the port of a container, test the failover by hand: docker stop <container>.',
-      },
+      `The whole host depends on ${name}.service, so KeyBuzz never stops it.`,
     ]);
   });
 
-  it.each(['keep_stopped', 'kill_unit'])('is not touched by %s when the whole host depends on it', async (stop) => {
-    for (const unit of ['docker', 'docker.service', 'docker.socket', 'ssh@1.service']) {
-      const { exitCode, output } = await runShell(`${fakes('docker-proxy', unit)}\n${stop} ${unit} 6379`, { needs });
-      expect([exitCode, output]).toEqual([69, expect.not.stringContaining('systemctl')]);
-    }
+  it('is never a pod, even one that Docker runs', async () => {
+    const { facts } = await withListener(`/kubepods.slice/docker-${'a'.repeat(64)}.scope`, 'require_service 6379');
+    expect(facts.reason).toBe('Kubernetes manages this service.');
   });
+
+  it.each(['keep_stopped', 'service_kill 6379', 'service_stop', 'service_restart'])(
+    'is not touched by %s when the whole host depends on it',
+    async (stop) => {
+      for (const unit of ['docker', 'docker.socket', 'ssh@1.service']) {
+        const { exitCode, output } = await withListener('/', `RUNTIME=systemd SERVICE=${unit}; ${stop}`);
+        expect([exitCode, output]).toEqual([69, expect.not.stringContaining('systemctl')]);
+      }
+    },
+  );
 });

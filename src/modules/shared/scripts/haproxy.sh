@@ -60,7 +60,7 @@ haproxy_preflight() {
   require_host "$address"
   require_unit "$HAPROXY_UNIT"
   require_space /etc/haproxy 512
-  for port in "$HAPROXY_STATS_PORT" "$@"; do require_port "$port" "$HAPROXY_UNIT"; done
+  for port in "$@" "$HAPROXY_STATS_PORT"; do require_port "$port" "$HAPROXY_UNIT"; done
   if [[ -f $HAPROXY_FRAGMENTS/$fragment ]]; then return 0; fi
   for port; do
     if [[ -n $(listener_of "$port") ]]; then

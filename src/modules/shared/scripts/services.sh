@@ -111,7 +111,7 @@ require_service() {
 # nothing declares the port, so the program's name has to do.
 refuse_containers() {
   local containers name state network image program ports unit
-  local fix='Start it and adopt the module, instead of deploying it.'
+  local fix='Start it and adopt the module. If it is no longer needed, remove it.'
   if ! containers=$(list_containers --all) && compgen -G '/var/lib/docker/containers/*' >/dev/null; then
     refuse "Docker is not responding, and one of its containers may use port $1." "Start Docker, then try again."
   fi
@@ -140,7 +140,7 @@ require_port() {
     fi
     refuse "Port $1 is in use by $program (PID $pid), not by $2." "Adopt the module if that is its service. Otherwise free the port."
   done < <(listener_of "$1")
-  if ! unit_is "$2" active; then refuse_containers "$1" "${2%%[-.]*}"; fi
+  if ! listens "$1"; then refuse_containers "$1" "${2%%[-.]*}"; fi
 }
 
 # service_run <seconds> [--user <name>] <program> [<argument>...]: runs a client where the service is installed. Secrets go on
