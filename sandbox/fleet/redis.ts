@@ -105,7 +105,11 @@ function statusServer(call: Call): ScriptResult {
     ['redis.evicted_keys', 0],
     ['redis.min-replicas-to-write', 1],
     ['redis.min-replicas-max-lag', 5],
+    ['redis.password', 'yes'],
+    ['redis.has-file', 'yes'],
     ['sentinel', 'answers'],
+    ['sentinel.password', 'yes'],
+    ['sentinel.saved', 'yes'],
     ['sentinel.ip', members[0]?.address ?? ''],
     ['sentinel.flags', 'master'],
     ['sentinel.peers', peers.join(' ')],
@@ -129,6 +133,7 @@ function statusProxy(call: Call): ScriptResult {
     return facts([
       ['proxy', 'silent'],
       ['proxy.up', ''],
+      ['proxy.entry', 'follows'],
     ]);
   }
   return facts([
@@ -137,6 +142,7 @@ function statusProxy(call: Call): ScriptResult {
     ['proxy.role', 'master'],
     ['proxy.up', master.name],
     ['proxy.ours', 'yes'],
+    ['proxy.entry', 'follows'],
     ['updater.timer', 'active'],
     ['updater.state', 'ok'],
     ['updater.master', master.address],
@@ -167,6 +173,7 @@ function testProxy(call: Call): ScriptResult {
 export const REDIS_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>> = {
   [SERVER]: deployServer,
   [PROXY]: deployProxy,
+  'redis/repair-proxy.sh': () => facts([]),
   'redis/status-server.sh': statusServer,
   'redis/status-proxy.sh': statusProxy,
   'redis/test-proxy.sh': testProxy,

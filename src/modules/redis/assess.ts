@@ -9,9 +9,8 @@ import {
   type Findings,
   type HostStatus,
   type Assessment,
-  type Problem,
-  countOf,
 } from '../shared/assess.ts';
+import { assessEntry, assessProxies, assessUpdater } from './assess-proxies.ts';
 import {
   CHECKS,
   LAG_BYTES_MAX,
@@ -20,14 +19,14 @@ import {
   MEMORY_SHARE_WARN,
   MIN_REPLICAS_MAX_LAG_MAX,
   SETTLED_SECONDS_MIN,
-  UPDATE_STALE_SECONDS,
-  UPDATE_UNKNOWN_SECONDS_MAX,
 } from './checks.ts';
 import {
   assessEach,
   clusterOf,
   matchPeers,
+  nameAt,
   peersOf,
+  primaryName,
   reportMissingPrimary,
   unknownRoles,
   type Cluster,
@@ -37,13 +36,6 @@ import { SERVER_COUNT } from './members.ts';
 const REPLICA_COUNT = SERVER_COUNT - 1;
 
 type Assess = (cluster: Cluster) => Assessment;
-
-const primaryName = (cluster: Cluster): string => cluster.primary?.host.name ?? 'none';
-
-/** The name of the server with this address; the address itself when it is not in the inventory. */
-function nameAt({ servers }: Cluster, address: string): string {
-  return servers.find(({ host }) => host.privateIp === address)?.host.name ?? address;
-}
 
 /** Facts with the value they must have, and what any other value means, as the end of "Redis on redis-02 ...". */
 type Expected = Readonly<Record<string, readonly [wanted: string, problem: (value: string) => string]>>;
@@ -210,6 +202,8 @@ function assessMinReplicas(cluster: Cluster): Assessment {
     expectBetween(status, 'redis.min-replicas-to-write', { least: 1, most: REPLICA_COUNT }, found);
     expectBetween(status, 'redis.min-replicas-max-lag', { least: 1, most: MIN_REPLICAS_MAX_LAG_MAX }, found);
   });
+  // Redis only counts good replicas when it needs some.
+  if (cluster.primary?.facts['redis.min-replicas-to-write'] === '0') return { ...findings, value: 'off', passText: '' };
   const good = cluster.primary && numberOf(cluster.primary, 'redis.min_slaves_good_slaves');
   // Redis counts any replica as good, also one that can't take over.
   const maxLag =
@@ -230,21 +224,19 @@ function assessMinReplicas(cluster: Cluster): Assessment {
 function assessPersistence(cluster: Cluster): Assessment {
   const expected: Expected = {
     'redis.loading': ['0', () => 'is still loading its data'],
-    'redis.aof_enabled': ['1', () => 'has no append-only file'],
     'redis.aof_last_write_status': ['ok', () => 'could not write to its append-only file'],
     'redis.rdb_last_bgsave_status': ['ok', () => 'could not write its last snapshot'],
   };
   const findings = assessEach(cluster.servers, 'redis', (status, found) => {
     expectFacts(status, expected, found);
   });
-  const passText = 'All nodes write their append-only file and snapshots';
+  const passText = 'The last writes to disk succeeded on all nodes';
   return { ...findings, value: `${findings.clean}/${SERVER_COUNT}`, passText };
 }
 
 function assessMemory(cluster: Cluster): Assessment {
   let highest = 0;
   const findings = assessEach(cluster.servers, 'redis', (status, found) => {
-    expectFacts(status, { 'redis.maxmemory_policy': ['noeviction', (policy) => `may evict keys (${policy})`] }, found);
     const used = numberOf(status, 'redis.used_memory');
     const maxMemory = numberOf(status, 'redis.maxmemory');
     const limit = maxMemory === 0 ? numberOf(status, 'redis.total_system_memory') : maxMemory;
@@ -258,39 +250,56 @@ function assessMemory(cluster: Cluster): Assessment {
     else if (used / limit >= MEMORY_SHARE_WARN) found.warnings.push(text);
   });
   const value = `${Math.round(highest * 100)}%`;
-  return { ...findings, value, passText: `At most ${value} of the memory is used, and no keys are evicted` };
+  return { ...findings, value, passText: `At most ${value} of the memory is used` };
 }
 
-/** Why Redis does not respond through a HAProxy that runs. HAProxy rejects connections unless it sees one primary. */
-function problemBehind({ host: { name }, facts }: HostStatus): Problem | undefined {
-  if (facts.proxy === 'wrong-password') return { kind: 'unknowns', text: `Wrong password for Redis behind ${name}` };
-  if (facts.proxy !== 'silent' || facts['proxy.up'] === undefined) return undefined;
-  return { kind: 'faults', text: `HAProxy on ${name} has no single primary to route to` };
-}
-
-function assessProxies(cluster: Cluster): Assessment {
-  const { proxies, servers, primary } = cluster;
-  const primaryId = primary?.facts['redis.run_id'];
-  const assess = ({ host, facts }: HostStatus, found: Findings) => {
-    const runId = facts['proxy.run_id'];
-    if (primaryId === undefined || runId === primaryId) return;
-    const target = servers.find((status) => status.facts['redis.run_id'] === runId)?.host.name ?? 'another node';
-    if (runId === undefined) found.unknowns.push(`HAProxy on ${host.name} did not report where it routes to`);
-    else found.faults.push(`HAProxy on ${host.name} routes to ${target}, not to the primary`);
+/** Expects settings of Redis, of Sentinel or of both on every node. */
+function assessSettings(
+  { servers }: Cluster,
+  settings: { redis: Expected; sentinel?: Expected },
+  passText: string,
+): Assessment {
+  const parts = (['redis', 'sentinel'] as const).flatMap((program) => {
+    const expected = settings[program];
+    if (expected === undefined) return [];
+    return assessEach(servers, program, (status, found) => {
+      expectFacts(status, expected, found);
+    });
+  });
+  return {
+    faults: parts.flatMap(({ faults }) => faults),
+    unknowns: [...new Set(parts.flatMap(({ unknowns }) => unknowns))],
+    warnings: [],
+    stopped: parts.flatMap(({ stopped = [] }) => stopped),
+    value: `${parts.reduce((sum, { clean }) => sum + clean, 0)}/${parts.length * SERVER_COUNT}`,
+    passText,
   };
-  const findings = assessEach(
-    proxies.filter((status) => problemBehind(status) === undefined),
-    'proxy',
-    assess,
-    servers,
-  );
-  for (const { kind, text } of proxies.flatMap((status) => problemBehind(status) ?? [])) findings[kind].push(text);
-  findings.unknowns.push(...unknownRoles(cluster));
-  if (primary === undefined) reportMissingPrimary(cluster, findings);
-  else if (primaryId === undefined) findings.unknowns.push(`${primaryName(cluster)} did not report its run_id`);
-  const routing = cluster.primaries.length === 0 ? 0 : findings.clean;
-  const names = proxies.map((status) => status.host.name).join(' and ');
-  return { ...findings, value: `${routing}/${proxies.length}`, passText: `${names} route to ${primaryName(cluster)}` };
+}
+
+function assessEviction(cluster: Cluster): Assessment {
+  const redis: Expected = { 'redis.maxmemory_policy': ['noeviction', (policy) => `has the eviction policy ${policy}`] };
+  return assessSettings(cluster, { redis }, 'The policy is noeviction on all nodes');
+}
+
+function assessPassword(cluster: Cluster): Assessment {
+  const wanted = ['yes', () => 'has no password'] as const;
+  const settings = { redis: { 'redis.password': wanted }, sentinel: { 'sentinel.password': wanted } };
+  const assessment = assessSettings(cluster, settings, 'Every Redis and Sentinel requires a password');
+  for (const { host } of cluster.servers.filter(({ facts }) => facts['sentinel.password'] === 'protected')) {
+    assessment.faults.push(
+      `Sentinel on ${host.name} has no password, so its protected mode rejects the other Sentinels`,
+    );
+  }
+  return assessment;
+}
+
+function assessKeepsState(cluster: Cluster): Assessment {
+  const redis: Expected = {
+    'redis.has-file': ['yes', () => 'has no configuration file, so a restart resets its role'],
+    'redis.aof_enabled': ['1', () => 'has no append-only file'],
+  };
+  const sentinel: Expected = { 'sentinel.saved': ['yes', () => 'could not save its state'] };
+  return assessSettings(cluster, { redis, sentinel }, 'Every Redis and Sentinel saves its state');
 }
 
 const ASSESSMENTS: Record<string, Assess> = {
@@ -305,7 +314,11 @@ const ASSESSMENTS: Record<string, Assess> = {
   'min-replicas': assessMinReplicas,
   persistence: assessPersistence,
   memory: assessMemory,
+  eviction: assessEviction,
+  password: assessPassword,
+  'keeps-state': assessKeepsState,
   'haproxy-points-to-primary': assessProxies,
+  'entry-follows': assessEntry,
   'update-primary': assessUpdater,
 };
 
@@ -335,41 +348,4 @@ function assessSettled(cluster: Cluster): Assessment {
   });
   const value = findings.clean === SERVER_COUNT ? `${youngest}s` : `${findings.clean}/${SERVER_COUNT}`;
   return { ...findings, value, passText: `No failover in the last ${youngest} s` };
-}
-
-function assessResult(status: HostStatus, cluster: Cluster, found: Findings): void {
-  const updater = `redis-update-master on ${status.host.name}`;
-  const age = numberOf(status, 'updater.age');
-  const { 'updater.master': address, 'updater.reason': reason = 'unknown reason' } = status.facts;
-  if (age === undefined) found.faults.push(`${updater} has no result yet`);
-  else if (age > UPDATE_STALE_SECONDS) found.faults.push(`${updater} has had no result for ${age} s`);
-  else if (status.facts['updater.state'] !== 'ok') {
-    const since = numberOf(status, 'updater.since') ?? 0;
-    const text = `${updater} has not found the primary for ${since} s: ${reason}`;
-    (since > UPDATE_UNKNOWN_SECONDS_MAX ? found.faults : found.warnings).push(text);
-  } else if (cluster.primary !== undefined && address !== cluster.primary.host.privateIp) {
-    const reported = address === undefined ? 'no node' : nameAt(cluster, address);
-    found.faults.push(`${updater} reports ${reported} as the primary, not ${primaryName(cluster)}`);
-  }
-}
-
-/** Whether both HAProxy know the primary. Only a warning for a HAProxy that we did not deploy, which has no timer. */
-function assessUpdater(cluster: Cluster): Assessment {
-  const unknowns = errorsOf([...cluster.proxies, ...cluster.servers]);
-  const findings: Findings & { clean: number } = { faults: [], unknowns, warnings: [], clean: 0 };
-  for (const status of cluster.proxies.filter(({ error }) => error === '')) {
-    const countBefore = countOf(findings);
-    const { name } = status.host;
-    const timer = status.facts['updater.timer'];
-    if (timer === undefined) findings.unknowns.push(`${name} did not report the state of redis-update-master`);
-    else if (timer === 'active') assessResult(status, cluster, findings);
-    else if (timer === 'absent' && status.facts['proxy.ours'] === 'no') {
-      findings.warnings.push(`${name} has no redis-update-master, as KeyBuzz did not install its HAProxy`);
-    } else findings.faults.push(`The timer of redis-update-master on ${name} is ${timer}`);
-    if (countOf(findings) === countBefore) findings.clean += 1;
-  }
-  findings.unknowns.push(...unknownRoles(cluster));
-  if (cluster.primary === undefined) reportMissingPrimary(cluster, findings);
-  const value = `${findings.clean}/${cluster.proxies.length}`;
-  return { ...findings, value, passText: `redis-update-master reports ${primaryName(cluster)} on each HAProxy` };
 }

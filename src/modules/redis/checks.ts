@@ -99,23 +99,49 @@ export const CHECKS: readonly CheckSpec[] = [
     failure: 'Redis writes are not protected by a replica',
     criterion: `a replica keeps up, min-replicas-to-write >= 1, min-replicas-max-lag <= ${MIN_REPLICAS_MAX_LAG_MAX}`,
     source: `${REPLICATION_DOC}: allow writes only with N attached replicas; ${MEASURED}`,
+    isSetting: true,
   },
   {
     id: 'persistence',
     title: 'Persistence works',
     failure: 'Redis persistence is not working',
-    criterion: 'on all nodes: append-only file on, its last write and the last snapshot successful, no data loading',
+    criterion: 'on all nodes: the last write to the append-only file and the last snapshot successful, no data loading',
     source: 'redis.io, Redis persistence: INFO persistence',
   },
   {
     id: 'memory',
-    title: 'Enough memory, no eviction',
-    failure: 'Redis is low on memory or may evict keys',
+    title: 'Enough memory',
+    failure: 'Redis is low on memory',
     criterion:
       `less than ${MEMORY_SHARE_WARN * 100}% of maxmemory is used, or of the host's memory without that limit ` +
-      `(fails at ${MEMORY_SHARE_MAX * 100}%), and the policy is noeviction`,
-    source: `redis.io, Key eviction: maxmemory and its policy; the limit is ${OWN_LIMIT}`,
+      `(fails at ${MEMORY_SHARE_MAX * 100}%)`,
+    source: `redis.io, Key eviction: maxmemory; the limit is ${OWN_LIMIT}`,
     isCause: true,
+  },
+  {
+    id: 'eviction',
+    title: 'Keys are never evicted',
+    failure: 'Redis has a policy that evicts keys',
+    criterion: 'maxmemory-policy is noeviction on all nodes',
+    source: 'redis.io, Key eviction: eviction policies',
+    isSetting: true,
+  },
+  {
+    id: 'password',
+    title: 'Redis and Sentinel require a password',
+    failure: 'Redis or Sentinel does not require a password',
+    criterion: 'every Redis and Sentinel rejects a PING without a password',
+    source: `redis.io, Redis security; ${SENTINEL_DOC}: authentication`,
+    isSetting: true,
+  },
+  {
+    id: 'keeps-state',
+    title: 'Roles and data survive a restart',
+    failure: 'Redis or Sentinel loses its state on a restart',
+    criterion:
+      "every Redis has a configuration file and an append-only file, and every Sentinel's file has the last failover",
+    source: `${SENTINEL_DOC}: Sentinel persistent state; ${MEASURED}`,
+    isSetting: true,
   },
   {
     id: 'haproxy-points-to-primary',
@@ -126,10 +152,18 @@ export const CHECKS: readonly CheckSpec[] = [
     isVital: true,
   },
   {
+    id: 'entry-follows',
+    title: 'HAProxy would follow a failover',
+    failure: 'HAProxy would not follow a Redis failover',
+    criterion:
+      'the configuration that each HAProxy runs has all nodes behind port 6379, and checks them for `role:master`',
+    source: `HAProxy configuration manual: option tcp-check; ${MEASURED}`,
+  },
+  {
     id: 'update-primary',
     title: 'HAProxy tracks the primary',
     failure: 'HAProxy does not track the primary',
-    criterion: `redis-update-master on each HAProxy found the primary at most ${UPDATE_STALE_SECONDS} s ago`,
+    criterion: `redis-update-master on each HAProxy found the primary at most ${UPDATE_STALE_SECONDS} s ago; an adopted one may rely on its health check`,
     source: `the platform's redis-update-master; ${MEASURED}`,
   },
 ];

@@ -79,3 +79,11 @@ export function matchPeers(nodes: readonly HostStatus[], peers: readonly Peer[],
     ({ host }, { address, fields }) => isNameOf(host, address) && fields.get('port') === PORTS[program],
   );
 }
+
+/** The primary's host name, or `none`. */
+export const primaryName = (cluster: Cluster): string => cluster.primary?.host.name ?? 'none';
+
+/** The name of the server with this address; the address itself when it is not in the inventory. */
+export function nameAt({ servers }: Cluster, address: string): string {
+  return servers.find(({ host }) => host.privateIp === address)?.host.name ?? address;
+}

@@ -3,7 +3,7 @@ import { probeHostOf } from '../shared/steps.ts';
 import { assessRedis } from './assess.ts';
 import { CHECKS } from './checks.ts';
 import { findMembers, ROLES } from './members.ts';
-import { planRedis, probesOf } from './plan.ts';
+import { planRedis, planRepair, probesOf } from './plan.ts';
 
 const SERVICE: ServiceSummary = {
   facts: [
@@ -53,7 +53,11 @@ export const redis: Module = {
     { section: 'failovers', title: 'Redis' },
   ],
   traces: ['6379', 'redis-server.service', '/opt/keybuzz/redis/data'],
-  adoption: { ports: { servers: ['6379', '26379'], proxies: ['6379'] }, canFailOver: true },
+  adoption: {
+    ports: { servers: ['6379', '26379'], proxies: ['6379'] },
+    canFailOver: true,
+    repair: { check: 'entry-follows', plan: planRepair },
+  },
   hosts: (inventory) => {
     const { servers, proxies } = findMembers(inventory);
     const probeHost = probeHostOf(inventory);

@@ -1,7 +1,7 @@
 import type { Host, Inventory } from '../../inventory/index.ts';
 import { memberFinder } from '../shared/members.ts';
 
-/** The cluster's name in Sentinel, its "master name". */
+/** The "master name" in Sentinel of a cluster that we deploy. Other verbs get the name from Sentinel. */
 export const MASTER_NAME = 'kb-redis-master';
 
 /** Redis nodes, each with a Sentinel: with three, one can be lost and two still form a majority. */

@@ -1,4 +1,4 @@
-import type { Inventory } from '../../inventory/index.ts';
+import type { Host, Inventory } from '../../inventory/index.ts';
 import type { PlanRequest, Probe, ScriptHash } from '../contract/module.ts';
 import type { HostWork, ScriptStep, Step } from '../contract/plan.ts';
 import { checksStep, scriptStep, findProbeHost, failoverSteps, type FailoverVerb } from '../shared/steps.ts';
@@ -6,6 +6,8 @@ import { CHECKS } from './checks.ts';
 import { findMembers, MASTER_NAME, type Members } from './members.ts';
 
 const SECRETS = ['REDIS_PASSWORD', 'SENTINEL_PASSWORD'];
+
+const nameAndAddress = ({ name, privateIp }: Host): string => `${name}=${privateIp}`;
 
 /** The steps of a verb. Throws ConfigError for the inventory. */
 export function planRedis(request: PlanRequest, hashOf: ScriptHash): Step[] {
@@ -67,12 +69,31 @@ function proxiesStep(members: Members, hashOf: ScriptHash): ScriptStep {
     order: 'one-by-one',
     work: members.proxies.map((host) => ({
       host: host.name,
-      args: [host.privateIp, MASTER_NAME, ...members.servers.map((server) => `${server.name}=${server.privateIp}`)],
+      args: [host.privateIp, MASTER_NAME, ...members.servers.map(nameAndAddress)],
     })),
     secrets: SECRETS,
     timeoutSeconds: 600,
     gateSeconds: 60,
   });
+}
+
+/** The steps of `deploy` on an adopted cluster: one proxy at a time gets our backend. Throws ConfigError for the inventory. */
+export function planRepair(inventory: Inventory, hashOf: ScriptHash): Step[] {
+  const { servers, proxies } = findMembers(inventory);
+  return [
+    scriptStep(hashOf, {
+      id: 'proxies',
+      title: 'Make HAProxy follow a failover',
+      effect: 'HAProxy restarts, and its clients reconnect',
+      script: 'redis/repair-proxy.sh',
+      order: 'one-by-one',
+      work: proxies.map((host) => ({ host: host.name, args: [host.privateIp, ...servers.map(nameAndAddress)] })),
+      secrets: ['REDIS_PASSWORD'],
+      timeoutSeconds: 180,
+      gateSeconds: 60,
+    }),
+    checksStep('checks', 'Verify', CHECK_IDS, 60),
+  ];
 }
 
 function testStep(members: Members, hashOf: ScriptHash): ScriptStep {
@@ -84,7 +105,7 @@ function testStep(members: Members, hashOf: ScriptHash): ScriptStep {
     script: 'redis/test-proxy.sh',
     work: members.proxies.map((host) => ({
       host: host.name,
-      args: [host.name, host.privateIp, MASTER_NAME, ...members.servers.map((server) => server.privateIp)],
+      args: [host.name, host.privateIp, ...members.servers.map((server) => server.privateIp)],
     })),
     secrets: SECRETS,
     timeoutSeconds: 60,
@@ -98,14 +119,14 @@ export function probesOf(inventory: Inventory): Probe[] {
     ...servers.map((host) => ({
       host: host.name,
       script: 'redis/status-server.sh',
-      args: [MASTER_NAME],
+      args: [host.privateIp, ...servers.map((server) => server.privateIp)],
       secrets: SECRETS,
       timeoutSeconds: 20,
     })),
     ...proxies.map((host) => ({
       host: host.name,
       script: 'redis/status-proxy.sh',
-      args: [host.privateIp],
+      args: [host.privateIp, ...servers.map(nameAndAddress)],
       secrets: ['REDIS_PASSWORD'],
       timeoutSeconds: 20,
     })),
@@ -119,7 +140,7 @@ const OUTAGE_SECONDS = { failover: 2, drill: 10 } as const;
  * Checks that a failover neither needs nor affects: a node with a failing disk or full memory must still be able to
  * hand over, and a cluster that we didn't install may lack our settings. They are shown all the same.
  */
-const UNRELATED_CHECKS = ['min-replicas', 'persistence', 'memory'];
+const UNRELATED_CHECKS = ['min-replicas', 'persistence', 'memory', 'eviction', 'password', 'keeps-state'];
 
 /** The checks that must pass before a verb, and again after it. */
 const FAILOVER_CHECKS: readonly string[] = CHECK_IDS.filter((id) => !UNRELATED_CHECKS.includes(id));
@@ -131,10 +152,10 @@ function planFailover(verb: FailoverVerb, inventory: Inventory, members: Members
     ...{ module: 'redis', verb, hashOf, must: FAILOVER_CHECKS, probeHost: findProbeHost('redis', inventory).name },
     servers: members.servers.map((host) => ({
       host: host.name,
-      args: [host.privateIp, MASTER_NAME, ...addresses],
+      args: [host.privateIp, ...addresses],
     })),
-    cluster: [MASTER_NAME, addresses.join(',')],
-    endpoints: members.proxies.map((proxy) => `${proxy.name}=${proxy.privateIp}`),
+    cluster: [addresses.join(',')],
+    endpoints: members.proxies.map(nameAndAddress),
     outageSeconds: OUTAGE_SECONDS[verb],
     secrets: { failover: SECRETS, recover: SECRETS, probe: SECRETS },
     titles: {

@@ -2,28 +2,29 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { isOver, outcomeOf } from '../../helpers/slack/runs.ts';
 import { CANARIES, type RealDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import { answersOf, openMovable } from '../operator.ts';
-import { facts, HOSTS, masterOf, move, PROXIES, SERVERS } from './moves.ts';
+import { itLong } from '../long.ts';
+import { answersOf, command, openMovable } from '../operator.ts';
+import { facts, HOSTS, masterOf, move, PROXIES, REDIS, SERVERS } from './moves.ts';
 
 const servers = Object.entries(SERVERS);
 const [, seed] = servers[0] ?? ['', ''];
 
-/** Units, paths and settings of somebody else; only the primary's name and the passwords are shared. */
+/** The platform's later native layout: another master name and other paths. Even the units have other names here. */
 function serverByHand(address: string): string {
   const { REDIS_PASSWORD: redis, SENTINEL_PASSWORD: sentinel } = CANARIES;
   const unit = (name: string, options: string) =>
-    `printf '[Service]\\nUser=redis\\nRestart=always\\nExecStart=/usr/bin/redis-server /srv/own/${name}.conf ${options}\\n[Install]\\nWantedBy=multi-user.target\\n' >/etc/systemd/system/own-${name}.service`;
-  const node = ['bind 0.0.0.0', 'port 6379', 'dir /srv/own', `requirepass ${redis}`, `masterauth ${redis}`];
+    `printf '[Service]\\nUser=redis\\nRestart=always\\nExecStart=/usr/bin/redis-server /data/redis/${name}.conf ${options}\\n[Install]\\nWantedBy=multi-user.target\\n' >/etc/systemd/system/own-${name}.service`;
+  const node = ['bind 0.0.0.0', 'port 6379', 'dir /data/redis', `requirepass ${redis}`, `masterauth ${redis}`];
   if (address !== seed) node.push(`replicaof ${seed} 6379`);
-  const watch = ['bind 0.0.0.0', 'port 26379', 'dir /srv/own', `requirepass ${sentinel}`];
-  watch.push(`sentinel sentinel-pass ${sentinel}`, `sentinel monitor kb-redis-master ${seed} 6379 2`);
-  watch.push(`sentinel auth-pass kb-redis-master ${redis}`, 'sentinel down-after-milliseconds kb-redis-master 5000');
+  const watch = ['bind 0.0.0.0', 'port 26379', 'dir /data/redis', `requirepass ${sentinel}`];
+  watch.push(`sentinel sentinel-pass ${sentinel}`, `sentinel monitor keybuzz-master ${seed} 6379 2`);
+  watch.push(`sentinel auth-pass keybuzz-master ${redis}`, 'sentinel down-after-milliseconds keybuzz-master 5000');
   return [
     'set -e; export DEBIAN_FRONTEND=noninteractive; apt-get update -q; apt-get install -qy redis-server redis-sentinel',
-    'systemctl disable --now redis-server redis-sentinel; mkdir -p /srv/own',
-    `printf '%s\\n' ${node.map((line) => `'${line}'`).join(' ')} >/srv/own/redis.conf`,
-    `printf '%s\\n' ${watch.map((line) => `'${line}'`).join(' ')} >/srv/own/sentinel.conf`,
-    'chown -R redis:redis /srv/own; chmod 0700 /srv/own',
+    'systemctl disable --now redis-server redis-sentinel; mkdir -p /data/redis',
+    `printf '%s\\n' ${node.map((line) => `'${line}'`).join(' ')} >/data/redis/redis.conf`,
+    `printf '%s\\n' ${watch.map((line) => `'${line}'`).join(' ')} >/data/redis/sentinel.conf`,
+    'chown -R redis:redis /data/redis; chmod 0700 /data/redis',
     unit('redis', ''),
     unit('sentinel', '--sentinel'),
     'systemctl daemon-reload; systemctl enable --now own-redis own-sentinel',
@@ -55,7 +56,7 @@ describe('a redis cluster that somebody else installed, its credentials imported
     // Its Sentinels have found each other, and have known the primary for long enough.
     await until('a settled cluster', 600_000, async () => {
       const status = await real.when(await real.run('viewer', 'status redis'), isOver);
-      return outcomeOf(status).includes('10 pass') || undefined;
+      return outcomeOf(status).includes('15 pass') || undefined;
     });
   });
 
@@ -68,12 +69,13 @@ describe('a redis cluster that somebody else installed, its credentials imported
     expect([host, exitCode, exitCode === 0 ? '' : stdout + stderr]).toEqual([host, 0, '']);
   }
 
-  it('has a status that warns of what is not ours, and a test', async () => {
+  it('is adopted, has only true findings and nothing to repair, and passes the write test', async () => {
+    expect(outcomeOf(await command(real, 'adopt redis'))).toMatch(/^ok/);
+    expect((await command(real, 'plan redis')).preview).toMatchObject({ changes: [], problems: [] });
     const answers = await answersOf(real, 'redis');
-    expect(answers.map(({ text }) => text).join()).toContain('KeyBuzz did not install its HAProxy');
-    const failing = answers.filter(({ answer }) => answer === 'fail' || answer === 'unknown').map(({ check }) => check);
+    const failing = answers.filter(({ answer }) => answer !== 'pass').map(({ check }) => check);
     // True findings: it has no append-only file, and acknowledges writes that no replica has.
-    expect(failing.sort()).toEqual(['min-replicas', 'persistence']);
+    expect(failing.sort()).toEqual(['keeps-state', 'min-replicas']);
     const test = await real.when(await real.run('operator', 'validate redis'), isOver);
     const probes = (await real.events(test)).flatMap((event) =>
       event.type === 'host.finished' ? [event.outcome] : [],
@@ -82,13 +84,13 @@ describe('a redis cluster that somebody else installed, its credentials imported
   });
 
   it.each(['failover', 'drill'] as const)('can %s, and has its own services back', async (verb) => {
-    const before = await masterOf(real);
+    const before = await masterOf(real, REDIS, 'keybuzz-master');
     const moved = await move(real, verb);
     // The two findings stay, and a move does not need what they ask for.
     expect(moved.outcome).toMatch(/^ok/);
     expect(moved.told.outage).toMatch(/^(?:pass|warn)$/);
     expect(moved.told['lost-writes']).toMatch(/^(?:pass|warn)$/);
-    const master = await masterOf(real);
+    const master = await masterOf(real, REDIS, 'keybuzz-master');
     expect(master).not.toBe(before);
     const { roles, behind } = await facts(real);
     expect(Object.values(roles).sort()).toEqual(['master', 'slave', 'slave']);
@@ -99,5 +101,13 @@ describe('a redis cluster that somebody else installed, its credentials imported
     );
     expect(own.stdout).toBe('active\nalways\n');
     expect((await real.fleet.exec(before, 'systemctl is-active redis-server')).stdout.trim()).toBe('inactive');
+  });
+
+  itLong('has a native entry repaired by a reload', async () => {
+    await inside('haproxy-01', "sed -i 's/role:master/role/' /etc/haproxy/haproxy.cfg; systemctl reload haproxy");
+    const before = await real.starts(Object.keys(PROXIES));
+    expect(outcomeOf(await command(real, 'drill redis'))).toMatch(/^refused: .*`deploy redis`/);
+    expect(outcomeOf(await command(real, 'deploy redis'))).toMatch(/^ok: 15 pass/);
+    expect(await real.starts(Object.keys(PROXIES))).toEqual(before);
   });
 });

@@ -16,20 +16,22 @@ const signal = (unit: string, name: string): string => `systemctl kill --signal=
 /** What asks the Redis of every server. */
 const ASKS_REDIS = { 'replica-links': 'fail', 'replication-lag': 'fail', 'min-replicas': 'fail' } as const;
 
+const ASKS_BOTH = { password: 'fail', 'keeps-state': 'fail' } as const;
+
 /** Each fault of a redis as root makes it by hand on a host; `replica` is one that follows, never the primary. */
 export const FAULTS: readonly InjectedFault[] = [
   {
     ...{ title: "a replica's Redis stopped", on: 'replica' },
     make: 'systemctl stop redis-server',
     undo: 'systemctl start redis-server',
-    turns: { ...ASKS_REDIS, persistence: 'fail', memory: 'fail' },
+    turns: { ...ASKS_REDIS, persistence: 'fail', memory: 'fail', eviction: 'fail', ...ASKS_BOTH },
   },
   {
     ...{ title: "a replica's Redis hangs, so its role is unknown", on: 'replica' },
     make: signal('redis-server', 'STOP'),
     undo: signal('redis-server', 'CONT'),
     turns: {
-      ...{ ...ASKS_REDIS, persistence: 'fail', memory: 'fail' },
+      ...{ ...ASKS_REDIS, persistence: 'fail', memory: 'fail', eviction: 'fail', ...ASKS_BOTH },
       ...{ 'one-primary': 'unknown', 'haproxy-points-to-primary': 'unknown', 'update-primary': 'unknown' },
     },
   },
@@ -49,7 +51,7 @@ export const FAULTS: readonly InjectedFault[] = [
     undo: 'systemctl start redis-sentinel',
     turns: {
       ...{ 'sentinels-agree': 'fail', ckquorum: 'fail', 'sentinel-peers': 'fail' },
-      ...{ tilt: 'fail', settled: 'fail' },
+      ...{ tilt: 'fail', settled: 'fail', ...ASKS_BOTH },
     },
   },
   {
@@ -75,7 +77,7 @@ export const FAULTS: readonly InjectedFault[] = [
     ...{ title: 'a replica without its append-only file', on: 'replica' },
     make: redis('config set appendonly no'),
     undo: redis('config set appendonly yes'),
-    turns: { persistence: 'fail' },
+    turns: { 'keeps-state': 'fail' },
   },
   {
     ...{ title: 'a replica above its memory limit', on: 'replica' },
@@ -87,7 +89,7 @@ export const FAULTS: readonly InjectedFault[] = [
     ...{ title: 'a HAProxy stopped', on: 'haproxy-01' },
     make: 'systemctl stop haproxy',
     undo: 'systemctl start haproxy',
-    turns: { 'haproxy-points-to-primary': 'fail', 'update-primary': 'fail' },
+    turns: { 'haproxy-points-to-primary': 'fail', 'entry-follows': 'unknown', 'update-primary': 'fail' },
   },
   {
     ...{ title: 'the timer of redis-update-master stopped', on: 'haproxy-01' },
@@ -99,8 +101,10 @@ export const FAULTS: readonly InjectedFault[] = [
     ...{ title: 'a HAProxy host without network', on: 'haproxy-02' },
     make: { cable: 'cut' },
     undo: { cable: 'plugged' },
-    turns: { 'haproxy-points-to-primary': 'unknown', 'update-primary': 'unknown' },
+    turns: { 'haproxy-points-to-primary': 'unknown', 'entry-follows': 'unknown', 'update-primary': 'unknown' },
   },
 ];
 
-export const FIXTURES: readonly Fixture[] = [];
+export const FIXTURES: readonly Fixture[] = [
+  { check: 'entry-follows', test: 'test/fleet/running/redis.test.ts', because: 'only an adopted HAProxy fails it' },
+];

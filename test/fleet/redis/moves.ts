@@ -32,10 +32,14 @@ export const move = (real: RealDeployment, verb: 'failover' | 'drill'): Promise<
   moveModule(real, verb, 'redis');
 
 /** The server that two of three Sentinels name, by name. */
-export async function masterOf(real: RealDeployment, { servers } = REDIS): Promise<string> {
+export async function masterOf(
+  real: RealDeployment,
+  { servers } = REDIS,
+  masterName = 'kb-redis-master',
+): Promise<string> {
   const named = await Promise.all(
     Object.keys(servers).map((host) =>
-      real.askSentinel(host, 'sentinel get-master-addr-by-name kb-redis-master').catch(() => ''),
+      real.askSentinel(host, `sentinel get-master-addr-by-name ${masterName}`).catch(() => ''),
     ),
   );
   const addresses = named.map((text) => text.split('\n')[0]);

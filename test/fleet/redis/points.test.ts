@@ -28,7 +28,7 @@ describe('a worker that is killed at each numbered point of a move, on real host
     for (const cluster of CLUSTERS) lanes.push(await openLane(cluster));
     await Promise.all(
       lanes.map(async ({ real }) => {
-        expect(outcomeOf(await deploy(real))).toBe('ok: 13 pass');
+        expect(outcomeOf(await deploy(real))).toBe('ok: 17 pass');
         await real.worker.end('SIGTERM');
       }),
     );

@@ -14,7 +14,7 @@ import { facts, HOSTS, masterOf, move, PROXIES, SERVERS, PROBE_HOST } from './mo
 const servers = Object.keys(SERVERS);
 const deployed = [...servers, ...Object.keys(PROXIES)];
 
-const HEALTHY = 'ok: 13 pass';
+const HEALTHY = 'ok: 17 pass';
 
 describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
   let real: Movable;
@@ -151,7 +151,7 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     const moving = move(real, 'failover');
     expect(await watchedWhile(real.fleet, HOSTS, () => moving)).toEqual([]);
     const moved = await moving;
-    expect(moved.outcome).toMatch(/^ok: 13 pass/);
+    expect(moved.outcome).toMatch(/^ok: 17 pass/);
     expect(moved.told).toMatchObject({ switch: 'pass', outage: 'pass' });
     expectNoLoss(moved);
     await expectWhole(before);
@@ -163,7 +163,7 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
       (await real.fleet.exec(before, 'systemctl show -p NRestarts --value redis-server')).stdout;
     const started = await restarts();
     const moved = await move(real, 'drill');
-    expect(moved.outcome).toMatch(/^ok: 13 pass/);
+    expect(moved.outcome).toMatch(/^ok: 17 pass/);
     expect(moved.told).toMatchObject({ takeover: 'pass', outage: 'pass' });
     expectNoLoss(moved);
     expect(await restarts()).toBe(started);

@@ -157,7 +157,7 @@ describe('a move of the primary is refused, by name, and moves nothing', () => {
   async function whole(): Promise<void> {
     await until('a whole cluster', 600_000, async () => {
       const status = await command(real, 'status redis');
-      return outcomeOf(status) === 'ok: 13 pass' || undefined;
+      return outcomeOf(status) === 'ok: 17 pass' || undefined;
     });
   }
 

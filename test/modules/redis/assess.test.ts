@@ -83,13 +83,14 @@ describe('assessRedis', () => {
 
   it.each(['redis-01', 'redis-02', 'redis-03'])('passes no check that depends on %s when it is unreachable', (host) => {
     const answers = Object.fromEntries(resultsOf(withSilence(host)).map((result) => [result.check, result.answer]));
-    expect(Object.values(answers)).not.toContain('pass');
+    expect(Object.keys(answers).filter((check) => answers[check] === 'pass')).toEqual(['entry-follows']);
     expect(answers['one-primary']).toBe('unknown');
   });
 
   it("still passes checks that don't depend on an unreachable proxy", () => {
     expect(notPassing(withSilence('haproxy-01'))).toEqual([
       'haproxy-points-to-primary: unknown',
+      'entry-follows: unknown',
       'update-primary: unknown',
     ]);
   });
@@ -179,18 +180,21 @@ describe('assessRedis', () => {
     });
   });
 
-  it('fails every check when all servers are stopped', () => {
+  it('fails every check of the servers when all servers are stopped', () => {
     const stopped = ['redis-01', 'redis-02', 'redis-03'].map((host): Fault => [
       host,
       { ...SILENT_REDIS, ...STOPPED, 'redis.replicas': '' },
     ]);
-    expect(new Set(resultsOf(withFaults(...stopped)).map((result) => result.answer))).toEqual(new Set(['fail']));
+    const others = resultsOf(withFaults(...stopped)).filter(({ answer }) => answer !== 'fail');
+    expect(others.map(({ check }) => check)).toEqual(['entry-follows']);
   });
 });
 
 /** The facts that every Redis reports, whatever its role. */
 function commonFacts(): Record<string, string> {
   const keys = [
+    'password',
+    'has-file',
     'loading',
     'aof_enabled',
     'aof_last_write_status',

@@ -8,6 +8,8 @@ export const SILENT_REDIS = Object.fromEntries(
     .map((key) => [key, '']),
 );
 
+const settings = (answer: string) => ['eviction', 'password', 'keeps-state'].map((check) => `${check}: ${answer}`);
+
 /** Each fault, and exactly the checks that must detect it. */
 export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
   [
@@ -89,8 +91,16 @@ export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
   [
     'a HAProxy installed by hand without the timer',
     [['haproxy-01', { 'updater.timer': 'absent', 'proxy.ours': 'no' }]],
-    ['update-primary: warn'],
+    [],
   ],
+  ...['lacks-nodes', 'ignores-role', 'stale'].map((entry): (typeof FAULTS)[number] => [
+    `an entry that routes to the primary by luck (${entry})`,
+    [['haproxy-01', { 'updater.timer': 'absent', 'proxy.ours': 'no', 'proxy.entry': entry }]],
+    ['entry-follows: fail', 'update-primary: fail'],
+  ]),
+  ['a Sentinel without a password', [['redis-02', { 'sentinel.password': 'no' }]], ['password: fail']],
+  ["a Sentinel that can't save", [['redis-02', { 'sentinel.saved': 'no' }]], ['keeps-state: fail']],
+  ['a role from arguments', [['redis-02', { 'redis.has-file': 'no' }]], ['keeps-state: fail']],
   ['a timer without a result', [['haproxy-01', { 'updater.age': '' }]], ['update-primary: fail']],
   ['a stale result', [['haproxy-02', { 'updater.age': '11' }]], ['update-primary: fail']],
   [
@@ -130,12 +140,12 @@ export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
   ['a lag limit that is too high', [['redis-02', { 'redis.min-replicas-max-lag': '30' }]], ['min-replicas: fail']],
   ['a primary without a good replica', [['redis-01', { 'redis.min_slaves_good_slaves': '0' }]], ['min-replicas: fail']],
   ['a failing append-only file', [['redis-02', { 'redis.aof_last_write_status': 'err' }]], ['persistence: fail']],
-  ['no append-only file', [['redis-02', { 'redis.aof_enabled': '0' }]], ['persistence: fail']],
+  ['no append-only file', [['redis-02', { 'redis.aof_enabled': '0' }]], ['keeps-state: fail']],
   ['a failing snapshot', [['redis-02', { 'redis.rdb_last_bgsave_status': 'err' }]], ['persistence: fail']],
   ['data being loaded', [['redis-02', { 'redis.loading': '1' }]], ['persistence: fail']],
   ['nearly full memory', [['redis-01', { 'redis.maxmemory': '1200000' }]], ['memory: warn']],
   ['full memory', [['redis-01', { 'redis.maxmemory': '1067336' }]], ['memory: fail']],
-  ['an eviction policy', [['redis-01', { 'redis.maxmemory_policy': 'allkeys-lru' }]], ['memory: fail']],
+  ['an eviction policy', [['redis-01', { 'redis.maxmemory_policy': 'allkeys-lru' }]], ['eviction: fail']],
   [
     'a proxy that routes to another node',
     [['haproxy-02', { 'proxy.run_id': 'id-of-02' }]],
@@ -149,7 +159,14 @@ export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
       ['redis-03', { ...SILENT_REDIS, redis: 'stopped' }],
       ['redis-01', { 'redis.replicas': 'ip=10.0.0.124,port=6379,state=online,offset=54455,lag=0' }],
     ],
-    ['replica-links: fail', 'replication-lag: fail', 'min-replicas: fail', 'persistence: fail', 'memory: fail'],
+    [
+      'replica-links: fail',
+      'replication-lag: fail',
+      'min-replicas: fail',
+      'persistence: fail',
+      'memory: fail',
+      ...settings('fail'),
+    ],
   ],
   [
     'a replica that hangs, so that its role is unknown',
@@ -161,6 +178,7 @@ export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
       'min-replicas: fail',
       'persistence: fail',
       'memory: fail',
+      ...settings('fail'),
       'haproxy-points-to-primary: unknown',
       'update-primary: unknown',
     ],
@@ -168,7 +186,15 @@ export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
   [
     'a stopped Sentinel',
     [['redis-03', { sentinel: 'stopped' }]],
-    ['sentinels-agree: fail', 'ckquorum: fail', 'sentinel-peers: fail', 'tilt: fail', 'settled: fail'],
+    [
+      'sentinels-agree: fail',
+      'ckquorum: fail',
+      'sentinel-peers: fail',
+      'tilt: fail',
+      'settled: fail',
+      'password: fail',
+      'keeps-state: fail',
+    ],
   ],
   [
     'another password',
@@ -180,6 +206,7 @@ export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
       'min-replicas: unknown',
       'persistence: unknown',
       'memory: unknown',
+      ...settings('unknown'),
       'haproxy-points-to-primary: unknown',
       'update-primary: unknown',
     ],

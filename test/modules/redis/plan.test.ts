@@ -92,13 +92,7 @@ describe('the plan of redis', () => {
     expect(start.work).toEqual([
       {
         host: 'install-01',
-        args: [
-          'start',
-          '10',
-          'haproxy-01=10.0.0.11,haproxy-02=10.0.0.12',
-          'kb-redis-master',
-          '10.0.0.123,10.0.0.124,10.0.0.125',
-        ],
+        args: ['start', '10', 'haproxy-01=10.0.0.11,haproxy-02=10.0.0.12', '10.0.0.123,10.0.0.124,10.0.0.125'],
       },
     ]);
     const without = inventoryOf((host) => (host.role === 'orchestrator' ? undefined : host));

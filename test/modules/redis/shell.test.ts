@@ -96,6 +96,17 @@ describe('redis.sh, with real Redis and Sentinel', () => {
     expect(ran.facts.reason).toContain(THIRD);
   });
 
+  it("finds our nodes' master name among several, in a Sentinel without a password", async () => {
+    const monitor = (name: string, address: string) => `sentinel monitor ${name} ${address} ${ports.redis} 2`;
+    await start(SECOND, 'sentinel', [monitor('one', FIRST), monitor('other', THIRD)]);
+    const ran = await runShell(
+      `REDIS_PORT=${ports.redis} SENTINEL_PORT=${ports.sentinel}
+       for member in ${FIRST} ${THIRD}; do find_name "$member" ${SECOND}; echo "$NAME"; done`,
+      { needs: ['lib.sh', 'perl.sh', 'redis/redis.sh'], secrets },
+    );
+    expect(ran.output).toBe('one\nother\n');
+  });
+
   it('refuses Sentinels that disagree', async () => {
     await startSentinel(FIRST, FIRST);
     await startSentinel(SECOND, SECOND);

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh perl.sh redis.sh http.sh haproxy.sh client.sh haproxy-master.sh
+# needs: lib.sh system.sh preflight.sh services.sh perl.sh redis.sh http.sh haproxy.sh client.sh haproxy-master.sh process.sh entry.sh
 #
 # Purpose: route port 6379 of this HAProxy to the Redis primary, and only there.
 # Arguments: <own address> <master name> <name=address of each member>...
@@ -11,13 +11,9 @@
 FRAGMENT=40-redis.cfg
 BACKEND=be_redis_master
 
-# `role:master` alone is not enough: a returning old primary reports it for about 10 s, and after a switchover two do.
-# The real primary is the one with a replica (min-replicas-to-write). Both fields are within the first 64 bytes of the
-# answer; with min-recv a mismatch is final at once, where HAProxy would otherwise wait for more until the timeout.
 # HAProxy considers a server up until its first check. So it rejects clients while more than one is up: no write goes to
 # the wrong node after a start, after a reload, or with two primaries.
 redis_fragment() {
-  local member
   cat <<END
 # Written by keybuzz.
 frontend fe_redis from keybuzz-tcp
@@ -27,21 +23,8 @@ frontend fe_redis from keybuzz-tcp
     default_backend $BACKEND
 
 backend $BACKEND from keybuzz-tcp
-    option tcp-check
-    tcp-check connect
 END
-  printf '    tcp-check send AUTH\\ %s\\r\\n\n' "$REDIS_PASSWORD"
-  cat <<'END'
-    tcp-check expect string +OK
-    tcp-check send info\ replication\r\n
-    tcp-check expect min-recv 64 rstring 'role:master\s+connected_slaves:[1-9]'
-    tcp-check send QUIT\r\n
-    tcp-check expect string +OK
-    default-server check inter 1s fastinter 250ms fall 2 rise 1 on-marked-down shutdown-sessions
-END
-  for member in "${MEMBERS[@]}"; do
-    printf '    server %s %s:%s\n' "${member%%=*}" "${member#*=}" "$REDIS_PORT"
-  done
+  redis_backend "${MEMBERS[@]}"
 }
 
 main() {

@@ -66,7 +66,10 @@ local_state() {
   RUNNING=yes
   REPLY=$(redis_ask 127.0.0.1 "$port" "$secret" "$@") || status=$?
   case $status in
-    0) ;;
+    0)
+      has_password 127.0.0.1 "$port" || refuse "$program on this host has no password, so KeyBuzz did not deploy it." \
+        "Adopt redis. If you don't need its data, stop it (systemctl disable --now) and remove its files instead."
+      ;;
     3) RUNNING=no ;;
     5) refuse_password "$REPLY" "$program on this host" "$secret" ;;
     *) refuse "$program on this host is not responding properly." "See journalctl -u redis-server -u redis-sentinel." ;;

@@ -2,7 +2,7 @@
 # needs: lib.sh perl.sh redis.sh client.sh
 #
 # Purpose: if this host is the primary, fail over to a replica that has every write.
-# Arguments: <own address> <master name> <address of each member>...
+# Arguments: <own address> <address of each member>...
 # Secrets: REDIS_PASSWORD SENTINEL_PASSWORD
 # Changes: writes wait for at most half of Sentinel's down-after; the primary becomes a replica of the new one.
 # Exit codes: 0 another node is primary, or this one was not; 64 usage error, 69 refused, 1 the failover failed.
@@ -77,9 +77,12 @@ check("switch", "pass", sprintf("%.2fs", $moved),
 '
 
 main() {
-  need_args 4 "$@"
-  use_secrets REDIS_PASSWORD SENTINEL_PASSWORD
-  find_master "$1" "$2" "${@:3}"
+  need_args 3 "$@"
+  use_secrets REDIS_PASSWORD
+  use_optional_secrets SENTINEL_PASSWORD
+  find_name "${@:2}"
+  set -- "$1" "$NAME" "${@:2}"
+  find_master "$@"
   if [[ $MASTER_FROM != sentinels ]]; then
     refuse "No Sentinel knows the primary, so there can be no failover." "Start the Sentinels, then try again."
   fi

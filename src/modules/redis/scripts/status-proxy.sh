@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh perl.sh redis.sh http.sh haproxy.sh client.sh haproxy-master.sh
+# needs: lib.sh system.sh preflight.sh services.sh perl.sh redis.sh http.sh haproxy.sh client.sh haproxy-master.sh process.sh entry.sh
 #
-# Purpose: report which Redis answers behind port 6379 of this HAProxy, and the state of its timer.
-# Arguments: <own address>
+# Purpose: report which Redis answers behind port 6379 of this HAProxy, whether it would follow a failover, and the state of its timer.
+# Arguments: <own address> <name=address of each member>...
 # Secrets: REDIS_PASSWORD
 # Changes: nothing.
 # Exit codes: 0 done, also when nothing answers: `proxy` says so; 64 usage error.
 # Safe to repeat: yes.
 
 main() {
-  need_args 1 "$@"
+  need_args 2 "$@"
   use_secrets REDIS_PASSWORD
-  local info status=0 servers
+  local info status=0 servers ours=no
   info=$(ask_redis "$1" INFO) || status=$?
   case $status in
     0) fact proxy answers ;;
@@ -30,7 +30,13 @@ main() {
   if ((status == 0)); then
     fact proxy.up "$(haproxy_up "$servers" be_redis_master)"
   fi
-  if [[ -f $HAPROXY_FRAGMENTS/40-redis.cfg ]]; then fact proxy.ours yes; else fact proxy.ours no; fi
+  if [[ -f $HAPROXY_FRAGMENTS/40-redis.cfg ]]; then ours=yes; fi
+  fact proxy.ours "$ours"
+  if find_entry "${@:2}"; then
+    # For our own HAProxy, deploy keeps track of a pending reload.
+    if [[ $ENTRY == follows && $ours == no ]] && entry_is_stale; then ENTRY=stale; fi
+    fact proxy.entry "$ENTRY"
+  fi
   report_updater
 }
 

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# needs: lib.sh perl.sh redis.sh
+# needs: lib.sh system.sh preflight.sh services.sh perl.sh redis.sh process.sh
 #
 # Purpose: report the state of this host's Redis and Sentinel; the worker compares the hosts.
-# Arguments: <master name>
+# Arguments: <own address> <address of each member>...
 # Secrets: REDIS_PASSWORD SENTINEL_PASSWORD
 # Changes: nothing.
 # Exit codes: 0 done, also when Redis or Sentinel is down: `redis` and `sentinel` say so; 64 usage error.
@@ -25,49 +25,77 @@ word_of() {
   esac
 }
 
+# report_password <redis|sentinel> <port>
+report_password() {
+  case $(redis_ask "$SELF" "$2" NO_PASSWORD PING) in
+    -NOAUTH*) fact "$1.password" yes ;;
+    PONG) fact "$1.password" no ;;
+    *) ;;
+  esac
+}
+
+# report_saved <Sentinel's file> <epoch of the last failover>: Sentinel writes the epoch when it starts and after each failover,
+# so the file shows whether it can save, without making it try.
+report_saved() {
+  local saved
+  find_process "$SENTINEL_PORT" || return 0
+  saved=$(awk -v name="$NAME" -v epoch="$2" '$2 == "config-epoch" && $3 == name && $4 >= epoch { found = 1 }
+    END { print found ? "yes" : "no" }' "/proc/$PROCESS/root$1") || return 0
+  fact sentinel.saved "$saved"
+}
+
 report_redis() {
   local info status=0 name config
-  info=$(ask_redis 127.0.0.1 INFO) || status=$?
+  info=$(ask_redis "$SELF" INFO) || status=$?
   fact redis "$(word_of "$status")"
   if ((status != 0)); then return 0; fi
   for name in "${INFO_FIELDS[@]}"; do
     info_field "$info" "$name"
     fact_of "redis.$name" "$FOUND"
   done
+  info_field "$info" config_file
+  if [[ -n $FOUND ]]; then fact redis.has-file yes; else fact redis.has-file no; fi
+  report_password redis "$REDIS_PORT"
   # slave0:ip=10.0.0.124,port=6379,state=online,offset=1234,lag=0
   fact_of redis.replicas "$(printf '%s\n' "$info" | sed -nE 's/^slave[0-9]+:(.*)$/\1/p' | tr '\n' ' ')"
   status=0
-  config=$(ask_redis 127.0.0.1 CONFIG GET min-replicas-to-write min-replicas-max-lag) || status=$?
+  config=$(ask_redis "$SELF" CONFIG GET min-replicas-to-write min-replicas-max-lag) || status=$?
   if ((status != 0)); then return 0; fi
   pairs_of "$config"
   for name in min-replicas-to-write min-replicas-max-lag; do fact_of "redis.$name" "${PAIRS[$name]:-}"; done
 }
 
 report_sentinel() {
-  local master reply status=0 name
-  master=$(ask_sentinel 127.0.0.1 SENTINEL MASTER "$1") || status=$?
-  # An error reply means that this Sentinel monitors no master of that name.
+  local info master reply status=0 name
+  info=$(ask_sentinel "$SELF" INFO) || status=$?
+  if [[ $info == -DENIED* ]]; then fact sentinel.password protected; fi
+  if ((status == 0)) && ! name_in "$info" "$@"; then status=2; fi
+  if ((status == 0)); then master=$(ask_sentinel "$SELF" SENTINEL MASTER "$NAME") || status=$?; fi
   fact sentinel "$(word_of "$status")"
   if ((status != 0)); then return 0; fi
   pairs_of "$master"
   for name in ip flags quorum role-reported-time; do
     fact_of "sentinel.$name" "${PAIRS[$name]:-}"
   done
-  status=0
-  master=$(ask_sentinel 127.0.0.1 SENTINEL CKQUORUM "$1") || status=$?
+  info_field "$info" sentinel_tilt
+  fact_of sentinel.tilt "$FOUND"
+  info_field "$info" config_file
+  report_saved "$FOUND" "${PAIRS['config-epoch']:-0}"
+  report_password sentinel "$SENTINEL_PORT"
+  master=$(ask_sentinel "$SELF" SENTINEL CKQUORUM "$NAME") || status=$?
   if ((status == 0)); then fact sentinel.ckquorum ok; else fact_of sentinel.ckquorum "$master"; fi
-  reply=$(ask_sentinel 127.0.0.1 SENTINEL SENTINELS "$1" ';' SENTINEL REPLICAS "$1" ';' INFO sentinel) || return 0
+  reply=$(ask_sentinel "$SELF" SENTINEL SENTINELS "$NAME" ';' SENTINEL REPLICAS "$NAME") || return 0
   peers_of "$reply"
   fact sentinel.peers "${PEERS[*]}"
-  info_field "$reply" sentinel_tilt
-  fact_of sentinel.tilt "$FOUND"
 }
 
 main() {
   need_args 1 "$@"
-  use_secrets REDIS_PASSWORD SENTINEL_PASSWORD
+  use_secrets REDIS_PASSWORD
+  use_optional_secrets SENTINEL_PASSWORD
+  SELF=$1 NAME=''
   report_redis
-  report_sentinel "$1"
+  report_sentinel "${@:2}"
 }
 
 main "$@" </dev/null

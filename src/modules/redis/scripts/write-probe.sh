@@ -3,8 +3,8 @@
 # needs: lib.sh system.sh perl.sh redis.sh client.sh write-probe.sh
 #
 # Purpose: write to Redis through each HAProxy during a failover, and report the outage and lost writes.
-# Arguments: start|stop <longest acceptable outage in seconds> <name=address of each HAProxy, joined by commas> <master
-#            name> <address of each member, joined by commas>; or verdict.
+# Arguments: start|stop <longest acceptable outage in seconds> <name=address of each HAProxy, joined by commas>
+#            <address of each member, joined by commas>; or verdict.
 # Secrets: REDIS_PASSWORD SENTINEL_PASSWORD; none for verdict.
 # Changes: a transient unit and a directory in /run on this host, and keys keybuzz:probe:<token>:<endpoint>, which stop
 #          removes.
@@ -13,7 +13,7 @@
 # Safe to repeat: yes; start replaces an earlier writer, and stop does nothing without one.
 
 PROBE_CHECK=haproxy-points-to-primary
-PROBE_SECRETS=(REDIS_PASSWORD SENTINEL_PASSWORD)
+PROBE_SECRETS=(REDIS_PASSWORD)
 
 # Each write sets one bit of the endpoint's key, so a thousand writes take 125 bytes; the keys expire after an hour. A
 # node is identified by its run_id.
@@ -97,12 +97,19 @@ for my $address (@ARGV) {
 
 prepare_writes() {
   local members
-  IFS=, read -ra members <<<"$2"
+  use_optional_secrets SENTINEL_PASSWORD
+  IFS=, read -ra members <<<"$1"
   run_perl "$NODE_IDS" "${members[@]}" >"$PROBE_DIRECTORY/nodes"
   printf '%s\n' "$REDIS_PASSWORD" >"$PROBE_DIRECTORY/secret"
 }
 
-count_writes() { run_perl "$PROBE_COUNTER" "${COUNTER_ARGS[@]}" "$@"; }
+count_writes() {
+  local members
+  use_optional_secrets SENTINEL_PASSWORD
+  IFS=, read -ra members <<<"$1"
+  find_name "${members[@]}"
+  run_perl "$PROBE_COUNTER" "${COUNTER_ARGS[@]}" "$NAME" "$1"
+}
 
 main() { run_write_probe redis "$@"; }
 

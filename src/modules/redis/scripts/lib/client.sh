@@ -20,7 +20,8 @@ sub dial {
   my $link = { socket => $socket, buffer => "" };
   return $link if $password eq "";
   my $answer = eval { ask($link, $seconds, "AUTH", $password) };
-  return defined $answer && $answer eq "OK" ? $link : undef;
+  # ERR: no password is set there.
+  return defined $answer && $answer =~ /\A(OK|-ERR)/ ? $link : undef;
 }
 sub put {
   my ($link, @words) = @_;

@@ -25,7 +25,7 @@ sub reply {
   exit 4 unless defined $line;
   $line =~ s/\r\n\z//;
   my ($type, $rest) = (substr($line, 0, 1), substr($line, 1));
-  if ($type eq "-") { $failed = 1; return $line }
+  if ($type eq "-") { $failed = $rest =~ /^(NOAUTH|WRONGPASS)/ ? 5 : 2; return $line }
   if ($type eq "*") { return map { reply() } 1 .. $rest }
   return $rest unless $type eq "\$";
   return "" if $rest < 0;
@@ -40,7 +40,9 @@ sub ask {
 }
 if ($password ne "") {
   my $answer = ask("AUTH", $password);
-  if ($failed) { print "$answer\n"; exit 5 }
+  # ERR: no password is set there.
+  $failed = 0 if $answer =~ /^-ERR/;
+  if ($failed) { print "$answer\n"; exit $failed }
 }
 my @command;
 for my $word (@words, ";") {
@@ -48,7 +50,7 @@ for my $word (@words, ";") {
   print "$_\n" for ask(@command);
   @command = ();
 }
-exit($failed ? 2 : 0);
+exit $failed;
 '
 
 # redis_ask <address> <port> <name of the password variable> <word>... [";" <word>...]: prints each element of each
@@ -63,6 +65,31 @@ redis_ask() {
 # ask_redis and ask_sentinel <address> <word>...
 ask_redis() { redis_ask "$1" "$REDIS_PORT" REDIS_PASSWORD "${@:2}"; }
 ask_sentinel() { redis_ask "$1" "$SENTINEL_PORT" SENTINEL_PASSWORD "${@:2}"; }
+
+# has_password <address> <port>: it rejects a client that has none.
+has_password() { [[ $(redis_ask "$1" "$2" NO_PASSWORD PING) == -NOAUTH* ]]; }
+
+# name_in <INFO of a Sentinel> <member>...: sets NAME to the master name of these nodes, else to the first; fails without any.
+name_in() {
+  local member
+  for member in "${@:2}"; do
+    if [[ $1 =~ :name=([^,]+),status=[a-z]+,address="$member:$REDIS_PORT", ]]; then
+      NAME=${BASH_REMATCH[1]}
+      return 0
+    fi
+  done
+  [[ $1 =~ master0:name=([^,]+) ]] && NAME=${BASH_REMATCH[1]}
+}
+
+# find_name <member>...: sets NAME to the master name, from the first Sentinel that has one; empty when none has.
+# shellcheck disable=SC2034 # NAME is used by other scripts
+find_name() {
+  local member
+  NAME=''
+  for member; do
+    if name_in "$(ask_sentinel "$member" INFO sentinel)" "$@"; then return 0; fi
+  done
+}
 
 # info_field <text> <name>: sets FOUND to the value in the line `name:value` of INFO; empty without such a line.
 # shellcheck disable=SC2034 # FOUND is used by other scripts
@@ -191,9 +218,8 @@ find_master_node() {
 
 # refuse_password <error reply> <program> <secret's name>
 refuse_password() {
-  if [[ $1 == -ERR* ]]; then
-    refuse "$2 has no password, so KeyBuzz did not deploy it." \
-      "Set $3 there. If you don't need its data, stop it (systemctl disable --now) and remove its files instead."
+  if [[ $1 == -DENIED* ]]; then
+    refuse "$2 has no password and is in protected mode." "Set a password or protected-mode no there, then try again."
   fi
   refuse "Wrong password for $2." "Correct $3 in redis.env on the worker's machine (mode 0600), then try again."
 }

@@ -1,0 +1,105 @@
+#!/usr/bin/env bash
+# needs: lib.sh system.sh preflight.sh services.sh perl.sh redis.sh process.sh entry.sh
+#
+# Purpose: make an adopted HAProxy follow a failover of Redis.
+# Arguments: <own address> <name=address of each member>...
+# Secrets: REDIS_PASSWORD
+# Changes: the backend in HAProxy's file, of which a copy is kept; stops the watcher; restarts or reloads HAProxy.
+# Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
+# Safe to repeat: yes; a HAProxy that follows is left alone.
+
+# On the stop signal of its image, HAProxy closes the port and waits for all sessions, which Redis clients never end.
+# shellcheck disable=SC2034 # used by services.sh
+CONTAINER_STOP_SECONDS=1
+
+# serves_writes <address>: what our health check asks.
+serves_writes() { [[ $(ask_redis "$1" INFO replication) == *role:master?connected_slaves:[1-9]* ]]; }
+
+require_primary() {
+  local member
+  for member; do
+    if serves_writes "${member#*=}" && has_password "${member#*=}" "$REDIS_PORT"; then return 0; fi
+  done
+  refuse "HAProxy would reject all clients: Redis has no primary with a replica and our password." "See status redis."
+}
+
+# validate <text>: with the service's own HAProxy. Its user may not open Docker's stdin by name, hence the pipe.
+validate() {
+  local file output options=()
+  for file in "${ENTRY_FILES[@]}"; do
+    if [[ $file == "$ENTRY_FILE" ]]; then file=/dev/stdin; fi
+    options+=(-f "$file")
+  done
+  if output=$(printf '%s\n' "$1" | service_run 30 sh -c 'cat | haproxy -c "$@"' sh "${options[@]}" 2>&1); then return 0; fi
+  printf '%s\n' "$(redact "$output")" | hide_strangers
+  refuse "HAProxy rejects $FILE with the new backend." "Check the file with haproxy -c, then try again."
+}
+
+# The watcher replaces the file after each failover. Only its name tells it from a backup that mounts the same directory.
+stop_watchers() {
+  local name source
+  while read -r name _; do
+    if [[ $(inspect_container "$name" '{{.State.Running}} {{.HostConfig.RestartPolicy.Name}}') == 'false no' ]]; then continue; fi
+    while read -r _ source; do
+      if [[ $FILE/ != "$source"/* ]]; then continue; fi
+      (
+        use_container "$name"
+        require_stoppable
+        change service "$SERVICE" "stopped and disabled, as it would rewrite the file"
+        if ! applying; then exit 0; fi
+        if [[ $RUNTIME == docker ]]; then docker update --restart no "$name" >/dev/null; else systemctl --quiet disable "$SERVICE"; fi
+        service_stop
+      )
+      break
+    done < <(CONTAINER=$name container_mounts)
+  done < <(list_containers --all --filter 'name=(redis|sentinel).*watcher')
+}
+
+# write_in_place <text>: a container keeps seeing a mounted file that was replaced. The file gets the password, so only its
+# owner and HAProxy's group may read it: in the image, HAProxy doesn't start as root.
+write_in_place() {
+  local group redacted
+  group=$(awk '$1 == "Gid:" { print $2 }' "/proc/$PROCESS_MAIN/status")
+  redacted=$(redact "$1")
+  change file "$BACKUP" "copy of the current file"
+  change file "$FILE" "sha256:$(printf '%s\n' "$redacted" | hide_strangers | sha256sum | cut -d ' ' -f 1)"
+  show_diff "$FILE" "$redacted"
+  change mode "$FILE" "0640, group $group (HAProxy's)"
+  if ! applying; then return 0; fi
+  install --backup=numbered -m 0600 -- "$FILE" "$BACKUP"
+  sync -- "$BACKUP"
+  chgrp -- "+$group" "$FILE"
+  chmod 0640 -- "$FILE"
+  printf '%s\n' "$1" >"$FILE"
+  sync -- "$FILE"
+}
+
+# Only a restart mounts a replaced file again. A native HAProxy also serves other ports, and keeps their sessions.
+load_file() { if [[ -n $CONTAINER ]]; then service_restart; else systemctl reload-or-restart "$SERVICE"; fi; }
+
+main() {
+  need_args 2 "$@"
+  use_secrets REDIS_PASSWORD
+  local text before members=("${@:2}") by_hand="Give the port one frontend and one backend in one file, then try again."
+  require_service "$REDIS_PORT"
+  find_entry "${members[@]}" || refuse "Can't find the one backend of port $REDIS_PORT in the configuration of $SERVICE." "$by_hand"
+  if [[ $ENTRY == follows ]] && ! entry_is_stale; then return 0; fi
+  require_plain REDIS_PASSWORD
+  require_primary "${members[@]}"
+  FILE=$(service_file "$ENTRY_FILE") || refuse "$ENTRY_FILE exists only in the container $CONTAINER." "Mount it, then try again."
+  BACKUP=$FILE.before-keybuzz
+  require_space "${FILE%/*}" 1
+  text=$(with_our_backend "$FILE" "${members[@]}") || refuse "$FILE lacks the frontend or backend of port $REDIS_PORT." "$by_hand"
+  validate "$text"
+  stop_watchers
+  before=$(<"$FILE")
+  if [[ $before != "$text" ]]; then write_in_place "$text"; fi
+  if [[ -n $CONTAINER ]]; then change service "$SERVICE" restart; else change service "$SERVICE" reload; fi
+  if ! applying || { (load_file) && wait_for 20 serves_writes "$1"; }; then return 0; fi
+  printf '%s\n' "$(redact "$(service_logs 20)")"
+  printf '%s\n' "$before" >"$FILE"
+  load_file
+  fail "$SERVICE did not route to the primary with the new backend, so its old file is back." "See the log for the cause."
+}
+
+main "$@" </dev/null

@@ -1,0 +1,159 @@
+import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { outcomeOf } from '../../helpers/slack/runs.ts';
+import { watchedWhile } from '../canary.ts';
+import { until } from '../host/process.ts';
+import { itLong } from '../long.ts';
+import { answersOf, command } from '../operator.ts';
+import { HOSTS, move, PROXIES, SERVERS } from '../redis/moves.ts';
+import { ENTRY_FILE, IMPORTS, redisCli, startRedis } from './redis-setup.ts';
+import { openRunningFleet, type RunningFleet } from './running-fleet.ts';
+
+const MEMBERS = Object.keys({ ...SERVERS, ...PROXIES });
+const SETTINGS = ['min-replicas', 'eviction', 'password', 'keeps-state'].map((check) => `${check}: fail`);
+
+describe('Redis in containers, as the running fleet has it', () => {
+  let real: RunningFleet;
+
+  beforeAll(async () => {
+    real = await openRunningFleet(MEMBERS, IMPORTS);
+    await startRedis(real);
+    await real.sh('redis-01', redisCli(SERVERS['redis-01'], 'set theirs kept'));
+  });
+
+  afterAll(async () => {
+    await real.close();
+  });
+
+  const outcome = async (text: string) => outcomeOf(await command(real, text));
+  const onEach = (hosts: string[], script: string) => Promise.all(hosts.map((host) => real.sh(host, script)));
+  const starts = (hosts: string[]) => onEach(hosts, "docker inspect -f '{{.State.StartedAt}}' $(docker ps -q)");
+  const findings = async () =>
+    (await answersOf(real, 'redis')).flatMap(({ check, answer }) => (answer === 'pass' ? [] : `${check}: ${answer}`));
+
+  /** A run pauses when a host refuses its plan. */
+  async function obstacleOf(text: string): Promise<string> {
+    const run = await command(real, text);
+    if (run.status === 'paused') await real.decide('operator', run, 'abandon');
+    return outcomeOf(run);
+  }
+
+  async function watched(work: () => Promise<void>): Promise<void> {
+    const seen = await watchedWhile(real.fleet, HOSTS, work);
+    // The fleet itself passes the password to Redis as an argument.
+    expect(seen.filter((line) => !line.includes('--requirepass'))).toEqual([]);
+  }
+
+  async function moveTo(verb: 'failover' | 'drill', host: keyof typeof SERVERS): Promise<void> {
+    const priorities = Object.entries(SERVERS).map(([name, address]) =>
+      redisCli(address, `config set replica-priority ${name === host ? 1 : 100}`),
+    );
+    await real.sh(host, priorities.join('\n'));
+    await watched(async () => {
+      const moved = await move(real, verb);
+      expect(moved.outcome).toMatch(/^ok/);
+      const checks = (await real.events(moved.run)).flatMap((event) =>
+        event.type === 'host.finished' ? (event.checks ?? []) : [],
+      );
+      process.stderr.write(`${verb} redis: ${checks.map(({ check, value }) => `${check} ${value}`).join(', ')}\n`);
+      expect(moved.told).toMatchObject({ outage: expect.stringMatching(/pass|warn/), 'two-primaries': 'pass' });
+      // A killed primary may have acknowledged a write that no replica got.
+      expect(moved.told['lost-writes']).toMatch(verb === 'drill' ? /pass|warn/ : /pass/);
+      // Before a planned failover, Sentinel may not have seen the priorities.
+      if (verb === 'drill') expect(moved.facts['new-master']).toBe(SERVERS[host]);
+    });
+  }
+
+  it('shows its defects before it is adopted, and is not deployed over', async () => {
+    expect(await obstacleOf('deploy redis --override no base')).toMatch(/in use by the container/);
+    await until(
+      'settled Sentinels',
+      60_000,
+      async () => !/settled|peers|replica-links|lag/.test((await findings()).join()) || undefined,
+    );
+    // Round robin routes to the primary every third time.
+    const steady = (await findings()).filter((finding) => !finding.startsWith('haproxy-points-to-primary'));
+    expect(steady).toEqual([...SETTINGS, 'entry-follows: fail', 'update-primary: fail']);
+    const texts = (await answersOf(real, 'redis')).map(({ text }) => text).join();
+    expect(texts).toMatch(/Sentinel on redis-01 has no password.*resets its role.*could not save its state/);
+  });
+
+  it('is adopted without a restart, and refuses to fail over before the repair', async () => {
+    const before = await starts(MEMBERS);
+    await watched(async () => {
+      expect(await outcome('adopt redis')).toMatch(/^ok/);
+      for (const verb of ['failover', 'drill']) {
+        expect(await outcome(`${verb} redis`)).toMatch(
+          /^refused: .*haproxy-01.*all Redis nodes.*haproxy-02.*which node is the primary.*`deploy redis`/,
+        );
+      }
+    });
+    expect(await starts(MEMBERS)).toEqual(before);
+  });
+
+  itLong('changes nothing when HAProxy rejects the repaired file', async () => {
+    const before = await starts(MEMBERS);
+    await real.sh('haproxy-02', `echo nonsense >>${ENTRY_FILE}`);
+    expect(await obstacleOf('deploy redis')).toMatch(/HAProxy rejects/);
+    await real.sh('haproxy-02', `truncate -s -9 ${ENTRY_FILE}`);
+    expect(await starts(MEMBERS)).toEqual(before);
+  });
+
+  it('has its entries repaired by deploy, and nothing else', async () => {
+    const proxies = Object.keys(PROXIES);
+    const before = [await starts(Object.keys(SERVERS)), await onEach(proxies, `cat ${ENTRY_FILE}`)];
+    // A client that never disconnects must not hold up the restart.
+    await real.sh('redis-01', redisCli(PROXIES['haproxy-01'], '-r -1 -i 1 ping').replace('exec', 'exec -d'));
+    await watched(async () => {
+      const run = await command(real, 'deploy redis');
+      expect(outcomeOf(run)).toMatch(/^ok/);
+      const planned = run.preview?.changes.filter(({ host }) => host === 'haproxy-01').map(({ target }) => target);
+      expect(new Set(planned)).toEqual(
+        new Set(['redis-sentinel-watcher', `${ENTRY_FILE}.before-keybuzz`, ENTRY_FILE, 'haproxy-redis']),
+      );
+      expect(JSON.stringify(await real.events(run))).toContain('+    server redis-03');
+    });
+    expect([await starts(Object.keys(SERVERS)), await onEach(proxies, `cat ${ENTRY_FILE}.before-keybuzz`)]).toEqual(
+      before,
+    );
+    expect(await onEach(proxies, `stat -c %a ${ENTRY_FILE}*`)).toEqual(['640\n600', '640\n600']);
+    const watcher = "docker inspect -f '{{.State.Status}} {{.HostConfig.RestartPolicy.Name}}' redis-sentinel-watcher";
+    expect(await real.sh('haproxy-01', watcher)).toBe('exited no');
+    expect(await findings()).toEqual(SETTINGS);
+    expect((await command(real, 'deploy redis')).preview?.changes).toEqual([]);
+  });
+
+  it('passes the write test of validate, which fails on its settings', async () => {
+    const run = await command(real, 'validate redis');
+    const tests = (await real.events(run)).flatMap((event) => (event.type === 'host.finished' ? event.outcome : []));
+    expect(tests).toEqual(['ok', 'ok']);
+    expect(outcomeOf(run)).toContain('min-replicas-to-write 0');
+  });
+
+  it('fails over, then brings back a killed primary whose arguments name the wrong node', async () => {
+    await moveTo('failover', 'redis-02');
+    const isSecond = (await real.sh('redis-02', redisCli(SERVERS['redis-02'], 'role'))).startsWith('master');
+    await moveTo('drill', isSecond ? 'redis-03' : 'redis-02');
+    // Left to Sentinel, the correction would have taken a minute.
+    expect((await onEach(Object.keys(SERVERS), 'docker logs redis-sentinel')).join()).not.toContain(
+      '+fix-slave-config',
+    );
+  });
+
+  itLong('brings back the first primary, which starts as a primary', async () => {
+    await moveTo('drill', 'redis-01');
+    await moveTo('drill', 'redis-02');
+  });
+
+  itLong('notices a file that HAProxy has not loaded, whether replaced or edited', async () => {
+    await real.sh('haproxy-01', `sed -i s/30s/40s/ ${ENTRY_FILE}`);
+    await real.sh('haproxy-02', `echo '# edited' >>${ENTRY_FILE}`);
+    expect(await outcome('drill redis')).toMatch(/^refused: .*haproxy-01.*haproxy-02.* not loaded/);
+    expect(await outcome('deploy redis')).toMatch(/^ok/);
+  });
+
+  it('has harmed nothing', async () => {
+    expect(await findings()).toEqual(SETTINGS);
+    expect(await real.sh('redis-01', redisCli(PROXIES['haproxy-02'], "keys '*'"))).toBe('theirs');
+    await real.expectNoHarm();
+  });
+});

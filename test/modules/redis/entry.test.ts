@@ -1,0 +1,46 @@
+import { describe, expect, it } from '@jest/globals';
+import { runShell } from '../shell.ts';
+
+const MEMBERS = 'redis-01=10.0.0.1 redis-02=10.0.0.2';
+const OTHER = '\n# PostgreSQL\nlisten pg\n  bind :5432\n  balance first\n  server db 10.0.0.9:5432 check\n';
+const SOUND = `defaults
+  option tcp-check
+frontend in
+  bind *:6379
+  tcp-request connection reject unless { src 10.0.0.0/16 }
+  default_backend nodes
+backend nodes
+  tcp-check expect string role:master
+  server a 10.0.0.1:6379 check
+  server b redis-02.example.test:6379 check
+${OTHER}`;
+
+async function run(body: string, config: string): Promise<string> {
+  const needs = ['lib.sh', 'perl.sh', 'redis/redis.sh', 'redis/entry.sh'];
+  return (await runShell(body, { needs, args: [config], secrets: { REDIS_PASSWORD: 'secret' } })).output;
+}
+
+const judge = async (config: string) => (await run(`judge_entry '${MEMBERS}' <(printf %s "$1")`, config)).split(' ')[0];
+const repair = (config: string) => run(`with_our_backend <(printf %s "$1") ${MEMBERS}`, config);
+
+describe('entry.sh', () => {
+  it.each([
+    ['a sound entry', '', '', 'follows'],
+    ['a missing node', '10.0.0.1:', '10.0.0.11:', 'lacks-nodes'],
+    ['a check by PING', 'role:master', '+PONG # role:master', 'ignores-role'],
+    ['a check for replicas', 'expect string', 'expect ! string', 'ignores-role'],
+    ['a check that is off', 'option tcp-check', '', 'ignores-role'],
+    ['an unchecked server', '6379 check', '6379', 'ignores-role'],
+    ['no conditional backend', 'default_backend nodes', 'use_backend nodes if TRUE', ''],
+  ])('judges %s', async (_, from, to, verdict) => {
+    expect(await judge(SOUND.replace(from, to))).toBe(verdict);
+  });
+
+  it('repairs only the backend, and only once', async () => {
+    const repaired = await repair(SOUND.replace('role:master', '+PONG'));
+    expect(await judge(repaired)).toBe('follows');
+    expect(repaired).not.toContain('PONG');
+    for (const kept of [OTHER, 'bind *:6379', 'src 10.0.0.0/16']) expect(repaired).toContain(kept);
+    expect(await repair(repaired)).toBe(repaired);
+  });
+});
