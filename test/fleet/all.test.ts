@@ -148,7 +148,7 @@ describe('deploy all and validate: the eleven modules on 25 real hosts, driven b
     ],
     ['Stateful', 'PostgreSQL', 'warn', /^(\d+) of \1 checks passed; ./],
     ['Stateful', 'Redis', 'pass', ALL_PASSED],
-    ['Stateful', 'HAProxy tracks the primary', 'pass', /^redis-update-master /],
+    ['Stateful', 'HAProxy tracks the primary', 'pass', /^Each HAProxy tracks /],
     ['Stateful', 'RabbitMQ', 'pass', ALL_PASSED],
     ['Stateful', 'MinIO', 'warn', /^10 of 10 checks passed; .*no more security updates/],
     [

@@ -1,6 +1,6 @@
 # What `deploy redis` looks at on five deployed hosts, for Ansible: the same packages, files with content, owner and mode, and
 # services. Each host's files lie at {{ sources }}/<host>/<path>, rendered before, so that no template has to be. What our scripts
-# ask besides (running settings of Redis and Sentinel, ports, disks, who is master, 13 checks) it does not ask.
+# ask besides (running settings of Redis and Sentinel, ports, disks, who is master, 17 checks) it does not ask.
 - name: Redis, Sentinel and HAProxy as they should be
   hosts: all
   gather_facts: false

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/globals';
 import { findRedisServer, freePort } from '../../../sandbox/redis.ts';
-import { runShell, type Ran } from '../shell.ts';
+import { functionsOf, runShell, type Ran } from '../shell.ts';
 
 /** Three members on loopback addresses, so that they can share ports like real ones. */
 const MEMBERS = ['127.0.0.2', '127.0.0.3', '127.0.0.4'];
@@ -105,6 +105,23 @@ describe('redis.sh, with real Redis and Sentinel', () => {
       { needs: ['lib.sh', 'perl.sh', 'redis/redis.sh'], secrets },
     );
     expect(ran.output).toBe('one\nother\n');
+  });
+
+  it.each([
+    ['follow the new primary', THIRD, `slave\n${THIRD}`],
+    ['the primary again if no other took over', SECOND, 'master'],
+  ])('makes a killed primary that returns as a replica of the first node %s', async (_, primary, role) => {
+    await Promise.all([
+      ...[startRedis(FIRST, primary), startRedis(SECOND, FIRST), startRedis(THIRD, primary === THIRD ? '' : primary)],
+      ...[startSentinel(FIRST, primary), startSentinel(THIRD, primary)],
+    ]);
+    const ran = await runShell(
+      `${functionsOf('redis/recover-server.sh')}
+       REDIS_PORT=${ports.redis} SENTINEL_PORT=${ports.sentinel} SELF=${SECOND} MEMBERS=(${MEMBERS.join(' ')})
+       follow_master; ask_redis "$SELF" ROLE`,
+      { needs: ['lib.sh', 'perl.sh', 'redis/redis.sh'], secrets },
+    );
+    expect(ran.output).toMatch(new RegExp(`^${role}\n`));
   });
 
   it('refuses Sentinels that disagree', async () => {
