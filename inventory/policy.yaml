@@ -41,10 +41,10 @@ people:
 rules:
   # Everyone listed above can read.
   - who: [everyone]
-    verbs: [status, inventory, plan, runs, logs, alerts, audit, totp]
+    verbs: [status, services, inventory, plan, runs, logs, alerts, audit, totp]
   # Day-to-day work on all modules.
   - who: [operator]
-    verbs: [deploy, validate, failover, lock, unlock, ack, silence, unsilence, freeze, unfreeze]
+    verbs: [deploy, validate, failover, restart, lock, unlock, ack, silence, unsilence, freeze, unfreeze]
   # Work that can lose data or redundancy, or that decides which hosts to trust (enroll). unlock --force belongs here:
   # if the previous holder is still running, two runs can change the same cluster.
   - who: [admin]
@@ -52,6 +52,7 @@ rules:
       [
         enroll,
         adopt,
+        restart,
         reboot,
         reboot --hard,
         drill,

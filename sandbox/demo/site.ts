@@ -34,7 +34,7 @@ const policyFor = (logins: readonly string[]) => ({
   },
   rules: [
     { who: ['operators'], verbs: ['*'] },
-    { who: ['everyone'], verbs: ['status', 'inventory', 'plan', 'runs', 'logs'] },
+    { who: ['everyone'], verbs: ['status', 'services', 'inventory', 'plan', 'runs', 'logs'] },
   ],
   approvals: {
     disruptive: { approvals: 1, by: ['operators'] },

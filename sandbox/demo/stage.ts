@@ -1,4 +1,6 @@
+import { Redis } from 'ioredis';
 import { loadInventory } from '../../src/inventory/index.ts';
+import { markDeployed } from '../../src/jobs/store/management.ts';
 import { startHetznerSandbox, type HetznerSandbox } from '../hetzner/index.ts';
 import { startPrivateRedis, type PrivateRedis } from '../redis.ts';
 import { startSlackSandbox, type SlackSandbox } from '../slack/index.ts';
@@ -43,11 +45,19 @@ const LOGINS = [...new Set([process.env.SUDO_USER ?? '', process.env.USER ?? '',
   /^[a-z_][a-z0-9_-]{0,31}$/.test(name),
 );
 
+const PREFIX = 'demo';
+
+/** Only deployed modules alert, and no run has deployed those that the hosts start with. */
+async function markPreinstalled({ url }: PrivateRedis): Promise<void> {
+  const redis = new Redis(url);
+  await markDeployed({ redis, prefix: PREFIX }, 'base', 'rabbitmq').finally(() => redis.disconnect());
+}
+
 /** Environment variables that bot, worker and terminal share. */
 export function sharedVariables({ redis, site }: Pick<Stage, 'redis' | 'site'>): Record<string, string> {
   return {
     REDIS_URL: redis.url,
-    KEYBUZZ_REDIS_PREFIX: 'demo',
+    KEYBUZZ_REDIS_PREFIX: PREFIX,
     KEYBUZZ_INVENTORY: site.inventoryFile,
     KEYBUZZ_POLICY: site.policyFile,
     KEYBUZZ_SWEEP_MS: SWEEP_MS,
@@ -72,6 +82,7 @@ export async function setStage(log: (line: string) => void, isRunning = false): 
     const hosts = await openHosts(site, isRunning);
     closers.push(hosts.close);
     site.pinHosts(isRunning ? '' : hosts.knownHosts);
+    if (!isRunning) await markPreinstalled(redis);
     const hetzner = await openProject(site, hosts);
     closers.push(hetzner.close);
 

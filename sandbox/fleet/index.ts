@@ -16,6 +16,7 @@ import { PROXYSQL_SCRIPTS } from './proxysql.ts';
 import { RABBITMQ_SCRIPTS } from './rabbitmq.ts';
 import { REDIS_SCRIPTS } from './redis.ts';
 import { scriptIn } from './scripts.ts';
+import { SERVICES_SCRIPTS } from './services.ts';
 import { readProgram } from './shell.ts';
 import { startSshServer } from './ssh-server.ts';
 import type { SshServer } from './ssh-server.ts';
@@ -64,6 +65,7 @@ export const SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>> = {
   ...PROXYSQL_SCRIPTS,
   ...K3S_SCRIPTS,
   ...APPS_SCRIPTS,
+  ...SERVICES_SCRIPTS,
 };
 
 interface Stage {

@@ -1,5 +1,17 @@
 import { createHash } from 'node:crypto';
 
+/** A container on a simulated host. One on the port of a deployed module also stops with `isKilled`. */
+export interface Container {
+  name: string;
+  image: string;
+  ports: number[];
+  /** Default: running. */
+  state?: 'running' | 'restarting' | 'stopped';
+  restarts?: number;
+  stoppedSeconds?: number;
+  log?: string[];
+}
+
 /** The state of a simulated host. */
 export interface SimulatedHost {
   name: string;
@@ -8,6 +20,7 @@ export interface SimulatedHost {
   deployed: Set<string>;
   /** Its services were killed and haven't been started again. */
   isKilled: boolean;
+  containers?: Container[];
   isDiskFull: boolean;
   /** New connections fail after a change to sshd or the firewall, so the host reverts the change. */
   isLockedOut: boolean;

@@ -70,3 +70,22 @@ export function createRedact(secrets: Iterable<Secret> = []): Redact {
     return clean;
   };
 }
+
+const SECRET_WORD = '(?:pass(?:word|wd|phrase)?|pwd|secret|token|cookie|(?:api|[_-]|unseal )key(?: \\d)?)';
+
+/** What comes before a password: `DB_PASSWORD=`, `"token": `, `--password `, `requirepass `, `IDENTIFIED BY `. */
+const PASSWORD_LABELS = [
+  String.raw`${SECRET_WORD}\\?["']? ?(?:=>|[=:]) {0,20}`,
+  String.raw`(?:--[\w-]{0,40}${SECRET_WORD}|requirepass|masterauth|auth-pass \S{1,80}|bearer|authorization\W{1,4}basic)["',]{0,2} `,
+  String.raw`(?:password|identified by)[ (](?=["'])`,
+];
+const LABELLED_PASSWORD = new RegExp(
+  String.raw`(${PASSWORD_LABELS.join('|')})(?!\[REDACTED[:\w]*\](?!\w))(?:"(?:\\.|[^"\\\n])*"|'[^'\n]*'|\S+)`,
+  'gi',
+);
+const URL_PASSWORD = /(:\/\/[^\s:/]{0,100}:)[^\s/]{1,200}(?=@)/g;
+
+/** Replaces what looks like a password in the log of another program. It can't find one without a label. */
+export function redactPasswords(text: string): string {
+  return text.replace(LABELLED_PASSWORD, `$1${PLACEHOLDER}`).replace(URL_PASSWORD, `$1${PLACEHOLDER}`);
+}

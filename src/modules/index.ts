@@ -4,6 +4,7 @@ import type { Module } from './contract/module.ts';
 import { createInventory } from './inventory/index.ts';
 import { lb } from './lb/index.ts';
 import * as services from './services.ts';
+import { hostServices } from './services/index.ts';
 
 const byNumber = (a: Module, b: Module) => a.number - b.number;
 
@@ -17,7 +18,7 @@ export function createModules(services: readonly Module[]): Module[] {
     // createBase does not get this one: it has no hosts of its own.
     lb,
   ];
-  return [...platform, createApps(platform.map(({ name }) => name))].sort(byNumber);
+  return [...platform, createApps(platform.map(({ name }) => name)), hostServices].sort(byNumber);
 }
 
 export const MODULES: readonly Module[] = createModules(Object.values(services).sort(byNumber));

@@ -12,11 +12,13 @@ import {
 import type { RunState } from '../jobs/run/state.ts';
 import type { CheckResult } from '../modules/contract/checks.ts';
 import { findModule } from '../modules/index.ts';
+import { hostServices } from '../modules/services/index.ts';
 import type { Action } from './message/actions.ts';
 import { age } from './platform.ts';
 import { healthOf, type Health } from './run/health.ts';
 import type { Fact, Message, Part } from './message/message.ts';
 import { bold, code, join, link, mark, person, quoted, say, time, type Mark, type Text } from './message/rich-text.ts';
+import { adoptedActions, serviceActions } from './services-message.ts';
 import { checkLines, consequence } from './status-message.ts';
 
 /** The newest run that changed the module, and the address of its message; empty when there is none. */
@@ -30,6 +32,7 @@ export interface AlertView {
   alert: Alert;
   subject: Pick<SubjectState, 'silence' | 'suppressedBy'>;
   lastChange: LastChange | undefined;
+  isAdopted?: boolean;
 }
 
 const TITLES: Readonly<Record<string, string>> = {
@@ -43,6 +46,8 @@ const TITLES: Readonly<Record<string, string>> = {
 function checksOf(alert: Alert): CheckResult[] {
   const open = alarming(alert);
   const shown = open.length > 0 ? open : Object.entries(alert.checks);
+  // The newest failure leads: an old one must not hide it.
+  if (alert.subject === hostServices.name) shown.sort(([, a], [, b]) => b.since.localeCompare(a.since));
   return shown.map(([check, { answer, value, text, stopped }]) => ({
     ...{ check, answer, value, text },
     ...(stopped === undefined ? {} : { stopped }),
@@ -77,6 +82,11 @@ export function causeOfAlert(alert: Alert): Cause {
   const known = TITLES[subject];
   if (known !== undefined) return { mark: 'degraded', headline: known, consequence: checks[0]?.text ?? '' };
   if (subject === HOSTS_SUBJECT) return causeOfHosts(checks);
+  if (subject === hostServices.name) {
+    const others = checks.slice(1).map(({ check }) => check);
+    const consequence = others.length === 0 ? '' : `Also affected: ${listNames(others)}.`;
+    return { mark: 'degraded', headline: checks[0]?.text ?? '', consequence };
+  }
   const module = findModule(subject);
   if (module === undefined)
     return { mark: 'degraded', headline: `${subject}: ${checks[0]?.text ?? ''}`, consequence: '' };
@@ -116,16 +126,24 @@ function peopleLines({ alert, subject }: AlertView): Text[] {
   ];
 }
 
-function actionsOf({ alert, subject }: AlertView): Action[] {
+function fixesOf({ alert, isAdopted }: AlertView): Action[] {
+  const module = findModule(alert.subject);
+  const checks = checksOf(alert);
+  if (module === undefined) return [];
+  if (module === hostServices) return checks[0]?.stopped?.flatMap(serviceActions) ?? [];
+  if (isAdopted === true) return adoptedActions(module, checks);
+  return module.verbs.includes('deploy') ? [{ id: 'alert_deploy', value: module.name, label: 'Plan a fix' }] : [];
+}
+
+function actionsOf(view: AlertView): Action[] {
+  const { alert, subject } = view;
   const module = findModule(alert.subject);
   const { id: value } = alert;
   return [
     ...(alert.acknowledged === undefined
       ? [{ id: 'alert_ack', value, label: 'Acknowledge', style: 'primary' } as const]
       : []),
-    ...(module?.verbs.includes('deploy') === true
-      ? [{ id: 'alert_deploy', value: module.name, label: 'Plan a fix' } as const]
-      : []),
+    ...fixesOf(view),
     ...(subject.silence === undefined
       ? [
           { id: 'silence', value: `${value} 1h`, label: 'Silence for 1 hour', isMinor: true } as const,
@@ -142,7 +160,7 @@ function actionsOf({ alert, subject }: AlertView): Action[] {
 function resolvedTitle(alert: Alert): Text {
   const lastedMs = Date.parse(alert.resolvedAt ?? alert.openedAt) - Date.parse(alert.openedAt);
   const { headline } = causeOfAlert(alert);
-  return say`${bold(`Resolved after ${formatDuration(lastedMs)}`)}: ${headline.replace(/ (?:is|are) (?:down|unreachable)/, '')}`;
+  return say`${bold(`Resolved after ${formatDuration(lastedMs)}`)}: ${headline.replace(/ (?:(?:is|are) (?:down|unreachable|stopped)|keeps restarting|has failed)/, '')}`;
 }
 
 /** An alert's message, edited in place while it lasts. */
@@ -162,6 +180,9 @@ export function alertMessage(view: AlertView): Message {
 /** The first reply: which checks failed, for whoever looks closer. */
 export function failedChecksMessage(alert: Alert): Message {
   const checks = checksOf(alert);
+  if (alert.subject === hostServices.name) {
+    return { title: [count(checks.length, 'problem')], lines: checks.map(({ text }) => [text]) };
+  }
   const all = findModule(alert.subject)?.checks ?? [];
   return {
     title: [`${checks.length} of ${count(all.length, 'check')} failed`],
@@ -174,6 +195,12 @@ export function joinedMessage({ voided }: Alert): Message {
   const newest = voided.at(-1);
   const who: Text = newest === undefined ? [] : [person(newest.person)];
   return { mark: 'degraded', title: say`${who} New since you acknowledged it: ${newest?.check ?? ''}` };
+}
+
+/** A reply when another service fails while the alert of `services` is open. */
+export function newFailureMessage(alert: Alert): Message {
+  const { headline, consequence: others } = causeOfAlert(alert);
+  return { mark: 'degraded', title: [bold(headline)], lines: [[others]] };
 }
 
 /** A reply when nobody has acknowledged the alert; `onCall` is a Slack user group, empty: nobody is mentioned. */

@@ -1,18 +1,22 @@
 import type { RunState } from '../jobs/run/state.ts';
 import { findModule } from '../modules/index.ts';
+import { hostServices } from '../modules/services/index.ts';
 import type { Message } from './message/message.ts';
 import { checklistMessage } from './run/checklist-message.ts';
 import { runMessage } from './run/messages.ts';
+import { serviceLogMessage, servicesMessage } from './services-message.ts';
 import { checksMessage, statusMessage } from './status-message.ts';
 
 /** What a run that only reads has found: the state of a module, `withChecks` all of them, or the platform's checklist. */
 export function answerMessage(state: RunState, withChecks = false): Message {
   const { plan, steps, ending, runId } = state;
+  if (plan.verb === 'logs') return serviceLogMessage(state);
   if (ending?.ending !== 'ok') return runMessage(state);
   const checklist = checklistMessage(state);
   if (checklist !== undefined) return checklist;
   const module = findModule(plan.module);
   const step = steps.findLast(({ checks }) => checks.length > 0);
+  if (module === hostServices && step !== undefined) return servicesMessage(step);
   if (plan.verb !== 'status' || module === undefined || step === undefined) return runMessage(state);
   if (withChecks && step.isAbsent !== true) return checksMessage(module, step.checks);
   return statusMessage(module, { ...step, runId });

@@ -6,7 +6,7 @@ export interface PlatformFacts {
   /** ISO 8601, UTC. */
   now: string;
   /** `hosts`: names of the hosts that its checks cover. */
-  modules: readonly (Pick<Module, 'name' | 'title' | 'isPlural' | 'checks'> & { hosts: readonly string[] })[];
+  modules: readonly (Pick<Module, 'name' | 'title' | 'isPlural' | 'checks' | 'partOf'> & { hosts: readonly string[] })[];
   latestResults: readonly LatestResults[];
   monitored: readonly Monitored[];
 }
@@ -51,6 +51,16 @@ function assessModule(
   return { state, cause };
 }
 
+/** A module's state, or that of a monitored part of it if that is as bad or worse. */
+function assessWithParts(whole: PlatformFacts['modules'][number], facts: PlatformFacts): Assessment & { module: string } {
+  const own = { module: whole.name, ...assessModule(whole, facts) };
+  const worse = facts.modules
+    .filter(({ name, partOf }) => partOf === whole.name && facts.monitored.some(({ module }) => module === name))
+    .map((part) => ({ module: part.name, ...assessModule(part, facts) }))
+    .find(({ state }) => state === 'degraded' || (state === 'unknown' && !needsAttention(own)));
+  return worse ?? own;
+}
+
 /** How many hosts were reachable when they were last checked. */
 function countHosts({ modules }: PlatformFacts, current: readonly LatestResults[]): Platform['hosts'] {
   const reached = new Map<string, boolean>();
@@ -74,8 +84,9 @@ export function platformOf(facts: PlatformFacts): Platform {
   return {
     at: now,
     modules: modules
+      .filter(({ partOf }) => !modules.some(({ name }) => name === partOf))
       .map((module) => ({
-        ...{ module: module.name, title: module.title, isPlural: module.isPlural, ...assessModule(module, facts) },
+        ...{ title: module.title, isPlural: module.isPlural, ...assessWithParts(module, facts) },
         checkedAt: latestResults.find((one) => one.module === module.name)?.at ?? '',
       }))
       // The inventory is no service: it only matters when it is wrong.

@@ -7,8 +7,9 @@ import { ANSWER_MARKS } from './run/checklist-message.ts';
 import { healthOf, type Health, type ModuleState } from './run/health.ts';
 import type { Fact, Message } from './message/message.ts';
 import { bold, join, mark, plainText, quoted, say, type Text } from './message/rich-text.ts';
+import { adoptedActions } from './services-message.ts';
 
-type Shown = Pick<Module, 'name' | 'title' | 'isPlural' | 'checks' | 'service' | 'verbs'>;
+type Shown = Pick<Module, 'name' | 'title' | 'isPlural' | 'checks' | 'service' | 'verbs' | 'adoption'>;
 
 /** "2 of 3 in sync" of the value `2/3`. */
 function factValue(value: string, counts = ''): string {
@@ -51,21 +52,24 @@ function stateTitle({ title, isPlural }: Pick<Module, 'title' | 'isPlural'>, { s
   }
 }
 
-function nextActions(module: Shown, state: ModuleState, { runId, checks }: StatusRun): Action[] {
+function nextActions(module: Shown, state: ModuleState, { runId, checks, management }: StatusRun): Action[] {
   const { name: value, verbs } = module;
   const deploy = (label: string, typed: string): Action[] =>
     verbs.includes('deploy') ? [{ id: 'alert_deploy', value, label, style: 'primary', typed }] : [];
+  const adopt: Action[] = management === 'unmanaged' ? [{ id: 'retry', value: `adopt ${value}`, label: 'Plan adoption' }] : [];
+  const fixes = {
+ deployed: deploy('Plan a fix', `Fix: keybuzz plan ${value}`), adopted: adoptedActions(module, checks), unmanaged: adopt };
   switch (state) {
     case 'healthy':
-      return [];
+      return adopt;
     case 'not-deployed':
       return deploy('Plan deploy', `Plan: keybuzz plan ${value}`);
     case 'unknown':
-      return [{ id: 'status', value, label: 'Check again' }];
+      return [{ id: 'status', value, label: 'Check again' }, ...adopt];
     default: {
       const all = count(checks.length, 'check');
       return [
-        ...deploy('Plan a fix', `Fix: keybuzz plan ${value}`),
+        ...fixes[management ?? 'deployed'],
         { id: 'checks', value: runId, label: `Show ${all}`, typed: `All ${all}: keybuzz status ${value} --checks` },
       ];
     }
@@ -73,7 +77,7 @@ function nextActions(module: Shown, state: ModuleState, { runId, checks }: Statu
 }
 
 /** What a `status` run has found. */
-export interface StatusRun extends Pick<StepState, 'checks' | 'hosts' | 'isAbsent'> {
+export interface StatusRun extends Pick<StepState, 'checks' | 'hosts' | 'isAbsent' | 'management'> {
   runId: string;
 }
 
@@ -93,7 +97,7 @@ export function statusMessage(module: Shown, run: StatusRun): Message {
     const summary = facts.slice(0, 2).map(({ label, value }): Text => {
       return [`${label.toLowerCase()} ${plainText(value)}`.replace(/^(.+) (\d+ of \d+) /, '$2 $1 ')];
     });
-    return { mark: 'healthy', title: summary.length === 0 ? title : say`${title}: ${join(summary, ', ')}` };
+    return { mark: 'healthy', actions, title: summary.length === 0 ? title : say`${title}: ${join(summary, ', ')}` };
   }
   const refusal = unreachable.find(({ fix }) => fix !== '');
   const lines = [consequence(module, health), refusal === undefined ? '' : `${refusal.reason} ${refusal.fix}`];

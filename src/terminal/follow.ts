@@ -36,7 +36,7 @@ function stepLines(before: StepState | undefined, after: StepState, style: Style
 
 /** True for a run whose result is the answer to a question: `status redis`, `plan redis`. */
 export function isQuestion({ plan, previewOnly }: RunState): boolean {
-  return previewOnly || plan.verb === 'status';
+  return previewOnly || ['status', 'services', 'logs'].includes(plan.verb);
 }
 
 /** Offers the diff if the plan was shown without it. */

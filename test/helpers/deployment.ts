@@ -24,7 +24,7 @@ people:
   aldo: { name: Aldo Approver, slack: [U0APPROVER2], roles: [approver] }
   victor: { name: Victor Viewer, slack: [U0VIEWER], roles: [reader] }
 rules:
-  - { who: [everyone], verbs: [status, inventory, plan, runs, logs] }
+  - { who: [everyone], verbs: [status, inventory, plan, runs, logs, services] }
   - { who: [operator], verbs: [deploy, validate, enroll] }
 approvals:
   disruptive: { approvals: 1, by: [approver, operator] }

@@ -81,7 +81,8 @@ async function channelOf({ messageRefs }: InteractionParts['engine'], { runId, o
 
 /** Throws RefusedError for a forged click: one on a run's button in a channel where the run isn't reported. */
 async function assertOwnButton(engine: InteractionParts['engine'], { isClick, channel, text }: Interaction) {
-  const [, runId] = /^(?:approve|cancel|resume|abandon|logs) (\S+)/.exec(text) ?? [];
+  // `logs <host> <service>` names no run.
+  const [, runId] = /^(?:approve|cancel|resume|abandon|logs(?= \S+$)) (\S+)/.exec(text) ?? [];
   if (isClick !== true || channel === '' || runId === undefined) return;
   const reported = await channelOf(engine, await engine.run(runId));
   if (reported === '' || reported === channel) return;

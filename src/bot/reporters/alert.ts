@@ -2,12 +2,14 @@ import { ExternalError } from '../../core/errors.ts';
 import type { Alert, Engine, SubjectState } from '../../jobs/index.ts';
 import { stagesOf } from '../../modules/contract/plan.ts';
 import { findModule } from '../../modules/index.ts';
+import { hostServices } from '../../modules/services/index.ts';
 import { GONE, slackRefusal } from '../connection/slack-errors.ts';
 import {
   alertMessage,
   escalationMessage,
   failedChecksMessage,
   joinedMessage,
+  newFailureMessage,
   type LastChange,
 } from '../../presenters/alert-messages.ts';
 import type { Message } from '../../presenters/message/message.ts';
@@ -28,7 +30,7 @@ import { isDue, putNote, type NotePlace } from './note.ts';
 import type { Note } from './run-thread.ts';
 
 export interface AlertReporterParts extends Omit<PostingParts, 'engine'>, EditingParts {
-  engine: Pick<Engine, 'alerts' | 'runs' | 'messageRefs' | 'output'>;
+  engine: Pick<Engine, 'adopted' | 'alerts' | 'runs' | 'messageRefs' | 'output'>;
   /** Where alerts are posted; undefined: nowhere. */
   opsChannel: string | undefined;
   /** URL of the workspace, with a slash at its end; empty when it isn't known. */
@@ -58,18 +60,22 @@ interface Report {
   messageRefs: MessageRefFields;
   save: (fields: MessageRefFields) => Promise<void>;
   lastChange: LastChange | undefined;
+  isAdopted: boolean;
 }
 
 /** The notes of an alert's thread, oldest first; of several missed ones of a kind only the newest. */
-function notesOf(alert: Alert, onCall: string): Note[] {
-  const { voided, escalatedAt, resolvedAt, acknowledged } = alert;
+function notesOf(alert: Alert, onCall: string, isSilenced: boolean): Note[] {
+  const { voided, escalatedAt, resolvedAt, acknowledged, joinedAt } = alert;
   if (resolvedAt !== undefined) return [];
   const note = (key: string, message: Message): Note => ({ key, message, isBroadcast: false });
   const evidence = findModule(alert.subject) === undefined ? [] : [note('checks', failedChecksMessage(alert))];
   // Nobody needs to be called any more.
   if (acknowledged !== undefined) return evidence;
+  // Services have nothing to do with each other, so each new failure is news, and an edit notifies nobody.
+  const isNews = alert.subject === hostServices.name && joinedAt !== undefined && !isSilenced;
   return [
     ...evidence,
+    ...(isNews ? [{ ...note(`joined-${Date.parse(joinedAt)}`, newFailureMessage(alert)), isBroadcast: true }] : []),
     ...(voided.length === 0 ? [] : [note(`voided-${voided.length}`, joinedMessage(alert))]),
     ...(escalatedAt.length === 0 ? [] : [note(`escalated-${escalatedAt.length}`, escalationMessage(alert, onCall))]),
   ];
@@ -130,7 +136,7 @@ async function editRoot(report: Report): Promise<Next> {
 
 async function putNextNote(report: Report): Promise<Next> {
   const { parts, alert, messageRefs, save, channel } = report;
-  const note = notesOf(alert, parts.onCall()).find((one) => isDue(messageRefs, one));
+  const note = notesOf(alert, parts.onCall(), report.subject.silence !== undefined).find((one) => isDue(messageRefs, one));
   if (note === undefined) return { kind: 'done' };
   const place = { parts: posting(report), about: alert.id, messageRefs, save, channel, threadTs: messageRefs.ts ?? '' };
   const result = await putNote(place, note);
@@ -197,7 +203,8 @@ export function createAlertReporter(parts: AlertReporterParts): (id: string) => 
       const isFirstOrLast = alert.resolvedAt !== undefined || postedTs(messageRefs.root) === undefined;
       const maxAgeMs = isFirstOrLast ? FRESH_RUNS_CACHE_MS : RUNS_CACHE_MS;
       const lastChange = await lastChangeOf(alert.subject, maxAgeMs);
-      const next = await proceed({ parts, channel, alert, subject, messageRefs, save, lastChange });
+      const isAdopted = (await engine.adopted()).includes(alert.subject);
+      const next = await proceed({ parts, channel, alert, subject, messageRefs, save, lastChange, isAdopted });
       if (next.kind === 'done') return;
       if (next.kind === 'wait') await clock.sleep(Math.min(next.waitMs, RELOAD_MS), signal);
     }

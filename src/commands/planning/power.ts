@@ -15,7 +15,7 @@ const POWER_TIMEOUT_SECONDS = 600;
 const RECOVERY_SECONDS = 300;
 
 /** The deployable modules that use this host, in their order. */
-export function modulesOn(host: Host, { inventory, modules }: PlanSources): Module[] {
+export function modulesOn(host: Pick<Host, 'name'>, { inventory, modules }: PlanSources): Module[] {
   return modules.filter(
     (module) =>
       (module.isAdopted ?? module.verbs.includes('deploy')) && hostsOfModule(module, inventory).includes(host.name),
@@ -28,11 +28,11 @@ export function locksOn(modules: readonly Module[]): string[] {
   return [...new Set(own)].sort();
 }
 
-/** A module's checks before and after the reboot. Modules that are checked per host are only checked on this one. */
-function checksAround(module: Module, host: Host): { before: Step; after: Step } {
+/** A module's checks before and after the work. Modules that are checked per host are only checked on this one. */
+export function checksAround(module: Module, host: Pick<Host, 'name'>, work: string): { before: Step; after: Step } {
   const { name } = module;
   const scope = { of: name, ...(module.isPerHost === true ? { hosts: [host.name] } : {}) };
-  const before = { ...checksStep(`before-${name}`, `Check ${name} before the reboot`, [], 0), ...scope };
+  const before = { ...checksStep(`before-${name}`, `Check ${name} before the ${work}`, [], 0), ...scope };
   const title = `Wait until ${name} has recovered`;
   return {
     before,
@@ -58,7 +58,7 @@ export function planPower(
   }
   const modules = modulesOn(host, sources);
   const locks = locksOn(modules);
-  const checks = modules.map((module) => checksAround(module, host));
+  const checks = modules.map((module) => checksAround(module, host, 'reboot'));
   const partOf = modules.map(({ name: module, title }) => `${name} is part of ${module} (${title})`);
   const power: HetznerStep = {
     kind: 'hetzner',

@@ -79,6 +79,8 @@ function planOfStages(title: string, verb: string, staged: readonly Staged[]): P
   };
 }
 
+const hasStage = ({ partOf }: Module): boolean => partOf === undefined;
+
 const canDeploy = ({ verbs, isAdopted }: Module): boolean => verbs.includes('deploy') && isAdopted !== true;
 
 /** The stage of a module that can't be deployed, only checked. Others require it. */
@@ -106,7 +108,7 @@ export function planAll(
   sources: PlanSources,
   override: string | undefined,
 ): { plan: Plan; requests: AccessRequest[] } {
-  const ordered = orderOf(sources.modules);
+  const ordered = orderOf(sources.modules.filter(hasStage));
   const staged = ordered.map((module) =>
     canDeploy(module) ? deployStage(module, sources, override) : checkStage(module, override),
   );
@@ -121,7 +123,7 @@ export function planAll(
 
 /** `validate`: every module's checks, and what only the worker knows. */
 export function planChecklist({ modules, inventory }: PlanSources): { plan: Plan; requests: AccessRequest[] } {
-  const staged = orderOf(modules).map((module) => stageOf(module, [checksStep('checks', 'Check health', [], 0)]));
+  const staged = orderOf(modules.filter(hasStage)).map((module) => stageOf(module, [checksStep('checks', 'Check health', [], 0)]));
   const failoverHistory: Staged = {
     stage: {
       module: '',

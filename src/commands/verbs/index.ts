@@ -12,6 +12,7 @@ import * as hosts from './hosts.ts';
 import * as locks from './locks.ts';
 import * as modules from './modules.ts';
 import * as runs from './runs.ts';
+import { restart, services } from './services.ts';
 import { status } from './status.ts';
 import { totp } from './totp.ts';
 import type { Verb } from './verb.ts';
@@ -36,6 +37,8 @@ export const VERBS: readonly Verb[] = [
   modules.validate,
   decisions.resume,
   decisions.abandon,
+  services,
+  restart,
   hosts.reboot,
   locks.lock,
   locks.unlock,

@@ -1,13 +1,16 @@
 import { CommandError } from '../../core/errors.ts';
+import { hostNamed } from '../../inventory/index.ts';
 import type { Engine } from '../../jobs/engine.ts';
 import type { HostState, RunState, StepState } from '../../jobs/run/state.ts';
-import { modulesOf } from '../../modules/contract/plan.ts';
+import { modulesOf, targetsOfStep } from '../../modules/contract/plan.ts';
 import { HOST, optional, RUN } from '../grammar/parameters.ts';
 import type { Flag } from '../grammar/spec.ts';
 import { nearest, suggestion } from '../grammar/suggest.ts';
+import { planLogs } from '../planning/services.ts';
 import { authorise, type Granted, type RequestContext } from '../policy/request-context.ts';
 import type { AccessRequest } from '../policy/rules.ts';
-import { verb } from './verb.ts';
+import { preparePlanned } from './planned-verb.ts';
+import { verb, type Permitted } from './verb.ts';
 
 const RECENT = 50;
 
@@ -85,6 +88,9 @@ export function readRequest(name: string): AccessRequest {
 function authoriseReading(context: RequestContext, run: RunState, name: string, what: string): Granted {
   const modules = modulesOf(run.plan);
   const requests = (modules.length === 0 ? [''] : modules).map((module) => ({ ...readRequest(name), module }));
+  // Such a run contains the log of a service, which is only for those who may read it on that host.
+  const { verb, module, steps } = run.plan;
+  if (verb === 'logs') requests.push({ ...readRequest(verb), module, targets: steps.flatMap(targetsOfStep) });
   return authorise(context, requests, what);
 }
 
@@ -116,17 +122,28 @@ export const runs = verb({
   },
 });
 
+function prepareServiceLog(context: RequestContext, [host = '', service = '', extra]: string[], text: string): Promise<Permitted> {
+  if (service === '' || extra !== '') {
+    throw new CommandError(`\`logs ${host}\` needs the name of one service.`, {
+      code: 'KEYBUZZ_COMMAND_INVALID',
+      fix: `Type \`services ${host}\` to list them.`,
+    });
+  }
+  return preparePlanned(context, { planned: planLogs({ host, service }, context), text, what: `read logs on ${host}` });
+}
+
 export const logs = verb({
   name: 'logs',
-  summary: 'Read the output of a run',
+  summary: 'Read the log of a run or a service',
   risk: 'none',
   parameters: {
-    run: RUN,
-    step: { name: 'step', kind: 'word', isOptional: true, summary: 'the ID of a step' },
+    run: { ...RUN, name: 'run|host', summary: `${RUN.summary}, or a host` },
+    step: { name: 'step|service', kind: 'word', isOptional: true, summary: 'a step of the run, or a service of the host' },
     host: { ...HOST, kind: 'word', isOptional: true },
   },
-  examples: ['logs lusab-babad', 'logs lusab-babad install redis-02'],
-  async prepare(context, { run: id, step, host }) {
+  examples: ['logs lusab-babad', 'logs lusab-babad install redis-02', 'logs redis-02 redis-sentinel'],
+  async prepare(context, { run: id, step, host }, text) {
+    if (hostNamed(context.inventory, id) !== undefined) return prepareServiceLog(context, [id, step, host], text);
     const { engine } = context;
     authorise(context, [readRequest('logs')], 'read logs');
     const state = await findRun(engine, id);

@@ -83,6 +83,7 @@ function joinAlert(draft: Draft, key: string, watch: Watch): void {
   const isNewAlarm = acknowledged !== undefined || isEscalated(state.alert);
   setAlert(draft, {
     ...open,
+    ...(at === open.openedAt ? {} : { joinedAt: at }),
     alarmedAt: isNewAlarm ? at : open.alarmedAt,
     voided: [...open.voided, ...voided],
     checks: { ...open.checks, [key]: check },

@@ -68,6 +68,8 @@ export const Alert = z.object({
    * escalated, or when its silence ended.
    */
   alarmedAt: z.string(),
+  /** When a check last joined it after it had opened. */
+  joinedAt: z.string().optional(),
   resolvedAt: z.string().optional(),
   acknowledged: Signed.optional(),
   /** Acknowledgements that ended because something new joined, newest last. */

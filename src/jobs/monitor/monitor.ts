@@ -6,6 +6,7 @@ import type { Inventory } from '../../inventory/index.ts';
 import type { CheckResult } from '../../modules/contract/checks.ts';
 import { HETZNER } from '../../modules/contract/cloud.ts';
 import type { Module } from '../../modules/contract/module.ts';
+import { hostServices } from '../../modules/services/index.ts';
 import { saveLatestResults, writeMonitored, type Monitored } from '../alerts/latest-results.ts';
 import { CHECK_RULE, type Observation } from '../alerts/alarm-rules.ts';
 import { HOSTS_SUBJECT } from '../alerts/state.ts';
@@ -14,10 +15,12 @@ import { acquireLeaseOn } from '../locks/lease.ts';
 import { askProbes, isAbsent, type ProbeAnswers } from '../steps/checks.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
 import { keysOf } from '../store/keys.ts';
+import { managementOf } from '../store/management.ts';
 import { consume } from '../store/queues.ts';
 import { answered, isRedisUnreachable, openRedis } from '../store/redis.ts';
 import type { Closer } from '../store/types.ts';
 import { closeStaleAlerts } from './close-stale-alerts.ts';
+import { observeServices } from './service-alerts.ts';
 import { excusesOf, suppressionsOf } from './suppressions.ts';
 
 interface MonitorOptions {
@@ -44,17 +47,25 @@ const observationOf = ({ check, answer, value, text, stopped }: CheckResult): Ob
   severity: answer === 'unknown' ? 'warning' : 'critical',
 });
 
-/** Whether the hosts of a module are reachable, except for unreachable ones that somebody is working on. */
-function hostObservations({ answers, unreachable }: ProbeAnswers, busy: ReadonlySet<string>): Observation[] {
+/** Whether the hosts of a module are reachable, except for unreachable ones that are `excused`. */
+function hostObservations({ answers, unreachable }: ProbeAnswers, excused: ReadonlySet<string>): Observation[] {
   const hosts = answers.hosts.filter(({ host }) => host !== HETZNER);
   return hosts.flatMap(({ host }): Observation[] => {
     const problem = unreachable.find((one) => one.host === host);
     if (problem === undefined) return [{ key: host, answer: 'pass', value: '', text: '', severity: 'critical' }];
-    if (busy.has(host)) return [];
+    if (excused.has(host)) return [];
     const { reason, fix } = problem;
     const [value, text] = fix === undefined ? ['unreachable', reason] : ['refused', `${reason} ${fix}`];
     return [{ key: host, answer: 'fail', value, text, severity: 'critical' }];
   });
+}
+
+/** The results that may alert: none of a module that is not in our care, and no settings that someone else chose. */
+async function alertingOf({ store }: WorkerContext, module: Module, results: CheckResult[]): Promise<CheckResult[]> {
+  // The inventory can't be deployed: it counts from when the hosts are.
+  const management = await managementOf(store, module.name === 'inventory' ? 'base' : module.name);
+  if (management !== 'adopted') return management === 'deployed' ? results : [];
+  return results.filter(({ check }) => !module.checks.some(({ id, isSetting }) => id === check && isSetting));
 }
 
 /** Checks one module and updates its alerts and those of its hosts. */
@@ -76,18 +87,23 @@ async function checkModule(
   const { answers, unreachable } = probeAnswers;
   await saveLatestResults(store, { module: module.name, at, results: answers.results, unreachable, ...outcome });
   const observed = { type: 'observed' as const, at };
+  // A host that has lost its key does alert.
+  const { watches } = await alerts.subject(HOSTS_SUBJECT);
+  const neverEnrolled = probeAnswers.unenrolled.filter((host) => !(host in watches));
   const { state: hosts } = await alerts.apply(HOSTS_SUBJECT, {
     ...{ ...observed, rule: { ...CHECK_RULE, apartMs: HOST_PACE * everyMs } },
     ...{
-      observations: hostObservations(probeAnswers, suppressions.hosts),
+      observations: hostObservations(probeAnswers, new Set([...suppressions.hosts, ...neverEnrolled])),
       isWhole: false,
       unreachable: [],
       suppressedBy: '',
     },
   });
+  if (module.name === hostServices.name) return observeServices(context, alerts, probeAnswers, { at, busy: suppressions.hosts });
+  const results = outcome.isAbsent ? [] : await alertingOf(context, module, answers.results);
   await alerts.apply(module.name, {
     ...{ ...observed, rule: CHECK_RULE },
-    ...{ observations: outcome.isAbsent ? [] : answers.results.map(observationOf), isWhole: true },
+    ...{ observations: results.map(observationOf), isWhole: true },
     unreachable: excusesOf(module.name, { unreachable: unreachable.map(({ host }) => host), suppressions, hosts }),
     suppressedBy: suppressions.modules.get(module.name) ?? '',
   });

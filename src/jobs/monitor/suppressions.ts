@@ -1,6 +1,6 @@
 import { CommandError } from '../../core/errors.ts';
 import { type Module, hostsOfModule } from '../../modules/contract/module.ts';
-import { type Plan, type Step, stagesOf, stepsOfStage } from '../../modules/contract/plan.ts';
+import { type Plan, type Step, stagesOf, stepsOfStage, targetsOfStep } from '../../modules/contract/plan.ts';
 import type { SubjectState } from '../alerts/state.ts';
 import { describeHolder, type Holder } from '../locks/locks.ts';
 import { isRequirement } from '../run/next-action.ts';
@@ -11,7 +11,7 @@ import { openLog } from '../store/run-log.ts';
 export interface Suppressions {
   /** Module -> who works on it, a sentence. */
   modules: ReadonlyMap<string, string>;
-  /** All hosts of these modules; for a run that changes a host's power, only that host. */
+  /** All hosts of these modules; for a run that changes a host's power or restarts a service, only that host. */
   hosts: ReadonlySet<string>;
   /** Those of them that an approved run turns off. */
   turnedOff: ReadonlySet<string>;
@@ -63,6 +63,7 @@ function suppressionOfPlan(context: WorkerContext, plan: Plan, lock: string): Om
   const names = new Set([...held.map(({ module }) => module), ...checkedBy(steps)]);
   const modules = context.modules.filter(({ name }) => names.has(name));
   const turnedOff = turnedOffBy(steps);
+  if (plan.verb === 'restart') return { modules, hosts: steps.flatMap(targetsOfStep), turnedOff };
   const hosts =
     turnedOff.length > 0 ? turnedOff : modules.flatMap((module) => hostsOfModule(module, context.inventory));
   return { modules, hosts, turnedOff };

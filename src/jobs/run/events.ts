@@ -63,6 +63,10 @@ export type Problem = z.infer<typeof Problem>;
 export const Outcome = z.enum(['ok', 'failed', 'unknown']);
 export type Outcome = z.infer<typeof Outcome>;
 
+/** How a module came into KeyBuzz's care; `unmanaged`: it hasn't. */
+export const Management = z.enum(['deployed', 'adopted', 'unmanaged']);
+export type Management = z.infer<typeof Management>;
+
 /** Why a host could not be checked. Only a host that responded, but that we can't log in to, has a `fix`. */
 export const HostProblem = z.object({ host: z.string(), reason: z.string(), fix: z.string().optional() });
 export type HostProblem = z.infer<typeof HostProblem>;
@@ -171,6 +175,7 @@ export const EventBody = z.discriminatedUnion('type', [
     hosts: z.array(HostProblem.extend({ outcome: Outcome })),
     /** No host has the module's service installed. */
     isAbsent: z.boolean().optional(),
+    management: Management.optional(),
   }),
   z.object({
     type: z.literal('step.finished'),

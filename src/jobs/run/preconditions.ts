@@ -107,6 +107,8 @@ export function decidePreconditions(state: RunState, stage: Stage, nowMs: number
   if (preview?.attempt !== state.attempt) return { do: 'preview', locked: hasLocks };
   if (preview.problems.length > 0) {
     const [reason, fix] = [reasonOf(preview.problems), fixOf(preview.problems)];
+    // No resume helps against a mistyped or forbidden service.
+    if (state.plan.verb === 'restart' && !hasTouched(state)) return end(state, 'refused', reason, fix);
     return state.previewOnly ? end(state, 'failed', reason, fix) : pauseRun(state, reason, fix, stage);
   }
   if (state.previewOnly) return end(state, 'ok', ...blockedBy(state));

@@ -214,6 +214,7 @@ function change(state: RunState, event: RunEvent): Partial<RunState> {
       return withStep(state, body.step, () => ({
         checks: body.results,
         ...(body.isAbsent === undefined ? {} : { isAbsent: body.isAbsent }),
+        ...(body.management === undefined ? {} : { management: body.management }),
         hosts: body.hosts.map(checkedHost),
       }));
     case 'cancel.requested':

@@ -1,6 +1,6 @@
 import type { CheckResult } from '../../modules/contract/checks.ts';
 import type { Risk, Plan } from '../../modules/contract/plan.ts';
-import type { BreakGlass, Change, Diff, Ending, Fence, Gate, Origin, Outcome, Person, Problem } from './events.ts';
+import type { BreakGlass, Change, Diff, Ending, Fence, Gate, Management, Origin, Outcome, Person, Problem } from './events.ts';
 
 /** Where a run stands; everything anyone sees is drawn from `RunState`. */
 type RunStatus = 'previewing' | 'waiting-approval' | 'waiting-locks' | 'running' | 'paused' | 'ended';
@@ -60,6 +60,8 @@ export interface StepState {
   checks: CheckResult[];
   /** No host has the module's service installed; left out: some have, or nobody looked. */
   isAbsent?: boolean;
+  /** Of the checked module, if it can be adopted. */
+  management?: Management;
   reason: string;
   fix: string;
 }

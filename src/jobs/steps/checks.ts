@@ -58,6 +58,7 @@ function answerOf(probe: Probe, result: ScriptResult): HostAnswer {
 interface HostReply {
   answer: HostAnswer & HostProblem;
   isUnreachable: boolean;
+  isUnenrolled?: boolean;
 }
 
 async function askHost(context: WorkerContext, module: Module, probe: Probe, signal: AbortSignal): Promise<HostReply> {
@@ -75,7 +76,7 @@ async function askHost(context: WorkerContext, module: Module, probe: Probe, sig
     const { code, fix } = result;
     const isUnreachable = code.startsWith('KEYBUZZ_HOST_') || code === 'KEYBUZZ_SCRIPT_NOT_STARTED';
     const refusal = isUnreachable && !SILENCE.includes(code) ? { fix } : {};
-    return { answer: { ...answerOf(probe, result), ...refusal }, isUnreachable };
+    return { answer: { ...answerOf(probe, result), ...refusal }, isUnreachable, isUnenrolled: code === 'KEYBUZZ_HOST_KEY_UNKNOWN' };
   } catch (error) {
     signal.throwIfAborted();
     if (isRedisUnreachable(error)) throw error;
@@ -110,6 +111,8 @@ interface CheckRequest {
 export interface ProbeAnswers {
   answers: Answers;
   unreachable: HostProblem[];
+  /** Names of those of them that are not enrolled. */
+  unenrolled: string[];
   /** Names of the hosts on which a service rejects our password. */
   wrongPassword: string[];
 }
@@ -141,6 +144,7 @@ export async function askProbes(
       hosts: answers.map((answer) => ({ ...problemIn(answer), outcome: answer.outcome })),
     },
     unreachable: replies.filter(({ isUnreachable }) => isUnreachable).map(({ answer }) => problemIn(answer)),
+    unenrolled: replies.filter(({ isUnenrolled }) => isUnenrolled).map(({ answer }) => answer.host),
     wrongPassword: answers
       .filter(({ facts }) => Object.values(facts).includes('wrong-password'))
       .map(({ host }) => host),

@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { link, mkdir, open, readFile, rename, rm, stat } from 'node:fs/promises';
+import { link, mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { ConfigError, sentenceOf } from '../../core/errors.ts';
 import { visibleText, unquote } from '../../core/visible-text.ts';
@@ -27,6 +27,11 @@ export interface Credentials {
   save(module: string, specs: readonly CredentialSpec[], fallback: Fallback): Promise<Map<string, Secret>>;
   /** What `save` would import, each with the path of its file. Throws ConfigError when one is missing there. */
   listImports(module: string, specs: readonly CredentialSpec[]): Promise<{ name: string; from: string }[]>;
+  /**
+   * To redact them: the values in all our files and those of the running fleet that belong to the specs, or are named
+   * like a secret. Throws ConfigError when a file can't be read.
+   */
+  loadAll(specs: readonly CredentialSpec[]): Promise<Secret[]>;
   /** The state of the directory and the modules' files, without values. Modules without credentials have no file. */
   survey(modules: readonly Pick<Module, 'name' | 'credentials' | 'isAdopted'>[]): Promise<CredentialsSurvey>;
 }
@@ -160,6 +165,26 @@ async function readImported(directory: string | undefined, spec: CredentialSpec)
   return value === undefined ? undefined : new Secret(spec.name, value);
 }
 
+/** Every value in the `.env` files of a directory, whatever else they contain. */
+async function readAll(directory: string | undefined): Promise<Secret[]> {
+  if (directory === undefined) return [];
+  const skipMissing = (error: unknown): never[] => {
+    const { code = 'unknown error', path = directory } = error as NodeJS.ErrnoException;
+    if (code === 'ENOENT') return [];
+    throw fault(path, `can't be read (${code})`, "Let the worker's user read it.");
+  };
+  const files = (await readdir(directory).catch(skipMissing)).filter((name) => name.endsWith('.env'));
+  const texts = await Promise.all(files.map((name) => readFile(join(directory, name)).then(visibleText, skipMissing)));
+  const assignments = texts.join('\n').matchAll(/^\s*(?:export\s+)?(\w+)=("[^"\n]*"(?!\S)|'[^'\n]*'(?!\S)|\S+)/gm);
+  return [...assignments].map(([, name = '', written = '']) => new Secret(name, unquote(written) ?? written));
+}
+
+async function loadAll(directories: (string | undefined)[], specs: readonly CredentialSpec[]): Promise<Secret[]> {
+  const declared = specs.flatMap(({ name, importedFrom, isName }) => (isName ? [] : [name, importedFrom?.split(':')[1]]));
+  const all = (await Promise.all(directories.map(readAll))).flat();
+  return all.filter(({ name }) => declared.includes(name) || /PASS|SECRET|TOKEN|COOKIE|KEY(?![A-Z])/i.test(name));
+}
+
 async function surveyFile(directory: string, module: string, names: readonly string[]) {
   const file = join(directory, `${module}.env`);
   const known = await read(file).catch((error: unknown) => sentenceOf(error));
@@ -246,7 +271,7 @@ export function openCredentials(directory: string, importDirectory?: string): Cr
     return imports;
   };
 
-  return { load, save, listImports, survey: (modules) => survey(directory, modules) };
+  return { ...{load, save, listImports}, loadAll: (specs) => loadAll([directory, importDirectory], specs), survey: (modules) => survey(directory, modules) };
 }
 
 /** Whether every credential is there, in files that nobody else may read. `host` is the machine they are on. */

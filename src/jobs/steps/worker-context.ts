@@ -1,6 +1,6 @@
 import { ConfigError, DefectError } from '../../core/errors.ts';
 import { sha256 } from '../../core/hash.ts';
-import { createRedact, type Redact, type Secret } from '../../core/secret.ts';
+import { createRedact, redactPasswords, type Redact, type Secret } from '../../core/secret.ts';
 import type { Hetzner } from '../../hetzner/index.ts';
 import { hostNamed, type Inventory } from '../../inventory/index.ts';
 import { isOptional, type Module } from '../../modules/contract/module.ts';
@@ -145,7 +145,7 @@ function missingCredential(
 export async function loadScriptInput(
   context: WorkerContext,
   moduleName: string,
-  step: Pick<ScriptStep, 'script' | 'scriptHash' | 'secrets'>,
+  step: Pick<ScriptStep, 'script' | 'scriptHash' | 'secrets' | 'redactsAll'>,
   fallback?: Fallback,
 ): Promise<ScriptInput> {
   const module = moduleOf(context, moduleName);
@@ -159,6 +159,10 @@ export async function loadScriptInput(
     if (spec !== undefined && known.size > 0 && isOptional(module, spec)) return [];
     throw missingCredential(module, name, known);
   });
+  if (step.redactsAll === true) {
+    const redact = createRedact(await context.credentials.loadAll(context.modules.flatMap((one) => one.credentials)));
+    return { script, secrets, redact: (text) => redactPasswords(redact(text)) };
+  }
   const hidden = [...known.values()].filter(({ name }) => specOf(name)?.isName !== true);
   return { script, secrets, redact: createRedact(hidden) };
 }

@@ -50,6 +50,10 @@ export interface Keys {
   unreviewed: string;
   /** Set: names of the adopted modules. */
   adopted: string;
+  /** Hash: module -> when its adoption was undone (epoch ms). */
+  released: string;
+  /** Set: names of the modules that are known to be deployed by KeyBuzz. */
+  deployed: string;
   /** Hash: module -> every check's newest answer, as JSON. */
   latestResults: string;
   /** Hash: monitored module -> interval, ms. */
@@ -101,6 +105,8 @@ export function keysOf(prefix: string): Keys {
     totpTries: (person) => at('totp', person, 'tries'),
     unreviewed: at('unreviewed'),
     adopted: at('adopted'),
+    released: at('released'),
+    deployed: at('deployed'),
     latestResults: at('latest-results'),
     monitored: at('monitored'),
     asking: (module) => at('asking', module),

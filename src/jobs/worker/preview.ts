@@ -12,13 +12,14 @@ import {
   type ChecksStep,
 } from '../../modules/contract/plan.ts';
 import { whatWorksOn, withAdopted } from '../../modules/contract/adopted.ts';
+import { portsIn } from '../../modules/services/assess.ts';
 import { runRead, type ScriptResult } from '../../ssh/index.ts';
 import type { Change, EventBody, Problem } from '../run/events.ts';
 import { currentStage } from '../run/preconditions.ts';
 import { hashPreview, sortProblems, problemOf, type Preview } from '../run/preview.ts';
 import type { NextAction } from '../run/next-action.ts';
 import type { RunState } from '../run/state.ts';
-import { askUntilPassing, isAbsent, notPassing, passingOf, sentenceOfChecks } from '../steps/checks.ts';
+import { askUntilPassing, factsOf, isAbsent, notPassing, passingOf, sentenceOfChecks } from '../steps/checks.ts';
 import { previewAtHetzner } from '../steps/hetzner.ts';
 import { changesOf, problemOfResult } from '../steps/host-task.ts';
 import { previewLocal, type LocalStep } from '../steps/local-action.ts';
@@ -31,7 +32,9 @@ import {
   moduleOf,
 } from '../steps/worker-context.ts';
 import { readAdopted } from '../store/adopted.ts';
+import { managementOf } from '../store/management.ts';
 import { isRedisUnreachable } from '../store/redis.ts';
+import { guardRestart } from './restart-guard.ts';
 
 /** A script whose check mode takes longer than this is faulty. */
 const CHECK_MODE_SECONDS_MAX = 120;
@@ -65,6 +68,8 @@ async function previewScript(
       outputBytesMax: OUTPUT_BYTES_MAX,
       signal,
     });
+    const { interrupts } = factsOf(result.lines);
+    if (interrupts !== undefined) await guardRestart(context, { host, ports: portsIn(interrupts) }, signal);
     return {
       ...changesOf(step.id, host, result),
       problems: problemsOf(step.id, host, result),
@@ -205,8 +210,9 @@ async function runChecks(
   const isUnreachable = failing.every(({ answer }) => answer === 'unknown');
   const loginFix = found.unreachable.find(({ fix }) => fix !== undefined)?.fix;
   const isMissing = !state.plan.steps.some(isChange) && (await isAbsent(context, module, found, signal));
+  const care = module.adoption === undefined ? {} : { management: await managementOf(context.store, module.name) };
   return [
-    { type: 'checks.answered', step: step.id, ...answers, ...(isMissing ? { isAbsent: true } : {}) },
+    { type: 'checks.answered', step: step.id, ...answers, ...care, ...(isMissing ? { isAbsent: true } : {}) },
     {
       type: 'step.finished',
       step: step.id,

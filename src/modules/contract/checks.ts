@@ -29,6 +29,22 @@ export interface CheckSpec {
 export const StoppedService = z.object({ service: z.string(), host: z.string() });
 export type StoppedService = z.infer<typeof StoppedService>;
 
+/** A container or systemd unit on a host. */
+export const HostService = z.object({
+  host: z.string(),
+  name: z.string(),
+  runtime: z.enum(['docker', 'systemd']),
+  /** `exited`: it has no restart policy, so it isn't expected to run. */
+  state: z.enum(['running', 'exited', 'restarting', 'paused', 'stopped', 'failed']),
+  /** It has been down for more than a week. */
+  isStale: z.boolean(),
+  /** Empty without a container. */
+  image: z.string(),
+  ports: z.array(z.number()),
+  restarts: z.number(),
+});
+export type HostService = z.infer<typeof HostService>;
+
 /** The answer to one check, for the cluster as a whole; `text` names hosts where it matters. */
 export const CheckResult = z.object({
   check: z.string(),
@@ -37,6 +53,8 @@ export const CheckResult = z.object({
   text: z.string(),
   /** Services that are why it failed; left out without any. */
   stopped: z.array(StoppedService).optional(),
+  /** What the module `services` has found, by host. */
+  services: z.record(z.string(), z.array(HostService)).optional(),
 });
 export type CheckResult = z.infer<typeof CheckResult>;
 

@@ -119,6 +119,8 @@ export interface Module {
   title: string;
   /** "Hosts are healthy". */
   isPlural?: true;
+  /** The module under which overviews count it. `deploy all` and the checklist leave it out. */
+  partOf?: string;
   /** Modules that must be valid before this one. */
   requires: readonly string[];
   /** IDs of the checks that must pass for modules that require this one; default: all. */

@@ -48,6 +48,8 @@ export const ScriptStep = z.object({
    * releases its locks. It must be harmless when there is nothing to clean up.
    */
   always: z.boolean().optional(),
+  /** It prints text of other programs: all known credentials are redacted, and whatever looks like a password. */
+  redactsAll: z.boolean().optional(),
   /** Skip hosts for which the approved preview shows no change, so that no other host can become the target meanwhile. */
   onlyChanged: z.boolean().optional(),
   /**

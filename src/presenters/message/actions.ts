@@ -16,6 +16,8 @@ const COMMANDS = {
   resume: (value: string) => `resume ${value}`,
   abandon: (value: string) => `abandon ${value}`,
   logs: (value: string) => `logs ${value}`,
+  /** `value` is the host and the service. */
+  restart: (value: string) => `restart ${value}`,
   /** Shows the plan of a run. */
   plan: (value: string) => `runs ${value}`,
   status: (value: string) => `status ${value}`,

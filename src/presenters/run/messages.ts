@@ -8,6 +8,7 @@ import { needsDeploy } from '../../modules/contract/checks.ts';
 import { isAlways, isChange } from '../../modules/contract/plan.ts';
 import type { Action } from '../message/actions.ts';
 import { adoptionResult } from './adoption.ts';
+import { adoptedActions } from '../services-message.ts';
 import { changeCount } from './changes.ts';
 import { measuredResult } from './failover-result.ts';
 import { paragraph, type Message, type Part } from '../message/message.ts';
@@ -199,6 +200,9 @@ function refusal(state: RunState): Pick<Message, 'title' | 'lines'> {
 /** What to do about failed preflight checks: deploy the module that they belong to, or try again. */
 function afterRefusal(state: RunState): Action[] {
   const { required = '', results = [] } = unmet(state) ?? {};
+  const checked = findModule(required || state.plan.module);
+  const isAdopted = state.steps.some(({ status, management }) => status === 'failed' && management === 'adopted');
+  if (checked !== undefined && isAdopted) return adoptedActions(checked, results);
   const module = findModule(required);
   return module?.verbs.includes('deploy') === true && needsDeploy(module.checks, results)
     ? [{ id: 'alert_deploy', value: module.name, label: 'Plan deploy', style: 'primary' }]

@@ -1,4 +1,4 @@
-import { gravestAnswer, newestChecks, worstAnswer } from '../../jobs/run/results.ts';
+import { gravestAnswer, measured, newestChecks, worstAnswer } from '../../jobs/run/results.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import type { Answer, CheckResult } from '../../modules/contract/checks.ts';
 import { checklistOf } from './checklist.ts';
@@ -12,6 +12,7 @@ function stepsByStage({ plan, steps }: RunSteps): (typeof steps)[] {
 
 /** The overall result: the worst of each module's newest answers, or of the checklist for `validate`. */
 export function worstOfRun(state: RunState): Answer {
+  if (state.plan.verb === 'restart') return gravestAnswer(newestOfRun(state).results.map(({ answer }) => answer));
   const checklist = checklistOf(state);
   if (checklist !== undefined) return gravestAnswer(checklist.lines.map(({ answer }) => answer));
   return gravestAnswer(stepsByStage(state).map(worstAnswer));
@@ -19,6 +20,8 @@ export function worstOfRun(state: RunState): Answer {
 
 /** The newest answers of each module's checks, and whether the run has changed something since. */
 export function newestOfRun(state: RunSteps): { results: readonly CheckResult[]; isOutdated: boolean } {
+  // A restart is judged by its service, not by what else was wrong on the host. If anything gets worse, it is paused.
+  if (state.plan.verb === 'restart') return { results: measured(state.steps), isOutdated: false };
   const newest = stepsByStage(state).map(newestChecks);
   return {
     results: newest.flatMap(({ results }) => results),

@@ -25,6 +25,7 @@ const WORDS: Readonly<Record<string, (what: string) => RunWords>> = {
   undo: (what) => words(`release of ${what}`, `Releasing ${what}`, `Released ${what}`, `Release ${what}`),
   migrate: (what) => words(`migration of ${what}`, `Migrating ${what}`, `Migrated ${what}`, `Migrate ${what}`),
   remove: (what) => words(`removal of ${what}`, `Removing ${what}`, `Removed ${what}`, `Remove ${what}`),
+  restart: (what) => words(`restart of ${what}`, `Restarting ${what}`, `Restarted ${what}`, `Restart ${what}`),
   reboot: (what) => words(`reboot of ${what}`, `Rebooting ${what}`, `Rebooted ${what}`, `Reboot ${what}`),
   enroll: (what) => words(`enrollment of ${what}`, `Enrolling ${what}`, `Enrolled ${what}`, `Enroll ${what}`),
   unlock: (what) => words(`unlock of ${what}`, `Unlocking ${what}`, `Unlocked ${what}`, `Unlock ${what}`),
@@ -37,7 +38,8 @@ function words(noun: string, doing: string, done: string, start: string): RunWor
 
 /** What the run is about: "redis", "redis-02", "all modules". */
 export function subjectOf({ plan }: Pick<RunState, 'plan'>): string {
-  const [, subject = ''] = plan.title.split(' ');
+  const [, subject = '', service = ''] = plan.title.split(' ');
+  if (plan.verb === 'restart' || plan.verb === 'logs') return `${service} on ${subject}`;
   if (subject === 'all') return 'all modules';
   return subject === '' ? 'the platform' : subject;
 }

@@ -12,6 +12,7 @@ import { openEngine, type Engine } from '../../../src/jobs/index.ts';
 import { askOnce, monitoredOf } from '../../../src/jobs/monitor/monitor.ts';
 import { startWorker } from '../../../src/jobs/start-worker.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
+import { markDeployed } from '../../../src/jobs/store/management.ts';
 import { assembleScript, MODULES } from '../../../src/modules/index.ts';
 import { causeOfAlert } from '../../../src/presenters/alert-messages.ts';
 import { until } from '../../fleet/host/process.ts';
@@ -45,12 +46,14 @@ afterAll(async () => {
   await redis.stop();
   site.remove();
 });
-beforeEach(() => {
+beforeEach(async () => {
   prefix = freshPrefix();
   warnings.length = 0;
   const warn = (what: string, error: unknown) => void warnings.push(`${what}: ${String(error)}`);
   engine = openEngine({ endpoint: parseRedisUrl(redis.url), prefix, sweepMs: 200, warn });
   closers.push(() => engine.close());
+  const base = openBase({ endpoint: parseRedisUrl(redis.url), prefix, sweepMs: 200, warn });
+  await markDeployed(base.store, 'redis', 'lb').finally(base.close);
   for (const host of fleet.world.values()) {
     host.deployed.clear();
     if (host.name.startsWith('redis-')) host.deployed.add('redis/deploy-server.sh');

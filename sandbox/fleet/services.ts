@@ -1,0 +1,83 @@
+import { facts, type Call, type Container, type ScriptResult, type SimulatedHost } from './world.ts';
+
+/** The units that deploy scripts install, each with a port. */
+const UNITS = [
+  ['postgresql/deploy-server.sh', 'patroni', 5432],
+  ['postgresql/deploy-proxy.sh', 'haproxy', 5432],
+  ['redis/deploy-server.sh', 'redis-server', 6379],
+  ['redis/deploy-server.sh', 'redis-sentinel', 26379],
+  ['redis/deploy-proxy.sh', 'haproxy', 6379],
+  ['rabbitmq/deploy-server.sh', 'rabbitmq-server', 5672],
+  ['rabbitmq/deploy-proxy.sh', 'haproxy', 5672],
+  ['minio/install-server.sh', 'minio', 9000],
+  ['mariadb/install-server.sh', 'mariadb', 3306],
+  ['proxysql/deploy-proxy.sh', 'proxysql', 3306],
+  ['k3s/deploy-server.sh', 'k3s', 6443],
+  ['k3s/deploy-worker.sh', 'k3s-agent', 10250],
+] as const;
+
+const unit = (name: string, ports: number[]): Container => ({ name: `${name}.service`, image: '-', ports });
+
+const modulePorts = ({ deployed }: SimulatedHost) => UNITS.filter(([script]) => deployed.has(script));
+
+/** A container on a module's port takes the place of its unit. */
+function servicesOf(host: SimulatedHost): Container[] {
+  const { containers = [] } = host;
+  const units = new Map<string, number[]>([['ssh', [22]]]);
+  for (const [, name, port] of modulePorts(host)) {
+    if (!containers.some(({ ports }) => ports.includes(port))) units.set(name, [...(units.get(name) ?? []), port]);
+  }
+  return [...containers, ...[...units].map(([name, ports]) => unit(name, ports))];
+}
+
+const isKilled = (host: SimulatedHost, { ports }: Container): boolean =>
+  host.isKilled && modulePorts(host).some(([, , port]) => ports.includes(port));
+
+const stateOf = (host: SimulatedHost, service: Container) => (isKilled(host, service) ? 'stopped' : (service.state ?? 'running'));
+
+function list({ host }: Call): ScriptResult {
+  const lines = servicesOf(host).map((service, at) => {
+    const { name, image, ports, restarts = 0, stoppedSeconds = 0 } = service;
+    const runtime = image === '-' ? 'systemd' : 'docker';
+    const fields = [name, runtime, stateOf(host, service), restarts, stoppedSeconds, image, ports.join() || '-'];
+    return [`service.${at + 1}`, fields.join(' ')] as const;
+  });
+  return facts([...lines, ['services', lines.length]]);
+}
+
+const refuse = (reason: string, fix: string): ScriptResult => ({ lines: [`::fact reason ${reason}`, `::fact fix ${fix}`], exitCode: 69 });
+
+function withNamed({ host, args: [wanted = ''] }: Call, play: (service: Container) => ScriptResult): ScriptResult {
+  const all = servicesOf(host);
+  const found = [...all, unit('docker', [])].find(({ name }) => [wanted, `${wanted}.service`].includes(name));
+  if (found !== undefined) return play(found);
+  return refuse(`There is no service ${wanted}.`, `Choose from ${all.map(({ name }) => name).join(', ')}.`);
+}
+
+function restart({ host, mode }: Call, service: Container): ScriptResult {
+  const { name, ports } = service;
+  if (['docker.service', 'ssh.service'].includes(name)) {
+    return refuse(`The whole host depends on ${name}, so KeyBuzz never stops it.`, 'If it has to be, do it on the host.');
+  }
+  const lines =
+    stateOf(host, service) === 'stopped'
+      ? [`::change service ${name} start`]
+      : [`::fact interrupts ${ports.join() || '-'}`, `::change service ${name} restart`];
+  if (mode === 'check') return { lines, exitCode: 0 };
+  const then = () => {
+    if (isKilled(host, service)) host.isKilled = false;
+    Object.assign(service, { state: 'running', restarts: 0 });
+  };
+  return { lines: [...lines, 1000, `::check started pass yes ${name} has started`], exitCode: 0, then };
+}
+
+function readLog({ name, log = [`${name} has started (simulated fleet)`] }: Container): ScriptResult {
+  return { lines: log.map((line) => ` ${line}`), exitCode: 0 };
+}
+
+/** The scripts of the module `services`. */
+export const SERVICES_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>> = {
+  'services/status-host.sh': list,
+  'services/status-log.sh': (call) => withNamed(call, readLog),
+  'services/restart-service.sh': (call) => withNamed(call, (service) => restart(call, service)),
+};

@@ -1,0 +1,57 @@
+import type { Plan, Step } from '../../modules/contract/plan.ts';
+import { hostServices } from '../../modules/services/index.ts';
+import { checksStep, scriptStep } from '../../modules/shared/steps.ts';
+import type { PlannedRun, PlanSources } from './plan.ts';
+import { checksAround, locksOn, modulesOn } from './power.ts';
+
+/** As many as a run's log keeps of a script's output. */
+const LOG_LINES = 40;
+
+/** Five minutes to stop, and as many to start. */
+const RESTART_SECONDS = 600;
+
+const module = hostServices.name;
+
+interface Target {
+  host: string;
+  service: string;
+}
+
+function planRead(verb: string, subject: string, step: Step, targets: string[]): PlannedRun {
+  const plan: Plan = { title: `${verb} ${subject}`.trim(), verb, module, steps: [step], locks: [] };
+  return { plan, requests: [{ verb, isRead: true, module, targets }] };
+}
+
+/** Lists the services of a host; of all hosts when `host` is empty. */
+export function planServices(host: string, { inventory }: PlanSources): PlannedRun {
+  const hosts = host === '' ? inventory.hosts.map(({ name }) => name) : [host];
+  return planRead('services', host, { ...checksStep('checks', 'List the services', [], 0), hosts }, hosts);
+}
+
+/** Reads the end of a service's log. */
+export function planLogs({ host, service }: Target, { hashOf }: PlanSources): PlannedRun {
+  const step = scriptStep(hashOf, {
+    ...{ id: 'log', title: 'Read the log', script: 'services/status-log.sh', mode: 'read', risk: 'none' },
+    ...{ work: [{ host, args: [service, String(LOG_LINES)] }], secrets: [], timeoutSeconds: 30, redactsAll: true },
+  });
+  return planRead('logs', `${host} ${service}`, step, [host]);
+}
+
+/**
+ * Restarts a service under the locks of its host's modules, whose checks must pass again if they did before. Only the
+ * preview can tell whether it is a node of a cluster: see jobs/worker/restart-guard.ts.
+ */
+export function planRestart({ host, service }: Target, sources: PlanSources): PlannedRun {
+  const modules = modulesOn({ name: host }, sources);
+  // Checking base would suppress its alerts for all hosts.
+  const checked = [...modules.filter(({ isPerHost }) => isPerHost !== true), hostServices];
+  const checks = checked.map((one) => checksAround(one, { name: host }, 'restart'));
+  const restart = scriptStep(sources.hashOf, {
+    ...{ id: 'restart', title: 'Restart the service', effect: 'Its clients lose their connections' },
+    ...{ script: 'services/restart-service.sh', work: [{ host, args: [service] }] },
+    ...{ secrets: [], timeoutSeconds: RESTART_SECONDS },
+  });
+  const steps = [...checks.map(({ before }) => before), restart, ...checks.map(({ after }) => after)];
+  const plan: Plan = { title: `restart ${host} ${service}`, verb: 'restart', module, steps, locks: locksOn(modules) };
+  return { plan, requests: [{ verb: 'restart', module, targets: [host] }] };
+}

@@ -1,0 +1,66 @@
+import type { HostService } from '../../modules/contract/checks.ts';
+import { describeService, isDown } from '../../modules/services/assess.ts';
+import { hostServices } from '../../modules/services/index.ts';
+import { roleServing } from '../../modules/shared/members.ts';
+import { CHECK_RULE, type Observation } from '../alerts/alarm-rules.ts';
+import type { SubjectState } from '../alerts/state.ts';
+import type { AlertStore } from '../alerts/store.ts';
+import type { ProbeAnswers } from '../steps/checks.ts';
+import type { WorkerContext } from '../steps/worker-context.ts';
+
+type Platform = Pick<WorkerContext, 'modules' | 'inventory'>;
+
+const keyOf = ({ host, name }: HostService): string => `${host}/${name}`;
+const hostOf = (key: string): string => key.split('/', 1).join('');
+
+/** True when a module alerts about it. A stopped unit has no ports, unless it was adopted: then its host has to do. */
+function isCovered({ modules, inventory }: Platform, subjects: readonly SubjectState[], service: HostService): boolean {
+  const isPortless = service.runtime === 'systemd' && service.ports.length === 0;
+  return modules.some((module) => {
+    if (module.service === undefined) return false;
+    const watches = Object.values(subjects.find(({ subject }) => subject === module.name)?.watches ?? {});
+    const isMissed = watches.some(({ stopped = [] }) => stopped.some(({ host }) => host === service.host));
+    return isMissed && (isPortless || roleServing(module, inventory, service) !== undefined);
+  });
+}
+
+function failureOf(service: HostService): Observation {
+  const { host, name, state: value } = service;
+  const stopped = [{ service: name, host }];
+  return { key: keyOf(service), answer: 'fail', value, text: describeService(service), stopped, severity: 'critical' };
+}
+
+/**
+ * Updates the alert of the module `services`. Each service is watched on its own, so that one that stays down hides no
+ * other. Nothing changes for unreachable hosts, which have their own alert, and for `busy` ones, where somebody is at work.
+ */
+export async function observeServices(
+  platform: Platform,
+  alerts: Pick<AlertStore, 'subjects' | 'apply'>,
+  { answers, unreachable }: Pick<ProbeAnswers, 'answers' | 'unreachable'>,
+  { at, busy }: { at: string; busy: ReadonlySet<string> },
+): Promise<void> {
+  const subjects = await alerts.subjects();
+  const watches = subjects.find(({ subject }) => subject === hostServices.name)?.watches ?? {};
+  const needsAlert = (service: HostService) =>
+    watches[keyOf(service)]?.isAlarming === true || (!service.isStale && !isCovered(platform, subjects, service));
+  const observations = answers.hosts.flatMap(({ host, reason }): Observation[] => {
+    if (busy.has(host) || unreachable.some((one) => one.host === host)) return [];
+    const services = answers.results[0]?.services?.[host];
+    if (services === undefined) {
+      const text = reason.replace(/\.$/, '') || `${host} did not report its services`;
+      return [{ key: host, answer: 'unknown', value: '', text, severity: 'warning' }];
+    }
+    const failures = services.filter(isDown).filter(needsAlert).map(failureOf);
+    const recovered = Object.keys(watches)
+      .filter((key) => hostOf(key) === host && !failures.some((one) => one.key === key))
+      .map((key): Observation => ({ key, answer: 'pass', value: '', text: '', severity: 'critical' }));
+    return [...failures, ...recovered];
+  });
+  await alerts.apply(hostServices.name, {
+    ...{ type: 'observed', at, rule: CHECK_RULE, observations },
+    ...{ isWhole: false, unreachable: [], suppressedBy: '' },
+  });
+  const keys = Object.keys(watches).filter((key) => !answers.hosts.some(({ host }) => host === hostOf(key)));
+  if (keys.length > 0) await alerts.apply(hostServices.name, { type: 'forget', at, keys, why: '' });
+}

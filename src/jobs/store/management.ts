@@ -1,0 +1,68 @@
+import { ExternalError } from '../../core/errors.ts';
+import { isChange, stagesOf, stepsOfStage } from '../../modules/contract/plan.ts';
+import { SubjectState } from '../alerts/state.ts';
+import type { Management } from '../run/events.ts';
+import { hasTouched } from '../run/next-action.ts';
+import type { RunState } from '../run/state.ts';
+import { readAdopted } from './adopted.ts';
+import { keysOf } from './keys.ts';
+import { answered } from './redis.ts';
+import { openLog, type LogStore } from './run-log.ts';
+import { parseJson } from './verify-chain.ts';
+
+/** The modules that a deploy has changed, or found up to date. */
+function deployedBy(state: RunState): string[] {
+  const { plan, previewOnly, ending } = state;
+  return stagesOf(plan)
+    .filter((stage) => !previewOnly && stepsOfStage(plan, stage).some(isChange))
+    .filter((stage) => ending?.ending === 'ok' || hasTouched(state, stage))
+    .map(({ module }) => module);
+}
+
+/** By store and run, once it can't change any more: the monitor would otherwise read every plan at every check. */
+const finished = new WeakMap<LogStore, Map<string, string[]>>();
+
+async function readDeployedBy(store: LogStore, runId: string): Promise<string[]> {
+  const known = finished.get(store) ?? new Map<string, string[]>();
+  finished.set(store, known);
+  const modules = known.get(runId);
+  if (modules !== undefined) return modules;
+  try {
+    const state = await openLog(store, runId).refresh();
+    const isFinal = state.previewOnly || (state.ending !== undefined && state.ending.ending !== 'failed');
+    if (isFinal) known.set(runId, deployedBy(state));
+    return deployedBy(state);
+  } catch (error) {
+    if (error instanceof ExternalError) throw error;
+    // One unreadable log must not stop the monitor.
+    return [];
+  }
+}
+
+/** Looks for a deploy, or for checks that an earlier version watched. What a former adoption left behind is no sign. */
+async function wasDeployed(store: LogStore, module: string): Promise<boolean> {
+  const { redis } = store;
+  const keys = keysOf(store.prefix);
+  const releasedMs = await answered(redis.hget(keys.released, module));
+  const subject = parseJson((await answered(redis.hget(keys.alertSubjects, module))) ?? undefined);
+  if (releasedMs === null && Object.keys(SubjectState.safeParse(subject).data?.watches ?? {}).length > 0) return true;
+  for (const about of [module, '']) {
+    const runs = await answered(redis.zrangebyscore(keys.runsOf('deploy', about), releasedMs ?? '-inf', '+inf'));
+    for (const runId of runs) if ((await readDeployedBy(store, runId)).includes(module)) return true;
+  }
+  return false;
+}
+
+/** Records that KeyBuzz has deployed these modules. */
+export async function markDeployed({ redis, prefix }: Pick<LogStore, 'redis' | 'prefix'>, ...modules: string[]): Promise<void> {
+  await answered(redis.sadd(keysOf(prefix).deployed, ...modules));
+}
+
+/** Whether KeyBuzz has adopted the module, deployed it, or neither. */
+export async function managementOf(store: LogStore, module: string): Promise<Management> {
+  if ((await readAdopted(store)).includes(module)) return 'adopted';
+  if ((await answered(store.redis.sismember(keysOf(store.prefix).deployed, module))) === 1) return 'deployed';
+  if (!(await wasDeployed(store, module))) return 'unmanaged';
+  await markDeployed(store, module);
+  return 'deployed';
+}

@@ -1,0 +1,52 @@
+import { RefusedError } from '../../core/errors.ts';
+import { requireRepair } from '../../modules/contract/adopted.ts';
+import { findOutages } from '../../modules/contract/checks.ts';
+import type { Module } from '../../modules/contract/module.ts';
+import { roleServing } from '../../modules/shared/members.ts';
+import { askChecks, notPassing, sentenceOfChecks, type Answers } from '../steps/checks.ts';
+import type { WorkerContext } from '../steps/worker-context.ts';
+import { managementOf } from '../store/management.ts';
+
+const code = 'KEYBUZZ_RESTART_UNSAFE';
+
+function requirePeers(module: Module, host: string, peers: readonly string[], { results, hosts }: Answers): void {
+  const stopped = results.flatMap((result) => result.stopped ?? []);
+  // Nothing is left to protect, and nodes that all hang could never be restarted.
+  const isOut = findOutages(module.checks, results).some(({ answer }) => answer === 'fail');
+  if (isOut && stopped.some((one) => one.host === host)) return;
+  const down = stopped.find((one) => peers.includes(one.host));
+  if (down !== undefined) {
+    const fix = `Start that first: type \`services ${down.host}\`.`;
+    throw new RefusedError(`${down.service} is down on ${down.host}.`, { code, fix });
+  }
+  const unknown = hosts.find((one) => peers.includes(one.host) && one.outcome !== 'ok');
+  if (unknown === undefined) return;
+  const fix = `Type \`status ${module.name}\` to see what is wrong.`;
+  throw new RefusedError(`Can't check the other nodes of ${module.title}: ${unknown.reason}`, { code, fix });
+}
+
+async function requireRepaired({ store }: WorkerContext, module: Module, { results }: Answers): Promise<void> {
+  // The defect is there before the adoption, too.
+  const must = requireRepair({ ...module, isAdopted: true }).flatMap((step) => step.must);
+  const failing = notPassing(results, must);
+  if (failing.length === 0) return;
+  const adopt = (await managementOf(store, module.name)) === 'unmanaged' ? `\`adopt ${module.name}\`, then ` : '';
+  const fix = `Type ${adopt}\`deploy ${module.name}\` to repair this first.`;
+  throw new RefusedError(sentenceOfChecks(failing), { code, fix });
+}
+
+/** Throws RefusedError when the running service on these ports is a node that its cluster can't spare now. */
+export async function guardRestart(
+  context: WorkerContext,
+  service: { host: string; ports: readonly number[] },
+  signal: AbortSignal,
+): Promise<void> {
+  for (const module of context.modules) {
+    const found = roleServing(module, context.inventory, service);
+    if (found === undefined) continue;
+    const answers = await askChecks(context, { module }, signal);
+    requirePeers(module, service.host, found.peers, answers);
+    // Restarting a proxy causes no failover.
+    if (found.role !== 'proxies') await requireRepaired(context, module, answers);
+  }
+}

@@ -1,0 +1,60 @@
+import type { Inventory } from '../../inventory/index.ts';
+import { HostService, type CheckResult, type HostAnswer } from '../contract/checks.ts';
+import { numberOf, statusOf, type HostStatus } from '../shared/assess.ts';
+import { assessHosts, type Finding } from '../shared/assess-hosts.ts';
+
+/** What has been stopped for a week is not missed by anybody. */
+const STALE_SECONDS = 7 * 24 * 3600;
+
+/** The ports in a script's list such as `,6379,80,6379`, sorted. */
+export function portsIn(text = ''): number[] {
+  return [...new Set(text.match(/\d+/g))].map(Number).sort((a, b) => a - b);
+}
+
+/** True for a service that should run and doesn't. */
+export function isDown({ state }: HostService): boolean {
+  return state !== 'running' && state !== 'exited';
+}
+
+/** "n8n keeps restarting on n8n-01". */
+export function describeService({ name, state, host }: HostService): string {
+  const what = state === 'restarting' ? 'keeps restarting' : state === 'failed' ? 'has failed' : `is ${state}`;
+  return `${name} ${what} on ${host}`;
+}
+
+/** Undefined when the host's list is missing or incomplete. */
+function servicesOf(status: HostStatus): HostService[] | undefined {
+  const services = Object.entries(status.facts).flatMap(([key, line]) => {
+    if (!key.startsWith('service.')) return [];
+    const [name, runtime, state = '', restarts, seconds, image, ports] = line.split(' ');
+    const parsed = HostService.safeParse({
+      ...{ host: status.host.name, name, runtime, state, restarts: Number(restarts), ports: portsIn(ports) },
+      image: image === '-' ? '' : image,
+      isStale: ['stopped', 'failed'].includes(state) && Number(seconds) > STALE_SECONDS,
+    });
+    return parsed.data ?? [];
+  });
+  if (services.length !== numberOf(status, 'services')) return undefined;
+  return services.sort((a, b) => a.name.localeCompare(b.name));
+}
+
+function findingOf(service: HostService): Finding {
+  return { answer: service.isStale ? 'warn' : 'fail', text: describeService(service) };
+}
+
+/** The check `running`, with the services of every host that has listed them. */
+export function assessServices({ hosts }: Inventory, answers: readonly HostAnswer[]): CheckResult[] {
+  const statuses = hosts.map((host) => statusOf(host, answers));
+  const services: Record<string, HostService[]> = {};
+  for (const status of statuses) {
+    const listed = servicesOf(status);
+    if (listed !== undefined) services[status.host.name] = listed;
+  }
+  const result = assessHosts(statuses, {
+    check: 'running',
+    passText: (where) => `All services are running on ${where}`,
+    assess: (_, { name }) =>
+      services[name]?.filter(isDown).map(findingOf) ?? [{ answer: 'unknown', text: 'Services not reported' }],
+  });
+  return [{ ...result, services }];
+}

@@ -1,0 +1,32 @@
+import type { Module } from '../contract/module.ts';
+import { checksStep } from '../shared/steps.ts';
+import { assessServices } from './assess.ts';
+
+/** Whatever runs on each host, with or without a module of its own. */
+export const hostServices: Module = {
+  name: 'services',
+  number: 12,
+  title: 'Services',
+  isPlural: true,
+  partOf: 'base',
+  requires: [],
+  isPerHost: true,
+  verbs: ['status'],
+  locks: [],
+  credentials: [],
+  checks: [
+    {
+      id: 'running',
+      title: 'All services are running',
+      failure: 'A service is not running',
+      criterion: 'no unit has failed, and no container or enabled unit with a restart policy is stopped or restarting',
+      source: "Docker's restart policies; systemd.service(5), Restart=",
+      isCause: true,
+    },
+  ],
+  hosts: ({ hosts }) => hosts,
+  plan: () => [checksStep('checks', 'List the services', [], 0)],
+  probes: ({ hosts }) =>
+    hosts.map(({ name }) => ({ host: name, script: 'services/status-host.sh', args: [], secrets: [], timeoutSeconds: 30 })),
+  assess: assessServices,
+};

@@ -1,0 +1,117 @@
+# shellcheck shell=bash
+# Purpose: list the services of a host, and find one by its name.
+# Arguments: none; put after services.sh.
+# Secrets: none.
+# Changes: nothing.
+# Exit codes: those of lib.sh.
+# Safe to repeat: yes.
+
+# Between two crashes a service looks fine: after this many restarts it has to stay up for so long.
+LOOP_RESTARTS=3 LOOP_SECONDS=60
+
+# PORTS: by unit, container ID or adopted name. IMAGES: by the unit that runs the container.
+declare -A PORTS=() IMAGES=()
+
+read_ports() {
+  local address rest line port name
+  while read -r _ _ _ address rest; do
+    if [[ ! $rest =~ pid=([0-9]+) ]]; then continue; fi
+    while read -r line; do
+      if [[ $line =~ ^0::.*/docker[-/]([0-9a-f]{64}) || $line =~ ^0::.*/([^/]+\.service)$ ]]; then
+        PORTS[${BASH_REMATCH[1]}]+=",${address##*:}"
+      fi
+    done 2>/dev/null <"/proc/${BASH_REMATCH[1]}/cgroup" || true
+  done <<<"$1"
+  # These are the published ports of its containers.
+  PORTS[docker.service]=''
+  if [[ ! -f $ADOPTED_SERVICES ]]; then return 0; fi
+  while read -r port _ name; do PORTS[$name]+=",$port"; done <"$ADOPTED_SERVICES"
+}
+
+inspect_all() {
+  local ids
+  ids=$(ask_docker ps --all --quiet) || return 1
+  if [[ -z $ids ]]; then return 0; fi
+  # Exit code 1: one of them was removed meanwhile.
+  # shellcheck disable=SC2086 # a list of IDs
+  ask_docker container inspect --format '{{.Id}} {{slice .Name 1}} {{.State.Status}} {{.RestartCount}} {{.Config.Image}}
+    {{- ""}} {{.HostConfig.RestartPolicy.Name}}:{{.State.ExitCode}} {{.State.StartedAt}} {{.State.FinishedAt}}
+    {{- ""}} {{range .HostConfig.PortBindings}}{{range .}},{{.HostPort}}{{end}}{{end}}' $ids || (($? == 1))
+}
+
+age_of() { printf '%s' "$(($(date +%s) - $(date -d "$1" +%s)))"; }
+
+print_containers() {
+  local all clients id name state restarts image policy started finished ports age
+  if ! all=$(inspect_all); then
+    if compgen -G '/var/lib/docker/containers/*' >/dev/null; then printf 'docker.service systemd failed 0 0 - -\n'; fi
+    return 0
+  fi
+  clients=$(pgrep -af '^[^ ]*docker (run|start) ' || true)
+  while read -r id name state restarts image policy started finished ports; do
+    if [[ -z $id ]]; then continue; fi
+    ports+=${PORTS[$id]:-}${PORTS[$name]:-} age=0
+    if [[ $clients == *"$name"* ]] && use_container "$name" && [[ $RUNTIME == systemd ]]; then
+      PORTS[$SERVICE]+=$ports IMAGES[$SERVICE]=$image
+      continue
+    fi
+    case $state/$policy in
+      running/*) if ((restarts >= LOOP_RESTARTS)) && (($(age_of "$started") < LOOP_SECONDS)); then state=restarting; fi ;;
+      restarting/* | paused/*) ;;
+      */no:* | */:* | */on-failure:0) state=exited ;;
+      created/*) state=stopped ;;
+      *) state=stopped age=$(age_of "$finished") ;;
+    esac
+    printf '%s\n' "$name docker $state $restarts $age $image ${ports:--}"
+  done <<<"$all"
+}
+
+# unit_states: prints `<unit> <state> <restarts> <seconds in that state>` of each, but Docker's and those of our own runs.
+unit_states() {
+  local uptime
+  read -r uptime _ </proc/uptime
+  systemctl show --all '*.service' -p Id,ActiveState,SubState,NRestarts,Restart,UnitFileState,TriggeredBy \
+    -p ExecMainStartTimestampMonotonic,StateChangeTimestampMonotonic |
+    awk -v RS= -F '\n' -v now="$uptime" -v restarts="$LOOP_RESTARTS" -v seconds="$LOOP_SECONDS" '{
+      split("", p)
+      for (i = 1; i <= NF; i++) { split($i, pair, "="); p[pair[1]] = pair[2] }
+      if (p["Id"] == "docker.service" || (p["Id"] ~ /^keybuzz-/ && p["UnitFileState"] == "transient")) next
+      age = now - p["StateChangeTimestampMonotonic"] / 1e6
+      is_daemon = p["UnitFileState"] == "enabled" && p["Restart"] != "no" && p["TriggeredBy"] == ""
+      if (p["ActiveState"] == "failed") state = "failed"
+      else if (p["ActiveState"] == "inactive") state = is_daemon && p["ExecMainStartTimestampMonotonic"] > 0 ? "stopped" : "exited"
+      else if (p["SubState"] ~ /^auto-restart/ || (p["NRestarts"] >= restarts && age < seconds)) state = "restarting"
+      else state = "running"
+      printf "%s %s %d %d\n", p["Id"], state, p["NRestarts"], age
+    }'
+}
+
+# list_services: prints `<name> <runtime> <state> <restarts> <seconds since it stopped> <image|-> <,port...|->` of each
+# container, and of each unit that listens, runs a container, or should run and doesn't. Call it in a subshell.
+list_services() {
+  local sockets units name state restarts age
+  sockets=$(ss -Hltnp)
+  read_ports "$sockets"
+  print_containers
+  units=$(unit_states)
+  while read -r name state restarts age; do
+    if [[ $state =~ ^(running|exited)$ && -z ${PORTS[$name]:-}${IMAGES[$name]:-} ]]; then continue; fi
+    printf '%s\n' "$name systemd $state $restarts $age ${IMAGES[$name]:--} ${PORTS[$name]:--}"
+  done <<<"$units"
+}
+
+# use_named <name in lower case>: makes that container or unit the service, or refuses with those that exist.
+use_named() {
+  local name all
+  name=$(ask_docker ps --all --format '{{.Names}}' | grep -ixF -- "$1" | sort | tail -n 1) || true
+  if [[ -n $name ]] && use_container "$name"; then return 0; fi
+  name=$(systemctl list-units --all --plain --no-legend --type service | cut -d ' ' -f 1 | grep -ixF -- "${1%.service}.service") ||
+    name=${1%.service}.service
+  if [[ $(systemctl show -p LoadState --value -- "$name" 2>/dev/null) == loaded ]]; then
+    # The name may be an alias.
+    RUNTIME=systemd SERVICE=$(systemctl show -p Id --value -- "$name")
+    return 0
+  fi
+  all=$(list_services | cut -d ' ' -f 1 | sort)
+  refuse "There is no service $1." "Choose from ${all//$'\n'/, }."
+}

@@ -1,0 +1,49 @@
+#!/usr/bin/env bash
+# needs: lib.sh system.sh preflight.sh services.sh list.sh
+#
+# Purpose: restart a service, or start it if it is stopped, and report whether it stays up.
+# Arguments: <name of a container or unit>
+# Secrets: none.
+# Changes: the service; no file.
+# Exit codes: 0 done, 64 wrong use, 69 refused: no such service, or it must not be stopped.
+# Safe to repeat: yes; it restarts the service again.
+
+# Most services that can't start crash within this time.
+WATCH_SECONDS=3
+
+# Prints the service's main process, 0 without one.
+main_pid() {
+  if [[ $RUNTIME == docker ]]; then inspect_container "$SERVICE" '{{.State.Pid}}'; else systemctl show -p MainPID --value "$SERVICE"; fi
+}
+
+is_oneshot() { [[ $RUNTIME == systemd && $(systemctl show -p Type --value "$SERVICE") == oneshot ]]; }
+
+# has_crashed <its main process after the start>
+has_crashed() {
+  if [[ $(main_pid) != "$1" ]]; then return 0; fi
+  if [[ $RUNTIME == docker ]]; then [[ $1 == 0 ]]; else ! unit_is "$SERVICE" active; fi
+}
+
+main() {
+  need_args 1 "$@"
+  local listed ports action=restart
+  use_named "$1"
+  require_stoppable
+  listed=$(list_services | awk -v name="$SERVICE" '$1 == name')
+  # Such units set up the network or the firewall, or stop other services with them.
+  if [[ -z $listed ]] && { is_oneshot || ! unit_is "$SERVICE" enabled; }; then
+    refuse "$SERVICE is not an enabled daemon." "If it has to be, restart it on the host."
+  fi
+  ports=${listed##* }
+  if service_is_down; then action=start; else fact_of interrupts "$ports"; fi
+  change service "$SERVICE" "$action"
+  if ! applying; then return 0; fi
+  # A service that is still broken is a result: a failure would pause the run, which keeps its locks.
+  if (service_restart) >/dev/null && { is_oneshot || ! wait_for "$WATCH_SECONDS" has_crashed "$(main_pid)"; }; then
+    check started pass yes "$SERVICE has started"
+  else
+    check started fail no "$SERVICE did not stay up. See its log for the cause"
+  fi
+}
+
+main "$@" </dev/null

@@ -1,0 +1,102 @@
+import { andMore, count, listNames } from '../core/text.ts';
+import type { HostState, RunState, StepState } from '../jobs/run/state.ts';
+import type { CheckResult, HostService, StoppedService } from '../modules/contract/checks.ts';
+import type { Module } from '../modules/contract/module.ts';
+import { describeService, isDown } from '../modules/services/assess.ts';
+import type { Action } from './message/actions.ts';
+import { paragraph, type Message, type Part } from './message/message.ts';
+import { bold, command, mark, quoted, say, type Text } from './message/rich-text.ts';
+import { subjectOf } from './run/words.ts';
+
+/** Most services to name for a host in the overview. */
+const NAMED_MAX = 8;
+
+/** Every host has them, so the overview leaves them out. */
+const SYSTEM_UNIT = /^(?:sshd?|containerd|systemd-.+)\.service$/;
+
+/** What to do about a container or unit that is down. */
+export function serviceActions({ host, service }: StoppedService): Action[] {
+  const value = `${host} ${service}`;
+  return [
+    { id: 'logs', value, label: 'Show log' },
+    { id: 'restart', value, label: 'Plan restart' },
+  ];
+}
+
+/** What to do about failed checks of an adopted module. Checks don't know the names of containers; `services` does. */
+export function adoptedActions({ name, adoption }: Pick<Module, 'name' | 'adoption'>, results: readonly CheckResult[]): Action[] {
+  const [stopped] = results.flatMap((result) => result.stopped ?? []);
+  const needsRepair = results.some(({ check, answer }) => check === adoption?.repair?.check && answer === 'fail');
+  if (needsRepair && stopped === undefined) return [{ id: 'alert_deploy', value: name, label: 'Plan repair' }];
+  return [{ id: 'retry', value: `services ${stopped?.host ?? ''}`.trim(), label: 'Logs and restart' }];
+}
+
+function downLine(service: HostService): Text {
+  return say`${mark(service.isStale ? 'stopped' : 'down')} ${describeService(service)}${service.isStale ? ', for over a week' : ''}`;
+}
+
+function hostTable(services: readonly HostService[]): Part {
+  const rows = services.map(({ name, state, runtime, image, ports, restarts }): Text[] => [
+    ...[[bold(name)], [state], [runtime], [image], [ports.join(', ')]],
+    [restarts === 0 ? '' : count(restarts, 'restart')],
+  ]);
+  return { kind: 'table', columns: ['SERVICE', 'STATE', 'RUNTIME', 'IMAGE', 'PORTS', 'RESTARTS'], rows };
+}
+
+/** Hosts that run the same services share a line. */
+function overview(byHost: Readonly<Record<string, HostService[]>>): Part[] {
+  const groups = new Map<string, string[]>();
+  for (const [host, services] of Object.entries(byHost)) {
+    const names = services
+      .filter(({ name, state }) => state === 'running' && !SYSTEM_UNIT.test(name))
+      .map(({ name }) => name.replace(/\.service$/, ''));
+    const text = andMore(names.slice(0, NAMED_MAX).join(', '), names.length - NAMED_MAX) || 'only system services';
+    groups.set(text, [...(groups.get(text) ?? []), host]);
+  }
+  return paragraph(...[...groups].map(([text, hosts]) => say`${bold(hosts.join(', '))}: ${text}`));
+}
+
+function unknownLines(hosts: readonly HostState[]): Text[] {
+  const [first] = hosts;
+  if (first === undefined) return [];
+  const names = listNames(hosts.map(({ host }) => host));
+  return [say`${mark('unknown')} Not checked: ${names}. ${quoted(`${first.reason} ${first.fix}`.trim())}`];
+}
+
+/** The answer to `services`: what is down, then the details of one host or an overview of all. */
+export function servicesMessage({ checks, hosts }: Pick<StepState, 'checks' | 'hosts'>): Message {
+  const byHost = checks[0]?.services ?? {};
+  const all = Object.values(byHost).flat();
+  const unknown = hosts.filter(({ host }) => !(host in byHost));
+  const lines = unknownLines(unknown);
+  if (unknown.length === hosts.length) return { mark: 'unknown', title: [bold('Services: status unknown')], lines };
+  const down = all.filter(isDown).sort((a, b) => Number(a.isStale) - Number(b.isStale));
+  const [first] = down;
+  const only = hosts.length === 1 ? hosts[0]?.host : undefined;
+  const running = count(all.filter(({ state }) => state === 'running').length, 'service');
+  const where = only ?? count(hosts.length - unknown.length, 'host');
+  const next =
+    only === undefined
+      ? say`Details, logs and restart: ${command('services <host>')}`
+      : say`${command(`logs ${only} <service>`)} · ${command(`restart ${only} <service>`)}`;
+  return {
+    mark: first?.isStale === false ? 'degraded' : unknown.length > 0 ? 'unknown' : 'healthy',
+    title: [bold(`${running} running on ${where}${first === undefined ? '' : `, ${down.length} down`}`)],
+    lines: [...down.map(downLine), ...lines],
+    parts: [...(only === undefined ? overview(byHost) : [hostTable(all)]), { kind: 'note', text: next }],
+    actions: first === undefined ? [] : serviceActions({ host: first.host, service: first.name }),
+  };
+}
+
+/** The answer to `logs <host> <service>`. */
+export function serviceLogMessage(state: RunState): Message {
+  const { ending, reason = '', fix = '' } = state.ending ?? {};
+  if (ending !== 'ok') {
+    return { mark: 'failed', title: [bold(`Can't read the log of ${subjectOf(state)}`)], lines: [quoted(`${reason} ${fix}`)] };
+  }
+  const text = (state.steps[0]?.hosts[0]?.tail ?? []).map((line) => line.replace(/^ /, '')).join('\n');
+  return {
+    title: [bold(`Log of ${subjectOf(state)}`)],
+    parts: text.trim() === '' ? paragraph(['No output']) : [{ kind: 'output', text, keep: 'end' }],
+  };
+}
