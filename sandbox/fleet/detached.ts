@@ -1,8 +1,8 @@
 import { EventEmitter, once } from 'node:events';
 import { loadScripts } from '../../src/ssh/protocol/transport.ts';
-import { argumentsIn, variableIn } from './shell.ts';
-import type { Program } from './shell.ts';
-import type { Execution } from './ssh-server.ts';
+import { argumentsIn, variableIn } from './ssh/shell.ts';
+import type { Program } from './ssh/shell.ts';
+import type { Execution } from './ssh/ssh-server.ts';
 
 /** A script that runs in a systemd unit on a host. */
 export interface Work {

@@ -7,7 +7,7 @@ import { BASE_DEPLOYED, BASE_SCRIPTS } from './base.ts';
 import { createRuns, type Runs } from './detached.ts';
 import { K3S_SCRIPTS } from './k3s.ts';
 import { LB_SCRIPTS } from './lb.ts';
-import type { Line } from './line.ts';
+import type { Line } from './ssh/line.ts';
 import { MARIADB_SCRIPTS } from './mariadb.ts';
 import { MINIO_SCRIPTS } from './minio.ts';
 import { POSTGRESQL_SCRIPTS } from './postgresql.ts';
@@ -17,9 +17,9 @@ import { RABBITMQ_SCRIPTS } from './rabbitmq.ts';
 import { REDIS_SCRIPTS } from './redis.ts';
 import { scriptIn } from './scripts.ts';
 import { SERVICES_SCRIPTS } from './services.ts';
-import { readProgram } from './shell.ts';
-import { startSshServer } from './ssh-server.ts';
-import type { SshServer } from './ssh-server.ts';
+import { readProgram } from './ssh/shell.ts';
+import { startSshServer } from './ssh/ssh-server.ts';
+import type { SshServer } from './ssh/ssh-server.ts';
 import type { Call, ScriptResult, SimulatedHost, World } from './world.ts';
 
 export interface FleetOptions {

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Runs } from './detached.ts';
-import type { Line } from './line.ts';
+import type { Line } from './ssh/line.ts';
 import type { SimulatedHost } from './world.ts';
 
 /** A simulated host with its network link and running units. */

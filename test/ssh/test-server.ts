@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import ssh2, { type Connection, type ServerChannel } from 'ssh2';
-import { markerOf } from '../../sandbox/fleet/shell.ts';
+import { markerOf } from '../../sandbox/fleet/ssh/shell.ts';
 import { generateSshKey } from '../../sandbox/ssh-key.ts';
 import type { HostKey, KnownHosts, SshTarget } from '../../src/ssh/index.ts';
 import { knownHostsOf } from '../../src/ssh/known-hosts/read.ts';

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
-import { markerOf } from '../../../sandbox/fleet/shell.ts';
+import { markerOf } from '../../../sandbox/fleet/ssh/shell.ts';
 import { parseRedisUrl } from '../../../src/config/redis-url.ts';
 import { hashOf, sha256 } from '../../../src/core/hash.ts';
 import { openBase, openEngine } from '../../../src/jobs/engine.ts';

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { createRuns, type Work } from '../../../sandbox/fleet/detached.ts';
-import { readProgram } from '../../../sandbox/fleet/shell.ts';
-import { startSshServer, type Execution, type SshServer } from '../../../sandbox/fleet/ssh-server.ts';
+import { readProgram } from '../../../sandbox/fleet/ssh/shell.ts';
+import { startSshServer, type Execution, type SshServer } from '../../../sandbox/fleet/ssh/ssh-server.ts';
 import { generateSshKey } from '../../../sandbox/ssh-key.ts';
 import type { HostsOrder } from './processes.ts';
 

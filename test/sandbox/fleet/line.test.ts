@@ -1,7 +1,7 @@
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { afterEach, describe, expect, it } from '@jest/globals';
-import { openLine, type Line } from '../../../sandbox/fleet/line.ts';
+import { openLine, type Line } from '../../../sandbox/fleet/ssh/line.ts';
 
 const ADDRESS = '127.77.2.1';
 
