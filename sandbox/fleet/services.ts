@@ -33,7 +33,8 @@ function servicesOf(host: SimulatedHost): Container[] {
 const isKilled = (host: SimulatedHost, { ports }: Container): boolean =>
   host.isKilled && modulePorts(host).some(([, , port]) => ports.includes(port));
 
-const stateOf = (host: SimulatedHost, service: Container) => (isKilled(host, service) ? 'stopped' : (service.state ?? 'running'));
+const stateOf = (host: SimulatedHost, service: Container) =>
+  isKilled(host, service) ? 'stopped' : (service.state ?? 'running');
 
 function list({ host }: Call): ScriptResult {
   const lines = servicesOf(host).map((service, at) => {
@@ -45,7 +46,10 @@ function list({ host }: Call): ScriptResult {
   return facts([...lines, ['services', lines.length]]);
 }
 
-const refuse = (reason: string, fix: string): ScriptResult => ({ lines: [`::fact reason ${reason}`, `::fact fix ${fix}`], exitCode: 69 });
+const refuse = (reason: string, fix: string): ScriptResult => ({
+  lines: [`::fact reason ${reason}`, `::fact fix ${fix}`],
+  exitCode: 69,
+});
 
 function withNamed({ host, args: [wanted = ''] }: Call, play: (service: Container) => ScriptResult): ScriptResult {
   const all = servicesOf(host);
@@ -57,7 +61,10 @@ function withNamed({ host, args: [wanted = ''] }: Call, play: (service: Containe
 function restart({ host, mode }: Call, service: Container): ScriptResult {
   const { name, ports } = service;
   if (['docker.service', 'ssh.service'].includes(name)) {
-    return refuse(`The whole host depends on ${name}, so KeyBuzz never stops it.`, 'If it has to be, do it on the host.');
+    return refuse(
+      `The whole host depends on ${name}, so KeyBuzz never stops it.`,
+      'If it has to be, do it on the host.',
+    );
   }
   const lines =
     stateOf(host, service) === 'stopped'

@@ -6,7 +6,9 @@ export interface PlatformFacts {
   /** ISO 8601, UTC. */
   now: string;
   /** `hosts`: names of the hosts that its checks cover. */
-  modules: readonly (Pick<Module, 'name' | 'title' | 'isPlural' | 'checks' | 'partOf'> & { hosts: readonly string[] })[];
+  modules: readonly (Pick<Module, 'name' | 'title' | 'isPlural' | 'checks' | 'partOf'> & {
+    hosts: readonly string[];
+  })[];
   latestResults: readonly LatestResults[];
   monitored: readonly Monitored[];
 }
@@ -52,7 +54,10 @@ function assessModule(
 }
 
 /** A module's state, or that of a monitored part of it if that is as bad or worse. */
-function assessWithParts(whole: PlatformFacts['modules'][number], facts: PlatformFacts): Assessment & { module: string } {
+function assessWithParts(
+  whole: PlatformFacts['modules'][number],
+  facts: PlatformFacts,
+): Assessment & { module: string } {
   const own = { module: whole.name, ...assessModule(whole, facts) };
   const worse = facts.modules
     .filter(({ name, partOf }) => partOf === whole.name && facts.monitored.some(({ module }) => module === name))

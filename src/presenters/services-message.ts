@@ -24,7 +24,10 @@ export function serviceActions({ host, service }: StoppedService): Action[] {
 }
 
 /** What to do about failed checks of an adopted module. Checks don't know the names of containers; `services` does. */
-export function adoptedActions({ name, adoption }: Pick<Module, 'name' | 'adoption'>, results: readonly CheckResult[]): Action[] {
+export function adoptedActions(
+  { name, adoption }: Pick<Module, 'name' | 'adoption'>,
+  results: readonly CheckResult[],
+): Action[] {
   const [stopped] = results.flatMap((result) => result.stopped ?? []);
   const needsRepair = results.some(({ check, answer }) => check === adoption?.repair?.check && answer === 'fail');
   if (needsRepair && stopped === undefined) return [{ id: 'alert_deploy', value: name, label: 'Plan repair' }];
@@ -92,7 +95,11 @@ export function servicesMessage({ checks, hosts }: Pick<StepState, 'checks' | 'h
 export function serviceLogMessage(state: RunState): Message {
   const { ending, reason = '', fix = '' } = state.ending ?? {};
   if (ending !== 'ok') {
-    return { mark: 'failed', title: [bold(`Can't read the log of ${subjectOf(state)}`)], lines: [quoted(`${reason} ${fix}`)] };
+    return {
+      mark: 'failed',
+      title: [bold(`Can't read the log of ${subjectOf(state)}`)],
+      lines: [quoted(`${reason} ${fix}`)],
+    };
   }
   const text = (state.steps[0]?.hosts[0]?.tail ?? []).map((line) => line.replace(/^ /, '')).join('\n');
   return {

@@ -56,9 +56,13 @@ function nextActions(module: Shown, state: ModuleState, { runId, checks, managem
   const { name: value, verbs } = module;
   const deploy = (label: string, typed: string): Action[] =>
     verbs.includes('deploy') ? [{ id: 'alert_deploy', value, label, style: 'primary', typed }] : [];
-  const adopt: Action[] = management === 'unmanaged' ? [{ id: 'retry', value: `adopt ${value}`, label: 'Plan adoption' }] : [];
+  const adopt: Action[] =
+    management === 'unmanaged' ? [{ id: 'retry', value: `adopt ${value}`, label: 'Plan adoption' }] : [];
   const fixes = {
- deployed: deploy('Plan a fix', `Fix: keybuzz plan ${value}`), adopted: adoptedActions(module, checks), unmanaged: adopt };
+    deployed: deploy('Plan a fix', `Fix: keybuzz plan ${value}`),
+    adopted: adoptedActions(module, checks),
+    unmanaged: adopt,
+  };
   switch (state) {
     case 'healthy':
       return adopt;

@@ -136,7 +136,9 @@ async function editRoot(report: Report): Promise<Next> {
 
 async function putNextNote(report: Report): Promise<Next> {
   const { parts, alert, messageRefs, save, channel } = report;
-  const note = notesOf(alert, parts.onCall(), report.subject.silence !== undefined).find((one) => isDue(messageRefs, one));
+  const note = notesOf(alert, parts.onCall(), report.subject.silence !== undefined).find((one) =>
+    isDue(messageRefs, one),
+  );
   if (note === undefined) return { kind: 'done' };
   const place = { parts: posting(report), about: alert.id, messageRefs, save, channel, threadTs: messageRefs.ts ?? '' };
   const result = await putNote(place, note);

@@ -123,7 +123,9 @@ export function planAll(
 
 /** `validate`: every module's checks, and what only the worker knows. */
 export function planChecklist({ modules, inventory }: PlanSources): { plan: Plan; requests: AccessRequest[] } {
-  const staged = orderOf(modules.filter(hasStage)).map((module) => stageOf(module, [checksStep('checks', 'Check health', [], 0)]));
+  const staged = orderOf(modules.filter(hasStage)).map((module) =>
+    stageOf(module, [checksStep('checks', 'Check health', [], 0)]),
+  );
   const failoverHistory: Staged = {
     stage: {
       module: '',

@@ -122,7 +122,11 @@ export const runs = verb({
   },
 });
 
-function prepareServiceLog(context: RequestContext, [host = '', service = '', extra]: string[], text: string): Promise<Permitted> {
+function prepareServiceLog(
+  context: RequestContext,
+  [host = '', service = '', extra]: string[],
+  text: string,
+): Promise<Permitted> {
   if (service === '' || extra !== '') {
     throw new CommandError(`\`logs ${host}\` needs the name of one service.`, {
       code: 'KEYBUZZ_COMMAND_INVALID',
@@ -138,7 +142,12 @@ export const logs = verb({
   risk: 'none',
   parameters: {
     run: { ...RUN, name: 'run|host', summary: `${RUN.summary}, or a host` },
-    step: { name: 'step|service', kind: 'word', isOptional: true, summary: 'a step of the run, or a service of the host' },
+    step: {
+      name: 'step|service',
+      kind: 'word',
+      isOptional: true,
+      summary: 'a step of the run, or a service of the host',
+    },
     host: { ...HOST, kind: 'word', isOptional: true },
   },
   examples: ['logs lusab-babad', 'logs lusab-babad install redis-02', 'logs redis-02 redis-sentinel'],

@@ -99,7 +99,8 @@ async function checkModule(
       suppressedBy: '',
     },
   });
-  if (module.name === hostServices.name) return observeServices(context, alerts, probeAnswers, { at, busy: suppressions.hosts });
+  if (module.name === hostServices.name)
+    return observeServices(context, alerts, probeAnswers, { at, busy: suppressions.hosts });
   const results = outcome.isAbsent ? [] : await alertingOf(context, module, answers.results);
   await alerts.apply(module.name, {
     ...{ ...observed, rule: CHECK_RULE },

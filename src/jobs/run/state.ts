@@ -1,6 +1,18 @@
 import type { CheckResult } from '../../modules/contract/checks.ts';
 import type { Risk, Plan } from '../../modules/contract/plan.ts';
-import type { BreakGlass, Change, Diff, Ending, Fence, Gate, Management, Origin, Outcome, Person, Problem } from './events.ts';
+import type {
+  BreakGlass,
+  Change,
+  Diff,
+  Ending,
+  Fence,
+  Gate,
+  Management,
+  Origin,
+  Outcome,
+  Person,
+  Problem,
+} from './events.ts';
 
 /** Where a run stands; everything anyone sees is drawn from `RunState`. */
 type RunStatus = 'previewing' | 'waiting-approval' | 'waiting-locks' | 'running' | 'paused' | 'ended';

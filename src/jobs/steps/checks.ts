@@ -76,7 +76,11 @@ async function askHost(context: WorkerContext, module: Module, probe: Probe, sig
     const { code, fix } = result;
     const isUnreachable = code.startsWith('KEYBUZZ_HOST_') || code === 'KEYBUZZ_SCRIPT_NOT_STARTED';
     const refusal = isUnreachable && !SILENCE.includes(code) ? { fix } : {};
-    return { answer: { ...answerOf(probe, result), ...refusal }, isUnreachable, isUnenrolled: code === 'KEYBUZZ_HOST_KEY_UNKNOWN' };
+    return {
+      answer: { ...answerOf(probe, result), ...refusal },
+      isUnreachable,
+      isUnenrolled: code === 'KEYBUZZ_HOST_KEY_UNKNOWN',
+    };
   } catch (error) {
     signal.throwIfAborted();
     if (isRedisUnreachable(error)) throw error;

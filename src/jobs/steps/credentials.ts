@@ -180,7 +180,9 @@ async function readAll(directory: string | undefined): Promise<Secret[]> {
 }
 
 async function loadAll(directories: (string | undefined)[], specs: readonly CredentialSpec[]): Promise<Secret[]> {
-  const declared = specs.flatMap(({ name, importedFrom, isName }) => (isName ? [] : [name, importedFrom?.split(':')[1]]));
+  const declared = specs.flatMap(({ name, importedFrom, isName }) =>
+    isName ? [] : [name, importedFrom?.split(':')[1]],
+  );
   const all = (await Promise.all(directories.map(readAll))).flat();
   return all.filter(({ name }) => declared.includes(name) || /PASS|SECRET|TOKEN|COOKIE|KEY(?![A-Z])/i.test(name));
 }
@@ -271,7 +273,11 @@ export function openCredentials(directory: string, importDirectory?: string): Cr
     return imports;
   };
 
-  return { ...{load, save, listImports}, loadAll: (specs) => loadAll([directory, importDirectory], specs), survey: (modules) => survey(directory, modules) };
+  return {
+    ...{ load, save, listImports },
+    loadAll: (specs) => loadAll([directory, importDirectory], specs),
+    survey: (modules) => survey(directory, modules),
+  };
 }
 
 /** Whether every credential is there, in files that nobody else may read. `host` is the machine they are on. */

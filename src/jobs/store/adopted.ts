@@ -7,7 +7,11 @@ export function readAdopted({ redis, prefix }: LogStore): Promise<string[]> {
   return answered(redis.smembers(keysOf(prefix).adopted));
 }
 
-export async function setAdopted({ redis, prefix, clock }: LogStore, module: string, isAdopted: boolean): Promise<void> {
+export async function setAdopted(
+  { redis, prefix, clock }: LogStore,
+  module: string,
+  isAdopted: boolean,
+): Promise<void> {
   const { adopted, released } = keysOf(prefix);
   if (!isAdopted) await answered(redis.hset(released, module, clock.nowMs()));
   await answered(isAdopted ? redis.sadd(adopted, module) : redis.srem(adopted, module));

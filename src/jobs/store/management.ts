@@ -54,7 +54,10 @@ async function wasDeployed(store: LogStore, module: string): Promise<boolean> {
 }
 
 /** Records that KeyBuzz has deployed these modules. */
-export async function markDeployed({ redis, prefix }: Pick<LogStore, 'redis' | 'prefix'>, ...modules: string[]): Promise<void> {
+export async function markDeployed(
+  { redis, prefix }: Pick<LogStore, 'redis' | 'prefix'>,
+  ...modules: string[]
+): Promise<void> {
   await answered(redis.sadd(keysOf(prefix).deployed, ...modules));
 }
 

@@ -27,6 +27,12 @@ export const hostServices: Module = {
   hosts: ({ hosts }) => hosts,
   plan: () => [checksStep('checks', 'List the services', [], 0)],
   probes: ({ hosts }) =>
-    hosts.map(({ name }) => ({ host: name, script: 'services/status-host.sh', args: [], secrets: [], timeoutSeconds: 30 })),
+    hosts.map(({ name }) => ({
+      host: name,
+      script: 'services/status-host.sh',
+      args: [],
+      secrets: [],
+      timeoutSeconds: 30,
+    })),
   assess: assessServices,
 };

@@ -61,7 +61,9 @@ describe('services of a host without a module', () => {
 
   it('refuses to restart Docker, and what does not exist', async () => {
     expect(outcomeOf(await command(real, `restart ${HOST} docker`))).toMatch(/^refused: .*never stops it/);
-    expect(outcomeOf(await command(real, `restart ${HOST} maler`))).toMatch(/^refused: .*Choose from Mailer, bystander/);
+    expect(outcomeOf(await command(real, `restart ${HOST} maler`))).toMatch(
+      /^refused: .*Choose from Mailer, bystander/,
+    );
   });
 
   it('tells the channel about a second failure, and starts that unit', async () => {

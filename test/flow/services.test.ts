@@ -1,0 +1,217 @@
+import { writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
+import type { Container, SimulatedHost } from '../../sandbox/fleet/world.ts';
+import { createExecute, POLICY_VERBS } from '../../src/commands/index.ts';
+import { parsePolicy } from '../../src/commands/policy/schema.ts';
+import { parseRedisUrl } from '../../src/config/redis-url.ts';
+import { openAlertStore } from '../../src/jobs/alerts/store.ts';
+import { openBase, type Base } from '../../src/jobs/engine.ts';
+import type { RunState } from '../../src/jobs/index.ts';
+import { openLocks } from '../../src/jobs/locks/locks.ts';
+import { askOnce } from '../../src/jobs/monitor/monitor.ts';
+import { openCredentials } from '../../src/jobs/steps/credentials.ts';
+import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';
+import { setAdopted } from '../../src/jobs/store/adopted.ts';
+import { keysOf } from '../../src/jobs/store/keys.ts';
+import { managementOf } from '../../src/jobs/store/management.ts';
+import type { Module } from '../../src/modules/contract/module.ts';
+import { assembleScript } from '../../src/modules/index.ts';
+import { redis } from '../../src/modules/redis/index.ts';
+import { hostServices } from '../../src/modules/services/index.ts';
+import { alertMessage } from '../../src/presenters/alert-messages.ts';
+import { answerMessage } from '../../src/presenters/answer-message.ts';
+import { commandOf } from '../../src/presenters/message/actions.ts';
+import { createSshPool, openKnownHosts } from '../../src/ssh/index.ts';
+import { startRedis, type PrivateRedis } from '../helpers/redis.ts';
+import { outcomeOf } from '../helpers/slack/runs.ts';
+import { openWorkerBench, type WorkerBench } from '../helpers/worker-bench.ts';
+
+const HOSTS = ['redis-01', 'redis-02', 'redis-03', 'haproxy-01', 'haproxy-02'];
+const POLICY = parsePolicy(
+  `people: { olga: { name: Olga, slack: [U0OLGA] }, rob: { name: Rob, slack: [U0ROB] } }
+rules: [{ who: [olga], verbs: ['*'] }, { who: [rob], verbs: ['*'], hosts: [haproxy-*] }]
+approvals: { disruptive: { approvals: 1, by: [everyone] }, destructive: { approvals: 1, by: [everyone] } }`,
+  'policy.yaml',
+  { modules: [], hosts: HOSTS, verbs: POLICY_VERBS },
+);
+
+/** Checks of the module below that fail, besides those of Redis. */
+let failing: string[] = [];
+const extra = { title: '', failure: '', criterion: '', source: '' };
+const cluster: Module = {
+  ...redis,
+  checks: [...redis.checks, { ...extra, id: 'repaired' }, { ...extra, id: 'setting', isSetting: true }],
+  adoption: { ports: {}, canFailOver: true, repair: { check: 'repaired', plan: () => [] } },
+  assess: (inventory, answers) => [
+    ...redis.assess(inventory, answers),
+    ...['repaired', 'setting'].map((check) => ({
+      check,
+      answer: failing.includes(check) ? ('fail' as const) : ('pass' as const),
+      value: '',
+      text: '',
+    })),
+  ],
+};
+const modules = [cluster, hostServices];
+
+let server: PrivateRedis;
+let bench: WorkerBench;
+let base: Base;
+let context: WorkerContext;
+let interactions = 0;
+
+beforeAll(async () => {
+  server = await startRedis();
+  bench = await openWorkerBench(server, HOSTS, modules);
+  const { prefix, inventory, knownHostsFile, credentialsDirectory, fleet } = bench;
+  base = openBase({ endpoint: parseRedisUrl(server.url), prefix, sweepMs: 200, warn: () => undefined });
+  const keyFile = join(dirname(knownHostsFile), 'id_ed25519');
+  context = {
+    ...{ store: base.store, inventory, modules, assemble: assembleScript, sshPort: fleet.port, worker: 'monitor' },
+    ...{ locks: openLocks(base.store.redis, prefix), credentials: openCredentials(credentialsDirectory) },
+    pool: createSshPool({ keyFile, knownHosts: openKnownHosts(knownHostsFile).current }),
+  } as unknown as WorkerContext;
+  await context.credentials.save('redis', redis.credentials, 'generated');
+  for (const name of HOSTS)
+    hostOf(name).deployed.add(`redis/deploy-${name.startsWith('redis') ? 'server' : 'proxy'}.sh`);
+  await bench.startWorker();
+});
+afterAll(async () => {
+  await context.pool.close();
+  await base.close();
+  await bench.close();
+  await server.stop();
+});
+beforeEach(async () => {
+  failing = [];
+  for (const name of HOSTS) Object.assign(hostOf(name), { isKilled: false, containers: [] });
+  const keys = keysOf(bench.prefix);
+  await base.store.redis.del(
+    keys.adopted,
+    keys.released,
+    keys.deployed,
+    keys.alertSubjects,
+    keys.runsOf('deploy', 'redis'),
+  );
+});
+
+function hostOf(name: string): SimulatedHost {
+  const host = bench.fleet.world.get(name);
+  if (host === undefined) throw new Error(`no ${name}`);
+  return host;
+}
+
+const addContainer = (host: string, name: string, rest: Partial<Container> = {}) =>
+  hostOf(host).containers?.push({ name, image: name, ports: [], ...rest });
+
+async function type(text: string, userId = 'U0OLGA'): Promise<RunState> {
+  const execute = createExecute({ ...bench, modules, policy: () => POLICY, hashOf: (one) => assembleScript(one).hash });
+  const identity = { via: 'slack', userId, teamId: 'T1' } as const;
+  const reply = await execute(text, { identity, channel: 'C1', interaction: `typed-${(interactions += 1)}` });
+  if (!('state' in reply)) throw new Error(`no run for ${text}`);
+  return bench.reached(reply.state.runId, 0, 'ended', 'paused', 'waiting-approval');
+}
+
+async function approve({ runId }: RunState): Promise<string> {
+  await bench.approve(runId);
+  return outcomeOf(await bench.reached(runId, 0, 'ended', 'paused'));
+}
+
+/** What is in a module's alert after enough checks to open one. */
+async function alarmsOf(module: string, of = context): Promise<string[]> {
+  const alerts = openAlertStore(base.store, () => undefined);
+  for (let times = 0; times < 3; times += 1)
+    await askOnce(of, alerts, { module, everyMs: 0 }, new AbortController().signal);
+  return Object.keys((await alerts.subject(module)).alert?.checks ?? {});
+}
+
+describe('restart', () => {
+  it('stops no node before the repair, adopted or not, but other services of its hosts', async () => {
+    failing = ['repaired'];
+    addContainer('redis-01', 'exporter', { ports: [9121] });
+    expect(outcomeOf(await type('restart redis-01 redis-server'))).toMatch(
+      /^refused: .*`adopt redis`, then `deploy redis`/,
+    );
+    await setAdopted(base.store, 'redis', true);
+    expect(outcomeOf(await type('restart redis-01 redis-sentinel'))).toMatch(/^refused: .*Type `deploy redis`/);
+    expect(await approve(await type('restart redis-01 exporter'))).toBe('ok: 1 pass');
+  });
+
+  it('stops no node when another has failed since the plan, but starts that one', async () => {
+    const run = await type('restart redis-02 redis-server');
+    expect(run.plan.locks).toEqual(['haproxy', 'redis']);
+    hostOf('redis-03').isKilled = true;
+    expect(await approve(run)).toMatch(/^refused: .* is down on redis-03/);
+    expect(await approve(await type('restart redis-03 redis-server'))).toBe('ok: 1 pass');
+  });
+
+  it('suppresses alerts about the services of its own host only', async () => {
+    const held = new AbortController();
+    hostOf('redis-01').held = held.signal;
+    for (const host of ['redis-01', 'redis-02']) addContainer(host, 'app', { state: 'stopped' });
+    const ending = approve(await type('restart redis-01 app'));
+    await bench.until(async () => (await context.locks.list()).length > 0);
+    const alarms = await alarmsOf('services');
+    held.abort();
+    await ending;
+    expect(alarms).toEqual(['redis-02/app']);
+  });
+});
+
+describe('logs of a service', () => {
+  it('hide credentials, and are only for those who may read them on that host', async () => {
+    writeFileSync(join(bench.credentialsDirectory, 'other.env'), 'export A_SUPERPASS="two words"\nA_USER=keybuzz\n');
+    addContainer('redis-01', 'app', { log: ['keybuzz sent two words'] });
+    const run = await type('logs redis-01 app');
+    expect(answerMessage(run).parts).toMatchObject([{ text: 'keybuzz sent [REDACTED:A_SUPERPASS]' }]);
+    for (const text of ['logs redis-01 app', `logs ${run.runId}`, `runs ${run.runId}`]) {
+      await expect(type(text, 'U0ROB')).rejects.toMatchObject({ code: 'KEYBUZZ_NOT_ALLOWED' });
+    }
+    expect((await type('logs haproxy-01 haproxy', 'U0ROB')).ending?.ending).toBe('ok');
+  });
+});
+
+describe('alerts', () => {
+  it('are raised for a module while it is adopted, and not for its settings', async () => {
+    failing = ['repaired', 'setting'];
+    expect(await alarmsOf('redis')).toEqual([]);
+    expect(answerMessage(await type('status redis')).actions?.map(commandOf)).toEqual(['adopt redis', 'status']);
+    await setAdopted(base.store, 'redis', true);
+    expect(await alarmsOf('redis')).toEqual(['repaired']);
+    await setAdopted(base.store, 'redis', false);
+    expect(await alarmsOf('redis')).toEqual([]);
+  });
+
+  it('start with a deploy, not with its plan, and continue for what an earlier version watched', async () => {
+    await type('plan redis');
+    expect(await managementOf(base.store, 'redis')).toBe('unmanaged');
+    await type('deploy redis');
+    failing = ['setting'];
+    expect(await alarmsOf('redis')).toEqual(['setting']);
+    const keys = keysOf(bench.prefix);
+    await base.store.redis.del(keys.deployed, keys.runsOf('deploy', 'redis'));
+    expect(await managementOf(base.store, 'redis')).toBe('deployed');
+  });
+
+  it('leave a node to its module, which offers no deploy, and skip what was stopped long ago', async () => {
+    await setAdopted(base.store, 'redis', true);
+    hostOf('redis-03').isKilled = true;
+    addContainer('redis-03', 'old', { state: 'stopped', stoppedSeconds: 30 * 24 * 3600 });
+    addContainer('redis-03', 'new', { state: 'stopped' });
+    expect(await alarmsOf('redis')).not.toEqual([]);
+    expect(await alarmsOf('services')).toEqual(['redis-03/new']);
+    const alert = await bench.engine.alerts.alert('redis-1');
+    const view = { alert, subject: { suppressedBy: '' }, lastChange: undefined, isAdopted: true };
+    for (const { actions = [] } of [alertMessage(view), answerMessage(await type('status redis'))]) {
+      expect(actions.map(commandOf)).toContain('services redis-03');
+      expect(actions.map(commandOf)).not.toContain('deploy redis');
+    }
+  });
+
+  it('are not raised for hosts that were never enrolled', async () => {
+    const hosts = bench.inventory.hosts.map((host) => ({ ...host, name: `new-${host.name}`, privateIp: '127.0.0.9' }));
+    expect(await alarmsOf('services', { ...context, inventory: { ...bench.inventory, hosts } })).toEqual([]);
+    expect((await bench.engine.alerts.subject('hosts')).alert).toBeUndefined();
+  });
+});

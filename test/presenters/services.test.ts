@@ -1,0 +1,65 @@
+import { describe, expect, it } from '@jest/globals';
+import { slackMessage } from '../../src/bot/views/slack-message.ts';
+import { redactPasswords } from '../../src/core/secret.ts';
+import type { HostState } from '../../src/jobs/run/state.ts';
+import { MODULES } from '../../src/modules/index.ts';
+import { hostServices } from '../../src/modules/services/index.ts';
+import { platformOf } from '../../src/presenters/platform.ts';
+import { servicesMessage } from '../../src/presenters/services-message.ts';
+import { inventory } from '../commands/fakes.ts';
+
+const answers = inventory.hosts.map(({ name: host }) => ({
+  ...{ host, outcome: 'ok' as const, checks: [], reason: '' },
+  facts: {
+    services: '2',
+    'service.1': 'ssh.service systemd running 0 0 - ,22,22',
+    'service.2': `${host.replace(/-\d+$/, '')} docker ${host === 'vault-01' ? 'restarting' : 'running'} 0 0 image -`,
+  },
+}));
+const checks = hostServices.assess(inventory, answers);
+
+describe('the services of all hosts', () => {
+  it('fit into one message, with what is down first', () => {
+    const { text, blocks } = slackMessage(servicesMessage({ checks, hosts: answers as unknown as HostState[] }));
+    expect(text).toBe('103 services running on 52 hosts, 1 down');
+    expect(JSON.stringify(blocks[0])).toContain('vault keeps restarting on vault-01');
+    for (const { host } of answers) expect(JSON.stringify(blocks)).toContain(host);
+    expect(JSON.stringify(blocks)).toContain('*redis-01, redis-02, redis-03*: redis');
+  });
+
+  it('are unknown when a list is incomplete', () => {
+    const cut = answers.map((answer) => ({ ...answer, facts: { ...answer.facts, services: '3' } }));
+    expect(hostServices.assess(inventory, cut)).toMatchObject([{ answer: 'unknown' }]);
+  });
+
+  it('count under Hosts', () => {
+    const now = '2026-01-01T00:00:00Z';
+    const { modules } = platformOf({
+      ...{ now, monitored: [{ module: 'services', everyMs: 1000 }] },
+      modules: MODULES.filter(({ isPerHost }) => isPerHost).map((one) => ({ ...one, hosts: [] })),
+      latestResults: [{ module: 'services', at: now, results: checks, unreachable: [], problem: '' }],
+    });
+    expect(modules).toMatchObject([{ title: 'Hosts', state: 'degraded', cause: 'vault keeps restarting on vault-01' }]);
+  });
+});
+
+describe('a line of a log', () => {
+  it.each([
+    ...['DB_PASSWORD=hunter2', '{"token": "a hunter2"}', 'redis-server --requirepass hunter2', 'Unseal Key 1: hunter2'],
+    ...[
+      'amqp://app:hunter2@queue/',
+      "ALTER ROLE a PASSWORD 'hunter2'",
+      'Authorization: Basic hunter2',
+      'x --db-password hunter2',
+    ],
+  ])('loses its password: %s', (line) => {
+    const clean = redactPasswords(line);
+    expect(clean).not.toContain('hunter2');
+    expect(redactPasswords(clean)).toBe(clean);
+  });
+
+  it('keeps what only speaks of one', () => {
+    const line = 'password authentication failed for user "app" at http://10.0.0.1:8008/';
+    expect(redactPasswords(line)).toBe(line);
+  });
+});
