@@ -7,7 +7,7 @@ import { BASE_DEPLOYED, BASE_SCRIPTS } from './base.ts';
 import { createRuns, type Runs } from './detached.ts';
 import { K3S_SCRIPTS } from './k3s.ts';
 import { LB_SCRIPTS } from './lb.ts';
-import type { Line } from './line.ts';
+import type { Line } from './ssh/line.ts';
 import { MARIADB_SCRIPTS } from './mariadb.ts';
 import { MINIO_SCRIPTS } from './minio.ts';
 import { POSTGRESQL_SCRIPTS } from './postgresql.ts';
@@ -16,9 +16,10 @@ import { PROXYSQL_SCRIPTS } from './proxysql.ts';
 import { RABBITMQ_SCRIPTS } from './rabbitmq.ts';
 import { REDIS_SCRIPTS } from './redis.ts';
 import { scriptIn } from './scripts.ts';
-import { readProgram } from './shell.ts';
-import { startSshServer } from './ssh-server.ts';
-import type { SshServer } from './ssh-server.ts';
+import { SERVICES_SCRIPTS } from './services.ts';
+import { readProgram } from './ssh/shell.ts';
+import { startSshServer } from './ssh/ssh-server.ts';
+import type { SshServer } from './ssh/ssh-server.ts';
 import type { Call, ScriptResult, SimulatedHost, World } from './world.ts';
 
 export interface FleetOptions {
@@ -64,6 +65,7 @@ export const SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>> = {
   ...PROXYSQL_SCRIPTS,
   ...K3S_SCRIPTS,
   ...APPS_SCRIPTS,
+  ...SERVICES_SCRIPTS,
 };
 
 interface Stage {
