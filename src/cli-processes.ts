@@ -102,6 +102,7 @@ export async function runWorker(): Promise<number> {
         port: sshPortOf(inventory),
       },
       knownHostsFile: ssh.knownHostsFile,
+      userKnownHostsFile: ssh.userKnownHostsFile,
       window: (nowMs) => windowFreeze(policyFile.current(), nowMs),
       watch: (alerts) => watchPolicy({ alerts, policyFile, machine: hostname(), warn: warnOn(log) }),
       warn: warnOn(log),

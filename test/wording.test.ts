@@ -158,7 +158,8 @@ describe('titles', () => {
     planOf({ verb: 'failover', module: 'postgresql', emergency: 'db-master-01' }, sources),
     planPower({ host: 'haproxy-01', isHard: true }, sources),
     planForceUnlock('unlock --force', 'postgresql', sources),
-    planEnroll('haproxy-01'),
+    planEnroll('haproxy-01', sources),
+    planEnroll('all', sources),
   ];
   const steps = [...new Set(plans.flatMap(({ plan }) => plan.steps.map(({ title }) => title)))];
 

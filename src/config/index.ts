@@ -1,5 +1,5 @@
 import { userInfo } from 'node:os';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { KeybuzzError, configError } from '../core/errors.ts';
 import type { Secret } from '../core/secret.ts';
 import { findHost, loadInventory, LOAD_BALANCERS, select, type Inventory } from '../inventory/index.ts';
@@ -197,6 +197,8 @@ interface WorkerPart {
   ssh: {
     key: { kind: 'file'; file: string } | { kind: 'agent'; socket: string };
     knownHostsFile: string;
+    /** OpenSSH's own file of this user; undefined without HOME. */
+    userKnownHostsFile: string | undefined;
   };
   /** Contains the `<module>.env` files; may not exist yet. */
   credentialsDirectory: string;
@@ -226,7 +228,8 @@ function readWorker(reading: Reading): WorkerPart | undefined {
     addFault(reading, 'KEYBUZZ_CREDENTIALS', `${credentialsDirectory} is accessible to others`, fix);
   }
   if (key === undefined) return undefined;
-  const ssh = { key, knownHostsFile };
+  const { HOME: home } = reading.env;
+  const ssh = { key, knownHostsFile, userKnownHostsFile: home && join(home, '.ssh/known_hosts') };
   const hcloud = { token: found.HCLOUD_TOKEN, endpoint: found.HCLOUD_ENDPOINT };
   const monitor = { everyMs: found.KEYBUZZ_MONITOR_MS, only: found.KEYBUZZ_MONITOR };
   const { KEYBUZZ_IMPORT: importDirectory, KEYBUZZ_UNREACHABLE_MS: unreachableMs } = found;

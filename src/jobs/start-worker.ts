@@ -35,6 +35,7 @@ interface WorkerSettings {
   /** Private key file, or the agent's socket. */
   ssh: { keyFile: string | undefined; agentSocket: string | undefined; port: number };
   knownHostsFile: string;
+  userKnownHostsFile?: string | undefined;
   credentialsDirectory: string;
   /** Has the credentials files of the running fleet, for `adopt`. */
   importDirectory?: string;
@@ -135,6 +136,7 @@ export async function startWorker(settings: WorkerSettings): Promise<StartedWork
     credentials,
     hetzner: openProject(settings.hcloud),
     knownHostsFile: settings.knownHostsFile,
+    userKnownHostsFile: settings.userKnownHostsFile,
     sshPort: ssh.port,
     worker: processName(),
     leaseMs: settings.leaseMs,

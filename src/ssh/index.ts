@@ -12,6 +12,7 @@ export {
   type KnownHosts,
   type KnownHostsFile,
 } from './known-hosts/read.ts';
+export { compareKey, readUserKeys } from './known-hosts/compare.ts';
 export { writeHostKey } from './known-hosts/write.ts';
 export { runRead, type ReadRequest } from './read.ts';
 export {

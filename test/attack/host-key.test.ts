@@ -12,7 +12,14 @@ import { assemble } from '../ssh/assemble.ts';
 import { startTestServer, type TestServer } from '../ssh/test-server.ts';
 
 const secret = new Secret('PROBE_TOKEN', 'canary-for-the-wrong-host');
-const step: EnrollStep = { kind: 'enroll', id: 'enroll', title: 'x', risk: 'disruptive', host: 'test-01' };
+const step: EnrollStep = {
+  kind: 'enroll',
+  id: 'enroll',
+  title: 'x',
+  risk: 'disruptive',
+  hosts: ['test-01'],
+  onlyNew: false,
+};
 
 /** A worker context with the server as its only host, and a known_hosts file of its own. */
 function contextFor(server: TestServer, knownHostsFile: string): WorkerContext {
@@ -43,7 +50,7 @@ describe('a host whose key has changed', () => {
     const file = join(directory, 'known_hosts');
     const server = await startTestServer(({ channel }) => channel.end());
     writeFileSync(file, `@revoked * ${server.hostKey.type} ${server.hostKey.keyBase64}\n`);
-    const { changes, problems } = await previewEnroll(contextFor(server, file), step);
+    const { changes, problems } = await previewEnroll(contextFor(server, file), {} as RunState, step, 'test-01');
     await server.close();
     rmSync(directory, { recursive: true });
     expect(changes).toEqual([]);
@@ -55,16 +62,16 @@ describe('a host whose key has changed', () => {
     const file = join(directory, 'known_hosts');
     writeFileSync(file, '');
     const approved = await startTestServer(({ channel }) => channel.end());
-    const { changes } = await previewEnroll(contextFor(approved, file), step);
-    expect(changes).toEqual([expect.objectContaining({ kind: 'host-key' })]);
+    const { changes } = await previewEnroll(contextFor(approved, file), {} as RunState, step, 'test-01');
+    expect(changes).toEqual([expect.objectContaining({ kind: 'new-host-key' })]);
     const impostor = await startTestServer(({ channel }) => channel.end());
     const state = { approval: { changes } } as unknown as RunState;
-    await expect(writeApprovedKey(contextFor(impostor, file), state, step)).rejects.toMatchObject({
+    await expect(writeApprovedKey(contextFor(impostor, file), state, step, 'test-01')).rejects.toMatchObject({
       code: 'KEYBUZZ_HOST_KEY_CHANGED',
       fix: expect.stringContaining('someone may be intercepting the connection'),
     });
     expect(readFileSync(file, 'utf8')).toBe('');
-    expect(await writeApprovedKey(contextFor(approved, file), state, step)).toEqual(changes);
+    expect(await writeApprovedKey(contextFor(approved, file), state, step, 'test-01')).toEqual(changes);
     await Promise.all([approved.close(), impostor.close()]);
     rmSync(directory, { recursive: true });
   });

@@ -134,7 +134,7 @@ describe('runTerminal', () => {
     const diffs = [{ host: 'redis-01', step: 'install', target: '/etc/redis/redis.conf', text }];
     const plan = {
       ...runState().plan,
-      steps: [{ kind: 'enroll', id: 'install', title: '', risk: 'safe', host: '' } as const],
+      steps: [{ kind: 'force-unlock', id: 'install', title: '', risk: 'safe', lock: '' } as const],
     };
     const states = [runState({ ...ENDED_OK, ...planned, plan, preview: { ...preview, diffs } })];
     const { out } = await type(['plan', 'redis'], { reply, states });

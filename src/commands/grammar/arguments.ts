@@ -89,7 +89,7 @@ function readOne(parameter: Parameter, { text: word }: Word, { verbs, names }: K
     case 'module':
       return pick(word, modulesFor(parameter, names), 'module', spec);
     case 'host':
-      return readManagedHost(word, names, spec);
+      return parameter.takesAll === true && word.toLowerCase() === ALL ? ALL : readManagedHost(word, names, spec);
     case 'run':
       return readRun(word, spec);
     case 'lock':

@@ -15,7 +15,7 @@ export interface Parameter {
   summary: string;
   /** Leaving it out means leaving out all parameters after it. */
   isOptional?: true;
-  /** A module parameter that also accepts `all`. */
+  /** A module or host parameter that also accepts `all`. */
   takesAll?: true;
   /** The accepted words of a `choice`. */
   choices?: readonly string[];

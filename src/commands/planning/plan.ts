@@ -113,12 +113,14 @@ export function planOf(request: ModuleRequest, sources: PlanSources): PlannedRun
   };
 }
 
-/** The plan that pins a host's SSH key. */
-export function planEnroll(host: string): PlannedRun {
-  const title = `Trust the SSH key of ${host}`;
-  const steps: Step[] = [{ kind: 'enroll', id: 'enroll', title, risk: 'disruptive', host }];
+/** The plan that pins a host's SSH key; for `all`, that of every host that has none, which only the worker knows. */
+export function planEnroll(host: string, { inventory }: Pick<PlanSources, 'inventory'>): PlannedRun {
+  const onlyNew = host === ALL;
+  const hosts = onlyNew ? inventory.hosts.map(({ name }) => name) : [host];
+  const title = onlyNew ? 'Trust the SSH keys of new hosts' : `Trust the SSH key of ${host}`;
+  const steps: Step[] = [{ kind: 'enroll', id: 'enroll', title, risk: 'disruptive', hosts, onlyNew }];
   const plan: Plan = { title: `enroll ${host}`, verb: 'enroll', module: '', steps, locks: [KNOWN_HOSTS_LOCK] };
-  return { plan, requests: [{ verb: 'enroll', module: '', targets: [host] }] };
+  return { plan, requests: [{ verb: 'enroll', module: '', targets: hosts }] };
 }
 
 /**

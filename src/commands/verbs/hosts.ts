@@ -37,12 +37,12 @@ export const inventory = verb({
 
 export const enroll = plannedVerb({
   name: 'enroll',
-  summary: 'Trust the SSH key of a new host',
+  summary: 'Trust the SSH key of a new host, or of all',
   risk: 'disruptive',
-  parameters: { host: HOST },
+  parameters: { host: { ...HOST, name: 'host|all', takesAll: true, summary: 'the name of a host, or all' } },
   flags: ALONE,
-  examples: ['enroll redis-03'],
-  plan: ({ host }) => planEnroll(host),
+  examples: ['enroll redis-03', 'enroll all'],
+  plan: ({ host }, sources) => planEnroll(host, sources),
 });
 
 export const reboot = plannedVerb({

@@ -136,7 +136,8 @@ const nameOf = ({ host }: HostState) => host;
 function nextHosts(state: RunState, step: Step, progress: StepState): { hosts: string[]; gate: boolean } {
   const { attempt } = state;
   const running = progress.hosts.filter((host) => host.status === 'running').map(nameOf);
-  const shown = step.kind === 'script' && step.onlyChanged === true ? (state.preview?.changes ?? []) : undefined;
+  const onlyChanged = step.kind === 'enroll' || (step.kind === 'script' && step.onlyChanged === true);
+  const shown = onlyChanged ? (state.preview?.changes ?? []) : undefined;
   const isSelected = ({ host }: HostState) =>
     shown === undefined || shown.some((change) => change.step === step.id && change.host === host);
   const hasFailed = progress.hosts.some(

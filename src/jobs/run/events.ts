@@ -106,6 +106,8 @@ export const EventBody = z.discriminatedUnion('type', [
     diffs: z.array(Diff),
     /** Preflight refusals and unreachable hosts; any of them stops the run before its first change. */
     problems: z.array(Problem),
+    /** Hosts that the run goes on without. */
+    leftOut: z.array(Problem).optional(),
   }),
   z.object({
     type: z.literal('approval.requested'),

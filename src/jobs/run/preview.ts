@@ -8,6 +8,8 @@ export interface Preview {
   changes: Change[];
   diffs: Diff[];
   problems: Problem[];
+  /** Why the run goes on without this host. */
+  leftOut?: Problem;
   /** The host was unreachable, which is likely the cause of what the others report. */
   isUnreachable: boolean;
 }

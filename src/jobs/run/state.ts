@@ -95,6 +95,7 @@ export interface RunState {
         changes: Change[];
         diffs: Diff[];
         problems: Problem[];
+        leftOut?: Problem[] | undefined;
         at: string;
         attempt: number;
         locked: boolean;

@@ -15,14 +15,22 @@ import type { WorkerContext } from './worker-context.ts';
 /** A step that the worker does itself, without a script on a host. */
 export type LocalStep = EnrollStep | ForceUnlockStep | AdoptStep;
 
-export function previewLocal(context: WorkerContext, step: LocalStep, signal: AbortSignal): Promise<Preview> {
+/** What the step would do for this host. */
+export function previewLocal(
+  context: WorkerContext,
+  state: RunState,
+  { step, host }: { step: LocalStep; host: string },
+  signal: AbortSignal,
+): Promise<Preview> {
   if (step.kind === 'adopt') return previewAdopt(context, step, signal);
-  return step.kind === 'enroll' ? previewEnroll(context, step) : previewForceUnlock(context, step);
+  return step.kind === 'enroll' ? previewEnroll(context, state, step, host) : previewForceUnlock(context, step);
 }
 
-function perform(context: WorkerContext, state: RunState, step: LocalStep): Promise<Change[]> {
+function perform(context: WorkerContext, state: RunState, step: LocalStep, host: string): Promise<Change[]> {
   if (step.kind === 'adopt') return recordAdoption(context, step);
-  return step.kind === 'enroll' ? writeApprovedKey(context, state, step) : forceUnlockApproved(context, state, step);
+  return step.kind === 'enroll'
+    ? writeApprovedKey(context, state, step, host)
+    : forceUnlockApproved(context, state, step);
 }
 
 /** True when the action may or may not have been carried out. */
@@ -78,5 +86,5 @@ export async function workLocally(
   task: Omit<LocalTask, 'step'> & { step: LocalStep },
 ): Promise<void> {
   const { step } = task;
-  await doLocally({ ...task, step: step.id }, (state) => perform(context, state, step));
+  await doLocally({ ...task, step: step.id }, (state) => perform(context, state, step, task.host));
 }

@@ -26,6 +26,8 @@ export interface WorkerContext {
   /** Undefined: the worker has no token. */
   hetzner?: Hetzner | undefined;
   knownHostsFile: string;
+  /** The ~/.ssh/known_hosts of the worker's user: `enroll` compares keys with it, nothing trusts it. */
+  userKnownHostsFile?: string | undefined;
   sshPort: number;
   /** This process, in leases. */
   worker: string;
@@ -53,7 +55,7 @@ export const HOSTS_AT_ONCE = 52;
 export const OUTPUT_BYTES_MAX = 256 * 1024;
 
 /** Where to reach a host of the inventory. */
-export function targetOf(context: WorkerContext, name: string): SshTarget {
+export function targetOf(context: Pick<WorkerContext, 'inventory' | 'sshPort'>, name: string): SshTarget {
   const host = hostNamed(context.inventory, name);
   if (host === undefined) {
     throw new ConfigError(`${name} is not in ${context.inventory.file}.`, {

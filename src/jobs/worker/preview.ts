@@ -143,7 +143,7 @@ export async function takePreview(
             )
           : step.kind === 'hetzner'
             ? previewAtHetzner(context, state, { step, host }, signal)
-            : previewLocal(context, step, signal),
+            : previewLocal(context, state, { step, host }, signal),
       ),
     ),
   );
@@ -153,6 +153,7 @@ export async function takePreview(
   // Only now is it certain that no host runs the service with other credentials.
   if (problems.length === 0 && !state.previewOnly) problems.push(...(await saveCredentials(context, installed)));
   const changes = [...previousChanges(state, stage), ...previews.flatMap((preview) => preview.changes)];
+  const leftOut = previews.flatMap((preview) => preview.leftOut ?? []);
   const takenFor = state.plan.stages === undefined ? undefined : (stage ?? currentStage(state)?.module);
   return {
     type: 'preview.taken',
@@ -163,6 +164,7 @@ export async function takePreview(
     changes,
     diffs: previews.flatMap((preview) => preview.diffs).slice(0, DIFFS_MAX),
     problems,
+    ...(leftOut.length === 0 ? {} : { leftOut }),
   };
 }
 

@@ -88,8 +88,14 @@ export const ChecksStep = z.object({
 });
 export type ChecksStep = z.infer<typeof ChecksStep>;
 
-/** Fetch a host's SSH key and write it to known_hosts; the preview shows the fingerprint to approve. */
-export const EnrollStep = z.object({ ...stepBase, kind: z.literal('enroll'), host: z.string() });
+/** Fetch the hosts' SSH keys and write them to known_hosts; the preview shows the fingerprints to approve. */
+export const EnrollStep = z.object({
+  ...stepBase,
+  kind: z.literal('enroll'),
+  hosts: z.array(z.string()),
+  /** Keep every pinned key, and leave out hosts that are unreachable. */
+  onlyNew: z.boolean(),
+});
 export type EnrollStep = z.infer<typeof EnrollStep>;
 
 /** Take a lock away from its holder, whom the preview names; a run must acquire its locks again before it continues. */
@@ -217,7 +223,7 @@ export function hostsOfStep(step: Step): string[] {
     case 'hetzner':
       return step.work.map(placeOf);
     case 'enroll':
-      return [step.host];
+      return step.hosts;
     case 'force-unlock':
     case 'adopt':
       return [BOT_ITSELF];

@@ -40,7 +40,6 @@ const VERBS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   role: { '': 'Set up the account' },
   database: { '': 'Create the database' },
   extension: { '': 'Create the extension' },
-  'host-key': { '': 'Trust the SSH key of' },
 };
 
 function verbOf({ kind, detail }: Change): string | undefined {

@@ -9,6 +9,7 @@ import { isAlways, isChange } from '../../modules/contract/plan.ts';
 import type { Action } from '../message/actions.ts';
 import { changeCount } from './changes.ts';
 import { measuredResult } from './failover-result.ts';
+import { enrolledMessage } from './host-keys.ts';
 import { paragraph, type Message, type Part } from '../message/message.ts';
 import { bold, code, join, person, say, time, type Text } from '../message/rich-text.ts';
 import { cleanupLines, hostProgress, stepDetail, whatIsDone, workMs } from './progress.ts';
@@ -171,6 +172,7 @@ function endedMessage(state: RunState): Message {
     case 'abandoned':
       return { mark: 'stopped', title: [bold(`Abandoned ${words.noun}`)], lines: rest };
     default: {
+      if (state.plan.steps.some((step) => step.kind === 'enroll' && step.onlyNew)) return enrolledMessage(state);
       if (!previewOnly) return doneTitle(state);
       const changes = preview?.changes ?? [];
       const title = changes.length === 0 ? `${subjectOf(state)} is up to date` : `Planned ${words.noun}`;

@@ -5,6 +5,7 @@ import type { RunState } from '../../jobs/run/state.ts';
 import { riskAtLeast, targetsOfStep } from '../../modules/contract/plan.ts';
 import type { Action } from '../message/actions.ts';
 import { changeCount, groupChanges } from './changes.ts';
+import { conflictLines, hostKeyParts } from './host-keys.ts';
 import { paragraph, type Fact, type Message, type Part } from '../message/message.ts';
 import { bold, join, person, say, time, type Text } from '../message/rich-text.ts';
 import { capitalise, tooFewApprovals, wordsOf } from './words.ts';
@@ -32,7 +33,7 @@ export function riskOf({ plan, preview, gate }: RunState): string {
 
 /** Problems that stop the run before its first change. */
 function problemLines({ preview }: RunState): Text[] {
-  return (preview?.problems ?? []).map(({ reason, fix }): Text => [`• ${reason} ${fix}`]);
+  return (preview?.problems ?? []).map(({ reason, fix }): Text => [`• ${reason} `, fix]);
 }
 
 function changeParts(state: RunState): Part[] {
@@ -52,7 +53,7 @@ export function planMessage(state: RunState, withDiff = false): Message {
     notification: [`Plan for ${state.plan.title}: ${changeCount(changes)}`],
     parts: [
       ...paragraph(...problemLines(state)),
-      ...changeParts(state),
+      ...(state.plan.verb === 'enroll' ? hostKeyParts(state) : changeParts(state)),
       ...(diff === '' || (isDiffLong(state) && !withDiff)
         ? []
         : [{ kind: 'output', text: diff, keep: 'start' } as const]),
@@ -123,6 +124,7 @@ export function approvalMessage(state: RunState, approvers: Approvers): Message 
     notification: [`${question} ${changes}${approvers.isAlone ? '' : `, requested by ${requester.name}`}`],
     lines: [
       ...(approvers.isAlone ? [] : [join([say`Requested by ${person(requester)}`, ...more], ' · ')]),
+      ...conflictLines(state),
       ...(plan.override === undefined ? [] : [[`Failed preflight checks ignored: ${plan.override.reason}`]]),
     ],
     parts: [

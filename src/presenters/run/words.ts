@@ -36,7 +36,7 @@ function words(noun: string, doing: string, done: string, start: string): RunWor
 /** What the run is about: "redis", "redis-02", "all modules". */
 export function subjectOf({ plan }: Pick<RunState, 'plan'>): string {
   const [, subject = ''] = plan.title.split(' ');
-  if (subject === 'all') return 'all modules';
+  if (subject === 'all') return plan.verb === 'enroll' ? 'all new hosts' : 'all modules';
   return subject === '' ? 'the platform' : subject;
 }
 

@@ -82,15 +82,19 @@ function orderAlgorithms(keys: readonly HostKey[]): ServerHostKeyAlgorithm[] {
   return [...KEY_ALGORITHMS.filter(isPreferred), ...KEY_ALGORITHMS.filter((algorithm) => !isPreferred(algorithm))];
 }
 
-/** Reads a host's key without authenticating: disconnects before it sends a user name. */
-export async function scanHostKey(target: SshTarget, timeoutMs: number): Promise<HostKey & { fingerprint: string }> {
+/** Reads a host's key, if possible of the same type as an `expected` one. Disconnects before it sends a user name. */
+export async function scanHostKey(
+  target: SshTarget,
+  timeoutMs: number,
+  expected: readonly HostKey[] = [],
+): Promise<HostKey & { fingerprint: string }> {
   const attempt: Attempt = { refusedKey: undefined, isHandshaken: false, stop: undefined };
   let shown: Buffer | undefined;
   const hostVerifier = (key: Buffer): boolean => {
     shown = Buffer.from(key);
     return false;
   };
-  const algorithms = { serverHostKey: [...KEY_ALGORITHMS] };
+  const algorithms = { serverHostKey: orderAlgorithms(expected) };
   try {
     const client = await open(target, { hostVerifier, algorithms, readyTimeout: timeoutMs }, attempt);
     client.destroy();

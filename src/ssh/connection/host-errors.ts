@@ -45,7 +45,7 @@ function noCommonAlgorithm({ host }: SshTarget, cause: unknown): HostError | und
 export function keyUnknown({ host }: SshTarget): HostError {
   return new HostError(`${host} is not enrolled yet.`, {
     code: 'KEYBUZZ_HOST_KEY_UNKNOWN',
-    fix: `Run \`keybuzz enroll ${host}\` and compare the fingerprint on the host's console.`,
+    fix: `Run \`keybuzz enroll ${host}\`, or \`keybuzz enroll all\` for every new host.`,
   });
 }
 

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdir, open, readFile, rename, rmdir, stat, unlink } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import PQueue from 'p-queue';
 import { BusyError, isMissing, osCodeOf } from '../../core/errors.ts';
 import type { SshTarget } from '../protocol/target.ts';
 import { hasWildcard, isNegated, matches, matchingNames, namesOf, ownNamesOf } from './match.ts';
@@ -13,8 +14,15 @@ const LOCK_POLL_MS = 20;
 /** An older lock was left behind by a crashed process: writing takes far less. */
 const LOCK_STALE_MS = 30_000;
 
+/** Writers of one process take turns: dozens that poll for the lock would run out of time. */
+const writers = new PQueue({ concurrency: 1 });
+
 /** Makes this the host's only key in known_hosts, atomically. Other hosts keep their keys, and revocations stay. */
 export async function writeHostKey(file: string, target: SshTarget, key: HostKey): Promise<void> {
+  await writers.add(() => writeLocked(file, target, key));
+}
+
+async function writeLocked(file: string, target: SshTarget, key: HostKey): Promise<void> {
   const unlock = await lock(`${file}.lock`);
   try {
     const before = await readFile(file, 'utf8').catch((error: unknown) => {

@@ -35,7 +35,7 @@ describe('planOf', () => {
   it('gives plans that the run log can store', () => {
     const verbs = ['status', 'deploy', 'failover', 'drill', 'validate', 'remove'] as const;
     const plans = verbs.map((verb) => planOf({ verb, module: 'redis' }, sources).plan);
-    plans.push(planForceUnlock('unlock --force', 'redis', sources).plan, planEnroll('redis-01').plan);
+    plans.push(planForceUnlock('unlock --force', 'redis', sources).plan, planEnroll('redis-01', sources).plan);
     for (const plan of plans) expect(Plan.parse(plan)).toEqual(plan);
   });
 
@@ -67,8 +67,8 @@ describe('planOf', () => {
   });
 
   it('plans enroll as one disruptive step that belongs to no module', () => {
-    const { plan, requests } = planEnroll('redis-01');
-    expect(plan.steps).toEqual([expect.objectContaining({ kind: 'enroll', host: 'redis-01', risk: 'disruptive' })]);
+    const { plan, requests } = planEnroll('redis-01', sources);
+    expect(plan.steps).toEqual([expect.objectContaining({ kind: 'enroll', hosts: ['redis-01'], risk: 'disruptive' })]);
     expect([plan.module, plan.locks]).toEqual(['', ['known-hosts']]);
     expect(requests).toEqual([{ verb: 'enroll', module: '', targets: ['redis-01'] }]);
   });

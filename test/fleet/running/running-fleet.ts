@@ -6,7 +6,7 @@ import { dumpRedis, hasCanary } from '../canary.ts';
 import type { RealOptions } from '../deployment.ts';
 import { ensureContainerImage } from '../host/image.ts';
 import { fleetSettings } from '../host/settings.ts';
-import { openMovable, type Movable } from '../operator.ts';
+import { command, openMovable, type Movable } from '../operator.ts';
 
 /** The end of the options of `docker run`: the one test image, which has every service. */
 export const IMAGE = '-v /srv/repo/containers/usr:/usr:ro fleet';
@@ -35,7 +35,7 @@ export interface RunningFleet extends Movable {
   expectNoHarm(): Promise<void>;
 }
 
-/** Boots these hosts and install-01. `imports` are the fleet's credentials files by name, with canaries as passwords. */
+/** Boots and enrolls these hosts and install-01. `imports` are the fleet's credentials files by name, with canaries as passwords. */
 export async function openRunningFleet(
   hosts: readonly string[],
   imports: Record<string, string>,
@@ -52,7 +52,11 @@ export async function openRunningFleet(
     return stdout.trim();
   };
   const everywhere = (script: string) => Promise.all(hosts.map((host) => sh(host, script)));
-  await everywhere(INSTALL_DOCKER);
+  await writeFile(real.knownHostsFile, '');
+  // Side by side: it takes 3 s to find that the inventory's other hosts are unreachable.
+  const [enrolled] = await Promise.all([command(real, 'enroll all'), everywhere(INSTALL_DOCKER)]);
+  expect([enrolled.ending?.ending, enrolled.pause]).toEqual(['ok', undefined]);
+  expect(enrolled.preview?.changes.map(({ host }) => host)).toEqual(expect.arrayContaining([...hosts, 'install-01']));
   const before = await everywhere(START_TIMES);
   const canaries = Object.values(imports).flatMap((text) => text.match(/canary\w+/g) ?? []);
   return {
