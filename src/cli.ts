@@ -4,12 +4,13 @@ import { readFileSync } from 'node:fs';
 import { parse } from './commands/grammar/parse.ts';
 import { grammarOf } from './commands/index.ts';
 import { openCommands } from './commands/open.ts';
-import { loadTerminalConfig } from './config/index.ts';
-import { sentenceOf } from './core/errors.ts';
+import { loadPartialConfig, loadTerminalConfig } from './config/index.ts';
+import { CommandError, sentenceOf } from './core/errors.ts';
 import { projectFile } from './core/project-file.ts';
 import { printableJson } from './core/text.ts';
+import { doctorMessage, exitCodeOfDiagnosis } from './terminal/doctor.ts';
 import { EXIT, exitCodeOfError } from './terminal/exit-code.ts';
-import { jsonOfError } from './terminal/json.ts';
+import { jsonOfError, jsonOfReply } from './terminal/json.ts';
 import { runTerminal } from './terminal/main.ts';
 import { renderMessage } from './terminal/render-message.ts';
 import { styleOf, escapeLines } from './terminal/text.ts';
@@ -54,6 +55,19 @@ async function runVerb(args: readonly string[]): Promise<number> {
   }
 }
 
+async function runDoctor(args: readonly string[]): Promise<number> {
+  if (args.some((word) => word !== '--json')) {
+    const fix = 'Usage: keybuzz doctor [--json]';
+    throw new CommandError('`doctor` takes no arguments.', { code: 'KEYBUZZ_COMMAND_INVALID', fix });
+  }
+  const { diagnose } = await import('./cli-doctor.ts');
+  const diagnosis = await diagnose(loadPartialConfig());
+  const exit = exitCodeOfDiagnosis(diagnosis);
+  if (args.includes('--json')) writeLine(printableJson(JSON.stringify(jsonOfReply(diagnosis, exit), undefined, 2)));
+  else writeLine(renderMessage(doctorMessage(diagnosis), styleOf(process.stdout)).join('\n'));
+  return exit;
+}
+
 async function run(args: readonly string[]): Promise<number> {
   const [word] = args;
   const name = PROCESSES.find((one) => one === word);
@@ -63,6 +77,7 @@ async function run(args: readonly string[]): Promise<number> {
     const processes = { bot: runBot, worker: runWorker, start: () => runBoth(import.meta.filename) };
     return processes[name]();
   }
+  if (word === 'doctor') return runDoctor(args.slice(1));
   if (word === undefined || word === '--help' || word === '-h') {
     writeLine(renderMessage(usageMessage(), styleOf(process.stdout)).join('\n'));
   } else if (word === '--version' || word === '-v') writeLine(version());

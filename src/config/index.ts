@@ -1,6 +1,6 @@
 import { userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
-import { KeybuzzError, configError } from '../core/errors.ts';
+import { KeybuzzError, configError, type ValidationError } from '../core/errors.ts';
 import type { Secret } from '../core/secret.ts';
 import { findHost, loadInventory, LOAD_BALANCERS, select, type Inventory } from '../inventory/index.ts';
 import {
@@ -176,11 +176,7 @@ function without(env: Record<string, string>, names: readonly string[]): Record<
  */
 export function loadStartConfig(env: Environment = process.env): StartConfig {
   const reading = startReading(env);
-  const shared = readShared(reading);
-  readSlack(reading);
-  readCommand(reading);
-  readWorker(reading);
-  const http = shared?.http;
+  const http = readAll(reading).shared?.http;
   const workerHttp: Record<string, string> =
     http === undefined || http.port === 0
       ? {}
@@ -191,9 +187,30 @@ export function loadStartConfig(env: Environment = process.env): StartConfig {
   });
 }
 
+/** The parts of the configuration that could be read, and what is wrong. */
+export interface PartialConfig {
+  shared: SharedConfig | undefined;
+  slack: BotConfig['slack'] | undefined;
+  worker: WorkerPart | undefined;
+  faults: readonly ValidationError[];
+}
+
+/** Reads what `keybuzz start` reads, but returns the faults instead of throwing: `doctor` goes on with the rest. */
+export function loadPartialConfig(env: Environment = process.env): PartialConfig {
+  return readAll(startReading(env));
+}
+
+function readAll(reading: Reading): PartialConfig {
+  const shared = readShared(reading);
+  const slack = readSlack(reading)?.slack;
+  readCommand(reading);
+  return { shared, slack, worker: readWorker(reading), faults: reading.faults };
+}
+
 export type { RedisEndpoint } from './redis-url.ts';
 
-interface WorkerPart {
+/** What only the worker is configured with. */
+export interface WorkerPart {
   ssh: {
     key: { kind: 'file'; file: string } | { kind: 'agent'; socket: string };
     knownHostsFile: string;

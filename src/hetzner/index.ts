@@ -13,6 +13,8 @@ import type { CloudCheck } from './server-checks.ts';
 
 /** One Hetzner project. Every method throws HetznerError, or the signal's reason when that aborts. */
 export interface Hetzner {
+  /** A read that shows whether the token works. */
+  countServers(): Promise<number>;
   ask(desired: DesiredCloud, signal: AbortSignal): Promise<CloudCheck[]>;
   preview(work: ProjectWork, signal: AbortSignal): Promise<CloudPreview>;
   /**
@@ -103,6 +105,7 @@ export function openHetzner(settings: HetznerSettings): Hetzner {
     }
   }
   return {
+    countServers: async () => (await withApi(new AbortController().signal, readProject)).servers.length,
     ask: (desired, signal) =>
       withApi(signal, async (api) => {
         const [project, records] = await Promise.all([readProject(api), readRecordActions(api, desired)]);

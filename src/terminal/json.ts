@@ -1,13 +1,14 @@
 import type { Reply } from '../commands/index.ts';
 import { KeybuzzError, sentenceOf } from '../core/errors.ts';
 import { checklistOf } from '../presenters/run/checklist.ts';
+import type { Diagnosis } from './doctor.ts';
 
 /** What `--json` prints; docs/terminal.md describes it. `format` changes when a field changes its meaning. */
 export interface JsonReply {
   format: 1;
   /** The exit code, for scripts that lose it in a pipe. */
   exit: number;
-  reply: Reply;
+  reply: Reply | Diagnosis;
 }
 
 /** The same for a command that was refused or failed before it had an answer. */
@@ -18,7 +19,7 @@ export interface JsonFailure {
 }
 
 /** The document for a reply; that of `validate` has its checklist. */
-export function jsonOfReply(reply: Reply, exit: number): JsonReply {
+export function jsonOfReply(reply: Reply | Diagnosis, exit: number): JsonReply {
   const checklist = reply.kind === 'started' || reply.kind === 'run' ? checklistOf(reply.state) : undefined;
   return { format: 1, exit, reply: checklist === undefined ? reply : ({ ...reply, checklist } as Reply) };
 }

@@ -32,7 +32,7 @@ export function usageMessage(): Message {
       'keybuzz <command>, as in Slack. `keybuzz help all` lists every command, `keybuzz help deploy` explains one.',
     ],
     parts: [
-      table('COMMAND', tasks),
+      table('COMMAND', [...tasks, ['keybuzz doctor', 'Check the setup of KeyBuzz']]),
       table('OPTION', OPTIONS),
       table('PROCESS', processes),
       { kind: 'lines', lines: [[EXIT_CODES]] },

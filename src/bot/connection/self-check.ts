@@ -1,6 +1,10 @@
 import type { WebClient } from '@slack/web-api';
+import { pino } from 'pino';
+import type { BotConfig } from '../../config/index.ts';
 import { ConfigError } from '../../core/errors.ts';
+import { boltLogger, createClients } from './clients.ts';
 import { slackErrorKindOf, slackError } from './slack-errors.ts';
+import { connectionError } from './socket-mode.ts';
 
 /**
  * The scopes that the bot needs, as in manifest.json. It reads histories to find its own message again after an unknown
@@ -79,4 +83,18 @@ export async function checkSlack(client: WebClient, opsChannel: string | undefin
     code: 'KEYBUZZ_SLACK_SETUP',
     fix: 'Correct this and start the bot again.',
   });
+}
+
+/** Like `checkSlack`, and tries the app token too. It opens no socket, which would take commands from a running bot. */
+export async function checkSlackSetup(
+  { botToken, appToken, apiUrl }: BotConfig['slack'],
+  opsChannel: string | undefined,
+): Promise<void> {
+  const parts = { apiUrl, logger: boltLogger(pino({ level: 'silent' })) };
+  await checkSlack(createClients({ ...parts, token: botToken }).interactive, opsChannel);
+  try {
+    await createClients({ ...parts, token: appToken }).interactive.apps.connections.open();
+  } catch (error) {
+    throw connectionError(error);
+  }
 }

@@ -57,7 +57,7 @@ function pauseAfter(failures: number): number {
 }
 
 /** The same error as a KeybuzzError: what Slack refuses for good is a ConfigError. */
-function asKeybuzz(error: unknown): KeybuzzError {
+export function connectionError(error: unknown): KeybuzzError {
   if (error instanceof KeybuzzError) return error;
   const failure = slackErrorKindOf(error);
   if (failure.kind === 'refused') {
@@ -98,7 +98,7 @@ async function connect(sockets: Sockets): Promise<Socket> {
     reportHealth(sockets);
     return socket;
   } catch (cause) {
-    const error = asKeybuzz(cause);
+    const error = connectionError(cause);
     sockets.problem = `${error.message} ${error.fix}`;
     const isPassing = error instanceof ExternalError && error.code !== TOO_MANY_SOCKETS;
     logger[isPassing ? 'warn' : 'error']({ err: error, open: open.size }, 'no connection to Slack');
