@@ -4,14 +4,15 @@ import { scriptArgsOf } from '../../../src/modules/base/plan.ts';
 import { createInventory } from '../../../src/modules/inventory/index.ts';
 import { openOwnWorker, type OwnWorker } from '../in-process.ts';
 import { describeFaults } from '../injected.ts';
-import { itLong } from '../long.ts';
+import { describeLong, isLong, itLong } from '../long.ts';
 import { runScript } from '../run-script.ts';
 import { baseWith, inventoryModule, openBaseDeployment, TEST_SETTINGS, type BaseDeployment } from './deployment.ts';
 import { describeDisks } from './disks.ts';
 import { BASE_FAULTS, BASE_FIXTURES, INVENTORY_FAULTS, INVENTORY_FIXTURES } from './faults.ts';
 import { describePackages } from './packages.ts';
 
-const HOSTS = ['redis-01', 'haproxy-01', 'db-master-01', 'install-01'];
+// Each host adds a round of package installations, and only the long tests need four.
+const HOSTS = ['redis-01', ...(isLong ? ['haproxy-01', 'db-master-01'] : []), 'install-01'];
 
 /** By hand, as somebody did it long before us. */
 const install = (name: string): string => `{ apt-get -q update && apt-get -q -y install ${name}; } >/dev/null 2>&1`;
@@ -19,7 +20,7 @@ const install = (name: string): string => `{ apt-get -q update && apt-get -q -y 
 /** Of a fleet of containers whose clock is the machine's. */
 const CONTAINERS = ['clock'];
 
-describe('deploy base on four real hosts', () => {
+describe('deploy base on real hosts', () => {
   let real: BaseDeployment;
 
   beforeAll(async () => {
@@ -64,16 +65,18 @@ describe('deploy base on four real hosts', () => {
       'systemctl show -p Id,MainPID,ActiveEnterTimestampMonotonic docker fail2ban systemd-resolved ssh systemd-journald',
     );
 
-  it('leaves alone what a stranger has set up, and shows what would be closed', async () => {
-    await ask('db-master-01', `${install('ufw')}; ufw allow 9100/tcp comment monitoring`);
+  it('leaves alone what a stranger has set up, and closes no port that is in use', async () => {
+    await ask('redis-01', `${install('ufw')}; ufw allow 9100/tcp comment monitoring`);
     const run = 'systemd-run --unit=by-hand python3 -m http.server 9999';
-    await ask('haproxy-01', `${run}; until ss -Hltn | grep -q :9999; do :; done`);
-    const state = await real.deploy();
+    await ask('redis-01', `${run}; until ss -Hltn | grep -q :9999; do :; done`);
+    const { pause, runId } = await real.deploy();
+    expect(pause?.reason).toBe('redis-01: The firewall would close ports that are in use: 9999/tcp (by-hand.service).');
+    await ask('redis-01', pause?.fix.split('`')[1] ?? '');
+    const state = await real.resume(runId);
     expect([state.ending, state.pause]).toEqual([{ ending: 'ok', reason: '', fix: '' }, undefined]);
-    expect(state.preview?.changes).toContainEqual(
-      expect.objectContaining({ host: 'haproxy-01', kind: 'port', target: '9999/tcp' }),
+    expect(await ask('redis-01', 'ufw show added')).toContain(
+      "ufw allow 9100/tcp comment 'monitoring'\nufw allow 9999/tcp",
     );
-    expect(await ask('db-master-01', 'ufw show added')).toContain("ufw allow 9100/tcp comment 'monitoring'");
     for (const host of HOSTS) expect(factsOf(state, host)).toMatchObject({ access: 'confirmed' });
   });
 
@@ -85,7 +88,7 @@ describe('deploy base on four real hosts', () => {
     expect(await onAll('systemctl is-enabled ufw')).toEqual(HOSTS.map(() => 'enabled'));
     expect(await onAll('iptables -S INPUT | head -n 1')).toEqual(HOSTS.map(() => '-P INPUT DROP'));
     expect(await ask('redis-01', 'ufw show added')).toContain("to any port 26379 proto tcp comment 'keybuzz:redis'");
-    expect(await ask('haproxy-01', 'ufw show added')).not.toContain('26379');
+    expect(await ask('install-01', 'ufw show added')).not.toContain('26379');
     const sshd = await ask('install-01', 'sshd -T');
     for (const line of ['passwordauthentication no', 'maxsessions 4', 'allowtcpforwarding no']) {
       expect(sshd).toContain(line);
@@ -105,8 +108,8 @@ describe('deploy base on four real hosts', () => {
     const listen = (port: number) => `systemd-run --unit=by-hand-${port} python3 -m http.server ${port}`;
     await ask('redis-01', `${listen(6379)}; ${listen(8000)}; until ss -Hltn | grep -q :8000; do :; done`);
     const connect = (port: number) => `timeout 2 bash -c "exec 3<>/dev/tcp/10.0.0.123/${port}"`;
-    await ask('haproxy-01', `until ${connect(6379)}; do :; done`);
-    expect((await real.fleet.exec('haproxy-01', connect(8000))).exitCode).toBe(124);
+    await ask('install-01', `until ${connect(6379)}; do :; done`);
+    expect((await real.fleet.exec('install-01', connect(8000))).exitCode).toBe(124);
     await ask('redis-01', 'systemctl stop by-hand-6379 by-hand-8000');
   });
 
@@ -121,7 +124,10 @@ describe('deploy base on four real hosts', () => {
   it('passes every check that containers can', async () => {
     expect(await notPassing()).toEqual([]);
     const clock = (await real.status('base')).find(({ check }) => check === 'clock');
-    expect(clock).toMatchObject({ answer: 'warn', text: expect.stringContaining('all 4 hosts') as unknown });
+    expect(clock).toMatchObject({
+      answer: 'warn',
+      text: expect.stringContaining(`all ${HOSTS.length} hosts`) as unknown,
+    });
   });
 
   it('finds the hosts to be those of the inventory, which lacks most of the platform', async () => {
@@ -226,7 +232,7 @@ describe('deploy base on four real hosts', () => {
   });
 
   // Last, as these hosts no longer listen on port 22 afterwards.
-  describe('with SSH on port 2222, lists of users and groups, and rules that deny', () => {
+  describeLong('with SSH on port 2222, lists of users and groups, and rules that deny', () => {
     const HARDENED = ['redis-01', 'db-master-01'];
     const SSHD = ['Port 2222', 'Match LocalPort 2222', 'AllowGroups ssh-users', 'AllowUsers ro*@10.0.0.254'];
     const base = baseWith(TEST_SETTINGS);

@@ -79,7 +79,7 @@ const closed = 'INPUT -p tcp --dport 22 -j REJECT --reject-with tcp-reset';
 
 export const INVENTORY_FAULTS: readonly InjectedFault[] = [
   {
-    ...{ title: 'a host that refuses SSH', on: 'haproxy-01' },
+    ...{ title: 'a host that refuses SSH', on },
     make: `iptables -I ${closed}`,
     undo: `iptables -D ${closed}`,
     turns: { reachable: 'unknown', identity: 'unknown', 'private-route': 'unknown', peers: 'unknown' },

@@ -1,5 +1,6 @@
-import { describe, expect, it } from '@jest/globals';
+import { expect, it } from '@jest/globals';
 import type { RunState } from '../../../src/jobs/index.ts';
+import { describeLong } from '../long.ts';
 import type { BaseDeployment } from './deployment.ts';
 
 const HOST = 'haproxy-01';
@@ -22,7 +23,7 @@ export function describePackages(
 ): void {
   const stateOf = (name: string) => ask(HOST, `dpkg-query -W -f '\${db:Status-Status}' ${name}`);
 
-  describe('a host with iptables-persistent in place of ufw', () => {
+  describeLong('a host with iptables-persistent in place of ufw', () => {
     let paused: RunState;
 
     it('keeps it when the plan could not show its removal', async () => {

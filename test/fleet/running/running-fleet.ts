@@ -15,7 +15,7 @@ export const IMAGE = '-v /srv/repo/containers/usr:/usr:ro fleet';
 export const DOCKER_RUN = 'docker run -d --restart unless-stopped --network host';
 
 // The host's disk is an overlay, on which Docker can't stack another.
-const INSTALL_DOCKER = `
+export const INSTALL_DOCKER = `
 mkdir -p /etc/docker
 echo '{ "storage-driver": "vfs" }' >/etc/docker/daemon.json
 apt-get -qq update
@@ -23,7 +23,7 @@ DEBIAN_FRONTEND=noninteractive apt-get -qqy --no-install-recommends install dock
 docker import /srv/repo/containers/image.tar fleet
 ${DOCKER_RUN} --name bystander --stop-signal KILL ${IMAGE} sleep infinity`;
 
-const START_TIMES = `
+export const START_TIMES = `
 systemctl show -p MainPID,ActiveEnterTimestampMonotonic docker.service containerd.service
 docker inspect --format '{{.State.Status}} {{.State.Pid}} {{.State.StartedAt}}' bystander`;
 

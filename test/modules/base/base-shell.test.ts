@@ -84,21 +84,13 @@ describe('the shell of base, with fake system programs', () => {
     });
   });
 
-  it('names the ports that would be closed, but not those that rules or Docker open', async () => {
-    const listeners = [22, 80, 2379, 9100, 5432].map((port) => `LISTEN 0 128 0.0.0.0:${port} 0.0.0.0:*`);
-    listeners.push(
-      'LISTEN 0 128 127.0.0.1:6010 0.0.0.0:*',
-      'LISTEN 0 128 [::]:8080 [::]:*',
-      'LISTEN 0 128 [::1]:25 [::]:*',
-    );
-    fake('ss', `printf '%s\\n' ${listeners.map((line) => `'${line}'`).join(' ')}`);
-    const noted = write('user.rules', tuple('allow tcp 5432 0.0.0.0/0 any 10.0.0.0/16'));
-    const rules = 'RULES=(ssh,tcp,22,10.0.0.0/16 k3s,tcp,2379:2380,10.0.0.0/16 pods,any,any,10.42.0.0/16)';
-    const holder = 'listener_of() { case $1 in 8080) echo docker-proxy 7 ;; 9100) echo node_exporter 8 ;; esac; }';
-    expect(await printed(`${CONNECTION}; USER_RULES=${noted}; ${rules}; ${holder}; open_ports`)).toEqual([
-      '80 a program',
-      '9100 node_exporter',
-    ]);
+  it('replaces neither a Docker from another source nor containerd.io', async () => {
+    const host =
+      'IN_CONTAINER=yes; ensure_packages() { echo "$*"; }; package_version() { [[ $1 != containerd.io ]] || echo 1; }';
+    expect((await run(`${host}; has_other_docker() { false; }; require_no_other_runtime`)).exitCode).toBe(69);
+    fake('dockerd', '');
+    const [packages] = await printed(`${host}; require_no_other_runtime; ensure_base_packages`);
+    expect(packages).toMatch(/ ufw .* systemd-resolved$/);
   });
 
   it("reads the offset from systemd-timesyncd's last answer, whether the clock is fast or slow", async () => {
@@ -159,15 +151,15 @@ END`,
       );
     });
 
-    const deploy = (running: number): Promise<Ran> => {
-      fake('docker', `for ((i = 0; i < ${running}; i++)); do echo id$i; done`);
+    const deploy = (docker: string): Promise<Ran> => {
+      fake('docker', docker);
       const daemon = write('daemon.json', '{"registry-mirrors": ["https://mirror.example"], "log-driver": "local"}');
       const owner = 'ensure_mode() { :; }; chown() { :; }';
       return run(`${owner}; DAEMON=${daemon}; ensure_docker; cat ${daemon}`, 'apply');
     };
 
     it('keeps the options in daemon.json, adds ours, and is restarted when no container runs', async () => {
-      const ran = await deploy(0);
+      const ran = await deploy('');
       expect(JSON.parse(/^\{[^]*^\}/m.exec(ran.output)?.[0] ?? '')).toEqual({
         'registry-mirrors': ['https://mirror.example'],
         'log-driver': 'json-file',
@@ -176,10 +168,13 @@ END`,
       expect(ran.changes.at(-1)).toBe('service docker.service restart');
     });
 
-    it('is not restarted while containers run, and reports that a restart is needed', async () => {
-      const ran = await deploy(3);
+    it.each([
+      ['has containers', 'echo id'],
+      ["doesn't respond", 'exit 1'],
+    ])('is not restarted when it %s, and reports that', async (_when, docker) => {
+      const ran = await deploy(docker);
       expect(ran.facts['docker-restart']).toMatch(
-        /^postponed: 3 containers are running; .* applies after the next restart$/,
+        /^postponed: the host has containers; .* applies after the next restart$/,
       );
       expect(ran.changes.filter((change) => change.startsWith('service'))).toEqual([]);
       expect(readFileSync(join(directory, 'asked'), 'utf8')).not.toContain('restart docker');

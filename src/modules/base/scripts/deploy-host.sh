@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh confirm-or-revert.sh sshd.sh firewall.sh host.sh docker.sh
+# needs: lib.sh system.sh preflight.sh services.sh confirm-or-revert.sh sshd.sh firewall.sh host.sh ports-in-use.sh docker.sh
 #
 # Purpose: set up what every host needs; sshd and firewall come last, and must be confirmed.
 # Arguments: <own address> <kind=value>... (see read_settings)
@@ -16,11 +16,14 @@ preflight() {
   require_volumes "$(realpath -m /var/lib/docker)"
   require_swap
   require_daemon_file
+  require_no_other_runtime
   require_sshd
   require_firewall
+  require_ports_stay_open
 }
 
 ensure_access() {
+  show_limited_ports
   ensure_firewall
   ensure_sshd
 }

@@ -4,7 +4,7 @@
 # Secrets: none.
 # Changes: /etc/docker/daemon.json (merged with its present content), docker.service.
 # Exit codes: those of lib.sh.
-# Safe to repeat: yes; while a container runs, Docker is not restarted.
+# Safe to repeat: yes; Docker is never restarted on a host with containers.
 
 DAEMON=/etc/docker/daemon.json
 LOG_OPTIONS='{"log-driver": "json-file", "log-opts": {"max-size": "20m", "max-file": "3"}}'
@@ -27,7 +27,11 @@ require_daemon_file() {
   fi
 }
 
-containers_running() { docker ps -q 2>/dev/null | wc -l; }
+# Stopped ones count, as a restart of Docker may start them. If Docker doesn't respond, it may have some.
+has_no_containers() {
+  local ids
+  ids=$(timeout 10 docker ps --all --quiet 2>/dev/null) && [[ -z $ids ]]
+}
 
 # daemon_is_read: succeeds when Docker was started after the file was last written.
 daemon_is_read() {
@@ -38,7 +42,7 @@ daemon_is_read() {
 
 # Docker reads its log options only when it starts, and uses them for new containers. A restart would stop the running ones.
 ensure_docker() {
-  local action='' running
+  local action=''
   if ! daemon_is_right; then
     ensure_dir "${DAEMON%/*}" 0755 root:root
     if [[ -s $DAEMON ]] && ! command -v jq >/dev/null; then
@@ -48,11 +52,10 @@ ensure_docker() {
     fi
   fi
   if unit_is docker.service active && ! daemon_is_read; then
-    running=$(containers_running)
-    if ((running == 0)); then
+    if has_no_containers; then
       action=restart
     else
-      fact docker-restart "postponed: $running containers are running; $DAEMON applies after the next restart"
+      fact docker-restart "postponed: the host has containers; $DAEMON applies after the next restart"
     fi
   fi
   ensure_service docker.service "$action"

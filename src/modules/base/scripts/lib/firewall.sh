@@ -242,22 +242,6 @@ input_policies() {
 ufw_is_enabled() { grep -qs '^ENABLED=yes' /etc/ufw/ufw.conf; }
 firewall_is_on() { ufw_is_enabled && [[ $(input_policies) == DROP ]]; }
 
-# open_ports: prints the TCP ports that are reachable from outside and that no rule opens, as `<port> <program>`. Ports that
-# Docker publishes bypass these rules.
-open_ports() {
-  local port program
-  ss -Hltn | awk '{ print $4 }' | grep -vE '^(127\.|\[::1\])' | sed 's/.*://' | sort -un | while read -r port; do
-    if query_rules '
-      for (w = 1; w <= WANTED; w++) {
-        if (WANTED_PROTOCOL[w] == "tcp" && shared_ports(WANTED_PORTS[w], port)) exit 0
-      }
-      for (r = 1; r <= COUNT; r++) if (PORTS[r] != "any" && allows(r, "tcp", port)) exit 0
-      exit 1' port="$port"; then continue; fi
-    read -r program _ < <(listener_of "$port") || program='a program'
-    if [[ $program != docker-proxy ]]; then printf '%s %s\n' "$port" "${program:-a program}"; fi
-  done || true
-}
-
 show_others() {
   query_rules '
     for (r = 1; r <= COUNT; r++) if (ACTION[r] == "allow" && COMMENT[r] !~ own) {
@@ -298,13 +282,7 @@ ensure_rules() {
 }
 
 ensure_firewall() {
-  local port program
   show_others
-  if ! firewall_is_on; then
-    while read -r port program; do
-      change port "$port/tcp" "will be blocked: $program uses it, but no rule allows it"
-    done < <(open_ports)
-  fi
   ensure_rules
   if [[ -n $(package_version ufw) ]]; then ensure_defaults; fi
   if ! ufw_is_enabled; then

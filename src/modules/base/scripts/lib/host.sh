@@ -40,12 +40,12 @@ read_connection() {
 }
 
 # A container shares clock, swap and audit with its machine, so it can't change them.
-CONTAINER=''
+IN_CONTAINER=''
 in_container() {
-  if [[ -z $CONTAINER ]]; then
-    if systemd-detect-virt --quiet --container; then CONTAINER=yes; else CONTAINER=no; fi
+  if [[ -z $IN_CONTAINER ]]; then
+    if systemd-detect-virt --quiet --container; then IN_CONTAINER=yes; else IN_CONTAINER=no; fi
   fi
-  [[ $CONTAINER == yes ]]
+  [[ $IN_CONTAINER == yes ]]
 }
 
 clock_unit() {
@@ -58,20 +58,29 @@ docker_is_split() {
   (. /etc/os-release && [[ $ID == debian && ${VERSION_ID:-99} -ge 13 ]])
 }
 
+# Any Docker will do, such as docker-ce. The distribution's package would replace it, and stop its containers.
+has_other_docker() { [[ -z $(package_version docker.io) ]] && command -v dockerd >/dev/null; }
+
+# Kubernetes nodes have Docker's containerd.io without Docker, and docker.io conflicts with it.
+require_no_other_runtime() {
+  if [[ -n $(package_version containerd.io) ]] && ! has_other_docker; then
+    refuse "Installing docker.io would remove containerd.io and stop its containers." "Install docker-ce, then try again."
+  fi
+}
+
 ensure_base_packages() {
   local -a names=(ca-certificates curl jq rsync ufw fail2ban python3-systemd unattended-upgrades systemd-resolved)
   if ! in_container; then
     names+=(auditd)
     if [[ $(clock_unit) != chrony.service ]]; then names+=(systemd-timesyncd); fi
   fi
-  # Docker's own packages will do, too, and conflict with the distribution's.
-  if [[ -z $(package_version docker-ce) ]]; then
+  if ! has_other_docker; then
     names+=(docker.io)
     if docker_is_split; then names+=(docker-cli); fi
   fi
   if applying; then
     if [[ -z $(package_version fail2ban) ]]; then hold_unit fail2ban.service; fi
-    if [[ -z $(package_version docker.io)$(package_version docker-ce) ]]; then hold_unit docker.service; fi
+    if ! command -v dockerd >/dev/null; then hold_unit docker.service; fi
   fi
   ensure_packages "${names[@]}"
 }

@@ -1,0 +1,138 @@
+# shellcheck shell=bash
+# Purpose: find what switching on the firewall would cut off, and refuse until the operator has a rule for it.
+# Arguments: none; put before each script that says `# needs: lib.sh preflight.sh services.sh firewall.sh host.sh ports-in-use.sh`.
+# Secrets: none.
+# Changes: nothing.
+# Exit codes: those of lib.sh.
+# Safe to repeat: yes.
+
+# list_sockets <option of ss>...: prints `<protocol> <port> <address> <peer> <pid> <program>` of sockets that need a rule. The
+# address is `any`, `any6` for IPv6 only, or a single one. Sockets of the kernel (WireGuard, VXLAN) have pid 0.
+list_sockets() {
+  ss -Hntup "$@" | awk '
+    function address(text) {
+      sub(/:[^:]*$/, "", text); sub(/%.*/, "", text); gsub(/[][]/, "", text); sub(/^::ffff:/, "", text)
+      return text == "*" || text == "0.0.0.0" ? "any" : text == "::" ? "any6" : text
+    }
+    {
+      port = $5; sub(/.*:/, "", port); own = address($5); program = "kernel"; pid = 0
+      if (split($0, part, "\"") > 2) { program = part[2]; pid = substr(part[3], 6) + 0 }
+      if (own ~ /^(127\.|::1$)/ || $5 ~ /%lo:/) next
+      # UFW lets in the replies to DHCP, DNS, NTP and syslog clients. Port 5355 is LLMNR, which comes with our own resolver.
+      if ($1 == "udp" && (port == 68 || port == 546)) next
+      if ($1 == "udp" && port + 0 >= 32768 && program ~ /^(systemd-timesyn|chronyd|dhclient|rsyslogd)$/) next
+      if (program == "systemd-resolve" && port != 53) next
+      print $1, port, own, address($6), pid, program
+    }' | sort -u | sort -s -k2,2n
+}
+
+# owner_of <port> <pid> <program>: prints the container or unit, else the program.
+owner_of() (
+  local group
+  group=$(cgroup_of "$2")
+  RUNTIME='' SERVICE=$3
+  if [[ $3 == docker-proxy ]]; then
+    find_listener "$1" || true
+  elif [[ $group =~ /docker[-/]([0-9a-f]{64}) ]]; then
+    use_container "${BASH_REMATCH[1]}" || true
+  elif [[ $group =~ /([^/]+\.service)$ ]]; then
+    SERVICE=${BASH_REMATCH[1]}
+  fi
+  if [[ $RUNTIME == docker ]]; then printf 'container '; fi
+  printf '%s' "${SERVICE:-$3}"
+)
+
+# access_to <protocol> <port> <address>: prints `decided` if the operator has a rule for it, even one that denies it, or if ours
+# leave it as open as it is; `limited` if ours open it only to some; else `closed`.
+access_to() {
+  local USER_RULES=$USER_RULES
+  if [[ $3 == *:* || $3 == any6 ]]; then USER_RULES=${USER_RULES%.rules}6.rules; fi
+  query_rules '
+    access = "closed"
+    for (w = 1; w <= WANTED; w++) {
+      if (WANTED_PROTOCOL[w] != protocol || !shared_ports(WANTED_PORTS[w], port)) continue
+      if (WANTED_FROM[w] == ANYWHERE || bound == self) access = "decided"
+      if (bound == "any" && access == "closed") access = "limited"
+    }
+    for (r = 1; r <= COUNT; r++) {
+      if (COMMENT[r] ~ own || !overlaps(r, protocol, port)) continue
+      # Neither the ban of an address nor a rule for all ports says what becomes of a public port.
+      if (PORTS[r] != "any" && (ACTION[r] ~ /^(allow|limit)$/ || FROM[r] ~ /\/0$/)) access = "decided"
+      if (bound == self && ACTION[r] == "allow" && contains(FROM[r], self) && is_on_path(r, HOST[1])) access = "decided"
+    }
+    print access' protocol="$1" port="$2" bound="$3"
+}
+
+# has_rule_for_client <TCP port> <client>: succeeds when a rule will allow it, or denies it on purpose.
+has_rule_for_client() {
+  if [[ $2 == *:* ]]; then
+    [[ $(access_to tcp "$1" any6) == decided ]]
+    return
+  fi
+  query_rules '
+    for (w = 1; w <= WANTED; w++) {
+      if (WANTED_PROTOCOL[w] != "udp" && shared_ports(WANTED_PORTS[w], port) && contains(WANTED_FROM[w], peer)) exit 0
+    }
+    exit !first_match("tcp", port, peer)' port="$1" peer="$2"
+}
+
+# listeners: prints `<access> <protocol> <port> <address> <pid> <program>`. What Docker publishes bypasses UFW, but only over
+# IPv4 and from other machines.
+listeners() {
+  local sockets protocol port address pid program access
+  sockets=$(list_sockets -l) || return 1
+  while read -r protocol port address _ pid program; do
+    # A service with a socket for each IP version counts once.
+    if [[ -z $port || ($address == any6 && $sockets == *"$protocol $port any "*) ]]; then continue; fi
+    access=$(access_to "$protocol" "$port" "$address") || return 1
+    if [[ $program == docker-proxy && $access != decided ]]; then access=published; fi
+    printf '%s\n' "$access $protocol $port $address $pid $program"
+  done <<<"$sockets"
+}
+
+# rules_to_add: prints `<port and who uses it>|<ufw command>` for each listener or connected client that would be cut off.
+rules_to_add() {
+  local found clients access protocol port address pid program client rule
+  found=$(listeners) && clients=$(list_sockets) || return 1
+  while read -r access protocol port address pid program; do
+    if [[ $access == closed ]]; then
+      case $address in
+        any | any6) rule=$port/$protocol ;;
+        *) rule="to $address port $port proto $protocol" ;;
+      esac
+      printf '%s\n' "$port/$protocol ($(owner_of "$port" "$pid" "$program"))|ufw allow $rule"
+    # Scanners connect to a public sshd all the time. sshFrom in the settings says who may.
+    elif [[ $protocol == tcp && $port != "$LOCAL_PORT" ]]; then
+      while read -r client; do
+        if has_rule_for_client "$port" "$client"; then continue; fi
+        printf '%s\n' "$port/tcp ($(owner_of "$port" "$pid" "$program"), from $client)|ufw allow from $client to any port $port proto tcp"
+      done < <(awk -v port="$port" '$1 == "tcp" && $2 == port && $3 != $4 && !seen[$4]++ { print $4 }' <<<"$clients")
+    fi
+  done <<<"$found"
+}
+
+# column_of <lines> <number> <separator>: prints the distinct values of a column of rules_to_add on one line.
+column_of() { awk -F'|' -v at="$2" -v between="$3" '!seen[$at]++ { printf "%s%s", n++ ? between : "", $at }' <<<"$1"; }
+
+# require_ports_stay_open: refuses to switch on a firewall that would close a port that is in use.
+require_ports_stay_open() {
+  local missing install=''
+  if firewall_is_on; then return 0; fi
+  missing=$(rules_to_add) || refuse "Can't list the ports that are in use." "Run apt-get install iproute2, then try again."
+  if [[ -z $missing ]]; then return 0; fi
+  if [[ -z $(package_version ufw) ]]; then install='apt-get install ufw; '; fi
+  refuse "The firewall would close ports that are in use: $(column_of "$missing" 1 ', ')." \
+    "Add these rules on the host, or stricter ones: \`$install$(column_of "$missing" 2 '; ')\`."
+}
+
+# show_limited_ports: puts the ports in the plan that stay open, but no longer to everybody.
+show_limited_ports() {
+  local access protocol port
+  if firewall_is_on; then return 0; fi
+  while read -r access protocol port; do
+    case $access in
+      limited) change port "$port/$protocol" 'no longer open to the internet' ;;
+      published) change port "$port/$protocol" 'published by Docker: stays open over IPv4, but maybe not over IPv6' ;;
+    esac
+  done < <(listeners | cut -d' ' -f1-3 | uniq)
+}

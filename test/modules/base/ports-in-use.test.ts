@@ -1,0 +1,69 @@
+import { describe, expect, it } from '@jest/globals';
+import { runShell } from '../shell.ts';
+
+const ANY = '0.0.0.0/0';
+const NEEDS = ['lib.sh', 'services.sh', 'base/firewall.sh', 'base/host.sh', 'base/ports-in-use.sh'];
+
+/** A line of `ss -Hntup`. */
+const socket = (protocol: string, local: string, program = 'app', peer = '*:*') =>
+  `${protocol} STATE 0 0 ${local} ${peer} ${program === '' ? '' : `users:(("${program}",pid=7,fd=3))`}`;
+
+function check(listeners: string[], { clients = [], rules = [], rules6 = [] }: Record<string, string[]> = {}) {
+  const tuples = (lines: string[]) => lines.map((rule) => `### tuple ### ${rule} in`).join('\n');
+  const body = `
+    ss() { if [[ $* == *-l ]]; then echo '${listeners.join('\n')}'; else echo '${clients.join('\n')}'; fi; }
+    firewall_is_on() { false; }; package_version() { echo 1; }; cgroup_of() { :; }
+    scratch_directory; USER_RULES=$SCRATCH_DIRECTORY/user.rules SSH_CONNECTION=
+    echo '${tuples(rules)}' >$USER_RULES; echo '${tuples(rules6)}' >$SCRATCH_DIRECTORY/user6.rules
+    read_settings peer=10.0.0.250 rule=ssh,tcp,22,10.0.0.0/16 rule=etcd,tcp,2379:2380,10.0.0.0/16 rule=pods,any,any,10.42.0.0/16
+    read_connection 10.0.0.120
+    require_ports_stay_open; show_limited_ports`;
+  return runShell(body, { needs: NEEDS, mode: 'check' });
+}
+
+describe('ports in use when the firewall is switched on', () => {
+  const listeners = [
+    socket('tcp', '0.0.0.0:80'),
+    socket('tcp', '[::]:81'),
+    socket('tcp', '203.0.113.1:2379'),
+    socket('udp', '0.0.0.0:51820', ''),
+  ];
+
+  it('are refused with their rules: also UDP, IPv6, and a port of ours on a public address', async () => {
+    const rules = [`deny tcp 80 ${ANY} any 192.0.2.9`, `allow any any ${ANY} any 10.0.0.0/16`];
+    const { exitCode, facts } = await check(listeners, { rules });
+    expect(exitCode).toBe(69);
+    expect(facts.reason).toContain(': 80/tcp (app), 81/tcp (app), 2379/tcp (app), 51820/udp (kernel).');
+    expect(facts.fix).toContain(
+      '`ufw allow 80/tcp; ufw allow 81/tcp; ufw allow to 203.0.113.1 port 2379 proto tcp; ufw allow 51820/udp`',
+    );
+  });
+
+  it('pass once each has a rule, even a stricter one', async () => {
+    const rules = [`allow tcp 80,2379 ${ANY} any 10.0.0.152`, `deny udp 51820 ${ANY} any ${ANY}`];
+    expect((await check(listeners, { rules, rules6: ['allow tcp 81 ::/0 any ::/0'] })).exitCode).toBe(0);
+  });
+
+  it('need no rule on loopback, as clients or when published; the plan names those that become private', async () => {
+    const { exitCode, changes } = await check([
+      ...['127.0.0.53%lo:53', '[::1]:25', '[::ffff:127.0.0.1]:9', '0.0.0.0:22', '[::]:22', '10.0.0.120:2380'].map(
+        (local) => socket('tcp', local),
+      ),
+      ...['203.0.113.1%eth0:68', '[fe80::1]%eth0:546'].map((local) => socket('udp', local)),
+      socket('udp', '0.0.0.0:40000', 'systemd-timesyn'),
+      socket('tcp', '0.0.0.0:8080', 'docker-proxy'),
+    ]);
+    expect([exitCode, ...changes]).toEqual([
+      0,
+      'port 22/tcp no longer open to the internet',
+      expect.stringContaining('8080/tcp published'),
+    ]);
+  });
+
+  it('are refused while a client is connected that our rule would not let in', async () => {
+    const peers = ['10.0.0.11', '10.42.0.5', '[::ffff:172.17.0.2]', '[2001:db8::9]'];
+    const clients = peers.map((peer) => socket('tcp', '10.0.0.120:2379', 'etcd', `${peer}:40000`));
+    const { facts } = await check([socket('tcp', '*:2379', 'etcd')], { clients });
+    expect(facts.reason).toContain(': 2379/tcp (etcd, from 172.17.0.2), 2379/tcp (etcd, from 2001:db8::9).');
+  });
+});
