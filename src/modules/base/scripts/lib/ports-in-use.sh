@@ -26,8 +26,8 @@ list_sockets() {
     }' | sort -u | sort -s -k2,2n
 }
 
-# owner_of <port> <pid> <program>: prints the container or unit, else the program.
-owner_of() (
+# socket_owner <port> <pid> <program>: prints the container or unit, else the program.
+socket_owner() (
   local group
   group=$(cgroup_of "$2")
   RUNTIME='' SERVICE=$3
@@ -76,9 +76,9 @@ has_rule_for_client() {
     exit !first_match("tcp", port, peer)' port="$1" peer="$2"
 }
 
-# listeners: prints `<access> <protocol> <port> <address> <pid> <program>`. What Docker publishes bypasses UFW, but only over
+# assess_listeners: prints `<access> <protocol> <port> <address> <pid> <program>`. What Docker publishes bypasses UFW, but only over
 # IPv4 and from other machines.
-listeners() {
+assess_listeners() {
   local sockets protocol port address pid program access
   sockets=$(list_sockets -l) || return 1
   while read -r protocol port address _ pid program; do
@@ -93,19 +93,19 @@ listeners() {
 # rules_to_add: prints `<port and who uses it>|<ufw command>` for each listener or connected client that would be cut off.
 rules_to_add() {
   local found clients access protocol port address pid program client rule
-  found=$(listeners) && clients=$(list_sockets) || return 1
+  found=$(assess_listeners) && clients=$(list_sockets) || return 1
   while read -r access protocol port address pid program; do
     if [[ $access == closed ]]; then
       case $address in
         any | any6) rule=$port/$protocol ;;
         *) rule="to $address port $port proto $protocol" ;;
       esac
-      printf '%s\n' "$port/$protocol ($(owner_of "$port" "$pid" "$program"))|ufw allow $rule"
+      printf '%s\n' "$port/$protocol ($(socket_owner "$port" "$pid" "$program"))|ufw allow $rule"
     # Scanners connect to a public sshd all the time. sshFrom in the settings says who may.
     elif [[ $protocol == tcp && $port != "$LOCAL_PORT" ]]; then
       while read -r client; do
         if has_rule_for_client "$port" "$client"; then continue; fi
-        printf '%s\n' "$port/tcp ($(owner_of "$port" "$pid" "$program"), from $client)|ufw allow from $client to any port $port proto tcp"
+        printf '%s\n' "$port/tcp ($(socket_owner "$port" "$pid" "$program"), from $client)|ufw allow from $client to any port $port proto tcp"
       done < <(awk -v port="$port" '$1 == "tcp" && $2 == port && $3 != $4 && !seen[$4]++ { print $4 }' <<<"$clients")
     fi
   done <<<"$found"
@@ -134,5 +134,5 @@ show_limited_ports() {
       limited) change port "$port/$protocol" 'no longer open to the internet' ;;
       published) change port "$port/$protocol" 'published by Docker: stays open over IPv4, but maybe not over IPv6' ;;
     esac
-  done < <(listeners | cut -d' ' -f1-3 | uniq)
+  done < <(assess_listeners | cut -d' ' -f1-3 | uniq)
 }
