@@ -40,7 +40,7 @@ function words(noun: string, doing: string, done: string, start: string): RunWor
 export function subjectOf({ plan }: Pick<RunState, 'plan'>): string {
   const [, subject = '', service = ''] = plan.title.split(' ');
   if (plan.verb === 'restart' || plan.verb === 'logs') return `${service} on ${subject}`;
-  if (subject === 'all') return 'all modules';
+  if (subject === 'all') return plan.verb === 'enroll' ? 'all new hosts' : 'all modules';
   return subject === '' ? 'the platform' : subject;
 }
 
