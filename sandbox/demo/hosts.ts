@@ -1,14 +1,13 @@
 import { openCredentials } from '../../src/jobs/steps/credentials.ts';
 import { rabbitmq } from '../../src/modules/rabbitmq/index.ts';
-import { BASE_DEPLOYED } from '../fleet/base.ts';
 import { startFleet, type Fleet } from '../fleet/index.ts';
-import { RABBITMQ_SCRIPTS } from '../fleet/rabbitmq.ts';
 import { killRedisPrimary } from '../fleet/redis-failover.ts';
-import type { SimulatedHost, World } from '../fleet/world.ts';
+import type { SimulatedHost } from '../fleet/world.ts';
 import type { Power } from '../hetzner/index.ts';
 import { SandboxError } from '../slack/index.ts';
 import type { FaultSpec } from '../web/faults.ts';
-import { loopbackInventory, type Site } from './site.ts';
+import { preinstall, runningFaults, startRunningFleet } from './running-fleet.ts';
+import type { Site } from './site.ts';
 
 /** The demo's hosts, and what the bot, worker and page need to reach them. */
 export interface DemoHosts {
@@ -97,27 +96,18 @@ function faultsOf(fleet: Fleet): FaultSpec[] {
   ];
 }
 
-/** Deploys base and RabbitMQ from the start. RabbitMQ's scripts are played without their pauses. */
-function deployInitially(world: World): void {
-  for (const host of world.values()) host.deployed = new Set(BASE_DEPLOYED);
-  const steps = rabbitmq.plan({ verb: 'deploy', inventory: loopbackInventory() }, () => '');
-  for (const { script, work } of steps.filter((step) => step.kind === 'script')) {
-    for (const { host: name, args } of work) {
-      const host = world.get(name);
-      if (host !== undefined) RABBITMQ_SCRIPTS[script]?.({ world, host, script, mode: 'apply', args }).then?.();
-    }
-  }
-}
-
 /** Starts simulations of all 52 hosts of the platform. The site's key can log in to them. */
-export async function openHosts({ hosts, publicKey, credentialsDirectory }: Site): Promise<DemoHosts> {
-  const fleet = await startFleet({ hosts, authorizedKey: publicKey });
-  await openCredentials(credentialsDirectory).save(rabbitmq.name, rabbitmq.credentials, 'generated');
-  deployInitially(fleet.world);
+export async function openHosts(site: Site, isRunning: boolean): Promise<DemoHosts> {
+  const fleet = await startFleet({ hosts: site.hosts, authorizedKey: site.publicKey });
+  if (isRunning) startRunningFleet(fleet.world, site);
+  else {
+    await openCredentials(site.credentialsDirectory).save(rabbitmq.name, rabbitmq.credentials, 'generated');
+    preinstall(fleet.world, rabbitmq);
+  }
   return {
     knownHosts: fleet.knownHosts,
     port: fleet.port,
-    faults: faultsOf(fleet),
+    faults: isRunning ? runningFaults(fleet.world) : faultsOf(fleet),
     onPower: fleet.power.touch,
     close: fleet.close,
   };

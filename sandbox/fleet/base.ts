@@ -123,6 +123,25 @@ function statusService({ world, host, args }: Call): ScriptResult {
   return facts([['installed', isInstalled ? 'yes' : 'no']]);
 }
 
+function adoptServices({ host, mode, args: [action, ...args] }: Call): ScriptResult {
+  const { inherited, containers = [] } = host;
+  if (inherited === undefined) {
+    const lines = ['::fact reason No container runs this service.', '::fact fix Start the demo with --running.'];
+    return { lines, exitCode: 69 };
+  }
+  const isUndo = action === 'undo';
+  const ports = args.map((port) => Number.parseInt(port)).filter((port) => inherited.adoptedPorts.has(port) === isUndo);
+  const lines = ports.flatMap((port) => {
+    const found = containers.find((container) => container.ports.includes(port));
+    if (found === undefined) return [];
+    return `::change adoption ${found.name} ${isUndo ? 'no longer adopted' : `container on port ${port}, image ${found.image}`}`;
+  });
+  const then = () => {
+    for (const port of ports) inherited.adoptedPorts[isUndo ? 'delete' : 'add'](port);
+  };
+  return { lines, exitCode: 0, ...(mode === 'check' ? {} : { then }) };
+}
+
 function bootHost({ host }: Call): ScriptResult {
   return facts([
     ['boot', host.bootId],
@@ -133,6 +152,7 @@ function bootHost({ host }: Call): ScriptResult {
 /** Simulates the scripts of base and inventory. */
 export const BASE_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>> = {
   [DEPLOY]: deployHost,
+  'base/adopt-services.sh': adoptServices,
   'base/boot-id.sh': bootHost,
   'base/confirm-host.sh': confirmHost,
   'base/status-host.sh': statusHost,

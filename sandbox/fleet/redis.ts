@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { newFile } from './scripts.ts';
 import { masterSinceMs, membersOf, MOVE_SCRIPTS } from './redis-failover.ts';
-import { deployment, facts, failDiskFull } from './world.ts';
+import { contentHash, deployment, facts, failDiskFull } from './world.ts';
 import type { Call, ScriptResult, SimulatedHost } from './world.ts';
 
 const SERVER = 'redis/deploy-server.sh';
@@ -47,6 +47,32 @@ function deployProxy(call: Call): ScriptResult {
     },
   ]);
 }
+
+function repairProxy({ host, mode }: Call): ScriptResult {
+  const { inherited } = host;
+  if (inherited?.isRepaired !== false) return facts([]);
+  const file = '/opt/keybuzz/redis-lb/config/haproxy-redis.cfg';
+  const lines = [
+    '::change service redis-sentinel-watcher stopped and disabled, as it would rewrite the file',
+    `::change file ${file}.before-keybuzz copy of the current file`,
+    `::change file ${file} ${contentHash(host, file)}`,
+    '::change service haproxy-redis restart',
+  ];
+  const then = () => {
+    inherited.isRepaired = true;
+    for (const container of host.containers ?? []) if (container.name.endsWith('watcher')) container.state = 'exited';
+  };
+  return mode === 'check' ? { lines, exitCode: 0 } : { lines: [...lines, 1000], exitCode: 0, then };
+}
+
+/** Where the running fleet differs. Of a repeated fact, the last one counts. */
+const INHERITED_SETTINGS = Object.entries({
+  'redis.maxmemory_policy': 'allkeys-lru',
+  'redis.min-replicas-to-write': 0,
+  'redis.has-file': 'no',
+  'sentinel.password': 'no',
+  'sentinel.saved': 'no',
+});
 
 function runIdOf(host: SimulatedHost): string {
   return createHash('sha1').update(host.name).digest('hex');
@@ -117,6 +143,7 @@ function statusServer(call: Call): ScriptResult {
     ['sentinel.ckquorum', hasQuorum ? 'ok' : '-NOQUORUM 1 usable Sentinels. Not enough available Sentinels'],
     ['sentinel.tilt', 0],
     ['sentinel.role-reported-time', masterSinceMs(call)],
+    ...(host.inherited === undefined ? [] : INHERITED_SETTINGS),
   ]);
 }
 
@@ -129,11 +156,12 @@ function behindProxy(call: Call): SimulatedHost | undefined {
 function statusProxy(call: Call): ScriptResult {
   if (!call.host.deployed.has(PROXY)) return facts([['proxy', 'stopped']]);
   const master = behindProxy(call);
+  const entry = call.host.inherited?.isRepaired === false ? 'lacks-nodes' : 'follows';
   if (master === undefined) {
     return facts([
       ['proxy', 'silent'],
       ['proxy.up', ''],
-      ['proxy.entry', 'follows'],
+      ['proxy.entry', entry],
     ]);
   }
   return facts([
@@ -142,7 +170,7 @@ function statusProxy(call: Call): ScriptResult {
     ['proxy.role', 'master'],
     ['proxy.up', master.name],
     ['proxy.ours', 'yes'],
-    ['proxy.entry', 'follows'],
+    ['proxy.entry', entry],
     ['updater.timer', 'active'],
     ['updater.state', 'ok'],
     ['updater.master', master.address],
@@ -173,7 +201,7 @@ function testProxy(call: Call): ScriptResult {
 export const REDIS_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>> = {
   [SERVER]: deployServer,
   [PROXY]: deployProxy,
-  'redis/repair-proxy.sh': () => facts([]),
+  'redis/repair-proxy.sh': repairProxy,
   'redis/status-server.sh': statusServer,
   'redis/status-proxy.sh': statusProxy,
   'redis/test-proxy.sh': testProxy,

@@ -6,7 +6,7 @@ export interface Container {
   image: string;
   ports: number[];
   /** Default: running. */
-  state?: 'running' | 'restarting' | 'stopped';
+  state?: 'running' | 'restarting' | 'stopped' | 'exited';
   restarts?: number;
   stoppedSeconds?: number;
   log?: string[];
@@ -21,6 +21,8 @@ export interface SimulatedHost {
   /** Its services were killed and haven't been started again. */
   isKilled: boolean;
   containers?: Container[];
+  /** It belongs to a running fleet: what is `deployed` was started by someone else, with their settings. */
+  inherited?: { adoptedPorts: Set<number>; isRepaired: boolean };
   isDiskFull: boolean;
   /** New connections fail after a change to sshd or the firewall, so the host reverts the change. */
   isLockedOut: boolean;
@@ -93,6 +95,13 @@ function restartKilled({ host, script }: Call, parts: readonly Part[]): Part[] {
 export function deployment(call: Call, all: readonly Part[]): ScriptResult {
   const { host, script, mode } = call;
   const label = `simulated fleet: ${host.name} (${host.address}), nothing real is changed`;
+  if (host.inherited !== undefined && !script.startsWith('base/')) {
+    const lines = [
+      '::fact reason Its port is in use by a container.',
+      '::fact fix Adopt the module, instead of deploying it.',
+    ];
+    return { lines, exitCode: 69 };
+  }
   const parts = host.deployed.has(script) ? restartKilled(call, all) : all;
   if (parts.length === 0) return { lines: [label, `::progress ${all.length}/${all.length} done`], exitCode: 0 };
   const isChecking = mode === 'check';

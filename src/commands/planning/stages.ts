@@ -1,3 +1,4 @@
+import { RefusedError } from '../../core/errors.ts';
 import type { Inventory } from '../../inventory/index.ts';
 import { type Module, type ScriptHash, requiredChecksOf } from '../../modules/contract/module.ts';
 import { orderOf } from '../../modules/contract/order.ts';
@@ -46,12 +47,24 @@ function requirement(required: Module, steps: readonly Step[], override: string 
   };
 }
 
+/** Throws RefusedError when the module would log in to an adopted one with an account that only a deploy creates. */
+function refuseAdoptedAccounts({ name, credentials }: Module, modules: readonly Module[]): void {
+  const owners = credentials.filter(({ importedFrom }) => importedFrom === undefined).map(({ of }) => of);
+  const owner = modules.find((module) => module.isAdopted === true && owners.includes(module.name));
+  if (owner === undefined) return;
+  throw new RefusedError(`Can't deploy ${name}: KeyBuzz has no account for it in the adopted ${owner.title}.`, {
+    code: 'KEYBUZZ_VERB_NOT_OFFERED',
+    fix: `Install ${name} as you did before. You can still deploy other modules, one by one.`,
+  });
+}
+
 /** The steps that deploy a module, and the checks of the modules it requires, which come first. */
 export function deploySteps(
   module: Module,
   { inventory, modules, hashOf }: PlanSources,
   { override, prune }: { override: string | undefined; prune: boolean },
 ): { requirements: ChecksStep[]; steps: Step[] } {
+  refuseAdoptedAccounts(module, modules);
   const steps = module.plan({ verb: 'deploy', inventory, ...(prune ? { prune } : {}) }, hashOf);
   const required = modules.filter(({ name }) => module.requires.includes(name));
   return { requirements: required.map((one) => requirement(one, steps, override)), steps };

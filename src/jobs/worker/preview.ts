@@ -112,12 +112,8 @@ async function installedBy({ store }: WorkerContext, { plan }: RunState): Promis
 }
 
 async function saveCredentials(context: WorkerContext, modules: readonly string[]): Promise<Problem[]> {
-  const adopted = modules.length === 0 ? [] : await readAdopted(context.store);
   try {
-    for (const name of modules) {
-      const specs = moduleOf(context, name).credentials.filter(({ of = name }) => !adopted.includes(of));
-      await context.credentials.save(name, specs, 'generated');
-    }
+    for (const name of modules) await context.credentials.save(name, moduleOf(context, name).credentials, 'generated');
     return [];
   } catch (error) {
     return [problemOf('', BOT_ITSELF, error)];
@@ -194,6 +190,7 @@ function fixOf(step: ChecksStep, module: Module, failing: readonly CheckResult[]
 }
 
 async function asItIsNow({ store }: WorkerContext, module: Module): Promise<Module> {
+  if (module.adoption === undefined) return module;
   return withAdopted([module], await readAdopted(store))[0] ?? module;
 }
 
@@ -206,7 +203,10 @@ async function runChecks(
   const module = moduleOf(context, step.of ?? moduleOfStep(state.plan, step.id));
   const before = state.steps.find(({ id }) => id === step.asBefore)?.checks ?? [];
   const must = [...new Set([...step.must, ...passingOf(before)])];
-  const found = await askUntilPassing(context, { ...step, must, module }, signal);
+  const current = await asItIsNow(context, module);
+  // Only reports show an adopted module's settings as failures: they must not stop a change, or spoil its result.
+  const isReport = state.plan.verb === 'adopt' || !state.plan.steps.some(isChange);
+  const found = await askUntilPassing(context, { ...step, must, module: isReport ? module : current }, signal);
   const { answers } = found;
   const failing = notPassing(answers.results, must);
   const isUnreachable = failing.every(({ answer }) => answer === 'unknown');
@@ -220,7 +220,7 @@ async function runChecks(
       step: step.id,
       outcome: failing.length === 0 ? 'ok' : isUnreachable ? 'unknown' : 'failed',
       reason: sentenceOfChecks(failing),
-      fix: failing.length === 0 ? '' : (loginFix ?? fixOf(step, await asItIsNow(context, module), failing)),
+      fix: failing.length === 0 ? '' : (loginFix ?? fixOf(step, current, failing)),
     },
   ];
 }

@@ -9,6 +9,11 @@ import { managementOf } from '../store/management.ts';
 
 const code = 'KEYBUZZ_RESTART_UNSAFE';
 
+interface Service {
+  host: string;
+  ports: readonly number[];
+}
+
 function requirePeers(module: Module, host: string, peers: readonly string[], { results, hosts }: Answers): void {
   const stopped = results.flatMap((result) => result.stopped ?? []);
   // Nothing is left to protect, and nodes that all hang could never be restarted.
@@ -35,18 +40,23 @@ async function requireRepaired({ store }: WorkerContext, module: Module, { resul
   throw new RefusedError(sentenceOfChecks(failing), { code, fix });
 }
 
+/** A container may come back in the role that its arguments give it, and leave the cluster without a primary. */
+function refusePrimary({ name, title, adoption }: Module, { host, ports }: Service, { results }: Answers): void {
+  const isDatabase = ports.includes(Number(adoption?.ports.servers?.[0]));
+  if (!isDatabase || !results.some(({ check, value }) => check === 'one-primary' && value === host)) return;
+  throw new RefusedError(`${host} is the primary of ${title}.`, { code, fix: `Type \`failover ${name}\` first.` });
+}
+
 /** Throws RefusedError when the running service on these ports is a node that its cluster can't spare now. */
-export async function guardRestart(
-  context: WorkerContext,
-  service: { host: string; ports: readonly number[] },
-  signal: AbortSignal,
-): Promise<void> {
+export async function guardRestart(context: WorkerContext, service: Service, signal: AbortSignal): Promise<void> {
   for (const module of context.modules) {
     const found = roleServing(module, context.inventory, service);
     if (found === undefined) continue;
     const answers = await askChecks(context, { module }, signal);
     requirePeers(module, service.host, found.peers, answers);
     // Restarting a proxy causes no failover.
-    if (found.role !== 'proxies') await requireRepaired(context, module, answers);
+    if (found.role === 'proxies') continue;
+    await requireRepaired(context, module, answers);
+    refusePrimary(module, service, answers);
   }
 }

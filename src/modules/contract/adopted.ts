@@ -1,4 +1,4 @@
-import { requiredChecksOf, type Module } from './module.ts';
+import type { Module } from './module.ts';
 import type { ChecksStep } from './plan.ts';
 
 /** The check that refuses to stop a node of an adopted module before its repair; none for other modules. */
@@ -10,7 +10,7 @@ export function requireRepair({ name, adoption, isAdopted }: Module): ChecksStep
 
 /**
  * What a module is once it was adopted: it needs no other module, `deploy` is only its repair, and its settings, which
- * someone else chose, block nothing but `validate`.
+ * someone else chose, only warn.
  */
 function asAdopted(module: Module): Module {
   const { repair, canFailOver = false } = module.adoption ?? {};
@@ -19,19 +19,18 @@ function asAdopted(module: Module): Module {
     ...module,
     isAdopted: true,
     requires: [],
-    requiredChecks: requiredChecksOf(module).filter(isHealth),
     verbs: [
       ...(['status', 'adopt'] as const),
       ...(canFailOver ? (['validate', 'failover', 'drill'] as const) : []),
       ...(repair === undefined ? [] : (['plan', 'deploy'] as const)),
     ],
+    assess: (inventory, answers) =>
+      module
+        .assess(inventory, answers)
+        .map((result) => (result.answer === 'pass' || isHealth(result.check) ? result : { ...result, answer: 'warn' })),
     plan(request, hashOf) {
-      if (request.verb === 'validate') return module.plan(request, hashOf);
-      const steps =
-        request.verb === 'deploy'
-          ? (repair?.plan(request.inventory, hashOf) ?? [])
-          : [...requireRepair(adopted), ...module.plan(request, hashOf)];
-      return steps.map((step) => (step.kind === 'checks' ? { ...step, must: step.must.filter(isHealth) } : step));
+      if (request.verb === 'deploy') return repair?.plan(request.inventory, hashOf) ?? [];
+      return [...(request.verb === 'validate' ? [] : requireRepair(adopted)), ...module.plan(request, hashOf)];
     },
   };
   return adopted;

@@ -49,7 +49,7 @@ export interface Promotion {
 
 /** How to take over a service that KeyBuzz didn't deploy. */
 export interface Adoption {
-  /** By role, one port of each service on its hosts; `6432?` for a service that a cluster may lack. */
+  /** By role, one port of each service on its hosts, the main one first; `6432?` for a service that a cluster may lack. */
   ports: Readonly<Record<string, readonly string[]>>;
   /** `validate`, `failover` and `drill` were tested on adopted services; otherwise they are refused. */
   canFailOver: boolean;

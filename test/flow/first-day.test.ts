@@ -1,0 +1,57 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { startRunningFleet } from '../../sandbox/demo/running-fleet.ts';
+import { MODULES } from '../../src/modules/index.ts';
+import { openPlatform, type Platform, type Setup } from '../helpers/platform.ts';
+
+describe('the first day with a running fleet', () => {
+  let platform: Platform;
+  let setup: Setup;
+  beforeAll(async () => {
+    platform = await openPlatform(MODULES);
+    startRunningFleet(platform.fleet.world, platform.site);
+    setup = await platform.openSetup();
+    await setup.openBot();
+  });
+  afterAll(async () => {
+    await setup.close();
+    await platform.close();
+  });
+
+  const type = (text: string) => setup.type('olga', ...text.split(' '));
+  const approved = async (text: string) => setup.type('anne', 'approve', (await type(text)).runId);
+  const endingOf = async (text: string) => (await type(text)).reply?.state?.ending;
+
+  it('shows what is wrong and the names of credentials, and copies them only after the approval', async () => {
+    const { credentialsDirectory } = platform.site;
+    await type('plan redis');
+    const run = await setup.run('operator', 'adopt redis');
+    await setup.when(run, ({ status }) => status === 'waiting-approval');
+    expect(readdirSync(credentialsDirectory)).toEqual([]);
+    await setup.decide('approver', run, 'approve');
+    await setup.reportedInFull(run.runId);
+    const [name = '', value = ''] = readFileSync(join(credentialsDirectory, 'redis.env'), 'utf8').trim().split('=');
+    const shown = setup.slack.wire();
+    for (const text of [name, 'redis:7-alpine', 'allkeys-lru']) expect(shown).toContain(text);
+    expect(shown).not.toContain(value);
+  });
+
+  it.each(['failover redis', 'drill redis', 'restart redis-02 redis'])('refuses %s before the repair', async (text) => {
+    expect(await endingOf(text)).toMatchObject({ ending: 'refused', fix: 'Type `deploy redis` to repair this first.' });
+  });
+
+  it('repairs the entry without base, and then restarts any node but the primary', async () => {
+    platform.fleet.world.get('haproxy-01')?.deployed.delete('base/deploy-host.sh');
+    expect(await approved('deploy redis')).toMatchObject({ exit: 0 });
+    expect(await approved('restart redis-02 redis')).toMatchObject({ exit: 0 });
+    expect(await endingOf('restart redis-01 redis')).toMatchObject({ fix: 'Type `failover redis` first.' });
+    expect(await type('validate redis')).toMatchObject({ exit: 1 });
+  });
+
+  it('refuses to install or remove until the adoption is undone', async () => {
+    for (const text of ['remove redis', 'deploy apps']) expect(await type(text)).toMatchObject({ exit: 4 });
+    expect(await approved('adopt redis --undo')).toMatchObject({ exit: 0 });
+    expect(await setup.engine.adopted()).toEqual([]);
+  });
+});
