@@ -83,10 +83,12 @@ function statusServer(call: Call): ScriptResult {
     ['broker.vhosts', 'holds'],
     ['broker.critical', isComplete && running.length < known.length ? 'fails' : 'holds'],
     ['broker.flags-off', 'none'],
+    ['vhost.name', 'keybuzz'],
     ['vhost.type', has(known, 'bootstrap') ? 'quorum' : 'missing'],
     ['queues.count', isComplete ? 1 : 0],
     ['queues.short', isComplete && running.length < known.length ? 1 : 0],
     ['queues.few', 0],
+    ['queues.classic', 0],
     ['queues.named', 'keybuzz.dead-letters'],
     ...(isComplete ? [['queues.leaders', `host=${running[0]?.name ?? ''},leads=1`] as const] : []),
   ]);
@@ -97,7 +99,7 @@ function statusProxy(call: Call): ScriptResult {
   if (!call.host.deployed.has(PROXY)) return facts([['entry', 'stopped']]);
   if (running.length === 0) {
     return facts([
-      ['entry', 'silent'],
+      ['entry', 'closed'],
       ['entry.up', ''],
     ]);
   }

@@ -101,14 +101,16 @@ function assessReplicas(cluster: Cluster): Assessment {
   const findings = assessServers(cluster, (status, found) => {
     const [all, short] = [numberOf(status, 'queues.count'), numberOf(status, 'queues.short')];
     const [few, names] = [numberOf(status, 'queues.few'), status.facts['queues.named'] ?? ''];
-    if (all === undefined || short === undefined || few === undefined) {
+    const classic = numberOf(status, 'queues.classic');
+    if (all === undefined || short === undefined || few === undefined || classic === undefined) {
       found.unknowns.push(`${status.host.name} did not report its queues`);
       return;
     }
-    highest = Math.max(highest, all);
-    incomplete = Math.max(incomplete, short + few);
+    highest = Math.max(highest, all + classic);
+    incomplete = Math.max(incomplete, short + few + classic);
     if (short > 0) found.faults.push(`${count(short, 'queue')} with replicas offline: ${names}`);
     else if (few > 0) found.warnings.push(`${count(few, 'queue')} with fewer than ${SERVER_COUNT} replicas: ${names}`);
+    if (classic > 0) found.warnings.push(`${count(classic, 'classic queue')} may stop when one node fails`);
   });
   const value = `${Math.max(0, highest - incomplete)}/${highest}`;
   return { ...findings, value, passText: `All replicas of ${count(highest, 'quorum queue')} are online` };
@@ -142,12 +144,13 @@ function assessSpread(cluster: Cluster): Assessment {
 
 function assessType(cluster: Cluster): Assessment {
   const findings = assessServers(cluster, (status, found) => {
-    const type = status.facts['vhost.type'];
-    if (type === undefined) found.unknowns.push(`${status.host.name} did not report the virtual host keybuzz`);
-    else if (type === 'missing') found.faults.push('The virtual host keybuzz is missing');
-    else if (type !== 'quorum') found.faults.push(`New queues in keybuzz are ${type} queues, not quorum queues`);
+    const { 'vhost.name': name, 'vhost.type': type } = status.facts;
+    if (name === undefined || type === undefined) {
+      found.unknowns.push(`${status.host.name} did not report the applications' virtual host`);
+    } else if (type === 'missing') found.faults.push(`The virtual host ${name} is missing`);
+    else if (type !== 'quorum') found.faults.push(`New queues in the virtual host ${name} are ${type} queues`);
   });
-  return { ...findings, value: ratioOf(findings), passText: 'New queues in keybuzz are quorum queues' };
+  return { ...findings, value: ratioOf(findings), passText: 'Applications get quorum queues by default' };
 }
 
 function assessFlags(cluster: Cluster): Assessment {
@@ -171,9 +174,11 @@ function problemBehind({ host: { name }, facts }: HostStatus): Problem | undefin
   const through = `through HAProxy on ${name}`;
   switch (facts.entry) {
     case 'wrong-password':
-      return { kind: 'unknowns', text: `Wrong password for the user keybuzz ${through}` };
+      return { kind: 'unknowns', text: `Wrong password for RabbitMQ ${through}` };
     case 'refuses':
       return { kind: 'faults', text: `RabbitMQ rejects connections ${through}` };
+    case 'closed':
+      return { kind: 'faults', text: `HAProxy on ${name} routes to no node (see its log for failed health checks)` };
     case 'silent':
       // Without statistics, HAProxy itself may be the problem.
       return facts['entry.up'] === undefined
@@ -197,11 +202,13 @@ function assessEntry(cluster: Cluster): Assessment {
       else if (names.size > 0 && !names.has(name)) {
         found.faults.push(`${proxy} routes to ${name}, not to ${[...names].join(', ')}`);
       } else routing += 1;
-      // A HAProxy that we did not deploy may use other server names, or not report them.
-      const down = cluster.servers.filter((server) => !up.split(',').includes(server.host.name));
-      if (up !== '' && down.length > 0) {
-        found.faults.push(`${proxy} does not route to ${down.map((server) => server.host.name).join(', ')}`);
-      }
+      // An adopted HAProxy may have no statistics, or its own names for the nodes.
+      const routes = up.split(',');
+      if (up === '') return;
+      const down = cluster.servers.map((server) => server.host.name).filter((server) => !routes.includes(server));
+      if (down.length === SERVER_COUNT) {
+        if (routes.length < SERVER_COUNT) found.faults.push(`${proxy} only routes to ${routes.join(', ')}`);
+      } else if (down.length > 0) found.faults.push(`${proxy} does not route to ${down.join(', ')}`);
     },
     cluster.servers,
   );
@@ -209,7 +216,9 @@ function assessEntry(cluster: Cluster): Assessment {
     findings[kind].push(text);
   }
   const proxies = cluster.proxies.map(({ host }) => host.name).join(' and ');
-  return { ...findings, value: `${routing}/${cluster.proxies.length}`, passText: `${proxies} route to all nodes` };
+  const hasStatistics = cluster.proxies.every(({ facts }) => (facts['entry.up'] ?? '') !== '');
+  const passText = `${proxies} route to ${hasStatistics ? 'all nodes' : 'the cluster; not checked: to which nodes'}`;
+  return { ...findings, value: `${routing}/${cluster.proxies.length}`, passText };
 }
 
 const ASSESSMENTS: Record<string, (cluster: Cluster) => Assessment> = {

@@ -62,7 +62,7 @@ export const CHECKS: readonly CheckSpec[] = [
     id: 'queue-members',
     title: 'Queues are fully replicated',
     failure: 'RabbitMQ queues are not fully replicated',
-    criterion: 'every replica of each quorum queue is online; fewer than 3 replicas are a warning',
+    criterion: 'every replica of each quorum queue is online; fewer than 3 replicas or a classic queue are a warning',
     source: `${QUORUM}: Managing Quorum Queue Members`,
   },
   {
@@ -76,8 +76,9 @@ export const CHECKS: readonly CheckSpec[] = [
     id: 'default-type',
     title: 'New queues are quorum queues',
     failure: 'New RabbitMQ queues are not quorum queues',
-    criterion: 'the virtual host keybuzz exists, and its default queue type is quorum',
+    criterion: "the applications' virtual host exists, and its default queue type is quorum",
     source: 'rabbitmq.com/docs/vhosts: Default Queue Type',
+    isSetting: true,
   },
   {
     id: 'feature-flags',

@@ -17,20 +17,26 @@ const SERVICE: ServiceSummary = {
   outage: "Applications can't publish or consume messages",
 };
 
+/** An adopted cluster has one user, for both applications and monitoring. */
+const PASSWORD = 'rabbitmq.env:RABBITMQ_PASSWORD';
+
 /** Module 5: three RabbitMQ nodes with quorum queues; HAProxy routes port 5672 to the nodes that are in service. */
 export const rabbitmq: Module = {
   name: 'rabbitmq',
   number: 5,
   title: 'RabbitMQ',
   requires: ['base'],
-  verbs: ['status', 'plan', 'deploy', 'failover', 'drill', 'validate', 'remove'],
+  verbs: ['status', 'plan', 'deploy', 'adopt', 'failover', 'drill', 'validate', 'remove'],
   locks: ['haproxy', 'rabbitmq'],
   credentials: [
     { name: 'ERLANG_COOKIE', bytes: 32, files: ['/var/lib/rabbitmq/.erlang.cookie'] },
     // RabbitMQ itself stores hashes; HAProxy's health check has the password in base64.
-    { name: 'MONITOR_PASSWORD', bytes: 32, files: ['/etc/haproxy/conf.d/50-rabbitmq.cfg'] },
-    { name: 'APP_PASSWORD', bytes: 32, files: [] },
+    { name: 'MONITOR_PASSWORD', bytes: 32, files: ['/etc/haproxy/conf.d/50-rabbitmq.cfg'], importedFrom: PASSWORD },
+    { name: 'APP_PASSWORD', bytes: 32, files: [], importedFrom: PASSWORD },
+    { name: 'ADOPTED_USER', isName: true, files: [], importedFrom: 'rabbitmq.env:RABBITMQ_USER' },
+    { name: 'ADOPTED_VHOST', isName: true, files: [] },
   ],
+  adoption: { ports: { servers: ['5672'], proxies: ['5672'] }, canFailOver: true },
   checks: CHECKS,
   service: SERVICE,
   roles: ROLES,

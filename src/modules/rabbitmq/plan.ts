@@ -7,6 +7,9 @@ import { findMembers, namedMembers, type Members, CLUSTER_NAME } from './members
 
 const CHECK_IDS = CHECKS.map((check) => check.id);
 
+/** Only an adopted cluster has these; they replace our own user names and virtual host. */
+const NAMES = ['ADOPTED_USER', 'ADOPTED_VHOST'];
+
 /** The steps of a verb. Throws ConfigError for the inventory. */
 export function planRabbitmq(request: PlanRequest, hashOf: ScriptHash): Step[] {
   const members = findMembers(request.inventory);
@@ -96,7 +99,7 @@ function testStep(members: Members, hashOf: ScriptHash): ScriptStep {
     mode: 'read',
     script: 'rabbitmq/test-proxy.sh',
     work: members.proxies.map(({ name, privateIp }) => ({ host: name, args: [name, privateIp] })),
-    secrets: ['APP_PASSWORD'],
+    secrets: ['APP_PASSWORD', ...NAMES],
     timeoutSeconds: 60,
   });
 }
@@ -109,14 +112,14 @@ export function probesOf(inventory: Inventory): Probe[] {
       host: name,
       script: 'rabbitmq/status-server.sh',
       args: [name, ...namedMembers(members)],
-      secrets: ['MONITOR_PASSWORD'],
+      secrets: ['MONITOR_PASSWORD', ...NAMES],
       timeoutSeconds: 30,
     })),
     ...members.proxies.map(({ name, privateIp }) => ({
       host: name,
       script: 'rabbitmq/status-proxy.sh',
       args: [privateIp],
-      secrets: ['APP_PASSWORD'],
+      secrets: ['APP_PASSWORD', ...NAMES],
       timeoutSeconds: 20,
     })),
   ];
@@ -147,9 +150,9 @@ function planFailover(verb: FailoverVerb, inventory: Inventory, members: Members
     endpoints: members.proxies.map(({ name, privateIp }) => `${name}=${privateIp}`),
     outageSeconds: OUTAGE_SECONDS,
     secrets: {
-      failover: ['MONITOR_PASSWORD'],
-      recover: ['MONITOR_PASSWORD'],
-      probe: ['MONITOR_PASSWORD', 'APP_PASSWORD'],
+      failover: ['MONITOR_PASSWORD', ...NAMES],
+      recover: ['MONITOR_PASSWORD', ...NAMES],
+      probe: ['MONITOR_PASSWORD', 'APP_PASSWORD', ...NAMES],
     },
     titles: {
       failover: verb === 'drill' ? 'Kill one node and wait for new queue leaders' : 'Drain and restart one node',

@@ -66,6 +66,8 @@ const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
     everywhere({ 'queues.count': '9', 'queues.leaders': 'host=queue-01,leads=7 host=queue-02,leads=2' }),
     ['leader-spread: warn'],
   ],
+  ['a classic queue', everywhere({ 'queues.classic': '1' }), ['queue-members: warn']],
+  ['an adopted proxy with a server down', [['haproxy-02', { 'entry.up': 'queue1,queue2' }]], ['entry: fail']],
   ['a missing virtual host', everywhere({ 'vhost.type': 'missing' }), ['default-type: fail']],
   ['classic queues by default', everywhere({ 'vhost.type': 'classic' }), ['default-type: fail']],
   ['a feature flag that is off', [['queue-02', { 'broker.flags-off': 'khepri_db' }]], ['feature-flags: warn']],
@@ -131,7 +133,8 @@ describe('assessRabbitmq', () => {
   it.each([
     ['silent', 'RabbitMQ is not responding through HAProxy on haproxy-01'],
     ['refuses', 'RabbitMQ rejects connections through HAProxy on haproxy-01'],
-    ['wrong-password', 'Wrong password for the user keybuzz through HAProxy on haproxy-01'],
+    ['wrong-password', 'Wrong password for RabbitMQ through HAProxy on haproxy-01'],
+    ['closed', 'HAProxy on haproxy-01 routes to no node (see its log for failed health checks)'],
     ['stopped', 'HAProxy is not running on haproxy-01'],
   ])('explains a login that is %s', (entry, text) => {
     const results = resultsOf(withFaults(['haproxy-01', { entry }]));
@@ -160,8 +163,8 @@ describe('assessRabbitmq', () => {
     expect(resultsOf(answers).find(({ check }) => check === 'alarms')?.answer).toBe('fail');
   });
 
-  it('accepts a HAProxy installed by hand that does not report its servers', () => {
-    expect(notPassing(withFaults(['haproxy-01', { 'entry.up': '' }]))).toEqual([]);
+  it.each(['', 'queue1,queue2,queue3'])('accepts an adopted HAProxy that reports the servers %j', (up) => {
+    expect(notPassing(withFaults(['haproxy-01', { 'entry.up': up }]))).toEqual([]);
   });
 
   it('never passes when a fact is missing', () => {

@@ -4,7 +4,8 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { functionsOf, runShell, type Ran } from '../shell.ts';
 
-const NEEDS = 'lib.sh system.sh preflight.sh perl.sh json.sh http.sh rabbitmq/rabbitmq.sh rabbitmq/cli.sh'.split(' ');
+const NEEDS =
+  'lib.sh system.sh preflight.sh services.sh perl.sh json.sh http.sh rabbitmq/rabbitmq.sh rabbitmq/cli.sh'.split(' ');
 const MEMBERS = 'a=10.0.0.1 b=10.0.0.2 c=10.0.0.3';
 
 /** The functions of the script, without running it. */

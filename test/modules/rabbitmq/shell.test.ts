@@ -78,6 +78,7 @@ describe('asking the management API', () => {
   it.each([
     ['the leader of the first quorum queue', [queue('z', 'c'), queue('a', 'b'), queue('A', 'a', 'classic')], 'b'],
     ["no leader of our own probes' queues", [queue('keybuzz-probe-1-x', 'a'), queue('z', 'b')], 'b'],
+    ['a leader with a long node name', [queue('a', 'b.example')], 'b'],
     ['the last member without any queue', [], 'c'],
     ['the last member when a queue has no leader', [queue('a', null)], 'c'],
     ['the last member when an unknown host leads', [queue('a', 'elsewhere')], 'c'],
@@ -102,6 +103,15 @@ describe('asking the management API', () => {
     const port = await apis({ '127.0.0.2': [200, names.map((name) => ({ name: `rabbit@${name}`, running: true }))] });
     const body = `API_PORT=${port}; know_members a ${MEMBERS.join(' ')}; node_healthy`;
     expect(await run(body, { MONITOR_PASSWORD: PASSWORD })).toMatchObject({ exitCode, output: '' });
+  });
+
+  it.each([
+    [{ ADOPTED_USER: 'theirs' }, '/', 'classic'],
+    [{ ADOPTED_USER: 'theirs', ADOPTED_VHOST: 'shop' }, 'shop', 'quorum'],
+  ])('reads the default queue type from RabbitMQ 3.12 with %j', async (names, name, type) => {
+    const vhosts = '[{"name":"/","default_queue_type":"undefined"},{"name":"shop","default_queue_type":"quorum"}]';
+    const body = `${functionsOf('rabbitmq/status-server.sh')}\nread_json "$VHOST_REPORT" "$VHOST" <<<'${vhosts}'`;
+    expect((await run(body, names)).facts).toEqual({ 'vhost.name': name, 'vhost.type': type });
   });
 
   it('refuses to stop a node that queues need, and when that is unknown', async () => {

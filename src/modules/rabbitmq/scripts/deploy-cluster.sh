@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh perl.sh json.sh http.sh rabbitmq.sh cli.sh
+# needs: lib.sh system.sh preflight.sh services.sh perl.sh json.sh http.sh rabbitmq.sh cli.sh
 #
 # Purpose: import what the cluster shares: users, the applications' virtual host with quorum queues by default, and its
 #          policy.

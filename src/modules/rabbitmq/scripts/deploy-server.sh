@@ -9,7 +9,6 @@
 # Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
 # Safe to repeat: yes; changes nothing on an up-to-date node, and never resets one.
 
-ENVIRONMENT_FILE=/etc/rabbitmq/rabbitmq-env.conf
 PLUGINS_FILE=/etc/rabbitmq/enabled_plugins
 OURS='^# Written by keybuzz'
 # Exists from the start of a join until each queue has a copy on this host.
@@ -59,7 +58,7 @@ preflight_cluster() {
   RABBITMQ_STATE=$(state_of "$RABBITMQ_FILE" rabbitmq-server "$OURS")
   if [[ $RABBITMQ_STATE == foreign ]]; then
     refuse "$RABBITMQ_FILE is not from KeyBuzz." \
-      "To deploy here, move the file away. status, validate, failover and drill also work without that."
+      "Adopt the module, instead of deploying it."
   fi
   IS_NEW=no
   if [[ -z $(ls -A "$RABBITMQ_DATA" 2>/dev/null) ]]; then IS_NEW=yes; fi

@@ -38,7 +38,7 @@ main() {
     if [[ $CHOSEN != "$OWN" ]]; then return 0; fi
   fi
   require_service "$AMQP_PORT"
-  change node "$SERVICE" "killed (SIGKILL), kept stopped until other nodes lead its queues"
+  change node "$SERVICE" "killed (SIGKILL), kept stopped until other nodes lead its queues$(classic_warning)"
   refuse_when_critical
   if ! applying; then return 0; fi
   keep_stopped
@@ -47,7 +47,7 @@ main() {
   service_kill "$AMQP_PORT"
   if ! wait_for "$TAKEOVER_SECONDS" others_lead; then
     fail "The other nodes have not taken over the queues of $OWN after $TAKEOVER_SECONDS s." \
-      "See /var/log/rabbitmq on the other nodes, and status rabbitmq."
+      "See status rabbitmq."
   fi
   check takeover pass "$(seconds_since "$start")s" "other nodes took over the queues of $OWN"
 }

@@ -19,7 +19,7 @@ main() {
     if [[ $CHOSEN != "$OWN" ]]; then return 0; fi
   fi
   require_service "$AMQP_PORT"
-  change node "$SERVICE" "drained and restarted, while clients use the other nodes"
+  change node "$SERVICE" "drained and restarted, while clients use the other nodes$(classic_warning)"
   refuse_when_critical
   if ! applying; then return 0; fi
   fact node "$OWN"
@@ -28,11 +28,11 @@ main() {
   run_cli rabbitmq-upgrade --timeout 60 await_online_quorum_plus_one
   run_cli rabbitmq-upgrade drain
   fact drained-after "$(seconds_since "$start")"
-  if ! systemctl restart "$SERVICE"; then fail_unit "$SERVICE" restart; fi
+  service_restart
   # No revive needed: a restart also ends maintenance mode.
   if ! wait_for 100 node_healthy; then
     fail "RabbitMQ on $OWN is not in service, or does not see all other nodes, 100 s after its restart." \
-      "See journalctl -u $SERVICE on the host, and status rabbitmq."
+      "See logs $OWN ${SERVICE%.service}."
   fi
   check switch pass "$(seconds_since "$start")s" "$OWN was drained and restarted, and is back in service"
 }

@@ -10,24 +10,27 @@
 
 serves() { listens "$AMQP_PORT"; }
 
+has_booted() { HOME=/root service_run 30 rabbitmqctl await_startup &>/dev/null; }
+
 main() {
   need_args 3 "$@"
   use_secrets MONITOR_PASSWORD
   know_members "$1" "${@:2}"
   if ! applying; then
-    change service "$RABBITMQ_UNIT" "started again if it is stopped, revived if it is drained"
+    find_service "$AMQP_PORT" "$RABBITMQ_UNIT"
+    change service "$SERVICE" "started again if it is stopped, revived if it is drained"
     return 0
   fi
   start_again "$AMQP_PORT" "$RABBITMQ_UNIT"
   if ((STARTED == 0)) && serves; then return 0; fi
-  # The unit runs without its listeners, so the node is drained.
-  if ((STARTED == 0)); then
-    change service "$RABBITMQ_UNIT" revived
+  # Without its listeners the node is drained, or still booting: a container counts as running before that.
+  if ((STARTED == 0)) && wait_for 30 has_booted && ! serves; then
+    change service "$SERVICE" revived
     run_cli rabbitmq-upgrade revive
   fi
   if ! wait_for 120 node_healthy; then
     fail "RabbitMQ is running again, but is not in service or does not see all other nodes after 120 s." \
-      "See /var/log/rabbitmq on the host, and status rabbitmq."
+      "See logs $OWN ${SERVICE%.service}."
   fi
 }
 

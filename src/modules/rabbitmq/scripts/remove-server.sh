@@ -9,7 +9,7 @@
 # Exit codes: 0 done, also when nothing was there; 64 usage error, 69 not ours: nothing was changed; 1 failed.
 # Safe to repeat: yes.
 
-FILES=("$RABBITMQ_FILE" /etc/rabbitmq/rabbitmq-env.conf /etc/rabbitmq/enabled_plugins "$RABBITMQ_COOKIE"
+FILES=("$RABBITMQ_FILE" "$ENVIRONMENT_FILE" /etc/rabbitmq/enabled_plugins "$RABBITMQ_COOKIE"
   "/etc/systemd/system/$RABBITMQ_UNIT.d/keybuzz.conf" "$RABBITMQ_HOME/joining")
 
 main() {

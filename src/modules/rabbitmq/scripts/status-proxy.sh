@@ -11,7 +11,7 @@
 # shellcheck disable=SC2016 # perl's own variables
 LOGIN='
 my $link = eval { enter($ARGV[0], 3) };
-fact("entry", defined $link ? "answers" : $@ =~ /\A([a-z-]+)\n/ ? $1 eq "closed" ? "silent" : $1 : "silent");
+fact("entry", defined $link ? "answers" : $@ =~ /\A([a-z-]+)\n/ ? $1 : "silent");
 exit 0 unless defined $link;
 fact("entry.cluster", $link->{cluster}) if defined $link->{cluster};
 hang_up($link);

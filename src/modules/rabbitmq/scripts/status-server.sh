@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh perl.sh json.sh http.sh rabbitmq.sh
+# needs: lib.sh system.sh preflight.sh services.sh perl.sh json.sh http.sh rabbitmq.sh
 #
 # Purpose: report this host's node, and how it sees the cluster and its queues; the worker compares the hosts.
 # Arguments: <own name> <name=address of each member>...
@@ -21,6 +21,7 @@ for my $queue (@queues) {
 fact("queues.count", scalar @queues);
 fact("queues.short", scalar @short);
 fact("queues.few", scalar @few);
+fact("queues.classic", scalar @classic);
 my @named = @short ? @short : @few;
 @named = @named[0 .. 4] if @named > 5;
 fact("queues.named", join ", ", @named) if @named;
@@ -39,10 +40,13 @@ my $overview = decode(join "", <STDIN>);
 for my $name (qw(node cluster_name rabbitmq_version)) { fact("broker.$name", $overview->{$name}) if defined $overview->{$name} }
 '
 
+# Without a default queue type, RabbitMQ 3.12 reports the text "undefined".
 # shellcheck disable=SC2016 # perl's own variables
 VHOST_REPORT='
 my ($vhost) = grep { $_->{name} eq $ARGV[0] } @{ decode(join "", <STDIN>) };
-fact("vhost.type", defined $vhost ? $vhost->{default_queue_type} // "classic" : "missing");
+my $type = defined $vhost ? $vhost->{default_queue_type} // "undefined" : "missing";
+fact("vhost.name", $ARGV[0]);
+fact("vhost.type", $type eq "undefined" ? "classic" : $type);
 '
 
 # health <fact> <path of a health check>: holds or fails; no fact without an answer.
@@ -59,11 +63,23 @@ report() {
   if [[ $WORD == answers ]]; then read_json "${@:2}" <<<"$BODY"; fi
 }
 
+# data_directory: prints its path on the host. The API has it too, but not after a full disk has stopped the node.
+data_directory() {
+  local default=/var/lib/rabbitmq/mnesia path=$RABBITMQ_DATA
+  find_service "$AMQP_PORT" "$RABBITMQ_UNIT"
+  if [[ -n $CONTAINER ]]; then
+    path=$(service_file "$default") || path=/var/lib/docker
+  elif [[ -f $ENVIRONMENT_FILE ]]; then
+    path=$(sed -nE "s,^(export )?(RABBITMQ_)?MNESIA_(BASE|DIR)=[\"']?(/[^\"' ]*).*,\4,p" "$ENVIRONMENT_FILE" | tail -n 1)
+  fi
+  printf '%s' "${path:-$default}"
+}
+
 main() {
   need_args 2 "$@"
   use_secrets MONITOR_PASSWORD
   know_members "$1" "${@:2}"
-  report_data_disks "$RABBITMQ_DATA"
+  report_data_disks "$(data_directory)"
   if listens "$AMQP_PORT"; then fact amqp listens; else fact amqp stopped; fi
   ask_api "$SELF" '/nodes?columns=name,running,partitions,being_drained'
   fact broker "$WORD"

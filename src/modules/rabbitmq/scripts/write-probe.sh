@@ -21,7 +21,7 @@ PROBE_SECRETS=(MONITOR_PASSWORD APP_PASSWORD)
 PROBE_WRITER=$AMQP_LIBRARY$ENTER'
 my ($directory, $token, @endpoints) = @ARGV;
 open my $file, "<", "$directory/secret" or die "no secret: $!";
-$PASSWORD = <$file>; chomp $PASSWORD; close $file; unlink "$directory/secret";
+read_login($file); close $file; unlink "$directory/secret";
 my $link;
 sub write_one {
   my ($name, $address, $number) = @_;
@@ -96,7 +96,7 @@ prepare_writes() {
     if [[ ${member%%=*} == "$CHOSEN" ]]; then address=${member#*=}; fi
   done
   run_client "$QUEUE_ARGUMENTS$MAKE_QUEUES" "$address" "${queues[@]/#/keybuzz-probe-$PROBE_TOKEN-}"
-  printf '%s\n' "$APP_PASSWORD" >"$PROBE_DIRECTORY/secret"
+  print_login >"$PROBE_DIRECTORY/secret"
 }
 
 count_writes() {

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# Purpose: run RabbitMQ's command-line tools on a host that has them.
-# Arguments: none; prepended to scripts with `# needs: lib.sh ... cli.sh`.
+# Purpose: run RabbitMQ's command-line tools on the host, or in the container that was found last.
+# Arguments: none; prepended to scripts with `# needs: lib.sh ... services.sh cli.sh`.
 # Secrets: none; the tools read the Erlang cookie of the user rabbitmq.
 # Changes: those of the command.
 # Exit codes: those of lib.sh.
@@ -11,8 +11,8 @@ CLI_SECONDS=120
 # run_cli <program> <argument>...: on an error, prints its output and fails the script.
 run_cli() {
   local output status=0
-  output=$(HOME=/root timeout "$CLI_SECONDS" "$@" 2>&1 </dev/null) || status=$?
+  output=$(HOME=/root service_run "$CLI_SECONDS" "$@" 2>&1 </dev/null) || status=$?
   if ((status == 0)); then return 0; fi
   printf '%s\n' "$(redact "$output")"
-  fail "$* failed (status $status)." "See the log for the cause, or /var/log/rabbitmq on the host."
+  fail "$* failed (status $status)." "See the log for the cause."
 }

@@ -7,19 +7,18 @@
 # Exit codes: none of its own.
 # Safe to repeat: yes.
 
-# enter(address, seconds): a connection, like dial of amqp.sh; logs in with $PASSWORD.
+# read_login(file): reads what print_login prints. enter(address, seconds): a connection with it, like dial of amqp.sh.
 # shellcheck disable=SC2016 # perl's own variables
 ENTER='
-our $PASSWORD;
+my %login;
+sub read_login { my ($file) = @_; chomp(@login{qw(user vhost password)} = <$file>) }
 sub enter {
   my ($address, $seconds) = @_;
-  my %who = (user => "'$APP'", vhost => "'$VHOST'", password => $PASSWORD);
-  return dial(address => $address, port => '$AMQP_PORT', seconds => $seconds, %who);
+  return dial(address => $address, port => '$AMQP_PORT', seconds => $seconds, %login);
 }
 '
 
-# run_client <program> [<argument>...]: with both libraries, and the password on stdin.
-run_client() {
-  # shellcheck disable=SC2016 # perl's own variables
-  printf '%s\n' "$APP_PASSWORD" | perl -e "$AMQP_LIBRARY$ENTER"'$PASSWORD = <STDIN> // ""; chomp $PASSWORD;'"$1" -- "${@:2}"
-}
+print_login() { printf '%s\n' "$APP" "$VHOST" "$APP_PASSWORD"; }
+
+# run_client <program> [<argument>...]: with both libraries, and the login on stdin.
+run_client() { print_login | perl -e "$AMQP_LIBRARY${ENTER}read_login(*STDIN);$1" -- "${@:2}"; }

@@ -2,7 +2,7 @@
 # shellcheck disable=SC2034 # used by the scripts that need this one
 # Purpose: talk to RabbitMQ's management API, and choose the node for a failover or drill.
 # Arguments: none; prepended to scripts with `# needs: lib.sh perl.sh json.sh http.sh rabbitmq.sh`.
-# Secrets: MONITOR_PASSWORD, passed to the client on stdin.
+# Secrets: MONITOR_PASSWORD, passed to the client on stdin; the names ADOPTED_USER and ADOPTED_VHOST, if there are any.
 # Changes: nothing.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
@@ -14,6 +14,7 @@ RABBITMQ_UNIT=rabbitmq-server.service
 RABBITMQ_HOME=/opt/keybuzz/rabbitmq
 RABBITMQ_DATA=$RABBITMQ_HOME/data
 RABBITMQ_FILE=/etc/rabbitmq/rabbitmq.conf
+ENVIRONMENT_FILE=/etc/rabbitmq/rabbitmq-env.conf
 RABBITMQ_COOKIE=/var/lib/rabbitmq/.erlang.cookie
 FRAGMENT=50-rabbitmq.cfg
 BACKEND=be_rabbitmq
@@ -22,6 +23,8 @@ VHOST=keybuzz
 APP=keybuzz
 # The monitoring user, with read-only access.
 MONITOR=keybuzz-monitor
+# An adopted cluster has one user for both. Names are not declared as secrets, so that they aren't redacted.
+if [[ -n ${ADOPTED_USER:-} ]]; then APP=$ADOPTED_USER MONITOR=$ADOPTED_USER VHOST=${ADOPTED_VHOST:-/}; fi
 
 # ask_api <address> <path>: sets WORD (answers, stopped, silent, wrong-password, refuses), CODE and BODY. A failed
 # health check answers 503.
@@ -38,14 +41,17 @@ ask_api() {
   esac
 }
 
-# All quorum queues except those of our own tests and write probes, sorted.
+# @queues: all quorum queues except those of our own tests and write probes, sorted. @classic: the classic queues that
+# outlive their clients.
 # shellcheck disable=SC2016 # perl's own variables
 QUORUM_QUEUES='
-my @queues = grep { ($_->{type} // "") eq "quorum" && $_->{name} !~ /\Akeybuzz-probe-/ } @{ decode(join "", <STDIN>) };
+my @all = @{ decode(join "", <STDIN>) };
+my @classic = grep { ($_->{type} // "") eq "classic" && !$_->{exclusive} && !$_->{auto_delete} } @all;
+my @queues = grep { ($_->{type} // "") eq "quorum" && $_->{name} !~ /\Akeybuzz-probe-/ } @all;
 @queues = sort { $a->{vhost} cmp $b->{vhost} || $a->{name} cmp $b->{name} } @queues;
-sub host { my ($node) = @_; return ($node // "none") =~ /@(.+)/ ? $1 : "none" }
+sub host { my ($node) = @_; return ($node // "none") =~ /@([^.]+)/ ? $1 : "none" }
 '
-QUEUES_PATH='/queues?disable_stats=true&columns=vhost,name,type,leader,members,online'
+QUEUES_PATH='/queues?disable_stats=true&columns=vhost,name,type,leader,members,online,node,exclusive,auto_delete'
 
 # choose_node: sets CHOSEN to the name of the node to fail over: the leader of the first quorum queue by virtual host
 # and name. So every node chooses the same one, and the next failover takes another. Without a queue it is the last
@@ -90,6 +96,14 @@ node_healthy() {
   if [[ $WORD != answers || $CODE != 200 ]]; then return 1; fi
   running=$(running_nodes "$SELF")
   for name in "${MEMBERS[@]%%=*}"; do grep -qxF -- "$name" <<<"$running" || return 1; done
+}
+
+# classic_warning: prints what an approver must know when this node has classic queues; test writes can't show it.
+classic_warning() {
+  ask_api "$SELF" "$QUEUES_PATH"
+  if [[ $WORD != answers ]]; then return 0; fi
+  # shellcheck disable=SC2016 # perl's own variables
+  read_json "$QUORUM_QUEUES"' print "; its classic queues may stop and lose messages" if grep { host($_->{node}) eq $ARGV[0] } @classic' "$OWN" <<<"$BODY"
 }
 
 # refuse_when_critical: refuses when a queue would lose its majority without this node.
