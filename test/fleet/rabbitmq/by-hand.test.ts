@@ -1,19 +1,21 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { hasStopped, outcomeOf } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
-import { command, moveModule, type Movable } from '../operator.ts';
-import { CANARIES, on, openRabbitmq, PROXIES, runningOf, SERVERS, servers } from './cluster.ts';
+import { answersOf, command, moveModule, type Movable } from '../operator.ts';
+import { CANARIES, on, openRabbitmq, PROXIES, runningOf, SERVERS, servers, UNITS } from './cluster.ts';
 
 const install = (packages: string) =>
   `set -e; export DEBIAN_FRONTEND=noninteractive; apt-get update -q; apt-get install -qy --no-install-recommends ${packages}`;
 
-/** The distribution's unit, paths and names, as an administrator would do it; only users and passwords are shared. */
+/** The distribution's unit, with the data in /data. */
 const serverByHand = [
   install('rabbitmq-server'),
   'systemctl stop rabbitmq-server',
   `printf %s ${CANARIES.ERLANG_COOKIE} >/var/lib/rabbitmq/.erlang.cookie`,
   'rabbitmq-plugins -q --offline enable rabbitmq_management',
   "printf 'cluster_name = theirs\\n' >/etc/rabbitmq/rabbitmq.conf",
+  'mkdir -p /data; mv /var/lib/rabbitmq/mnesia /data/rabbitmq',
+  'echo MNESIA_BASE=/data/rabbitmq >>/etc/rabbitmq/rabbitmq-env.conf',
   'systemctl start rabbitmq-server',
 ].join('\n');
 
@@ -21,10 +23,9 @@ const join = 'set -e; rabbitmqctl stop_app; rabbitmqctl join_cluster rabbit@queu
 
 const users = [
   'set -e',
-  'rabbitmqctl add_vhost keybuzz --default-queue-type quorum',
-  `rabbitmqctl add_user keybuzz ${CANARIES.APP_PASSWORD}; rabbitmqctl set_permissions -p keybuzz keybuzz ".*" ".*" ".*"`,
-  `rabbitmqctl add_user keybuzz-monitor ${CANARIES.MONITOR_PASSWORD}; rabbitmqctl set_user_tags keybuzz-monitor monitoring`,
-  "rabbitmqctl set_permissions -p keybuzz keybuzz-monitor '^$' '^$' '^$'",
+  'rabbitmqctl add_vhost shop --default-queue-type quorum',
+  `rabbitmqctl add_user admin ${CANARIES.APP_PASSWORD}; rabbitmqctl set_user_tags admin administrator`,
+  'rabbitmqctl set_permissions -p shop admin ".*" ".*" ".*"',
 ].join('\n');
 
 function proxyByHand(address: string): string {
@@ -44,11 +45,16 @@ function proxyByHand(address: string): string {
   ].join('\n');
 }
 
-describe('rabbitmq that somebody else installed, its credentials imported', () => {
+describe('rabbitmq in the later native layout, with its own user and virtual host', () => {
   let real: Movable;
 
   beforeAll(async () => {
-    real = await openRabbitmq();
+    real = await openRabbitmq({
+      ...CANARIES,
+      MONITOR_PASSWORD: CANARIES.APP_PASSWORD,
+      ADOPTED_USER: 'admin',
+      ADOPTED_VHOST: 'shop',
+    });
     await Promise.all([
       ...servers.map((host) => on(real, host, serverByHand)),
       ...Object.entries(PROXIES).map(([host, address]) => on(real, host, proxyByHand(address))),
@@ -75,6 +81,19 @@ describe('rabbitmq that somebody else installed, its credentials imported', () =
     expect(outcomeOf(await command(real, 'validate rabbitmq'))).toBe('ok: 12 pass');
   });
 
+  it('is not taken over by a deploy, which says why and changes nothing', async () => {
+    const refused = await real.when(await real.run('operator', 'deploy rabbitmq'), hasStopped);
+    expect(outcomeOf(refused)).toMatch(/queue-01: .*rabbitmq\.conf is not from KeyBuzz/);
+  });
+
+  it('is adopted without a restart', async () => {
+    const starts = () => real.starts([...servers, ...Object.keys(PROXIES)], UNITS);
+    const before = await starts();
+    expect(outcomeOf(await command(real, 'adopt rabbitmq'))).toMatch(/^ok/);
+    expect(await starts()).toEqual(before);
+    expect(outcomeOf(await command(real, 'status rabbitmq'))).toBe('ok: 12 pass');
+  });
+
   it('gets a failover, and nothing is lost', async () => {
     const moved = await moveModule(real, 'failover', 'rabbitmq');
     expect(moved.outcome).toMatch(/^ok/);
@@ -83,8 +102,9 @@ describe('rabbitmq that somebody else installed, its credentials imported', () =
     expect(await runningOf(real, 'queue-03')).toEqual(servers);
   });
 
-  it('is not taken over by a deploy, which says why and changes nothing', async () => {
-    const refused = await real.when(await real.run('operator', 'deploy rabbitmq'), hasStopped);
-    expect(outcomeOf(refused)).toMatch(/queue-01: .*rabbitmq\.conf is not from KeyBuzz/);
+  it('checks the disk of /data, also while the node is stopped', async () => {
+    await on(real, 'queue-03', 'systemctl stop rabbitmq-server && mount -t tmpfs -o ro tmpfs /data/rabbitmq');
+    const disk = (await answersOf(real, 'rabbitmq')).find(({ check }) => check === 'disk');
+    expect(disk?.text).toBe('The disk of queue-03 is read-only');
   });
 });

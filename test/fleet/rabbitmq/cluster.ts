@@ -17,10 +17,15 @@ export const CANARIES = {
   APP_PASSWORD: 'canaryApplicationPassword0123456789abcdef',
 };
 
+/** RabbitMQ binds its busiest scheduler to the first core, which all test hosts would then compete for. */
+export const SHARED_CORES = 'RABBITMQ_SCHEDULER_BIND_TYPE=u';
+
 /** The module's hosts, empty, with both processes running and an operator who may move and remove. */
-export async function openRabbitmq(): Promise<Movable> {
-  const lines = Object.entries(CANARIES).map(([name, value]) => `${name}=${value}\n`);
-  return openMovable(HOSTS, { credentials: { 'rabbitmq.env': lines.join('') } });
+export async function openRabbitmq(credentials: Record<string, string> = CANARIES): Promise<Movable> {
+  const lines = Object.entries(credentials).map(([name, value]) => `${name}=${value}\n`);
+  const real = await openMovable(HOSTS, { credentials: { 'rabbitmq.env': lines.join('') } });
+  await Promise.all(servers.map((host) => on(real, host, `systemctl set-environment ${SHARED_CORES}`)));
+  return real;
 }
 
 /** Runs a command as root on a host; throws what it said when it fails. */

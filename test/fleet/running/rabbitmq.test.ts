@@ -1,0 +1,111 @@
+import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import type { RunState } from '../../../src/jobs/index.ts';
+import { newestOfRun } from '../../../src/presenters/run/results.ts';
+import { outcomeOf } from '../../helpers/slack/runs.ts';
+import { watchedWhile } from '../canary.ts';
+import { until } from '../host/process.ts';
+import { command, moveModule } from '../operator.ts';
+import { PROXIES } from '../rabbitmq/cluster.ts';
+import { api, HOSTS, openHosts, PROXY_FILE, startRabbitmq } from './rabbitmq.ts';
+import type { RunningFleet } from './running-fleet.ts';
+
+const QUEUES = { mails: 'classic', orders: 'quorum' };
+
+const SETTINGS = [
+  'queue-members warn: 1 classic queue may stop when one node fails',
+  'default-type fail: New queues in the virtual host / are classic queues',
+];
+
+const findingsOf = (run: RunState) =>
+  newestOfRun(run).results.flatMap(({ check, answer, text }) =>
+    answer === 'pass' ? [] : `${check} ${answer}: ${text}`,
+  );
+
+describe('RabbitMQ in the containers of the running fleet', () => {
+  let real: RunningFleet;
+
+  beforeAll(async () => {
+    real = await openHosts();
+    await startRabbitmq(real);
+    for (const [name, type] of Object.entries(QUEUES)) {
+      await api('PUT', `queues/%2f/${name}`, { durable: true, arguments: { 'x-queue-type': type } });
+      const message = {
+        routing_key: name,
+        payload: name,
+        payload_encoding: 'string',
+        properties: { delivery_mode: 2 },
+      };
+      await api('POST', 'exchanges/%2f/amq.default/publish', message);
+    }
+  });
+
+  afterAll(async () => {
+    await real.close();
+  });
+
+  /** The hosts on which a container restarts during `work`; no process may show a credential meanwhile. */
+  async function restartedBy(work: () => Promise<void>): Promise<string[]> {
+    const show = 'docker inspect --format {{.State.StartedAt}} $(docker ps -q)';
+    const starts = () => Promise.all(HOSTS.map((host) => real.sh(host, show)));
+    const before = await starts();
+    expect(await watchedWhile(real.fleet, [...HOSTS, 'install-01'], work)).toEqual([]);
+    const after = await starts();
+    return HOSTS.filter((_, at) => after[at] !== before[at]);
+  }
+
+  async function expectMove(verb: 'failover' | 'drill'): Promise<void> {
+    const { leader } = (await api('GET', 'queues/%2f/orders?disable_stats=true')) as { leader: string };
+    const restarted = await restartedBy(async () => {
+      const { outcome, facts, told } = await moveModule(real, verb, 'rabbitmq');
+      expect(outcome).toMatch(/^ok/);
+      expect(told).toMatchObject({ outage: 'pass', 'lost-writes': 'pass' });
+      process.stdout.write(`${verb} of ${facts.node}: outage ${facts['outage-seconds']} s, ${facts.lost} lost\n`);
+    });
+    expect(restarted).toEqual([leader.replace('rabbit@', '')]);
+  }
+
+  it('shows what is wrong, and is adopted without a restart', async () => {
+    const restarted = await restartedBy(async () => {
+      const entry = expect.stringMatching(/^entry fail: HAProxy on haproxy-01 routes to no node/);
+      expect(findingsOf(await command(real, 'status rabbitmq'))).toEqual([...SETTINGS, entry]);
+      expect(outcomeOf(await command(real, 'adopt rabbitmq'))).toMatch(/^ok/);
+    });
+    expect(restarted).toEqual([]);
+  });
+
+  it('refuses a deploy', async () => {
+    await real.slack.person('operator').command('#ops', '/keybuzz', 'deploy rabbitmq');
+    await until('the refusal', 60_000, () => real.slack.wire().includes('rabbitmq: it was adopted') || undefined);
+  });
+
+  it("passes the test writes of validate once HAProxy's health check is corrected", async () => {
+    const correct = `sed -i /tcp-check/d ${PROXY_FILE}; docker restart haproxy-rabbitmq`;
+    for (const host of Object.keys(PROXIES)) {
+      await real.sh(host, correct);
+      await until('HAProxy', 60_000, async () => (await real.sh(host, 'ss -Hltn sport = :5672')) || undefined);
+    }
+    const run = await command(real, 'validate rabbitmq');
+    const probes = (await real.events(run)).flatMap((event) => (event.type === 'host.finished' && event.checks) || []);
+    expect(probes.map(({ answer }) => answer)).toEqual(['pass', 'pass']);
+    expect(findingsOf(run)).toEqual(SETTINGS);
+  });
+
+  it('survives a drill of the node that has all clients, and warns of its classic queue', async () => {
+    await expectMove('drill');
+    expect(real.slack.wire().includes('its classic queues may stop')).toBe(true);
+  });
+
+  it('fails over', () => expectMove('failover'));
+
+  it("harms neither the applications' messages nor anything else", async () => {
+    expect(await api('GET', 'queues?disable_stats=true&columns=name&sort=name')).toEqual([
+      { name: 'mails' },
+      { name: 'orders' },
+    ]);
+    for (const name of Object.keys(QUEUES)) {
+      const request = { count: 2, ackmode: 'ack_requeue_false', encoding: 'auto' };
+      expect(await api('POST', `queues/%2f/${name}/get`, request)).toMatchObject([{ payload: name }]);
+    }
+    await real.expectNoHarm();
+  });
+});
