@@ -83,14 +83,15 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
 
   describeFaults({
     ...{ module: rabbitmq, faults: FAULTS, fixtures: FIXTURES },
-    inCi: ['a node stopped', 'new queues that are classic by default'],
+    inCi: ['a HAProxy stopped', 'new queues that are classic by default'],
     open: () => ({ fleet: real.fleet, ask: () => real.ask(rabbitmq), hostOf }),
   });
 
   /** A node that leads no queue, whichever it is just now. */
   async function hostOf(name: string): Promise<string> {
+    if (name !== 'follower') return name;
     const leaders = [...(await leadersOf(real, 'queue-01')).values()];
-    return name === 'follower' ? (servers.find((host) => !leaders.includes(host)) ?? name) : name;
+    return servers.find((host) => !leaders.includes(host)) ?? name;
   }
 
   itLong('puts right what drifted, without a restart', async () => {
@@ -128,7 +129,7 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
 
   const chosenNode = async () => (await leadersOf(real, 'queue-01')).get('keybuzz.dead-letters') ?? '';
 
-  it('takes one node out and back in without losing a confirmed message', async () => {
+  itLong('takes one node out and back in without losing a confirmed message', async () => {
     const [chosen, before] = [await chosenNode(), await real.starts(servers, UNITS)];
     const moved = await moveModule(real, 'failover', 'rabbitmq');
     await expectMoved(moved, chosen, before);
@@ -142,10 +143,8 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
   it('starts a killed node again without losing a confirmed message, though the worker dies while it is down', async () => {
     const [chosen, before] = [await chosenNode(), await real.starts(servers, UNITS)];
     const moving = moveModule(real, 'drill', 'rabbitmq');
-    await until('a killed node', 600_000, async () => {
-      const { stdout } = await real.fleet.exec(chosen, 'systemctl is-failed rabbitmq-server');
-      return stdout.trim() === 'failed' || undefined;
-    });
+    // Blocks on the host: polling from here would start several processes 20 times a second.
+    await on(real, chosen, 'tail -f -s 0.05 --pid "$(systemctl show -p MainPID --value rabbitmq-server)" /dev/null');
     await real.worker.end('SIGKILL');
     await real.start('worker');
     const moved = await moving;
