@@ -149,6 +149,8 @@ function planFailover(verb: FailoverVerb, inventory: Inventory, members: Members
     cluster: [namedMembers(members).join(',')],
     endpoints: members.proxies.map(({ name, privateIp }) => `${name}=${privateIp}`),
     outageSeconds: OUTAGE_SECONDS,
+    // Draining, stopping and booting a busy node can each take minutes.
+    limits: { failover: 540, recover: 240 },
     secrets: {
       failover: ['MONITOR_PASSWORD', ...NAMES],
       recover: ['MONITOR_PASSWORD', ...NAMES],
