@@ -85,7 +85,9 @@ describe('RabbitMQ in the containers of the running fleet', () => {
       await until('HAProxy', 60_000, async () => (await real.sh(host, 'ss -Hltn sport = :5672')) || undefined);
     }
     const run = await command(real, 'validate rabbitmq');
-    const probes = (await real.events(run)).flatMap((event) => (event.type === 'host.finished' && event.checks) || []);
+    const probes = (await real.events(run)).flatMap((event) =>
+      event.type === 'host.finished' ? (event.checks ?? []) : [],
+    );
     expect(probes.map(({ answer }) => answer)).toEqual(['pass', 'pass']);
     expect(findingsOf(run)).toEqual(SETTINGS);
   });
