@@ -1,6 +1,6 @@
 import { Redis } from 'ioredis';
 import { loadInventory } from '../../src/inventory/index.ts';
-import { markDeployed } from '../../src/jobs/store/management.ts';
+import { markDeployed } from '../../src/jobs/audit/management.ts';
 import { startHetznerSandbox, type HetznerSandbox } from '../hetzner/index.ts';
 import { startPrivateRedis, type PrivateRedis } from '../redis.ts';
 import { startSlackSandbox, type SlackSandbox } from '../slack/index.ts';

@@ -18,7 +18,8 @@ import { age } from './platform.ts';
 import { healthOf, type Health } from './run/health.ts';
 import type { Fact, Message, Part } from './message/message.ts';
 import { bold, code, join, link, mark, person, quoted, say, time, type Mark, type Text } from './message/rich-text.ts';
-import { adoptedActions, serviceActions } from './services-message.ts';
+import { adoptedActions } from './run/adopted-actions.ts';
+import { serviceActions } from './services-message.ts';
 import { checkLines, consequence } from './status-message.ts';
 
 /** The newest run that changed the module, and the address of its message; empty when there is none. */
@@ -198,9 +199,8 @@ export function joinedMessage({ voided }: Alert): Message {
 }
 
 /** A reply when another service fails while the alert of `services` is open. */
-export function newFailureMessage(alert: Alert): Message {
-  const { headline, consequence: others } = causeOfAlert(alert);
-  return { mark: 'degraded', title: [bold(headline)], lines: [[others]] };
+export function newFailureMessage([first = '', ...others]: readonly string[]): Message {
+  return { mark: 'degraded', title: [bold(first)], lines: others.map((text) => [text]) };
 }
 
 /** A reply when nobody has acknowledged the alert; `onCall` is a Slack user group, empty: nobody is mentioned. */

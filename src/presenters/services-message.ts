@@ -1,8 +1,7 @@
 import { andMore, count, listNames } from '../core/text.ts';
 import type { HostState, RunState, StepState } from '../jobs/run/state.ts';
-import type { CheckResult, HostService, StoppedService } from '../modules/contract/checks.ts';
-import type { Module } from '../modules/contract/module.ts';
-import { describeService, isDown } from '../modules/services/assess.ts';
+import type { HostService, StoppedService } from '../modules/contract/checks.ts';
+import { describeService, isDown } from '../modules/contract/services.ts';
 import type { Action } from './message/actions.ts';
 import { paragraph, type Message, type Part } from './message/message.ts';
 import { bold, command, mark, quoted, say, type Text } from './message/rich-text.ts';
@@ -21,17 +20,6 @@ export function serviceActions({ host, service }: StoppedService): Action[] {
     { id: 'logs', value, label: 'Show log' },
     { id: 'restart', value, label: 'Plan restart' },
   ];
-}
-
-/** What to do about failed checks of an adopted module. Checks don't know the names of containers; `services` does. */
-export function adoptedActions(
-  { name, adoption }: Pick<Module, 'name' | 'adoption'>,
-  results: readonly CheckResult[],
-): Action[] {
-  const [stopped] = results.flatMap((result) => result.stopped ?? []);
-  const needsRepair = results.some(({ check, answer }) => check === adoption?.repair?.check && answer === 'fail');
-  if (needsRepair && stopped === undefined) return [{ id: 'alert_deploy', value: name, label: 'Plan repair' }];
-  return [{ id: 'retry', value: `services ${stopped?.host ?? ''}`.trim(), label: 'Logs and restart' }];
 }
 
 function downLine(service: HostService): Text {

@@ -7,7 +7,7 @@ import { ANSWER_MARKS } from './run/checklist-message.ts';
 import { healthOf, type Health, type ModuleState } from './run/health.ts';
 import type { Fact, Message } from './message/message.ts';
 import { bold, join, mark, plainText, quoted, say, type Text } from './message/rich-text.ts';
-import { adoptedActions } from './services-message.ts';
+import { adoptedActions } from './run/adopted-actions.ts';
 
 type Shown = Pick<Module, 'name' | 'title' | 'isPlural' | 'checks' | 'service' | 'verbs' | 'adoption'>;
 

@@ -80,7 +80,9 @@ describe('deploy all and validate: the eleven modules on 25 real hosts, driven b
       process.stdout.write(`first attempt, s: ${secondsOf(first).join(', ')}\n`);
       expect(first.pause?.reason).toContain('redis-02');
       expect(await promptsOf(first)).toBe(1);
-      expect(stagesOf(first.plan).map(({ module }) => module)).toEqual(MODULES.map(({ name }) => name));
+      expect(stagesOf(first.plan).map(({ module }) => module)).toEqual(
+        MODULES.filter(({ partOf }) => !partOf).map(({ name }) => name),
+      );
       for (const host of real.hosts) {
         expect(await real.on(host, 'systemctl is-active docker fail2ban')).toBe('active\nactive');
       }
@@ -206,7 +208,9 @@ describe('deploy all and validate: the eleven modules on 25 real hosts, driven b
       expect(refused).toContain('fail2ban is not running (redis-02)');
       expect(refused).toContain('Deploy base first.');
       const { state } = await validate();
-      const others = MODULES.map(({ name }) => name).filter((name) => !['inventory', 'base', 'lb'].includes(name));
+      const others = MODULES.map(({ name }) => name).filter(
+        (name) => !['inventory', 'base', 'lb', 'services'].includes(name),
+      );
       expect(checklistOf(state)?.blocking).toEqual([{ module: 'base', checks: ['services'], blocks: others }]);
       const overridden = await command(real, 'deploy redis --override fail2ban follows');
       expect(outcomeOf(overridden)).toMatch(/^ok/);

@@ -14,7 +14,7 @@ import { openCredentials } from '../../src/jobs/steps/credentials.ts';
 import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';
 import { setAdopted } from '../../src/jobs/store/adopted.ts';
 import { keysOf } from '../../src/jobs/store/keys.ts';
-import { managementOf } from '../../src/jobs/store/management.ts';
+import { managementOf } from '../../src/jobs/audit/management.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import { assembleScript } from '../../src/modules/index.ts';
 import { redis } from '../../src/modules/redis/index.ts';

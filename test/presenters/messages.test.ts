@@ -51,7 +51,7 @@ const subject: SubjectState = { subject: 'rabbitmq', opened: 1, watches: {}, unr
 
 const platformWith = (states: Readonly<Record<string, Partial<ModuleStatus>>>): Platform => ({
   ...{ at, checkedAt: at, hosts: { reachable: 52, all: 52 } },
-  modules: MODULES.filter(({ name }) => name !== 'inventory').map(({ name, title }) => ({
+  modules: MODULES.filter(({ name, partOf }) => name !== 'inventory' && !partOf).map(({ name, title }) => ({
     ...{ module: name, title, state: 'healthy', cause: '', checkedAt: at },
     ...states[name],
   })),

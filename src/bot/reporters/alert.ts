@@ -65,17 +65,19 @@ interface Report {
 
 /** The notes of an alert's thread, oldest first; of several missed ones of a kind only the newest. */
 function notesOf(alert: Alert, onCall: string, isSilenced: boolean): Note[] {
-  const { voided, escalatedAt, resolvedAt, acknowledged, joinedAt } = alert;
+  const { voided, escalatedAt, resolvedAt, acknowledged, joined } = alert;
   if (resolvedAt !== undefined) return [];
   const note = (key: string, message: Message): Note => ({ key, message, isBroadcast: false });
   const evidence = findModule(alert.subject) === undefined ? [] : [note('checks', failedChecksMessage(alert))];
   // Nobody needs to be called any more.
   if (acknowledged !== undefined) return evidence;
   // Services have nothing to do with each other, so each new failure is news, and an edit notifies nobody.
-  const isNews = alert.subject === hostServices.name && joinedAt !== undefined && !isSilenced;
+  const isNews = alert.subject === hostServices.name && joined !== undefined && !isSilenced;
   return [
     ...evidence,
-    ...(isNews ? [{ ...note(`joined-${Date.parse(joinedAt)}`, newFailureMessage(alert)), isBroadcast: true }] : []),
+    ...(isNews
+      ? [{ ...note(`joined-${Date.parse(joined.at)}`, newFailureMessage(joined.texts)), isBroadcast: true }]
+      : []),
     ...(voided.length === 0 ? [] : [note(`voided-${voided.length}`, joinedMessage(alert))]),
     ...(escalatedAt.length === 0 ? [] : [note(`escalated-${escalatedAt.length}`, escalationMessage(alert, onCall))]),
   ];

@@ -79,11 +79,12 @@ function joinAlert(draft: Draft, key: string, watch: Watch): void {
   }
   const { acknowledged, ...open } = state.alert;
   const voided = acknowledged === undefined ? [] : [{ person: acknowledged.person, at, check: key }];
+  const texts = [...(open.joined?.at === at ? open.joined.texts : []), text];
   // Otherwise the time to acknowledge it runs on: a problem that spreads must not postpone its escalation.
   const isNewAlarm = acknowledged !== undefined || isEscalated(state.alert);
   setAlert(draft, {
     ...open,
-    ...(at === open.openedAt ? {} : { joinedAt: at }),
+    ...(at === open.openedAt ? {} : { joined: { at, texts } }),
     alarmedAt: isNewAlarm ? at : open.alarmedAt,
     voided: [...open.voided, ...voided],
     checks: { ...open.checks, [key]: check },

@@ -68,8 +68,8 @@ export const Alert = z.object({
    * escalated, or when its silence ended.
    */
   alarmedAt: z.string(),
-  /** When a check last joined it after it had opened. */
-  joinedAt: z.string().optional(),
+  /** The failures that last joined it after it had opened. */
+  joined: z.object({ at: z.string(), texts: z.array(z.string()) }).optional(),
   resolvedAt: z.string().optional(),
   acknowledged: Signed.optional(),
   /** Acknowledgements that ended because something new joined, newest last. */

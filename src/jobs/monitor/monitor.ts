@@ -6,7 +6,7 @@ import type { Inventory } from '../../inventory/index.ts';
 import type { CheckResult } from '../../modules/contract/checks.ts';
 import { HETZNER } from '../../modules/contract/cloud.ts';
 import type { Module } from '../../modules/contract/module.ts';
-import { hostServices } from '../../modules/services/index.ts';
+import { SERVICES_MODULE } from '../../modules/contract/services.ts';
 import { saveLatestResults, writeMonitored, type Monitored } from '../alerts/latest-results.ts';
 import { CHECK_RULE, type Observation } from '../alerts/alarm-rules.ts';
 import { HOSTS_SUBJECT } from '../alerts/state.ts';
@@ -15,7 +15,7 @@ import { acquireLeaseOn } from '../locks/lease.ts';
 import { askProbes, isAbsent, type ProbeAnswers } from '../steps/checks.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
 import { keysOf } from '../store/keys.ts';
-import { managementOf } from '../store/management.ts';
+import { managementOf } from '../audit/management.ts';
 import { consume } from '../store/queues.ts';
 import { answered, isRedisUnreachable, openRedis } from '../store/redis.ts';
 import type { Closer } from '../store/types.ts';
@@ -99,7 +99,7 @@ async function checkModule(
       suppressedBy: '',
     },
   });
-  if (module.name === hostServices.name)
+  if (module.name === SERVICES_MODULE)
     return observeServices(context, alerts, probeAnswers, { at, busy: suppressions.hosts });
   const results = outcome.isAbsent ? [] : await alertingOf(context, module, answers.results);
   await alerts.apply(module.name, {

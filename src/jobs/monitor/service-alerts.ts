@@ -1,7 +1,5 @@
 import type { HostService } from '../../modules/contract/checks.ts';
-import { describeService, isDown } from '../../modules/services/assess.ts';
-import { hostServices } from '../../modules/services/index.ts';
-import { roleServing } from '../../modules/shared/members.ts';
+import { describeService, isDown, roleServing, SERVICES_MODULE } from '../../modules/contract/services.ts';
 import { CHECK_RULE, type Observation } from '../alerts/alarm-rules.ts';
 import type { SubjectState } from '../alerts/state.ts';
 import type { AlertStore } from '../alerts/store.ts';
@@ -41,7 +39,7 @@ export async function observeServices(
   { at, busy }: { at: string; busy: ReadonlySet<string> },
 ): Promise<void> {
   const subjects = await alerts.subjects();
-  const watches = subjects.find(({ subject }) => subject === hostServices.name)?.watches ?? {};
+  const watches = subjects.find(({ subject }) => subject === SERVICES_MODULE)?.watches ?? {};
   const needsAlert = (service: HostService) =>
     watches[keyOf(service)]?.isAlarming === true || (!service.isStale && !isCovered(platform, subjects, service));
   const observations = answers.hosts.flatMap(({ host, reason }): Observation[] => {
@@ -57,10 +55,10 @@ export async function observeServices(
       .map((key): Observation => ({ key, answer: 'pass', value: '', text: '', severity: 'critical' }));
     return [...failures, ...recovered];
   });
-  await alerts.apply(hostServices.name, {
+  await alerts.apply(SERVICES_MODULE, {
     ...{ type: 'observed', at, rule: CHECK_RULE, observations },
     ...{ isWhole: false, unreachable: [], suppressedBy: '' },
   });
   const keys = Object.keys(watches).filter((key) => !answers.hosts.some(({ host }) => host === hostOf(key)));
-  if (keys.length > 0) await alerts.apply(hostServices.name, { type: 'forget', at, keys, why: '' });
+  if (keys.length > 0) await alerts.apply(SERVICES_MODULE, { type: 'forget', at, keys, why: '' });
 }

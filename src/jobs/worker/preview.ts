@@ -12,7 +12,7 @@ import {
   type ChecksStep,
 } from '../../modules/contract/plan.ts';
 import { whatWorksOn, withAdopted } from '../../modules/contract/adopted.ts';
-import { portsIn } from '../../modules/services/assess.ts';
+import { portsIn } from '../../modules/contract/services.ts';
 import { runRead, type ScriptResult } from '../../ssh/index.ts';
 import type { Change, EventBody, Problem } from '../run/events.ts';
 import { currentStage } from '../run/preconditions.ts';
@@ -32,7 +32,7 @@ import {
   moduleOf,
 } from '../steps/worker-context.ts';
 import { readAdopted } from '../store/adopted.ts';
-import { managementOf } from '../store/management.ts';
+import { managementOf } from '../audit/management.ts';
 import { isRedisUnreachable } from '../store/redis.ts';
 import { guardRestart } from './restart-guard.ts';
 

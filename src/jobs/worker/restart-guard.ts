@@ -2,10 +2,10 @@ import { RefusedError } from '../../core/errors.ts';
 import { requireRepair } from '../../modules/contract/adopted.ts';
 import { findOutages } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
-import { roleServing } from '../../modules/shared/members.ts';
+import { roleServing } from '../../modules/contract/services.ts';
 import { askChecks, notPassing, sentenceOfChecks, type Answers } from '../steps/checks.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
-import { managementOf } from '../store/management.ts';
+import { managementOf } from '../audit/management.ts';
 
 const code = 'KEYBUZZ_RESTART_UNSAFE';
 

@@ -1,26 +1,11 @@
 import type { Inventory } from '../../inventory/index.ts';
 import { HostService, type CheckResult, type HostAnswer } from '../contract/checks.ts';
+import { describeService, isDown, portsIn } from '../contract/services.ts';
 import { numberOf, statusOf, type HostStatus } from '../shared/assess.ts';
 import { assessHosts, type Finding } from '../shared/assess-hosts.ts';
 
 /** What has been stopped for a week is not missed by anybody. */
 const STALE_SECONDS = 7 * 24 * 3600;
-
-/** The ports in a script's list such as `,6379,80,6379`, sorted. */
-export function portsIn(text = ''): number[] {
-  return [...new Set(text.match(/\d+/g))].map(Number).sort((a, b) => a - b);
-}
-
-/** True for a service that should run and doesn't. */
-export function isDown({ state }: HostService): boolean {
-  return state !== 'running' && state !== 'exited';
-}
-
-/** "n8n keeps restarting on n8n-01". */
-export function describeService({ name, state, host }: HostService): string {
-  const what = state === 'restarting' ? 'keeps restarting' : state === 'failed' ? 'has failed' : `is ${state}`;
-  return `${name} ${what} on ${host}`;
-}
 
 /** Undefined when the host's list is missing or incomplete. */
 function servicesOf(status: HostStatus): HostService[] | undefined {

@@ -1,10 +1,11 @@
 import type { Module } from '../contract/module.ts';
+import { SERVICES_MODULE } from '../contract/services.ts';
 import { checksStep } from '../shared/steps.ts';
 import { assessServices } from './assess.ts';
 
 /** Whatever runs on each host, with or without a module of its own. */
 export const hostServices: Module = {
-  name: 'services',
+  name: SERVICES_MODULE,
   number: 12,
   title: 'Services',
   isPlural: true,

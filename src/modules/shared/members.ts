@@ -1,6 +1,6 @@
 import { ConfigError } from '../../core/errors.ts';
 import { select, type Host, type Inventory, type Selector } from '../../inventory/index.ts';
-import type { Module, Role, Roles } from '../contract/module.ts';
+import type { Role, Roles } from '../contract/module.ts';
 
 /** The hosts of a module by role, in the order of the inventory. */
 export type Members<Of extends Roles> = Record<keyof Of, [Host, ...Host[]]>;
@@ -42,24 +42,4 @@ export function memberFinder<Of extends Roles>(
     const found = Object.entries(roles).map(([name, { hosts }]) => [name, select(inventory, hosts)]);
     return Object.fromEntries(found) as Members<Of>;
   };
-}
-
-/** The role of a module that a service on these TCP ports plays, and its other hosts; undefined: it plays none. */
-export function roleServing(
-  { roles = {}, adoption }: Pick<Module, 'roles' | 'adoption'>,
-  inventory: Inventory,
-  service: { host: string; ports: readonly number[] },
-): { role: string; peers: string[] } | undefined {
-  const isServed = (range: string) => {
-    const [, first, last = first] = /^(\d+)(?::(\d+))?(?:$|[? ])/.exec(range) ?? [];
-    return service.ports.some((port) => port >= Number(first) && port <= Number(last));
-  };
-  for (const [role, { hosts, ports = {} }] of Object.entries(roles)) {
-    const names = select(inventory, hosts).map(({ name }) => name);
-    const ranges = [...Object.values(ports).flat(), ...(adoption?.ports[role] ?? [])];
-    if (names.includes(service.host) && ranges.some(isServed)) {
-      return { role, peers: names.filter((name) => name !== service.host) };
-    }
-  }
-  return undefined;
 }

@@ -8,7 +8,7 @@ import { needsDeploy } from '../../modules/contract/checks.ts';
 import { isAlways, isChange } from '../../modules/contract/plan.ts';
 import type { Action } from '../message/actions.ts';
 import { adoptionResult } from './adoption.ts';
-import { adoptedActions } from '../services-message.ts';
+import { adoptedActions } from './adopted-actions.ts';
 import { changeCount } from './changes.ts';
 import { measuredResult } from './failover-result.ts';
 import { paragraph, type Message, type Part } from '../message/message.ts';

@@ -67,7 +67,7 @@ describe('The daily digest', () => {
     await turn.come();
     await turn.over();
     expect(digests()).toHaveLength(1);
-    expect(readable(digests()[0])).toContain(`0 of ${MODULES.length} services healthy`);
+    expect(readable(digests()[0])).toContain(`0 of ${MODULES.filter(({ partOf }) => !partOf).length} services healthy`);
   });
 
   it('is posted later when Slack refused it', async () => {

@@ -35,7 +35,7 @@ describe('the descriptors', () => {
   });
 
   it.each([
-    ['logs', 'logs <run> [<step> [<host>]]'],
+    ['logs', 'logs <run|host> [<step|service> [<host>]]'],
     ['runs', 'runs [<run>] [--open] [--limit <n>]'],
     ['plan', 'plan <module|all> [--prune]'],
     ['deploy', 'deploy <module|all> [--prune] [--override <reason...>] [--code <..>] [--break-glass <reason...>]'],

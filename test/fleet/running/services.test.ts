@@ -44,7 +44,7 @@ describe('services of a host without a module', () => {
     expect(messageWith(real.slack, 'services-1', 'restart')).toBeDefined();
     const run = await real.startedBy(await real.slack.person('viewer').click(alert, 'keybuzz_logs'));
     expect(tailOf(await real.when(run, isOver))).toContain(' SMTP_PASSWORD=[REDACTED]');
-    expect(real.slack.wire()).toContain('login with [REDACTED:REDIS_PASSWORD]');
+    expect(real.slack.wire()).toContain(encodeURIComponent('login with [REDACTED:REDIS_PASSWORD]'));
   });
 
   it('lists containers and units', async () => {
@@ -68,7 +68,7 @@ describe('services of a host without a module', () => {
 
   it('tells the channel about a second failure, and starts that unit', async () => {
     await real.sh(HOST, 'systemctl stop cache-docker');
-    const find = () => messagesOf(real.slack, 'services-1').find(({ subtype }) => subtype === 'thread_broadcast');
+    const find = () => messagesOf(real.slack, 'services-1').find((one) => one.reply_broadcast);
     const news = await real.slack.waitFor(find, PATIENCE_MS, 'the second failure');
     expect(news.text).toBe(`cache-docker.service is stopped on ${HOST}`);
     expect(outcomeOf(await command(real, `restart ${HOST} cache-docker`))).toBe('ok: 1 pass');

@@ -12,7 +12,7 @@ import { openEngine, type Engine } from '../../../src/jobs/index.ts';
 import { askOnce, monitoredOf } from '../../../src/jobs/monitor/monitor.ts';
 import { startWorker } from '../../../src/jobs/start-worker.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
-import { markDeployed } from '../../../src/jobs/store/management.ts';
+import { markDeployed } from '../../../src/jobs/audit/management.ts';
 import { assembleScript, MODULES } from '../../../src/modules/index.ts';
 import { causeOfAlert } from '../../../src/presenters/alert-messages.ts';
 import { until } from '../../fleet/host/process.ts';

@@ -23,7 +23,7 @@ const objects = manifestsOf(inventoryOf().artifacts).flatMap(({ objects: own }) 
 
 describe('the plan of apps', () => {
   it('is refused until every other module is valid', () => {
-    const others = MODULES.map(({ name }) => name).filter((name) => name !== 'apps');
+    const others = MODULES.map(({ name }) => name).filter((name) => name !== 'apps' && name !== 'services');
     expect([...(findModule('apps')?.requires ?? [])].sort()).toEqual(others.sort());
   });
 

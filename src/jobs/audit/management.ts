@@ -4,11 +4,11 @@ import { SubjectState } from '../alerts/state.ts';
 import type { Management } from '../run/events.ts';
 import { hasTouched } from '../run/next-action.ts';
 import type { RunState } from '../run/state.ts';
-import { readAdopted } from './adopted.ts';
-import { keysOf } from './keys.ts';
-import { answered } from './redis.ts';
-import { openLog, type LogStore } from './run-log.ts';
-import { parseJson } from './verify-chain.ts';
+import { readAdopted } from '../store/adopted.ts';
+import { keysOf } from '../store/keys.ts';
+import { answered } from '../store/redis.ts';
+import { openLog, type LogStore } from '../store/run-log.ts';
+import { parseJson } from '../store/verify-chain.ts';
 
 /** The modules that a deploy has changed, or found up to date. */
 function deployedBy(state: RunState): string[] {

@@ -1,0 +1,42 @@
+import { select, type Inventory } from '../../inventory/index.ts';
+import type { HostService } from './checks.ts';
+import type { Module } from './module.ts';
+
+/** The name of the module that lists what runs on each host. */
+export const SERVICES_MODULE = 'services';
+
+/** The ports in a script's list such as `,6379,80,6379`, sorted. */
+export function portsIn(text = ''): number[] {
+  return [...new Set(text.match(/\d+/g))].map(Number).sort((a, b) => a - b);
+}
+
+/** True for a service that should run and doesn't. */
+export function isDown({ state }: HostService): boolean {
+  return state !== 'running' && state !== 'exited';
+}
+
+/** "n8n keeps restarting on n8n-01". */
+export function describeService({ name, state, host }: HostService): string {
+  const what = state === 'restarting' ? 'keeps restarting' : state === 'failed' ? 'has failed' : `is ${state}`;
+  return `${name} ${what} on ${host}`;
+}
+
+/** The role of a module that a service on these TCP ports plays, and its other hosts; undefined: it plays none. */
+export function roleServing(
+  { roles = {}, adoption }: Pick<Module, 'roles' | 'adoption'>,
+  inventory: Inventory,
+  service: { host: string; ports: readonly number[] },
+): { role: string; peers: string[] } | undefined {
+  const isServed = (range: string) => {
+    const [, first, last = first] = /^(\d+)(?::(\d+))?(?:$|[? ])/.exec(range) ?? [];
+    return service.ports.some((port) => port >= Number(first) && port <= Number(last));
+  };
+  for (const [role, { hosts, ports = {} }] of Object.entries(roles)) {
+    const names = select(inventory, hosts).map(({ name }) => name);
+    const ranges = [...Object.values(ports).flat(), ...(adoption?.ports[role] ?? [])];
+    if (names.includes(service.host) && ranges.some(isServed)) {
+      return { role, peers: names.filter((name) => name !== service.host) };
+    }
+  }
+  return undefined;
+}
