@@ -121,6 +121,7 @@ export function openNoopEngine(
         load: () => Promise.resolve(new Map()),
         save: () => Promise.resolve(new Map()),
         listImports: () => Promise.resolve([]),
+        loadAll: () => Promise.resolve([]),
         survey: () => Promise.resolve({ directory: '', directoryMode: undefined, files: [] }),
       },
       knownHostsFile: '/nowhere',
