@@ -32,11 +32,13 @@ cgroup_of() { sed -n 's/^0:://p' "/proc/$1/cgroup" 2>/dev/null || true; }
 
 # use_container <ID or name>: makes it the service; or the unit that runs it, which would undo a `docker stop`.
 use_container() {
-  local pid
+  local pid client='start (-a|--attach) '
   CONTAINER=$(inspect_container "$1" '{{.Name}}') || return 1
   CONTAINER=${CONTAINER#/}
   RUNTIME=docker SERVICE=$CONTAINER
-  for pid in $(pgrep -f "^[^ ]*docker (run .*--name[= ]|start (-a|--attach) )$CONTAINER( |\$)"); do
+  # No `docker run` owns a detached container, though a failing unit may try one every few seconds.
+  if [[ $(inspect_container "$1" '{{.Config.AttachStdout}}') != false ]]; then client+='|run .*--name[= ]'; fi
+  for pid in $(pgrep -f "^[^ ]*docker ($client)$CONTAINER( |\$)"); do
     if [[ $(cgroup_of "$pid") =~ /([^/]+\.service)$ ]]; then RUNTIME=systemd SERVICE=${BASH_REMATCH[1]}; fi
   done
 }
