@@ -89,8 +89,16 @@ function statusServer(call: Call): ScriptResult {
   const { host } = call;
   const [primary, ...replicas] = membersOf(call, SERVER);
   const disk = ['disk.used', host.isDiskFull ? 100 : 28] as const;
+  const unit = ['detached-unit', 'none'] as const;
   if (primary === undefined || !(host === primary || replicas.includes(host))) {
-    return facts([['patroni', 'stopped'], ['postgresql', 'stopped'], ['raft', 'stopped'], ['etcd', 'stopped'], disk]);
+    return facts([
+      ['patroni', 'stopped'],
+      ['postgresql', 'stopped'],
+      ['raft', 'stopped'],
+      ['etcd', 'stopped'],
+      unit,
+      disk,
+    ]);
   }
   const listed = replicas.map(
     ({ name }, at) => `name=${name},state=streaming,sync=${at === 0 ? 'sync' : 'async'},lag=0`,
@@ -111,6 +119,8 @@ function statusServer(call: Call): ScriptResult {
     ['postgresql.vector', isSet ? 1 : 0],
     ...(isSet ? [['postgresql.distance', 5] as const] : []),
     ['store', 'raft'],
+    ['patroni.no-password', 'none'],
+    unit,
     ['etcd', 'stopped'],
     ['raft', 'answers'],
     ['raft.partners', partners.map(({ address }) => `address=${address},connected=yes`).join(' ')],

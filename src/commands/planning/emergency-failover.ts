@@ -33,6 +33,12 @@ export function planEmergency(
   const host = hostNamed(inventory, lost);
   const promotion = module.promotion?.(inventory, lost, hashOf);
   if (host === undefined || promotion === undefined) throw notOffered(module, lost);
+  if (module.isAdopted === true) {
+    throw new CommandError(`Can't use \`--emergency\` on ${module.name}: it is not tested on adopted modules.`, {
+      code: 'KEYBUZZ_EMERGENCY_NOT_OFFERED',
+      fix: `If \`status ${module.name}\` shows no primary, power off ${lost} in Hetzner's console, then promote a replica by hand.`,
+    });
+  }
   const affected = modulesOn(host, sources);
   const locks = [...new Set([...locksOn(affected), ...module.locks])].sort();
   const partOf = affected.map(({ name, title }) => `${lost} is part of ${name} (${title})`);

@@ -12,14 +12,11 @@ import { assessEach, type Cluster } from './cluster.ts';
 import { SERVER_COUNT } from './members.ts';
 import type { Store } from './settings.ts';
 
-/** The store a node uses: as our configuration says, else by which ports are open; undefined when unclear. */
-function storeOf({ error, facts }: HostStatus): Store | undefined {
-  if (error !== '') return undefined;
-  if (facts.store === 'raft' || facts.store === 'etcd3') return facts.store;
-  // Not configured by us: with RAFT, Patroni itself listens on RAFT's port.
-  if (facts.raft === undefined || facts.etcd === undefined) return undefined;
-  if (facts.raft !== 'stopped') return 'raft';
-  return facts.etcd === 'stopped' ? undefined : 'etcd3';
+const NO_STORE = 'No node reported whether Patroni uses RAFT or etcd';
+
+/** The store a node uses, by the file that we wrote or that its Patroni runs with. Ports prove nothing: etcd may be unused. */
+function storeOf({ facts }: HostStatus): string | undefined {
+  return facts.store ?? facts['patroni.store'];
 }
 
 /** The stores in use, RAFT first. */
@@ -80,6 +77,9 @@ function assessEtcd({ servers }: Cluster, status: HostStatus, leaders: Set<strin
 /** Whether Patroni's store has all its nodes and one leader. */
 export function assessQuorum(cluster: Cluster): Assessment {
   const stores = storesOf(cluster);
+  if (stores.length === 0 && cluster.servers.some(({ facts }) => facts.patroni === 'answers')) {
+    return { faults: [], unknowns: [NO_STORE], warnings: [], value: '-', passText: '' };
+  }
   const program = stores[0] === 'etcd3' ? 'etcd' : 'raft';
   const title = program === 'etcd' ? 'etcd' : 'RAFT';
   const leaders = new Set<string>();
@@ -104,11 +104,11 @@ export function assessDcs(cluster: Cluster): Assessment {
   const known = cluster.servers.filter((status) => status.error === '' && status.facts.raft !== undefined);
   if (known.length === 0) {
     const unreachable = errorsOf(cluster.servers);
-    findings.unknowns.push(
-      ...(unreachable.length > 0 ? unreachable : ['No node reported whether Patroni uses RAFT or etcd']),
-    );
+    findings.unknowns.push(...(unreachable.length > 0 ? unreachable : [NO_STORE]));
   } else if (store === 'raft') {
-    findings.warnings.push('Patroni uses RAFT, which is deprecated; to move to etcd, run migrate postgresql');
-  } else if (store === undefined) findings.unknowns.push('Neither RAFT nor etcd is running on any node');
+    const canMigrate = known.some(({ facts }) => facts.store !== undefined);
+    const advice = canMigrate ? '; to move to etcd, run migrate postgresql' : '';
+    findings.warnings.push(`Patroni uses RAFT, which is deprecated${advice}`);
+  } else if (store === undefined) findings.unknowns.push(NO_STORE);
   return { ...findings, value: store ?? '-', passText: 'Patroni uses etcd' };
 }

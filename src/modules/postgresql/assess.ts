@@ -13,11 +13,12 @@ import {
   numberOf,
   type HostStatus,
 } from '../shared/assess.ts';
+import { assessPassword, assessUnit } from './assess-setup.ts';
 import { assessDcs, assessQuorum } from './assess-store.ts';
 import { CHECKS, DISK_PERCENT_MAX, DISK_PERCENT_WARN, LAG_BYTES_MAX, ARCHIVED_HOURS_MAX } from './checks.ts';
 import { assessEach, patroniName, reportMissingPrimary, unknownRoles, clusterOf, type Cluster } from './cluster.ts';
 import { SERVER_COUNT } from './members.ts';
-import type { PostgresqlSettings } from './settings.ts';
+import { ENTRY_PORTS, type PostgresqlSettings } from './settings.ts';
 
 const REPLICA_COUNT = SERVER_COUNT - 1;
 
@@ -188,9 +189,11 @@ const ASSESSMENTS: Record<string, (cluster: Cluster, settings: PostgresqlSetting
   'not-paused': assessPause,
   'dcs-quorum': assessQuorum,
   'dcs-supported': assessDcs,
+  password: assessPassword,
+  unit: assessUnit,
   'write-entry': (cluster) => assessEndpoint(cluster, 'write'),
-  'read-entry': assessReads,
-  pooler: (cluster) => assessEndpoint(cluster, 'pooler'),
+  'read-entry': (cluster) => assessAbsent(cluster, 'read') ?? assessReads(cluster),
+  pooler: (cluster) => assessAbsent(cluster, 'pooler') ?? assessEndpoint(cluster, 'pooler'),
   pgvector: assessVectors,
   disk: ({ servers }) => assessDisk(servers, { warn: DISK_PERCENT_WARN, most: DISK_PERCENT_MAX }),
   backup: assessBackup,
@@ -211,6 +214,14 @@ function nameOfNode({ servers }: Cluster, address: string): string {
   return servers.find(({ host }) => host.privateIp === address)?.host.name ?? address;
 }
 
+/** Passes for an endpoint that no proxy has, in a cluster that we didn't deploy; otherwise undefined. */
+function assessAbsent({ proxies }: Cluster, endpoint: 'read' | 'pooler'): Assessment | undefined {
+  const reachable = proxies.filter(({ error }) => error === '');
+  if (reachable.length === 0 || reachable.some(({ facts }) => facts[endpoint] !== 'absent')) return undefined;
+  const passText = `This cluster has no ${endpoint === 'read' ? 'separate port for reads' : 'PgBouncer'}`;
+  return { faults: [], unknowns: errorsOf(proxies), warnings: [], value: 'unused', passText };
+}
+
 /**
  * Assesses an endpoint on each proxy. Without a node to route to, it accepts connections and closes them: only one that
  * doesn't listen counts as stopped.
@@ -221,7 +232,10 @@ function assessProxies(
   assess: (status: HostStatus, found: Findings) => void,
   others: readonly HostStatus[] = [],
 ): Findings & { clean: number } {
-  const findings = assessEach(cluster.proxies, endpoint, assess, others);
+  const lacking = cluster.proxies.filter(({ facts }) => facts[endpoint] === 'absent');
+  const present = cluster.proxies.filter((proxy) => !lacking.includes(proxy));
+  const findings = assessEach(present, endpoint, assess, others);
+  findings.faults.push(...lacking.map(({ host }) => `Port ${ENTRY_PORTS[endpoint]} is not set up on ${host.name}`));
   const closed = cluster.proxies.filter(({ facts }) => facts[endpoint] === 'stopped').map(({ host }) => host.name);
   return { ...findings, stopped: (findings.stopped ?? []).filter(({ host }) => closed.includes(host)) };
 }
@@ -275,8 +289,8 @@ function assessVectors(cluster: Cluster): Assessment {
   const installed = primary?.facts['postgresql.vector'];
   const distance = primary?.facts['postgresql.distance'];
   if (primary === undefined) reportMissingPrimary(cluster, findings);
-  else if (installed === undefined) findings.unknowns.push(`Can't query the database keybuzz on ${name}`);
-  else if (installed !== '1') findings.faults.push(`pgvector is not installed in the database keybuzz on ${name}`);
+  else if (installed === undefined) findings.unknowns.push(`Can't query the application database on ${name}`);
+  else if (installed !== '1') findings.faults.push(`pgvector is not installed in the application database on ${name}`);
   else if (distance === undefined) findings.unknowns.push(`pgvector on ${name} did not compute the test distance`);
   else if (distance !== '5') findings.faults.push(`pgvector on ${name} computes a distance of ${distance}, not 5`);
   return { ...findings, value: distance ?? '-', passText: 'pgvector computes the right distance' };

@@ -8,6 +8,7 @@ import { planPromotion, planPostgresql, probesOf } from './plan.ts';
 import { SETTINGS, type PostgresqlSettings } from './settings.ts';
 
 const PATRONI_FILE = '/etc/patroni/config.yml';
+const SUPERUSER_PASSWORD = 'postgres.env:POSTGRES_SUPERPASS';
 
 const SERVICE: ServiceSummary = {
   facts: [
@@ -31,12 +32,15 @@ export function createPostgresql(settings: PostgresqlSettings): Module {
     number: 3,
     title: 'PostgreSQL',
     requires: ['base'],
-    verbs: ['status', 'plan', 'deploy', 'failover', 'drill', 'validate', 'migrate', 'remove'],
+    verbs: ['status', 'plan', 'deploy', 'failover', 'drill', 'validate', 'migrate', 'remove', 'adopt'],
     locks: ['haproxy', 'postgresql'],
     credentials: [
-      { name: 'POSTGRES_PASSWORD', bytes: 32, files: [PATRONI_FILE] },
+      { name: 'POSTGRES_PASSWORD', bytes: 32, importedFrom: SUPERUSER_PASSWORD, files: [PATRONI_FILE] },
       { name: 'REPLICATION_PASSWORD', bytes: 32, files: [PATRONI_FILE, '/var/lib/postgresql/pgpass'] },
-      { name: 'APP_PASSWORD', bytes: 32, files: ['/etc/pgbouncer/userlist.txt'] },
+      // The running fleet's installer names an application user but never creates it, so the superuser tests the endpoints.
+      { name: 'APP_USER', importedFrom: 'postgres.env:POSTGRES_SUPERUSER', isName: true, files: [] },
+      { name: 'APP_DATABASE', importedFrom: 'postgres.env:POSTGRES_DB', isName: true, files: [] },
+      { name: 'APP_PASSWORD', bytes: 32, importedFrom: SUPERUSER_PASSWORD, files: ['/etc/pgbouncer/userlist.txt'] },
       { name: 'PATRONI_PASSWORD', bytes: 32, files: [PATRONI_FILE] },
       { name: 'RAFT_PASSWORD', bytes: 32, files: [PATRONI_FILE] },
       { name: 'ETCD_PASSWORD', bytes: 32, files: [PATRONI_FILE] },
@@ -50,6 +54,7 @@ export function createPostgresql(settings: PostgresqlSettings): Module {
       { section: 'failovers', title: 'PostgreSQL' },
     ],
     traces: ['5432', 'patroni.service', '/opt/keybuzz/postgresql/data', '/opt/keybuzz/postgres/data'],
+    adoption: { ports: { servers: ['8008', '2379?'], proxies: ['5432', '5433?', '6432?'] }, canFailOver: true },
     hosts: (inventory) => {
       const { servers, proxies } = findMembers(inventory);
       const probeHost = probeHostOf(inventory);

@@ -8,6 +8,9 @@ import { type PostgresqlSettings, ENTRY_PORTS, PATRONI_PORT } from './settings.t
 
 const CHECK_IDS = CHECKS.map((check) => check.id);
 
+/** What it takes to log in through an endpoint. */
+const CLIENT_SECRETS = ['APP_PASSWORD', 'APP_USER', 'APP_DATABASE'];
+
 /** The steps of a verb. Throws ConfigError for the inventory. */
 export function planPostgresql(request: PlanRequest, settings: PostgresqlSettings, hashOf: ScriptHash): Step[] {
   const members = findMembers(request.inventory);
@@ -99,7 +102,7 @@ function testStep(members: Members, hashOf: ScriptHash, waitSeconds = 0): Script
       host: host.name,
       args: [host.name, host.privateIp, addresses, String(waitSeconds)],
     })),
-    secrets: ['APP_PASSWORD'],
+    secrets: CLIENT_SECRETS,
     timeoutSeconds: 90 + waitSeconds,
   });
 }
@@ -112,14 +115,14 @@ export function probesOf(inventory: Inventory): Probe[] {
       host: name,
       script: 'postgresql/status-server.sh',
       args: [name, ...namedMembers(members)],
-      secrets: ['POSTGRES_PASSWORD', 'RAFT_PASSWORD'],
+      secrets: ['POSTGRES_PASSWORD', 'APP_DATABASE'],
       timeoutSeconds: 20,
     })),
     ...members.proxies.map((host) => ({
       host: host.name,
       script: 'postgresql/status-proxy.sh',
       args: [host.privateIp],
-      secrets: ['APP_PASSWORD'],
+      secrets: CLIENT_SECRETS,
       timeoutSeconds: 30,
     })),
   ];
@@ -132,7 +135,7 @@ export function probesOf(inventory: Inventory): Probe[] {
 const OUTAGE_SECONDS = { failover: 10, drill: 35 } as const;
 
 /** Checks that a failover neither needs nor affects; they are shown all the same. */
-const UNRELATED_CHECKS = ['dcs-supported', 'pgvector', 'disk', 'backup'];
+const UNRELATED_CHECKS = ['dcs-supported', 'password', 'unit', 'pgvector', 'disk', 'backup'];
 
 /** The checks that must pass before a verb, and again after it. */
 export const FAILOVER_CHECKS = CHECK_IDS.filter((id) => !UNRELATED_CHECKS.includes(id));
@@ -155,16 +158,17 @@ export function probeTargets({ servers, proxies }: Members): { cluster: string[]
 /** The steps of `failover` and `drill`. Throws ConfigError when the inventory has no host for the write probe. */
 function planFailover(verb: FailoverVerb, inventory: Inventory, members: Members, hashOf: ScriptHash): Step[] {
   const isDrill = verb === 'drill';
+  const proxies = isDrill ? [] : [members.proxies.map(({ privateIp }) => privateIp).join(',')];
   return failoverSteps({
     ...{ module: 'postgresql', verb, hashOf, must: FAILOVER_CHECKS },
     probeHost: findProbeHost('postgresql', inventory).name,
     ...probeTargets(members),
-    servers: members.servers.map(({ name }) => ({ host: name, args: [name, ...namedMembers(members)] })),
+    servers: members.servers.map(({ name }) => ({ host: name, args: [name, ...proxies, ...namedMembers(members)] })),
     outageSeconds: OUTAGE_SECONDS[verb],
     secrets: {
-      failover: isDrill ? [] : ['POSTGRES_PASSWORD', 'PATRONI_PASSWORD'],
+      failover: isDrill ? [] : ['POSTGRES_PASSWORD', ...CLIENT_SECRETS],
       recover: [],
-      probe: ['APP_PASSWORD'],
+      probe: CLIENT_SECRETS,
     },
     titles: {
       failover: isDrill ? 'Kill the primary and wait for failover' : 'Promote a replica',

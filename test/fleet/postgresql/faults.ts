@@ -37,7 +37,7 @@ export const FAULTS: readonly InjectedFault[] = [
     ...{ title: 'a replica stopped', on: 'replica' },
     make: 'systemctl stop patroni',
     undo: 'systemctl start patroni',
-    turns: { ...MUTE_PATRONI, replicas: 'fail', 'replication-lag': 'fail' },
+    turns: { ...MUTE_PATRONI, password: 'unknown', replicas: 'fail', 'replication-lag': 'fail' },
   },
   {
     ...{ title: "a replica's Patroni hangs, its PostgreSQL does not", on: 'replica' },
@@ -118,6 +118,10 @@ export const FIXTURES: readonly Fixture[] = [
     because: 'always warns about RAFT, never about etcd',
   },
   {
+    ...{ check: 'unit', test: 'test/fleet/running/postgresql.test.ts' },
+    because: 'needs Patroni in a container',
+  },
+  {
     ...{ check: 'backup', test: 'test/modules/postgresql/assess.test.ts' },
     because: 'archiving starts with a restart of all nodes',
   },
@@ -135,7 +139,13 @@ export const ETCD_FAULTS: readonly InjectedFault[] = [
     ...{ title: 'a replica stopped, its etcd not', on: 'replica' },
     make: 'systemctl stop patroni',
     undo: 'systemctl start patroni',
-    turns: { 'members-agree': 'fail', 'not-paused': 'fail', replicas: 'fail', 'replication-lag': 'fail' },
+    turns: {
+      'members-agree': 'fail',
+      'not-paused': 'fail',
+      password: 'unknown',
+      replicas: 'fail',
+      'replication-lag': 'fail',
+    },
   },
 ];
 

@@ -31,7 +31,7 @@ const deployed = [...servers, ...Object.keys(PROXIES)];
 const OWN_TABLES = 'select count(*) from pg_tables where tableowner = current_user';
 
 /** RAFT is deprecated, and nothing is backed up yet: the two checks that only ever warn here. */
-const HEALTHY = 'ok: 12 pass, 2 warn';
+const HEALTHY = 'ok: 14 pass, 2 warn';
 
 describe('postgresql, driven by Slack messages alone, on real hosts', () => {
   let real: Movable;

@@ -45,10 +45,10 @@ describe('assessPostgresql', () => {
     expect(resultsOf(onEtcd()).find(({ check }) => check === 'dcs-supported')?.answer).toBe('pass');
   });
 
-  it("detects the etcd of a cluster installed by hand when nothing listens on RAFT's port", () => {
+  it("detects the etcd of a cluster installed by hand by Patroni's file", () => {
     const withoutStore = onEtcd().map((answer) => {
       const facts = Object.entries(answer.facts).filter(([key]) => key !== 'store');
-      return { ...answer, facts: Object.fromEntries(facts) };
+      return { ...answer, facts: { ...Object.fromEntries(facts), 'patroni.store': 'etcd3' } };
     });
     expect(notPassing(withoutStore)).toEqual([]);
   });
@@ -209,7 +209,7 @@ describe('assessPostgresql', () => {
       { ...SILENT_POSTGRESQL, postgresql: 'stopped', patroni: 'stopped', raft: 'stopped' },
     ]);
     const others = resultsOf(withFaults(...stopped)).filter(({ answer }) => answer !== 'fail');
-    expect(others.map(({ check }) => check)).toEqual(['dcs-supported', 'read-entry', 'disk']);
+    expect(others.map(({ check }) => check)).toEqual(['dcs-supported', 'password', 'unit', 'read-entry', 'disk']);
   });
 });
 

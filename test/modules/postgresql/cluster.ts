@@ -74,6 +74,8 @@ export function healthy(): HostAnswer[] {
       'postgresql.vector': '1',
       'postgresql.distance': '5',
       store: 'raft',
+      'patroni.no-password': 'none',
+      'detached-unit': 'none',
       etcd: 'stopped',
       raft: 'answers',
       'raft.partners': Object.entries(SERVERS)
@@ -97,8 +99,6 @@ export function healthy(): HostAnswer[] {
       pooler: 'answers',
       'pooler.node': SERVERS['db-master-01'],
       'pooler.recovery': 'f',
-      'write.up': 'db-master-01',
-      'read.up': 'db-slave-01,db-slave-02',
     },
   });
   return [

@@ -8,16 +8,18 @@ function failOver(...streams: string[]) {
     `${functionsOf('postgresql/failover-server.sh')}
      exec 3>&1
      find_primary() { PRIMARY=$SELF; }
+     read_patroni_file() { true; }
+     proxies_follow() { true; }
      is_replaced() { true; }
      ask_own_sql() { if grep -q pg_stat_replication; then echo '${streams.join('\n')}'; else echo 0; fi; }
      ask_patroni() {
        if [[ $2 == POST ]]; then fact request "$(cat)" >&3; fi
        printf '200\\n{"patroni": {"name": "node-%s"}}' "\${1##*.}"
      }
-     main a a=10.0.0.1 b=10.0.0.2 c=10.0.0.3`,
+     main a 10.0.0.11 a=10.0.0.1 b=10.0.0.2 c=10.0.0.3`,
     {
       needs: ['lib.sh', 'perl.sh', 'http.sh', 'postgresql/postgresql.sh'],
-      secrets: { POSTGRES_PASSWORD: 'password-of-the-test', PATRONI_PASSWORD: 'password-of-the-test' },
+      secrets: { POSTGRES_PASSWORD: 'password-of-the-test', APP_PASSWORD: 'password-of-the-test' },
     },
   );
 }

@@ -160,6 +160,11 @@ export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
     [['haproxy-01', { 'read.node': '10.0.0.129' }]],
     ['read-entry: fail'],
   ],
+  ['an unknown store', everywhere({ store: '', raft: 'stopped' }), ['dcs-quorum: unknown', 'dcs-supported: unknown']],
+  ['a REST API without a password', [['db-slave-01', { 'patroni.no-password': 'api' }]], ['password: fail']],
+  ["a Patroni whose file can't be read", [['db-slave-01', { 'patroni.no-password': '' }]], ['password: unknown']],
+  ['a unit with docker run -d', [['db-slave-01', { 'detached-unit': 'patroni-docker.service' }]], ['unit: fail']],
+  ['a PgBouncer on only one proxy', [['haproxy-01', { pooler: 'absent' }]], ['pooler: fail']],
   ['a PgBouncer that is down', [['haproxy-01', { pooler: 'stopped' }]], ['pooler: fail']],
   [
     'a PgBouncer on a replica',
@@ -167,7 +172,7 @@ export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
     ['pooler: fail'],
   ],
   [
-    'a proxy without psql',
+    'a proxy without Python',
     [['haproxy-01', { write: 'no-client', read: 'no-client', pooler: 'no-client' }]],
     ['write-entry: unknown', 'read-entry: unknown', 'pooler: unknown'],
   ],

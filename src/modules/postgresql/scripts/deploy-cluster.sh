@@ -13,7 +13,7 @@ sql() {
   local status=0
   ROWS=$(ask_own_sql "$1" <<<"$2") || status=$?
   if ((status != 0)); then
-    fail "This statement failed in PostgreSQL: ${2%%\'SCRAM*} (psql status $status)." \
+    fail "This statement failed in PostgreSQL: ${2%%\'SCRAM*} (status $status)." \
       "Check that POSTGRES_PASSWORD is the cluster's password, and see PostgreSQL's log on the host."
   fi
 }
@@ -86,7 +86,7 @@ main() {
     fail "There is no primary after 60 s." "See journalctl -u $PATRONI_UNIT on each node."
   fi
   if [[ $PRIMARY != "$SELF" ]]; then return 0; fi
-  use_passfile "$SUPERUSER" POSTGRES_PASSWORD
+  log_in_as "$SUPERUSER" POSTGRES_PASSWORD
   ensure_cluster_settings
   ensure_role
   ensure_database

@@ -30,7 +30,7 @@ main() {
   service_kill "$POSTGRES_PORT"
   if ! wait_for "$TAKEOVER_SECONDS" is_replaced; then
     fail "No replica became primary within $TAKEOVER_SECONDS s." \
-      "See journalctl -u patroni on each node, and status postgresql."
+      "See status postgresql, and Patroni's log on the replicas."
   fi
   fact new-leader "$PRIMARY"
   check takeover pass "$(seconds_since "$start")s" "$PRIMARY took over from $SELF"

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# needs: lib.sh perl.sh http.sh postgresql.sh
+# needs: lib.sh system.sh preflight.sh services.sh perl.sh http.sh postgresql.sh layout.sh
 #
 # Purpose: if this host is the primary, fail over to a replica that has every write.
-# Arguments: <own name> <name=address of each member>...
-# Secrets: POSTGRES_PASSWORD PATRONI_PASSWORD
+# Arguments: <own name> <address of each proxy, joined by commas> <name=address of each member>...
+# Secrets: POSTGRES_PASSWORD APP_PASSWORD APP_USER APP_DATABASE
 # Changes: this host's PostgreSQL ends its sessions and becomes a replica; another node becomes primary.
 # Exit codes: 0 another node is primary, or this one was not; 64 usage error, 69 refused, 1 the failover failed.
 # Safe to repeat: no: the current primary fails over each time.
@@ -39,16 +39,36 @@ first_replica() {
 
 is_replaced() { has_primary && [[ $PRIMARY != "$SELF" ]]; }
 
+# proxies_follow <addresses, joined by commas>: twice each, as HAProxy may take turns between the old and the new primary.
+proxies_follow() {
+  local address
+  for address in ${1//,/ }; do
+    takes_writes "$address" "$POSTGRES_PORT" && takes_writes "$address" "$POSTGRES_PORT" || return 1
+  done
+}
+
+# end_stale_sessions <addresses of the proxies>: this node is back as a replica before a slow HAProxy marks it down. Without
+# `on-marked-down shutdown-sessions`, pools that reconnected meanwhile would stay here and fail every write. If this doesn't
+# work, the checks after the failover show it.
+end_stale_sessions() {
+  log_in_as "$APP" APP_PASSWORD
+  wait_for 30 proxies_follow "$1" || true
+  log_in_as "$SUPERUSER" POSTGRES_PASSWORD
+  fact_of stale-sessions "$(ask_own_sql postgres <<<"select count(pg_terminate_backend(pid)) from pg_stat_activity
+    where pg_is_in_recovery() and backend_type = 'client backend' and client_addr = any('{$1}')")"
+}
+
 main() {
-  need_args 3 "$@"
-  use_secrets POSTGRES_PASSWORD PATRONI_PASSWORD
+  need_args 4 "$@"
+  use_secrets POSTGRES_PASSWORD APP_PASSWORD
   local old_primary reply candidate start
-  know_members "$1" "${@:2}"
+  know_members "$1" "${@:3}"
   find_primary
   if [[ -z $PRIMARY ]]; then refuse "There is no primary to fail over." "See status postgresql."; fi
   if [[ $PRIMARY != "$SELF" ]]; then return 0; fi
   change primary postgresql "fails over to the most recent replica, open connections end"
-  use_passfile "$SUPERUSER" POSTGRES_PASSWORD
+  read_patroni_file || refuse "Can't read the configuration file of Patroni." "Use patronictl switchover on the host."
+  log_in_as "$SUPERUSER" POSTGRES_PASSWORD
   sql "$LONG_SQL"
   if ((ROWS > 0)); then
     refuse "A failover would abort transactions that have been open for more than $TRANSACTION_SECONDS s on $OWN ($ROWS)." \
@@ -64,14 +84,14 @@ main() {
   read -r start _ </proc/uptime
   reply=$(HTTP_SECONDS=60 ask_patroni "$SELF" POST /switchover <<<"{\"leader\": \"$old_primary\", \"candidate\": \"$candidate\"}") || reply=none
   if [[ ${reply%%$'\n'*} != 200 ]]; then
-    fail "Patroni did not fail over to $candidate: ${reply//$'\n'/ }" \
-      "See status postgresql, and check that PATRONI_PASSWORD is the cluster's password."
+    fail "Patroni did not fail over to $candidate: ${reply//$'\n'/ }" "See status postgresql."
   fi
   if ! wait_for 20 is_replaced; then
     fail "Patroni reported a failover, but there is no new primary after 20 s." "See status postgresql."
   fi
   fact new-leader "$PRIMARY"
   check switch pass "$(seconds_since "$start")s" "$OWN failed over to $candidate"
+  if [[ -z $(store_of_member) ]]; then end_stale_sessions "$2"; fi
 }
 
 main "$@" </dev/null

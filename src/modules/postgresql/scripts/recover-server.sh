@@ -12,14 +12,15 @@ main() {
   need_args 3 "$@"
   know_members "$1" "${@:2}"
   if ! applying; then
-    change service "$PATRONI_UNIT" "started again if it is stopped"
+    find_service "$PATRONI_PORT" "$PATRONI_UNIT"
+    change service "$SERVICE" "started again if it is stopped"
     return 0
   fi
   start_again "$PATRONI_PORT" "$PATRONI_UNIT"
   # pg_rewind may first have to undo the old primary's last writes.
   if ((STARTED > 0)) && ! wait_for 150 member_healthy; then
     fail "Patroni is running again, but PostgreSQL on this host does not follow the primary after 150 s." \
-      "See journalctl -u $PATRONI_UNIT, and status postgresql."
+      "See logs $OWN $SERVICE."
   fi
 }
 

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh perl.sh http.sh postgresql.sh haproxy.sh
+# needs: lib.sh system.sh preflight.sh services.sh perl.sh http.sh postgresql.sh layout.sh
 #
 # Purpose: report which PostgreSQL answers at each endpoint of this host: 5432 (writes), 5433 (reads), 6432 (PgBouncer).
 # Arguments: <own address>
-# Secrets: APP_PASSWORD
+# Secrets: APP_PASSWORD APP_USER APP_DATABASE
 # Changes: nothing.
 # Exit codes: 0 done, also when nothing answers: the endpoint's fact says so; 64 usage error.
 # Safe to repeat: yes.
@@ -12,10 +12,10 @@
 report_endpoint() {
   local reply status=0
   if ! listens "$2"; then
-    fact "$1" stopped
+    if lacks_endpoint "$2"; then fact "$1" absent; else fact "$1" stopped; fi
     return 0
   fi
-  reply=$(ask_sql "$SELF" "$2" "$APP" "$APP" <<<"select host(inet_server_addr()), pg_is_in_recovery()") || status=$?
+  reply=$(ask_sql "$SELF" "$2" <<<"select host(inet_server_addr()), pg_is_in_recovery()") || status=$?
   fact "$1" "$(sql_word "$status")"
   if ((status != 0)); then return 0; fi
   fact "$1.node" "${reply%|*}"
@@ -26,15 +26,10 @@ main() {
   need_args 1 "$@"
   use_secrets APP_PASSWORD
   SELF=$1
-  use_passfile "$APP" APP_PASSWORD
-  local servers
+  log_in_as "$APP" APP_PASSWORD
   report_endpoint write "$POSTGRES_PORT"
   report_endpoint read "$REPLICA_PORT"
   report_endpoint pooler "$POOLER_PORT"
-  if servers=$(haproxy_statistics); then
-    fact write.up "$(haproxy_up "$servers" "$WRITE_BACKEND")"
-    fact read.up "$(haproxy_up "$servers" be_postgresql_replicas)"
-  fi
 }
 
 main "$@" </dev/null

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh perl.sh http.sh postgresql.sh etcd.sh
+# needs: lib.sh system.sh preflight.sh services.sh perl.sh http.sh postgresql.sh layout.sh etcd.sh
 #
 # Purpose: report the state of this host's Patroni and PostgreSQL; the worker compares the hosts.
 # Arguments: <own name> <name=address of each member>...
-# Secrets: POSTGRES_PASSWORD RAFT_PASSWORD
+# Secrets: POSTGRES_PASSWORD APP_DATABASE
 # Changes: nothing.
 # Exit codes: 0 done, also when something is down: `patroni`, `postgresql`, `raft` and `etcd` say so; 64 usage error.
 # Safe to repeat: yes.
@@ -31,7 +31,7 @@ RAFT_STATUS='
 import sys
 try:
     from pysyncobj.utility import TcpUtility
-    status = TcpUtility(password=sys.stdin.readline().rstrip("\n"), timeout=2).executeCommand(sys.argv[1], ["status"])
+    status = TcpUtility(password=sys.stdin.readline().rstrip("\n") or None, timeout=2).executeCommand(sys.argv[1], ["status"])
     prefix = "partner_node_status_server_"
     partners = ["address=%s,connected=%s" % (key[len(prefix):].rpartition(":")[0], "yes" if state == 2 else "no")
                 for key, state in status.items() if key.startswith(prefix)]
@@ -78,17 +78,19 @@ report_postgresql() {
 # report_vector: where pgvector is installed, a test distance, which must be 5.
 report_vector() {
   local installed distance
-  installed=$(ask_own_sql "$APP" <<<"select count(*) from pg_extension where extname = 'vector'") || return 0
+  installed=$(ask_own_sql "$DATABASE" <<<"select count(*) from pg_extension where extname = 'vector'") || return 0
   fact postgresql.vector "$installed"
   if [[ $installed != 1 ]]; then return 0; fi
-  distance=$(ask_own_sql "$APP" <<<"select '[1,2,3]'::vector <-> '[4,6,3]'::vector") || return 0
+  distance=$(ask_own_sql "$DATABASE" <<<"select '[1,2,3]'::vector <-> '[4,6,3]'::vector") || return 0
   fact postgresql.distance "$distance"
 }
 
 report_raft() {
   if ! listens "$RAFT_PORT"; then
     fact raft stopped
-  elif printf '%s\n' "$RAFT_PASSWORD" | python3 -c "$RAFT_STATUS" "$SELF:$RAFT_PORT"; then
+  elif [[ -z $STORE ]]; then
+    fact raft unknown
+  elif printf '%s\n' "$RAFT_PASSWORD" | patroni_python "$RAFT_STATUS" "$SELF:$RAFT_PORT"; then
     fact raft answers
   else
     fact raft silent
@@ -109,18 +111,55 @@ report_etcd() {
   fi
 }
 
+report_settings() {
+  local open=()
+  fact patroni.store "$STORE"
+  if [[ -z $PATRONI_PASSWORD ]]; then open+=(api); fi
+  if [[ $STORE == raft && -z $RAFT_PASSWORD ]]; then open+=(raft); fi
+  fact patroni.no-password "${open[*]:-none}"
+}
+
+# detached_unit: prints an enabled unit that starts Patroni's container with `docker run -d`. That returns at once, so systemd
+# stops the container again; and while the container exists, it fails.
+detached_unit() {
+  local file unit settings
+  if [[ -z $CONTAINER ]]; then return 1; fi
+  while read -r file; do
+    unit=${file##*/}
+    settings=$(systemctl show -p ExecStart,RemainAfterExit "$unit")
+    if [[ $settings =~ \ (-d|--detach)\  && $settings =~ --name[=\ ]"$CONTAINER " && $settings == *RemainAfterExit=no* ]]; then
+      printf '%s' "$unit"
+      return 0
+    fi
+  done < <(grep -ls 'docker run' /etc/systemd/system/*.wants/*.service)
+  return 1
+}
+
+# report_disks: nothing for an adopted node that is down and doesn't show where its data is.
+report_disks() {
+  local paths
+  if [[ -n $CONTAINER ]]; then
+    mapfile -t paths < <(inspect_container "$CONTAINER" '{{range .Mounts}}{{if .RW}}{{println .Source}}{{end}}{{end}}' | grep .)
+    if ((${#paths[@]} > 0)); then report_data_disks "${paths[@]}"; fi
+  elif [[ -n $DIRECTORY || -z $(adopted_service "$PATRONI_PORT") ]]; then
+    report_data_disks "${DIRECTORY:-$POSTGRES_DATA}"
+  fi
+}
+
 main() {
   need_args 2 "$@"
-  use_secrets POSTGRES_PASSWORD RAFT_PASSWORD
+  use_secrets POSTGRES_PASSWORD
   know_members "$1" "${@:2}"
-  use_passfile "$SUPERUSER" POSTGRES_PASSWORD
-  DIRECTORY=$POSTGRES_DATA
+  STORE='' DIRECTORY=''
+  if read_patroni_file; then report_settings; fi
+  log_in_as "$SUPERUSER" POSTGRES_PASSWORD
   report_patroni
   report_postgresql
   report_raft
   report_etcd
-  if [[ -n $(store_of_member) ]]; then fact store "$(store_of_member)"; fi
-  report_data_disks "$DIRECTORY"
+  fact_of store "$(store_of_member)"
+  fact detached-unit "$(detached_unit || printf none)"
+  report_disks
 }
 
 main "$@" </dev/null

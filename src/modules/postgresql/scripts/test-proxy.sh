@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# needs: lib.sh perl.sh http.sh postgresql.sh
+# needs: lib.sh system.sh preflight.sh services.sh perl.sh http.sh postgresql.sh layout.sh
 #
-# Purpose: test this host's endpoints: write through 5432 and PgBouncer's 6432, read back through 5433, compute a
-#          distance with pgvector.
+# Purpose: test this host's endpoints: write through 5432 and PgBouncer's 6432, read back through 5433. An adopted
+#          proxy may have only 5432.
 # Arguments: <own name> <own address> <address of each member, joined by commas> <seconds to wait until the endpoints
 #            route to the primary; 0: no wait>
-# Secrets: APP_PASSWORD
+# Secrets: APP_PASSWORD APP_USER APP_DATABASE
 # Changes: a table keybuzz_probe_<own name> in the applications' database, dropped at the end.
 # Exit codes: 0 passed, 64 usage error, 1 failed.
 # Safe to repeat: yes.
@@ -13,52 +13,51 @@
 # sql_through <port> <statement>: sets ROWS to the result, or fails the script.
 sql_through() {
   local status=0
-  ROWS=$(ask_sql "$ADDRESS" "$1" "$APP" "$APP" <<<"$2") || status=$?
+  ROWS=$(ask_sql "$ADDRESS" "$1" <<<"$2") || status=$?
   if ((status != 0)); then
-    fail "This statement failed in PostgreSQL through port $1: $2 (psql status $status)." "See status postgresql."
+    fail "This statement failed in PostgreSQL through port $1: $2 (status $status)." "See status postgresql."
   fi
 }
 
-takes_writes() {
+all_take_writes() {
   local port
-  for port in "$POSTGRES_PORT" "$POOLER_PORT"; do
-    [[ $(ask_sql "$ADDRESS" "$port" "$APP" "$APP" <<<'select pg_is_in_recovery()') == f ]] || return 1
-  done
+  for port in "${PORTS[@]}"; do takes_writes "$ADDRESS" "$port" || return 1; done
 }
 
-reads_back() { [[ $(ask_sql "$ADDRESS" "$REPLICA_PORT" "$APP" "$APP" <<<"select count(*) from $TABLE where value = '$VALUE'") == 2 ]]; }
+reads_back() { [[ $(ask_sql "$ADDRESS" "$READ_PORT" <<<"select count(*) from $TABLE where value = '$VALUE'") == "${#PORTS[@]}" ]]; }
 
 main() {
   need_args 4 "$@"
   use_secrets APP_PASSWORD
-  use_passfile "$APP" APP_PASSWORD
+  log_in_as "$APP" APP_PASSWORD
   ADDRESS=$2 TABLE=keybuzz_probe_${1//-/_} VALUE=$(cat /proc/sys/kernel/random/uuid)
+  PORTS=("$POSTGRES_PORT") READ_PORT=$REPLICA_PORT
+  if ! lacks_endpoint "$POOLER_PORT"; then PORTS+=("$POOLER_PORT"); fi
+  if lacks_endpoint "$REPLICA_PORT"; then READ_PORT=$POSTGRES_PORT; fi
   local port primary
 
   progress 1/4 "writing test data"
   # If this times out, the statements below fail with the reason.
-  if (($4 > 0)); then wait_for "$4" takes_writes || true; fi
+  if (($4 > 0)); then wait_for "$4" all_take_writes || true; fi
   sql_through "$POSTGRES_PORT" "drop table if exists $TABLE; create table $TABLE (port int, value text)"
-  for port in "$POSTGRES_PORT" "$POOLER_PORT"; do
+  for port in "${PORTS[@]}"; do
     sql_through "$port" "insert into $TABLE values ($port, '$VALUE') returning host(inet_server_addr())"
     fact "wrote-on-$port" "$ROWS"
   done
   primary=$ROWS
 
   progress 2/4 "checking the primary"
-  ROWS=$(SESSION=read-write ask_sql "$3" "$POSTGRES_PORT" "$APP" "$APP" <<<"select host(inet_server_addr()), count(*) from $TABLE where value = '$VALUE'") || ROWS=
-  if [[ $ROWS != "$primary|2" ]]; then
-    fail "The two test writes are not on the primary, which returns ${ROWS:-nothing}." "See status postgresql."
+  ROWS=$(ask_primary "$3" "select host(inet_server_addr()), count(*) from $TABLE where value = '$VALUE'") || ROWS=
+  if [[ $ROWS != "$primary|${#PORTS[@]}" ]]; then
+    fail "The test writes are not on the primary, which returns ${ROWS:-nothing}." "See status postgresql."
   fi
 
-  progress 3/4 "reading from a replica"
-  if ! wait_for 10 reads_back; then fail "Port $REPLICA_PORT does not return the test data after 10 s." "See replication-lag in status postgresql."; fi
-  sql_through "$POSTGRES_PORT" "select '[1,2,3]'::vector <-> '[4,6,3]'::vector"
-  if [[ $ROWS != 5 ]]; then fail "pgvector computes a distance of ${ROWS:-nothing}, not 5." "See pgvector in status postgresql."; fi
+  progress 3/4 "reading test data"
+  if ! wait_for 10 reads_back; then fail "Port $READ_PORT does not return the test data after 10 s." "See replication-lag in status postgresql."; fi
 
   progress 4/4 "deleting test data"
   sql_through "$POSTGRES_PORT" "drop table $TABLE"
-  check probe pass "$primary" "written to $primary through $POSTGRES_PORT and $POOLER_PORT, read through $REPLICA_PORT"
+  check probe pass "$primary" "written to $primary through $POSTGRES_PORT${PORTS[1]:+ and $POOLER_PORT}, read through $READ_PORT"
 }
 
 main "$@" </dev/null

@@ -5,7 +5,7 @@
 # Purpose: write to PostgreSQL through each endpoint during a failover, and report the outage and lost writes.
 # Arguments: start|stop <longest acceptable outage in seconds> <name=address:port of each endpoint, joined by commas>
 #            <address of each member, joined by commas>; or verdict.
-# Secrets: APP_PASSWORD; none for verdict.
+# Secrets: APP_PASSWORD APP_USER APP_DATABASE; none for verdict.
 # Changes: package postgresql-client; a transient unit and a directory in /run on this host, and the table
 #          keybuzz_probe, which stop removes.
 # Exit codes: 0 every endpoint takes writes, they were counted, or none was lost; 64 usage error, 69 refused, 1 an
@@ -22,7 +22,7 @@ PROBE_TABLE=keybuzz_probe
 # shellcheck disable=SC2016 # perl's own variables
 PROBE_WRITER=$PERL_LIBRARY'
 use IPC::Open2;
-my ($user, $table) = qw('"$APP $PROBE_TABLE"');
+my ($user, $database, $table) = qw('"$APP $DATABASE $PROBE_TABLE"');
 my ($directory, $token, @endpoints) = @ARGV;
 my ($pid, $to, $from, $buffer) = (0, undef, undef, "");
 @ENV{qw(PGPASSFILE PGCONNECT_TIMEOUT PGAPPNAME)} = ("$directory/secret", 2, "keybuzz-probe");
@@ -30,7 +30,7 @@ sub begin {
   my ($host, $port) = @_;
   $buffer = "";
   my @psql = qw(stdbuf -oL psql -X -q -A -t -v ON_ERROR_STOP=1);
-  $pid = open2($from, $to, @psql, "-F", " ", "-h", $host, "-p", $port, "-U", $user, "-d", $user);
+  $pid = open2($from, $to, @psql, "-F", " ", "-h", $host, "-p", $port, "-U", $user, "-d", $database);
 }
 # row(seconds): the next line from psql; undef when it ends or times out.
 sub row {
@@ -76,29 +76,42 @@ $nodes{$_->[1]} = $_->[1] for @oks;
 sub kept { my ($endpoint, $number) = @_; return $kept{$endpoint}{$number} }
 '$PROBE_REPORT
 
-# ask_primary <addresses> <statement>: on whichever node accepts writes.
-ask_primary() { SESSION=read-write ask_sql "$1" "$POSTGRES_PORT" "$APP" "$APP" <<<"$2"; }
-
 primary_answers() { PRIMARY=$(ask_primary "$1" 'select host(inet_server_addr())'); }
 
+# drop_missing_poolers: an adopted cluster may have no PgBouncer at all. A stopped one has failed the preflight checks.
+drop_missing_poolers() {
+  local endpoint address others=()
+  for endpoint in "${ENDPOINTS[@]}"; do
+    address=${endpoint#*=}
+    if [[ $address != *":$POOLER_PORT" ]]; then
+      others+=("$endpoint")
+    elif timeout 3 bash -c ": </dev/tcp/${address/://}" 2>/dev/null; then
+      return 0
+    fi
+  done
+  ENDPOINTS=("${others[@]}")
+}
+
 prepare_writes() {
-  use_passfile "$APP" APP_PASSWORD
+  log_in_as "$APP" APP_PASSWORD
   if ! ask_primary "$1" "drop table if exists $PROBE_TABLE;
     create table $PROBE_TABLE (token uuid, endpoint text, number int, primary key (token, endpoint, number))"; then
     fail "Can't create the table for test writes on the primary." "See status postgresql."
   fi
-  cp -- "$PASSFILE" "$PROBE_DIRECTORY/secret"
+  printf '%s\n' "$APP_PASSWORD" | sed 's/[\\:]/\\&/g; s/^/*:*:*:*:/' >"$PROBE_DIRECTORY/secret"
+  drop_missing_poolers
+  printf '%s\n' "${ENDPOINTS[@]%%=*}" | paste -s -d , >"$PROBE_DIRECTORY/endpoints"
 }
 
 count_writes() {
-  use_passfile "$APP" APP_PASSWORD
+  log_in_as "$APP" APP_PASSWORD
   PRIMARY=''
   if wait_for 30 primary_answers "$1"; then
     ask_primary "$1" "select endpoint, number from $PROBE_TABLE where token = '$PROBE_TOKEN'"
   else
     PRIMARY=''
   fi >"$PROBE_DIRECTORY/rows" || PRIMARY=''
-  perl -e "$PROBE_COUNTER" -- "${COUNTER_ARGS[@]}" "$PRIMARY" <"$PROBE_DIRECTORY/rows"
+  perl -e "$PROBE_COUNTER" -- "${COUNTER_ARGS[@]:0:3}" "$(<"$PROBE_DIRECTORY/endpoints")" "$PRIMARY" <"$PROBE_DIRECTORY/rows"
   # If this fails, the next failover drops the table.
   ask_primary "$1" "drop table if exists $PROBE_TABLE" || true
 }

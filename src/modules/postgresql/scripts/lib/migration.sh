@@ -19,7 +19,7 @@ require_ours() {
 
 # is_primary_here: this host's PostgreSQL is not in recovery, whatever Patroni reports.
 is_primary_here() {
-  use_passfile "$SUPERUSER" POSTGRES_PASSWORD
+  log_in_as "$SUPERUSER" POSTGRES_PASSWORD
   [[ $(ask_own_sql postgres <<<'select pg_is_in_recovery()') == f ]]
 }
 

@@ -2,7 +2,7 @@
 # shellcheck disable=SC2034 # used by the scripts that need this one
 # Purpose: talk to PostgreSQL and Patroni, and find the primary of the cluster.
 # Arguments: none; prepended to scripts with `# needs: lib.sh perl.sh http.sh postgresql.sh`.
-# Secrets: those given to use_passfile, in a file in memory; PATRONI_PASSWORD on the HTTP client's stdin.
+# Secrets: the password given to log_in_as, and PATRONI_PASSWORD, each on its client's stdin.
 # Changes: nothing.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
@@ -23,8 +23,9 @@ WRITE_BACKEND=be_postgresql_primary
 SUPERUSER=postgres
 REPLICATION_USER=replicator
 PATRONI_USER=keybuzz
-# The applications' user, and its database.
-APP=keybuzz
+# The user and database for the endpoints. Only the credentials of an adopted cluster have these names.
+APP=${APP_USER:-keybuzz}
+DATABASE=${APP_DATABASE:-keybuzz}
 
 # store_of_member: raft or etcd3, from this host's Patroni configuration; nothing when we didn't write it.
 store_of_member() {
@@ -65,43 +66,103 @@ has_primary() {
 # member_healthy: this host's node is the primary, or a replica that accepts reads.
 member_healthy() { patroni_ok "$SELF" /primary || patroni_ok "$SELF" /replica; }
 
-# use_passfile <user> <name of the password variable>...: writes the password file for psql, in memory and readable only
-# by us.
-use_passfile() {
-  scratch_directory
-  PASSFILE=$SCRATCH_DIRECTORY/passwords
-  (
-    umask 077
-    while (($# > 1)); do
-      printf '*:*:*:%s:%s\n' "$1" "${!2}"
-      shift 2
-    done >"$PASSFILE"
-  )
-}
+# log_in_as <user> <name of the password variable>: for ask_sql.
+log_in_as() { SQL_USER=$1 SQL_PASSWORD=${!2}; }
 
-# ask_sql <address, or several joined by commas> <port> <user> <database> [<psql option>...]: SQL on stdin; prints one
-# row per line, with columns separated by `|`. Status 3: an error in the SQL; 2: no session; 124: timeout; 127: psql is
-# missing.
+# Not psql: adopted proxies have none, and it can't tell a wrong password from an outage except in its message.
+# See postgresql.org/docs, Frontend/Backend Protocol. stdin: the password on a line of its own, then SQL.
+SQL_CLIENT='
+import hashlib, hmac, os, socket, struct, sys
+from base64 import b64decode, b64encode
+address, port, user, database = map(os.fsencode, sys.argv[1:])
+password, _, sql = sys.stdin.buffer.read().partition(b"\n")
+def send(kind, body):
+    link.sendall(kind + struct.pack("!i", len(body) + 4) + body)
+def receive():
+    kind, size = struct.unpack("!ci", stream.read(5))
+    body = stream.read(size - 4)
+    if kind == b"E":
+        state = next(field[1:] for field in body.split(b"\0") if field[:1] == b"C")
+        sys.exit(4 if state == b"28P01" else 2 if state[:2] in (b"08", b"57") else 3)
+    return kind, body
+def scram():
+    first = b"n=,r=" + b64encode(os.urandom(18))
+    send(b"p", b"SCRAM-SHA-256\0" + struct.pack("!i", len(first) + 3) + b"n,," + first)
+    challenge = receive()[1][4:]
+    nonce, salt, rounds = (part[2:] for part in challenge.split(b","))
+    key = hmac.digest(hashlib.pbkdf2_hmac("sha256", password, b64decode(salt), int(rounds)), b"Client Key", "sha256")
+    final = b"c=biws,r=" + nonce
+    signature = hmac.digest(hashlib.sha256(key).digest(), b",".join((first, challenge, final)), "sha256")
+    send(b"p", final + b",p=" + b64encode(bytes(a ^ b for a, b in zip(key, signature))))
+def authenticate(method, salt):
+    md5 = lambda data: hashlib.md5(data).hexdigest().encode()
+    if method == 10:
+        scram()
+    elif method == 5:
+        send(b"p", b"md5" + md5(md5(password + user) + salt) + b"\0")
+    elif method not in (0, 12):
+        sys.exit(3)
+def columns(row):
+    while row:
+        end = 4 + max(0, *struct.unpack_from("!i", row))
+        yield row[4:end]
+        row = row[end:]
+def request(kind, body):
+    send(kind, body + b"\0")
+    while kind != b"Z":
+        kind, body = receive()
+        if kind == b"R":
+            authenticate(body[3], body[4:])
+        elif kind == b"D":
+            sys.stdout.buffer.write(b"|".join(columns(body[2:])) + b"\n")
+link = socket.create_connection((address, int(port)), 3)
+send(b"", struct.pack("!hh", 1234, 5679))
+if link.recv(1) == b"S":
+    import ssl
+    link = ssl._create_unverified_context().wrap_socket(link)
+stream = link.makefile("rb")
+request(b"", b"\0\3\0\0user\0%s\0database\0%s\0application_name\0keybuzz\0" % (user, database))
+link.settimeout(None)
+request(b"Q", sql)
+send(b"X", b"")
+'
+
+# ask_sql <address> <port> [<database>]: runs the SQL on stdin as one transaction; prints one row per line, with columns
+# separated by `|`. Status 1 or 2: no session; 3: refused, or an error in the SQL; 4: wrong password; 124: timeout.
 ask_sql() {
-  PGPASSFILE=$PASSFILE PGCONNECT_TIMEOUT=3 timeout 8 psql -X -q -A -t -v ON_ERROR_STOP=1 \
-    "host=$1 port=$2 user=$3 dbname=$4 target_session_attrs=${SESSION:-any}" "${@:5}" 2>/dev/null
+  { printf '%s\n' "$SQL_PASSWORD" && cat; } | timeout 8 python3 -IS -c "$SQL_CLIENT" "$1" "$2" "$SQL_USER" "${3:-$DATABASE}" 2>/dev/null
 }
 
-# ask_own_sql <database>: as superuser on this host's PostgreSQL.
-ask_own_sql() { ask_sql "$SELF" "$POSTGRES_PORT" "$SUPERUSER" "$1"; }
+# ask_own_sql <database>: on this host's PostgreSQL.
+ask_own_sql() { ask_sql "$SELF" "$POSTGRES_PORT" "$1"; }
+
+# takes_writes <address> <port>
+takes_writes() { [[ $(ask_sql "$1" "$2" <<<'select pg_is_in_recovery()') == f ]]; }
+
+# ask_primary <addresses, joined by commas> <statement>: on the first node that accepts writes.
+ask_primary() {
+  local address
+  for address in ${1//,/ }; do
+    if takes_writes "$address" "$POSTGRES_PORT"; then
+      ask_sql "$address" "$POSTGRES_PORT" <<<"$2"
+      return
+    fi
+  done
+  return 2
+}
 
 # sql_word <status of ask_sql>: the word for it in facts.
 sql_word() {
   case $1 in
     0) printf answers ;;
     3) printf refuses ;;
+    4) printf wrong-password ;;
     127) printf no-client ;;
     *) printf silent ;;
   esac
 }
 
-# json_of <text> <key>...: the value at this path of a JSON text; nothing when it is missing. Patroni depends on Python,
-# so it is there.
+# json_of <text> <key>...: the value at this path of a JSON text; nothing when it is missing.
 json_of() {
   printf '%s' "$1" | python3 -c '
 import json, sys

@@ -1,0 +1,49 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2034 # used by the scripts that need this one
+# Purpose: find how this host's part of the cluster is set up, whoever installed it.
+# Arguments: none; prepended to scripts with `# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh layout.sh`.
+# Secrets: reads PATRONI_PASSWORD and RAFT_PASSWORD from Patroni's file; never prints them.
+# Changes: nothing.
+# Exit codes: none of its own.
+# Safe to repeat: yes.
+
+PATRONI_SETTINGS='
+import sys, yaml
+config = yaml.safe_load(open(sys.argv[1]))
+print("etcd3" if "etcd3" in config or "etcd" in config else "raft" if "raft" in config else "other")
+for path in sys.argv[2:]:
+    value = config
+    for key in path.split("."):
+        value = (value or {}).get(key)
+    print(value or "")
+'
+
+# patroni_python <program> <argument>...: runs it with the interpreter that has Patroni's libraries. After read_patroni_file.
+patroni_python() { service_run 5 "${PATRONI_PYTHON[@]}" -c "$@" 2>/dev/null; }
+
+# read_patroni_file: makes Patroni the service, and sets the variables below from the file that it was started with. Fails
+# when Patroni is not running, or the file can't be read.
+read_patroni_file() {
+  local pid command values
+  find_service "$PATRONI_PORT" "$PATRONI_UNIT"
+  read -r _ pid < <(listener_of "$PATRONI_PORT") || return 1
+  mapfile -d '' command <"/proc/$pid/cmdline" || return 1
+  if [[ ${command[0]:-} != *python* ]]; then return 1; fi
+  PATRONI_PYTHON=("${command[0]}")
+  # A process chooses its own command line, so don't run that as root.
+  if [[ -z $CONTAINER ]]; then PATRONI_PYTHON=(--user "$(ps -o user:32= -p "$pid")" "${command[0]}"); fi
+  mapfile -t values < <(patroni_python "$PATRONI_SETTINGS" "${command[-1]}" postgresql.{data_dir,authentication.superuser.username} \
+    restapi.authentication.{username,password} raft.{self_addr,password})
+  if ((${#values[@]} != 7)); then return 1; fi
+  STORE=${values[0]} DIRECTORY=${values[1]} SUPERUSER=${values[2]:-$SUPERUSER}
+  PATRONI_USER=${values[3]} PATRONI_PASSWORD=${values[4]} RAFT_PASSWORD=${values[6]}
+  if [[ -n ${values[5]} ]]; then RAFT_PORT=${values[5]##*:}; fi
+  SECRETS+=(PATRONI_PASSWORD RAFT_PASSWORD)
+}
+
+# lacks_endpoint <port>: someone else set up this proxy, without that port. False for one that is only stopped.
+lacks_endpoint() {
+  if [[ -e /etc/haproxy/conf.d/$FRAGMENT || -n $(adopted_service "$1") ]] || listens "$1"; then return 1; fi
+  if [[ $1 == "$POOLER_PORT" ]] && compgen -G '/etc/systemd/system/*.wants/pgbouncer*.service' >/dev/null; then return 1; fi
+  [[ -n $(adopted_service "$POSTGRES_PORT") ]] || listens "$POSTGRES_PORT"
+}

@@ -1,0 +1,153 @@
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { outcomeOf } from '../../helpers/slack/runs.ts';
+import { watchedWhile } from '../canary.ts';
+import { until } from '../host/process.ts';
+import { isLong, itLong } from '../long.ts';
+import { answersOf, command, moveModule } from '../operator.ts';
+import { CONTAINERS, HOSTS, NATIVE, NODES, openRunningPostgresql, type RunningPostgresql } from './postgresql-setup.ts';
+
+let real: RunningPostgresql;
+
+/** The checks of `status` that don't pass. */
+async function findings(): Promise<string[]> {
+  const results = await answersOf(real, 'postgresql');
+  return results.flatMap(({ check, answer }) => (answer === 'pass' ? [] : [`${check}: ${answer}`]));
+}
+
+/** The findings once the proxies have found the primary, and the replicas have caught up. */
+const settledFindings = () =>
+  until('working endpoints', 120_000, async () => {
+    const found = await findings();
+    return found.some((line) => /^(?:write-entry|pooler|replication-lag):/.test(line)) ? undefined : found;
+  });
+
+async function expectDataUntouched(): Promise<void> {
+  const tables = "select tablename from pg_tables where schemaname = 'public'; table orders";
+  expect(await real.sql(await real.primary(), tables)).toBe('orders\n42');
+}
+
+async function expectWriteTestToPass(): Promise<void> {
+  const events = await real.events(await command(real, 'validate postgresql'));
+  const checks = events.flatMap((event) => (event.type === 'host.finished' ? (event.checks ?? []) : []));
+  expect(checks.map(({ check, answer }) => `${check}: ${answer}`)).toEqual(['probe: pass', 'probe: pass']);
+  await expectDataUntouched();
+}
+
+async function expectMove(verb: 'failover' | 'drill'): Promise<void> {
+  const before = await real.primary();
+  const seen = await watchedWhile(real.fleet, [before, 'haproxy-01', 'install-01'], async () => {
+    const { outcome, facts, told } = await moveModule(real, verb, 'postgresql');
+    process.stdout.write(`${verb}: ${facts['outage-seconds']} s without a write, ${facts.lost} lost\n`);
+    expect(outcome).toMatch(/^ok/);
+    expect(told['two-primaries']).toBe('pass');
+    expect(Number(facts['outage-seconds'])).toBeGreaterThan(0);
+    // Replication is asynchronous, so a killed primary may take its last writes with it.
+    expect(facts.lost).toMatch(verb === 'drill' ? /^\d+$/ : /^0$/);
+  });
+  expect(seen).toEqual([]);
+  expect(await real.primary()).not.toBe(before);
+  await expectDataUntouched();
+}
+
+describe('PostgreSQL in the containers of the running fleet', () => {
+  const FINDINGS = ['synchronous-replica: fail', 'dcs-supported: warn', 'password: fail', 'unit: fail', 'backup: warn'];
+
+  beforeAll(async () => {
+    real = await openRunningPostgresql(CONTAINERS);
+  });
+
+  afterAll(() => real.close());
+
+  it('has a true status before it is adopted', async () => {
+    expect(await settledFindings()).toEqual(FINDINGS);
+  });
+
+  itLong('is not adopted with a wrong password', async () => {
+    const file = join(real.environmentOf('worker').KEYBUZZ_IMPORT ?? '', 'postgres.env');
+    const text = await readFile(file, 'utf8');
+    await writeFile(file, `${text}POSTGRES_SUPERPASS=another-password\n`);
+    const run = await command(real, 'adopt postgresql');
+    await writeFile(file, text);
+    expect(outcomeOf(run)).toMatch(/PostgreSQL rejects the password/);
+  });
+
+  it('is adopted without a restart, and shows the defect of its unit', async () => {
+    const starts = () =>
+      Promise.all(HOSTS.map((host) => real.sh(host, "docker inspect -f '{{.State.StartedAt}}' $(docker ps -q)")));
+    const before = await starts();
+    const run = await command(real, 'adopt postgresql');
+    expect(outcomeOf(run)).toMatch(/^ok/);
+    expect(JSON.stringify(await real.events(run))).toContain('systemctl disable patroni-docker.service');
+    expect(await starts()).toEqual(before);
+    const records = ['db-slave-01', 'haproxy-01'].map((host) => real.sh(host, 'cat /var/lib/keybuzz/services'));
+    expect(await Promise.all(records)).toEqual([
+      '8008 docker patroni',
+      '5432 systemd haproxy-docker.service\n6432 systemd pgbouncer-docker.service',
+    ]);
+  });
+
+  it('passes the write test of validate', expectWriteTestToPass);
+
+  it.each([
+    ['deploy postgresql', 'it was adopted'],
+    ['failover postgresql --emergency db-master-01', 'not tested on adopted modules'],
+  ])('refuses %s', async (text, reason) => {
+    await real.slack.person('operator').command('#ops', '/keybuzz', text);
+    const find = () => real.slack.ephemerals('operator').find((message) => JSON.stringify(message).includes(reason));
+    expect(await real.slack.waitFor(find, 30_000, reason)).toBeDefined();
+  });
+
+  it('fails over without losing a write', () => expectMove('failover'));
+
+  it('survives a drill, though a unit keeps running docker run', () => expectMove('drill'));
+
+  itLong('ends the sessions that PgBouncer opened on the old primary before HAProxy marked it down', async () => {
+    const slowDown =
+      "sed -i 's/fall 3 rise 2/fall 8 rise 8/' /etc/haproxy/haproxy.cfg; systemctl restart haproxy-docker";
+    await real.sh('haproxy-01', `${slowDown}; systemctl stop pgbouncer-docker`);
+    const route = async () => !(await findings()).includes('write-entry: fail') || undefined;
+    await until('a route to the primary', 120_000, route);
+    await real.sh(
+      'haproxy-01',
+      'echo server_login_retry = 1 >>/etc/pgbouncer/pgbouncer.ini; systemctl start pgbouncer-docker',
+    );
+    await settledFindings();
+    const { outcome, facts } = await moveModule(real, 'failover', 'postgresql');
+    expect(outcome).toMatch(/^ok/);
+    expect(Number(facts['stale-sessions'])).toBeGreaterThan(0);
+  });
+
+  itLong('tells a stopped PgBouncer from none, and passes once the unit is disabled', async () => {
+    await real.sh('haproxy-01', 'systemctl disable --now pgbouncer-docker');
+    await real.sh('haproxy-02', 'systemctl disable --now pgbouncer-docker');
+    await Promise.all(NODES.map((host) => real.sh(host, 'systemctl disable patroni-docker.service')));
+    expect(await findings()).toEqual(FINDINGS.map((line) => line.replace('unit', 'pooler')));
+  });
+
+  it('did no harm', () => real.expectNoHarm());
+});
+
+(isLong ? describe : describe.skip)('PostgreSQL in the later native layout', () => {
+  beforeAll(async () => {
+    real = await openRunningPostgresql(NATIVE);
+  });
+
+  afterAll(() => real.close());
+
+  it('is not taken over by a deploy', async () => {
+    expect(outcomeOf(await command(real, 'deploy postgresql'))).toMatch(/Port 5432 is in use by postgres/);
+  });
+
+  it('is adopted, and has a true status', async () => {
+    expect(outcomeOf(await command(real, 'adopt postgresql'))).toMatch(/^ok/);
+    expect(await settledFindings()).toEqual(['synchronous-replica: fail', 'dcs-supported: warn', 'backup: warn']);
+  });
+
+  it('passes the write test of validate', expectWriteTestToPass);
+
+  it.each(['failover', 'drill'] as const)('survives a %s', expectMove);
+
+  it('did no harm', () => real.expectNoHarm());
+});
