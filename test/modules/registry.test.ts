@@ -60,7 +60,10 @@ describe.each(MODULES.map((module) => [module.name, module] as const))('module %
       const named = 'work' in script ? script.work.map((work) => work.host) : [script.host];
       expect(hosts).toEqual(expect.arrayContaining(named));
       expect(credentials).toEqual(expect.arrayContaining(script.secrets));
-      expect(isVerdict(script) ? [] : useSecretsOf(script.script)).toEqual(script.secrets);
+      const declared = isVerdict(script) ? [] : useSecretsOf(script.script);
+      // Declaring a name would redact it, so scripts need not.
+      const isName = (name: string) => module.credentials.some((spec) => spec.name === name && spec.isName);
+      expect(declared).toEqual(script.secrets.filter((name) => declared.includes(name) || !isName(name)));
     }
   });
 
