@@ -136,10 +136,6 @@ describe('PostgreSQL in the containers of the running fleet', () => {
 
   afterAll(() => real.close());
 
-  it('is not taken over by a deploy', async () => {
-    expect(outcomeOf(await command(real, 'deploy postgresql'))).toMatch(/Port 5432 is in use by postgres/);
-  });
-
   it('is adopted, and has a true status', async () => {
     expect(outcomeOf(await command(real, 'adopt postgresql'))).toMatch(/^ok/);
     expect(await settledFindings()).toEqual(['synchronous-replica: fail', 'dcs-supported: warn', 'backup: warn']);

@@ -54,10 +54,12 @@ sub finish {
 }
 sub write_one {
   my ($name, $address, $number) = @_;
+  # Starting psql and logging in can take more than a second on a busy host.
+  my $seconds = $pid ? 1 : 3;
   begin(split /:/, $address) unless $pid;
   syswrite $to, "insert into $table values (\x27$token\x27, \x27$name\x27, $number) " .
     "returning host(inet_server_addr()), current_setting(\x27synchronous_standby_names\x27) <> \x27\x27;\n";
-  my $row = row(1) // "";
+  my $row = row($seconds) // "";
   my $answered = now();
   return ("ok", $answered, $1, $2 eq "t" ? 1 : 0) if $row =~ /\A([0-9.]+) ([tf])\z/;
   return (finish(), $answered, "-", 0);
