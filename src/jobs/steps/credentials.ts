@@ -202,8 +202,10 @@ export function openCredentials(directory: string, importDirectory?: string): Cr
     const file = await read(fileOf(module));
     const missing = specs.filter(({ name }) => file?.secrets.has(name) !== true);
     const found = missing.map(async (spec) => {
-      if (fallback === 'generated') return generate(module, spec);
-      return fallback === 'imported' && file === undefined ? readImported(importDirectory, spec) : undefined;
+      // Another module's service may already run, and a generated password would hide the real one.
+      const mayImport = fallback === 'imported' || (fallback === 'generated' && spec.of !== undefined);
+      const imported = mayImport && file === undefined ? await readImported(importDirectory, spec) : undefined;
+      return imported ?? (fallback === 'generated' ? generate(module, spec) : undefined);
     });
     return { file, added: (await Promise.all(found)).filter((secret) => secret !== undefined) };
   }
