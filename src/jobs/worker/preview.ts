@@ -15,10 +15,11 @@ import { whatWorksOn, withAdopted } from '../../modules/contract/adopted.ts';
 import { runRead, type ScriptResult } from '../../ssh/index.ts';
 import type { Change, EventBody, Problem } from '../run/events.ts';
 import { currentStage } from '../run/preconditions.ts';
-import { hashPreview, sortProblems, problemOf, type Preview } from '../run/preview.ts';
+import { hashPreview, sortProblems, problemOf } from '../run/preview.ts';
+import { chooseHosts, type Candidate } from '../run/choose-hosts.ts';
 import type { NextAction } from '../run/next-action.ts';
 import type { RunState } from '../run/state.ts';
-import { askUntilPassing, isAbsent, notPassing, passingOf, sentenceOfChecks } from '../steps/checks.ts';
+import { askUntilPassing, factsOf, isAbsent, notPassing, passingOf, sentenceOfChecks } from '../steps/checks.ts';
 import { previewAtHetzner } from '../steps/hetzner.ts';
 import { changesOf, problemOfResult } from '../steps/host-task.ts';
 import { previewLocal, type LocalStep } from '../steps/local-action.ts';
@@ -48,7 +49,7 @@ async function previewScript(
   state: RunState,
   at: { step: ScriptStep; host: string; args: string[]; isNew: boolean },
   signal: AbortSignal,
-): Promise<Preview> {
+): Promise<Candidate> {
   const { step, host, args, isNew } = at;
   try {
     const input = await loadScriptInput(
@@ -69,6 +70,7 @@ async function previewScript(
       ...changesOf(step.id, host, result),
       problems: problemsOf(step.id, host, result),
       isUnreachable: result.outcome === 'unknown',
+      ...(step.onlyChanged === true ? { step: step.id, rank: factsOf(result.lines).rank } : {}),
     };
   } catch (error) {
     signal.throwIfAborted();
@@ -135,7 +137,7 @@ export async function takePreview(
     ({ step }) => stage === undefined || moduleOfStep(state.plan, step.id) === stage,
   );
   const installed = await installedBy(context, state);
-  const previews = await Promise.all(
+  const candidates = await Promise.all(
     pending.map(({ step, host, args }) =>
       queue.add(() =>
         step.kind === 'script'
@@ -153,6 +155,7 @@ export async function takePreview(
   );
   // Previews that we aborted ourselves say nothing about their hosts.
   signal.throwIfAborted();
+  const previews = chooseHosts(candidates);
   const problems = sortProblems(previews);
   // Only now is it certain that no host runs the service with other credentials.
   if (problems.length === 0 && !state.previewOnly) problems.push(...(await saveCredentials(context, installed)));

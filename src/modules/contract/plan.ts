@@ -48,7 +48,10 @@ export const ScriptStep = z.object({
    * releases its locks. It must be harmless when there is nothing to clean up.
    */
   always: z.boolean().optional(),
-  /** Skip hosts for which the approved preview shows no change, so that no other host can become the target meanwhile. */
+  /**
+   * Skip hosts for which the approved preview shows no change, so that no other host can become the target meanwhile. Of
+   * hosts that report the fact `rank`, the preview shows only one: see `chooseHosts`.
+   */
   onlyChanged: z.boolean().optional(),
   /**
    * Before the next host starts, every check that passed before this step must pass again within this many seconds
