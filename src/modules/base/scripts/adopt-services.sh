@@ -47,7 +47,7 @@ adopt_port() {
     if [[ $1 == *'?' || -n $(adopted_service "$port") ]]; then return 0; fi
     refuse "No systemd unit or Docker container is running on port $port." "Start the service, or deploy the module if it is not installed."
   fi
-  require_stoppable
+  require_manageable
   if [[ $(adopted_service "$port") == "$RUNTIME $SERVICE" ]]; then return 0; fi
   if [[ -n $CONTAINER ]]; then what=$(describe_container "$port"); else what=$(describe_unit "$port"); fi
   change adoption "$SERVICE" "$what"

@@ -83,7 +83,7 @@ find_service() {
 }
 
 # Refuses Docker, which runs all containers; SSH and systemd, which we need to reach the host; and what can't be started again.
-require_stoppable() {
+require_manageable() {
   if [[ $RUNTIME == kubernetes ]]; then refuse "Kubernetes manages this service." "Use kubectl instead."; fi
   if [[ $RUNTIME == systemd && $SERVICE =~ ^(docker|containerd|sshd?|systemd-[^.@]+)([.@]|$) ]]; then
     refuse "The whole host depends on $SERVICE, so KeyBuzz never stops it." "If it has to be, do it on the host."
@@ -91,6 +91,59 @@ require_stoppable() {
   if [[ $RUNTIME == docker && $(inspect_container "$SERVICE" '{{.HostConfig.AutoRemove}}') == true ]]; then
     refuse "Stopping the container $SERVICE would delete it." "Recreate it without --rm, then try again."
   fi
+}
+
+# galera_settings: prints what MariaDB's next start would read, arguments last; nothing for other services. May hold secrets.
+galera_settings() {
+  local start='' path pid
+  if [[ $RUNTIME == systemd ]]; then start=$(systemctl cat "$SERVICE" 2>/dev/null || true); fi
+  if [[ -n $CONTAINER ]]; then
+    start+=$'\n'$(inspect_container "$CONTAINER" '{{.Config.Image}} {{.Config.Env}} {{.Path}} {{.Args}}') || return 1
+  fi
+  if [[ ! ${start,,} =~ galera|wsrep|mariadb[d:_]|mysqld[^_-] ]]; then return 0; fi
+  if [[ -n $CONTAINER ]]; then
+    while read -r _ path; do find "$path" -maxdepth 2 -name '*.cnf' -exec cat {} + 2>/dev/null || true; done < <(container_mounts)
+  else
+    systemctl show-environment
+    while read -r path _; do cat -- "$path" 2>/dev/null || true; done < <(systemctl show -p EnvironmentFiles --value "$SERVICE")
+  fi
+  service_run 8 my_print_defaults mysqld server mariadb mariadbd galera </dev/null 2>/dev/null || true
+  printf '%s\n' "$start"
+  # An entrypoint may add arguments. Those of a unit's process don't count: galera_new_cluster adds its own only once.
+  if [[ -n $CONTAINER ]] && pid=$(inspect_container "$CONTAINER" '{{.State.Pid}}'); then
+    tr '\0' ' ' 2>/dev/null <"/proc/$pid/cmdline" || true
+  fi
+}
+
+# bootstrap_setting: prints what would make the service's next start bootstrap a new Galera cluster, or `none`. Fails if unknown.
+bootstrap_setting() {
+  local settings
+  settings=$(galera_settings | sed -E "/^\s*[#;]/d; s/[\"']//g; s/\s*=[ ]*/=/g") || return 1
+  settings=${settings,,}
+  if [[ $settings =~ --wsrep[-_]new[-_]cluster|$'\n'wsrep[-_]new[-_]cluster($'\n'|=(1|on|true)) ]]; then
+    printf %s --wsrep-new-cluster
+  elif [[ $settings =~ (mariadb_galera_(cluster_|force_safeto)bootstrap)=(yes|true|1) ]]; then
+    printf %s "${BASH_REMATCH[1]^^}"
+  elif [[ $(grep -oE 'cluster[-_]address=gcomm://[[:alnum:][$]?' <<<"$settings" | tail -n 1) == *// ]]; then
+    printf 'an empty gcomm://'
+  else
+    printf none
+  fi
+}
+
+# Refuses a Galera node that would not rejoin its cluster: it would either fail to start or take writes on its own.
+require_rejoin() {
+  local setting
+  if ! setting=$(bootstrap_setting); then refuse "Can't inspect the container $CONTAINER." "Check Docker, then try again."; fi
+  if [[ $setting != none ]]; then
+    refuse "$SERVICE starts with $setting, so a restart could split the Galera cluster." \
+      "Remove that setting first: see \"Adopted\" in the README of mariadb."
+  fi
+}
+
+require_stoppable() {
+  require_manageable
+  require_rejoin
 }
 
 # require_service <port>: finds the running service of a port in order to stop it, or refuses.
@@ -230,7 +283,7 @@ let_restart() {
 
 # service_kill <port>: kills all its processes, and waits until nothing listens on the port. Call keep_stopped first.
 service_kill() {
-  require_stoppable
+  require_manageable
   if [[ -n $CONTAINER ]]; then docker kill "$CONTAINER" >/dev/null; else systemctl kill --signal=KILL --kill-whom=all "$SERVICE"; fi
   if ! wait_for 5 service_is_down "$1"; then
     fail "$SERVICE is still running after SIGKILL, or was restarted." "See its log for the cause."
@@ -249,7 +302,10 @@ control_service() {
   fi || fail_service "$1"
 }
 
-service_start() { control_service start; }
+service_start() {
+  require_rejoin
+  control_service start
+}
 
 service_stop() {
   require_stoppable
@@ -268,8 +324,9 @@ start_if_stopped() {
   elif unit_is "$SERVICE" active; then
     return 0
   fi
+  require_rejoin
   change service "$SERVICE" start
-  service_start
+  control_service start
   STARTED=$((STARTED + 1))
 }
 
