@@ -66,9 +66,16 @@ function statusServer(call: Call): ScriptResult {
   const { host } = call;
   const members = membersOf(call, JOIN);
   const disk = ['disk.used', host.isDiskFull ? 100 : 28] as const;
+  const start = ['mariadb.bootstrap-setting', 'none'] as const;
   if (!members.includes(host)) {
     const position = host.deployed.has(JOIN) ? 'unknown' : 'none';
-    return facts([['mariadb', 'stopped'], ['mariadb.position', position], ['mariadb.safe-to-bootstrap', 0], disk]);
+    return facts([
+      ['mariadb', 'stopped'],
+      ['mariadb.position', position],
+      ['mariadb.safe-to-bootstrap', 0],
+      start,
+      disk,
+    ]);
   }
   const hasMajority = members.length > 1 || [...call.world.values()].every((one) => !one.isKilled);
   const hasDatabase = members.some((one) => one.deployed.has(ACCOUNTS));
@@ -102,6 +109,7 @@ function statusServer(call: Call): ScriptResult {
     ['mariadb.paused-percent', 0],
     ['mariadb.databases', hasDatabase ? 1 : 0],
     ['mariadb.caught-up', 'yes'],
+    start,
     disk,
   ]);
 }

@@ -123,9 +123,9 @@ describe.each(MODULES.map((module) => [module.name, module] as const))('module %
 
 /** The secrets that a script declares with use_secrets, a write probe in PROBE_SECRETS. */
 function useSecretsOf(script: string): string[] {
-  return (
-    /^(?: {2}use_secrets |PROBE_SECRETS=\()([A-Z][A-Z_ ]+)\)?$/m.exec(assembleScript(script).text)?.[1]?.split(' ') ??
-    []
+  const { text } = assembleScript(script);
+  return [/^(?: {2}use_secrets |PROBE_SECRETS=\()([A-Z][A-Z_ ]+)\)?$/m, /^ {2}use_optional_secrets (.+)$/m].flatMap(
+    (pattern) => pattern.exec(text)?.[1]?.split(' ') ?? [],
   );
 }
 

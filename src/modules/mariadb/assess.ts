@@ -193,6 +193,19 @@ function assessIstCover(members: readonly HostStatus[]): Assessment {
   return { ...findings, value: hours, passText: `Every gcache holds at least ${COVER_SECONDS / 60} min of writes` };
 }
 
+/** Includes stopped nodes: they are the ones that somebody is about to start. */
+function assessRestart(members: readonly HostStatus[]): Assessment {
+  const findings: Findings = { faults: [], unknowns: errorsOf(members), warnings: [] };
+  let safe = 0;
+  for (const { host, facts } of members.filter(({ error }) => error === '')) {
+    const setting = facts['mariadb.bootstrap-setting'];
+    if (setting === 'none') safe += 1;
+    else if (setting === undefined) findings.unknowns.push(`${host.name} did not report how MariaDB starts`);
+    else findings.faults.push(`${host.name} starts with ${setting}, so a restart or reboot could split the cluster`);
+  }
+  return { ...findings, value: `${safe}/${SERVER_COUNT}`, passText: 'No node bootstraps a new cluster when it starts' };
+}
+
 const ASSESSMENTS: Record<string, Assess> = {
   primary: expectValues(
     { wsrep_cluster_status: 'Primary' },
@@ -234,10 +247,11 @@ const ASSESSMENTS: Record<string, Assess> = {
   }),
   'app-database': expectValues(
     { databases: '1' },
-    'erpnext can log in and see its database on all nodes',
-    (host) => `erpnext can't see its database on ${host}`,
+    'Applications can log in and see their database on all nodes',
+    (host) => `Applications can't see their database on ${host}`,
   ),
   bootstrap: assessBootstrap,
+  'restart-safe': assessRestart,
   disk: (members) => assessDisk(members, { warn: DISK_PERCENT_WARN, most: DISK_PERCENT_MAX }),
 };
 
@@ -305,6 +319,9 @@ function assessStopped(seed: HostStatus, stopped: readonly Stopped[], findings: 
 
 /** Why a stopped node's position is unknown. */
 function whyUnknown(status: HostStatus): string {
+  if (status.facts['mariadb.position'] === 'adopted') {
+    return `MariaDB on ${nameOf(status)} is stopped; see "Adopted" in the README of mariadb`;
+  }
   return status.facts['mariadb.position'] === 'starting'
     ? `MariaDB on ${nameOf(status)} is starting or stopping; check again when that is done`
     : `MariaDB on ${nameOf(status)} was not shut down cleanly; deploy finds its last write`;

@@ -95,6 +95,7 @@ export const CHECKS: readonly CheckSpec[] = [
     criterion:
       'binlog_format is ROW, innodb_autoinc_lock_mode 2, and the cluster name equal; different versions are a warning',
     source: 'mariadb.com/kb, Configuring MariaDB Galera Cluster: mandatory options',
+    isSetting: true,
   },
   {
     id: 'ist-cover',
@@ -114,7 +115,7 @@ export const CHECKS: readonly CheckSpec[] = [
     id: 'app-database',
     title: 'Applications can log in',
     failure: "Applications can't log in to MariaDB",
-    criterion: 'the user erpnext can log in to all nodes and see the database erpnext',
+    criterion: 'the application user can log in to all nodes and see its database',
     source: 'the platform: ERPNext',
   },
   {
@@ -123,6 +124,14 @@ export const CHECKS: readonly CheckSpec[] = [
     failure: "MariaDB is down and can't be bootstrapped safely",
     criterion: 'a node has quorum; or all are stopped, and only the one with the newest data can bootstrap the cluster',
     source: 'mariadb.com/kb, Galera Cluster Recovery: safe_to_bootstrap, wsrep_recover',
+  },
+  {
+    id: 'restart-safe',
+    title: 'All nodes rejoin after a restart',
+    failure: 'A restart could split the MariaDB cluster',
+    criterion: "no node starts with --wsrep-new-cluster, an empty gcomm:// or one of Bitnami's bootstrap variables",
+    source: `${SYSTEM_DOC}: wsrep_cluster_address`,
+    isSetting: true,
   },
   {
     id: 'disk',

@@ -2,6 +2,7 @@ import type { Module, ServiceSummary } from '../contract/module.ts';
 import { probeHostOf } from '../shared/steps.ts';
 import { assessMariadb } from './assess.ts';
 import { CHECKS } from './checks.ts';
+import { CREDENTIALS } from '../shared/mariadb-credentials.ts';
 import { findMembers, ROLES } from './members.ts';
 import { planMariadb, probesOf } from './plan.ts';
 
@@ -23,13 +24,14 @@ export const mariadb: Module = {
   number: 7,
   title: 'MariaDB',
   requires: ['base'],
-  verbs: ['status', 'plan', 'deploy', 'failover', 'drill', 'validate', 'remove'],
+  verbs: ['status', 'plan', 'deploy', 'failover', 'drill', 'validate', 'remove', 'adopt'],
   locks: ['mariadb'],
-  credentials: [{ name: 'APP_PASSWORD', bytes: 32, files: [] }],
+  credentials: CREDENTIALS,
   checks: CHECKS,
   service: SERVICE,
   roles: ROLES,
   traces: ['3306', 'mariadb.service', '/opt/keybuzz/mariadb/data'],
+  adoption: { ports: { servers: ['3306'] }, canFailOver: true },
   hosts: (inventory) => {
     const probeHost = probeHostOf(inventory);
     return [...findMembers(inventory).servers, ...(probeHost === undefined ? [] : [probeHost])];

@@ -3,6 +3,7 @@ import type { PlanRequest, Probe, ScriptHash } from '../contract/module.ts';
 import type { ScriptStep, Step } from '../contract/plan.ts';
 import { checksStep, findProbeHost, failoverSteps, scriptStep, type FailoverVerb } from '../shared/steps.ts';
 import { CHECKS } from './checks.ts';
+import { ALL_LOGINS, APP_LOGIN } from '../shared/mariadb-credentials.ts';
 import { findMembers, type Members } from './members.ts';
 import { APP_NETWORK, CLUSTER_NAME, GCACHE_SIZE, MARIADB_PORT } from './settings.ts';
 
@@ -18,7 +19,7 @@ const CHECK_IDS = CHECKS.map((check) => check.id);
 const OUTAGE_SECONDS = { failover: 3, drill: 10 } as const;
 
 /** Stopping a node neither depends on these checks nor affects them. They still run and are shown. */
-const UNRELATED_CHECKS = [BOOTSTRAP, 'queues', 'ist-cover', 'certification', 'disk'];
+const UNRELATED_CHECKS = [BOOTSTRAP, 'restart-safe', 'queues', 'ist-cover', 'certification', 'disk'];
 
 /** Must pass before a failover or drill, and again after it. */
 const FAILOVER_CHECKS = CHECK_IDS.filter((id) => !UNRELATED_CHECKS.includes(id));
@@ -111,7 +112,7 @@ function testStep(members: Members, hashOf: ScriptHash): ScriptStep {
     mode: 'read',
     script: 'mariadb/test-server.sh',
     work: workOf(members),
-    secrets: ['APP_PASSWORD'],
+    secrets: APP_LOGIN,
     timeoutSeconds: 90,
   });
 }
@@ -125,7 +126,7 @@ function planFailover(verb: FailoverVerb, inventory: Inventory, members: Members
     cluster: [members.servers.map((server) => server.privateIp).join(',')],
     endpoints: members.servers.map(({ name, privateIp }) => `${name}=${privateIp}:${MARIADB_PORT}`),
     outageSeconds: OUTAGE_SECONDS[verb],
-    secrets: { failover: ['APP_PASSWORD'], recover: ['APP_PASSWORD'], probe: ['APP_PASSWORD'] },
+    secrets: { failover: ALL_LOGINS, recover: ALL_LOGINS, probe: APP_LOGIN },
     titles: {
       failover: isDrill ? 'Kill one node and wait for failover' : 'Stop one node',
       recover: 'Start and sync the stopped node',
@@ -154,7 +155,7 @@ export function probesOf(inventory: Inventory): Probe[] {
     host: name,
     script: 'mariadb/status-server.sh',
     args: [privateIp],
-    secrets: ['APP_PASSWORD'],
+    secrets: ALL_LOGINS,
     timeoutSeconds: 60,
   }));
 }

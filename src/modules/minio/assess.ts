@@ -1,5 +1,5 @@
 import { count } from '../../core/text.ts';
-import type { Inventory } from '../../inventory/index.ts';
+import { isNameOf, type Inventory } from '../../inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import {
   assessChecks,
@@ -60,16 +60,19 @@ function assessMaintenance(servers: Servers): Assessment {
 }
 
 function assessDrives(servers: Servers): Assessment {
-  const expected = servers.map(({ host }) => host.fqdn);
+  const isOurs = (node: PeerNode) => servers.some(({ host }) => isNameOf(host, node.name));
   let drives = 0;
+  let perNode = DRIVES_PER_NODE;
   const parities = new Set<number>();
   const findings = assessPeers(servers, (status, nodes, found) => {
     const { name } = status.host;
     const parity = numberOf(status, 'minio.parity');
     if (parity === undefined) found.unknowns.push(`${name} did not report its parity`);
     else parities.add(parity);
-    const missing = expected.filter((fqdn) => !nodes.some((node) => node.name === fqdn && node.isOnline));
-    const unexpected = nodes.filter((node) => !expected.includes(node.name)).map((node) => node.name);
+    const missing = servers
+      .filter(({ host }) => !nodes.some((node) => isNameOf(host, node.name) && node.isOnline))
+      .map(({ host }) => host.fqdn);
+    const unexpected = nodes.filter((node) => !isOurs(node)).map((node) => node.name);
     if (missing.length > 0) found.faults.push(`${name} can't reach ${missing.join(', ')}`);
     // Such nodes hold a share of the objects, and a deploy would configure MinIO without them.
     if (unexpected.length > 0) found.faults.push(`${name} sees nodes outside the inventory: ${unexpected.join(', ')}`);
@@ -78,15 +81,16 @@ function assessDrives(servers: Servers): Assessment {
         found.faults.push(`${name} sees ${node.ok} of ${node.drives} drives online on ${node.name}`);
       }
     }
+    perNode = Math.max(perNode, ...nodes.filter(isOurs).map((node) => node.drives));
     drives = Math.max(
       drives,
-      nodes.filter((node) => expected.includes(node.name)).reduce((sum, node) => sum + node.ok, 0),
+      nodes.filter(isOurs).reduce((sum, node) => sum + node.ok, 0),
     );
   });
   const [parity = 0] = parities;
   if (parities.size > 1) findings.faults.push(`Nodes report different parities: ${[...parities].join(', ')}`);
   if (parities.has(0)) findings.warnings.push('Parity is 0: the loss of any drive loses objects');
-  const value = `${drives}/${SERVER_COUNT * DRIVES_PER_NODE}`;
+  const value = `${drives}/${SERVER_COUNT * perNode}`;
   const passText = `All drives are online, and objects survive the loss of ${count(parity, 'drive')} (EC:${parity})`;
   return { ...findings, value, passText };
 }
@@ -140,8 +144,11 @@ function assessEntry(servers: Servers): Assessment {
 }
 
 function assessDnsRecords(servers: Servers): Assessment {
+  // A node that the cluster knows by its address needs no name.
+  const peers = servers.flatMap((status) => peersOf(status) ?? []);
+  const named = servers.filter(({ host }) => peers.every(({ name }) => name !== host.privateIp));
   const expected = [
-    ...servers.map(({ host }) => ({ name: host.fqdn, addresses: [host.privateIp] })),
+    ...named.map(({ host }) => ({ name: host.fqdn, addresses: [host.privateIp] })),
     { name: ENTRY, addresses: servers.map(({ host }) => host.privateIp) },
   ];
   const findings: Findings = { faults: [], unknowns: errorsOf(servers), warnings: [] };

@@ -59,6 +59,7 @@ export const CHECKS: readonly CheckSpec[] = [
     failure: 'The S3 endpoint does not work',
     criterion: 'on each node, s3.keybuzz.io accepts a request signed with our password, and rejects an unsigned one',
     source: 'Amazon S3 API: ListBuckets, Signature Version 4',
+    isSetting: true,
   },
   {
     id: 'dns-records',
@@ -66,6 +67,7 @@ export const CHECKS: readonly CheckSpec[] = [
     failure: 'DNS names of MinIO have wrong addresses',
     criterion: 'on each node, minio-01 to minio-03 and s3 resolve to exactly their addresses in servers.tsv',
     source: "the platform's document, module 6; MinIO finds its own drives by these names",
+    isSetting: true,
   },
   {
     id: 'disk',

@@ -23,14 +23,18 @@ export const minio: Module = {
   number: 6,
   title: 'MinIO',
   requires: ['base'],
-  verbs: ['status', 'plan', 'deploy', 'failover', 'drill', 'validate', 'remove'],
+  verbs: ['status', 'plan', 'deploy', 'failover', 'drill', 'validate', 'remove', 'adopt'],
   locks: ['minio'],
-  credentials: [{ name: 'ROOT_PASSWORD', bytes: 32, files: ['/etc/default/minio'] }],
+  credentials: [
+    { name: 'ROOT_PASSWORD', bytes: 32, importedFrom: 'minio.env:MINIO_ROOT_PASSWORD', files: ['/etc/default/minio'] },
+    { name: 'ROOT_USER', isName: true, importedFrom: 'minio.env:MINIO_ROOT_USER', files: [] },
+  ],
   checks: CHECKS,
   service: SERVICE,
   roles: ROLES,
   checklist: [{ section: 'stateful', title: 'MinIO' }],
   traces: ['9000', 'minio.service', '/opt/keybuzz/minio/data'],
+  adoption: { ports: { servers: ['9000'] }, canFailOver: false },
   hosts: (inventory) => {
     const probeHost = probeHostOf(inventory);
     return [...findServers(inventory), ...(probeHost === undefined ? [] : [probeHost])];

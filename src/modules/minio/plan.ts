@@ -130,7 +130,7 @@ export function probesOf(inventory: Inventory): Probe[] {
     host: name,
     script: 'minio/status-server.sh',
     args: [name, ENTRY, namesOf(servers), ...namedMembers(servers)],
-    secrets: ['ROOT_PASSWORD'],
+    secrets: ['ROOT_PASSWORD', 'ROOT_USER'],
     timeoutSeconds: 40,
   }));
 }

@@ -63,7 +63,7 @@ function assessAdminClosed({ proxies }: Cluster): Assessment {
 
 const assessGroups = assessProxies(({ host, facts, groups }, found) => {
   if (facts['admin.galera'] === undefined) found.unknowns.push(`${host.name} did not report its Galera hostgroups`);
-  else if (groups === undefined) found.faults.push(`${host.name} needs one active row in mysql_galera_hostgroups`);
+  else if (groups?.max === undefined) found.faults.push(`${host.name} needs one active row in mysql_galera_hostgroups`);
   else if (groups.max !== '1') found.faults.push(`${host.name} allows ${groups.max} writers, not 1`);
 }, 'Both proxies allow one writer');
 
@@ -106,7 +106,7 @@ function assessWriter(cluster: Cluster): Assessment {
   const choices = cluster.proxies.flatMap(({ host, writers }) =>
     writers.map((writer) => `${host.name} writes to ${nameOf(cluster, writer)}`),
   );
-  const isSplit = cluster.proxies.every(({ writers }) => writers.length === 1) && cluster.writer === undefined;
+  const isSplit = cluster.proxies.every(({ writers }) => writers.length === 1) && cluster.targets.length !== 1;
   if (isSplit) assessment.faults.push(choices.join(', '));
   return { ...assessment, value: writerOf(cluster) };
 }
@@ -141,7 +141,7 @@ const assessStale = assessProxies(({ host, facts, groups }, found) => {
     found.unknowns.push(`${host.name} did not report its users and query rules`);
     return;
   }
-  if (users.length === 0) found.faults.push(`The user erpnext is missing on ${host.name}`);
+  if (users.length === 0) found.faults.push(`The application user is missing on ${host.name}`);
   const targets = [...users, ...groupsOf(facts['admin.rules'])].map((row) => row.get('group') ?? '');
   const others = [...new Set(targets)].filter((group) => group !== groups.writers);
   if (others.length > 0) {
@@ -153,11 +153,11 @@ function assessEntry(cluster: Cluster): Assessment {
   const findings = assessEach(cluster.proxies, 'entry', ({ host, facts }, found) => {
     const node = facts['entry.node'];
     if (node === undefined) found.unknowns.push(`${host.name} did not report which node it routes to`);
-    else if (cluster.writer !== undefined && node !== cluster.writer) {
+    else if (cluster.targets.length > 0 && !cluster.targets.includes(node)) {
       found.faults.push(`${host.name} routes to ${nameOf(cluster, node)}, not to the writer ${writerOf(cluster)}`);
     }
   });
-  if (cluster.writer === undefined) findings.unknowns.push('The proxies do not agree on a writer');
+  if (cluster.targets.length === 0) findings.unknowns.push('The proxies do not agree on a writer');
   const value = `${findings.clean}/${cluster.proxies.length}`;
   return { ...findings, value, passText: `Both proxies route to ${writerOf(cluster)}` };
 }
@@ -174,13 +174,15 @@ function assessBalancer(cluster: Cluster): Assessment {
   const findings: Findings = { faults: [], unknowns: errorsOf(cluster.proxies), warnings: [] };
   const reachable = cluster.proxies.filter(({ error }) => error === '');
   const absent = reachable.filter(({ facts }) => facts.balancer === 'absent');
-  const expected = cluster.writer === undefined ? 'but there is no common writer' : `not to ${writerOf(cluster)}`;
+  const expected = cluster.targets.length === 0 ? 'but there is no common writer' : `not to ${writerOf(cluster)}`;
   for (const { host, facts } of reachable.filter((proxy) => !absent.includes(proxy))) {
     const { balancer, 'balancer.node': node } = facts;
     if (balancer === undefined) findings.unknowns.push(`${host.name} did not report the state of 10.0.0.20`);
     else if (balancer !== 'answers') {
-      findings.faults.push(`erpnext can't log in through 10.0.0.20:3306 (${LOGIN_PROBLEMS[balancer] ?? balancer})`);
-    } else if (cluster.writer === undefined || node !== cluster.writer) {
+      findings.faults.push(
+        `Applications can't log in through 10.0.0.20:3306 (${LOGIN_PROBLEMS[balancer] ?? balancer})`,
+      );
+    } else if (!cluster.targets.includes(node ?? '')) {
       findings.faults.push(`10.0.0.20 routes to ${nameOf(cluster, node ?? 'no node')}, ${expected}`);
     }
   }
@@ -235,8 +237,8 @@ interface Backend {
 }
 
 interface ProxyStatus extends HostStatus {
-  /** The Galera hostgroups; undefined unless exactly one row is active. */
-  groups: { writers: string; backups: string; max: string } | undefined;
+  /** The only active row of the Galera hostgroups. Without any, writes go to the application user's hostgroup. */
+  groups: { writers: string; backups?: string; max?: string } | undefined;
   backends: Backend[];
   /** Addresses that are ONLINE in the writer hostgroup. */
   writers: string[];
@@ -246,8 +248,8 @@ interface Cluster {
   proxies: ProxyStatus[];
   /** Names of the Galera nodes behind the proxies, by address. */
   members: ReadonlyMap<string, string>;
-  /** Address of the only writer of both proxies; undefined when they don't agree on one. */
-  writer: string | undefined;
+  /** Addresses that queries should reach: the only writer of both proxies, or all writers without Galera hostgroups. */
+  targets: string[];
 }
 
 /** The name of the host with this address, or the address if it isn't a node of ours. */
@@ -255,9 +257,9 @@ function nameOf({ members }: Cluster, address: string): string {
   return members.get(address) ?? address;
 }
 
-/** The name of the only writer, or `none`. */
+/** The names of the writers, or `none`. */
 function writerOf(cluster: Cluster): string {
-  return cluster.writer === undefined ? 'none' : nameOf(cluster, cluster.writer);
+  return cluster.targets.map((address) => nameOf(cluster, address)).join(', ') || 'none';
 }
 
 function proxyStatusOf(status: HostStatus): ProxyStatus {
@@ -265,6 +267,9 @@ function proxyStatusOf(status: HostStatus): ProxyStatus {
   const [row] = active;
   const [writers, backups, max] = ['writers', 'backups', 'max'].map((key) => row?.get(key));
   const isKnown = active.length === 1 && writers !== undefined && backups !== undefined && max !== undefined;
+  const hasNone = status.facts['admin.galera'] !== undefined && active.length === 0;
+  const own = groupsOf(status.facts['admin.users'] ?? '')[0]?.get('group');
+  const groups = isKnown ? { writers, backups, max } : hasNone && own !== undefined ? { writers: own } : undefined;
   const backends = groupsOf(status.facts['admin.servers'] ?? '').map((fields) => ({
     group: fields.get('group') ?? '',
     host: fields.get('host') ?? '',
@@ -272,10 +277,10 @@ function proxyStatusOf(status: HostStatus): ProxyStatus {
   }));
   return {
     ...status,
-    groups: isKnown ? { writers, backups, max } : undefined,
+    groups,
     backends,
     writers: backends
-      .filter(({ group, status: state }) => isKnown && group === writers && state === 'ONLINE')
+      .filter(({ group, status: state }) => group === groups?.writers && state === 'ONLINE')
       .map(({ host }) => host),
   };
 }
@@ -284,12 +289,13 @@ function proxyStatusOf(status: HostStatus): ProxyStatus {
 function clusterOf(inventory: Inventory, answers: readonly HostAnswer[]): Cluster {
   const { proxies, servers } = findMembers(inventory);
   const statuses = proxies.map((host) => proxyStatusOf(statusOf(host, answers)));
-  const [writer, ...others] = new Set(statuses.flatMap((status) => status.writers));
-  const isAgreed = others.length === 0 && statuses.every((status) => status.writers.length === 1);
+  const writers = [...new Set(statuses.flatMap((status) => status.writers))];
+  const isSpread = statuses.every(({ groups }) => groups?.max === undefined);
+  const isAgreed = writers.length === 1 && statuses.every((status) => status.writers.length === 1);
   return {
     proxies: statuses,
     members: new Map(servers.map(({ name, privateIp }) => [privateIp, name])),
-    writer: isAgreed ? writer : undefined,
+    targets: isAgreed || isSpread ? writers : [],
   };
 }
 

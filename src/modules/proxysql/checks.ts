@@ -11,6 +11,7 @@ export const CHECKS: readonly CheckSpec[] = [
     failure: 'ProxySQL accepts the default admin password',
     criterion: 'both proxies accept ADMIN_PASSWORD for the admin interface, and refuse the default login admin:admin',
     source: `${PROXY_DOC}, Global variables: admin-admin_credentials`,
+    isSetting: true,
   },
   {
     id: 'admin-closed',
@@ -18,6 +19,7 @@ export const CHECKS: readonly CheckSpec[] = [
     failure: 'The admin port of ProxySQL is open to other hosts',
     criterion: "the proxies can't connect to each other's port 6032",
     source: 'the platform: admin on loopback only',
+    isSetting: true,
   },
   {
     id: 'galera-hostgroups',
@@ -25,6 +27,7 @@ export const CHECKS: readonly CheckSpec[] = [
     failure: 'ProxySQL does not limit writes to one node',
     criterion: 'both proxies have one active row in runtime_mysql_galera_hostgroups, with max_writers 1',
     source: MONITOR,
+    isSetting: true,
   },
   {
     id: 'backends',
@@ -39,6 +42,7 @@ export const CHECKS: readonly CheckSpec[] = [
     failure: 'The proxies do not use the same writer',
     criterion: 'on both proxies, the same MariaDB node is the only one ONLINE in the writer hostgroup',
     source: MONITOR,
+    isSetting: true,
   },
   {
     id: 'agree',
@@ -53,19 +57,21 @@ export const CHECKS: readonly CheckSpec[] = [
     failure: 'ProxySQL has unsaved changes',
     criterion: 'on both proxies, servers, users, query rules and hostgroups are the same in memory and on disk',
     source: `${PROXY_DOC}, Multi layer configuration system`,
+    isSetting: true,
   },
   {
     id: 'no-stale-reads',
     title: 'All queries go to the writer',
     failure: 'ProxySQL does not send all queries to the writer',
-    criterion: 'on both proxies, the user erpnext and all active query rules use the writer hostgroup',
+    criterion: 'on both proxies, the application user and all active query rules use the writer hostgroup',
     source: 'the platform: ERPNext must not read stale data',
+    isSetting: true,
   },
   {
     id: 'entry',
     title: 'Applications can log in through ProxySQL',
     failure: "Applications can't log in through ProxySQL",
-    criterion: 'erpnext can log in through port 3306 of both proxies, and reaches the writer',
+    criterion: 'applications can log in through both proxies, and reach the writer',
     source: 'the platform: ERPNext',
     isVital: true,
   },
@@ -73,7 +79,7 @@ export const CHECKS: readonly CheckSpec[] = [
     id: 'load-balancer',
     title: 'The load balancer routes to the writer',
     failure: 'The load balancer does not route to the writer',
-    criterion: 'erpnext can log in through 10.0.0.20:3306, and reaches the writer; a closed port is a warning',
+    criterion: 'applications can log in through 10.0.0.20:3306, and reach the writer; a closed port is a warning',
     source: 'the platform: lb-mariadb',
   },
   {

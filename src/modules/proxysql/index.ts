@@ -1,4 +1,5 @@
 import type { Module, ServiceSummary } from '../contract/module.ts';
+import { CREDENTIALS } from '../shared/mariadb-credentials.ts';
 import { probeHostOf } from '../shared/steps.ts';
 import { assessProxysql } from './assess.ts';
 import { CHECKS } from './checks.ts';
@@ -25,18 +26,20 @@ export const proxysql: Module = {
   number: 8,
   title: 'ProxySQL',
   requires: ['base', 'mariadb'],
-  verbs: ['status', 'plan', 'deploy', 'failover', 'drill', 'validate', 'remove'],
+  verbs: ['status', 'plan', 'deploy', 'failover', 'drill', 'validate', 'remove', 'adopt'],
   locks: ['mariadb', 'proxysql'],
   credentials: [
     { name: 'ADMIN_PASSWORD', bytes: 32, files: FILES },
     { name: 'MONITOR_PASSWORD', bytes: 32, files: FILES },
-    { name: 'APP_PASSWORD', bytes: 32, files: FILES, of: 'mariadb' },
+    // All of them: whichever module is adopted first writes mariadb.env, and nothing is imported into it later.
+    ...CREDENTIALS.map((spec) => ({ ...spec, of: 'mariadb', files: spec.name === 'APP_PASSWORD' ? FILES : [] })),
   ],
   checks: CHECKS,
   service: SERVICE,
   roles: ROLES,
   checklist: [{ section: 'stateful', title: 'MariaDB and ProxySQL', modules: ['mariadb', 'proxysql'] }],
   traces: ['6032', 'proxysql.service', '/opt/keybuzz/proxysql'],
+  adoption: { ports: { proxies: ['6032'] }, canFailOver: false },
   hosts: (inventory) => {
     const { proxies, servers } = findMembers(inventory);
     const probeHost = probeHostOf(inventory);

@@ -2,6 +2,7 @@ import type { Inventory } from '../../inventory/index.ts';
 import type { PlanRequest, Probe, ScriptHash } from '../contract/module.ts';
 import type { ScriptStep, Step } from '../contract/plan.ts';
 import { checksStep, scriptStep, findProbeHost, failoverSteps, type FailoverVerb } from '../shared/steps.ts';
+import { ALL_LOGINS, APP_LOGIN } from '../shared/mariadb-credentials.ts';
 import { CHECKS } from './checks.ts';
 import { findMembers, type Members } from './members.ts';
 import { BALANCER, PROXY_NETWORK, VERSION, WRITER_IS_ALSO_READER, ENTRY_PORT } from './settings.ts';
@@ -41,7 +42,7 @@ function accountStep({ servers }: Members, hashOf: ScriptHash): ScriptStep {
     risk: 'safe',
     script: 'proxysql/deploy-account.sh',
     work: servers.slice(0, 1).map(({ name }) => ({ host: name, args: [PROXY_NETWORK] })),
-    secrets: ['MONITOR_PASSWORD'],
+    secrets: ['MONITOR_PASSWORD', 'ROOT_PASSWORD'],
     timeoutSeconds: 120,
   });
 }
@@ -58,7 +59,7 @@ function proxiesStep(members: Members, hashOf: ScriptHash): ScriptStep {
       host: name,
       args: [privateIp, VERSION, WRITER_IS_ALSO_READER, ...addressesOf(members)],
     })),
-    secrets: ['ADMIN_PASSWORD', 'MONITOR_PASSWORD', 'APP_PASSWORD'],
+    secrets: ['ADMIN_PASSWORD', 'MONITOR_PASSWORD', ...APP_LOGIN],
     timeoutSeconds: 600,
     gateSeconds: 60,
   });
@@ -73,7 +74,7 @@ function testStep(members: Members, hashOf: ScriptHash): ScriptStep {
     mode: 'read',
     script: 'proxysql/test-proxy.sh',
     work: members.proxies.map(({ name, privateIp }) => ({ host: name, args: [name, privateIp, addresses] })),
-    secrets: ['APP_PASSWORD'],
+    secrets: APP_LOGIN,
     timeoutSeconds: 90,
   });
 }
@@ -99,7 +100,7 @@ export function probesOf(inventory: Inventory): Probe[] {
     host: proxy.name,
     script: 'proxysql/status-proxy.sh',
     args: [proxy, ...proxies.filter((other) => other !== proxy)].map(({ privateIp }) => privateIp).concat(BALANCER),
-    secrets: ['ADMIN_PASSWORD', 'APP_PASSWORD'],
+    secrets: [...APP_LOGIN, 'ADMIN_PASSWORD'],
     timeoutSeconds: 60,
   }));
 }
@@ -126,7 +127,7 @@ function proxyDrillSteps({ proxies }: Members, hashOf: ScriptHash): ScriptStep[]
         host: name,
         args: [privateIp, killed.privateIp, survivor.privateIp],
       })),
-      secrets: ['APP_PASSWORD'],
+      secrets: APP_LOGIN,
       timeoutSeconds: 60,
       onlyChanged: true,
     }),
@@ -162,7 +163,7 @@ function planFailover(verb: FailoverVerb, inventory: Inventory, members: Members
     cluster: [servers.map(({ privateIp }) => privateIp).join(',')],
     endpoints: proxies.map(({ name, privateIp }) => `${name}=${privateIp}:${ENTRY_PORT}`),
     outageSeconds: OUTAGE_SECONDS[verb],
-    secrets: { failover: ['APP_PASSWORD'], recover: ['APP_PASSWORD'], probe: ['APP_PASSWORD'] },
+    secrets: { failover: ALL_LOGINS, recover: ALL_LOGINS, probe: APP_LOGIN },
     titles: {
       failover: isDrill ? 'Kill the writer and wait for failover' : 'Switch both proxies to another writer',
       recover: 'Bring the old writer back in sync',

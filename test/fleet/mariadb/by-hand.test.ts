@@ -75,4 +75,12 @@ describe('mariadb that somebody else installed, its credentials imported', () =>
     const refused = await real.when(await real.run('operator', 'deploy mariadb'), hasStopped);
     expect(outcomeOf(refused)).toMatch(/maria-01: MariaDB on this host was not installed by KeyBuzz/);
   });
+
+  it('is adopted without a restart, and stays healthy', async () => {
+    const before = await real.starts(servers, 'mariadb.service');
+    expect(outcomeOf(await command(real, 'adopt mariadb'))).toMatch(/^ok/);
+    expect(await on('maria-01', 'cat /var/lib/keybuzz/services')).toBe('3306 systemd mariadb.service\n');
+    expect(outcomeOf(await command(real, 'status mariadb'))).toMatch(/^ok/);
+    expect(await real.starts(servers, 'mariadb.service')).toEqual(before);
+  });
 });

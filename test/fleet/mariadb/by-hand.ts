@@ -1,18 +1,19 @@
 import type { RealDeployment } from '../deployment.ts';
 import { CANARIES, SERVERS, servers, type Server } from './cluster.ts';
 
-/** Paths and settings of somebody who never heard of ours; only the applications' user and database are shared. */
+/** The platform's later native layout; only the applications' user and database are shared. */
 function serverByHand(host: Server): string {
   const settings = [
     ...['[mysqld]', 'wsrep_on = ON', 'wsrep_provider = /usr/lib/galera/libgalera_smm.so', 'binlog_format = ROW'],
     ...['wsrep_cluster_name = theirs', `wsrep_cluster_address = gcomm://${Object.values(SERVERS).join(',')}`],
     ...[`wsrep_node_address = ${SERVERS[host]}`, 'innodb_autoinc_lock_mode = 2', 'bind_address = 0.0.0.0'],
     ...['wsrep_sst_method = mariabackup', 'wsrep_sst_auth = mysql:', 'wsrep_provider_options = gcache.size=64M'],
+    'datadir = /data/mariadb',
   ];
   return [
     'set -e; export DEBIAN_FRONTEND=noninteractive; apt-get update -q',
     'apt-get install -qy --no-install-recommends mariadb-server mariadb-backup galera-4 socat',
-    'systemctl stop mariadb',
+    'systemctl stop mariadb; mkdir -p /data; mv /var/lib/mysql /data/mariadb',
     `printf '%s\\n' ${settings.map((line) => `'${line}'`).join(' ')} >/etc/mysql/mariadb.conf.d/70-own.cnf`,
   ].join('\n');
 }

@@ -118,6 +118,11 @@ export const FAULTS: readonly InjectedFault[] = [
     undo: sql("grant all privileges on erpnext.* to erpnext@'10.0.0.0/255.255.0.0'"),
   },
   {
+    ...{ title: 'an empty gcomm:// left in the configuration', on, turns: { 'restart-safe': 'fail' } },
+    make: "printf '[mysqld]\\nwsrep_cluster_address = gcomm://\\n' >/etc/mysql/mariadb.conf.d/99-new.cnf",
+    undo: 'rm /etc/mysql/mariadb.conf.d/99-new.cnf',
+  },
+  {
     // MariaDB itself goes on with the files that it has open.
     ...{ title: 'a full data disk', on, turns: { disk: 'fail' } },
     make: 'mount -t tmpfs -o size=400k tmpfs /opt/keybuzz/mariadb/data && dd if=/dev/zero of=/opt/keybuzz/mariadb/data/x bs=4k count=99 status=none',

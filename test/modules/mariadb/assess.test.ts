@@ -87,7 +87,7 @@ describe('assessMariadb', () => {
 
   it('fails every check that needs MariaDB when all members are stopped', () => {
     const others = resultsOf(stopped('none', 'none', 'none')).filter(({ answer }) => answer !== 'fail');
-    expect(others.map(({ check }) => check)).toEqual(['bootstrap', 'disk']);
+    expect(others.map(({ check }) => check)).toEqual(['bootstrap', 'restart-safe', 'disk']);
   });
 
   it('knows that the cluster runs before the applications’ user exists', () => {

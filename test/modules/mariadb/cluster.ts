@@ -68,6 +68,7 @@ export function healthy(): HostAnswer[] {
       'mariadb.paused-percent': '0',
       'mariadb.databases': '1',
       'mariadb.caught-up': 'yes',
+      'mariadb.bootstrap-setting': 'none',
       'disk.used': '28',
     },
   }));
@@ -95,6 +96,7 @@ export function stopped(...positions: string[]): HostAnswer[] {
         mariadb: 'stopped',
         'mariadb.position': position,
         'mariadb.safe-to-bootstrap': text.endsWith('*') ? '1' : '0',
+        'mariadb.bootstrap-setting': 'none',
         'disk.used': '28',
       },
     };

@@ -1,32 +1,64 @@
 import { describe, expect, it } from '@jest/globals';
+import { chooseHosts } from '../../../src/jobs/run/choose-hosts.ts';
 import { runShell } from '../shell.ts';
 
 const MEMBERS = 'a=10.0.0.1 b=10.0.0.2 c=10.0.0.3';
 const needs = ['lib.sh', 'mariadb/mariadb.sh', 'mariadb/failover.sh'];
 
-describe('a failover beside an arbitrator', () => {
-  const choose = (indexes: string) =>
+describe('the node to stop', () => {
+  it.each([
+    [['10', '1', '2'], [1]],
+    [[undefined, '10', '2'], [2]],
+    [['0', '0', '1'], [0]],
+    [
+      [undefined, undefined],
+      [0, 1],
+    ],
+  ])('with the ranks %j, the plan shows the hosts %j', (ranks, shown) => {
+    const other = { changes: [], diffs: [], problems: [], isUnreachable: false };
+    const hosts = ranks.map((rank, index) => ({ ...other, step: 'kill', rank, index }));
+    expect(chooseHosts([other, ...hosts])).toEqual([other, ...shown.map((index) => hosts[index])]);
+  });
+
+  it('is not stopped when another node does not respond', async () => {
+    const body = `require_service() { :; }; member_status() { [[ $1 != *.2 ]] && echo 1; }
+      know_members a ${MEMBERS}; offer_node`;
+    const facts = { reason: 'MariaDB on b is not responding.' };
+    expect(await runShell(body, { needs })).toMatchObject({ exitCode: 69, facts });
+  });
+});
+
+describe('a container that bootstraps a cluster', () => {
+  const run = (inspected: string, body: string) =>
     runShell(
-      `INDEXES=(- ${indexes})
-       member_status() { echo "\${INDEXES[\${1##*.}]}"; }
-       for name in a b c; do know_members $name ${MEMBERS}; if is_chosen; then fact $name chosen; fi; done`,
-      { needs },
+      `RUNTIME=docker SERVICE=db CONTAINER=db
+       inspect_container() { [[ $2 == *Args* ]] && echo '${inspected}'; }
+       control_service() { echo touched; }
+       service_run() { echo --wsrep_cluster_address=gcomm://; }
+       ${body}`,
+      { needs: ['lib.sh', 'services.sh'] },
     );
+  const JOIN = '[--wsrep-cluster-address=gcomm://10.0.0.1]';
 
   it.each([
-    ['3 1 2', 'b'],
-    ['2 3 0', 'c'],
-  ])('with the indexes %s takes out only %s', async (indexes, name) => {
-    expect((await choose(indexes)).facts).toEqual({ [name]: 'chosen' });
+    [`${JOIN} --wsrep_new_cluster`, '--wsrep-new-cluster'],
+    [`[MARIADB_GALERA_CLUSTER_BOOTSTRAP=yes] ${JOIN}`, 'MARIADB_GALERA_CLUSTER_BOOTSTRAP'],
+    [`[MARIADB_GALERA_FORCE_SAFETOBOOTSTRAP=true] ${JOIN}`, 'MARIADB_GALERA_FORCE_SAFETOBOOTSTRAP'],
+    ['[--wsrep-cluster-address="gcomm://"]', 'an empty gcomm://'],
+    ['mariadb:10.11', 'an empty gcomm://'],
+    [`[MARIADB_GALERA_CLUSTER_BOOTSTRAP=no] ${JOIN}`, 'none'],
+    ['prom/mysqld-exporter', 'none'],
+  ])('is recognized: %s has %s', async (inspected, setting) => {
+    expect((await run(inspected, 'bootstrap_setting')).output).toBe(setting);
   });
 
-  it('is refused when a node does not respond', async () => {
-    expect(await choose('1 "" 2')).toMatchObject({
-      exitCode: 69,
-      facts: { reason: 'MariaDB on b is not responding.' },
-    });
+  it.each(['keep_stopped', 'service_restart', 'service_start', 'start_if_stopped'])('refuses %s', async (action) => {
+    const { exitCode, output } = await run('--wsrep-new-cluster', action);
+    expect([exitCode, output]).toEqual([69, expect.stringMatching(/^::fact reason db starts with --wsrep-new/)]);
   });
+});
 
+describe('a failover beside an arbitrator', () => {
   const ALL = ',10.0.0.1:3306,10.0.0.2:3306,10.0.0.3:3306';
 
   it.each([

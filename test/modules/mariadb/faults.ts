@@ -45,6 +45,11 @@ export const FAULTS: readonly [what: string, faults: Fault[], reported: string[]
   ],
   ['writes in conflict', [['maria-01', { 'mariadb.wsrep_local_cert_failures': '40' }]], ['certification: warn']],
   ['a missing database', [['maria-01', { 'mariadb.databases': '0' }]], ['app-database: fail']],
+  [
+    'a node that bootstraps',
+    [['maria-01', { 'mariadb.bootstrap-setting': '--wsrep-new-cluster' }]],
+    ['restart-safe: fail'],
+  ],
   ['a nearly full disk', [['maria-01', { 'disk.used': '87' }]], ['disk: warn']],
   ['a full disk', [['maria-01', { 'disk.used': '97' }]], ['disk: fail']],
 ];

@@ -34,7 +34,11 @@ describe('the plan of mariadb', () => {
 
   it('only reads for status and validate, and plans the same as deploy', () => {
     expect(plan('status')).toEqual([expect.objectContaining({ kind: 'checks', must: [], deadlineSeconds: 0 })]);
-    expect(plan('validate')[0]).toMatchObject({ mode: 'read', risk: 'safe', secrets: ['APP_PASSWORD'] });
+    expect(plan('validate')[0]).toMatchObject({
+      mode: 'read',
+      risk: 'safe',
+      secrets: ['APP_PASSWORD', 'APP_USER', 'APP_DATABASE'],
+    });
     expect(plan('plan')).toEqual(plan('deploy'));
   });
 

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { runShell } from '../shell.ts';
 import { UUID } from './cluster.ts';
 
-const needs = ['lib.sh', 'preflight.sh', 'mariadb/mariadb.sh', 'mariadb/accounts.sh'];
+const needs = ['lib.sh', 'preflight.sh', 'services.sh', 'mariadb/mariadb.sh', 'mariadb/accounts.sh'];
 const run = (body: string, secrets: Record<string, string> = {}, path?: string) =>
   runShell(body, { needs, mode: 'read', secrets, ...(path === undefined ? {} : { path }) });
 
@@ -100,9 +100,16 @@ describe('a password', () => {
     expect(await hash('%s\\x41"$')).toMatch(/^\*[0-9A-F]{40}$/);
   });
 
-  it('is quoted in a file that only root can read', async () => {
-    const shell = 'use_client_file erpnext APP_PASSWORD; stat -c %a "$CLIENT_FILE"; sed -n /^pass/p "$CLIENT_FILE"';
-    const ran = await run(shell, { APP_PASSWORD: 'a\\b"c' });
-    expect(ran.output).toBe('600\npassword="a\\\\b\\"c"\n');
+  const secrets = { APP_PASSWORD: 'a\\b"c' };
+
+  it('reaches the client unchanged, and not as an argument', async () => {
+    writeFileSync(join(directory, 'mariadb'), '#!/bin/sh\nprintf "%s\\n" "$*" "$MYSQL_PWD"; cat\n', { mode: 0o755 });
+    const ran = await run("ask_mariadb a 1 '' <<<'select 1'", secrets, `${directory}:${process.env.PATH ?? ''}`);
+    expect(ran.output.split('\n')).toEqual([expect.not.stringContaining('b"c'), secrets.APP_PASSWORD, 'select 1', '']);
+  });
+
+  it('is quoted in the option file of the write probe', async () => {
+    const probe = [...needs, 'perl.sh', 'write-probe.sh', 'mariadb/sql-probe.sh'];
+    expect((await runShell('client_options', { needs: probe, secrets })).output).toContain('password="a\\\\b\\"c"\n');
   });
 });

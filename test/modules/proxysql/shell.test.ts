@@ -7,7 +7,14 @@ describe('the monitoring user while MariaDB does not answer', () => {
   const run = (mode: 'check' | 'apply') =>
     runShell(`${FUNCTIONS}\nask_root() { return 1; }\nmain 10.0.0.0/255.255.0.0`, {
       ...{ mode, secrets: { MONITOR_PASSWORD: 'secret' } },
-      needs: ['lib.sh', 'preflight.sh', 'mariadb/mariadb.sh', 'proxysql/proxysql.sh', 'mariadb/accounts.sh'],
+      needs: [
+        'lib.sh',
+        'preflight.sh',
+        'services.sh',
+        'mariadb/mariadb.sh',
+        'proxysql/proxysql.sh',
+        'mariadb/accounts.sh',
+      ],
     });
 
   it('is predicted in a preview, since the same run may deploy MariaDB first', async () => {

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh mariadb.sh accounts.sh
+# needs: lib.sh preflight.sh services.sh mariadb.sh accounts.sh
 #
 # Purpose: create the applications' database and user; Galera replicates them.
 # Arguments: <network of the applications, as address/netmask>

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
 # needs: lib.sh system.sh preflight.sh mariadb.sh services.sh failover.sh
 #
-# Purpose: if this host is the chosen node, stop MariaDB cleanly; recover-server.sh starts it again.
+# Purpose: on the node that the plan chose, stop MariaDB cleanly; recover-server.sh starts it again.
 # Arguments: <own name> <name=address of each node>...
-# Secrets: APP_PASSWORD
+# Secrets: APP_PASSWORD; optional: APP_USER APP_DATABASE ROOT_PASSWORD
 # Changes: MariaDB is stopped and its sessions end; a drop-in in /run marks the unit for recover-server.sh.
-# Exit codes: 0 the others took over, or another host was chosen; 64 usage error, 69 refused, 1 failed.
+# Exit codes: 0 the others took over; 64 usage error, 69 refused, 1 failed.
 # Safe to repeat: no; each run stops a node.
 
 # Refuse while a transaction is older than this: it would be lost, and its client may not retry.
@@ -16,11 +16,10 @@ LONG_TRANSACTIONS_SQL="select count(*) from information_schema.innodb_trx where 
 main() {
   need_args 3 "$@"
   use_secrets APP_PASSWORD
+  use_optional_secrets APP_USER APP_DATABASE ROOT_PASSWORD
   local start count
   know_members "$1" "${@:2}"
-  use_client_file "$APP" APP_PASSWORD
-  if ! is_chosen; then return 0; fi
-  require_service "$MARIADB_PORT"
+  offer_node
   change member "$SERVICE" "stopped, then started again; its sessions end"
   # Only root sees all transactions. Without root access this test is skipped.
   if count=$(ask_root <<<"$LONG_TRANSACTIONS_SQL") && ((count > 0)); then
@@ -29,7 +28,7 @@ main() {
   fi
   if ! applying; then return 0; fi
   keep_stopped
-  remember_state
+  prepare_stop
   read -r start _ </proc/uptime
   service_stop
   await_others "$start" leave

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh mariadb.sh server.sh
+# needs: lib.sh system.sh preflight.sh services.sh mariadb.sh server.sh
 #
 # Purpose: uninstall MariaDB from this host; its data is renamed, not deleted.
 # Arguments: none

@@ -3,7 +3,7 @@
 #
 # Purpose: report the state of this MariaDB and its view of the cluster, or its position if it is stopped.
 # Arguments: <own address>
-# Secrets: APP_PASSWORD
+# Secrets: APP_PASSWORD; optional: APP_USER APP_DATABASE ROOT_PASSWORD
 # Changes: nothing.
 # Exit codes: 0 done, also when MariaDB is down (see the fact `mariadb`); 64 usage error.
 # Safe to repeat: yes.
@@ -22,7 +22,7 @@ VARIABLES_SQL="show global variables where variable_name in ('wsrep_on', 'wsrep_
 PROVIDER_SQL="show global variables like 'wsrep_provider_options'"
 FLOW_SQL="show global status where variable_name in ('wsrep_flow_control_paused_ns', 'wsrep_local_recv_queue',
   'wsrep_local_send_queue')"
-DATABASES_SQL="select 'databases', count(*) from information_schema.schemata where schema_name = '$APP'"
+DATABASES_SQL="select 'databases', count(*) from information_schema.schemata where schema_name = '$DATABASE'"
 # Returns once every write committed so far in the cluster has been applied here.
 CAUGHT_UP_SQL="set session wsrep_sync_wait = 1; select 'caught-up', 'yes' from information_schema.schemata limit 1"
 
@@ -55,20 +55,32 @@ report_flow() {
   fact mariadb.queue "$((QUEUE < queue ? QUEUE : queue))"
 }
 
+# report_root: lets adopt refuse a wrong password.
+report_root() {
+  local status=0
+  ask_root <<<'select 1' >/dev/null || status=$?
+  fact root "$(mariadb_word "$status")"
+}
+
 report_running() {
   local rows start=''
   if read_flow; then read -r start _ </proc/uptime; fi
   rows=$(ask "$VARIABLES_SQL") && report_rows "$rows"
-  DIRECTORY=$(awk '$1 == "datadir" { print $2 }' <<<"$rows")
+  if [[ -z $CONTAINER ]]; then DIRECTORY=$(awk '$1 == "datadir" { print $2 }' <<<"$rows"); fi
   rows=$(ask "$PROVIDER_SQL") &&
     fact_of mariadb.gcache-bytes "$(bytes_of "$(sed -nE 's/.*gcache\.size = ([^;]+);.*/\1/p' <<<"$rows")")"
   rows=$(ask "$DATABASES_SQL") && report_rows "$rows"
   if rows=$(ask "$CAUGHT_UP_SQL"); then report_rows "$rows"; else fact mariadb.caught-up no; fi
+  if [[ -n $ROOT_PASSWORD ]]; then report_root; fi
   if [[ -n $start ]]; then report_flow "$start"; fi
 }
 
 report_stopped() {
   fact mariadb stopped
+  if [[ -n $(adopted_service "$MARIADB_PORT") ]]; then
+    fact mariadb.position adopted
+    return 0
+  fi
   # The saved position is meaningless while MariaDB is starting: it may be receiving other data (SST).
   if ! is_down "$MARIADB_UNIT"; then
     fact mariadb.position starting
@@ -82,13 +94,15 @@ report_stopped() {
 main() {
   need_args 1 "$@"
   use_secrets APP_PASSWORD
+  use_optional_secrets APP_USER APP_DATABASE ROOT_PASSWORD
   SELF=$1
+  find_mariadb
+  fact_of mariadb.bootstrap-setting "$(bootstrap_setting)"
   DIRECTORY=$(mariadb_directory)
   local rows status=0
   if ! listens "$MARIADB_PORT"; then
     report_stopped
   else
-    use_client_file "$APP" APP_PASSWORD
     rows=$(ask "$STATUS_SQL") || status=$?
     fact mariadb "$(mariadb_word "$status")"
     # A first deploy creates the applications' user last. Until then, ask root whether the cluster runs.

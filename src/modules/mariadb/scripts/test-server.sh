@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh mariadb.sh
+# needs: lib.sh preflight.sh services.sh mariadb.sh
 #
 # Purpose: write a row on this host, read it on every node, and clean up.
 # Arguments: <own name> <name=address of each node>...
-# Secrets: APP_PASSWORD
+# Secrets: APP_PASSWORD; optional: APP_USER APP_DATABASE
 # Changes: a table keybuzz_probe_<own name> in the applications' database, dropped at the end, also after a failure.
 # Exit codes: 0 passed, 64 usage error, 1 failed.
 # Safe to repeat: yes.
@@ -11,13 +11,13 @@
 # run_sql <address> <statement>: sets ROWS to the result, or fails.
 run_sql() {
   local status=0
-  ROWS=$(ask_mariadb "$1" "$MARIADB_PORT" "$APP" <<<"$2") || status=$?
+  ROWS=$(ask_mariadb "$1" "$MARIADB_PORT" "$DATABASE" <<<"$2") || status=$?
   if ((status != 0)); then
     give_up "A statement failed at $1 ($(mariadb_problem "$status")): $2"
   fi
 }
 
-drop() { ask_mariadb "$SELF" "$MARIADB_PORT" "$APP" <<<"drop table if exists $TABLE" >/dev/null 2>&1; }
+drop() { ask_mariadb "$SELF" "$MARIADB_PORT" "$DATABASE" <<<"drop table if exists $TABLE" >/dev/null 2>&1; }
 
 give_up() {
   drop || true
@@ -27,8 +27,9 @@ give_up() {
 main() {
   need_args 3 "$@"
   use_secrets APP_PASSWORD
+  use_optional_secrets APP_USER APP_DATABASE
   know_members "$1" "${@:2}"
-  use_client_file "$APP" APP_PASSWORD
+  find_mariadb
   TABLE=keybuzz_probe_${OWN//-/_}
   local address value
   value=$(cat /proc/sys/kernel/random/uuid)

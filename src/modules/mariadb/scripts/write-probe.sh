@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # shellcheck disable=SC2034 # used by write-probe.sh
-# needs: lib.sh system.sh preflight.sh mariadb.sh perl.sh write-probe.sh sql-probe.sh
+# needs: lib.sh system.sh preflight.sh services.sh mariadb.sh perl.sh write-probe.sh sql-probe.sh
 #
 # Purpose: write on every node during a failover or drill, and report the outage and lost writes.
 # Arguments: start|stop <acceptable outage, s> <name=address:port of each endpoint, comma-separated>

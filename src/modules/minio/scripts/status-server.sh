@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh perl.sh json.sh http.sh s3.sh minio.sh
+# needs: lib.sh preflight.sh services.sh perl.sh json.sh http.sh s3.sh minio.sh
 #
 # Purpose: report this node's health, its view of the cluster, and how this host resolves the DNS names.
 # Arguments: <own name> <the entry's name> <names in DNS, comma-separated> <name=address of each node>...
-# Secrets: ROOT_PASSWORD
+# Secrets: ROOT_PASSWORD; optional: ROOT_USER
 # Changes: nothing.
 # Exit codes: 0 done, also when MinIO is down (see the fact `minio`); 64 usage error.
 # Safe to repeat: yes.
@@ -34,33 +34,55 @@ report_names() {
   for name; do fact "dns.$name" "$(getent ahostsv4 "$name" | awk '{ print $1 }' | sort -u | paste -s -d ,)"; done
 }
 
+# shellcheck disable=SC2016 # perl's own variables
+DRIVE_PATHS='print +($_->{endpoint} // "") =~ s{\Ahttps?://[^/]+}{}r, "\n" for map { @{ $_->{drives} // [] } } @{ $info->{servers} // [] }'
+
+# find_drives: sets DRIVES to the paths on this host of the drives in the last answer of ask_minio_info.
+find_drives() {
+  local path
+  find_service "$API_PORT" "$MINIO_UNIT"
+  while read -r path; do
+    path=$(service_file "$path") || path=/var/lib/docker
+    if [[ -e $path ]]; then DRIVES+=("$path"); fi
+  done < <(read_minio_info "$DRIVE_PATHS" | grep '^/' | sort -u)
+}
+
+report_node() {
+  report_health
+  ask_minio_info "$SELF"
+  fact minio "$WORD"
+  if [[ $WORD != answers ]]; then return 0; fi
+  read_minio_info "$INFO_REPORT"
+  if [[ ! -e $NODES_FILE ]]; then find_drives; fi
+}
+
 # report_disk: usage of the fullest drive, and whether all drives are separate from the system's file system.
 report_disk() {
   local drive own=yes
-  for drive in "$MINIO_DATA"/drive*; do
+  if ((${#DRIVES[@]} == 0)); then
+    # Only MinIO knows where the drives of another layout are.
+    if [[ ! -d $MINIO_DATA && -n $(adopted_service "$API_PORT") ]]; then return 0; fi
+    DRIVES=("$MINIO_DATA"/drive*)
+  fi
+  for drive in "${DRIVES[@]}"; do
     if [[ $(stat -L -c %d -- "$(nearest "$drive")") == "$(stat -c %d /)" ]]; then own=no; fi
   done
-  report_data_disks "$MINIO_DATA"/drive*
+  report_data_disks "${DRIVES[@]}"
   fact disk.own "$own"
 }
 
 main() {
   need_args 5 "$@"
   use_secrets ROOT_PASSWORD
+  use_optional_secrets ROOT_USER
   local names
   know_members "$1" "${@:4}"
   IFS=, read -ra names <<<"$3"
-  report_disk
+  DRIVES=()
   report_names "${names[@]}" "$2"
   report_entry "$2"
-  if ! listens "$API_PORT"; then
-    fact minio stopped
-    return 0
-  fi
-  report_health
-  ask_minio_info "$SELF"
-  fact minio "$WORD"
-  if [[ $WORD == answers ]]; then read_minio_info "$INFO_REPORT"; fi
+  if listens "$API_PORT"; then report_node; else fact minio stopped; fi
+  report_disk
 }
 
 main "$@" </dev/null

@@ -3,7 +3,7 @@
 #
 # Purpose: install ProxySQL, and route port 3306 of this host to the Galera node that takes the writes.
 # Arguments: <own address> <pinned version, or `any`> <writer is also reader: 0|1|2> <address of each node>...
-# Secrets: ADMIN_PASSWORD MONITOR_PASSWORD APP_PASSWORD
+# Secrets: ADMIN_PASSWORD MONITOR_PASSWORD APP_PASSWORD; optional: APP_USER APP_DATABASE
 # Changes: packages proxysql and mariadb-client, /etc/proxysql.cnf (only read at the first start), a drop-in of
 #          proxysql.service; through the admin interface, servers, users, rules and variables that differ.
 # Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
@@ -70,13 +70,12 @@ deploy_sections() {
 main() {
   need_args 4 "$@"
   use_secrets ADMIN_PASSWORD MONITOR_PASSWORD APP_PASSWORD
+  use_optional_secrets APP_USER APP_DATABASE
   # shellcheck disable=SC2034 # for configuration.sh
   SELF=$1 ALSO_READER=$3 ADDRESSES=("${@:4}")
   local version=$2
   if [[ $version == any ]]; then version=''; fi
   preflight
-  use_admin_file
-  use_client_file "$APP" APP_PASSWORD
   progress 1/3 "installing packages"
   ensure_package mariadb-client
   ensure_package proxysql "$version" "$PROXYSQL_UNIT"

@@ -3,7 +3,7 @@
 #
 # Purpose: if this host is the chosen proxy, kill ProxySQL without warning and check that the other one serves.
 # Arguments: <own address> <address of the proxy to kill> <address of the other>
-# Secrets: APP_PASSWORD
+# Secrets: APP_PASSWORD; optional: APP_USER APP_DATABASE
 # Changes: ProxySQL is killed; a drop-in in /run keeps systemd from restarting it until recover-proxy.sh removes it.
 # Exit codes: 0 the other serves, or another host was chosen; 64 usage error, 69 refused, 1 failed.
 # Safe to repeat: yes.
@@ -13,9 +13,9 @@ other_serves() { writer_behind "$1" "$MARIADB_PORT" >/dev/null; }
 main() {
   need_args 3 "$@"
   use_secrets APP_PASSWORD
+  use_optional_secrets APP_USER APP_DATABASE
   local start
   if [[ $1 != "$2" ]]; then return 0; fi
-  use_client_file "$APP" APP_PASSWORD
   require_service "$MARIADB_PORT"
   change proxy "$SERVICE" "killed (SIGKILL), started again after the test"
   if ! applying; then return 0; fi

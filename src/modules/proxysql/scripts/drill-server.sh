@@ -3,7 +3,7 @@
 #
 # Purpose: if this host is the writer, kill MariaDB without warning and check that the proxies switch to another node.
 # Arguments: <own name> <addresses of the proxies, comma-separated> <name=address of each node>...
-# Secrets: APP_PASSWORD
+# Secrets: APP_PASSWORD; optional: APP_USER APP_DATABASE ROOT_PASSWORD
 # Changes: MariaDB is killed; a drop-in in /run keeps systemd from restarting it until recover-server.sh removes it.
 # Exit codes: 0 there is a new writer, or this host was not the writer; 64 usage error, 69 refused, 1 failed.
 # Safe to repeat: no; each run kills a writer.
@@ -11,6 +11,7 @@
 main() {
   need_args 4 "$@"
   use_secrets APP_PASSWORD
+  use_optional_secrets APP_USER APP_DATABASE ROOT_PASSWORD
   local start
   take_failover_args "$@"
   if ! is_writer; then return 0; fi
@@ -18,7 +19,7 @@ main() {
   change member "$SERVICE" "killed (SIGKILL), started again after the test"
   if ! applying; then return 0; fi
   keep_stopped
-  remember_state
+  prepare_stop
   read -r start _ </proc/uptime
   service_kill "$MARIADB_PORT"
   # The proxies switch at once, but no node takes writes until the others have dropped this one from the cluster. If it started

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh mariadb/mariadb.sh proxysql.sh
+# needs: lib.sh system.sh preflight.sh services.sh mariadb/mariadb.sh proxysql.sh
 #
 # Purpose: uninstall ProxySQL from this host.
 # Arguments: none

@@ -1,14 +1,15 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh mariadb/mariadb.sh proxysql.sh
+# needs: lib.sh preflight.sh services.sh mariadb/mariadb.sh proxysql.sh
 #
 # Purpose: report how this ProxySQL sees the nodes, and which one serves applications.
 # Arguments: <own address> <address of the other proxy> <address of the load balancer>
-# Secrets: ADMIN_PASSWORD APP_PASSWORD
+# Secrets: APP_PASSWORD; optional: APP_USER APP_DATABASE ADMIN_PASSWORD
 # Changes: nothing.
 # Exit codes: 0 done, also when ProxySQL is down (see the facts `admin` and `entry`); 64 usage error.
 # Safe to repeat: yes.
 
-RECENT_ERRORS_SQL="(select count(*) from monitor.%s where error is not null and time_start_us > (strftime('%%s', 'now') - 60) * 1000000)"
+# ProxySQL's own default for clients.
+DEFAULT_PORT=6033
 
 admin_rows() { ask_admin <<<"$1"; }
 
@@ -36,15 +37,24 @@ report_admin() {
     fact admin.servers "$(group_rows "$rows" group host status)"
   rows=$(admin_rows "select distinct username, default_hostgroup from runtime_mysql_users where username = '$APP' and active = 1") &&
     fact admin.users "$(group_rows "$rows" user group)"
-  rows=$(admin_rows "select distinct destination_hostgroup, apply from runtime_mysql_query_rules where active = 1") &&
+  rows=$(admin_rows "select distinct destination_hostgroup, apply from runtime_mysql_query_rules
+    where active = 1 and destination_hostgroup is not null") &&
     fact admin.rules "$(group_rows "$rows" group apply)"
   rows=$(admin_rows "select name, checksum from runtime_checksums_values
     where name in ('mysql_servers', 'mysql_users', 'mysql_query_rules') order by 1") &&
     fact admin.checksums "$(group_rows "$rows" name checksum)"
   report_unsaved
-  # shellcheck disable=SC2059 # a statement with the table's name in it
-  rows=$(admin_rows "select $(printf "$RECENT_ERRORS_SQL" mysql_server_galera_log) + $(printf "$RECENT_ERRORS_SQL" mysql_server_connect_log)
-    + $(printf "$RECENT_ERRORS_SQL" mysql_server_ping_log)") && fact admin.errors "$rows"
+  report_errors
+}
+
+# report_errors: failed health checks of the last minute. The error is each log's last column, under different names.
+report_errors() {
+  local log sql='' rows
+  for log in galera connect ping; do
+    sql+="select * from monitor.mysql_server_${log}_log where time_start_us > (strftime('%s', 'now') - 60) * 1000000;"
+  done
+  rows=$(admin_rows "$sql") || return 0
+  fact admin.errors "$(awk -F '\t' 'NF && $NF != "NULL" { count++ } END { print count + 0 }' <<<"$rows")"
 }
 
 # report_unsaved: number of rows that are only in memory or only on disk.
@@ -63,23 +73,25 @@ END
   fact admin.unsaved "$unsaved"
 }
 
-# report_entry <fact> <address>: the node that serves applications at this address.
+# report_entry <fact> <address> <port>: the node that serves applications at this address.
 report_entry() {
   local reply status=0
-  reply=$(writer_behind "$2" "$MARIADB_PORT") || status=$?
+  reply=$(writer_behind "$2" "$3") || status=$?
   fact "$1" "$(mariadb_word "$status")"
   if ((status == 0)); then fact_of "$1.node" "$reply"; fi
 }
 
 main() {
   need_args 3 "$@"
-  use_secrets ADMIN_PASSWORD APP_PASSWORD
+  use_secrets APP_PASSWORD
+  use_optional_secrets APP_USER APP_DATABASE ADMIN_PASSWORD
+  local port=$MARIADB_PORT
   SELF=$1
-  use_admin_file
-  use_client_file "$APP" APP_PASSWORD
+  find_service "$ADMIN_PORT" "$PROXYSQL_UNIT"
+  if ! listens "$port" && ! grep -qs '^# Written by keybuzz' "$PROXYSQL_FILE"; then port=$DEFAULT_PORT; fi
   report_admin
-  if listens "$MARIADB_PORT"; then report_entry entry "$SELF"; else fact entry stopped; fi
-  if [[ $(port_state "$3" "$MARIADB_PORT") == open ]]; then report_entry balancer "$3"; else fact balancer absent; fi
+  if listens "$port"; then report_entry entry "$SELF" "$port"; else fact entry stopped; fi
+  if [[ $(port_state "$3" "$MARIADB_PORT") == open ]]; then report_entry balancer "$3" "$MARIADB_PORT"; else fact balancer absent; fi
   fact peer-admin "$(port_state "$2" "$ADMIN_PORT")"
 }
 

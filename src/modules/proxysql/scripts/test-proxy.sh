@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh mariadb/mariadb.sh proxysql.sh
+# needs: lib.sh preflight.sh services.sh mariadb/mariadb.sh proxysql.sh
 #
 # Purpose: write a row through this host's ProxySQL, read it on every node, and clean up.
 # Arguments: <own name> <own address> <address of each node, comma-separated>
-# Secrets: APP_PASSWORD
+# Secrets: APP_PASSWORD; optional: APP_USER APP_DATABASE
 # Changes: a table keybuzz_probe_<own name> in the applications' database, dropped at the end, also after a failure.
 # Exit codes: 0 passed, 64 usage error, 1 failed.
 # Safe to repeat: yes.
@@ -11,11 +11,11 @@
 # run_sql <address> <statement>: sets ROWS to the result, or fails.
 run_sql() {
   local status=0
-  ROWS=$(ask_mariadb "$1" "$MARIADB_PORT" "$APP" <<<"$2") || status=$?
+  ROWS=$(ask_mariadb "$1" "$MARIADB_PORT" "$DATABASE" <<<"$2") || status=$?
   if ((status != 0)); then give_up "A statement failed at $1 ($(mariadb_problem "$status")): $2"; fi
 }
 
-drop() { ask_mariadb "$ADDRESS" "$MARIADB_PORT" "$APP" <<<"drop table if exists $TABLE" >/dev/null 2>&1; }
+drop() { ask_mariadb "$ADDRESS" "$MARIADB_PORT" "$DATABASE" <<<"drop table if exists $TABLE" >/dev/null 2>&1; }
 
 give_up() {
   drop || true
@@ -25,8 +25,8 @@ give_up() {
 main() {
   need_args 3 "$@"
   use_secrets APP_PASSWORD
+  use_optional_secrets APP_USER APP_DATABASE
   ADDRESS=$2 TABLE=keybuzz_probe_${1//-/_}
-  use_client_file "$APP" APP_PASSWORD
   local addresses address value writer
   IFS=, read -ra addresses <<<"$3"
   value=$(cat /proc/sys/kernel/random/uuid)

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # shellcheck disable=SC2034 # used by write-probe.sh
-# needs: lib.sh system.sh preflight.sh mariadb/mariadb.sh perl.sh write-probe.sh mariadb/sql-probe.sh
+# needs: lib.sh system.sh preflight.sh services.sh mariadb/mariadb.sh perl.sh write-probe.sh mariadb/sql-probe.sh
 #
 # Purpose: write through each proxy while the writer changes, and report the outage and lost writes.
 # Arguments: start|stop <acceptable outage, s> <name=address:port of each endpoint, comma-separated>

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Purpose: manage the cluster's users as root, over one node's socket; Galera replicates them.
-# Arguments: none; prepended to each script with `# needs: lib.sh preflight.sh mariadb.sh accounts.sh`.
+# Arguments: none; prepended to each script with `# needs: lib.sh preflight.sh services.sh mariadb.sh accounts.sh`.
 # Secrets: the passwords given to ensure_mariadb_account; statements contain only their hashes.
 # Changes: the users given to ensure_mariadb_account.
 # Exit codes: those of lib.sh.

@@ -2,8 +2,8 @@
 # Purpose: take a node out for a failover or drill, and bring it back.
 # Arguments: none; prepended to each script with
 #            `# needs: lib.sh system.sh preflight.sh mariadb.sh services.sh failover.sh`.
-# Secrets: the file written by use_client_file.
-# Changes: files in /run that mark the node's data and wsrep_desync; starts MariaDB.
+# Secrets: those of mariadb.sh.
+# Changes: files in /run that mark the node's data and wsrep_desync; starts MariaDB, and a container for its client.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
 
@@ -12,37 +12,49 @@ DESYNCED_FILE=/run/keybuzz-mariadb.desynced
 # The others drop a node 5 s after its last message (evs.suspect_timeout).
 TAKEOVER_SECONDS=60
 NODES_BEFORE=''
+SPARE_CLIENT=keybuzz-mariadb-client
 
 # member_status <address> <name>: a status variable of that node; nothing when it does not respond.
 member_status() { ask_mariadb "$1" "$MARIADB_PORT" '' <<<"show global status like '$2'" 2>/dev/null | cut -f 2; }
 
 member_is() { [[ $(member_status "$1" "$2") == "$3" ]]; }
 
-# is_chosen: of our nodes, this one has the lowest index in the cluster's current view; index 0 may be an arbitrator's. All nodes
-# agree on the indexes, which change whenever one joins, so failovers rotate.
-is_chosen() {
-  local member index own lowest=''
+# offer_node: refuses unless this node may be stopped. Only its own host can tell, so the worker chooses among those that may: the
+# one with the lowest index in the cluster's view. Indexes change whenever a node joins, so failovers rotate.
+offer_node() {
+  local member index
+  require_service "$MARIADB_PORT"
   for member in "${MEMBERS[@]}"; do
-    index=$(member_status "${member#*=}" wsrep_local_index)
-    if [[ -z $index ]]; then
-      if applying; then refuse "MariaDB on ${member%%=*} is not responding." "See status mariadb."; fi
-      # The preflight checks refuse the run, and name the cause.
-      return 1
-    fi
-    if [[ ${member%%=*} == "$OWN" ]]; then own=$index; fi
-    if [[ -z $lowest ]] || ((index < lowest)); then lowest=$index; fi
+    # In a plan, leave the other nodes to the preflight checks, which name the cause.
+    if ! applying && [[ ${member%%=*} != "$OWN" ]]; then continue; fi
+    index=$(member_status "${member#*=}" wsrep_local_index) || true
+    if [[ -z $index ]]; then refuse "MariaDB on ${member%%=*} is not responding." "See status mariadb."; fi
   done
-  ((own == lowest))
+  if ! applying; then fact rank "$index"; fi
 }
 
-# remember_state: saves the cluster's nodes, and the inode of the data file. A full copy (SST) replaces the file; IST and a plain
-# start don't.
-remember_state() {
+remove_spare_client() { ask_docker rm --force --volumes "$SPARE_CLIENT" >/dev/null || true; }
+
+# start_spare_client: the host's only client stops with MariaDB's container, so run one from the same image. It ends by itself.
+start_spare_client() {
+  remove_spare_client
+  if ! docker run --detach --rm --name "$SPARE_CLIENT" --network host --no-healthcheck --volumes-from "$CONTAINER:ro" \
+    --entrypoint sleep "$(inspect_container "$CONTAINER" '{{.Image}}')" 300 >/dev/null; then
+    fail "Can't start a container for the MariaDB client, so MariaDB was not stopped." "See the log for the cause."
+  fi
+  # shellcheck disable=SC2034 # for run_mariadb
+  CLIENT_CONTAINER=$SPARE_CLIENT
+}
+
+# prepare_stop: keeps what await_others and report_rejoin need once this node is down.
+prepare_stop() {
+  if [[ -n $CONTAINER ]]; then start_spare_client; fi
   NODES_BEFORE=$(member_status "$SELF" wsrep_incoming_addresses) || true
   data_mark >"$DATA_MARK_FILE"
 }
 
-data_mark() { stat -c %i -- "$(mariadb_directory)/ibdata1" 2>/dev/null || true; }
+# data_mark: changes with a full copy (SST), which replaces the file or, with rsync, overwrites it; not with IST or a plain start.
+data_mark() { stat -c '%i %Y' -- "$(mariadb_directory)/mysql/db.frm" 2>/dev/null || true; }
 
 # others_took_over: each other node has dropped this one and has quorum. The list must also have changed, because a cluster that
 # we didn't install may never have had our addresses in it.
@@ -74,11 +86,13 @@ report_rejoin() {
   elif [[ $before == "$(data_mark)" ]]; then
     check rejoin pass "$(seconds_since "$1")s" "$OWN rejoined without a full copy (IST)"
   else
-    check rejoin warn "$(seconds_since "$1")s" "$OWN needed a full copy to rejoin (SST): gcache no longer held the writes it missed"
+    check rejoin warn "$(seconds_since "$1")s" "$OWN needed a full copy to rejoin (SST): it lost its position, or gcache was too small"
   fi
 }
 
+# A unit's container is only found once it listens.
 member_is_synced() {
+  find_mariadb
   member_is "$SELF" wsrep_local_state 4 && member_is "$SELF" wsrep_ready ON && member_is "$SELF" wsrep_cluster_status Primary
 }
 
@@ -93,17 +107,18 @@ desync() {
 bring_back() {
   local start
   read -r start _ </proc/uptime
+  remove_spare_client
   start_again "$MARIADB_PORT" "$MARIADB_UNIT"
   # A restart resets wsrep_desync.
   if ((STARTED > 0)); then rm -f -- "$DESYNCED_FILE"; fi
   if [[ -e $DESYNCED_FILE ]]; then
-    change member "$MARIADB_UNIT" "accepts clients again"
-    if ! desync OFF; then fail "Can't reset wsrep_desync." "Run on the host: mariadb -e 'set global wsrep_desync = OFF'."; fi
+    change member "$SERVICE" "accepts clients again"
+    if ! desync OFF; then fail "Can't reset wsrep_desync." "As root in MariaDB, run: set global wsrep_desync = OFF."; fi
   elif ((STARTED == 0)); then
     return 0
   fi
   if ! wait_for 150 member_is_synced; then
-    fail "MariaDB is running again, but not in sync after 150 s." "See status mariadb, and journalctl -u $MARIADB_UNIT on the host."
+    fail "MariaDB is running again, but not in sync after 150 s." "See logs $OWN $SERVICE."
   fi
   if ((STARTED > 0)); then report_rejoin "$start"; fi
 }

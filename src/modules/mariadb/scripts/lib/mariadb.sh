@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this file
 # Purpose: query MariaDB, and find which Galera nodes run and a stopped node's position.
-# Arguments: none; prepended to each script with `# needs: lib.sh preflight.sh mariadb.sh`.
-# Secrets: the password given to use_client_file, in a file in memory.
+# Arguments: none; prepended to each script with `# needs: lib.sh preflight.sh services.sh mariadb.sh`.
+# Secrets: APP_PASSWORD; of an adopted cluster also APP_USER, APP_DATABASE and ROOT_PASSWORD.
 # Changes: nothing.
 # Exit codes: those of lib.sh; ask_mariadb has its own.
 # Safe to repeat: yes.
@@ -18,37 +18,46 @@ MARIADB_DATA=$MARIADB_HOME/data
 MARIADB_FILE=/etc/mysql/mariadb.conf.d/90-keybuzz.cnf
 MARIADB_SOCKET=/run/mysqld/mysqld.sock
 # The applications' user and database.
-APP=erpnext
+APP=${APP_USER:-erpnext}
+DATABASE=${APP_DATABASE:-erpnext}
 # Position that wsrep_recover found after a crash; a reboot deletes it.
 POSITION_FILE=/run/keybuzz-mariadb.position
 NO_UUID=00000000-0000-0000-0000-000000000000
 
-# use_client_file <user> <name of its password variable>: sets CLIENT_FILE for ask_mariadb, a file in memory that only root can
-# read. The server's certificate is self-signed, which clients from 11.4 on refuse through a proxy.
-use_client_file() {
-  local password=${!2}
-  password=${password//\\/\\\\}
-  scratch_directory
-  CLIENT_FILE=$SCRATCH_DIRECTORY/client
-  (
-    umask 077
-    printf '[client]\nuser=%s\npassword="%s"\nprotocol=tcp\nconnect-timeout=3\nssl-verify-server-cert=0\n' \
-      "$1" "${password//\"/\\\"}" >"$CLIENT_FILE"
-  )
-}
+# Reads the password from the first line of stdin. Older images only have the client's old name.
+# shellcheck disable=SC2016 # for the client's shell
+CLIENT_SHELL='IFS= read -r MYSQL_PWD; export MYSQL_PWD; exec "$(command -v mariadb || echo mysql)" "$@"'
+
+# find_mariadb: makes this host's MariaDB the service, so that the client runs in its container if it has one.
+find_mariadb() { find_service "$MARIADB_PORT" "$MARIADB_UNIT"; }
 
 # ask_mariadb <address> <port> <database, or nothing> [<client's option>...]: SQL on stdin; prints a line for each row, with
 # tab-separated columns. Status 2: no session; 3: SQL error, or the node refuses queries; 5: wrong password; 124: timeout;
 # 127: no client installed.
-ask_mariadb() { run_mariadb --defaults-file="$CLIENT_FILE" -h "$1" -P "$2" ${3:+"$3"} "${@:4}"; }
+ask_mariadb() { ask_as "$APP" "$APP_PASSWORD" "$@"; }
 
-# ask_root: SQL on stdin, as root over this host's socket, which needs no password.
-ask_root() { run_mariadb --no-defaults -u root -S "$MARIADB_SOCKET"; }
+# ask_as <user> <password> <argument of ask_mariadb>...: the server's certificate is self-signed, which clients from 11.4 on
+# refuse through a proxy.
+ask_as() {
+  run_mariadb "$2" --no-defaults --protocol=tcp --connect-timeout=3 --loose-ssl-verify-server-cert=0 -u "$1" -h "$3" -P "$4" \
+    ${5:+"$5"} "${@:6}"
+}
 
+# ask_root: SQL on stdin, as root over the socket. Ours needs no password; of any other, the client's defaults have the path.
+ask_root() {
+  if [[ -n ${ROOT_PASSWORD:-} ]]; then
+    run_mariadb "$ROOT_PASSWORD" -u root
+  else
+    run_mariadb '' --no-defaults -u root -S "$MARIADB_SOCKET"
+  fi
+}
+
+# run_mariadb <password> <client's option>...
 run_mariadb() {
-  local status=0 errors number
+  local status=0 errors number sql CONTAINER=${CLIENT_CONTAINER:-$CONTAINER}
+  IFS= read -r -d '' sql || true
   errors=$(mktemp)
-  timeout 8 mariadb "$1" -N -B "${@:2}" 2>"$errors" || status=$?
+  service_run 8 sh -c "$CLIENT_SHELL" sh "${@:2}" -N -B < <(printf '%s\n%s' "$1" "$sql") 2>"$errors" || status=$?
   number=$(sed -nE 's/^ERROR ([0-9]+).*/\1/p' "$errors" | head -n 1)
   rm -f -- "$errors"
   case $status:$number in
@@ -108,10 +117,15 @@ wsrep_status() { awk -v name="$2" '$1 == name { print $2 }' <<<"$1"; }
 # lists_node <value of wsrep_incoming_addresses> <address>: its items come with or without a port.
 lists_node() { [[ ,$1, == *,"$2"[,:]* ]]; }
 
-# mariadb_directory: the configured data directory of this host.
+# mariadb_directory: the data directory on this host. A container's is found by its content, which also works when it is stopped.
 mariadb_directory() {
-  local directory=''
-  if command -v my_print_defaults >/dev/null; then
+  local directory='' path
+  if [[ -n $CONTAINER ]]; then
+    while [[ -z $directory ]] && read -r _ path; do
+      directory=$(find -H "$path" -maxdepth 2 -name grastate.dat -printf %h -quit 2>/dev/null) || true
+    done < <(container_mounts)
+    directory=${directory:-/var/lib/docker}
+  elif command -v my_print_defaults >/dev/null; then
     directory=$(my_print_defaults mysqld server mariadb mariadbd galera | sed -n 's/^--datadir=//p' | tail -n 1)
   fi
   directory=${directory:-/var/lib/mysql}

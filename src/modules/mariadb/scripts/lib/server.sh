@@ -2,7 +2,7 @@
 # shellcheck disable=SC2034 # used by the scripts that need this file
 # Purpose: a node's packages, configuration and data directory.
 # Arguments: none; prepended to each script with
-#            `# needs: lib.sh system.sh preflight.sh mariadb.sh server.sh`.
+#            `# needs: lib.sh system.sh preflight.sh services.sh mariadb.sh server.sh`.
 # Secrets: none: nodes trust each other by address, and a copy (SST) runs as the system user mysql.
 # Changes: see each function.
 # Exit codes: those of lib.sh.

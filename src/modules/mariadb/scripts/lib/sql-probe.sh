@@ -2,7 +2,7 @@
 # shellcheck disable=SC2034 # used by write-probe.sh
 # Purpose: the write probe for MariaDB, directly or through ProxySQL.
 # Arguments: none; prepended to each script with
-#            `# needs: lib.sh system.sh preflight.sh mariadb.sh perl.sh write-probe.sh sql-probe.sh`, and sets PROBE_APART.
+#            `# needs: lib.sh system.sh preflight.sh services.sh mariadb.sh perl.sh write-probe.sh sql-probe.sh`, and sets PROBE_APART.
 # Secrets: APP_PASSWORD, in the file `secret` that the client reads.
 # Changes: package mariadb-client; the table keybuzz_probe, which count_writes removes.
 # Exit codes: those of lib.sh.
@@ -17,7 +17,7 @@ PROBE_TABLE=keybuzz_probe
 # shellcheck disable=SC2016 # perl's own variables
 PROBE_WRITER=$PERL_LIBRARY'
 use IPC::Open2;
-my ($database, $table) = qw('"$APP $PROBE_TABLE"');
+my ($database, $table) = qw('"$DATABASE $PROBE_TABLE"');
 my ($directory, $token, @endpoints) = @ARGV;
 my ($pid, $to, $from, $buffer, $errors) = (0, undef, undef, "", "");
 sub begin {
@@ -75,13 +75,19 @@ while (<STDIN>) { chomp; my ($who, $number) = split /\t/; $kept{$who}{$number}++
 sub kept { my ($who, $number) = @_; return ($kept{$who}{$number} // 0) == $members }
 '$PROBE_REPORT
 
+# client_options: the writer's option file, with the same login as ask_mariadb.
+client_options() {
+  local password=${APP_PASSWORD//\\/\\\\}
+  printf '[client]\nuser=%s\npassword="%s"\nprotocol=tcp\nssl-verify-server-cert=0\n' "$APP" "${password//\"/\\\"}"
+}
+
 prepare_writes() {
   local address
-  use_client_file "$APP" APP_PASSWORD
+  use_optional_secrets APP_USER APP_DATABASE
   for address in ${1//,/ }; do
-    if ask_mariadb "$address" "$MARIADB_PORT" "$APP" <<<"drop table if exists $PROBE_TABLE; create table $PROBE_TABLE
+    if ask_mariadb "$address" "$MARIADB_PORT" "$DATABASE" <<<"drop table if exists $PROBE_TABLE; create table $PROBE_TABLE
       (token char(36), endpoint varchar(64), number int, primary key (token, endpoint, number)) engine=InnoDB"; then
-      cp -- "$CLIENT_FILE" "$PROBE_DIRECTORY/secret"
+      client_options >"$PROBE_DIRECTORY/secret"
       return 0
     fi
   done
@@ -94,7 +100,7 @@ collect_rows() {
   ANSWERED=0
   : >"$PROBE_DIRECTORY/rows"
   for address; do
-    if ask_mariadb "$address" "$MARIADB_PORT" "$APP" <<<"set session wsrep_sync_wait = 1;
+    if ask_mariadb "$address" "$MARIADB_PORT" "$DATABASE" <<<"set session wsrep_sync_wait = 1;
       select endpoint, number from $PROBE_TABLE where token = '$PROBE_TOKEN'" >"$PROBE_DIRECTORY/member-rows"; then
       cat -- "$PROBE_DIRECTORY/member-rows" >>"$PROBE_DIRECTORY/rows"
       ANSWERED=$((ANSWERED + 1))
@@ -106,11 +112,10 @@ collect_rows() {
 count_writes() {
   local addresses address
   IFS=, read -ra addresses <<<"$1"
-  use_client_file "$APP" APP_PASSWORD
   wait_for 30 collect_rows "${addresses[@]}" || true
   perl -e "$PROBE_COUNTER" -- "${COUNTER_ARGS[@]}" "$ANSWERED" "$PROBE_APART" <"$PROBE_DIRECTORY/rows"
   # If this fails, the next write probe drops the table.
   for address in "${addresses[@]}"; do
-    if ask_mariadb "$address" "$MARIADB_PORT" "$APP" <<<"drop table if exists $PROBE_TABLE"; then break; fi
+    if ask_mariadb "$address" "$MARIADB_PORT" "$DATABASE" <<<"drop table if exists $PROBE_TABLE"; then break; fi
   done
 }

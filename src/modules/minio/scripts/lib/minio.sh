@@ -18,7 +18,7 @@ MINIO_ENV=/etc/default/minio
 MINIO_UNIT_FILE=/etc/systemd/system/$MINIO_UNIT
 # Kept with the data: the nodes and drives with which the cluster was created.
 NODES_FILE=$MINIO_DATA/nodes
-S3_USER=keybuzz-root
+S3_USER=${ROOT_USER:-keybuzz-root}
 S3_SECRET=ROOT_PASSWORD
 
 # minio_health <address> <path below /minio/health>: prints the HTTP status; nothing without an answer.

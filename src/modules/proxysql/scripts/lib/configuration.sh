@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Purpose: bring ProxySQL's configuration to its desired state, section by section.
 # Arguments: none; prepended to each script with
-#            `# needs: lib.sh preflight.sh mariadb/mariadb.sh proxysql.sh configuration.sh`. Needs SELF, ADDRESSES and ALSO_READER.
+#            `# needs: lib.sh preflight.sh services.sh mariadb/mariadb.sh proxysql.sh configuration.sh`. Needs SELF, ADDRESSES and ALSO_READER.
 # Secrets: ADMIN_PASSWORD, MONITOR_PASSWORD, APP_PASSWORD; sent to ProxySQL over the client's stdin.
 # Changes: the sections given to ensure_section, only where they differ.
 # Exit codes: those of lib.sh.

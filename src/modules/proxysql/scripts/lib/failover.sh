@@ -2,7 +2,7 @@
 # Purpose: find the proxies' current writer, and wait until they have another.
 # Arguments: none; prepended to each script with
 #            `# needs: lib.sh system.sh preflight.sh mariadb/mariadb.sh services.sh mariadb/failover.sh proxysql.sh failover.sh`.
-# Secrets: the file written by use_client_file.
+# Secrets: those of mariadb.sh.
 # Changes: nothing.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
@@ -14,7 +14,7 @@ WRITER_SECONDS=30
 take_failover_args() {
   IFS=, read -ra PROXIES <<<"$2"
   know_members "$1" "${@:3}"
-  use_client_file "$APP" APP_PASSWORD
+  find_mariadb
 }
 
 # is_writer: every proxy routes to this host. Refuses if they route to different nodes.

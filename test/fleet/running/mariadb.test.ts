@@ -1,0 +1,60 @@
+import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { outcomeOf } from '../../helpers/slack/runs.ts';
+import { watchedWhile } from '../canary.ts';
+import { itLong } from '../long.ts';
+import { PROBE_HOST, servers } from '../mariadb/cluster.ts';
+import { command, moveModule } from '../operator.ts';
+import { askRoot, expectAdopted, expectRefused, IMPORTS, startGalera, startsOf } from './mariadb.ts';
+import { openRunningFleet, type RunningFleet } from './running-fleet.ts';
+
+describe('MariaDB in the containers of the running fleet', () => {
+  let real: RunningFleet;
+
+  beforeAll(async () => {
+    real = await openRunningFleet(servers, IMPORTS);
+    await startGalera(real);
+  });
+
+  afterAll(async () => {
+    await real.close();
+  });
+
+  it('is adopted although its first node bootstraps, and then refuses deploy', async () => {
+    await expectAdopted(real, 'mariadb', servers, ['restart-safe: fail']);
+    await expectRefused(real, 'deploy mariadb', 'deploy mariadb: it was adopted');
+  });
+
+  it('passes the write test of validate, which fails only because of that node', async () => {
+    const run = await command(real, 'validate mariadb');
+    expect(run.steps.map(({ status }) => status)).toEqual(['ok', 'failed']);
+    expect(outcomeOf(run)).toContain('maria-01 starts with --wsrep-new-cluster');
+  });
+
+  it.each(['failover', 'drill'] as const)('gets a %s of one other node, and loses no write', async (verb) => {
+    const before = await startsOf(real, servers);
+    const seen = await watchedWhile(real.fleet, [...servers, PROBE_HOST], async () => {
+      const { outcome, told, facts } = await moveModule(real, verb, 'mariadb');
+      process.stdout.write(`${verb}: ${facts['outage-seconds']} s without a write, ${facts.lost} lost\n`);
+      expect(outcome).toMatch(/^ok/);
+      // Nothing recovers the position of a killed container, so it needs a full copy.
+      const rejoin = verb === 'drill' ? 'warn' : 'pass';
+      expect(told).toMatchObject({ outage: 'pass', 'lost-writes': 'pass', rejoin });
+    });
+    expect(seen).toEqual([]);
+    const after = await startsOf(real, servers);
+    expect(servers.filter((_, at) => after[at] !== before[at]).join()).toMatch(/^maria-0[23]$/);
+    expect(after.join()).not.toContain('keybuzz');
+  });
+
+  itLong('refuses a drill when every node would bootstrap', async () => {
+    const before = await startsOf(real, servers);
+    for (const host of servers) await real.sh(host, 'echo wsrep_new_cluster >>/opt/keybuzz/mariadb/conf/my.cnf');
+    expect(outcomeOf(await command(real, 'drill mariadb'))).toMatch(/^refused.*could split the Galera cluster/s);
+    expect(await startsOf(real, servers)).toEqual(before);
+  });
+
+  it('has left the data, Docker and other containers alone', async () => {
+    expect(await askRoot(real, 'maria-02', 'show tables from orders; select id from orders.kept')).toBe('kept\n7');
+    await real.expectNoHarm();
+  });
+});
