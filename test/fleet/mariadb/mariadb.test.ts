@@ -60,6 +60,9 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
     expect(outcomeOf(again)).toBe('ok: Nothing to change.');
     expect((await real.events(again)).filter(({ type }) => type === 'host.started')).toEqual([]);
     expect(await real.starts(servers, UNITS)).toEqual(before);
+  });
+
+  itLong('has left no credential in a file', async () => {
     for (const host of servers) expect(await filesWithCanary(real.fleet, host)).toEqual([]);
   });
 
@@ -87,11 +90,11 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
 
   describeFaults({
     ...{ module: mariadb, faults: FAULTS, fixtures: FIXTURES },
-    inCi: ['a node cut off from the others, which keep quorum', 'a read-only node'],
+    inCi: ['an empty gcomm:// left in the configuration'],
     open: () => ({ fleet: real.fleet, ask: () => real.ask(mariadb) }),
   });
 
-  it('lets one member leave and come back by IST, while the others go on, without losing a write', async () => {
+  itLong('lets one member leave and come back by IST, while the others go on, without losing a write', async () => {
     const chosen = await chosenOf(real);
     const moved = await moveModule(real, 'failover', 'mariadb');
     await expectMoved(real, moved, chosen);

@@ -51,19 +51,22 @@ export function describeProxysql(open: () => Movable): void {
       expect(await on('proxysql-01', 'ss -Hltn sport = :6032')).toMatch(/127\.0\.0\.1:6032/);
     });
 
-    it('changes nothing and restarts nothing when it is deployed again, and left credentials in the listed files alone', async () => {
-      const before = await real.starts(proxies, UNITS);
-      expect(outcomeOf(await command(real, 'deploy proxysql'))).toBe('ok: Nothing to change.');
-      expect(await real.starts(proxies, UNITS)).toEqual(before);
-      const listed = proxysql.credentials.flatMap(({ files }) => files);
-      for (const host of proxies) {
-        const found = (await filesWithCanary(real.fleet, host)).map((line) => line.split(' '));
-        expect(found.filter(([, path]) => !listed.includes(path ?? ''))).toEqual([]);
-        expect(found.filter(([mode]) => (parseInt(mode ?? '7777', 8) & 0o137) !== 0)).toEqual([]);
-        expect(found).not.toEqual([]);
-      }
-      for (const host of servers) expect(await filesWithCanary(real.fleet, host)).toEqual([]);
-    });
+    itLong(
+      'changes nothing and restarts nothing when it is deployed again, and left credentials in the listed files alone',
+      async () => {
+        const before = await real.starts(proxies, UNITS);
+        expect(outcomeOf(await command(real, 'deploy proxysql'))).toBe('ok: Nothing to change.');
+        expect(await real.starts(proxies, UNITS)).toEqual(before);
+        const listed = proxysql.credentials.flatMap(({ files }) => files);
+        for (const host of proxies) {
+          const found = (await filesWithCanary(real.fleet, host)).map((line) => line.split(' '));
+          expect(found.filter(([, path]) => !listed.includes(path ?? ''))).toEqual([]);
+          expect(found.filter(([mode]) => (parseInt(mode ?? '7777', 8) & 0o137) !== 0)).toEqual([]);
+          expect(found).not.toEqual([]);
+        }
+        for (const host of servers) expect(await filesWithCanary(real.fleet, host)).toEqual([]);
+      },
+    );
 
     it('answers test, and leaves no rows behind', async () => {
       expect(outcomeOf(await command(real, 'validate proxysql'))).toBe(HEALTHY);
@@ -72,7 +75,7 @@ export function describeProxysql(open: () => Movable): void {
 
     describeFaults({
       ...{ module: proxysql, faults: FAULTS, fixtures: [] },
-      inCi: ['a proxy stopped', 'a query rule changed in memory only'],
+      inCi: ['a proxy stopped'],
       note: 'Tested with `fake-proxysql` (test/fleet/host/fakes) in place of ProxySQL, in front of real Galera nodes.',
       open: () => ({ fleet: real.fleet, ask: () => real.ask(proxysql) }),
     });
@@ -116,7 +119,7 @@ export function describeProxysql(open: () => Movable): void {
       process.stdout.write(`failover: ${moved.facts['outage-seconds']} s without a write, ${moved.facts.lost} lost\n`);
     });
 
-    it('goes on without the killed writer, and then without a killed proxy, without losing a write', async () => {
+    itLong('goes on without the killed writer, and then without a killed proxy, without losing a write', async () => {
       await whole();
       const moved = await moveModule(real, 'drill', 'proxysql');
       await expectMoved(moved);
