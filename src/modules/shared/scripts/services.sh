@@ -120,7 +120,7 @@ bootstrap_setting() {
   local settings
   settings=$(galera_settings | sed -E "/^\s*[#;]/d; s/[\"']//g; s/\s*=[ ]*/=/g") || return 1
   settings=${settings,,}
-  if [[ $settings =~ --wsrep[-_]new[-_]cluster|$'\n'wsrep[-_]new[-_]cluster($'\n'|=(1|on|true)) ]]; then
+  if grep -qE -- '--wsrep[-_]new[-_]cluster|^\s*wsrep[-_]new[-_]cluster\s*($|=(1|on|true))' <<<"$settings"; then
     printf %s --wsrep-new-cluster
   elif [[ $settings =~ (mariadb_galera_(cluster_|force_safeto)bootstrap)=(yes|true|1) ]]; then
     printf %s "${BASH_REMATCH[1]^^}"
