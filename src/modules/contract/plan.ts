@@ -50,7 +50,10 @@ export const ScriptStep = z.object({
   always: z.boolean().optional(),
   /** It prints text of other programs: all known credentials are redacted, and whatever looks like a password. */
   redactsAll: z.boolean().optional(),
-  /** Skip hosts for which the approved preview shows no change, so that no other host can become the target meanwhile. */
+  /**
+   * Skip hosts for which the approved preview shows no change, so that no other host can become the target meanwhile. Of
+   * hosts that report the fact `rank`, the preview shows only one: see `chooseHosts`.
+   */
   onlyChanged: z.boolean().optional(),
   /**
    * Before the next host starts, every check that passed before this step must pass again within this many seconds
