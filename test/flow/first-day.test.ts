@@ -37,9 +37,15 @@ describe('the first day with a running fleet', () => {
     expect(shown).not.toContain(value);
   });
 
-  it.each(['failover redis', 'drill redis', 'restart redis-02 redis'])('refuses %s before the repair', async (text) => {
-    expect(await endingOf(text)).toMatchObject({ ending: 'refused', fix: 'Type `deploy redis` to repair this first.' });
-  });
+  it.each(['failover redis', 'drill redis', 'restart redis-02 redis', 'reboot redis-01'])(
+    'refuses %s before the repair',
+    async (text) => {
+      expect(await endingOf(text)).toMatchObject({
+        ending: 'refused',
+        fix: 'Type `deploy redis` to repair this first.',
+      });
+    },
+  );
 
   it('repairs the entry without base, and then restarts any node but the primary', async () => {
     platform.fleet.world.get('haproxy-01')?.deployed.delete('base/deploy-host.sh');

@@ -1,5 +1,5 @@
 import { CommandError } from '../../core/errors.ts';
-import { hostNamed, type Host } from '../../inventory/index.ts';
+import { hostNamed, select, type Host } from '../../inventory/index.ts';
 import { type Module, hostsOfModule } from '../../modules/contract/module.ts';
 import type { HetznerStep, Plan, Step } from '../../modules/contract/plan.ts';
 import { checksStep, probeHostOf } from '../../modules/shared/steps.ts';
@@ -40,6 +40,14 @@ export function checksAround(module: Module, host: Pick<Host, 'name'>, work: str
   };
 }
 
+/** Refuses to reboot a node that an adopted cluster would not survive without, or would not get back. */
+function rebootRequirement({ name, roles, adoption, isAdopted }: Module, host: Host): Step[] {
+  const isServer = roles?.servers !== undefined && select({ hosts: [host] }, roles.servers.hosts).length > 0;
+  if (isAdopted !== true || !isServer || adoption?.rebootCheck === undefined) return [];
+  const step = checksStep(`requires-${name}`, `Check that ${name} survives a reboot`, [adoption.rebootCheck], 0);
+  return [{ ...step, of: name, isRequirement: true }];
+}
+
 /**
  * Plans a reboot; with `isHard` a reset, which also helps a host that hangs or is off. All checks that passed before
  * must pass again afterwards. The run holds the locks of the host's clusters. Throws CommandError for the bot's host.
@@ -74,7 +82,8 @@ export function planPower(
     ],
     timeoutSeconds: POWER_TIMEOUT_SECONDS,
   };
-  const steps = [...checks.map(({ before }) => before), power, ...checks.map(({ after }) => after)];
+  const required = isHard ? [] : modules.flatMap((module) => rebootRequirement(module, host));
+  const steps = [...required, ...checks.map(({ before }) => before), power, ...checks.map(({ after }) => after)];
   const flag = isHard ? ' --hard' : '';
   const verb = `reboot${flag}`;
   const plan: Plan = { title: `reboot ${name}${flag}`, verb, module: '', steps, locks };

@@ -207,9 +207,9 @@ async function runChecks(
   const before = state.steps.find(({ id }) => id === step.asBefore)?.checks ?? [];
   const must = [...new Set([...step.must, ...passingOf(before)])];
   const current = await asItIsNow(context, module);
-  // Only reports show an adopted module's settings as failures: they must not stop a change, or spoil its result.
-  const isReport = state.plan.verb === 'adopt' || !state.plan.steps.some(isChange);
-  const found = await askUntilPassing(context, { ...step, must, module: isReport ? module : current }, signal);
+  // The settings of an adopted module must not stop a change or spoil its result, unless a step asks for them.
+  const isStrict = !state.plan.steps.some(isChange) || (step.isRequirement === true && state.plan.verb !== 'deploy');
+  const found = await askUntilPassing(context, { ...step, must, module: isStrict ? module : current }, signal);
   const { answers } = found;
   const failing = notPassing(answers.results, must);
   const isUnreachable = failing.every(({ answer }) => answer === 'unknown');

@@ -53,6 +53,8 @@ export interface Adoption {
   ports: Readonly<Record<string, readonly string[]>>;
   /** `validate`, `failover` and `drill` were tested on adopted services; otherwise they are refused. */
   canFailOver: boolean;
+  /** A check that must pass before one of its `servers` is rebooted. */
+  rebootCheck?: string;
   /** The only thing that `deploy` does. Until `check` passes, no node is stopped. */
   repair?: { check: string; plan(inventory: Inventory, hashOf: ScriptHash): Step[] };
 }

@@ -31,7 +31,7 @@ export const mariadb: Module = {
   service: SERVICE,
   roles: ROLES,
   traces: ['3306', 'mariadb.service', '/opt/keybuzz/mariadb/data'],
-  adoption: { ports: { servers: ['3306'] }, canFailOver: true },
+  adoption: { ports: { servers: ['3306'] }, canFailOver: true, rebootCheck: 'restart-safe' },
   hosts: (inventory) => {
     const probeHost = probeHostOf(inventory);
     return [...findMembers(inventory).servers, ...(probeHost === undefined ? [] : [probeHost])];

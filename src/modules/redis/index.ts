@@ -56,6 +56,7 @@ export const redis: Module = {
   adoption: {
     ports: { servers: ['6379', '26379'], proxies: ['6379'] },
     canFailOver: true,
+    rebootCheck: 'entry-follows',
     repair: { check: 'entry-follows', plan: planRepair },
   },
   hosts: (inventory) => {

@@ -53,6 +53,8 @@ describe('MariaDB in the containers of the running fleet', () => {
     expect(await startsOf(real, servers)).toEqual(before);
   });
 
+  it('is listed by services, and has a log', () => real.expectListedWithLog('maria-02', 'mariadb'));
+
   it('has left the data, Docker and other containers alone', async () => {
     expect(await askRoot(real, 'maria-02', 'show tables from orders; select id from orders.kept')).toBe('kept\n7');
     await real.expectNoHarm();

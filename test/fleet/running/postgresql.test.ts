@@ -126,6 +126,8 @@ describe('PostgreSQL in the containers of the running fleet', () => {
     expect(await findings()).toEqual(FINDINGS.map((line) => line.replace('unit', 'pooler')));
   });
 
+  it('is listed by services, and has a log', () => real.expectListedWithLog('db-slave-01', 'patroni'));
+
   it('did no harm', () => real.expectNoHarm());
 });
 

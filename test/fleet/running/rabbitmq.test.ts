@@ -99,6 +99,8 @@ describe('RabbitMQ in the containers of the running fleet', () => {
 
   it('fails over', () => expectMove('failover'));
 
+  it('is listed by services, and has a log', () => real.expectListedWithLog('queue-01', 'rabbitmq'));
+
   it("harms neither the applications' messages nor anything else", async () => {
     expect(await api('GET', 'queues?disable_stats=true&columns=name&sort=name')).toEqual([
       { name: 'mails' },

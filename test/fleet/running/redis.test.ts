@@ -151,6 +151,8 @@ describe('Redis in containers, as the running fleet has it', () => {
     expect(await outcome('deploy redis')).toMatch(/^ok/);
   });
 
+  it('is listed by services, and has a log', () => real.expectListedWithLog('redis-01', 'redis'));
+
   it('has harmed nothing', async () => {
     expect(await findings()).toEqual(SETTINGS);
     expect(await real.sh('redis-01', redisCli(PROXIES['haproxy-02'], "keys '*'"))).toBe('theirs');

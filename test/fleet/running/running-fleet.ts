@@ -31,6 +31,8 @@ docker inspect --format '{{.State.Status}} {{.State.Pid}} {{.State.StartedAt}}' 
 export interface RunningFleet extends Movable {
   /** Runs bash with `set -e` on a host, and returns its output. Throws when it fails. */
   sh(host: string, script: string): Promise<string>;
+  /** `services` lists the container as running, and `logs` shows its log. */
+  expectListedWithLog(host: string, container: string): Promise<void>;
   /** Docker and the bystanders were never restarted, and no canary is in Slack, the logs or the bot's Redis. */
   expectNoHarm(): Promise<void>;
 }
@@ -62,6 +64,16 @@ export async function openRunningFleet(
   return {
     ...real,
     sh,
+    async expectListedWithLog(host, name) {
+      const listed = (await command(real, `services ${host}`)).steps[0]?.checks[0]?.services?.[host];
+      expect(listed).toContainEqual(expect.objectContaining({ name, runtime: 'docker', state: 'running' }));
+      const events = await real.events(await command(real, `logs ${host} ${name}`));
+      const tail = events.flatMap((event) =>
+        event.type === 'host.finished' && event.outcome === 'ok' ? event.tail : [],
+      );
+      const log = await sh(host, `docker logs ${name} 2>&1 | sed 's/\\x1b[[0-9;]*m//g'`);
+      expect(tail.filter((line) => line.trim() !== '' && log.includes(line.trim()))).not.toEqual([]);
+    },
     async expectNoHarm() {
       expect(await everywhere(START_TIMES)).toEqual(before);
       const places = { slack: real.slack.wire(), logs: real.logs(), redis: dumpRedis(real.redis.port) };

@@ -52,7 +52,7 @@ describe('a container that bootstraps a cluster', () => {
     expect((await run(inspected, 'bootstrap_setting')).output).toBe(setting);
   });
 
-  it.each(['keep_stopped', 'service_restart', 'service_start', 'start_if_stopped'])('refuses %s', async (action) => {
+  it.each(['keep_stopped', 'service_restart', 'start_if_stopped'])('refuses %s', async (action) => {
     const { exitCode, output } = await run('--wsrep-new-cluster', action);
     expect([exitCode, output]).toEqual([69, expect.stringMatching(/^::fact reason db starts with --wsrep-new/)]);
   });

@@ -8,7 +8,7 @@
 # Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
 # Safe to repeat: yes; a HAProxy that follows is left alone.
 
-# On the stop signal of its image, HAProxy closes the port and waits for all sessions, which Redis clients never end.
+# The watcher, a shell script, ignores its stop signal.
 # shellcheck disable=SC2034 # used by services.sh
 CONTAINER_STOP_SECONDS=1
 

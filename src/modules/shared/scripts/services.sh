@@ -292,6 +292,11 @@ service_kill() {
   fi
 }
 
+# On SIGUSR1, the stop signal of its image, HAProxy closes its ports and waits for all sessions, which pools never end.
+stop_seconds() {
+  if [[ $(inspect_container "$SERVICE" '{{.Config.StopSignal}}') == *USR1 ]]; then echo 1; else echo "$CONTAINER_STOP_SECONDS"; fi
+}
+
 # control_service <start|stop|restart>
 control_service() {
   if [[ $RUNTIME == systemd ]]; then
@@ -300,13 +305,8 @@ control_service() {
   elif [[ $1 == start ]]; then
     docker_runs && docker start "$SERVICE" >/dev/null
   else
-    docker_runs && docker "$1" -t "$CONTAINER_STOP_SECONDS" "$SERVICE" >/dev/null
+    docker_runs && docker "$1" -t "$(stop_seconds)" "$SERVICE" >/dev/null
   fi || fail_service "$1"
-}
-
-service_start() {
-  require_rejoin
-  control_service start
 }
 
 service_stop() {
