@@ -71,11 +71,12 @@ export function createRedact(secrets: Iterable<Secret> = []): Redact {
   };
 }
 
-const SECRET_WORD = '(?:pass(?:word|wd|phrase)?|pwd|secret|token|cookie|(?:api|[_-]|unseal )key(?: \\d)?)';
+const SECRET_WORD =
+  '(?:pass(?:word|wd|phrase)?|pwd|secret|token|cookie|_auth|session|(?:api|access|secret|private|encryption|[_-]|unseal )key(?: \\d|_base)?)';
 
 /** What comes before a password: `DB_PASSWORD=`, `"token": `, `--password `, `requirepass `, `IDENTIFIED BY `. */
 const PASSWORD_LABELS = [
-  String.raw`${SECRET_WORD}\\?["']? ?(?:=>|[=:]) {0,20}`,
+  String.raw`${SECRET_WORD}\\?["']? ?(?:=>|[=:]) {0,20}(?:bearer )?`,
   String.raw`(?:--[\w-]{0,40}${SECRET_WORD}|requirepass|masterauth|auth-pass \S{1,80}|bearer|authorization\W{1,4}basic)["',]{0,2} `,
   String.raw`(?:password|identified by)[ (](?=["'])`,
 ];
@@ -83,7 +84,7 @@ const LABELLED_PASSWORD = new RegExp(
   String.raw`(${PASSWORD_LABELS.join('|')})(?!\[REDACTED[:\w]*\](?!\w))(?:"(?:\\.|[^"\\\n])*"|'[^'\n]*'|\S+)`,
   'gi',
 );
-const URL_PASSWORD = /(:\/\/[^\s:/]{0,100}:)[^\s/]{1,200}(?=@)/g;
+const URL_PASSWORD = /(:\/\/[^\s:/]{0,100}:)\S{1,200}(?=@)/g;
 
 /** Replaces what looks like a password in the log of another program. It can't find one without a label. */
 export function redactPasswords(text: string): string {

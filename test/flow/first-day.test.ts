@@ -56,7 +56,8 @@ describe('the first day with a running fleet', () => {
   });
 
   it('refuses to install or remove until the adoption is undone', async () => {
-    for (const text of ['remove redis', 'deploy apps']) expect(await type(text)).toMatchObject({ exit: 4 });
+    for (const text of ['deploy redis', 'remove redis', 'deploy apps'])
+      expect(await type(text)).toMatchObject({ exit: 4 });
     expect(await approved('adopt redis --undo')).toMatchObject({ exit: 0 });
     expect(await setup.engine.adopted()).toEqual([]);
   });

@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import type { Container, SimulatedHost } from '../../sandbox/fleet/world.ts';
 import { createExecute, POLICY_VERBS } from '../../src/commands/index.ts';
+import { approvalsOf } from '../../src/commands/policy/rules.ts';
 import { parsePolicy } from '../../src/commands/policy/schema.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { openAlertStore } from '../../src/jobs/alerts/store.ts';
@@ -41,11 +42,17 @@ let failing: string[] = [];
 const extra = { title: '', failure: '', criterion: '', source: '' };
 const cluster: Module = {
   ...redis,
-  checks: [...redis.checks, { ...extra, id: 'repaired' }, { ...extra, id: 'setting', isSetting: true }],
+  checks: [
+    ...redis.checks,
+    { ...extra, id: 'repaired' },
+    { ...extra, id: 'in-sync' },
+    { ...extra, id: 'setting', isSetting: true },
+  ],
+  restartChecks: ['in-sync'],
   adoption: { ports: {}, canFailOver: true, repair: { check: 'repaired', plan: () => [] } },
   assess: (inventory, answers) => [
     ...redis.assess(inventory, answers),
-    ...['repaired', 'setting'].map((check) => ({
+    ...['repaired', 'in-sync', 'setting'].map((check) => ({
       check,
       answer: failing.includes(check) ? ('fail' as const) : ('pass' as const),
       value: '',
@@ -144,6 +151,13 @@ describe('restart', () => {
     hostOf('redis-03').isKilled = true;
     expect(await approve(run)).toMatch(/^refused: .* is down on redis-03/);
     expect(await approve(await type('restart redis-03 redis-server'))).toBe('ok: 1 pass');
+  });
+
+  it('stops no node while the others respond but are not in sync, and needs the approval of its module', async () => {
+    failing = ['in-sync'];
+    const run = await type('restart redis-02 redis-server');
+    expect(outcomeOf(run)).toMatch(/^refused: .*in-sync failed/);
+    expect(approvalsOf(run.plan).map(({ module }) => module)).toEqual(['redis', 'services']);
   });
 
   it('suppresses alerts about the services of its own host only', async () => {

@@ -51,6 +51,8 @@ describe('a line of a log', () => {
       "ALTER ROLE a PASSWORD 'hunter2'",
       'Authorization: Basic hunter2',
       'x --db-password hunter2',
+      '{"secretKey":"hunter2"} SECRET_KEY_BASE=hunter2 wsrep_sst_auth=u:hunter2',
+      'Cookie: a=1; session=hunter2 postgres://u:a/hunter2@h/db',
     ],
   ])('loses its password: %s', (line) => {
     const clean = redactPasswords(line);

@@ -245,6 +245,8 @@ export function createReporter(parts: ReporterParts): (runId: string) => Promise
       if (signal.aborted) throw botStopping(runId);
       const state = await engine.run(runId);
       if (state.origin.isPrivate === true) return replyPrivately(parts, state, messageRefs);
+      // Not everyone in the ops channel may read a service's log.
+      if (state.origin.via === 'terminal' && state.plan.verb === 'logs') return;
       const channel = [messageRefs.channel, ...placesOf(state, parts.opsChannel)].find(Boolean);
       if (channel === undefined) return;
       const thread = () => threadAt(state.seq);

@@ -58,6 +58,8 @@ function refusePrune({ verb, module: name, prune }: ModuleRequest, module: Modul
   });
 }
 
+const NOT_OURS = "it was adopted, so KeyBuzz doesn't manage its installation.";
+
 /** Throws CommandError when the module lacks the verb, RefusedError when that is because it was adopted. */
 function refuseUnlessOffered(module: Module, verb: OfferedVerb): void {
   const { name, verbs, isAdopted } = module;
@@ -68,7 +70,7 @@ function refuseUnlessOffered(module: Module, verb: OfferedVerb): void {
   }
   const reason = ['validate', 'failover', 'drill'].includes(verb)
     ? `\`${verb}\` is not tested on an adopted ${module.title}.`
-    : `Can't ${verb} ${name}: it was adopted, so KeyBuzz doesn't manage its installation.`;
+    : `Can't ${verb} ${name}: ${NOT_OURS}`;
   throw new RefusedError(reason, { code, fix: whatWorksOn(module) });
 }
 
@@ -104,6 +106,9 @@ export function planOf(request: ModuleRequest, sources: PlanSources): PlannedRun
   const plan: Plan = {
     ...{ title: `${verb} ${module.name}${flag}`, verb, module: module.name, steps },
     locks: steps.some(isChange) ? [...new Set(module.locks)].sort() : [],
+    ...(verb === 'deploy' && module.isAdopted === true
+      ? { ifUnchanged: { reason: NOT_OURS, fix: whatWorksOn(module) } }
+      : {}),
   };
   const isRead = requested === 'plan' || requested === 'status' ? { isRead: true as const } : {};
   return {

@@ -53,5 +53,5 @@ export function planRestart({ host, service }: Target, sources: PlanSources): Pl
   });
   const steps = [...checks.map(({ before }) => before), restart, ...checks.map(({ after }) => after)];
   const plan: Plan = { title: `restart ${host} ${service}`, verb: 'restart', module, steps, locks: locksOn(modules) };
-  return { plan, requests: [{ verb: 'restart', module, targets: [host] }] };
+  return { plan, requests: checked.map(({ name }) => ({ verb: 'restart', module: name, targets: [host] })) };
 }

@@ -111,6 +111,8 @@ export function decidePreconditions(state: RunState, stage: Stage, nowMs: number
     if (state.plan.verb === 'restart' && !hasTouched(state)) return end(state, 'refused', reason, fix);
     return state.previewOnly ? end(state, 'failed', reason, fix) : pauseRun(state, reason, fix, stage);
   }
+  const refusal = preview.changes.length === 0 && !hasTouched(state) ? state.plan.ifUnchanged : undefined;
+  if (refusal !== undefined) return end(state, 'refused', refusal.reason, refusal.fix);
   if (state.previewOnly) return end(state, 'ok', ...blockedBy(state));
   const isOfThisStage = state.plan.stages === undefined || preview.stage === stage.module;
   if (changesOfStage(state, stage).length === 0 && !hasLocks) {

@@ -1,10 +1,11 @@
 import { ConfigError } from '../../core/errors.ts';
 import { listNames } from '../../core/text.ts';
+import { findOutages } from '../../modules/contract/checks.ts';
 import { BOT_ITSELF, type AdoptStep } from '../../modules/contract/plan.ts';
 import type { Change } from '../run/events.ts';
 import { problemOf, type Preview } from '../run/preview.ts';
 import { readAdopted, setAdopted } from '../store/adopted.ts';
-import { askProbes } from './checks.ts';
+import { askProbes, sentenceOfChecks } from './checks.ts';
 import { moduleOf, type WorkerContext } from './worker-context.ts';
 
 /** What is left to do; credentials appear by name. Throws ConfigError when one that is needed can't be found. */
@@ -21,14 +22,20 @@ async function findChanges(context: WorkerContext, step: AdoptStep): Promise<Cha
   ];
 }
 
-/** Throws ConfigError when a service rejects the credentials. */
+/** Throws ConfigError when a service rejects the credentials, or can't be checked with them. */
 async function tryCredentials(context: WorkerContext, step: AdoptStep, signal: AbortSignal): Promise<void> {
   const module = moduleOf(context, step.module);
-  const { wrongPassword } = await askProbes(context, { module }, signal);
-  if (wrongPassword.length === 0) return;
+  const { wrongPassword, answers } = await askProbes(context, { module }, signal);
+  const code = 'KEYBUZZ_CREDENTIALS_INVALID';
+  if (wrongPassword.length === 0) {
+    const unknown = findOutages(module.checks, answers.results).filter(({ answer }) => answer === 'unknown');
+    if (unknown.length === 0) return;
+    const fix = `Type \`status ${module.name}\` to see what is wrong.`;
+    throw new ConfigError(`Can't try the credentials: ${sentenceOfChecks(unknown)}`, { code, fix });
+  }
   const [first] = await context.credentials.listImports(module.name, module.credentials);
   throw new ConfigError(`${module.title} rejects the password on ${listNames(wrongPassword)}.`, {
-    code: 'KEYBUZZ_CREDENTIALS_INVALID',
+    code,
     fix: `Correct it in ${first?.from ?? `KeyBuzz's ${module.name}.env`}, then try again.`,
   });
 }

@@ -7,6 +7,7 @@ import { type Module, type Probe, checkedHostsOf } from '../../modules/contract/
 import { runRead, type ProtocolLine, type ScriptResult } from '../../ssh/index.ts';
 import type { HostProblem } from '../run/events.ts';
 import { nameHost, reasonOf } from '../run/preview.ts';
+import { readAdopted } from '../store/adopted.ts';
 import { isRedisUnreachable } from '../store/redis.ts';
 import {
   HOSTS_AT_ONCE,
@@ -166,6 +167,7 @@ export async function isAbsent(
   if (module.cloud !== undefined)
     return results.some(({ check, value }) => check === 'exists' && value.startsWith('0/'));
   if (traces === undefined || unreachable.length > 0 || findOutages(checks, results).length === 0) return false;
+  if ((await readAdopted(context.store)).includes(module.name)) return false;
   const probe = { script: 'base/status-service.sh', args: [...traces], secrets: [], timeoutSeconds: 20 };
   const hosts = checkedHostsOf(module, context.inventory);
   const replies = await Promise.all(hosts.map((host) => askHost(context, module, { ...probe, host }, signal)));

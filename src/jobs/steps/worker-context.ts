@@ -132,7 +132,8 @@ function missingCredential(
   const ownerOf = (credential: string) => credentials.find((spec) => spec.name === credential)?.of ?? name;
   const owner = ownerOf(missing);
   const isDeployed = [...known.keys()].some((credential) => ownerOf(credential) === owner);
-  return new ConfigError(isDeployed ? `${missing} is missing in ${owner}.env.` : `${owner} is not deployed yet.`, {
+  const done = adoption === undefined ? 'deployed' : 'deployed or adopted';
+  return new ConfigError(isDeployed ? `${missing} is missing in ${owner}.env.` : `${owner} is not ${done} yet.`, {
     code: 'KEYBUZZ_CREDENTIAL_MISSING',
     fix: isDeployed
       ? `Deploy ${owner} again to create it, or add it to the file.`

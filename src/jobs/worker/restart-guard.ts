@@ -47,6 +47,14 @@ function refusePrimary({ name, title, adoption }: Module, { host, ports }: Servi
   throw new RefusedError(`${host} is the primary of ${title}.`, { code, fix: `Type \`failover ${name}\` first.` });
 }
 
+function requireRedundancy({ restartChecks = [] }: Module, { host }: Service, { results }: Answers): void {
+  const failing = notPassing(results, restartChecks);
+  const isCause = failing.some(({ stopped = [] }) => stopped.some((one) => one.host === host));
+  if (failing.length === 0 || isCause) return;
+  const fix = 'The cluster may need this node. If you are sure that it does not, restart it on the host.';
+  throw new RefusedError(sentenceOfChecks(failing), { code, fix });
+}
+
 /** Throws RefusedError when the running service on these ports is a node that its cluster can't spare now. */
 export async function guardRestart(context: WorkerContext, service: Service, signal: AbortSignal): Promise<void> {
   for (const module of context.modules) {
@@ -58,5 +66,6 @@ export async function guardRestart(context: WorkerContext, service: Service, sig
     if (found.role === 'proxies') continue;
     await requireRepaired(context, module, answers);
     refusePrimary(module, service, answers);
+    requireRedundancy(module, service, answers);
   }
 }

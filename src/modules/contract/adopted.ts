@@ -1,11 +1,17 @@
 import type { Module } from './module.ts';
-import type { ChecksStep } from './plan.ts';
+import type { ChecksStep, Step } from './plan.ts';
 
 /** The check that refuses to stop a node of an adopted module before its repair; none for other modules. */
 export function requireRepair({ name, adoption, isAdopted }: Module): ChecksStep[] {
   if (isAdopted !== true || adoption?.repair === undefined) return [];
   const step = { id: `${name}-repaired`, title: `Check that ${name} can fail over`, must: [adoption.repair.check] };
   return [{ ...step, kind: 'checks', risk: 'none', of: name, deadlineSeconds: 0, isRequirement: true }];
+}
+
+/** Our targets for the outage only hold with our settings. */
+function withoutTimeLimit(step: Step): Step {
+  const isFailover = step.kind === 'script' && step.onlyChanged === true;
+  return isFailover ? { ...step, effect: 'Writes stop until another node takes over' } : step;
 }
 
 /**
@@ -30,7 +36,8 @@ function asAdopted(module: Module): Module {
         .map((result) => (result.answer === 'pass' || isHealth(result.check) ? result : { ...result, answer: 'warn' })),
     plan(request, hashOf) {
       if (request.verb === 'deploy') return repair?.plan(request.inventory, hashOf) ?? [];
-      return [...(request.verb === 'validate' ? [] : requireRepair(adopted)), ...module.plan(request, hashOf)];
+      const steps = module.plan(request, hashOf);
+      return request.verb === 'validate' ? steps : [...requireRepair(adopted), ...steps.map(withoutTimeLimit)];
     },
   };
   return adopted;

@@ -127,6 +127,8 @@ export interface Module {
   requires: readonly string[];
   /** IDs of the checks that must pass for modules that require this one; default: all. */
   requiredChecks?: readonly string[];
+  /** IDs of the checks that must pass before `restart` stops one of its nodes that still responds. */
+  restartChecks?: readonly string[];
   /** Its checks assess each host on its own, so they can be run for some hosts only. */
   isPerHost?: boolean;
   verbs: readonly OfferedVerb[];

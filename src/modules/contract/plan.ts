@@ -174,6 +174,8 @@ export const Plan = z.object({
   locks: z.array(z.string()),
   /** One per module, in order, when the plan has several modules; every step then belongs to one. */
   stages: z.array(Stage).optional(),
+  /** Refuse the run like this if it would change nothing. */
+  ifUnchanged: z.object({ reason: z.string(), fix: z.string() }).optional(),
   /** Run even if required modules are not valid. They are still checked and shown, and it always needs approval. */
   override: z.object({ reason: z.string() }).optional(),
 });

@@ -28,6 +28,7 @@ export const mariadb: Module = {
   locks: ['mariadb'],
   credentials: CREDENTIALS,
   checks: CHECKS,
+  restartChecks: ['primary', 'synced'],
   service: SERVICE,
   roles: ROLES,
   traces: ['3306', 'mariadb.service', '/opt/keybuzz/mariadb/data'],

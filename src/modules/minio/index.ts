@@ -30,6 +30,7 @@ export const minio: Module = {
     { name: 'ROOT_USER', isName: true, importedFrom: 'minio.env:MINIO_ROOT_USER', files: [] },
   ],
   checks: CHECKS,
+  restartChecks: ['maintenance'],
   service: SERVICE,
   roles: ROLES,
   checklist: [{ section: 'stateful', title: 'MinIO' }],

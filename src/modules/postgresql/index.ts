@@ -47,6 +47,7 @@ export function createPostgresql(settings: PostgresqlSettings): Module {
       { name: 'ETCD_ROOT_PASSWORD', bytes: 32, files: [] },
     ],
     checks: CHECKS,
+    restartChecks: ['one-primary', 'replicas'],
     service: SERVICE,
     roles: ROLES,
     checklist: [

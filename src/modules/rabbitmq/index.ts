@@ -38,6 +38,7 @@ export const rabbitmq: Module = {
   ],
   adoption: { ports: { servers: ['5672'], proxies: ['5672'] }, canFailOver: true },
   checks: CHECKS,
+  restartChecks: ['in-service', 'quorum-critical'],
   service: SERVICE,
   roles: ROLES,
   checklist: [

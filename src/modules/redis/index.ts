@@ -45,6 +45,7 @@ export const redis: Module = {
     },
   ],
   checks: CHECKS,
+  restartChecks: ['one-primary', 'replica-links'],
   service: SERVICE,
   roles: ROLES,
   checklist: [

@@ -50,11 +50,16 @@ function causeOf({ checks, title }: Checked, { results, unreachable }: Findings)
   const silent = silentHosts(unreachable);
   if (silent.length > 0) return `${listNames(silent)} ${silent.length === 1 ? 'is' : 'are'} unreachable`;
   if (unreachable.length > 0) return `SSH login failed on ${listNames(unreachable.map(({ host }) => host))}`;
-  const failed = results.filter(({ answer }) => answer === 'fail');
-  const bad = failed.length > 0 ? failed : results.filter(({ answer }) => answer === 'unknown');
+  const specOf = (result: CheckResult): CheckSpec | undefined => checks.find(({ id }) => id === result.check);
+  const problems = results.filter(({ answer }) => answer === 'fail' || answer === 'unknown');
+  // The settings of an adopted module may always fail: they must not hide what is new.
+  const acute = problems.filter((result) => specOf(result)?.isSetting !== true);
+  const causes = acute.length > 0 ? acute : problems;
+  const failed = causes.filter(({ answer }) => answer === 'fail');
+  if (acute.length === 0 && failed.length > 1) return `${failed.length} settings are unsafe`;
+  const bad = failed.length > 0 ? failed : causes;
   const stopped = bad.flatMap((result) => result.stopped ?? []);
   if (stopped.length > 0) return stoppedSentence(title, stopped);
-  const specOf = (result: CheckResult): CheckSpec | undefined => checks.find(({ id }) => id === result.check);
   const [first] = bad;
   const shortage = bad.find((result) => specOf(result)?.isCause === true);
   if (shortage !== undefined) return firstProblem(shortage.text);

@@ -1,6 +1,7 @@
 import { formatDuration, listNames } from '../../core/text.ts';
 import type { Person } from '../../jobs/run/events.ts';
 import { firstProblem } from './health.ts';
+import { hasTouched } from '../../jobs/run/next-action.ts';
 import { hasCompensation, unmet } from '../../jobs/run/results.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import { findModule } from '../../modules/index.ts';
@@ -251,14 +252,15 @@ export function pausedMessage(state: RunState): Message {
     state.plan.locks.length === 0
       ? ''
       : ` and releases ${state.plan.locks.length === 1 ? 'the lock' : 'the locks'} on ${listNames(state.plan.locks)}`;
-  const resumes = hasCompensation(state.plan)
-    ? say`${bold('Resume')} only repeats the clean-up: ${state.plan.steps
-        .filter(isAlways)
-        .map(({ title }) => title)
-        .join(', ')}.`
-    : isUntouched
-      ? say`${bold('Resume')} tries again.`
-      : say`${bold('Resume')} ${unsure.length === 0 ? '' : `checks ${listNames(unsure)} first, then `}finishes ${listNames(left)}.`;
+  const resumes =
+    hasCompensation(state.plan) && hasTouched(state)
+      ? say`${bold('Resume')} only repeats the clean-up: ${state.plan.steps
+          .filter(isAlways)
+          .map(({ title }) => title)
+          .join(', ')}.`
+      : isUntouched || hosts.length === 0
+        ? say`${bold('Resume')} tries again.`
+        : say`${bold('Resume')} ${unsure.length === 0 ? '' : `checks ${listNames(unsure)} first, then `}finishes ${listNames(left)}.`;
   return {
     mark: 'degraded',
     title: [bold(`${capitalise(words.noun)} is paused: needs attention`)],

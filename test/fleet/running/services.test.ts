@@ -79,6 +79,14 @@ describe('services of a host without a module', () => {
     await real.sh(HOST, 'touch /srv/app/fixed');
     expect(outcomeOf(await command(real, `restart ${HOST} mailer`))).toBe('ok: 1 pass');
     await shown('Resolved after');
+  });
+
+  it('notices an enabled daemon that never started, but does not restart a unit with docker run -d', async () => {
+    const units = '/etc/systemd/system';
+    await real.sh(HOST, `sed s/--rm/-d/ ${units}/cache-docker.service >${units}/late.service; systemctl enable late`);
+    const { steps } = await command(real, `services ${HOST}`);
+    expect(steps[0]?.checks[0]?.text).toContain('late.service is stopped');
+    expect(outcomeOf(await command(real, `restart ${HOST} late`))).toMatch(/^refused: .*doesn't supervise/);
     await real.expectNoHarm();
   });
 });

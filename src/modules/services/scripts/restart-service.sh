@@ -34,6 +34,10 @@ main() {
   if [[ -z $listed ]] && { is_oneshot || ! unit_is "$SERVICE" enabled; }; then
     refuse "$SERVICE is not an enabled daemon." "If it has to be, restart it on the host."
   fi
+  # It has no ports, so nothing would show that it stops a node of a cluster.
+  if [[ $RUNTIME == systemd && $(systemctl show -p ExecStart "$SERVICE") =~ docker\ run(\ .*)?\ (-d|--detach)\  ]]; then
+    refuse "$SERVICE starts a container that it doesn't supervise." "Restart the container by its own name."
+  fi
   ports=${listed##* }
   if service_is_down; then action=start; else fact_of interrupts "$ports"; fi
   change service "$SERVICE" "$action"

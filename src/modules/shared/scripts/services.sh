@@ -238,10 +238,10 @@ service_logs() {
   fi | sed 's/^/ /'
 }
 
-# fail_service <what it did not do>: ends the script, after the end of the service's log.
+# fail_service <what it did not do>: ends the script. Only `logs` can redact the log of a service that we didn't set up.
 fail_service() {
-  service_logs 20 || true
-  fail "$SERVICE did not $1." "See the log for the cause."
+  if [[ -z $CONTAINER && ! -s $ADOPTED_SERVICES ]]; then fail_unit "$SERVICE" "$1"; fi
+  fail "$SERVICE did not $1." "See logs ${HOSTNAME%%.*} $SERVICE."
 }
 
 unit_processes() {

@@ -71,15 +71,17 @@ unit_states() {
   local uptime
   read -r uptime _ </proc/uptime
   systemctl show --all '*.service' -p Id,ActiveState,SubState,NRestarts,Restart,UnitFileState,TriggeredBy \
-    -p ExecMainStartTimestampMonotonic,StateChangeTimestampMonotonic |
+    -p WantedBy,ConditionResult,ConditionTimestampMonotonic,ExecMainStartTimestampMonotonic,StateChangeTimestampMonotonic |
     awk -v RS= -F '\n' -v now="$uptime" -v restarts="$LOOP_RESTARTS" -v seconds="$LOOP_SECONDS" '{
       split("", p)
       for (i = 1; i <= NF; i++) { split($i, pair, "="); p[pair[1]] = pair[2] }
       if (p["Id"] == "docker.service" || (p["Id"] ~ /^keybuzz-/ && p["UnitFileState"] == "transient")) next
       age = now - p["StateChangeTimestampMonotonic"] / 1e6
       is_daemon = p["UnitFileState"] == "enabled" && p["Restart"] != "no" && p["TriggeredBy"] == ""
+      # It never starts if a dependency fails at boot.
+      is_due = p["WantedBy"] ~ /multi-user/ && !(p["ConditionTimestampMonotonic"] > 0 && p["ConditionResult"] == "no")
       if (p["ActiveState"] == "failed") state = "failed"
-      else if (p["ActiveState"] == "inactive") state = is_daemon && p["ExecMainStartTimestampMonotonic"] > 0 ? "stopped" : "exited"
+      else if (p["ActiveState"] == "inactive") state = is_daemon && (is_due || p["ExecMainStartTimestampMonotonic"] > 0) ? "stopped" : "exited"
       else if (p["SubState"] ~ /^auto-restart/ || (p["NRestarts"] >= restarts && age < seconds)) state = "restarting"
       else state = "running"
       printf "%s %s %d %d\n", p["Id"], state, p["NRestarts"], age
