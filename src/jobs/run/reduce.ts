@@ -213,8 +213,7 @@ function change(state: RunState, event: RunEvent): Partial<RunState> {
     case 'checks.answered':
       return withStep(state, body.step, () => ({
         checks: body.results,
-        ...(body.isAbsent === undefined ? {} : { isAbsent: body.isAbsent }),
-        ...(body.management === undefined ? {} : { management: body.management }),
+        ...{ isAbsent: body.isAbsent, management: body.management },
         hosts: body.hosts.map(checkedHost),
       }));
     case 'cancel.requested':

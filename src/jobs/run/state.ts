@@ -71,9 +71,9 @@ export interface StepState {
   /** The newest check results, also those that scripts print. */
   checks: CheckResult[];
   /** No host has the module's service installed; left out: some have, or nobody looked. */
-  isAbsent?: boolean;
+  isAbsent?: boolean | undefined;
   /** Of the checked module, if it can be adopted. */
-  management?: Management;
+  management?: Management | undefined;
   reason: string;
   fix: string;
 }

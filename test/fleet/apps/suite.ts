@@ -98,7 +98,7 @@ export function describeApps(open: () => AppsDeployment): void {
       expect(outcomeOf(await command(real, 'validate apps'))).toBe(HEALTHY);
     });
 
-    it('goes on without a pod of each, and without a worker, which takes pods again afterwards', async () => {
+    itLong('goes on without a pod of each, and without a worker, which takes pods again afterwards', async () => {
       const before = (await pods()).map(({ metadata }) => metadata.uid);
       const moved = await moveModule(real, 'drill', 'apps');
       expect(moved.outcome).toMatch(/^ok/);

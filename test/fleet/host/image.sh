@@ -56,13 +56,19 @@ make_repo() {
   done <"$list"
   mkdir "$work/debs"
   find "$work/cache/archives" -maxdepth 1 -name '*.deb' -exec mv -t "$work/debs" {} +
+  # Every host unpacks them again, and zstd does that ten times faster than xz.
+  while read -r name; do
+    dpkg-deb --raw-extract "$name" "$work/raw"
+    dpkg-deb -Zzstd -z1 --nocheck --build "$work/raw" "$name" >/dev/null
+    rm -rf "$work/raw"
+  done < <(find "$work/debs" -name '*.deb' -size +1M)
   # What Debian packages nowhere, and a program of ours stands in for.
   for name in "$here"/fakes/*; do
     cp -a "$name" "$work/fake"
     dpkg-deb --root-owner-group --build "$work/fake" "$work/debs/${name##*/}-fake.deb" >/dev/null
     rm -rf "$work/fake"
   done
-  (cd "$work/debs" && apt-ftparchive packages . >Packages && apt-ftparchive release . >Release)
+  (cd "$work/debs" && apt-ftparchive --no-md5 --no-sha1 --no-sha512 packages . >Packages && apt-ftparchive release . >Release)
   mv "$work/debs" "$target"
   rm -rf "$work"
 }

@@ -108,7 +108,7 @@ describe(`k3s and apps on real hosts that run ${WHAT}, driven by Slack messages 
     process.stdout.write(`drill: ${moved.facts['outage-seconds']} s without a write, ${moved.facts.lost} lost\n`);
   });
 
-  it('drains, restarts and opens another master in order, without losing a write', async () => {
+  itLong('drains, restarts and opens another master in order, without losing a write', async () => {
     await whole();
     const moved = await moveModule(real, 'failover', 'k3s');
     await expectMoved(moved, 'k8s-master-03');
