@@ -24,7 +24,7 @@ const FIRST_DAY = [
     'Type `/keybuzz adopt redis`. The plan in its thread shows what is wrong. Approve it as someone else.',
   ],
   ['Repair its HAProxy', '`/keybuzz failover redis` is refused. Type `/keybuzz deploy redis` and approve it.'],
-  ['Fail over', 'Type `/keybuzz failover redis` again. The result says for how long writes stopped.'],
+  ['Fail over', 'Type `/keybuzz failover redis` again. The result shows for how long writes stopped.'],
   ['Get an alert', 'Under Simulate failures, stop Qdrant on vector-db-01. Restart it from the alert.'],
 ] as const;
 
