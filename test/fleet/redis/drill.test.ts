@@ -9,6 +9,7 @@ const FILE = `/etc/systemd/system/${UNIT}`;
 
 /** What finds the primary and waits for the next one is played; units, systemd and SIGKILL are real. */
 const PLAYED = `
+find_name() { NAME=the-master; }
 find_master() { MASTER=10.0.0.124 MASTER_FROM=sentinels; }
 require_service() { RUNTIME=systemd SERVICE=${UNIT}; }
 use_secrets() { :; }
@@ -39,7 +40,7 @@ describe('a drill keeps systemd from starting again what it kills', () => {
 
   /** The drill's script with its own last line, after what is played. */
   async function drill(more = ''): Promise<{ exitCode: number | null; said: string }> {
-    const last = `main 10.0.0.124 the-master 10.0.0.123 10.0.0.124 </dev/null`;
+    const last = `main 10.0.0.124 10.0.0.123 10.0.0.124 </dev/null`;
     const script = assembleScript('redis/drill-server.sh').text.replace(LAST_LINE, `${PLAYED}${more}\n${last}`);
     const ran = await fleet.exec(host, `export KEYBUZZ_MODE=apply\n${script}`);
     return { exitCode: ran.exitCode, said: ran.stdout };
