@@ -12,6 +12,7 @@ const PLAYED = `
 find_name() { NAME=the-master; }
 find_master() { MASTER=10.0.0.124 MASTER_FROM=sentinels; }
 require_service() { RUNTIME=systemd SERVICE=${UNIT}; }
+refuse_outside_candidates() { :; }
 use_secrets() { :; }
 run_perl() { fact awaited yes; }
 `;
