@@ -4,7 +4,7 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { outcomeOf } from '../../helpers/slack/runs.ts';
 import { watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
-import { isLong, itLong } from '../long.ts';
+import { describeLong, itLong } from '../long.ts';
 import { answersOf, command, moveModule } from '../operator.ts';
 import { CONTAINERS, HOSTS, NATIVE, NODES, openRunningPostgresql, type RunningPostgresql } from './postgresql-setup.ts';
 
@@ -131,7 +131,7 @@ describe('PostgreSQL in the containers of the running fleet', () => {
   it('did no harm', () => real.expectNoHarm());
 });
 
-(isLong ? describe : describe.skip)('PostgreSQL in the later native layout', () => {
+describeLong('PostgreSQL in the later native layout', () => {
   beforeAll(async () => {
     real = await openRunningPostgresql(NATIVE);
   });
