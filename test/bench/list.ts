@@ -1,7 +1,8 @@
 import { bench as ack } from './ack.ts';
 import type { Bench } from './bench.ts';
-import { DRILL_BENCHES } from './drills.ts';
 import { bench as engine } from './engine/engine.ts';
+import { DRILL_BENCHES } from './failover/drills.ts';
+import { STABILITY_BENCHES } from './failover/stability.ts';
 import { bench as fanout } from './fanout/fanout.ts';
 import { bench as load } from './load/load.ts';
 import { bench as matrix } from './matrix.ts';
@@ -13,4 +14,5 @@ import { bench as status } from './status.ts';
 export const BENCHES: readonly Bench[] = [
   ...[fanout, status, matrix, redeploy, ack, engine, load, scale],
   ...DRILL_BENCHES,
+  ...STABILITY_BENCHES,
 ];

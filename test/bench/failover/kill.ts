@@ -1,29 +1,33 @@
 import { join } from 'node:path';
-import { loadInventory } from '../../src/inventory/index.ts';
-import { notPassing } from '../../src/jobs/steps/checks.ts';
-import type { ChecksStep, ScriptStep, Step } from '../../src/modules/contract/plan.ts';
-import { assembleScript, findModule } from '../../src/modules/index.ts';
-import { stepsOf } from '../../src/modules/shared/steps.ts';
-import { outcomeOf } from '../helpers/slack/runs.ts';
-import type { DrillEngine } from './drill-engines.ts';
-import { until } from './host/process.ts';
-import { answersOf, deployModule, moveModule, type Movable } from './operator.ts';
-import { runScript, type Ran } from './run-script.ts';
+import { loadInventory } from '../../../src/inventory/index.ts';
+import { notPassing } from '../../../src/jobs/steps/checks.ts';
+import type { ChecksStep, ScriptStep, Step } from '../../../src/modules/contract/plan.ts';
+import { assembleScript, findModule } from '../../../src/modules/index.ts';
+import { stepsOf } from '../../../src/modules/shared/steps.ts';
+import { outcomeOf } from '../../helpers/slack/runs.ts';
+import type { DrillEngine } from './engines.ts';
+import { until } from '../../fleet/host/process.ts';
+import { answersOf, command, moveModule, type Movable } from '../../fleet/operator.ts';
+import { runScript, type Ran } from '../../fleet/run-script.ts';
 
-const INVENTORY = join(import.meta.dirname, '../../inventory/servers.tsv');
+const INVENTORY = join(import.meta.dirname, '../../../inventory/servers.tsv');
 
 /** Limit for each phase: until the others serve, until the killed node is back, until the next drill can start, ms. */
 const PATIENCE_MS = 600_000;
 
-/** The effect of killing a node, measured by the write probe of `drill`. */
-export interface Cost {
-  host: string;
+/** What the write probe of `drill` measured. */
+interface Writes {
   /** Longest time without an acknowledged write, s. */
   outageSeconds: number;
   acknowledged: number;
   /** Acknowledged writes that were lost, and how many of them all required replicas had. */
   lost: number;
   lostByAll: number;
+}
+
+/** The effect of killing a node. */
+export interface Cost extends Writes {
+  host: string;
   /** Whether the service itself reported the killed node as a full member at the end. */
   isBack: boolean;
 }
@@ -41,22 +45,29 @@ async function runProbe(real: Movable, engine: DrillEngine, id: 'probe-start' | 
   const { script, work, secrets } = stepOf(engine, id) as ScriptStep;
   const { host = '', args = [] } = work[0] ?? {};
   const address = real.fleet.hosts.find(({ name }) => name === host)?.address ?? '';
-  const given = Object.fromEntries(secrets.map((name) => [name, engine.secrets[name] ?? '']));
+  const given = Object.fromEntries(Object.entries(engine.secrets).filter(([name]) => secrets.includes(name)));
   const ran = await runScript(real.fleet, { address, script, args, secrets: given }, 'apply');
   if (ran.exitCode !== 0) throw new Error(`${script} on ${host}: exit ${ran.exitCode}: ${ran.facts.reason ?? ''}`);
   return ran;
 }
 
-function costOf(host: string, facts: Record<string, string>, isBack: boolean): Cost {
+function writesOf(facts: Record<string, string>): Writes {
   const numberOf = (key: string): number => {
     const value = Number(facts[key]);
     if (!Number.isFinite(value)) throw new Error(`The write probe reported no ${key}: ${JSON.stringify(facts)}`);
     return value;
   };
   return {
-    ...{ host, isBack, outageSeconds: numberOf('outage-seconds'), acknowledged: numberOf('acknowledged') },
+    ...{ outageSeconds: numberOf('outage-seconds'), acknowledged: numberOf('acknowledged') },
     ...{ lost: numberOf('lost'), lostByAll: numberOf('lost-by-all') },
   };
+}
+
+/** Writes through the applications' endpoints while the action runs. */
+export async function measureWrites(real: Movable, engine: DrillEngine, action: () => Promise<void>): Promise<Writes> {
+  await runProbe(real, engine, 'probe-start');
+  await action();
+  return writesOf((await runProbe(real, engine, 'probe-stop')).facts);
 }
 
 /** Polls a service until the condition is true. During a failover it may not answer at all. */
@@ -64,18 +75,11 @@ async function untilTrue(what: string, ask: () => Promise<boolean>): Promise<voi
   await until(what, PATIENCE_MS, async () => (await ask().catch(() => false)) || undefined, 100);
 }
 
-/** Opens the service's hosts and deploys its modules. */
-export async function openDrills(engine: DrillEngine): Promise<Movable> {
-  const real = await engine.open();
-  try {
-    for (const module of engine.deploys) {
-      const outcome = outcomeOf(await deployModule(real, module));
-      if (!outcome.startsWith('ok')) throw new Error(`deploy ${module}: ${outcome}`);
-    }
-    return real;
-  } catch (error) {
-    await real.close();
-    throw error;
+/** Builds the cluster on empty hosts. */
+export async function setUp(real: Movable, engine: DrillEngine): Promise<void> {
+  for (const text of engine.setup) {
+    const outcome = outcomeOf(await command(real, text));
+    if (!outcome.startsWith('ok')) throw new Error(`${text}: ${outcome}`);
   }
 }
 
@@ -95,7 +99,7 @@ export async function drill(real: Movable, engine: DrillEngine): Promise<Cost> {
   if (!outcome.startsWith('ok')) throw new Error(`drill ${engine.module}: ${outcome}`);
   const [after] = await real.starts([host], engine.unit);
   if (before === after) throw new Error(`The drill did not kill ${engine.unit} on ${host}.`);
-  return costOf(host, facts, isBack);
+  return { ...writesOf(facts), host, isBack };
 }
 
 /**
@@ -104,12 +108,12 @@ export async function drill(real: Movable, engine: DrillEngine): Promise<Cost> {
  */
 export async function killByHand(real: Movable, engine: DrillEngine): Promise<Cost> {
   const host = await engine.nextHost(real);
-  await runProbe(real, engine, 'probe-start');
-  await real.fleet.killUnit(host, engine.unit);
-  await untilTrue(`${engine.name} without ${host}`, () => engine.servesWithout(real, host));
-  await real.fleet.reviveUnit(host, engine.unit);
-  await untilTrue(`${host} as a member`, () => engine.isMember(real, host));
-  await engine.drillExtras?.(real);
-  const { facts } = await runProbe(real, engine, 'probe-stop');
-  return costOf(host, facts, await engine.isMember(real, host).catch(() => false));
+  const writes = await measureWrites(real, engine, async () => {
+    await real.fleet.killUnit(host, engine.unit);
+    await untilTrue(`${engine.name} without ${host}`, () => engine.servesWithout(real, host));
+    await real.fleet.reviveUnit(host, engine.unit);
+    await untilTrue(`${host} as a member`, () => engine.isMember(real, host));
+    await engine.drillExtras?.(real);
+  });
+  return { ...writes, host, isBack: await engine.isMember(real, host).catch(() => false) };
 }

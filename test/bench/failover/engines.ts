@@ -1,16 +1,17 @@
-import { CANARIES as REDIS_SECRETS } from './deployment.ts';
-import { until } from './host/process.ts';
-import * as mariadb from './mariadb/cluster.ts';
-import * as minio from './minio/cluster.ts';
-import { openMovable, type Movable } from './operator.ts';
-import * as postgresql from './postgresql/cluster.ts';
-import * as proxysql from './proxysql/cluster.ts';
-import * as rabbitmq from './rabbitmq/cluster.ts';
-import * as redis from './redis/moves.ts';
+import { CANARIES as REDIS_SECRETS } from '../../fleet/deployment.ts';
+import { until } from '../../fleet/host/process.ts';
+import * as mariadb from '../../fleet/mariadb/cluster.ts';
+import * as minio from '../../fleet/minio/cluster.ts';
+import { openMovable, type Movable } from '../../fleet/operator.ts';
+import * as postgresql from '../../fleet/postgresql/cluster.ts';
+import * as proxysql from '../../fleet/proxysql/cluster.ts';
+import * as rabbitmq from '../../fleet/rabbitmq/cluster.ts';
+import * as redis from '../../fleet/redis/moves.ts';
+import type { PhaseEnds } from './phases.ts';
 
 /** A service with a drill. All questions about its nodes are answered by the service itself, not by our checks. */
 export interface DrillEngine {
-  /** The module's name; `fake-proxysql` if a fake replaces it. */
+  /** The module's name, with its variant, as in `postgresql-etcd` and `fake-proxysql`. */
   name: string;
   module: string;
   hosts: readonly string[];
@@ -20,8 +21,8 @@ export interface DrillEngine {
   unit: string;
   /** Opens empty hosts, with bot and worker running and an operator who may fail over. */
   open(): Promise<Movable>;
-  /** The modules to deploy on them, in this order. */
-  deploys: readonly string[];
+  /** The commands that build the cluster. */
+  setup: readonly string[];
   /** The host whose node the next drill kills. */
   nextHost(real: Movable): Promise<string>;
   /** Whether the service works without the host's node. */
@@ -32,8 +33,20 @@ export interface DrillEngine {
   drillExtras?(real: Movable): Promise<void>;
 }
 
-const REDIS: DrillEngine = {
-  ...{ name: 'redis', module: 'redis', deploys: ['redis'], hosts: redis.HOSTS, secrets: REDIS_SECRETS },
+/** A service whose timeouts we have shortened. */
+export interface TunedEngine extends DrillEngine {
+  servers: readonly string[];
+  /** For the median outage of a drill. */
+  targetSeconds: number;
+  /** How often the primary shows that it is alive. The sooner after that it dies, the longer the outage. */
+  heartbeatSeconds: number;
+  phaseEnds: PhaseEnds;
+  /** The service's own counter that rises with every failover. */
+  epoch(real: Movable): Promise<number>;
+}
+
+const REDIS: TunedEngine = {
+  ...{ name: 'redis', module: 'redis', setup: ['deploy redis'], hosts: redis.HOSTS, secrets: REDIS_SECRETS },
   unit: 'redis-server.service',
   open: () => openMovable(redis.HOSTS),
   nextHost: (real) => redis.masterOf(real),
@@ -42,10 +55,21 @@ const REDIS: DrillEngine = {
     const info = await real.askRedis(host, '127.0.0.1', 'info replication');
     return info.includes('role:slave') && info.includes('master_link_status:up');
   },
+  ...{ servers: Object.keys(redis.SERVERS), targetSeconds: 4, heartbeatSeconds: 1 },
+  // The new primary accepts writes once it has a replica.
+  phaseEnds: {
+    detection: /\+odown/,
+    election: /\+elected-leader/,
+    promotion: /resynchronization request from \S+ accepted|Synchronization with replica \S+ succeeded/,
+  },
+  async epoch(real) {
+    const master = await real.askSentinel('redis-01', 'sentinel master kb-redis-master');
+    return Number(/^config-epoch\n(\d+)/m.exec(master)?.[1]);
+  },
 };
 
-const POSTGRESQL: DrillEngine = {
-  ...{ name: 'postgresql', module: 'postgresql', deploys: ['postgresql'] },
+const POSTGRESQL_RAFT: TunedEngine = {
+  ...{ name: 'postgresql-raft', module: 'postgresql', setup: ['deploy postgresql'] },
   ...{ hosts: postgresql.HOSTS, secrets: postgresql.CANARIES, unit: 'patroni.service' },
   open: () => postgresql.openPostgresql(),
   nextHost: (real) => postgresql.leaderOf(real),
@@ -53,6 +77,24 @@ const POSTGRESQL: DrillEngine = {
   async isMember(real, host) {
     return (await postgresql.streamingFrom(real, await postgresql.leaderOf(real))).split(',').includes(host);
   },
+  ...{ servers: Object.keys(postgresql.SERVERS), targetSeconds: 19, heartbeatSeconds: 10 },
+  phaseEnds: {
+    detection: /Got response from|Request failed to|not the healthiest|promoted self/,
+    election: /promoted self/,
+    promotion: /the leader with the lock/,
+  },
+  // The timeline. It also rises when a primary demotes itself and is elected again.
+  async epoch(real) {
+    const leader = await postgresql.leaderOf(real);
+    const file = await postgresql.askServer(real, leader, 'select pg_walfile_name(pg_current_wal_lsn())');
+    return parseInt(file.slice(0, 8), 16);
+  },
+};
+
+const POSTGRESQL_ETCD: TunedEngine = {
+  ...POSTGRESQL_RAFT,
+  name: 'postgresql-etcd',
+  setup: ['deploy postgresql', 'migrate postgresql'],
 };
 
 /** The leader of a queue that always exists. A failover takes this node. */
@@ -61,7 +103,7 @@ async function queueLeader(real: Movable, from: string): Promise<string> {
 }
 
 const RABBITMQ: DrillEngine = {
-  ...{ name: 'rabbitmq', module: 'rabbitmq', deploys: ['rabbitmq'] },
+  ...{ name: 'rabbitmq', module: 'rabbitmq', setup: ['deploy rabbitmq'] },
   ...{ hosts: rabbitmq.HOSTS, secrets: rabbitmq.CANARIES, unit: 'rabbitmq-server.service' },
   open: () => rabbitmq.openRabbitmq(),
   nextHost: (real) => queueLeader(real, 'queue-01'),
@@ -89,13 +131,18 @@ async function isGaleraWhole(real: Movable): Promise<boolean> {
   return sizes?.every((size) => size === '3') === true && states?.every((state) => state === '4') === true;
 }
 
-const MARIADB: DrillEngine = {
-  ...{ name: 'mariadb', module: 'mariadb', deploys: ['mariadb'], unit: 'mariadb.service' },
+const MARIADB: TunedEngine = {
+  ...{ name: 'mariadb', module: 'mariadb', setup: ['deploy mariadb'], unit: 'mariadb.service' },
   ...{ hosts: [...mariadb.servers, mariadb.PROBE_HOST], secrets: mariadb.CANARIES },
   open: () => mariadb.openMariadb(),
   nextHost: (real) => mariadb.chosenOf(real),
   servesWithout: goesOnWithout,
   isMember: (real) => isGaleraWhole(real),
+  ...{ servers: mariadb.servers, targetSeconds: 3, heartbeatSeconds: 0.5 },
+  // Every node accepts writes, so none is promoted.
+  phaseEnds: { detection: /suspecting node/, election: /New COMPONENT: primary = yes/ },
+  // Rises when a node is dropped, and again when it rejoins.
+  epoch: async (real) => Math.max(...(await mariadb.statusOf(real, 'wsrep_cluster_conf_id')).map(Number)),
 };
 
 const writerBehind = (real: Movable, proxy: proxysql.Proxy): Promise<string> =>
@@ -109,7 +156,12 @@ async function writerOf(real: Movable): Promise<string> {
 }
 
 const PROXYSQL: DrillEngine = {
-  ...{ name: 'fake-proxysql', module: 'proxysql', deploys: ['mariadb', 'proxysql'], unit: 'mariadb.service' },
+  ...{
+    name: 'fake-proxysql',
+    module: 'proxysql',
+    setup: ['deploy mariadb', 'deploy proxysql'],
+    unit: 'mariadb.service',
+  },
   ...{ hosts: proxysql.HOSTS, secrets: { ...proxysql.CANARIES, ...mariadb.CANARIES } },
   open: () => proxysql.openProxysql(),
   nextHost: (real) => writerOf(real),
@@ -143,7 +195,7 @@ async function drivesOf(real: Movable): Promise<Map<string, boolean>> {
 }
 
 const MINIO: DrillEngine = {
-  ...{ name: 'fake-minio', module: 'minio', deploys: ['minio'], unit: minio.UNIT },
+  ...{ name: 'fake-minio', module: 'minio', setup: ['deploy minio'], unit: minio.UNIT },
   ...{ hosts: [...minio.servers, minio.PROBE_HOST], secrets: minio.CANARIES },
   open: () => minio.openMinio(),
   nextHost: () => Promise.resolve(minio.servers.at(-1) ?? 'none'),
@@ -156,5 +208,7 @@ const MINIO: DrillEngine = {
   isMember: async (real, host) => (await drivesOf(real)).get(host) === true,
 };
 
+export const TUNED_ENGINES: readonly TunedEngine[] = [REDIS, POSTGRESQL_RAFT, POSTGRESQL_ETCD, MARIADB];
+
 /** All services with a drill. */
-export const DRILL_ENGINES: readonly DrillEngine[] = [REDIS, POSTGRESQL, RABBITMQ, MARIADB, PROXYSQL, MINIO];
+export const DRILL_ENGINES: readonly (DrillEngine | TunedEngine)[] = [...TUNED_ENGINES, RABBITMQ, PROXYSQL, MINIO];
