@@ -152,7 +152,7 @@ function testServer(call: Call): ScriptResult {
 }
 
 const probe = simulateWriteProbe('mariadb', 'each node', (target) => {
-  const outage = target === '3' ? '0.14' : '5.61';
+  const outage = target === '3' ? '0.14' : '2.84';
   return [
     `outage pass ${outage}s longest time without an acknowledged write on the other nodes; target ${target} s`,
     'lost-writes pass 0 no write lost',

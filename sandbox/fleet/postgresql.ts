@@ -184,7 +184,7 @@ function promote(call: Call): ScriptResult {
 }
 
 const probe = simulateWriteProbe('postgresql', 'each HAProxy', (target) => {
-  const outage = target === '10' ? '3.47' : '29.87';
+  const outage = target === '10' ? '3.47' : '17.19';
   return [
     `outage pass ${outage}s longest time without an acknowledged write: ${outage} s; target ${target} s`,
     'lost-writes pass 0 no write lost',

@@ -117,7 +117,7 @@ function drillProxy(call: Call): ScriptResult {
 }
 
 const probe = simulateWriteProbe('proxysql', 'each proxy', (target) => {
-  const outage = target === '5' ? '1.31' : '6.42';
+  const outage = target === '5' ? '1.31' : '3.42';
   return [
     `outage pass ${outage}s longest time without an acknowledged write: ${outage} s; target ${target} s`,
     'lost-writes pass 0 no write lost',

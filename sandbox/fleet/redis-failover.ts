@@ -15,7 +15,7 @@ export const killRedisPrimary = (world: World): SimulatedHost | undefined => mov
 const MASTER = { part: SERVER, primary: 'master', target: 'redis-server.service' };
 
 const probe = moves.simulateWriteProbe('redis', 'each HAProxy', (target) => {
-  const outage = target === '2' ? '1.08' : '6.97';
+  const outage = target === '2' ? '1.08' : '3.47';
   return [
     `outage pass ${outage}s longest time without an acknowledged write: ${outage} s; target ${target} s`,
     'lost-writes pass 0 no write lost',

@@ -14,7 +14,7 @@ const CHECK_IDS = CHECKS.map((check) => check.id);
 
 /**
  * Acceptable time without an acknowledged write on the remaining nodes, s; more is a warning, more than 60 s a failure.
- * Galera waits 5 s before it drops a node that was killed; one that is stopped cleanly leaves at once.
+ * A node that is stopped cleanly leaves at once. A killed one is dropped after 2 s, or Galera's default of 5 s if adopted.
  */
 const OUTAGE_SECONDS = { failover: 3, drill: 10 } as const;
 
@@ -84,7 +84,7 @@ function deploySteps(members: Members, hashOf: ScriptHash): Step[] {
     scriptStep(hashOf, {
       id: 'servers',
       title: 'Start and sync all nodes',
-      effect: 'MariaDB restarts on one node at a time',
+      effect: 'If MariaDB needs a restart, one node is down at a time',
       script: 'mariadb/join-server.sh',
       order: 'one-by-one',
       work,

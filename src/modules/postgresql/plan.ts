@@ -130,7 +130,7 @@ export function probesOf(inventory: Inventory): Probe[] {
 
 /**
  * Longest acceptable outage in seconds; more is a warning, over 60 s a failure. A killed primary's lock lasts for ttl
- * (30 s), then come the election and HAProxy's check.
+ * (20 s; Patroni's default of 30 s if adopted), then come the election and HAProxy's check.
  */
 const OUTAGE_SECONDS = { failover: 10, drill: 35 } as const;
 

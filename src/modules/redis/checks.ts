@@ -17,9 +17,8 @@ export const MEMORY_SHARE_MAX = 0.95;
 export const MIN_REPLICAS_MAX_LAG_MAX = 10;
 
 /**
- * Every Sentinel must have known the primary for this long before the next failover: twice our down-after, the time in
- * which Sentinel corrects an old primary. Sentinel's own pause (2 x failover-timeout) only applies after a failed
- * failover.
+ * Every Sentinel must have known the primary for this long before the next failover: the time in which Sentinel
+ * corrects an old primary. Its own pause (2 x failover-timeout) only applies after a failed failover.
  */
 export const SETTLED_SECONDS_MIN = 10;
 

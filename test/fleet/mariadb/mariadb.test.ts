@@ -62,6 +62,22 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
     expect(await real.starts(servers, UNITS)).toEqual(before);
   });
 
+  it("replaces Galera's default timeouts with ours without a restart", async () => {
+    const file = '/etc/mysql/mariadb.conf.d/90-keybuzz.cnf';
+    const stateOf = async () => ({
+      file: await on('maria-02', `cat ${file}`),
+      options: await askRoot(real, 'maria-02', 'select @@wsrep_provider_options'),
+      starts: await real.starts(servers, UNITS),
+    });
+    const before = await stateOf();
+    await on('maria-02', `sed -i 's/;evs[^"]*//' ${file}`);
+    for (const setting of ['suspect_timeout = 5', 'keepalive_period = 1', 'join_retrans_period = 1']) {
+      await askRoot(real, 'maria-02', `set global wsrep_provider_evs_${setting}`);
+    }
+    expect(outcomeOf(await command(real, 'deploy mariadb'))).toBe(HEALTHY);
+    expect(await stateOf()).toEqual(before);
+  });
+
   itLong('has left no credential in a file', async () => {
     for (const host of servers) expect(await filesWithCanary(real.fleet, host)).toEqual([]);
   });

@@ -110,15 +110,22 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
     expect(await ask(real, PROXIES['haproxy-01'], 5432, OWN_TABLES)).toBe('0');
   });
 
-  itLong('puts right what drifted, without a restart', async () => {
+  itLong("replaces Patroni's default timeouts and repairs a role, without a restart", async () => {
     const before = await real.starts(servers, UNITS);
     const leader = await leaderOf(real);
     await on(leader, "runuser -u postgres -- psql -c 'alter role keybuzz nologin'");
-    await on(leader, 'patronictl -c /etc/patroni/config.yml edit-config --force -s ttl=40 </dev/null');
+    await on(
+      leader,
+      'patronictl -c /etc/patroni/config.yml edit-config --force -s ttl=30 -s retry_timeout=10 </dev/null',
+    );
     const done = await command(real, 'deploy postgresql');
     expect(outcomeOf(done)).toBe(HEALTHY);
     const changes = (await real.events(done)).flatMap((event) => (event.type === 'host.finished' ? event.changes : []));
-    expect(changes.map(({ kind, target }) => `${kind} ${target}`)).toEqual(['setting patroni:ttl', 'role keybuzz']);
+    expect(changes.map(({ kind, target }) => `${kind} ${target}`)).toEqual([
+      'setting patroni:ttl',
+      'setting patroni:retry_timeout',
+      'role keybuzz',
+    ]);
     expect(await real.starts(servers, UNITS)).toEqual(before);
   });
 

@@ -82,6 +82,19 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     expect(await real.starts(deployed)).toEqual(before);
   });
 
+  it('gives running Sentinels our timeout without a restart', async () => {
+    for (const host of servers)
+      await real.askSentinel(host, 'sentinel set kb-redis-master down-after-milliseconds 5000');
+    const before = await real.starts(deployed);
+    expect(outcomeOf(await command(real, 'deploy redis'))).toBe(HEALTHY);
+    for (const host of servers) {
+      expect(await real.askSentinel(host, 'sentinel master kb-redis-master')).toContain(
+        'down-after-milliseconds\n2000\n',
+      );
+    }
+    expect(await real.starts(deployed)).toEqual(before);
+  });
+
   it('answers status and test', async () => {
     expect(outcomeOf(await real.when(await real.run('viewer', 'status redis'), isOver))).toBe(HEALTHY);
     expect(outcomeOf(await real.when(await real.run('operator', 'validate redis'), isOver))).toBe(HEALTHY);

@@ -149,7 +149,7 @@ describe('the scripts of redis on real hosts', () => {
     const early = await deploy('redis-01');
     expect(early.exitCode).toBe(69);
     expect(early.facts.reason).toContain('wipe its replicas');
-    await chooseAfter(5_000);
+    await chooseAfter(2_000);
     const next = await named('redis-02', [SERVERS['redis-02'], SERVERS['redis-03']]);
     expect(await deploy('redis-01')).toMatchObject({ exitCode: 0, facts: { master: next } });
     const role = await fleet.exec('redis-01', `REDISCLI_AUTH=${PASSWORDS.REDIS_PASSWORD} redis-cli role`);

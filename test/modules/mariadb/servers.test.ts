@@ -167,8 +167,8 @@ describe('a restart for a changed configuration', () => {
     fake('mariadb', `printf '${lines.join('\\n')}\\n'`);
     const body = `
       SETTLE_SECONDS=0
-      PENDING=${directory}/pending
-      config_differs() { true; }
+      PENDING=${directory}/pending MARIADB_FILE=${directory}/keybuzz.cnf
+      server_preflight() { mariadb_config | sed s/gcache.recover=yes/gcache.recover=no/ >"$MARIADB_FILE"; }
       port_state() { case "$2 $1" in 4567* | ${listening.map((host) => `'3306 ${host}'`).join(' | ')}) printf open ;; *) printf closed ;; esac; }`;
     return run('join-server.sh', mode, body);
   }
@@ -197,5 +197,27 @@ describe('a restart for a changed configuration', () => {
       expect([ran.exitCode, ran.facts.reason, ran.changes]).toEqual([69, expect.stringMatching(reason), []]);
     }
     expect(calls(/^systemctl restart/)).toEqual([]);
+  });
+});
+
+describe('a running node with another timeout', () => {
+  const options =
+    'evs.auto_evict = 0; evs.join_retrans_period = PT0.1S; evs.keepalive_period = PT0.5S; evs.suspect_timeout = PT5S;';
+
+  it.each([
+    ['10.11', '', "wsrep_provider_options = 'evs.suspect_timeout=PT2S'"],
+    ['11.8', 'wsrep_provider_evs_suspect_timeout 5.000000', 'wsrep_provider_evs_suspect_timeout = 2'],
+  ])('shows it in the plan, and gets ours without a restart (MariaDB %s)', async (_, variable, assignment) => {
+    unitIs('active');
+    fake('mariadb', `cat >>${directory}/asked; echo '${variable}'; echo 'wsrep_provider_options ${options}'`);
+    const body = `
+      PENDING=${directory}/pending MARIADB_FILE=${directory}/keybuzz.cnf
+      server_preflight() { mariadb_config | sed s/PT2S/PT5S/ >"$MARIADB_FILE"; }
+      is_synced() { true; }`;
+    expect((await run('join-server.sh', 'check', body)).changes).toEqual([
+      'setting galera:evs.suspect_timeout 2 s, without a restart',
+    ]);
+    expect((await run('join-server.sh', 'apply', body)).exitCode).toBe(0);
+    expect(calls(/^set |restart/)).toEqual([`set global ${assignment}`]);
   });
 });

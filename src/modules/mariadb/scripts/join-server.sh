@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh mariadb.sh server.sh
+# needs: lib.sh system.sh preflight.sh services.sh mariadb.sh accounts.sh server.sh
 #
 # Purpose: make this host a synced node with our configuration.
 # Arguments: <own name> <cluster's name> <size of gcache> <name=address of each node, the seed first>...
 # Secrets: none
 # Changes: our configuration, the data directory, the unit enabled; MariaDB started if it is stopped, and restarted if its
-#          configuration changed. An empty or outdated node receives a copy of the data (SST).
+#          configuration changed in more than its timeouts. An empty or outdated node receives a copy of the data (SST).
 # Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
 # Safe to repeat: yes; changes only what differs.
 
@@ -48,6 +48,25 @@ require_settled() {
   refuse "This node needs a restart, but $UNSETTLED." "Wait until all nodes are in sync (see status mariadb), then try again."
 }
 
+# ensure_timeouts: gives GALERA_TIMEOUTS to the running node. Where MariaDB has a variable for each option (the plugin
+# wsrep-provider, as in 11.8), it rejects changes to wsrep_provider_options.
+ensure_timeouts() {
+  local variables option name value
+  as_root "show global variables like 'wsrep_provider%'"
+  variables=$ROWS
+  for option in "${GALERA_TIMEOUTS[@]}"; do
+    name=${option%%=*} value=${option#*=}
+    if [[ $variables == *" $name = $value;"* ]]; then continue; fi
+    change setting "galera:$name" "${value//[PTS]/} s, without a restart"
+    if ! applying; then continue; fi
+    if [[ $variables == *"wsrep_provider_${name/./_}"* ]]; then
+      as_root "set global wsrep_provider_${name/./_} = ${value//[PTS]/}"
+    else
+      as_root "set global wsrep_provider_options = '$option'"
+    fi
+  done
+}
+
 main() {
   need_args 5 "$@"
   take_server_args "$@"
@@ -58,13 +77,17 @@ main() {
     refuse "No other node is running, and this one can't bootstrap the cluster." "See bootstrap in status mariadb."
   fi
   action=$(pending_of "$MARIADB_UNIT")
-  if config_differs && unit_is "$MARIADB_UNIT" active; then action=restart; fi
+  if config_needs_restart; then action=restart; fi
   if [[ $action == restart ]]; then
     require_others
     if unit_is "$MARIADB_UNIT" active; then require_settled; fi
   fi
   mariadb_files
-  if ! unit_is "$MARIADB_UNIT" active; then forget_position; fi
+  if ! unit_is "$MARIADB_UNIT" active; then
+    forget_position
+  elif [[ $action != restart ]]; then
+    ensure_timeouts
+  fi
   ensure_service "$MARIADB_UNIT" "$action"
   if applying && ! wait_for "$COPY_SECONDS" is_synced; then
     fail "This node is not in sync after $COPY_SECONDS s." "See journalctl -u $MARIADB_UNIT on the host."

@@ -9,7 +9,7 @@
 #             kill failed.
 # Safe to repeat: no: it kills the current primary each time.
 
-# The primary's lock lasts for ttl (30 s) after it was last renewed.
+# The primary's lock lasts for ttl after it was last renewed.
 TAKEOVER_SECONDS=60
 
 is_replaced() { has_primary && [[ $PRIMARY != "$SELF" ]]; }

@@ -8,7 +8,7 @@
 # Exit codes: 0 there is a primary, or another node is to be promoted; 64 usage error, 69 refused, 1 no primary.
 # Safe to repeat: yes: does nothing when there is a primary.
 
-# The lost primary's lock lasts for ttl (30 s) after it was last renewed.
+# The lost primary's lock lasts for ttl after it was last renewed.
 TAKEOVER_SECONDS=90
 
 report_primary() {

@@ -43,7 +43,7 @@ redis_adopted() {
 }
 
 sentinel_settings() {
-  printf '%s\n' 'down-after-milliseconds 5000' 'failover-timeout 60000' 'parallel-syncs 1' "quorum $QUORUM"
+  printf '%s\n' 'down-after-milliseconds 2000' 'failover-timeout 60000' 'parallel-syncs 1' "quorum $QUORUM"
 }
 
 sentinel_seed() {

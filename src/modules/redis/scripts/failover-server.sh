@@ -4,13 +4,13 @@
 # Purpose: if this host is the primary, fail over to a replica that has every write.
 # Arguments: <own address> <address of each member>...
 # Secrets: REDIS_PASSWORD SENTINEL_PASSWORD
-# Changes: writes wait for at most half of Sentinel's down-after; the primary becomes a replica of the new one.
+# Changes: writes wait for less than Sentinel's down-after; the primary becomes a replica of the new one.
 # Exit codes: 0 another node is primary, or this one was not; 64 usage error, 69 refused, 1 the failover failed.
 # Safe to repeat: no: it fails over each time.
 
-# Writes must be paused for much less than down-after, or the Sentinels consider the primary down. The old primary is
-# made to follow the new one while its writes are still paused, so there are never two primaries; Sentinel itself would
-# do it 10 s later.
+# The pause must end before down-after, or the Sentinels may consider the primary down, but it should outlast the
+# promotion: the old primary is made to follow the new one while its writes are still paused, so there are never two
+# primaries. Sentinel itself would do that 10 s later.
 # shellcheck disable=SC2016 # perl's own variables
 SWITCH='
 my ($redis, $sentinel) = passwords();
@@ -29,7 +29,7 @@ END {
   $? = $status;
 }
 my %facts = ask($watch, 1, "SENTINEL", "MASTER", $name);
-my $pause = ($facts{"down-after-milliseconds"} // 5000) / 2000;
+my $pause = 0.9 * ($facts{"down-after-milliseconds"} // 2000) / 1000;
 sub offset { my ($link, $field) = @_; ask($link, 1, "INFO", "replication") =~ /^$field:(\d+)/m ? $1 : -1 }
 
 my $start = now();

@@ -9,7 +9,7 @@
 
 DATA_MARK_FILE=/run/keybuzz-mariadb.before
 DESYNCED_FILE=/run/keybuzz-mariadb.desynced
-# The others drop a node 5 s after its last message (evs.suspect_timeout).
+# The others drop a node once it has been silent for evs.suspect_timeout.
 TAKEOVER_SECONDS=60
 NODES_BEFORE=''
 SPARE_CLIENT=keybuzz-mariadb-client

@@ -8,6 +8,9 @@
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
 
+# A running node accepts these without a restart. In seconds, written as Galera prints them; README.md has the reasons.
+GALERA_TIMEOUTS=(evs.keepalive_period=PT0.5S evs.join_retrans_period=PT0.1S evs.suspect_timeout=PT2S)
+
 # take_server_args <own name> <cluster's name> <size of gcache> <name=address of each node, the seed first>...
 take_server_args() {
   CLUSTER=$2 GCACHE=$3
@@ -38,11 +41,16 @@ wsrep_node_name = $OWN
 wsrep_node_address = $SELF
 wsrep_sst_method = mariabackup
 wsrep_sst_auth = mysql:
-wsrep_provider_options = "gcache.size=$GCACHE;gcache.recover=yes"
+wsrep_provider_options = "gcache.size=$GCACHE;gcache.recover=yes$(printf ';%s' "${GALERA_TIMEOUTS[@]}")"
 END
 }
 
-config_differs() { ! mariadb_config | cmp -s -- - "$MARIADB_FILE"; }
+without_timeouts() { sed -E "s/;($(IFS='|' && printf '%s' "${GALERA_TIMEOUTS[*]%%=*}"))=[^;\"]*//g"; }
+
+# config_needs_restart: MariaDB runs, and its configuration differs in more than GALERA_TIMEOUTS.
+config_needs_restart() {
+  unit_is "$MARIADB_UNIT" active && [[ $(mariadb_config | without_timeouts) != "$(without_timeouts <"$MARIADB_FILE")" ]]
+}
 
 is_our_mariadb() { [[ $(state_of "$MARIADB_FILE" mariadb-server '^# Written by keybuzz') == ours ]]; }
 
@@ -85,7 +93,7 @@ mariadb_packages() {
 
 # mariadb_files: only writes files; a running MariaDB uses them after its restart.
 mariadb_files() {
-  if config_differs && unit_is "$MARIADB_UNIT" active; then note_pending "$MARIADB_UNIT" restart; fi
+  if config_needs_restart; then note_pending "$MARIADB_UNIT" restart; fi
   ensure_dir "${MARIADB_FILE%/*}" 0755 root:root
   # A start includes a full copy of the data (SST) if one is needed.
   ensure_drop_in "$MARIADB_UNIT" TimeoutStartSec=1800 TimeoutStopSec=300

@@ -19,7 +19,7 @@ cluster_settings() {
   done
   rules+=("host all $SUPERUSER,$REPLICATION_USER all reject" "host all all $1 scram-sha-256")
   rules+=('host all all 127.0.0.1/32 scram-sha-256')
-  printf '{"ttl": 30, "loop_wait": 10, "retry_timeout": 10, "maximum_lag_on_failover": 1048576, "synchronous_mode": %s,' "$synchronous"
+  printf '{"ttl": 20, "loop_wait": 10, "retry_timeout": 5, "maximum_lag_on_failover": 1048576, "synchronous_mode": %s,' "$synchronous"
   printf ' "postgresql": {"use_pg_rewind": true, "use_slots": true, "parameters": {"max_connections": 200}, "pg_hba": ['
   printf '"%s", ' "${rules[@]}" | sed 's/, $//'
   printf ']}}\n'

@@ -7,7 +7,7 @@
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
 
-# ProxySQL checks every second. After a kill, Galera needs 5 s before the other nodes take writes.
+# ProxySQL checks every second. After a kill, Galera needs 3 s before the other nodes take writes.
 WRITER_SECONDS=30
 
 # take_failover_args <own name> <addresses of the proxies, comma-separated> <name=address of each node>...

@@ -19,7 +19,7 @@ redis_backend() {
     tcp-check expect min-recv 64 rstring 'role:master\s+connected_slaves:[1-9]'
     tcp-check send QUIT\r\n
     tcp-check expect string +OK
-    default-server check inter 1s fastinter 250ms fall 2 rise 1 on-marked-down shutdown-sessions
+    default-server check inter 1s fastinter 250ms downinter 250ms fall 2 rise 1 on-marked-down shutdown-sessions
 END
   for member; do printf '    server %s %s:%s\n' "${member%%=*}" "${member#*=}" "$REDIS_PORT"; done
 }
