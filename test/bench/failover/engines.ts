@@ -79,9 +79,9 @@ const POSTGRESQL_RAFT: TunedEngine = {
   },
   ...{ servers: Object.keys(postgresql.SERVERS), targetSeconds: 19, heartbeatSeconds: 10 },
   phaseEnds: {
-    detection: /Got response from|Request failed to|not the healthiest|promoted self/,
+    detection: /Got response from|Request failed to|promoted self/,
     election: /promoted self/,
-    promotion: /the leader with the lock/,
+    promotion: /ready to accept connections/,
   },
   // The timeline. It also rises when a primary demotes itself and is elected again.
   async epoch(real) {
