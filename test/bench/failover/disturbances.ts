@@ -79,6 +79,8 @@ const EACH = { 'busy processors': busyProcessors, 'packet loss': packetLoss, pau
 
 /** What a healthy cluster must ride out, by name. */
 export const DISTURBANCES: Readonly<Record<string, Disturbance>> = {
-  'all at once': async (...args) => void (await Promise.all(Object.values(EACH).map((disturb) => disturb(...args)))),
+  'all at once': async (...args) => {
+    await Promise.all(Object.values(EACH).map((disturb) => disturb(...args)));
+  },
   ...EACH,
 };
