@@ -50,7 +50,7 @@ describe('a deploy that meets trouble on real hosts', () => {
     const squat = 'systemd-run --unit=squatter systemd-socket-activate --accept -l 6379 /bin/cat';
     await real.fleet.exec('redis-02', `${squat}; until ss -ltn | grep -q :6379; do :; done`);
     run = await command(real, 'deploy redis');
-    expectPaused(/redis-02: Port 6379 .*systemd-socket.*systemctl disable/);
+    expectPaused(/redis-02: Port 6379 .*systemd-socket.*free the port/);
     for (const host of HOSTS) expect((await real.fleet.exec(host, 'command -v redis-server')).exitCode).not.toBe(0);
     await real.fleet.exec('redis-02', 'systemctl stop squatter');
   });
