@@ -45,7 +45,7 @@ describe('mariadb with an arbitrator that has index 0, on real hosts', () => {
   });
 
   it('restarts a node for a changed setting', async () => {
-    await onHost(real, 'maria-02', 'echo >>/etc/mysql/mariadb.conf.d/90-keybuzz.cnf');
+    await onHost(real, 'maria-02', 'echo max_connections = 400 >>/etc/mysql/mariadb.conf.d/90-keybuzz.cnf');
     const before = await real.starts(['maria-02'], 'mariadb.service');
     expect(outcomeOf(await command(real, 'deploy mariadb'))).toBe(HEALTHY);
     expect(await real.starts(['maria-02'], 'mariadb.service')).not.toEqual(before);
