@@ -32,6 +32,25 @@ describe('the shared shell', () => {
   const read = (name: string): string => readFileSync(join(root, name), 'utf8');
   const modeOf = (name: string): string => (statSync(join(root, name)).mode & 0o7777).toString(8);
 
+  describe('number', () => {
+    const each = 'for text; do number "$text" || printf none; printf " "; done';
+
+    it('prints a number without the leading zeros that bash would read as octal', async () => {
+      const ran = await runShell(each, { args: ['0', '000', '08', '100', '9'.repeat(18)] });
+      expect(ran.output).toBe(`0 0 8 100 ${'9'.repeat(18)} `);
+    });
+
+    it('refuses all else, and a number that could overflow', async () => {
+      const args = ['', '-1', '1.5', ' 1', '1\n', '1\n2', '0x10', '1+1', 'SECONDS', 'a[$(id)]', '9'.repeat(19)];
+      expect((await runShell(each, { args })).output).toBe('none '.repeat(args.length));
+    });
+
+    it('ends a script whose argument is not a number', async () => {
+      const ran = await runShell('port=$(number_argument "$1"); echo "$port"', { args: ['http'] });
+      expect(ran).toMatchObject({ exitCode: 64, output: 'This script needs a number as an argument, but got http.\n' });
+    });
+  });
+
   describe('ensure_file', () => {
     const body = (path: string): string => `
       use_secrets PASSWORD

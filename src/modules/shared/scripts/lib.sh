@@ -66,6 +66,21 @@ need_args() {
   exit 64
 }
 
+# number <text>: prints it without leading zeros, which bash reads as octal. Returns 1 unless it is a whole number from 0 up
+# with at most 18 digits, so that a sum of two can't overflow. Bash runs the commands in a text such as `a[$(command)]` when it
+# calculates with it, so each reply and argument passes through here first: `lag=$(number "$reply") || fail ...`.
+number() {
+  [[ $1 =~ ^0*([0-9]{1,18})$ ]] || return 1
+  printf '%s' "${BASH_REMATCH[1]}"
+}
+
+# number_argument <text>: number, for an argument: `PORT=$(number_argument "$1")` ends the script when it isn't one.
+number_argument() {
+  if number "$1"; then return 0; fi
+  printf 'This script needs a number as an argument, but got %q.\n' "$1" >&2
+  exit 64
+}
+
 # know_members <own name> <name=address of each member, the seed first>...: sets OWN, SELF (own address), SEED (a name),
 # MEMBERS and ADDRESSES.
 # shellcheck disable=SC2034 # for the scripts that use this library
