@@ -5,6 +5,7 @@ import { availableParallelism, loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openFleet, type Fleet } from '../fleet/host/fleet.ts';
 import { allHosts, chooseHosts, defaultHosts, type FleetHost } from '../fleet/host/inventory.ts';
+import { installForFleet } from '../helpers/conda.ts';
 import type { Bench } from './bench.ts';
 import { installPeers } from './fanout/peers.ts';
 import { BENCHES } from './list.ts';
@@ -101,7 +102,7 @@ async function runAll(words: readonly string[]): Promise<number> {
   }
   const chosen =
     words.length === 0 ? BENCHES : BENCHES.filter((bench) => words.some((word) => named(word).includes(bench)));
-  if (chosen.some((bench) => bench.hosts !== 'none')) await installPeers();
+  if (chosen.some((bench) => bench.hosts !== 'none')) await Promise.all([installPeers(), installForFleet(say)]);
   const hosts = createHosts();
   let missed = 0;
   try {

@@ -2,7 +2,7 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from '@jest/globals';
 import { NEEDED_SCOPES } from '../../src/bot/connection/self-check.ts';
 import { SLASH_COMMAND } from '../../src/bot/listeners/index.ts';
-import { SlackManifest } from '../helpers/manifest-schema.ts';
+import { SlackManifest } from '../helpers/slack/manifest-schema.ts';
 
 type Json = Record<string, unknown>;
 

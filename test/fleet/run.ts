@@ -4,6 +4,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { installForFleet } from '../helpers/conda.ts';
 import { chooseHosts, defaultHosts } from './host/inventory.ts';
 import { areUp, bringUp, takeDown, type Progress } from './host/lifecycle.ts';
 import { hasNamespace, inNamespace } from './host/network.ts';
@@ -105,6 +106,7 @@ async function main(): Promise<number> {
   const keep = args.includes('--keep');
   const lanes = args.find((arg) => arg.startsWith('--lanes='))?.slice('--lanes='.length) ?? '1';
   if (!LANES.test(lanes)) throw new Error(`--lanes=${lanes} is no number of fleets beside each other: 1 to 4.`);
+  await installForFleet(toStderr);
   if (lanes === '1') return inOneFleet(rest.length > 0 ? rest : ['--runTestsByPath', ...IN_CI], keep);
   const option = rest.find((arg) => arg.startsWith('-'));
   if (option !== undefined) throw new Error(`With lanes only paths can be given, not ${option}; leave out --lanes.`);
