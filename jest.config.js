@@ -18,7 +18,7 @@ export default {
   globalSetup: '<rootDir>/test/jest/build.js',
   runtime: '<rootDir>/test/jest/runtime.cjs',
   transform: {},
-  testEnvironment: '<rootDir>/test/jest/environment.js',
+  testEnvironment: `<rootDir>/test/jest/${suite === 'fleet' ? 'fleet-environment' : 'environment'}.js`,
   testTimeout: suite === 'fleet' ? 1_200_000 : 120_000,
   // Most test files mostly wait, but those of a suite start many processes.
   maxWorkers: suite === undefined ? 2 * availableParallelism() : suite === 'chaos' ? 3 : 1,

@@ -6,6 +6,8 @@ import { join } from 'node:path';
 import { openFleet, type Fleet } from '../fleet/host/fleet.ts';
 import { allHosts, chooseHosts, defaultHosts, type FleetHost } from '../fleet/host/inventory.ts';
 import { installForFleet } from '../helpers/conda.ts';
+import { keepLogs } from '../fleet/logs.ts';
+import { fleetSettings } from '../fleet/host/settings.ts';
 import type { Bench } from './bench.ts';
 import { installPeers } from './fanout/peers.ts';
 import { BENCHES } from './list.ts';
@@ -57,7 +59,10 @@ async function measure(bench: Bench, fleet: Fleet | undefined): Promise<Figure[]
     process.on('SIGINT', pass).on('SIGTERM', pass);
     const [code] = (await once(child, 'close')) as [number | null];
     process.off('SIGINT', pass).off('SIGTERM', pass);
-    if (code !== 0) throw new Error(`The bench ${bench.name} ended with ${code ?? 'a signal'}.`);
+    if (code !== 0) {
+      if (fleet !== undefined) say(await keepLogs(fleetSettings()));
+      throw new Error(`The bench ${bench.name} ended with ${code ?? 'a signal'}.`);
+    }
     return JSON.parse(readFileSync(join(directory, 'figures.json'), 'utf8')) as Figure[];
   } finally {
     rmSync(directory, { recursive: true, force: true });
@@ -109,7 +114,9 @@ async function runAll(words: readonly string[]): Promise<number> {
     for (const bench of chosen) {
       const where = circumstances(bench);
       const figures = await measure(bench, await hosts.openFor(bench));
-      missed += figures.filter((figure) => verdictOf(figure) === 'missed').length;
+      const misses = figures.filter((figure) => verdictOf(figure) === 'missed').length;
+      if (misses > 0 && bench.hosts !== 'none') say(await keepLogs(fleetSettings()));
+      missed += misses;
       process.stdout.write(`\n${bench.name} (${where})\n\n${tableOf(figures)}\n\n`);
       if (isFull) await writeFigures(bench.name, `${tableOf(figures)}\n\n${where}.`);
     }

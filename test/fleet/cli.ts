@@ -5,6 +5,7 @@ import { killHost } from './host/host.ts';
 import { chooseHosts, type Choice, type FleetHost } from './host/inventory.ts';
 import { sshArgv } from './host/keys.ts';
 import { bootHost, bringUp, fleetStatus, knownHosts, resetHost, takeDown } from './host/lifecycle.ts';
+import { keepLogs } from './logs.ts';
 import { inNamespace } from './host/network.ts';
 import { fleetSettings } from './host/settings.ts';
 
@@ -12,6 +13,7 @@ const usage = `npm run fleet -- VERB
   up [--hosts NAME,...] [--stack STACK] [--count N]   boots hosts (default: the redis module's five)
   down                                                takes the whole fleet down
   status                                              every host and its state
+  logs                                                copies the hosts' journals and log files, and prints where
   boot | kill | reset HOST                            switches on | kills hard | gives a fresh disk, same host key
   ssh HOST COMMAND...                                 a command as root, over SSH
   run COMMAND...                                      a command on this machine, inside the fleet's network
@@ -58,6 +60,11 @@ async function status(): Promise<number> {
   return hosts.every(({ state }) => state === 'running') ? 0 : 1;
 }
 
+async function logs(): Promise<number> {
+  print(await keepLogs(settings));
+  return 0;
+}
+
 async function runInFleet(argv: readonly string[]): Promise<number> {
   const [program = '', ...args] = inNamespace(settings.name, argv);
   const child = spawn(program, args, { stdio: 'inherit' });
@@ -86,6 +93,7 @@ async function main(): Promise<number> {
   if (verb === 'up') return up(args);
   if (verb === 'down') return down();
   if (verb === 'status') return status();
+  if (verb === 'logs') return logs();
   if (verb === 'boot' || verb === 'kill' || verb === 'reset') return power(verb, args[0]);
   if (verb === 'ssh') return runInFleet(sshArgv(settings, hostNamed(args[0]), args.slice(1).join(' ')));
   if (verb === 'run') return runInFleet(args);

@@ -1,6 +1,10 @@
 import { execFileSync } from 'node:child_process';
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { openFleet, type Fleet } from './fleet.ts';
+import { keepLogs } from '../logs.ts';
+import { fleetSettings } from './settings.ts';
 
 /** A host for each destructive test, so that they don't affect each other. */
 const [redis1, redis2, redis3, proxy1, proxy2] = [
@@ -55,6 +59,21 @@ describe('the fleet', () => {
     expect(await outputOf(redis1, 'sysctl -n vm.overcommit_memory')).toBe(wanted);
     expect(await outputOf(redis2, 'sysctl -n vm.overcommit_memory')).toBe(other);
     await fleet.exec(redis1, `sysctl -w vm.overcommit_memory=${other}`);
+  });
+
+  it('keeps the journal and the log files of a host that runs, and of one that is off', async () => {
+    for (const host of [redis1, proxy2]) {
+      await fleet.exec(host, 'echo last words | tee /var/log/service.log | systemd-cat; journalctl --sync');
+    }
+    await fleet.kill(proxy2);
+    const directory = (await keepLogs(fleetSettings())).replace(/.* /, '');
+    await fleet.boot(proxy2);
+    for (const host of [redis1, proxy2]) {
+      for (const file of ['journal.txt', 'var/log/service.log']) {
+        expect(readFileSync(join(directory, host, file), 'utf8')).toContain('last words');
+      }
+    }
+    rmSync(directory, { recursive: true });
   });
 
   it('cuts a cable and plugs it in again', async () => {
