@@ -10,6 +10,8 @@ import type { Started } from '../helpers/deployment.ts';
 import { hasStopped, isOver, outcomeOf } from '../helpers/slack/runs.ts';
 import { openRealDeployment, type RealDeployment, type RealOptions } from './deployment.ts';
 import { openOwnWorker, type OwnWorker } from './in-process.ts';
+import { applicationOf, WITNESSED } from './witness/application.ts';
+import { witnessed } from './witness/witness.ts';
 
 /** The result of a failover or drill: the run, its measurements and checks. */
 export interface Moved {
@@ -93,8 +95,8 @@ export async function answersOf(real: RealDeployment, module: string): Promise<C
 
 type Finished = Extract<EventBody, { type: 'host.finished' }>;
 
-/** Runs a failover or drill, and returns what it measured. */
-export async function moveModule(real: RealDeployment, verb: 'failover' | 'drill', module: string): Promise<Moved> {
+/** Runs a failover or drill, and returns what it measured itself. Tests use {@link moveModule}. */
+export async function measureMove(real: RealDeployment, verb: 'failover' | 'drill', module: string): Promise<Moved> {
   const run = await command(real, `${verb} ${module}`);
   const finished = (await real.events(run)).filter((event): event is Finished => event.type === 'host.finished');
   return {
@@ -103,6 +105,43 @@ export async function moveModule(real: RealDeployment, verb: 'failover' | 'drill
     facts: Object.fromEntries(finished.flatMap((event) => Object.entries(event.facts ?? {}))),
     told: Object.fromEntries(finished.flatMap((event) => event.checks ?? []).map((one) => [one.check, one.answer])),
   };
+}
+
+export interface MoveOptions {
+  /** A killed primary may lose its last writes. Default: only that of Redis. */
+  isAsynchronous?: boolean;
+  /** What else to do while the witness writes, after a move that ended well. It must cost no more than the move. */
+  afterwards?: () => Promise<void>;
+}
+
+/**
+ * Runs a failover or drill while the witness writes, if the module is one that applications write to. Throws if the run
+ * ends well although the witness lost a write, or paused for longer than the run reports.
+ */
+export async function moveModule(
+  real: RealDeployment,
+  verb: 'failover' | 'drill',
+  module: string,
+  { isAsynchronous = module === 'redis', afterwards }: MoveOptions = {},
+): Promise<Moved> {
+  const endedWell = ({ run }: Moved) => run.ending?.ending === 'ok';
+  const move = async () => {
+    const moved = await measureMove(real, verb, module);
+    if (endedWell(moved)) await afterwards?.();
+    return moved;
+  };
+  const name = WITNESSED.find((one) => one === module);
+  if (name === undefined) return move();
+  const mayLoseLastWrites = isAsynchronous && verb === 'drill';
+  return witnessed(await applicationOf(real, name), move, (moved) =>
+    endedWell(moved) ? { outageSeconds: Number(moved.facts['outage-seconds']), mayLoseLastWrites } : undefined,
+  );
+}
+
+/** Restarts a service. Throws unless the run ends with the service up. */
+export async function restartService(real: RealDeployment, host: string, service: string): Promise<void> {
+  const outcome = outcomeOf(await command(real, `restart ${host} ${service}`));
+  if (outcome !== 'ok: 1 pass') throw new Error(`restart ${host} ${service}: ${outcome}`);
 }
 
 /** Resumes a run, and waits until it ends, pauses again or needs an approval. */

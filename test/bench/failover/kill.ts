@@ -7,7 +7,7 @@ import { stepsOf } from '../../../src/modules/shared/steps.ts';
 import { outcomeOf } from '../../helpers/slack/runs.ts';
 import type { DrillEngine } from './engines.ts';
 import { until } from '../../fleet/host/process.ts';
-import { answersOf, command, moveModule, type Movable } from '../../fleet/operator.ts';
+import { answersOf, command, measureMove, type Movable } from '../../fleet/operator.ts';
 import { runScript, type Ran } from '../../fleet/run-script.ts';
 
 const INVENTORY = join(import.meta.dirname, '../../../inventory/servers.tsv');
@@ -94,7 +94,7 @@ export async function untilReady(real: Movable, engine: DrillEngine): Promise<vo
 export async function drill(real: Movable, engine: DrillEngine): Promise<Cost> {
   const host = await engine.nextHost(real);
   const [before] = await real.starts([host], engine.unit);
-  const { outcome, facts } = await moveModule(real, 'drill', engine.module);
+  const { outcome, facts } = await measureMove(real, 'drill', engine.module);
   const isBack = await engine.isMember(real, host).catch(() => false);
   if (!outcome.startsWith('ok')) throw new Error(`drill ${engine.module}: ${outcome}`);
   const [after] = await real.starts([host], engine.unit);

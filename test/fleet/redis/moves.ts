@@ -1,6 +1,6 @@
 import type { RunState } from '../../../src/jobs/index.ts';
 import type { RealDeployment } from '../deployment.ts';
-import { deployModule, moveModule, type Moved } from '../operator.ts';
+import { deployModule, moveModule, type Moved, type MoveOptions } from '../operator.ts';
 
 export const SERVERS = { 'redis-01': '10.0.0.123', 'redis-02': '10.0.0.124', 'redis-03': '10.0.0.125' };
 export const PROXIES = { 'haproxy-01': '10.0.0.11', 'haproxy-02': '10.0.0.12' };
@@ -28,8 +28,8 @@ export const HOSTS = hostsOf(REDIS);
 
 export const deploy = (real: RealDeployment): Promise<RunState> => deployModule(real, 'redis');
 
-export const move = (real: RealDeployment, verb: 'failover' | 'drill'): Promise<Moved> =>
-  moveModule(real, verb, 'redis');
+export const move = (real: RealDeployment, verb: 'failover' | 'drill', options?: MoveOptions): Promise<Moved> =>
+  moveModule(real, verb, 'redis', options);
 
 /** The server that two of three Sentinels name, by name. */
 export async function masterOf(

@@ -38,7 +38,7 @@ async function expectWriteTestToPass(): Promise<void> {
 async function expectMove(verb: 'failover' | 'drill'): Promise<void> {
   const before = await real.primary();
   const seen = await watchedWhile(real.fleet, [before, 'haproxy-01', 'install-01'], async () => {
-    const { outcome, facts, told } = await moveModule(real, verb, 'postgresql');
+    const { outcome, facts, told } = await moveModule(real, verb, 'postgresql', { isAsynchronous: true });
     process.stdout.write(`${verb}: ${facts['outage-seconds']} s without a write, ${facts.lost} lost\n`);
     expect(outcome).toMatch(/^ok/);
     expect(told['two-primaries']).toBe('pass');

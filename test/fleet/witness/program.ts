@@ -1,0 +1,136 @@
+import { once } from 'node:events';
+import { createInterface } from 'node:readline';
+import { setTimeout as delay } from 'node:timers/promises';
+import { CONNECT, type Connection } from './clients.ts';
+import { END_SECONDS, type Address, type Application, type WitnessRecord, type Write } from './record.ts';
+
+// The witness: an application that shares no code with KeyBuzz. It prints `ready`, reads an Application as a line of
+// JSON, and prints `writing` once all its clients write. When its input ends, it prints a WitnessRecord as a line of JSON.
+
+const WRITE_EVERY_MS = 100;
+
+/** How long the clients get for their first write. */
+const START_SECONDS = 60;
+
+/** How long the service gets to create the table or the like, to give its values back, and to remove it. */
+const SERVICE_SECONDS = 120;
+
+/** Like a pool, the client with a connection for each write opens only so many at once. */
+const CONNECTIONS_MAX = 20;
+
+/** Errors after which a load balancer would choose another address. */
+const UNREACHABLE = ['ECONNREFUSED', 'EHOSTUNREACH', 'ETIMEDOUT'];
+
+const input = createInterface({ input: process.stdin });
+const inputEnded = once(input, 'close');
+process.stdout.write('ready\n');
+const [line] = (await once(input, 'line')) as [string];
+const application = JSON.parse(line) as Application;
+
+const clients: WitnessRecord['clients'] = {};
+const sent: string[] = [];
+const stopping = new AbortController();
+
+const now = () => performance.now() / 1000;
+const messageOf = (error: unknown) => (error instanceof Error ? error.message || error.name : String(error));
+const addressAt = (turn: number) => application.addresses[turn % application.addresses.length] as Address;
+const connect = (turn: number) => CONNECT[application.service](addressAt(turn), application);
+const close = (connection: Connection | undefined) => void connection?.close().catch(() => undefined);
+
+/** Writes the next value and records the result. Returns the error, if any. */
+async function write(writes: Write[], open: () => Promise<Connection>): Promise<unknown> {
+  const value = `value-${sent.length}`;
+  sent.push(value);
+  let connection: Connection | undefined;
+  try {
+    connection = await open();
+    await connection.write(value);
+    writes.push({ value, result: 'acknowledged', at: now() });
+    return undefined;
+  } catch (error) {
+    const result = connection === undefined || connection.isRefusal(error) ? 'refused' : 'unknown';
+    writes.push({ value, result, at: now(), error: messageOf(error) });
+    return error;
+  }
+}
+
+/** Opens a connection for each write, to the addresses in turn. */
+async function writeOnNewConnections(writes: Write[]): Promise<void> {
+  let open = 0;
+  const writeOnce = async (turn: number) => {
+    let connection: Connection | undefined;
+    open += 1;
+    await write(writes, async () => (connection = await connect(turn)));
+    close(connection);
+    open -= 1;
+  };
+  for (let turn = 0; !stopping.signal.aborted; turn += 1) {
+    if (open < CONNECTIONS_MAX) void writeOnce(turn);
+    await delay(WRITE_EVERY_MS);
+  }
+}
+
+/** Keeps its connection whatever the replies are, and however long they take. Opens another only when it is closed. */
+async function writeOnLastingConnection(writes: Write[], first: number): Promise<void> {
+  let connection: Connection | undefined;
+  let turn = first;
+  while (!stopping.signal.aborted) {
+    const next = delay(WRITE_EVERY_MS);
+    const error = await write(writes, async () => (connection ??= await connect(turn)));
+    if (error instanceof Error && 'code' in error && UNREACHABLE.includes(String(error.code))) turn += 1;
+    if (connection?.isClosed() === true) {
+      close(connection);
+      connection = undefined;
+    }
+    await next;
+  }
+}
+
+/** Waits until every client has had a write acknowledged. Returns false if the time is over first. */
+async function allWrite(seconds: number): Promise<boolean> {
+  const start = now();
+  const hasWritten = (writes: Write[]) => writes.some(({ result, at }) => result === 'acknowledged' && at > start);
+  while (!Object.values(clients).every(hasWritten)) {
+    if (now() > start + seconds) return false;
+    await delay(WRITE_EVERY_MS);
+  }
+  return true;
+}
+
+/** Tries the addresses in turn until `work` succeeds. */
+async function onAnyAddress<T>(work: (connection: Connection) => Promise<T>): Promise<T> {
+  const end = now() + SERVICE_SECONDS;
+  for (let turn = 0; ; turn += 1) {
+    let connection: Connection | undefined;
+    try {
+      connection = await connect(turn);
+      return await work(connection);
+    } catch (error) {
+      if (now() > end) throw error;
+      await delay(WRITE_EVERY_MS);
+    } finally {
+      close(connection);
+    }
+  }
+}
+
+await onAnyAddress((connection) => connection.prepare());
+void writeOnNewConnections((clients['new connections'] = []));
+for (const [turn, { host, port }] of application.addresses.entries()) {
+  void writeOnLastingConnection((clients[`lasting connection to ${host}:${port}`] = []), turn);
+}
+if (!(await allWrite(START_SECONDS))) {
+  const last = Object.entries(clients).map(([name, writes]) => `${name}: ${writes.at(-1)?.error ?? 'no error'}`);
+  throw new Error(`Not every client can write. ${last.join('; ')}`);
+}
+process.stdout.write('writing\n');
+
+await inputEnded;
+await allWrite(END_SECONDS);
+stopping.abort();
+const written = { clients: structuredClone(clients), end: now() };
+const found = await onAnyAddress((connection) => connection.read(sent));
+await onAnyAddress((connection) => connection.remove(sent));
+const record: WitnessRecord = { ...written, found };
+// A write that never got its reply would keep the process alive.
+process.stdout.write(`${JSON.stringify(record)}\n`, () => process.exit(0));
