@@ -12,6 +12,12 @@ pause() {
   (($? > 128)) || exit 0
 }
 
+# As in lib.sh of the modules: bash would run the commands in a text that it calculates with.
+number() {
+  [[ $1 =~ ^0*([0-9]{1,18})$ ]] || return 1
+  printf '%s' "${BASH_REMATCH[1]}"
+}
+
 measure() {
   stat --format=%s -- "$DIR/out" 2>/dev/null || echo 0
 }
@@ -27,7 +33,7 @@ has_grown() {
 wait_for_news() {
   local deadline=$((SECONDS + $2)) round=0
   state=$(look)
-  size=$(measure)
+  size=$(number "$(measure)") || exit 1
   if [ "$state" = running ] && ((size - $1 < $3)) && exec 3<"$DIR/out"; then
     head --bytes="$1" <&3 >/dev/null
     while [ "$state" = running ] && [ ! -e "$DIR/result" ] && ((SECONDS < deadline)); do
@@ -38,12 +44,13 @@ wait_for_news() {
   fi
   # The state first, then the size: once the work is done, its output is complete.
   [ "$state" != running ] || [ ! -e "$DIR/result" ] || state="done"
-  size=$(measure)
+  size=$(number "$(measure)") || exit 1
 }
 
 main() {
-  local offset=$1 bytes_max=$2 tail_bytes=$4 state size length result='none none none none' stop=none
-  wait_for_news "$offset" "$3" "$bytes_max"
+  local offset bytes_max seconds tail_bytes state size length result='none none none none' stop=none
+  offset=$(number "$1") && bytes_max=$(number "$2") && seconds=$(number "$3") && tail_bytes=$(number "$4") || exit 64
+  wait_for_news "$offset" "$seconds" "$bytes_max"
   [ "$state" != "done" ] || read -r result <"$DIR/result"
   [ ! -e "$DIR/stop" ] || stop=stop
   ((offset <= size)) || offset=$size

@@ -46,9 +46,9 @@ check_fences() {
     newest=0
     if [ -e "$fences/$1" ]; then
       read -r newest <"$fences/$1" || newest=damaged
-      [[ $newest =~ ^[0-9]+$ ]] || refuse KEYBUZZ_FENCE_DAMAGED "$fences/$1 does not contain a number."
+      [[ $newest =~ ^[0-9]{1,18}$ ]] || refuse KEYBUZZ_FENCE_DAMAGED "$fences/$1 does not contain a number."
     fi
-    if (($2 < newest)); then
+    if ! [ "$2" -ge "$newest" ]; then
       answer fenced "$1" "$newest"
       exit 0
     fi

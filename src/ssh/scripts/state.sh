@@ -43,7 +43,7 @@ disk_problem() {
   local directory=$1 blocks_free inodes inodes_free problem=unwritable
   until [ -d "$directory" ]; do directory=$(dirname -- "$directory"); done
   read -r blocks_free inodes inodes_free < <(stat --file-system --format='%a %c %d' -- "$directory")
-  if ((blocks_free == 0 || (inodes > 0 && inodes_free == 0))); then problem=full; fi
+  if [[ $blocks_free == 0 || ($inodes != 0 && $inodes_free == 0) ]]; then problem=full; fi
   [ -w "$directory" ] || problem=read-only
   echo "$problem $directory"
 }

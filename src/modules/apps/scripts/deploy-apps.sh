@@ -72,11 +72,11 @@ follow() {
 
 # has_previous_revision <application>: succeeds when the application can be rolled back.
 has_previous_revision() {
-  local count
+  local reply count
   # shellcheck disable=SC2016 # perl's own variables
-  count=$(api_get "/apis/apps/v1/namespaces/$APPS_NAMESPACE/replicasets" "$SELF" | read_json '
+  reply=$(api_get "/apis/apps/v1/namespaces/$APPS_NAMESPACE/replicasets" "$SELF" | read_json '
     print scalar grep { grep { $_->{name} eq $ARGV[0] } @{ $_->{metadata}{ownerReferences} // [] } } @{ decode(join "", <STDIN>)->{items} // [] }' "$1")
-  ((count > 1))
+  count=$(number "$reply") && ((count > 1))
 }
 
 # await_rollout <application> <seconds>: fails when the rollout does, after rolling back if possible.
@@ -103,7 +103,9 @@ await_rollout() {
 main() {
   need_args 7 "$@"
   use_secrets SESSION_KEY APP_PASSWORD REDIS_PASSWORD
-  local seconds=$2 count=$3 app before
+  local seconds count app before
+  seconds=$(number_argument "$2")
+  count=$(number_argument "$3")
   SELF=$1
   shift 3
   local apps=("${@:1:count}")

@@ -42,10 +42,11 @@ delete_pod() {
 
 # report_outage <acceptable outage, s>: the longest time between two answers with status 200, of all applications.
 report_outage() {
-  local file worst=0 gap each='' count=0
+  local file worst=0 gap each='' lines count=0
   for file in "$SCRATCH_DIRECTORY"/*; do
     gap=$(awk '$2 == 200 { if (seen && $1 - last > gap) gap = $1 - last; last = $1; seen = 1 } { end = $1 } END { if (!seen) print 9999; else { if (end - last > gap) gap = end - last; printf "%.2f", gap } }' "$file")
-    count=$((count + $(wc -l <"$file")))
+    lines=$(number "$(wc -l <"$file")")
+    count=$((count + lines))
     each+=", ${file##*/} $gap s"
     worst=$(awk -v one="$worst" -v other="$gap" 'BEGIN { print (one > other ? one : other) }')
   done

@@ -124,14 +124,14 @@ report_read_only() {
 
 # fullest [-i]: prints `<percent> <mount point>` of the fullest writable file system, by space or by inodes.
 fullest() {
-  local line type used point most=-1 result=''
+  local line type percent used point most=-1 result=''
   local -a excluded=()
   for type in devtmpfs "${IMAGE_TYPES[@]}"; do excluded+=(-x "$type"); done
   while read -r line; do
     # Both the device and the mount point may have blanks.
-    used=${line%%'% /'*} point=/${line#*'% /'}
-    used=${used##* }
-    if [[ $used != +([0-9]) || ${READ_ONLY[$point]:-} == disk ]] || is_system_mount "$point"; then continue; fi
+    percent=${line%%'% /'*} point=/${line#*'% /'}
+    if [[ ${READ_ONLY[$point]:-} == disk ]] || is_system_mount "$point"; then continue; fi
+    used=$(number "${percent##* }") || continue
     if ((used > most)); then most=$used result="$used $point"; fi
   done < <(df -P -l "${excluded[@]}" "$@" 2>/dev/null)
   printf '%s\n' "$result"
@@ -146,12 +146,11 @@ report_disks() {
 
 # days_since <path>...: prints the whole days since the newest of them was written; -1 when none exists.
 days_since() {
-  local second newest='' now
-  while read -r second; do
-    if [[ -z $newest || $second -gt $newest ]]; then newest=$second; fi
+  local line second newest=''
+  while read -r line; do
+    if second=$(number "$line") && ((second >= ${newest:-0})); then newest=$second; fi
   done < <(stat -c %Y -- "$@" 2>/dev/null)
-  printf -v now '%(%s)T' -1
-  if [[ -n $newest ]]; then printf '%d' "$(((now - newest) / 86400))"; else printf -- -1; fi
+  if [[ -n $newest ]]; then printf '%d' "$(((EPOCHSECONDS - newest) / 86400))"; else printf -- -1; fi
 }
 
 # The files on which apt's answer depends. A change of any shows in its time, size or inode.

@@ -65,21 +65,21 @@ report_etcd() {
 
 # cert_days: days until the first certificate of this master expires; nothing when there are none.
 cert_days() {
-  local file end first=''
+  local file date end first=''
   for file in "$K3S_DATA"/server/tls/*.crt; do
     if [[ ! -e $file ]]; then continue; fi
-    end=$(openssl x509 -noout -enddate -in "$file" 2>/dev/null | cut -d = -f 2) || continue
-    end=$(date -d "$end" +%s) || continue
+    date=$(openssl x509 -noout -enddate -in "$file" 2>/dev/null | cut -d = -f 2) || continue
+    end=$(number "$(date -d "$date" +%s)") || return 0
     if [[ -z $first ]] || ((end < first)); then first=$end; fi
   done
-  if [[ -n $first ]]; then printf '%s' "$(((first - $(date +%s)) / 86400))"; fi
+  if [[ -n $first ]]; then printf '%s' "$(((first - EPOCHSECONDS) / 86400))"; fi
 }
 
 # snapshot_hours: age of this master's newest etcd snapshot, or `none`.
 snapshot_hours() {
-  local newest
+  local newest second
   newest=$(find "$K3S_DATA/server/db/snapshots" -maxdepth 1 -type f -size +0 -printf '%T@\n' 2>/dev/null | sort -n | tail -n 1 || true)
-  if [[ -z $newest ]]; then printf none; else printf '%s' "$((($(date +%s) - ${newest%.*}) / 3600))"; fi
+  if second=$(number "${newest%.*}"); then printf '%s' "$(((EPOCHSECONDS - second) / 3600))"; else printf none; fi
 }
 
 main() {

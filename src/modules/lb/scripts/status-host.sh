@@ -41,7 +41,7 @@ finish(length $answer ? "odd" : "silent");
 ask_port() {
   local name address port protocol
   IFS=, read -r name address port protocol <<<"$1"
-  fact "request.$name.$port" "$(perl -e "$ASK_PORT" "$address" "$port" "$protocol" "$ANSWER_SECONDS" || echo silent)"
+  fact "request.$name.$port" "$(perl -e "$ASK_PORT" -- "$address" "$port" "$protocol" "$ANSWER_SECONDS" || echo silent)"
 }
 
 ask_name() {

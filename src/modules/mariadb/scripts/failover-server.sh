@@ -13,19 +13,27 @@ TRANSACTION_SECONDS=15
 
 LONG_TRANSACTIONS_SQL="select count(*) from information_schema.innodb_trx where trx_started < now() - interval $TRANSACTION_SECONDS second"
 
+# refuse_long_transactions <reply to LONG_TRANSACTIONS_SQL>
+refuse_long_transactions() {
+  local count
+  count=$(number "$1") ||
+    refuse "MariaDB on $OWN did not report its open transactions as a number." "Check its client and server: they may be compromised."
+  if ((count > 0)); then
+    refuse "Transactions older than $TRANSACTION_SECONDS s on $OWN: $count. Stopping MariaDB would abort them." \
+      "Wait for them or kill them (see information_schema.innodb_trx), then try again."
+  fi
+}
+
 main() {
   need_args 3 "$@"
   use_secrets APP_PASSWORD
   use_optional_secrets APP_USER APP_DATABASE ROOT_PASSWORD
-  local start count
+  local start reply
   know_members "$1" "${@:2}"
   offer_node
   change member "$SERVICE" "stopped, then started again; its sessions end"
   # Only root sees all transactions. Without root access this test is skipped.
-  if count=$(ask_root <<<"$LONG_TRANSACTIONS_SQL") && ((count > 0)); then
-    refuse "Transactions older than $TRANSACTION_SECONDS s on $OWN: $count. Stopping MariaDB would abort them." \
-      "Wait for them or kill them (see information_schema.innodb_trx), then try again."
-  fi
+  if reply=$(ask_root <<<"$LONG_TRANSACTIONS_SQL"); then refuse_long_transactions "$reply"; fi
   if ! applying; then return 0; fi
   keep_stopped
   prepare_stop

@@ -36,19 +36,21 @@ report_rows() {
 # bytes_of <size as Galera prints it: 1G, 128M>
 bytes_of() { numfmt --from=iec -- "$1" 2>/dev/null || true; }
 
-# read_flow: sets PAUSED (ns since MariaDB's start) and QUEUE (length of the longer queue).
+# read_flow: sets PAUSED (ns since MariaDB's start) and QUEUE (length of the longer queue). Fails unless all are numbers.
 read_flow() {
-  local rows
+  local rows received sent
   rows=$(ask "$FLOW_SQL") || return 1
-  PAUSED=$(wsrep_status "$rows" wsrep_flow_control_paused_ns)
-  QUEUE=$(awk '$1 ~ /_queue$/ && $2 > most { most = $2 } END { print most + 0 }' <<<"$rows")
+  PAUSED=$(number "$(wsrep_status "$rows" wsrep_flow_control_paused_ns)") || return 1
+  received=$(number "$(wsrep_status "$rows" wsrep_local_recv_queue)") || return 1
+  sent=$(number "$(wsrep_status "$rows" wsrep_local_send_queue)") || return 1
+  QUEUE=$((received > sent ? received : sent))
 }
 
 # report_flow <uptime when PAUSED and QUEUE were first read>: reports the share of the window in which flow control paused writes,
 # and the shorter of the queue's lengths at its start and end.
 report_flow() {
   local paused=$PAUSED queue=$QUEUE
-  until (($(awk -v start="$1" -v window="$WINDOW" '{ print ($1 - start >= window) }' /proc/uptime))); do sleep 0.05; done
+  while awk -v start="$1" -v window="$WINDOW" '{ exit ($1 - start >= window) }' /proc/uptime; do sleep 0.05; done
   if ! read_flow; then return 0; fi
   fact mariadb.paused-percent "$(awk -v paused="$((PAUSED - paused))" -v start="$1" \
     '{ printf "%d", paused / 1e7 / ($1 - start) }' /proc/uptime)"

@@ -61,7 +61,8 @@ end_stale_sessions() {
 main() {
   need_args 4 "$@"
   use_secrets POSTGRES_PASSWORD APP_PASSWORD
-  local old_primary reply candidate start
+  local count old_primary reply candidate start
+  plain_arguments "$2"
   know_members "$1" "${@:3}"
   find_primary
   if [[ -z $PRIMARY ]]; then refuse "There is no primary to fail over." "See status postgresql."; fi
@@ -70,8 +71,10 @@ main() {
   read_patroni_file || refuse "Can't read the configuration file of Patroni." "Use patronictl switchover on the host."
   log_in_as "$SUPERUSER" POSTGRES_PASSWORD
   sql "$LONG_SQL"
-  if ((ROWS > 0)); then
-    refuse "A failover would abort transactions that have been open for more than $TRANSACTION_SECONDS s on $OWN ($ROWS)." \
+  count=$(number "$ROWS") ||
+    refuse "PostgreSQL on $OWN did not report its open transactions as a number." "Check the server: it may be compromised."
+  if ((count > 0)); then
+    refuse "A failover would abort transactions that have been open for more than $TRANSACTION_SECONDS s on $OWN ($count)." \
       "Wait for them or end them (see pg_stat_activity), then try again."
   fi
   if ! applying; then return 0; fi
@@ -82,7 +85,8 @@ main() {
   old_primary=$(patroni_name "$SELF") || refuse "Patroni on this host is not responding." "See status postgresql."
   fact old-leader "$SELF"
   read -r start _ </proc/uptime
-  reply=$(HTTP_SECONDS=60 ask_patroni "$SELF" POST /switchover <<<"{\"leader\": \"$old_primary\", \"candidate\": \"$candidate\"}") || reply=none
+  reply=$(HTTP_SECONDS=60 ask_patroni "$SELF" POST /switchover <<<"$(json_object leader "$old_primary" candidate "$candidate")") ||
+    reply=none
   if [[ ${reply%%$'\n'*} != 200 ]]; then
     fail "Patroni did not fail over to $candidate: ${reply//$'\n'/ }" "See status postgresql."
   fi

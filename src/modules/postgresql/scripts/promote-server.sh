@@ -42,7 +42,7 @@ main() {
   printf '| %s\n' "$OWN has the writes of $LOST up to $CHOSEN_LSN, $CHOSEN_BEHIND bytes less than $LOST last reported." "$CHOSEN_WHY"
   if ! applying; then return 0; fi
   read -r start _ </proc/uptime
-  reply=$(HTTP_SECONDS=60 ask_patroni "$SELF" POST /failover <<<"{\"candidate\": \"$CHOSEN_NAME\"}") || reply=none
+  reply=$(HTTP_SECONDS=60 ask_patroni "$SELF" POST /failover <<<"$(json_object candidate "$CHOSEN_NAME")") || reply=none
   code=${reply%%$'\n'*}
   # A 4xx is final. After any other answer Patroni may still promote, so wait for it.
   if [[ $code == 4?? ]]; then

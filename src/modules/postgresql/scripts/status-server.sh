@@ -26,7 +26,7 @@ select 'archive', case when current_setting('archive_mode') = 'off' then 'off'
 select 'archived-seconds-ago', extract(epoch from now() - last_archived_time)::bigint from pg_stat_archiver;
 "
 
-# RAFT as seen by this node, queried with Patroni's own library.
+# RAFT as seen by this node (the leader, then the partners), queried with Patroni's own library.
 RAFT_STATUS='
 import sys
 try:
@@ -35,11 +35,9 @@ try:
     prefix = "partner_node_status_server_"
     partners = ["address=%s,connected=%s" % (key[len(prefix):].rpartition(":")[0], "yes" if state == 2 else "no")
                 for key, state in status.items() if key.startswith(prefix)]
-    facts = {"partners": " ".join(partners), "leader": status["leader"]}
+    print(status["leader"], *partners)
 except Exception:
     sys.exit(1)
-for name, value in facts.items():
-    print(f"::fact raft.{name} {value}")
 '
 
 # report_patroni: its own state and that of the cluster, as JSON.
@@ -86,11 +84,15 @@ report_vector() {
 }
 
 report_raft() {
+  local reply leader partners
   if ! listens "$RAFT_PORT"; then
     fact raft stopped
   elif [[ -z $STORE ]]; then
     fact raft unknown
-  elif printf '%s\n' "$RAFT_PASSWORD" | patroni_python "$RAFT_STATUS" "$SELF:$RAFT_PORT"; then
+  elif reply=$(printf '%s\n' "$RAFT_PASSWORD" | patroni_python "$RAFT_STATUS" "$SELF:$RAFT_PORT"); then
+    read -r leader partners <<<"$reply"
+    fact raft.partners "$partners"
+    fact raft.leader "$leader"
     fact raft answers
   else
     fact raft silent

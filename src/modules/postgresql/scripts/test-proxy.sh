@@ -28,17 +28,19 @@ reads_back() { [[ $(ask_sql "$ADDRESS" "$READ_PORT" <<<"select count(*) from $TA
 
 main() {
   need_args 4 "$@"
+  plain_arguments "${@:1:3}"
   use_secrets APP_PASSWORD
   log_in_as "$APP" APP_PASSWORD
   ADDRESS=$2 TABLE=keybuzz_probe_${1//-/_} VALUE=$(cat /proc/sys/kernel/random/uuid)
   PORTS=("$POSTGRES_PORT") READ_PORT=$REPLICA_PORT
   if ! lacks_endpoint "$POOLER_PORT"; then PORTS+=("$POOLER_PORT"); fi
   if lacks_endpoint "$REPLICA_PORT"; then READ_PORT=$POSTGRES_PORT; fi
-  local port primary
+  local port primary seconds
+  seconds=$(number_argument "$4")
 
   progress 1/4 "writing test data"
   # If this times out, the statements below fail with the reason.
-  if (($4 > 0)); then wait_for "$4" all_take_writes || true; fi
+  if ((seconds > 0)); then wait_for "$seconds" all_take_writes || true; fi
   sql_through "$POSTGRES_PORT" "drop table if exists $TABLE; create table $TABLE (port int, value text)"
   for port in "${PORTS[@]}"; do
     sql_through "$port" "insert into $TABLE values ($port, '$VALUE') returning host(inet_server_addr())"

@@ -22,8 +22,10 @@ PROBE_TABLE=keybuzz_probe
 # shellcheck disable=SC2016 # perl's own variables
 PROBE_WRITER=$PERL_LIBRARY'
 use IPC::Open2;
-my ($user, $database, $table) = qw('"$APP $DATABASE $PROBE_TABLE"');
+my $table = "'$PROBE_TABLE'";
 my ($directory, $token, @endpoints) = @ARGV;
+open my $login, "<", "$directory/login" or die "no login: $!";
+chomp(my ($user, $database) = <$login>);
 my ($pid, $to, $from, $buffer) = (0, undef, undef, "");
 @ENV{qw(PGPASSFILE PGCONNECT_TIMEOUT PGAPPNAME)} = ("$directory/secret", 2, "keybuzz-probe");
 sub begin {
@@ -83,11 +85,12 @@ primary_answers() { PRIMARY=$(ask_primary "$1" 'select host(inet_server_addr())'
 # drop_missing_poolers: an adopted cluster may have no PgBouncer at all. A stopped one has failed the preflight checks.
 drop_missing_poolers() {
   local endpoint address others=()
+  # shellcheck disable=SC2016 # the inner bash expands $0
   for endpoint in "${ENDPOINTS[@]}"; do
     address=${endpoint#*=}
     if [[ $address != *":$POOLER_PORT" ]]; then
       others+=("$endpoint")
-    elif timeout 3 bash -c ": </dev/tcp/${address/://}" 2>/dev/null; then
+    elif timeout 3 bash -c ': <"/dev/tcp/$0"' "${address/://}" 2>/dev/null; then
       return 0
     fi
   done
@@ -97,10 +100,11 @@ drop_missing_poolers() {
 prepare_writes() {
   log_in_as "$APP" APP_PASSWORD
   if ! ask_primary "$1" "drop table if exists $PROBE_TABLE;
-    create table $PROBE_TABLE (token uuid, endpoint text, number int, primary key (token, endpoint, number))"; then
+    create table $PROBE_TABLE (token uuid, endpoint text, number int, primary key (token, endpoint, number))" >/dev/null; then
     fail "Can't create the table for test writes on the primary." "See status postgresql."
   fi
   printf '%s\n' "$APP_PASSWORD" | sed 's/[\\:]/\\&/g; s/^/*:*:*:*:/' >"$PROBE_DIRECTORY/secret"
+  printf '%s\n' "$APP" "$DATABASE" >"$PROBE_DIRECTORY/login"
   drop_missing_poolers
   printf '%s\n' "${ENDPOINTS[@]%%=*}" | paste -s -d , >"$PROBE_DIRECTORY/endpoints"
 }
@@ -115,7 +119,7 @@ count_writes() {
   fi >"$PROBE_DIRECTORY/rows" || PRIMARY=''
   perl -e "$PROBE_COUNTER" -- "${COUNTER_ARGS[@]:0:3}" "$(<"$PROBE_DIRECTORY/endpoints")" "$PRIMARY" <"$PROBE_DIRECTORY/rows"
   # If this fails, the next failover drops the table.
-  ask_primary "$1" "drop table if exists $PROBE_TABLE" || true
+  ask_primary "$1" "drop table if exists $PROBE_TABLE" >/dev/null || true
 }
 
 main() { run_write_probe postgresql "$@"; }

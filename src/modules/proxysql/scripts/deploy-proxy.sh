@@ -69,6 +69,7 @@ deploy_sections() {
 
 main() {
   need_args 4 "$@"
+  plain_arguments "$1" "${@:3}"
   use_secrets ADMIN_PASSWORD MONITOR_PASSWORD APP_PASSWORD
   use_optional_secrets APP_USER APP_DATABASE
   # shellcheck disable=SC2034 # for configuration.sh

@@ -59,11 +59,12 @@ report_errors() {
 
 # report_unsaved: number of rows that are only in memory or only on disk.
 report_unsaved() {
-  local table columns rows unsaved=0
+  local table columns rows count unsaved=0
   while read -r table columns; do
     rows=$(admin_rows "select (select count(*) from (select $columns from main.$table except select $columns from disk.$table))
       + (select count(*) from (select $columns from disk.$table except select $columns from main.$table))") || return 0
-    unsaved=$((unsaved + rows))
+    count=$(number "$rows") || return 0
+    unsaved=$((unsaved + count))
   done <<'END'
 mysql_servers hostgroup_id, hostname, port, weight
 mysql_users username, default_hostgroup, active

@@ -24,6 +24,7 @@ give_up() {
 
 main() {
   need_args 3 "$@"
+  plain_arguments "$@"
   use_secrets APP_PASSWORD
   use_optional_secrets APP_USER APP_DATABASE
   ADDRESS=$2 TABLE=keybuzz_probe_${1//-/_}

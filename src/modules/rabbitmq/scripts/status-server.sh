@@ -60,7 +60,7 @@ health() {
 # report <path> <perl program> [<argument>...]: facts from the answer; none without one.
 report() {
   ask_api "$SELF" "$1"
-  if [[ $WORD == answers ]]; then read_json "${@:2}" <<<"$BODY"; fi
+  if [[ $WORD == answers ]]; then read_json "$2" "${@:3}" <<<"$BODY"; fi
 }
 
 # data_directory: prints its path on the host. The API has it too, but not after a full disk has stopped the node.

@@ -166,7 +166,7 @@ ensure_redis_settings() {
   local -a wanted
   mapfile -t wanted < <(redis_settings)
   ensure_settings redis "$(ask_redis 127.0.0.1 CONFIG GET "${wanted[@]%% *}")" redis_settings ask_redis 127.0.0.1 CONFIG SET
-  if ((CHANGES > before)) && applying; then ask_redis 127.0.0.1 CONFIG REWRITE; fi
+  if ((CHANGES > before)) && applying; then ask_redis 127.0.0.1 CONFIG REWRITE >/dev/null; fi
 }
 
 redis_answers() { [[ $(ask_redis 127.0.0.1 PING) == PONG ]]; }

@@ -31,7 +31,7 @@ validate() {
     options+=(-f "$file")
   done
   if output=$(printf '%s\n' "$1" | service_run 30 sh -c 'cat | haproxy -c "$@"' sh "${options[@]}" 2>&1); then return 0; fi
-  printf '%s\n' "$(redact "$output")" | hide_strangers
+  show_reply "$(redact "$output" | hide_strangers)"
   refuse "HAProxy rejects $FILE with the new backend." "Check the file with haproxy -c, then try again."
 }
 
@@ -55,6 +55,14 @@ stop_watchers() {
   done < <(list_containers --all --filter 'name=(redis|sentinel).*watcher')
 }
 
+# open_file: sets OPENED to a path that stays with the file, even if HAProxy puts a link to another file in its place.
+open_file() {
+  local descriptor
+  exec {descriptor}<"$FILE"
+  OPENED=/dev/fd/$descriptor
+  if [[ $(readlink -- "$OPENED") != "$FILE" ]]; then refuse "$FILE has just been replaced." "Find out what changes it, then try again."; fi
+}
+
 # write_in_place <text>: a container keeps seeing a mounted file that was replaced. The file gets the password, so only its
 # owner and HAProxy's group may read it: in the image, HAProxy doesn't start as root.
 write_in_place() {
@@ -66,12 +74,12 @@ write_in_place() {
   show_diff "$FILE" "$redacted"
   change mode "$FILE" "0640, group $group (HAProxy's)"
   if ! applying; then return 0; fi
-  install --backup=numbered -m 0600 -- "$FILE" "$BACKUP"
+  install --no-target-directory --backup=numbered -m 0600 -- "$OPENED" "$BACKUP"
   sync -- "$BACKUP"
-  chgrp -- "+$group" "$FILE"
-  chmod 0640 -- "$FILE"
-  printf '%s\n' "$1" >"$FILE"
-  sync -- "$FILE"
+  chgrp -- "+$group" "$OPENED"
+  chmod 0640 -- "$OPENED"
+  printf '%s\n' "$1" >"$OPENED"
+  sync -- "$OPENED"
 }
 
 # Only a restart mounts a replaced file again. A native HAProxy also serves other ports, and keeps their sessions.
@@ -92,12 +100,13 @@ main() {
   text=$(with_our_backend "$FILE" "${members[@]}") || refuse "$FILE lacks the frontend or backend of port $REDIS_PORT." "$by_hand"
   validate "$text"
   stop_watchers
-  before=$(<"$FILE")
+  open_file
+  before=$(<"$OPENED")
   if [[ $before != "$text" ]]; then write_in_place "$text"; fi
   if [[ -n $CONTAINER ]]; then change service "$SERVICE" restart; else change service "$SERVICE" reload; fi
   if ! applying || { (load_file) && wait_for 20 serves_writes "$1"; }; then return 0; fi
   printf '%s\n' "$(redact "$(service_logs 20)")"
-  printf '%s\n' "$before" >"$FILE"
+  printf '%s\n' "$before" >"$OPENED"
   load_file
   fail "$SERVICE did not route to the primary with the new backend, so its old file is back." "See the log for the cause."
 }

@@ -32,7 +32,7 @@ print "$code\n", <$socket>;
 http_ask() {
   local credentials=''
   if (($# > 5)); then credentials=$(printf '%s:%s' "$5" "${!6:-}" | base64 -w 0); fi
-  { printf '%s\n' "$credentials" && cat; } | perl -we "$HTTP_CLIENT" "$1" "$2" "$HTTP_SECONDS" "$3" "$4"
+  { printf '%s\n' "$credentials" && cat; } | perl -we "$HTTP_CLIENT" -- "$1" "$2" "$HTTP_SECONDS" "$3" "$4"
 }
 
 # http_code <address> <port> <path>: prints the HTTP status of a GET; nothing when there is no answer.

@@ -32,9 +32,15 @@ esac
 
 applying() { [[ $KEYBUZZ_MODE == apply ]]; }
 
-fact() { printf '::fact %s %s\n' "$1" "${2//$'\n'/ }"; }
+# protocol_line <text>: a line break in a reply would otherwise start a line that the worker takes for ours.
+protocol_line() { printf '::%s\n' "${1//$'\n'/ }"; }
 
-progress() { printf '::progress %s %s\n' "$1" "$2"; }
+# show_reply <text>: puts a reply in the log, indented for the same reason.
+show_reply() { printf ' %s\n' "${1//$'\n'/$'\n' }"; }
+
+fact() { protocol_line "fact $1 $2"; }
+
+progress() { protocol_line "progress $1 $2"; }
 
 # fact_of <key> <value>: prints the fact unless its value is empty.
 fact_of() { if [[ -n $2 ]]; then fact "$1" "$2"; fi; }
@@ -42,7 +48,7 @@ fact_of() { if [[ -n $2 ]]; then fact "$1" "$2"; fi; }
 # check <id> <pass|warn|fail|unknown> <value> <text>
 check() {
   local value=${3//[[:space:]]/_}
-  printf '::check %s %s %s %s\n' "$1" "$2" "${value:--}" "${4//$'\n'/ }"
+  protocol_line "check $1 $2 ${value:--} $4"
 }
 
 # refuse <reason> <fix>: ends the script before a change, because something needed is missing.
@@ -81,11 +87,24 @@ number_argument() {
   exit 64
 }
 
+# plain_arguments <argument>...: ends the script unless they are names, addresses or lists of them, and so are safe in SQL, in a
+# configuration file and among a program's options.
+plain_arguments() {
+  local word
+  for word; do
+    if [[ ! $word =~ ^([A-Za-z0-9%][A-Za-z0-9%_.,:=/-]*)?$ ]]; then
+      printf 'This script needs a name or an address as an argument, but got %q.\n' "$word"
+      exit 64
+    fi
+  done
+}
+
 # know_members <own name> <name=address of each member, the seed first>...: sets OWN, SELF (own address), SEED (a name),
 # MEMBERS and ADDRESSES.
 # shellcheck disable=SC2034 # for the scripts that use this library
 know_members() {
   local member
+  plain_arguments "$@"
   OWN=$1 SELF='' MEMBERS=("${@:2}")
   ADDRESSES=("${MEMBERS[@]#*=}")
   SEED=${MEMBERS[0]%%=*}
@@ -132,7 +151,7 @@ redact() {
 # change <kind> <target> [<detail>]
 change() {
   CHANGES=$((CHANGES + 1))
-  printf '::change %s %s%s\n' "$1" "$2" "${3:+ ${3//$'\n'/ }}"
+  protocol_line "change $1 $2${3:+ $3}"
 }
 
 # Hides what may be secrets of others: the rest of each line that mentions a password or the like and has no placeholder.
@@ -158,7 +177,7 @@ show_diff() {
 # ensure_mode <path> <mode> <owner:group>: the path must exist.
 ensure_mode() {
   local wanted
-  printf -v wanted '%o %s' "$((8#$2))" "$3"
+  printf -v wanted '%o %s' "0$2" "$3"
   if [[ $(stat -L -c '%a %U:%G' -- "$1") == "$wanted" ]]; then return 0; fi
   change mode "$1" "$2 $3"
   if applying; then

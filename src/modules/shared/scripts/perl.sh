@@ -17,8 +17,9 @@ sub clock { open $UPTIME, "<", "/proc/uptime" or die "could not open /proc/uptim
 clock();
 sub now { sysseek $UPTIME, 0, 0; sysread $UPTIME, my $text, 64; return (split / /, $text)[0] }
 sub nap { select undef, undef, undef, $_[0] }
-sub check { my ($id, $answer, $value, $text) = @_; print "::check $id $answer $value $text\n" }
-sub fact { print "::fact $_[0] $_[1]\n" }
+sub protocol_line { print "::", "@_" =~ tr/\n/ /r, "\n" }
+sub check { protocol_line("check", @_) }
+sub fact { protocol_line("fact", @_) }
 sub lose { fact("reason", $_[0]); fact("fix", $_[1]); exit 1 }
 '
 

@@ -58,7 +58,7 @@ require_unit() {
 # nearest <path>: prints the path or its nearest ancestor that exists.
 nearest() {
   local path=$1
-  while [[ ! -e ${path:-/} ]]; do path=${path%/*}; done
+  while [[ $path == */* && ! -e $path ]]; do path=${path%/*}; done
   printf '%s' "${path:-/}"
 }
 
@@ -79,7 +79,7 @@ report_data_disks() {
   for path; do
     path=$(nearest "$path")
     if [[ ! $(df -Pk -- "$path") =~ \ ([0-9]+)%\  ]]; then return 0; fi
-    used=${BASH_REMATCH[1]}
+    used=$(number "${BASH_REMATCH[1]}") || return 0
     if ((used >= ${most:-0})); then most=$used; fi
     file_system_of "$path"
     if is_read_only "$FS_OPTIONS"; then fact disk.read-only "$path"; fi
@@ -89,11 +89,14 @@ report_data_disks() {
 
 # require_space <path> <MiB>: that much, and at least 5%, is free on the path's file system.
 require_space() {
-  local existing total available
+  local existing columns total available
   existing=$(nearest "$1")
-  { read -r _; read -r _ total _ available _; } < <(df -Pk -- "$existing")
+  { read -r _; read -ra columns; } < <(df -Pk -- "$existing")
+  if ! total=$(number "${columns[1]:-}") || ! available=$(number "${columns[3]:-}"); then
+    refuse "Can't tell how much disk space is free for $1." "See df $existing on the host."
+  fi
   if ((available / 1024 < $2 || available * 20 < total)); then
-    refuse "Not enough disk space for $1: $((available / 1024)) MiB ($((available * 100 / total))%) free, $2 MiB and 5% needed." \
+    refuse "Not enough disk space for $1: $((available / 1024)) MiB ($((total > 0 ? available * 100 / total : 0))%) free, $2 MiB and 5% needed." \
       "Free some space on the file system of $existing or enlarge it, then try again."
   fi
 }

@@ -14,6 +14,8 @@ STAY_STOPPED=zz-keybuzz-drill.conf
 RUNTIME_UNITS=/run/systemd/system
 # Docker's default of 10 s would kill a database that is shutting down.
 CONTAINER_STOP_SECONDS=300
+# A user can name a control group of their own, and systemctl would take `-H….service` as an option and `*.service` as a pattern.
+UNIT_CGROUP='/([A-Za-z0-9_][A-Za-z0-9_:.@\-]*\.service)$'
 
 # RUNTIME is systemd, docker or kubernetes; SERVICE is the name of the unit or container. CONTAINER is where its programs
 # are: a unit has one too if it runs `docker run`.
@@ -39,7 +41,7 @@ use_container() {
   # No `docker run` owns a detached container, though a failing unit may try one every few seconds.
   if [[ $(inspect_container "$1" '{{.Config.AttachStdout}}') != false ]]; then client+='|run .*--name[= ]'; fi
   for pid in $(pgrep -f "^[^ ]*docker ($client)$CONTAINER( |\$)"); do
-    if [[ $(cgroup_of "$pid") =~ /([^/]+\.service)$ ]]; then RUNTIME=systemd SERVICE=${BASH_REMATCH[1]}; fi
+    if [[ $(cgroup_of "$pid") =~ $UNIT_CGROUP ]]; then RUNTIME=systemd SERVICE=${BASH_REMATCH[1]}; fi
   done
 }
 
@@ -63,7 +65,7 @@ find_listener() {
     RUNTIME=kubernetes SERVICE='a Kubernetes pod'
   elif [[ $group =~ /docker[-/]([0-9a-f]{64}) ]]; then
     use_container "${BASH_REMATCH[1]}"
-  elif [[ $group =~ /([^/]+\.service)$ ]]; then
+  elif [[ $group =~ $UNIT_CGROUP ]]; then
     RUNTIME=systemd SERVICE=${BASH_REMATCH[1]}
     if [[ $SERVICE != docker.service ]]; then return 0; fi
     while read -r name _ _ _ _ ports; do
@@ -75,7 +77,13 @@ find_listener() {
 }
 
 # adopted_service <port>: prints `<runtime> <name>`; nothing when the port's service was not adopted.
-adopted_service() { if [[ -f $ADOPTED_SERVICES ]]; then sed -n "s/^$1 //p" "$ADOPTED_SERVICES"; fi; }
+adopted_service() {
+  local port service
+  if [[ ! -f $ADOPTED_SERVICES ]]; then return 0; fi
+  while read -r port service; do
+    if [[ $port == "$1" ]]; then printf '%s\n' "$service"; fi
+  done <"$ADOPTED_SERVICES"
+}
 
 # find_service <port> <the module's own unit>: the service that listens there, else the adopted one, else that unit.
 find_service() {
@@ -217,16 +225,19 @@ service_run() {
 # container_mounts: prints `<path in the container> <path on the host>` of each mount, parents first.
 container_mounts() { inspect_container "$CONTAINER" '{{range .Mounts}}{{println .Destination .Source}}{{end}}' | sed '/^$/d' | sort; }
 
-# service_file <path as the service sees it>: prints its path on the host; fails when it exists only in the container.
+# service_file <path as the service sees it>: prints its path on the host, without links. Fails when it exists only in the
+# container, or when a link or `..` leads out of its mount: the container would then choose any file of the host.
 service_file() {
-  local inside outside found=$1
+  local inside outside found=$1 mount=/
   if [[ -n $CONTAINER ]]; then
     found=''
     while read -r inside outside; do
-      if [[ $1/ == "$inside"/* ]]; then found=$outside${1#"$inside"}; fi
+      if [[ $1/ == "$inside"/* ]]; then found=$outside${1#"$inside"} mount=$outside; fi
     done < <(container_mounts)
   fi
-  [[ -n $found ]] && printf '%s' "$found"
+  if [[ -z $found ]]; then return 1; fi
+  found=$(realpath -m -- "$found") mount=$(realpath -m -- "$mount")
+  [[ $found/ == "${mount%/}"/* ]] && printf '%s' "$found"
 }
 
 # service_logs <number of lines>: indented, so that none is taken for a line of our protocol.

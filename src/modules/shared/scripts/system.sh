@@ -9,6 +9,8 @@
 APT_UPDATED=no
 APT_LOCKS=(/var/lib/dpkg/lock-frontend /var/lib/dpkg/lock /var/lib/apt/lists/lock /var/cache/apt/archives/lock)
 APT_WAIT_SECONDS=300
+# See ensure_service.
+START_SECONDS=0
 APT_INSTALL=(install -q -y --no-install-recommends --allow-downgrades -o Dpkg::Options::=--force-confold -o Dpkg::Use-Pty=0)
 
 package_version() {
@@ -214,7 +216,7 @@ fail_unit() {
   fail "$1 did not $2." "See the log for the cause, or journalctl -u $1 on the host."
 }
 
-comes_up() { ((${START_SECONDS:-0} > 0)) && wait_for "$START_SECONDS" unit_is "$1" active; }
+comes_up() { ((START_SECONDS > 0)) && wait_for "$START_SECONDS" unit_is "$1" active; }
 
 # stop_for_good <unit>: stops and disables it.
 stop_for_good() {

@@ -153,6 +153,7 @@ run_write_probe() {
     return 0
   fi
   need_args 4 "${@:2}"
+  plain_arguments "${@:2}"
   IFS=, read -ra ENDPOINTS <<<"$4"
   use_secrets "${PROBE_SECRETS[@]}"
   case $2 in

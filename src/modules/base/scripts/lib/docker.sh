@@ -35,9 +35,11 @@ has_no_containers() {
 
 # daemon_is_read: succeeds when Docker was started after the file was last written.
 daemon_is_read() {
-  local started
+  local started read_at changed
+  if [[ ! -e $DAEMON ]]; then return 0; fi
   started=$(systemctl show -p ExecMainStartTimestamp --value docker.service)
-  [[ ! -e $DAEMON || (-n $started && $(date -d "$started" +%s) -ge $(stat -c %Y "$DAEMON")) ]]
+  [[ -n $started ]] && read_at=$(number "$(date -d "$started" +%s)") && changed=$(number "$(stat -c %Y "$DAEMON")") &&
+    ((read_at >= changed))
 }
 
 # Docker reads its log options only when it starts, and uses them for new containers. A restart would stop the running ones.

@@ -76,7 +76,8 @@ RULES_AWK='
     if (is_host(source)) source = HOST[1] == self ? HOST[HOSTS] : HOST[1]
     if (source == ANYWHERE) source = "192.0.2.1"
     sub("/.*", "", source)
-    if (!(source in ROUTE)) {
+    if (source !~ /^[0-9a-fA-F.:]+$/) return ""
+  if (!(source in ROUTE)) {
       command = "ip -o route get " source " 2>/dev/null"
       ROUTE[source] = ""; command | getline ROUTE[source]; close(command)
     }
@@ -253,7 +254,7 @@ show_others() {
 # deletes only an exact match, which `allow` makes of an equal rule with logging.
 move_rule() {
   local -a place=(insert "$1")
-  if (($1 == 0)); then place=(prepend); fi
+  if [[ $1 == 0 ]]; then place=(prepend); fi
   ufw allow "${WORDS[@]}" comment "$2"
   ufw --force delete allow "${WORDS[@]}"
   ufw "${place[@]}" allow "${WORDS[@]}" comment "$2"

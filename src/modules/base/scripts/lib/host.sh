@@ -54,8 +54,9 @@ clock_unit() {
 
 # From version 13 on, Debian has a separate package for Docker's client.
 docker_is_split() {
+  local version
   # shellcheck source=/dev/null # the host's own file
-  (. /etc/os-release && [[ $ID == debian && ${VERSION_ID:-99} -ge 13 ]])
+  (. /etc/os-release && [[ $ID == debian ]] && version=$(number "${VERSION_ID:-99}") && ((version >= 13)))
 }
 
 # Any Docker will do, such as docker-ce. The distribution's package would replace it, and stop its containers.
@@ -112,8 +113,10 @@ swaps_on() { awk 'NR > 1 { print $1 }' /proc/swaps; }
 require_swap() {
   local used available
   if in_container; then return 0; fi
-  used=$(awk 'NR > 1 { sum += $4 } END { print sum + 0 }' /proc/swaps)
-  available=$(awk '$1 == "MemAvailable:" { print $2 }' /proc/meminfo)
+  if ! used=$(number "$(awk 'NR > 1 { sum += $4 } END { printf "%.0f", sum }' /proc/swaps)") ||
+    ! available=$(number "$(awk '$1 == "MemAvailable:" { print $2 }' /proc/meminfo)"); then
+    refuse "Can't tell whether there is enough memory to turn off swap." "See /proc/swaps and /proc/meminfo on the host."
+  fi
   if ((used > 0 && used + 65536 > available)); then
     refuse "Not enough memory to turn off swap: $((used / 1024)) MiB are swapped out, $((available / 1024)) MiB are free." \
       "Free some memory or add more, then try again."

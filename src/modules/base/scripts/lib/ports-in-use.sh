@@ -35,7 +35,7 @@ socket_owner() (
     find_listener "$1" || true
   elif [[ $group =~ /docker[-/]([0-9a-f]{64}) ]]; then
     use_container "${BASH_REMATCH[1]}" || true
-  elif [[ $group =~ /([^/]+\.service)$ ]]; then
+  elif [[ $group =~ $UNIT_CGROUP ]]; then
     SERVICE=${BASH_REMATCH[1]}
   fi
   if [[ $RUNTIME == docker ]]; then printf 'container '; fi

@@ -55,9 +55,10 @@ matches_pattern() {
 
 # is_in_network <IPv4 address> <address/bits>
 is_in_network() {
-  local -a part
+  local words word part=()
   if [[ ! "$1 $2" =~ ^[0-9.]+\ [0-9.]+/[0-9]+$ ]]; then return 1; fi
-  IFS=./ read -r -a part <<<"$1.$2"
+  IFS=./ read -r -a words <<<"$1.$2"
+  for word in "${words[@]}"; do part+=("$(number "$word")") || return 1; done
   local difference=0 index
   for index in 0 1 2 3; do difference=$((difference << 8 | part[index] ^ part[index + 4])); done
   ((difference >> (32 - part[8]) == 0))

@@ -60,14 +60,14 @@ nodes_of() {
 }
 
 # node_field <groups> <name of a node> <field>: prints its value; nothing for an unknown node.
-node_field() { tr ' ' '\n' <<<"$1" | sed -nE "s/^name=$2,(.*,)?$3=([^,]*).*/\\2/p"; }
+node_field() { if [[ " $1" =~ \ name="$2",([^ ]*,)?"$3"=([^,\ ]*) ]]; then printf '%s\n' "${BASH_REMATCH[2]}"; fi; }
 
 # port_status <address> <port>: 0 open, 3 connection refused, 4 no response.
 port_status() {
   # shellcheck disable=SC2016 # perl's own variables
   perl -e 'use strict; use warnings; use Errno qw(ECONNREFUSED); use IO::Socket::INET;
     exit 0 if IO::Socket::INET->new(PeerAddr => $ARGV[0], PeerPort => $ARGV[1], Proto => "tcp", Timeout => 3);
-    exit($! == ECONNREFUSED ? 3 : 4)' "$1" "$2"
+    exit($! == ECONNREFUSED ? 3 : 4)' -- "$1" "$2"
 }
 
 # etcd_metrics: this member's metrics, in Prometheus' text format.

@@ -12,16 +12,13 @@ READY_SECONDS=60
 
 # overlaps <network a.b.c.d/len> <another>
 overlaps() {
-  local length=${1#*/} other=${2#*/}
-  if ((other < length)); then length=$other; fi
-  (($(number_of "${1%/*}") >> (32 - length) == $(number_of "${2%/*}") >> (32 - length)))
-}
-
-# number_of <a.b.c.d>
-number_of() {
-  local a b c d
-  IFS=. read -r a b c d <<<"$1"
-  printf '%s' "$(((a << 24) + (b << 16) + (c << 8) + d))"
+  local words word part=() difference=0 index
+  IFS=./ read -ra words <<<"$1.$2"
+  for word in "${words[@]}"; do
+    part+=("$(number "$word")") || fail "Can't compare $1 with $2: one is not an IPv4 network." "See ip route on the host."
+  done
+  for index in 0 1 2 3; do difference=$((difference << 8 | part[index] ^ part[index + 5])); done
+  ((difference >> (32 - (part[4] < part[9] ? part[4] : part[9])) == 0))
 }
 
 # host_networks: `<network> <interface>` of each route and address that K3s did not create.

@@ -29,14 +29,14 @@ mariadb_hash() {
   local once bytes
   once=$(printf '%s' "${!1}" | sha1sum | cut -c 1-40)
   bytes=$(fold -w 2 <<<"$once" | sed 's/^/\\x/' | tr -d '\n')
-  # shellcheck disable=SC2059 # the bytes are the format
-  once=$(printf "$bytes" | sha1sum | cut -c 1-40)
+  once=$(printf '%b' "$bytes" | sha1sum | cut -c 1-40)
   printf '*%s' "${once^^}"
 }
 
 # ensure_mariadb_account <user> <host or network> <name of the password variable> <privileges, as in grant>
 ensure_mariadb_account() {
   local user=$1 from=$2 hash privileges=$4 reason=
+  plain_arguments "$from"
   hash=$(mariadb_hash "$3")
   as_root "select coalesce(max(authentication_string = '$hash'), -1) from mysql.user where user = '$user' and host = '$from'"
   case $ROWS in

@@ -99,7 +99,7 @@ member_is_synced() {
 # desync <ON|OFF>: ProxySQL routes no clients to a desynced node. A file in /run tells bring_back to undo it.
 desync() {
   if [[ $1 == ON ]]; then : >"$DESYNCED_FILE"; fi
-  if ! ask_root <<<"set global wsrep_desync = $1"; then return 1; fi
+  if ! ask_root <<<"set global wsrep_desync = $1" >/dev/null; then return 1; fi
   if [[ $1 == OFF ]]; then rm -f -- "$DESYNCED_FILE"; fi
 }
 

@@ -57,7 +57,9 @@ run_mariadb() {
   local status=0 errors number sql CONTAINER=${CLIENT_CONTAINER:-$CONTAINER}
   IFS= read -r -d '' sql || true
   errors=$(mktemp)
-  service_run 8 sh -c "$CLIENT_SHELL" sh "${@:2}" -N -B < <(printf '%s\n%s' "$1" "$sql") 2>"$errors" || status=$?
+  # Without these options, the client runs `\! command` in a statement, and sends any file that the server asks for.
+  service_run 8 sh -c "$CLIENT_SHELL" sh "${@:2}" --binary-mode --local-infile=0 -N -B \
+    < <(printf '%s\n%s' "$1" "$sql") 2>"$errors" || status=$?
   number=$(sed -nE 's/^ERROR ([0-9]+).*/\1/p' "$errors" | head -n 1)
   rm -f -- "$errors"
   case $status:$number in
@@ -94,7 +96,7 @@ port_state() {
   perl -e '
     use strict; use warnings; use Errno qw(ECONNREFUSED); use IO::Socket::INET;
     my $socket = IO::Socket::INET->new(PeerAddr => $ARGV[0], PeerPort => $ARGV[1], Proto => "tcp", Timeout => 2);
-    print $socket ? "open" : $! == ECONNREFUSED ? "closed" : "silent"' "$1" "$2"
+    print $socket ? "open" : $! == ECONNREFUSED ? "closed" : "silent"' -- "$1" "$2"
 }
 
 # find_running: sets RUNNING to the addresses of the other nodes that run, and SILENT to the unreachable ones.

@@ -45,7 +45,10 @@ wsrep_provider_options = "gcache.size=$GCACHE;gcache.recover=yes$(printf ';%s' "
 END
 }
 
-without_timeouts() { sed -E "s/;($(IFS='|' && printf '%s' "${GALERA_TIMEOUTS[*]%%=*}"))=[^;\"]*//g"; }
+without_timeouts() {
+  local IFS='|'
+  sed -E "s/;(${GALERA_TIMEOUTS[*]%%=*})=[^;\"]*//g"
+}
 
 # config_needs_restart: MariaDB runs, and its configuration differs in more than GALERA_TIMEOUTS.
 config_needs_restart() {

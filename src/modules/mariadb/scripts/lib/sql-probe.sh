@@ -17,7 +17,7 @@ PROBE_TABLE=keybuzz_probe
 # shellcheck disable=SC2016 # perl's own variables
 PROBE_WRITER=$PERL_LIBRARY'
 use IPC::Open2;
-my ($database, $table) = qw('"$DATABASE $PROBE_TABLE"');
+my $table = "'$PROBE_TABLE'";
 my ($directory, $token, @endpoints) = @ARGV;
 my ($pid, $to, $from, $buffer, $errors) = (0, undef, undef, "", "");
 sub begin {
@@ -27,7 +27,7 @@ sub begin {
   open my $saved, ">&", \*STDERR or die "stderr: $!";
   open STDERR, ">", $errors or die "errors: $!";
   my @client = ("mariadb", "--defaults-file=$directory/secret", qw(--connect-timeout=2 -N -B -n));
-  $pid = open2($from, $to, @client, "-h", $host, "-P", $port, $database);
+  $pid = open2($from, $to, @client, "-h", $host, "-P", $port);
   open STDERR, ">&", $saved or die "stderr: $!";
 }
 # row(seconds): the next line of the client; undef on timeout or when the client exits.
@@ -79,6 +79,7 @@ sub kept { my ($who, $number) = @_; return ($kept{$who}{$number} // 0) == $membe
 client_options() {
   local password=${APP_PASSWORD//\\/\\\\}
   printf '[client]\nuser=%s\npassword="%s"\nprotocol=tcp\nssl-verify-server-cert=0\n' "$APP" "${password//\"/\\\"}"
+  printf 'database=%s\n' "$DATABASE"
 }
 
 prepare_writes() {
@@ -86,7 +87,7 @@ prepare_writes() {
   use_optional_secrets APP_USER APP_DATABASE
   for address in ${1//,/ }; do
     if ask_mariadb "$address" "$MARIADB_PORT" "$DATABASE" <<<"drop table if exists $PROBE_TABLE; create table $PROBE_TABLE
-      (token char(36), endpoint varchar(64), number int, primary key (token, endpoint, number)) engine=InnoDB"; then
+      (token char(36), endpoint varchar(64), number int, primary key (token, endpoint, number)) engine=InnoDB" >/dev/null; then
       client_options >"$PROBE_DIRECTORY/secret"
       return 0
     fi
@@ -116,6 +117,6 @@ count_writes() {
   perl -e "$PROBE_COUNTER" -- "${COUNTER_ARGS[@]}" "$ANSWERED" "$PROBE_APART" <"$PROBE_DIRECTORY/rows"
   # If this fails, the next write probe drops the table.
   for address in "${addresses[@]}"; do
-    if ask_mariadb "$address" "$MARIADB_PORT" "$DATABASE" <<<"drop table if exists $PROBE_TABLE"; then break; fi
+    if ask_mariadb "$address" "$MARIADB_PORT" "$DATABASE" <<<"drop table if exists $PROBE_TABLE" >/dev/null; then break; fi
   done
 }

@@ -11,7 +11,7 @@
 # mc> <name=address of each node>...
 take_minio_args() {
   need_args 13 "$@"
-  VOLUMES=$2 DRIVES=$3
+  VOLUMES=$2 DRIVES=$(number_argument "$3")
   IFS=, read -ra NAMES <<<"$4"
   SERVER_PIN=("${@:5:3}") CLIENT_PIN=("${@:8:3}")
   know_members "$1" "${@:11}"

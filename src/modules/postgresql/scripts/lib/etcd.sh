@@ -44,6 +44,6 @@ try:
              "no" if member.get("isLearner") else "yes") for member in listed["members"]]
 except (ValueError, LookupError, TypeError):
     sys.exit(1)
-print("::fact etcd.members", *nodes)
-print("::fact etcd.leader", names.get(status.get("leader"), "none"))'
+for key, value in ("members", " ".join(nodes)), ("leader", names.get(status.get("leader"), "none")):
+    print(f"::fact etcd.{key} {value}".replace("\n", " "))'
 }

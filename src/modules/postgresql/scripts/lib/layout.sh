@@ -24,21 +24,25 @@ patroni_python() { service_run 5 "${PATRONI_PYTHON[@]}" -c "$@" 2>/dev/null; }
 # read_patroni_file: makes Patroni the service, and sets the variables below from the file that it was started with. Fails
 # when Patroni is not running, or the file can't be read.
 read_patroni_file() {
-  local pid command values
+  local pid command values port
   find_service "$PATRONI_PORT" "$PATRONI_UNIT"
   read -r _ pid < <(listener_of "$PATRONI_PORT") || return 1
   mapfile -d '' command <"/proc/$pid/cmdline" || return 1
   if [[ ${command[0]:-} != *python* ]]; then return 1; fi
   PATRONI_PYTHON=("${command[0]}")
-  # A process chooses its own command line, so don't run that as root.
-  if [[ -z $CONTAINER ]]; then PATRONI_PYTHON=(--user "$(ps -o user:32= -p "$pid")" "${command[0]}"); fi
+  # A process chooses its own command line, so that runs only where the process runs, and as its user. It may be root in a
+  # container that we don't know as one, such as a pod.
+  if [[ -z $CONTAINER ]]; then
+    if [[ ! /proc/$pid/root -ef / ]]; then return 1; fi
+    PATRONI_PYTHON=(--user "$(ps -o user:32= -p "$pid")" "${command[0]}")
+  fi
   mapfile -t values < <(patroni_python "$PATRONI_SETTINGS" "${command[-1]}" postgresql.{data_dir,authentication.superuser.username} \
     restapi.authentication.{username,password} raft.{self_addr,password})
   if ((${#values[@]} != 7)); then return 1; fi
   STORE=${values[0]} DIRECTORY=${values[1]} SUPERUSER=${values[2]:-$SUPERUSER}
   PATRONI_USER=${values[3]} PATRONI_PASSWORD=${values[4]} RAFT_PASSWORD=${values[6]}
-  if [[ -n ${values[5]} ]]; then RAFT_PORT=${values[5]##*:}; fi
   SECRETS+=(PATRONI_PASSWORD RAFT_PASSWORD)
+  if port=$(number "${values[5]##*:}"); then RAFT_PORT=$port; fi
 }
 
 # lacks_endpoint <port>: someone else set up this proxy, without that port. False for one that is only stopped.

@@ -162,6 +162,9 @@ sql_word() {
   esac
 }
 
+# json_object <key> <value>...: a node chooses its own name, so that is encoded.
+json_object() { python3 -c 'import json, sys; print(json.dumps(dict(zip(sys.argv[1::2], sys.argv[2::2]))))' "$@"; }
+
 # json_of <text> <key>...: the value at this path of a JSON text; nothing when it is missing.
 json_of() {
   printf '%s' "$1" | python3 -c '

@@ -13,6 +13,6 @@ run_cli() {
   local output status=0
   output=$(HOME=/root service_run "$CLI_SECONDS" "$@" 2>&1 </dev/null) || status=$?
   if ((status == 0)); then return 0; fi
-  printf '%s\n' "$(redact "$output")"
+  show_reply "$(redact "$output")"
   fail "$* failed (status $status)." "See the log for the cause."
 }

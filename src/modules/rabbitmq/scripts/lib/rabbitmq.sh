@@ -113,6 +113,6 @@ refuse_when_critical() {
     refuse "Could not check whether queues need the node of $OWN ($WORD)." "See nodes-agree in status rabbitmq."
   fi
   if [[ $CODE == 200 ]]; then return 0; fi
-  printf '%s\n' "$BODY"
+  show_reply "$BODY"
   refuse "Some queues would lose their majority without $OWN." "See queue-members in status rabbitmq."
 }

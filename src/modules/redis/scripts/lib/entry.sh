@@ -102,8 +102,9 @@ find_entry() {
 
 # After find_entry: the file changed after HAProxy had loaded it, or the host has replaced the one that is mounted.
 entry_is_stale() {
-  local age
+  local age changed
   if grep -qF "//deleted $ENTRY_FILE " "/proc/$PROCESS_MAIN/mountinfo"; then return 0; fi
-  age=$(ps -o etimes= -p "$PROCESS") || return 0
-  (($(stat -L -c %Y "/proc/$PROCESS_MAIN/root$ENTRY_FILE") > EPOCHSECONDS - age + 1))
+  age=$(number "$(ps -o etimes:1= -p "$PROCESS")") || return 0
+  changed=$(number "$(stat -L -c %Y "/proc/$PROCESS_MAIN/root$ENTRY_FILE")") || return 0
+  ((changed > EPOCHSECONDS - age + 1))
 }

@@ -59,7 +59,7 @@ exit $failed;
 redis_ask() {
   local address=$1 port=$2 password=${!3:-}
   shift 3
-  printf '%s\0' "$password" "$@" | perl -we "$RESP_CLIENT" "$address" "$port" 3
+  printf '%s\0' "$password" "$@" | perl -we "$RESP_CLIENT" -- "$address" "$port" 3
 }
 
 # ask_redis and ask_sentinel <address> <word>...
@@ -151,7 +151,7 @@ refuse_outside_candidates() {
 # refuses.
 # shellcheck disable=SC2034 # MASTER_FROM is used by other scripts
 find_master() {
-  local seed=$1 name=$2 member reply status silent='' majority
+  local seed=$1 name=$2 member reply status silent='' majority count
   local -A votes=()
   shift 2
   majority=$(($# / 2 + 1))
@@ -159,7 +159,15 @@ find_master() {
     status=0
     reply=$(ask_sentinel "$member" SENTINEL GET-MASTER-ADDR-BY-NAME "$name") || status=$?
     case $status in
-      0) if [[ -n $reply ]]; then votes[${reply%%$'\n'*}]=$((${votes[${reply%%$'\n'*}]:-0} + 1)); fi ;;
+      0)
+        reply=${reply%%$'\n'*}
+        if [[ -z $reply ]]; then continue; fi
+        if [[ ! $reply =~ ^[A-Za-z0-9][A-Za-z0-9_.:-]*$ ]]; then
+          refuse "Sentinel at $member reports a primary that is not an address." "Check that Sentinel: it may be compromised."
+        fi
+        count=${votes[$reply]:-0}
+        votes[$reply]=$((count + 1))
+        ;;
       3) ;;
       4) silent+=" $member:$SENTINEL_PORT" ;;
       *) refuse_password "$reply" "Sentinel at $member" SENTINEL_PASSWORD ;;
@@ -167,7 +175,8 @@ find_master() {
   done
   MASTER_FROM=sentinels
   for MASTER in "${!votes[@]}"; do
-    if ((votes[$MASTER] >= majority)); then return 0; fi
+    count=${votes[$MASTER]}
+    if ((count >= majority)); then return 0; fi
   done
   if ((${#votes[@]} > 1)); then
     refuse "The Sentinels disagree about the primary: ${!votes[*]}." "Wait until they agree, then try again."

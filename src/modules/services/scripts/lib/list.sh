@@ -39,7 +39,21 @@ inspect_all() {
     {{- ""}} {{range .HostConfig.PortBindings}}{{range .}},{{.HostPort}}{{end}}{{end}}' $ids || (($? == 1))
 }
 
-age_of() { printf '%s' "$(($(date +%s) - $(date -d "$1" +%s)))"; }
+# age_of <date>: in seconds. Fails for what is no date.
+age_of() {
+  local second
+  second=$(number "$(date -d "$1" +%s)") || return 1
+  printf '%s' "$((EPOCHSECONDS - second))"
+}
+
+# is_looping <number of restarts> <date of the last start>: a container that reports nonsense doesn't count as running.
+is_looping() {
+  local count seconds
+  count=$(number "$1") || return 0
+  if ((count < LOOP_RESTARTS)); then return 1; fi
+  seconds=$(number "$(age_of "$2")") || return 0
+  ((seconds < LOOP_SECONDS))
+}
 
 print_containers() {
   local all clients id name state restarts image policy started finished ports age
@@ -56,11 +70,11 @@ print_containers() {
       continue
     fi
     case $state/$policy in
-      running/*) if ((restarts >= LOOP_RESTARTS)) && (($(age_of "$started") < LOOP_SECONDS)); then state=restarting; fi ;;
+      running/*) if is_looping "$restarts" "$started"; then state=restarting; fi ;;
       restarting/* | paused/*) ;;
       */no:* | */:* | */on-failure:0) state=exited ;;
       created/*) state=stopped ;;
-      *) state=stopped age=$(age_of "$finished") ;;
+      *) state=stopped age=$(age_of "$finished" || printf 0) ;;
     esac
     printf '%s\n' "$name docker $state $restarts $age $image ${ports:--}"
   done <<<"$all"
