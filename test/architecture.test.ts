@@ -3,6 +3,8 @@ import { readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { faultsOf, faultsOfSize, importsOf, type SourceFile } from './helpers/architecture.ts';
+import { unprovenIn } from './modules/evaluation/rules.ts';
+import { allScripts } from './modules/evaluation/scripts.ts';
 
 const ROOT = normalize(join(import.meta.dirname, '..'));
 
@@ -33,6 +35,10 @@ describe('the architecture', () => {
 
   it('has files and folders of a size that one can read', () => {
     expect(faultsOfSize(['src', 'test', 'sandbox'].flatMap(sourceFiles))).toEqual([]);
+  });
+
+  it('has no script that could evaluate a reply or an argument', () => {
+    expect([...new Set(allScripts().flatMap(unprovenIn))]).toEqual([]);
   });
 
   it('lets the sandbox import nothing from the tests', () => {

@@ -1,0 +1,71 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { forEachChild, parse, type Command, type SyntaxNode, type Word } from 'unbash';
+import { neededBy, pathOfLibrary } from '../../../src/modules/shared/assemble-script.ts';
+
+const SOURCE = join(import.meta.dirname, '../../../src');
+
+/** A node of a file's syntax tree, and where it is. */
+export interface Place<Node extends SyntaxNode = SyntaxNode> {
+  node: Node;
+  file: ShellFile;
+  /** The function that contains it, or '' for none. */
+  owner: string;
+}
+
+export interface ShellFile {
+  /** Below src. */
+  path: string;
+  text: string;
+  /** All nodes, in the order of the text. */
+  places: Place[];
+}
+
+/** A script as it runs: its libraries, then its own file. */
+export interface Script {
+  path: string;
+  files: ShellFile[];
+}
+
+/** Parses the text of a file. Throws if it isn't bash. */
+export function parseFile(path: string, text: string): ShellFile {
+  const file: ShellFile = { path, text, places: [] };
+  const visit = (node: SyntaxNode, owner: string): void => {
+    if (node.type === 'Script' && node.errors?.[0]) throw new Error(`${path}: ${node.errors[0].message}`);
+    file.places.push({ node, file, owner });
+    forEachChild(node, (child) => {
+      visit(child, node.type === 'Function' ? node.name.value : owner);
+    });
+  };
+  visit(parse(text), '');
+  return file;
+}
+
+/** Every script that runs on a host: those of the modules, and those that start and follow them. */
+export function allScripts(): Script[] {
+  const parsed = new Map<string, ShellFile>();
+  const load = (path: string): ShellFile => {
+    const file = parsed.get(path) ?? parseFile(path, readFileSync(join(SOURCE, path), 'utf8'));
+    parsed.set(path, file);
+    return file;
+  };
+  const librariesOf = (path: string): string[] => {
+    const [folder, module = ''] = path.split('/');
+    if (folder === 'ssh') return ['ssh/scripts/state.sh'];
+    return neededBy(load(path).text).map((library) => `modules/${pathOfLibrary(library, module)}`);
+  };
+  return readdirSync(SOURCE, { recursive: true, encoding: 'utf8' })
+    .filter((path) => path.endsWith('.sh') && /^main "\$@"/m.test(load(path).text))
+    .sort()
+    .map((path) => ({ path, files: [...librariesOf(path), path].map(load) }));
+}
+
+/** `path:line` */
+export function lineOf({ node, file }: Place): string {
+  return `${file.path}:${file.text.slice(0, node.pos).split('\n').length}`;
+}
+
+/** The name of a command and its arguments, without the assignments of `local` and the like. */
+export function wordsOf(command: Command): Word[] {
+  return [...(command.name ? [command.name] : []), ...command.args.filter((word) => word.type === 'Word')];
+}
