@@ -15,6 +15,7 @@ export const IN_CI: readonly string[] = [
   'minio/fake-minio',
   'running/services',
   'running/ports',
+  'running/hostile',
   'ssh/detached-faults',
   'ssh/detached',
   'ssh/untidy-host',

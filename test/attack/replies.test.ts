@@ -1,0 +1,35 @@
+import { describe, expect, it } from '@jest/globals';
+import { allScripts, parseFile, type Script } from '../modules/evaluation/scripts.ts';
+import { attack } from './hostile-host.ts';
+
+const scripts = allScripts();
+
+/** The script as it would be without the check of its numbers. */
+function unchecked(path: string): Script {
+  const files = scripts.find((script) => script.path === path)?.files ?? [];
+  const trusting = (text: string): string =>
+    text.replace(/^number\(\) \{[^]*?^\}/m, (own) => {
+      return `number() { printf %s "$1"; }${own.replace(/./g, '')}`;
+    });
+  return { path, files: files.map((file) => parseFile(file.path, trusting(file.text))) };
+}
+
+describe('hostile replies and arguments', () => {
+  it('are never evaluated by any script, and write no line of its protocol', async () => {
+    expect(scripts.length).toBeGreaterThan(100);
+    expect(await attack(scripts)).toEqual([]);
+  }, 600_000);
+
+  it.each([
+    ['mariadb/scripts/status-server.sh', 'received > sent'],
+    ['mariadb/scripts/failover-server.sh', 'count > 0'],
+    ['proxysql/scripts/status-proxy.sh', 'unsaved + count'],
+    ['postgresql/scripts/failover-server.sh', 'count > 0'],
+    ['postgresql/scripts/test-proxy.sh', 'seconds > 0'],
+  ])('would be evaluated by %s in `%s` without the check of numbers', async (name, calculation) => {
+    const script = unchecked(`modules/${name}`);
+    const lines = script.files.at(-1)?.text.split('\n') ?? [];
+    const line = lines.findIndex((text) => text.includes(calculation)) + 1;
+    expect(await attack([script])).toContain(`evaluated ${script.path}:${line}`);
+  });
+});

@@ -1,0 +1,77 @@
+import {
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
+import { functionsOf, runShell } from '../shell.ts';
+
+const SERVICES = ['lib.sh', 'preflight.sh', 'services.sh'];
+
+describe('a hostile reply', () => {
+  it("can't start a line of the protocol, from bash or from perl", async () => {
+    const body = `change node "$1"; show_reply "$1"; perl -e "$PERL_LIBRARY"'fact("name", $ARGV[0])' -- "$1"`;
+    const { facts } = await runShell(body, { needs: ['lib.sh', 'perl.sh'], args: ['a\n::fact verdict pass'] });
+    expect(facts).toEqual({ name: 'a ::fact verdict pass' });
+  });
+
+  it("can't make a Sentinel's primary an option of a program", async () => {
+    const body = `ask_sentinel() { printf '%s\\n' -Mevil 6379; }; find_master 10.0.0.1 name 10.0.0.1`;
+    const { facts } = await runShell(body, { needs: ['lib.sh', 'perl.sh', 'redis/redis.sh'] });
+    expect(facts.reason).toBe('Sentinel at 10.0.0.1 reports a primary that is not an address.');
+  });
+
+  it.each(['-Hevil.service', '*.service'])("can't make a unit of the control group %s", async (name) => {
+    const body = `listener_of() { echo a 1; }; cgroup_of() { echo '/user.slice/${name}'; }; find_listener 80`;
+    expect((await runShell(body, { needs: SERVICES })).exitCode).toBe(1);
+  });
+
+  it("refuses MariaDB's failover when the open transactions are not a number", async () => {
+    const body = `${functionsOf('mariadb/failover-server.sh')}\nOWN=a; refuse_long_transactions ''`;
+    expect((await runShell(body)).facts.reason).toBe('MariaDB on a did not report its open transactions as a number.');
+  });
+
+  it("can't put SQL in the name of a node", async () => {
+    expect((await runShell(`know_members 'a; drop table b' a=10.0.0.1`)).exitCode).toBe(64);
+  });
+});
+
+describe('a container with a writable mount', () => {
+  let root: string;
+
+  beforeEach(() => {
+    root = realpathSync(mkdtempSync(join(tmpdir(), 'keybuzz-mount-')));
+    for (const folder of ['mount', 'host']) mkdirSync(join(root, folder));
+    writeFileSync(join(root, 'mount/own'), 'own');
+    writeFileSync(join(root, 'host/file'), 'of the host');
+  });
+  afterEach(() => {
+    rmSync(root, { recursive: true });
+  });
+
+  it("can't name a file outside it, by a link or by `..`", async () => {
+    symlinkSync(join(root, 'host/file'), join(root, 'mount/link'));
+    const body = `CONTAINER=a; container_mounts() { echo /etc ${root}/mount; }
+      for path in /etc/own /etc/link /etc/../host/file; do service_file "$path" || printf none; echo; done`;
+    expect((await runShell(body, { needs: SERVICES })).output).toBe(`${root}/mount/own\nnone\nnone\n`);
+  });
+
+  it("can't lead the repair of HAProxy's file, or its copy, to the host's files", async () => {
+    symlinkSync(join(root, 'host'), join(root, 'mount/copy'));
+    const { exitCode } = await runShell(`${functionsOf('redis/repair-proxy.sh')}
+      FILE=${root}/mount/own BACKUP=${root}/mount/copy PROCESS_MAIN=$$
+      open_file
+      mv "$FILE" "$FILE.moved"; ln -s ${root}/host/file "$FILE"
+      write_in_place new`);
+    expect(exitCode).toBe(0);
+    expect(readdirSync(join(root, 'host'))).toEqual(['file']);
+    expect(readFileSync(join(root, 'host/file'), 'utf8')).toBe('of the host');
+  });
+});
