@@ -5,6 +5,7 @@ import type { Module, ServiceSummary } from '../modules/contract/module.ts';
 import type { Action } from './message/actions.ts';
 import { ANSWER_MARKS } from './run/checklist-message.ts';
 import { healthOf, type Health, type ModuleState } from './run/health.ts';
+import { describePassed } from './run/results.ts';
 import type { Fact, Message } from './message/message.ts';
 import { bold, join, mark, plainText, quoted, say, type Text } from './message/rich-text.ts';
 import { adoptedActions } from './run/adopted-actions.ts';
@@ -126,9 +127,8 @@ export function checkLines(checks: readonly CheckSpec[], results: readonly Check
 export function checksMessage(module: Shown, results: readonly CheckResult[]): Message {
   const { title, checks } = module;
   const { cause, isNodeDown } = healthOf(module, { results, unreachable: [] });
-  const passed = results.filter(({ answer }) => answer === 'pass' || answer === 'warn').length;
   return {
-    title: say`${bold(title)}: ${passed} of ${count(results.length, 'check')} passed`,
+    title: say`${bold(title)}: ${describePassed(results)}`,
     lines: isNodeDown ? [[cause]] : [],
     parts: [{ kind: 'lines', lines: checkLines(checks, results) }],
   };

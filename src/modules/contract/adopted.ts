@@ -1,3 +1,4 @@
+import { isPassing } from './checks.ts';
 import type { Module } from './module.ts';
 import type { ChecksStep, Step } from './plan.ts';
 
@@ -33,7 +34,11 @@ function asAdopted(module: Module): Module {
     assess: (inventory, answers) =>
       module
         .assess(inventory, answers)
-        .map((result) => (result.answer === 'pass' || isHealth(result.check) ? result : { ...result, answer: 'warn' })),
+        .map((result) =>
+          isPassing(result.answer) || isHealth(result.check)
+            ? result
+            : { ...result, answer: 'warn', isTolerated: true },
+        ),
     plan(request, hashOf) {
       if (request.verb === 'deploy') return repair?.plan(request.inventory, hashOf) ?? [];
       const steps = module.plan(request, hashOf);

@@ -4,6 +4,9 @@ export const ANSWERS = ['pass', 'warn', 'fail', 'unknown'] as const;
 export const Answer = z.enum(ANSWERS);
 export type Answer = z.infer<typeof Answer>;
 
+/** A check passes with a warning, too. */
+export const isPassing = (answer: Answer): boolean => answer === 'pass' || answer === 'warn';
+
 /** A health check: what must be true, and where that criterion comes from. */
 export interface CheckSpec {
   id: string;
@@ -53,6 +56,8 @@ export const CheckResult = z.object({
   text: z.string(),
   /** Services that are why it failed; left out without any. */
   stopped: z.array(StoppedService).optional(),
+  /** A setting of an adopted module that did not pass. Its answer is `warn` here, so that it stops no change. */
+  isTolerated: z.literal(true).optional(),
   /** What the module `services` has found, by host. */
   services: z.record(z.string(), z.array(HostService)).optional(),
 });

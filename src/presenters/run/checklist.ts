@@ -1,6 +1,6 @@
 import { gravestAnswer } from '../../jobs/run/results.ts';
 import type { RunState, StepState } from '../../jobs/run/state.ts';
-import type { Answer, CheckResult } from '../../modules/contract/checks.ts';
+import { isPassing, type Answer, type CheckResult } from '../../modules/contract/checks.ts';
 import { CHECKLIST_SECTIONS, type ChecklistLine as ModuleLine, type Module } from '../../modules/contract/module.ts';
 import { count, listNames } from '../../core/text.ts';
 import { dependentsOf } from '../../modules/contract/order.ts';
@@ -34,8 +34,6 @@ export interface Checklist {
   isComplete: boolean;
   blocking: Blocking[];
 }
-
-const isPassing = (answer: Answer): boolean => answer === 'pass' || answer === 'warn';
 
 /** The evidence of a line whose module is not deployed. */
 export const NOT_DEPLOYED = 'not deployed yet';

@@ -1,11 +1,11 @@
 import type { CheckResult } from '../../modules/contract/checks.ts';
 import { measured, plannedSteps } from '../../jobs/run/results.ts';
 import type { RunState } from '../../jobs/run/state.ts';
-import { count, formatDuration, listNames } from '../../core/text.ts';
+import { formatDuration, listNames } from '../../core/text.ts';
 import type { Fact, Message } from '../message/message.ts';
 import { bold, say } from '../message/rich-text.ts';
 import { wordsOf } from './words.ts';
-import { newestOfRun } from './results.ts';
+import { describePassed, newestOfRun } from './results.ts';
 
 /** What a module's write probe measures, and how people call it. */
 const MEASURES: Readonly<Record<string, string>> = {
@@ -49,10 +49,9 @@ export function measuredResult(state: RunState): Message | undefined {
   const outage = found.find(({ check }) => check === 'outage');
   if (outage === undefined) return undefined;
   const { results } = newestOfRun(state);
-  const passed = results.filter(({ answer }) => answer === 'pass' || answer === 'warn').length;
   const facts = found.map(factOf);
   if (results.length > 0) {
-    facts.push({ label: 'Health now', value: [`${passed} of ${count(results.length, 'check')} passed`] });
+    facts.push({ label: 'Health now', value: [describePassed(results)] });
   }
   const { done } = wordsOf(state);
   const { module, verb } = state.plan;

@@ -9,6 +9,7 @@ import { changeCount, groupChanges } from './changes.ts';
 import { conflictLines, hostKeyParts } from './host-keys.ts';
 import { paragraph, type Fact, type Message, type Part } from '../message/message.ts';
 import { bold, join, person, say, time, type Text } from '../message/rich-text.ts';
+import { describePassed } from './results.ts';
 import { capitalise, tooFewApprovals, wordsOf } from './words.ts';
 
 /** A diff of at most this many lines is shown in the message; a longer one is attached as a file. */
@@ -80,8 +81,7 @@ function preflight(state: RunState): Fact[] {
     .filter(({ step }) => step.kind === 'checks' && step.isRequirement === true)
     .flatMap(({ progress }) => progress.checks);
   if (required.length === 0) return [];
-  const passed = required.filter(({ answer }) => answer === 'pass' || answer === 'warn').length;
-  return [{ label: 'Preflight', value: [`${passed} of ${count(required.length, 'check')} passed`] }];
+  return [{ label: 'Preflight', value: [describePassed(required)] }];
 }
 
 function answerActions(state: RunState, { isAlone, isSelfAllowed, needsCode }: Approvers): Action[] {

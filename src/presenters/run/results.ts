@@ -1,6 +1,7 @@
+import { count } from '../../core/text.ts';
 import { gravestAnswer, measured, newestChecks, worstAnswer } from '../../jobs/run/results.ts';
 import type { RunState } from '../../jobs/run/state.ts';
-import type { Answer, CheckResult } from '../../modules/contract/checks.ts';
+import { isPassing, type Answer, type CheckResult } from '../../modules/contract/checks.ts';
 import { checklistOf } from './checklist.ts';
 
 type RunSteps = Pick<RunState, 'plan' | 'steps'>;
@@ -8,6 +9,12 @@ type RunSteps = Pick<RunState, 'plan' | 'steps'>;
 /** The run's steps, stage by stage; a plan without stages counts as one. */
 function stepsByStage({ plan, steps }: RunSteps): (typeof steps)[] {
   return plan.stages?.map((stage) => steps.filter(({ id }) => stage.steps.includes(id))) ?? [steps];
+}
+
+/** "16 of 17 checks passed", the same in every message about these results. */
+export function describePassed(results: readonly CheckResult[]): string {
+  const passed = results.filter(({ answer, isTolerated }) => isPassing(answer) && isTolerated !== true);
+  return `${passed.length} of ${count(results.length, 'check')} passed`;
 }
 
 /** The overall result: the worst of each module's newest answers, or of the checklist for `validate`. */
