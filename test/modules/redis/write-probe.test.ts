@@ -87,6 +87,24 @@ describe('the report of the write probe, with a real primary', () => {
   const steady = (seconds: number, step = 0.1): Line[] =>
     Array.from({ length: Math.round(seconds / step) }, (_, at) => [seconds - at * step, 'ok', 'node-a', 1]);
 
+  it('keeps its connection when writes are refused, as an application does', async () => {
+    const log = join(directory, 'log-lasting');
+    const ran = await shell(
+      `printf '%s\\n' "$REDIS_PASSWORD" >${directory}/secret
+       ask_redis ${MASTER} CONFIG SET min-replicas-to-write 1 ';' CONFIG RESETSTAT
+       perl -e "\${PROBE_WRITER//6379/$REDIS_PORT}" ${directory} token lasting=${MASTER} &
+       wait_for 10 grep -qs '^9 .* NOREPLICAS' ${log} || true
+       kill $! && wait
+       info_field "$(ask_redis ${MASTER} INFO commandstats ';' CONFIG SET min-replicas-to-write 0)" cmdstat_setbit
+       fact writes "$FOUND"
+       info_field "$(ask_redis ${MASTER} INFO stats)" total_connections_received
+       fact connections "$FOUND"`,
+    );
+    expect(ran.facts.writes).toMatch(/rejected_calls=\d\d/);
+    // The others are the two questions, and those of Sentinel, which has no password.
+    expect(Number(ran.facts.connections)).toBeLessThan(10);
+  });
+
   it('passes when writes never stopped, and deletes its key', async () => {
     const reported = await report(steady(3));
     expect(reported.answers).toMatchObject({ outage: 'pass', 'lost-writes': 'pass', 'two-primaries': 'pass' });

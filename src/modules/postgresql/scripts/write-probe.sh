@@ -17,8 +17,8 @@ PROBE_SECRETS=(APP_PASSWORD)
 PROBE_PACKAGES=(postgresql-client)
 PROBE_TABLE=keybuzz_probe
 
-# Reuses one psql session while it lasts; each write is a row. Whether a synchronous replica has it is taken from the
-# primary's setting at that moment. psql exits with 3 after a refused write, with 2 after a lost session.
+# Each write is a row. Whether a synchronous replica has it is taken from the primary's setting at that moment. Like an
+# application, the writer keeps its session until that is closed: psql goes on after a refused write, and exits without a session.
 # shellcheck disable=SC2016 # perl's own variables
 PROBE_WRITER=$PERL_LIBRARY'
 use IPC::Open2;
@@ -26,45 +26,28 @@ my $table = "'$PROBE_TABLE'";
 my ($directory, $token, @endpoints) = @ARGV;
 open my $login, "<", "$directory/login" or die "no login: $!";
 chomp(my ($user, $database) = <$login>);
-my ($pid, $to, $from, $buffer) = (0, undef, undef, "");
+my ($pid, $to, $from) = (0);
 @ENV{qw(PGPASSFILE PGCONNECT_TIMEOUT PGAPPNAME)} = ("$directory/secret", 2, "keybuzz-probe");
 sub begin {
   my ($host, $port) = @_;
-  $buffer = "";
-  my @psql = qw(stdbuf -oL psql -X -q -A -t -v ON_ERROR_STOP=1);
+  my @psql = qw(stdbuf -oL psql -X -q -A -t);
   $pid = open2($from, $to, @psql, "-F", " ", "-h", $host, "-p", $port, "-U", $user, "-d", $database);
-}
-# row(seconds): the next line from psql; undef when it ends or times out.
-sub row {
-  my $end = now() + $_[0];
-  while ($buffer !~ /\n/) {
-    my $left = $end - now();
-    my $bits = ""; vec($bits, fileno $from, 1) = 1;
-    return undef if select($bits, undef, undef, $left > 0 ? $left : 0) < 1;
-    return undef unless sysread $from, $buffer, 4096, length $buffer;
-  }
-  return $buffer =~ s/\A(.*)\n// ? $1 : undef;
-}
-# finish(): why psql ended; kills one that hangs.
-sub finish {
-  my $exited = 0;
-  for (1 .. 5) { last if ($exited = waitpid $pid, 1) != 0; nap(0.02) }
-  my $status = $?;
-  if ($exited == 0) { kill "KILL", $pid; waitpid $pid, 0 }
-  close $to; close $from; $pid = 0;
-  return $exited == 0 ? "unanswered" : $status >> 8 == 3 ? "refused" : "unreached";
 }
 sub write_one {
   my ($name, $address, $number) = @_;
-  # Starting psql and logging in can take more than a second on a busy host.
-  my $seconds = $pid ? 1 : 3;
   begin(split /:/, $address) unless $pid;
   syswrite $to, "insert into $table values (\x27$token\x27, \x27$name\x27, $number) " .
-    "returning host(inet_server_addr()), current_setting(\x27synchronous_standby_names\x27) <> \x27\x27;\n";
-  my $row = row($seconds) // "";
-  my $answered = now();
-  return ("ok", $answered, $1, $2 eq "t" ? 1 : 0) if $row =~ /\A([0-9.]+) ([tf])\z/;
-  return (finish(), $answered, "-", 0);
+    "returning host(inet_server_addr()), current_setting(\x27synchronous_standby_names\x27) <> \x27\x27;\n" .
+    "\\echo error :ERROR\n";
+  my $reply = "";
+  while (my $line = <$from>) {
+    $reply .= $line;
+    next unless $line =~ /\Aerror /;
+    return ("ok", now(), $1, $2 eq "t" ? 1 : 0) if $reply =~ /\A([0-9.]+) ([tf])\nerror false\n\z/;
+    return ("refused", now(), "-", 0);
+  }
+  close $to; close $from; waitpid $pid, 0; $pid = 0;
+  return ("unreached", now(), "-", 0);
 }
 '$PROBE_LOOP
 

@@ -16,13 +16,13 @@ PROBE_CHECK=haproxy-points-to-primary
 PROBE_SECRETS=(REDIS_PASSWORD)
 
 # Each write sets one bit of the endpoint's key, so a thousand writes take 125 bytes; the keys expire after an hour. A
-# node is identified by its run_id.
+# node is identified by its run_id. Like an application, the writer keeps its connection until that is closed.
 # shellcheck disable=SC2016 # perl's own variables
 PROBE_WRITER=$RESP_LIBRARY'
 my ($directory, $token, @endpoints) = @ARGV;
 open my $file, "<", "$directory/secret" or die "no secret: $!";
 my $password = <$file>; chomp $password; close $file; unlink "$directory/secret";
-my ($link, $node, $attached) = (undef, "-", 2);
+my ($link, $node, $attached, $patience) = (undef, "-", 2, '$PROBE_SECONDS_MAX');
 sub write_one {
   my ($name, $address, $number) = @_;
   my $key = "keybuzz:probe:$token:$name";
@@ -34,9 +34,8 @@ sub write_one {
     }
     $answer = "unanswered";
     put($link, "SETBIT", $key, $number, 1);
-    my $reply = take($link, 1);
-    if ($reply =~ /\A-(\w+)/) { $answer = $1; die "refused\n" }
-    $answer = "ok";
+    my $reply = take($link, $patience);
+    $answer = $reply =~ /\A-(\w+)/ ? $1 : "ok";
   };
   my $error = $@;
   my $answered = now();
@@ -45,9 +44,9 @@ sub write_one {
       put($link, "EXPIRE", $key, 3600) if $number % 50 == 0;
       put($link, "WAIT", $attached || 1, 40);
       put($link, "INFO", "replication");
-      take($link, 1) if $number % 50 == 0;
-      my $by = take($link, 1);
-      my $now = take($link, 1) =~ /^connected_slaves:(\d+)/m ? $1 : 0;
+      take($link, $patience) if $number % 50 == 0;
+      my $by = take($link, $patience);
+      my $now = take($link, $patience) =~ /^connected_slaves:(\d+)/m ? $1 : 0;
       $had = $now > 0 && $by >= $now && $by >= $attached ? 1 : 0;
       $attached = $now;
     };
