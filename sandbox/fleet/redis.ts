@@ -85,6 +85,7 @@ function replicationFacts(host: SimulatedHost, members: readonly SimulatedHost[]
       ['redis.role', 'slave'],
       ['redis.connected_slaves', 0],
       ['redis.master_host', master?.address ?? ''],
+      ['redis.saved-primary', master?.address ?? ''],
       ['redis.master_link_status', 'up'],
       ['redis.master_last_io_seconds_ago', 0],
       ['redis.slave_repl_offset', OFFSET],
@@ -94,6 +95,7 @@ function replicationFacts(host: SimulatedHost, members: readonly SimulatedHost[]
   const line = ({ address }: SimulatedHost) => `ip=${address},port=6379,state=online,offset=${OFFSET},lag=0`;
   return [
     ['redis.role', 'master'],
+    ['redis.saved-primary', 'none'],
     ['redis.connected_slaves', replicas.length],
     ['redis.min_slaves_good_slaves', replicas.length],
     ...(replicas.length === 0 ? [] : [['redis.replicas', replicas.map(line).join(' ')] as [string, string]]),

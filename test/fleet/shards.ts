@@ -12,6 +12,7 @@ export const IN_CI: readonly string[] = [
   'rabbitmq/rabbitmq',
   'running/redis',
   'redis/redis',
+  'redis/by-hand',
   'minio/fake-minio',
   'running/services',
   'running/ports',

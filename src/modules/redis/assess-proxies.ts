@@ -47,6 +47,8 @@ export function assessProxies(cluster: Cluster): Assessment {
 const ENTRY_FAULTS = new Map([
   ['lacks-nodes', "can't follow a failover: its backend does not have all Redis nodes"],
   ['ignores-role', "can't follow a failover: it does not check which node is the primary"],
+  ['ignores-replicas', 'would send writes to an old primary that restarts: it does not check for a connected replica'],
+  ['keeps-sessions', 'would leave clients on the old primary after a failover: it does not close their connections'],
   ['stale', 'has not loaded its current configuration file'],
 ]);
 
@@ -68,7 +70,7 @@ export function assessEntry({ proxies }: Cluster): Assessment {
   return {
     ...findings,
     value: `${following}/${proxies.length}`,
-    passText: 'Each HAProxy checks the role of every node',
+    passText: 'Each HAProxy would move all clients to a new primary',
   };
 }
 

@@ -253,18 +253,22 @@ function assessMemory(cluster: Cluster): Assessment {
   return { ...findings, value, passText: `At most ${value} of the memory is used` };
 }
 
+type AssessNode = (status: HostStatus, found: Findings) => void;
+
+const expecting =
+  (expected: Expected): AssessNode =>
+  (status, found) =>
+    expectFacts(status, expected, found);
+
 /** Expects settings of Redis, of Sentinel or of both on every node. */
 function assessSettings(
   { servers }: Cluster,
-  settings: { redis: Expected; sentinel?: Expected },
+  settings: { redis: AssessNode; sentinel?: AssessNode },
   passText: string,
 ): Assessment {
   const parts = (['redis', 'sentinel'] as const).flatMap((program) => {
-    const expected = settings[program];
-    if (expected === undefined) return [];
-    return assessEach(servers, program, (status, found) => {
-      expectFacts(status, expected, found);
-    });
+    const assess = settings[program];
+    return assess === undefined ? [] : assessEach(servers, program, assess);
   });
   return {
     faults: parts.flatMap(({ faults }) => faults),
@@ -277,13 +281,18 @@ function assessSettings(
 }
 
 function assessEviction(cluster: Cluster): Assessment {
-  const redis: Expected = { 'redis.maxmemory_policy': ['noeviction', (policy) => `has the eviction policy ${policy}`] };
+  const redis = expecting({
+    'redis.maxmemory_policy': ['noeviction', (policy) => `has the eviction policy ${policy}`],
+  });
   return assessSettings(cluster, { redis }, 'The policy is noeviction on all nodes');
 }
 
 function assessPassword(cluster: Cluster): Assessment {
   const wanted = ['yes', () => 'has no password'] as const;
-  const settings = { redis: { 'redis.password': wanted }, sentinel: { 'sentinel.password': wanted } };
+  const settings = {
+    redis: expecting({ 'redis.password': wanted }),
+    sentinel: expecting({ 'sentinel.password': wanted }),
+  };
   const assessment = assessSettings(cluster, settings, 'Every Redis and Sentinel requires a password');
   for (const { host } of cluster.servers.filter(({ facts }) => facts['sentinel.password'] === 'protected')) {
     assessment.faults.push(
@@ -293,12 +302,25 @@ function assessPassword(cluster: Cluster): Assessment {
   return assessment;
 }
 
+/** Compares the role in which a Redis would start with its current one. */
+function assessSavedRole({ host, facts }: HostStatus, cluster: Cluster, found: Findings): void {
+  const { 'redis.saved-primary': saved, 'redis.master_host': current = 'none' } = facts;
+  const role = (primary: string) => (primary === 'none' ? 'a primary' : `a replica of ${nameAt(cluster, primary)}`);
+  if (facts['redis.has-file'] !== 'yes' || saved === current) return;
+  if (saved === undefined) found.unknowns.push(`Could not read the configuration file of Redis on ${host.name}`);
+  else found.faults.push(`Redis on ${host.name} is ${role(current)}, but would restart as ${role(saved)}`);
+}
+
 function assessKeepsState(cluster: Cluster): Assessment {
-  const redis: Expected = {
+  const expected: Expected = {
     'redis.has-file': ['yes', () => 'has no configuration file, so a restart resets its role'],
     'redis.aof_enabled': ['1', () => 'has no append-only file'],
   };
-  const sentinel: Expected = { 'sentinel.saved': ['yes', () => 'could not save its state'] };
+  const redis: AssessNode = (status, found) => {
+    expectFacts(status, expected, found);
+    assessSavedRole(status, cluster, found);
+  };
+  const sentinel = expecting({ 'sentinel.saved': ['yes', () => 'could not save its state'] });
   return assessSettings(cluster, { redis, sentinel }, 'Every Redis and Sentinel saves its state');
 }
 

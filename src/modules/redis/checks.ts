@@ -138,7 +138,8 @@ export const CHECKS: readonly CheckSpec[] = [
     title: 'Roles and data survive a restart',
     failure: 'Redis or Sentinel loses its state on a restart',
     criterion:
-      "every Redis has a configuration file and an append-only file, and every Sentinel's file has the last failover",
+      'every Redis has an append-only file and would start in its current role, ' +
+      "and every Sentinel's file has the last failover",
     source: `${SENTINEL_DOC}: Sentinel persistent state; ${MEASURED}`,
     isSetting: true,
   },
@@ -155,7 +156,8 @@ export const CHECKS: readonly CheckSpec[] = [
     title: 'HAProxy would follow a failover',
     failure: 'HAProxy would not follow a Redis failover',
     criterion:
-      'the configuration that each HAProxy runs has all nodes behind port 6379, and checks them for `role:master`',
+      'the configuration that each HAProxy runs has all nodes behind port 6379, checks them for `role:master` and a ' +
+      'connected replica, and closes the sessions of a node that fails the check',
     source: `HAProxy configuration manual: option tcp-check; ${MEASURED}`,
   },
   {

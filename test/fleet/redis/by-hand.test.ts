@@ -1,9 +1,10 @@
+import { connect } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { messagesOf, readable } from '../../helpers/slack/messages.ts';
 import { isOver, outcomeOf } from '../../helpers/slack/runs.ts';
 import { CANARIES, type RealDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import { itLong } from '../long.ts';
-import { answersOf, command, openMovable } from '../operator.ts';
+import { answersOf, command, openMovable, restartService } from '../operator.ts';
 import { facts, HOSTS, masterOf, move, PROXIES, REDIS, SERVERS } from './moves.ts';
 
 const servers = Object.entries(SERVERS);
@@ -31,12 +32,13 @@ function serverByHand(address: string): string {
   ].join('\n');
 }
 
+/** The backend that most guides show. */
 function proxyByHand(address: string): string {
   const lines = [
     ...['listen redis', '  mode tcp', `  bind ${address}:6379`, '  option tcp-check', '  tcp-check connect'],
     `  tcp-check send AUTH\\\\ ${CANARIES.REDIS_PASSWORD}\\\\r\\\\n`,
     ...['  tcp-check expect string +OK', '  tcp-check send info\\\\ replication\\\\r\\\\n'],
-    ...['  tcp-check expect string role:master', '  default-server check inter 1s on-marked-down shutdown-sessions'],
+    ...['  tcp-check expect string role:master', '  default-server check inter 1s'],
     ...servers.map(([name, own]) => `  server ${name} ${own}:6379`),
   ];
   return [
@@ -56,7 +58,7 @@ describe('a redis cluster that somebody else installed, its credentials imported
     // Its Sentinels have found each other, and have known the primary for long enough.
     await until('a settled cluster', 600_000, async () => {
       const status = await real.when(await real.run('viewer', 'status redis'), isOver);
-      return outcomeOf(status).includes('15 pass') || undefined;
+      return outcomeOf(status).includes('13 pass') || undefined;
     });
   });
 
@@ -69,9 +71,19 @@ describe('a redis cluster that somebody else installed, its credentials imported
     expect([host, exitCode, exitCode === 0 ? '' : stdout + stderr]).toEqual([host, 0, '']);
   }
 
-  it('is adopted, has only true findings and nothing to repair, and passes the write test', async () => {
+  it('is adopted, and does not fail over while HAProxy would send writes to the old primary', async () => {
     expect(outcomeOf(await command(real, 'adopt redis'))).toMatch(/^ok/);
+    expect(outcomeOf(await command(real, 'failover redis'))).toMatch(/^refused: .*connected replica.*`deploy redis`/);
+  });
+
+  it('has its native HAProxy repaired by a reload', async () => {
+    const before = await real.starts(Object.keys(PROXIES));
+    expect(outcomeOf(await command(real, 'deploy redis'))).toMatch(/^ok: 15 pass/);
+    expect(await real.starts(Object.keys(PROXIES))).toEqual(before);
     expect((await command(real, 'plan redis')).preview).toMatchObject({ changes: [], problems: [] });
+  });
+
+  it('has only true findings, and passes the write test', async () => {
     const answers = await answersOf(real, 'redis');
     const failing = answers.filter(({ answer }) => answer !== 'pass').map(({ check }) => check);
     // True findings: it has no append-only file, and acknowledges writes that no replica has.
@@ -83,9 +95,22 @@ describe('a redis cluster that somebody else installed, its credentials imported
     expect(probes).toEqual(['ok', 'ok']);
   });
 
-  it.each(['failover', 'drill'] as const)('can %s, and has its own services back', async (verb) => {
+  it.each(['failover', 'drill'] as const)('loses no write in a %s and a restart of the old primary', async (verb) => {
     const before = await masterOf(real, REDIS, 'keybuzz-master');
-    const moved = await move(real, verb);
+    // A client that found the primary through Sentinel only looks again when its connection is closed.
+    const direct = connect(6379, SERVERS[before as keyof typeof SERVERS]).on('error', () => undefined);
+    direct.resume().write(`AUTH ${CANARIES.REDIS_PASSWORD}\r\n`);
+    const afterwards = async () => {
+      expect(direct.closed).toBe(true);
+      const saved = await real.fleet.exec(before, 'grep ^replicaof /data/redis/redis.conf');
+      const master = await masterOf(real, REDIS, 'keybuzz-master');
+      expect(saved.stdout).toBe(`replicaof ${SERVERS[master as keyof typeof SERVERS]} 6379\n`);
+      await restartService(real, before, 'own-redis');
+    };
+    const moved = await move(real, verb, { afterwards }).finally(() => direct.destroy());
+    const shown = () => messagesOf(real.slack, moved.run.runId).map(readable).join('\n');
+    await until('the result', 60_000, () => shown().includes('Health now') || undefined);
+    expect(shown()).toMatch(/Health now\S+15 of 17 checks passed/);
     // The two findings stay, and a move does not need what they ask for.
     expect(moved.outcome).toMatch(/^ok/);
     expect(moved.told.outage).toMatch(/^(?:pass|warn)$/);
@@ -103,11 +128,11 @@ describe('a redis cluster that somebody else installed, its credentials imported
     expect((await real.fleet.exec(before, 'systemctl is-active redis-server')).stdout.trim()).toBe('inactive');
   });
 
-  itLong('has a native entry repaired by a reload', async () => {
-    await inside('haproxy-01', "sed -i 's/role:master/role/' /etc/haproxy/haproxy.cfg; systemctl reload haproxy");
-    const before = await real.starts(Object.keys(PROXIES));
-    expect(outcomeOf(await command(real, 'drill redis'))).toMatch(/^refused: .*`deploy redis`/);
-    expect(outcomeOf(await command(real, 'deploy redis'))).toMatch(/^ok: 15 pass/);
-    expect(await real.starts(Object.keys(PROXIES))).toEqual(before);
+  it('notices a role that is not saved', async () => {
+    const master = await masterOf(real, REDIS, 'keybuzz-master');
+    const replica = servers.find(([host]) => host !== master)?.[0] ?? '';
+    await inside(replica, 'sed -i /^replicaof/d /data/redis/redis.conf');
+    const result = (await answersOf(real, 'redis')).find(({ check }) => check === 'keeps-state');
+    expect(result?.text).toContain(`Redis on ${replica} is a replica of ${master}, but would restart as a primary`);
   });
 });

@@ -41,7 +41,7 @@ export const FAULTS: readonly InjectedFault[] = [
     make: `setsid bash -c 'while ${redis('replicaof no one')}; do sleep 0.2; done' >/dev/null 2>&1 & echo $! >/run/second.pid`,
     undo: `kill "$(cat /run/second.pid)"; rm /run/second.pid; ${redis(`replicaof ${NAMED_MASTER}`)}`,
     turns: {
-      ...{ ...ASKS_REDIS, 'one-primary': 'fail' },
+      ...{ ...ASKS_REDIS, 'one-primary': 'fail', 'keeps-state': 'fail' },
       ...{ 'haproxy-points-to-primary': 'fail', 'update-primary': 'fail' },
     },
   },

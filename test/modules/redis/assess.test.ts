@@ -130,6 +130,7 @@ describe('assessRedis', () => {
           ...SILENT_REDIS,
           'redis.role': 'slave',
           'redis.master_host': '10.0.0.124',
+          'redis.saved-primary': '10.0.0.124',
           'redis.master_link_status': 'up',
           'redis.master_last_io_seconds_ago': '0',
           ...commonFacts(),
@@ -139,12 +140,14 @@ describe('assessRedis', () => {
         'redis-02',
         {
           'redis.role': 'master',
+          'redis.master_host': '',
+          'redis.saved-primary': 'none',
           'redis.min_slaves_good_slaves': '2',
           'redis.replicas':
             'ip=10.0.0.123,port=6379,state=online,offset=54455,lag=0 ip=10.0.0.125,port=6379,state=online,offset=54455,lag=0',
         },
       ],
-      ['redis-03', { 'redis.master_host': '10.0.0.124' }],
+      ['redis-03', { 'redis.master_host': '10.0.0.124', 'redis.saved-primary': '10.0.0.124' }],
       ...['redis-01', 'redis-02', 'redis-03'].map((host): Fault => [
         host,
         { 'sentinel.ip': '10.0.0.124', 'sentinel.peers': peersSeenBy(host, 'redis-02') },

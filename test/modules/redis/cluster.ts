@@ -56,6 +56,7 @@ export function healthy(): HostAnswer[] {
       'redis.min-replicas-max-lag': '5',
       'redis.password': 'yes',
       'redis.has-file': 'yes',
+      'redis.saved-primary': redis['redis.master_host'] ?? 'none',
       sentinel: 'answers',
       'sentinel.password': 'yes',
       'sentinel.saved': 'yes',

@@ -32,6 +32,7 @@ export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
         {
           'redis.role': 'slave',
           'redis.master_host': '10.0.0.124',
+          'redis.saved-primary': '10.0.0.124',
           'redis.master_link_status': 'down',
           'redis.master_last_io_seconds_ago': '3',
         },
@@ -93,14 +94,17 @@ export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
     [['haproxy-01', { 'updater.timer': 'absent', 'proxy.ours': 'no' }]],
     [],
   ],
-  ...['lacks-nodes', 'ignores-role', 'stale'].map((entry): (typeof FAULTS)[number] => [
-    `an entry that routes to the primary by luck (${entry})`,
-    [['haproxy-01', { 'updater.timer': 'absent', 'proxy.ours': 'no', 'proxy.entry': entry }]],
-    ['entry-follows: fail', 'update-primary: fail'],
-  ]),
+  ...['lacks-nodes', 'ignores-role', 'ignores-replicas', 'keeps-sessions', 'stale'].map(
+    (entry): (typeof FAULTS)[number] => [
+      `an entry that routes to the primary by luck (${entry})`,
+      [['haproxy-01', { 'updater.timer': 'absent', 'proxy.ours': 'no', 'proxy.entry': entry }]],
+      ['entry-follows: fail', 'update-primary: fail'],
+    ],
+  ),
   ['a Sentinel without a password', [['redis-02', { 'sentinel.password': 'no' }]], ['password: fail']],
   ["a Sentinel that can't save", [['redis-02', { 'sentinel.saved': 'no' }]], ['keeps-state: fail']],
   ['a role from arguments', [['redis-02', { 'redis.has-file': 'no' }]], ['keeps-state: fail']],
+  ['a role that was not saved', [['redis-02', { 'redis.saved-primary': 'none' }]], ['keeps-state: fail']],
   ['a timer without a result', [['haproxy-01', { 'updater.age': '' }]], ['update-primary: fail']],
   ['a stale result', [['haproxy-02', { 'updater.age': '11' }]], ['update-primary: fail']],
   [
@@ -117,7 +121,11 @@ export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
   ['TILT', [['redis-03', { 'sentinel.tilt': '1' }]], ['tilt: fail']],
   ['a broken link', [['redis-03', { 'redis.master_link_status': 'down' }]], ['replica-links: fail']],
   ['an idle link', [['redis-03', { 'redis.master_last_io_seconds_ago': '10' }]], ['replica-links: fail']],
-  ['a replica of a replica', [['redis-03', { 'redis.master_host': '10.0.0.124' }]], ['replica-links: fail']],
+  [
+    'a replica of a replica',
+    [['redis-03', { 'redis.master_host': '10.0.0.124', 'redis.saved-primary': '10.0.0.124' }]],
+    ['replica-links: fail'],
+  ],
   [
     'a replica with too much lag',
     [['redis-01', { 'redis.master_repl_offset': String(54313 + 1024 * 1024) }]],

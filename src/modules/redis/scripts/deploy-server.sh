@@ -169,6 +169,14 @@ ensure_redis_settings() {
   if ((CHANGES > before)) && applying; then ask_redis 127.0.0.1 CONFIG REWRITE >/dev/null; fi
 }
 
+# A role that was changed by hand is only in memory.
+ensure_saved_role() {
+  info_field "$(ask_redis 127.0.0.1 INFO replication)" master_host
+  if [[ $(saved_primary "$REDIS_SEEDED") == "${FOUND:-none}" ]]; then return 0; fi
+  change setting redis:replicaof "the current role, saved for the next start"
+  if applying; then ask_redis 127.0.0.1 CONFIG REWRITE; fi
+}
+
 redis_answers() { [[ $(ask_redis 127.0.0.1 PING) == PONG ]]; }
 
 # When a replica follows the wrong node, Sentinel corrects it one failover-timeout (60 s) after noticing.
@@ -207,6 +215,7 @@ deploy_redis() {
     fail "Redis is not responding 60 s after its start." "See journalctl -u $REDIS_UNIT on the host."
   fi
   if applying || [[ $REDIS_RUNNING == yes ]]; then ensure_redis_settings; fi
+  if [[ $REDIS_RUNNING == yes ]]; then ensure_saved_role; fi
 }
 
 sentinel_answers() { [[ -n $(ask_sentinel 127.0.0.1 SENTINEL GET-MASTER-ADDR-BY-NAME "$NAME") ]]; }

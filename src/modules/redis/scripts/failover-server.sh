@@ -4,13 +4,14 @@
 # Purpose: if this host is the primary, fail over to a replica that has every write.
 # Arguments: <own address> <address of each member>...
 # Secrets: REDIS_PASSWORD SENTINEL_PASSWORD
-# Changes: writes wait for less than Sentinel's down-after; the primary becomes a replica of the new one.
+# Changes: writes wait for less than Sentinel's down-after; the primary becomes a replica of the new one, and saves that.
 # Exit codes: 0 another node is primary, or this one was not; 64 usage error, 69 refused, 1 the failover failed.
 # Safe to repeat: no: it fails over each time.
 
 # The pause must end before down-after, or the Sentinels may consider the primary down, but it should outlast the
 # promotion: the old primary is made to follow the new one while its writes are still paused, so there are never two
-# primaries. Sentinel itself would do that 10 s later.
+# primaries. Sentinel itself would do that 10 s later. Since it no longer has to, the rest of its work is ours, too: closing the
+# clients' connections, so that they look for the new primary, and saving the role.
 # shellcheck disable=SC2016 # perl's own variables
 SWITCH='
 my ($redis, $sentinel) = passwords();
@@ -64,8 +65,11 @@ $reply = ask($old, 1, "REPLICAOF", $new, 6379);
 lose("The old primary does not follow $new: $reply", "Wait: Sentinel corrects it after about 10 s.")
   if $reply ne "OK";
 my $moved = now() - $start;
+once($own, 6379, $redis, 1, "CLIENT", "KILL", "TYPE", $_) for qw(normal pubsub);
 once($own, 6379, $redis, 1, "CLIENT", "UNPAUSE");
 $paused = 0;
+# This fails without a file that Redis can write, which the check keeps-state shows.
+once($own, 6379, $redis, 5, "CONFIG", "REWRITE");
 fact("old-master", $own);
 fact("new-master", $new);
 until (majority($name, $sentinel, 0.3, @members) eq $new) {

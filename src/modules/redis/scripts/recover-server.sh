@@ -8,13 +8,20 @@
 # Exit codes: 0 done, also when there was nothing to do; 64 usage error, 69 refused, 1 a service does not start.
 # Safe to repeat: yes.
 
+# set_role <arguments of REPLICAOF>: does what Sentinel does, which also saves the role and makes clients look for the primary.
+# Saving fails without a file that Redis can write, which the check keeps-state shows.
+set_role() {
+  ask_redis "$SELF" REPLICAOF "$@" >/dev/null || return 1
+  ask_redis "$SELF" CONFIG REWRITE ';' CLIENT KILL TYPE normal ';' CLIENT KILL TYPE pubsub >/dev/null || true
+}
+
 # Without a failover this node is still the primary, but its arguments may have made it a replica of its own replica.
 lead_again() {
   local member
   for member in "${MEMBERS[@]}"; do
     if [[ $(ask_redis "$member" ROLE) != slave* ]]; then return 1; fi
   done
-  ask_redis "$SELF" REPLICAOF NO ONE >/dev/null
+  set_role NO ONE
 }
 
 # An old primary returns as primary, or in a container with the role in its arguments. Sentinel takes 10 s to correct a second
@@ -29,7 +36,7 @@ follow_master() {
     [[ $reply == master* ]] || lead_again
   elif [[ $reply != slave$'\n'"$MASTER"$'\n'* ]]; then
     # Only a node that confirms its role, or there would be no primary at all.
-    [[ $(ask_redis "$MASTER" ROLE) == master* ]] && ask_redis "$SELF" REPLICAOF "$MASTER" "$REDIS_PORT" >/dev/null
+    [[ $(ask_redis "$MASTER" ROLE) == master* ]] && set_role "$MASTER" "$REDIS_PORT"
   fi
 }
 

@@ -44,6 +44,17 @@ report_saved() {
   fact sentinel.saved "$saved"
 }
 
+# report_saved_role <Redis' file>: arguments override the file.
+report_saved_role() {
+  local saved start=''
+  find_process "$REDIS_PORT" || return 0
+  saved=$(saved_primary "$1" "/proc/$PROCESS/root") || return 0
+  if find_listener "$REDIS_PORT" && [[ $RUNTIME == systemd ]]; then start=$(systemctl show -p ExecStart "$SERVICE"); fi
+  if [[ -n $CONTAINER ]]; then start=$(inspect_container "$CONTAINER" '{{.Args}}') || return 0; fi
+  if [[ $start =~ --(replicaof|slaveof)\ +([[:alnum:]._-]+) ]]; then saved=${BASH_REMATCH[2]}; fi
+  fact redis.saved-primary "$saved"
+}
+
 report_redis() {
   local info status=0 name config
   info=$(ask_redis "$SELF" INFO) || status=$?
@@ -54,7 +65,12 @@ report_redis() {
     fact_of "redis.$name" "$FOUND"
   done
   info_field "$info" config_file
-  if [[ -n $FOUND ]]; then fact redis.has-file yes; else fact redis.has-file no; fi
+  if [[ -z $FOUND ]]; then
+    fact redis.has-file no
+  else
+    fact redis.has-file yes
+    report_saved_role "$FOUND"
+  fi
   report_password redis "$REDIS_PORT"
   # slave0:ip=10.0.0.124,port=6379,state=online,offset=1234,lag=0
   fact_of redis.replicas "$(printf '%s\n' "$info" | sed -nE 's/^slave[0-9]+:(.*)$/\1/p' | tr '\n' ' ')"

@@ -10,6 +10,7 @@
 # `role:master` alone is not enough: a returning old primary reports it for about 10 s, and after a switchover two do.
 # The real primary is the one with a replica (min-replicas-to-write). Both fields are within the first 64 bytes of the
 # answer; with min-recv a mismatch is final at once, where HAProxy would otherwise wait for more until the timeout.
+# No retries: HAProxy 3.0 never closes a session that waits for its next try when the server is marked down.
 redis_backend() {
   local member
   printf '    option tcp-check\n    tcp-check connect\n    tcp-check send AUTH\\ %s\\r\\n\n' "$REDIS_PASSWORD"
@@ -19,6 +20,7 @@ redis_backend() {
     tcp-check expect min-recv 64 rstring 'role:master\s+connected_slaves:[1-9]'
     tcp-check send QUIT\r\n
     tcp-check expect string +OK
+    retries 0
     default-server check inter 1s fastinter 250ms downinter 250ms fall 2 rise 1 on-marked-down shutdown-sessions
 END
   for member; do printf '    server %s %s:%s\n' "${member%%=*}" "${member#*=}" "$REDIS_PORT"; done
@@ -59,19 +61,28 @@ my @servers = grep { !/ disabled\b/ } $rules =~ /^server \S+ (.*)/mg;
 my @missing = grep { my ($name, $address) = split /=/; !grep { /^(\Q$address\E|\Q$name\E(\.\S+)?)(:6379)?( |$)/ } @servers }
   split " ", <STDIN>;
 my @unchecked = grep { / no-check( |$)/ || !(/ check( |$)/ || $rules =~ /^default-server.* check( |$)/m) } @servers;
+my @lasting = grep { !/ on-marked-down shutdown-sessions( |$)/ } @servers;
+my $closes = !@lasting || $rules =~ /^default-server.* on-marked-down shutdown-sessions( |$)/m;
+$closes &&= $rules =~ /.*^retries (\d+)/ms && $1 == 0;
+my $by_replica = $rules =~ /^tcp-check expect ([^!\n]*connected_slaves:\[?[1-9]|.*! .*connected_slaves:0)/m;
 my $by_role = $rules =~ /^option tcp-check$/m && $rules =~ /^tcp-check expect ([^!\n]*role:master|.*! .*role:slave)/m;
-print @missing ? "lacks-nodes" : @unchecked || !$by_role ? "ignores-role" : "follows", " $back->{path}\n";
+my $verdict = @missing ? "lacks-nodes"
+  : @unchecked || !$by_role ? "ignores-role"
+  : !$by_replica ? "ignores-replicas"
+  : !$closes ? "keeps-sessions"
+  : "follows";
+print "$verdict $back->{path}\n";
 '
 
-# judge_entry <name=address of each member, joined by spaces> <file>...: prints follows, lacks-nodes or ignores-role, and the
-# file with the backend.
+# judge_entry <name=address of each member, joined by spaces> <file>...: prints follows, or the first defect (lacks-nodes,
+# ignores-role, ignores-replicas, keeps-sessions), and the file with the backend.
 judge_entry() { perl -e "$ENTRY_PARSER$ENTRY_VERDICT" -- "${@:2}" <<<"$1"; }
 
 # shellcheck disable=SC2016 # perl's own variables
 ENTRY_REWRITE='
 my $ours = join "", <STDIN>;
 my $reject = "    tcp-request connection reject if { nbsrv($wanted) gt 1 }\n";
-$back->{text} =~ s/^\h*(balance|option\h+(tcp|redis)-check|tcp-check|timeout\h+check|default-server|server)(\h.*)?\n//mg;
+$back->{text} =~ s/^\h*(balance|retries|option\h+(tcp|redis)-check|tcp-check|timeout\h+check|default-server|server)(\h.*)?\n//mg;
 $back->{text} =~ s/\n((?:\h*(?:#.*)?\n)*)\z/\n    timeout check 2s\n$ours$1/;
 $front->{text} =~ s/\n/\n$reject/ if index($front->{text}, $reject) < 0;
 print map { $_->{text} } @sections;

@@ -111,6 +111,24 @@ pairs_of() {
   done
 }
 
+# saved_primary <file> [<root of the file system that Redis sees>]: prints the node that Redis would follow if it started with
+# this configuration file, or `none`. Fails when the file can't be read.
+saved_primary() {
+  FILE=$1 ROOT=${2:-} awk '
+    function scan(file, depth,    path, line, words, status) {
+      path = ENVIRON["ROOT"] file
+      while ((status = (getline line < path)) > 0) {
+        gsub(/"/, "", line)
+        split(line, words)
+        if (tolower(words[1]) ~ /^(replicaof|slaveof)$/) primary = tolower(words[2]) == "no" ? "none" : words[2]
+        if (tolower(words[1]) == "include" && depth < 3) scan(words[2], depth + 1)
+      }
+      close(path)
+      return status
+    }
+    BEGIN { primary = "none"; if (scan(ENVIRON["FILE"], 0) < 0) exit 1; print primary }'
+}
+
 # peers_of <replies to SENTINEL SENTINELS and SENTINEL REPLICAS>: fills the array PEERS with items such as
 # `ip=10.0.0.124,port=6379,role=replica,state=up`. The state is down, up, or candidate: Sentinel may promote it.
 peers_of() {
