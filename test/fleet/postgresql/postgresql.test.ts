@@ -6,7 +6,7 @@ import { filesWithCanary, watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { isLong, itLong } from '../long.ts';
-import { command, moveModule, resume, type Movable, type Moved } from '../operator.ts';
+import { command, moveModule, restartService, resume, type Movable, type Moved } from '../operator.ts';
 import { startStreams, stopStreams, STREAMS } from './barman.ts';
 import {
   ask,
@@ -190,6 +190,12 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
     expect(moved.told).toMatchObject({ switch: 'pass' });
     await expectMoved(moved, before);
     process.stdout.write(`failover: ${moved.facts['outage-seconds']} s without a write, ${moved.facts.lost} lost\n`);
+  });
+
+  it('loses no write in a failover and a restart of the old primary', async () => {
+    const before = await leaderOf(real);
+    const afterwards = () => restartService(real, before, 'patroni');
+    await expectMoved(await moveModule(real, 'failover', 'postgresql', { afterwards }), before);
   });
 
   it('brings a killed primary back without losing a write, though the worker dies while it is down', async () => {

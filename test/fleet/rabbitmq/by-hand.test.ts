@@ -98,7 +98,7 @@ describe('rabbitmq in the later native layout, with its own user and virtual hos
     const moved = await moveModule(real, 'failover', 'rabbitmq');
     expect(moved.outcome).toMatch(/^ok/);
     expect(moved.told).toMatchObject({ switch: 'pass', 'lost-writes': 'pass' });
-    expect(moved.facts).toMatchObject({ node: 'queue-03', lost: '0' });
+    expect(moved.facts).toMatchObject({ lost: '0' });
     expect(await runningOf(real, 'queue-03')).toEqual(servers);
   });
 

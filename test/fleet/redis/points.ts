@@ -7,6 +7,9 @@ import type { Started } from '../../helpers/deployment.ts';
 import { isOver, outcomeOf } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
 import { command, openMovable, resume } from '../operator.ts';
+import { applicationOf } from '../witness/application.ts';
+import { objectionsTo } from '../witness/record.ts';
+import { startWitness } from '../witness/witness.ts';
 import { writeInventory } from './clusters.ts';
 import {
   costOf,
@@ -139,14 +142,18 @@ export async function walk(lane: Lane, point: Point, undisturbed: Undisturbed): 
   const before = await masterOf(real, cluster);
   const starts = await startsOf(lane);
   const doomed = await real.start('worker', watched({ KEYBUZZ_TEST_DIE: `${point.when}:${point.number}` }));
+  const addresses = Object.values(cluster.proxies).map((host) => ({ host, port: 6379 }));
+  const witness = await startWitness({ ...(await applicationOf(real, 'redis')), addresses });
   const [run, replaced] = await Promise.all([command(real, `${point.verb} redis`), replace(lane, doomed, point)]);
   const attended = await attend(lane, run, before);
+  const record = await witness.stop();
   await until('no lock held', 600_000, async () => (await engine.locks()).length === 0 || undefined).catch(
     () => undefined,
   );
   await replaced.worker.end('SIGTERM');
   const { runId } = run;
   const cost = costOf(await engine.events(runId));
+  const { outageSeconds } = cost;
   const faults = [
     ...replaced.faults,
     ...attended.faults,
@@ -155,7 +162,7 @@ export async function walk(lane: Lane, point: Point, undisturbed: Undisturbed): 
     ...faultsOfStarts(starts, await startsOf(lane), point.verb === 'drill' ? before : undefined),
     ...(await engine.locks()).map(({ lock, run }) => `lock ${lock} is held by ${run}`),
     ...cost.faults,
+    ...objectionsTo({ outageSeconds, mayLoseLastWrites: point.verb === 'drill' }, record),
   ];
-  const { outageSeconds } = cost;
   return { point, faults, pauses: attended.why, outageSeconds, tookMs: Date.now() - startMs };
 }

@@ -7,7 +7,7 @@ import { dumpRedis, filesWithCanary, hasCanary, localFilesWithCanary, watchedWhi
 import { CANARIES } from '../deployment.ts';
 import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
-import { command, openMovable, type Movable, type Moved } from '../operator.ts';
+import { command, openMovable, restartService, type Movable, type Moved } from '../operator.ts';
 import { FAULTS, FIXTURES } from './faults.ts';
 import { facts, HOSTS, masterOf, move, PROXIES, SERVERS, PROBE_HOST } from './moves.ts';
 
@@ -168,6 +168,21 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     expect(moved.told).toMatchObject({ switch: 'pass', outage: 'pass' });
     expectNoLoss(moved);
     await expectWhole(before);
+  });
+
+  it('loses no write in a failover and a restart of the old primary', async () => {
+    const before = await masterOf(real);
+    await move(real, 'failover', { afterwards: () => restartService(real, before, 'redis-server') });
+    await expectWhole(before);
+  });
+
+  it("saves a replica's role that is only in memory, without a restart", async () => {
+    const replica = await hostOf('replica');
+    const before = await real.starts(servers);
+    await real.fleet.exec(replica, 'sed -i /^replicaof/d /etc/redis/redis.conf');
+    expect(outcomeOf(await command(real, 'status redis'))).toContain('1 fail');
+    expect(outcomeOf(await command(real, 'deploy redis'))).toBe(HEALTHY);
+    expect(await real.starts(servers)).toEqual(before);
   });
 
   it('survives a kill of the primary, which systemd does not start again meanwhile', async () => {

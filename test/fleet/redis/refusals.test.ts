@@ -5,6 +5,9 @@ import { hasStopped, isOver, outcomeOf } from '../../helpers/slack/runs.ts';
 import type { RealDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
 import { approved, command, openMovable } from '../operator.ts';
+import { applicationOf } from '../witness/application.ts';
+import { objectionsTo } from '../witness/record.ts';
+import { startWitness, witnessed } from '../witness/witness.ts';
 import { deploy, HOSTS, masterOf, SERVERS } from './moves.ts';
 
 const servers = Object.keys(SERVERS);
@@ -199,19 +202,23 @@ describe('a move of the primary is refused, by name, and moves nothing', () => {
     expectUnmoved(before, await stateOf(real));
     expect(await begunIn(real, waiting)).toEqual([]);
     const from = await masterOf(real);
-    await operator.command('#ops', '/keybuzz', 'unlock redis');
-    expect(outcomeOf(await real.when(waiting, hasStopped))).toMatch(/^ok/);
+    await witnessed(await applicationOf(real, 'redis'), async () => {
+      await operator.command('#ops', '/keybuzz', 'unlock redis');
+      expect(outcomeOf(await real.when(waiting, hasStopped))).toMatch(/^ok/);
+    });
     expect(await masterOf(real)).not.toBe(from);
   });
 
   it('while another run holds the lock: it waits, and asks again before it moves another primary', async () => {
     await whole();
+    const witness = await startWitness(await applicationOf(real, 'redis'));
     const first = await approved(real, 'drill redis');
     await real.when(first, ({ status }) => status === 'running');
     const second = await real.when(await approved(real, 'failover redis'), isLocked);
     const holder = `Olga Operator's \`drill redis\` (${first.runId})`;
     expect(second.waitingFor).toMatchObject({ lock: 'haproxy', holder });
     expect(outcomeOf(await real.when(first, hasStopped))).toMatch(/^ok/);
+    expect(objectionsTo({ mayLoseLastWrites: true }, await witness.stop())).toEqual([]);
     const before = await stateOf(real);
     await real.when(second, ({ status }) => status === 'waiting-approval');
     expectUnmoved(before, await stateOf(real));

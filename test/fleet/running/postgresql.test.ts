@@ -5,7 +5,7 @@ import { outcomeOf } from '../../helpers/slack/runs.ts';
 import { watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
 import { describeLong, itLong } from '../long.ts';
-import { answersOf, command, moveModule } from '../operator.ts';
+import { answersOf, command, moveModule, restartService } from '../operator.ts';
 import { CONTAINERS, HOSTS, NATIVE, NODES, openRunningPostgresql, type RunningPostgresql } from './postgresql-setup.ts';
 
 let real: RunningPostgresql;
@@ -35,10 +35,12 @@ async function expectWriteTestToPass(): Promise<void> {
   await expectDataUntouched();
 }
 
-async function expectMove(verb: 'failover' | 'drill'): Promise<void> {
+/** With `service`, the old primary is restarted afterwards. */
+async function expectMove(verb: 'failover' | 'drill', service?: string): Promise<void> {
   const before = await real.primary();
   const seen = await watchedWhile(real.fleet, [before, 'haproxy-01', 'install-01'], async () => {
-    const { outcome, facts, told } = await moveModule(real, verb, 'postgresql', { isAsynchronous: true });
+    const restart = service === undefined ? {} : { afterwards: () => restartService(real, before, service) };
+    const { outcome, facts, told } = await moveModule(real, verb, 'postgresql', { isAsynchronous: true, ...restart });
     process.stdout.write(`${verb}: ${facts['outage-seconds']} s without a write, ${facts.lost} lost\n`);
     expect(outcome).toMatch(/^ok/);
     expect(told['two-primaries']).toBe('pass');
@@ -99,7 +101,7 @@ describe('PostgreSQL in the containers of the running fleet', () => {
     expect(await real.slack.waitFor(find, 30_000, reason)).toBeDefined();
   });
 
-  it('fails over without losing a write', () => expectMove('failover'));
+  it('loses no write in a failover and a restart of the old primary', () => expectMove('failover', 'patroni'));
 
   it('survives a drill, though a unit keeps running docker run', () => expectMove('drill'));
 
@@ -145,7 +147,9 @@ describeLong('PostgreSQL in the later native layout', () => {
 
   it('passes the write test of validate', expectWriteTestToPass);
 
-  it.each(['failover', 'drill'] as const)('survives a %s', expectMove);
+  it('loses no write in a failover and a restart of the old primary', () => expectMove('failover', 'own-patroni'));
+
+  it('survives a drill', () => expectMove('drill'));
 
   it('did no harm', () => real.expectNoHarm());
 });

@@ -3,7 +3,7 @@ import { outcomeOf } from '../../helpers/slack/runs.ts';
 import { watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
 import { itLong } from '../long.ts';
-import { answersOf, command } from '../operator.ts';
+import { answersOf, command, restartService, type MoveOptions } from '../operator.ts';
 import { HOSTS, move, PROXIES, SERVERS } from '../redis/moves.ts';
 import { ENTRY_FILE, IMPORTS, redisCli, startRedis } from './redis-setup.ts';
 import { openRunningFleet, type RunningFleet } from './running-fleet.ts';
@@ -43,13 +43,13 @@ describe('Redis in containers, as the running fleet has it', () => {
     expect(seen.filter((line) => !line.includes('--requirepass'))).toEqual([]);
   }
 
-  async function moveTo(verb: 'failover' | 'drill', host: keyof typeof SERVERS): Promise<void> {
+  async function moveTo(verb: 'failover' | 'drill', host: keyof typeof SERVERS, options?: MoveOptions): Promise<void> {
     const priorities = Object.entries(SERVERS).map(([name, address]) =>
       redisCli(address, `config set replica-priority ${name === host ? 1 : 100}`),
     );
     await real.sh(host, priorities.join('\n'));
     await watched(async () => {
-      const moved = await move(real, verb);
+      const moved = await move(real, verb, options);
       expect(moved.outcome).toMatch(/^ok/);
       const checks = (await real.events(moved.run)).flatMap((event) =>
         event.type === 'host.finished' ? (event.checks ?? []) : [],
@@ -129,8 +129,8 @@ describe('Redis in containers, as the running fleet has it', () => {
     expect(outcomeOf(run)).toContain('min-replicas-to-write 0');
   });
 
-  it('fails over, then brings back a killed primary whose arguments name the wrong node', async () => {
-    await moveTo('failover', 'redis-02');
+  it('fails over, restarts the old primary as a primary, then brings back a killed primary whose arguments name the wrong node', async () => {
+    await moveTo('failover', 'redis-02', { afterwards: () => restartService(real, 'redis-01', 'redis') });
     const isSecond = (await real.sh('redis-02', redisCli(SERVERS['redis-02'], 'role'))).startsWith('master');
     await moveTo('drill', isSecond ? 'redis-03' : 'redis-02');
     // Left to Sentinel, the correction would have taken a minute.
