@@ -12,7 +12,7 @@ K3S=/usr/local/bin/k3s
 
 has_trace() {
   case $1 in
-    /*) [[ -e $1 ]] ;;
+    /*) [[ -e $1 ]] && ! removed_data_in "$1" >/dev/null ;;
     *.service) systemctl --quiet is-enabled "$1" 2>/dev/null ;;
     namespace/*) [[ -x $K3S ]] && may_have "$1" ;;
     *) listens "$1" ;;

@@ -155,11 +155,18 @@ require_volumes() {
   done
 }
 
-# require_mount <data directory>: its volumes are mounted, and the file system is writable and not in memory.
+# removed_data_in <data directory>: prints where remove has kept the data on a volume that is mounted there; fails without any.
+removed_data_in() { compgen -G "$1/removed-[0-9]*T[0-9]*Z" | awk 'NR == 1'; }
+
+# require_mount <data directory>: its volumes are mounted, and the file system is writable, not in memory, and without old data.
 require_mount() {
-  local path
+  local path removed
   path=$(realpath -m -- "$1")
   require_volumes "$path"
+  if removed=$(removed_data_in "$1"); then
+    refuse "$removed has the data of a removed service, which a new one could delete." \
+      "Move its contents back up to use them again, or move it off the volume. Then try again."
+  fi
   file_system_of "$(nearest "$path")"
   if is_read_only "$FS_OPTIONS"; then refuse "The file system of $1 is read-only." "Remount it, or check its disk."; fi
   case $FS_TYPE in

@@ -227,15 +227,47 @@ stop_for_good() {
   fi
 }
 
-# move_aside <directory>: renames it instead of deleting it, with the date; a fact has the new name.
+# has_mount <resolved path>: a file system is mounted there or below.
+has_mount() {
+  local point
+  while read -r point; do
+    if [[ ${point@E}/ == "$1"/* ]]; then return 0; fi
+  done < <(findmnt -rn -o TARGET)
+  return 1
+}
+
+# list_movable <resolved directory>: prints, each with a NUL, what is in it apart from its mounts, which are listed in turn.
+list_movable() {
+  local entry
+  while IFS= read -r -d '' entry; do
+    if has_mount "$entry"; then list_movable "$entry"; else printf '%s\0' "$entry"; fi
+  done < <(find "$1" -mindepth 1 -maxdepth 1 ! -name lost+found ! -name 'removed-*' -print0)
+}
+
+# move_aside <directory>: renames it instead of deleting it, with the date; a fact has the new name. A volume stays where it is
+# mounted, so what is on it goes into a directory removed-<date> there.
 move_aside() {
-  local new_name
+  local path suffix entry kept=''
+  local -a entries=()
   if [[ ! -d $1 ]]; then return 0; fi
+  path=$(realpath -- "${1%/*}")/${1##*/}
+  if has_mount "$path"; then
+    mapfile -d '' entries < <(list_movable "$path")
+    if ((${#entries[@]} == 0)); then return 0; fi
+  fi
   change directory "$1" "kept under a new name with the date"
   if ! applying; then return 0; fi
-  new_name=$1.removed-$(date -u +%Y%m%dT%H%M%SZ)
-  mv -T -- "$1" "$new_name"
-  fact "kept-${1##*/}" "$new_name"
+  suffix=removed-$(date -u +%Y%m%dT%H%M%SZ)
+  if ((${#entries[@]} == 0)); then
+    kept=$1.$suffix
+    mv -T -- "$1" "$kept" || fail "Could not rename $1." "See the log for the cause, then try again."
+  fi
+  for entry in "${entries[@]}"; do
+    path=${entry%/*}/$suffix
+    if [[ ! -d $path ]]; then kept+=${kept:+, }$path; fi
+    { install -d -m 0700 -- "$path" && mv -t "$path" -- "$entry"; } || fail "Could not move $entry aside." "See the log for the cause, then try again."
+  done
+  fact "kept-${1##*/}" "$kept"
 }
 
 # When a script is cut off between writing a configuration and the reload, the next one finds the file unchanged and
