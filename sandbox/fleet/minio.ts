@@ -5,9 +5,12 @@ import type { Call, ScriptResult, SimulatedHost } from './world.ts';
 
 const INSTALL = 'minio/install-server.sh';
 const START = 'minio/start-server.sh';
+const HEAL = 'minio/heal-objects.sh';
 
 const VERSION = '2025-09-07T16:13:09Z';
 const DEPLOYMENT = '3f0c7b52-64a5-4d5e-9d5b-2d8f1b6a7c90';
+
+const NODES = 3;
 
 /** A write needs two of the three. */
 const WRITE_QUORUM = 2;
@@ -22,7 +25,6 @@ function install(call: Call): ScriptResult {
       changes: [
         ['user', 'minio', 'system, /opt/keybuzz/minio'],
         ['artifact', '/opt/keybuzz/minio/bin/minio', `${call.args[5] ?? ''} sha256:${call.args[6] ?? ''}`],
-        ['artifact', '/opt/keybuzz/minio/bin/mc', `${call.args[8] ?? ''} sha256:${call.args[9] ?? ''}`],
         newFile(call, '/etc/default/minio', 'minio_environment'),
         newFile(call, '/etc/systemd/system/minio.service', 'minio_unit'),
       ],
@@ -40,6 +42,33 @@ function start(call: Call): ScriptResult {
       ],
     },
   ]);
+}
+
+/** Nobody has healed a running fleet, and a node that is away undoes the last heal. */
+function isHealed(call: Call): boolean {
+  const { host } = call;
+  if (membersOf(call, START).length < NODES) host.deployed.delete(HEAL);
+  return host.deployed.has(HEAL) && host.inherited?.isRepaired !== false;
+}
+
+function heal({ host }: Call): ScriptResult {
+  const then = () => {
+    host.deployed.add(HEAL);
+    if (host.inherited !== undefined) host.inherited.isRepaired = true;
+  };
+  return { lines: [400, '::check heal pass 0.40s all objects are complete (simulated)'], exitCode: 0, then };
+}
+
+function healObjects(call: Call): ScriptResult {
+  if (call.args[1] === 'deploy' && isHealed(call)) return { lines: [], exitCode: 0 };
+  const change = '::change heal minio every node gets its part of every object';
+  const healed = isChecking(call) ? { lines: [], exitCode: 0 } : heal(call);
+  return { ...healed, lines: [change, ...healed.lines] };
+}
+
+function healAfterRestart(call: Call): ScriptResult {
+  const isMinio = ['-', 'minio', 'minio.service'].includes(call.args[1] ?? '');
+  return isMinio && membersOf(call, START).length === NODES ? heal(call) : { lines: [], exitCode: 0 };
 }
 
 /** Names, DNS names and addresses of all nodes, from the status script's arguments. */
@@ -62,9 +91,10 @@ function statusServer(call: Call): ScriptResult {
     ['disk.own', 'yes'],
     ...nodes.map(({ fqdn, address }) => [`dns.${fqdn}`, address] as const),
     [`dns.${entry}`, addresses.join(',')],
-    ['entry', running.length === 0 ? 'stopped' : running.length < WRITE_QUORUM ? 'refuses' : 'answers'],
+    ['entry', running.length === 0 ? 'stopped' : running.length < WRITE_QUORUM ? 'unavailable' : 'answers'],
     ['entry.unsigned', 403],
   ];
+  const healed = isHealed(call) ? 'yes' : 'no';
   if (!running.includes(host)) return facts([['minio', 'stopped'], ...common]);
   const code = (needed: number, broken: number): number => (running.length >= needed ? 200 : broken);
   const isUp = (name: string): boolean => running.some((one: SimulatedHost) => one.name === name);
@@ -74,6 +104,8 @@ function statusServer(call: Call): ScriptResult {
   });
   return facts([
     ['minio', 'answers'],
+    ['minio.info', 'answers'],
+    ['minio.healed', healed],
     ['minio.live', 200],
     ['minio.write', code(WRITE_QUORUM, 503)],
     ['minio.read', code(WRITE_QUORUM, 503)],
@@ -87,7 +119,7 @@ function statusServer(call: Call): ScriptResult {
 
 function testServer(call: Call): ScriptResult {
   const [, entry = ''] = call.args;
-  if (membersOf(call, START).length < 3) {
+  if (membersOf(call, START).length < NODES) {
     const lines = ['::fact reason A node is not running (simulated fleet).', '::fact fix Deploy minio first.'];
     return { lines, exitCode: 1 };
   }
@@ -123,6 +155,8 @@ const removeServer = simulateRemoval(START, [
 export const MINIO_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>> = {
   [INSTALL]: install,
   [START]: start,
+  [HEAL]: healObjects,
+  'minio/heal-after-restart.sh': healAfterRestart,
   'minio/status-server.sh': statusServer,
   'minio/test-server.sh': testServer,
   'minio/failover-server.sh': simulateLeave({
@@ -134,6 +168,6 @@ export const MINIO_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult
   'minio/remove-server.sh': (call) => {
     const { then, ...result } = removeServer(call);
     if (then === undefined) return result;
-    return { ...result, then: () => [START, INSTALL].forEach((part) => call.host.deployed.delete(part)) };
+    return { ...result, then: () => [START, INSTALL, HEAL].forEach((part) => call.host.deployed.delete(part)) };
   },
 };

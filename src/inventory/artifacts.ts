@@ -14,11 +14,13 @@ export interface Pin {
   sha256: string;
   /** Relative to the base URL. */
   path: string;
+  /** Where its makers publish it; used without a base URL. */
+  release?: string;
 }
 
 /** Where hosts download such programs, and pins that override those of the modules. */
 export interface Artifacts {
-  /** Without a trailing slash. Empty: hosts can't download, and a deploy fails where a program is missing. */
+  /** Without a trailing slash. Empty: hosts download a program from its makers, if its pin says where. */
   base: string;
   pins: readonly Pin[];
 }
@@ -81,12 +83,12 @@ export function loadArtifacts(inventoryFile: string): Artifacts {
 
 /**
  * Arguments of `fetch_artifact` in artifact.sh after the name. A pin in artifacts.yaml overrides the module's own.
- * Without a base URL the address is `-`, which is enough for a host that already has the file.
+ * Without a base URL or a release the address is `-`, which is enough for a host that already has the file.
  */
 export function artifactArgs(
   own: Pin,
   { base, pins }: Artifacts = NO_ARTIFACTS,
 ): [address: string, version: string, sha256: string] {
-  const { version, sha256, path } = pins.find(({ name }) => name === own.name) ?? own;
-  return [base === '' ? '-' : `${base}/${path}`, version, sha256];
+  const { version, sha256, path, release = '-' } = pins.find(({ name }) => name === own.name) ?? own;
+  return [base === '' ? release : `${base}/${path}`, version, sha256];
 }

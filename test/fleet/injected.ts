@@ -44,6 +44,8 @@ export interface Injectable {
   fleet?: Pick<Fleet, 'exec' | 'linkDown' | 'linkUp'>;
   /** Runs all of the module's checks once. */
   ask: () => Promise<readonly CheckResult[]>;
+  /** Runs after a fault is undone, for a module that doesn't recover by itself. */
+  repair?: () => Promise<void>;
   /** Resolves a fault's `on` to a host; default: it is a host's name. */
   hostOf?: (on: string) => Promise<string>;
 }
@@ -149,6 +151,7 @@ export function describeFaults(described: DescribedFaults): void {
       const after = await askUntil(at, { ...before, ...turns }, 2, patience);
       await apply(at, host, undo);
       const turned = Object.fromEntries(Object.entries(after).filter(([check, answer]) => before[check] !== answer));
+      await at.repair?.();
       expect(turned).toEqual(turns);
       expect(await askUntil(at, before, 1, patience)).toEqual(before);
     },

@@ -13,7 +13,7 @@ export const IN_CI: readonly string[] = [
   'running/redis',
   'redis/redis',
   'redis/by-hand',
-  'minio/fake-minio',
+  'minio/minio',
   'running/services',
   'running/ports',
   'running/hostile',

@@ -7,7 +7,7 @@ import type { Closer } from '../../src/jobs/index.ts';
 import { SETTINGS as BASE } from '../../src/modules/base/settings.ts';
 import { PROGRAM } from '../../src/modules/k3s/settings.ts';
 import { BALANCERS } from '../../src/modules/lb/settings.ts';
-import { CLIENT_PIN, SERVER_PIN } from '../../src/modules/minio/settings.ts';
+import { SERVER_PIN } from '../../src/modules/minio/settings.ts';
 import { imagesOf } from './apps/cluster.ts';
 import { startBalancer } from './balancers.ts';
 import { startDns } from './host/dns.ts';
@@ -105,7 +105,7 @@ export async function openWholePlatform(): Promise<WholePlatform> {
     for (const one of closers.reverse()) await one();
   };
   try {
-    const mirror = await startMirror([SERVER_PIN, CLIENT_PIN, PROGRAM]);
+    const mirror = await startMirror([SERVER_PIN, PROGRAM]);
     closers.push(() => mirror.close());
     const directory = await mkdtemp(join(tmpdir(), 'keybuzz-fleet-whole-'));
     closers.push(() => rm(directory, { recursive: true }));

@@ -49,7 +49,7 @@ const cluster: Module = {
     { ...extra, id: 'setting', isSetting: true },
   ],
   restartChecks: ['in-sync'],
-  adoption: { ports: {}, canFailOver: true, repair: { check: 'repaired', plan: () => [] } },
+  adoption: { ports: {}, canFailOver: true, repair: { check: 'repaired', purpose: 'repair it', plan: () => [] } },
   assess: (inventory, answers) => [
     ...redis.assess(inventory, answers),
     ...['repaired', 'in-sync', 'setting'].map((check) => ({

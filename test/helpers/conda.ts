@@ -23,6 +23,9 @@ export const MINIO: CondaPackages = {
   sha256: { 'bin/minio': '4796c8444a65301727494bf2be4dadf18edaf5078e6018089bcf42cbbbfce6cf' },
 };
 
+/** The version that Debian 12 has. */
+export const OLD_CURL: CondaPackages = { name: 'curl', pins: ['curl=7.88.1'] };
+
 /** Everything that tests on booted hosts use. */
 const FOR_FLEET: readonly CondaPackages[] = [MINIO];
 

@@ -1,6 +1,6 @@
 import { CommandError } from '../../core/errors.ts';
 import { hostNamed, select, type Host } from '../../inventory/index.ts';
-import { type Module, hostsOfModule } from '../../modules/contract/module.ts';
+import { type Module, type Restarted, hostsOfModule } from '../../modules/contract/module.ts';
 import type { HetznerStep, Plan, Step } from '../../modules/contract/plan.ts';
 import { checksStep, probeHostOf } from '../../modules/shared/steps.ts';
 import type { AccessRequest } from '../policy/rules.ts';
@@ -38,6 +38,11 @@ export function checksAround(module: Module, host: Pick<Host, 'name'>, work: str
     before,
     after: { ...checksStep(`after-${name}`, title, [], RECOVERY_SECONDS), ...scope, asBefore: before.id },
   };
+}
+
+/** What these modules must do after a restart or reboot, before their checks can pass again. */
+export function catchUpSteps(modules: readonly Module[], restarted: Restarted, sources: PlanSources): Step[] {
+  return modules.flatMap((module) => module.catchUp?.(sources.inventory, restarted, sources.hashOf) ?? []);
 }
 
 /** Refuses to reboot a node that an adopted cluster would not survive without, or would not get back. */
@@ -83,7 +88,13 @@ export function planPower(
     timeoutSeconds: POWER_TIMEOUT_SECONDS,
   };
   const required = isHard ? [] : modules.flatMap((module) => rebootRequirement(module, host));
-  const steps = [...required, ...checks.map(({ before }) => before), power, ...checks.map(({ after }) => after)];
+  const steps = [
+    ...required,
+    ...checks.map(({ before }) => before),
+    power,
+    ...catchUpSteps(modules, { host: name }, sources),
+    ...checks.map(({ after }) => after),
+  ];
   const flag = isHard ? ' --hard' : '';
   const verb = `reboot${flag}`;
   const plan: Plan = { title: `reboot ${name}${flag}`, verb, module: '', steps, locks };

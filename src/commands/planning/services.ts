@@ -2,7 +2,7 @@ import type { Plan, Step } from '../../modules/contract/plan.ts';
 import { hostServices } from '../../modules/services/index.ts';
 import { checksStep, scriptStep } from '../../modules/shared/steps.ts';
 import type { PlannedRun, PlanSources } from './plan.ts';
-import { checksAround, locksOn, modulesOn } from './power.ts';
+import { catchUpSteps, checksAround, locksOn, modulesOn } from './power.ts';
 
 /** As many as a run's log keeps of a script's output. */
 const LOG_LINES = 40;
@@ -51,7 +51,12 @@ export function planRestart({ host, service }: Target, sources: PlanSources): Pl
     ...{ script: 'services/restart-service.sh', work: [{ host, args: [service] }] },
     ...{ secrets: [], timeoutSeconds: RESTART_SECONDS },
   });
-  const steps = [...checks.map(({ before }) => before), restart, ...checks.map(({ after }) => after)];
+  const steps = [
+    ...checks.map(({ before }) => before),
+    restart,
+    ...catchUpSteps(modules, { host, service }, sources),
+    ...checks.map(({ after }) => after),
+  ];
   const plan: Plan = { title: `restart ${host} ${service}`, verb: 'restart', module, steps, locks: locksOn(modules) };
   return { plan, requests: checked.map(({ name }) => ({ verb: 'restart', module: name, targets: [host] })) };
 }

@@ -148,16 +148,17 @@ function missingCredential(
 export async function loadScriptInput(
   context: WorkerContext,
   moduleName: string,
-  step: Pick<ScriptStep, 'script' | 'scriptHash' | 'secrets' | 'redactsAll'>,
+  step: Pick<ScriptStep, 'script' | 'scriptHash' | 'secrets' | 'of' | 'redactsAll'>,
   fallback?: Fallback,
 ): Promise<ScriptInput> {
-  const module = moduleOf(context, moduleName);
+  const module = moduleOf(context, step.of ?? moduleName);
   const script = await plannedScript(context, step);
   const known = await context.credentials.load(module.name, module.credentials, fallback);
   const specOf = (name: string) => module.credentials.find((spec) => spec.name === name);
   const secrets = step.secrets.flatMap((name) => {
     const secret = known.get(name);
     if (secret !== undefined) return [secret];
+    if (step.of !== undefined) return [];
     const spec = specOf(name);
     if (spec !== undefined && known.size > 0 && isOptional(module, spec)) return [];
     throw missingCredential(module, name, known);

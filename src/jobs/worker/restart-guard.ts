@@ -1,6 +1,6 @@
 import { RefusedError } from '../../core/errors.ts';
 import { requireRepair } from '../../modules/contract/adopted.ts';
-import { findOutages } from '../../modules/contract/checks.ts';
+import { findOutages, type CheckResult } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import { roleServing } from '../../modules/contract/services.ts';
 import { askChecks, notPassing, sentenceOfChecks, type Answers } from '../steps/checks.ts';
@@ -30,11 +30,21 @@ function requirePeers(module: Module, host: string, peers: readonly string[], { 
   throw new RefusedError(`Can't check the other nodes of ${module.title}: ${unknown.reason}`, { code, fix });
 }
 
-async function requireRepaired({ store }: WorkerContext, module: Module, { results }: Answers): Promise<void> {
+/** A node that hangs makes the checks fail that would keep it from being restarted. */
+function isCauseOf(failing: readonly CheckResult[], host: string): boolean {
+  return failing.some(({ stopped = [] }) => stopped.some((one) => one.host === host));
+}
+
+async function requireRepaired(
+  { store }: WorkerContext,
+  module: Module,
+  { host }: Service,
+  { results }: Answers,
+): Promise<void> {
   // The defect is there before the adoption, too.
   const must = requireRepair({ ...module, isAdopted: true }).flatMap((step) => step.must);
   const failing = notPassing(results, must);
-  if (failing.length === 0) return;
+  if (failing.length === 0 || isCauseOf(failing, host)) return;
   const adopt = (await managementOf(store, module.name)) === 'unmanaged' ? `\`adopt ${module.name}\`, then ` : '';
   const fix = `Type ${adopt}\`deploy ${module.name}\` to repair this first.`;
   throw new RefusedError(sentenceOfChecks(failing), { code, fix });
@@ -49,8 +59,7 @@ function refusePrimary({ name, title, adoption }: Module, { host, ports }: Servi
 
 function requireRedundancy({ restartChecks = [] }: Module, { host }: Service, { results }: Answers): void {
   const failing = notPassing(results, restartChecks);
-  const isCause = failing.some(({ stopped = [] }) => stopped.some((one) => one.host === host));
-  if (failing.length === 0 || isCause) return;
+  if (failing.length === 0 || isCauseOf(failing, host)) return;
   const fix = 'The cluster may need this node. If you are sure that it does not, restart it on the host.';
   throw new RefusedError(sentenceOfChecks(failing), { code, fix });
 }
@@ -64,7 +73,7 @@ export async function guardRestart(context: WorkerContext, service: Service, sig
     requirePeers(module, service.host, found.peers, answers);
     // Restarting a proxy causes no failover.
     if (found.role === 'proxies') continue;
-    await requireRepaired(context, module, answers);
+    await requireRepaired(context, module, service, answers);
     refusePrimary(module, service, answers);
     requireRedundancy(module, service, answers);
   }

@@ -39,6 +39,13 @@ export interface PlanRequest {
   prune?: boolean;
 }
 
+/** A host that was rebooted, or one of whose services was restarted. */
+export interface Restarted {
+  host: string;
+  /** Left out after a reboot. */
+  service?: string;
+}
+
 /** How another member becomes primary once the lost primary's host is turned off. */
 export interface Promotion {
   /** Ports of the lost host's services, which must be closed once it is off. */
@@ -55,8 +62,8 @@ export interface Adoption {
   canFailOver: boolean;
   /** A check that must pass before one of its `servers` is rebooted. */
   rebootCheck?: string;
-  /** The only thing that `deploy` does. Until `check` passes, no node is stopped. */
-  repair?: { check: string; plan(inventory: Inventory, hashOf: ScriptHash): Step[] };
+  /** The only thing that `deploy` does. Until `check` passes, no node is stopped. `purpose`: "repair its HAProxy". */
+  repair?: { check: string; purpose: string; plan(inventory: Inventory, hashOf: ScriptHash): Step[] };
 }
 
 /** Equivalent hosts that a module needs. They must reach each other, and only some of them are changed at a time. */
@@ -161,6 +168,8 @@ export interface Module {
    * can't hold the primary. Throws ConfigError like `hosts`.
    */
   promotion?: (inventory: Inventory, lost: string, hashOf: ScriptHash) => Promotion | undefined;
+  /** The steps that follow `restart` and `reboot`, for modules whose nodes don't catch up by themselves. */
+  catchUp?: (inventory: Inventory, restarted: Restarted, hashOf: ScriptHash) => Step[];
   probes(inventory: Inventory): Probe[];
   /** Its resources at Hetzner. The worker compares them with the current state; `assess` gets that as host `hetzner`. */
   cloud?(inventory: Inventory): DesiredCloud;

@@ -42,6 +42,8 @@ export const ScriptStep = z.object({
   work: z.array(HostWork),
   /** Names of the module's credentials that the script gets; no others reach the host. */
   secrets: z.array(z.string()),
+  /** For a `read` step in the plan of another module: whose credentials these are. It gets none if there are none yet. */
+  of: z.string().optional(),
   timeoutSeconds: z.number().int().positive(),
   /**
    * Clean-up: also runs when an earlier step failed, its outcome is unknown, or the run was cancelled, before the run

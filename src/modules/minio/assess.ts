@@ -23,7 +23,7 @@ const ratioOf = ({ clean }: { clean: number }): string => `${clean}/${SERVER_COU
 
 /** Expects HTTP 200 from these health endpoints of every node. `problems` says what another status means. */
 function assessHealth(servers: Servers, problems: Readonly<Record<string, string>>): Findings & { clean: number } {
-  return assessEach(servers, 'minio', ({ host, facts }, found) => {
+  return assessNodes(servers, ({ host, facts }, found) => {
     for (const [fact, problem] of Object.entries(problems)) {
       const code = facts[`minio.${fact}`];
       if (code === undefined) found.unknowns.push(`${host.name} did not report its ${fact} status`);
@@ -36,12 +36,13 @@ function assessHealth(servers: Servers, problems: Readonly<Record<string, string
 function assessLive(servers: Servers): Assessment {
   const findings: ServiceFindings = { faults: [], unknowns: errorsOf(servers), warnings: [], stopped: [] };
   let clean = 0;
-  for (const { host, error, facts } of servers) {
-    if (error !== '') continue;
+  for (const status of servers.filter(({ error }) => error === '')) {
+    const { host, facts } = status;
+    const problem = problemOf(status, 'minio');
     const code = facts['minio.live'];
     if (code === '200') clean += 1;
-    else if (facts.minio === 'stopped') {
-      findings.faults.push(`${PROGRAMS.minio} is not running on ${host.name}`);
+    else if (problem?.isStopped === true) {
+      findings.faults.push(problem.text);
       findings.stopped.push({ service: PROGRAMS.minio, host: host.name });
     } else if (code !== undefined) findings.faults.push(`MinIO on ${host.name} is unhealthy (HTTP ${code})`);
     else findings.unknowns.push(`MinIO on ${host.name} did not report its health`);
@@ -54,9 +55,18 @@ function assessQuorum(servers: Servers): Assessment {
   return { ...findings, value: ratioOf(findings), passText: `All ${SERVER_COUNT} nodes accept reads and writes` };
 }
 
+const NOT_HEALED =
+  'KeyBuzz has not healed MinIO since a node started or was away, so one more failure could lose objects. ' +
+  'Type `deploy minio` to heal it';
+
+/** A heal covers all nodes, and is recorded on the one that ran it. */
+const isHealed = (servers: Servers): boolean => servers.some(({ facts }) => facts['minio.healed'] === 'yes');
+
 function assessMaintenance(servers: Servers): Assessment {
   const findings = assessHealth(servers, { maintenance: 'Writes would stop without' });
-  return { ...findings, value: ratioOf(findings), passText: 'Any one node can fail safely' };
+  const passText = 'Any one node can fail safely';
+  if (countOf(findings) > 0 || isHealed(servers)) return { ...findings, value: ratioOf(findings), passText };
+  return { ...findings, faults: [NOT_HEALED], value: ratioOf({ clean: 0 }), passText };
 }
 
 function assessDrives(servers: Servers): Assessment {
@@ -78,7 +88,8 @@ function assessDrives(servers: Servers): Assessment {
     if (unexpected.length > 0) found.faults.push(`${name} sees nodes outside the inventory: ${unexpected.join(', ')}`);
     for (const node of nodes.filter(({ isOnline }) => isOnline)) {
       if (node.ok < node.drives || node.drives === 0) {
-        found.faults.push(`${name} sees ${node.ok} of ${node.drives} drives online on ${node.name}`);
+        const state = ['none', 'offline'].includes(node.fault) ? '' : ` (${node.fault.replaceAll('-', ' ')})`;
+        found.faults.push(`${node.name} has ${node.ok} of ${node.drives} drives online${state}`);
       }
     }
     perNode = Math.max(perNode, ...nodes.filter(isOurs).map((node) => node.drives));
@@ -87,20 +98,29 @@ function assessDrives(servers: Servers): Assessment {
       nodes.filter(isOurs).reduce((sum, node) => sum + node.ok, 0),
     );
   });
+  for (const { host } of servers.filter(({ facts }) => facts['minio.unowned'] === 'yes')) {
+    findings.faults.push(
+      `A drive of ${host.name} does not belong to the user minio. Type \`deploy minio\` to repair it`,
+    );
+  }
   const [parity = 0] = parities;
   if (parities.size > 1) findings.faults.push(`Nodes report different parities: ${[...parities].join(', ')}`);
   if (parities.has(0)) findings.warnings.push('Parity is 0: the loss of any drive loses objects');
   const value = `${drives}/${SERVER_COUNT * perNode}`;
   const passText = `All drives are online, and objects survive the loss of ${count(parity, 'drive')} (EC:${parity})`;
-  return { ...findings, value, passText };
+  return { ...findings, faults: [...new Set(findings.faults)], value, passText };
 }
 
+/** Only fails when a heal would help: it needs all nodes and drives. */
 function assessHealing(servers: Servers): Assessment {
-  const findings = assessPeers(servers, (status, nodes, found) => {
-    const healing = nodes.filter((node) => node.healing > 0).map((node) => node.name);
-    if (healing.length > 0) found.warnings.push(`${status.host.name} sees healing drives on ${healing.join(', ')}`);
-  });
-  return { ...findings, value: ratioOf(findings), passText: 'No drive is healing' };
+  const passText = 'Every node has its part of every object';
+  const { faults, unknowns, stopped = [] } = assessDrives(servers);
+  const healing = servers.flatMap((status) => peersOf(status) ?? []).filter((node) => node.healing > 0);
+  const warnings = [...new Set(healing.map(({ name }) => `MinIO is filling a new drive on ${name}`))];
+  const obstacles = [...faults, ...unknowns];
+  if (obstacles.length > 0) return { faults: [], unknowns: obstacles, warnings, stopped, value: 'unknown', passText };
+  if (!isHealed(servers)) return { faults: [NOT_HEALED], unknowns: [], warnings, value: 'no', passText };
+  return { faults: [], unknowns: [], warnings, value: 'yes', passText };
 }
 
 function assessCluster(servers: Servers): Assessment {
@@ -121,6 +141,7 @@ function assessCluster(servers: Servers): Assessment {
 const ENTRY_FAULTS: Readonly<Record<string, string>> = {
   stopped: 'refuses connections from',
   silent: 'does not respond to',
+  unavailable: 'is unavailable (HTTP 503) for',
   refuses: 'rejects signed requests from',
 };
 
@@ -183,7 +204,9 @@ function assessDrivesSpace(servers: Servers): Assessment {
   return assessment;
 }
 
-const END_OF_LIFE_ADVICE = 'MinIO gets no more security updates: move to Garage, SeaweedFS or AIStor';
+const END_OF_LIFE_ADVICE =
+  "MinIO gets no more security updates, and anyone who knows a user's name can write without the password. " +
+  'Keep the names secret, and move to Garage, SeaweedFS or AIStor';
 
 function assessEndOfLife(servers: Servers): Assessment {
   const findings = assessPeers(servers, () => undefined);
@@ -214,7 +237,7 @@ export function assessMinio(inventory: Inventory, answers: readonly HostAnswer[]
 }
 
 /** The programs that a status script reports on. */
-const PROGRAMS = { minio: 'MinIO', entry: ENTRY };
+const PROGRAMS = { minio: 'MinIO', 'minio.info': 'MinIO', entry: ENTRY };
 
 const { assessEach, problemOf } = programsOf(PROGRAMS);
 
@@ -230,6 +253,8 @@ interface PeerNode {
   drives: number;
   ok: number;
   healing: number;
+  /** The state of a drive that is not ok, such as `permission-denied`; else `none`. */
+  fault: string;
 }
 
 /** The cluster as this node sees it; undefined when it did not report it. */
@@ -243,6 +268,7 @@ function peersOf(status: HostStatus): PeerNode[] | undefined {
         name: fields.get('host') ?? '',
         isOnline: fields.get('state') === 'online',
         version: fields.get('version') ?? 'none',
+        fault: fields.get('fault') ?? 'none',
       },
       ...{ drives: count('all'), ok: count('ok'), healing: count('healing') },
     };
@@ -252,14 +278,27 @@ function peersOf(status: HostStatus): PeerNode[] | undefined {
     : undefined;
 }
 
-/** Assesses the cluster as each node sees it. */
+/** Assesses each node that responds and has joined the others. */
+function assessNodes(
+  servers: Servers,
+  assess: (status: HostStatus, found: Findings) => void,
+): Findings & { clean: number } {
+  return assessEach(servers, 'minio', (status, found) => {
+    if (status.facts['minio.info'] !== 'waiting') assess(status, found);
+    else found.faults.push(`MinIO on ${status.host.name} is waiting for the other nodes`);
+  });
+}
+
+/** Assesses the cluster as each node sees it. A node that can't tell, as it waits for a silent one, is not at fault. */
 function assessPeers(
   servers: Servers,
   assess: (status: HostStatus, nodes: PeerNode[], found: Findings) => void,
 ): Findings & { clean: number } {
-  return assessEach(servers, 'minio', (status, found) => {
+  return assessNodes(servers, (status, found) => {
     const nodes = peersOf(status);
-    if (nodes === undefined) found.unknowns.push(`${status.host.name} did not report its nodes and drives`);
+    const problem = problemOf(status, 'minio.info');
+    if (problem?.kind === 'unknowns') found.unknowns.push(problem.text);
+    else if (nodes === undefined) found.unknowns.push(`${status.host.name} did not report its nodes and drives`);
     else assess(status, nodes, found);
   });
 }

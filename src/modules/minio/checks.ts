@@ -28,8 +28,10 @@ export const CHECKS: readonly CheckSpec[] = [
   {
     id: 'maintenance',
     title: 'One node can fail safely',
-    failure: 'If one more MinIO node fails, writes stop',
-    criterion: '/minio/health/cluster?maintenance=true returns 200 on all nodes (412: writes would stop without it)',
+    failure: "MinIO can't spare another node",
+    criterion:
+      '/minio/health/cluster?maintenance=true returns 200 on all nodes (412: writes would stop without it), ' +
+      'and no node has been away since the last heal',
     source: HEALTH,
   },
   {
@@ -41,10 +43,11 @@ export const CHECKS: readonly CheckSpec[] = [
   },
   {
     id: 'healing',
-    title: 'No drive is healing',
-    failure: 'A MinIO drive is healing',
-    criterion: 'no node sees a drive that is healing; otherwise a warning, as objects have less redundancy until then',
-    source: `${ADMIN}; X-Minio-Healing-Drives of /minio/health/cluster`,
+    title: 'All objects are healed',
+    failure: 'A MinIO node may lack its part of some objects',
+    criterion:
+      'no node or drive has been away since KeyBuzz last healed all objects; a warning while MinIO fills a new drive',
+    source: `our own measurement: a node does not catch up by itself; ${ADMIN}`,
   },
   {
     id: 'one-cluster',

@@ -3,7 +3,7 @@ import { probeHostOf } from '../shared/steps.ts';
 import { assessMinio } from './assess.ts';
 import { CHECKS } from './checks.ts';
 import { findServers, ROLES } from './members.ts';
-import { planMinio, probesOf } from './plan.ts';
+import { planCatchUp, planHeal, planMinio, probesOf } from './plan.ts';
 
 const SERVICE: ServiceSummary = {
   facts: [
@@ -27,7 +27,8 @@ export const minio: Module = {
   locks: ['minio'],
   credentials: [
     { name: 'ROOT_PASSWORD', bytes: 32, importedFrom: 'minio.env:MINIO_ROOT_PASSWORD', files: ['/etc/default/minio'] },
-    { name: 'ROOT_USER', isName: true, importedFrom: 'minio.env:MINIO_ROOT_USER', files: [] },
+    { name: 'ROOT_USER', bytes: 16, files: ['/etc/default/minio'] },
+    { name: 'ADOPTED_USER', isName: true, importedFrom: 'minio.env:MINIO_ROOT_USER', files: [] },
   ],
   checks: CHECKS,
   restartChecks: ['maintenance'],
@@ -35,12 +36,17 @@ export const minio: Module = {
   roles: ROLES,
   checklist: [{ section: 'stateful', title: 'MinIO' }],
   traces: ['9000', 'minio.service', '/opt/keybuzz/minio/data'],
-  adoption: { ports: { servers: ['9000'] }, canFailOver: false },
+  adoption: {
+    ports: { servers: ['9000'] },
+    canFailOver: true,
+    repair: { check: 'healing', purpose: 'heal its objects', plan: planHeal },
+  },
   hosts: (inventory) => {
     const probeHost = probeHostOf(inventory);
     return [...findServers(inventory), ...(probeHost === undefined ? [] : [probeHost])];
   },
   plan: planMinio,
+  catchUp: planCatchUp,
   probes: probesOf,
   assess: assessMinio,
 };

@@ -1,14 +1,19 @@
 import { artifactArgs } from '../../inventory/artifacts.ts';
 import type { Host, Inventory } from '../../inventory/index.ts';
-import type { PlanRequest, Probe, ScriptHash } from '../contract/module.ts';
+import type { PlanRequest, Probe, Restarted, ScriptHash } from '../contract/module.ts';
 import type { ScriptStep, Step } from '../contract/plan.ts';
 import { dnsRecordsStep } from '../shared/dns-records.ts';
 import { checksStep, findProbeHost, failoverSteps, scriptStep, type FailoverVerb } from '../shared/steps.ts';
 import { CHECKS } from './checks.ts';
 import { findServers, namedMembers, volumesOf } from './members.ts';
-import { API_PORT, CLIENT_PIN, DATA, DRIVES_PER_NODE, ENTRY, SERVER_PIN } from './settings.ts';
+import { API_PORT, DATA, DRIVES_PER_NODE, ENTRY, SERVER_PIN } from './settings.ts';
 
 const CHECK_IDS = CHECKS.map((check) => check.id);
+
+const SECRETS = ['ROOT_PASSWORD', 'ROOT_USER', 'ADOPTED_USER'];
+
+/** A heal visits every object, so this only ends one that hangs. */
+const HEAL_SECONDS = 7 * 24 * 3600;
 
 /** Acceptable time without an acknowledged object through the remaining nodes, s; more is a warning, more than 60 s a failure. */
 const OUTAGE_SECONDS = { failover: 5, drill: 10 } as const;
@@ -30,6 +35,7 @@ export function planMinio(request: PlanRequest, hashOf: ScriptHash): Step[] {
       return [
         dnsRecordsStep(servers),
         ...deploySteps(request.inventory, servers, hashOf),
+        healStep('deploy', servers, hashOf),
         checksStep('checks', 'Verify', CHECK_IDS, 60),
       ];
     case 'validate':
@@ -49,7 +55,6 @@ function deploySteps({ artifacts }: Inventory, servers: readonly Host[], hashOf:
   const shared = [
     ...[volumesOf(servers, DRIVES_PER_NODE, DATA), String(DRIVES_PER_NODE), namesOf(servers)],
     ...artifactArgs(SERVER_PIN, artifacts),
-    ...artifactArgs(CLIENT_PIN, artifacts),
     ...namedMembers(servers),
   ];
   const work = servers.map(({ name }) => ({ host: name, args: [name, ...shared] }));
@@ -61,7 +66,7 @@ function deploySteps({ artifacts }: Inventory, servers: readonly Host[], hashOf:
       script: 'minio/install-server.sh',
       order: 'first-then-rest',
       work,
-      secrets: ['ROOT_PASSWORD'],
+      secrets: SECRETS,
       timeoutSeconds: 900,
     }),
     scriptStep(hashOf, {
@@ -70,8 +75,48 @@ function deploySteps({ artifacts }: Inventory, servers: readonly Host[], hashOf:
       effect: 'File storage pauses if MinIO restarts',
       script: 'minio/start-server.sh',
       work,
-      secrets: ['ROOT_PASSWORD'],
+      secrets: SECRETS,
       timeoutSeconds: 300,
+    }),
+  ];
+}
+
+/** One node heals the objects of all. */
+function healStep(cause: 'deploy' | 'failover', servers: readonly Host[], hashOf: ScriptHash): ScriptStep {
+  return scriptStep(hashOf, {
+    id: 'heal',
+    title: 'Heal the objects that a node missed',
+    risk: 'safe',
+    script: 'minio/heal-objects.sh',
+    work: servers.slice(0, 1).map(({ name }) => ({ host: name, args: [name, cause, ...namedMembers(servers)] })),
+    secrets: SECRETS,
+    timeoutSeconds: HEAL_SECONDS,
+  });
+}
+
+/** What `deploy` does on an adopted MinIO. */
+export function planHeal(inventory: Inventory, hashOf: ScriptHash): Step[] {
+  return [healStep('deploy', findServers(inventory), hashOf), checksStep('checks', 'Verify', ['healing'], 60)];
+}
+
+/**
+ * Heals through the restarted node, the only one that is sure to be up then. It is a `read` step because the host may
+ * be unreachable for a preview.
+ */
+export function planCatchUp(inventory: Inventory, { host, service = '-' }: Restarted, hashOf: ScriptHash): Step[] {
+  const servers = findServers(inventory);
+  if (!servers.some(({ name }) => name === host)) return [];
+  return [
+    scriptStep(hashOf, {
+      id: 'heal-minio',
+      title: 'Heal MinIO if its node was away',
+      risk: 'safe',
+      mode: 'read',
+      script: 'minio/heal-after-restart.sh',
+      work: [{ host, args: [host, service, ...namedMembers(servers)] }],
+      of: 'minio',
+      secrets: SECRETS,
+      timeoutSeconds: HEAL_SECONDS,
     }),
   ];
 }
@@ -85,24 +130,24 @@ function testStep(servers: readonly Host[], hashOf: ScriptHash): ScriptStep {
     script: 'minio/test-server.sh',
     order: 'one-by-one',
     work: servers.map(({ name }) => ({ host: name, args: [name, ENTRY, ...namedMembers(servers)] })),
-    secrets: ['ROOT_PASSWORD'],
+    secrets: SECRETS,
     timeoutSeconds: 90,
   });
 }
 
 function planFailover(verb: FailoverVerb, inventory: Inventory, servers: readonly Host[], hashOf: ScriptHash): Step[] {
-  const secrets = ['ROOT_PASSWORD'];
   return failoverSteps({
     ...{ module: 'minio', verb, hashOf, must: FAILOVER_CHECKS, probeHost: findProbeHost('minio', inventory).name },
     servers: servers.map(({ name }) => ({ host: name, args: [name, ...namedMembers(servers)] })),
     alwaysRecovers: true,
+    catchUp: healStep('failover', servers, hashOf),
     cluster: [namedMembers(servers).join(',')],
     endpoints: [
       ...servers.map(({ name, privateIp }) => `${name}=${privateIp}:${API_PORT}`),
       `${ENTRY.split('.')[0] ?? ''}=${ENTRY}:${API_PORT}`,
     ],
     outageSeconds: OUTAGE_SECONDS[verb],
-    secrets: { failover: secrets, recover: secrets, probe: secrets },
+    secrets: { failover: SECRETS, recover: SECRETS, probe: SECRETS },
     titles: {
       failover: verb === 'drill' ? 'Kill one node and check the others' : 'Stop one node for maintenance',
       recover: 'Bring the node back',
@@ -130,7 +175,7 @@ export function probesOf(inventory: Inventory): Probe[] {
     host: name,
     script: 'minio/status-server.sh',
     args: [name, ENTRY, namesOf(servers), ...namedMembers(servers)],
-    secrets: ['ROOT_PASSWORD', 'ROOT_USER'],
+    secrets: SECRETS,
     timeoutSeconds: 40,
   }));
 }

@@ -58,7 +58,7 @@ export const redis: Module = {
     ports: { servers: ['6379', '26379'], proxies: ['6379'] },
     canFailOver: true,
     rebootCheck: 'entry-follows',
-    repair: { check: 'entry-follows', plan: planRepair },
+    repair: { check: 'entry-follows', purpose: 'repair its HAProxy', plan: planRepair },
   },
   hosts: (inventory) => {
     const { servers, proxies } = findMembers(inventory);

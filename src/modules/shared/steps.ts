@@ -52,6 +52,8 @@ export interface FailoverParts {
   servers: ScriptStep['work'];
   /** The failover stops a node, too, so `recover` must start it again whatever happens. A drill always has that step. */
   alwaysRecovers?: boolean;
+  /** Lets the stopped node catch up, if it doesn't by itself. That may take hours, so the test writes stop first. */
+  catchUp?: ScriptStep;
   /** Name of the host that runs the write probe. */
   probeHost: string;
   /** Arguments that describe the cluster to the write probe. */
@@ -134,6 +136,7 @@ export function failoverSteps(parts: FailoverParts): (ScriptStep | ChecksStep)[]
     timeoutSeconds: limits.recover,
     always: true,
   });
+  const after = checksStep('after', 'Wait until the cluster is healthy', must, 120);
   return [
     checksStep('before', 'Preflight checks', must, 0),
     probe.start,
@@ -148,8 +151,7 @@ export function failoverSteps(parts: FailoverParts): (ScriptStep | ChecksStep)[]
       onlyChanged: true,
     }),
     ...(verb === 'drill' || parts.alwaysRecovers === true ? [recover] : []),
-    checksStep('after', 'Wait until the cluster is healthy', must, 120),
-    probe.stop,
+    ...(parts.catchUp === undefined ? [after, probe.stop] : [probe.stop, parts.catchUp, after]),
     probe.verdict,
   ];
 }

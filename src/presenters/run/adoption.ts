@@ -34,8 +34,9 @@ export function adoptionResult(state: RunState): Message {
   const problems = problemsOf(state);
   if (problems.length === 0) return { mark: 'healthy', title };
   const repair = findModule(module)?.adoption?.repair;
-  const next = problems.some(({ checks }) => checks.some(({ check }) => check === repair?.check))
-    ? say`Before the first failover, type ${code(`deploy ${module}`)} to repair its HAProxy.`
-    : say`Type ${code(`status ${module}`)} for details.`;
+  const next =
+    repair !== undefined && problems.some(({ checks }) => checks.some(({ check }) => check === repair.check))
+      ? say`Before the first failover, type ${code(`deploy ${module}`)} to ${repair.purpose}.`
+      : say`Type ${code(`status ${module}`)} for details.`;
   return { mark: 'degraded', title, lines: [say`Some checks fail. ${next}`] };
 }

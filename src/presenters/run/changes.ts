@@ -30,6 +30,7 @@ const VERBS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   file: { removed: 'Remove', '': 'Write' },
   credential: { '': 'Import' },
   module: { adopted: 'Adopt', released: 'Release' },
+  heal: { '': 'Heal all objects of' },
   manifest: { '': 'Apply' },
   directory: { '': 'Create' },
   link: { '': 'Link' },

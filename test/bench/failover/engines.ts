@@ -31,6 +31,8 @@ export interface DrillEngine {
   isMember(real: Movable, host: string): Promise<boolean>;
   /** Does by hand what else a drill does once the node is back. */
   drillExtras?(real: Movable): Promise<void>;
+  /** The command without which no drill can follow a kill by hand. */
+  repair?: string;
 }
 
 /** A service whose timeouts we have shortened. */
@@ -195,9 +197,10 @@ async function drivesOf(real: Movable): Promise<Map<string, boolean>> {
 }
 
 const MINIO: DrillEngine = {
-  ...{ name: 'fake-minio', module: 'minio', setup: ['deploy minio'], unit: minio.UNIT },
+  ...{ name: 'minio', module: 'minio', setup: ['deploy minio'], unit: minio.UNIT },
   ...{ hosts: [...minio.servers, minio.PROBE_HOST], secrets: minio.CANARIES },
   open: () => minio.openMinio(),
+  repair: 'deploy minio',
   nextHost: () => Promise.resolve(minio.servers.at(-1) ?? 'none'),
   async servesWithout(real, without) {
     if ((await drivesOf(real)).get(without) !== false) return false;

@@ -75,12 +75,14 @@ async function untilTrue(what: string, ask: () => Promise<boolean>): Promise<voi
   await until(what, PATIENCE_MS, async () => (await ask().catch(() => false)) || undefined, 100);
 }
 
+async function succeed(real: Movable, text: string): Promise<void> {
+  const outcome = outcomeOf(await command(real, text));
+  if (!outcome.startsWith('ok')) throw new Error(`${text}: ${outcome}`);
+}
+
 /** Builds the cluster on empty hosts. */
 export async function setUp(real: Movable, engine: DrillEngine): Promise<void> {
-  for (const text of engine.setup) {
-    const outcome = outcomeOf(await command(real, text));
-    if (!outcome.startsWith('ok')) throw new Error(`${text}: ${outcome}`);
-  }
+  for (const text of engine.setup) await succeed(real, text);
 }
 
 /** Waits until all preflight checks of a drill pass. */
@@ -115,5 +117,6 @@ export async function killByHand(real: Movable, engine: DrillEngine): Promise<Co
     await untilTrue(`${host} as a member`, () => engine.isMember(real, host));
     await engine.drillExtras?.(real);
   });
+  if (engine.repair !== undefined) await succeed(real, engine.repair);
   return { ...writes, host, isBack: await engine.isMember(real, host).catch(() => false) };
 }

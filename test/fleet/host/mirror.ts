@@ -1,9 +1,11 @@
 import { createHash } from 'node:crypto';
-import { readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
+import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join, normalize } from 'node:path';
 import type { Pin } from '../../../src/inventory/artifacts.ts';
+import { install, MINIO } from '../../helpers/conda.ts';
 import { besideInstallAddress } from './network.ts';
 import { codeDir } from './settings.ts';
 
@@ -11,25 +13,26 @@ import { codeDir } from './settings.ts';
  * A web server for the programs that aren't in any package repository, reachable for hosts of a fleet with install-01.
  */
 export interface Mirror {
+  /** Its address. */
+  base: string;
   /** The text of an artifacts.yaml that points to this server. */
   artifacts: string;
   close(): Promise<void>;
 }
 
-/** Directory with the real programs, at the paths in their pins. */
+/** Directory with programs to serve instead, at the paths in their pins. */
 const REAL = process.env.KEYBUZZ_REAL_ARTIFACTS;
 
-/**
- * Serves the pinned programs: from KEYBUZZ_REAL_ARTIFACTS if that is set, else `fake-<name>` from
- * test/fleet/host/artifacts with adjusted pins.
- */
+/** The file to serve for a pin: MinIO from conda-forge, for the others a fake. */
+async function fileOf({ name, path }: Pin): Promise<string> {
+  if (REAL !== undefined && existsSync(join(REAL, path))) return join(REAL, path);
+  return name === MINIO.name ? join(await install(MINIO), 'bin/minio') : join(codeDir, 'artifacts', `fake-${name}`);
+}
+
+/** Serves the programs, and pins the files that it serves. */
 export async function startMirror(pins: readonly Pin[]): Promise<Mirror> {
-  const files = new Map(
-    pins.map(({ name, path }) => [
-      `/${path}`,
-      readFileSync(REAL === undefined ? join(codeDir, 'artifacts', `fake-${name}`) : join(REAL, path)),
-    ]),
-  );
+  const files = new Map<string, Buffer>();
+  for (const pin of pins) files.set(`/${pin.path}`, await readFile(await fileOf(pin)));
   const server = createServer((request, response) => {
     const file = files.get(normalize(request.url ?? ''));
     if (file === undefined) response.writeHead(404).end();
@@ -37,14 +40,16 @@ export async function startMirror(pins: readonly Pin[]): Promise<Mirror> {
   });
   await new Promise<void>((resolve) => server.listen(0, resolve));
   const { port } = server.address() as AddressInfo;
-  const fakes = pins.map(({ name, version, path }) => {
+  const base = `http://${besideInstallAddress}:${port}`;
+  const served = pins.map(({ name, version, path }) => {
     const sha256 = createHash('sha256')
       .update(files.get(`/${path}`) ?? '')
       .digest('hex');
     return `  ${name}: { version: ${version}, sha256: ${sha256}, path: ${path} }\n`;
   });
   return {
-    artifacts: `base: http://${besideInstallAddress}:${port}\n${REAL === undefined ? `pins:\n${fakes.join('')}` : ''}`,
+    base,
+    artifacts: `base: ${base}\npins:\n${served.join('')}`,
     async close() {
       server.closeAllConnections();
       await new Promise((resolve) => server.close(resolve));

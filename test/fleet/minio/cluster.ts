@@ -1,7 +1,7 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { CLIENT_PIN, SERVER_PIN } from '../../../src/modules/minio/settings.ts';
+import { SERVER_PIN } from '../../../src/modules/minio/settings.ts';
 import { startMirror } from '../host/mirror.ts';
 import { openMovable, type Movable } from '../operator.ts';
 
@@ -13,7 +13,10 @@ export const PROBE_HOST = 'install-01';
 export const UNIT = 'minio.service';
 
 /** Canaries: values that must be found nowhere but in the files that the module lists. */
-export const CANARIES = { ROOT_PASSWORD: 'canaryRootPassword0123456789abcdef' };
+export const CANARIES = {
+  ROOT_USER: 'canaryUserPassword0123456789abcdef',
+  ROOT_PASSWORD: 'canaryRootPassword0123456789abcdef',
+};
 
 /** What DNS says on the platform: these hosts have no resolver. */
 const NAMES = [
@@ -27,9 +30,9 @@ export interface MinioDeployment extends Movable {
   otherInventory: string;
 }
 
-/** Opens it. */
-export async function openMinio(): Promise<MinioDeployment> {
-  const mirror = await startMirror([SERVER_PIN, CLIENT_PIN]);
+/** Opens it; `deploy` creates the credentials that are not given. */
+export async function openMinio(credentials: Partial<typeof CANARIES> = CANARIES): Promise<MinioDeployment> {
+  const mirror = await startMirror([SERVER_PIN]);
   const directory = await mkdtemp(join(tmpdir(), 'keybuzz-fleet-minio-'));
   const inventory = await readFile(join(ROOT, 'inventory/servers.tsv'), 'utf8');
   const inventoryFile = join(directory, 'servers.tsv');
@@ -37,7 +40,7 @@ export async function openMinio(): Promise<MinioDeployment> {
   await writeFile(join(directory, 'artifacts.yaml'), mirror.artifacts);
   await writeFile(inventoryFile, inventory);
   await writeFile(otherInventory, inventory.replace('minio-03.keybuzz.io', 'minio-04.keybuzz.io'));
-  const text = Object.entries(CANARIES).map(([name, value]) => `${name}=${value}\n`);
+  const text = Object.entries(credentials).map(([name, value]) => `${name}=${value}\n`);
   const real = await openMovable([...servers, PROBE_HOST], {
     credentials: { 'minio.env': text.join('') },
     inventoryFile,
@@ -66,5 +69,5 @@ export const s3 = (real: Movable, host: string, path: string, options = ''): Pro
   on(
     real,
     host,
-    `curl -s -o /tmp/s3-answer -w '%{http_code}' --aws-sigv4 aws:amz:us-east-1:s3 -u keybuzz-root:$(sed -n s/MINIO_ROOT_PASSWORD=//p /etc/default/minio) -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' ${options} 'http://127.0.0.1:9000${path}'`,
+    `curl -s -o /tmp/s3-answer -w '%{http_code}' --aws-sigv4 aws:amz:us-east-1:s3 -u $(sed -n s/MINIO_ROOT_[A-Z]*=//p /etc/default/minio | paste -sd :) -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' ${options} 'http://127.0.0.1:9000${path}'`,
   );

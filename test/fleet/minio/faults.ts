@@ -1,7 +1,7 @@
 import type { Fixture } from '../checks-page.ts';
 import type { InjectedFault } from '../injected.ts';
 
-const DRIVE = '/opt/keybuzz/minio/data/drive1';
+export const DRIVE = '/opt/keybuzz/minio/data/drive1';
 
 const ENTRY = 's3\\.keybuzz\\.io';
 
@@ -12,11 +12,21 @@ export const FAULTS: readonly InjectedFault[] = [
     make: 'systemctl stop minio',
     undo: 'systemctl start minio',
     turns: {
-      ...{ live: 'fail', quorum: 'fail', maintenance: 'fail', drives: 'fail', healing: 'fail', 'one-cluster': 'fail' },
+      live: 'fail',
+      quorum: 'fail',
+      maintenance: 'fail',
+      drives: 'fail',
+      healing: 'unknown',
+      'one-cluster': 'fail',
     },
   },
   {
-    ...{ title: 'a drive gone', on: 'minio-03', turns: { maintenance: 'fail', drives: 'fail' } },
+    ...{ title: 'a node restarted by hand', on: 'minio-03', turns: { maintenance: 'fail', healing: 'fail' } },
+    make: 'systemctl restart minio',
+    undo: 'true',
+  },
+  {
+    ...{ title: 'a drive gone', on: 'minio-03', turns: { maintenance: 'fail', drives: 'fail', healing: 'unknown' } },
     make: `mv ${DRIVE} ${DRIVE}.aside`,
     undo: `mv ${DRIVE}.aside ${DRIVE}`,
   },
@@ -39,7 +49,6 @@ export const FAULTS: readonly InjectedFault[] = [
 const test = 'test/modules/minio/assess.test.ts';
 
 export const FIXTURES: readonly Fixture[] = [
-  { check: 'healing', test, because: 'the fake heals before it can be checked' },
   { check: 'one-cluster', test, because: 'all take one program from one mirror' },
   { check: 'disk', test, because: 'a full drive would fill the whole host' },
   { check: 'end-of-life', test, because: 'every MinIO version is at its end of life' },

@@ -55,7 +55,7 @@ export async function applicationOf(platform: Platform, module: WitnessedModule)
       return { service: 'rabbitmq', addresses: addressesOf(HAPROXY, 5672), ...login('keybuzz'), ...adopted };
     }
     case 'minio': {
-      const { ROOT_USER: user = 'keybuzz-root', ROOT_PASSWORD: password = '' } = values;
+      const { ROOT_USER = '', ADOPTED_USER: user = ROOT_USER, ROOT_PASSWORD: password = '' } = values;
       const addresses = addressesOf(['minio-01', 'minio-02', 'minio-03'], 9000);
       return { service: 'minio', addresses, user, password, database: '' };
     }

@@ -56,6 +56,26 @@ describe('assessMinio', () => {
     }
   });
 
+  it('says of a node that waits for a quorum only that it waits', () => {
+    const waiting = {
+      'minio.info': 'waiting',
+      'minio.write': '503',
+      'minio.parity': '0',
+      'minio.servers': seen({ 'minio-01': { state: 'initializing', ok: '0' } }),
+    };
+    const answers = withFaults(['minio-01', waiting]);
+    for (const check of ['quorum', 'drives']) {
+      expect(answerOf(answers, check)?.text).toBe('MinIO on minio-01 is waiting for the other nodes');
+    }
+  });
+
+  it('names the state of a drive that is not online, once', () => {
+    const facts = { 'minio.servers': seen({ 'minio-03': { ok: '0', fault: 'permission-denied' } }) };
+    expect(answerOf(withFaults(['minio-01', facts], ['minio-02', facts]), 'drives')?.text).toBe(
+      'minio-03.keybuzz.io has 0 of 1 drives online (permission denied)',
+    );
+  });
+
   it('explains the parity, and which DNS records are missing', () => {
     expect(answerOf(healthy(), 'drives')).toMatchObject({
       value: '3/3',
@@ -75,7 +95,11 @@ describe('assessMinio', () => {
       ]),
     );
     const others = resultsOf(stopped).filter(({ answer }) => answer !== 'fail');
-    expect(others.map(({ check, answer }) => `${check}: ${answer}`)).toEqual(['dns-records: pass', 'disk: pass']);
+    expect(others.map(({ check, answer }) => `${check}: ${answer}`)).toEqual([
+      'healing: unknown',
+      'dns-records: pass',
+      'disk: pass',
+    ]);
     expect(answerOf(stopped, 'live')?.stopped).toEqual(HOSTS.map((host) => ({ service: 'MinIO', host })));
   });
 });

@@ -40,13 +40,15 @@ export function seen(change: Record<string, Record<string, string>> = {}): strin
     .join(' ');
 }
 
-/** The answers of a healthy cluster, recorded from three hosts with fake-minio. */
+/** The answers of a healthy cluster, as three hosts gave them. */
 export function healthy(): HostAnswer[] {
   const names = Object.entries(SERVERS).map(([name, address]): [string, string] => [`dns.${name}.keybuzz.io`, address]);
   return Object.keys(SERVERS).map((host): HostAnswer => ({
     ...{ host, outcome: 'ok', checks: [], reason: '' },
     facts: {
       minio: 'answers',
+      'minio.info': 'answers',
+      ...(host === 'minio-01' ? { 'minio.healed': 'yes' } : {}),
       'minio.live': '200',
       'minio.write': '200',
       'minio.read': '200',

@@ -7,7 +7,7 @@ export const FAULTS: readonly [what: string, faults: Fault[], reported: string[]
   [
     'a stopped node',
     [['minio-02', { minio: 'stopped', 'minio.live': '', 'minio.servers': '' }]],
-    ['live: fail', 'quorum: fail', 'maintenance: fail', 'drives: fail', 'healing: fail', 'one-cluster: fail'],
+    ['live: fail', 'quorum: fail', 'maintenance: fail', 'drives: fail', 'healing: unknown', 'one-cluster: fail'],
   ],
   ['no quorum for writes', [['minio-01', { 'minio.write': '503' }]], ['quorum: fail']],
   ['no quorum for reads', [['minio-03', { 'minio.read': '503' }]], ['quorum: fail']],
@@ -15,13 +15,17 @@ export const FAULTS: readonly [what: string, faults: Fault[], reported: string[]
   [
     'a node that another one sees offline',
     [['minio-01', { 'minio.servers': seen({ 'minio-03': { state: 'offline', ok: '0', version: 'none' } }) }]],
-    ['drives: fail'],
+    ['drives: fail', 'healing: unknown'],
   ],
-  ['a drive offline', [['minio-01', { 'minio.servers': seen({ 'minio-03': { ok: '0' } }) }]], ['drives: fail']],
+  [
+    'a drive offline',
+    [['minio-01', { 'minio.servers': seen({ 'minio-03': { ok: '0' } }) }]],
+    ['drives: fail', 'healing: unknown'],
+  ],
   [
     'a node without drives',
     [['minio-01', { 'minio.servers': seen({ 'minio-03': { ok: '0', all: '0' } }) }]],
-    ['drives: fail'],
+    ['drives: fail', 'healing: unknown'],
   ],
   [
     'a node that is not in the inventory',
@@ -31,9 +35,9 @@ export const FAULTS: readonly [what: string, faults: Fault[], reported: string[]
         { 'minio.servers': `${seen()} host=minio-09.keybuzz.io,state=online,version=${VERSION},ok=1,all=1,healing=0` },
       ],
     ],
-    ['drives: fail'],
+    ['drives: fail', 'healing: unknown'],
   ],
-  ['two parities', [['minio-02', { 'minio.parity': '0' }]], ['drives: fail']],
+  ['two parities', [['minio-02', { 'minio.parity': '0' }]], ['drives: fail', 'healing: unknown']],
   [
     'no parity',
     ['minio-01', 'minio-02', 'minio-03'].map((host): Fault => [host, { 'minio.parity': '0' }]),
@@ -43,6 +47,21 @@ export const FAULTS: readonly [what: string, faults: Fault[], reported: string[]
     'a drive that is being healed',
     [['minio-02', { 'minio.servers': seen({ 'minio-01': { healing: '1' } }) }]],
     ['healing: warn'],
+  ],
+  ['a drive that belongs to root', [['minio-02', { 'minio.unowned': 'yes' }]], ['drives: fail', 'healing: unknown']],
+  ['a node that was away', [['minio-01', { 'minio.healed': 'no' }]], ['maintenance: fail', 'healing: fail']],
+  [
+    'a heal through another node',
+    [
+      ['minio-01', { 'minio.healed': 'no' }],
+      ['minio-03', { 'minio.healed': 'yes' }],
+    ],
+    [],
+  ],
+  [
+    'a ServerInfo that is late',
+    [['minio-01', { 'minio.info': 'silent', 'minio.servers': '' }]],
+    ['drives: unknown', 'healing: unknown', 'one-cluster: unknown'],
   ],
   ['a node of another cluster', [['minio-03', { 'minio.deployment': 'another' }]], ['one-cluster: fail']],
   [

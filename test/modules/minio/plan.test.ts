@@ -1,7 +1,10 @@
+import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
+import { planPower } from '../../../src/commands/planning/power.ts';
+import { planRestart } from '../../../src/commands/planning/services.ts';
 import { ConfigError } from '../../../src/core/errors.ts';
-import type { Host, Inventory } from '../../../src/inventory/index.ts';
+import { loadInventory, type Host, type Inventory } from '../../../src/inventory/index.ts';
 import type { ScriptStep, Verb } from '../../../src/modules/contract/plan.ts';
 import { minio } from '../../../src/modules/minio/index.ts';
 import { volumesOf } from '../../../src/modules/minio/members.ts';
@@ -20,7 +23,7 @@ const VOLUMES = 'http://minio-0{1...3}.keybuzz.io:9000/opt/keybuzz/minio/data/dr
 describe('the plan of minio', () => {
   it('creates DNS records, installs all nodes, starts them together, and ends when every check passes', () => {
     const steps = plan('deploy');
-    expect(steps.map(({ id }) => id)).toEqual(['dns-records', 'install', 'start', 'checks']);
+    expect(steps.map(({ id }) => id)).toEqual(['dns-records', 'install', 'start', 'heal', 'checks']);
     expect(steps[0]).toMatchObject({ kind: 'hetzner', risk: 'safe', work: [{ do: 'records', zone: 'keybuzz.io' }] });
     expect(scriptOf('deploy', 'install')).toMatchObject({ order: 'first-then-rest', risk: 'safe' });
     expect(scriptOf('deploy', 'start')).toMatchObject({ order: 'together', risk: 'disruptive' });
@@ -37,14 +40,17 @@ describe('the plan of minio', () => {
     expect(plan('plan')).toEqual(steps);
   });
 
-  it('uses the pins and the base address of artifacts.yaml, or else the default pins', () => {
+  it("uses the pins and the base address of artifacts.yaml, or else MinIO's own release", () => {
     const sha256 = 'b'.repeat(64);
     const pins = [{ name: 'minio', version: 'own-build', sha256, path: 'own/minio' }];
     const artifacts = { base: 'http://mirror.test', pins };
     const args = scriptOf('deploy', 'install', { ...inventoryOf(), artifacts }).work[0]?.args.slice(4, 10);
     expect(args?.slice(0, 3)).toEqual(['http://mirror.test/own/minio', 'own-build', sha256]);
-    expect(args?.[3]).toBe('http://mirror.test/mc/mc.RELEASE.2025-08-13T08-35-41Z');
-    expect(scriptOf('deploy', 'install').work[0]?.args[4]).toBe('-');
+    const version = 'RELEASE.2025-09-07T16-13-09Z';
+    const shipped = loadInventory(join(import.meta.dirname, '../../../inventory/servers.tsv'));
+    expect(scriptOf('deploy', 'install', shipped).work[0]?.args[4]).toBe(
+      `https://github.com/minio/minio/releases/download/${version}/minio.linux-amd64.${version}`,
+    );
   });
 
   it('does not depend on the order of the inventory, since MinIO needs a fixed order of nodes', () => {
@@ -57,7 +63,7 @@ describe('the plan of minio', () => {
 
   it('only reads for status and validate', () => {
     expect(plan('status')).toEqual([expect.objectContaining({ kind: 'checks', must: [], deadlineSeconds: 0 })]);
-    expect(plan('validate')[0]).toMatchObject({ mode: 'read', risk: 'safe', secrets: ['ROOT_PASSWORD'] });
+    expect(plan('validate')[0]).toMatchObject({ mode: 'read', risk: 'safe' });
   });
 
   it.each([
@@ -80,8 +86,9 @@ describe('the plan of minio', () => {
       'probe-start',
       failover,
       'recover',
-      'after',
       'probe-stop',
+      'heal',
+      'after',
       'verdict',
     ]);
     const always = steps.flatMap((step) => (step.kind === 'script' && step.always === true ? [step.id] : []));
@@ -100,6 +107,22 @@ describe('the plan of minio', () => {
         ],
       },
     ]);
+  });
+
+  it('heals through a node after its restart or reboot, before the checks must pass again', () => {
+    const sources = { inventory: inventoryOf(), modules: [minio], hashOf };
+    const restart = planRestart({ host: 'minio-02', service: 'minio' }, sources).plan;
+    const reboot = planPower({ host: 'minio-02', isHard: true }, sources).plan;
+    for (const [{ steps }, service] of [
+      [restart, 'minio'],
+      [reboot, '-'],
+    ] as const) {
+      const at = steps.findIndex(({ id }) => id === 'after-minio');
+      const work = [{ host: 'minio-02', args: ['minio-02', service, ...MEMBERS] }];
+      expect(steps[at - 1]).toMatchObject({ script: 'minio/heal-after-restart.sh', mode: 'read', of: 'minio', work });
+    }
+    const elsewhere = planRestart({ host: 'install-01', service: 'minio' }, sources).plan;
+    expect(elsewhere.steps.map(({ id }) => id)).not.toContain('heal-minio');
   });
 
   it('removes all nodes together, as a destructive change', () => {

@@ -1,31 +1,32 @@
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
-import { describeWith } from '../../helpers/tools.ts';
+import { install, MINIO, OLD_CURL } from '../../helpers/conda.ts';
+import { describeWithConda } from '../../helpers/tools.ts';
 import { runShell, type RunOptions } from '../shell.ts';
-import { PASSWORD, startFake, type Fake } from './fake.ts';
+import { SECRETS, startServer, type Server } from './server.ts';
 
 const NEEDS = ['lib.sh', 'perl.sh', 'json.sh', 'http.sh', 'minio/s3.sh', 'minio/minio.sh'];
 
-describeWith('python3', 'curl')('the shell of minio, against fake-minio on this machine', () => {
-  let server: Fake;
+describeWithConda(MINIO)('the shell of minio, against the real MinIO, with the curl of Debian 12', () => {
+  let server: Server;
+  let path: string;
 
   beforeAll(async () => {
-    server = await startFake();
+    server = await startServer();
+    path = `${await install(OLD_CURL)}/bin:${process.env.PATH ?? ''}`;
   });
 
   afterAll(() => server.close());
 
   const run = (body: string, options: RunOptions = {}) =>
-    runShell(`use_secrets ROOT_PASSWORD\nAPI_PORT=${server.port}\nAT=localhost:${server.port}\n${body}`, {
-      ...{ needs: NEEDS, secrets: { ROOT_PASSWORD: PASSWORD } },
+    runShell(`use_minio_secrets\nAPI_PORT=${server.port}\nAT=localhost:${server.port}\n${body}`, {
+      ...{ needs: NEEDS, secrets: SECRETS, path },
       ...options,
     });
 
   it('tests an object with signed requests, and cleans up', async () => {
-    const formatted = `formatted() { [[ $(minio_health 127.0.0.1 cluster) == 200 ]]; }; wait_for 10 formatted`;
-    const ran =
-      await run(`${formatted}; know_members here here=127.0.0.1; scratch_directory; test_object $AT $AT $AT $AT
+    const ran = await run(`know_members here here=127.0.0.1; scratch_directory; test_object $AT $AT $AT $AT
       s3_ask $AT GET /keybuzz-probe-here; fact after "$WORD $(s3_error)"`);
     expect(ran.exitCode).toBe(0);
     expect(ran.facts.after).toBe('answers NoSuchBucket');
@@ -33,7 +34,7 @@ describeWith('python3', 'curl')('the shell of minio, against fake-minio on this 
 
   it('distinguishes a wrong password, an unsigned request, a closed port and a server that hangs', async () => {
     const wrong = await run('s3_ask $AT GET /; fact word "$WORD $(s3_error)"', {
-      secrets: { ROOT_PASSWORD: 'another-1' },
+      secrets: { ...SECRETS, ROOT_PASSWORD: 'another-1' },
     });
     expect(wrong.facts.word).toBe('wrong-password SignatureDoesNotMatch');
     const ran = await run('fact unsigned "$(s3_unsigned $AT)"; s3_ask localhost:9 GET /; fact nobody "$WORD"');
@@ -63,20 +64,25 @@ describeWith('python3', 'curl')('the shell of minio, against fake-minio on this 
 
   it('names the failed request', async () => {
     const body = 'know_members here here=127.0.0.1; scratch_directory; s3_expect "read it" $AT GET /no-bucket/x';
-    expect((await run(body)).facts.reason).toBe(`Could not read it through localhost:${server.port}: NoSuchKey.`);
+    expect((await run(body)).facts.reason).toBe(`Could not read it through localhost:${server.port}: NoSuchBucket.`);
   });
 
-  it('never passes the password as an argument', async () => {
+  it('never passes user or password as an argument', async () => {
     const ran = await run(`curl() { fact arguments "$*"; command curl "$@"; }; s3_ask $AT GET /`);
     expect(ran.exitCode).toBe(0);
-    expect(ran.output).not.toContain(PASSWORD);
+    expect(ran.output).not.toMatch(new RegExp(Object.values(SECRETS).join('|')));
   });
 
   it("reads MinIO's ServerInfo with a healing drive, a missing drive and an offline node", async () => {
     const drive = { endpoint: 'http://x', path: '/d', state: 'ok', uuid: 'u', totalspace: 10, healing: true };
     const servers = [
       { state: 'offline', endpoint: 'minio-02.keybuzz.io:9000', drives: [] },
-      { state: 'online', endpoint: 'minio-01.keybuzz.io:9000', version: 'v1', drives: [drive, { state: 'offline' }] },
+      {
+        state: 'online',
+        endpoint: 'minio-01.keybuzz.io:9000',
+        version: 'v1',
+        drives: [drive, { state: 'permission-denied' }],
+      },
     ];
     const info = JSON.stringify({
       deploymentID: 'an-id',
@@ -84,13 +90,13 @@ describeWith('python3', 'curl')('the shell of minio, against fake-minio on this 
       servers,
       pools: { '0': {} },
     });
-    const program = `print join " ", map { my $one = $_; join ",", map { "$_=$one->{$_}" } qw(host state version ok all healing) } @servers;`;
+    const program = `print join " ", map { my $one = $_; join ",", map { "$_=$one->{$_}" } qw(host state version ok all healing fault) } @servers;`;
     const ran = await run(
       `S3_DIRECTORY=${server.root}; printf '%s' '${info}' >${server.root}/answer; read_minio_info '${program}'; echo`,
     );
     expect(ran.output.trim()).toBe(
-      'host=minio-01.keybuzz.io,state=online,version=v1,ok=1,all=2,healing=1 ' +
-        'host=minio-02.keybuzz.io,state=offline,version=none,ok=0,all=0,healing=0',
+      'host=minio-01.keybuzz.io,state=online,version=v1,ok=1,all=2,healing=1,fault=permission-denied ' +
+        'host=minio-02.keybuzz.io,state=offline,version=none,ok=0,all=0,healing=0,fault=none',
     );
   });
 });

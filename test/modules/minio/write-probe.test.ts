@@ -1,29 +1,32 @@
+import { once } from 'node:events';
+import { createServer } from 'node:http';
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
-import { describeWith } from '../../helpers/tools.ts';
+import { install, MINIO, OLD_CURL } from '../../helpers/conda.ts';
+import { describeWithConda } from '../../helpers/tools.ts';
 import { functionsOf, runShell } from '../shell.ts';
-import { PASSWORD, startFake, type Fake } from './fake.ts';
+import { SECRETS, startServer, type Server } from './server.ts';
 
 const needs = [
   ...['lib.sh', 'system.sh', 'perl.sh', 'json.sh', 'http.sh', 'minio/s3.sh', 'minio/minio.sh', 'write-probe.sh'],
 ];
 
-describeWith('python3', 'curl')('the write probe of minio, against fake-minio on this machine', () => {
-  let server: Fake;
+describeWithConda(MINIO)('the write probe of minio, against the real MinIO, with the curl of Debian 12', () => {
+  let server: Server;
+  let path: string;
 
   beforeAll(async () => {
-    server = await startFake();
+    server = await startServer();
+    path = `${await install(OLD_CURL)}/bin:${process.env.PATH ?? ''}`;
   });
 
   afterAll(() => server.close());
 
   /** Writes through a working and a dead endpoint, in a process group like a unit's, runs `tamper`, and returns the report. */
-  async function report(tamper: string) {
+  async function report(tamper: string, nodes = 'one=127.0.0.1') {
     const at = `127.0.0.1:${server.port}`;
     const body = `${functionsOf('minio/write-probe.sh')}
-      use_secrets ROOT_PASSWORD
+      use_minio_secrets
       API_PORT=${server.port} PROBE_DIRECTORY=${server.root}/probe PROBE_TOKEN=token
-      ready() { [[ $(minio_health 127.0.0.1 cluster) == 200 ]]; }
-      wait_for 10 ready
       rm -rf $PROBE_DIRECTORY; mkdir $PROBE_DIRECTORY
       prepare_writes one=127.0.0.1
       setsid perl -e "$PROBE_WRITER" $PROBE_DIRECTORY token node=${at} dead=127.0.0.1:9 &
@@ -35,12 +38,12 @@ describeWith('python3', 'curl')('the write probe of minio, against fake-minio on
       ${tamper}
       ENDPOINTS=(node=${at} dead=127.0.0.1:9)
       COUNTER_ARGS=($PROBE_DIRECTORY token 10 node,dead)
-      count_writes one=127.0.0.1
+      count_writes ${nodes}
       s3_ask ${at} GET /$PROBE_BUCKET
       fact bucket "$(s3_error)"`;
-    const ran = await runShell(body, { needs, secrets: { ROOT_PASSWORD: PASSWORD } });
+    const ran = await runShell(body, { needs, secrets: SECRETS, path });
     const checks = ran.lines.flatMap((line) => (line.kind === 'check' ? [[line.id, line.answer] as const] : []));
-    expect(ran.output).not.toContain(PASSWORD);
+    expect(ran.output).not.toMatch(new RegExp(Object.values(SECRETS).join('|')));
     return { answers: Object.fromEntries(checks) as Record<string, string>, facts: ran.facts, output: ran.output };
   }
 
@@ -58,5 +61,14 @@ describeWith('python3', 'curl')('the write probe of minio, against fake-minio on
       printf other >${server.root}/other; s3_ask 127.0.0.1:${server.port} PUT /${path}/5 ${server.root}/other`);
     expect(answers['lost-writes']).toBe('fail');
     expect(facts).toMatchObject({ lost: '2', 'lost-by-all': '2', verdict: 'fail' });
+  });
+
+  it('does not count an object as lost that only a node which has just come back lacks', async () => {
+    const returned = createServer((request, response) => {
+      response.writeHead(request.url?.startsWith('/minio/health') === true ? 200 : 404).end();
+    });
+    await once(returned.listen(server.port, '127.0.0.2'), 'listening');
+    const { facts } = await report('', 'returned=127.0.0.2,one=127.0.0.1').finally(() => returned.close());
+    expect(facts).toMatchObject({ lost: '0', verdict: 'pass' });
   });
 });

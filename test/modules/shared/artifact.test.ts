@@ -67,6 +67,13 @@ describeWith('curl')('fetch_artifact', () => {
     expect([requests, installedFiles()]).toEqual([[], []]);
   });
 
+  it('installs the certificates that an HTTPS address needs, also where curl is there', async () => {
+    const before = 'ensure_packages() { fact packages "$*"; }';
+    expect((await fetch('https://mirror.test/tool', { mode: 'check', before })).facts.packages).toContain(
+      'ca-certificates',
+    );
+  });
+
   it('follows redirects', async () => {
     expect((await fetch(`${base}/elsewhere`)).exitCode).toBe(0);
     expect(installedText()).toBe(PROGRAM);

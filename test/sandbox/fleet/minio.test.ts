@@ -33,8 +33,8 @@ describe("the demo's MinIO", () => {
     const host = world.get('minio-02');
     if (host !== undefined) host.isKilled = true;
     expect(notPassing(world)).toEqual(expect.arrayContaining(['live', 'maintenance', 'drives']));
-    expect(playVerb(world, 'deploy', 'check')).toEqual(['minio-02: service minio.service']);
-    expect(playVerb(world, 'deploy', 'apply')).toEqual(['minio-02: service minio.service']);
+    expect(playVerb(world, 'deploy', 'check')).toEqual(['minio-02: service minio.service', 'minio-01: heal minio']);
+    expect(playVerb(world, 'deploy', 'apply')).toEqual(['minio-02: service minio.service', 'minio-01: heal minio']);
     expect(notPassing(world)).toEqual(['end-of-life']);
   });
 

@@ -4,14 +4,14 @@
 # Purpose: if this host is the chosen node and MinIO can spare it, stop it in order and check that the others serve;
 #          recover-server.sh starts it again.
 # Arguments: <own name> <name=address of each node>...
-# Secrets: ROOT_PASSWORD
+# Secrets: those of s3.sh.
 # Changes: MinIO is stopped; a drop-in in /run keeps systemd from restarting it.
 # Exit codes: 0 the others serve, or another host was chosen; 64 usage error, 69 refused, 1 failed.
 # Safe to repeat: no; each run stops the node.
 
 main() {
   need_args 3 "$@"
-  use_secrets ROOT_PASSWORD
+  use_minio_secrets
   local start code
   know_members "$1" "${@:2}"
   if ! is_chosen; then return 0; fi

@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh perl.sh json.sh http.sh s3.sh minio.sh
+# needs: lib.sh system.sh preflight.sh services.sh perl.sh json.sh http.sh s3.sh minio.sh heal.sh
 #
-# Purpose: after a failover or drill, start MinIO again and wait until every node sees all drives online and healed.
+# Purpose: after a failover or drill, start MinIO again and wait until every node writes to all drives.
 # Arguments: <own name> <name=address of each node>...
-# Secrets: ROOT_PASSWORD
+# Secrets: those of s3.sh.
 # Changes: removes the drop-in in /run; starts MinIO if it is enabled but stopped.
-# Exit codes: 0 done, or nothing to do; 64 usage error, 1 MinIO did not start, or drives are still missing or healing.
+# Exit codes: 0 done, or nothing to do; 64 usage error, 1 MinIO did not start, or drives are still offline.
 # Safe to repeat: yes.
 
 main() {
   need_args 3 "$@"
-  use_secrets ROOT_PASSWORD
+  use_minio_secrets
   local start
   know_members "$1" "${@:2}"
   if ! applying; then
@@ -20,10 +20,10 @@ main() {
   read -r start _ </proc/uptime
   start_again "$API_PORT" "$MINIO_UNIT"
   if ((STARTED == 0)); then return 0; fi
-  if ! wait_for 150 all_drives_online; then
-    fail "MinIO is running again, but some drives are still offline or healing after 150 s." "See the checks drives and healing of minio."
+  if ! wait_for_drives 150; then
+    fail "MinIO is running again, but some drives are still offline after 150 s." "See the check drives of minio."
   fi
-  check rejoin pass "$(seconds_since "$start")s" "$OWN is back, and all drives are online and healed"
+  check rejoin pass "$(seconds_since "$start")s" "$OWN is back, and all drives are online"
 }
 
 main "$@" </dev/null

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh s3.sh minio.sh
+# needs: lib.sh system.sh preflight.sh minio.sh
 #
 # Purpose: uninstall MinIO from this host; its data is renamed, not deleted.
 # Arguments: none

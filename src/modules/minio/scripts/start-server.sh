@@ -4,8 +4,8 @@
 # Purpose: start MinIO, or restart it if its files changed. Runs on all nodes at once: a node serves only once enough of them run,
 #          and nodes with different configurations refuse each other.
 # Arguments: <own name> <volumes> <drives of each node> <names in DNS, comma-separated> <address, version and SHA-256 of minio>
-#            <the same of mc> <name=address of each node, sorted by name>...
-# Secrets: ROOT_PASSWORD
+#            <name=address of each node, sorted by name>...
+# Secrets: those of s3.sh.
 # Changes: the unit enabled and started, or restarted if its files changed.
 # Exit codes: 0 MinIO serves, 64 usage error, 69 refused, 1 it does not.
 # Safe to repeat: yes; changes only what differs.
@@ -13,7 +13,7 @@
 minio_serves() { [[ $(minio_health "$SELF" live) == 200 && $(minio_health "$SELF" cluster) == 200 ]]; }
 
 main() {
-  use_secrets ROOT_PASSWORD
+  use_minio_secrets
   take_minio_args "$@"
   local action
   action=$(pending_of "$MINIO_UNIT")

@@ -1,26 +1,38 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh services.sh perl.sh json.sh http.sh s3.sh minio.sh
+# needs: lib.sh preflight.sh services.sh perl.sh json.sh http.sh s3.sh minio.sh heal.sh
 #
 # Purpose: report this node's health, its view of the cluster, and how this host resolves the DNS names.
 # Arguments: <own name> <the entry's name> <names in DNS, comma-separated> <name=address of each node>...
-# Secrets: ROOT_PASSWORD; optional: ROOT_USER
-# Changes: nothing.
+# Secrets: those of s3.sh.
+# Changes: only our record of the last heal, which it discards when it sees a node or drive away.
 # Exit codes: 0 done, also when MinIO is down (see the fact `minio`); 64 usage error.
 # Safe to repeat: yes.
 
-report_health() {
-  fact_of minio.live "$(minio_health "$SELF" live)"
-  fact_of minio.write "$(minio_health "$SELF" cluster)"
-  fact_of minio.read "$(minio_health "$SELF" cluster/read)"
-  fact_of minio.maintenance "$(minio_health "$SELF" 'cluster?maintenance=true')"
+# MinIO waits 10 s for a node that doesn't respond before it answers us, so the requests run side by side.
+# shellcheck disable=SC2034 # for http.sh and s3.sh
+HTTP_SECONDS=15 S3_SECONDS=15
+
+# report_health <fact> <path below /minio/health>
+report_health() { fact_of "minio.$1" "$(minio_health "$SELF" "$2")"; }
+
+# Needs no other node and no login.
+report_live() {
+  local code
+  code=$(HTTP_SECONDS=5 minio_health "$SELF" live)
+  fact_of minio.live "$code"
+  if [[ -n $code ]]; then fact minio answers; else fact minio silent; fi
 }
 
 # shellcheck disable=SC2016 # perl's own variables
 INFO_REPORT='
+fact("minio.info", ($info->{mode} // "") eq "initializing" ? "waiting" : "answers");
 fact("minio.deployment", $info->{deploymentID}) if $info->{deploymentID};
 fact("minio.parity", $info->{backend}{standardSCParity}) if defined $info->{backend}{standardSCParity};
-fact("minio.servers", join " ", map { my $server = $_; join ",", map { "$_=$server->{$_}" } qw(host state version ok all healing) } @servers);
+fact("minio.servers", join " ", map { my $server = $_; join ",", map { "$_=$server->{$_}" } qw(host state version ok all healing fault) } @servers);
 '
+
+# shellcheck disable=SC2016 # perl's own variables
+SEES_ABSENCE='exit !grep { $_->{state} ne "online" || $_->{ok} < $_->{all} || $_->{unreached} } @servers'
 
 # report_entry <the entry's name>: whether it accepts signed requests, and how it answers unsigned ones.
 report_entry() {
@@ -47,13 +59,33 @@ find_drives() {
   done < <(read_minio_info "$DRIVE_PATHS" | grep '^/' | sort -u)
 }
 
-report_node() {
-  report_health
+report_info() {
+  scratch_directory
+  touch "$SCRATCH_DIRECTORY/asked"
+  S3_DIRECTORY=$SCRATCH_DIRECTORY
   ask_minio_info "$SELF"
-  fact minio "$WORD"
-  if [[ $WORD != answers ]]; then return 0; fi
+  if [[ $WORD != answers ]]; then
+    fact minio.info "$WORD"
+    return 0
+  fi
   read_minio_info "$INFO_REPORT"
+  if read_minio_info "$SEES_ABSENCE"; then forget_heals_before "$S3_DIRECTORY/asked"; fi
   if [[ ! -e $NODES_FILE ]]; then find_drives; fi
+}
+
+# report_owner: MinIO only calls a drive offline that it may not write to, such as a new file system.
+report_owner() {
+  if [[ -e $NODES_FILE && -n $(find "$MINIO_DATA"/drive* -maxdepth 0 ! -user minio 2>/dev/null) ]]; then fact minio.unowned yes; fi
+}
+
+report_node() {
+  report_live &
+  report_health write cluster &
+  report_health read cluster/read &
+  report_health maintenance 'cluster?maintenance=true' &
+  report_info
+  report_owner
+  if is_unbroken finished; then fact minio.healed yes; else fact minio.healed no; fi
 }
 
 # report_disk: usage of the fullest drive, and whether all drives are separate from the system's file system.
@@ -73,15 +105,16 @@ report_disk() {
 
 main() {
   need_args 5 "$@"
-  use_secrets ROOT_PASSWORD
-  use_optional_secrets ROOT_USER
+  use_minio_secrets
   local names
   know_members "$1" "${@:4}"
   IFS=, read -ra names <<<"$3"
   DRIVES=()
   report_names "${names[@]}" "$2"
-  report_entry "$2"
+  s3_prepare
+  report_entry "$2" &
   if listens "$API_PORT"; then report_node; else fact minio stopped; fi
+  wait
   report_disk
 }
 

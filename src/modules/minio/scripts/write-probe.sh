@@ -5,7 +5,7 @@
 # Purpose: put objects through each endpoint during a failover or drill, and report the outage and lost writes.
 # Arguments: start|stop <acceptable outage, s> <name=host:port of each endpoint, comma-separated>
 #            <name=address of each node, comma-separated>; or verdict.
-# Secrets: ROOT_PASSWORD; none for verdict.
+# Secrets: those of s3.sh; none for verdict.
 # Changes: package curl if it is missing; a transient unit and a directory in /run on this host and the bucket keybuzz-probe,
 #          which stop removes.
 # Exit codes: 0 every endpoint takes writes (start), the report is printed (stop), no write was lost (verdict); 64 usage error,
@@ -32,7 +32,7 @@ my ($from, $to);
 sub begin {
   my ($name, $address) = @_;
   my @curl = ("curl", "-q", "-s", "-K", "-", "--noproxy", "*", "--rate", "'$PROBE_RATE'/s", "--connect-timeout", "1", "--max-time", "3",
-    "--aws-sigv4", "aws:amz:us-east-1:s3", "-H", "x-amz-content-sha256: $hash", "-H", "Expect:",
+    "--aws-sigv4", "aws:amz:us-east-1:s3", "-H", "x-amz-content-sha256: $hash",
     "-w", "%{stderr}%{http_code} %{remote_ip}\\n");
   open2($from, $to, "sh", "-c", "exec \"\$@\" 2>&1 >/dev/null", "sh", @curl);
   print $to $login;
@@ -85,15 +85,15 @@ attempted_objects() {
   done
 }
 
-# request_objects <method>: sends a request for each `endpoint number` on stdin, to the nodes of SERVING in turn. GET saves each
-# object as got/<endpoint>.<number>.
+# request_objects <method> <address of a node>: sends a request for each `endpoint number` on stdin. GET saves each object as
+# got/<endpoint>.<number>.
 request_objects() {
-  local method=$1 name number at=0 output=/dev/null
+  local method=$1 name number output=/dev/null
   {
     s3_login
     while read -r name number; do
       if [[ $method == GET ]]; then output=$PROBE_DIRECTORY/got/$name.$number; fi
-      printf 'url = "http://%s:%s/%s/%s/%s/%s"\noutput = "%s"\n' "${SERVING[at++ % ${#SERVING[@]}]}" "$API_PORT" \
+      printf 'url = "http://%s:%s/%s/%s/%s/%s"\noutput = "%s"\n' "$2" "$API_PORT" \
         "$PROBE_BUCKET" "$PROBE_TOKEN" "$name" "$number" "$output"
     done
   } | curl -q -s -f -K - --noproxy '*' --parallel --parallel-max 10 --connect-timeout 2 --max-time 10 -X "$method" \
@@ -106,9 +106,19 @@ intact_objects() {
     awk -v hash="$1" '$1 == hash { sub(/.*\//, "", $2); at = match($2, /\.[0-9]+$/); print substr($2, 1, at - 1) "\t" substr($2, at + 1) }'
 }
 
+# read_back <SHA-256 of the body>: asks one node after the other for what is still missing. A node that has just come back may
+# not find an object that the others have.
+read_back() {
+  local address
+  for address in "${SERVING[@]}"; do
+    intact_objects "$1" | tr '\t' ' ' >"$PROBE_DIRECTORY/intact"
+    attempted_objects 0 | { grep -vxFf "$PROBE_DIRECTORY/intact" || true; } | request_objects GET "$address"
+  done
+}
+
 # delete_bucket: with its objects, including any that were still being written when the log ended.
 delete_bucket() {
-  attempted_objects 5 | request_objects DELETE
+  attempted_objects 5 | request_objects DELETE "${SERVING[0]}"
   s3_ask "${SERVING[0]}:$API_PORT" DELETE "/$PROBE_BUCKET"
   [[ $CODE == 2* || $CODE == 404 ]]
 }
@@ -126,16 +136,23 @@ prepare_writes() {
 }
 
 count_writes() {
-  local nodes
+  local nodes hash
+  hash=$(sha256_of "$PROBE_DIRECTORY/body")
   IFS=, read -ra nodes <<<"$1"
   wait_for 30 find_serving "${nodes[@]#*=}" || true
   mkdir -p "$PROBE_DIRECTORY/got"
-  if ((${#SERVING[@]} > 0)); then attempted_objects 0 | request_objects GET; fi
-  intact_objects "$(sha256_of "$PROBE_DIRECTORY/body")" | perl -e "$PROBE_COUNTER" -- "${COUNTER_ARGS[@]}" "${#SERVING[@]}"
+  # The counter takes its own start as the end of the writes, so it must not wait for the objects to be read.
+  { read_back "$hash" && intact_objects "$hash"; } | perl -e "$PROBE_COUNTER" -- "${COUNTER_ARGS[@]}" "${#SERVING[@]}"
   if ((${#SERVING[@]} == 0)); then return 0; fi
   if ! wait_for 20 delete_bucket; then fact left "bucket $PROBE_BUCKET: $(s3_error)"; fi
 }
 
-main() { run_write_probe minio "$@"; }
+main() {
+  local entry=${3:-}
+  entry=${entry##*=}
+  # The last endpoint is the S3 endpoint, whose name an adopted MinIO may not have.
+  if (($# > 3)) && ! getent ahostsv4 "${entry%:*}" >/dev/null; then set -- "$1" "$2" "${3%,*}" "${@:4}"; fi
+  run_write_probe minio "$@"
+}
 
 main "$@" </dev/null

@@ -2,7 +2,7 @@
 # Purpose: download a program that no package repository has, and install it only if its hash matches.
 # Arguments: none; put before each script that says `# needs: lib.sh system.sh artifact.sh`.
 # Secrets: none.
-# Changes: the file, printed as `::change artifact`; package curl where it is missing.
+# Changes: the file, printed as `::change artifact`; packages curl and ca-certificates where they are missing.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes; a file with the right hash is not downloaded again.
 
@@ -48,9 +48,9 @@ fetch_artifact() {
     return 0
   fi
   require_artifact "$name" "$address" "$version" "$hash"
+  if ! command -v curl >/dev/null || [[ $address == https://* ]]; then ensure_packages curl ca-certificates; fi
   change artifact "$destination" "$version sha256:$hash"
   if ! applying; then return 0; fi
-  if ! command -v curl >/dev/null; then ensure_packages curl ca-certificates; fi
   mkdir -p -- "${destination%/*}"
   temporary=$(mktemp -- "${destination%/*}/.${destination##*/}.XXXXXXXX")
   SCRATCH+=("$temporary")
@@ -58,7 +58,7 @@ fetch_artifact() {
     --max-time "$ARTIFACT_SECONDS" "${ARTIFACT_SLOW[@]}" -w '%{http_code}' -o "$temporary" -- "$address") || status=$?
   if ((status != 0)); then
     fail "Could not download $name $version from $address: $(curl_problem "$status" "$code")." \
-      "Check base in artifacts.yaml and the web server, then try again. The installed version was kept."
+      "Check the web server, or set base in artifacts.yaml to one that has a copy. Then try again. The installed version was kept."
   fi
   if ! is_artifact "$temporary" "$hash"; then
     found=$(sha256sum -- "$temporary")

@@ -2,7 +2,7 @@
 # shellcheck disable=SC2034 # used by the scripts that need this file
 # Purpose: MinIO's paths and ports, and queries to its nodes.
 # Arguments: none; prepended to each script with `# needs: lib.sh perl.sh json.sh http.sh s3.sh minio.sh`.
-# Secrets: ROOT_PASSWORD, see s3.sh.
+# Secrets: those of s3.sh.
 # Changes: nothing by itself; test_object writes an object and deletes it.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
@@ -13,13 +13,10 @@ MINIO_UNIT=minio.service
 MINIO_HOME=/opt/keybuzz/minio
 MINIO_DATA=$MINIO_HOME/data
 MINIO_BIN=$MINIO_HOME/bin/minio
-CLIENT_BIN=$MINIO_HOME/bin/mc
 MINIO_ENV=/etc/default/minio
 MINIO_UNIT_FILE=/etc/systemd/system/$MINIO_UNIT
 # Kept with the data: the nodes and drives with which the cluster was created.
 NODES_FILE=$MINIO_DATA/nodes
-S3_USER=${ROOT_USER:-keybuzz-root}
-S3_SECRET=ROOT_PASSWORD
 
 # minio_health <address> <path below /minio/health>: prints the HTTP status; nothing without an answer.
 minio_health() { http_code "$1" "$API_PORT" "/minio/health/$2"; }
@@ -30,15 +27,18 @@ ask_minio_info() {
   if [[ $WORD == answers && $CODE != 200 ]]; then WORD=refuses; fi
 }
 
-# Parses ServerInfo: @servers has every node as the queried one sees it, with its numbers of drives: all, ok, healing.
+# Parses ServerInfo: @servers has every node as the queried one sees it, with its numbers of drives (all, ok, healing),
+# the state of its first drive that is not ok, and how many nodes it can't reach.
 # shellcheck disable=SC2016 # perl's own variables
 INFO_LIBRARY='
 my $info = decode(join "", <STDIN>);
 my @servers = map {
   my @drives = @{ $_->{drives} // [] };
   my ($host) = ($_->{endpoint} // "none") =~ m{\A(?:https?://)?([^:/]+)};
+  my @faults = grep { $_ ne "ok" } map { $_->{state} || "unknown" } @drives;
   { host => $host // "none", state => $_->{state} // "none", version => $_->{version} || "none", all => scalar @drives,
-    ok => scalar(grep { ($_->{state} // "") eq "ok" } @drives), healing => scalar(grep { $_->{healing} } @drives) }
+    ok => @drives - @faults, healing => scalar(grep { $_->{healing} } @drives), fault => ($faults[0] // "") =~ /\A([a-z-]+)/ ? $1 : "none",
+    unreached => scalar(grep { $_ ne "online" } values %{ $_->{network} // {} }) }
 } @{ $info->{servers} // [] };
 @servers = sort { $a->{host} cmp $b->{host} } @servers;
 '
@@ -46,19 +46,20 @@ my @servers = map {
 # read_minio_info <program> [<argument>...]: runs perl on the last answer of ask_minio_info.
 read_minio_info() { perl -e "$PERL_LIBRARY$JSON_LIBRARY$INFO_LIBRARY$1" -- "${@:2}" <"$S3_DIRECTORY/answer"; }
 
-# sees_all_drives <address>: the node accepts writes, and sees every drive of every node online and healed.
+# sees_all_drives <address>: the node accepts writes, and sees every drive of every node online.
 sees_all_drives() {
   if [[ $(minio_health "$1" cluster) != 200 ]]; then return 1; fi
   ask_minio_info "$1"
   [[ $WORD == answers ]] || return 1
   # shellcheck disable=SC2016 # perl's own variables
-  read_minio_info 'exit !(@servers == $ARGV[0] && !grep { $_->{state} ne "online" || !$_->{all} || $_->{ok} < $_->{all} || $_->{healing} } @servers)' \
+  read_minio_info 'exit !(@servers == $ARGV[0] && !grep { $_->{state} ne "online" || !$_->{all} || $_->{ok} < $_->{all} } @servers)' \
     "${#MEMBERS[@]}" 2>/dev/null
 }
 
-all_drives_online() {
-  local address
-  for address in "${ADDRESSES[@]}"; do sees_all_drives "$address" || return 1; done
+has_healing_drive() {
+  ask_minio_info "$SELF"
+  # shellcheck disable=SC2016 # perl's own variables
+  [[ $WORD == answers ]] && read_minio_info 'exit !grep { $_->{healing} } @servers' 2>/dev/null
 }
 
 # other_nodes_serve: every other node accepts reads and writes.

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Purpose: signed S3 requests (Signature Version 4) with curl.
-# Arguments: none; prepended to each script with `# needs: lib.sh perl.sh http.sh s3.sh` that sets S3_USER and S3_SECRET.
-# Secrets: the one that S3_SECRET names; curl reads it from stdin.
+# Arguments: none; prepended to each script with `# needs: lib.sh perl.sh http.sh s3.sh`.
+# Secrets: ROOT_PASSWORD, and ROOT_USER or (imported by adopt) the name ADOPTED_USER; curl reads them from stdin.
 # Changes: nothing by itself.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
@@ -12,31 +12,45 @@ EMPTY_HASH=e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855
 
 sha256_of() { sha256sum -- "$1" | cut -d ' ' -f 1; }
 
+# Our user's name is a secret too: it is all that MinIO's known holes need to write.
+use_minio_secrets() {
+  if [[ -n ${ADOPTED_USER:-} ]]; then use_secrets ROOT_PASSWORD && return 0; fi
+  use_secrets ROOT_PASSWORD ROOT_USER
+}
+
+s3_user() { printf '%s' "${ADOPTED_USER:-$ROOT_USER}"; }
+
 # s3_login: curl's configuration with user and password. require_plain has excluded characters that need quoting.
-s3_login() { printf 'user = "%s:%s"\n' "$S3_USER" "${!S3_SECRET}"; }
+s3_login() { printf 'user = "%s:%s"\n' "$(s3_user)" "$ROOT_PASSWORD"; }
+
+# s3_prepare: sets S3_DIRECTORY, once. A subshell would not remove it.
+s3_prepare() {
+  if [[ -n ${S3_DIRECTORY:-} ]]; then return 0; fi
+  scratch_directory
+  S3_DIRECTORY=$SCRATCH_DIRECTORY
+}
 
 # s3_ask <host:port> <method> <path> [<file to send>]: sets CODE, the HTTP status (000: no answer), and WORD (answers, stopped,
-# silent, wrong-password, refuses, no-client). The response body is in $S3_DIRECTORY/answer.
+# silent, wrong-password, unavailable, refuses, no-client). The response body is in $S3_DIRECTORY/answer.
 s3_ask() {
   local hash=$EMPTY_HASH status=0
   local -a send=()
   if ! command -v curl >/dev/null; then CODE=000 WORD=no-client && return 0; fi
-  if [[ -z ${S3_DIRECTORY:-} ]]; then
-    scratch_directory
-    S3_DIRECTORY=$SCRATCH_DIRECTORY
-  fi
+  s3_prepare
   if (($# > 3)); then
     hash=$(sha256_of "$4")
-    send=(--upload-file "$4")
+    send=(--data-binary "@$4" -H 'Content-Type: application/octet-stream')
   fi
   : >"$S3_DIRECTORY/answer"
+  # Never remove a header with -H: curl 7.88 would still sign it.
   CODE=$(s3_login | curl -q -s -K - --noproxy '*' --connect-timeout 2 --max-time "$S3_SECONDS" \
-    --aws-sigv4 aws:amz:us-east-1:s3 -H "x-amz-content-sha256: $hash" -H 'Expect:' \
+    --aws-sigv4 aws:amz:us-east-1:s3 -H "x-amz-content-sha256: $hash" \
     -X "$2" "${send[@]}" -o "$S3_DIRECTORY/answer" -w '%{http_code}' -- "http://$1$3") || status=$?
   # shellcheck disable=SC2034 # used by the scripts that need this file
   case $status:$CODE in
     0:2?? | 0:404 | 0:409) WORD=answers ;;
     0:403) WORD=wrong-password ;;
+    0:503) WORD=unavailable ;;
     0:*) WORD=refuses ;;
     7:*) WORD=stopped ;;
     *) WORD=silent ;;
@@ -53,7 +67,7 @@ s3_unsigned() {
 # s3_error: the last response's S3 error code, or its HTTP status.
 s3_error() {
   local code
-  code=$(sed -nE 's|.*<Code>([A-Za-z]+)</Code>.*|\1|p' "$S3_DIRECTORY/answer" 2>/dev/null | head -n 1)
+  code=$(sed -nE 's/.*(<Code>|"Code":")([A-Za-z]+).*/\2/p' "$S3_DIRECTORY/answer" 2>/dev/null | head -n 1)
   printf '%s' "${code:-HTTP $CODE}"
 }
 

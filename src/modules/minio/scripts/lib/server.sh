@@ -2,25 +2,25 @@
 # Purpose: MinIO's preflight checks and files on a node.
 # Arguments: none; prepended to each script with
 #            `# needs: lib.sh system.sh preflight.sh artifact.sh perl.sh json.sh http.sh s3.sh minio.sh server.sh`.
-# Secrets: ROOT_PASSWORD, in the unit's environment file, which only root can read.
+# Secrets: those of s3.sh, in the unit's environment file, which only root can read.
 # Changes: see minio_files.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
 
-# take_minio_args <own name> <volumes> <drives> <names in DNS, comma-separated> <address, version, SHA-256 of minio> <the same of
-# mc> <name=address of each node>...
+# take_minio_args <own name> <volumes> <drives> <names in DNS, comma-separated> <address, version, SHA-256 of minio>
+# <name=address of each node>...
 take_minio_args() {
-  need_args 13 "$@"
+  need_args 10 "$@"
   VOLUMES=$2 DRIVES=$(number_argument "$3")
   IFS=, read -ra NAMES <<<"$4"
-  SERVER_PIN=("${@:5:3}") CLIENT_PIN=("${@:8:3}")
-  know_members "$1" "${@:11}"
+  SERVER_PIN=("${@:5:3}")
+  know_members "$1" "${@:8}"
 }
 
 minio_environment() {
   cat <<END
 # Written by keybuzz: module minio.
-MINIO_ROOT_USER=$S3_USER
+MINIO_ROOT_USER=$(s3_user)
 MINIO_ROOT_PASSWORD=$ROOT_PASSWORD
 MINIO_VOLUMES="$VOLUMES"
 MINIO_OPTS="--address :$API_PORT --console-address :$CONSOLE_PORT"
@@ -110,7 +110,7 @@ preflight_minio_nodes() {
 minio_preflight() {
   local port drive
   require_host "$SELF"
-  require_plain ROOT_PASSWORD
+  require_plain "${SECRETS[@]}"
   if ((${#ROOT_PASSWORD} < 8)); then refuse "ROOT_PASSWORD is too short: MinIO needs at least 8 characters." "Set a longer one in minio.env."; fi
   if [[ $(uname -m) != x86_64 ]]; then
     refuse "The host has a $(uname -m) CPU, but MinIO is installed for x86_64." "Use an x86_64 host."
@@ -138,8 +138,6 @@ minio_files() {
   ensure_dir "$MINIO_DATA" 0755 root:root
   for ((drive = 1; drive <= DRIVES; drive++)); do ensure_dir "$MINIO_DATA/drive$drive" 0750 minio:minio; done
   fetch_artifact minio "${SERVER_PIN[@]}" "$MINIO_BIN"
-  # shellcheck disable=SC2153 # minio.sh has it
-  fetch_artifact mc "${CLIENT_PIN[@]}" "$CLIENT_BIN"
   ensure_file "$NODES_FILE" 0644 root:root minio_nodes_text
   ensure_file "$MINIO_ENV" 0600 root:root minio_environment
   ensure_file "$MINIO_UNIT_FILE" 0644 root:root minio_unit

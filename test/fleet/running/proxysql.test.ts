@@ -4,7 +4,6 @@ import { afterEach, describe, expect } from '@jest/globals';
 import { watchedWhile } from '../canary.ts';
 import { itLong } from '../long.ts';
 import { SERVERS, servers } from '../mariadb/cluster.ts';
-import { CANARIES, SERVERS as NODES, servers as nodes } from '../minio/cluster.ts';
 import { proxies } from '../proxysql/cluster.ts';
 import { askRoot, expectAdopted, expectRefused, IMPORTS, startGalera } from './mariadb.ts';
 import { DOCKER_RUN, IMAGE, openRunningFleet, type RunningFleet } from './running-fleet.ts';
@@ -35,57 +34,28 @@ DEBIAN_FRONTEND=noninteractive apt-get -qqy --no-install-recommends install prox
 systemctl start proxysql
 ${configureProxy('mariadb')}`;
 
-const MINIO_ENV = `MINIO_ROOT_USER=admin-1a2b\nMINIO_ROOT_PASSWORD=${CANARIES.ROOT_PASSWORD}\n`;
-
-const serve = (path: string) => {
-  const addresses = Object.values(NODES);
-  const ready = `[[ $(curl -so /dev/null -w '%{http_code}' 'localhost:9000/minio/health/cluster?maintenance=true') == 200 ]]`;
-  return `python3 /opt/minio server ${addresses.map((address) => `http://${address}:9000${path}`).join(' ')}\n${waitFor(ready)}`;
-};
-
-// The drive is a file system of its own, so the check `disk` warns if it looks elsewhere.
-const MINIO_CONTAINER = `cat >/opt/minio <<'END'\n${readFake('artifacts/fake-minio')}END
-echo '${MINIO_ENV}' >/etc/default/minio
-echo '${NODES['minio-01']} s3.keybuzz.io' >>/etc/hosts
-DEBIAN_FRONTEND=noninteractive apt-get -qqy --no-install-recommends install curl
-mount --mkdir -t tmpfs tmpfs /opt/keybuzz/minio/data
-${DOCKER_RUN} --name minio --env-file /etc/default/minio -v /opt/minio:/opt/minio -v /opt/keybuzz/minio/data:/data ${IMAGE} ${serve('/data')}`;
-
-const MINIO_UNIT = `docker rm -f minio; umount /opt/keybuzz/minio/data; rm -r /opt/keybuzz/minio
-mount --mkdir -t tmpfs tmpfs /data/minio
-systemd-run --unit minio -p EnvironmentFile=/etc/default/minio ${serve('/data/minio')}`;
-
-describe('services that are adopted without failover, played by our fakes', () => {
+describe('ProxySQL, adopted without failover and played by our fake', () => {
   let real: RunningFleet;
 
   afterEach(async () => {
     await real.close();
   });
 
-  async function expectStatusOnly(title: string, hosts: string[], layouts: string[], findings: string[]) {
-    const module = title.toLowerCase();
-    for (const layout of layouts) {
-      await Promise.all(hosts.map((host) => real.sh(host, layout)));
-      expect(await watchedWhile(real.fleet, hosts, () => expectAdopted(real, module, hosts, findings))).toEqual([]);
-    }
-    for (const verb of ['failover', 'drill']) {
-      await expectRefused(real, `${verb} ${module}`, `\`${verb}\` is not tested on an adopted ${title}`);
-    }
-    await expectRefused(real, `deploy ${module}`, `deploy ${module}: it was adopted`);
-    await real.expectNoHarm();
-  }
-
-  itLong('ProxySQL in a container, then as a unit on port 6033; MariaDB can be adopted after it', async () => {
+  itLong('in a container, then as a unit on port 6033; MariaDB can be adopted after it', async () => {
     real = await openRunningFleet([...servers, ...proxies], IMPORTS);
     await startGalera(real);
     await askRoot(real, 'maria-01', "create user monitor identified by 'monitor'");
     const faults = ['admin', 'admin-closed', 'galera-hostgroups', 'one-writer'].map((check) => `${check}: fail`);
-    await expectStatusOnly('ProxySQL', proxies, [PROXY_CONTAINER, PROXY_UNIT], [...faults, 'load-balancer: warn']);
+    const adopt = () => expectAdopted(real, 'proxysql', proxies, [...faults, 'load-balancer: warn']);
+    for (const layout of [PROXY_CONTAINER, PROXY_UNIT]) {
+      await Promise.all(proxies.map((host) => real.sh(host, layout)));
+      expect(await watchedWhile(real.fleet, proxies, adopt)).toEqual([]);
+    }
+    for (const verb of ['failover', 'drill']) {
+      await expectRefused(real, `${verb} proxysql`, `\`${verb}\` is not tested on an adopted ProxySQL`);
+    }
+    await expectRefused(real, 'deploy proxysql', 'deploy proxysql: it was adopted');
+    await real.expectNoHarm();
     await expectAdopted(real, 'mariadb', servers, ['restart-safe: fail']);
-  });
-
-  itLong('MinIO in a container, then as a unit; its S3 name resolves to only one node', async () => {
-    real = await openRunningFleet(nodes, { 'minio.env': MINIO_ENV });
-    await expectStatusOnly('MinIO', nodes, [MINIO_CONTAINER, MINIO_UNIT], ['dns-records: fail', 'end-of-life: warn']);
   });
 });

@@ -1,0 +1,46 @@
+#!/usr/bin/env bash
+# needs: lib.sh preflight.sh services.sh perl.sh json.sh http.sh s3.sh minio.sh heal.sh
+#
+# Purpose: heal all objects after a restart of MinIO or a reboot of this host, if all nodes are running.
+# Arguments: <own name> <the restarted service, or - after a reboot> <name=address of each node>...
+# Secrets: those of s3.sh; none if MinIO is neither deployed nor adopted, and then it does nothing.
+# Changes: objects get their missing parts; a record in /run.
+# Exit codes: 0 also when the heal failed, since a paused run would keep others from starting the next node; 64 usage error.
+# Safe to repeat: yes.
+
+# is_minio <name of a unit or container, in any case>
+is_minio() {
+  local name=${1,,}
+  find_service "$API_PORT" "$MINIO_UNIT"
+  [[ ${name%.service}.service == "${SERVICE,,}" || $name == "${CONTAINER,,}" ]]
+}
+
+is_live() { [[ $(minio_health "$1" live) == 200 ]]; }
+
+all_nodes_run() {
+  local address
+  for address in "${ADDRESSES[@]}"; do
+    if [[ $address != "$SELF" ]] && ! is_live "$address"; then return 1; fi
+  done
+  wait_for 60 is_live "$SELF"
+}
+
+main() {
+  need_args 4 "$@"
+  local start
+  know_members "$1" "${@:3}"
+  if [[ -z ${ROOT_PASSWORD:-} ]] || { [[ $2 != - ]] && ! is_minio "$2"; }; then return 0; fi
+  use_minio_secrets
+  if ! all_nodes_run; then
+    printf 'Not healed: a node of MinIO is not running.\n'
+    return 0
+  fi
+  read -r start _ </proc/uptime
+  if heal_objects; then
+    check heal pass "$(seconds_since "$start")s" "all $HEALED objects are complete"
+  else
+    check heal fail - "$HEAL_ERROR"
+  fi
+}
+
+main "$@" </dev/null

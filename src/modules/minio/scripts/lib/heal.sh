@@ -1,0 +1,139 @@
+# shellcheck shell=bash
+# Purpose: heal what a node missed while it was away, and tell whether a node has been away since. MinIO does neither.
+# Arguments: none; prepended to each script with `# needs: lib.sh preflight.sh perl.sh json.sh http.sh s3.sh minio.sh heal.sh`.
+# Secrets: those of s3.sh.
+# Changes: heal_objects lets MinIO complete objects, and writes the record below.
+# Exit codes: those of lib.sh.
+# Safe to repeat: yes.
+
+# Its file `begun` lists this node's connections at the start of a heal, and becomes `finished`. A heal covers all nodes, so
+# one node's record is enough. See docs/decisions/0060-minio-is-healed-after-every-absence.md.
+HEAL_RECORD=/run/keybuzz-minio-heal
+HEAL_PATH=/minio/admin/v3/heal/
+
+# minio_sockets: prints `<address> <inode>` of MinIO's connections with each other node, and `self <inode>` where it listens.
+minio_sockets() {
+  local pid
+  read -r _ pid < <(listener_of "$API_PORT") || return 0
+  ss -Htanpe "( sport = :$API_PORT or dport = :$API_PORT )" | OWNER="pid=$pid," NODES=" ${ADDRESSES[*]} " awk -v self="$SELF" '
+    !index($0, ENVIRON["OWNER"]) || !match($0, / ino:[0-9]+/) { next }
+    { inode = substr($0, RSTART + 5, RLENGTH - 5); peer = $5; gsub(/^\[::ffff:|\]?:[0-9]+$/, "", peer) }
+    $1 == "LISTEN" { print "self", inode }
+    $1 == "ESTAB" && peer != self && index(ENVIRON["NODES"], " " peer " ") { print peer, inode }'
+}
+
+# is_unbroken <file of HEAL_RECORD>: for each node in it, one of its sockets is still open. Nodes keep their connections until
+# one of them restarts or stops responding.
+is_unbroken() {
+  [[ -s $HEAL_RECORD/$1 ]] || return 1
+  minio_sockets | awk '
+    NR == FNR { recorded[$0]; missing[$1]; next }
+    $0 in recorded { delete missing[$1] }
+    END { for (node in missing) exit 1 }' "$HEAL_RECORD/$1" -
+}
+
+# forget_heals_before <file>: a drive can be away while all connections stay open.
+forget_heals_before() { if [[ -d $HEAL_RECORD ]]; then find "$HEAL_RECORD" -type f ! -newer "$1" -delete; fi; }
+
+# ask_heal <address> <query> [<options as JSON>]: like s3_ask; fails unless the node answers.
+ask_heal() {
+  # shellcheck disable=SC2034 # for s3_ask
+  local S3_SECONDS=60
+  s3_prepare
+  printf '%s' "${3:-}" >"$S3_DIRECTORY/options"
+  s3_ask "$1:$API_PORT" POST "$HEAL_PATH?$2" "$S3_DIRECTORY/options"
+  [[ $WORD == answers && $CODE == 200 ]]
+}
+
+# start_heal <address> <options as JSON>: replaces the node's running heal, and sets HEAL_QUERY for poll_heal.
+# shellcheck disable=SC2016 # perl's own variables
+start_heal() {
+  ask_heal "$1" forceStart=true "$2" || return 1
+  HEAL_QUERY=clientToken=$(read_json 'print +(decode(join "", <STDIN>)->{clientToken} or die) =~ s/([^\w-])/sprintf "%%%02X", ord $1/ger' \
+    <"$S3_DIRECTORY/answer" 2>/dev/null)
+}
+
+# Prints the heal's state, how many items it visited since the last poll, how many of them are still incomplete, and the first
+# of those. MinIO also calls a heal finished that it doesn't know, but then without its settings.
+# shellcheck disable=SC2016 # perl's own variables
+HEAL_REPORT='
+my $heal = decode(join "", <STDIN>);
+my @items = @{ $heal->{Items} // [] };
+sub problem {
+  my ($item) = @_;
+  my ($state) = grep { $_ ne "ok" } map { $_->{state} // "unknown" } @{ $item->{after}{drives} // [] };
+  my $problem = $item->{detail} || ($state ? "$state on a drive" : "");
+  return $problem =~ /\A(Object|Version|Bucket) not found/ ? "" : $problem;
+}
+my @bad = grep { problem($_) } @items;
+my $first = @bad ? "$bad[0]{bucket}/$bad[0]{object} (" . problem($bad[0]) . ")" : "";
+my $state = !$heal->{Settings}{recursive} ? "stopped" : $heal->{Summary} =~ /\A(finished|stopped)\z/ ? $1 : "running";
+print join(" ", $state, scalar @items, scalar @bad, substr $first =~ s/[^ -~]/?/gr, 0, 200), "\n";
+'
+
+# poll_heal <address>: sets HEAL_STATE (running, finished, stopped), HEAL_VISITED, HEAL_BAD and HEAL_FIRST_BAD.
+poll_heal() {
+  local visited incomplete
+  ask_heal "$1" "$HEAL_QUERY" || return 1
+  read -r HEAL_STATE visited incomplete HEAL_FIRST_BAD < <(read_json "$HEAL_REPORT" <"$S3_DIRECTORY/answer" 2>/dev/null) || return 1
+  HEAL_VISITED=$(number "$visited") && HEAL_BAD=$(number "$incomplete")
+}
+
+has_heal_begun() { poll_heal "$1" && [[ $HEAL_VISITED != 0 || $HEAL_STATE != running ]]; }
+
+# uses_all_drives <address>: a node connects to a drive up to 15 s after ServerInfo shows it online, and writes without it until
+# then. Only a heal shows the node's own view, so this starts a dry one and reads its first item.
+# shellcheck disable=SC2016 # perl's own variables
+uses_all_drives() {
+  local status=0
+  start_heal "$1" '{"recursive":true,"dryRun":true}' || return 1
+  wait_for 10 has_heal_begun "$1" &&
+    read_json 'my @drives = @{ decode(join "", <STDIN>)->{Items}[0]{before}{drives} }; exit !(@drives && !grep { $_->{state} !~ /\A(ok|missing|corrupt)\z/ } @drives)' \
+      <"$S3_DIRECTORY/answer" 2>/dev/null || status=1
+  ask_heal "$1" forceStop=true '{}' || true
+  return "$status"
+}
+
+# wait_for_drives <seconds>: until every node sees all drives online, and writes to them.
+wait_for_drives() {
+  local address end=$((SECONDS + $1))
+  for address in "${ADDRESSES[@]}"; do
+    wait_for "$((end - SECONDS))" sees_all_drives "$address" && wait_for "$((end - SECONDS))" uses_all_drives "$address" || return 1
+  done
+}
+
+# visit_objects: heals every object through this node, however long that takes. Sets HEALED to their number, or HEAL_ERROR.
+visit_objects() {
+  local bad=0 first=''
+  HEALED=0 HEAL_STATE=running
+  if ! start_heal "$SELF" '{"recursive":true,"scanMode":1}'; then
+    HEAL_ERROR="MinIO did not start to heal: $(s3_error)."
+    return 1
+  fi
+  while [[ $HEAL_STATE == running ]]; do
+    sleep 0.5
+    if ! poll_heal "$SELF" || [[ $HEAL_STATE == stopped ]]; then
+      HEAL_ERROR="The heal broke off after $HEALED objects."
+      return 1
+    fi
+    HEALED=$((HEALED + HEAL_VISITED)) bad=$((bad + HEAL_BAD)) first=${first:-$HEAL_FIRST_BAD}
+  done
+  HEAL_ERROR="MinIO could not heal $bad of $HEALED objects, first $first."
+  ((bad == 0))
+}
+
+# heal_objects: gives every drive its part of every object, and records that. Sets HEALED, or fails and sets HEAL_ERROR.
+# shellcheck disable=SC2034 # for the scripts that need this file
+heal_objects() {
+  if ! wait_for_drives 150; then
+    HEAL_ERROR="Can't heal MinIO: some drives are still offline after 150 s."
+    return 1
+  fi
+  # MinIO fills a new drive by itself, which takes as long as a heal.
+  while has_healing_drive; do sleep 2; done
+  mkdir -p "$HEAL_RECORD"
+  minio_sockets >"$HEAL_RECORD/begun"
+  visit_objects || return 1
+  HEAL_ERROR="A node or drive was away during the heal."
+  is_unbroken begun && mv -- "$HEAL_RECORD/begun" "$HEAL_RECORD/finished"
+}

@@ -1,0 +1,121 @@
+import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { SERVER_PIN } from '../../../src/modules/minio/settings.ts';
+import { MINIO } from '../../helpers/conda.ts';
+import { outcomeOf } from '../../helpers/slack/runs.ts';
+import { describeWithConda } from '../../helpers/tools.ts';
+import { watchedWhile } from '../canary.ts';
+import { startMirror, type Mirror } from '../host/mirror.ts';
+import { describeLong } from '../long.ts';
+import { CANARIES, SERVERS, servers } from '../minio/cluster.ts';
+import { command, measureMove, moveModule } from '../operator.ts';
+import { applicationOf } from '../witness/application.ts';
+import { witnessed } from '../witness/witness.ts';
+import { expectAdopted, findingsOf, startsOf } from './mariadb.ts';
+import { DOCKER_RUN, IMAGE, openRunningFleet, type RunningFleet } from './running-fleet.ts';
+
+// The user's name is a word of our facts and messages, so it must not be redacted.
+const MINIO_ENV = `MINIO_ROOT_USER=minio\nMINIO_ROOT_PASSWORD=${CANARIES.ROOT_PASSWORD}\n`;
+
+const serve = (path: string) =>
+  `/opt/minio server ${Object.values(SERVERS)
+    .map((address) => `http://${address}:9000${path}`)
+    .join(' ')}`;
+
+const WAIT = `timeout 300 bash -c 'until curl -sf localhost:9000/minio/health/cluster?maintenance=true; do sleep 0.5; done'`;
+
+// The drive is a file system of its own, so the check `disk` warns if it looks elsewhere.
+const CONTAINER = `mount --mkdir -t tmpfs tmpfs /opt/keybuzz/minio/data
+${DOCKER_RUN} --name storage --env-file /etc/default/minio -v /opt/minio:/opt/minio -v /opt/keybuzz/minio/data:/data ${IMAGE} ${serve('/data')}`;
+
+const UNIT = `mount --mkdir -t tmpfs tmpfs /data/minio
+printf '%s\\n' [Service] EnvironmentFile=/etc/default/minio Restart=always 'ExecStart=${serve('/data/minio')}' \\
+  [Install] WantedBy=multi-user.target >/etc/systemd/system/storage.service
+systemctl enable --now storage`;
+
+const LAYOUTS = [
+  {
+    title: 'in containers, with an S3 name for only one node',
+    start: CONTAINER,
+    hasName: true,
+    settings: ['dns-records: fail'],
+    stop: 'docker stop storage',
+    remove: 'docker rm -f storage; umount /opt/keybuzz/minio/data; rm -r /opt/keybuzz/minio',
+  },
+  {
+    title: 'under systemd, without an S3 name',
+    start: UNIT,
+    hasName: false,
+    settings: ['entry: fail', 'dns-records: fail'],
+    stop: 'systemctl stop storage',
+    remove: 'systemctl disable --now storage',
+  },
+];
+
+describeWithConda(MINIO)('the real MinIO, started by someone else', () => {
+  describeLong('and adopted', () => {
+    let real: RunningFleet;
+    let mirror: Mirror;
+    const everywhere = (script: string) => Promise.all(servers.map((host) => real.sh(host, script)));
+
+    beforeAll(async () => {
+      real = await openRunningFleet(servers, { 'minio.env': MINIO_ENV });
+      mirror = await startMirror([SERVER_PIN]);
+      await everywhere(`DEBIAN_FRONTEND=noninteractive apt-get -qqy --no-install-recommends install curl
+        curl -fsS -o /opt/minio ${mirror.base}/${SERVER_PIN.path}; chmod +x /opt/minio
+        echo '${MINIO_ENV}' >/etc/default/minio`);
+    });
+
+    afterAll(async () => {
+      await mirror.close();
+      await real.close();
+    });
+
+    describe.each(LAYOUTS)('$title', ({ start, hasName, settings, stop, remove }) => {
+      beforeAll(async () => {
+        const name = hasName
+          ? `echo '${SERVERS['minio-01']} s3.keybuzz.io' >>/etc/hosts`
+          : 'sed -i /s3.keybuzz.io/d /etc/hosts';
+        await real.sh('install-01', name);
+        await everywhere(`${name}\n${start}\n${WAIT}`);
+      });
+
+      afterAll(() => everywhere(remove));
+
+      it('spares no node until deploy has healed it, which restarts nothing', async () => {
+        const findings = ['maintenance: fail', 'healing: fail', ...settings, 'end-of-life: warn'];
+        expect(await watchedWhile(real.fleet, servers, () => expectAdopted(real, 'minio', servers, findings))).toEqual(
+          [],
+        );
+        expect(outcomeOf(await command(real, 'drill minio'))).toMatch(/^refused.*has not healed MinIO/s);
+        const starts = () => Promise.all([startsOf(real, servers), real.starts(servers, 'storage.service')]);
+        const before = await starts();
+        expect(outcomeOf(await command(real, 'deploy minio'))).toMatch(/^ok/);
+        expect(await findingsOf(real, 'minio')).toEqual(findings.slice(2));
+        expect(await starts()).toEqual(before);
+      });
+
+      it('takes an object through each node in validate', async () => {
+        const { steps } = await command(real, 'validate minio');
+        expect(steps[0]?.hosts.map(({ status }) => status)).toEqual(['ok', 'ok', 'ok']);
+      });
+
+      it('fails over within the outage that it reports', async () => {
+        const moved = await moveModule(real, 'failover', 'minio');
+        expect(moved.outcome).toMatch(/^ok/);
+        expect(moved.told).toMatchObject({ leave: 'pass', 'lost-writes': 'pass', heal: 'pass' });
+      });
+
+      it('has every object on two more nodes after a drill and a restart', async () => {
+        await witnessed(await applicationOf(real, 'minio'), async () => {
+          const moved = await measureMove(real, 'drill', 'minio');
+          expect(moved.outcome).toMatch(/^ok/);
+          expect(moved.told).toMatchObject({ takeover: 'pass', 'lost-writes': 'pass', heal: 'pass' });
+          expect(outcomeOf(await command(real, 'restart minio-03 storage'))).toMatch(/^ok/);
+          expect(await findingsOf(real, 'minio')).toEqual([...settings, 'end-of-life: warn']);
+          await real.sh('minio-02', stop);
+        });
+        await real.expectNoHarm();
+      });
+    });
+  });
+});

@@ -1,0 +1,68 @@
+import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it } from '@jest/globals';
+import { install, MINIO, OLD_CURL } from '../../helpers/conda.ts';
+import { describeWithConda } from '../../helpers/tools.ts';
+import { runShell } from '../shell.ts';
+import { SECRETS, startServer, type Server } from './server.ts';
+
+const needs = ['lib.sh', 'preflight.sh', 'perl.sh', 'json.sh', 'http.sh', 's3.sh', 'minio.sh', 'heal.sh'];
+
+// With Debian 12's curl, which signs requests differently. The fleet tests have that of Debian 13.
+describeWithConda(MINIO)('a heal of the real MinIO', () => {
+  let server: Server;
+  let path: string;
+
+  const run = (body: string) =>
+    runShell(
+      `API_PORT=${server.port} AT=127.0.0.1:${server.port} HEAL_RECORD=${server.root}/record
+      use_minio_secrets; know_members here here=127.0.0.1\n${body}`,
+      { needs, module: 'minio', secrets: SECRETS, path },
+    );
+  const put = (key: string) => `s3_expect put $AT PUT /shop/${key} ${server.root}/body`;
+  const heal = 'if heal_objects; then fact result healed; else fact result "$HEAL_ERROR"; fi';
+  const isRecorded = 'if is_unbroken finished; then fact recorded yes; else fact recorded no; fi';
+  // A heal can't be made to last, so what happens during one happens right after its last object.
+  const during = (event: string) =>
+    `eval "real_$(declare -f visit_objects)"; visit_objects() { real_visit_objects; ${event}; }`;
+
+  beforeAll(async () => {
+    server = await startServer();
+    path = `${await install(OLD_CURL)}/bin:${process.env.PATH ?? ''}`;
+    writeFileSync(join(server.root, 'body'), 'a'.repeat(1_000_000));
+    expect(await run('s3_expect create $AT PUT /shop')).toMatchObject({ exitCode: 0 });
+  });
+
+  afterAll(() => server.close());
+
+  it('gives a drive the part that it missed, and is recorded until a drive is seen away', async () => {
+    expect((await run(`${put('missed')}; ${isRecorded}`)).facts).toEqual({ recorded: 'no' });
+    const part = join(server.root, 'drive2/shop/missed');
+    rmSync(part, { recursive: true });
+    const earlier = `touch ${server.root}/earlier; ${heal}; forget_heals_before ${server.root}/earlier`;
+    expect((await run(`${earlier}; ${isRecorded}`)).facts).toEqual({ result: 'healed', recorded: 'yes' });
+    expect(existsSync(part)).toBe(true);
+    const later = `touch ${server.root}/later; forget_heals_before ${server.root}/later`;
+    expect((await run(`${later}; ${isRecorded}`)).facts).toEqual({ recorded: 'no' });
+  });
+
+  it('does not count when a connection was lost meanwhile', async () => {
+    const lost = during('minio_sockets() { echo self 1; }');
+    expect((await run(`wait_for_drives() { :; }; ${lost}; ${heal}; ${isRecorded}`)).facts).toEqual({
+      result: 'A node or drive was away during the heal.',
+      recorded: 'no',
+    });
+  });
+
+  it('does not believe MinIO that a heal has finished which someone stopped', async () => {
+    const stop = `start_heal $SELF '{"recursive":true}'; ask_heal $SELF forceStop=true '{}'`;
+    expect((await run(`${stop}; poll_heal $SELF; fact state $HEAL_STATE`)).facts.state).toBe('stopped');
+  });
+
+  it('fails while the node does not write to a drive, and names what is incomplete', async () => {
+    renameSync(join(server.root, 'drive3'), join(server.root, 'away'));
+    const { facts } = await run(`lacks_drive() { ! uses_all_drives $SELF; }; wait_for 60 lacks_drive
+      visit_objects || fact result "$HEAL_ERROR"`);
+    expect(facts.result).toMatch(/^MinIO could not heal \d+ of \d+ objects, first \S+ \(.*drive.*\)\.$/);
+  });
+});
