@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh perl.sh redis.sh process.sh
+# needs: lib.sh system.sh preflight.sh services.sh perl.sh redis.sh
 #
 # Purpose: report the state of this host's Redis and Sentinel; the worker compares the hosts.
 # Arguments: <own address> <address of each member>...
@@ -38,18 +38,18 @@ report_password() {
 # so the file shows whether it can save, without making it try.
 report_saved() {
   local saved
-  find_process "$SENTINEL_PORT" || return 0
-  saved=$(awk -v name="$NAME" -v epoch="$2" '$2 == "config-epoch" && $3 == name && $4 >= epoch { found = 1 }
-    END { print found ? "yes" : "no" }' "/proc/$PROCESS/root$1") || return 0
+  find_listener "$SENTINEL_PORT" || return 0
+  saved=$(read_config "$1" | awk -v name="$NAME" -v epoch="$2" '$2 == "config-epoch" && $3 == name && $4 >= epoch { found = 1 }
+    END { print found ? "yes" : "no" }') || return 0
   fact sentinel.saved "$saved"
 }
 
 # report_saved_role <Redis' file>: arguments override the file.
 report_saved_role() {
   local saved start=''
-  find_process "$REDIS_PORT" || return 0
-  saved=$(saved_primary "$1" "/proc/$PROCESS/root") || return 0
-  if find_listener "$REDIS_PORT" && [[ $RUNTIME == systemd ]]; then start=$(systemctl show -p ExecStart "$SERVICE"); fi
+  find_listener "$REDIS_PORT" || return 0
+  saved=$(saved_primary "$1") || return 0
+  if [[ $RUNTIME == systemd ]]; then start=$(systemctl show -p ExecStart "$SERVICE"); fi
   if [[ -n $CONTAINER ]]; then start=$(inspect_container "$CONTAINER" '{{.Args}}') || return 0; fi
   if [[ $start =~ --(replicaof|slaveof)\ +([[:alnum:]._-]+) ]]; then saved=${BASH_REMATCH[2]}; fi
   fact redis.saved-primary "$saved"

@@ -111,22 +111,21 @@ pairs_of() {
   done
 }
 
-# saved_primary <file> [<root of the file system that Redis sees>]: prints the node that Redis would follow if it started with
-# this configuration file, or `none`. Fails when the file can't be read.
+# read_config <file>: prints it as the service that was found last sees it. The service chooses the path, and a container's link
+# must not lead root to a file or device of the host, so a container reads it itself. Needs services.sh.
+read_config() { [[ -n $CONTAINER || -f $1 ]] && service_run 5 head -c 1000000 -- "$1" </dev/null; }
+
+# saved_primary <Redis' file>: prints the node that Redis would follow if it started with this file and those that it includes, or
+# `none`. Fails when one can't be read.
 saved_primary() {
-  FILE=$1 ROOT=${2:-} awk '
-    function scan(file, depth,    path, line, words, status) {
-      path = ENVIRON["ROOT"] file
-      while ((status = (getline line < path)) > 0) {
-        gsub(/"/, "", line)
-        split(line, words)
-        if (tolower(words[1]) ~ /^(replicaof|slaveof)$/) primary = tolower(words[2]) == "no" ? "none" : words[2]
-        if (tolower(words[1]) == "include" && depth < 3) scan(words[2], depth + 1)
-      }
-      close(path)
-      return status
-    }
-    BEGIN { primary = "none"; if (scan(ENVIRON["FILE"], 0) < 0) exit 1; print primary }'
+  local text name value
+  text=$(read_config "$1") || return 1
+  text=$(while read -r name value _; do
+    if [[ ${name,,} == include ]]; then read_config "${value//\"/}" || return 1; else printf '%s %s' "$name" "$value"; fi
+    printf '\n'
+  done < <(grep -iE '^\s*(include|replicaof|slaveof)\s' <<<"$text")) || return 1
+  awk 'tolower($1) ~ /^(replicaof|slaveof)$/ { gsub(/"/, ""); primary = $2 }
+    END { print primary == "" || tolower(primary) == "no" ? "none" : primary }' <<<"$text"
 }
 
 # peers_of <replies to SENTINEL SENTINELS and SENTINEL REPLICAS>: fills the array PEERS with items such as
