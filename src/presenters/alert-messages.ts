@@ -10,7 +10,7 @@ import {
   type SubjectState,
 } from '../jobs/alerts/state.ts';
 import type { RunState } from '../jobs/run/state.ts';
-import type { CheckResult } from '../modules/contract/checks.ts';
+import { explanationOf, type CheckResult } from '../modules/contract/checks.ts';
 import { findModule } from '../modules/index.ts';
 import { hostServices } from '../modules/services/index.ts';
 import type { Action } from './message/actions.ts';
@@ -49,9 +49,12 @@ function checksOf(alert: Alert): CheckResult[] {
   const shown = open.length > 0 ? open : Object.entries(alert.checks);
   // The newest failure leads: an old one must not hide it.
   if (alert.subject === hostServices.name) shown.sort(([, a], [, b]) => b.since.localeCompare(a.since));
-  return shown.map(([check, { answer, value, text, stopped }]) => ({
-    ...{ check, answer, value, text },
-    ...(stopped === undefined ? {} : { stopped }),
+  return shown.map(([check, { answer, value, text, stopped, cause }]) => ({
+    check,
+    answer,
+    value,
+    text,
+    ...explanationOf({ stopped, cause }),
   }));
 }
 

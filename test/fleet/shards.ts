@@ -13,6 +13,7 @@ export const IN_CI: readonly string[] = [
   'running/redis',
   'redis/redis',
   'redis/by-hand',
+  'volumes/redis',
   'minio/minio',
   'running/services',
   'running/ports',

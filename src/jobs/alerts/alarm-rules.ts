@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import type { Answer, StoppedService } from '../../modules/contract/checks.ts';
+import { explanationOf, type Answer, type StoppedService } from '../../modules/contract/checks.ts';
 import type { Severity, Watch } from './state.ts';
 
 /** The result of one check. */
@@ -9,6 +9,7 @@ export interface Observation {
   value: string;
   text: string;
   stopped?: StoppedService[] | undefined;
+  cause?: string | undefined;
   severity: Severity;
 }
 
@@ -53,10 +54,10 @@ function isAlarm(previous: Watch | undefined, recent: string, isFlapping: boolea
 }
 
 function shortened(observation: Observation) {
-  const { answer, severity, stopped } = observation;
+  const { answer, severity } = observation;
   const value = observation.value.slice(0, VALUE_CHARS_MAX);
   const text = observation.text.slice(0, TEXT_CHARS_MAX);
-  return { answer, severity, value, text, ...(stopped === undefined ? {} : { stopped }) };
+  return { answer, severity, value, text, ...explanationOf(observation) };
 }
 
 /** True when the same answer was counted just before. */

@@ -1,3 +1,4 @@
+import { explanationOf } from '../../modules/contract/checks.ts';
 import type { Person } from '../run/events.ts';
 import { counted, isBad, noted, type AlarmRule, type Observation } from './alarm-rules.ts';
 import { silenceAt, type Alert, type AlertEvent, type SubjectState, type Watch } from './state.ts';
@@ -61,10 +62,10 @@ function isEscalated({ escalatedAt, alarmedAt }: Alert): boolean {
 /** A check starts to alarm: it opens an alert, or joins the open one. */
 function joinAlert(draft: Draft, key: string, watch: Watch): void {
   const { state, at } = draft;
-  const { answer, value, text, stopped, severity, since, isFlapping } = watch;
+  const { answer, value, text, severity, since, isFlapping } = watch;
   const check = {
     ...{ answer, value, text, severity, since, isFlapping, turns: state.alert?.checks[key]?.turns ?? 0 },
-    ...(stopped === undefined ? {} : { stopped }),
+    ...explanationOf(watch),
   };
   if (state.alert === undefined) {
     const opened = state.opened + 1;
@@ -99,10 +100,10 @@ function updateCheck(draft: Draft, key: string, previous: Watch, watch: Watch): 
   const { alert } = draft.state;
   const known = alert?.checks[key];
   if (alert === undefined || known === undefined) return;
-  const { answer, value, text, stopped, severity, since, isFlapping } = watch;
+  const { answer, value, text, severity, since, isFlapping } = watch;
   const turned = isBad(previous) !== isBad(watch) ? 1 : 0;
   const left = watch.isAlarming ? {} : { resolvedAt: at };
-  const evidence = { answer, value, text, severity, ...(stopped === undefined ? {} : { stopped }) };
+  const evidence = { answer, value, text, severity, ...explanationOf(watch) };
   const check = {
     // A check that passes keeps what was wrong: the resolved alert still names it.
     ...(isBad(watch) ? evidence : known),

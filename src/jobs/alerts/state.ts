@@ -24,6 +24,7 @@ const Watch = z.object({
   text: z.string(),
   /** Services that are why it failed. */
   stopped: z.array(StoppedService).optional(),
+  cause: z.string().optional(),
   severity: Severity,
   /** The newest answers that count, oldest first: 1 is bad, 0 is good. */
   recent: z.string(),
@@ -45,6 +46,7 @@ const AlertCheck = z.object({
   text: z.string(),
   /** Services that are why it failed. */
   stopped: z.array(StoppedService).optional(),
+  cause: z.string().optional(),
   severity: Severity,
   since: z.string(),
   isFlapping: z.boolean(),

@@ -42,8 +42,8 @@ const HOST_PACE = 0.75;
 /** A worker that is killed during a check blocks the module for this long. */
 const LEASE_MS = 5_000;
 
-const observationOf = ({ check, answer, value, text, stopped }: CheckResult): Observation => ({
-  ...{ key: check, answer, value, text, stopped },
+const observationOf = ({ check, answer, value, text, stopped, cause }: CheckResult): Observation => ({
+  ...{ key: check, answer, value, text, stopped, cause },
   severity: answer === 'unknown' ? 'warning' : 'critical',
 });
 

@@ -1,4 +1,4 @@
-import type { Inventory } from '../../inventory/index.ts';
+import type { Host, Inventory } from '../../inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import { statusOf } from '../shared/assess.ts';
 import { expectFact, assessHosts, type Finding, type HostCheck } from '../shared/assess-hosts.ts';
@@ -114,7 +114,9 @@ function assessReboot({ reboot }: Facts): Finding[] {
   return reboot === 'no' ? [] : [warn(`Reboot pending: ${reboot}`)];
 }
 
-function assessDisk(facts: Facts): Finding[] {
+function assessDisk(facts: Facts, { name }: Host): Finding[] {
+  const unmounted = facts['disk.unmounted'];
+  if (unmounted !== undefined) return [fail(`${unmounted} is not mounted on ${name}`)];
   const readOnly = facts['disk.read-only'];
   if (readOnly !== undefined) return [fail(`${readOnly} is read-only`)];
   return (['disk', 'disk.inodes'] as const).flatMap((key) => {

@@ -76,7 +76,7 @@ export const CHECKS: readonly CheckSpec[] = [
     id: 'disk',
     title: 'Enough disk space',
     failure: 'A disk is almost full or read-only',
-    criterion: `no file system has become read-only or uses more than ${DISK_MAX}% of its space or inodes; above ${DISK_WARN}% is a warning`,
+    criterion: `Docker's volume is mounted, and no file system has become read-only or uses more than ${DISK_MAX}% of its space or inodes; above ${DISK_WARN}% is a warning`,
     source: `${PLATFORM}; df(1)`,
     isCause: true,
   },

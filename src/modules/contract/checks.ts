@@ -58,10 +58,19 @@ export const CheckResult = z.object({
   stopped: z.array(StoppedService).optional(),
   /** A setting of an adopted module that did not pass. Its answer is `warn` here, so that it stops no change. */
   isTolerated: z.literal(true).optional(),
+  /** The fault that explains all others of the module, such as a missing volume: the headline. */
+  cause: z.string().optional(),
   /** What the module `services` has found, by host. */
   services: z.record(z.string(), z.array(HostService)).optional(),
 });
 export type CheckResult = z.infer<typeof CheckResult>;
+
+type Explanation = Pick<CheckResult, 'stopped' | 'cause'>;
+
+/** What explains a bad answer, without the keys that have no value. */
+export function explanationOf({ stopped, cause }: Explanation): Explanation {
+  return { ...(stopped === undefined ? {} : { stopped }), ...(cause === undefined ? {} : { cause }) };
+}
 
 /** One host's answer to a status script, or why there is none. */
 export interface HostAnswer {

@@ -285,7 +285,7 @@ function assessRoom({ masters, workers }: Cluster): Assessment {
   });
   return {
     ...databases,
-    ...{ value: disks.value, passText: disks.passText },
+    ...{ value: disks.value, passText: disks.passText, cause: disks.cause },
     faults: [...disks.faults, ...databases.faults],
     unknowns: [...new Set([...disks.unknowns, ...databases.unknowns])],
     warnings: [...disks.warnings, ...databases.warnings],

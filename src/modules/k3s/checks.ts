@@ -90,7 +90,7 @@ export const CHECKS: readonly CheckSpec[] = [
     id: 'room',
     title: 'Enough disk and etcd space',
     failure: 'K3s is low on space, or a disk is read-only',
-    criterion: `data disks are writable and less than ${DISK_PERCENT_WARN}% full (fails from ${DISK_PERCENT_MAX}%), and etcd uses less than ${ETCD_PERCENT_WARN}% of its quota (fails from ${ETCD_PERCENT_MAX}%)`,
+    criterion: `data disks are mounted, writable and less than ${DISK_PERCENT_WARN}% full (fails from ${DISK_PERCENT_MAX}%), and etcd uses less than ${ETCD_PERCENT_WARN}% of its quota (fails from ${ETCD_PERCENT_MAX}%)`,
     source: `etcd.io/docs: Space quota; the limits are ${OWN_LIMIT}`,
     isCause: true,
   },

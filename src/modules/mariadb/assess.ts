@@ -319,6 +319,8 @@ function assessStopped(seed: HostStatus, stopped: readonly Stopped[], findings: 
 
 /** Why a stopped node's position is unknown. */
 function whyUnknown(status: HostStatus): string {
+  if (status.facts['disk.unmounted'] !== undefined)
+    return `${nameOf(status)} may have newer data on its missing volume`;
   if (status.facts['mariadb.position'] === 'adopted') {
     return `MariaDB on ${nameOf(status)} is stopped; see "Adopted" in the README of mariadb`;
   }
@@ -374,6 +376,7 @@ function assessMembers(
 
 /** `none` when the node never was in a cluster, undefined when its position is unknown. */
 function positionOf(status: HostStatus): Position | 'none' | undefined {
+  if (status.facts['disk.unmounted'] !== undefined) return undefined;
   const text = status.facts['mariadb.position'] ?? '';
   if (text === 'none') return 'none';
   const [, uuid, seqno] = /^([0-9a-f-]{36}):(-?\d{1,15})$/.exec(text) ?? [];

@@ -137,7 +137,7 @@ export const CHECKS: readonly CheckSpec[] = [
     id: 'disk',
     title: 'Enough disk space',
     failure: 'A MariaDB disk is almost full or read-only',
-    criterion: `the data's file system is writable and less than ${DISK_PERCENT_WARN}% full (fails from ${DISK_PERCENT_MAX}%)`,
+    criterion: `the data's file system is mounted, writable and less than ${DISK_PERCENT_WARN}% full (fails from ${DISK_PERCENT_MAX}%)`,
     source: `a node leaves the cluster when its disk is full; the limit is ${OWN_LIMIT}`,
     isCause: true,
   },

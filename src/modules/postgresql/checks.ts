@@ -127,7 +127,7 @@ export const CHECKS: readonly CheckSpec[] = [
     id: 'disk',
     title: 'Enough disk space',
     failure: 'A PostgreSQL disk is almost full or read-only',
-    criterion: `the disk with the data is writable and less than ${DISK_PERCENT_WARN}% full; it fails at ${DISK_PERCENT_MAX}%`,
+    criterion: `the disk with the data is mounted, writable and less than ${DISK_PERCENT_WARN}% full; it fails at ${DISK_PERCENT_MAX}%`,
     source: `a full disk stops PostgreSQL and Patroni's store; ${OWN_LIMIT}`,
     isCause: true,
   },

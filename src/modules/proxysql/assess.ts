@@ -4,6 +4,7 @@ import type { CheckResult, HostAnswer, StoppedService } from '../contract/checks
 import {
   assessChecks,
   countOf,
+  expectMounted,
   groupsOf,
   listOutsiders,
   numberOf,
@@ -129,11 +130,17 @@ function assessAgreement(cluster: Cluster): Assessment {
   return { ...assessment, value: different.length > 0 ? 'no' : areKnown ? 'yes' : 'unknown' };
 }
 
-const assessSaved = assessProxies((proxy, found) => {
+const assessUnsaved = assessProxies((proxy, found) => {
   const unsaved = numberOf(proxy, 'admin.unsaved');
   if (unsaved === undefined) found.unknowns.push(`${proxy.host.name} did not report unsaved changes`);
   else if (unsaved > 0) found.faults.push(`${proxy.host.name} has unsaved changes in ${count(unsaved, 'row')}`);
 }, 'The configuration is saved to disk on both proxies');
+
+function assessSaved(cluster: Cluster): Assessment {
+  const assessment = assessUnsaved(cluster);
+  expectMounted(cluster.proxies, assessment);
+  return assessment;
+}
 
 const assessStale = assessProxies(({ host, facts, groups }, found) => {
   const users = groupsOf(facts['admin.users'] ?? '');

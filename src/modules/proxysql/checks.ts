@@ -55,7 +55,8 @@ export const CHECKS: readonly CheckSpec[] = [
     id: 'saved',
     title: 'The configuration is saved to disk',
     failure: 'ProxySQL has unsaved changes',
-    criterion: 'on both proxies, servers, users, query rules and hostgroups are the same in memory and on disk',
+    criterion:
+      'on both proxies, servers, users, query rules and hostgroups are the same in memory and on a mounted disk',
     source: `${PROXY_DOC}, Multi layer configuration system`,
     isSetting: true,
   },

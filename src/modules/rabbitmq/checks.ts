@@ -98,7 +98,7 @@ export const CHECKS: readonly CheckSpec[] = [
     id: 'disk',
     title: 'Enough disk space',
     failure: 'A RabbitMQ disk is almost full or read-only',
-    criterion: `the data's file system is writable and less than ${DISK_PERCENT_WARN}% full (fails at ${DISK_PERCENT_MAX}%)`,
+    criterion: `the data's file system is mounted, writable and less than ${DISK_PERCENT_WARN}% full (fails at ${DISK_PERCENT_MAX}%)`,
     source: `rabbitmq.com/docs/disk-alarms; the limit is ${OWN_LIMIT}`,
     isCause: true,
   },

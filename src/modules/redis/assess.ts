@@ -1,8 +1,10 @@
 import type { Inventory } from '../../inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import {
+  addCause,
   assessChecks,
   expectBetween,
+  expectMounted,
   listOutsiders,
   numberOf,
   errorsOf,
@@ -230,6 +232,13 @@ function assessPersistence(cluster: Cluster): Assessment {
   const findings = assessEach(cluster.servers, 'redis', (status, found) => {
     expectFacts(status, expected, found);
   });
+  for (const { host, facts } of cluster.servers) {
+    const directory = facts['redis.empty'];
+    if (directory !== undefined && facts['disk.unmounted'] === undefined) {
+      addCause(`${directory} has lost its data on ${host.name}`, findings);
+    }
+  }
+  expectMounted(cluster.servers, findings);
   const passText = 'The last writes to disk succeeded on all nodes';
   return { ...findings, value: `${findings.clean}/${SERVER_COUNT}`, passText };
 }

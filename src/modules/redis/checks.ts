@@ -104,7 +104,8 @@ export const CHECKS: readonly CheckSpec[] = [
     id: 'persistence',
     title: 'Persistence works',
     failure: 'Redis persistence is not working',
-    criterion: 'on all nodes: the last write to the append-only file and the last snapshot successful, no data loading',
+    criterion:
+      'on all nodes: the data is there and not loading, its volume is mounted, and the last writes to disk succeeded',
     source: 'redis.io, Redis persistence: INFO persistence',
   },
   {

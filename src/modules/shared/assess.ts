@@ -17,6 +17,8 @@ export interface Findings {
   warnings: string[];
   /** Services that don't run or respond, which explain faults. */
   stopped?: StoppedService[];
+  /** See `CheckResult`. */
+  cause?: string | undefined;
   /** What a service lists beside our nodes, such as a backup stream. Shown when the check passes. */
   outsiders?: string[];
 }
@@ -190,7 +192,21 @@ export function jsonOf<Shape>(text: string | undefined, shape: z.ZodType<Shape>)
   }
 }
 
-/** Assesses whether the data's file systems are writable, and how full; `percent` is where it warns and fails. */
+/** Adds a fault that explains the module's other ones, so it comes first. */
+export function addCause(cause: string, findings: Findings): void {
+  findings.faults.unshift(cause);
+  findings.cause = cause;
+}
+
+/** Adds a fault for each host on which a volume with the service's data is missing. */
+export function expectMounted(hosts: readonly HostStatus[], findings: Findings): void {
+  for (const { host, facts } of hosts) {
+    const point = facts['disk.unmounted'];
+    if (point !== undefined) addCause(`${point} is not mounted on ${host.name}`, findings);
+  }
+}
+
+/** Assesses whether the data's file systems are mounted and writable, and how full; `percent` is where it warns and fails. */
 export function assessDisk(servers: readonly HostStatus[], percent: { warn: number; most: number }): Assessment {
   const findings: Findings = { faults: [], unknowns: errorsOf(servers), warnings: [] };
   let highest = 0;
@@ -206,18 +222,26 @@ export function assessDisk(servers: readonly HostStatus[], percent: { warn: numb
       else if (used >= percent.warn) findings.warnings.push(text);
     }
   }
+  expectMounted(servers, findings);
   const passText = `At most ${highest}% full on ${servers.length} hosts`;
   return { ...findings, value: `${highest}%`, passText };
 }
 
 /** A fault counts even when another host doesn't answer. A missing answer is unknown and never passes. */
 export function resultOf(check: string, assessment: Assessment): CheckResult {
-  const { faults, unknowns, warnings, stopped = [], outsiders = [], value, passText } = assessment;
+  const { faults, unknowns, warnings, stopped = [], outsiders = [], cause, value, passText } = assessment;
   const found = [...faults, ...unknowns, ...warnings];
   const answer = faults.length > 0 ? 'fail' : unknowns.length > 0 ? 'unknown' : warnings.length > 0 ? 'warn' : 'pass';
   const unchecked = outsiders.length > 0 ? `; not checked: ${outsiders.join(', ')}` : '';
   const text = found.length > 0 ? found.join('; ') : passText + unchecked;
-  return { check, answer, value, text, ...(stopped.length === 0 ? {} : { stopped }) };
+  return {
+    check,
+    answer,
+    value,
+    text,
+    ...(stopped.length === 0 ? {} : { stopped }),
+    ...(cause === undefined ? {} : { cause }),
+  };
 }
 
 /** One result per check, in order. `assessments` has a function for each check ID; all get `args`. */

@@ -58,6 +58,8 @@ function causeOf({ checks, title }: Checked, { results, unreachable }: Findings)
   const failed = causes.filter(({ answer }) => answer === 'fail');
   if (acute.length === 0 && failed.length > 1) return `${failed.length} settings are unsafe`;
   const bad = failed.length > 0 ? failed : causes;
+  const known = bad.find(({ cause }) => cause !== undefined)?.cause;
+  if (known !== undefined) return known;
   const stopped = bad.flatMap((result) => result.stopped ?? []);
   if (stopped.length > 0) return stoppedSentence(title, stopped);
   const [first] = bad;

@@ -4,6 +4,7 @@ import { planOf } from '../../../src/commands/planning/plan.ts';
 import { loadInventory } from '../../../src/inventory/index.ts';
 import { assembleScript, MODULES } from '../../../src/modules/index.ts';
 import { runScript } from '../run-script.ts';
+import { detach } from '../volumes/volume.ts';
 import type { BaseDeployment } from './deployment.ts';
 
 const HOST = 'redis-01';
@@ -46,7 +47,7 @@ export function describeDisks(
     ])('%s refuses while %s is not mounted', async (script, point) => {
       await ask(HOST, `echo '/dev/sdb1 ${point}/ ext4 defaults 0 2' >>/etc/fstab`);
       const { exitCode, changes, facts } = await check(script);
-      expect(facts.reason).toContain(`${point} is in /etc/fstab but not mounted`);
+      expect(facts.reason).toContain(`${point} is not mounted on ${HOST}`);
       expect([exitCode, changes]).toEqual([69, []]);
     });
 
@@ -62,6 +63,16 @@ export function describeDisks(
       );
       await ask(HOST, 'umount /opt/keybuzz');
       expect([exitCode, facts.reason]).toEqual([0, undefined]);
+    });
+
+    it('keeps Docker from starting without its volume, and fails the check `disk`', async () => {
+      const directory = '/var/lib/docker';
+      await ask(HOST, `systemctl stop docker.socket docker; ${detach(directory)}; systemctl daemon-reload`);
+      await expect(ask(HOST, 'systemctl start docker')).rejects.toThrow('A dependency job');
+      const disk = (await open().status('base')).find((result) => result.check === 'disk');
+      await ask(HOST, `cp /run/fstab.before /etc/fstab; systemctl daemon-reload; systemctl reset-failed`);
+      await ask(HOST, `mv -T /srv/volume ${directory} && systemctl start docker`);
+      expect(disk).toMatchObject({ answer: 'fail', text: `${directory} is not mounted on ${HOST}` });
     });
 
     it('fails the check `disk` while a volume is read-only', async () => {

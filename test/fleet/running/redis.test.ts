@@ -1,10 +1,12 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { redis } from '../../../src/modules/redis/index.ts';
 import { outcomeOf } from '../../helpers/slack/runs.ts';
 import { watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
 import { itLong } from '../long.ts';
 import { answersOf, command, restartService, type MoveOptions } from '../operator.ts';
 import { HOSTS, move, PROXIES, SERVERS } from '../redis/moves.ts';
+import { expectVolumeMissed } from '../volumes/volume.ts';
 import { ENTRY_FILE, IMPORTS, redisCli, startRedis } from './redis-setup.ts';
 import { openRunningFleet, type RunningFleet } from './running-fleet.ts';
 
@@ -150,6 +152,9 @@ describe('Redis in containers, as the running fleet has it', () => {
     expect(await outcome('drill redis')).toMatch(/^refused: .*haproxy-01.*haproxy-02.* not loaded/);
     expect(await outcome('deploy redis')).toMatch(/^ok/);
   });
+
+  it('is not restarted while the volume of a bind mount is missing, which status names', () =>
+    expectVolumeMissed(real, redis, { host: 'redis-03', service: 'redis', directory: '/opt/keybuzz' }));
 
   it('is listed by services, and has a log', () => real.expectListedWithLog('redis-01', 'redis'));
 

@@ -34,9 +34,10 @@ describe('a container that bootstraps a cluster', () => {
       `RUNTIME=docker SERVICE=db CONTAINER=db
        inspect_container() { [[ $2 == *Args* ]] && echo '${inspected}'; }
        control_service() { echo touched; }
+       service_paths() { :; }
        service_run() { echo --wsrep_cluster_address=gcomm://; }
        ${body}`,
-      { needs: ['lib.sh', 'services.sh'] },
+      { needs: ['lib.sh', 'preflight.sh', 'services.sh'] },
     );
   const JOIN = '[--wsrep-cluster-address=gcomm://10.0.0.1]';
 

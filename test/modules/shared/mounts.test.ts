@@ -18,8 +18,12 @@ describe('the volumes of a data directory', () => {
   /** Only the root and /usr are mounted. `ROOT` stands for the test's directory. */
   function run(fstab: string, body: string) {
     writeFileSync(join(root, 'fstab'), fstab.replaceAll('ROOT', root));
-    const host = 'FSTAB=ROOT/fstab MOUNT_UNITS=ROOT; mountpoint() { [[ $2 == / || $2 == /usr ]]; }';
-    return runShell(`${host}\n${body}`.replaceAll('ROOT', root), { mode: 'check', needs: ['lib.sh', 'preflight.sh'] });
+    const host =
+      'FSTAB=ROOT/fstab MOUNT_UNITS=ROOT HOSTNAME=db-01.keybuzz.io; mountpoint() { [[ $2 == / || $2 == /usr ]]; }';
+    return runShell(`${host}\n${body}`.replaceAll('ROOT', root), {
+      mode: 'check',
+      needs: ['lib.sh', 'system.sh', 'preflight.sh', 'services.sh'],
+    });
   }
 
   it.each([
@@ -35,7 +39,7 @@ describe('the volumes of a data directory', () => {
     ['/dev/sdb1 /data ext4 nofail 0 2\n/data/usr /usr none bind\n', '/usr/redis', '/data'],
   ])('refuses %j for data in %s', async (fstab, path, point) => {
     const { exitCode, facts } = await run(fstab, `require_mount '${path}'`);
-    expect(facts.reason).toBe(`${point} is in /etc/fstab but not mounted: data would go to the wrong disk.`);
+    expect(facts.reason).toBe(`${point} is not mounted on db-01: data would go to the wrong disk.`);
     expect(exitCode).toBe(69);
   });
 
@@ -52,7 +56,38 @@ describe('the volumes of a data directory', () => {
   it('refuses a mount unit that is not mounted', async () => {
     writeFileSync(join(root, 'mnt-volume\\x2d1.mount'), '[Mount]\n');
     const { facts } = await run('', 'require_mount /mnt/volume-1/redis');
-    expect(facts.reason).toContain('/mnt/volume-1 has a mount unit but is not mounted');
+    expect(facts.reason).toContain('/mnt/volume-1 is not mounted');
+  });
+
+  it('makes a unit depend on the volumes that systemd would not find: behind a link, and below the directory', async () => {
+    const fstab = '/dev/sdb1 /data ext4 nofail\n/dev/sdc1 /data/pg/my\\040wal ext4 nofail\n';
+    const { output } = await run(fstab, 'mount_dependency ROOT/link/pg');
+    expect(output).toContain('RequiresMountsFor=/data/pg\nRequiresMountsFor="/data/pg/my wal"\n');
+  });
+
+  describe('of a service', () => {
+    const FSTAB = '/dev/sr0 /cdrom auto noauto\nnas:/ /backup nfs defaults\n/dev/sdb1 /data ext4 nofail\n';
+    const host = `
+      ADOPTED_SERVICES=ROOT/adopted; printf '3306 systemd own.service\\n6379 docker cache\\n' >ROOT/adopted
+      systemctl() { if [[ $* == *RequiresMountsFor*ours.service ]]; then echo /run/ours /data/ours; fi; }
+      docker_runs() { false; }; unit_is() { false; }; require_rejoin() { :; }
+      control_service() { echo started; }`;
+    const container = (source: string) =>
+      `RUNTIME=docker SERVICE=cache CONTAINER=cache; container_mounts() { echo /in ${source}; }`;
+
+    it.each([
+      ['a unit of ours', 'RUNTIME=systemd SERVICE=ours.service', '/data'],
+      ['an adopted unit', 'RUNTIME=systemd SERVICE=own.service', '/data'],
+      ['a container with a bind mount there', container('/data/cache'), '/data'],
+      ['an adopted container while Docker is down', 'RUNTIME=docker SERVICE=cache CONTAINER=cache', '/data'],
+      ['a container with its data elsewhere', container('/usr/cache'), undefined],
+      ['a unit without data', 'RUNTIME=systemd SERVICE=haproxy.service', undefined],
+    ])('decide whether %s is reported, restarted and recovered', async (_, service, point) => {
+      for (const start of ['service_restart', 'STARTED=0; start_if_stopped']) {
+        const { facts, output } = await run(FSTAB, `${host}; ${service}; report_service_volumes; ${start}`);
+        expect([facts['disk.unmounted'], output.includes('started')]).toEqual([point, point === undefined]);
+      }
+    });
   });
 
   it.each([

@@ -13,7 +13,7 @@ preflight() {
   require_host "$1"
   for unit in docker.service fail2ban.service systemd-resolved.service ssh.service ufw.service; do require_unit "$unit"; done
   require_space /var 2048
-  require_volumes "$(realpath -m /var/lib/docker)"
+  require_volumes "$(docker_data)"
   require_swap
   require_daemon_file
   require_no_other_runtime

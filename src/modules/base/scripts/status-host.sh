@@ -140,6 +140,7 @@ fullest() {
 report_disks() {
   find_read_only
   report_read_only
+  report_volumes "$(docker_data)"
   fact disk "$(fullest)"
   fact disk.inodes "$(fullest -i)"
 }

@@ -38,6 +38,8 @@ main() {
   if applying; then kill_containers; fi
   move_aside "$K3S_DATA"
   for file in "${FILES[@]}"; do remove_file "$file"; done
+  remove_drop_ins "$K3S_UNIT"
+  remove_drop_ins "$AGENT_UNIT"
   if applying && ((CHANGES > 0)); then systemctl daemon-reload; fi
 }
 

@@ -86,6 +86,7 @@ main() {
   need_args 2 "$@"
   SELF=$1
   report_data_disks "$K3S_DATA"
+  report_volumes "$K3S_DATA"
   report_api "$2"
   report_etcd
   fact_of cert.days "$(cert_days)"

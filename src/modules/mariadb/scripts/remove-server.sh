@@ -18,7 +18,7 @@ main() {
   stop_for_good "$MARIADB_UNIT"
   move_aside "$MARIADB_DATA"
   remove_file "$MARIADB_FILE"
-  remove_file "/etc/systemd/system/$MARIADB_UNIT.d/keybuzz.conf"
+  remove_drop_ins "$MARIADB_UNIT"
   if applying; then systemctl daemon-reload; fi
 }
 

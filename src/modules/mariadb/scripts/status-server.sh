@@ -115,6 +115,7 @@ main() {
     fi
   fi
   report_data_disks "$DIRECTORY"
+  report_service_volumes "$DIRECTORY"
 }
 
 main "$@" </dev/null

@@ -61,6 +61,7 @@ deploy_member() {
   ensure_dir "$ETCD_DATA" 0700 etcd:etcd
   # By default the unit only counts as started once there is a majority, which takes a second member.
   ensure_drop_in "$ETCD_UNIT" Type=exec Restart=on-failure
+  ensure_mount_dependency "$ETCD_UNIT" "$ETCD_DATA"
   ensure_file "$ETCD_FILE" 0644 root:root etcd_configuration
   ensure_service "$ETCD_UNIT"
 }

@@ -58,7 +58,7 @@ preflight() {
   for port in "${ports[@]}"; do require_port "$port" "$PATRONI_UNIT"; done
   require_space "$POSTGRES_DATA" 1024
   require_mount "$POSTGRES_DATA"
-  if [[ $STORE == raft ]]; then require_mount "$RAFT_DATA"; fi
+  require_mount "$RAFT_DATA"
   if [[ $MAJOR == distribution ]]; then MAJOR=$(major_of_distribution); fi
   if [[ -z $MAJOR ]]; then
     refuse "KeyBuzz does not know which PostgreSQL version this distribution supports." \
@@ -83,6 +83,7 @@ deploy_patroni() {
   if [[ $STORE == raft ]]; then ensure_dir "$RAFT_DATA" 0700 postgres:postgres; fi
   # Killed while it stops, Patroni would leave PostgreSQL running unsupervised.
   ensure_drop_in "$PATRONI_UNIT" TimeoutStopSec=300
+  ensure_mount_dependency "$PATRONI_UNIT" "$POSTGRES_DATA" "$RAFT_DATA"
   action=$(pending_of "$PATRONI_UNIT")
   note_pending "$PATRONI_UNIT" reload
   before=$CHANGES

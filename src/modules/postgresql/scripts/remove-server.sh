@@ -9,7 +9,7 @@
 # Exit codes: 0 done, also when nothing was there; 64 usage error, 69 not ours: nothing was changed; 1 failed.
 # Safe to repeat: yes.
 
-FILES=("$PATRONI_FILE" "/etc/systemd/system/$PATRONI_UNIT.d/keybuzz.conf" /var/lib/postgresql/pgpass)
+FILES=("$PATRONI_FILE" /var/lib/postgresql/pgpass)
 
 # remove_etcd: only ours; also one left beside RAFT by an unfinished migration.
 remove_etcd() {
@@ -17,7 +17,7 @@ remove_etcd() {
   stop_for_good "$ETCD_UNIT"
   move_aside "$ETCD_DATA"
   remove_file "$ETCD_FILE"
-  remove_file "/etc/systemd/system/$ETCD_UNIT.d/keybuzz.conf"
+  remove_drop_ins "$ETCD_UNIT"
 }
 
 main() {
@@ -33,6 +33,7 @@ main() {
   remove_etcd
   if [[ $state == ours ]]; then
     for file in "${FILES[@]}"; do remove_file "$file"; done
+    remove_drop_ins "$PATRONI_UNIT"
     if applying; then systemctl daemon-reload; fi
   fi
 }

@@ -83,6 +83,7 @@ main() {
   progress 2/3 "configuring ProxySQL"
   # ProxySQL's database contains passwords.
   ensure_drop_in "$PROXYSQL_UNIT" UMask=0077
+  ensure_mount_dependency "$PROXYSQL_UNIT" "$PROXYSQL_DATA"
   ensure_file "$PROXYSQL_FILE" 0640 root:proxysql proxysql_config
   ensure_service "$PROXYSQL_UNIT"
   deploy_sections

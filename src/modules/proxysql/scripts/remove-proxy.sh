@@ -17,9 +17,8 @@ main() {
     return 0
   fi
   stop_for_good "$PROXYSQL_UNIT"
-  for file in "$PROXYSQL_DATA"/proxysql*.db* "$PROXYSQL_FILE" "/etc/systemd/system/$PROXYSQL_UNIT.d/keybuzz.conf"; do
-    remove_file "$file"
-  done
+  for file in "$PROXYSQL_DATA"/proxysql*.db* "$PROXYSQL_FILE"; do remove_file "$file"; done
+  remove_drop_ins "$PROXYSQL_UNIT"
   if applying; then systemctl daemon-reload; fi
 }
 

@@ -89,6 +89,7 @@ main() {
   local port=$MARIADB_PORT
   SELF=$1
   find_service "$ADMIN_PORT" "$PROXYSQL_UNIT"
+  report_service_volumes "$PROXYSQL_DATA"
   if ! listens "$port" && ! grep -qs '^# Written by keybuzz' "$PROXYSQL_FILE"; then port=$DEFAULT_PORT; fi
   report_admin
   if listens "$port"; then report_entry entry "$SELF" "$port"; else fact entry stopped; fi

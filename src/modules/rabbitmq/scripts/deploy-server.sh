@@ -134,6 +134,7 @@ deploy_node() {
   if unit_is "$RABBITMQ_UNIT" active && ((CHANGES > before)); then
     fact needs-restart "some files changed and take effect when RabbitMQ restarts (failover rabbitmq restarts one node)"
   fi
+  ensure_mount_dependency "$RABBITMQ_UNIT" "$RABBITMQ_DATA"
   # Lets the next deploy finish a join that is cut off: the node has no data of its own to lose then.
   if [[ -n $PARTNER ]] && applying; then touch "$JOINING"; fi
   if [[ $FORMER_NODE == yes ]]; then forget_former_node; fi

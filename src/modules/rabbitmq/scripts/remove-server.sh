@@ -9,8 +9,7 @@
 # Exit codes: 0 done, also when nothing was there; 64 usage error, 69 not ours: nothing was changed; 1 failed.
 # Safe to repeat: yes.
 
-FILES=("$RABBITMQ_FILE" "$ENVIRONMENT_FILE" /etc/rabbitmq/enabled_plugins "$RABBITMQ_COOKIE"
-  "/etc/systemd/system/$RABBITMQ_UNIT.d/keybuzz.conf" "$RABBITMQ_HOME/joining")
+FILES=("$RABBITMQ_FILE" "$ENVIRONMENT_FILE" /etc/rabbitmq/enabled_plugins "$RABBITMQ_COOKIE" "$RABBITMQ_HOME/joining")
 
 main() {
   need_args 1 "$@"
@@ -23,6 +22,7 @@ main() {
   move_aside "$RABBITMQ_DATA"
   if [[ $state == ours ]]; then
     for file in "${FILES[@]}"; do remove_file "$file"; done
+    remove_drop_ins "$RABBITMQ_UNIT"
     if applying; then systemctl daemon-reload; fi
   fi
 }

@@ -66,7 +66,6 @@ report() {
 # data_directory: prints its path on the host. The API has it too, but not after a full disk has stopped the node.
 data_directory() {
   local default=/var/lib/rabbitmq/mnesia path=$RABBITMQ_DATA
-  find_service "$AMQP_PORT" "$RABBITMQ_UNIT"
   if [[ -n $CONTAINER ]]; then
     path=$(service_file "$default") || path=/var/lib/docker
   elif [[ -f $ENVIRONMENT_FILE ]]; then
@@ -79,7 +78,11 @@ main() {
   need_args 2 "$@"
   use_secrets MONITOR_PASSWORD
   know_members "$1" "${@:2}"
-  report_data_disks "$(data_directory)"
+  local directory
+  find_service "$AMQP_PORT" "$RABBITMQ_UNIT"
+  directory=$(data_directory)
+  report_data_disks "$directory"
+  report_service_volumes "$directory"
   if listens "$AMQP_PORT"; then fact amqp listens; else fact amqp stopped; fi
   ask_api "$SELF" '/nodes?columns=name,running,partitions,being_drained'
   fact broker "$WORD"

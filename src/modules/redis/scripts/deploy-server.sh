@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh perl.sh redis.sh
+# needs: lib.sh system.sh preflight.sh services.sh perl.sh redis.sh data.sh
 #
 # Purpose: make this host a node of the Redis cluster, with one Redis and one Sentinel.
 # Arguments: <own address> <seed address> <master name> <address of each member>... The seed becomes the first primary
@@ -9,7 +9,6 @@
 # Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
 # Safe to repeat: yes; changes nothing on an up-to-date node.
 
-DATA=/opt/keybuzz/redis/data
 REDIS_UNIT=redis-server.service
 SENTINEL_UNIT=redis-sentinel.service
 REDIS_OWN=/etc/redis/keybuzz.conf
@@ -110,24 +109,24 @@ preflight_sentinel() {
   fi
 }
 
-has_data() { [[ -e $DATA/appendonlydir || -e $DATA/dump.rdb ]]; }
+starts_empty() { [[ $REDIS_RUNNING == no ]] && ! has_data; }
 
-# A node that starts empty as primary wipes its replicas, so a node that can't find out its primary must not guess.
-preflight_seed() {
-  local member status
-  if [[ $REDIS_STATE == ours || $REDIS_RUNNING == yes ]]; then return 0; fi
-  if [[ $MASTER_FROM == nobody && $MASTER != "$SELF" ]] && applying; then
+# A node that starts empty as primary wipes its replicas, so it only does that in a new cluster.
+preflight_empty() {
+  if ! starts_empty; then return 0; fi
+  # Sentinel is set up after Redis has run.
+  if [[ $MASTER_FROM == nobody && $SENTINEL_STATE != ours ]]; then
+    if [[ $MASTER == "$SELF" ]] || ! applying; then return 0; fi
     refuse "Redis has no primary yet, and the first one must be $MASTER." "Deploy $MASTER first."
   fi
-  if [[ $MASTER_FROM == nobody || $MASTER != "$SELF" ]] || has_data; then return 0; fi
-  for member in "${MEMBERS[@]}"; do
-    status=0
-    ask_redis "$member" PING >/dev/null || status=$?
-    if ((status == 0)); then
-      refuse "The Sentinels consider this host the primary, but it has no data. Starting it would wipe its replicas." \
-        "Wait a few seconds until they have promoted a replica, then try again."
-    fi
-  done
+  if [[ $MASTER_FROM == sentinels && $MASTER == "$SELF" ]]; then
+    refuse "The Sentinels consider this host the primary, but it has no data. Starting it would wipe its replicas." \
+      "Wait a few seconds until they have promoted a replica, then try again. If no node has data, remove redis first."
+  fi
+  if [[ $(ask_redis "$MASTER" ROLE) != master* ]]; then
+    refuse "Redis on this host has no data, and there is no primary to copy it from." \
+      "Start Redis and Sentinel on the other nodes, then try again. If no node has data, remove redis first."
+  fi
 }
 
 preflight() {
@@ -142,7 +141,7 @@ preflight() {
   preflight_redis
   preflight_sentinel
   find_master "$SEED" "$NAME" "${MEMBERS[@]}"
-  preflight_seed
+  preflight_empty
   fact master "$MASTER"
   fact master-known-from "$MASTER_FROM"
 }
@@ -196,6 +195,13 @@ replica_in_sync() {
   fi
 }
 
+# follow_from_start: the file of a node that lost its data has its old role. It is not shown as a diff: Redis keeps a hash of its
+# password there.
+follow_from_start() {
+  change setting redis:replicaof "$MASTER $REDIS_PORT, to copy its data"
+  if applying; then printf 'replicaof %s %s\n' "$MASTER" "$REDIS_PORT" >>"$REDIS_SEEDED"; fi
+}
+
 deploy_redis() {
   # From Redis' administration guide: otherwise the fork for a snapshot or a replica's copy fails once half the memory
   # is used.
@@ -203,13 +209,18 @@ deploy_redis() {
   ensure_package redis-server '' "$REDIS_UNIT"
   ensure_dir "$DATA" 0750 redis:redis
   # The unit's ProtectSystem=strict would otherwise keep Redis from writing there.
-  ensure_drop_in "$REDIS_UNIT" "ReadWritePaths=$DATA"
+  ensure_drop_in "$REDIS_UNIT" "ReadWritePaths=$DATA" "$(data_condition)"
+  ensure_mount_dependency "$REDIS_UNIT" "$DATA"
   ensure_file "$REDIS_OWN" 0640 redis:redis redis_own
   case $REDIS_STATE in
     ours) ensure_mode "$REDIS_SEEDED" 0640 redis:redis ;;
     foreign) ensure_file "$REDIS_SEEDED" 0640 redis:redis redis_adopted ;;
     *) ensure_file "$REDIS_SEEDED" 0640 redis:redis redis_seed ;;
   esac
+  if starts_empty; then
+    if [[ $REDIS_STATE == ours && $MASTER != "$SELF" ]]; then follow_from_start; fi
+    if applying; then allow_empty_start; fi
+  fi
   ensure_service "$REDIS_UNIT"
   if applying && ! wait_for 60 redis_answers; then
     fail "Redis is not responding 60 s after its start." "See journalctl -u $REDIS_UNIT on the host."

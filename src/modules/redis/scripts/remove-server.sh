@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh perl.sh redis.sh
+# needs: lib.sh system.sh preflight.sh perl.sh redis.sh data.sh
 #
 # Purpose: uninstall Redis and Sentinel from this host; the data is kept under another name.
 # Arguments: <own address> <master name>
@@ -9,10 +9,8 @@
 # Exit codes: 0 done, also when nothing was there; 64 usage error, 69 not ours: nothing was changed; 1 failed.
 # Safe to repeat: yes.
 
-DATA=/opt/keybuzz/redis/data
 UNITS=(redis-sentinel.service redis-server.service)
-FILES=(/etc/redis/keybuzz.conf /etc/redis/redis.conf /etc/redis/sentinel.conf
-  /etc/systemd/system/redis-server.service.d/keybuzz.conf /etc/systemd/system/redis-sentinel.service.d/keybuzz.conf)
+FILES=(/etc/redis/keybuzz.conf /etc/redis/redis.conf /etc/redis/sentinel.conf)
 
 refuse_foreign() {
   local state
@@ -30,8 +28,9 @@ main() {
   for unit in "${UNITS[@]}"; do stop_for_good "$unit"; done
   move_aside "$DATA"
   for file in "${FILES[@]}"; do
-    if [[ $file == *.d/keybuzz.conf || $file == /etc/redis/keybuzz.conf ]] || is_ours "$file"; then remove_file "$file"; fi
+    if [[ $file == /etc/redis/keybuzz.conf ]] || is_ours "$file"; then remove_file "$file"; fi
   done
+  for unit in "${UNITS[@]}"; do remove_drop_ins "$unit"; done
   if applying; then systemctl daemon-reload; fi
 }
 

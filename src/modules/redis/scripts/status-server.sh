@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh perl.sh redis.sh
+# needs: lib.sh system.sh preflight.sh services.sh perl.sh redis.sh data.sh
 #
 # Purpose: report the state of this host's Redis and Sentinel; the worker compares the hosts.
 # Arguments: <own address> <address of each member>...
@@ -105,6 +105,12 @@ report_sentinel() {
   fact sentinel.peers "${PEERS[*]}"
 }
 
+report_data() {
+  find_service "$REDIS_PORT" redis-server.service
+  report_service_volumes "$DATA"
+  if [[ -f /etc/redis/keybuzz.conf && -z $(adopted_service "$REDIS_PORT") ]] && ! has_data; then fact redis.empty "$DATA"; fi
+}
+
 main() {
   need_args 1 "$@"
   use_secrets REDIS_PASSWORD
@@ -112,6 +118,7 @@ main() {
   SELF=$1 NAME=''
   report_redis
   report_sentinel "${@:2}"
+  report_data
 }
 
 main "$@" </dev/null

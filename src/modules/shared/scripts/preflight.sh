@@ -124,35 +124,65 @@ resolve_path() { realpath -m -- "${1@E}"; }
 # paths_overlap <path> <path>: they are the same, or one is below the other.
 paths_overlap() { [[ $1/ == "$2"/* || $2/ == "$1"/* ]]; }
 
-# is_mounted <directory>: looks into it first, which starts an automount, and fails if that does.
-is_mounted() { [[ -d $1/. ]] && mountpoint -q "$1"; }
+# is_mounted <mount point>: looks into a directory first, which starts an automount, and fails if that does.
+is_mounted() { [[ -d $1/. || -f $1 ]] && mountpoint -q "$1"; }
 
-# require_volumes <resolved path>: the volumes above and below it are mounted, and so are those that their bind mounts come from.
-# `noauto` and `nofail` make no difference: the volume would hide the data when it is mounted later.
-require_volumes() {
+is_remote() { [[ $1 == @(nfs*|cifs|smb*|ceph|*glusterfs|fuse.*) ]]; }
+
+# volumes_of <resolved path>: prints the mount points above and below it that /etc/fstab or a mount unit has, after those that
+# their bind mounts come from. `noauto` and `nofail` make no difference: the volume would hide the data when it is mounted later.
+volumes_of() {
   local point type source options unit
   while read -r point type source options; do
     if [[ $type == swap || $point != /* ]]; then continue; fi
-    point=$(resolve_path "$point")
+    # Looking at a share would hang while its server is down.
+    if is_remote "$type"; then point=$(realpath -ms -- "${point@E}"); else point=$(resolve_path "$point"); fi
     if ! paths_overlap "$point" "$1"; then continue; fi
     if [[ ,$options, =~ ,r?bind, ]]; then
       source=$(resolve_path "$source")
-      if ! paths_overlap "$source" "$1"; then require_volumes "$source"; fi
+      if ! paths_overlap "$source" "$1"; then volumes_of "$source"; fi
     fi
-    if ! is_mounted "$point"; then
-      refuse "$point is in /etc/fstab but not mounted: data would go to the wrong disk." "Run mount $(printf %q "$point"), then try again."
-    fi
+    printf '%s\n' "$point"
   done < <(fstab_entries)
   for unit in "$MOUNT_UNITS"/*.mount; do
     if [[ ! -f $unit ]]; then continue; fi
-    # A mount unit is named after its mount point.
-    unit=${unit##*/} point=${unit%.mount}
-    point=$(resolve_path "/${point//-//}")
-    if paths_overlap "$point" "$1" && ! is_mounted "$point"; then
-      refuse "$point has a mount unit but is not mounted: data would go to the wrong disk." \
-        "Run systemctl start $(printf %q "$unit"), then try again."
-    fi
+    # A mount unit is named after its mount point, which has no symbolic links.
+    point=${unit##*/} point=${point%.mount} point=/${point//-//}
+    if paths_overlap "${point@E}" "$1"; then printf '%s\n' "${point@E}"; fi
   done
+}
+
+# boot_volumes: prints the mount points of the local volumes that /etc/fstab mounts at boot.
+boot_volumes() {
+  local point type options
+  while read -r point type _ options; do
+    if [[ $type == swap || $point != /* || ,$options, == *,noauto,* ]] || is_remote "$type"; then continue; fi
+    printf '%s\n' "${point@E}"
+  done < <(fstab_entries)
+}
+
+# missing_volume <path>...: prints the first of their volumes that is not mounted, if any.
+missing_volume() {
+  local path point
+  for path; do
+    while IFS= read -r point; do
+      if is_mounted "$point"; then continue; fi
+      printf '%s' "$point"
+      return 0
+    done < <(volumes_of "$(realpath -m -- "$path")")
+  done
+}
+
+# report_volumes <path>...
+report_volumes() { fact_of disk.unmounted "$(missing_volume "$@")"; }
+
+# require_volumes <path>...
+require_volumes() {
+  local point
+  point=$(missing_volume "$@")
+  if [[ -z $point ]]; then return 0; fi
+  refuse "$point is not mounted on ${HOSTNAME%%.*}: data would go to the wrong disk." \
+    "Stop whatever writes there, run systemctl start $(printf %q "$point"), then try again."
 }
 
 # removed_data_in <data directory>: prints where remove has kept the data on a volume that is mounted there; fails without any.
@@ -161,8 +191,8 @@ removed_data_in() { compgen -G "$1/removed-[0-9]*T[0-9]*Z" | awk 'NR == 1'; }
 # require_mount <data directory>: its volumes are mounted, and the file system is writable, not in memory, and without old data.
 require_mount() {
   local path removed
+  require_volumes "$1"
   path=$(realpath -m -- "$1")
-  require_volumes "$path"
   if removed=$(removed_data_in "$1"); then
     refuse "$removed has the data of a removed service, which a new one could delete." \
       "Move its contents back up to use them again, or move it off the volume. Then try again."

@@ -151,9 +151,37 @@ require_rejoin() {
   fi
 }
 
+# service_paths: prints where the service may keep data. Nothing tells that of an adopted unit, or of a container that Docker
+# can't show, so then every volume of the host counts.
+service_paths() {
+  local mounts
+  if [[ -n $CONTAINER ]] && mounts=$(container_mounts); then
+    cut -s -d ' ' -f 2- <<<"$mounts"
+  elif grep -qsxF -- "$RUNTIME $SERVICE" <(cut -d ' ' -f 2- "$ADOPTED_SERVICES" 2>/dev/null); then
+    boot_volumes
+  else
+    systemctl show -p RequiresMountsFor --value "$SERVICE" | tr ' ' '\n'
+  fi | grep ^/ || true
+}
+
+# report_service_volumes [<data directory>...]: reports a missing volume of the service, or of these directories.
+report_service_volumes() {
+  local -a paths
+  mapfile -t paths < <(service_paths)
+  report_volumes "$@" "${paths[@]}"
+}
+
+# Refuses a service that would come up without its data, or outside its cluster.
+require_startable() {
+  local -a paths
+  mapfile -t paths < <(service_paths)
+  require_volumes "${paths[@]}"
+  require_rejoin
+}
+
 require_stoppable() {
   require_manageable
-  require_rejoin
+  require_startable
 }
 
 # require_service <port>: finds the running service of a port in order to stop it, or refuses.
@@ -337,7 +365,7 @@ start_if_stopped() {
   elif unit_is "$SERVICE" active; then
     return 0
   fi
-  require_rejoin
+  require_startable
   change service "$SERVICE" start
   control_service start
   STARTED=$((STARTED + 1))

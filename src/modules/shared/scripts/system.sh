@@ -296,6 +296,37 @@ drop_in() {
     'StartLimitIntervalSec=0' '' '[Service]' 'RestartSec=1' "$@"
 }
 
+# ensure_mount_dependency <unit> <data directory>...: the unit doesn't start unless their volumes are mounted. It is a drop-in of
+# its own, as it never calls for a restart. Needs preflight.sh.
+ensure_mount_dependency() {
+  local before=$CHANGES
+  ensure_dir "/etc/systemd/system/$1.d" 0755 root:root
+  ensure_file "/etc/systemd/system/$1.d/keybuzz-volumes.conf" 0644 root:root mount_dependency "${@:2}"
+  if applying && ((CHANGES > before)); then systemctl daemon-reload; fi
+}
+
+# systemd finds the volumes above a path by itself, but follows no symbolic link, and doesn't look below it.
+mount_dependency() {
+  local path point
+  printf '%s\n' '# Written by keybuzz.' '[Unit]'
+  for path; do
+    path=$(realpath -m -- "$path")
+    printf 'RequiresMountsFor=%s\n' "$(unit_word "$path")"
+    while IFS= read -r point; do
+      if [[ $point == "$path"/* ]]; then printf 'RequiresMountsFor=%s\n' "$(unit_word "$point")"; fi
+    done < <(volumes_of "$path")
+  done
+}
+
+# unit_word <path>: as one word of a unit file.
+unit_word() { if [[ $1 == *' '* ]]; then printf '"%s"' "${1//%/%%}"; else printf '%s' "${1//%/%%}"; fi; }
+
+# remove_drop_ins <unit>: all of ours.
+remove_drop_ins() {
+  local file
+  for file in "/etc/systemd/system/$1.d"/keybuzz{,-volumes}.conf; do remove_file "$file"; done
+}
+
 # ensure_user <name> <home>: a system user without a shell.
 ensure_user() {
   if getent passwd "$1" >/dev/null; then return 0; fi

@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # Purpose: Docker Engine for the apps, with limited logs; no module runs in it.
-# Arguments: none; put before each script that says `# needs: lib.sh system.sh docker.sh`.
+# Arguments: none; put before each script that says `# needs: lib.sh system.sh preflight.sh docker.sh`.
 # Secrets: none.
-# Changes: /etc/docker/daemon.json (merged with its present content), docker.service.
+# Changes: /etc/docker/daemon.json (merged with its present content), docker.service and a drop-in of it.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes; Docker is never restarted on a host with containers.
 
@@ -20,6 +20,13 @@ daemon_wanted() {
 
 # daemon_is_right: succeeds when the file has our options, however it is formatted.
 daemon_is_right() { [[ -s $DAEMON ]] && jq -e --argjson ours "$LOG_OPTIONS" '. * $ours == .' "$DAEMON" >/dev/null 2>&1; }
+
+# docker_data: prints Docker's data directory. A new host has no jq yet.
+docker_data() {
+  local text='' setting='"data-root"[[:space:]]*:[[:space:]]*"(/[^"]*)"'
+  if [[ -f $DAEMON ]]; then text=$(<"$DAEMON"); fi
+  if [[ $text =~ $setting ]]; then printf '%s' "${BASH_REMATCH[1]}"; else printf /var/lib/docker; fi
+}
 
 require_daemon_file() {
   if [[ -s $DAEMON ]] && command -v jq >/dev/null && ! jq -e 'type == "object"' "$DAEMON" >/dev/null 2>&1; then
@@ -60,6 +67,7 @@ ensure_docker() {
       fact docker-restart "postponed: the host has containers; $DAEMON applies after the next restart"
     fi
   fi
+  ensure_mount_dependency docker.service "$(docker_data)"
   ensure_service docker.service "$action"
 }
 

@@ -108,6 +108,7 @@ deploy_k3s() {
   if unit_is "$1" active && ((CHANGES > before)); then
     fact needs-restart "the new files take effect when K3s restarts on this node (failover k3s restarts one master)"
   fi
+  ensure_mount_dependency "$1" "$K3S_DATA"
   ensure_service "$1"
 }
 

@@ -100,6 +100,7 @@ mariadb_files() {
   ensure_dir "${MARIADB_FILE%/*}" 0755 root:root
   # A start includes a full copy of the data (SST) if one is needed.
   ensure_drop_in "$MARIADB_UNIT" TimeoutStartSec=1800 TimeoutStopSec=300
+  ensure_mount_dependency "$MARIADB_UNIT" "$MARIADB_DATA"
   ensure_file "$MARIADB_FILE" 0644 root:root mariadb_config
   ensure_dir "$MARIADB_HOME" 0755 root:root
   ensure_dir "$MARIADB_DATA" 0750 mysql:mysql

@@ -1,0 +1,26 @@
+# shellcheck shell=bash
+# Purpose: keep a node that has lost its data from starting by itself: as primary, or once promoted, it would wipe the others.
+# Arguments: none; prepended to scripts with `# needs: lib.sh data.sh`.
+# Secrets: none.
+# Changes: a file in /run, which the next start of Redis removes.
+# Exit codes: none of its own.
+# Safe to repeat: yes.
+
+DATA=/opt/keybuzz/redis/data
+# Lists the append-only files. Without it Redis starts empty, even if there is a snapshot.
+MANIFEST="$DATA/*/*.manifest"
+EMPTY_START=/run/keybuzz-redis-may-start-empty
+
+has_data() { compgen -G "$MANIFEST" >/dev/null; }
+
+# data_condition: a line for the unit. Unlike ConditionPathExists, it also holds when systemd restarts Redis after a crash.
+data_condition() {
+  local message="$DATA has no data, so Redis does not start. Run deploy redis."
+  printf "ExecCondition=+/bin/sh -c 'ls %s >/dev/null 2>&1 || rm %s 2>/dev/null || ! echo %s'" "$MANIFEST" "$EMPTY_START" "$message"
+}
+
+# allow_empty_start: once, and only while this script runs.
+allow_empty_start() {
+  SCRATCH+=("$EMPTY_START")
+  : >"$EMPTY_START"
+}

@@ -1,0 +1,123 @@
+import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { Redis } from 'ioredis';
+import { redis } from '../../../src/modules/redis/index.ts';
+import { readable } from '../../helpers/slack/messages.ts';
+import { outcomeOf } from '../../helpers/slack/runs.ts';
+import { CANARIES } from '../deployment.ts';
+import { until } from '../host/process.ts';
+import { itLong } from '../long.ts';
+import { command, openMovable, restartService, type Movable } from '../operator.ts';
+import { HOSTS, masterOf, PROXIES, SERVERS } from '../redis/moves.ts';
+import { runScript } from '../run-script.ts';
+import { attach, detach, on, refusalOf, untilCause } from './volume.ts';
+
+const DATA = '/opt/keybuzz/redis/data';
+const KEYS = Array.from({ length: 1000 }, (_, index) => `order:${index}`);
+const servers = Object.keys(SERVERS);
+
+async function withClient<T>(host: string, use: (client: Redis) => Promise<T>): Promise<T> {
+  const client = new Redis({ host, password: CANARIES.REDIS_PASSWORD, maxRetriesPerRequest: null });
+  client.on('error', () => undefined);
+  return use(client).finally(() => client.disconnect());
+}
+
+describe('a Redis node without its data', () => {
+  let real: Movable;
+  let first: string;
+
+  beforeAll(async () => {
+    real = await openMovable(HOSTS);
+    expect(outcomeOf(await command(real, 'deploy redis'))).toMatch(/^ok/);
+    await withClient(PROXIES['haproxy-01'], async (client) => {
+      await client.mset(KEYS.flatMap((key) => [key, key]));
+      expect(await client.call('waitaof', 1, 2, 60_000)).toEqual([1, 2]);
+    });
+    first = await masterOf(real);
+  });
+
+  afterAll(async () => {
+    await real.close();
+  });
+
+  const isRunning = async (host: string) => (await real.fleet.exec(host, 'pgrep -x redis-server')).exitCode === 0;
+
+  /** Waits until applications can write again; then every node that runs must have every key. */
+  async function expectAllKeys(without = ''): Promise<void> {
+    const write = () => withClient(PROXIES['haproxy-02'], (client) => client.set('last', 1)).catch(() => undefined);
+    await until('a write', 120_000, write);
+    for (const [, address] of Object.entries(SERVERS).filter(([host]) => host !== without)) {
+      const read = () => withClient(address, (client) => client.mget(KEYS)).catch(() => undefined);
+      const values = await until(`${address}: the end of its copy`, 120_000, read);
+      expect(values.filter((value) => value !== null)).toHaveLength(KEYS.length);
+    }
+  }
+
+  it('is protected by a deploy that restarts nothing', async () => {
+    const dropIns = '/etc/systemd/system/redis-server.service.d';
+    const undo = `rm ${dropIns}/keybuzz-volumes.conf; sed -i /ExecCondition/d ${dropIns}/keybuzz.conf`;
+    await on(real.fleet, first, `${undo}; systemctl daemon-reload`);
+    const before = await real.starts(servers);
+    expect(outcomeOf(await command(real, 'deploy redis'))).toMatch(/^ok/);
+    expect(await real.starts(servers)).toEqual(before);
+    expect(await on(real.fleet, first, 'systemctl show -p RequiresMountsFor redis-server')).toContain(DATA);
+  });
+
+  it('stays down when all hosts boot and the volume of the primary is missing, and a replica takes over', async () => {
+    await on(real.fleet, first, detach(DATA, '/dev/disk/by-id/scsi-0HC_Volume_1'));
+    await Promise.all(servers.map((host) => real.fleet.kill(host)));
+    await Promise.all(servers.map((host) => real.fleet.boot(host)));
+    await expectAllKeys(first);
+    expect(await isRunning(first)).toBe(false);
+  });
+
+  it('is what the alert names', async () => {
+    await real.worker.end('SIGTERM');
+    const monitor = await real.start('worker', { KEYBUZZ_MONITOR: 'redis', KEYBUZZ_MONITOR_MS: '1000' });
+    const isAlert = (text: string) => text.includes(`Redis: ${DATA} is not mounted on ${first}`);
+    await real.slack.waitFor(() => real.slack.messages('#ops').map(readable).some(isAlert), 120_000, 'the alert');
+    await monitor.end('SIGTERM');
+    await real.start('worker');
+  });
+
+  it('is not started by restart, deploy or the recovery after a drill', async () => {
+    const reason = `${DATA} is not mounted on ${first}`;
+    expect(await refusalOf(real, `restart ${first} redis-server`)).toContain(reason);
+    expect(await refusalOf(real, 'deploy redis')).toContain(reason);
+    const address = real.fleet.hosts.find(({ name }) => name === first)?.address ?? '';
+    const recovery = { address, args: [address, ...Object.values(SERVERS)], secrets: CANARIES };
+    const { facts } = await runScript(real.fleet, { ...recovery, script: 'redis/recover-server.sh' }, 'apply');
+    expect(facts.reason).toContain(reason);
+    expect(await isRunning(first)).toBe(false);
+  });
+
+  it('rejoins once its volume is back', async () => {
+    await on(real.fleet, first, attach(DATA));
+    await restartService(real, first, 'redis-server');
+    await untilCause(real, redis, '');
+    await expectAllKeys();
+  });
+
+  it('is not restarted by systemd as an empty primary, and deploy makes it a replica', async () => {
+    const primary = await masterOf(real);
+    await on(real.fleet, primary, `find ${DATA} -mindepth 1 -delete; systemctl kill --signal KILL redis-server`);
+    await expectAllKeys(primary);
+    await untilCause(real, redis, `${DATA} has lost its data on ${primary}`);
+    expect(outcomeOf(await command(real, 'deploy redis'))).toMatch(/^ok/);
+    await expectAllKeys();
+  });
+
+  itLong('is not promoted as an empty replica, nor deployed, while the nodes with data are down', async () => {
+    const primary = await masterOf(real);
+    const empty = servers.find((host) => host !== primary) ?? '';
+    const others = servers.filter((host) => host !== empty);
+    await Promise.all(servers.map((host) => on(real.fleet, host, 'systemctl stop redis-server')));
+    await on(real.fleet, empty, `find ${DATA} -mindepth 1 -delete`);
+    await real.fleet.reboot(empty);
+    expect(await isRunning(empty)).toBe(false);
+    expect(await refusalOf(real, 'deploy redis')).toContain('there is no primary to copy it from');
+    await Promise.all(others.map((host) => on(real.fleet, host, 'systemctl start redis-server')));
+    await expectAllKeys(empty);
+    expect(outcomeOf(await command(real, 'deploy redis'))).toMatch(/^ok/);
+    await expectAllKeys();
+  });
+});

@@ -1,0 +1,67 @@
+import { expect } from '@jest/globals';
+import type { Module } from '../../../src/modules/contract/module.ts';
+import { healthOf } from '../../../src/presenters/run/health.ts';
+import { outcomeOf } from '../../helpers/slack/runs.ts';
+import type { Fleet } from '../host/fleet.ts';
+import { until } from '../host/process.ts';
+import { command, type Movable } from '../operator.ts';
+
+const PATIENCE_MS = 300_000;
+
+/** Runs bash on a host, and returns its output. Throws when it fails. */
+export async function on(fleet: Fleet, host: string, script: string): Promise<string> {
+  const { exitCode, stdout, stderr } = await fleet.exec(host, `set -e\n${script}`);
+  if (exitCode !== 0) throw new Error(`${script} on ${host}: exit ${exitCode}: ${stdout}${stderr}`);
+  return stdout.trim();
+}
+
+/**
+ * Shell that leaves a directory as an empty mount point, whose volume is in /etc/fstab but can't be mounted. The default
+ * is an image: in a container, systemd ignores the lines of devices.
+ */
+export const detach = (directory: string, source = '/srv/missing.img'): string => `
+  mv ${directory} /srv/volume; mkdir ${directory}
+  chown --reference /srv/volume ${directory}; chmod --reference /srv/volume ${directory}
+  echo '${source} ${directory} ext4 defaults,nofail 0 0' >>/etc/fstab`;
+
+/** Shell that mounts the data again after {@link detach}. */
+export const attach = (directory: string): string => `
+  sed -i '\\| ${directory} |c /srv/volume ${directory} none bind 0 0' /etc/fstab
+  systemctl daemon-reload; systemctl start ${directory}; systemctl reset-failed`;
+
+/** Reboots a host whose volume is missing, which systemd reports as a failed unit. */
+export async function rebootWithoutVolume(fleet: Fleet, host: string): Promise<void> {
+  await expect(fleet.reboot(host)).rejects.toThrow(/degraded: .*\.mount/s);
+}
+
+/** Waits until `status` has this headline; an empty one for a healthy module. */
+export async function untilCause(real: Movable, module: Module, cause: string): Promise<void> {
+  let last = '';
+  const isThere = async () => {
+    last = healthOf(module, { results: await real.ask(module), unreachable: [] }).cause;
+    return last === cause || undefined;
+  };
+  await until(module.name, PATIENCE_MS, isThere, 500).catch(() => undefined);
+  expect(last).toBe(cause);
+}
+
+/** Why a command did not start. Its run is abandoned. */
+export async function refusalOf(real: Movable, text: string): Promise<string> {
+  const run = await command(real, text);
+  expect((await real.events(run)).filter(({ type }) => type === 'host.started')).toEqual([]);
+  if (run.status === 'paused') await real.decide('operator', run, 'abandon');
+  return outcomeOf(run);
+}
+
+/** Gives an adopted service a volume that is not mounted: `status` must name it, and `restart` must refuse. */
+export async function expectVolumeMissed(
+  real: Movable,
+  module: Module,
+  { host, service, directory }: Record<'host' | 'service' | 'directory', string>,
+): Promise<void> {
+  const reason = `${directory} is not mounted on ${host}`;
+  await on(real.fleet, host, `echo '/dev/sdb ${directory} ext4 nofail' >>/etc/fstab`);
+  await untilCause(real, module, reason);
+  expect(await refusalOf(real, `restart ${host} ${service}`)).toContain(reason);
+  await on(real.fleet, host, "sed -i '$d' /etc/fstab");
+}
