@@ -14,6 +14,7 @@ export {
 } from './known-hosts/read.ts';
 export { compareKey, readUserKeys } from './known-hosts/compare.ts';
 export { writeHostKey } from './known-hosts/write.ts';
+export { tryLogin, type Trial } from './trial-login.ts';
 export { runRead, type ReadRequest } from './read.ts';
 export {
   inspectDetached,

@@ -74,7 +74,8 @@ function newReader(request: ReadRequest): OutputReader {
   return createOutputReader({ redact: request.redact, outputBytesMax: request.outputBytesMax });
 }
 
-function endingOfEnd(end: ScriptEnd, { target, timeoutSeconds }: EndContext): Ending {
+/** How a script that changes nothing has ended. */
+export function endingOfEnd(end: ScriptEnd, { target, timeoutSeconds }: EndContext): Ending {
   switch (end.kind) {
     case 'exited':
       return end.code === 124 ? endingOfTimeout(timeoutSeconds, target.host) : endingOfExit(end.code, target.host);
@@ -94,7 +95,7 @@ function endingOfEnd(end: ScriptEnd, { target, timeoutSeconds }: EndContext): En
 }
 
 /** Rethrows unexpected errors. */
-function endingOfError(error: unknown, signal: AbortSignal | undefined): Ending {
+export function endingOfError(error: unknown, signal: AbortSignal | undefined): Ending {
   if (signal?.aborted) return ABORTED;
   if (error instanceof KeybuzzError) return endingUnknown(error);
   throw error;

@@ -20,6 +20,7 @@ export const IN_CI: readonly string[] = [
   'running/hostile',
   'ssh/detached-faults',
   'ssh/detached',
+  'ssh/lock-out',
   'ssh/untidy-host',
 ].map((name) => `test/fleet/${name}.test.ts`);
 

@@ -9,6 +9,7 @@ import type { HostProblem } from '../run/events.ts';
 import { nameHost, reasonOf } from '../run/preview.ts';
 import { readAdopted } from '../store/adopted.ts';
 import { isRedisUnreachable } from '../store/redis.ts';
+import { lockoutFacts } from './sshd-trial.ts';
 import {
   HOSTS_AT_ONCE,
   loadScriptInput,
@@ -77,8 +78,10 @@ async function askHost(context: WorkerContext, module: Module, probe: Probe, sig
     const { code, fix } = result;
     const isUnreachable = code.startsWith('KEYBUZZ_HOST_') || code === 'KEYBUZZ_SCRIPT_NOT_STARTED';
     const refusal = isUnreachable && !SILENCE.includes(code) ? { fix } : {};
+    const answer = answerOf(probe, result);
+    const tried = await lockoutFacts(context, { ...probe, facts: answer.facts }, signal);
     return {
-      answer: { ...answerOf(probe, result), ...refusal },
+      answer: { ...answer, facts: { ...answer.facts, ...tried }, ...refusal },
       isUnreachable,
       isUnenrolled: code === 'KEYBUZZ_HOST_KEY_UNKNOWN',
     };

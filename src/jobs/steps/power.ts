@@ -4,6 +4,7 @@ import type { Boot, CloudChange, CloudPreview, PowerNote } from '../../hetzner/i
 import type { PowerWork } from '../../modules/contract/cloud.ts';
 import { runRead } from '../../ssh/index.ts';
 import { factsOf } from './checks.ts';
+import { refuseLockout } from './sshd-trial.ts';
 import { OUTPUT_BYTES_MAX, plannedScript, projectOf, targetOf, type WorkerContext } from './worker-context.ts';
 
 /** Timeout for asking a host, s: one that is shutting down may keep connections open without answering. */
@@ -32,12 +33,10 @@ interface PowerTask {
   ) => Promise<Readonly<Record<string, string>> | undefined>;
 }
 
-/** The current boot of a host, if it responds. Uses a new connection: an old one may outlive the host. */
-export async function bootOf(
-  context: WorkerContext,
-  work: Pick<PowerWork, 'host' | 'bootScript'>,
-  signal: AbortSignal,
-): Promise<Boot | undefined> {
+type Booting = Pick<PowerWork, 'host' | 'bootScript'>;
+
+/** The facts about a host's boot; none if it doesn't respond. Uses a new connection: an old one may outlive the host. */
+async function askBoot(context: WorkerContext, work: Booting, signal: AbortSignal): Promise<Record<string, string>> {
   const target = targetOf(context, work.host);
   context.pool.renew(target);
   const { outcome, lines } = await runRead(context.pool, target, {
@@ -46,23 +45,33 @@ export async function bootOf(
     outputBytesMax: OUTPUT_BYTES_MAX,
   });
   signal.throwIfAborted();
-  const facts = BootFacts.safeParse(factsOf(lines));
-  if (outcome !== 'ok' || !facts.success) return undefined;
-  return { id: facts.data.boot, uptimeSeconds: facts.data.uptime };
+  return outcome === 'ok' ? factsOf(lines) : {};
+}
+
+function parseBoot(facts: Record<string, string>): Boot | undefined {
+  const { data } = BootFacts.safeParse(facts);
+  return data === undefined ? undefined : { id: data.boot, uptimeSeconds: data.uptime };
+}
+
+/** The current boot of a host, if it responds. */
+export async function bootOf(context: WorkerContext, work: Booting, signal: AbortSignal): Promise<Boot | undefined> {
+  return parseBoot(await askBoot(context, work, signal));
 }
 
 function readNote(written: Readonly<Record<string, string>> | undefined) {
   return written === undefined ? undefined : StoredNote.parse(written);
 }
 
-/** Previews the power action. Throws like `Hetzner`. */
+/** Previews the power action. Throws like `Hetzner`, and like `refuseLockout` unless it is a hard reset. */
 export async function previewPower(
   context: WorkerContext,
   work: PowerWork,
   written: Readonly<Record<string, string>> | undefined,
   signal: AbortSignal,
 ): Promise<CloudPreview> {
-  const boot = await bootOf(context, work, signal);
+  const facts = await askBoot(context, work, signal);
+  if (work.command === 'reboot') await refuseLockout(context, { host: work.host, args: [], facts }, signal);
+  const boot = parseBoot(facts);
   const note = readNote(written);
   const seen = { ...(boot === undefined ? {} : { boot }), ...(note === undefined ? {} : { note }) };
   return projectOf(context).previewPower(work, seen, signal);

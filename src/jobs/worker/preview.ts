@@ -24,6 +24,7 @@ import { askUntilPassing, factsOf, isAbsent, notPassing, passingOf, sentenceOfCh
 import { previewAtHetzner } from '../steps/hetzner.ts';
 import { changesOf, problemOfResult } from '../steps/host-task.ts';
 import { previewLocal, type LocalStep } from '../steps/local-action.ts';
+import { refuseLockout } from '../steps/sshd-trial.ts';
 import {
   HOSTS_AT_ONCE,
   loadScriptInput,
@@ -69,13 +70,15 @@ async function previewScript(
       outputBytesMax: OUTPUT_BYTES_MAX,
       signal,
     });
-    const { interrupts } = factsOf(result.lines);
+    const facts = factsOf(result.lines);
+    await refuseLockout(context, { host, args, facts }, signal);
+    const { interrupts } = facts;
     if (interrupts !== undefined) await guardRestart(context, { host, ports: portsIn(interrupts) }, signal);
     return {
       ...changesOf(step.id, host, result),
       problems: problemsOf(step.id, host, result),
       isUnreachable: result.outcome === 'unknown',
-      ...(step.onlyChanged === true ? { step: step.id, rank: factsOf(result.lines).rank } : {}),
+      ...(step.onlyChanged === true ? { step: step.id, rank: facts.rank } : {}),
     };
   } catch (error) {
     signal.throwIfAborted();

@@ -66,7 +66,9 @@ function assessSshd({ sshd }: BaseSettings): HostCheck['assess'] {
       return expectFact(facts, { key: 'sshd', wanted: 'ok', what: 'sshd', broken: 'The sshd settings are invalid' });
     }
     const lockout = facts['sshd.lockout'];
-    if (lockout !== undefined) return [fail(`${lockout} locks out KeyBuzz once sshd reloads`)];
+    if (lockout !== undefined) return [fail(`A reload of sshd would lock out KeyBuzz: ${lockout}`)];
+    const untried = facts['sshd.untried'];
+    if (untried !== undefined) return [unknown(untried)];
     return Object.entries(sshd).flatMap(([key, wanted]) =>
       expectFact(facts, { key: `sshd.${key}`, wanted, what: key }),
     );

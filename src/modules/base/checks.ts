@@ -40,7 +40,8 @@ export const CHECKS: readonly CheckSpec[] = [
     id: 'sshd',
     title: 'SSH settings are correct',
     failure: 'SSH settings are wrong',
-    criterion: 'sshd -T shows our settings for our own connection: root may log in, keys only, our limits',
+    criterion:
+      'sshd -T shows our settings for our own connection; with settings that sshd has not loaded yet, a trial login works',
     source: `${PLATFORM}; sshd(8): -T`,
   },
   {

@@ -1,3 +1,4 @@
+import type { Readable } from 'node:stream';
 import type { Client, ClientChannel } from 'ssh2';
 import { fieldOf } from '../../core/errors.ts';
 import { watchProcessPause } from '../../core/process-pause.ts';
@@ -22,6 +23,8 @@ export interface ExecRequest {
   stdin: string;
   /** Keeps stdin open after the text, so that the program notices when we disconnect. */
   isStdinOpen?: boolean;
+  /** More for stdin, if it is kept open. */
+  input?: Readable;
   /** Receives standard output. */
   onData: (chunk: Buffer) => void;
   onStderr?: (chunk: Buffer) => void;
@@ -114,4 +117,5 @@ function attach(channel: ClientChannel, request: ExecRequest, finish: (end: Exec
   channel.on('close', () => finish(end));
   if (request.isStdinOpen) channel.write(request.stdin);
   else channel.end(request.stdin);
+  request.input?.pipe(channel);
 }

@@ -1,3 +1,4 @@
+import type { Duplex } from 'node:stream';
 import { NodeSSH } from 'node-ssh';
 import type { Client, ConnectConfig, ServerHostKeyAlgorithm } from 'ssh2';
 import { HostError } from '../../core/errors.ts';
@@ -20,6 +21,8 @@ export interface ConnectOptions extends AuthenticationOptions {
   connectTimeoutMs: number;
   keepAliveMs: number;
   keepAliveMisses: number;
+  /** Used instead of a TCP connection to the host. */
+  tunnel?: Duplex;
 }
 
 /** Best first, but those that match a host's pinned key come before the others, as in OpenSSH. */
@@ -53,6 +56,7 @@ export async function connect(target: SshTarget, options: ConnectOptions, stop?:
       readyTimeout: options.connectTimeoutMs,
       keepaliveInterval: options.keepAliveMs,
       keepaliveCountMax: options.keepAliveMisses,
+      ...(options.tunnel === undefined ? {} : { sock: options.tunnel }),
     };
     return open(target, config, attempt);
   };

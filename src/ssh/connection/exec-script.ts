@@ -8,7 +8,7 @@ import type { SshPool } from './pool.ts';
 
 export type ScriptEnd = ExecEnd | { kind: 'not-started'; error: HostError };
 
-export interface ScriptRequest extends Transport, Omit<ExecRequest, 'onStderr'> {
+export interface ScriptRequest extends Transport, ExecRequest {
   isPoll?: boolean;
   /** For what the login shell prints, which may repeat our stdin. */
   redact: Redact;
@@ -41,7 +41,10 @@ export async function execScript(pool: SshPool, target: SshTarget, request: Scri
   const end = await pool.exec(target, {
     ...request,
     onData: (chunk) => (login.isOver ? onData(chunk) : findMarker(chunk)),
-    onStderr: (chunk) => (login.stderr = Buffer.concat([login.stderr.subarray(-TAIL_BYTES), chunk])),
+    onStderr: (chunk) => {
+      login.stderr = Buffer.concat([login.stderr.subarray(-TAIL_BYTES), chunk]);
+      request.onStderr?.(chunk);
+    },
   });
   if (login.isOver || (end.kind !== 'exited' && end.kind !== 'signalled')) return end;
   // sshd decides on shell, forced command and password once per connection, so this one would never see the repair.

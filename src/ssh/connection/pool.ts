@@ -1,9 +1,10 @@
+import type { Duplex } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
 import { HostError } from '../../core/errors.ts';
 import { findKnownKeys, type KnownHosts } from '../known-hosts/read.ts';
 import type { SshTarget } from '../protocol/target.ts';
 import { runOnChannel, type ExecEnd, type ExecRequest } from './channel.ts';
-import type { ConnectOptions } from './connect.ts';
+import { connect, type ConnectOptions } from './connect.ts';
 import { createHostConnection, type HostConnection } from './host-connection.ts';
 
 /** MaxSessions is 4 on our hosts; one is left in reserve. */
@@ -35,6 +36,8 @@ export interface SshPool {
    * nothing was started.
    */
   exec(target: SshTarget, request: ExecRequest & { isPoll?: boolean }): Promise<ExecEnd>;
+  /** Like `exec`, but logs in anew through the tunnel, for this command only. */
+  execThrough(tunnel: Duplex, target: SshTarget, request: ExecRequest): Promise<ExecEnd>;
   /** Number of connections, including those being opened. */
   readonly connections: number;
   /** Closes the connection, so that the next exec opens a new one. For a host that was rebuilt. */
@@ -106,6 +109,10 @@ export function createSshPool(options: SshPoolOptions): SshPool {
   };
   return {
     exec,
+    async execThrough(tunnel, target, request) {
+      const client = await connect(target, { ...settings, tunnel }, request.signal);
+      return runOnChannel(client, request).finally(() => client.end());
+    },
     get connections() {
       return openConnections.size;
     },

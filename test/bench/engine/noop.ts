@@ -27,6 +27,7 @@ function emptyPool(answerMs: number): SshPool {
       onData(Buffer.from(markerOf(stdin)));
       return { kind: 'exited', code: 0 };
     },
+    execThrough: () => Promise.resolve({ kind: 'cut' }),
     connections: 0,
     drop: () => undefined,
     renew: () => undefined,

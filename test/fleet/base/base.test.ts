@@ -175,6 +175,10 @@ describe('deploy base on real hosts', () => {
   });
 
   it('is not locked out by an sshd that knows no key: the host reverts sshd and firewall, and no other is touched', async () => {
+    // The trial login still finds the key.
+    const dropIn = '/run/systemd/system/ssh.service.d';
+    await onAll(`cp /root/.ssh/authorized_keys /etc/ssh/none; mkdir -p ${dropIn}
+      printf '[Service]\\nExecReload=rm -f /etc/ssh/none\\n' >${dropIn}/keys.conf; systemctl daemon-reload`);
     const sshd = { ...TEST_SETTINGS.sshd, AuthorizedKeysFile: '/etc/ssh/none' };
     const state = await real.deploy({ ...TEST_SETTINGS, sshd, sshFrom: ['10.9.0.0/16'], rollbackSeconds: 12 });
     expect(state.status).toBe('paused');
@@ -201,7 +205,7 @@ describe('deploy base on real hosts', () => {
       const state = await real.deploy();
       expect(state.status).toBe('paused');
       const reasons = state.preview?.problems.map(({ host, reason }) => `${host}: ${reason}`).sort();
-      expect(reasons?.[0]).toMatch(/haproxy-01: AllowUsers .* would lock out root/);
+      expect(reasons?.[0]).toMatch(/haproxy-01 would lock out KeyBuzz: .*AllowUsers/);
       expect(reasons?.[1]).toMatch(/redis-01: sshd would keep MaxSessions 2 instead of 4/);
       expect(state.steps.flatMap(({ hosts }) => hosts).filter(({ attempt }) => attempt > 0)).toEqual([]);
       await onAll('rm -f /etc/ssh/sshd_config.d/*by-hand.conf');
@@ -282,8 +286,8 @@ describe('deploy base on real hosts', () => {
       await ask('db-master-01', "sed -i '/^Port 2222/d' /etc/ssh/sshd_config");
       const state = await worker.run('deploy', base);
       expect(state.preview?.problems.map(({ reason }) => reason).sort()).toEqual([
+        expect.stringMatching(/^The settings of sshd on redis-01 would lock out KeyBuzz: .*AllowGroups/),
         'db-master-01: A reload of sshd would close 10.0.0.120:2222, which KeyBuzz connects to.',
-        'redis-01: AllowGroups of sshd would lock out root from 10.0.0.254.',
       ]);
     });
   });

@@ -23,7 +23,6 @@ describeWithSshd("sshd's settings for root from 10.0.0.250 to 10.0.0.123:2222", 
     const text = `Include ${include}/*.conf\nHostKey ${directory}/key\nPort 2222\n${config}\n`;
     writeFileSync(join(directory, 'sshd_config'), text);
     const body = `
-      id() { echo root admins; }
       getent() { echo 10.0.0.250 install.keybuzz.io; }
       SSHD_DIRECTORY=${directory} SSH_CONNECTION='10.0.0.250 40000 10.0.0.123 2222'
       read_settings sshd=MaxSessions=4
@@ -32,46 +31,12 @@ describeWithSshd("sshd's settings for root from 10.0.0.250 to 10.0.0.123:2222", 
     return runShell(body, { mode: 'check', needs: NEEDS, path: `${process.env.PATH ?? ''}:/usr/sbin` });
   }
 
-  it.each([
-    ['DenyGroups root', 'DenyGroups'],
-    ['AllowUsers root\nAllowGroups ssh-users', 'AllowGroups'],
-    ['AllowUsers root@192.0.2.1', 'AllowUsers'],
-    ['DenyUsers r*', 'DenyUsers'],
-    ['AllowUsers root@10.0.0.0/25', 'AllowUsers'],
-    ['AllowUsers root@10.0.0.0/16,!10.0.0.25?', 'AllowUsers'],
-    ['AllowUsers root@!192.0.2.1', 'AllowUsers'],
-    ['AllowUsers [r]oot +(root) deploy,root', 'AllowUsers'],
-    ['AllowUsers root@*.keybuzz.io', 'AllowUsers'],
-    ['DenyUsers *@*,!192.0.2.0/24', 'DenyUsers'],
-    ['Match User root Address 10.0.0.0/16\nDenyGroups adm*', 'DenyGroups'],
-    ['Match Host 10.0.0.*\nAllowUsers deploy', 'AllowUsers'],
-    ['Match Group root\nAuthenticationMethods publickey,publickey', 'AuthenticationMethods'],
-  ])('refuses %j', async (config, keyword) => {
-    expect(await run('require_sshd', config)).toMatchObject({
-      exitCode: 69,
-      facts: { reason: `${keyword} of sshd would lock out root from 10.0.0.250.` },
-    });
-  });
-
-  it.each([
-    'AllowGroups admins',
-    'AllowUsers ro*',
-    'DenyUsers root@192.0.2.1',
-    'AllowUsers deploy\nAllowUsers backup root@fd00::/8,10.0.0.128/25',
-    'DenyUsers root@*,!10.0.0.0/16',
-    'UseDNS yes\nAllowUsers root@*.KeyBuzz.io',
-    'AuthenticationMethods publickey,password publickey',
-    'Match LocalPort 22\nDenyUsers root',
-  ])('accepts %j', async (config) => {
-    expect(await run('require_sshd', config)).toMatchObject({ exitCode: 0, output: '' });
-  });
-
   it('accepts an Include with a relative path', async () => {
-    expect(await run('require_sshd', '', 'sshd_config.d')).toMatchObject({ exitCode: 0, output: '' });
+    expect(await run('require_sshd', '', 'sshd_config.d')).toMatchObject({ exitCode: 0 });
   });
 
   it.each(['LocalPort 2222', 'LocalAddress 10.0.0.123'])('reports what Match %s sets', async (match) => {
-    const { facts } = await run('report_sshd', `Match ${match}\nMaxSessions 2\nDenyUsers root`);
-    expect(facts).toEqual({ sshd: 'ok', 'sshd.MaxSessions': '2', 'sshd.lockout': 'DenyUsers' });
+    const { facts } = await run('report_sshd', `Match ${match}\nMaxSessions 2`);
+    expect(facts).toMatchObject({ sshd: 'ok', 'sshd.MaxSessions': '2' });
   });
 });

@@ -8,23 +8,22 @@
 # Safe to repeat: yes.
 
 SSHD_DIRECTORY=/etc/ssh
+SSHD_PID_FILE=/run/sshd.pid
 
 sshd_lines() {
   printf '# Written by keybuzz. The first value counts in sshd, so this file comes first.\n'
   printf '%s\n' "${SSHD[@]/=/ }"
 }
 
-# read_sshd <directory with sshd_config>: sets EFFECTIVE to the settings for our connection, and PEER_NAME to the name by
-# which sshd knows us: our address, unless UseDNS is on and the name resolves back to it. Fails when sshd does.
+# read_sshd <directory with sshd_config>: sets EFFECTIVE to the settings for our connection. sshd knows us by our address,
+# unless UseDNS is on and the name resolves back to it. Fails when sshd does.
 read_sshd() {
   local name connection="addr=$PEER,laddr=$LOCAL_ADDRESS,lport=$LOCAL_PORT"
-  PEER_NAME=$PEER
-  EFFECTIVE=$(sshd -T -f "$1/sshd_config" -C "user=root,host=$PEER_NAME,$connection") || return 1
+  EFFECTIVE=$(sshd -T -f "$1/sshd_config" -C "user=root,host=$PEER,$connection") || return 1
   sshd_value UseDNS
   if [[ $FOUND == yes ]] && read -r _ name _ < <(getent hosts "$PEER") &&
     [[ $'\n'$(getent ahosts "$name") == *$'\n'"$PEER "* ]]; then
-    PEER_NAME=${name,,}
-    EFFECTIVE=$(sshd -T -f "$1/sshd_config" -C "user=root,host=$PEER_NAME,$connection")
+    EFFECTIVE=$(sshd -T -f "$1/sshd_config" -C "user=root,host=${name,,},$connection")
   fi
 }
 
@@ -45,80 +44,6 @@ candidate_sshd() {
     "$SSHD_DIRECTORY/sshd_config" >"$SCRATCH_DIRECTORY/sshd_config"
 }
 
-# matches_pattern <text> <pattern>: only * and ? are special, as in OpenSSH.
-matches_pattern() {
-  local pattern=$2 special
-  for special in "\\" '[' '('; do pattern=${pattern//"$special"/"\\$special"}; done
-  # shellcheck disable=SC2053 # It is a pattern.
-  [[ $1 == $pattern ]]
-}
-
-# is_in_network <IPv4 address> <address/bits>
-is_in_network() {
-  local words word part=()
-  if [[ ! "$1 $2" =~ ^[0-9.]+\ [0-9.]+/[0-9]+$ ]]; then return 1; fi
-  IFS=./ read -r -a words <<<"$1.$2"
-  for word in "${words[@]}"; do part+=("$(number "$word")") || return 1; done
-  local difference=0 index
-  for index in 0 1 2 3; do difference=$((difference << 8 | part[index] ^ part[index + 4])); done
-  ((difference >> (32 - part[8]) == 0))
-}
-
-# matches_login <user[@host,...]>: a host is a pattern or a network; one that is negated with ! overrules all others.
-matches_login() {
-  local host pattern status=1
-  local -a hosts
-  if ! matches_pattern root "${1%@*}"; then return 1; fi
-  if [[ $1 != *@* ]]; then return 0; fi
-  IFS=, read -r -a hosts <<<"${1##*@}"
-  for host in "${hosts[@],,}"; do
-    pattern=${host#!}
-    if matches_pattern "$PEER" "$pattern" || matches_pattern "$PEER_NAME" "$pattern" || is_in_network "$PEER" "$pattern"; then
-      if [[ $host == '!'* ]]; then return 1; fi
-      status=0
-    fi
-  done
-  return "$status"
-}
-
-matches_group() {
-  local group
-  for group in $(id -Gn root); do
-    if matches_pattern "$group" "$1"; then return 0; fi
-  done
-  return 1
-}
-
-matches_listener() { [[ $1 == "0.0.0.0:$LOCAL_PORT" || $1 == "$LOCAL_ADDRESS:$LOCAL_PORT" ]]; }
-
-has_list() { [[ $'\n'$EFFECTIVE == *$'\n'"$1 "* ]]; }
-
-# list_includes <keyword> <matches_ function>: sshd -T prints a line for each entry of a list.
-list_includes() {
-  local keyword entry
-  if ! has_list "$1"; then return 1; fi
-  while read -r keyword entry; do
-    if [[ $keyword == "$1" ]] && "$2" "$entry"; then return 0; fi
-  done <<<"$EFFECTIVE"
-  return 1
-}
-
-list_omits() { has_list "$1" && ! list_includes "$@"; }
-
-# find_lockout: sets LOCKOUT to the keyword in EFFECTIVE that refuses our login, if any. sshd -T shows these settings, but
-# does not apply them; sshd_config(5) has the rules.
-find_lockout() {
-  LOCKOUT=''
-  sshd_value AuthenticationMethods
-  if [[ ${FOUND:-any} != any && " $FOUND " != *' publickey '* ]]; then LOCKOUT=AuthenticationMethods; fi
-  sshd_value RefuseConnection
-  if [[ $FOUND == yes ]]; then LOCKOUT=RefuseConnection; fi
-  if list_omits allowgroups matches_group; then LOCKOUT=AllowGroups; fi
-  if list_includes denygroups matches_group; then LOCKOUT=DenyGroups; fi
-  if list_omits allowusers matches_login; then LOCKOUT=AllowUsers; fi
-  if list_includes denyusers matches_login; then LOCKOUT=DenyUsers; fi
-}
-
 # port_is_from_config: fails when a reload can't close our port: it is that of ssh.socket, an option or another sshd.
 port_is_from_config() {
   local pid
@@ -127,8 +52,39 @@ port_is_from_config() {
     ! unit_is ssh.socket active && ! grep -qaE ' -[pof]' "/proc/$pid/cmdline"
 }
 
-# require_sshd: refuses when the new configuration is not valid, is overridden, or would lock us out. Our reload also puts
-# into effect what others have written since the last one, and the roll-back would not undo that.
+# closes_our_port: a reload with EFFECTIVE would. The trial login can't show that, as its sshd listens nowhere.
+closes_our_port() {
+  local listeners=$'\n'$EFFECTIVE$'\n' address
+  for address in 0.0.0.0 "$LOCAL_ADDRESS"; do
+    if [[ $listeners == *$'\n'"listenaddress $address:$LOCAL_PORT"$'\n'* ]]; then return 1; fi
+  done
+  port_is_from_config
+}
+
+has_own_settings() { [[ -f $SSHD_OWN ]] && holds "$SSHD_OWN" "$(sshd_lines)"; }
+
+# changed_sshd_file: prints a file that changed since sshd last read its settings, when it also wrote its PID; nothing if none did.
+changed_sshd_file() {
+  if [[ ! -e $SSHD_PID_FILE ]]; then
+    printf '%s' "$SSHD_DIRECTORY"
+    return 0
+  fi
+  # Files first: a directory only tells of one that was deleted.
+  find -L "$SSHD_DIRECTORY" -cnewer "$SSHD_PID_FILE" -printf '%y %p\n' 2>/dev/null | sort -r | sed -n '1s/^. //p' || true
+}
+
+# report_changed_sshd: asks the worker for a trial login (try-sshd.sh) if the next reload or reboot would change anything.
+report_changed_sshd() {
+  local changed
+  changed=$(changed_sshd_file)
+  if [[ -z $changed ]]; then return 0; fi
+  fact sshd.changed "$changed"
+  fact sshd.try current
+}
+
+# require_sshd: refuses when the new configuration is not valid, is overridden, or closes our port. Our reload also puts into
+# effect what others have written since the last one, and the roll-back would not undo that. So in a preview it asks for a
+# trial login with the new settings, and with the current ones, which a roll-back would load.
 require_sshd() {
   local setting
   candidate_sshd
@@ -143,21 +99,19 @@ require_sshd() {
         "Make 'Include /etc/ssh/sshd_config.d/*.conf' the first line of /etc/ssh/sshd_config, or remove the setting from its Match block."
     fi
   done
-  find_lockout
-  if [[ -n $LOCKOUT ]]; then
-    refuse "$LOCKOUT of sshd would lock out root from $PEER." \
-      "Allow root in the files below /etc/ssh, or remove the setting, then try again."
-  fi
-  if list_omits listenaddress matches_listener && port_is_from_config; then
+  if closes_our_port; then
     refuse "A reload of sshd would close $LOCAL_ADDRESS:$LOCAL_PORT, which KeyBuzz connects to." \
       "Correct Port and ListenAddress in the files below /etc/ssh, then try again."
   fi
+  if applying; then return 0; fi
+  fact_of sshd.changed "$(changed_sshd_file)"
+  if has_own_settings; then fact sshd.try current; else fact sshd.try 'new current'; fi
 }
 
 # ensure_sshd: writes the drop-in and reloads sshd. Its unit runs sshd -t before each reload.
 ensure_sshd() {
   local before=$CHANGES
-  if [[ ! -f $SSHD_OWN ]] || ! holds "$SSHD_OWN" "$(sshd_lines)"; then note_pending ssh.service reload; fi
+  if ! has_own_settings; then note_pending ssh.service reload; fi
   ensure_dir "${SSHD_OWN%/*}" 0755 root:root
   ensure_file "$SSHD_OWN" 0644 root:root sshd_lines
   if ((CHANGES == before)) && [[ -z $(pending_of ssh.service) ]]; then return 0; fi
@@ -177,8 +131,8 @@ report_sshd() {
     return 0
   fi
   fact sshd ok
-  find_lockout
-  fact_of sshd.lockout "$LOCKOUT"
+  if closes_our_port; then fact sshd.lockout "sshd would no longer listen on $LOCAL_ADDRESS:$LOCAL_PORT"; fi
+  report_changed_sshd
   for setting in "${SSHD[@]}"; do
     sshd_value "${setting%%=*}"
     fact "sshd.${setting%%=*}" "$FOUND"

@@ -1,0 +1,116 @@
+import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/globals';
+import { startHetznerSandbox } from '../../../sandbox/hetzner/index.ts';
+import { assembleScript } from '../../../src/modules/index.ts';
+import { tryLogin, type SshPool } from '../../../src/ssh/index.ts';
+import { openBaseDeployment, type BaseDeployment } from '../base/deployment.ts';
+import { describeLong, itLong } from '../long.ts';
+import { openMovable } from '../operator.ts';
+import { on, refusalOf } from '../volumes/volume.ts';
+import { poolFor, targetOf } from '../work.ts';
+
+const HOST = 'redis-01';
+const FILE = '/etc/ssh/sshd_config.d/50-hardening.conf';
+const NO_KEYS = 'AuthorizedKeysFile /etc/ssh/keys/%u';
+const LOCKED_OUT = `The settings of sshd on ${HOST} would lock out KeyBuzz: sshd would reject its key`;
+
+const pending = (settings: string) => `printf '%s\\n' '${settings}' >${FILE}`;
+
+describe('settings of sshd that someone has written, but not loaded yet', () => {
+  let real: BaseDeployment;
+  let pool: SshPool;
+
+  beforeAll(async () => {
+    real = await openBaseDeployment([HOST, 'install-01']);
+    pool = poolFor(real.fleet);
+  });
+
+  afterEach(() => on(real.fleet, HOST, `rm -f ${FILE}`));
+
+  afterAll(async () => {
+    await pool.close();
+    await real.close();
+  });
+
+  async function expectRefusedDeploy(settings: string): Promise<void> {
+    await on(real.fleet, HOST, pending(settings));
+    const state = await real.deploy();
+    expect(state.pause?.reason).toContain(LOCKED_OUT);
+    expect(state.pause?.fix).toContain(FILE);
+    expect(state.steps.flatMap(({ hosts }) => hosts).filter(({ attempt }) => attempt > 0)).toEqual([]);
+    expect((await real.fleet.ssh(HOST, 'true')).exitCode).toBe(0);
+    await real.abandon(state.runId);
+  }
+
+  async function refusalWith(settings: string): Promise<string | undefined> {
+    await on(real.fleet, HOST, pending(settings));
+    const script = assembleScript('base/try-sshd.sh');
+    const { result, refusal } = await tryLogin(pool, targetOf(real.fleet, HOST), { script, args: ['current'] });
+    expect([result.outcome, result.reason]).toEqual(['ok', '']);
+    return refusal;
+  }
+
+  it('are refused before any change if the reload of a deploy would lock us out', () => expectRefusedDeploy(NO_KEYS));
+
+  it('are refused if our settings hide them, but a roll-back would load them', () =>
+    expectRefusedDeploy('PermitRootLogin no'));
+
+  it('fail the check sshd', async () => {
+    await on(real.fleet, HOST, pending('AllowUsers deploy'));
+    const { answer, text } = (await real.status('base')).find(({ check }) => check === 'sshd') ?? {};
+    expect([answer, text]).toEqual([
+      'fail',
+      expect.stringMatching(/would lock out KeyBuzz: .*not listed in AllowUsers/),
+    ]);
+  });
+
+  it.each([
+    ['AllowUsers root@192.0.2.1', 'reject its key'],
+    ['Match Address 10.0.0.254 LocalAddress 10.0.0.123 LocalPort 22\nDenyGroups root', 'reject its key'],
+    ['AuthenticationMethods publickey,publickey', 'reject its key'],
+    ['PubkeyAcceptedAlgorithms rsa-sha2-512', 'reject its key'],
+    ['RevokedKeys /root/.ssh/authorized_keys', 'reject its key'],
+    ['KexAlgorithms sntrup761x25519-sha512', 'allow none of its algorithms'],
+    ['HostKey /etc/ssh/missing', 'end the connection'],
+    ['RefuseConnection yes', 'end the connection'],
+    ['ForceCommand internal-sftp', 'not run its commands'],
+    ['MaxSessions 0', 'not run its commands'],
+  ])('fail a trial login: %j', async (settings, refusal) => {
+    expect(await refusalWith(settings)).toBe(`sshd would ${refusal}`);
+  });
+
+  it.each(['AllowUsers root@10.0.0.254', 'Match LocalPort 2222\nDenyUsers root'])(
+    'pass a trial login: %j',
+    async (settings) => {
+      expect(await refusalWith(settings)).toBeUndefined();
+    },
+  );
+
+  it('leave no refusal in the journal, for which fail2ban would ban the worker', async () => {
+    expect(await on(real.fleet, HOST, 'journalctl --output cat')).not.toMatch(/not allowed because|\[preauth]/);
+  });
+
+  itLong('are refused with socket activation too, and a deploy without them works', async () => {
+    await on(real.fleet, HOST, 'systemctl disable --now ssh.service; systemctl enable --now ssh.socket');
+    expect((await real.fleet.ssh(HOST, 'true')).exitCode).toBe(0);
+    await expectRefusedDeploy(NO_KEYS);
+    await on(real.fleet, HOST, `rm ${FILE}`);
+    const state = await real.deploy();
+    expect([state.ending?.ending, state.pause]).toEqual(['ok', undefined]);
+    await expectRefusedDeploy(NO_KEYS);
+  });
+});
+
+describeLong('a reboot', () => {
+  it('is refused if sshd would lock us out afterwards', async () => {
+    const hetzner = await startHetznerSandbox({ servers: [{ name: HOST, privateIp: '10.0.0.123' }] });
+    const environment = { HCLOUD_TOKEN: hetzner.token, HCLOUD_ENDPOINT: hetzner.endpoint };
+    const real = await openMovable([HOST], { environment });
+    try {
+      await on(real.fleet, HOST, pending(NO_KEYS));
+      expect(await refusalOf(real, `reboot ${HOST}`)).toContain(LOCKED_OUT);
+    } finally {
+      await real.close();
+      await hetzner.close();
+    }
+  });
+});
