@@ -15,6 +15,12 @@ import { expectMoved } from './moved.ts';
 /** Everything that a deploy must not restart. */
 const UNITS = 'mariadb.service';
 
+/** Makes the last part of Debian's start script outlast a step of the deploy, and note whether our user came meanwhile. */
+const SLOW_UPGRADE = `check_root_accounts() {
+  sleep 8
+  mariadb -N -e "select count(*) from mysql.user where user = 'erpnext'" >/run/mysqld/users-during-upgrade
+}`;
+
 describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', () => {
   let real: Movable;
 
@@ -29,6 +35,7 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
   const on = async (host: string, shell: string) => (await real.fleet.exec(host, shell)).stdout;
 
   it('is deployed, in long runs past a broken host, and shows no credential meanwhile', async () => {
+    await on('maria-03', `cat >/etc/default/mariadb <<'END'\n${SLOW_UPGRADE}\nEND`);
     const seen = await watchedWhile(real.fleet, servers, async () => {
       if (isLong) {
         await on('maria-02', 'mv /etc/apt/sources.list /etc/apt/sources.list.aside');
@@ -42,6 +49,13 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
       }
     });
     expect(seen).toEqual([]);
+  });
+
+  it("creates no user while Debian's upgrade still runs on a node, as the two can deadlock", async () => {
+    const read = async () => (await on('maria-03', 'cat /run/mysqld/users-during-upgrade')).trim() || undefined;
+    const users = await until('the end of the upgrade', 60_000, read);
+    await on('maria-03', 'rm /etc/default/mariadb');
+    expect(users).toBe('0');
   });
 
   it('leaves three members that take what the applications write, and give it back anywhere', async () => {

@@ -13,6 +13,7 @@
 COPY_SECONDS=1500
 # The donor of the previous node is synced again soon after it.
 SETTLE_SECONDS=60
+UPGRADE_SECONDS=240
 
 # require_others: refuses a restart unless all other nodes run.
 require_others() {
@@ -67,6 +68,10 @@ ensure_timeouts() {
   done
 }
 
+# is_upgraded: after a copy (SST), Debian's start script runs mariadb-upgrade in the background. That alters the tables of users,
+# and deadlocks with a CREATE USER that Galera applies at the same moment.
+is_upgraded() { ! pgrep --exact debian-start >/dev/null; }
+
 main() {
   need_args 5 "$@"
   take_server_args "$@"
@@ -91,6 +96,9 @@ main() {
   ensure_service "$MARIADB_UNIT" "$action"
   if applying && ! wait_for "$COPY_SECONDS" is_synced; then
     fail "This node is not in sync after $COPY_SECONDS s." "See journalctl -u $MARIADB_UNIT on the host."
+  fi
+  if applying && ! wait_for "$UPGRADE_SECONDS" is_upgraded; then
+    fail "mariadb-upgrade is still running after $UPGRADE_SECONDS s." "See show processlist on this node, then resume."
   fi
   clear_pending "$MARIADB_UNIT"
 }
