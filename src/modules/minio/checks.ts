@@ -77,7 +77,7 @@ export const CHECKS: readonly CheckSpec[] = [
     title: 'Enough disk space',
     failure: 'A MinIO disk may fill up or is read-only',
     criterion:
-      `each drive's file system is writable and less than ${DISK_PERCENT_WARN}% full (fails from ${DISK_PERCENT_MAX}%); ` +
+      `each drive's file system is mounted, writable and less than ${DISK_PERCENT_WARN}% full (fails from ${DISK_PERCENT_MAX}%); ` +
       "a warning if it is also the system's",
     source: `MinIO, deployment checklist: separate drives; the limits are ${OWN_LIMIT}`,
     isCause: true,

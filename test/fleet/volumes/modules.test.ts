@@ -2,6 +2,7 @@ import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import type { Module } from '../../../src/modules/contract/module.ts';
 import { k3s } from '../../../src/modules/k3s/index.ts';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
+import { minio } from '../../../src/modules/minio/index.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { proxysql } from '../../../src/modules/proxysql/index.ts';
 import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
@@ -9,6 +10,7 @@ import { redis } from '../../../src/modules/redis/index.ts';
 import { outcomeOf } from '../../helpers/slack/runs.ts';
 import { openK3s } from '../k3s/cluster.ts';
 import { describeLong } from '../long.ts';
+import { openMinio } from '../minio/cluster.ts';
 import { command, openMovable, restartService, type Movable } from '../operator.ts';
 import { openPostgresql } from '../postgresql/cluster.ts';
 import { openProxysql } from '../proxysql/cluster.ts';
@@ -55,6 +57,8 @@ const CLUSTERS: Cluster[] = [
       ['mariadb', 'maria-02', '/opt/keybuzz/mariadb/data', mariadb],
     ],
   },
+  {
+ name: 'MinIO', open: () => openMinio(), setup: ['deploy minio'], nodes: [['minio', 'minio-02', '/opt/keybuzz/minio/data/drive1', minio]] },
   {
     name: 'K3s',
     open: () => openK3s(),

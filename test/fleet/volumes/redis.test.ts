@@ -16,7 +16,7 @@ const KEYS = Array.from({ length: 1000 }, (_, index) => `order:${index}`);
 const servers = Object.keys(SERVERS);
 
 async function withClient<T>(host: string, use: (client: Redis) => Promise<T>): Promise<T> {
-  const client = new Redis({ host, password: CANARIES.REDIS_PASSWORD, maxRetriesPerRequest: null });
+  const client = new Redis({ host, password: CANARIES.REDIS_PASSWORD, commandTimeout: 10_000 });
   client.on('error', () => undefined);
   return use(client).finally(() => client.disconnect());
 }
@@ -30,7 +30,7 @@ describe('a Redis node without its data', () => {
     expect(outcomeOf(await command(real, 'deploy redis'))).toMatch(/^ok/);
     await withClient(PROXIES['haproxy-01'], async (client) => {
       await client.mset(KEYS.flatMap((key) => [key, key]));
-      expect(await client.call('waitaof', 1, 2, 60_000)).toEqual([1, 2]);
+      expect(await client.call('waitaof', 1, 2, 0)).toEqual([1, 2]);
     });
     first = await masterOf(real);
   });

@@ -19,6 +19,7 @@ main() {
   if [[ $is_ours == no ]]; then return 0; fi
   remove_file "$MINIO_ENV"
   remove_file "$MINIO_UNIT_FILE"
+  remove_drop_ins "$MINIO_UNIT"
   if applying; then systemctl daemon-reload; fi
 }
 

@@ -18,6 +18,7 @@ main() {
   local action
   action=$(pending_of "$MINIO_UNIT")
   if minio_files_differ && unit_is "$MINIO_UNIT" active; then action=restart; fi
+  ensure_mount_dependency "$MINIO_UNIT" "$MINIO_DATA"
   ensure_service "$MINIO_UNIT" "$action"
   if applying && ! wait_for 120 minio_serves; then
     fail "MinIO is running, but writes still fail after 120 s." \

@@ -116,6 +116,8 @@ main() {
   if listens "$API_PORT"; then report_node; else fact minio stopped; fi
   wait
   report_disk
+  find_service "$API_PORT" "$MINIO_UNIT"
+  report_service_volumes "$MINIO_DATA"
 }
 
 main "$@" </dev/null
