@@ -58,7 +58,11 @@ const CLUSTERS: Cluster[] = [
     ],
   },
   {
- name: 'MinIO', open: () => openMinio(), setup: ['deploy minio'], nodes: [['minio', 'minio-02', '/opt/keybuzz/minio/data/drive1', minio]] },
+    name: 'MinIO',
+    open: () => openMinio(),
+    setup: ['deploy minio'],
+    nodes: [['minio', 'minio-02', '/opt/keybuzz/minio/data/drive1', minio]],
+  },
   {
     name: 'K3s',
     open: () => openK3s(),
