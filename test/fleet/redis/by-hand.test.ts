@@ -1,10 +1,12 @@
 import { connect } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { redis } from '../../../src/modules/redis/index.ts';
 import { messagesOf, readable } from '../../helpers/slack/messages.ts';
 import { isOver, outcomeOf } from '../../helpers/slack/runs.ts';
-import { CANARIES, type RealDeployment } from '../deployment.ts';
+import { CANARIES } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import { answersOf, command, openMovable, restartService } from '../operator.ts';
+import { answersOf, command, openMovable, restartService, type Movable } from '../operator.ts';
+import { expectVolumeMissed } from '../volumes/volume.ts';
 import { facts, HOSTS, masterOf, move, PROXIES, REDIS, SERVERS } from './moves.ts';
 
 const servers = Object.entries(SERVERS);
@@ -49,7 +51,7 @@ function proxyByHand(address: string): string {
 }
 
 describe('a redis cluster that somebody else installed, its credentials imported', () => {
-  let real: RealDeployment;
+  let real: Movable;
 
   beforeAll(async () => {
     real = await openMovable(HOSTS);
@@ -127,6 +129,9 @@ describe('a redis cluster that somebody else installed, its credentials imported
     expect(own.stdout).toBe('active\nalways\n');
     expect((await real.fleet.exec(before, 'systemctl is-active redis-server')).stdout.trim()).toBe('inactive');
   });
+
+  it('is not restarted while a volume of its host is missing, which status names', () =>
+    expectVolumeMissed(real, redis, { host: 'redis-03', service: 'own-redis', directory: '/srv/data' }));
 
   it('notices a role that is not saved', async () => {
     const master = await masterOf(real, REDIS, 'keybuzz-master');
