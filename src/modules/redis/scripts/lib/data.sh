@@ -8,10 +8,10 @@
 
 DATA=/opt/keybuzz/redis/data
 # Lists the append-only files. Without it Redis starts empty, even if there is a snapshot.
-MANIFEST="$DATA/*/*.manifest"
+MANIFEST=$DATA/appendonlydir/appendonly.aof.manifest
 EMPTY_START=/run/keybuzz-redis-may-start-empty
 
-has_data() { compgen -G "$MANIFEST" >/dev/null; }
+has_data() { [[ -e $MANIFEST ]]; }
 
 # data_condition: a line for the unit. Unlike ConditionPathExists, it also holds when systemd restarts Redis after a crash.
 data_condition() {
