@@ -54,6 +54,13 @@ describeWithConda(MINIO)('a heal of the real MinIO', () => {
     });
   });
 
+  it('does not count when its record lacks the connections to a node', async () => {
+    const record = `mkdir -p $HEAL_RECORD; minio_sockets >$HEAL_RECORD/finished`;
+    expect((await run(`${record}; ${isRecorded}`)).facts).toEqual({ recorded: 'yes' });
+    const another = 'know_members here here=127.0.0.1 other=127.0.0.2';
+    expect((await run(`${another}; ${isRecorded}; rm $HEAL_RECORD/finished`)).facts).toEqual({ recorded: 'no' });
+  });
+
   it('does not believe MinIO that a heal has finished which someone stopped', async () => {
     const stop = `start_heal $SELF '{"recursive":true}'; ask_heal $SELF forceStop=true '{}'`;
     expect((await run(`${stop}; poll_heal $SELF; fact state $HEAL_STATE`)).facts.state).toBe('stopped');

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Purpose: heal what a node missed while it was away, and tell whether a node has been away since. MinIO does neither.
-# Arguments: none; prepended to each script with `# needs: lib.sh preflight.sh perl.sh json.sh http.sh s3.sh minio.sh heal.sh`.
+# Arguments: none; prepended to each script with `# needs: lib.sh preflight.sh services.sh perl.sh json.sh http.sh s3.sh minio.sh heal.sh`.
 # Secrets: those of s3.sh.
 # Changes: heal_objects lets MinIO complete objects, and writes the record below.
 # Exit codes: those of lib.sh.
@@ -13,21 +13,29 @@ HEAL_PATH=/minio/admin/v3/heal/
 
 # minio_sockets: prints `<address> <inode>` of MinIO's connections with each other node, and `self <inode>` where it listens.
 minio_sockets() {
-  local pid
-  read -r _ pid < <(listener_of "$API_PORT") || return 0
-  ss -Htanpe "( sport = :$API_PORT or dport = :$API_PORT )" | OWNER="pid=$pid," NODES=" ${ADDRESSES[*]} " awk -v self="$SELF" '
+  local program pid owner
+  local -a enter=()
+  read -r program pid < <(listener_of "$API_PORT") || return 0
+  owner="pid=$pid,"
+  # Behind a published port, the connections are in the container's own network.
+  if [[ $program == docker-proxy ]]; then
+    find_listener "$API_PORT" && pid=$(number "$(inspect_container "$CONTAINER" '{{.State.Pid}}')") || return 0
+    enter=(nsenter --net --target "$pid") owner=ino:
+  fi
+  "${enter[@]}" ss -Htanpe "( sport = :$API_PORT or dport = :$API_PORT )" | OWNER=$owner NODES=" ${ADDRESSES[*]} " awk -v self="$SELF" '
     !index($0, ENVIRON["OWNER"]) || !match($0, / ino:[0-9]+/) { next }
     { inode = substr($0, RSTART + 5, RLENGTH - 5); peer = $5; gsub(/^\[::ffff:|\]?:[0-9]+$/, "", peer) }
     $1 == "LISTEN" { print "self", inode }
     $1 == "ESTAB" && peer != self && index(ENVIRON["NODES"], " " peer " ") { print peer, inode }'
 }
 
-# is_unbroken <file of HEAL_RECORD>: for each node in it, one of its sockets is still open. Nodes keep their connections until
+# is_unbroken <file of HEAL_RECORD>: for each node, one of its sockets in that file is still open. Nodes keep their connections until
 # one of them restarts or stops responding.
 is_unbroken() {
   [[ -s $HEAL_RECORD/$1 ]] || return 1
-  minio_sockets | awk '
-    NR == FNR { recorded[$0]; missing[$1]; next }
+  minio_sockets | NODES="${ADDRESSES[*]}" awk -v self="$SELF" '
+    BEGIN { split(ENVIRON["NODES"], nodes); for (at in nodes) missing[nodes[at] == self ? "self" : nodes[at]] }
+    NR == FNR { recorded[$0]; next }
     $0 in recorded { delete missing[$1] }
     END { for (node in missing) exit 1 }' "$HEAL_RECORD/$1" -
 }
