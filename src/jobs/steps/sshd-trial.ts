@@ -16,6 +16,7 @@ interface Asking {
 
 /** Why sshd would refuse us once it has loaded its files; undefined: it would not. Throws HostError if that is unknown. */
 async function findLockout(context: WorkerContext, { host, args, facts }: Asking, signal: AbortSignal) {
+  if (facts['sshd.lockout'] !== undefined) return facts['sshd.lockout'];
   const asked = facts['sshd.try']?.split(' ') ?? [];
   for (const settings of SETTINGS.filter((one) => asked.includes(one))) {
     const request = { script: context.assemble(SCRIPT), args: [settings, ...args], signal };

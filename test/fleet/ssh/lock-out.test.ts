@@ -108,6 +108,8 @@ describeLong('a reboot', () => {
     try {
       await on(real.fleet, HOST, pending(NO_KEYS));
       expect(await refusalOf(real, `reboot ${HOST}`)).toContain(LOCKED_OUT);
+      await on(real.fleet, HOST, pending('Port 2222'));
+      expect(await refusalOf(real, `reboot ${HOST}`)).toContain('would no longer listen on 10.0.0.123:22');
     } finally {
       await real.close();
       await hetzner.close();

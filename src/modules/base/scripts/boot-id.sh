@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# needs: lib.sh sshd.sh
+# shellcheck disable=SC2034 # sshd.sh reads our connection
+# needs: lib.sh system.sh preflight.sh sshd.sh
 #
 # Purpose: report the host's boot ID and uptime, so that the worker can tell whether it was rebooted, and settings of
 #          sshd that a reboot would put into effect.
@@ -14,6 +15,8 @@ main() {
   fact boot "$(cat /proc/sys/kernel/random/boot_id)"
   read -r uptime _ </proc/uptime
   fact uptime "${uptime%.*}"
+  read -r PEER _ LOCAL_ADDRESS LOCAL_PORT <<<"${SSH_CONNECTION:-}"
+  if read_sshd "$SSHD_DIRECTORY" 2>/dev/null; then report_closed_port; fi
   report_changed_sshd
 }
 

@@ -182,7 +182,7 @@ require_volumes() {
   point=$(missing_volume "$@")
   if [[ -z $point ]]; then return 0; fi
   refuse "$point is not mounted on ${HOSTNAME%%.*}: data would go to the wrong disk." \
-    "Stop whatever writes there, run systemctl start $(printf %q "$point"), then try again."
+    "Stop whatever writes there, run systemctl start $(printf %q "$point"), then try again. If it is no longer used, remove it from /etc/fstab."
 }
 
 # removed_data_in <data directory>: prints where remove has kept the data on a volume that is mounted there; fails without any.

@@ -61,6 +61,10 @@ closes_our_port() {
   port_is_from_config
 }
 
+report_closed_port() {
+  if closes_our_port; then fact sshd.lockout "sshd would no longer listen on $LOCAL_ADDRESS:$LOCAL_PORT"; fi
+}
+
 has_own_settings() { [[ -f $SSHD_OWN ]] && holds "$SSHD_OWN" "$(sshd_lines)"; }
 
 # changed_sshd_file: prints a file that changed since sshd last read its settings, when it also wrote its PID; nothing if none did.
@@ -131,7 +135,7 @@ report_sshd() {
     return 0
   fi
   fact sshd ok
-  if closes_our_port; then fact sshd.lockout "sshd would no longer listen on $LOCAL_ADDRESS:$LOCAL_PORT"; fi
+  report_closed_port
   report_changed_sshd
   for setting in "${SSHD[@]}"; do
     sshd_value "${setting%%=*}"
