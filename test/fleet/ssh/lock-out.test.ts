@@ -52,7 +52,7 @@ describe('settings of sshd that someone has written, but not loaded yet', () => 
   it('are refused before any change if the reload of a deploy would lock us out', () => expectRefusedDeploy(NO_KEYS));
 
   it('are refused if our settings hide them, but a roll-back would load them', () =>
-    expectRefusedDeploy('PermitRootLogin no'));
+    expectRefusedDeploy('PubkeyAuthentication no'));
 
   it('fail the check sshd', async () => {
     await on(real.fleet, HOST, pending('AllowUsers deploy'));
