@@ -51,7 +51,10 @@ const redis: Connect = async (address, { password }) => {
     remove: () => client.del(NAME),
     isClosed: () => client.status !== 'ready',
     isRefusal: (error) => error instanceof Error && error.name === 'ReplyError',
-    close: () => Promise.resolve(client.disconnect()),
+    close() {
+      client.disconnect();
+      return Promise.resolve();
+    },
   };
 };
 
@@ -180,7 +183,10 @@ const minio: Connect = async ({ host, port }, { user, password }) => {
     },
     isClosed: () => isClosed,
     isRefusal,
-    close: () => Promise.resolve(client.destroy()),
+    close() {
+      client.destroy();
+      return Promise.resolve();
+    },
   };
 };
 

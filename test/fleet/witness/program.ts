@@ -2,7 +2,7 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { CONNECT, type Connection } from './clients.ts';
-import { END_SECONDS, type Address, type Application, type WitnessRecord, type Write } from './record.ts';
+import { END_SECONDS, type Application, type WitnessRecord, type Write } from './record.ts';
 
 // The witness: an application that shares no code with KeyBuzz. It prints `ready`, reads an Application as a line of
 // JSON, and prints `writing` once all its clients write. When its input ends, it prints a WitnessRecord as a line of JSON.
@@ -33,9 +33,14 @@ const stopping = new AbortController();
 
 const now = () => performance.now() / 1000;
 const messageOf = (error: unknown) => (error instanceof Error ? error.message || error.name : String(error));
-const addressAt = (turn: number) => application.addresses[turn % application.addresses.length] as Address;
-const connect = (turn: number) => CONNECT[application.service](addressAt(turn), application);
 const close = (connection: Connection | undefined) => void connection?.close().catch(() => undefined);
+
+/** Connects to the address whose turn it is. */
+function connect(turn: number): Promise<Connection> {
+  const address = application.addresses[turn % application.addresses.length];
+  if (address === undefined) throw new Error('The application has no address.');
+  return CONNECT[application.service](address, application);
+}
 
 /** Writes the next value and records the result. Returns the error, if any. */
 async function write(writes: Write[], open: () => Promise<Connection>): Promise<unknown> {
