@@ -5,16 +5,16 @@ import { basename } from 'node:path';
  * in `npm run test:long`.
  */
 export const IN_CI: readonly string[] = [
+  'minio/minio',
   'mariadb/mariadb',
   'k3s/fake-k3s',
   'base/base',
   'postgresql/postgresql',
   'rabbitmq/rabbitmq',
+  'volumes/redis',
   'running/redis',
   'redis/redis',
   'redis/by-hand',
-  'volumes/redis',
-  'minio/minio',
   'running/services',
   'running/ports',
   'running/hostile',
