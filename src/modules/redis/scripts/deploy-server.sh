@@ -173,7 +173,7 @@ ensure_saved_role() {
   info_field "$(ask_redis 127.0.0.1 INFO replication)" master_host
   if [[ $(saved_primary "$REDIS_SEEDED") == "${FOUND:-none}" ]]; then return 0; fi
   change setting redis:replicaof "the current role, saved for the next start"
-  if applying; then ask_redis 127.0.0.1 CONFIG REWRITE; fi
+  if applying; then ask_redis 127.0.0.1 CONFIG REWRITE >/dev/null; fi
 }
 
 redis_answers() { [[ $(ask_redis 127.0.0.1 PING) == PONG ]]; }

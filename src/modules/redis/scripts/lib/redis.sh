@@ -113,7 +113,7 @@ pairs_of() {
 
 # read_config <file>: prints it as the service that was found last sees it. The service chooses the path, and a container's link
 # must not lead root to a file or device of the host, so a container reads it itself. Needs services.sh.
-read_config() { [[ -n $CONTAINER || -f $1 ]] && service_run 5 head -c 1000000 -- "$1" </dev/null; }
+read_config() { [[ -n $CONTAINER || -f $1 ]] && service_run 5 head -c 1000000 -- "$1" </dev/null 2>/dev/null; }
 
 # saved_primary <Redis' file>: prints the node that Redis would follow if it started with this file and those that it includes, or
 # `none`. Fails when one can't be read.
