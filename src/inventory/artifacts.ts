@@ -28,8 +28,8 @@ export interface Artifacts {
 /** Without an artifacts.yaml. */
 export const NO_ARTIFACTS: Artifacts = { base: '', pins: [] };
 
-/** No character that is special in a shell or a URL. */
-const PATH = /^[A-Za-z0-9][\w.+%~-]*(?:\/[A-Za-z0-9][\w.+%~-]*)*$/;
+/** No character that is special in a shell or a URL. An image's path may start with a registry that has a port. */
+const PATH = /^[A-Za-z0-9][\w.+%~-]*(?::\d{1,5}(?=\/))?(?:\/[A-Za-z0-9][\w.+%~-]*)*$/;
 
 const Schema = z.strictObject({
   base: z

@@ -33,6 +33,14 @@ describe('artifacts.yaml', () => {
     expect(artifactArgs(OWN)).toEqual(['-', '1.0', SHA]);
   });
 
+  it('accepts the port of a registry in the path of an image, but no URL', () => {
+    const parse = (path: string) =>
+      parseArtifacts(JSON.stringify({ pins: { api: { version: 'v1', sha256: SHA, path } } }), 'a');
+    expect(parse('registry.test:5000/shop/api').pins[0]?.path).toBe('registry.test:5000/shop/api');
+    for (const path of ['https://registry.test/api', 'api:5000', 'shop/api:1/x'])
+      expect(() => parse(path)).toThrow('path');
+  });
+
   it('lists all faults at once, with their paths', () => {
     const text = `base: ftp://x\nbsae: y\npins: { tool: { version: 1.0 two, sha256: abc, path: ../etc } }\n`;
     expect(() => parseArtifacts(text, 'artifacts.yaml')).toThrow(ConfigError);
