@@ -49,19 +49,18 @@ function statusApps(call: Call): ScriptResult {
   );
   if (!call.host.deployed.has(MASTER) || call.host.isKilled) return facts([['api', 'stopped'], ...ways]);
   if (!isUp) {
-    const none = ['deployments', 'pods', 'endpoints', 'configuration', 'secret'];
-    return facts([['api', 'answers'], ...none.map((key): [string, string] => [`apps.${key}`, 'none']), ...ways]);
+    const keys = apps.flatMap((app) => [`deployment.${app}`, `pods.${app}`, `endpoints.${app}`]);
+    const none = [...keys, 'apps.configuration', 'apps.secret'].map((key): [string, string] => [key, 'none']);
+    return facts([['api', 'answers'], ...none, ...ways]);
   }
   const images = new Map(deployed.get(call.world));
-  const image = (app: string): string => images.get(app) ?? '';
-  const pods = apps.flatMap((app) =>
-    [1, 2].map((at) => `name=${app}-${at},app=${app},node=k8s-worker-0${at},ready=yes,reason=none,restarts=0`),
-  );
   return facts([
     ['api', 'answers'],
-    ['apps.deployments', apps.map((app) => `name=${app},wanted=2,available=2,whole=yes,image=${image(app)}`).join(' ')],
-    ['apps.pods', pods.join(' ')],
-    ['apps.endpoints', apps.map((app) => `service=${app},ready=2`).join(' ')],
+    ...apps.flatMap((app): [string, string][] => [
+      [`deployment.${app}`, `wanted=2,ready=2,pods=2,nodes=2,whole=yes,image=${images.get(app) ?? ''}`],
+      [`pods.${app}`, 'none'],
+      [`endpoints.${app}`, 'ready=2'],
+    ]),
     [
       'apps.configuration',
       [
@@ -93,6 +92,15 @@ function drillApps(call: Call): ScriptResult {
   return { lines: [...changes, 1_500, check], exitCode: 0 };
 }
 
+const REMOVED = [
+  ...['ingress', 'poddisruptionbudget', 'deployment', 'service'].flatMap((kind) => [
+    `${kind}/platform`,
+    `${kind}/platform-api`,
+  ]),
+  'configmap/back-ends',
+  'secret/credentials',
+];
+
 /** Simulates the scripts of the apps module. */
 export const APPS_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>> = {
   [DEPLOY]: deployApps,
@@ -100,8 +108,11 @@ export const APPS_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>
   'apps/test-apps.sh': testApps,
   'apps/drill-apps.sh': drillApps,
   'apps/uncordon-worker.sh': ({ mode }) => ({
-    lines: mode === 'check' ? ['::change node worker uncordoned if it is drained'] : [],
+    lines: mode === 'check' ? ['::change node worker uncordoned if it is drained; pods move back to it'] : [],
     exitCode: 0,
   }),
-  'apps/remove-apps.sh': simulateRemoval(DEPLOY, ['namespace keybuzz deleted with all apps']),
+  'apps/remove-apps.sh': simulateRemoval(
+    DEPLOY,
+    REMOVED.map((name) => `object ${name} deleted`),
+  ),
 };

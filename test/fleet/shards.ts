@@ -6,6 +6,7 @@ import { basename } from 'node:path';
  */
 export const IN_CI: readonly string[] = [
   'minio/minio',
+  'apps/apps',
   'mariadb/mariadb',
   'k3s/fake-k3s',
   'base/base',

@@ -4,11 +4,11 @@ import { join } from 'node:path';
 import { startHetznerSandbox, type HetznerSandbox } from '../../sandbox/hetzner/index.ts';
 import { loadInventory, LOAD_BALANCERS, type Inventory } from '../../src/inventory/index.ts';
 import type { Closer } from '../../src/jobs/index.ts';
+import { APPS } from '../../src/modules/apps/settings.ts';
 import { SETTINGS as BASE } from '../../src/modules/base/settings.ts';
 import { PROGRAM } from '../../src/modules/k3s/settings.ts';
 import { BALANCERS } from '../../src/modules/lb/settings.ts';
 import { SERVER_PIN } from '../../src/modules/minio/settings.ts';
-import { imagesOf } from './apps/cluster.ts';
 import { startBalancer } from './balancers.ts';
 import { startDns } from './host/dns.ts';
 import { startMirror } from './host/mirror.ts';
@@ -26,6 +26,11 @@ const ROLES = [
   ...['k8s-worker-02', 'install-01'],
 ];
 const K3S_HOSTS = ROLES.filter((name) => name.startsWith('k8s-'));
+
+/** The apps' pins. fake-k3s pulls no image, so any digest will do. */
+const IMAGES = APPS.map(
+  ({ name }) => `  ${name}: { version: 1.0.0, sha256: ${'a'.repeat(64)}, path: registry.test/${name} }\n`,
+);
 
 /** The addresses of Hetzner's resolvers, as configured by base. Here, this process answers on them. */
 const RESOLVERS = BASE.resolvers;
@@ -51,7 +56,7 @@ async function writeInventory(directory: string, artifacts: string): Promise<str
   const kept = rows.filter((row) => ROLES.includes(row.split('\t')[2] ?? ''));
   const file = join(directory, 'servers.tsv');
   await writeFile(file, `${[header, ...kept].join('\n')}\n`);
-  await writeFile(join(directory, 'artifacts.yaml'), `${artifacts}${imagesOf('1.0.0')}`);
+  await writeFile(join(directory, 'artifacts.yaml'), `${artifacts}${IMAGES.join('')}`);
   return file;
 }
 

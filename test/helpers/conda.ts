@@ -26,8 +26,20 @@ export const MINIO: CondaPackages = {
 /** The version that Debian 12 has. */
 export const OLD_CURL: CondaPackages = { name: 'curl', pins: ['curl=7.88.1'] };
 
+/** Real Kubernetes, with a DNS server and an ingress controller. */
+export const KUBERNETES: CondaPackages = {
+  name: 'kubernetes',
+  pins: [
+    'kubernetes-server=1.34.3',
+    'kubernetes-node=1.34.3',
+    'kubernetes-client=1.34.3',
+    'coredns=1.8.4',
+    'traefik=3.7.1',
+  ],
+};
+
 /** Everything that tests on booted hosts use. */
-const FOR_FLEET: readonly CondaPackages[] = [MINIO];
+const FOR_FLEET: readonly CondaPackages[] = [MINIO, KUBERNETES];
 
 const CACHE = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'keybuzz-tests');
 const sha256Of = (data: string | Buffer) => createHash('sha256').update(data).digest('hex');

@@ -6,7 +6,7 @@ Not run here, each needs more time or more than Node and redis-server:
   npm run test:long      all of that at length, about three hours
 Tests that need a missing program are skipped. To run them too:
   apt-get install curl jq python3 openssh-server zsh fish tcsh
-  install micromamba, with which the tests fetch MinIO from conda-forge
+  install micromamba, with which the tests fetch MinIO and Kubernetes from conda-forge
 `;
 
 /** Says at the end of a whole run what `npm test` leaves out. */

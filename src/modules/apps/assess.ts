@@ -10,10 +10,10 @@ import {
   type HostStatus,
   type Assessment,
 } from '../shared/assess.ts';
-import { CHECKS, RESTARTS_MAX } from './checks.ts';
+import { CHECKS, RESTARTS_MAX, UNREADY_MINUTES_MAX } from './checks.ts';
 import { imageOf } from './manifests.ts';
 import { findMembers, PUBLIC_BALANCERS, type Members } from './members.ts';
-import { APPS, BACK_ENDS, SECRET_KEYS } from './settings.ts';
+import { APPS, BACK_ENDS, SECRET_KEYS, type AppSettings } from './settings.ts';
 
 type Group = ReadonlyMap<string, string>;
 
@@ -37,9 +37,6 @@ const { assessEach } = programsOf({ api: 'K3s' });
 
 const fieldOf = (group: Group | undefined, field: string): string => group?.get(field) ?? '';
 
-const byField = (groups: readonly Group[], field: string, wanted: string): Group | undefined =>
-  groups.find((group) => fieldOf(group, field) === wanted);
-
 /** The groups of a fact; undefined when it is missing. */
 function factGroups({ facts }: HostStatus, key: string): Group[] | undefined {
   const text = facts[key];
@@ -55,91 +52,91 @@ const distinct = (findings: Findings): Findings => ({
   warnings: [...new Set(findings.warnings)],
 });
 
-/**
- * Assesses apps or pods by one fact from each master: `assess` returns each name with its problem, if there is one.
- * `value` counts those without problems.
- */
+/** Assesses each app by one fact from each master; `value` counts the apps without problems. */
 function assessFact(
   { masters }: Cluster,
-  key: string,
-  assess: (groups: readonly Group[]) => (readonly [name: string, problem: Problem | undefined])[],
+  keyOf: (app: AppSettings) => string,
+  assess: (app: AppSettings, groups: readonly Group[]) => Problem[],
 ): Findings & { value: string } {
   const isGood = new Map<string, boolean>();
   const findings = assessEach(masters, 'api', (status, found) => {
-    const groups = factGroups(status, key);
-    if (groups === undefined) {
-      found.unknowns.push(`${status.host.name} did not report ${key.replace('apps.', '')}`);
-      return;
-    }
-    for (const [name, problem] of assess(groups)) {
-      isGood.set(name, isGood.get(name) !== false && problem === undefined);
-      if (problem !== undefined) found[problem.kind].push(problem.text);
+    for (const app of APPS) {
+      const groups = factGroups(status, keyOf(app));
+      if (groups === undefined) {
+        found.unknowns.push(`${status.host.name} did not report the state of ${app.name}`);
+        continue;
+      }
+      const problems = assess(app, groups);
+      isGood.set(app.name, isGood.get(app.name) !== false && problems.length === 0);
+      for (const { kind, text } of problems) found[kind].push(text);
     }
   });
   const good = [...isGood.values()].filter((each) => each).length;
   return { ...distinct(findings), value: `${good}/${isGood.size}` };
 }
 
-function problemOfRollout(name: string, deployment: Group | undefined): Problem | undefined {
-  if (deployment === undefined) return fault(`${name} is not deployed`);
-  if (fieldOf(deployment, 'whole') === 'yes') return undefined;
-  const [available, wanted] = [Number(fieldOf(deployment, 'available')), Number(fieldOf(deployment, 'wanted'))];
-  if (available < wanted) return fault(`${available} of ${wanted} pods of ${name} are available`);
-  return fault(`${name} still has pods of an old revision`);
-}
+const deploymentKey = ({ name }: AppSettings): string => `deployment.${name}`;
+
+/** NaN when the field is missing or not a number. */
+const numberIn = (group: Group | undefined, field: string): number => Number.parseInt(fieldOf(group, field), 10);
 
 function assessRollouts(cluster: Cluster): Assessment {
-  const findings = assessFact(cluster, 'apps.deployments', (groups) =>
-    APPS.map(({ name }) => [name, problemOfRollout(name, byField(groups, 'name', name))]),
-  );
+  const findings = assessFact(cluster, deploymentKey, ({ name }, [deployment]) => {
+    if (deployment === undefined) return [fault(`${name} is not deployed`)];
+    if (fieldOf(deployment, 'whole') === 'yes') return [];
+    const [ready, wanted] = [numberIn(deployment, 'ready'), numberIn(deployment, 'wanted')];
+    if (ready < wanted) return [fault(`${ready} of ${wanted} pods of ${name} are ready`)];
+    return [fault(`${name} still has pods of an old revision`)];
+  });
   return { ...findings, passText: 'All apps have all of their pods' };
 }
 
-function problemOfPod(pod: Group): Problem | undefined {
+function problemsOfPod(pod: Group): Problem[] {
   const [name, reason] = [fieldOf(pod, 'name'), fieldOf(pod, 'reason')];
-  const restarts = Number(fieldOf(pod, 'restarts'));
-  if (reason !== 'none') return fault(`${name} is not running: ${reason || 'cause unknown'}`);
-  return restarts <= RESTARTS_MAX ? undefined : warning(`${name} has restarted ${restarts} times`);
+  const [restarts, unreadyMinutes] = [numberIn(pod, 'restarts'), Math.floor(numberIn(pod, 'unready') / 60)];
+  if (reason !== 'none') return [fault(`${name} is not running: ${reason || 'cause unknown'}`)];
+  if (unreadyMinutes >= UNREADY_MINUTES_MAX) return [fault(`${name} has not been ready for ${unreadyMinutes} min`)];
+  return restarts <= RESTARTS_MAX ? [] : [warning(`${name} has restarted ${restarts} times`)];
 }
 
+/** `value` counts the pods that are ready, as the first master that responds reports them. */
 function assessPods(cluster: Cluster): Assessment {
-  const findings = assessFact(cluster, 'apps.pods', (groups) =>
-    groups.map((pod) => [fieldOf(pod, 'name'), problemOfPod(pod)]),
+  const findings = assessFact(
+    cluster,
+    ({ name }) => `pods.${name}`,
+    (_, pods) => pods.flatMap(problemsOfPod),
   );
-  return { ...findings, passText: 'No pod has a problem' };
+  const master = cluster.masters.find(({ facts }) => facts.api === 'answers');
+  const deployments = master === undefined ? [] : APPS.flatMap((app) => factGroups(master, deploymentKey(app)) ?? []);
+  const sumOf = (field: string) => deployments.reduce((sum, group) => sum + (numberIn(group, field) || 0), 0);
+  return { ...findings, value: `${sumOf('ready')}/${sumOf('pods')}`, passText: 'No pod has a problem' };
 }
 
 function assessEndpoints(cluster: Cluster): Assessment {
-  const findings = assessFact(cluster, 'apps.endpoints', (groups) =>
-    APPS.map(({ name }) => {
-      const ready = Number(fieldOf(byField(groups, 'service', name), 'ready') || '0');
-      return [name, ready > 0 ? undefined : fault(`${name} has no ready endpoint`)];
-    }),
+  const findings = assessFact(
+    cluster,
+    ({ name }) => `endpoints.${name}`,
+    ({ name }, [endpoints]) => (numberIn(endpoints, 'ready') > 0 ? [] : [fault(`${name} has no ready endpoint`)]),
   );
   return { ...findings, passText: 'All apps have ready endpoints' };
 }
 
 function assessImages(cluster: Cluster): Assessment {
-  const findings = assessFact(cluster, 'apps.deployments', (groups) =>
-    APPS.map((app) => {
-      const { name } = app;
-      const image = fieldOf(byField(groups, 'name', name), 'image');
-      const wanted = imageOf(app, cluster.inventory.artifacts);
-      if (wanted === '') return [name, warning(`artifacts.yaml does not pin the image of ${name}`)];
-      return [name, image === wanted ? undefined : warning(`${name} runs ${image || 'no image'}, not ${wanted}`)];
-    }),
-  );
+  const findings = assessFact(cluster, deploymentKey, (app, [deployment]) => {
+    const image = fieldOf(deployment, 'image');
+    const wanted = imageOf(app, cluster.inventory.artifacts);
+    if (wanted === '') return [warning(`artifacts.yaml does not pin the image of ${app.name}`)];
+    return image === wanted ? [] : [warning(`${app.name} runs ${image || 'no image'}, not ${wanted}`)];
+  });
   return { ...findings, passText: 'All apps run their pinned image' };
 }
 
 function assessSpread(cluster: Cluster): Assessment {
-  const findings = assessFact(cluster, 'apps.pods', (groups) =>
-    APPS.filter(({ replicas }) => replicas > 1).map(({ name }) => {
-      const nodes = new Set(groups.filter((pod) => fieldOf(pod, 'app') === name).map((pod) => fieldOf(pod, 'node')));
-      if (nodes.size === 0) return [name, warning(`${name} has no pods`)];
-      return [name, nodes.size > 1 ? undefined : warning(`All pods of ${name} are on the same node`)];
-    }),
-  );
+  const findings = assessFact(cluster, deploymentKey, ({ name, replicas }, [deployment]) => {
+    const nodes = numberIn(deployment, 'nodes');
+    if (replicas === 1 || nodes > 1) return [];
+    return [warning(nodes === 1 ? `All pods of ${name} are on the same node` : `${name} has no pods`)];
+  });
   return { ...findings, passText: 'The pods of each app are on several nodes' };
 }
 

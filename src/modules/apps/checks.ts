@@ -3,6 +3,9 @@ import type { CheckSpec } from '../contract/checks.ts';
 /** With more restarts than this, something is wrong with a pod, even if it is ready. */
 export const RESTARTS_MAX = 5;
 
+/** A pod that is not ready for this long is not just starting. */
+export const UNREADY_MINUTES_MAX = 5;
+
 const WORKLOADS = 'kubernetes.io/docs/concepts/workloads';
 
 /** The module's checks; `assessApps` returns their results in this order. */
@@ -11,15 +14,15 @@ export const CHECKS: readonly CheckSpec[] = [
     id: 'rollouts',
     title: 'All rollouts are complete',
     failure: 'The rollout of an app is not complete',
-    criterion: 'every app has a Deployment with all of its pods available, and all of them run its newest revision',
+    criterion: 'every app has a Deployment with all of its pods ready, and all of them run its newest revision',
     source: `${WORKLOADS}/controllers/deployment: Complete Deployment`,
   },
   {
     id: 'pods',
     title: 'Pods start and stay up',
     failure: 'An app pod does not start or stay up',
-    criterion: `every pod finds a node and starts without errors; more than ${RESTARTS_MAX} restarts are a warning`,
-    source: `${WORKLOADS}/pods/pod-lifecycle: Container states; the limit is our own choice`,
+    criterion: `every pod of an app finds a node, starts without errors and is ready within ${UNREADY_MINUTES_MAX} min; more than ${RESTARTS_MAX} restarts are a warning`,
+    source: `${WORKLOADS}/pods/pod-lifecycle: Container states; the limits are our own choice`,
   },
   {
     id: 'endpoints',

@@ -3,6 +3,7 @@ import { assessApps } from './assess.ts';
 import { CHECKS } from './checks.ts';
 import { findMembers, ROLES } from './members.ts';
 import { planApps, probesOf } from './plan.ts';
+import { APPS, CONFIGURATION, NAMESPACE } from './settings.ts';
 
 /** A credential for the applications, by default their own. It is only in Kubernetes' encrypted store, in no file. */
 const credential = (name: string, of?: string) => ({ name, bytes: 32, files: [], ...(of === undefined ? {} : { of }) });
@@ -37,7 +38,7 @@ export function createApps(requires: readonly string[]): Module {
     checks: CHECKS,
     service: SERVICE,
     roles: ROLES,
-    traces: ['namespace/keybuzz'],
+    traces: [`${NAMESPACE}/configmap/${CONFIGURATION}`, ...APPS.map(({ name }) => `${NAMESPACE}/deployment/${name}`)],
     hosts: (inventory) => {
       const { masters, workers } = findMembers(inventory);
       return [...masters, ...workers];

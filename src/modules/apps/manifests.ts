@@ -6,7 +6,9 @@ import {
   BACK_ENDS,
   CERTIFICATE,
   CONFIGURATION,
+  MIN_READY_SECONDS,
   NAMESPACE,
+  PRE_STOP_SECONDS,
   ROLLOUT_SECONDS,
   SECRET,
   type AppSettings,
@@ -30,10 +32,13 @@ function deploymentOf(app: AppSettings, image: string): KubernetesObject {
     ...{ apiVersion: 'apps/v1', kind: 'Deployment' },
     metadata: { name, namespace: NAMESPACE, labels },
     spec: {
-      ...{ replicas, progressDeadlineSeconds: ROLLOUT_SECONDS, revisionHistoryLimit: 5 },
+      replicas,
+      progressDeadlineSeconds: ROLLOUT_SECONDS,
+      revisionHistoryLimit: 5,
+      minReadySeconds: MIN_READY_SECONDS,
       selector: { matchLabels: { 'app.kubernetes.io/name': name } },
-      // An old pod stops only once its replacement is ready.
-      strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 0, maxSurge: 1 } },
+      // An old pod stops only once its replacement has stayed ready. However many there are, it takes four rounds at most.
+      strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 0, maxSurge: '25%' } },
       template: {
         // A new configuration changes the template, so that the pods are replaced.
         metadata: { labels, annotations: { 'keybuzz.io/back-ends': hashOf(BACK_ENDS) } },
@@ -43,6 +48,8 @@ function deploymentOf(app: AppSettings, image: string): KubernetesObject {
             {
               ...{ maxSkew: 1, topologyKey: 'kubernetes.io/hostname', whenUnsatisfiable: 'ScheduleAnyway' },
               labelSelector: { matchLabels: { 'app.kubernetes.io/name': name } },
+              // Otherwise the old pods count too, and a rollout can end with all new ones on one node.
+              matchLabelKeys: ['pod-template-hash'],
             },
           ],
           containers: [
@@ -55,6 +62,7 @@ function deploymentOf(app: AppSettings, image: string): KubernetesObject {
                 httpGet: { path, port, scheme: 'HTTP' },
                 ...{ periodSeconds: 5, timeoutSeconds: 3, failureThreshold: 3 },
               },
+              lifecycle: { preStop: { sleep: { seconds: PRE_STOP_SECONDS } } },
               resources: { requests: { cpu: '100m', memory: '128Mi' } },
               securityContext: {
                 allowPrivilegeEscalation: false,

@@ -69,6 +69,8 @@ function deploySteps({ artifacts }: Inventory, { masters: [master] }: Members, h
         },
       ],
       secrets: ['SESSION_KEY', 'APP_PASSWORD', 'REDIS_PASSWORD'],
+      // A failed rollout shows the application's log.
+      redactsAll: true,
       timeoutSeconds: 60 + APPS.length * 2 * ROLLOUT_SECONDS,
     }),
     checksStep('checks', 'Verify', CHECK_IDS, 120),
@@ -92,10 +94,10 @@ function drillSteps(members: Members, hashOf: ScriptHash): Step[] {
       ...{ secrets: [], timeoutSeconds: 600 },
     }),
     scriptStep(hashOf, {
-      ...{ id: 'uncordon', title: 'Uncordon the worker' },
+      ...{ id: 'uncordon', title: 'Uncordon the worker and spread the pods' },
       ...{ script: 'apps/uncordon-worker.sh', always: true },
-      work: [{ host: master.name, args: [] }],
-      ...{ secrets: [], timeoutSeconds: 120 },
+      work: [{ host: master.name, args: [master.privateIp, ...APPS.map(({ name }) => name)] }],
+      ...{ secrets: [], timeoutSeconds: 300 },
     }),
     checksStep('after', 'Wait until the apps are healthy', DRILL_CHECKS, 120),
   ];

@@ -54,3 +54,9 @@ export const SECRET_KEYS = ['SESSION_KEY', 'APP_PASSWORD', 'REDIS_PASSWORD'] as 
 
 /** Timeout for one application's rollout, including the pull of its image. */
 export const ROLLOUT_SECONDS = 300;
+
+/** How long a new pod must stay ready before an old one stops: an application may crash soon after its start. */
+export const MIN_READY_SECONDS = 30;
+
+/** How long a pod keeps serving before it gets SIGTERM: the ingress needs a moment to stop routing to it. */
+export const PRE_STOP_SECONDS = 10;

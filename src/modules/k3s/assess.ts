@@ -67,6 +67,7 @@ function assessApi({ masters }: Cluster): Assessment {
 function assessNodes(cluster: Cluster): Assessment {
   const expected = namesOf(cluster);
   const ready = new Map<string, boolean>();
+  const kubectl = cluster.isKubeadm ? 'kubectl' : 'k3s kubectl';
   const findings = assessNodesOf(cluster, (nodes, found) => {
     const { ours, outsiders, missing } = matchHosts(cluster, nodes);
     if (missing.length > 0) found.faults.push(`Missing from the cluster: ${missing.join(', ')}`);
@@ -75,7 +76,7 @@ function assessNodes(cluster: Cluster): Assessment {
       ready.set(name, (ready.get(name) ?? true) && status === 'True');
       if (status !== 'True') found.faults.push(`${name} is not ready (${reason})`);
       if (pressure !== 'none') found.faults.push(`${name} reports ${pressure}`);
-      if (isCordoned) found.warnings.push(`${name} is cordoned (k3s kubectl uncordon ${name})`);
+      if (isCordoned) found.warnings.push(`${name} is cordoned (${kubectl} uncordon ${name})`);
     }
   });
   const value = `${expected.filter((name) => ready.get(name) === true).length}/${expected.length}`;
@@ -101,7 +102,8 @@ function assessEtcd(cluster: Cluster): Assessment {
     const namesWhere = (matches: (node: NodeStatus) => boolean) => nodes.filter(matches).map(({ name }) => name);
     const voters = namesWhere(({ voter }) => voter === 'True');
     const nonVoters = masters.filter((name) => !voters.includes(name));
-    if (nonVoters.length > 0) found.faults.push(`Not voting in etcd: ${nonVoters.join(', ')}`);
+    // Only K3s sets that condition. With kubeadm, the metrics above are enough.
+    if (nonVoters.length > 0 && !cluster.isKubeadm) found.faults.push(`Not voting in etcd: ${nonVoters.join(', ')}`);
     const extraMasters = namesWhere(({ name, isMaster }) => isMaster && !masters.includes(name));
     if (extraMasters.length > 0) found.faults.push(`Not a master in the inventory: ${extraMasters.join(', ')}`);
   });
@@ -166,18 +168,18 @@ function assessWorkloads(
   return { ...distinct(findings), value: `${ready}/${wanted}`, passText };
 }
 
-function assessIngress({ workers }: Cluster): Assessment {
+function assessIngress({ workers, isKubeadm }: Cluster): Assessment {
   const findings: ServiceFindings = { faults: [], unknowns: errorsOf(workers), warnings: [], stopped: [] };
   let clean = 0;
   for (const { host, facts } of workers.filter(({ error }) => error === '')) {
-    const probes = [
-      [facts.kubelet, 'the kubelet', '200'],
+    const kubelet = [facts.kubelet, 'the kubelet', '200'] as const;
+    const ingress = [
       [facts['ingress.http'], 'port 80', '200'],
       [facts['ingress.health'], 'port 10254', '200'],
       [facts['ingress.tls'], 'TLS on port 443', 'yes'],
     ] as const;
     const before = findings.faults.length + findings.unknowns.length;
-    for (const [actual, what, expected] of probes) {
+    for (const [actual, what, expected] of isKubeadm ? [kubelet] : [kubelet, ...ingress]) {
       if (actual === undefined) findings.unknowns.push(`${host.name} did not report the state of ${what}`);
       else if (actual !== expected) {
         const problem = /^\d+$/.test(actual) ? `returns ${actual}, not ${expected}` : 'is not responding';
@@ -189,7 +191,10 @@ function assessIngress({ workers }: Cluster): Assessment {
     if (findings.faults.length + findings.unknowns.length === before) clean += 1;
   }
   const value = `${clean}/${workers.length}`;
-  return { ...findings, value, passText: `The ingress is healthy on all ${workers.length} workers` };
+  const passText = isKubeadm
+    ? `The kubelet is healthy on all ${workers.length} workers; not checked: the cluster's own ingress`
+    : `The ingress is healthy on all ${workers.length} workers`;
+  return { ...findings, value, passText };
 }
 
 function assessVersions(cluster: Cluster): Assessment {
@@ -199,31 +204,38 @@ function assessVersions(cluster: Cluster): Assessment {
   });
   const value = [...versions].sort().join(',') || 'unknown';
   if (versions.size > 1) findings.faults.push(`Nodes run different versions: ${value}`);
-  else if (versions.size === 1 && !versions.has(PROGRAM.version)) {
+  else if (versions.size === 1 && !versions.has(PROGRAM.version) && !cluster.isKubeadm) {
     findings.warnings.push(`All nodes run ${value}, but ${PROGRAM.version} is pinned`);
   }
   return { ...findings, value, passText: `All nodes run ${value}` };
 }
+
+const notForKubeadm = (reason: string): Assessment => ({
+  faults: [],
+  unknowns: [],
+  warnings: [],
+  value: '-',
+  passText: `Does not apply to a kubeadm cluster: ${reason}`,
+});
 
 const ASSESSMENTS: Record<string, (cluster: Cluster) => Assessment> = {
   api: assessApi,
   nodes: assessNodes,
   etcd: assessEtcd,
   workloads: (cluster) => {
-    const needed = {
-      [`${SYSTEM_NAMESPACE}/coredns`]: 1,
-      [`${INGRESS_NAMESPACE}/ingress-nginx-controller`]: cluster.workers.length,
-    };
+    const ingress = { [`${INGRESS_NAMESPACE}/ingress-nginx-controller`]: cluster.workers.length };
+    const needed = { [`${SYSTEM_NAMESPACE}/coredns`]: 1, ...(cluster.isKubeadm ? {} : ingress) };
     const namespaces = [SYSTEM_NAMESPACE, INGRESS_NAMESPACE];
     return assessWorkloads(cluster, namespaces, needed, 'All system pods are ready');
   },
   'pod-network': (cluster) => {
+    if (cluster.isKubeadm) return notForKubeadm('it has no probe of ours');
     const needed = { [`${PROBE_NAMESPACE}/probe`]: cluster.masters.length + cluster.workers.length };
     return assessWorkloads(cluster, [PROBE_NAMESPACE], needed, 'Pods on all nodes find and reach each other');
   },
   ingress: assessIngress,
   certificates: assessCertificates,
-  snapshots: assessSnapshots,
+  snapshots: (cluster) => (cluster.isKubeadm ? notForKubeadm('it takes no snapshots') : assessSnapshots(cluster)),
   versions: assessVersions,
   room: assessRoom,
 };
@@ -235,7 +247,8 @@ export function assessK3s(inventory: Inventory, answers: readonly HostAnswer[]):
 }
 
 /** Days until the first certificate of any master expires. */
-function assessCertificates({ masters }: Cluster): Assessment {
+function assessCertificates({ masters, isKubeadm }: Cluster): Assessment {
+  const fix = isKubeadm ? 'run kubeadm certs renew all there' : 'restart K3s there to renew it';
   const findings: Findings = { faults: [], unknowns: errorsOf(masters), warnings: [] };
   let fewest = Number.POSITIVE_INFINITY;
   for (const status of masters.filter(({ error }) => error === '')) {
@@ -245,7 +258,7 @@ function assessCertificates({ masters }: Cluster): Assessment {
     else {
       fewest = Math.min(fewest, days);
       const expiry = days < 0 ? 'has expired' : `expires in ${count(days, 'day')}`;
-      const fault = `A certificate of ${status.host.name} ${expiry}: restart K3s there to renew it`;
+      const fault = `A certificate of ${status.host.name} ${expiry}: ${fix}`;
       if (days < CERTIFICATE_DAYS_LEAST) findings.faults.push(fault);
     }
   }
@@ -316,6 +329,8 @@ interface MasterStatus extends HostStatus {
 interface Cluster {
   masters: MasterStatus[];
   workers: HostStatus[];
+  /** It was set up with kubeadm, so it has none of what `deploy k3s` adds. */
+  isKubeadm: boolean;
 }
 
 function nodesOf(text: string | undefined): NodeStatus[] | undefined {
@@ -334,12 +349,14 @@ function nodesOf(text: string | undefined): NodeStatus[] | undefined {
 /** Throws ConfigError when the inventory lacks members. */
 function clusterOf(inventory: Inventory, answers: readonly HostAnswer[]): Cluster {
   const { masters, workers } = findMembers(inventory);
+  const distributions = masters.map((host) => statusOf(host, answers).facts.distribution);
   return {
     masters: masters.map((host): MasterStatus => {
       const status = statusOf(host, answers);
       return { ...status, nodes: nodesOf(status.facts['api.nodes']) };
     }),
     workers: workers.map((host) => statusOf(host, answers)),
+    isKubeadm: distributions.includes('kubeadm') && !distributions.includes('k3s'),
   };
 }
 

@@ -32,6 +32,7 @@ const VERBS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   module: { adopted: 'Adopt', released: 'Release' },
   heal: { '': 'Heal all objects of' },
   manifest: { '': 'Apply' },
+  object: { deleted: 'Delete' },
   directory: { '': 'Create' },
   link: { '': 'Link' },
   mode: { '': 'Change the owner or mode of' },

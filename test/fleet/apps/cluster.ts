@@ -1,93 +1,116 @@
-import { appendFile, readFile, writeFile } from 'node:fs/promises';
-import { dirname, join } from 'node:path';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import type { RunState } from '../../../src/jobs/index.ts';
 import { APPS } from '../../../src/modules/apps/settings.ts';
+import { isOver, outcomeOf } from '../../helpers/slack/runs.ts';
 import { startBalancer, type Balancer } from '../balancers.ts';
-import { MASTERS, on, openK3s, type K3sDeployment } from '../k3s/cluster.ts';
+import { MASTERS } from '../k3s/cluster.ts';
+import { REGISTRY, startCluster, type Cluster } from '../kubernetes/cluster.ts';
+import { command, openMovable, type Movable } from '../operator.ts';
 
-/** Canaries: what the applications are given, which no file of a host may hold. */
+const ROOT = join(import.meta.dirname, '../../..');
+
+/** Canaries: what the applications are given, which no plan and no log may show. */
 export const CANARIES = {
   SESSION_KEY: 'canarySessionPassword0123456789abcdef',
   APP_PASSWORD: 'canaryApplicationPassword0123456789abcdef',
   REDIS_PASSWORD: 'canaryRedisPassword0123456789abcdef',
 };
 
-/** The inventory's workers of these tests, and the public load balancers before them. */
-export const WORKERS = { 'k8s-worker-01': '10.0.0.110', 'k8s-worker-02': '10.0.0.111' };
-const PUBLIC = { 'lb-keybuzz-1': '10.0.0.5', 'lb-keybuzz-2': '10.0.0.6' };
+export const MASTER = 'k8s-master-01';
+const WORKERS = { 'k8s-worker-01': '10.0.0.110', 'k8s-worker-02': '10.0.0.111' };
+export const PUBLIC = { 'lb-keybuzz-1': '10.0.0.5', 'lb-keybuzz-2': '10.0.0.6' };
 
 /** Every way in: workers and load balancers. */
 export const WAYS = { ...WORKERS, ...PUBLIC };
 
-/** The images of one version, as artifacts.yaml names them. */
-export const imagesOf = (version: string): string =>
-  APPS.map(({ name }) => {
-    const sha256 = Buffer.from(version.padEnd(32, '.')).toString('hex');
-    return `  ${name}: { version: ${version}, sha256: ${sha256}, path: registry.example.org/keybuzz/${name} }\n`;
-  }).join('');
+/** An app that responds with its version. Like most, it exits at once on SIGTERM. `then` is what it does next. */
+export const serving = (version: string, then = 'wait'): string =>
+  `mkdir /tmp/www; cd /tmp/www; echo ${version} | tee index.html >healthz; trap exit TERM; httpd -f -p $PORT & ${then}`;
 
-/** A cluster of K3s, and load balancers before its workers. */
-export interface AppsDeployment extends K3sDeployment {
+/** A real Kubernetes cluster, with load balancers in front of its workers. */
+export interface AppsDeployment extends Movable, Cluster {
   balancers: Record<keyof typeof PUBLIC, Balancer>;
-  /** Writes which images there are, and begins bot and worker anew, as an operator does. */
-  pin(version: string): Promise<void>;
+  /**
+   * Pins a version of these apps, and restarts bot and worker, as an operator does. Its image runs `script`; without
+   * one, the registry doesn't have it.
+   */
+  pin(apps: readonly string[], version: string, script?: string): Promise<void>;
+  /** Runs a command, abandons the run if it pauses, and resolves to its state before that. */
+  attempt(text: string): Promise<RunState & { outcome: string }>;
+  /** `<version> <node>` of each of an app's pods that isn't stopping. */
+  podsOf(app: string): Promise<string[]>;
 }
 
-/** Opens it: K3s is not deployed yet, and no image is said. */
+export const APP_NAMES = APPS.map(({ name }) => name);
+
+/** Writes the platform's inventory without the masters and workers that aren't among these hosts. */
+async function writeInventory(directory: string, hosts: readonly string[]): Promise<string> {
+  const rows = (await readFile(join(ROOT, 'inventory/servers.tsv'), 'utf8')).split('\n');
+  const isKept = (row: string) => !row.includes('\tk8s-') || hosts.some((host) => row.includes(`\t${host}\t`));
+  const file = join(directory, 'servers.tsv');
+  await writeFile(file, rows.filter(isKept).join('\n'));
+  return file;
+}
+
+/** Opens a cluster of three masters and two workers. No app is pinned or deployed yet. */
 export async function openApps(): Promise<AppsDeployment> {
-  const real = await openK3s({
-    'apps.env': `SESSION_KEY=${CANARIES.SESSION_KEY}\n`,
-    'postgresql.env': `APP_PASSWORD=${CANARIES.APP_PASSWORD}\n`,
-    'redis.env': `REDIS_PASSWORD=${CANARIES.REDIS_PASSWORD}\n`,
+  const hosts = [...MASTERS, ...Object.keys(WORKERS)];
+  const directory = await mkdtemp(join(tmpdir(), 'keybuzz-fleet-apps-'));
+  const real = await openMovable(hosts, {
+    inventoryFile: await writeInventory(directory, hosts),
+    credentials: {
+      'apps.env': `SESSION_KEY=${CANARIES.SESSION_KEY}\n`,
+      'postgresql.env': `APP_PASSWORD=${CANARIES.APP_PASSWORD}\n`,
+      'redis.env': `REDIS_PASSWORD=${CANARIES.REDIS_PASSWORD}\n`,
+    },
   });
-  const start = (address: string) =>
+  const close = async () => {
+    await real.close();
+    await rm(directory, { recursive: true });
+  };
+  const cluster = await startCluster(real.fleet).catch(async (error: unknown) => {
+    await close();
+    throw error;
+  });
+  const balance = (address: string) =>
     startBalancer(real.fleet.netns, { address, ports: [80, 443], targets: () => Object.values(WORKERS) });
-  const [first, second] = await Promise.all(Object.values(PUBLIC).map(start) as [Promise<Balancer>, Promise<Balancer>]);
-  const file = join(dirname(real.environmentOf('worker').KEYBUZZ_INVENTORY ?? ''), 'artifacts.yaml');
-  const bare = await readFile(file, 'utf8');
+  const balancers = {
+    'lb-keybuzz-1': await balance(PUBLIC['lb-keybuzz-1']),
+    'lb-keybuzz-2': await balance(PUBLIC['lb-keybuzz-2']),
+  };
+  const pins: Record<string, object> = {};
   let running = [real.bot, real.worker];
   return {
     ...real,
-    balancers: { 'lb-keybuzz-1': first, 'lb-keybuzz-2': second },
-    async pin(version) {
+    ...cluster,
+    balancers,
+    async pin(apps, version, script) {
+      for (const app of apps) {
+        const sha256 = script === undefined ? '0'.repeat(64) : await cluster.push(app, version, script);
+        pins[app] = { version, sha256, path: `${REGISTRY}/${app}` };
+      }
+      await writeFile(join(directory, 'artifacts.yaml'), JSON.stringify({ pins }));
       await Promise.all(running.map((one) => one.end('SIGTERM')));
-      await writeFile(file, bare.includes('pins:\n') ? bare : `${bare}pins:\n`);
-      await appendFile(file, imagesOf(version));
       running = await Promise.all([real.start('bot'), real.start('worker')]);
     },
+    async attempt(text) {
+      const run = await command(real, text);
+      if (run.status === 'paused') await real.when(await real.decide('operator', run, 'abandon'), isOver);
+      return { ...run, outcome: outcomeOf(run) };
+    },
+    async podsOf(app) {
+      const columns = 'custom-columns=:spec.containers[0].image,:spec.nodeName,:metadata.deletionTimestamp';
+      const table = await cluster.kubectl(`-n keybuzz get pods -l app.kubernetes.io/name=${app} -o '${columns}'`);
+      return [...table.matchAll(/:([^:@]+)@\S+ +(\S+) +<none>$/gm)].map((row) => `${row[1]} ${row[2]}`).sort();
+    },
     async close() {
-      await Promise.all([first.close(), second.close()]);
-      await real.close();
+      await Promise.all(Object.values(balancers).map((balancer) => balancer.close()));
+      await close();
     },
   };
 }
 
-/** A shell word that asks a host name through an address, and prints the status. */
-const asking = (address: string, host: string, path: string): string =>
-  `curl -sk -o /dev/null -w '%{http_code}\\n' --max-time 5 --resolve ${host}:443:${address} https://${host}${path}`;
-
-/** What a host name answers through each way in, by the way's name. */
-export async function answersOf(real: AppsDeployment, host: string, path: string): Promise<Record<string, string>> {
-  const asked = Object.entries(WAYS).map(async ([way, address]) => {
-    return [way, await on(real, MASTERS[0] ?? '', asking(address, host, path))] as const;
-  });
-  return Object.fromEntries(await Promise.all(asked));
-}
-
-const STOP_FILE = '/run/keybuzz-names-stop';
-
-/** Asks every application through a worker, again and again while `work` is done; gives all that was not 200. */
-export async function namesWhile(real: AppsDeployment, work: () => Promise<void>): Promise<string[]> {
-  const [from = ''] = MASTERS;
-  const questions = APPS.map(({ host, path }) => asking(WORKERS['k8s-worker-01'], host, path));
-  await on(real, from, `rm -f ${STOP_FILE}`);
-  const watching = on(real, from, `while [ ! -e ${STOP_FILE} ]; do ${questions.join('; ')}; sleep 0.2; done`);
-  const ended = await work().then(
-    () => undefined,
-    (error: unknown) => ({ error }),
-  );
-  await on(real, from, `touch ${STOP_FILE}`);
-  const answers = (await watching).split('\n');
-  if (ended !== undefined) throw ended.error;
-  if (answers.length < 10) throw new Error(`Only ${answers.length} answers were seen.`);
-  return answers.filter((answer) => answer !== '200');
-}
+/** What `podsOf` returns when a pod of this version runs on each worker. */
+export const onEachWorker = (version: string): string[] => Object.keys(WORKERS).map((node) => `${version} ${node}`);

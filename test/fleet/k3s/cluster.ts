@@ -29,8 +29,8 @@ export type K3sDeployment = Movable;
 export const INSTALL_STAND_IN =
   'systemctl mask etcd.service && apt-get -q update && apt-get -q -y install --no-install-recommends fake-k3s curl';
 
-/** Opens it, with these credentials of other modules besides; where the fake runs, what it is made of is on the hosts. */
-export async function openK3s(credentials: Record<string, string> = {}): Promise<K3sDeployment> {
+/** Opens it; where the fake runs, what it is made of is on the hosts. */
+export async function openK3s(): Promise<K3sDeployment> {
   const mirror = await startMirror([PROGRAM]);
   const directory = await mkdtemp(join(tmpdir(), 'keybuzz-fleet-k3s-'));
   const inventory = await readFile(join(ROOT, 'inventory/servers.tsv'), 'utf8');
@@ -44,7 +44,7 @@ export async function openK3s(credentials: Record<string, string> = {}): Promise
     await rm(directory, { recursive: true });
   };
   const real = await openMovable([...NODES, ORCHESTRATOR], {
-    credentials: { 'k3s.env': tokens.join(''), ...credentials },
+    credentials: { 'k3s.env': tokens.join('') },
     inventoryFile,
   }).catch(async (error: unknown) => {
     await closeMirror();

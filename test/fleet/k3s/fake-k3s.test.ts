@@ -1,25 +1,23 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { k3s } from '../../../src/modules/k3s/index.ts';
 import { hasStopped, isOver, outcomeOf } from '../../helpers/slack/runs.ts';
-import { openApps, type AppsDeployment } from '../apps/cluster.ts';
-import { describeApps } from '../apps/suite.ts';
 import { filesWithCanary, watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
 import { answersOf, command, moveModule, resume, type Moved } from '../operator.ts';
-import { CANARIES, kubectl, MASTERS, NODES, on, UNITS, WORKERS } from './cluster.ts';
+import { CANARIES, kubectl, MASTERS, NODES, on, openK3s, UNITS, WORKERS, type K3sDeployment } from './cluster.ts';
 import { FAULTS, FIXTURES } from './faults.ts';
 
 const HEALTHY = 'ok: 10 pass';
 
 const WHAT = process.env.KEYBUZZ_REAL_ARTIFACTS === undefined ? 'fake-k3s' : 'K3s itself';
 
-describe(`k3s and apps on real hosts that run ${WHAT}, driven by Slack messages alone`, () => {
-  let real: AppsDeployment;
+describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, () => {
+  let real: K3sDeployment;
 
   beforeAll(async () => {
-    real = await openApps();
+    real = await openK3s();
   });
 
   afterAll(async () => {
@@ -144,8 +142,6 @@ describe(`k3s and apps on real hosts that run ${WHAT}, driven by Slack messages 
     note: 'Tested with fake-k3s in place of K3s (docs/testing.md).',
     open: () => ({ fleet: real.fleet, ask: () => answersOf(real, 'k3s') }),
   });
-
-  describeApps(() => real);
 
   itLong('removes K3s after two approvals, with every token on the hosts', async () => {
     await whole();

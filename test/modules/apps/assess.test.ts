@@ -2,11 +2,11 @@ import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { inventoryOf as bareInventory, MASTERS } from '../k3s/cluster.ts';
 import {
-  deploymentsText,
+  deploymentFact,
   everywhere,
   healthy,
   notPassing,
-  podsText,
+  podFact,
   resultsOf,
   withFaults,
   withSilence,
@@ -16,24 +16,14 @@ const ALL = resultsOf(healthy()).map(({ check }) => check);
 
 /** Each fault, reported by all masters, and exactly the checks that must notice it. */
 const FAULTS: [title: string, facts: Record<string, string>, noticed: string[]][] = [
-  [
-    'a rollout that goes on',
-    { 'apps.deployments': deploymentsText({ platform: { whole: 'no' } }) },
-    ['rollouts: fail'],
-  ],
-  [
-    'an image that is not there',
-    { 'apps.pods': podsText({ ready: 'no', reason: 'ImagePullBackOff' }) },
-    ['pods: fail'],
-  ],
-  ['a pod that was restarted often', { 'apps.pods': podsText({ restarts: '9' }) }, ['pods: warn']],
-  ['a Service without endpoints', { 'apps.endpoints': 'service=platform-api,ready=2' }, ['endpoints: fail']],
-  [
-    'another image than the pinned one',
-    { 'apps.deployments': deploymentsText({ platform: { image: 'registry.test/platform:1.3.0' } }) },
-    ['images: warn'],
-  ],
-  ['pods on one node', { 'apps.pods': podsText({}, ['k8s-worker-01', 'k8s-worker-01']) }, ['spread: warn']],
+  ['a rollout that goes on', deploymentFact('platform', { whole: 'no' }), ['rollouts: fail']],
+  ['an image that is not there', podFact({ reason: 'ImagePullBackOff' }), ['pods: fail']],
+  ['a pod that has not been ready for 5 min', podFact({ unready: '300' }), ['pods: fail']],
+  ['no fault in a pod that is still starting', podFact({ unready: '299' }), []],
+  ['a pod that was restarted often', podFact({ restarts: '9' }), ['pods: warn']],
+  ['a Service without endpoints', { 'endpoints.platform': 'ready=0' }, ['endpoints: fail']],
+  ['another image than the pinned one', deploymentFact('platform', { image: 'other:1.3.0' }), ['images: warn']],
+  ['pods on one node', deploymentFact('platform', { nodes: '1' }), ['spread: warn']],
   ['a Secret without one of its keys', { 'apps.secret': 'APP_PASSWORD,SESSION_KEY' }, ['configuration: fail']],
   ['no ConfigMap', { 'apps.configuration': 'none' }, ['configuration: fail']],
   ['a name that answers 503', { 'way.k8s-worker-02.platform': '503' }, ['ingress: fail']],
@@ -58,18 +48,17 @@ describe('assessing the applications', () => {
   });
 
   it('notices what a single master reports, and shows only once what all of them report', () => {
-    const waiting = { 'apps.pods': podsText({ ready: 'no', reason: 'CrashLoopBackOff' }) };
+    const waiting = podFact({ reason: 'CrashLoopBackOff' });
     expect(notPassing(withFaults(['k8s-master-02', waiting]))).toEqual(['pods: fail']);
     const text = resultsOf(everywhere(waiting)).find(({ check }) => check === 'pods')?.text;
     expect(text).toBe('platform-api-0 is not running: CrashLoopBackOff');
   });
 
   it.each([
-    [{ available: '0' }, '0 of 2 pods of platform are available'],
-    [{ available: '' }, '0 of 2 pods of platform are available'],
-    [{ available: '3' }, 'platform still has pods of an old revision'],
+    [{ ready: '0' }, '0 of 2 pods of platform are ready'],
+    [{ ready: '3' }, 'platform still has pods of an old revision'],
   ])('says how far a rollout is: %j', (own, text) => {
-    const answers = everywhere({ 'apps.deployments': deploymentsText({ platform: { whole: 'no', ...own } }) });
+    const answers = everywhere(deploymentFact('platform', { whole: 'no', ...own }));
     expect(resultsOf(answers)[0]).toMatchObject({ check: 'rollouts', value: '1/2', text });
   });
 
@@ -78,7 +67,7 @@ describe('assessing the applications', () => {
   });
 
   it('does not pass when nothing was deployed', () => {
-    const none = ['deployments', 'pods', 'endpoints', 'configuration', 'secret'].map((key) => [`apps.${key}`, 'none']);
+    const none = ['deployment.platform', 'endpoints.platform', 'apps.configuration'].map((key) => [key, 'none']);
     const failing = notPassing(everywhere(Object.fromEntries(none) as Record<string, string>));
     expect(failing).toEqual(
       expect.arrayContaining(['rollouts: fail', 'endpoints: fail', 'configuration: fail', 'spread: warn']),
@@ -99,7 +88,9 @@ describe('assessing the applications', () => {
   it('accepts any text as a fact, and passes none that it can not parse', () => {
     fc.assert(
       fc.property(fc.string(), (text) => {
-        const results = resultsOf(withFaults(['k8s-master-01', { 'apps.deployments': text, 'apps.endpoints': text }]));
+        const results = resultsOf(
+          withFaults(['k8s-master-01', { 'deployment.platform': text, 'endpoints.platform': text }]),
+        );
         for (const check of ['rollouts', 'endpoints']) {
           expect(results.find((one) => one.check === check)?.answer).not.toBe('pass');
         }

@@ -21,25 +21,21 @@ export function inventoryOf(): Inventory {
 
 export const imageText = (name: string): string => `registry.test/${name}:1.4.0@sha256:${DIGEST}`;
 
-/** The Deployments as a master reports them; `own` has changed fields by application. */
-export function deploymentsText(own: Record<string, Record<string, string>> = {}): string {
-  return APPS.map(({ name }) => {
-    const fields = { name, wanted: '2', available: '2', whole: 'yes', image: imageText(name), ...own[name] };
-    return Object.entries(fields)
-      .map((pair) => pair.join('='))
-      .join(',');
-  }).join(' ');
+const groupText = (fields: Record<string, string>): string =>
+  Object.entries(fields)
+    .map((pair) => pair.join('='))
+    .join(',');
+
+/** The fact of an app's Deployment; `own` has changed fields. */
+export function deploymentFact(name: string, own: Record<string, string> = {}): Record<string, string> {
+  const fields = { wanted: '2', ready: '2', pods: '2', nodes: '2', whole: 'yes', image: imageText(name), ...own };
+  return { [`deployment.${name}`]: groupText(fields) };
 }
 
-/** The pods of each application, one per node; `own` has changed fields of the first. */
-export function podsText(own: Record<string, string> = {}, nodes = ['k8s-worker-01', 'k8s-worker-02']): string {
-  const pods = APPS.flatMap(({ name }) =>
-    nodes.map((node, at) => ({ name: `${name}-${at}`, app: name, node, ready: 'yes', reason: 'none', restarts: '0' })),
-  );
-  return pods
-    .map((pod, index) => Object.entries(index === 0 ? { ...pod, ...own } : pod))
-    .map((fields) => fields.map((pair) => pair.join('=')).join(','))
-    .join(' ');
+/** The fact of a pod of platform-api that has a problem. */
+export function podFact(own: Record<string, string>): Record<string, string> {
+  const fields = { name: 'platform-api-0', reason: 'none', restarts: '0', unready: '0', ...own };
+  return { 'pods.platform-api': groupText(fields) };
 }
 
 /** Each master's answer when the applications are healthy. */
@@ -47,13 +43,14 @@ export function healthy(): HostAnswer[] {
   const ways = [...Object.keys(WORKERS), ...PUBLIC_BALANCERS].flatMap((way) =>
     APPS.map(({ name }): [string, string] => [`way.${way}.${name}`, '200']),
   );
+  const apps = APPS.flatMap(({ name }) =>
+    Object.entries({ ...deploymentFact(name), [`pods.${name}`]: 'none', [`endpoints.${name}`]: 'ready=2' }),
+  );
   return Object.keys(MASTERS).map((host) => ({
     ...{ host, outcome: 'ok', checks: [], reason: '' },
     facts: {
       api: 'answers',
-      'apps.deployments': deploymentsText(),
-      'apps.pods': podsText(),
-      'apps.endpoints': APPS.map(({ name }) => `service=${name},ready=2`).join(' '),
+      ...Object.fromEntries(apps),
       'apps.configuration': Object.keys(BACK_ENDS).join(','),
       'apps.secret': SECRET_KEYS.join(','),
       ...Object.fromEntries(ways),

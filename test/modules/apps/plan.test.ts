@@ -5,7 +5,6 @@ import { APPS, NAMESPACE } from '../../../src/modules/apps/settings.ts';
 import type { ScriptStep, Verb } from '../../../src/modules/contract/plan.ts';
 import { findModule, MODULES } from '../../../src/modules/index.ts';
 import { inventoryOf as bareInventory } from '../k3s/cluster.ts';
-import { runShell } from '../shell.ts';
 import { imageText, inventoryOf } from './cluster.ts';
 
 const apps = createApps([]);
@@ -79,45 +78,5 @@ describe('the manifests of the applications', () => {
       });
     }
     for (const one of objects) expect(one.metadata.namespace).toBe(NAMESPACE);
-  });
-});
-
-describe('what the API says of pods', () => {
-  const needs = ['lib.sh', 'preflight.sh', 'perl.sh', 'json.sh', 'http.sh', 'k3s/k3s.sh', 'apps/workloads.sh'];
-  const deployment = (own: object) => ({
-    metadata: { name: 'platform', generation: 3 },
-    spec: { replicas: 2 },
-    status: own,
-  });
-  const whole = { observedGeneration: 3, updatedReplicas: 2, availableReplicas: 2, replicas: 2 };
-
-  it.each([
-    ['whole', whole, 'yes'],
-    ['one that the controller has not seen yet', { ...whole, observedGeneration: 2 }, 'no'],
-    ['one with an old pod left', { ...whole, replicas: 3 }, 'no'],
-    ['one with a pod that is not available', { ...whole, availableReplicas: 1 }, 'no'],
-    ['one without a status', {}, 'no'],
-  ])('calls a rollout complete by its numbers: %s', async (_, status, expected) => {
-    const lists = `${JSON.stringify({ items: [deployment(status)] })}\x1e{"items": []}`;
-    const body = `fact whole "$(read_json "$APPS_READER"'print whole($deployments->[0]) ? "yes" : "no"' <<<'${lists}')"`;
-    expect((await runShell(body, { needs })).facts.whole).toBe(expected);
-  });
-
-  it.each([
-    [
-      'ErrImagePull',
-      { containerStatuses: [{ state: { waiting: { reason: 'ErrImagePull', message: 'no such tag' } } }] },
-    ],
-    [
-      'CrashLoopBackOff',
-      { containerStatuses: [{ state: { running: {} } }, { state: { waiting: { reason: 'CrashLoopBackOff' } } }] },
-    ],
-    ['Unschedulable', { conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable' }] }],
-    ['', { containerStatuses: [{ state: { waiting: { reason: 'ContainerCreating' } } }] }],
-    ['', { containerStatuses: [{ state: { running: {} } }] }],
-  ])('finds why a pod does not start: %s', async (expected, status) => {
-    const lists = `{"items": []}\x1e${JSON.stringify({ items: [{ metadata: {}, status }] })}`;
-    const body = `fact why "-$(read_json "$APPS_READER"'my ($why) = stuck($pods->[0]); print $why' <<<'${lists}')"`;
-    expect((await runShell(body, { needs })).facts.why).toBe(`-${expected}`);
   });
 });

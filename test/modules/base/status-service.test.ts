@@ -3,18 +3,18 @@ import { functionsOf, runShell } from '../shell.ts';
 
 const FUNCTIONS = functionsOf('base/status-service.sh');
 
-/** Fake ports, units and Kubernetes: redis-server is enabled and stopped, and K3s does not answer. */
+/** Fake ports, units and Kubernetes: redis-server is enabled and stopped, and Kubernetes does not answer. */
 const FAKES = `
 listens() { [[ $1 == 6379 ]]; }
 systemctl() { [[ $* == '--quiet is-enabled redis-server.service' ]]; }
-K3S=/bin/false`;
+DISTRIBUTION=kubeadm KUBECTL=(false)`;
 
 describe('whether a service is installed', () => {
   it.each([
     ['6379', 'yes'],
     ['redis-server.service', 'yes'],
     ['/etc', 'yes'],
-    ['namespace/keybuzz', 'yes'],
+    ['keybuzz/deployment/platform', 'yes'],
     ['5672', 'no'],
     ['minio.service', 'no'],
     ['/opt/keybuzz/nothing', 'no'],

@@ -81,6 +81,22 @@ describe('assessK3s', () => {
     expect(notPassing(healthy())).toEqual([]);
   });
 
+  it('passes a healthy kubeadm cluster, which has nothing that deploy k3s adds', () => {
+    const own = { voter: 'none', version: 'v1.34.3' };
+    const master = {
+      distribution: 'kubeadm',
+      'api.nodes': nodesText(Object.fromEntries([...masters, ...Object.keys(WORKERS)].map((name) => [name, own]))),
+      'api.workloads': 'kind=deployment,space=kube-system,name=coredns,wanted=2,ready=2',
+      'snapshot.hours': '',
+    };
+    const worker = { 'ingress.http': '404', 'ingress.health': 'none' };
+    const answers = withFaults(
+      ...masters.map((host): Fault => [host, master]),
+      ...Object.keys(WORKERS).map((host): Fault => [host, worker]),
+    );
+    expect(notPassing(answers)).toEqual([]);
+  });
+
   it('knows nodes by their FQDN', () => {
     const listed = nodesText({}).replace(/name=[\w-]+/g, '$&.keybuzz.io');
     expect(notPassing(withFaults(...everywhere({ 'api.nodes': listed })))).toEqual([]);

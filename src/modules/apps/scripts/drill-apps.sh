@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh perl.sh json.sh http.sh k3s/k3s.sh workloads.sh
+# needs: lib.sh preflight.sh perl.sh json.sh http.sh k3s/k3s.sh k3s/drain.sh workloads.sh
 #
 # Purpose: delete a pod of each application, then drain a worker, and measure how long the applications don't respond.
 # Arguments: <own address> <worker to drain> <acceptable outage, s> app=<name>,<host name>,<path>...
@@ -9,16 +9,12 @@
 # Exit codes: 0 every application has all of its pods again, 64 wrong use, 69 refused, 1 failed.
 # Safe to repeat: no: it deletes pods each time.
 
-DRAIN_SECONDS=120
-WHOLE_SECONDS=120
+READY_SECONDS=120
 
-# all_whole: succeeds when every Deployment has all of its pods, and they are ready.
-# shellcheck disable=SC2016 # perl's own variables
-all_whole() { [[ $(ask_apps 'print @$deployments && !grep({ !whole($_) } @$deployments) ? "yes" : "no"') == yes ]]; }
-
-await_whole() {
-  if ! wait_for "$WHOLE_SECONDS" all_whole; then
-    fail "Not all apps are healthy $WHOLE_SECONDS s after $1." "Run status apps to find the cause."
+# await_ready <event> <application>...
+await_ready() {
+  if ! wait_for "$READY_SECONDS" are_ready "${@:2}"; then
+    fail "Not all apps are healthy $READY_SECONDS s after $1." "Run status apps to find the cause."
   fi
 }
 
@@ -36,7 +32,7 @@ watch_app() {
 delete_pod() {
   local pod
   # shellcheck disable=SC2016 # perl's own variables
-  pod=$(ask_apps 'my ($first) = sort map { $_->{metadata}{name} } grep { ($_->{metadata}{labels}{"app.kubernetes.io/name"} // "") eq $ARGV[0] } @$pods; print $first // ""' "$1")
+  pod=$(ask_app "$1" 'print((sort map { $_->{metadata}{name} } @pods)[0] // "")')
   if [[ -n $pod ]]; then kube delete --raw "/api/v1/namespaces/$APPS_NAMESPACE/pods/$pod" >/dev/null; fi
 }
 
@@ -69,8 +65,9 @@ main() {
   done
   change pods "$APPS_NAMESPACE" "one pod of each app deleted"
   change node "$node" "cordoned and drained, then uncordoned"
+  plan_drain "$node"
   if ! applying; then return 0; fi
-  if ! all_whole; then refuse "Not all apps are healthy." "Run status apps to find the cause."; fi
+  if ! are_ready "${apps[@]%%,*}"; then refuse "Not all apps are healthy." "Run status apps to find the cause."; fi
   scratch_directory
   for app in "${apps[@]}"; do
     watch_app "$app" "$way" &
@@ -78,16 +75,13 @@ main() {
   done
   read -r start _ </proc/uptime
   for app in "${apps[@]}"; do delete_pod "${app%%,*}"; done
-  await_whole "pods were deleted"
+  await_ready "pods were deleted" "${apps[@]%%,*}"
   check replaced pass "$(seconds_since "$start")s" "all apps have all of their pods again"
   mkdir -p "$K3S_HOME"
   printf '%s\n' "$node" >"$DRAINED_WORKER_FILE"
   read -r start _ </proc/uptime
-  if ! timeout $((DRAIN_SECONDS + 20)) "$K3S" kubectl --kubeconfig "$ADMIN_CONFIG" drain "$node" --ignore-daemonsets \
-    --delete-emptydir-data --timeout="${DRAIN_SECONDS}s"; then
-    fail "Could not drain $node within $DRAIN_SECONDS s." "See the log: a PodDisruptionBudget may block it. KeyBuzz uncordons the node."
-  fi
-  await_whole "$node was drained"
+  drain_node "$node"
+  await_ready "$node was drained" "${apps[@]%%,*}"
   check drained pass "$(seconds_since "$start")s" "all apps have all of their pods without $node"
   kill "${watchers[@]}"
   wait "${watchers[@]}" 2>/dev/null || true

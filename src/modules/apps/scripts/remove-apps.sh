@@ -1,28 +1,60 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh perl.sh json.sh http.sh k3s/k3s.sh workloads.sh
+# needs: lib.sh preflight.sh perl.sh json.sh http.sh k3s/k3s.sh k3s/manifests.sh workloads.sh
 #
-# Purpose: remove the applications from the cluster, with their namespace.
+# Purpose: remove the applications from the cluster.
 # Arguments: <own address>
 # Secrets: none
-# Changes: deletes the namespace keybuzz with everything in it. Data in databases and MinIO stays.
+# Changes: deletes the objects of the namespace keybuzz that KeyBuzz applied. The namespace and everything else in it stay.
 # Exit codes: 0 done, also when nothing was there; 64 wrong use, 69 refused, 1 failed.
 # Safe to repeat: yes.
 
+# In the order in which they are deleted.
+KINDS=ingresses,poddisruptionbudgets,deployments,services,configmaps,secrets
+
+# Prints `<action> <kind>/<name> <kind as in manifests>` for each object that we applied and no other tool manages now. The action
+# is delete, or release for a ConfigMap or Secret that has keys of others.
+# shellcheck disable=SC2016 # perl's own variables
+OWN_OBJECTS='
+for my $object (grep { owner_of($_) eq "" } @{ $lists[0] }) {
+  my ($applied) = grep { ($_->{manager} // "") eq $ARGV[0] } @{ $object->{metadata}{managedFields} // [] } or next;
+  my $is_shared = grep { my $field = $_; grep { !$applied->{fieldsV1}{"f:$field"}{"f:$_"} } keys %{ $object->{$field} // {} } } qw(data binaryData);
+  print $is_shared ? "release " : "delete ", name_of($object), " $object->{kind}\n";
+}
+'
+
+own_objects() {
+  kube get -n "$APPS_NAMESPACE" "$KINDS" --show-managed-fields -o json | read_json "$OBJECTS_READER$OWN_OBJECTS" "$FIELD_MANAGER"
+}
+
 is_gone() {
-  if api_get "/api/v1/namespaces/$APPS_NAMESPACE" "$SELF" >/dev/null; then return 1; fi
-  api_ready "$SELF"
+  local left
+  left=$(own_objects) && [[ -z $left ]]
+}
+
+# release <kind> <name>: applying an empty object removes the fields that only we have set.
+release() {
+  kube annotate -n "$APPS_NAMESPACE" -- "$1/$2" "$LAST_APPLIED-"
+  printf '{"apiVersion": "v1", "kind": "%s", "metadata": {"name": "%s", "namespace": "%s"}}' "$1" "$2" "$APPS_NAMESPACE" | server_side_apply
 }
 
 main() {
   need_args 1 "$@"
+  local objects action name kind
   SELF=$1
-  if ! api_ready "$SELF"; then refuse "The K3s API is not ready." "Run status k3s to find the cause."; fi
-  if is_gone; then return 0; fi
-  change namespace "$APPS_NAMESPACE" "deleted with all apps"
-  if ! applying; then return 0; fi
-  kube delete --raw "/api/v1/namespaces/$APPS_NAMESPACE" >/dev/null
-  if ! wait_for 120 is_gone; then
-    fail "The namespace $APPS_NAMESPACE still exists after 120 s." "Run k3s kubectl get namespace $APPS_NAMESPACE -o json to find the cause."
+  if ! api_ready "$SELF" || ! objects=$(own_objects); then refuse "The Kubernetes API is not ready." "Run status k3s to find the cause."; fi
+  if [[ -z $objects ]]; then return 0; fi
+  while read -r action name kind; do
+    if [[ $action == release ]]; then
+      change object "$name" "our keys deleted, those of others kept"
+      if applying; then release "$kind" "${name#*/}"; fi
+    else
+      change object "$name" deleted
+      # In the foreground, a Deployment is gone only once its pods are.
+      if applying; then kube delete -n "$APPS_NAMESPACE" --cascade=foreground --wait=false --ignore-not-found -- "$name"; fi
+    fi
+  done <<<"$objects"
+  if applying && ! wait_for 120 is_gone; then
+    fail "Not all objects of the apps are gone after 120 s." "Run $KUBECTL_COMMAND -n $APPS_NAMESPACE get $KINDS to see which are left."
   fi
 }
 

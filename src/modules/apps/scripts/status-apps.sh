@@ -8,37 +8,50 @@
 # Exit codes: 0 done, also when nothing responds; 64 wrong use.
 # Safe to repeat: yes.
 
-report_apps() {
+# A fact is cut at 16 KiB, so only so many pods of an application are reported.
+PODS_MAX=20
+
+# report_app <application>: its Deployment, and those of its pods that are not ready or have restarted, the worst first.
+report_app() {
   # shellcheck disable=SC2016 # perl's own variables
-  ask_apps '
-    my @deployments = map {
-      my ($status, $spec) = ($_->{status} // {}, $_->{spec});
-      join ",", "name=$_->{metadata}{name}", "wanted=" . ($spec->{replicas} // 1), "available=" . ($status->{availableReplicas} // 0),
-        "whole=" . (whole($_) ? "yes" : "no"), "image=" . word($spec->{template}{spec}{containers}[0]{image});
-    } @$deployments;
-    my @pods = map {
-      my ($reason) = stuck($_);
-      my $restarts = 0; $restarts += $_->{restartCount} // 0 for @{ $_->{status}{containerStatuses} // [] };
-      join ",", "name=$_->{metadata}{name}", "app=" . word($_->{metadata}{labels}{"app.kubernetes.io/name"}),
-        "node=" . word($_->{spec}{nodeName}), "ready=" . (is_ready($_) ? "yes" : "no"), "reason=" . word($reason), "restarts=$restarts";
-    } @$pods;
-    print "::fact apps.deployments ", join(" ", @deployments) || "none", "\n";
-    print "::fact apps.pods ", join(" ", @pods) || "none", "\n";
-  '
+  ask_app "$1" '
+    use POSIX qw(mktime);
+    sub seconds_since {
+      my @time = reverse $_[0] =~ /\A(\d+)-(\d+)-(\d+)T(\d+):(\d+):(\d+)Z\z/ or return 0;
+      return mktime((gmtime)[0 .. 5], 0, 0, 0) - mktime(@time[0 .. 3], $time[4] - 1, $time[5] - 1900, 0, 0, 0);
+    }
+    my @troubled = map {
+      my $since = condition($_, "Ready")->{lastTransitionTime} // $_->{metadata}{creationTimestamp} // "";
+      +{ name => $_->{metadata}{name}, reason => (stuck($_))[0], restarts => restarts($_), unready => is_ready($_) ? 0 : seconds_since($since) };
+    } grep { !is_ready($_) || restarts($_) } @pods;
+    @troubled = sort { !$a->{reason} <=> !$b->{reason} || $b->{unready} <=> $a->{unready} || $b->{restarts} <=> $a->{restarts} } @troubled;
+    splice @troubled, $ARGV[0] if @troubled > $ARGV[0];
+    sub group { my %fields = @_; return join ",", map { "$_=" . word($fields{$_}) } sort keys %fields }
+    fact("pods.$app", join(" ", map { group(%$_) } @troubled) || "none");
+    if (!$deployment) { fact("deployment.$app", "none"); exit 0 }
+    my @containers = @{ $deployment->{spec}{template}{spec}{containers} };
+    my ($container) = (grep({ $_->{name} eq $app } @containers), @containers);
+    fact("deployment.$app", group(wanted => wanted(), ready => $deployment->{status}{readyReplicas} // 0, pods => scalar @pods,
+      nodes => node_count(), whole => whole("readyReplicas") ? "yes" : "no", image => $container->{image}));
+  ' "$PODS_MAX"
 }
 
-# report_endpoints: how many endpoints of each Service are ready.
+# report_endpoints <application>: how many endpoints of its Service are ready.
 report_endpoints() {
   local slices
-  slices=$(api_get "/apis/discovery.k8s.io/v1/namespaces/$APPS_NAMESPACE/endpointslices" "$SELF") || return 0
+  slices=$(api_get "/apis/discovery.k8s.io/v1/namespaces/$APPS_NAMESPACE/endpointslices?labelSelector=kubernetes.io/service-name=$1" "$SELF") || return 0
   # shellcheck disable=SC2016 # perl's own variables
-  fact apps.endpoints "$(read_json '
-    my %ready;
-    for my $slice (@{ decode(join "", <STDIN>)->{items} // [] }) {
-      my $service = $slice->{metadata}{labels}{"kubernetes.io/service-name"} // next;
-      $ready{$service} += grep { $_->{conditions}{ready} // 1 } @{ $slice->{endpoints} // [] };
-    }
-    print join(" ", map { "service=$_,ready=$ready{$_}" } sort keys %ready) || "none"' <<<"$slices")"
+  fact "endpoints.$1" "ready=$(read_json '
+    print scalar grep { $_->{conditions}{ready} // 1 } map { @{ $_->{endpoints} // [] } } @{ decode(join "", <STDIN>)->{items} // [] }' <<<"$slices")"
+}
+
+# report_apps <application>...: fails when the API doesn't answer.
+report_apps() {
+  local app
+  for app; do
+    report_app "$app" || return 1
+    report_endpoints "$app"
+  done
 }
 
 # report_keys <fact> <kind> <name>: the keys of a ConfigMap or a Secret, never its values.
@@ -61,7 +74,7 @@ report_way() {
 
 main() {
   need_args 3 "$@"
-  local word apps=() ways=() app way
+  local word apps=() ways=() app way state
   SELF=$1
   for word in "${@:2}"; do
     case $word in
@@ -73,13 +86,12 @@ main() {
   for way in "${ways[@]}"; do
     for app in "${apps[@]}"; do report_way "$way" "$app" & done
   done
-  if [[ ! -x $K3S || ! -e $ADMIN_CONFIG ]] || ! listens "$API_PORT"; then
-    fact api stopped
-  elif ! report_apps; then
+  if state=$(why_no_api); then
+    fact api "$state"
+  elif ! report_apps "${apps[@]%%,*}"; then
     fact api silent
   else
     fact api answers
-    report_endpoints
     report_keys apps.configuration configmaps back-ends
     report_keys apps.secret secrets credentials
   fi

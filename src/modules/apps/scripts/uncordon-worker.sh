@@ -1,24 +1,44 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh perl.sh json.sh http.sh k3s/k3s.sh workloads.sh
+# needs: lib.sh preflight.sh perl.sh json.sh http.sh k3s/k3s.sh k3s/drain.sh workloads.sh
 #
-# Purpose: uncordon the worker that a drill drained.
-# Arguments: none
+# Purpose: uncordon the worker that a drill drained, and spread the applications over the nodes again.
+# Arguments: <own address> <application>...
 # Secrets: none
-# Changes: the worker accepts pods again.
-# Exit codes: 0 done, also when there was nothing to do; 1 the API refused.
+# Changes: the worker accepts pods again; a pod of each healthy application that is left on one node is evicted.
+# Exit codes: 0 done, also when there was nothing to do; 64 wrong use, 1 the API refused.
 # Safe to repeat: yes.
 
+# takes_pods <node>: its taint is removed a moment after the uncordon.
+takes_pods() {
+  # shellcheck disable=SC2016 # perl's own variables
+  api_get "/api/v1/nodes/$1" "$SELF" | read_json '
+    exit !!grep { $_->{key} eq "node.kubernetes.io/unschedulable" } @{ decode(join "", <STDIN>)->{spec}{taints} // [] }'
+}
+
+# spread <application>: Kubernetes never moves a running pod by itself. If this fails, the check `spread` says so.
+spread() {
+  local pod
+  # shellcheck disable=SC2016 # perl's own variables
+  pod=$(ask_app "$1" 'print $pods[0]{metadata}{name} if whole("readyReplicas") && @pods > 1 && node_count() == 1') || return 0
+  if [[ -n $pod ]] && evict "$APPS_NAMESPACE" "$pod"; then wait_for 60 are_ready "$1" || true; fi
+}
+
 main() {
-  local node
+  need_args 2 "$@"
+  local node app
+  SELF=$1
   if ! applying; then
-    change node worker "uncordoned if it is drained"
+    change node worker "uncordoned if it is drained; pods move back to it"
     return 0
   fi
   if [[ ! -e $DRAINED_WORKER_FILE ]]; then return 0; fi
   node=$(cat -- "$DRAINED_WORKER_FILE")
   change node "$node" uncordoned
-  if ! wait_for 60 kube uncordon "$node"; then fail "Could not uncordon $node." "Run k3s kubectl uncordon $node on a master."; fi
+  if ! wait_for 60 kube uncordon "$node" || ! wait_for 30 takes_pods "$node"; then
+    fail "Could not uncordon $node." "Run $KUBECTL_COMMAND uncordon $node on a master."
+  fi
   rm -f -- "$DRAINED_WORKER_FILE"
+  for app in "${@:2}"; do spread "$app"; done
 }
 
 main "$@" </dev/null

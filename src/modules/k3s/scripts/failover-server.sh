@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh k3s.sh services.sh failover.sh
+# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh k3s.sh services.sh failover.sh drain.sh
 #
 # Purpose: if this host is the chosen master, take it out for maintenance and back: cordon, drain, restart, uncordon.
 # Arguments: <own name> <name=address of each master>...
@@ -7,8 +7,6 @@
 # Changes: its pods move to other nodes, within their PodDisruptionBudgets; K3s is restarted.
 # Exit codes: 0 the master is back, or another host was chosen; 64 usage error, 69 refused, 1 failed.
 # Safe to repeat: no; each run restarts a master.
-
-DRAIN_SECONDS=120
 
 main() {
   need_args 3 "$@"
@@ -22,15 +20,13 @@ main() {
   require_service "$API_PORT"
   change master "$SERVICE" "cordoned, drained and restarted; its pods move"
   require_all_masters
+  plan_drain "$OWN"
   if ! applying; then return 0; fi
   fact master "$OWN"
   read -r start _ </proc/uptime
   mkdir -p "$K3S_HOME"
   touch "$DRAINED_FILE"
-  if ! timeout $((DRAIN_SECONDS + 20)) "$K3S" kubectl --kubeconfig "$ADMIN_CONFIG" drain "$OWN" --ignore-daemonsets \
-    --delete-emptydir-data --timeout="${DRAIN_SECONDS}s"; then
-    fail "Could not drain $OWN within $DRAIN_SECONDS s." "See the log: a PodDisruptionBudget may block it. KeyBuzz uncordons the node."
-  fi
+  drain_node "$OWN"
   fact drained-after "$(seconds_since "$start")"
   if ! systemctl restart "$SERVICE"; then fail_unit "$SERVICE" restart; fi
   if ! wait_for 120 master_recovered; then

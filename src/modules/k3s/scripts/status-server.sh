@@ -33,9 +33,9 @@ workloads() {
 }
 
 report_api() {
-  local groups
-  if [[ ! -x $K3S || ! -e $ADMIN_CONFIG ]] || ! listens "$API_PORT"; then
-    fact api stopped
+  local groups state
+  if state=$(why_no_api); then
+    fact api "$state"
     return 0
   fi
   if ! api_get /version "$SELF" >/dev/null && ! api_get /livez "$SELF" >/dev/null; then
@@ -63,10 +63,10 @@ report_etcd() {
   fact_of etcd.quota "$(metric "$metrics" etcd_server_quota_backend_bytes)"
 }
 
-# cert_days: days until the first certificate of this master expires; nothing when there are none.
+# cert_days <file>...: days until the first of these certificates expires; nothing when there are none.
 cert_days() {
   local file date end first=''
-  for file in "$K3S_DATA"/server/tls/*.crt; do
+  for file; do
     if [[ ! -e $file ]]; then continue; fi
     date=$(openssl x509 -noout -enddate -in "$file" 2>/dev/null | cut -d = -f 2) || continue
     end=$(number "$(date -d "$date" +%s)") || return 0
@@ -85,12 +85,18 @@ snapshot_hours() {
 main() {
   need_args 2 "$@"
   SELF=$1
-  report_data_disks "$K3S_DATA"
+  fact distribution "$DISTRIBUTION"
   report_volumes "$K3S_DATA"
   report_api "$2"
   report_etcd
-  fact_of cert.days "$(cert_days)"
-  fact snapshot.hours "$(snapshot_hours)"
+  if [[ $DISTRIBUTION == kubeadm ]]; then
+    report_data_disks /var/lib/etcd /var/lib/kubelet
+    fact_of cert.days "$(cert_days /etc/kubernetes/pki/{,etcd/}*.crt)"
+  else
+    report_data_disks "$K3S_DATA"
+    fact_of cert.days "$(cert_days "$K3S_DATA"/server/tls/*.crt)"
+    fact snapshot.hours "$(snapshot_hours)"
+  fi
 }
 
 main "$@" </dev/null

@@ -18,7 +18,7 @@ code_of() {
 
 main() {
   need_args 1 "$@"
-  report_data_disks "$K3S_DATA"
+  if [[ -e /etc/kubernetes/kubelet.conf ]]; then report_data_disks /var/lib/kubelet; else report_data_disks "$K3S_DATA"; fi
   report_volumes "$K3S_DATA"
   fact kubelet "$(code_of 127.0.0.1 "$KUBELET_HEALTH_PORT" /healthz)"
   fact ingress.http "$(code_of "$1" 80 /healthz)"

@@ -32,7 +32,7 @@ main() {
   done
   progress 3/3 "deleting"
   if ! kube --server "https://$SELF:$API_PORT" delete --raw "$CONFIGMAPS/$name" >/dev/null; then
-    fail "Could not delete the ConfigMap $name in the namespace default." "Run k3s kubectl -n default delete configmap $name on a master."
+    fail "Could not delete the ConfigMap $name in the namespace default." "Run $KUBECTL_COMMAND -n default delete configmap $name on a master."
   fi
   took=$(seconds_since "$start")
   check probe pass "${took}s" "written through $OWN, read through all ${#MEMBERS[@]} masters, deleted"

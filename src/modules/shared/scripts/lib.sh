@@ -169,7 +169,12 @@ show_diff() {
   lines=$(diff -u --label "$1" --label "$1" \
     <(if [[ -n $current ]]; then printf '%s\n' "$current"; fi | hide_strangers) \
     <(printf '%s\n' "$2" | hide_strangers) || true)
-  printf '%s\n' "$lines" | awk -v max="$DIFF_LINES_MAX" '
+  printf '%s\n' "$lines" | print_diff
+}
+
+# print_diff: prints stdin as the diff of the last change, and says so if it is cut.
+print_diff() {
+  awk -v max="$DIFF_LINES_MAX" '
     NR <= max { print "| " $0 }
     END { if (NR > max) print "| [" NR - max " more lines]" }'
 }

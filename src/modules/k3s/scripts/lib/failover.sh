@@ -13,6 +13,9 @@
 choose_master() {
   local groups='' address member since oldest=''
   CHOSEN=''
+  if [[ $DISTRIBUTION == kubeadm ]]; then
+    refuse "This cluster was set up with kubeadm, and KeyBuzz can only fail over K3s." "Take the master out by hand."
+  fi
   for address in "${ADDRESSES[@]}"; do
     if groups=$(nodes_of "$address"); then break; fi
   done

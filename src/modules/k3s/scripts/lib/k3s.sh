@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this file
-# Purpose: K3s' paths and ports, and queries to its API and etcd.
+# Purpose: K3s' paths and ports, finding the cluster, and queries to its API and etcd.
 # Arguments: none; prepended to each script with `# needs: lib.sh preflight.sh perl.sh json.sh http.sh k3s.sh`.
 # Secrets: none; only root can read the kubeconfigs.
 # Changes: nothing by itself.
@@ -24,8 +24,33 @@ KUBELET_HEALTH_PORT=10248
 # Exists while a master is drained by a failover.
 DRAINED_FILE=$K3S_HOME/drained
 
-# kube <argument>...: kubectl as cluster administrator, on a master, with timeouts.
-kube() { timeout 60 "$K3S" kubectl --kubeconfig "$ADMIN_CONFIG" --request-timeout=10s "$@"; }
+KUBEADM_CONFIG=/etc/kubernetes/admin.conf
+
+# find_cluster: sets DISTRIBUTION to k3s, kubeadm, or none on a host that is not a master. KUBECTL runs kubectl as the cluster's
+# administrator, and KUBECTL_COMMAND is what people type for it.
+find_cluster() {
+  DISTRIBUTION=none KUBECTL=("$K3S" kubectl --kubeconfig "$ADMIN_CONFIG") KUBECTL_COMMAND='k3s kubectl'
+  if [[ -x $K3S && -e $ADMIN_CONFIG ]]; then
+    DISTRIBUTION=k3s
+  elif [[ -e $KUBEADM_CONFIG ]]; then
+    DISTRIBUTION=kubeadm KUBECTL=(kubectl --kubeconfig "$KUBEADM_CONFIG") KUBECTL_COMMAND=kubectl
+  fi
+}
+find_cluster
+
+# kube <argument>...: kubectl on a master, with timeouts.
+kube() { timeout 60 "${KUBECTL[@]}" --request-timeout=10s "$@"; }
+
+# why_no_api: prints stopped or no-client; fails when this host has an API to query.
+why_no_api() {
+  if [[ $DISTRIBUTION == none ]] || ! listens "$API_PORT"; then
+    printf stopped
+  elif ! command -v "${KUBECTL[0]}" >/dev/null; then
+    printf no-client
+  else
+    return 1
+  fi
+}
 
 # api_get <path> [<address of another master>]: prints the API's JSON; fails without a response.
 api_get() { kube ${2:+--server "https://$2:$API_PORT"} get --raw "$1" 2>/dev/null; }

@@ -1,5 +1,5 @@
 """The cluster's controllers. They run on every server, but only the one with etcd's leader acts."""
-import hashlib, json, time, uuid
+import time, uuid
 import store
 from pki import now
 
@@ -36,28 +36,20 @@ def watch_nodes():
         store.patch(f"/api/v1/nodes/-/{node['metadata']['name']}", {"status": {"conditions": node["status"]["conditions"]}})
 
 
-def hash_of(template):
-    return hashlib.sha1(json.dumps(template, sort_keys=True).encode()).hexdigest()[:10]
-
-
 def pods_of(owner):
     prefix = f"/api/v1/pods/{owner['metadata']['namespace']}/"
     return [pod for pod in store.list_of(prefix) if pod["metadata"]["ownerReferences"][0]["uid"] == owner["metadata"]["uid"]]
 
 
-def make_pod(owner, kind, node, mark):
+def make_pod(owner, kind, node):
     template = owner["spec"]["template"]
     meta = {
         "name": f"{owner['metadata']['name']}-{uuid.uuid4().hex[:5]}", "namespace": owner["metadata"]["namespace"],
-        "labels": {**template["metadata"].get("labels", {}), "pod-template-hash": mark},
-        "ownerReferences": [{"kind": kind, "name": owner["metadata"]["name"], "uid": owner["metadata"]["uid"]}],
+        "labels": template["metadata"]["labels"],
+        "ownerReferences": [{"kind": kind, "name": owner["metadata"]["name"], "uid": owner["metadata"]["uid"], "controller": True}],
     }
     key = f"/api/v1/pods/{meta['namespace']}/{meta['name']}"
     return store.create(key, {"apiVersion": "v1", "kind": "Pod", "metadata": meta, "spec": {**template["spec"], "nodeName": node}})
-
-
-def remove_pod(pod):
-    store.delete(f"/api/v1/pods/{pod['metadata']['namespace']}/{pod['metadata']['name']}")
 
 
 def save(resource, owner, status):
@@ -68,70 +60,27 @@ def save(resource, owner, status):
 def run_daemonset(one, nodes, ready_nodes):
     wanted = one["spec"]["template"]["spec"].get("nodeSelector", {})
     homes = [node["metadata"]["name"] for node in nodes if all(node["metadata"]["labels"].get(key) == value for key, value in wanted.items())]
-    mark, pods = hash_of(one["spec"]["template"]), pods_of(one)
-    for pod in pods:
-        if pod["spec"]["nodeName"] not in homes or pod["metadata"]["labels"]["pod-template-hash"] != mark:
-            remove_pod(pod)
+    pods = pods_of(one)
     for home in homes:
-        if not any(pod["spec"]["nodeName"] == home and pod["metadata"]["labels"]["pod-template-hash"] == mark for pod in pods):
-            make_pod(one, "DaemonSet", home, mark)
+        if not any(pod["spec"]["nodeName"] == home for pod in pods):
+            make_pod(one, "DaemonSet", home)
     up = sum(is_ready(pod) and pod["spec"]["nodeName"] in ready_nodes for pod in pods)
-    save("daemonsets", one, {"desiredNumberScheduled": len(homes), "currentNumberScheduled": len(pods), "numberReady": up,
-                             "updatedNumberScheduled": len(pods), "observedGeneration": one["metadata"]["generation"]})
-
-
-def revisions_of(one):
-    prefix = f"/{APPS}/replicasets/{one['metadata']['namespace']}/"
-    return [item for item in store.list_of(prefix) if item["metadata"]["ownerReferences"][0]["uid"] == one["metadata"]["uid"]]
-
-
-def remember_revision(one, mark):
-    """Stores each revision in a ReplicaSet, so that `rollout undo` can restore the previous one."""
-    known = revisions_of(one)
-    number = lambda item: int(item["metadata"]["annotations"]["deployment.kubernetes.io/revision"])
-    newest = max(known, key=number, default=None)
-    name = f"{one['metadata']['name']}-{mark}"
-    if newest is not None and newest["metadata"]["name"] == name:
-        return newest
-    revision = str(number(newest) + 1 if newest else 1)
-    space = one["metadata"]["namespace"]
-    return store.apply(f"/{APPS}/replicasets/{space}/{name}", {
-        "metadata": {"name": name, "namespace": space, "annotations": {"deployment.kubernetes.io/revision": revision, "begun": now()},
-                     "ownerReferences": [{"kind": "Deployment", "name": one["metadata"]["name"], "uid": one["metadata"]["uid"]}]},
-        "spec": {"template": one["spec"]["template"]},
-    })
+    save("daemonsets", one, {"desiredNumberScheduled": len(homes), "numberReady": up})
 
 
 def run_deployment(one, nodes, ready_nodes):
-    wanted, mark = one["spec"].get("replicas", 1), hash_of(one["spec"]["template"])
-    revision = remember_revision(one, mark)
+    """Creates missing pods. It never replaces one, so there are no rollouts."""
     pods = pods_of(one)
-    up = lambda pod: is_ready(pod) and pod["spec"]["nodeName"] in ready_nodes
-    fresh = [pod for pod in pods if pod["metadata"]["labels"]["pod-template-hash"] == mark]
-    old = [pod for pod in pods if pod not in fresh]
     open_nodes = [node["metadata"]["name"] for node in nodes if not node.get("spec", {}).get("unschedulable") and node["metadata"]["name"] in ready_nodes]
-    load = {name: sum(pod["spec"]["nodeName"] == name for pod in pods) for name in open_nodes}
-    for _ in range(wanted - len(fresh)):
-        if load:
-            home = min(load, key=lambda name: (load[name], name))
-            load[home] += 1
-            make_pod(one, "Deployment", home, mark)
-    for pod in fresh[wanted:]:
-        remove_pod(pod)
-    if sum(map(up, fresh)) >= wanted:
-        for pod in old:
-            remove_pod(pod)
-    done = sum(map(up, fresh)) >= wanted and not old
-    late = seconds_since(revision["metadata"]["annotations"]["begun"]) > one["spec"].get("progressDeadlineSeconds", 600)
-    progress = {"type": "Progressing", "status": "False" if late and not done else "True",
-                "reason": "NewReplicaSetAvailable" if done else "ProgressDeadlineExceeded" if late else "ReplicaSetUpdated"}
-    serving = sum(map(up, pods))
-    save("deployments", one, {"replicas": len(pods), "updatedReplicas": len(fresh), "readyReplicas": serving, "availableReplicas": serving,
-                              "observedGeneration": one["metadata"]["generation"],
-                              "conditions": [progress, {"type": "Available", "status": str(serving >= wanted)}]})
+    if open_nodes and len(pods) < one["spec"].get("replicas", 1):
+        make_pod(one, "Deployment", min(open_nodes, key=lambda name: sum(pod["spec"]["nodeName"] == name for pod in pods)))
+    up = sum(is_ready(pod) and pod["spec"]["nodeName"] in ready_nodes for pod in pods)
+    save("deployments", one, {"replicas": len(pods), "updatedReplicas": len(pods), "readyReplicas": up, "availableReplicas": up,
+                              "observedGeneration": one["metadata"]["generation"]})
 
 
 def run_service(one, ready_nodes):
+    """K3s does not need this, but `deploy all` ends with a check of the apps' endpoints."""
     meta, selector = one["metadata"], one["spec"].get("selector", {})
     pods = [pod for pod in store.list_of(f"/api/v1/pods/{meta['namespace']}/") if all(pod["metadata"]["labels"].get(key) == value for key, value in selector.items())]
     endpoints = [{"addresses": ["10.42.0.1"], "nodeName": pod["spec"]["nodeName"], "conditions": {"ready": True}, "targetRef": {"name": pod["metadata"]["name"]}}

@@ -1,5 +1,5 @@
-"""The verbs of kubectl that the modules use, with kubectl's exit codes."""
-import base64, copy, difflib, json, os, sys, tempfile, time
+"""The verbs of kubectl that the module k3s uses, with kubectl's exit codes."""
+import base64, json, sys, tempfile
 import pki, yaml
 
 PLURALS = {"Ingress": "ingresses", "IngressClass": "ingressclasses", "NetworkPolicy": "networkpolicies"}
@@ -47,78 +47,34 @@ def documents(options):
         yield from one["items"] if one.get("kind") == "List" else [one]
 
 
-def bare(text):
-    """An object without the fields that the server adds."""
-    one = json.loads(text)
-    for name in ("managedFields", "resourceVersion", "generation", "uid", "creationTimestamp"):
-        one.get("metadata", {}).pop(name, None)
-    one.pop("status", None)
-    if one.get("kind") == "Secret":
-        one["data"] = {name: "***" for name in one.get("data", {})}
-    return json.dumps(one, indent=1, sort_keys=True).splitlines()
+def get(client, paths):
+    """Prints the objects that exist, as with --ignore-not-found -o json."""
+    found = [json.loads(client.must("GET", path)) for path in paths if client.ask("GET", path)[0] != 404]
+    if found:
+        print(json.dumps({"items": found}, indent=4))
+    return 0
 
 
-def apply(client, options, dry):
-    differs = False
-    for one in documents(options):
-        path = path_of(one)
-        before = client.ask("GET", path) if dry else (0, "")
-        if before[0] >= 500:
-            sys.exit(f"Error from server: {before[1].strip()}")
-        text = client.must("PATCH", f"{path}?fieldManager={options.get('field-manager', 'kubectl')}{'&dryRun=All' if dry else ''}", json.dumps(one), "application/apply-patch+yaml")
-        if not dry:
-            print(f"{one['kind'].lower()}/{one['metadata']['name']} serverside-applied")
-            continue
-        old = json.loads(before[1]) if before[0] == 200 else {}
-        new = json.loads(text)
-        hidden = old.get("data") != new.get("data")
-        lines = list(difflib.unified_diff(bare(json.dumps(old)) if old else [], bare(text), "live", "merged", lineterm="", n=1))
-        differs |= bool(lines) or hidden
-        print("\n".join(lines))
-    return 1 if differs else 0
+def apply(client, options):
+    query = "?dryRun=All" if "dry-run" in options else ""
+    applied = [json.loads(client.must("PATCH", path_of(one) + query, json.dumps(one), "application/apply-patch+yaml")) for one in documents(options)]
+    if "output" in options:
+        print(json.dumps({"items": applied}, indent=4))
+    return 0
 
 
-def drain(client, name, options):
+def drain(client, name):
     client.must("PATCH", f"/api/v1/nodes/{name}", json.dumps({"spec": {"unschedulable": True}}), "application/merge-patch+json")
-    end = time.monotonic() + float(options.get("timeout", "120s").rstrip("s"))
-    pods = json.loads(client.must("GET", f"/api/v1/pods?fieldSelector=spec.nodeName={name}"))["items"]
-    for pod in pods:
-        meta = pod["metadata"]
-        if meta["ownerReferences"][0]["kind"] == "DaemonSet":
-            continue
-        while client.ask("POST", f"/api/v1/namespaces/{meta['namespace']}/pods/{meta['name']}/eviction", "{}")[0] not in (201, 404):
-            if time.monotonic() > end:
-                sys.exit("error: drain did not end in time")
-            time.sleep(0.5)
-    return 0
-
-
-def undo(client, target, options):
-    space, name = options.get("namespace", "default"), target.split("/")[1]
-    path = f"/apis/apps/v1/namespaces/{space}/deployments/{name}"
-    own = json.loads(client.must("GET", path))["metadata"]["uid"]
-    known = json.loads(client.must("GET", f"/apis/apps/v1/namespaces/{space}/replicasets"))["items"]
-    known = [one for one in known if one["metadata"]["ownerReferences"][0]["uid"] == own]
-    known.sort(key=lambda one: int(one["metadata"]["annotations"]["deployment.kubernetes.io/revision"]))
-    if len(known) < 2:
-        sys.exit("error: no rollout history found")
-    client.must("PATCH", path, json.dumps({"spec": {"template": known[-2]["spec"]["template"]}}), "application/merge-patch+json")
-    print(f"deployment.apps/{name} rolled back")
-    return 0
-
-
-def merge_patch(client, words, options):
-    kind, _, name = words[1].partition("/")
-    space = options.get("namespace", "default")
-    path = f"/apis/apps/v1/namespaces/{space}/deployments/{name}" if kind == "deployment" else f"/api/v1/namespaces/{space}/{kind}s/{name}"
-    client.must("PATCH", path, options["patch"], "application/merge-patch+json")
+    for pod in json.loads(client.must("GET", f"/api/v1/pods?fieldSelector=spec.nodeName={name}"))["items"]:
+        if pod["metadata"]["ownerReferences"][0]["kind"] != "DaemonSet":
+            client.must("POST", f"{path_of(pod)}/eviction", "{}")
     return 0
 
 
 def parse(arguments):
     """Returns options by their long names, and the other words."""
     options, words, rest = {}, [], list(arguments)
-    short = {"-f": "f", "-n": "namespace", "-p": "patch"}
+    short = {"-f": "f", "-n": "namespace", "-o": "output"}
     while rest:
         word = rest.pop(0)
         if word in short:
@@ -140,21 +96,17 @@ def main(arguments):
         method = {"get": "GET", "create": "POST", "delete": "DELETE", "replace": "PUT"}[verb]
         print(client.must(method, options["raw"], "".join(sys.stdin.read()) if verb == "create" else None))
         return 0
-    if verb in ("apply", "diff"):
-        return apply(client, options, verb == "diff")
+    if verb == "get" and "f" in options:
+        return get(client, [path_of(one) for one in documents(options)])
+    if verb == "get":
+        kind, name = words[1].split("/")
+        root = "/apis/apps/v1" if kind == "deployment" else "/api/v1"
+        return get(client, [f"{root}/namespaces/{options['namespace']}/{kind}s/{name}"])
+    if verb == "apply":
+        return apply(client, options)
     if verb in ("cordon", "uncordon"):
         client.must("PATCH", f"/api/v1/nodes/{words[1]}", json.dumps({"spec": {"unschedulable": True if verb == "cordon" else None}}), "application/merge-patch+json")
         return 0
     if verb == "drain":
-        return drain(client, words[1], options)
-    if verb == "patch":
-        return merge_patch(client, words, options)
-    if words[:2] == ["rollout", "undo"]:
-        return undo(client, words[2], options)
-    if verb == "delete":
-        for one in documents(options):
-            status, text = client.ask("DELETE", path_of(one))
-            if status not in (200, 404):
-                sys.exit(f"Error from server: {text.strip()}")
-        return 0
+        return drain(client, words[1])
     sys.exit(f"fake-k3s: kubectl {' '.join(arguments)}: unknown")

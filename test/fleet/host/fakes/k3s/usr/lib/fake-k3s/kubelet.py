@@ -12,16 +12,13 @@ def condition(kind, status, reason, message=""):
 
 
 class Ingress(http.server.BaseHTTPRequestHandler):
-    """Simulates the ingress controller: answers for the pods behind a host name."""
+    """Simulates the ingress controller: it is healthy, and routes nothing."""
 
     def log_message(self, *_):
         pass
 
     def do_GET(self):
-        host = self.headers.get("Host", "").split(":")[0]
-        routes = self.server.kubelet.routes
-        status = 200 if self.path == "/healthz" else 404 if host not in routes else 200 if routes[host] else 503
-        self.send_response(status)
+        self.send_response(200)
         self.send_header("Content-Length", "0")
         self.end_headers()
 
@@ -31,7 +28,7 @@ class Kubelet:
         self.found, self.name, self.ip = found, found["node-name"], found["node-ip"]
         self.servers, self.files, self.is_voter, self.servers_file = servers, files, is_voter, servers_file
         self.context = pki.client_context(*files)
-        self.seen, self.since, self.routes, self.listeners = {}, {}, {}, []
+        self.seen, self.since, self.listeners = {}, {}, []
 
     def api(self, method, path, body=None, kind="application/json"):
         """Tries the servers in turn, starting with the last one that answered."""
@@ -113,8 +110,6 @@ class Kubelet:
             self.play(pod)
         entries = [pod for pod in pods["items"] if pod["spec"].get("hostNetwork") and self.is_ready(pod)]
         self.serve_ingress() if entries else self.stop_ingress()
-        if self.listeners:
-            self.learn_routes()
 
     def is_ready(self, pod):
         return any(one["type"] == "Ready" and one["status"] == "True" for one in pod.get("status", {}).get("conditions", []))
@@ -124,15 +119,9 @@ class Kubelet:
         path = f"/api/v1/namespaces/{meta['namespace']}/pods/{meta['name']}"
         first = self.seen.setdefault(name, time.monotonic())
         containers = pod["spec"]["containers"]
-        # Pulled images stay on the node.
-        pulled = self.is_ready(pod)
-        broken = containers if os.path.exists(f"{FAULTS}/no-images") and not pulled else []
         probes = any("exec" in one.get("readinessProbe", {}) for one in containers)
-        ready = time.monotonic() - first >= STARTING_SECONDS and not broken and not (probes and os.path.exists(f"{FAULTS}/no-pod-network"))
-        waiting = {"waiting": {"reason": "ErrImagePull", "message": f"failed to pull image {broken[0]['image']}"}} if broken else {"running": {}}
-        statuses = [{"name": one["name"], "ready": ready, "restartCount": 0, "state": waiting} for one in containers]
-        status = {"phase": "Pending" if broken else "Running", "containerStatuses": statuses,
-                  "conditions": [{"type": "Ready", "status": str(ready)}]}
+        ready = time.monotonic() - first >= STARTING_SECONDS and not (probes and os.path.exists(f"{FAULTS}/no-pod-network"))
+        status = {"phase": "Running", "conditions": [{"type": "Ready", "status": str(ready)}]}
         if status != {key: pod.get("status", {}).get(key) for key in status}:
             self.api("PATCH", path, {"status": status}, "application/merge-patch+json")
 
@@ -142,7 +131,6 @@ class Kubelet:
         crt, key = self.files[1:]
         for port in (80, 443, 10254):
             server = http.server.ThreadingHTTPServer(("0.0.0.0", port), Ingress)
-            server.kubelet = self
             if port == 443:
                 context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
                 context.load_cert_chain(crt, key)
@@ -155,14 +143,3 @@ class Kubelet:
             server.shutdown()
             server.server_close()
         self.listeners = []
-
-    def learn_routes(self):
-        ingresses = self.api("GET", "/apis/networking.k8s.io/v1/ingresses")
-        slices = self.api("GET", "/apis/discovery.k8s.io/v1/endpointslices")
-        if ingresses is None or slices is None:
-            return
-        served = {(one["metadata"]["namespace"], one["metadata"]["labels"]["kubernetes.io/service-name"]) for one in slices["items"] if one["endpoints"]}
-        self.routes = {
-            rule["host"]: all((one["metadata"]["namespace"], path["backend"]["service"]["name"]) in served for path in rule["http"]["paths"])
-            for one in ingresses["items"] for rule in one["spec"]["rules"]
-        }

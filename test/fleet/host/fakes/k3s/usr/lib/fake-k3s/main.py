@@ -1,13 +1,14 @@
-"""Replaces K3s on test hosts, which have neither containers nor internet access for images. It is not K3s.
+"""Replaces K3s on test hosts, as no package repository has it. It is not K3s.
 
 Real: one etcd member (Debian's) per server, joined as a learner and promoted; an API over HTTPS with the
 cluster's own CA and client certificates; servers and agents that join over the network with their tokens; nodes,
-Deployments, DaemonSets, Services, Ingresses and other objects, stored in etcd; heartbeats that decide whether
-nodes are Ready; the kubectl verbs that the modules k3s and apps use.
+Deployments, DaemonSets and other objects, stored in etcd; heartbeats that decide whether nodes are Ready; the
+kubectl verbs that installing, failing over and removing K3s needs.
 Simulated: containers. A pod is Ready shortly after its node sees it. The ingress controller is a listener on the
-node's ports 80, 443 and 10254 that answers for the pods behind a host name. There is no pod network, no scheduler
-beyond "the node with the fewest pods", no admission, no RBAC, no disruption budget, no upgrade.
-Faults: the files not-ready, no-pod-network and no-images in /etc/fake-k3s, which are checked continuously.
+node's ports 80, 443 and 10254 that returns 200. There is no pod network, no scheduler beyond "the node with the
+fewest pods", no rollout, no admission, no RBAC, no disruption budget, no upgrade. The apps are tested on a real
+cluster instead: see test/fleet/kubernetes.
+Faults: the files not-ready and no-pod-network in /etc/fake-k3s, which are checked continuously.
 """
 import os, sys
 

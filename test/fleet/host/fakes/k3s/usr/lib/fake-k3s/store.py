@@ -93,14 +93,6 @@ def delete(key):
     return etcd("/v3/kv/deleterange", {"key": coded(key)}).get("deleted", "0") != "0"
 
 
-def empty_namespace(name):
-    """Deletes everything in a namespace."""
-    for one in etcd("/v3/kv/range", {"key": coded("/"), "range_end": coded("0"), "keys_only": True}).get("kvs", []):
-        key = base64.b64decode(one["key"]).decode()
-        if key.split("/")[-2] == name:
-            delete(key)
-
-
 def merge(old, new):
     """Applies a JSON merge patch; lists are replaced as a whole."""
     for name, value in new.items():
@@ -111,12 +103,6 @@ def merge(old, new):
         else:
             old[name] = value
     return old
-
-
-def normal(value):
-    for name, text in value.pop("stringData", {}).items():
-        value.setdefault("data", {})[name] = coded(text)
-    return value
 
 
 def change(key, make, dry=False, attempts=10):
@@ -141,7 +127,7 @@ def change(key, make, dry=False, attempts=10):
 
 
 def apply(key, wanted, dry=False):
-    return change(key, lambda old: merge(old or {}, normal(copy.deepcopy(wanted))), dry)
+    return change(key, lambda old: merge(old or {}, copy.deepcopy(wanted)), dry)
 
 
 def patch(key, wanted):
@@ -154,8 +140,6 @@ def patch(key, wanted):
 
 
 def create(key, value):
-    value = normal(value)
-
     def make(old):
         if old is not None:
             raise Refused(409, "already exists")
@@ -186,8 +170,8 @@ def answer(method, path, body, kind):
         return 200, {"kind": "List", "apiVersion": place.group.removeprefix("apis/").removeprefix("api/"), "items": items}
     if method == "POST" and place.part == "eviction":
         place.part = None
-        if not delete(place.key()):
-            raise Refused(404, "not found")
+        if not dry:
+            delete(place.key())
         return 201, {"kind": "Status", "status": "Success"}
     if method == "POST":
         place.name = json.loads(body)["metadata"]["name"]
@@ -199,8 +183,6 @@ def answer(method, path, body, kind):
     if method == "DELETE":
         if not delete(place.key()):
             raise Refused(404, "not found")
-        if place.resource == "namespaces":
-            empty_namespace(place.name)
         return 200, {"kind": "Status", "status": "Success"}
     object = get(place.key())
     if object is None:

@@ -1,0 +1,64 @@
+# shellcheck shell=bash
+# Purpose: plan the drain of a node, and drain it.
+# Arguments: none; prepended to each script with `# needs: lib.sh preflight.sh perl.sh json.sh http.sh k3s.sh drain.sh`.
+# Secrets: none.
+# Changes: drain_node cordons a node and evicts its pods.
+# Exit codes: those of lib.sh.
+# Safe to repeat: yes.
+
+DRAIN_SECONDS=120
+
+# Turns a PodList into a line `<namespace> <name> <kind>` for each pod that a drain evicts. The kind is bare (no controller would
+# replace it), empty-dir, ours (an app of KeyBuzz) or other.
+# shellcheck disable=SC2016 # perl's own variables
+EVICTED_PODS='
+for my $pod (@{ decode(join "", <STDIN>)->{items} // [] }) {
+  my $meta = $pod->{metadata};
+  my ($controller) = map { $_->{kind} } grep { $_->{controller} } @{ $meta->{ownerReferences} // [] };
+  next if ($controller // "") =~ /\A(?:DaemonSet|Node)\z/ || $meta->{deletionTimestamp};
+  next if ($pod->{status}{phase} // "") =~ /\A(?:Succeeded|Failed)\z/;
+  my $kind = !defined $controller ? "bare"
+    : grep({ $_->{emptyDir} } @{ $pod->{spec}{volumes} // [] }) ? "empty-dir"
+    : ($meta->{labels}{"app.kubernetes.io/part-of"} // "") eq "keybuzz" ? "ours" : "other";
+  print "$meta->{namespace} $meta->{name} $kind\n";
+}
+'
+
+# evict <namespace> <pod> [<query>]: unlike a deletion, it respects disruption budgets.
+evict() {
+  printf '{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "%s"}}' "$2" |
+    kube create --raw "/api/v1/namespaces/$1/pods/$2/eviction${3:+?$3}" -f - >/dev/null
+}
+
+# plan_drain <node>: prints a change for each pod of others that a drain evicts; refuses when one can't be evicted.
+plan_drain() {
+  local nodes pods namespace pod kind error
+  if ! nodes=$(nodes_of "$SELF") || ! pods=$(api_get "/api/v1/pods?fieldSelector=spec.nodeName=$1" "$SELF" | read_json "$EVICTED_PODS"); then
+    refuse "Could not list the pods of $1." "Run status k3s to find the cause."
+  fi
+  if [[ $(node_field "$nodes" "$1" closed) == yes ]]; then
+    refuse "$1 is cordoned, and this run would uncordon it." "If it may take pods again, run $KUBECTL_COMMAND uncordon $1."
+  fi
+  while read -r namespace pod kind; do
+    if [[ -z $pod ]]; then continue; fi
+    if [[ $kind == bare ]]; then
+      refuse "Can't drain $1: nothing would replace the pod $namespace/$pod, as it has no controller." "Move or delete it, then try again."
+    fi
+    if ! error=$(evict "$namespace" "$pod" dryRun=All 2>&1); then
+      refuse "Can't drain $1: the pod $namespace/$pod can't be evicted (${error##*: })." "Check its PodDisruptionBudget, then try again."
+    fi
+    case $kind in
+      empty-dir) change pod "$namespace/$pod" "evicted; the files in its emptyDir are lost" ;;
+      other) change pod "$namespace/$pod" evicted ;;
+      *) ;;
+    esac
+  done <<<"$pods"
+}
+
+# drain_node <node>
+drain_node() {
+  if timeout $((DRAIN_SECONDS + 20)) "${KUBECTL[@]}" drain "$1" --ignore-daemonsets --delete-emptydir-data --timeout="${DRAIN_SECONDS}s"; then
+    return 0
+  fi
+  fail "Could not drain $1." "See the log for the pods that are left. KeyBuzz uncordons the node."
+}

@@ -1,0 +1,95 @@
+import { afterAll, beforeAll, expect, it } from '@jest/globals';
+import { createApps } from '../../../src/modules/apps/index.ts';
+import { APPS } from '../../../src/modules/apps/settings.ts';
+import { KUBERNETES } from '../../helpers/conda.ts';
+import { describeWithConda } from '../../helpers/tools.ts';
+import { filesWithCanary, hasCanary, watchedWhile } from '../canary.ts';
+import { describeFaults } from '../injected.ts';
+import { itLong } from '../long.ts';
+import { answersOf, moveModule } from '../operator.ts';
+import { APP_NAMES, CANARIES, MASTER, onEachWorker, openApps, serving, WAYS, type AppsDeployment } from './cluster.ts';
+import { faultsOf } from './faults.ts';
+import { request, requestsWhile } from './requests.ts';
+import { describeRollouts } from './rollouts.ts';
+import { describeSharedCluster, describeTakeovers } from './shared-cluster.ts';
+
+const HEALTHY = 'ok: 8 pass';
+
+describeWithConda(KUBERNETES)('apps on a real Kubernetes cluster, driven by Slack messages alone', () => {
+  let real: AppsDeployment;
+
+  beforeAll(async () => {
+    real = await openApps();
+  });
+
+  afterAll(async () => {
+    await real.close();
+  });
+
+  it('finds the cluster that kubeadm set up healthy, and refuses to kill one of its masters', async () => {
+    expect((await real.attempt('validate k3s')).outcome).toBe('ok: 10 pass');
+    expect((await real.attempt('drill k3s')).outcome).toContain('KeyBuzz can only fail over K3s');
+  });
+
+  it('refuses to deploy images that are not pinned, and says how to pin them', async () => {
+    const { outcome } = await real.attempt('deploy apps');
+    expect(outcome).toContain('The image of platform-api is not pinned.');
+    expect(outcome).toContain('under pins in artifacts.yaml');
+  });
+
+  describeTakeovers(() => real);
+
+  it('deploys the apps with their credentials, and shows none', async () => {
+    await real.pin(APP_NAMES, '1.0.0', serving('1.0.0'));
+    const seen = await watchedWhile(real.fleet, [MASTER], async () => {
+      const run = await real.attempt('deploy apps');
+      expect(run.outcome).toBe(HEALTHY);
+      expect(hasCanary(JSON.stringify(await real.events(run)) + real.logs(), Object.values(CANARIES))).toBe(false);
+    });
+    expect(seen).toEqual([]);
+    const environment = await real.kubectl('-n keybuzz exec deployment/platform -- busybox env');
+    for (const [name, value] of Object.entries(CANARIES)) expect(environment).toContain(`${name}=${value}`);
+  });
+
+  itLong('leaves no credential in a file of the master, except in etcd', async () => {
+    const found = await filesWithCanary(real.fleet, MASTER);
+    expect(found.filter((line) => !line.includes(' /var/lib/etcd/'))).toEqual([]);
+  });
+
+  it('serves every app through each worker and both load balancers, and no other name', async () => {
+    for (const address of Object.values(WAYS)) {
+      for (const app of APPS) expect(await request(address, app)).toBe('1.0.0');
+      expect(await request(address, { host: 'stranger.keybuzz.io', path: '/' })).toBe('failed: 404');
+    }
+    expect((await real.attempt('validate apps')).outcome).toBe(HEALTHY);
+  });
+
+  it('changes nothing when it is deployed again', async () => {
+    expect((await real.attempt('deploy apps')).outcome).toBe('ok: Nothing to change.');
+  });
+
+  describeRollouts(() => real);
+
+  it('drops no request in a drill, and ends with the pods spread over both workers', async () => {
+    const requests = await requestsWhile(async () => {
+      const { outcome, told } = await moveModule(real, 'drill', 'apps');
+      expect(outcome).toMatch(/^ok/);
+      expect(told).toMatchObject({ replaced: 'pass', drained: 'pass', outage: 'pass' });
+    });
+    expect(requests.failed).toEqual([]);
+    expect(requests.count).toBeGreaterThan(50);
+    expect(await real.podsOf('platform')).toEqual(onEachWorker('1.0.0'));
+    expect(await real.podsOf('platform-api')).toEqual(onEachWorker('1.1.0'));
+  });
+
+  describeFaults({
+    module: createApps([]),
+    faults: faultsOf(() => real.balancers['lb-keybuzz-1']),
+    inCi: ['a key of the ConfigMap lost', 'a public load balancer with closed ports'],
+    fixtures: [],
+    note: 'Tested on a kubeadm cluster, with Traefik in place of Ingress NGINX (docs/testing.md).',
+    open: () => ({ fleet: real.fleet, ask: () => answersOf(real, 'apps') }),
+  });
+
+  describeSharedCluster(() => real);
+});

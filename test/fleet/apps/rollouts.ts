@@ -1,0 +1,124 @@
+import { afterEach, describe, expect, it } from '@jest/globals';
+import { loadInventory } from '../../../src/inventory/index.ts';
+import { createApps } from '../../../src/modules/apps/index.ts';
+import { until } from '../host/process.ts';
+import { quoted } from '../kubernetes/cluster.ts';
+import { itLong } from '../long.ts';
+import { runScript } from '../run-script.ts';
+import { CANARIES, onEachWorker, serving, type AppsDeployment } from './cluster.ts';
+import { requestsWhile } from './requests.ts';
+
+const API = 'platform-api';
+const ROLLED_BACK = `The rollout of ${API} failed and was rolled back: the previous version is running. Cause:`;
+
+/** Runs the deploy's script with a shorter limit for each rollout than the five minutes of a real run. */
+function deployWithin(real: AppsDeployment, seconds: number) {
+  const inventory = loadInventory(real.environmentOf('worker').KEYBUZZ_INVENTORY ?? '');
+  const [step] = createApps([]).plan({ verb: 'deploy', inventory }, () => '');
+  if (step?.kind !== 'script') throw new Error('A deploy of the apps no longer starts with a script.');
+  const [address = '', , ...rest] = step.work[0]?.args ?? [];
+  const args = [address, String(seconds), ...rest].map(quoted);
+  return runScript(real.fleet, { address, script: step.script, args, secrets: CANARIES }, 'apply');
+}
+
+/** For apps that run version 1.0.0. Afterwards, platform-api runs 1.1.0. */
+export function describeRollouts(open: () => AppsDeployment): void {
+  describe('a rollout', () => {
+    const pinGood = () => open().pin([API], '1.1.0', serving('1.1.0'));
+    const scale = (replicas: number) => open().kubectl(`-n keybuzz scale deployment/${API} --replicas=${replicas}`);
+
+    /** Waits until the pods that were stopping are gone. */
+    const untilPods = (count: number) => {
+      const isSo = async () => (await open().kubectl('-n keybuzz get pods -o name')).split('\n').length === count;
+      return until(`${count} pods`, 120_000, async () => (await isSo()) || undefined, 1_000);
+    };
+
+    afterEach(async () => {
+      await open().kubectl('-n keybuzz delete resourcequota,hpa --all');
+    });
+
+    it('replaces the pods of a good version without dropping a request', async () => {
+      const real = open();
+      await pinGood();
+      const requests = await requestsWhile(async () => {
+        expect((await real.attempt('deploy apps')).outcome).toBe('ok: 8 pass');
+        await untilPods(4);
+      });
+      expect(requests).toMatchObject({ failed: [], versions: ['platform 1.0.0', `${API} 1.0.0`, `${API} 1.1.0`] });
+      expect(requests.count).toBeGreaterThan(100);
+      expect(await real.podsOf(API)).toEqual(onEachWorker('1.1.0'));
+    });
+
+    it('goes back to what ran before when the new version exits at once, and shows its log without secrets', async () => {
+      const real = open();
+      const log = ['::fact reason forged', 'key $SESSION_KEY, DB_PASSWORD=hunter2', 'no such table: users'];
+      await real.pin([API], '1.2.0', `${log.map((line) => `echo "${line}"`).join('; ')}; exit 3`);
+      const requests = await requestsWhile(async () => {
+        const run = await real.attempt('deploy apps');
+        expect(run.outcome).toContain(ROLLED_BACK);
+        expect(run.outcome).toContain('has restarted 2 times (exit code 3). Its log ends with: no such table: users');
+        const events = JSON.stringify(await real.events(run));
+        expect(events).toContain('log: ::fact reason forged');
+        expect(events).not.toMatch(/hunter2|canarySession/);
+      });
+      expect(requests).toMatchObject({ failed: [], versions: ['platform 1.0.0', `${API} 1.1.0`] });
+      expect(await real.podsOf(API)).toEqual(onEachWorker('1.1.0'));
+    });
+
+    it('names the quota that blocks a pod, and does not "roll back" to the version that failed earlier', async () => {
+      const real = open();
+      await scale(1);
+      await real.kubectl('-n keybuzz create quota few --hard=pods=3');
+      await pinGood();
+      await untilPods(3);
+      const { outcome } = await real.attempt('deploy apps');
+      expect(outcome).toMatch(/its version did not change, so nothing was rolled back\. Cause: .*exceeded quota: few/);
+      expect(await real.kubectl(`-n keybuzz get deployment/${API} -o jsonpath={..image}`)).toContain(':1.1.0@');
+      await real.kubectl('-n keybuzz delete quota few');
+      // A ReplicaSet retries ever more slowly, unless it is changed.
+      await scale(1);
+      await scale(2);
+      await real.kubectl(`-n keybuzz wait deployment/${API} --for=jsonpath={.status.readyReplicas}=2 --timeout=120s`);
+    });
+
+    itLong('goes back when the new version gets ready and exits 25 s later, and keeps the old pods', async () => {
+      const real = open();
+      const before = await real.kubectl('-n keybuzz get pods -o name');
+      await real.pin([API], '1.3.0', serving('1.3.0', 'sleep 25; echo out of memory; exit 1'));
+      const { outcome } = await real.attempt('deploy apps');
+      expect(outcome).toContain(ROLLED_BACK);
+      expect(outcome).toContain('stopped being ready (exit code 1). Its log ends with: out of memory');
+      await untilPods(4);
+      expect(await real.kubectl('-n keybuzz get pods -o name')).toBe(before);
+    });
+
+    itLong('says first that it went back, and then briefly why an image could not be pulled', async () => {
+      const real = open();
+      await real.pin([API], '1.4.0');
+      const { pause } = await real.attempt('deploy apps');
+      expect(pause?.reason).toContain(ROLLED_BACK);
+      expect(pause?.reason).toMatch(
+        /Cause: platform-api-\S+: could not pull 10\.0\.0\.100:5000\/platform-api\S* \(not found\)\.$/,
+      );
+    });
+
+    itLong('quotes the readiness probe of a version that never gets ready', async () => {
+      const real = open();
+      await real.pin([API], '1.5.0', serving('1.5.0', 'rm healthz; wait'));
+      const { facts } = await deployWithin(real, 30);
+      expect(facts.reason).toContain(ROLLED_BACK);
+      expect(facts.reason).toMatch(/was not ready within 30 s \(Readiness probe failed: .*404\)/);
+    });
+
+    itLong('leaves the number of pods to an autoscaler', async () => {
+      const real = open();
+      await pinGood();
+      await real.kubectl(`-n keybuzz autoscale deployment/${API} --min=3 --max=5`);
+      await real.kubectl(`-n keybuzz wait deployment/${API} --for=jsonpath={.status.readyReplicas}=3 --timeout=120s`);
+      expect((await real.attempt('deploy apps')).outcome).toBe('ok: Nothing to change.');
+      await real.kubectl('-n keybuzz delete hpa --all');
+      expect((await real.attempt('deploy apps')).outcome).toBe('ok: 8 pass');
+      expect(await real.podsOf(API)).toEqual(onEachWorker('1.1.0'));
+    });
+  });
+}

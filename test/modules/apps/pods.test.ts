@@ -1,0 +1,92 @@
+import { describe, expect, it } from '@jest/globals';
+import { functionsOf, runShell } from '../shell.ts';
+import { everywhere, resultsOf } from './cluster.ts';
+
+const needs = ['lib.sh', 'perl.sh', 'json.sh', 'k3s/k3s.sh', 'apps/workloads.sh', 'apps/rollout.sh'];
+
+const COMPLETE = { observedGeneration: 3, replicas: 2, updatedReplicas: 2, readyReplicas: 2, availableReplicas: 2 };
+const ROLLING = { ...COMPLETE, replicas: 3, updatedReplicas: 1 };
+
+const revision = (number: string) => ({ annotations: { 'deployment.kubernetes.io/revision': number } });
+
+function podOf(name: string, status: object, replicaSet = 'new', metadata: object = {}) {
+  return { metadata: { name, ownerReferences: [{ uid: replicaSet }], ...metadata }, spec: { nodeName: 'one' }, status };
+}
+
+const unreadyFor = (seconds: number) => {
+  const lastTransitionTime = new Date(Date.now() - seconds * 1000).toISOString().replace(/\.\d+/, '');
+  return { conditions: [{ type: 'Ready', status: 'False', lastTransitionTime }] };
+};
+const READY = { conditions: [{ type: 'Ready', status: 'True' }] };
+const waiting = (reason: string, restartCount = 0) => ({
+  containerStatuses: [{ restartCount, state: { waiting: { reason } } }],
+});
+const UNSCHEDULABLE = { conditions: [{ type: 'PodScheduled', status: 'False', reason: 'Unschedulable' }] };
+
+/** Runs shell against an API that has the Deployment platform with this status, and these pods. */
+function runWith(status: object, pods: object[], body: string) {
+  const deployment = {
+    metadata: { name: 'platform', generation: 3, ...revision('2') },
+    spec: { replicas: 2, template: { spec: { containers: [{ name: 'platform', image: 'image' }] } } },
+    status,
+  };
+  const replicaSets = [{ metadata: { uid: 'old', ...revision('1') } }, { metadata: { uid: 'new', ...revision('2') } }];
+  const api = `SELF=''; api_get() { case $1 in
+    */deployments*) echo '${JSON.stringify({ items: [deployment] })}' ;;
+    */replicasets*) echo '${JSON.stringify({ items: replicaSets })}' ;;
+    *) echo '${JSON.stringify({ items: pods })}' ;;
+  esac; }`;
+  return runShell(`${functionsOf('apps/status-apps.sh')}\n${api}\n${body}`, { needs });
+}
+
+describe('the check of pods', () => {
+  async function checkOf(pods: object[]) {
+    const { facts } = await runWith(COMPLETE, pods, 'report_app platform');
+    expect(facts['pods.platform']?.length).toBeLessThan(4096);
+    return resultsOf(everywhere(facts)).find(({ check }) => check === 'pods');
+  }
+
+  it('names the one pod of 175 that crashes, and no other', async () => {
+    const others = Array.from({ length: 174 }, (_, at) => podOf(`platform-7d9c5b6f4d-${at}`, unreadyFor(10)));
+    const check = await checkOf([...others, podOf('platform-last', waiting('CrashLoopBackOff', 4))]);
+    expect(check).toMatchObject({ answer: 'fail', text: 'platform-last is not running: CrashLoopBackOff' });
+  });
+
+  it.each([
+    ['runs, but is never ready', unreadyFor(400), 'has not been ready for 6 min'],
+    ['has just crashed again', { containerStatuses: [{ restartCount: 3, state: { terminated: {} } }] }, 'Error'],
+    ['finds no node', UNSCHEDULABLE, 'Unschedulable'],
+  ])('fails for a pod that %s', async (_, status, text) => {
+    expect(await checkOf([podOf('one', status)])).toMatchObject({
+      answer: 'fail',
+      text: expect.stringContaining(text),
+    });
+  });
+
+  it('passes pods that are starting, stopping or were evicted', async () => {
+    const check = await checkOf([
+      podOf('starting', { ...unreadyFor(10), ...waiting('ContainerCreating') }),
+      podOf('stopping', unreadyFor(400), 'old', { deletionTimestamp: 'now' }),
+      podOf('evicted', { ...unreadyFor(400), phase: 'Failed' }),
+    ]);
+    expect(check?.answer).toBe('pass');
+  });
+});
+
+describe('the state of a rollout', () => {
+  const leaving = podOf('old', READY, 'old', { deletionTimestamp: 'now' });
+  const restarted = { ...READY, containerStatuses: [{ restartCount: 1 }] };
+
+  it.each<[string, string, object, object[]]>([
+    ['whole', 'when all pods are new and available', COMPLETE, []],
+    ['waiting', 'until the controller has seen the change', { ...COMPLETE, observedGeneration: 2 }, []],
+    ['waiting', 'while a pod has not been ready for long', { ...COMPLETE, availableReplicas: 1 }, []],
+    ['waiting', 'while only an old pod crashes', ROLLING, [podOf('old', waiting('CrashLoopBackOff', 9), 'old')]],
+    ['waiting', 'while a stopping pod takes up the room', ROLLING, [leaving, podOf('new', UNSCHEDULABLE)]],
+    ['stuck', 'when a new pod finds no node', ROLLING, [podOf('new', UNSCHEDULABLE)]],
+    ['crashed', 'when a pod that was ready has restarted meanwhile', ROLLING, [podOf('was-ready', restarted)]],
+  ])('is %s %s', async (state, _, status, pods) => {
+    const { output } = await runWith(status, pods, 'ask_app platform "$ROLLOUT_STATE" was-ready=0');
+    expect(output.split('\n')[0]).toBe(state);
+  });
+});

@@ -1,0 +1,61 @@
+import { describe, expect, it } from '@jest/globals';
+import { runShell } from '../shell.ts';
+
+const needs = ['lib.sh', 'perl.sh', 'json.sh', 'k3s/k3s.sh', 'k3s/manifests.sh'];
+
+const objectOf = (metadata: object, spec: object = {}, kind = 'DaemonSet') => ({
+  kind,
+  metadata: { name: 'ingress', ...metadata },
+  spec,
+});
+
+/** The plan for an object that the API has as `live`, and would store as `merged`. */
+function planOf(live: object, merged: object = live) {
+  const [before, after] = [live, merged].map((object) => JSON.stringify({ items: [object] }, undefined, 4));
+  const body = `SELF=''; api_get() { :; }
+    kube() { cat >/dev/null; if [[ $1 == get ]]; then printf %s '${before}'; else printf %s '${after}'; fi; }
+    ensure_manifest ingress ingress-nginx '${after}'`;
+  return runShell(body, { needs, mode: 'check' });
+}
+
+describe('the plan of a manifest', () => {
+  const helm = { annotations: { 'meta.helm.sh/release-name': 'shop' } };
+
+  it.each([
+    ['Helm (release shop)', helm],
+    ['Argo CD (application shop)', { annotations: { 'argocd.argoproj.io/tracking-id': 'shop:apps/DaemonSet:a/b' } }],
+    ['Argo CD', { managedFields: [{ manager: 'argocd-controller' }] }],
+    ['Flux (edge)', { ...helm, labels: { 'helm.toolkit.fluxcd.io/name': 'edge' } }],
+    ['Gateway public', { ownerReferences: [{ kind: 'Gateway', name: 'public' }] }],
+  ])('refuses an object that belongs to %s', async (owner, metadata) => {
+    const { exitCode, facts, changes } = await planOf(objectOf(metadata), objectOf({}));
+    expect([exitCode, facts.reason, changes]).toEqual([69, `daemonset/ingress is managed by ${owner}.`, []]);
+  });
+
+  it('accepts a namespace that another tool created', async () => {
+    expect(await planOf(objectOf(helm, {}, 'Namespace'))).toMatchObject({ exitCode: 0, changes: [] });
+  });
+
+  it('shows no variable, argument or annotation of others', async () => {
+    const version = (value: string) =>
+      objectOf(
+        { annotations: { note: value, 'keybuzz.io/hash': value.slice(0, 3) } },
+        { env: [{ name: 'URL', value }], args: [value], paused: value === 'old-secret' },
+      );
+    const { diff, output } = await planOf(version('old-secret'), version('new-secret'));
+    expect(output).not.toContain('-secret');
+    expect(diff).toEqual(
+      expect.arrayContaining([
+        '+metadata.annotations.keybuzz.io/hash: new',
+        '+spec.env[URL].value: <hidden>',
+        '+spec.paused: false',
+      ]),
+    );
+  });
+
+  it('says how much of a long diff is cut', async () => {
+    const fields = Object.fromEntries(Array.from({ length: 190 }, (_, at) => [`field${at}`, at]));
+    const { diff } = await planOf(objectOf({}), objectOf({}, fields));
+    expect([diff.length, diff[0], diff.at(-1)]).toEqual([61, ' daemonset/ingress', '[131 more lines]']);
+  });
+});
