@@ -30,7 +30,8 @@ push() {
     { ldd "$program" 2>/dev/null || true; echo /lib64/ld-linux-x86-64.so.2; } | grep -oE '/lib[^ ]+' |
       xargs cp --parents -t "$work/root"
   done
-  tar -C "$work/root" -cf "$work/layer" .
+  # The same content must have the same digest, or pinning a version again would be a new release.
+  tar -C "$work/root" --sort=name --mtime=@0 -cf "$work/layer" .
   printf '{"architecture": "amd64", "os": "linux", "config": {"Env": ["PATH=/usr/local/bin"], "Entrypoint": %s},
     "rootfs": {"type": "layers", "diff_ids": ["%s"]}}' "$entrypoint" "$(digest_of "$work/layer")" >"$work/config"
   layer=$(push_blob "$name" "$work/layer" layer.v1.tar)
