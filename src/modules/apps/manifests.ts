@@ -83,7 +83,7 @@ function serviceOf(app: AppSettings): KubernetesObject {
     metadata: { name: app.name, namespace: NAMESPACE, labels: labelsOf(app) },
     spec: {
       selector: { 'app.kubernetes.io/name': app.name },
-      ports: [{ name: 'http', port: 80, targetPort: app.port, protocol: 'TCP' }],
+      ports: [{ name: 'http', port: 80, targetPort: 'http', protocol: 'TCP' }],
     },
   };
 }

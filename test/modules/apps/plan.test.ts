@@ -70,7 +70,7 @@ describe('the manifests of the applications', () => {
         template: { metadata: { labels }, spec: { containers: [{ ports: [{ containerPort: port }] }] } },
         strategy: { rollingUpdate: { maxUnavailable: 0 } },
       });
-      expect(find('Service')?.spec).toMatchObject({ selector: labels, ports: [{ targetPort: port }] });
+      expect(find('Service')?.spec).toMatchObject({ selector: labels, ports: [{ targetPort: 'http' }] });
       expect(find('PodDisruptionBudget')?.spec).toMatchObject({ selector: { matchLabels: labels } });
       expect(find('Ingress')?.spec).toMatchObject({
         ingressClassName: 'nginx',
