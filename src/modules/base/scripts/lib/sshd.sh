@@ -112,18 +112,20 @@ require_sshd() {
   if has_own_settings; then fact sshd.try current; else fact sshd.try 'new current'; fi
 }
 
-# ensure_sshd: writes the drop-in and reloads sshd. Its unit runs sshd -t before each reload.
+# ensure_sshd: writes the drop-in and reloads sshd. Its unit runs sshd -t before each start and reload.
 ensure_sshd() {
-  local before=$CHANGES
+  local before=$CHANGES action=reload
+  # On a reload, Debian's sshd loses the socket that systemd gave it, and exits. A restart keeps open sessions, too.
+  if unit_is ssh.socket active; then action=restart; fi
   if ! has_own_settings; then note_pending ssh.service reload; fi
   ensure_dir "${SSHD_OWN%/*}" 0755 root:root
   ensure_file "$SSHD_OWN" 0644 root:root sshd_lines
   if ((CHANGES == before)) && [[ -z $(pending_of ssh.service) ]]; then return 0; fi
-  change service ssh.service reload
+  change service ssh.service "$action"
   if ! applying; then return 0; fi
   # With socket activation it may not be running: then the next connection reads the new file.
-  if unit_is ssh.service active && ! systemctl reload ssh.service; then
-    fail "sshd did not reload." "See journalctl -u ssh on the host."
+  if unit_is ssh.service active && ! systemctl "$action" ssh.service; then
+    fail "sshd did not $action." "See journalctl -u ssh on the host."
   fi
   clear_pending ssh.service
 }
