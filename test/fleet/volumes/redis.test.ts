@@ -120,4 +120,16 @@ describe('a Redis node without its data', () => {
     expect(outcomeOf(await command(real, 'deploy redis'))).toMatch(/^ok/);
     await expectAllKeys();
   });
+
+  it('does not start a new cluster as a reinstalled first node while the others are stopped', async () => {
+    const [seed = '', ...others] = servers;
+    await Promise.all(servers.map((host) => on(real.fleet, host, 'systemctl stop redis-sentinel')));
+    await Promise.all(servers.map((host) => on(real.fleet, host, 'systemctl stop redis-server')));
+    await on(real.fleet, seed, `rm -r ${DATA} /etc/redis/*.conf`);
+    expect(await refusalOf(real, 'deploy redis')).toContain('stopped on every node, and this one has data');
+    await Promise.all(others.map((host) => on(real.fleet, host, 'systemctl start redis-server redis-sentinel')));
+    await expectAllKeys(seed);
+    expect(outcomeOf(await command(real, 'deploy redis'))).toMatch(/^ok/);
+    await expectAllKeys();
+  });
 });

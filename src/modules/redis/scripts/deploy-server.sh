@@ -129,6 +129,14 @@ preflight_empty() {
   fi
 }
 
+# The seed can't see the data of stopped nodes. If it was reinstalled, it would start a new cluster and wipe them.
+preflight_stopped() {
+  if [[ $MASTER_FROM == nobody ]] && has_data; then
+    refuse "Redis and Sentinel are stopped on every node, and this one has data." \
+      "Run systemctl start redis-server redis-sentinel on the nodes with data, then try again."
+  fi
+}
+
 preflight() {
   require_host "$SELF"
   require_plain REDIS_PASSWORD SENTINEL_PASSWORD
@@ -142,6 +150,7 @@ preflight() {
   preflight_sentinel
   find_master "$SEED" "$NAME" "${MEMBERS[@]}"
   preflight_empty
+  preflight_stopped
   fact master "$MASTER"
   fact master-known-from "$MASTER_FROM"
 }
