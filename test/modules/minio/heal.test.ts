@@ -46,6 +46,12 @@ describeWithConda(MINIO)('a heal of the real MinIO', () => {
     expect((await run(`${later}; ${isRecorded}`)).facts).toEqual({ recorded: 'no' });
   });
 
+  it('warns of an object that has lost too many parts, and does not call it complete', async () => {
+    await run(`${put('lost')}; rm ${server.root}/drive[123]/shop/lost/*/part.1`);
+    const { output } = await run('heal_objects; report_heal 0');
+    expect(output).toMatch(/^::check heal warn \S+ \d+ objects are complete, 1 gone/);
+  });
+
   it('does not count when a connection was lost meanwhile', async () => {
     const lost = during('minio_sockets() { echo self 1; }');
     expect((await run(`wait_for_drives() { :; }; ${lost}; ${heal}; ${isRecorded}`)).facts).toEqual({

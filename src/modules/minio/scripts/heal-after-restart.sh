@@ -37,7 +37,7 @@ main() {
   fi
   read -r start _ </proc/uptime
   if heal_objects; then
-    check heal pass "$(seconds_since "$start")s" "all $HEALED objects are complete"
+    report_heal "$start"
   else
     check heal fail - "$HEAL_ERROR"
   fi

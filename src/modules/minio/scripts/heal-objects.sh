@@ -18,7 +18,7 @@ main() {
   if ! applying; then return 0; fi
   read -r start _ </proc/uptime
   if ! heal_objects; then fail "$HEAL_ERROR" "Type status minio to find the cause, then deploy minio to heal again."; fi
-  check heal pass "$(seconds_since "$start")s" "all $HEALED objects are complete"
+  report_heal "$start"
 }
 
 main "$@" </dev/null

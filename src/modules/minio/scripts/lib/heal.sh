@@ -61,8 +61,8 @@ start_heal() {
     <"$S3_DIRECTORY/answer" 2>/dev/null)
 }
 
-# Prints the heal's state, how many items it visited since the last poll, how many of them are still incomplete, and the first
-# of those. MinIO also calls a heal finished that it doesn't know, but then without its settings.
+# Prints the heal's state, how many items it visited since the last poll, how many of them are gone, how many are still
+# incomplete, and the first of those. MinIO also calls a heal finished that it doesn't know, but then without its settings.
 # shellcheck disable=SC2016 # perl's own variables
 HEAL_REPORT='
 my $heal = decode(join "", <STDIN>);
@@ -70,21 +70,22 @@ my @items = @{ $heal->{Items} // [] };
 sub problem {
   my ($item) = @_;
   my ($state) = grep { $_ ne "ok" } map { $_->{state} // "unknown" } @{ $item->{after}{drives} // [] };
-  my $problem = $item->{detail} || ($state ? "$state on a drive" : "");
-  return $problem =~ /\A(Object|Version|Bucket) not found/ ? "" : $problem;
+  return $item->{detail} || ($state ? "$state on a drive" : "");
 }
-my @bad = grep { problem($_) } @items;
+sub is_gone { problem($_[0]) =~ /\A(Object|Version|Bucket) not found/ }
+my @gone = grep { is_gone($_) } @items;
+my @bad = grep { problem($_) && !is_gone($_) } @items;
 my $first = @bad ? "$bad[0]{bucket}/$bad[0]{object} (" . problem($bad[0]) . ")" : "";
 my $state = !$heal->{Settings}{recursive} ? "stopped" : $heal->{Summary} =~ /\A(finished|stopped)\z/ ? $1 : "running";
-print join(" ", $state, scalar @items, scalar @bad, substr $first =~ s/[^ -~]/?/gr, 0, 200), "\n";
+print join(" ", $state, scalar @items, scalar @gone, scalar @bad, substr $first =~ s/[^ -~]/?/gr, 0, 200), "\n";
 '
 
-# poll_heal <address>: sets HEAL_STATE (running, finished, stopped), HEAL_VISITED, HEAL_BAD and HEAL_FIRST_BAD.
+# poll_heal <address>: sets HEAL_STATE (running, finished, stopped), HEAL_VISITED, HEAL_GONE, HEAL_BAD and HEAL_FIRST_BAD.
 poll_heal() {
-  local visited incomplete
+  local visited gone incomplete
   ask_heal "$1" "$HEAL_QUERY" || return 1
-  read -r HEAL_STATE visited incomplete HEAL_FIRST_BAD < <(read_json "$HEAL_REPORT" <"$S3_DIRECTORY/answer" 2>/dev/null) || return 1
-  HEAL_VISITED=$(number "$visited") && HEAL_BAD=$(number "$incomplete")
+  read -r HEAL_STATE visited gone incomplete HEAL_FIRST_BAD < <(read_json "$HEAL_REPORT" <"$S3_DIRECTORY/answer" 2>/dev/null) || return 1
+  HEAL_VISITED=$(number "$visited") && HEAL_GONE=$(number "$gone") && HEAL_BAD=$(number "$incomplete")
 }
 
 has_heal_begun() { poll_heal "$1" && [[ $HEAL_VISITED != 0 || $HEAL_STATE != running ]]; }
@@ -110,10 +111,11 @@ wait_for_drives() {
   done
 }
 
-# visit_objects: heals every object through this node, however long that takes. Sets HEALED to their number, or HEAL_ERROR.
+# visit_objects: heals every object through this node, however long that takes. Sets HEALED to their number and GONE to that of
+# the objects that no longer exist, or fails and sets HEAL_ERROR.
 visit_objects() {
   local bad=0 first=''
-  HEALED=0 HEAL_STATE=running
+  HEALED=0 GONE=0 HEAL_STATE=running
   if ! start_heal "$SELF" '{"recursive":true,"scanMode":1}'; then
     HEAL_ERROR="MinIO did not start to heal: $(s3_error)."
     return 1
@@ -124,13 +126,13 @@ visit_objects() {
       HEAL_ERROR="The heal broke off after $HEALED objects."
       return 1
     fi
-    HEALED=$((HEALED + HEAL_VISITED)) bad=$((bad + HEAL_BAD)) first=${first:-$HEAL_FIRST_BAD}
+    HEALED=$((HEALED + HEAL_VISITED - HEAL_GONE)) GONE=$((GONE + HEAL_GONE)) bad=$((bad + HEAL_BAD)) first=${first:-$HEAL_FIRST_BAD}
   done
   HEAL_ERROR="MinIO could not heal $bad of $HEALED objects, first $first."
   ((bad == 0))
 }
 
-# heal_objects: gives every drive its part of every object, and records that. Sets HEALED, or fails and sets HEAL_ERROR.
+# heal_objects: gives every drive its part of every object, and records that. Sets HEALED and GONE, or fails and sets HEAL_ERROR.
 # shellcheck disable=SC2034 # for the scripts that need this file
 heal_objects() {
   if ! wait_for_drives 150; then
@@ -144,4 +146,16 @@ heal_objects() {
   visit_objects || return 1
   HEAL_ERROR="A node or drive was away during the heal."
   is_unbroken begun && mv -- "$HEAL_RECORD/begun" "$HEAL_RECORD/finished"
+}
+
+# report_heal <uptime at its start>: the result of heal_objects. MinIO deletes an object that has too few parts left, and then reports
+# it just like one that an application deleted during the heal.
+report_heal() {
+  local took
+  took="$(seconds_since "$1")s"
+  if ((GONE == 0)); then
+    check heal pass "$took" "all $HEALED objects are complete"
+  else
+    check heal warn "$took" "$HEALED objects are complete, $GONE gone: deleted during the heal, or damaged beyond repair"
+  fi
 }
