@@ -110,6 +110,13 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
       expect(text.includes(user)).toBe(false);
   });
 
+  it('says in the plan that a cluster with another root user would lose that one', async () => {
+    await on(real, 'minio-02', "sed -i.kept 's/ROOT_USER=.*/ROOT_USER=keybuzz-root/' /etc/default/minio");
+    const { preview } = await command(real, 'plan minio');
+    await on(real, 'minio-02', 'mv /etc/default/minio.kept /etc/default/minio');
+    expect(preview?.changes.filter(({ target }) => target === 'minio:root-user')).toMatchObject([{ host: 'minio-02' }]);
+  });
+
   it('takes objects through each node and the endpoint, as validate minio shows, and leaves none behind', async () => {
     const tested = await command(real, 'validate minio');
     expect(outcomeOf(tested)).toBe(HEALTHY);

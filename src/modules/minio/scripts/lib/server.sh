@@ -139,6 +139,9 @@ minio_files() {
   for ((drive = 1; drive <= DRIVES; drive++)); do ensure_dir "$MINIO_DATA/drive$drive" 0750 minio:minio; done
   fetch_artifact minio "${SERVER_PIN[@]}" "$MINIO_BIN"
   ensure_file "$NODES_FILE" 0644 root:root minio_nodes_text
+  if [[ -e $MINIO_ENV && $'\n'$(<"$MINIO_ENV") != *$'\n'"MINIO_ROOT_USER=$(s3_user)"$'\n'* ]]; then
+    change setting minio:root-user "renamed to ROOT_USER of minio.env; logins and access keys of the old one stop working"
+  fi
   ensure_file "$MINIO_ENV" 0600 root:root minio_environment
   ensure_file "$MINIO_UNIT_FILE" 0644 root:root minio_unit
 }
