@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { RefusedError } from '../../core/errors.ts';
 import { createRedact } from '../../core/secret.ts';
 import type { Boot, CloudChange, CloudPreview, PowerNote } from '../../hetzner/index.ts';
 import type { PowerWork } from '../../modules/contract/cloud.ts';
@@ -62,7 +63,20 @@ function readNote(written: Readonly<Record<string, string>> | undefined) {
   return written === undefined ? undefined : StoredNote.parse(written);
 }
 
-/** Previews the power action. Throws like `Hetzner`, and like `refuseLockout` unless it is a hard reset. */
+/** An adopted service would take the empty mount point for a new installation. */
+function refuseMissingVolume(host: string, facts: Record<string, string>): void {
+  const point = facts['disk.unmounted'];
+  if (point === undefined) return;
+  throw new RefusedError(`${point} is not mounted on ${host}, so an adopted service could start without its data.`, {
+    code: 'KEYBUZZ_POWER_NO_VOLUME',
+    fix: 'Mount it, then try again. If it is no longer used, remove it from /etc/fstab.',
+  });
+}
+
+/**
+ * Previews the power action. Throws like `Hetzner`, and RefusedError for a reboot that would lock us out or start a
+ * service without its data. A hard reset is never refused.
+ */
 export async function previewPower(
   context: WorkerContext,
   work: PowerWork,
@@ -70,7 +84,10 @@ export async function previewPower(
   signal: AbortSignal,
 ): Promise<CloudPreview> {
   const facts = await askBoot(context, work, signal);
-  if (work.command === 'reboot') await refuseLockout(context, { host: work.host, args: [], facts }, signal);
+  if (work.command === 'reboot') {
+    refuseMissingVolume(work.host, facts);
+    await refuseLockout(context, { host: work.host, args: [], facts }, signal);
+  }
   const boot = parseBoot(facts);
   const note = readNote(written);
   const seen = { ...(boot === undefined ? {} : { boot }), ...(note === undefined ? {} : { note }) };

@@ -198,11 +198,17 @@ export function addCause(cause: string, findings: Findings): void {
   findings.cause = cause;
 }
 
-/** Adds a fault for each host on which a volume with the service's data is missing. */
+/** Adds a fault for each host on which a volume with the service's data is missing, and a warning if it may be at boot. */
 export function expectMounted(hosts: readonly HostStatus[], findings: Findings): void {
   for (const { host, facts } of hosts) {
     const point = facts['disk.unmounted'];
+    const [, unit, optional] = /^(\S+) (.+)$/.exec(facts['disk.optional'] ?? '') ?? [];
     if (point !== undefined) addCause(`${point} is not mounted on ${host.name}`, findings);
+    else if (optional !== undefined) {
+      findings.warnings.push(
+        `${unit} on ${host.name} would start without its volume: add RequiresMountsFor=${optional}`,
+      );
+    }
   }
 }
 

@@ -6,7 +6,7 @@ import { isOver, outcomeOf } from '../../helpers/slack/runs.ts';
 import { CANARIES } from '../deployment.ts';
 import { until } from '../host/process.ts';
 import { answersOf, command, openMovable, restartService, type Movable } from '../operator.ts';
-import { expectVolumeMissed } from '../volumes/volume.ts';
+import { expectVolumeWatched } from '../volumes/volume.ts';
 import { facts, HOSTS, masterOf, move, PROXIES, REDIS, SERVERS } from './moves.ts';
 
 const servers = Object.entries(SERVERS);
@@ -130,8 +130,13 @@ describe('a redis cluster that somebody else installed, its credentials imported
     expect((await real.fleet.exec(before, 'systemctl is-active redis-server')).stdout.trim()).toBe('inactive');
   });
 
-  it('is not restarted while a volume of its host is missing, which status names', () =>
-    expectVolumeMissed(real, redis, { host: 'redis-03', service: 'own-redis', directory: '/srv/data' }));
+  it('is not restarted while its volume is missing, and status warns that it would boot without it', () =>
+    expectVolumeWatched(real, redis, {
+      host: 'redis-03',
+      service: 'own-redis',
+      unit: 'own-redis.service',
+      directory: '/data',
+    }));
 
   it('notices a role that is not saved', async () => {
     const master = await masterOf(real, REDIS, 'keybuzz-master');

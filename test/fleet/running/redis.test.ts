@@ -6,7 +6,7 @@ import { until } from '../host/process.ts';
 import { itLong } from '../long.ts';
 import { answersOf, command, restartService, type MoveOptions } from '../operator.ts';
 import { HOSTS, move, PROXIES, SERVERS } from '../redis/moves.ts';
-import { expectVolumeMissed } from '../volumes/volume.ts';
+import { expectVolumeWatched } from '../volumes/volume.ts';
 import { ENTRY_FILE, IMPORTS, redisCli, startRedis } from './redis-setup.ts';
 import { openRunningFleet, type RunningFleet } from './running-fleet.ts';
 
@@ -153,8 +153,13 @@ describe('Redis in containers, as the running fleet has it', () => {
     expect(await outcome('deploy redis')).toMatch(/^ok/);
   });
 
-  it('is not restarted while the volume of a bind mount is missing, which status names', () =>
-    expectVolumeMissed(real, redis, { host: 'redis-03', service: 'redis', directory: '/opt/keybuzz' }));
+  it('is not restarted while its volume is missing, and status warns that it would boot without it', () =>
+    expectVolumeWatched(real, redis, {
+      host: 'redis-03',
+      service: 'redis',
+      unit: 'docker.service',
+      directory: '/opt/keybuzz',
+    }));
 
   it('is listed by services, and has a log', () => real.expectListedWithLog('redis-01', 'redis'));
 

@@ -101,7 +101,7 @@ describe('settings of sshd that someone has written, but not loaded yet', () => 
 });
 
 describeLong('a reboot', () => {
-  it('is refused if sshd would lock us out afterwards', async () => {
+  it('is refused if sshd would lock us out, or an adopted service would start without its volume', async () => {
     const hetzner = await startHetznerSandbox({ servers: [{ name: HOST, privateIp: '10.0.0.123' }] });
     const environment = { HCLOUD_TOKEN: hetzner.token, HCLOUD_ENDPOINT: hetzner.endpoint };
     const real = await openMovable([HOST], { environment });
@@ -110,6 +110,9 @@ describeLong('a reboot', () => {
       expect(await refusalOf(real, `reboot ${HOST}`)).toContain(LOCKED_OUT);
       await on(real.fleet, HOST, pending('Port 2222'));
       expect(await refusalOf(real, `reboot ${HOST}`)).toContain('would no longer listen on 10.0.0.123:22');
+      const adopted = "install -D /dev/stdin /var/lib/keybuzz/services <<<'6379 systemd own-redis.service'";
+      await on(real.fleet, HOST, `rm ${FILE}; ${adopted}; echo '/dev/sdb /data ext4 nofail' >>/etc/fstab`);
+      expect(await refusalOf(real, `reboot ${HOST}`)).toContain(`/data is not mounted on ${HOST}`);
     } finally {
       await real.close();
       await hetzner.close();

@@ -53,15 +53,29 @@ export async function refusalOf(real: Movable, text: string): Promise<string> {
   return outcomeOf(run);
 }
 
-/** Gives an adopted service a volume that is not mounted: `status` must name it, and `restart` must refuse. */
-export async function expectVolumeMissed(
+/**
+ * Gives an adopted service a volume. While it is missing, `status` must name it and `restart` must refuse. While it is
+ * mounted, `status` must warn until `unit` requires it. A volume that the service doesn't use must not matter.
+ */
+export async function expectVolumeWatched(
   real: Movable,
   module: Module,
-  { host, service, directory }: Record<'host' | 'service' | 'directory', string>,
+  { host, service, unit, directory }: Record<'host' | 'service' | 'unit' | 'directory', string>,
 ): Promise<void> {
+  const aboutVolumes = async () =>
+    (await real.ask(module)).flatMap(({ answer, text }) => (/its volume|not mounted/.test(text) ? [answer, text] : []));
+  await on(real.fleet, host, "echo '/dev/sdc /srv/unused ext4 nofail' >>/etc/fstab");
+  expect(await aboutVolumes()).toEqual([]);
+
   const reason = `${directory} is not mounted on ${host}`;
-  await on(real.fleet, host, `echo '/dev/sdb ${directory} ext4 nofail' >>/etc/fstab`);
+  await on(real.fleet, host, `echo '${directory} ${directory} none bind,nofail' >>/etc/fstab; systemctl daemon-reload`);
   await untilCause(real, module, reason);
   expect(await refusalOf(real, `restart ${host} ${service}`)).toContain(reason);
-  await on(real.fleet, host, "sed -i '$d' /etc/fstab");
+
+  await on(real.fleet, host, `mount --rbind ${directory} ${directory}`);
+  const warning = `${unit} on ${host} would start without its volume: add RequiresMountsFor=${directory}`;
+  expect(await aboutVolumes()).toEqual(['warn', expect.stringContaining(warning)]);
+  const dropIn = `systemctl edit --stdin --drop-in volume ${unit} <<<$'[Unit]\\nRequiresMountsFor=${directory}'`;
+  await on(real.fleet, host, dropIn);
+  expect(await aboutVolumes()).toEqual([]);
 }

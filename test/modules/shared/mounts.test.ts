@@ -91,6 +91,19 @@ describe('the volumes of a data directory', () => {
   });
 
   it.each([
+    ['', 'own.service /mnt/volume-1'],
+    ['"mnt-volume\\\\x2d1.mount" -.mount', undefined],
+  ])('says whether a unit that requires %j would start without its volume', async (required, optional) => {
+    const { facts } = await run(
+      '/dev/sdb1 /mnt/volume-1 ext4 nofail\n',
+      `systemctl() { [[ $* == *Requires* ]] && printf '%s\\n' '${required}'; }
+      systemd-escape() { printf '%s' 'mnt-volume\\x2d1'; }; service_paths() { :; }
+      RUNTIME=systemd SERVICE=own.service; report_service_volumes /mnt/volume-1/redis`,
+    );
+    expect(facts['disk.optional']).toBe(optional);
+  });
+
+  it.each([
     ['ext4 rw,errors=remount-ro', undefined],
     ['ext4 ro,relatime', '/usr'],
     ['ext4 rw,emergency_ro', '/usr'],

@@ -117,7 +117,7 @@ main() {
   wait
   report_disk
   find_service "$API_PORT" "$MINIO_UNIT"
-  report_service_volumes "$MINIO_DATA"
+  report_service_volumes "$MINIO_DATA" "${DRIVES[@]}"
 }
 
 main "$@" </dev/null

@@ -162,7 +162,8 @@ main() {
   fact_of store "$(store_of_member)"
   fact detached-unit "$(detached_unit || printf none)"
   report_disks
-  report_service_volumes "${DIRECTORY:-$POSTGRES_DATA}" "$RAFT_DATA" "$ETCD_DATA"
+  report_service_volumes "${DIRECTORY:-$POSTGRES_DATA}" "$RAFT_DATA"
+  report_volumes "$ETCD_DATA"
 }
 
 main "$@" </dev/null

@@ -173,6 +173,21 @@ missing_volume() {
   done
 }
 
+# optional_volume <unit> <path>...: prints the first of their volumes without which the host would boot and start the unit, if any.
+optional_volume() {
+  local unit=$1 path point name required
+  for path in "${@:2}"; do
+    while IFS= read -r point; do
+      name=$(systemd-escape --path -- "$point")
+      required=$(systemctl show -p Requires -p BindsTo --value -- "$unit" local-fs.target | tr -d '"' | sed 's/\\\\/\\/g' | tr '\n' ' ')
+      # An automount makes whoever uses the directory wait for the volume.
+      if [[ $point == / || " $required" == *" $name.mount "* ]] || unit_is "$name.automount" active; then continue; fi
+      printf '%s' "$point"
+      return 0
+    done < <(volumes_of "$(realpath -m -- "$path")")
+  done
+}
+
 # report_volumes <path>...
 report_volumes() { fact_of disk.unmounted "$(missing_volume "$@")"; }
 

@@ -151,24 +151,31 @@ require_rejoin() {
   fi
 }
 
-# service_paths: prints where the service may keep data. Nothing tells that of an adopted unit, or of a container that Docker
-# can't show, so then every volume of the host counts.
+# service_paths: prints where the service may keep data. A running database works in its data directory. Nothing tells that of
+# an adopted unit that is stopped, or of a container that Docker can't show, so then every volume of the host counts.
 service_paths() {
   local mounts
   if [[ -n $CONTAINER ]] && mounts=$(container_mounts); then
     cut -s -d ' ' -f 2- <<<"$mounts"
-  elif grep -qsxF -- "$RUNTIME $SERVICE" <(cut -d ' ' -f 2- "$ADOPTED_SERVICES" 2>/dev/null); then
-    boot_volumes
-  else
+  elif ! grep -qsxF -- "$RUNTIME $SERVICE" <(cut -d ' ' -f 2- "$ADOPTED_SERVICES" 2>/dev/null); then
     systemctl show -p RequiresMountsFor --value "$SERVICE" | tr ' ' '\n'
-  fi | grep ^/ || true
+  elif [[ -z $CONTAINER ]] && unit_is "$SERVICE" active; then
+    unit_processes "$SERVICE" | sed 's|.*|/proc/&/cwd|' | xargs readlink | sort -u
+  else
+    boot_volumes
+  fi | grep '^/.' || true
 }
 
-# report_service_volumes [<data directory>...]: reports a missing volume of the service, or of these directories.
+# report_service_volumes [<data directory>...]: reports a volume of the service or of these directories that is missing, and one
+# that the service would start without.
 report_service_volumes() {
   local -a paths
+  local unit=$SERVICE point
   mapfile -t paths < <(service_paths)
   report_volumes "$@" "${paths[@]}"
+  if [[ $RUNTIME == docker ]]; then unit=docker.service; fi
+  point=$(optional_volume "$unit" "$@" "${paths[@]}")
+  if [[ -n $point ]]; then fact disk.optional "$unit $point"; fi
 }
 
 # Refuses a service that would come up without its data, or outside its cluster.
