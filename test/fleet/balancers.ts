@@ -48,9 +48,10 @@ export async function startBalancer(
   async function forward(client: Socket, port: number): Promise<void> {
     track(client);
     const all = targets(port);
-    next += 1;
+    // Other connections advance `next` while this one waits for a target.
+    const first = next++;
     for (let at = 0; at < all.length; at += 1) {
-      const server = await connectTo(all[(next + at) % all.length] ?? '', port);
+      const server = await connectTo(all[(first + at) % all.length] ?? '', port);
       if (server === undefined) continue;
       track(server);
       client.once('close', () => server.destroy()).pipe(server);
