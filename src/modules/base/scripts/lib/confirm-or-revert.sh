@@ -26,7 +26,7 @@ for file in "${files[@]}"; do
   if [[ -e kept$file ]]; then cp -a -- "kept$file" "$file"; else rm -f -- "$file"; fi
 done
 if grep -qs '^ENABLED=yes' /etc/ufw/ufw.conf; then ufw reload; fi
-systemctl reload-or-restart ssh.service
+if systemctl --quiet is-active ssh.socket; then systemctl restart ssh.service; else systemctl reload-or-restart ssh.service; fi
 date -u +%FT%TZ >taken-back
 rm -f armed
 END
