@@ -55,7 +55,7 @@ export async function refusalOf(real: Movable, text: string): Promise<string> {
 
 /**
  * Gives an adopted service a volume. While it is missing, `status` must name it and `restart` must refuse. While it is
- * mounted, `status` must warn until `unit` requires it. A volume that the service doesn't use must not matter.
+ * mounted, `status` must warn until `unit` requires it. A volume that the service doesn't use must not alert.
  */
 export async function expectVolumeWatched(
   real: Movable,
@@ -66,6 +66,7 @@ export async function expectVolumeWatched(
     (await real.ask(module)).flatMap(({ answer, text }) => (/its volume|not mounted/.test(text) ? [answer, text] : []));
   await on(real.fleet, host, "echo '/dev/sdc /srv/unused ext4 nofail' >>/etc/fstab");
   expect(await aboutVolumes()).toEqual([]);
+  await on(real.fleet, host, "sed -i '$d' /etc/fstab");
 
   const reason = `${directory} is not mounted on ${host}`;
   await on(real.fleet, host, `echo '${directory} ${directory} none bind,nofail' >>/etc/fstab; systemctl daemon-reload`);

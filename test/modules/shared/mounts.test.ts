@@ -65,6 +65,11 @@ describe('the volumes of a data directory', () => {
     expect(output).toContain('RequiresMountsFor=/data/pg\nRequiresMountsFor="/data/pg/my wal"\n');
   });
 
+  it('makes a unit depend on the volume that a bind mount comes from', async () => {
+    const fstab = '/dev/sdb1 /mnt/volume ext4 nofail\n/mnt/volume/redis /data none bind\n';
+    expect((await run(fstab, 'mount_dependency /data')).output).toContain('RequiresMountsFor=/mnt/volume\n');
+  });
+
   describe('of a service', () => {
     const FSTAB = '/dev/sr0 /cdrom auto noauto\nnas:/ /backup nfs defaults\n/dev/sdb1 /data ext4 nofail\n';
     const host = `
@@ -74,6 +79,12 @@ describe('the volumes of a data directory', () => {
       control_service() { echo started; }`;
     const container = (source: string) =>
       `RUNTIME=docker SERVICE=cache CONTAINER=cache; container_mounts() { echo /in ${source}; }`;
+
+    it('keep a running adopted unit from being stopped, but only alert if it uses them', async () => {
+      const running = 'RUNTIME=systemd SERVICE=own.service; unit_is() { true; }; unit_processes() { :; }';
+      const { facts, exitCode } = await run(FSTAB, `${host}; ${running}; report_service_volumes; require_stoppable`);
+      expect([facts['disk.unmounted'], exitCode]).toEqual([undefined, 69]);
+    });
 
     it.each([
       ['a unit of ours', 'RUNTIME=systemd SERVICE=ours.service', '/data'],

@@ -10,15 +10,12 @@
 # Exit codes: 0 done, 64 wrong use, 1 failed.
 # Safe to repeat: yes.
 
+# Docker is not asked where its containers have their data: it may hang, which is a reason to reboot.
 report_adopted_volumes() {
-  local port
   local -a paths
-  if [[ ! -f $ADOPTED_SERVICES ]]; then return 0; fi
-  for port in $(cut -d ' ' -f 1 "$ADOPTED_SERVICES" | grep -xE '[0-9]+'); do
-    find_service "$port" -
-    mapfile -t paths < <(service_paths)
-    report_volumes "${paths[@]}"
-  done
+  if [[ ! -s $ADOPTED_SERVICES ]]; then return 0; fi
+  mapfile -t paths < <(boot_volumes)
+  report_volumes "${paths[@]}"
 }
 
 main() {

@@ -173,8 +173,8 @@ missing_volume() {
   done
 }
 
-# optional_volume <unit> <path>...: prints the first of their volumes without which the host would boot and start the unit, if any.
-optional_volume() {
+# report_optional_volume <unit> <path>...: reports the first of their volumes without which the host would boot and start the unit.
+report_optional_volume() {
   local unit=$1 path point name required
   for path in "${@:2}"; do
     while IFS= read -r point; do
@@ -182,7 +182,7 @@ optional_volume() {
       required=$(systemctl show -p Requires -p BindsTo --value -- "$unit" local-fs.target | tr -d '"' | sed 's/\\\\/\\/g' | tr '\n' ' ')
       # An automount makes whoever uses the directory wait for the volume.
       if [[ $point == / || " $required" == *" $name.mount "* ]] || unit_is "$name.automount" active; then continue; fi
-      printf '%s' "$point"
+      fact disk.optional "$unit $point"
       return 0
     done < <(volumes_of "$(realpath -m -- "$path")")
   done

@@ -151,31 +151,32 @@ require_rejoin() {
   fi
 }
 
-# service_paths: prints where the service may keep data. A running database works in its data directory. Nothing tells that of
-# an adopted unit that is stopped, or of a container that Docker can't show, so then every volume of the host counts.
+is_adopted() { grep -qsxF -- "$RUNTIME $SERVICE" <(cut -d ' ' -f 2- "$ADOPTED_SERVICES" 2>/dev/null); }
+
+# service_paths: prints where the service may keep data. Nothing tells that of an adopted unit, or of a container that Docker
+# can't show, so then every volume of the host counts.
 service_paths() {
   local mounts
   if [[ -n $CONTAINER ]] && mounts=$(container_mounts); then
     cut -s -d ' ' -f 2- <<<"$mounts"
-  elif ! grep -qsxF -- "$RUNTIME $SERVICE" <(cut -d ' ' -f 2- "$ADOPTED_SERVICES" 2>/dev/null); then
-    systemctl show -p RequiresMountsFor --value "$SERVICE" | tr ' ' '\n'
-  elif [[ -z $CONTAINER ]] && unit_is "$SERVICE" active; then
-    unit_processes "$SERVICE" | sed 's|.*|/proc/&/cwd|' | xargs readlink | sort -u
-  else
+  elif is_adopted; then
     boot_volumes
-  fi | grep '^/.' || true
+  else
+    systemctl show -p RequiresMountsFor --value "$SERVICE" | tr ' ' '\n'
+  fi | grep ^/ || true
 }
 
-# report_service_volumes [<data directory>...]: reports a volume of the service or of these directories that is missing, and one
-# that the service would start without.
+# report_service_volumes [<data directory>...]: reports the volumes of the service and of these directories. So that no unused
+# volume alerts, an adopted unit that is running only counts those of its working directories.
 report_service_volumes() {
   local -a paths
-  local unit=$SERVICE point
-  mapfile -t paths < <(service_paths)
+  if [[ -z $CONTAINER ]] && is_adopted && unit_is "$SERVICE" active; then
+    mapfile -t paths < <(unit_processes "$SERVICE" | sed 's|.*|/proc/&/cwd|' | xargs -r readlink | sort -u | grep '^/.')
+  else
+    mapfile -t paths < <(service_paths)
+  fi
   report_volumes "$@" "${paths[@]}"
-  if [[ $RUNTIME == docker ]]; then unit=docker.service; fi
-  point=$(optional_volume "$unit" "$@" "${paths[@]}")
-  if [[ -n $point ]]; then fact disk.optional "$unit $point"; fi
+  report_optional_volume "$(if [[ $RUNTIME == docker ]]; then echo docker.service; else echo "$SERVICE"; fi)" "$@" "${paths[@]}"
 }
 
 # Refuses a service that would come up without its data, or outside its cluster.

@@ -305,7 +305,8 @@ ensure_mount_dependency() {
   if applying && ((CHANGES > before)); then systemctl daemon-reload; fi
 }
 
-# systemd finds the volumes above a path by itself, but follows no symbolic link, and doesn't look below it.
+# systemd finds the volumes above a path by itself, but follows no symbolic link, and doesn't look below it. The source of
+# a bind mount is listed, too, so that the unit shows every volume that it needs.
 mount_dependency() {
   local path point
   printf '%s\n' '# Written by keybuzz.' '[Unit]'
@@ -313,7 +314,7 @@ mount_dependency() {
     path=$(realpath -m -- "$path")
     printf 'RequiresMountsFor=%s\n' "$(unit_word "$path")"
     while IFS= read -r point; do
-      if [[ $point == "$path"/* ]]; then printf 'RequiresMountsFor=%s\n' "$(unit_word "$point")"; fi
+      if [[ $path/ != "${point%/}"/* ]]; then printf 'RequiresMountsFor=%s\n' "$(unit_word "$point")"; fi
     done < <(volumes_of "$path")
   done
 }
