@@ -33,7 +33,7 @@ interface Problem {
 const fault = (text: string): Problem => ({ kind: 'faults', text });
 const warning = (text: string): Problem => ({ kind: 'warnings', text });
 
-const { assessEach } = programsOf({ api: 'K3s' });
+const { assessEach } = programsOf({ api: 'Kubernetes' });
 
 const fieldOf = (group: Group | undefined, field: string): string => group?.get(field) ?? '';
 

@@ -361,6 +361,6 @@ function clusterOf(inventory: Inventory, answers: readonly HostAnswer[]): Cluste
 }
 
 /** The services that a status script reports on. */
-const SERVICES = { api: 'K3s', etcd: 'etcd' };
+const SERVICES = { api: 'Kubernetes', etcd: 'etcd' };
 
 const { assessEach } = programsOf(SERVICES);

@@ -141,7 +141,7 @@ describe('assessK3s', () => {
     ]);
     const failing = ['api', 'nodes', 'etcd', 'workloads', 'pod-network', 'versions', 'room'].map((id) => `${id}: fail`);
     expect(notPassing(answers)).toEqual(failing);
-    expect(resultsOf(answers)[0]?.text).toContain('K3s is not running on k8s-master-03');
+    expect(resultsOf(answers)[0]?.text).toContain('Kubernetes is not running on k8s-master-03');
     const room = resultsOf(answers).find(({ check }) => check === 'room');
     expect(room?.stopped).toEqual([{ service: 'etcd', host: 'k8s-master-03' }]);
   });
@@ -149,7 +149,7 @@ describe('assessK3s', () => {
   it('names K3s as the stopped service when the kubelet of a worker does not respond', () => {
     const answers = withFaults(['k8s-worker-01', { kubelet: 'none' }]);
     const ingress = resultsOf(answers).find(({ check }) => check === 'ingress');
-    expect(ingress?.stopped).toEqual([{ service: 'K3s', host: 'k8s-worker-01' }]);
+    expect(ingress?.stopped).toEqual([{ service: 'Kubernetes', host: 'k8s-worker-01' }]);
   });
 
   it.each(masters)('is unknown for every check that needs %s while it is unreachable', (host) => {
