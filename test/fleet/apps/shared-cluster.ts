@@ -28,8 +28,9 @@ export function describeTakeovers(open: () => AppsDeployment): void {
       { name: 'DB_PASSWORD', value: 'their-first-value' },
       { name: 'PORT', value: 'their-second-value' },
     ];
+    const ports = [{ name: 'http', containerPort: 8080 }];
     const theirs = (container: string) =>
-      deploymentOf('platform-api', 0, { containers: [{ name: container, image: IMAGE, env }] });
+      deploymentOf('platform-api', 0, { containers: [{ name: container, image: IMAGE, env, ports }] });
 
     beforeAll(async () => {
       await open().pin(APP_NAMES, '1.0.0', serving('1.0.0'));

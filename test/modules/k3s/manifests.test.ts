@@ -32,6 +32,27 @@ describe('the plan of a manifest', () => {
     expect([exitCode, facts.reason, changes]).toEqual([69, `daemonset/ingress is managed by ${owner}.`, []]);
   });
 
+  it('refuses a Deployment whose pods our Service would not find', async () => {
+    const withPort = (port: object) =>
+      objectOf({}, { template: { spec: { containers: [{ name: 'api', ports: [port] }] } } }, 'Deployment');
+    const { facts } = await planOf(withPort({ containerPort: 8080 }), withPort({ name: 'http', containerPort: 8080 }));
+    expect(facts.reason).toBe('deployment/ingress has no port named http, so its pods would stop getting requests.');
+  });
+
+  it.each([
+    [
+      'kubectl-edit',
+      'ingress/ingress would lose host names or certificates that KeyBuzz did not set: old.example, own.',
+    ],
+    ['keybuzz', undefined],
+  ])('drops a host name or certificate of an Ingress only if we set it: %s', async (manager, reason) => {
+    const managedFields = [{ manager, fieldsV1: { 'f:spec': { 'f:rules': {}, 'f:tls': {} } } }];
+    const live = { rules: [{ host: 'api.example' }, { host: 'old.example' }], tls: [{ secretName: 'own' }] };
+    const wanted = { rules: [{ host: 'api.example' }], tls: [{ secretName: 'shared' }] };
+    const { facts } = await planOf(objectOf({ managedFields }, live, 'Ingress'), objectOf({}, wanted, 'Ingress'));
+    expect(facts.reason).toBe(reason);
+  });
+
   it('accepts a namespace that another tool created', async () => {
     expect(await planOf(objectOf(helm, {}, 'Namespace'))).toMatchObject({ exitCode: 0, changes: [] });
   });

@@ -33,20 +33,38 @@ sub owner_of {
 }
 '
 
-# Gets the live and the wanted objects. Prints a reason and a fix for the first one that we must not change.
+# Gets the live and the wanted objects, and our field manager as argument. Prints a reason and a fix for the first one that we must not change.
 # shellcheck disable=SC2016 # perl's own variables
 FOREIGN_OBJECT='
 my %wanted = map { name_of($_) => $_ } @{ $lists[1] };
-sub containers_of { return map { $_->{name} } @{ $_[0]{spec}{template}{spec}{containers} // [] } }
+sub stop { print map { s/\s/ /gr . "\n" } @_; exit 0 }
+sub missing_from { my ($list, @names) = @_; return grep { my $name = $_; !grep { $_ eq $name } @$list } @names }
+sub names_of { return map { $_->{name} // () } @{ $_[0] // [] } }
+# An apply replaces these two lists as a whole. Returns the host names and certificates in them.
+sub served_by { return map({ $_->{host} // "*" } @{ $_[0]{rules} // [] }), map { $_->{secretName} // () } @{ $_[0]{tls} // [] } }
+sub is_ours {
+  my ($object, $field) = @_;
+  return grep { $_->{manager} eq $ARGV[0] && $_->{fieldsV1}{"f:spec"}{"f:$field"} } @{ $object->{metadata}{managedFields} // [] };
+}
 # We set no field of a namespace, so it may be managed by anybody.
 for my $live (grep { $_->{kind} ne "Namespace" } @{ $lists[0] }) {
-  my ($name, $owner) = (name_of($live), owner_of($live) =~ s/\s/ /gr);
-  if ($owner ne "") { print "$name is managed by $owner.\nChange it there, or release it from there first."; last }
-  my @theirs = containers_of($live);
-  my ($ours) = containers_of($wanted{$name});
-  next if !defined $ours || grep { $_ eq $ours } @theirs;
-  print "$name has no container named $ours, so ours would run beside @theirs.\nRename its container to $ours, then try again.";
-  last;
+  my ($name, $owner) = (name_of($live), owner_of($live));
+  stop("$name is managed by $owner.", "Change it there, or release it from there first.") if $owner ne "";
+  if ($live->{kind} eq "Ingress") {
+    my %theirs = map { $_ => $live->{spec}{$_} } grep { !is_ours($live, $_) } qw(rules tls);
+    my $lost = join ", ", missing_from([served_by($wanted{$name}{spec})], served_by(\%theirs));
+    stop("$name would lose host names or certificates that KeyBuzz did not set: $lost.", "Move them to an Ingress of their own, then try again.")
+      if $lost ne "";
+  }
+  my ($ours) = @{ $wanted{$name}{spec}{template}{spec}{containers} // [] } or next;
+  my $containers = $live->{spec}{template}{spec}{containers};
+  my ($theirs) = grep { $_->{name} eq $ours->{name} } @$containers;
+  stop("$name has no container named $ours->{name}, so ours would run beside " . join(", ", names_of($containers)) . ".",
+    "Rename its container to $ours->{name}, then try again.") unless $theirs;
+  # A Service finds its pods by the name of their port, also the old ones during a rollout and after a rollback.
+  my ($port) = missing_from([names_of($theirs->{ports})], names_of($ours->{ports}));
+  stop("$name has no port named $port, so its pods would stop getting requests.", "Name its port $port, then try again.")
+    if defined $port && $live->{kind} eq "Deployment";
 }
 '
 
@@ -92,7 +110,7 @@ fail_to_compare() { fail "Could not compare $1 with its desired state." "See the
 manifest_differs() {
   local foreign merged
   LIVE_OBJECTS=$(printf '%s' "$3" | kube get -f - --ignore-not-found --show-managed-fields -o json) || fail_to_compare "$1"
-  foreign=$(printf '%s\x1e%s' "$LIVE_OBJECTS" "$3" | read_json "$OBJECTS_READER$FOREIGN_OBJECT") || fail_to_compare "$1"
+  foreign=$(printf '%s\x1e%s' "$LIVE_OBJECTS" "$3" | read_json "$OBJECTS_READER$FOREIGN_OBJECT" "$FIELD_MANAGER") || fail_to_compare "$1"
   if [[ -n $foreign ]]; then refuse "${foreign%$'\n'*}" "${foreign##*$'\n'}"; fi
   # The API can't compare objects in a namespace that does not exist yet.
   if ! api_get "/api/v1/namespaces/$2" >/dev/null; then return 0; fi
