@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it } from '@jest/globals';
 import { loadInventory } from '../../../src/inventory/index.ts';
 import { createApps } from '../../../src/modules/apps/index.ts';
 import { until } from '../host/process.ts';
-import { quoted } from '../kubernetes/cluster.ts';
+import { quoted, REGISTRY } from '../kubernetes/cluster.ts';
 import { itLong } from '../long.ts';
 import { runScript } from '../run-script.ts';
 import { CANARIES, onEachWorker, serving, type AppsDeployment } from './cluster.ts';
@@ -11,14 +11,19 @@ import { requestsWhile } from './requests.ts';
 const API = 'platform-api';
 const ROLLED_BACK = `The rollout of ${API} failed and was rolled back: the previous version is running. Cause:`;
 
-/** Runs the deploy's script with a shorter limit for each rollout than the five minutes of a real run. */
-function deployWithin(real: AppsDeployment, seconds: number) {
+/** Runs the deploy's script with a shorter limit for each rollout than the five minutes of a real run; `edit` changes its arguments. */
+function deployWithin(
+  real: AppsDeployment,
+  seconds: number,
+  edit = (arg: string) => arg,
+  mode: 'apply' | 'check' = 'apply',
+) {
   const inventory = loadInventory(real.environmentOf('worker').KEYBUZZ_INVENTORY ?? '');
   const [step] = createApps([]).plan({ verb: 'deploy', inventory }, () => '');
   if (step?.kind !== 'script') throw new Error('A deploy of the apps no longer starts with a script.');
   const [address = '', , ...rest] = step.work[0]?.args ?? [];
-  const args = [address, String(seconds), ...rest].map(quoted);
-  return runScript(real.fleet, { address, script: step.script, args, secrets: CANARIES }, 'apply');
+  const args = [address, String(seconds), ...rest].map(edit).map(quoted);
+  return runScript(real.fleet, { address, script: step.script, args, secrets: CANARIES }, mode);
 }
 
 /** For apps that run version 1.0.0. Afterwards, platform-api runs 1.1.0. */
@@ -108,6 +113,27 @@ export function describeRollouts(open: () => AppsDeployment): void {
       const { facts } = await deployWithin(real, 30);
       expect(facts.reason).toContain(ROLLED_BACK);
       expect(facts.reason).toMatch(/was not ready within 30 s \(Readiness probe failed: .*404\)/);
+    });
+
+    itLong('goes back to the pods that serve, not to a rollout that was left unfinished', async () => {
+      const real = open();
+      await real.pin([API], '1.4.0');
+      const missing = `${REGISTRY}/${API}:1.4.0@sha256:${'0'.repeat(64)}`;
+      // With the pinned image, as after a run that was cut off, the plan has no manifest to apply.
+      for (const image of [`${REGISTRY}/${API}:broken`, missing]) {
+        await real.kubectl(`-n keybuzz set image deployment/${API} ${API}=${image}`);
+        expect((await real.attempt('deploy apps')).outcome).toContain(ROLLED_BACK);
+        expect(await real.kubectl(`-n keybuzz get deployment/${API} -o jsonpath={..image}`)).toContain(':1.1.0@');
+      }
+    });
+
+    itLong('can change a port that a rollback has restored', async () => {
+      const real = open();
+      await real.pin([API], '1.4.0');
+      const onOtherPort = (arg: string) => arg.replace(/"containerPort":\d+/, '"containerPort":9090');
+      expect((await deployWithin(real, 300, onOtherPort)).facts.reason).toContain(ROLLED_BACK);
+      const { exitCode, facts } = await deployWithin(real, 300, onOtherPort, 'check');
+      expect([exitCode, facts.reason]).toEqual([0, undefined]);
     });
 
     itLong('leaves the number of pods to an autoscaler', async () => {

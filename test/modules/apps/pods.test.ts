@@ -73,6 +73,15 @@ describe('the check of pods', () => {
   });
 });
 
+describe('the log of a failed rollout', () => {
+  it('is cut between words, since a part of a password would not be redacted', async () => {
+    const line = `${'word '.repeat(35)}"postgres://app:${'secret'.repeat(5)}@db"`;
+    const body = `kube() { echo '${line}'; }; last_warning() { :; }; POD=one CAUSE=crashed
+      explain_failure platform 1 >/dev/null; fact cause "$CAUSE"`;
+    expect((await runWith(ROLLING, [], body)).facts.cause).toMatch(/word "\.\.\.$/);
+  });
+});
+
 describe('the state of a rollout', () => {
   const leaving = podOf('old', READY, 'old', { deletionTimestamp: 'now' });
   const restarted = { ...READY, containerStatuses: [{ restartCount: 1 }] };

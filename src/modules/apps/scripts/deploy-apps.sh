@@ -51,12 +51,18 @@ keep_scale() {
 
 # deploy_app <seconds> <name> <namespace> <manifest>
 deploy_app() {
-  local manifest previous
+  local manifest unfinished differs=yes
   manifest=$(keep_scale "$2" "$4") || fail_to_compare "$2"
-  if ! plan_manifest "$2" "$3" "$manifest" "$4" || ! applying; then return 0; fi
-  previous=$(template_of "$2") || fail_to_compare "$2"
-  apply_manifest "$2" "$manifest"
-  await_rollout "$2" "$1" "$previous"
+  unfinished=$(unfinished_rollout "$2") || ! applying || fail_to_compare "$2"
+  if ! plan_manifest "$2" "$3" "$manifest" "$4"; then
+    if [[ -z $unfinished ]]; then return 0; fi
+    change rollout "$2" "unfinished; rolled back if it fails"
+    differs=no
+  fi
+  if ! applying; then return 0; fi
+  remember_version "$2" "$unfinished" || fail_to_compare "$2"
+  if [[ $differs == yes ]]; then apply_manifest "$2" "$manifest"; fi
+  await_rollout "$2" "$1"
 }
 
 main() {

@@ -10,22 +10,20 @@
 STUCK_SECONDS=20
 LOG_LINES=20
 
-# Gets `<pod>=<restarts>` of the pods that have been ready. Prints five lines: whole, waiting, stuck or crashed; the same list,
-# updated; the pod with a problem; the option of kubectl that selects its log; and the cause. Only pods of the newest revision
-# count, or the broken pods of an old one would fail the rollout that fixes them.
+# Gets `<pod>=<restarts>` of the pods that have been ready. Prints four lines: whole, waiting, stuck or crashed; the same list,
+# updated; the pod with a problem; and the cause. Only pods of the newest revision count, or the broken pods of an old one would
+# fail the rollout that fixes them.
 # shellcheck disable=SC2016 # perl's own variables
 ROLLOUT_STATE='
 my %was_ready = map { split /=/ } split / /, $ARGV[0];
 sub report {
   my ($state, $pod, $cause) = @_;
-  my $is_up_again = $pod && grep { $_->{state}{running} && $_->{restartCount} } containers($pod);
   print map { s/\s+/ /gr . "\n" } $state, join(" ", map { "$_=$was_ready{$_}" } keys %was_ready), $pod ? $pod->{metadata}{name} : "",
-    "--previous=" . ($is_up_again ? "true" : "false"), substr($cause // "", 0, 400);
+    substr($cause // "", 0, 400);
   exit 0;
 }
 report("waiting") unless $deployment && is_observed();
 report("whole") if whole("availableReplicas");
-sub revision { return $_[0]{metadata}{annotations}{"deployment.kubernetes.io/revision"} // "" }
 my %newest = map { $_->{metadata}{uid} => 1 } grep { revision($_) eq revision($deployment) } @$replica_sets;
 my @new = grep { grep { $newest{ $_->{uid} } } @{ $_->{metadata}{ownerReferences} // [] } } @pods;
 for my $pod (@new) {
@@ -51,14 +49,14 @@ for my $pod (@new) {
 report("waiting", grep({ !is_ready($_) } @new) ? (grep { !is_ready($_) } @new)[0] : undef);
 '
 
-# follow <application> <seconds>: waits until its rollout is complete. Returns 1 when it fails or takes too long, and sets CAUSE,
-# POD (either may be empty) and LOG_OPTION.
+# follow <application> <seconds>: waits until its rollout is complete. Returns 1 when it fails or takes too long, and sets CAUSE
+# and POD; either may be empty.
 follow() {
   local end=$((SECONDS + $2)) since=$SECONDS answer state was_ready=''
   CAUSE='' POD=''
   while ((SECONDS < end)); do
     if answer=$(ask_app "$1" "$ROLLOUT_STATE" "$was_ready"); then
-      { read -r state; read -r was_ready; read -r POD; read -r LOG_OPTION; read -r CAUSE; } <<<"$answer" || true
+      { read -r state; read -r was_ready; read -r POD; read -r CAUSE; } <<<"$answer" || true
       case $state in
         whole) return 0 ;;
         crashed) return 1 ;;
@@ -79,45 +77,79 @@ last_warning() {
     print substr($events[-1]{message} // "", 0, 400) if @events'
 }
 
+# shorten <characters>: cuts each line of stdin between two words: a part of a secret would not be recognised and redacted.
+shorten() { awk -v most="$1" 'length($0) > most { $0 = substr($0, 1, most); sub(/[^ "]*$/, "...") } 1'; }
+
+# read_log <application> <pod> [--previous]: the end of a container's log. The kubelet reports a deleted one with status 200.
+read_log() {
+  kube logs -n "$APPS_NAMESPACE" -c "$1" "${@:3}" --tail="$LOG_LINES" -- "$2" 2>/dev/null |
+    sed 's/\x1b\[[0-9;]*m//g; /^unable to retrieve container logs for /d' | tr -d '\000-\010\013-\037' | shorten 1000 || true
+}
+
+# last_log <application> <pod>: that of its last crash, if there was one. In this order, a restart in between can't hide it.
+last_log() {
+  local current previous
+  current=$(read_log "$1" "$2")
+  previous=$(read_log "$1" "$2" --previous)
+  printf '%s' "${previous:-$current}"
+}
+
 # explain_failure <application> <seconds>: completes CAUSE and prints the end of the pod's log, which a rollback deletes.
 explain_failure() {
   local warning='' log=''
   if [[ -n $POD ]]; then
     warning=$(last_warning "$POD") || true
-    log=$(kube logs -n "$APPS_NAMESPACE" -c "$1" "$LOG_OPTION" --tail="$LOG_LINES" --limit-bytes=20000 -- "$POD" 2>/dev/null |
-      sed 's/\x1b\[[0-9;]*m//g' | tr -d '\000-\010\013-\037') || true
+    log=$(last_log "$1" "$POD")
   fi
   if [[ -z $CAUSE ]]; then CAUSE="${POD:-a pod} was not ready within $2 s${warning:+ ($warning)}"; fi
   CAUSE="${CAUSE%.}."
   if [[ -z $log ]]; then return 0; fi
   # With the prefix, no line of the application can pass for one of ours.
   awk '{ print "log: " $0 }' <<<"$log"
-  log=${log##*$'\n'}
-  CAUSE+=" Its log ends with: ${log:0:200}"
+  CAUSE+=" Its log ends with: $(tail -n 1 <<<"$log" | shorten 200)"
 }
 
-# template_of <application>: its pod template in JSON; nothing when it isn't deployed.
-template_of() { kube get -n "$APPS_NAMESPACE" "deployment/$1" --ignore-not-found -o 'jsonpath={.spec.template}'; }
+# field_of <kind>/<name> <path>: in JSON; nothing when the object doesn't exist.
+field_of() { kube get -n "$APPS_NAMESPACE" --ignore-not-found --show-managed-fields -o "jsonpath={$2}" -- "$1"; }
 
-# restore_template <application> <template>: not `rollout undo`, whose previous revision may be one that failed earlier.
-restore_template() {
-  printf '[{"op": "replace", "path": "/spec/template", "value": %s}]' "$2" |
+# unfinished_rollout <application>: prints the oldest ReplicaSet that still serves, unless that is the newest.
+unfinished_rollout() {
+  # shellcheck disable=SC2016 # perl's own variables
+  ask_app "$1" '
+    my ($oldest) = sort { revision($a) <=> revision($b) } grep { $_->{status}{availableReplicas} } @$replica_sets;
+    print "replicaset/$oldest->{metadata}{name}" if $deployment && $oldest && revision($oldest) ne revision($deployment)'
+}
+
+# remember_version <application> <result of unfinished_rollout>: sets TEMPLATE to that of the pods that serve, and MANAGERS to
+# who set which field of the Deployment. Both are empty when it isn't deployed.
+remember_version() {
+  TEMPLATE=$(field_of "${2:-deployment/$1}" .spec.template | sed -E 's/,"pod-template-hash":"[a-z0-9]+"//') &&
+    MANAGERS=$(field_of "deployment/$1" .metadata.managedFields)
+}
+
+# replace_field <application> <JSON pointer> <value>
+replace_field() {
+  printf '[{"op": "replace", "path": "%s", "value": %s}]' "$2" "$3" |
     kube patch -n "$APPS_NAMESPACE" "deployment/$1" --type=json --patch-file=/dev/stdin
 }
 
-# await_rollout <application> <seconds> <its template before the apply>: fails when the rollout does, after rolling it back.
+# restore_version <application>: not `rollout undo`, whose previous revision may be one that failed earlier. The first patch makes
+# kubectl the manager of what it restores, and no later apply of ours could remove that.
+restore_version() { replace_field "$1" /spec/template "$TEMPLATE" && replace_field "$1" /metadata/managedFields "$MANAGERS"; }
+
+# await_rollout <application> <seconds>: after remember_version. Fails when the rollout does, after rolling it back.
 await_rollout() {
   local cause outcome
   if follow "$1" "$2"; then return 0; fi
   explain_failure "$1" "$2"
   cause=$CAUSE
-  if [[ -z $3 ]]; then
+  if [[ -z $TEMPLATE ]]; then
     outcome="failed, and there is no previous version to go back to"
-  elif [[ $(template_of "$1") == "$3" ]]; then
+  elif [[ $(field_of "deployment/$1" .spec.template) == "$TEMPLATE" ]]; then
     outcome="failed; its version did not change, so nothing was rolled back"
   else
     change rollout "$1" "rolled back"
-    if ! wait_for 30 restore_template "$1" "$3"; then
+    if ! wait_for 30 restore_version "$1"; then
       outcome="failed, and so did the rollback"
     elif follow "$1" "$2"; then
       outcome="failed and was rolled back: the previous version is running"

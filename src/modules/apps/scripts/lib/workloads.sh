@@ -39,6 +39,7 @@ sub stuck {
   my $scheduled = condition($pod, "PodScheduled");
   return $scheduled->{status} eq "False" ? ($scheduled->{reason} // "Unschedulable", $scheduled->{message} // "") : ("", "");
 }
+sub revision { return $_[0]{metadata}{annotations}{"deployment.kubernetes.io/revision"} // "" }
 sub wanted { return $deployment->{spec}{replicas} // 1 }
 sub is_observed { return ($deployment->{status}{observedGeneration} // 0) >= $deployment->{metadata}{generation} }
 # whole(field): true when all pods have the newest template, and this field of the status counts them all. A pod is ready at once,
