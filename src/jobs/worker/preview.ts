@@ -200,6 +200,12 @@ async function asItIsNow({ store }: WorkerContext, module: Module): Promise<Modu
   return withAdopted([module], await readAdopted(store))[0] ?? module;
 }
 
+/** Puts what is known to explain failed checks before them, such as a missing volume. */
+function withCauses(failing: readonly CheckResult[], results: readonly CheckResult[]): CheckResult[] {
+  if (failing.length === 0) return [];
+  return [...new Set([...results.filter(({ cause }) => cause !== undefined), ...failing])];
+}
+
 async function runChecks(
   context: WorkerContext,
   state: RunState,
@@ -225,7 +231,7 @@ async function runChecks(
       type: 'step.finished',
       step: step.id,
       outcome: failing.length === 0 ? 'ok' : isUnreachable ? 'unknown' : 'failed',
-      reason: sentenceOfChecks(failing),
+      reason: sentenceOfChecks(withCauses(failing, answers.results)),
       fix: failing.length === 0 ? '' : (loginFix ?? fixOf(step, current, failing)),
     },
   ];
