@@ -60,22 +60,28 @@ describe('the report of the write probe', () => {
     expect(result.facts).toMatchObject({ verdict: 'pass', acknowledged: '90', lost: '0' });
   });
 
-  it('reports the outage of the stopped member, but does not count it', async () => {
-    const result = await report([gap(40), steady, steady]);
-    expect(result.answers.outage).toBe('pass');
-    expect(result.facts).toMatchObject({
-      verdict: 'pass',
-      'outage-maria-01': expect.stringMatching(/^4\d\./) as unknown,
-    });
+  const allAlong: Line[] = Array.from({ length: 500 }, (_, at) => [(500 - at) / 5, 'ok']);
+  /** Takes its last write 90 s ago, and closes its connections so many seconds later. */
+  const stopping = (seconds: number): Line[] => [
+    [90, 'ok'],
+    [89.95, 'refused'],
+    [89.9 - seconds, 'unreached'],
+    [0, 'ok'],
+  ];
+
+  it.each([0, 30])('counts the stopped member until it closes its connections after %s s', async (seconds) => {
+    const { facts, tookSeconds } = await report([stopping(seconds), allAlong, allAlong]);
+    expect(facts['outage-maria-01']).toBe('90.00');
+    expect(Number(facts['outage-seconds'])).toBeGreaterThan(seconds);
     // The outage lasts until the report, which takes longer on a busy machine.
-    expect(Number(result.facts['outage-seconds'])).toBeLessThan(1 + result.tookSeconds);
+    expect(Number(facts['outage-seconds'])).toBeLessThan(seconds + 1 + tookSeconds);
   });
 
   it.each([
     [20, 'warn', 'pass'],
     [61, 'fail', 'fail'],
   ])('rates %s s without writes on a remaining member as %s', async (seconds, answer, verdict) => {
-    const result = await report([gap(90), gap(seconds), steady]);
+    const result = await report([stopping(0), gap(seconds), allAlong]);
     expect(result.answers.outage).toBe(answer);
     expect(result.facts.verdict).toBe(verdict);
   });

@@ -13,7 +13,7 @@
 # Safe to repeat: yes; start replaces an earlier writer, and stop does nothing without one.
 
 PROBE_CHECK=ready
-# The stopped node can't take writes, so its outage is reported but does not count.
+# Clients of the stopped node move to another.
 PROBE_APART=1
 
 main() { run_write_probe mariadb "$@"; }

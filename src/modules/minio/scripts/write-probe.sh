@@ -52,8 +52,7 @@ sub write_one {
 }
 '$PROBE_LOOP
 
-# On stdin `endpoint<tab>number` of each intact object. Argument after COUNTER_ARGS: the number of nodes that served them. The stopped
-# node can't take objects, so the endpoint with the longest outage does not count (apart).
+# On stdin `endpoint<tab>number` of each intact object. Argument after COUNTER_ARGS: the number of nodes that served them.
 # shellcheck disable=SC2016 # perl's own variables
 PROBE_COUNTER=$PERL_LIBRARY$PROBE_OUTAGE'
 my ($serving) = @ARGV;

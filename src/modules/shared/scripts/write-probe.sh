@@ -57,7 +57,7 @@ my ($directory, $token, $target, $names) = splice @ARGV, 0, 4;
 my @names = split /,/, $names;
 my %nodes;
 if (open my $file, "<", "$directory/nodes") { while (<$file>) { my ($id, $name) = split; $nodes{$id} = $name } }
-my (@oks, %gaps, %answers, %acknowledged);
+my (@oks, %gaps, %gap_starts, %unreached, %answers, %acknowledged);
 my $end = now();
 for my $endpoint (@names) {
   my ($last, $gap, $log) = (undef, 0);
@@ -67,15 +67,16 @@ for my $endpoint (@names) {
     next unless defined $is_safe;
     $answers{$answer}++;
     $last //= $sent;
+    push @{ $unreached{$endpoint} }, $answered if $answer eq "unreached";
     next if $answer ne "ok";
     my $wait = $answered - $last;
-    $gap = $wait if $wait > $gap;
+    ($gap, $gap_starts{$endpoint}) = ($wait, $last) if $wait > $gap;
     $last = $answered;
-    push @oks, [$answered, $node];
+    push @oks, [$answered, $node, $sent];
     $acknowledged{$endpoint}{$number} = $is_safe;
   }
   my $tail = $end - ($last // $end);
-  $gap = $tail if $tail > $gap;
+  ($gap, $gap_starts{$endpoint}) = ($tail, $last) if $tail > $gap;
   $gaps{$endpoint} = $gap;
 }
 # The longest time in which two nodes answered in turn. A failover changes the node only once.
@@ -97,7 +98,8 @@ for my $at (1 .. $#oks) {
 #   primary   what the engine calls such a node
 #   safe      who must have a write for it to be safe; losing a safe write is a failure, any other a warning
 #   shared    true when every node accepts writes, so that it is no split brain when two do
-#   apart     true when each endpoint is a node itself, so that the longest gap, that of the stopped node, doesn't count
+#   apart     true when each endpoint is a node itself. The longest gap, that of the stopped node, then only counts until
+#             a client would have lost its connection to that node, and written to another
 # shellcheck disable=SC2016,SC2034 # perl's own variables; used by the modules' parts
 PROBE_REPORT='
 my ($all, $lost, $lost_safe, $safe) = (0, 0, 0, 0);
@@ -111,7 +113,14 @@ for my $endpoint (keys %acknowledged) {
     $lost_safe++ if $is_safe;
   }
 }
-my ($worst) = (sort { $b <=> $a } values %gaps, 0, 0)[$words{apart} ? 1 : 0];
+my ($worst, $second) = sort { $b <=> $a } values %gaps, 0, 0;
+if ($words{apart} && $worst > 0) {
+  my ($stopped) = grep { $gaps{$_} == $worst } sort keys %gaps;
+  my ($closed) = grep { $_ > $gap_starts{$stopped} } @{ $unreached{$stopped} // [] };
+  my ($moved) = grep { defined $closed && $_->[2] >= $closed } @oks;
+  my $pause = $moved ? $moved->[0] - $gap_starts{$stopped} : $worst;
+  $worst = $pause > $second ? $pause : $second if $pause < $worst;
+}
 my $each = join ", ", map { sprintf "%s %.2f s", $_, $gaps{$_} } sort keys %gaps;
 my $verdict = "pass";
 sub result { my ($id, $answer, $value, $text) = @_; $verdict = "fail" if $answer eq "fail" || $answer eq "unknown"; check($id, $answer, $value, $text) }
