@@ -52,14 +52,14 @@ function causeOf({ checks, title }: Checked, { results, unreachable }: Findings)
   if (unreachable.length > 0) return `SSH login failed on ${listNames(unreachable.map(({ host }) => host))}`;
   const specOf = (result: CheckResult): CheckSpec | undefined => checks.find(({ id }) => id === result.check);
   const problems = results.filter(({ answer }) => answer === 'fail' || answer === 'unknown');
+  const known = problems.find(({ cause }) => cause !== undefined)?.cause;
+  if (known !== undefined) return known;
   // The settings of an adopted module may always fail: they must not hide what is new.
   const acute = problems.filter((result) => specOf(result)?.isSetting !== true);
   const causes = acute.length > 0 ? acute : problems;
   const failed = causes.filter(({ answer }) => answer === 'fail');
   if (acute.length === 0 && failed.length > 1) return `${failed.length} settings are unsafe`;
   const bad = failed.length > 0 ? failed : causes;
-  const known = bad.find(({ cause }) => cause !== undefined)?.cause;
-  if (known !== undefined) return known;
   const stopped = bad.flatMap((result) => result.stopped ?? []);
   if (stopped.length > 0) return stoppedSentence(title, stopped);
   const [first] = bad;
