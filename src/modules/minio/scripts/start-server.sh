@@ -15,10 +15,11 @@ minio_serves() { [[ $(minio_health "$SELF" live) == 200 && $(minio_health "$SELF
 main() {
   use_minio_secrets
   take_minio_args "$@"
-  local action
+  local action drive directories=()
   action=$(pending_of "$MINIO_UNIT")
   if minio_files_differ && unit_is "$MINIO_UNIT" active; then action=restart; fi
-  ensure_mount_dependency "$MINIO_UNIT" "$MINIO_DATA"
+  for ((drive = 1; drive <= DRIVES; drive++)); do directories+=("$MINIO_DATA/drive$drive"); done
+  ensure_mount_dependency "$MINIO_UNIT" "${directories[@]}"
   ensure_service "$MINIO_UNIT" "$action"
   if applying && ! wait_for 120 minio_serves; then
     fail "MinIO is running, but writes still fail after 120 s." \
