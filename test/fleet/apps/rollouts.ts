@@ -129,11 +129,14 @@ export function describeRollouts(open: () => AppsDeployment): void {
 
     itLong('can change a port that a rollback has restored', async () => {
       const real = open();
-      await real.pin([API], '1.4.0');
-      const onOtherPort = (arg: string) => arg.replace(/"containerPort":\d+/, '"containerPort":9090');
-      expect((await deployWithin(real, 300, onOtherPort)).facts.reason).toContain(ROLLED_BACK);
-      const { exitCode, facts } = await deployWithin(real, 300, onOtherPort, 'check');
-      expect([exitCode, facts.reason]).toEqual([0, undefined]);
+      await pinGood();
+      await real.pin(['platform'], '1.4.0');
+      const onOtherPort = (arg: string) => arg.replace('"containerPort":3000', '"containerPort":9090');
+      const failed = await deployWithin(real, 300, onOtherPort);
+      const planned = await deployWithin(real, 300, onOtherPort, 'check');
+      await real.pin(['platform'], '1.0.0', serving('1.0.0'));
+      expect(failed.facts.reason).toContain('The rollout of platform failed and was rolled back');
+      expect([planned.exitCode, planned.facts.reason]).toEqual([0, undefined]);
     });
 
     itLong('leaves the number of pods to an autoscaler', async () => {
