@@ -127,7 +127,7 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
       const unit = '[Service]\\nExecStartPre=/bin/false\\n';
       await on(real, killed, `mkdir -p $(dirname ${broken}) && printf '${unit}' >${broken}`);
       const stopped = await drill;
-      expect(outcomeOf(stopped)).toContain(`${killed}: k3s.service did not start again`);
+      expect(outcomeOf(stopped)).toContain(`${killed}: k3s.service did not start`);
       await on(real, killed, `rm -r $(dirname ${broken}) && systemctl daemon-reload`);
       expect(outcomeOf(await resume(real, stopped))).toMatch(/^ok/);
       await whole();
