@@ -5,9 +5,10 @@ import { MASTER } from './cluster.ts';
 
 const OURS = `${KUBECTL} -n keybuzz`;
 
-/** Deletes the pods of platform: `cat` for all of them, `head -n 1` for one. */
-const deletePods = (filter: string): string =>
-  `${OURS} delete $(${OURS} get pods -l app.kubernetes.io/name=platform -o name | ${filter})`;
+const PODS = 'pods -l app.kubernetes.io/name=platform';
+
+const DELETE_ONE_POD = `${OURS} delete $(${OURS} get ${PODS} -o name | head -n 1)`;
+const DELETE_LAST_WORKERS_POD = `${OURS} delete ${PODS} --field-selector spec.nodeName=k8s-worker-02`;
 
 const UNTIL_UNTAINTED = `while ${KUBECTL} get node/k8s-worker-02 -o jsonpath={.spec.taints} | grep -q .; do sleep 0.2; done`;
 
@@ -23,8 +24,9 @@ export const faultsOf = (balancer: () => Balancer): InjectedFault[] => [
   {
     title: 'a pod deleted, and no node that takes a new one',
     on: MASTER,
-    make: `${KUBECTL} cordon k8s-worker-01 k8s-worker-02 && ${deletePods('head -n 1')}`,
-    undo: `${KUBECTL} uncordon k8s-worker-01 k8s-worker-02`,
+    make: `${KUBECTL} cordon k8s-worker-01 k8s-worker-02 && ${DELETE_LAST_WORKERS_POD}`,
+    // The pod goes to whichever node is uncordoned first.
+    undo: `${KUBECTL} uncordon k8s-worker-02 && ${OURS} wait ${PODS} --for=condition=PodScheduled --timeout=120s && ${KUBECTL} uncordon k8s-worker-01`,
     turns: { rollouts: 'fail', pods: 'fail', spread: 'warn' },
   },
   { title: 'another image by hand', on: MASTER, make: retag('other'), undo: retag('1.0.0'), turns: { images: 'warn' } },
@@ -38,8 +40,8 @@ export const faultsOf = (balancer: () => Balancer): InjectedFault[] => [
   {
     title: 'all pods of an application on one node',
     on: MASTER,
-    make: `${KUBECTL} cordon k8s-worker-02 && ${deletePods('cat')}`,
-    undo: `${KUBECTL} uncordon k8s-worker-02 && ${UNTIL_UNTAINTED} && ${deletePods('head -n 1')}`,
+    make: `${KUBECTL} cordon k8s-worker-02 && ${DELETE_LAST_WORKERS_POD}`,
+    undo: `${KUBECTL} uncordon k8s-worker-02 && ${UNTIL_UNTAINTED} && ${DELETE_ONE_POD}`,
     turns: { spread: 'warn' },
   },
   {
