@@ -125,7 +125,7 @@ describe('a Redis node without its data', () => {
     const [seed = '', ...others] = servers;
     await Promise.all(servers.map((host) => on(real.fleet, host, 'systemctl stop redis-sentinel')));
     await Promise.all(servers.map((host) => on(real.fleet, host, 'systemctl stop redis-server')));
-    await on(real.fleet, seed, `rm -r ${DATA} /etc/redis/*.conf`);
+    await on(real.fleet, seed, `find ${DATA} -mindepth 1 -delete; rm /etc/redis/*.conf`);
     expect(await refusalOf(real, 'deploy redis')).toContain('stopped on every node, and this one has data');
     await Promise.all(others.map((host) => on(real.fleet, host, 'systemctl start redis-server redis-sentinel')));
     await expectAllKeys(seed);
