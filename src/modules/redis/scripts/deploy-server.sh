@@ -207,6 +207,7 @@ replica_in_sync() {
 # follow_from_start: the file of a node that lost its data has its old role. It is not shown as a diff: Redis keeps a hash of its
 # password there.
 follow_from_start() {
+  if [[ $(saved_primary "$REDIS_SEEDED") == "$MASTER" ]]; then return 0; fi
   change setting redis:replicaof "$MASTER $REDIS_PORT, to copy its data"
   if applying; then printf 'replicaof %s %s\n' "$MASTER" "$REDIS_PORT" >>"$REDIS_SEEDED"; fi
 }
