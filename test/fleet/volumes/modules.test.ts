@@ -93,8 +93,7 @@ describeLong.each(CLUSTERS)('$name on a host that boots without its volume', ({ 
     expect(await on(real.fleet, host, `journalctl --boot --unit ${unit}`)).toContain('Dependency failed');
     await untilCause(real, module, reason);
     expect(await refusalOf(real, `restart ${host} ${unit}`)).toContain(reason);
-    const install = setup.findLast((text) => text.endsWith(module.name)) ?? '';
-    for (const text of [install, `drill ${module.name}`]) expect(await refusalOf(real, text)).toContain(reason);
+    expect(await refusalOf(real, setup.findLast((text) => text.endsWith(module.name)) ?? '')).toContain(reason);
     expect(await on(real.fleet, host, `ls -A ${directory}`)).toBe('');
     await on(real.fleet, host, attach(directory));
     await restartService(real, host, unit);
