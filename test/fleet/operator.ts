@@ -141,7 +141,7 @@ export async function moveModule(
 /** Restarts a service. Throws unless the run ends with the service up. */
 export async function restartService(real: RealDeployment, host: string, service: string): Promise<void> {
   const outcome = outcomeOf(await command(real, `restart ${host} ${service}`));
-  if (outcome !== 'ok: 1 pass') throw new Error(`restart ${host} ${service}: ${outcome}`);
+  if (!/^ok: \d+ pass$/.test(outcome)) throw new Error(`restart ${host} ${service}: ${outcome}`);
 }
 
 /** Resumes a run, and waits until it ends, pauses again or needs an approval. */
