@@ -7,7 +7,7 @@ const FUNCTIONS = functionsOf('base/status-service.sh');
 const FAKES = `
 listens() { [[ $1 == 6379 ]]; }
 systemctl() { [[ $* == '--quiet is-enabled redis-server.service' ]]; }
-DISTRIBUTION=kubeadm KUBECTL=(false)`;
+K3S=/bin/false`;
 
 describe('whether a service is installed', () => {
   it.each([

@@ -11,8 +11,8 @@
 
 READY_SECONDS=120
 
-# await_ready <event> <application>...
-await_ready() {
+# await_apps <event> <application>...
+await_apps() {
   if ! wait_for "$READY_SECONDS" are_ready "${@:2}"; then
     fail "Not all apps are healthy $READY_SECONDS s after $1." "Run status apps to find the cause."
   fi
@@ -75,13 +75,13 @@ main() {
   done
   read -r start _ </proc/uptime
   for app in "${apps[@]}"; do delete_pod "${app%%,*}"; done
-  await_ready "pods were deleted" "${apps[@]%%,*}"
+  await_apps "pods were deleted" "${apps[@]%%,*}"
   check replaced pass "$(seconds_since "$start")s" "all apps have all of their pods again"
   mkdir -p "$K3S_HOME"
   printf '%s\n' "$node" >"$DRAINED_WORKER_FILE"
   read -r start _ </proc/uptime
   drain_node "$node"
-  await_ready "$node was drained" "${apps[@]%%,*}"
+  await_apps "$node was drained" "${apps[@]%%,*}"
   check drained pass "$(seconds_since "$start")s" "all apps have all of their pods without $node"
   kill "${watchers[@]}"
   wait "${watchers[@]}" 2>/dev/null || true

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh mariadb.sh services.sh
+# needs: lib.sh system.sh preflight.sh mariadb.sh services.sh
 #
 # Purpose: report the state of this MariaDB and its view of the cluster, or its position if it is stopped.
 # Arguments: <own address>

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh services.sh perl.sh json.sh http.sh s3.sh minio.sh heal.sh
+# needs: lib.sh system.sh preflight.sh services.sh perl.sh json.sh http.sh s3.sh minio.sh heal.sh
 #
 # Purpose: report this node's health, its view of the cluster, and how this host resolves the DNS names.
 # Arguments: <own name> <the entry's name> <names in DNS, comma-separated> <name=address of each node>...

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh services.sh mariadb/mariadb.sh proxysql.sh
+# needs: lib.sh system.sh preflight.sh services.sh mariadb/mariadb.sh proxysql.sh
 #
 # Purpose: report how this ProxySQL sees the nodes, and which one serves applications.
 # Arguments: <own address> <address of the other proxy> <address of the load balancer>
