@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals';
 import { functionsOf, runShell } from '../shell.ts';
 import { everywhere, resultsOf } from './cluster.ts';
 
-const needs = ['lib.sh', 'perl.sh', 'json.sh', 'k3s/k3s.sh', 'apps/workloads.sh', 'apps/rollout.sh'];
+const needs = ['lib.sh', 'perl.sh', 'json.sh', 'kubectl.sh', 'k3s/k3s.sh', 'apps/workloads.sh', 'apps/rollout.sh'];
 
 const COMPLETE = { observedGeneration: 3, replicas: 2, updatedReplicas: 2, readyReplicas: 2, availableReplicas: 2 };
 const ROLLING = { ...COMPLETE, replicas: 3, updatedReplicas: 1 };

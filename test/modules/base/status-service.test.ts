@@ -7,7 +7,7 @@ const FUNCTIONS = functionsOf('base/status-service.sh');
 const FAKES = `
 listens() { [[ $1 == 6379 ]]; }
 systemctl() { [[ $* == '--quiet is-enabled redis-server.service' ]]; }
-K3S=/bin/false`;
+DISTRIBUTION=k3s KUBECTL=(false)`;
 
 describe('whether a service is installed', () => {
   it.each([
@@ -20,7 +20,7 @@ describe('whether a service is installed', () => {
     ['/opt/keybuzz/nothing', 'no'],
   ])('with %s: %s', async (trace, installed) => {
     const { facts, exitCode } = await runShell(`${FUNCTIONS}\n${FAKES}\nmain none-such.service ${trace}`, {
-      ...{ mode: 'read', needs: ['lib.sh', 'preflight.sh'] },
+      ...{ mode: 'read', needs: ['lib.sh', 'preflight.sh', 'kubectl.sh'] },
     });
     expect([exitCode, facts]).toEqual([0, { installed }]);
   });

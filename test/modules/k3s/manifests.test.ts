@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { runShell } from '../shell.ts';
 
-const needs = ['lib.sh', 'perl.sh', 'json.sh', 'k3s/k3s.sh', 'k3s/manifests.sh'];
+const needs = ['lib.sh', 'perl.sh', 'json.sh', 'kubectl.sh', 'k3s/k3s.sh', 'k3s/manifests.sh'];
 
 const objectOf = (metadata: object, spec: object = {}, kind = 'DaemonSet') => ({
   kind,

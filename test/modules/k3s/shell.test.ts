@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { overlap } from '../../../src/modules/k3s/plan.ts';
 import { functionsOf, runShell, type Ran } from '../shell.ts';
 
-const K3S = ['lib.sh', 'preflight.sh', 'perl.sh', 'json.sh', 'http.sh', 'k3s/k3s.sh'];
+const K3S = ['lib.sh', 'preflight.sh', 'perl.sh', 'json.sh', 'http.sh', 'kubectl.sh', 'k3s/k3s.sh'];
 
 /** A node as the Kubernetes API returns it. */
 const node = (name: string, conditions: Record<string, string>, own: object = {}) => ({

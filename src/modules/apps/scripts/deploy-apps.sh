@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh perl.sh json.sh http.sh k3s/k3s.sh k3s/manifests.sh workloads.sh rollout.sh
+# needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s/k3s.sh k3s/manifests.sh workloads.sh rollout.sh
 #
 # Purpose: apply the applications to the cluster, and wait for each rollout; one that fails is rolled back.
 # Arguments: <own address> <seconds that a rollout may take> <number of applications> {<application>=<image>}...

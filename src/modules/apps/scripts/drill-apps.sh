@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh perl.sh json.sh http.sh k3s/k3s.sh k3s/drain.sh workloads.sh
+# needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s/k3s.sh k3s/drain.sh workloads.sh
 #
 # Purpose: delete a pod of each application, then drain a worker, and measure how long the applications don't respond.
 # Arguments: <own address> <worker to drain> <acceptable outage, s> app=<name>,<host name>,<path>...

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh perl.sh json.sh http.sh k3s/k3s.sh k3s/manifests.sh workloads.sh
+# needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s/k3s.sh k3s/manifests.sh workloads.sh
 #
 # Purpose: remove the applications from the cluster.
 # Arguments: <own address>

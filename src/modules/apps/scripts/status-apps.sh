@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh perl.sh json.sh http.sh k3s/k3s.sh workloads.sh
+# needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s/k3s.sh workloads.sh
 #
 # Purpose: report the applications' state in this master's API, and their responses through each worker and load balancer.
 # Arguments: <own address> app=<name>,<host name>,<path>... way=<name>,<address>... (workers, and load balancers)

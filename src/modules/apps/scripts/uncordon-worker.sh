@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh perl.sh json.sh http.sh k3s/k3s.sh k3s/drain.sh workloads.sh
+# needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s/k3s.sh k3s/drain.sh workloads.sh
 #
 # Purpose: uncordon the worker that a drill drained, and spread the applications over the nodes again.
 # Arguments: <own address> <application>...

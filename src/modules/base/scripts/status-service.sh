@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh
+# needs: lib.sh preflight.sh kubectl.sh
 #
 # Purpose: report whether a service is installed on this host, running or not.
 # Arguments: <trace>...: a port in use, a unit that is enabled, a path, or <namespace>/<kind>/<name> in Kubernetes.
@@ -8,23 +8,19 @@
 # Exit codes: 0 done, 64 wrong use.
 # Safe to repeat: yes.
 
-K3S=/usr/local/bin/k3s
-KUBEADM_CONFIG=/etc/kubernetes/admin.conf
-
 has_trace() {
   case $1 in
     /*) [[ -e $1 ]] && ! removed_data_in "$1" >/dev/null ;;
     *.service) systemctl --quiet is-enabled "$1" 2>/dev/null ;;
-    */*/*) [[ -x $K3S || -e $KUBEADM_CONFIG ]] && may_have "$1" ;;
+    */*/*) [[ $DISTRIBUTION != none ]] && may_have "$1" ;;
     *) listens "$1" ;;
   esac
 }
 
 # may_have <namespace/kind/name>: also succeeds when Kubernetes doesn't answer, as its objects still exist then.
 may_have() {
-  local found kubectl=("$K3S" kubectl)
-  if [[ ! -x $K3S ]]; then kubectl=(kubectl --kubeconfig "$KUBEADM_CONFIG"); fi
-  if ! found=$(timeout 10 "${kubectl[@]}" get -n "${1%%/*}" "${1#*/}" --ignore-not-found -o name 2>/dev/null); then return 0; fi
+  local found
+  if ! found=$(kube get -n "${1%%/*}" "${1#*/}" --ignore-not-found -o name 2>/dev/null); then return 0; fi
   [[ -n $found ]]
 }
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh artifact.sh perl.sh json.sh http.sh k3s.sh node.sh
+# needs: lib.sh system.sh preflight.sh services.sh artifact.sh perl.sh json.sh http.sh kubectl.sh k3s.sh node.sh
 #
 # Purpose: make this host a master: a K3s server with embedded etcd.
 # Arguments: <own name> <address of the program> <its version> <its SHA-256> <network of pods> <network of services>

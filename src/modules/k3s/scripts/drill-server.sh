@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh k3s.sh services.sh failover.sh
+# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s.sh services.sh failover.sh
 #
 # Purpose: if this host is the chosen master, kill K3s without warning and check that the other masters take over.
 # Arguments: <own name> <name=address of each master>...

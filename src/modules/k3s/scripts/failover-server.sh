@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh k3s.sh services.sh failover.sh drain.sh
+# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s.sh services.sh failover.sh drain.sh
 #
 # Purpose: if this host is the chosen master, take it out for maintenance and back: cordon, drain, restart, uncordon.
 # Arguments: <own name> <name=address of each master>...

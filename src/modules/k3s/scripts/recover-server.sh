@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh k3s.sh services.sh failover.sh
+# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s.sh services.sh failover.sh
 #
 # Purpose: after a failover or drill, start K3s again if it is stopped, and uncordon the node if it is still drained.
 # Arguments: <own name> <name=address of each master>...

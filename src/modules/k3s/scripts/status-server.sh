@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh perl.sh json.sh http.sh k3s.sh
+# needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s.sh
 #
 # Purpose: report the cluster as this master's API and etcd member see it.
 # Arguments: <own address> <namespaces whose workloads to report, comma-separated>

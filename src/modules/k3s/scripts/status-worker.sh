@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh perl.sh json.sh http.sh k3s.sh
+# needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s.sh
 #
 # Purpose: report the health of this worker's kubelet and ingress, on the ports that the load balancers use.
 # Arguments: <own address>

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh perl.sh json.sh http.sh k3s.sh
+# needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s.sh
 #
 # Purpose: write a ConfigMap through this master's API, read it through every master, delete it.
 # Arguments: <own name> <name=address of each master>...

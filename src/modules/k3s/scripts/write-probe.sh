@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # shellcheck disable=SC2034 # used by write-probe.sh
-# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh k3s.sh write-probe.sh
+# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s.sh write-probe.sh
 #
 # Purpose: write through every master's API during a failover or drill, and report the outage and lost writes.
 # Arguments: start|stop <acceptable outage, s> <name=address:port of each master's API, comma-separated> <own address>;

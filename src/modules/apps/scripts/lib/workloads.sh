@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # for the scripts that use this library
 # Purpose: ask the API about the applications' Deployments and pods.
-# Arguments: none; put before each script that says `# needs: lib.sh preflight.sh perl.sh json.sh http.sh k3s/k3s.sh workloads.sh`.
+# Arguments: none; put before each script that says `# needs: ... kubectl.sh k3s/k3s.sh workloads.sh`.
 # Secrets: none.
 # Changes: nothing by itself.
 # Exit codes: those of lib.sh.

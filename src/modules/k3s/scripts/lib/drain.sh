@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # Purpose: plan the drain of a node, and drain it.
-# Arguments: none; prepended to each script with `# needs: lib.sh preflight.sh perl.sh json.sh http.sh k3s.sh drain.sh`.
+# Arguments: none; prepended to each script with `# needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s.sh drain.sh`.
 # Secrets: none.
 # Changes: drain_node cordons a node and evicts its pods.
 # Exit codes: those of lib.sh.

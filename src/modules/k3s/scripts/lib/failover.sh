@@ -2,7 +2,7 @@
 # shellcheck disable=SC2034 # used by the scripts that need this file
 # Purpose: choose the master for a failover or drill, and check on the others meanwhile.
 # Arguments: none; prepended to each script with
-#            `# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh k3s.sh services.sh failover.sh`.
+#            `# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s.sh services.sh failover.sh`.
 # Secrets: none.
 # Changes: nothing by itself.
 # Exit codes: those of lib.sh.

@@ -1,13 +1,12 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this file
-# Purpose: K3s' paths and ports, finding the cluster, and queries to its API and etcd.
-# Arguments: none; prepended to each script with `# needs: lib.sh preflight.sh perl.sh json.sh http.sh k3s.sh`.
+# Purpose: K3s' paths and ports, and queries to its API and etcd.
+# Arguments: none; prepended to each script with `# needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s.sh`.
 # Secrets: none; only root can read the kubeconfigs.
 # Changes: nothing by itself.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
 
-K3S=/usr/local/bin/k3s
 K3S_UNIT=k3s.service
 AGENT_UNIT=k3s-agent.service
 K3S_HOME=/opt/keybuzz/k3s
@@ -15,7 +14,6 @@ K3S_DATA=$K3S_HOME/data
 K3S_FILE=/etc/rancher/k3s/config.yaml
 K3S_SERVER_TOKEN=/etc/rancher/k3s/keybuzz-server-token
 K3S_AGENT_TOKEN=/etc/rancher/k3s/keybuzz-agent-token
-ADMIN_CONFIG=/etc/rancher/k3s/k3s.yaml
 # The kubelet's own credentials: enough to read its node.
 NODE_CONFIG=$K3S_DATA/agent/kubelet.kubeconfig
 API_PORT=6443
@@ -23,24 +21,6 @@ ETCD_METRICS_PORT=2381
 KUBELET_HEALTH_PORT=10248
 # Exists while a master is drained by a failover.
 DRAINED_FILE=$K3S_HOME/drained
-
-KUBEADM_CONFIG=/etc/kubernetes/admin.conf
-
-# find_cluster: sets DISTRIBUTION to k3s, kubeadm, or none on a host that is not a master. KUBECTL runs kubectl as the cluster's
-# administrator, and KUBECTL_COMMAND is what people type for it.
-find_cluster() {
-  DISTRIBUTION=none KUBECTL=("$K3S" kubectl --kubeconfig "$ADMIN_CONFIG") KUBECTL_COMMAND='k3s kubectl'
-  if [[ -x $K3S && -e $ADMIN_CONFIG ]]; then
-    DISTRIBUTION=k3s
-  elif [[ -e $KUBEADM_CONFIG ]]; then
-    # The API's certificate always has this name, but by default only the address of the public network.
-    DISTRIBUTION=kubeadm KUBECTL=(kubectl --kubeconfig "$KUBEADM_CONFIG" --tls-server-name=kubernetes) KUBECTL_COMMAND=kubectl
-  fi
-}
-find_cluster
-
-# kube <argument>...: kubectl on a master, with timeouts.
-kube() { timeout 60 "${KUBECTL[@]}" --request-timeout=10s "$@"; }
 
 # why_no_api: prints stopped or no-client; fails when this host has an API to query.
 why_no_api() {

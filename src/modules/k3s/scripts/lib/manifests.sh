@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Purpose: bring Kubernetes objects to their desired state by server-side apply, and show what that changes.
 # Arguments: none; prepended to each script with
-#            `# needs: lib.sh preflight.sh perl.sh json.sh http.sh k3s.sh manifests.sh`.
+#            `# needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s.sh manifests.sh`.
 # Secrets: those in a manifest, which kubectl reads from stdin.
 # Changes: the objects given to ensure_manifest, printed as `::change manifest`.
 # Exit codes: those of lib.sh.

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Purpose: what masters and workers share: preflight checks, program, unit, and waiting until the node is Ready.
 # Arguments: none; prepended to each script with
-#            `# needs: lib.sh system.sh preflight.sh artifact.sh perl.sh json.sh http.sh k3s.sh node.sh`.
+#            `# needs: lib.sh system.sh preflight.sh artifact.sh perl.sh json.sh http.sh kubectl.sh k3s.sh node.sh`.
 # Secrets: none.
 # Changes: see the module's README.md.
 # Exit codes: those of lib.sh.
