@@ -187,9 +187,13 @@ export function failedChecksMessage(alert: Alert): Message {
   if (alert.subject === hostServices.name) {
     return { title: [count(checks.length, 'problem')], lines: checks.map(({ text }) => [text]) };
   }
-  const all = findModule(alert.subject)?.checks ?? [];
+  const module = findModule(alert.subject);
+  const all = module?.checks ?? [];
+  const health = module === undefined ? undefined : healthOf(module, { results: checks, unreachable: [] });
   return {
     title: [`${checks.length} of ${count(all.length, 'check')} failed`],
+    // Neither the headline of an outage nor the checks' lines say which node has stopped.
+    lines: health?.state === 'down' && health.isNodeDown ? [[health.cause]] : [],
     parts: [{ kind: 'lines', lines: checkLines(all, checks) }],
   };
 }

@@ -169,4 +169,11 @@ describe('messages', () => {
   it('name the checks that failed in the first reply to an alert', () => {
     expect(slackMessage(failedChecksMessage(alert)).text).toBe('3 of 12 checks failed');
   });
+
+  it('name the stopped node in the first reply to an outage', () => {
+    const checks = Object.values(alert.checks).map((check) => ['virtual-hosts', { ...check, value: '0/3' }] as const);
+    const outage = { ...alert, checks: Object.fromEntries(checks) };
+    expect(alertMessage({ alert: outage, subject, lastChange }).notification?.[0]).toMatch(/^RabbitMQ is down\./);
+    expect(failedChecksMessage(outage).lines).toEqual([['RabbitMQ is down on queue-02']]);
+  });
 });

@@ -101,7 +101,7 @@ describe('the monitor over real hosts of two modules, of whose troubles Slack is
   it('a killed primary is one alert; Show status tells more, Plan a fix names what is in the way, and a deploy repairs it with a note', async () => {
     const lost = await leaderOf(real);
     const opened = await real.problem('postgresql', postgresql, () => real.fleet.killUnit(lost, PATRONI));
-    await expectWhole(opened, new RegExp(`\\w+ is not running on ${lost}`), 'postgresql');
+    await expectWhole(opened, new RegExp(`is down on ${lost}`), 'postgresql');
     expect(await outcomeAfter(choose(opened, 'status postgresql'))).toMatch(/\d fail/);
     await until('another leader', 600_000, async () => {
       const [leader, ...others] = await leadersOf(real);
@@ -127,7 +127,7 @@ describe('the monitor over real hosts of two modules, of whose troubles Slack is
       real.problem('redis', redis, () => real.on(other, SENTINEL.make)),
     ]);
     await expectWhole(disk, new RegExp(`disk.*The disk of ${replica} is 100% full`), 'postgresql');
-    await expectWhole(sentinel, new RegExp(`\\w+ is not running on ${other}`), 'redis');
+    await expectWhole(sentinel, new RegExp(`Sentinel is down on ${other}`), 'redis');
     const silence = `silence ${sentinel.id} 1h`;
     await Promise.all([click(disk, 'keybuzz_alert_ack'), choose(sentinel, silence)]);
     await real.says(disk, '<@U0OPERATOR> is on it');
@@ -163,7 +163,7 @@ describe('the monitor over real hosts of two modules, of whose troubles Slack is
       real.problem('postgresql', postgresql, () => real.on(replica, LAG.make)),
       moveModule(real, 'drill', 'redis'),
     ]);
-    await expectWhole(opened, new RegExp(`replication-lag.*${replica} is \\d+ MB behind`), 'postgresql');
+    await expectWhole(opened, new RegExp(`Replication lag.*${replica} is \\d+ MB behind`), 'postgresql');
     expect(drill.outcome).toMatch(/^ok/);
     const suppressed = (await real.changes('suppressed')).filter(({ subject }) => subject === 'redis');
     expect(suppressed.map(({ what }) => what)).toEqual([
