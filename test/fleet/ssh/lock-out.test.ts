@@ -2,13 +2,15 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/glob
 import { startHetznerSandbox } from '../../../sandbox/hetzner/index.ts';
 import { assembleScript } from '../../../src/modules/index.ts';
 import { tryLogin, type SshPool } from '../../../src/ssh/index.ts';
-import { openBaseDeployment, type BaseDeployment } from '../base/deployment.ts';
+import { openBaseDeployment, TEST_SETTINGS, type BaseDeployment } from '../base/deployment.ts';
 import { describeLong, itLong } from '../long.ts';
 import { openMovable } from '../operator.ts';
 import { on, refusalOf } from '../volumes/volume.ts';
 import { poolFor, targetOf } from '../work.ts';
 
 const HOST = 'redis-01';
+const HOSTS = [HOST, 'install-01'];
+const USE_SOCKET = 'systemctl disable --now ssh.service; systemctl enable --now ssh.socket';
 const FILE = '/etc/ssh/sshd_config.d/50-hardening.conf';
 const NO_KEYS = 'AuthorizedKeysFile /etc/ssh/keys/%u';
 const LOCKED_OUT = `The settings of sshd on ${HOST} would lock out KeyBuzz: sshd would reject its key`;
@@ -20,7 +22,7 @@ describe('settings of sshd that someone has written, but not loaded yet', () => 
   let pool: SshPool;
 
   beforeAll(async () => {
-    real = await openBaseDeployment([HOST, 'install-01']);
+    real = await openBaseDeployment(HOSTS);
     pool = poolFor(real.fleet);
   });
 
@@ -90,13 +92,30 @@ describe('settings of sshd that someone has written, but not loaded yet', () => 
   });
 
   itLong('are refused with socket activation too, and a deploy without them works', async () => {
-    await on(real.fleet, HOST, 'systemctl disable --now ssh.service; systemctl enable --now ssh.socket');
+    await on(real.fleet, HOST, USE_SOCKET);
     expect((await real.fleet.ssh(HOST, 'true')).exitCode).toBe(0);
     await expectRefusedDeploy(NO_KEYS);
     await on(real.fleet, HOST, `rm ${FILE}`);
     const state = await real.deploy();
     expect([state.ending?.ending, state.pause]).toEqual(['ok', undefined]);
     await expectRefusedDeploy(NO_KEYS);
+  });
+
+  itLong('are reverted with socket activation if only the trial login finds the key', async () => {
+    const dropIn = '/run/systemd/system/ssh.service.d/keys.conf';
+    const loseKeyAtRestart = `cp /root/.ssh/authorized_keys /etc/ssh/none
+      printf '[Service]\\nExecStartPre=rm -f /etc/ssh/none\\n' | install -D -m 644 /dev/stdin ${dropIn}
+      systemctl daemon-reload`;
+    for (const host of HOSTS) {
+      await on(real.fleet, host, USE_SOCKET);
+      expect((await real.fleet.ssh(host, 'true')).exitCode).toBe(0);
+      await on(real.fleet, host, loseKeyAtRestart);
+    }
+    const sshd = { ...TEST_SETTINGS.sshd, AuthorizedKeysFile: '/etc/ssh/none' };
+    const state = await real.deploy({ ...TEST_SETTINGS, sshd, rollbackSeconds: 12 });
+    expect(state.pause?.reason).toContain('reverted its sshd and firewall settings');
+    for (const host of HOSTS) expect((await real.fleet.ssh(host, 'true')).exitCode).toBe(0);
+    await real.abandon(state.runId);
   });
 });
 
