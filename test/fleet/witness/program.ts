@@ -135,7 +135,9 @@ await allWrite(END_SECONDS);
 stopping.abort();
 const written = { clients: structuredClone(clients), end: now() };
 const found = await onAnyAddress((connection) => connection.read(sent));
-await onAnyAddress((connection) => connection.remove(sent));
 const record: WitnessRecord = { ...written, found };
+// The record comes first: a service that has lost data may fail to remove the rest.
+await new Promise((resolve) => process.stdout.write(`${JSON.stringify(record)}\n`, resolve));
+await onAnyAddress((connection) => connection.remove(sent));
 // A write that never got its reply would keep the process alive.
-process.stdout.write(`${JSON.stringify(record)}\n`, () => process.exit(0));
+process.exit(0);

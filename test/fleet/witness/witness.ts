@@ -67,6 +67,7 @@ export async function startWitness(application: Application): Promise<Witness> {
       child.stdin.end();
       const record = JSON.parse(await nextLine()) as WitnessRecord;
       await ended;
+      if (child.exitCode !== 0) process.stderr.write(`The witness could not remove its data: ${await errors}\n`);
       return record;
     },
   };
