@@ -3,6 +3,7 @@ import type { RunState } from '../../../src/jobs/index.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { hasStopped, outcomeOf } from '../../helpers/slack/runs.ts';
 import { filesWithCanary, watchedWhile } from '../canary.ts';
+import { expectNoHangingConnection } from '../cut-off.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { isLong, itLong } from '../long.ts';
@@ -225,6 +226,10 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
     expect((await real.events(refused)).map(({ type }) => type)).not.toContain('approval.requested');
     await on(leader, 'systemctl stop long');
     expect(await leaderOf(real)).toBe(leader);
+  });
+
+  itLong('leaves no client hanging that connects while HAProxy loses the primary', async () => {
+    await expectNoHangingConnection(real.fleet, await leaderOf(real), 5432);
   });
 
   itLong('removes the module after two approvals, keeps the data, and has nothing to do a second time', async () => {

@@ -3,6 +3,7 @@ import type { RunState } from '../../../src/jobs/index.ts';
 import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
 import { hasStopped, outcomeOf } from '../../helpers/slack/runs.ts';
 import { filesWithCanary, watchedWhile } from '../canary.ts';
+import { expectNoHangingConnection } from '../cut-off.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { isLong, itLong } from '../long.ts';
@@ -175,6 +176,10 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
     expect(outcomeOf(done)).toBe(HEALTHY);
     expect((await changesOf(done)).filter((change) => change === 'member rabbit@queue-02')).toHaveLength(2);
     expect(await runningOf(real, 'queue-02')).toEqual(servers);
+  });
+
+  itLong('leaves no client hanging that connects while HAProxy loses a node', async () => {
+    await expectNoHangingConnection(real.fleet, 'queue-02', 5672);
   });
 
   itLong('removes the module after two approvals, keeps the data, and has nothing to do a second time', async () => {

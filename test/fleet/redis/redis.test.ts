@@ -4,6 +4,7 @@ import { redis } from '../../../src/modules/redis/index.ts';
 import { messagesOf, readable } from '../../helpers/slack/messages.ts';
 import { hasStopped, isOver, outcomeOf } from '../../helpers/slack/runs.ts';
 import { dumpRedis, filesWithCanary, hasCanary, localFilesWithCanary, watchedWhile } from '../canary.ts';
+import { expectNoHangingConnection } from '../cut-off.ts';
 import { CANARIES } from '../deployment.ts';
 import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
@@ -196,6 +197,10 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     expectNoLoss(moved);
     expect(await restarts()).toBe(started);
     await expectWhole(before);
+  });
+
+  it('leaves no client hanging that connects while HAProxy loses the primary', async () => {
+    await expectNoHangingConnection(real.fleet, await masterOf(real), 6379);
   });
 
   itLong('removes the module after two approvals, keeps the data, and has nothing to do a second time', async () => {

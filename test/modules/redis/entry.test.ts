@@ -12,7 +12,7 @@ frontend in
 backend nodes
   tcp-check expect string role:master
   tcp-check expect rstring connected_slaves:[1-9]
-  retries 0
+  filter trace quiet
   default-server on-marked-down shutdown-sessions
   server a 10.0.0.1:6379 check
   server b redis-02.example.test:6379 check
@@ -37,7 +37,7 @@ describe('entry.sh', () => {
     ['a check that an old primary passes', 'connected_slaves:[1-9]', 'connected_slaves:[0-9]', 'ignores-replicas'],
     ['a check against no replica', 'rstring connected_slaves:[1-9]', '! string connected_slaves:0', 'follows'],
     ['sessions that stay open', 'on-marked-down shutdown-sessions', 'inter 1s', 'keeps-sessions'],
-    ['sessions that may hang between two tries', 'retries 0', 'retries 3', 'keeps-sessions'],
+    ['sessions that may hang while they connect', 'filter trace quiet', '', 'keeps-sessions'],
     ['no conditional backend', 'default_backend nodes', 'use_backend nodes if TRUE', ''],
   ])('judges %s', async (_, from, to, verdict) => {
     expect(await judge(SOUND.replace(from, to))).toBe(verdict);

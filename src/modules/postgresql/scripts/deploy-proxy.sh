@@ -13,8 +13,8 @@ POOLER_FILE=/etc/pgbouncer/pgbouncer.ini
 POOLER_USERS=/etc/pgbouncer/userlist.txt
 
 # HAProxy considers a server up until its first check, so it rejects writers while more than one is up. A server that
-# stops being the primary loses its sessions at once, so no client hangs on it. No retries: HAProxy 3.0 never closes a
-# session that waits for its next try at that moment.
+# stops being the primary loses its sessions at once, so no client hangs on it. Without a filter, HAProxy 3.0 leaves
+# out those that are still connecting (decision 0062).
 postgresql_fragment() {
   local backend
   cat <<END
@@ -36,6 +36,7 @@ END
     cat <<END
     http-check expect status 200
     retries 0
+    filter trace quiet
     default-server check port $PATRONI_PORT inter 1s fastinter 250ms fall 2 rise 1 on-marked-down shutdown-sessions
 END
     printf "    server %s:$POSTGRES_PORT\n" "${MEMBERS[@]/=/ }"

@@ -10,7 +10,8 @@
 
 # The node's own health check fails while it is drained, paused or booting, and for a blank node, which doesn't know our
 # user. It still reports a suspended listener, though, so the check also connects to the AMQP port. A connection to a
-# node that is just going down is retried on another one at once.
+# node that is just going down is retried on another one at once. Without a filter, HAProxy 3.0 never closes a
+# session that is still connecting when the node is marked down (decision 0062).
 rabbitmq_fragment() {
   cat <<END
 # Written by keybuzz.
@@ -23,6 +24,7 @@ backend $BACKEND from keybuzz-tcp
     balance leastconn
     retries 3
     option redispatch 1
+    filter trace quiet
     option httpchk
     http-check connect port $API_PORT
     http-check send meth GET uri /api/health/checks/port-listener/$AMQP_PORT ver HTTP/1.0 hdr Authorization "Basic $(authorization)"

@@ -10,7 +10,7 @@
 # `role:master` alone is not enough: a returning old primary reports it for about 10 s, and after a switchover two do.
 # The real primary is the one with a replica (min-replicas-to-write). Both fields are within the first 64 bytes of the
 # answer; with min-recv a mismatch is final at once, where HAProxy would otherwise wait for more until the timeout.
-# No retries: HAProxy 3.0 never closes a session that waits for its next try when the server is marked down.
+# Without a filter, HAProxy 3.0 never closes a session that is still connecting when the server is marked down (decision 0062).
 redis_backend() {
   local member
   printf '    option tcp-check\n    tcp-check connect\n    tcp-check send AUTH\\ %s\\r\\n\n' "$REDIS_PASSWORD"
@@ -21,6 +21,7 @@ redis_backend() {
     tcp-check send QUIT\r\n
     tcp-check expect string +OK
     retries 0
+    filter trace quiet
     default-server check inter 1s fastinter 250ms downinter 250ms fall 2 rise 1 on-marked-down shutdown-sessions
 END
   for member; do printf '    server %s %s:%s\n' "${member%%=*}" "${member#*=}" "$REDIS_PORT"; done
@@ -63,7 +64,7 @@ my @missing = grep { my ($name, $address) = split /=/; !grep { /^(\Q$address\E|\
 my @unchecked = grep { / no-check( |$)/ || !(/ check( |$)/ || $rules =~ /^default-server.* check( |$)/m) } @servers;
 my @lasting = grep { !/ on-marked-down shutdown-sessions( |$)/ } @servers;
 my $closes = !@lasting || $rules =~ /^default-server.* on-marked-down shutdown-sessions( |$)/m;
-$closes &&= $rules =~ /.*^retries (\d+)/ms && $1 == 0;
+$closes &&= $rules =~ /^filter trace( |$)/m;
 my $by_replica = $rules =~ /^tcp-check expect ([^!\n]*connected_slaves:\[?[1-9]|.*! .*connected_slaves:0)/m;
 my $by_role = $rules =~ /^option tcp-check$/m && $rules =~ /^tcp-check expect ([^!\n]*role:master|.*! .*role:slave)/m;
 my $verdict = @missing ? "lacks-nodes"
@@ -82,7 +83,7 @@ judge_entry() { perl -e "$ENTRY_PARSER$ENTRY_VERDICT" -- "${@:2}" <<<"$1"; }
 ENTRY_REWRITE='
 my $ours = join "", <STDIN>;
 my $reject = "    tcp-request connection reject if { nbsrv($wanted) gt 1 }\n";
-$back->{text} =~ s/^\h*(balance|retries|option\h+(tcp|redis)-check|tcp-check|timeout\h+check|default-server|server)(\h.*)?\n//mg;
+$back->{text} =~ s/^\h*(balance|retries|filter\h+trace|option\h+(tcp|redis)-check|tcp-check|timeout\h+check|default-server|server)(\h.*)?\n//mg;
 $back->{text} =~ s/\n((?:\h*(?:#.*)?\n)*)\z/\n    timeout check 2s\n$ours$1/;
 $front->{text} =~ s/\n/\n$reject/ if index($front->{text}, $reject) < 0;
 print map { $_->{text} } @sections;
