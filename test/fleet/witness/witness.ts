@@ -67,7 +67,9 @@ export async function startWitness(application: Application): Promise<Witness> {
       child.stdin.end();
       const record = JSON.parse(await nextLine()) as WitnessRecord;
       await ended;
-      if (child.exitCode !== 0) process.stderr.write(`The witness could not remove its data: ${await errors}\n`);
+      if (child.exitCode !== 0) {
+        throw new Error(`The witness could not remove its data.\n${describeRecord(record)}\n${await errors}`);
+      }
       return record;
     },
   };
