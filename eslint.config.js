@@ -26,6 +26,10 @@ export default tseslint.config(
         { selector: 'ExportDefaultDeclaration', message: 'Named exports only: one name for one thing everywhere.' },
         { selector: 'TSEnumDeclaration', message: 'Use a union of string literals instead of an enum.' },
         {
+          selector: 'SpreadElement > :matches(ObjectExpression, ArrayExpression)',
+          message: "Don't spread a literal: write its items in place, and let Prettier wrap them.",
+        },
+        {
           selector: "CallExpression[callee.property.name='exec'][callee.object.name=/ssh/i]",
           message: 'node-ssh exec() throws when the program writes to stderr; use src/ssh/index.ts.',
         },

@@ -92,7 +92,15 @@ export async function runWorker(): Promise<number> {
   let ping = (): Promise<void> => Promise.reject(new Error('not started'));
   const worker = async () => {
     const started = await startWorker({
-      ...{ endpoint, prefix, inventory, credentialsDirectory, leaseMs, sweepMs, unreachableMs, hcloud, monitor },
+      endpoint,
+      prefix,
+      inventory,
+      credentialsDirectory,
+      leaseMs,
+      sweepMs,
+      unreachableMs,
+      hcloud,
+      monitor,
       importDirectory,
       modules: MODULES,
       assemble: assembleScript,

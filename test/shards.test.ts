@@ -8,7 +8,10 @@ const quiet = { signal: new AbortController().signal, tell: () => undefined };
 describe('fleet tests in lanes', () => {
   it('begins the files that take minutes first, the others by name', () => {
     expect(longestFirst(['a/fleet.test.ts', 'a/detached.test.ts', 'a/alerts.test.ts', 'a/mariadb.test.ts'])).toEqual([
-      ...['a/mariadb.test.ts', 'a/detached.test.ts', 'a/alerts.test.ts', 'a/fleet.test.ts'],
+      'a/mariadb.test.ts',
+      'a/detached.test.ts',
+      'a/alerts.test.ts',
+      'a/fleet.test.ts',
     ]);
   });
 
@@ -64,7 +67,9 @@ describe('fleet tests in lanes', () => {
     ];
     const lines = summaryOf(ran, ['red', 'green']).split('\n');
     expect(lines.slice(0, 3)).toEqual([
-      ...['  PASS green (2 s, lane 2)', '  FAIL red (1 s, lane 1)', '      ● leads to another writer'],
+      '  PASS green (2 s, lane 2)',
+      '  FAIL red (1 s, lane 1)',
+      '      ● leads to another writer',
     ]);
     expect(lines).toHaveLength(32);
   });

@@ -8,7 +8,10 @@ function ofSlack({ slack }: Stage): FaultSpec[] {
   const group = 'Slack';
   return [
     {
-      ...{ id: 'refresh', group, kind: 'push', label: 'Close the connections to Slack' },
+      id: 'refresh',
+      group,
+      kind: 'push',
+      label: 'Close the connections to Slack',
       hint: 'Slack does this about once an hour. KeyBuzz reconnects, nothing is lost.',
       make: () => {
         slack.refresh();
@@ -16,12 +19,18 @@ function ofSlack({ slack }: Stage): FaultSpec[] {
       },
     },
     {
-      ...{ id: 'rate-limit', group, kind: 'switch', label: 'Hit the rate limit (429)' },
+      id: 'rate-limit',
+      group,
+      kind: 'switch',
+      label: 'Hit the rate limit (429)',
       hint: 'Slack rejects every call. Messages arrive late, but all of them arrive.',
       make: () => slack.fault({ method: '*', kind: '429', times: Infinity, retryAfterS: RETRY_AFTER_S }),
     },
     {
-      ...{ id: 'outage', group, kind: 'switch', label: 'Take Slack down' },
+      id: 'outage',
+      group,
+      kind: 'switch',
+      label: 'Take Slack down',
       hint: 'Runs continue, and the terminal still works. Messages follow when Slack is back.',
       make: () => slack.outage(),
     },
@@ -37,7 +46,10 @@ function ofHetzner({ hetzner }: Stage): FaultSpec[] {
   };
   return [
     {
-      ...{ id: 'hetzner-edit', group, kind: 'push', label: 'Change lb-haproxy by hand' },
+      id: 'hetzner-edit',
+      group,
+      kind: 'push',
+      label: 'Change lb-haproxy by hand',
       hint: 'Removes haproxy-02 and changes a health check. `plan lb` shows both, `deploy lb` corrects them.',
       make: () => {
         const edited = balancer('lb-haproxy');
@@ -48,7 +60,10 @@ function ofHetzner({ hetzner }: Stage): FaultSpec[] {
       },
     },
     {
-      ...{ id: 'hetzner-address', group, kind: 'switch', label: 'Give the address of lb-mariadb to install-01' },
+      id: 'hetzner-address',
+      group,
+      kind: 'switch',
+      label: 'Give the address of lb-mariadb to install-01',
       hint: '`plan lb` names the host that has the address. `deploy lb` changes nothing until it is free.',
       make: () => {
         const taken = { network: hetzner.networkId, ip: '10.0.0.20', aliasIps: [] };
@@ -59,7 +74,10 @@ function ofHetzner({ hetzner }: Stage): FaultSpec[] {
       },
     },
     {
-      ...{ id: 'hetzner-502', group, kind: 'switch', label: 'Fail every second request (502)' },
+      id: 'hetzner-502',
+      group,
+      kind: 'switch',
+      label: 'Fail every second request (502)',
       hint: '`deploy lb` takes longer, but creates nothing twice.',
       make: () => {
         let count = 0;
@@ -73,7 +91,10 @@ function ofOurs({ worker, redis }: Stage): FaultSpec[] {
   const group = 'KeyBuzz';
   return [
     {
-      ...{ id: 'stop-worker', group, kind: 'switch', label: 'Stop the worker' },
+      id: 'stop-worker',
+      group,
+      kind: 'switch',
+      label: 'Stop the worker',
       hint: 'Running steps continue on their hosts. The worker picks them up when it is back.',
       make: async () => {
         await worker.stop();
@@ -81,7 +102,10 @@ function ofOurs({ worker, redis }: Stage): FaultSpec[] {
       },
     },
     {
-      ...{ id: 'restart-redis', group, kind: 'push', label: 'Restart Redis' },
+      id: 'restart-redis',
+      group,
+      kind: 'push',
+      label: 'Restart Redis',
       hint: 'Runs and approvals are on disk, nothing is lost.',
       make: async () => {
         await redis.restart();

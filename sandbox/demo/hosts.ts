@@ -38,7 +38,10 @@ function faultsOf(fleet: Fleet): FaultSpec[] {
   const group = 'Hosts';
   return [
     {
-      ...{ id: 'kill-broker', group, kind: 'push', label: `Kill RabbitMQ on ${BROKER}` },
+      id: 'kill-broker',
+      group,
+      kind: 'push',
+      label: `Kill RabbitMQ on ${BROKER}`,
       hint: 'An alert opens in #ops. Its “Plan a fix” starts RabbitMQ again.',
       make: () => {
         getHost(BROKER).isKilled = true;
@@ -46,7 +49,10 @@ function faultsOf(fleet: Fleet): FaultSpec[] {
       },
     },
     {
-      ...{ id: 'kill-primary', group, kind: 'push', label: 'Kill the Redis primary' },
+      id: 'kill-primary',
+      group,
+      kind: 'push',
+      label: 'Kill the Redis primary',
       hint: 'A replica takes over and an alert opens in #ops. Its “Plan a fix” starts the old primary again.',
       make: () => {
         const killed = killRedisPrimary(fleet.world);
@@ -55,12 +61,18 @@ function faultsOf(fleet: Fleet): FaultSpec[] {
       },
     },
     {
-      ...{ id: 'cut-host', group, kind: 'switch', label: `Disconnect ${VICTIM}` },
+      id: 'cut-host',
+      group,
+      kind: 'switch',
+      label: `Disconnect ${VICTIM}`,
       hint: 'A run that needs the host is paused. Connect it again, then resume the run.',
       make: () => fleet.lines.get(VICTIM)?.silence(),
     },
     {
-      ...{ id: 'fill-disk', group, kind: 'switch', label: `Fill the disk of ${VICTIM}` },
+      id: 'fill-disk',
+      group,
+      kind: 'switch',
+      label: `Fill the disk of ${VICTIM}`,
       hint: '`deploy redis` is refused before it changes anything.',
       make: () => {
         victim().isDiskFull = true;
@@ -68,7 +80,10 @@ function faultsOf(fleet: Fleet): FaultSpec[] {
       },
     },
     {
-      ...{ id: 'lock-out', group, kind: 'switch', label: `Break SSH access to ${VICTIM}` },
+      id: 'lock-out',
+      group,
+      kind: 'switch',
+      label: `Break SSH access to ${VICTIM}`,
       hint: '`deploy base` is paused, and the host restores its old SSH settings. Turn this off, then resume the run.',
       make: () => {
         victim().deployed.clear();
@@ -77,7 +92,10 @@ function faultsOf(fleet: Fleet): FaultSpec[] {
       },
     },
     {
-      ...{ id: 'bare', group, kind: 'push', label: `Reinstall ${VICTIM}` },
+      id: 'bare',
+      group,
+      kind: 'push',
+      label: `Reinstall ${VICTIM}`,
       hint: 'The host is empty again. `deploy redis` is refused until base is deployed there; `deploy all` does both.',
       make: () => {
         victim().deployed.clear();
@@ -85,7 +103,10 @@ function faultsOf(fleet: Fleet): FaultSpec[] {
       },
     },
     {
-      ...{ id: 'hold', group, kind: 'switch', label: `Stall deploys on ${VICTIM}` },
+      id: 'hold',
+      group,
+      kind: 'switch',
+      label: `Stall deploys on ${VICTIM}`,
       hint: 'A deploy waits on this host until you turn this off. Try to cancel it, or to stop the worker meanwhile.',
       make: () => {
         const held = new AbortController();

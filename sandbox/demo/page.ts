@@ -13,7 +13,9 @@ export async function openPage(stage: Stage, port: number | undefined): Promise<
   const { slash_commands } = readManifest().features;
   const faults = createDemoFaults(stage);
   const web = await startWeb({
-    ...{ slack, faults, directory: PAGE },
+    slack,
+    faults,
+    directory: PAGE,
     ...(port === undefined ? {} : { port }),
     parts: {
       label: 'Demo: KeyBuzz is real, Slack and hosts are simulated',

@@ -63,7 +63,10 @@ export function startRunningFleet(world: World, { importDirectory }: Site): void
 export function runningFaults(world: World): FaultSpec[] {
   return [
     {
-      ...{ id: 'stop-qdrant', group: 'Hosts', kind: 'push', label: 'Stop Qdrant on vector-db-01' },
+      id: 'stop-qdrant',
+      group: 'Hosts',
+      kind: 'push',
+      label: 'Stop Qdrant on vector-db-01',
       hint: 'It has no module, but an alert opens in #ops once the host is enrolled.',
       make: () => {
         for (const container of world.get('vector-db-01')?.containers ?? []) container.state = 'stopped';
@@ -71,7 +74,10 @@ export function runningFaults(world: World): FaultSpec[] {
       },
     },
     {
-      ...{ id: 'kill-primary', group: 'Hosts', kind: 'push', label: 'Kill the Redis primary' },
+      id: 'kill-primary',
+      group: 'Hosts',
+      kind: 'push',
+      label: 'Kill the Redis primary',
       hint: 'A replica takes over and an alert opens in #ops.',
       make: () => void killRedisPrimary(world),
     },

@@ -132,7 +132,9 @@ export async function startFleet(options: FleetOptions): Promise<Fleet> {
       isDiskFull: false,
       isLockedOut: false,
       pace,
-      ...{ bootId: randomUUID(), bootedMs: Date.now(), isStuck: false },
+      bootId: randomUUID(),
+      bootedMs: Date.now(),
+      isStuck: false,
     });
   }
   const servers: SshServer[] = [];

@@ -63,9 +63,14 @@ function nodesOf({ world }: Call): string {
   const nodes = known.map((host) => {
     const isMaster = host.deployed.has(SERVER);
     return [
-      ...[`name=${host.name}`, `ready=${isUp(host) ? 'True' : 'Unknown'}`],
-      ...[`reason=${isUp(host) ? 'KubeletReady' : 'NodeStatusUnknown'}`, `master=${isMaster ? 'yes' : 'no'}`],
-      ...['closed=no', 'pressure=none', `voter=${isMaster ? 'True' : 'none'}`, `version=${VERSION}`],
+      `name=${host.name}`,
+      `ready=${isUp(host) ? 'True' : 'Unknown'}`,
+      `reason=${isUp(host) ? 'KubeletReady' : 'NodeStatusUnknown'}`,
+      `master=${isMaster ? 'yes' : 'no'}`,
+      'closed=no',
+      'pressure=none',
+      `voter=${isMaster ? 'True' : 'none'}`,
+      `version=${VERSION}`,
     ].join(',');
   });
   return nodes.join(' ');
@@ -173,13 +178,19 @@ export const K3S_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>>
   'k3s/test-server.sh': testServer,
   'k3s/failover-server.sh': (call) =>
     simulateFailover(call, {
-      ...{ ...MASTER, detail: 'cordoned, drained and restarted; its pods move', ms: 2_000, check: 'switch' },
+      ...MASTER,
+      detail: 'cordoned, drained and restarted; its pods move',
+      ms: 2_000,
+      check: 'switch',
       text: 'drained, restarted and uncordoned; the etcd leader is',
     }),
   'k3s/drill-server.sh': (call) =>
     simulateFailover(call, {
-      ...{ ...MASTER, detail: 'killed (SIGKILL), kept stopped until the other masters report it as not ready' },
-      ...{ ms: 3_000, check: 'takeover', text: 'the API of all other masters is ready; the etcd leader is' },
+      ...MASTER,
+      detail: 'killed (SIGKILL), kept stopped until the other masters report it as not ready',
+      ms: 3_000,
+      check: 'takeover',
+      text: 'the API of all other masters is ready; the etcd leader is',
     }),
   'k3s/recover-server.sh': (call) => simulateRecovery(call, 'k3s.service'),
   'k3s/write-probe.sh': probe,

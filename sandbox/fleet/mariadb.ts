@@ -168,10 +168,14 @@ export const MARIADB_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResu
   'mariadb/status-server.sh': statusServer,
   'mariadb/test-server.sh': testServer,
   'mariadb/failover-server.sh': simulateLeave({
-    ...{ detail: 'stopped, then started again; its sessions end', ms: 3_000, check: 'leave' },
+    detail: 'stopped, then started again; its sessions end',
+    ms: 3_000,
+    check: 'leave',
   }),
   'mariadb/drill-server.sh': simulateLeave({
-    ...{ detail: 'killed (SIGKILL), started again after the test', ms: 5_600, check: 'takeover' },
+    detail: 'killed (SIGKILL), started again after the test',
+    ms: 5_600,
+    check: 'takeover',
   }),
   'mariadb/recover-server.sh': (call) => simulateRecovery(call, 'mariadb.service'),
   'mariadb/write-probe.sh': probe,

@@ -160,7 +160,9 @@ export const MINIO_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult
   'minio/status-server.sh': statusServer,
   'minio/test-server.sh': testServer,
   'minio/failover-server.sh': simulateLeave({
-    ...{ detail: 'stopped for maintenance, then started again', ms: 1_200, check: 'leave' },
+    detail: 'stopped for maintenance, then started again',
+    ms: 1_200,
+    check: 'leave',
   }),
   'minio/drill-server.sh': simulateLeave({ detail: 'killed (SIGKILL)', ms: 600, check: 'takeover' }),
   'minio/recover-server.sh': (call) => simulateRecovery(call, 'minio.service'),

@@ -157,7 +157,9 @@ function testProxy(call: Call): ScriptResult {
   const text = `written to ${primary.address} through 5432 and 6432, read through 5433 (simulated)`;
   return {
     lines: [
-      ...['::progress 1/4 writing test data', 100, '::progress 4/4 deleting test data'],
+      '::progress 1/4 writing test data',
+      100,
+      '::progress 4/4 deleting test data',
       `::check probe pass ${primary.address} ${text}`,
     ],
     exitCode: 0,

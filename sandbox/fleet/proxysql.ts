@@ -131,10 +131,14 @@ export const PROXYSQL_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptRes
   'proxysql/status-proxy.sh': statusProxy,
   'proxysql/test-proxy.sh': testProxy,
   'proxysql/failover-server.sh': simulateLeave({
-    ...{ detail: 'no longer the writer; its sessions end', ms: 1_300, check: 'switch' },
+    detail: 'no longer the writer; its sessions end',
+    ms: 1_300,
+    check: 'switch',
   }),
   'proxysql/drill-server.sh': simulateLeave({
-    ...{ detail: 'killed (SIGKILL), started again after the test', ms: 6_400, check: 'takeover' },
+    detail: 'killed (SIGKILL), started again after the test',
+    ms: 6_400,
+    check: 'takeover',
   }),
   'proxysql/recover-server.sh': (call) => simulateRecovery(call, 'mariadb.service'),
   'proxysql/drill-proxy.sh': drillProxy,

@@ -114,7 +114,12 @@ async function serve(parts: Parts, bucket: Bucket, request: IncomingMessage, res
   const path = url.pathname.replace(/^\/v1/, '');
   const fault = parts.faults.take({ method, path });
   const exchange: Exchange = {
-    ...{ method, path, query: url.search, fault, status: 0, answer: undefined },
+    method,
+    path,
+    query: url.search,
+    fault,
+    status: 0,
+    answer: undefined,
     body: text === '' ? undefined : text,
   };
   const isAllowed = take(bucket, parts);

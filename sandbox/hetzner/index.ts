@@ -90,7 +90,9 @@ export async function startHetznerSandbox(options: HetznerSandboxOptions): Promi
   const { actionMs = 20, healthMs = 40, limit = 3600, backend, onPower } = options;
   const timers = new Set<NodeJS.Timeout>();
   const world = createWorld({
-    ...{ nowMs: Date.now, actionMs, healthMs },
+    nowMs: Date.now,
+    actionMs,
+    healthMs,
     defer: (ms, effect) => void timers.add(setTimeout(effect, ms)),
     onPower: ({ name }, what) => onPower?.(name, what),
   });
@@ -115,7 +117,12 @@ export async function startHetznerSandbox(options: HetznerSandboxOptions): Promi
   };
   const { port } = http.address() as AddressInfo;
   return {
-    ...{ token, readOnlyToken, world, networkId, exchanges, server },
+    token,
+    readOnlyToken,
+    world,
+    networkId,
+    exchanges,
+    server,
     endpoint: `http://127.0.0.1:${port}/v1`,
     fault: faults.add,
     disturb: faults.disturb,

@@ -7,8 +7,13 @@ export const CHROMIUM = '/usr/bin/chromium';
 
 /** No background traffic, and no sandbox, because root can't use it. */
 const FLAGS = [
-  ...['--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-sync'],
-  ...['--disable-background-networking', '--disable-component-update'],
+  '--no-sandbox',
+  '--disable-gpu',
+  '--disable-quic',
+  '--no-first-run',
+  '--disable-sync',
+  '--disable-background-networking',
+  '--disable-component-update',
 ];
 
 /** A headless browser. */
@@ -24,9 +29,12 @@ export async function openBrowser(): Promise<Headless> {
     throw new Error('Chromium is not installed. Install it (Debian: `apt-get install chromium`) and try again.');
   }
   const server = await chromium.launchServer({
-    ...{ executablePath: CHROMIUM, args: FLAGS },
+    executablePath: CHROMIUM,
+    args: FLAGS,
     // The caller handles signals, because it has more to close than the browser.
-    ...{ handleSIGINT: false, handleSIGTERM: false, handleSIGHUP: false },
+    handleSIGINT: false,
+    handleSIGTERM: false,
+    handleSIGHUP: false,
     // Chromium creates a socket there, and a socket's path is limited to 108 characters (unix(7)).
     env: { ...process.env, TMPDIR: '/tmp' },
   });

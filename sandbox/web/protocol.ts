@@ -94,12 +94,19 @@ export const Act = z.discriminatedUnion('do', [
     thread: z.string().optional(),
   }),
   z.object({
-    ...{ do: z.literal('click'), channel: z.string(), ts: z.string(), action: z.string(), block: z.string() },
+    do: z.literal('click'),
+    channel: z.string(),
+    ts: z.string(),
+    action: z.string(),
+    block: z.string(),
     /** The value of the chosen option, for menus. */
     choice: z.string().optional(),
   }),
   z.object({
-    ...{ do: z.literal('click-view'), view: z.string(), action: z.string(), block: z.string() },
+    do: z.literal('click-view'),
+    view: z.string(),
+    action: z.string(),
+    block: z.string(),
     values: Choices,
   }),
   z.object({ do: z.literal('submit'), view: z.string(), values: Choices }),

@@ -30,7 +30,11 @@ function fileOf({ id, name, length, content }: SlackFile): SeenFile {
 function messageOf(message: Message): SeenMessage {
   const { ts, channel, user = '', text, blocks = [], thread_ts, files = [] } = message;
   return {
-    ...{ ts, channel, user, text, blocks },
+    ts,
+    channel,
+    user,
+    text,
+    blocks,
     ...(thread_ts === undefined || thread_ts === ts ? {} : { threadTs: thread_ts }),
     isBroadcast: message.reply_broadcast === true,
     isEdited: message.edited !== undefined,
@@ -65,7 +69,8 @@ export function seenBy(slack: SlackSandbox, person: string, parts: SeenParts): S
     bot: slack.botUserId,
     users: users.map(userOf),
     channels: channels.map(({ id, name, is_im }) => ({
-      ...{ id, isDirect: is_im },
+      id,
+      isDirect: is_im,
       name: is_im ? (bot?.real_name ?? '') : name,
     })),
     messages: Object.fromEntries(channels.map(({ id }) => [id, messagesIn(slack, id, me.id)])),

@@ -22,7 +22,13 @@ export async function gatherDigest(
   ]);
   return digestOf({
     now: new Date(engine.nowMs()).toISOString(),
-    ...{ latestResults, monitored, subjects, newest, open, unreviewed, proofs },
+    latestResults,
+    monitored,
+    subjects,
+    newest,
+    open,
+    unreviewed,
+    proofs,
     modules: modules.map((module) => ({ ...module, hosts: checkedHostsOf(module, inventory) })),
   });
 }

@@ -49,7 +49,11 @@ function serviceOf(answer: ServiceAnswer): BalancerService {
     proxyProtocol: answer.proxyprotocol,
     // Hetzner also returns HTTP settings for TCP health checks, where they have no effect.
     health: {
-      ...{ protocol, port, interval, timeout, retries },
+      protocol,
+      port,
+      interval,
+      timeout,
+      retries,
       ...(protocol === 'http' && http ? httpCheckOf(http) : {}),
     },
   };

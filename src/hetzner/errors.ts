@@ -32,9 +32,17 @@ export class HetznerError extends ExternalError {
 
 /** The resource is busy, or our view was outdated: the change was already made, or something it needs isn't ready yet. */
 const TRANSIENT: readonly string[] = [
-  ...['conflict', 'locked', 'uniqueness_error', 'service_error', 'no_subnet_available'],
-  ...['target_already_defined', 'source_port_already_used', 'load_balancer_already_attached'],
-  ...['load_balancer_not_attached_to_network', 'load_balancer_target_not_found', 'targets_without_use_private_ip'],
+  'conflict',
+  'locked',
+  'uniqueness_error',
+  'service_error',
+  'no_subnet_available',
+  'target_already_defined',
+  'source_port_already_used',
+  'load_balancer_already_attached',
+  'load_balancer_not_attached_to_network',
+  'load_balancer_target_not_found',
+  'targets_without_use_private_ip',
 ];
 
 /** True if the request may have succeeded all the same: there was no response, or only an error of a proxy. */

@@ -139,8 +139,19 @@ function cellsOf(row: Row, delimiter: string): string[] {
 
 function parseRow(cells: string[], line: number): { host: Host; faults: ValidationError[] } {
   const host: Host = {
-    ...{ name: '', env: '', publicIp: '', privateIp: '', fqdn: '', user: '', pool: '' },
-    ...{ role: '', subrole: '', stack: '', core: '', notes: '', line },
+    name: '',
+    env: '',
+    publicIp: '',
+    privateIp: '',
+    fqdn: '',
+    user: '',
+    pool: '',
+    role: '',
+    subrole: '',
+    stack: '',
+    core: '',
+    notes: '',
+    line,
   };
   if (cells.length !== COLUMNS.length) {
     const what = `has ${cells.length} columns instead of ${COLUMNS.length}`;

@@ -173,7 +173,8 @@ export function alertMessage(view: AlertView): Message {
   if (alert.resolvedAt !== undefined) return { mark: 'healthy', title: resolvedTitle(alert) };
   const { mark: sign, headline, consequence: meaning } = causeOfAlert(alert);
   return {
-    ...{ mark: sign, title: [bold(headline)] },
+    mark: sign,
+    title: [bold(headline)],
     notification: [`${headline}${meaning === '' ? '' : `. ${meaning}`}`],
     lines: [...(meaning === '' ? [] : [quoted(meaning)]), ...peopleLines(view)],
     parts: [{ kind: 'facts', facts: [{ label: 'Since', value: [time(alert.openedAt)] }, ...changeFact(view)] }],

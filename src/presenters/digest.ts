@@ -71,8 +71,13 @@ export function digestOf(facts: DigestFacts): Digest {
 }
 
 const ENDINGS = {
-  ...{ ok: 'done', failed: 'failed', rejected: 'rejected', expired: 'expired', refused: 'refused' },
-  ...{ cancelled: 'cancelled', abandoned: 'abandoned' },
+  ok: 'done',
+  failed: 'failed',
+  rejected: 'rejected',
+  expired: 'expired',
+  refused: 'refused',
+  cancelled: 'cancelled',
+  abandoned: 'abandoned',
 } as const;
 
 const list = (title: string, lines: readonly Text[]): Part[] =>

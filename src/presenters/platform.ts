@@ -91,7 +91,9 @@ export function platformOf(facts: PlatformFacts): Platform {
     modules: modules
       .filter(({ partOf }) => !modules.some(({ name }) => name === partOf))
       .map((module) => ({
-        ...{ title: module.title, isPlural: module.isPlural, ...assessWithParts(module, facts) },
+        title: module.title,
+        isPlural: module.isPlural,
+        ...assessWithParts(module, facts),
         checkedAt: latestResults.find((one) => one.module === module.name)?.at ?? '',
       }))
       // The inventory is no service: it only matters when it is wrong.

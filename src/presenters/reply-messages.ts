@@ -40,7 +40,8 @@ function accessMessage({ person: who, mapped, roles, may }: Of<'access'>): Messa
 function inventoryMessage({ hosts, unmanaged = [] }: Of<'inventory'>): Message {
   const rows = hosts.map(({ name, env, privateIp, role, subrole, stack }): Text[] => [
     [unmanaged.includes(name) ? `${name} (${env})` : name],
-    ...[[privateIp], [subrole === '' ? role : `${role}/${subrole}`]],
+    [privateIp],
+    [subrole === '' ? role : `${role}/${subrole}`],
     [stack],
   ]);
   return {
@@ -80,11 +81,15 @@ function locksMessage({ locks, changeFreeze }: Of<'locks'>): Message {
   const frozen = changeFreeze === undefined ? [] : [quoted(changeFreeze)];
   if (locks.length === 0) return { title: ['No locks'], lines: frozen };
   const rows = locks.map((lock): Text[] => [
-    ...[[code(lock.lock)], holderOf(lock), lock.since === '' ? [] : say`since ${time(lock.since)}`, [lock.reason]],
+    [code(lock.lock)],
+    holderOf(lock),
+    lock.since === '' ? [] : say`since ${time(lock.since)}`,
+    [lock.reason],
     lock.queue.length === 0 ? [] : [`waiting: ${lock.queue.join(', ')}`],
   ]);
   return {
-    ...{ title: [bold(count(locks.length, 'lock'))], lines: frozen },
+    title: [bold(count(locks.length, 'lock'))],
+    lines: frozen,
     parts: [
       { kind: 'table', columns: ['LOCK', 'HELD BY', '', 'REASON', ''], rows },
       {
@@ -106,7 +111,9 @@ function lockedMessage({ lock: { lock, queue } }: Of<'locked'>): Message {
 function reviewsMessage({ runs }: Of<'reviews'>): Message {
   if (runs.length === 0) return { title: ['Nothing to review'] };
   const rows = runs.map((run): Text[] => [
-    ...[[bold(run.command)], [person(run.person)], [run.breakGlass?.reason ?? '']],
+    [bold(run.command)],
+    [person(run.person)],
+    [run.breakGlass?.reason ?? ''],
     [code(run.runId)],
   ]);
   return {
@@ -247,7 +254,8 @@ export function errorMessage(error: unknown, command = ''): Message {
   const next = meant ?? (mayPass ? command : '');
   const label = meant === undefined ? 'Try again' : 'Run it';
   return {
-    ...{ mark: 'failed', title: [bold(quoted(message.replace(/\.$/, '')))] },
+    mark: 'failed',
+    title: [bold(quoted(message.replace(/\.$/, '')))],
     lines: [group === undefined ? quoted(fix) : say`Ask ${{ kind: 'group', id: group }}`],
     actions: next === '' || next.length > VALUE_CHARS_MAX ? [] : [{ id: 'retry', value: next, label }],
   };

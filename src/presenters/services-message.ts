@@ -28,7 +28,11 @@ function downLine(service: HostService): Text {
 
 function hostTable(services: readonly HostService[]): Part {
   const rows = services.map(({ name, state, runtime, image, ports, restarts }): Text[] => [
-    ...[[bold(name)], [state], [runtime], [image], [ports.join(', ')]],
+    [bold(name)],
+    [state],
+    [runtime],
+    [image],
+    [ports.join(', ')],
     [restarts === 0 ? '' : count(restarts, 'restart')],
   ]);
   return { kind: 'table', columns: ['SERVICE', 'STATE', 'RUNTIME', 'IMAGE', 'PORTS', 'RESTARTS'], rows };

@@ -107,7 +107,9 @@ export function statusMessage(module: Shown, run: StatusRun): Message {
   const refusal = unreachable.find(({ fix }) => fix !== '');
   const lines = [consequence(module, health), refusal === undefined ? '' : `${refusal.reason} ${refusal.fix}`];
   return {
-    ...{ mark: state, title, actions },
+    mark: state,
+    title,
+    actions,
     lines: lines.filter((line) => line !== '').map(quoted),
     parts: facts.length === 0 || state === 'unknown' ? [] : [{ kind: 'facts', facts }],
   };

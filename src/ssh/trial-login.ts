@@ -62,7 +62,11 @@ export async function tryLogin(
   let login: Promise<string | undefined> | undefined;
   const ending = await execScript(pool, target, {
     ...wrap(`exec 3<&0 4>&1 1>&2\nexport KEYBUZZ_MODE=read\n${script.text}`, args),
-    ...{ input, isStdinOpen: true, redact, signal, timeoutMs: TIMEOUT_SECONDS * 1000 },
+    input,
+    isStdinOpen: true,
+    redact,
+    signal,
+    timeoutMs: TIMEOUT_SECONDS * 1000,
     onStderr: (chunk) => reader.push(chunk),
     // sshd speaks first.
     onData(chunk) {

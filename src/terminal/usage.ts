@@ -24,7 +24,8 @@ export function usageMessage(): Message {
   const tasks = TASKS.map(({ usage, summary }) => [`keybuzz ${usage}`, summary]);
   const processes = PROCESSES.map((name) => [`keybuzz ${name}`, SUMMARIES[name]]);
   const table = (title: string, rows: readonly (readonly string[])[]): Part => ({
-    ...{ kind: 'table', columns: [title, ''] },
+    kind: 'table',
+    columns: [title, ''],
     rows: rows.map((row) => row.map((cell) => [cell])),
   });
   return {

@@ -71,7 +71,11 @@ describeWithSshd('a host that prints', () => {
 
   const read = (body: string) =>
     runRead(pool, sshd.target, {
-      ...{ script: assemble(body), args: [], mode: 'read' as const, secrets: [], redact },
+      script: assemble(body),
+      args: [],
+      mode: 'read' as const,
+      secrets: [],
+      redact,
       timeoutSeconds: isLong ? 1800 : 100,
     });
 

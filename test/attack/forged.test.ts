@@ -24,7 +24,10 @@ function realExecute(engine: FakeEngine, decided: string[]): Execute {
   const watched = { ...engine, approve: record('approve'), reject: record('reject'), cancel: record('cancel') };
   const policy = parsePolicy(POLICY, 'policy.yaml', { ...known, modules: ['postgresql', 'redis'] });
   return createExecute({
-    ...{ inventory, modules, hashOf, policy: () => policy },
+    inventory,
+    modules,
+    hashOf,
+    policy: () => policy,
     engine: { ...watched, resume: record('resume'), abandon: record('abandon'), startRun: record('start') as never },
   });
 }

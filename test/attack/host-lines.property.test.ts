@@ -77,8 +77,16 @@ function eventsOf(read: ReadOutput, exitCode: number): EventBody[] {
     hostStarted('redis-02'),
     ...progress,
     hostFinished('redis-02', {
-      ...{ outcome, exitCode, changes, checks, facts: factsOf(result.lines), tail, reason, fix },
-      ...{ outputBytes, outputHash: sha256(result.output) },
+      outcome,
+      exitCode,
+      changes,
+      checks,
+      facts: factsOf(result.lines),
+      tail,
+      reason,
+      fix,
+      outputBytes,
+      outputHash: sha256(result.output),
     }),
     stepFinished('install', outcome, reason, fix),
   ];

@@ -14,9 +14,19 @@ const channel = { id: 'C0OPS', name: 'ops' };
 const responseUrl = new URL('/actions/1', API_URL).toString();
 
 const command: Json = {
-  ...{ token: 'verification', team_id: 'T0KEYBUZZ', team_domain: 'keybuzz', channel_id: 'C0OPS', channel_name: 'ops' },
-  ...{ user_id: 'U0OPERATOR', user_name: 'operator', command: '/keybuzz', text: 'deploy redis' },
-  ...{ api_app_id: 'A0KEYBUZZ', is_enterprise_install: 'false', response_url: responseUrl, trigger_id: '1.2.abc' },
+  token: 'verification',
+  team_id: 'T0KEYBUZZ',
+  team_domain: 'keybuzz',
+  channel_id: 'C0OPS',
+  channel_name: 'ops',
+  user_id: 'U0OPERATOR',
+  user_name: 'operator',
+  command: '/keybuzz',
+  text: 'deploy redis',
+  api_app_id: 'A0KEYBUZZ',
+  is_enterprise_install: 'false',
+  response_url: responseUrl,
+  trigger_id: '1.2.abc',
 };
 
 const option = (value: string) => ({ text: { type: 'plain_text', text: value }, value });
@@ -40,7 +50,11 @@ const submission: Json = {
   ...origin,
   type: 'view_submission',
   view: {
-    ...{ id: 'V0FORM', type: 'modal', callback_id: REJECT_MODAL.callback, private_metadata: 'lusab-babad', hash: 'h' },
+    id: 'V0FORM',
+    type: 'modal',
+    callback_id: REJECT_MODAL.callback,
+    private_metadata: 'lusab-babad',
+    hash: 'h',
     state: { values: { [REJECT_MODAL.reason]: { [REJECT_MODAL.reason]: { type: 'plain_text_input', value: 'no' } } } },
     root_view_id: 'V0FORM',
   },
@@ -52,7 +66,11 @@ function filled(callback: string, metadata: string): Json {
   return {
     ...(submission as object),
     view: {
-      ...{ id: 'V0FORM', type: 'modal', callback_id: callback, private_metadata: metadata, hash: 'h' },
+      id: 'V0FORM',
+      type: 'modal',
+      callback_id: callback,
+      private_metadata: metadata,
+      hash: 'h',
       state: {
         values: {
           [RUN_MODAL.module]: { [RUN_MODAL.module]: { type: 'static_select', selected_option: option('redis') } },
@@ -72,13 +90,14 @@ function filled(callback: string, metadata: string): Json {
 
 function event(inner: Record<string, Json>): Json {
   return {
-    ...{ type: 'event_callback', token: 'verification', team_id: 'T0KEYBUZZ', api_app_id: 'A0KEYBUZZ' },
-    ...{
-      event: inner,
-      event_id: 'Ev1',
-      event_time: 1,
-      authorizations: [{ team_id: 'T0KEYBUZZ', user_id: 'U0KEYBUZZ' }],
-    },
+    type: 'event_callback',
+    token: 'verification',
+    team_id: 'T0KEYBUZZ',
+    api_app_id: 'A0KEYBUZZ',
+    event: inner,
+    event_id: 'Ev1',
+    event_time: 1,
+    authorizations: [{ team_id: 'T0KEYBUZZ', user_id: 'U0KEYBUZZ' }],
   };
 }
 

@@ -12,7 +12,14 @@ import { bench as status } from './status.ts';
 
 /** Every bench, in the order in which `npm run bench` runs them and docs/bench.md shows them. A new one adds its line. */
 export const BENCHES: readonly Bench[] = [
-  ...[fanout, status, matrix, redeploy, ack, engine, load, scale],
+  fanout,
+  status,
+  matrix,
+  redeploy,
+  ack,
+  engine,
+  load,
+  scale,
   ...DRILL_BENCHES,
   ...STABILITY_BENCHES,
 ];

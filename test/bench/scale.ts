@@ -23,12 +23,16 @@ function figuresOf(fleet: FleetFigures, before: FleetFigures | undefined): Figur
     { what: `${name}: first status, including connecting`, unit: 's', ...spreadOf([fleet.coldSeconds]) },
     { what: `${name}: status`, unit: 's', ...spreadOf(fleet.warmSeconds) },
     ...growth.map((one) => ({
-      ...{ what: `${name}: status, compared with a tenth of the hosts`, unit: 'x' as const },
-      ...{ target: GROWTH_MAX, ...spreadOf([one]) },
+      what: `${name}: status, compared with a tenth of the hosts`,
+      unit: 'x' as const,
+      target: GROWTH_MAX,
+      ...spreadOf([one]),
     })),
     { what: `${name}: missing results`, unit: '', target: 0, ...spreadOf([fleet.silent]) },
     {
-      ...{ what: `${name}: peak memory of the worker`, unit: 'MiB', target: MEMORY_MIB_MAX },
+      what: `${name}: peak memory of the worker`,
+      unit: 'MiB',
+      target: MEMORY_MIB_MAX,
       ...spreadOf([fleet.memoryPeakMib]),
     },
   ];

@@ -72,7 +72,9 @@ export async function openAlertBench(
 ) {
   const closers: (() => Promise<void>)[] = [];
   const parts = {
-    ...{ endpoint: parseRedisUrl(redis.url), prefix: freshPrefix(), sweepMs: 200 },
+    endpoint: parseRedisUrl(redis.url),
+    prefix: freshPrefix(),
+    sweepMs: 200,
     warn: () => undefined,
   };
   const slack = await startSlackSandbox({ limits, users: [...defaultUsers(), STRANGER], ...workspace });
@@ -125,7 +127,11 @@ export async function openAlertBench(
     rest: Partial<{ unreachable: string[]; suppressedBy: string }> = {},
   ) => {
     const observations = Object.entries(answers).map(([key, one]): Observation => ({
-      ...{ key, answer: one, value: '3', text: `${key} says ${one}`, severity: 'critical' },
+      key,
+      answer: one,
+      value: '3',
+      text: `${key} says ${one}`,
+      severity: 'critical',
     }));
     const input = { unreachable: [], suppressedBy: '', ...rest, observations, isWhole: true, rule: CHECK_RULE };
     await store.apply(subject, { type: 'observed', at: nowIso(), ...input });
@@ -142,8 +148,18 @@ export async function openAlertBench(
       `alert ${id}`,
     );
   return {
-    ...{ logs: base.store, slack, engine, store, prefix: parts.prefix, log, startOne, closeBot },
-    ...{ answer, repeatedly, message, alertMessages },
+    logs: base.store,
+    slack,
+    engine,
+    store,
+    prefix: parts.prefix,
+    log,
+    startOne,
+    closeBot,
+    answer,
+    repeatedly,
+    message,
+    alertMessages,
     thread: (root: Message) => slack.thread('#ops', root.ts).slice(1),
     async close() {
       for (const close of closers.splice(0).reverse()) await close();

@@ -28,7 +28,13 @@ const code = await runProcess({
   log,
   open: async () => {
     const worker = await startWorker({
-      ...{ endpoint, prefix, inventory, credentialsDirectory, leaseMs, sweepMs, monitor },
+      endpoint,
+      prefix,
+      inventory,
+      credentialsDirectory,
+      leaseMs,
+      sweepMs,
+      monitor,
       modules: [chaos],
       assemble: assembleChaos,
       ssh: {

@@ -23,8 +23,16 @@ export const hashOf = (script: string) => `hash of ${script}`;
 function module(name: string, number: number, stack: string): Module {
   const hosts: Module['hosts'] = (of) => select(of, { stack });
   return {
-    ...{ name, number, title: `The ${name} module`, requires: [], verbs: ['status', 'plan', 'deploy'] },
-    ...{ locks: [name, 'haproxy', name], credentials: [], hosts, probes: () => [], assess: () => [] },
+    name,
+    number,
+    title: `The ${name} module`,
+    requires: [],
+    verbs: ['status', 'plan', 'deploy'],
+    locks: [name, 'haproxy', name],
+    credentials: [],
+    hosts,
+    probes: () => [],
+    assess: () => [],
     checks: [
       {
         id: 'alive',
@@ -36,10 +44,18 @@ function module(name: string, number: number, stack: string): Module {
     ],
     plan: ({ verb, inventory: of }, hash): Step[] => [
       {
-        ...{ kind: 'script', id: 'install', title: `Install ${name}`, risk: 'disruptive', mode: 'change' },
-        ...{ script: `${name}/${verb}.sh`, scriptHash: hash(`${name}/${verb}.sh`), order: 'one-by-one' },
+        kind: 'script',
+        id: 'install',
+        title: `Install ${name}`,
+        risk: 'disruptive',
+        mode: 'change',
+        script: `${name}/${verb}.sh`,
+        scriptHash: hash(`${name}/${verb}.sh`),
+        order: 'one-by-one',
         work: hosts(of).map((host) => ({ host: host.name, args: [] })),
-        ...{ secrets: [], timeoutSeconds: 60, gateSeconds: 0 },
+        secrets: [],
+        timeoutSeconds: 60,
+        gateSeconds: 0,
       },
     ],
   };
@@ -100,7 +116,10 @@ function fakeAlerts(): Engine['alerts'] {
   return {
     open: () => Promise.resolve([...subjects.values()]),
     subject: (name) => Promise.resolve(of(name)),
-    ...{ alert: unused, events: unused, tick: unused, consume: unused },
+    alert: unused,
+    events: unused,
+    tick: unused,
+    consume: unused,
     report: () => Promise.resolve(),
     forget: () => Promise.resolve(),
     acknowledge: (name) =>
@@ -217,7 +236,8 @@ export function fakeEngine(): FakeEngine {
     alerts: fakeAlerts(),
     digests: {
       proofs: () => Promise.resolve([]),
-      ...{ consume: unused, messageRefs: { load: unused, save: unused, claim: unused } },
+      consume: unused,
+      messageRefs: { load: unused, save: unused, claim: unused },
     },
     nowMs: Date.now,
     ping: () => Promise.resolve(),

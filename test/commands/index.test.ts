@@ -13,7 +13,9 @@ describe('a command that starts a run', () => {
     expect(reply).toMatchObject({ kind: 'started', duplicate: false, state: { runId: 'lusab-babad' } });
     const [request] = engine.started;
     expect(request).toMatchObject({
-      ...{ command: 'deploy redis', interaction: 'trigger-1', previewOnly: false },
+      command: 'deploy redis',
+      interaction: 'trigger-1',
+      previewOnly: false,
       person: { id: 'olga', name: 'Olga Petit', slack: 'U0OLGA' },
       origin: { via: 'slack', channel: 'C0OPS' },
       gate: { approvals: 1, risk: 'disruptive', expiresAfterSeconds: 1800 },
@@ -172,7 +174,16 @@ describe('help and access', () => {
     expect(await shown('U0NOBODY', '')).toEqual([]);
     expect(await shown('U0RITA', '')).toEqual(['status']);
     expect(await shown('U0RITA', 'help all')).toEqual([
-      ...['help', 'status', 'plan', 'runs', 'logs', 'validate', 'lock', 'inventory', 'review', 'access'],
+      'help',
+      'status',
+      'plan',
+      'runs',
+      'logs',
+      'validate',
+      'lock',
+      'inventory',
+      'review',
+      'access',
     ]);
     expect(await shown('U0ADA', 'help all')).toEqual(
       expect.arrayContaining(['deploy', 'approve', 'reject', 'cancel', 'enroll']),

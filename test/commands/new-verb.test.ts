@@ -28,7 +28,12 @@ describe('a command that is added to the list', () => {
   const named = { ...known, verbs: [...known.verbs, ...uptime.policy] };
   const policy = parsePolicy(POLICY.replace('verbs: [status,', 'verbs: [uptime, status,'), 'policy.yaml', named);
   const context = (userId: string): CommandContext => ({
-    ...{ engine: fakeEngine(), inventory, modules, hashOf, policy, grammar },
+    engine: fakeEngine(),
+    inventory,
+    modules,
+    hashOf,
+    policy,
+    grammar,
     actor: personOfSlack(policy, userId),
     caller: { identity: { via: 'slack', userId, teamId: 'T0' }, channel: 'C0OPS', interaction: 'i' },
   });

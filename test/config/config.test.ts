@@ -39,8 +39,13 @@ describe('loadBotConfig', () => {
     const config = loadBotConfig(SLACK);
     expect(config).toMatchObject({
       redis: { kind: 'single', host: '127.0.0.1', port: 6379 },
-      ...{ redisPrefix: 'keybuzz', opsChannel: undefined, http: undefined, logLevel: 'info' },
-      ...{ leaseMs: 15_000, sweepMs: 5_000, slack: { apiUrl: 'https://slack.com/api/' } },
+      redisPrefix: 'keybuzz',
+      opsChannel: undefined,
+      http: undefined,
+      logLevel: 'info',
+      leaseMs: 15_000,
+      sweepMs: 5_000,
+      slack: { apiUrl: 'https://slack.com/api/' },
     });
     expect(config.inventory.hosts).toHaveLength(52);
     expect(config.policyFile).toMatch(/inventory\/policy\.yaml$/);
@@ -69,13 +74,13 @@ describe('loadBotConfig', () => {
   it('lists all faults at once, with variable and fix but without secrets', () => {
     const faults = faultsOf(() =>
       loadBotConfig({
-        ...{
-          SLACK_BOT_TOKEN: 'wrong-secret',
-          SLACK_APP_TOKEN: 'wrong-secret',
-          REDIS_URL: 'http://x',
-          LOG_LEVEL: 'loud',
-        },
-        ...{ KEYBUZZ_HTTP: 'nonsense', KEYBUZZ_LEASE_MS: '1s', SLACK_API_URL: 'slack' },
+        SLACK_BOT_TOKEN: 'wrong-secret',
+        SLACK_APP_TOKEN: 'wrong-secret',
+        REDIS_URL: 'http://x',
+        LOG_LEVEL: 'loud',
+        KEYBUZZ_HTTP: 'nonsense',
+        KEYBUZZ_LEASE_MS: '1s',
+        SLACK_API_URL: 'slack',
       }),
     );
     const variables = faults.map((fault) => /^- (\w+):/.exec(fault)?.[1]).sort();

@@ -19,8 +19,13 @@ describe('parseRedisUrl', () => {
 
   it('has defaults for optional parts', () => {
     expect(parseRedisUrl('redis://127.0.0.1')).toEqual({
-      ...{ kind: 'single', host: '127.0.0.1', port: 6379, db: 0, tls: false },
-      ...{ username: undefined, password: undefined },
+      kind: 'single',
+      host: '127.0.0.1',
+      port: 6379,
+      db: 0,
+      tls: false,
+      username: undefined,
+      password: undefined,
     });
     expect(parseRedisUrl('redis://:secret@h/').password?.reveal()).toBe('secret');
     expect(parseRedisUrl('redis://[::1]:7000')).toMatchObject({ host: '::1', port: 7000 });

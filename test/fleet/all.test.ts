@@ -20,8 +20,20 @@ const VALIDATE_MS = 180_000;
 
 /** Services that a second deploy must not restart. */
 const UNITS = [
-  ...['docker', 'fail2ban', 'ssh', 'haproxy', 'patroni', 'pgbouncer', 'redis-server', 'redis-sentinel'],
-  ...['rabbitmq-server', 'minio', 'mariadb', 'proxysql', 'k3s', 'k3s-agent'],
+  'docker',
+  'fail2ban',
+  'ssh',
+  'haproxy',
+  'patroni',
+  'pgbouncer',
+  'redis-server',
+  'redis-sentinel',
+  'rabbitmq-server',
+  'minio',
+  'mariadb',
+  'proxysql',
+  'k3s',
+  'k3s-agent',
 ].join(' ');
 
 /** Seconds per module in this attempt, from the start of its first step to the end of its last one. */

@@ -82,7 +82,10 @@ export async function openInProcess(options: InProcessOptions): Promise<InProces
   const { fleet, inventory, credentialsDirectory } = place;
   closers.push(() => worker.close());
   return {
-    ...{ ...worker, fleet, inventory, credentialsDirectory },
+    ...worker,
+    fleet,
+    inventory,
+    credentialsDirectory,
     async close() {
       for (const close of closers.reverse()) await close();
     },
@@ -96,13 +99,22 @@ export async function openOwnWorker(place: Place, modules: readonly Module[]): P
   const redis = await startRedis();
   closers.push(() => redis.stop());
   const endpoint = {
-    ...{ kind: 'single' as const, host: '127.0.0.1', port: redis.port, db: 0, tls: false },
-    ...{ username: undefined, password: undefined },
+    kind: 'single' as const,
+    host: '127.0.0.1',
+    port: redis.port,
+    db: 0,
+    tls: false,
+    username: undefined,
+    password: undefined,
   };
   const common = { endpoint, prefix: freshPrefix(), sweepMs: 500, warn: () => undefined };
   const worker = await startWorker({
-    ...{ ...common, inventory, modules, assemble: assembleScript },
-    ...{ knownHostsFile, credentialsDirectory },
+    ...common,
+    inventory,
+    modules,
+    assemble: assembleScript,
+    knownHostsFile,
+    credentialsDirectory,
     ssh: { keyFile: fleet.sshKeyFile, agentSocket: undefined, port: sshPortOf(inventory) },
     leaseMs: 2_000,
     unreachableMs: 15_000,
@@ -128,7 +140,11 @@ export async function openOwnWorker(place: Place, modules: readonly Module[]): P
     const { plan } = planOf(command, { inventory, modules: planned, hashOf: HASH_OF });
     const risk = highestRisk(plan.steps);
     const { state } = await engine.startRun({
-      ...{ command: plan.title, plan, planHash: hashPlan(plan), person: OLGA, previewOnly: false },
+      command: plan.title,
+      plan,
+      planHash: hashPlan(plan),
+      person: OLGA,
+      previewOnly: false,
       gate: { approvals: risk === 'none' ? 0 : 1, risk, expiresAfterSeconds: 3600 },
       origin: { via: 'slack', channel: 'C1' },
       interaction: `${command.verb}-${Math.random()}`,
@@ -142,7 +158,9 @@ export async function openOwnWorker(place: Place, modules: readonly Module[]): P
   }
 
   const decisionOn = (runId: string) => ({
-    ...{ runId, person: OLGA, via: 'slack' as const },
+    runId,
+    person: OLGA,
+    via: 'slack' as const,
     interaction: `decide-${Math.random()}`,
   });
   return {

@@ -20,10 +20,31 @@ const ROOT = join(import.meta.dirname, '../..');
 
 /** The smallest platform that has all roles: quorums of three, pairs of proxies, two workers, and the orchestrator. */
 const ROLES = [
-  ...['haproxy-01', 'haproxy-02', 'db-master-01', 'db-slave-01', 'db-slave-02', 'redis-01', 'redis-02', 'redis-03'],
-  ...['queue-01', 'queue-02', 'queue-03', 'minio-01', 'minio-02', 'minio-03', 'maria-01', 'maria-02', 'maria-03'],
-  ...['proxysql-01', 'proxysql-02', 'k8s-master-01', 'k8s-master-02', 'k8s-master-03', 'k8s-worker-01'],
-  ...['k8s-worker-02', 'install-01'],
+  'haproxy-01',
+  'haproxy-02',
+  'db-master-01',
+  'db-slave-01',
+  'db-slave-02',
+  'redis-01',
+  'redis-02',
+  'redis-03',
+  'queue-01',
+  'queue-02',
+  'queue-03',
+  'minio-01',
+  'minio-02',
+  'minio-03',
+  'maria-01',
+  'maria-02',
+  'maria-03',
+  'proxysql-01',
+  'proxysql-02',
+  'k8s-master-01',
+  'k8s-master-02',
+  'k8s-master-03',
+  'k8s-worker-01',
+  'k8s-worker-02',
+  'install-01',
 ];
 const K3S_HOSTS = ROLES.filter((name) => name.startsWith('k8s-'));
 
@@ -119,7 +140,8 @@ export async function openWholePlatform(): Promise<WholePlatform> {
     const servers = inventory.hosts.map(({ name, privateIp }) => ({ name, privateIp }));
     const addressOf = new Map(servers.map(({ name, privateIp }) => [name, privateIp]));
     const hetzner = await startHetznerSandbox({
-      ...{ servers, zones: ['keybuzz.io'] },
+      servers,
+      zones: ['keybuzz.io'],
       backend: (server, port) => ({ host: addressOf.get(server) ?? '', port }),
     });
     closers.push(() => hetzner.close());

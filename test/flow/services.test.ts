@@ -75,8 +75,14 @@ beforeAll(async () => {
   base = openBase({ endpoint: parseRedisUrl(server.url), prefix, sweepMs: 200, warn: () => undefined });
   const keyFile = join(dirname(knownHostsFile), 'id_ed25519');
   context = {
-    ...{ store: base.store, inventory, modules, assemble: assembleScript, sshPort: fleet.port, worker: 'monitor' },
-    ...{ locks: openLocks(base.store.redis, prefix), credentials: openCredentials(credentialsDirectory) },
+    store: base.store,
+    inventory,
+    modules,
+    assemble: assembleScript,
+    sshPort: fleet.port,
+    worker: 'monitor',
+    locks: openLocks(base.store.redis, prefix),
+    credentials: openCredentials(credentialsDirectory),
     pool: createSshPool({ keyFile, knownHosts: openKnownHosts(knownHostsFile).current }),
   } as unknown as WorkerContext;
   await context.credentials.save('redis', redis.credentials, 'generated');

@@ -63,8 +63,18 @@ async function create(packages: CondaPackages): Promise<void> {
   const downloads = `${prefix}.downloads`;
   await rm(prefix, { recursive: true, force: true });
   await must([
-    ...['micromamba', 'create', '--yes', '--quiet', '--prefix', prefix, '--root-prefix', downloads],
-    ...['--override-channels', '--channel', 'conda-forge', ...packages.pins],
+    'micromamba',
+    'create',
+    '--yes',
+    '--quiet',
+    '--prefix',
+    prefix,
+    '--root-prefix',
+    downloads,
+    '--override-channels',
+    '--channel',
+    'conda-forge',
+    ...packages.pins,
   ]).finally(() => rm(downloads, { recursive: true, force: true }));
   for (const [path, pinned] of Object.entries(packages.sha256 ?? {})) {
     const found = sha256Of(await readFile(join(prefix, path)));

@@ -114,10 +114,18 @@ export async function openPlatform(modules: readonly Module[], morePolicy = ''):
     closers.push(() => engine.close());
     const open = () =>
       startWorker({
-        ...{ endpoint, prefix, inventory, modules, assemble: assembleScript, ...PARTS },
+        endpoint,
+        prefix,
+        inventory,
+        modules,
+        assemble: assembleScript,
+        ...PARTS,
         ssh: { keyFile: site.keyFile, agentSocket: undefined, port: fleet.port },
-        ...{ knownHostsFile: site.knownHostsFile, credentialsDirectory: site.credentialsDirectory },
-        ...{ importDirectory: site.importDirectory, leaseMs: 1000, unreachableMs: 5000 },
+        knownHostsFile: site.knownHostsFile,
+        credentialsDirectory: site.credentialsDirectory,
+        importDirectory: site.importDirectory,
+        leaseMs: 1000,
+        unreachableMs: 5000,
         ...(hetzner === undefined ? {} : { hcloud: hcloudOf(hetzner) }),
       });
     let worker = await open();

@@ -9,7 +9,11 @@ export const at = (minute: number) => new Date(Date.UTC(2026, 0, 1, 0, minute)).
 
 export type Answer = Observation['answer'];
 export const observation = (key: string, answer: Answer): Observation => ({
-  ...{ key, answer, value: '', text: answer, severity: 'critical' },
+  key,
+  answer,
+  value: '',
+  text: answer,
+  severity: 'critical',
 });
 
 /** All states, starting with that of a new subject, and all events. */
@@ -32,8 +36,14 @@ export function play(all: readonly AlertInput[]): Played {
 /** Results of the check `one`, a minute apart. */
 export const observed = (answers: readonly Answer[], rest: Partial<Extract<AlertInput, { type: 'observed' }>> = {}) =>
   answers.map((one, minute): AlertInput => ({
-    ...{ type: 'observed', at: at(minute), observations: [observation('one', one)], isWhole: true, rule: CHECK_RULE },
-    ...{ unreachable: [], suppressedBy: '', ...rest },
+    type: 'observed',
+    at: at(minute),
+    observations: [observation('one', one)],
+    isWhole: true,
+    rule: CHECK_RULE,
+    unreachable: [],
+    suppressedBy: '',
+    ...rest,
   }));
 /** Types of all events in order, without changed results. */
 export const types = (all: readonly AlertInput[]) =>

@@ -11,7 +11,10 @@ const stage = (module: string, steps: string[], locks: string[]): Stage => {
 
 /** `deploy all` with four modules: one that is only checked, and three that are then deployed. */
 export const PLAN: Plan = Plan.parse({
-  ...{ title: 'deploy all', verb: 'deploy', module: '', locks: ['base', 'haproxy', 'pg', 'redis'] },
+  title: 'deploy all',
+  verb: 'deploy',
+  module: '',
+  locks: ['base', 'haproxy', 'pg', 'redis'],
   steps: [
     checks('inventory-checks', { isRequirement: true }),
     changeStep('base-hosts', ['redis-01', 'db-01']),

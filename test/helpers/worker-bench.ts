@@ -91,7 +91,10 @@ export async function openWorkerBench(
     knownHostsFile: site.knownHostsFile,
     async startWorker() {
       const worker = await startWorker({
-        ...{ ...common, inventory, modules, assemble: assembleScript },
+        ...common,
+        inventory,
+        modules,
+        assemble: assembleScript,
         ssh: { keyFile: site.keyFile, agentSocket: undefined, port: fleet.port },
         knownHostsFile: site.knownHostsFile,
         credentialsDirectory: site.credentialsDirectory,
@@ -105,10 +108,15 @@ export async function openWorkerBench(
     async start(command, breakGlass) {
       const { plan, previewOnly = false } = planOf(command, { inventory, modules, hashOf });
       const { state } = await engine.startRun({
-        ...{ command: plan.title, plan, planHash: hashPlan(plan), person: OLGA, previewOnly },
+        command: plan.title,
+        plan,
+        planHash: hashPlan(plan),
+        person: OLGA,
+        previewOnly,
         gate: breakGlass === undefined ? gateFor(POLICY, plan) : { ...gateFor(POLICY, plan), approvals: 0 },
         ...(breakGlass === undefined ? {} : { breakGlass }),
-        ...{ origin: { via: 'slack', channel: 'C1' }, interaction: interaction() },
+        origin: { via: 'slack', channel: 'C1' },
+        interaction: interaction(),
       });
       return state.runId;
     },

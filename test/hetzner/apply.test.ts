@@ -27,7 +27,16 @@ describe('deploy lb', () => {
     const checks = await project.hetzner.ask(desiredCloud, new AbortController().signal);
     expect(checks.map(({ id, answer }) => `${id} ${answer}`)).toEqual(
       [
-        ...['api', 'exists', 'settings', 'services', 'targets', 'address', 'public', 'healthy', 'servers', 'dns'],
+        'api',
+        'exists',
+        'settings',
+        'services',
+        'targets',
+        'address',
+        'public',
+        'healthy',
+        'servers',
+        'dns',
         ...desiredCloud.balancers.map(({ name }) => name),
       ].map((id) => `${id} pass`),
     );

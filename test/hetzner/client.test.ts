@@ -125,7 +125,9 @@ describe('the rate limit', () => {
   it('refills over time, and keeps a reserve for others', async () => {
     project = await startProject();
     expect(readRateLimit({ 'ratelimit-limit': '3600', 'ratelimit-remaining': '5' }, 0)).toEqual({
-      ...{ limit: 3600, remaining: 5, atMs: 0 },
+      limit: 3600,
+      remaining: 5,
+      atMs: 0,
     });
     expect(readRateLimit({}, 0)).toBeUndefined();
     const rateLimit = { limit: 3600, remaining: 5, atMs: 0 };

@@ -9,8 +9,13 @@ import { startProject, type TestProject } from './project.ts';
 const NEVER = new AbortController().signal;
 const HOST = 'db-master-01';
 const FENCE: FenceWork = {
-  ...{ do: 'fence', host: HOST, address: '10.0.0.120', ports: [5432], partOf: [`${HOST} is part of postgresql`] },
-  ...{ bootScript: { script: 'base/boot-id.sh', scriptHash: '' }, instead: 'failover postgresql' },
+  do: 'fence',
+  host: HOST,
+  address: '10.0.0.120',
+  ports: [5432],
+  partOf: [`${HOST} is part of postgresql`],
+  bootScript: { script: 'base/boot-id.sh', scriptHash: '' },
+  instead: 'failover postgresql',
 };
 
 let project: TestProject;
@@ -43,7 +48,8 @@ interface More {
 function fence(more: More = {}): Promise<CloudChange[]> {
   const { signal = NEVER, ...others } = more;
   const preconditions = {
-    ...{ isApproved: () => Promise.resolve(true), timeoutMs: 20_000 },
+    isApproved: () => Promise.resolve(true),
+    timeoutMs: 20_000,
     openPorts: () => Promise.resolve(machine.isOn || machine.isElsewhere ? [22, 5432] : []),
     ...others,
   };

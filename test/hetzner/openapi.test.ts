@@ -85,8 +85,13 @@ suite(`every request and answer, against Hetzner's OpenAPI document${why}`, () =
   it('detects an invalid request, an invalid response and an unknown parameter', () => {
     const faultsOf = openDocument();
     const exchange: Exchange = {
-      ...{ method: 'POST', path: '/load_balancers/7/actions/delete_service', query: '', fault: undefined },
-      ...{ body: '{"listen_port":80}', status: 404, answer: { error: { code: 'not_found', message: 'no' } } },
+      method: 'POST',
+      path: '/load_balancers/7/actions/delete_service',
+      query: '',
+      fault: undefined,
+      body: '{"listen_port":80}',
+      status: 404,
+      answer: { error: { code: 'not_found', message: 'no' } },
     };
     expect(faultsOf(exchange)).toEqual([]);
     expect(faultsOf({ ...exchange, body: '{"listen_port":"80"}' })).toHaveLength(1);

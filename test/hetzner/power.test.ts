@@ -14,8 +14,12 @@ import { startProject, until, type TestProject } from './project.ts';
 
 const NEVER = new AbortController().signal;
 const REBOOT: PowerWork = {
-  ...{ do: 'power', host: 'redis-02', address: '10.0.0.124', command: 'reboot' },
-  ...{ partOf: ['redis-02 is part of redis'], bootScript: { script: 'base/boot-id.sh', scriptHash: '' } },
+  do: 'power',
+  host: 'redis-02',
+  address: '10.0.0.124',
+  command: 'reboot',
+  partOf: ['redis-02 is part of redis'],
+  bootScript: { script: 'base/boot-id.sh', scriptHash: '' },
 };
 const HARD: PowerWork = { ...REBOOT, command: 'hard-reboot' };
 
@@ -61,7 +65,11 @@ function attempt(
 ): Promise<CloudChange[]> {
   const { signal = NEVER, isApproved = () => Promise.resolve(true), timeoutMs = 20_000, silentMs = 20_000 } = more;
   const preconditions = {
-    ...{ isApproved, timeoutMs, silentMs, nowMs: Date.now, noted: memory.note },
+    isApproved,
+    timeoutMs,
+    silentMs,
+    nowMs: Date.now,
+    noted: memory.note,
     boot: () => Promise.resolve(machine.boot),
     note: async (own: PowerNote) => {
       const mayWrite = await isApproved();
@@ -84,7 +92,8 @@ describe('the preview of a reboot', () => {
     const boot = machine.boot?.id ?? '';
     expect(changes).toEqual([
       {
-        ...{ kind: 'reboot', target: `server ${server().id}` },
+        kind: 'reboot',
+        target: `server ${server().id}`,
         detail: `soft reboot (10.0.0.124, boot ${boot})`,
       },
     ]);

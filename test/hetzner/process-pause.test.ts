@@ -42,7 +42,11 @@ function reboot(
   { silentMs = 60_000, timeoutMs = LIMIT_MS },
 ): Promise<CloudChange[]> {
   const preconditions = {
-    ...{ isApproved, timeoutMs, silentMs, nowMs: Date.now, noted: undefined },
+    isApproved,
+    timeoutMs,
+    silentMs,
+    nowMs: Date.now,
+    noted: undefined,
     boot: () => Promise.resolve((boots.length > 1 ? boots.shift() : boots[0])?.()),
     note: (note: PowerNote) => Promise.resolve({ note, isOurs: true }),
   };

@@ -60,7 +60,10 @@ export async function startProject(options: Partial<HetznerSandboxOptions> = {})
     return (await hetzner.apply(work, preconditions, signal)).map(show);
   };
   return {
-    ...{ sandbox, hetzner, settings, run },
+    sandbox,
+    hetzner,
+    settings,
+    run,
     plan: async (work) => (await hetzner.preview(work, NEVER)).changes.map(show),
     deploy: async () => (await Promise.all(DEPLOY.map((work) => run(work)))).flat(),
     async check(id) {

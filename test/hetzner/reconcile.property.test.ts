@@ -23,7 +23,7 @@ function apply(current: CurrentBalancer | undefined, action: Action): CurrentBal
   if (action.do === 'create') {
     const { name, type, algorithm, isPublic, services } = action.desired;
     const limits = { maxServices: 5, maxTargets: 25 };
-    return { ...{ id: 1, name, type, algorithm, isPublic, services, networks: [], targets: [] }, ...limits };
+    return { id: 1, name, type, algorithm, isPublic, services, networks: [], targets: [], ...limits };
   }
   if (current === undefined) throw new Error(`${action.do} on nothing`);
   const { services, targets, networks } = current;
@@ -124,7 +124,9 @@ describe('reconcile', () => {
         const after = actions.reduce<CurrentBalancer | undefined>(apply, current);
         expect(reconcile(desired, after, at).actions).toEqual([]);
         expect(after).toMatchObject({
-          ...{ type: desired.type, algorithm: desired.algorithm, isPublic: desired.isPublic },
+          type: desired.type,
+          algorithm: desired.algorithm,
+          isPublic: desired.isPublic,
           networks: [{ id: NETWORK, ip: desired.address }],
         });
         for (const one of desired.services) expect(after?.services).toContainEqual(one);

@@ -79,15 +79,22 @@ beforeEach(async () => {
   runs = followRuns({ slack, engine, patienceMs: 40_000 });
   startNextWorker = async (token = hetzner.token) => {
     const worker = await startWorker({
-      ...{ endpoint, prefix, inventory, modules: MODULES, assemble: assembleScript, ...parts },
+      endpoint,
+      prefix,
+      inventory,
+      modules: MODULES,
+      assemble: assembleScript,
+      ...parts,
       ssh: { keyFile: site.keyFile, agentSocket: undefined, port: fleet.port },
-      ...{ knownHostsFile: site.knownHostsFile, credentialsDirectory: site.credentialsDirectory },
+      knownHostsFile: site.knownHostsFile,
+      credentialsDirectory: site.credentialsDirectory,
       hcloud: {
         token: token === '' ? undefined : new Secret('HCLOUD_TOKEN', token),
         endpoint: hetzner.endpoint,
         pace: { retryMs: 10, pollMs: 10, patienceMs: 20_000 },
       },
-      ...{ leaseMs: 1000, unreachableMs: 5000 },
+      leaseMs: 1000,
+      unreachableMs: 5000,
     });
     closers.push(() => worker.close());
     return worker;
@@ -205,7 +212,10 @@ describe('/keybuzz failover lb', () => {
     expect(outcomeOf(await runCommand('failover lb', 'approver'))).toMatch(/^ok/);
     const paths = hetzner.exchanges.slice(asked).filter(({ method }) => method === 'POST');
     expect(paths.map(({ path }) => path.split('/').at(-1)).sort()).toEqual([
-      ...['add_target', 'add_target', 'remove_target', 'remove_target'],
+      'add_target',
+      'add_target',
+      'remove_target',
+      'remove_target',
     ]);
     expect(hetzner.balancer('lb-haproxy')?.targets).toHaveLength(2);
   });

@@ -50,7 +50,9 @@ describe('a host of another environment', () => {
 
   it('is named by `status inventory`, where a typo in ENV shows', () => {
     expect(createInventory(MODULES).assess(inventory, [])).toContainEqual({
-      ...{ check: 'servers', answer: 'pass', value: '52' },
+      check: 'servers',
+      answer: 'pass',
+      value: '52',
       text: '52 hosts; in another environment: k8s-worker-06 (staging) and minio-04 (staging)',
     });
   });

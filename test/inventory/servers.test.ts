@@ -11,9 +11,18 @@ const HEADER = 'ENV IP_PUBLIQUE HOSTNAME IP_PRIVEE FQDN USER_SSH POOL ROLE SUBRO
 /** A valid row with changes. */
 function row(changes: Partial<Record<keyof Host, string>> = {}): string {
   const host = {
-    ...{ env: 'prod', publicIp: '203.0.113.1', name: 'redis-01', privateIp: '10.0.0.123' },
-    ...{ fqdn: 'r1.keybuzz.io', user: 'root', pool: 'data', role: 'redis', subrole: 'master' },
-    ...{ stack: 'redis', core: 'oui', notes: 'Rôle initial' },
+    env: 'prod',
+    publicIp: '203.0.113.1',
+    name: 'redis-01',
+    privateIp: '10.0.0.123',
+    fqdn: 'r1.keybuzz.io',
+    user: 'root',
+    pool: 'data',
+    role: 'redis',
+    subrole: 'master',
+    stack: 'redis',
+    core: 'oui',
+    notes: 'Rôle initial',
     ...changes,
   };
   const { env, publicIp, name, privateIp, fqdn, user, pool, role, subrole, stack, core, notes } = host;
@@ -40,9 +49,19 @@ describe('parseInventory', () => {
   it('reads a row and its line number', () => {
     const [host] = parse(HEADER, '', row()).hosts;
     expect(host).toEqual({
-      ...{ name: 'redis-01', env: 'prod', publicIp: '203.0.113.1', privateIp: '10.0.0.123', fqdn: 'r1.keybuzz.io' },
-      ...{ user: 'root', pool: 'data', role: 'redis', subrole: 'master', stack: 'redis', core: 'oui' },
-      ...{ notes: 'Rôle initial', line: 3 },
+      name: 'redis-01',
+      env: 'prod',
+      publicIp: '203.0.113.1',
+      privateIp: '10.0.0.123',
+      fqdn: 'r1.keybuzz.io',
+      user: 'root',
+      pool: 'data',
+      role: 'redis',
+      subrole: 'master',
+      stack: 'redis',
+      core: 'oui',
+      notes: 'Rôle initial',
+      line: 3,
     });
   });
 
@@ -173,8 +192,14 @@ const hosts = fc.uniqueArray(label, { minLength: 1, maxLength: 20 }).chain((name
         .record({ pool: cell, subrole: label, stack: label, core: cell, notes: fc.oneof(cell, fc.constant('"a" b')) })
         .map((free): Host => ({
           ...free,
-          ...{ name, publicIp: `203.0.113.${index + 1}`, privateIp: `10.1.0.${index + 1}`, fqdn: `${name}.example` },
-          ...{ env: 'prod', user: 'root', role: 'app', line: index + 2 },
+          name,
+          publicIp: `203.0.113.${index + 1}`,
+          privateIp: `10.1.0.${index + 1}`,
+          fqdn: `${name}.example`,
+          env: 'prod',
+          user: 'root',
+          role: 'app',
+          line: index + 2,
         })),
     ),
   ),

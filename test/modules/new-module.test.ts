@@ -14,7 +14,12 @@ const findMembers = memberFinder('qdrant', ROLES);
 
 /** Everything that a new module has to define. */
 const qdrant: Module = {
-  ...{ name: 'qdrant', number: 12, title: 'Qdrant', requires: ['base'], verbs: ['status'], locks: ['qdrant'] },
+  name: 'qdrant',
+  number: 12,
+  title: 'Qdrant',
+  requires: ['base'],
+  verbs: ['status'],
+  locks: ['qdrant'],
   credentials: [],
   checks: [
     {

@@ -11,11 +11,20 @@ export const REDIS = ['redis-01', 'redis-02', 'redis-03'];
 const PROXIES = ['haproxy-01', 'haproxy-02'];
 
 const PLAN: Plan = {
-  ...{ title: 'deploy redis', verb: 'deploy', module: 'redis', locks: ['redis'] },
+  title: 'deploy redis',
+  verb: 'deploy',
+  module: 'redis',
+  locks: ['redis'],
   steps: [
     {
-      ...{ kind: 'checks', id: 'base', title: 'Check base on 5 hosts', risk: 'none', deadlineSeconds: 0 },
-      ...{ of: 'base', isRequirement: true, must: ['services'] },
+      kind: 'checks',
+      id: 'base',
+      title: 'Check base on 5 hosts',
+      risk: 'none',
+      deadlineSeconds: 0,
+      of: 'base',
+      isRequirement: true,
+      must: ['services'],
     },
     changeStep('servers', REDIS, { title: 'Install Redis and Sentinel' }),
     changeStep('proxies', PROXIES, { title: 'Route port 6379 to the primary', effect: 'HAProxy reloads' }),
@@ -24,7 +33,11 @@ const PLAN: Plan = {
 };
 
 const change = (step: string, host: string) => (kind: string, target: string, detail: string) => ({
-  ...{ host, step, kind, target, detail },
+  host,
+  step,
+  kind,
+  target,
+  detail,
 });
 
 function changesOf(host: string): Change[] {
@@ -38,10 +51,12 @@ function changesOf(host: string): Change[] {
     ];
   }
   return [
-    ...[server('package', 'redis-server', '8.0.2'), server('package', 'redis-sentinel', '8.0.2')],
+    server('package', 'redis-server', '8.0.2'),
+    server('package', 'redis-sentinel', '8.0.2'),
     server('directory', '/opt/keybuzz/redis/data', '0750 redis:redis'),
     ...['redis.conf', 'keybuzz.conf', 'sentinel.conf'].map((file) => server('file', `/etc/redis/${file}`, 'sha256:1')),
-    ...[server('service', 'redis-server', 'start'), server('service', 'redis-sentinel', 'start')],
+    server('service', 'redis-server', 'start'),
+    server('service', 'redis-sentinel', 'start'),
   ];
 }
 
@@ -54,14 +69,25 @@ const DIFF = [
 ];
 
 export const preview: EventBody = {
-  ...{ type: 'preview.taken', attempt: 1, locked: false, hash: 'a1b2', changes: CHANGES, problems: [] },
+  type: 'preview.taken',
+  attempt: 1,
+  locked: false,
+  hash: 'a1b2',
+  changes: CHANGES,
+  problems: [],
   diffs: [{ host: 'redis-01', target: '/etc/redis/redis.conf', text: DIFF.join('\n') }],
 };
 
 export const requestOf = (more: Partial<Extract<EventBody, { type: 'run.requested' }>> = {}): EventBody => ({
-  ...{ type: 'run.requested', command: 'deploy redis', plan: PLAN, planHash: 'p', person: OLGA },
-  ...{ gate: { approvals: 1, risk: 'disruptive', expiresAfterSeconds: 3600 }, previewOnly: false },
-  ...{ origin: { via: 'slack', channel: 'C0OPS' }, interaction: 't1' },
+  type: 'run.requested',
+  command: 'deploy redis',
+  plan: PLAN,
+  planHash: 'p',
+  person: OLGA,
+  gate: { approvals: 1, risk: 'disruptive', expiresAfterSeconds: 3600 },
+  previewOnly: false,
+  origin: { via: 'slack', channel: 'C0OPS' },
+  interaction: 't1',
   ...more,
 });
 
@@ -72,7 +98,9 @@ export const ASKED: readonly EventBody[] = [
   requestOf(),
   { type: 'step.started', step: 'base', attempt: 1 },
   {
-    ...{ type: 'checks.answered', step: 'base', hosts: [] },
+    type: 'checks.answered',
+    step: 'base',
+    hosts: [],
     results: Array.from({ length: 10 }, (_, at) => ({ check: `base-${at}`, ...passed })),
   },
   { type: 'step.finished', step: 'base', outcome: 'ok', reason: '', fix: '' },
@@ -91,16 +119,16 @@ export const finished = (
   name: string,
   more: Partial<Extract<EventBody, { type: 'host.finished' }>> = {},
 ): EventBody => ({
-  ...{
-    type: 'host.finished',
-    ...host(step, name),
-    outcome: 'ok',
-    exitCode: 0,
-    tail: [],
-    outputBytes: 9,
-    outputHash: 'h',
-  },
-  ...{ reason: '', fix: '', changes: changesOf(name) },
+  type: 'host.finished',
+  ...host(step, name),
+  outcome: 'ok',
+  exitCode: 0,
+  tail: [],
+  outputBytes: 9,
+  outputHash: 'h',
+  reason: '',
+  fix: '',
+  changes: changesOf(name),
   ...more,
 });
 

@@ -29,20 +29,34 @@ const redis = moduleNamed('redis');
 const VALUES: Readonly<Record<string, string>> = { 'one-primary': 'redis-02', 'replica-links': '1/2' };
 /** Redis is down on redis-01, which the checks of replicas notice. */
 const DEGRADED: CheckResult[] = redis.checks.map(({ id }) => ({
-  ...{ check: id, answer: 'pass', value: VALUES[id] ?? (id.startsWith('haproxy') ? '2/2' : '3/3'), text: '' },
+  check: id,
+  answer: 'pass',
+  value: VALUES[id] ?? (id.startsWith('haproxy') ? '2/2' : '3/3'),
+  text: '',
   ...(id === 'replica-links' ? { answer: 'fail', stopped: [{ service: 'Redis', host: 'redis-01' }] } : {}),
 }));
 
 const at = '2026-12-01T10:38:00Z';
 const alert: Alert = {
-  ...{ id: 'rabbitmq-1', subject: 'rabbitmq', openedAt: at, alarmedAt: at, voided: [], escalatedAt: [] },
-  ...{ wasSilenced: false },
+  id: 'rabbitmq-1',
+  subject: 'rabbitmq',
+  openedAt: at,
+  alarmedAt: at,
+  voided: [],
+  escalatedAt: [],
+  wasSilenced: false,
   checks: Object.fromEntries(
     ['nodes-agree', 'partitions', 'entry'].map((check) => [
       check,
       {
-        ...{ answer: 'fail', value: '2/3', text: 'RabbitMQ is not running on queue-02', severity: 'critical' },
-        ...{ since: at, isFlapping: false, turns: 0, stopped: [{ service: 'RabbitMQ', host: 'queue-02' }] },
+        answer: 'fail',
+        value: '2/3',
+        text: 'RabbitMQ is not running on queue-02',
+        severity: 'critical',
+        since: at,
+        isFlapping: false,
+        turns: 0,
+        stopped: [{ service: 'RabbitMQ', host: 'queue-02' }],
       },
     ]),
   ),
@@ -50,9 +64,15 @@ const alert: Alert = {
 const subject: SubjectState = { subject: 'rabbitmq', opened: 1, watches: {}, unreachable: {}, suppressedBy: '', alert };
 
 const platformWith = (states: Readonly<Record<string, Partial<ModuleStatus>>>): Platform => ({
-  ...{ at, checkedAt: at, hosts: { reachable: 52, all: 52 } },
+  at,
+  checkedAt: at,
+  hosts: { reachable: 52, all: 52 },
   modules: MODULES.filter(({ name, partOf }) => name !== 'inventory' && !partOf).map(({ name, title }) => ({
-    ...{ module: name, title, state: 'healthy', cause: '', checkedAt: at },
+    module: name,
+    title,
+    state: 'healthy',
+    cause: '',
+    checkedAt: at,
     ...states[name],
   })),
 });
@@ -70,7 +90,8 @@ const MESSAGES: readonly (readonly [string, () => Message])[] = [
       platformMessage(
         platformWith({
           rabbitmq: { state: 'degraded', cause: 'RabbitMQ is down on queue-02' },
-          ...{ minio: { state: 'not-deployed' }, apps: { state: 'not-deployed' } },
+          minio: { state: 'not-deployed' },
+          apps: { state: 'not-deployed' },
         }),
       ),
   ],
@@ -80,7 +101,8 @@ const MESSAGES: readonly (readonly [string, () => Message])[] = [
     () =>
       errorMessage(
         new HostError("Can't deploy redis: the disk of redis-02 is full (97%).", {
-          ...{ code: 'KEYBUZZ_X', fix: 'Nothing was changed. Free some space on `/`, then try again.' },
+          code: 'KEYBUZZ_X',
+          fix: 'Nothing was changed. Free some space on `/`, then try again.',
         }),
         'deploy redis',
       ),
@@ -105,7 +127,9 @@ describe('messages', () => {
     const refused = stateAfter([
       requestOf(),
       {
-        ...{ type: 'checks.answered', step: 'base', hosts: [] },
+        type: 'checks.answered',
+        step: 'base',
+        hosts: [],
         results: [{ check: 'services', answer: 'fail', value: '', text: 'Docker is not running on redis-02' }],
       },
       { type: 'step.finished', step: 'base', outcome: 'failed', reason: '', fix: 'Deploy base first.' },
@@ -120,7 +144,10 @@ describe('messages', () => {
     const links: Readonly<Record<string, string>> = { [waiting.runId]: 'p2', 'rabbitmq-1': 'p3', lb: 'p4' };
     const digest = {
       platform: platformWith({ rabbitmq: { state: 'degraded', cause: 'RabbitMQ is down on queue-02' } }),
-      ...{ approvals: [waiting], paused: [], unreviewed: [], alerts: [subject] },
+      approvals: [waiting],
+      paused: [],
+      unreviewed: [],
+      alerts: [subject],
       due: ['K3s: certificates expire in 21 days', 'MariaDB: no failover in 90 days'],
       changes: [{ ...stateAfter(DONE), runId: 'lb', command: 'deploy lb' }],
     };
@@ -139,7 +166,8 @@ describe('messages', () => {
       alerts: [subject],
       services: platformWith({
         rabbitmq: { state: 'degraded', cause: '1 node down' },
-        ...{ minio: { state: 'degraded', cause: 'end of life' }, apps: { state: 'not-deployed' } },
+        minio: { state: 'degraded', cause: 'end of life' },
+        apps: { state: 'not-deployed' },
       }).modules,
       lastChange: { run: { ...stateAfter(DONE), command: 'deploy lb' }, link: 'https://kb.slack.com/p4' },
       may: { deploy: true, failover: true, acknowledge: true },

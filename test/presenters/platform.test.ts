@@ -7,7 +7,10 @@ import { platformOf, type PlatformFacts } from '../../src/presenters/platform.ts
 const VITAL = 'haproxy-points-to-primary';
 const NOW = '2026-03-02T08:00:00.000Z';
 const result = (check: string, answer: CheckResult['answer'], value: string, text: string): CheckResult => ({
-  ...{ check, answer, value, text },
+  check,
+  answer,
+  value,
+  text,
 });
 const REACHES = result(VITAL, 'pass', '2/2', 'both HAProxy route to the primary');
 const STOPPED = 'Redis is not running on redis-01';
@@ -16,7 +19,12 @@ const redis = MODULES.find(({ name }) => name === 'redis');
 if (redis === undefined) throw new Error('no redis');
 const module: PlatformFacts['modules'][number] = { ...redis, hosts: ['redis-01', 'redis-02'] };
 const heard = (over: Partial<LatestResults>): LatestResults => ({
-  ...{ module: 'redis', at: '2026-03-02T07:59:50.000Z', results: [REACHES], unreachable: [], problem: '', ...over },
+  module: 'redis',
+  at: '2026-03-02T07:59:50.000Z',
+  results: [REACHES],
+  unreachable: [],
+  problem: '',
+  ...over,
 });
 
 function tell(latest: LatestResults | undefined, over: Partial<PlatformFacts> = {}) {
@@ -39,7 +47,8 @@ describe('The state of a module', () => {
       {
         results: [
           result(VITAL, 'fail', '1/2', 'HAProxy is not running on haproxy-02'),
-          ...[result('replicas', 'fail', '1', STOPPED), result('links', 'fail', '1', STOPPED)],
+          result('replicas', 'fail', '1', STOPPED),
+          result('links', 'fail', '1', STOPPED),
         ],
       },
     ],
@@ -47,10 +56,8 @@ describe('The state of a module', () => {
       'degraded',
       'redis-02 is unreachable',
       {
-        ...{
-          results: [REACHES, result('replicas', 'fail', '1', '1 of 2')],
-          unreachable: [{ host: 'redis-02', reason: 'timeout' }],
-        },
+        results: [REACHES, result('replicas', 'fail', '1', '1 of 2')],
+        unreachable: [{ host: 'redis-02', reason: 'timeout' }],
       },
     ],
     [
@@ -95,7 +102,10 @@ describe('The platform', () => {
       ],
     });
     expect(platform.modules.map(({ module, state }) => `${module} ${state}`)).toEqual([
-      ...['lb down', 'apps unknown', 'redis healthy', 'base healthy'],
+      'lb down',
+      'apps unknown',
+      'redis healthy',
+      'base healthy',
     ]);
     expect(platform).toMatchObject({ hosts: { reachable: 2, all: 2 }, checkedAt: at });
   });

@@ -9,7 +9,10 @@ import { servicesMessage } from '../../src/presenters/services-message.ts';
 import { inventory } from '../commands/fakes.ts';
 
 const answers = inventory.hosts.map(({ name: host }) => ({
-  ...{ host, outcome: 'ok' as const, checks: [], reason: '' },
+  host,
+  outcome: 'ok' as const,
+  checks: [],
+  reason: '',
   facts: {
     services: '2',
     'service.1': 'ssh.service systemd running 0 0 - ,22,22',
@@ -35,7 +38,8 @@ describe('the services of all hosts', () => {
   it('count under Hosts', () => {
     const now = '2026-01-01T00:00:00Z';
     const { modules } = platformOf({
-      ...{ now, monitored: [{ module: 'services', everyMs: 1000 }] },
+      now,
+      monitored: [{ module: 'services', everyMs: 1000 }],
       modules: MODULES.filter(({ isPerHost }) => isPerHost).map((one) => ({ ...one, hosts: [] })),
       latestResults: [{ module: 'services', at: now, results: checks, unreachable: [], problem: '' }],
     });
@@ -45,15 +49,16 @@ describe('the services of all hosts', () => {
 
 describe('a line of a log', () => {
   it.each([
-    ...['DB_PASSWORD=hunter2', '{"token": "a hunter2"}', 'redis-server --requirepass hunter2', 'Unseal Key 1: hunter2'],
-    ...[
-      'amqp://app:hunter2@queue/',
-      "ALTER ROLE a PASSWORD 'hunter2'",
-      'Authorization: Basic hunter2',
-      'x --db-password hunter2',
-      '{"secretKey":"hunter2"} SECRET_KEY_BASE=hunter2 wsrep_sst_auth=u:hunter2',
-      'Cookie: a=1; session=hunter2 postgres://u:a/hunter2@h/db',
-    ],
+    'DB_PASSWORD=hunter2',
+    '{"token": "a hunter2"}',
+    'redis-server --requirepass hunter2',
+    'Unseal Key 1: hunter2',
+    'amqp://app:hunter2@queue/',
+    "ALTER ROLE a PASSWORD 'hunter2'",
+    'Authorization: Basic hunter2',
+    'x --db-password hunter2',
+    '{"secretKey":"hunter2"} SECRET_KEY_BASE=hunter2 wsrep_sst_auth=u:hunter2',
+    'Cookie: a=1; session=hunter2 postgres://u:a/hunter2@h/db',
   ])('loses its password: %s', (line) => {
     const clean = redactPasswords(line);
     expect(clean).not.toContain('hunter2');

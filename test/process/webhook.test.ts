@@ -26,7 +26,10 @@ beforeEach(async () => {
 afterEach(() => health.close());
 
 const firing = (labels: Record<string, string>, status = 'firing') => ({
-  ...{ status, labels, annotations: { summary: 'the queue grows' }, fingerprint: 'c0ffee01' },
+  status,
+  labels,
+  annotations: { summary: 'the queue grows' },
+  fingerprint: 'c0ffee01',
 });
 const payload = (...alerts: object[]) => JSON.stringify({ version: '4', groupKey: '{}', alerts });
 
@@ -44,7 +47,10 @@ describe('The webhook of Alertmanager', () => {
     expect(reports.map(({ subject }) => subject)).toEqual(['am-billing-api', 'am-node']);
     expect(reports[0]?.told.observations).toEqual([
       {
-        ...{ key: 'QueueGrows b1:9100 c0ffee01', answer: 'fail', value: 'critical', text: 'the queue grows' },
+        key: 'QueueGrows b1:9100 c0ffee01',
+        answer: 'fail',
+        value: 'critical',
+        text: 'the queue grows',
         severity: 'critical',
       },
     ]);

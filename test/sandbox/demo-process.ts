@@ -58,7 +58,8 @@ export async function startDemo(): Promise<Demo> {
     throw new Error(`The demo ended. It said:\n${said}`);
   }
   return {
-    ...{ url, command },
+    url,
+    command,
     async close() {
       process.kill(-(child.pid ?? 0), 'SIGINT');
       const code = await ended;

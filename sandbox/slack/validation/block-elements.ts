@@ -146,7 +146,12 @@ export const inActions = ['button', 'workflow_button', 'overflow', 'rich_text_in
 export const asAccessory = ['button', 'workflow_button', 'overflow', ...anySelect, ...pickers, 'image'];
 /** Elements allowed in an input block. */
 export const asInput = [
-  ...['plain_text_input', 'email_text_input', 'url_text_input', 'number_input', 'rich_text_input', 'file_input'],
+  'plain_text_input',
+  'email_text_input',
+  'url_text_input',
+  'number_input',
+  'rich_text_input',
+  'file_input',
   ...anySelect,
   ...pickers,
 ];

@@ -25,12 +25,32 @@ export function without<T extends object, K extends keyof T>(value: T, ...keys: 
 }
 
 const INTERACTIVE = new Set([
-  ...['button', 'workflow_button', 'checkboxes', 'radio_buttons', 'overflow', 'feedback_buttons', 'icon_button'],
-  ...['static_select', 'external_select', 'users_select', 'conversations_select', 'channels_select'],
-  ...['multi_static_select', 'multi_external_select', 'multi_users_select'],
-  ...['multi_conversations_select', 'multi_channels_select'],
-  ...['datepicker', 'timepicker', 'datetimepicker', 'file_input', 'rich_text_input'],
-  ...['plain_text_input', 'email_text_input', 'url_text_input', 'number_input'],
+  'button',
+  'workflow_button',
+  'checkboxes',
+  'radio_buttons',
+  'overflow',
+  'feedback_buttons',
+  'icon_button',
+  'static_select',
+  'external_select',
+  'users_select',
+  'conversations_select',
+  'channels_select',
+  'multi_static_select',
+  'multi_external_select',
+  'multi_users_select',
+  'multi_conversations_select',
+  'multi_channels_select',
+  'datepicker',
+  'timepicker',
+  'datetimepicker',
+  'file_input',
+  'rich_text_input',
+  'plain_text_input',
+  'email_text_input',
+  'url_text_input',
+  'number_input',
 ]);
 
 /** Whether elements of this type are interactive. */

@@ -60,7 +60,9 @@ function ControlOf({ block, value, onValue, error }: FieldProps): ReactNode {
   const id = `field-${block_id}`;
   const placeholder = element.placeholder?.text ?? '';
   const shared = {
-    ...{ id, name: element.action_id, autoFocus: element.focus_on_load === true },
+    id,
+    name: element.action_id,
+    autoFocus: element.focus_on_load === true,
     'aria-invalid': error !== undefined,
     'aria-describedby': `${id}-hint`,
   };

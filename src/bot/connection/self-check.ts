@@ -11,8 +11,14 @@ import { connectionError } from './socket-mode.ts';
  * outcome; `groups:` means private channels.
  */
 export const NEEDED_SCOPES = [
-  ...['chat:write', 'commands', 'app_mentions:read', 'files:write'],
-  ...['channels:read', 'channels:history', 'groups:read', 'groups:history'],
+  'chat:write',
+  'commands',
+  'app_mentions:read',
+  'files:write',
+  'channels:read',
+  'channels:history',
+  'groups:read',
+  'groups:history',
 ] as const;
 
 const TOKEN_FIX = 'Put the Bot User OAuth Token (xoxb-...) of the installed app into SLACK_BOT_TOKEN.';

@@ -40,9 +40,21 @@ export const INVALID_BLOCKS: ReadonlySet<string> = new Set([
 /** Refusals that would be the same in any channel: of the message, of our token, of the whole workspace. */
 const REFUSED_ANYWHERE: ReadonlySet<string> = new Set([
   ...INVALID_BLOCKS,
-  ...['no_text', 'invalid_arguments', 'invalid_metadata_format', 'invalid_metadata_schema', 'metadata_too_large'],
-  ...['invalid_auth', 'not_authed', 'token_expired', 'token_revoked', 'account_inactive', 'missing_scope'],
-  ...['accesslimited', 'message_limit_exceeded', 'org_login_required', 'team_added_to_org'],
+  'no_text',
+  'invalid_arguments',
+  'invalid_metadata_format',
+  'invalid_metadata_schema',
+  'metadata_too_large',
+  'invalid_auth',
+  'not_authed',
+  'token_expired',
+  'token_revoked',
+  'account_inactive',
+  'missing_scope',
+  'accesslimited',
+  'message_limit_exceeded',
+  'org_login_required',
+  'team_added_to_org',
 ]);
 
 /** True when the message may get through elsewhere. Unknown codes count: Slack keeps adding ways to restrict a channel. */

@@ -28,7 +28,12 @@ async function recordCommand(context: ActionContext, id: ActionId, click: Click)
   // The approval's id goes with it: the click must not approve a plan that the person has not seen.
   const text = id === 'approve' ? `approve ${value}` : commandOf({ id, value });
   const failure = await persistInteraction(context, {
-    ...{ key, userId, teamId, channel, text, isClick: !click.isPrivate },
+    key,
+    userId,
+    teamId,
+    channel,
+    text,
+    isClick: !click.isPrivate,
   });
   if (failure !== undefined) await replyToClick(context, click, { mark: 'failed', title: quoted(failure.text) });
 }

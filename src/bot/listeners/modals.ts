@@ -77,8 +77,11 @@ export function listenToModal(
     const key = `${view.id}:${view.hash}`;
     if (from?.responseUrl) parts.responseUrls.remember(key, from.responseUrl);
     const failure = await persistInteraction(parts, {
-      ...{ key, userId: body.user.id, teamId: body.user.team_id ?? body.team?.id ?? '' },
-      ...{ channel: from?.channel ?? '', text: result.command },
+      key,
+      userId: body.user.id,
+      teamId: body.user.team_id ?? body.team?.id ?? '',
+      channel: from?.channel ?? '',
+      text: result.command,
     });
     if (failure !== undefined) {
       await refuse(failure.text);

@@ -64,7 +64,12 @@ async function upload(
   const file = Buffer.from(`${lines.join('\n')}\n`, 'utf8');
   const { ts } = await untilPosted(parts, () =>
     deliverOnce(posting, messageRefs, {
-      ...{ runId: id, slot: 'file', channel, threadTs, isUrgent: false, settleMs: SETTLE_MS },
+      runId: id,
+      slot: 'file',
+      channel,
+      threadTs,
+      isUrgent: false,
+      settleMs: SETTLE_MS,
       isIt: ({ files = [] }) => files.some((one) => one.name === name),
       send: async () => {
         await parts.clients.posting.filesUploadV2({ ...place, file });

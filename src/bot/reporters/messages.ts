@@ -258,7 +258,12 @@ export async function postOnce(
 ): Promise<PostResult> {
   const { runId, slot, key, channel, threadTs, isUrgent } = request;
   return deliverOnce(parts, messageRefs, {
-    ...{ runId, slot, channel, threadTs, isUrgent, settleMs: SETTLE_MS },
+    runId,
+    slot,
+    channel,
+    threadTs,
+    isUrgent,
+    settleMs: SETTLE_MS,
     isIt: ({ metadata }) => {
       const payload = metadata?.event_payload as Record<string, unknown> | undefined;
       return metadata?.event_type === EVENT_TYPE && payload?.run === runId && payload.key === key;

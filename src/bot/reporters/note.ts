@@ -74,13 +74,20 @@ async function upload(place: NotePlace, note: Note, file: TextFile): Promise<Pos
   const { tries } = fieldsOf(note);
   const { blocks } = slackMessage(note.message);
   return deliverOnce(parts, messageRefs, {
-    ...{ runId: about, slot: fieldsOf(note).slot, channel, threadTs, isUrgent: true, settleMs: SETTLE_MS },
+    runId: about,
+    slot: fieldsOf(note).slot,
+    channel,
+    threadTs,
+    isUrgent: true,
+    settleMs: SETTLE_MS,
     isIt: hasFile(file),
     async send(thread) {
       await save({ [tries]: String(Number(messageRefs[tries] ?? '0') + 1) });
       const answer = await parts.clients.posting.filesUploadV2({
         ...(thread === undefined ? { channel_id: channel } : { channel_id: channel, thread_ts: thread }),
-        ...{ filename: file.name, title: file.name, blocks },
+        filename: file.name,
+        title: file.name,
+        blocks,
         file: Buffer.from(await file.read(parts.engine), 'utf8'),
       });
       const [{ files = [] } = {}] = answer.files;

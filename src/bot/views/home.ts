@@ -46,7 +46,10 @@ function waitingRow({ run, link: url }: LinkedRun): SectionBlock {
   );
   if (url === '') return text;
   const accessory: Button = {
-    ...{ type: 'button', action_id: HOME_ACTION_IDS.review, url, style: 'primary' },
+    type: 'button',
+    action_id: HOME_ACTION_IDS.review,
+    url,
+    style: 'primary',
     text: plain('Review', 75),
   };
   return { ...text, accessory };
@@ -57,7 +60,9 @@ function alertRow({ alert }: SubjectState, mayAcknowledge: boolean): SectionBloc
   const row = section(`:warning: ${mrkdwn([bold(causeOfAlert(alert).headline)])}\nNot acknowledged`);
   if (!mayAcknowledge) return [row];
   const accessory: Button = {
-    ...{ type: 'button', action_id: 'keybuzz_alert_ack', value: alert.id },
+    type: 'button',
+    action_id: 'keybuzz_alert_ack',
+    value: alert.id,
     text: plain('Acknowledge', 75),
   };
   return [{ ...row, accessory }];
@@ -79,7 +84,9 @@ function services(all: readonly ModuleStatus[]): KnownBlock[] {
 
 function actions({ may }: Home): ActionsBlock {
   const button = (action: 'deploy' | 'failover' | 'refresh', label: string): Button => ({
-    ...{ type: 'button', action_id: HOME_ACTION_IDS[action], value: action },
+    type: 'button',
+    action_id: HOME_ACTION_IDS[action],
+    value: action,
     text: plain(label, 75),
   });
   return {

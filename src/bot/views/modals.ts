@@ -182,7 +182,9 @@ export function confirmModal(
   const isLast = (approval?.given.length ?? 0) + 1 >= (approval?.needed ?? 1);
   const name = gate.risk === 'destructive' ? subjectOf(state) : '';
   const input = (id: string, label: string, maxLength: number): InputBlock => ({
-    ...{ type: 'input', block_id: id, label: plain(label, 150) },
+    type: 'input',
+    block_id: id,
+    label: plain(label, 150),
     element: { type: 'plain_text_input', action_id: id, max_length: maxLength },
   });
   return {

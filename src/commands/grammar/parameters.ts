@@ -7,25 +7,30 @@ export const optional = (parameter: Parameter): Parameter => ({ ...parameter, is
 
 export const MODULE: Parameter = { name: 'module', kind: 'module', summary: 'the name of a module' };
 export const MODULE_OR_ALL: Parameter = {
-  ...{ name: `module|${ALL}`, kind: 'module', takesAll: true },
+  name: `module|${ALL}`,
+  kind: 'module',
+  takesAll: true,
   summary: `the name of a module, or ${ALL}`,
 };
 export const HOST: Parameter = { name: 'host', kind: 'host', summary: 'the name of a host' };
 export const RUN: Parameter = { name: 'run', kind: 'run', summary: 'a run ID such as lusab-babad' };
 export const LOCK: Parameter = { name: 'lock', kind: 'lock', summary: 'the name of a lock' };
 export const ALERT: Parameter = {
-  ...{ name: 'alert', kind: 'alert' },
+  name: 'alert',
+  kind: 'alert',
   summary: 'an alert such as redis-12, or its subject: redis, hosts',
 };
 export const PERSON: Parameter = {
-  ...{ name: 'person', kind: 'person' },
+  name: 'person',
+  kind: 'person',
   summary: 'a person: a key of people in policy.yaml, @name or login:<name>',
 };
 export const REASON: Parameter = { name: 'reason...', kind: 'text', summary: 'a reason' };
 
 /** For commands that may need a one-time code. */
 export const CODE = {
-  ...{ kind: 'word', isSecret: true },
+  kind: 'word',
+  isSecret: true,
   summary: 'a one-time code, if policy.yaml requires one; `totp enrol` sets them up',
 } as const satisfies Flag;
 

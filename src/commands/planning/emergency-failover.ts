@@ -43,11 +43,17 @@ export function planEmergency(
   const locks = [...new Set([...locksOn(affected), ...module.locks])].sort();
   const partOf = affected.map(({ name, title }) => `${lost} is part of ${name} (${title})`);
   const fence: HetznerStep = {
-    ...{ kind: 'hetzner', id: 'fence', risk: 'destructive', timeoutSeconds: FENCE_SECONDS },
+    kind: 'hetzner',
+    id: 'fence',
+    risk: 'destructive',
+    timeoutSeconds: FENCE_SECONDS,
     title: 'Power off the lost primary',
     work: [
       {
-        ...{ do: 'fence', host: lost, address: host.privateIp, ports: promotion.ports },
+        do: 'fence',
+        host: lost,
+        address: host.privateIp,
+        ports: promotion.ports,
         partOf: [...partOf, `locks: ${locks.join(', ')}`],
         bootScript: { script: BOOT_SCRIPT, scriptHash: hashOf(BOOT_SCRIPT) },
         instead: `Fail over without --emergency: failover ${module.name}`,
@@ -55,7 +61,10 @@ export function planEmergency(
     ],
   };
   const plan: Plan = {
-    ...{ title: `failover ${module.name} --emergency ${lost}`, verb: 'failover', module: module.name, locks },
+    title: `failover ${module.name} --emergency ${lost}`,
+    verb: 'failover',
+    module: module.name,
+    locks,
     steps: [fence, ...promotion.steps],
   };
   const targets = module.hosts(inventory).map(({ name }) => name);

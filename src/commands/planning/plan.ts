@@ -104,7 +104,10 @@ export function planOf(request: ModuleRequest, sources: PlanSources): PlannedRun
   const steps = stepsFor({ ...request, verb }, module, sources);
   const flag = request.prune === true ? ' --prune' : request.undo === true ? ' --undo' : '';
   const plan: Plan = {
-    ...{ title: `${verb} ${module.name}${flag}`, verb, module: module.name, steps },
+    title: `${verb} ${module.name}${flag}`,
+    verb,
+    module: module.name,
+    steps,
     locks: steps.some(isChange) ? [...new Set(module.locks)].sort() : [],
     ...(verb === 'deploy' && module.isAdopted === true
       ? { ifUnchanged: { reason: NOT_OURS, fix: whatWorksOn(module) } }

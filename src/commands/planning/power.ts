@@ -80,7 +80,10 @@ export function planPower(
     risk: isHard ? 'destructive' : 'disruptive',
     work: [
       {
-        ...{ do: 'power', host: name, address: host.privateIp, command: isHard ? 'hard-reboot' : 'reboot' },
+        do: 'power',
+        host: name,
+        address: host.privateIp,
+        command: isHard ? 'hard-reboot' : 'reboot',
         partOf: [...partOf, `locks: ${locks.join(', ')}`],
         bootScript: { script: BOOT_SCRIPT, scriptHash: hashOf(BOOT_SCRIPT) },
       },

@@ -31,8 +31,15 @@ export function planServices(host: string, { inventory }: PlanSources): PlannedR
 /** Reads the end of a service's log. */
 export function planLogs({ host, service }: Target, { hashOf }: PlanSources): PlannedRun {
   const step = scriptStep(hashOf, {
-    ...{ id: 'log', title: 'Read the log', script: 'services/status-log.sh', mode: 'read', risk: 'none' },
-    ...{ work: [{ host, args: [service, String(LOG_LINES)] }], secrets: [], timeoutSeconds: 30, redactsAll: true },
+    id: 'log',
+    title: 'Read the log',
+    script: 'services/status-log.sh',
+    mode: 'read',
+    risk: 'none',
+    work: [{ host, args: [service, String(LOG_LINES)] }],
+    secrets: [],
+    timeoutSeconds: 30,
+    redactsAll: true,
   });
   return planRead('logs', `${host} ${service}`, step, [host]);
 }
@@ -47,9 +54,13 @@ export function planRestart({ host, service }: Target, sources: PlanSources): Pl
   const checked = [...modules.filter(({ isPerHost }) => isPerHost !== true), hostServices];
   const checks = checked.map((one) => checksAround(one, { name: host }, 'restart'));
   const restart = scriptStep(sources.hashOf, {
-    ...{ id: 'restart', title: 'Restart the service', effect: 'Its clients lose their connections' },
-    ...{ script: 'services/restart-service.sh', work: [{ host, args: [service] }] },
-    ...{ secrets: [], timeoutSeconds: RESTART_SECONDS },
+    id: 'restart',
+    title: 'Restart the service',
+    effect: 'Its clients lose their connections',
+    script: 'services/restart-service.sh',
+    work: [{ host, args: [service] }],
+    secrets: [],
+    timeoutSeconds: RESTART_SECONDS,
   });
   const steps = [
     ...checks.map(({ before }) => before),

@@ -17,7 +17,10 @@ export interface PolicyAndFreezeWatch {
 }
 
 const freezeWatch = ({ alerts, frozen }: PolicyAndFreezeWatch['engine']) => ({
-  ...{ alerts, subject: FREEZE_SUBJECT, name: 'freeze', severity: 'warning' as const },
+  alerts,
+  subject: FREEZE_SUBJECT,
+  name: 'freeze',
+  severity: 'warning' as const,
   async look() {
     const freeze = await frozen();
     return freeze === undefined ? '' : freezeSentence(freeze).slice(0, 300);
@@ -33,9 +36,13 @@ export function reportFreeze(engine: PolicyAndFreezeWatch['engine']): Promise<vo
 export function watchPolicy(watch: Omit<PolicyAndFreezeWatch, 'engine'> & Pick<ConditionWatch, 'alerts'>): Closer {
   const { alerts, policyFile, machine, warn, everyMs = EVERY_MS } = watch;
   return watchCondition({
-    ...{ alerts, subject: POLICY_SUBJECT, name: `policy.yaml on ${machine}`, severity: 'critical' },
+    alerts,
+    subject: POLICY_SUBJECT,
+    name: `policy.yaml on ${machine}`,
+    severity: 'critical',
     look: () => policyErrorSentence(policyFile.error()),
-    ...{ everyMs, warn },
+    everyMs,
+    warn,
     // A recreated container has another name, and would never resolve the alert of the old one.
     gone: 'no bot or worker runs on that machine any more',
   });

@@ -39,7 +39,8 @@ export const access = verb({
     if (name === '') {
       const { person, isMapped: mapped, roles } = context.actor;
       return {
-        ...{ what: 'see their own access', because: 'everyone can' },
+        what: 'see their own access',
+        because: 'everyone can',
         run: () => ({ kind: 'access', person, mapped, roles: [...roles], may: usable(context) }),
       };
     }

@@ -70,7 +70,8 @@ export const silence = verb({
   parameters: {
     alert: ALERT,
     until: {
-      ...{ name: 'time', kind: 'until' },
+      name: 'time',
+      kind: 'until',
       summary: 'a duration such as 30m, 1h or 2d, or a time such as 2026-11-28T18:00Z',
     },
     reason: optional(REASON),

@@ -70,7 +70,10 @@ export const audit = verb({
   risk: 'none',
   parameters: {
     what: {
-      ...{ name: 'export|verify', kind: 'choice', choices: ['export', 'verify'], isOptional: true },
+      name: 'export|verify',
+      kind: 'choice',
+      choices: ['export', 'verify'],
+      isOptional: true,
       summary: 'all events as JSON lines, or a check that no log was changed (default: a list of decisions)',
     },
   },

@@ -23,7 +23,10 @@ const BY_APPROVALS = (name: string) => [{ name, grantedBy: 'approvals' as const,
 function decisionOf({ actor, caller, policy }: RequestContext, { runId, gate }: RunState): Decision {
   return {
     isSelfAllowed: isSelfAllowed(policy, gate),
-    ...{ runId, person: actor.person, via: caller.identity.via, interaction: caller.interaction },
+    runId,
+    person: actor.person,
+    via: caller.identity.via,
+    interaction: caller.interaction,
     ...(caller.approval === undefined ? {} : { approval: caller.approval }),
   };
 }
@@ -31,7 +34,8 @@ function decisionOf({ actor, caller, policy }: RequestContext, { runId, gate }: 
 type Decided = Extract<Reply, { kind: 'decided' }>['decision'];
 
 const decisionReply = async (decision: Decided, state: Promise<RunState>): Promise<Reply> => ({
-  ...{ kind: 'decided', decision },
+  kind: 'decided',
+  decision,
   state: await state,
 });
 

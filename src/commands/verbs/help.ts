@@ -65,7 +65,8 @@ function helpOnVerb(context: CommandContext, spec: Verb): HelpReply {
     notes: [
       ...Object.values(spec.parameters).map(({ name, summary }) => `\`${name}\`: ${summary}.`),
       ...Object.entries(spec.flags).map(([name, { summary }]) => `\`--${name}\`: ${summary}.`),
-      ...[`Examples: ${examples}.`, RISK_NOTES[spec.risk]],
+      `Examples: ${examples}.`,
+      RISK_NOTES[spec.risk],
       ...(isOffered(spec, context.modules) ? [] : ['No module supports it.']),
       ...(mayUseOrRead(context, spec) ? [] : ["You can't use it."]),
     ],
@@ -135,7 +136,8 @@ export const help = verb({
   },
   examples: ['help', 'help deploy', 'help redis', 'help all'],
   prepare: (context, { topic }) => ({
-    ...{ what: 'get help', because: 'everyone can' },
+    what: 'get help',
+    because: 'everyone can',
     run: () => helpOn(topic, context),
   }),
 });

@@ -19,7 +19,9 @@ export const inventory = verb({
   risk: 'none',
   parameters: {
     filter: {
-      ...{ name: 'role=..|subrole=..|stack=..|host', kind: 'filter', isOptional: true },
+      name: 'role=..|subrole=..|stack=..|host',
+      kind: 'filter',
+      isOptional: true,
       summary: 'only matching hosts',
     },
   },

@@ -119,7 +119,11 @@ async function startRun(context: RequestContext, request: RunRequest, breakGlass
   };
   const gate = gateFor(policy, plan);
   const started = await context.engine.startRun({
-    ...{ command: request.text, plan, planHash: hashPlan(plan), person: actor.person, origin },
+    command: request.text,
+    plan,
+    planHash: hashPlan(plan),
+    person: actor.person,
+    origin,
     gate: breakGlass === undefined ? gate : { ...gate, approvals: 0 },
     interaction: caller.interaction,
     previewOnly,

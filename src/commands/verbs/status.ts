@@ -15,7 +15,9 @@ export function statusRequests(
   { modules, inventory }: Pick<RequestContext, 'modules' | 'inventory'>,
 ): (AccessRequest & { module: string })[] {
   const requestOn = (module: Module) => ({
-    ...{ verb: 'status', isRead: true as const, module: module.name },
+    verb: 'status',
+    isRead: true as const,
+    module: module.name,
     targets: hostsOfModule(module, inventory),
   });
   return modules.map(requestOn).filter((request) => mayRun(policy, actor, request).isAllowed);

@@ -9,11 +9,15 @@ export const totp = verb({
   risk: 'safe',
   parameters: {
     what: {
-      ...{ name: 'enrol|confirm|forget', kind: 'choice', choices: ['enrol', 'confirm', 'forget'] },
+      name: 'enrol|confirm|forget',
+      kind: 'choice',
+      choices: ['enrol', 'confirm', 'forget'],
       summary: '`enrol` (set up your app), `confirm` (with its first code) or `forget` (reset lost codes)',
     },
     word: {
-      ...{ name: 'code|person', kind: 'word', isOptional: true },
+      name: 'code|person',
+      kind: 'word',
+      isOptional: true,
       summary: 'the first code, or whose codes to reset',
     },
   },

@@ -59,7 +59,9 @@ export function verb<P extends Parameters = typeof NONE, F extends Flags = typeo
   return {
     policy: [{ name, grantedBy: 'rules', approval: 'never' }],
     ...rest,
-    ...{ name, parameters, flags },
+    name,
+    parameters,
+    flags,
     // The parser gives each parameter and flag the value of its kind.
     prepare: (context, values, text) => prepare(context, values as Args<P, F>, text),
   };

@@ -64,7 +64,13 @@ function joinAlert(draft: Draft, key: string, watch: Watch): void {
   const { state, at } = draft;
   const { answer, value, text, severity, since, isFlapping } = watch;
   const check = {
-    ...{ answer, value, text, severity, since, isFlapping, turns: state.alert?.checks[key]?.turns ?? 0 },
+    answer,
+    value,
+    text,
+    severity,
+    since,
+    isFlapping,
+    turns: state.alert?.checks[key]?.turns ?? 0,
     ...explanationOf(watch),
   };
   if (state.alert === undefined) {
@@ -72,8 +78,14 @@ function joinAlert(draft: Draft, key: string, watch: Watch): void {
     const isSilenced = silenceAt(state, Date.parse(at)) !== undefined;
     draft.state = { ...state, opened };
     setAlert(draft, {
-      ...{ id: `${state.subject}-${opened}`, subject: state.subject, openedAt: at, alarmedAt: at },
-      ...{ voided: [], escalatedAt: [], wasSilenced: isSilenced, checks: { [key]: check } },
+      id: `${state.subject}-${opened}`,
+      subject: state.subject,
+      openedAt: at,
+      alarmedAt: at,
+      voided: [],
+      escalatedAt: [],
+      wasSilenced: isSilenced,
+      checks: { [key]: check },
     });
     addEvent(draft, 'opened', key, text);
     return;
@@ -107,7 +119,9 @@ function updateCheck(draft: Draft, key: string, previous: Watch, watch: Watch): 
   const check = {
     // A check that passes keeps what was wrong: the resolved alert still names it.
     ...(isBad(watch) ? evidence : known),
-    ...{ since, isFlapping, turns: known.turns + turned },
+    since,
+    isFlapping,
+    turns: known.turns + turned,
     ...left,
   };
   // Repeated checks bring new evidence each time; only the new text of a single report is worth an edit.

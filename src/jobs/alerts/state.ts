@@ -102,8 +102,20 @@ export const SubjectState = z.object({
 export type SubjectState = z.infer<typeof SubjectState>;
 
 const ALERT_EVENTS = [
-  ...['opened', 'joined', 'turned', 'flapping', 'steady', 'left', 'resolved', 'acknowledged', 'voided'],
-  ...['silenced', 'unsilenced', 'escalated', 'suppressed', 'unsuppressed'],
+  'opened',
+  'joined',
+  'turned',
+  'flapping',
+  'steady',
+  'left',
+  'resolved',
+  'acknowledged',
+  'voided',
+  'silenced',
+  'unsilenced',
+  'escalated',
+  'suppressed',
+  'unsuppressed',
 ] as const;
 
 /** A change that people may want to read again. */

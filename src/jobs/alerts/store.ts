@@ -97,9 +97,17 @@ export function openAlertStore({ redis, prefix, replicated }: LogStore, enqueue:
       redis.eval(
         WRITE,
         6,
-        ...[keys.alertSubjects, keys.alertVersions, keys.alertLog, keys.alertOutbox, keys.alert(id)],
+        keys.alertSubjects,
+        keys.alertVersions,
+        keys.alertLog,
+        keys.alertOutbox,
+        keys.alert(id),
         keys.idempotency(interaction ?? ''),
-        ...[before.subject, version, JSON.stringify(state), id, JSON.stringify(changed ?? null)],
+        before.subject,
+        version,
+        JSON.stringify(state),
+        id,
+        JSON.stringify(changed ?? null),
         changed?.resolvedAt === undefined ? 0 : KEPT_SECONDS,
         LOG_LENGTH,
         interaction === undefined ? 0 : IDEMPOTENCY_SECONDS,
@@ -141,7 +149,9 @@ export function openAlertStore({ redis, prefix, replicated }: LogStore, enqueue:
       });
     },
     messageRefs: openMessageRefs({
-      ...{ redis, replicated, keyOf: (id) => keys.alertMessageRefs(id) },
+      redis,
+      replicated,
+      keyOf: (id) => keys.alertMessageRefs(id),
       // As long as the alert: the message of one that was silenced for a month is still edited afterwards.
       expiry: { with: (id) => keys.alert(id) },
     }),

@@ -108,10 +108,16 @@ export function openAuditLog({ redis, prefix, clock, replicated }: LogStore): Au
       redis.eval(
         ENTER,
         3,
-        ...[key, effect?.key ?? key, interaction === undefined ? key : idempotency.key(interaction)],
-        ...[open.previous, open.seq, JSON.stringify({ ...open, hash }), hash],
+        key,
+        effect?.key ?? key,
+        interaction === undefined ? key : idempotency.key(interaction),
+        open.previous,
+        open.seq,
+        JSON.stringify({ ...open, hash }),
+        hash,
         interaction === undefined ? '' : IDEMPOTENCY_SECONDS,
-        ...[effect?.command ?? '', ...(effect?.args ?? [])],
+        effect?.command ?? '',
+        ...(effect?.args ?? []),
       ),
     );
   }

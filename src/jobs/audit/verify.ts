@@ -127,7 +127,11 @@ export async function verify(store: LogStore): Promise<Verified> {
     }
   }
   return {
-    ...{ runs: ids.length, events, entries: auditLog.entries, auditLogHead: auditLog.head, isCut },
+    runs: ids.length,
+    events,
+    entries: auditLog.entries,
+    auditLogHead: auditLog.head,
+    isCut,
     faults: faults.slice(0, FAULTS_MAX),
   };
 }

@@ -43,7 +43,12 @@ const HOST_PACE = 0.75;
 const LEASE_MS = 5_000;
 
 const observationOf = ({ check, answer, value, text, stopped, cause }: CheckResult): Observation => ({
-  ...{ key: check, answer, value, text, stopped, cause },
+  key: check,
+  answer,
+  value,
+  text,
+  stopped,
+  cause,
   severity: answer === 'unknown' ? 'warning' : 'critical',
 });
 
@@ -91,20 +96,21 @@ async function checkModule(
   const { watches } = await alerts.subject(HOSTS_SUBJECT);
   const neverEnrolled = probeAnswers.unenrolled.filter((host) => !(host in watches));
   const { state: hosts } = await alerts.apply(HOSTS_SUBJECT, {
-    ...{ ...observed, rule: { ...CHECK_RULE, apartMs: HOST_PACE * everyMs } },
-    ...{
-      observations: hostObservations(probeAnswers, new Set([...suppressions.hosts, ...neverEnrolled])),
-      isWhole: false,
-      unreachable: [],
-      suppressedBy: '',
-    },
+    ...observed,
+    rule: { ...CHECK_RULE, apartMs: HOST_PACE * everyMs },
+    observations: hostObservations(probeAnswers, new Set([...suppressions.hosts, ...neverEnrolled])),
+    isWhole: false,
+    unreachable: [],
+    suppressedBy: '',
   });
   if (module.name === SERVICES_MODULE)
     return observeServices(context, alerts, probeAnswers, { at, busy: suppressions.hosts });
   const results = outcome.isAbsent ? [] : await alertingOf(context, module, answers.results);
   await alerts.apply(module.name, {
-    ...{ ...observed, rule: CHECK_RULE },
-    ...{ observations: results.map(observationOf), isWhole: true },
+    ...observed,
+    rule: CHECK_RULE,
+    observations: results.map(observationOf),
+    isWhole: true,
     unreachable: excusesOf(module.name, { unreachable: unreachable.map(({ host }) => host), suppressions, hosts }),
     suppressedBy: suppressions.modules.get(module.name) ?? '',
   });

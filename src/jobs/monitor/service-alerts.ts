@@ -56,8 +56,13 @@ export async function observeServices(
     return [...failures, ...recovered];
   });
   await alerts.apply(SERVICES_MODULE, {
-    ...{ type: 'observed', at, rule: CHECK_RULE, observations },
-    ...{ isWhole: false, unreachable: [], suppressedBy: '' },
+    type: 'observed',
+    at,
+    rule: CHECK_RULE,
+    observations,
+    isWhole: false,
+    unreachable: [],
+    suppressedBy: '',
   });
   const keys = Object.keys(watches).filter((key) => !answers.hosts.some(({ host }) => host === hostOf(key)));
   if (keys.length > 0) await alerts.apply(SERVICES_MODULE, { type: 'forget', at, keys, why: '' });

@@ -83,7 +83,8 @@ export function openDigests(
         time === undefined
           ? () => Promise.resolve()
           : consume(endpoint, prefix, {
-              ...{ name: 'digest', concurrency: 1 },
+              name: 'digest',
+              concurrency: 1,
               async handle() {
                 await clock.sync();
                 await handle(dueDay(clock.nowMs(), time));

@@ -213,7 +213,8 @@ function change(state: RunState, event: RunEvent): Partial<RunState> {
     case 'checks.answered':
       return withStep(state, body.step, () => ({
         checks: body.results,
-        ...{ isAbsent: body.isAbsent, management: body.management },
+        isAbsent: body.isAbsent,
+        management: body.management,
         hosts: body.hosts.map(checkedHost),
       }));
     case 'cancel.requested':

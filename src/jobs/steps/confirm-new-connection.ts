@@ -18,7 +18,12 @@ function merged(script: ScriptResult, confirmation: ScriptResult): ScriptResult 
   const output = `${script.output}${confirmation.output}`;
   return {
     ...script,
-    ...{ outcome, exitCode, code, reason, fix, output },
+    outcome,
+    exitCode,
+    code,
+    reason,
+    fix,
+    output,
     lines: [...script.lines, ...confirmation.lines],
     outputBytes: script.outputBytes + confirmation.outputBytes,
     malformed: [...script.malformed, ...confirmation.malformed],

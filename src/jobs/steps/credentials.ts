@@ -276,7 +276,9 @@ export function openCredentials(directory: string, importDirectory?: string): Cr
   };
 
   return {
-    ...{ load, save, listImports },
+    load,
+    save,
+    listImports,
     loadAll: (specs) => loadAll([directory, importDirectory], specs),
     survey: (modules) => survey(directory, modules),
   };

@@ -42,7 +42,12 @@ async function askBoot(context: WorkerContext, work: Booting, signal: AbortSigna
   context.pool.renew(target);
   const { outcome, lines } = await runRead(context.pool, target, {
     script: await plannedScript(context, work.bootScript),
-    ...{ args: [], secrets: [], mode: 'read', timeoutSeconds: ASK_SECONDS, redact: createRedact(), signal },
+    args: [],
+    secrets: [],
+    mode: 'read',
+    timeoutSeconds: ASK_SECONDS,
+    redact: createRedact(),
+    signal,
     outputBytesMax: OUTPUT_BYTES_MAX,
   });
   signal.throwIfAborted();

@@ -29,7 +29,8 @@ function deploymentOf(app: AppSettings, image: string): KubernetesObject {
   const labels = labelsOf(app);
   const { name, port, replicas, path } = app;
   return {
-    ...{ apiVersion: 'apps/v1', kind: 'Deployment' },
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
     metadata: { name, namespace: NAMESPACE, labels },
     spec: {
       replicas,
@@ -46,7 +47,9 @@ function deploymentOf(app: AppSettings, image: string): KubernetesObject {
           automountServiceAccountToken: false,
           topologySpreadConstraints: [
             {
-              ...{ maxSkew: 1, topologyKey: 'kubernetes.io/hostname', whenUnsatisfiable: 'ScheduleAnyway' },
+              maxSkew: 1,
+              topologyKey: 'kubernetes.io/hostname',
+              whenUnsatisfiable: 'ScheduleAnyway',
               labelSelector: { matchLabels: { 'app.kubernetes.io/name': name } },
               // Otherwise the old pods count too, and a rollout can end with all new ones on one node.
               matchLabelKeys: ['pod-template-hash'],
@@ -54,13 +57,17 @@ function deploymentOf(app: AppSettings, image: string): KubernetesObject {
           ],
           containers: [
             {
-              ...{ name, image, imagePullPolicy: 'IfNotPresent' },
+              name,
+              image,
+              imagePullPolicy: 'IfNotPresent',
               ports: [{ name: 'http', containerPort: port, protocol: 'TCP' }],
               env: [{ name: 'PORT', value: String(port) }],
               envFrom: [{ configMapRef: { name: CONFIGURATION } }, { secretRef: { name: SECRET } }],
               readinessProbe: {
                 httpGet: { path, port, scheme: 'HTTP' },
-                ...{ periodSeconds: 5, timeoutSeconds: 3, failureThreshold: 3 },
+                periodSeconds: 5,
+                timeoutSeconds: 3,
+                failureThreshold: 3,
               },
               lifecycle: { preStop: { sleep: { seconds: PRE_STOP_SECONDS } } },
               resources: { requests: { cpu: '100m', memory: '128Mi' } },
@@ -79,7 +86,8 @@ function deploymentOf(app: AppSettings, image: string): KubernetesObject {
 
 function serviceOf(app: AppSettings): KubernetesObject {
   return {
-    ...{ apiVersion: 'v1', kind: 'Service' },
+    apiVersion: 'v1',
+    kind: 'Service',
     metadata: { name: app.name, namespace: NAMESPACE, labels: labelsOf(app) },
     spec: {
       selector: { 'app.kubernetes.io/name': app.name },
@@ -91,7 +99,8 @@ function serviceOf(app: AppSettings): KubernetesObject {
 /** At least one pod keeps running while a node is drained. */
 function budgetOf(app: AppSettings): KubernetesObject {
   return {
-    ...{ apiVersion: 'policy/v1', kind: 'PodDisruptionBudget' },
+    apiVersion: 'policy/v1',
+    kind: 'PodDisruptionBudget',
     metadata: { name: app.name, namespace: NAMESPACE, labels: labelsOf(app) },
     spec: { minAvailable: 1, selector: { matchLabels: { 'app.kubernetes.io/name': app.name } } },
   };
@@ -100,7 +109,8 @@ function budgetOf(app: AppSettings): KubernetesObject {
 function ingressOf(app: AppSettings): KubernetesObject {
   const backend = { service: { name: app.name, port: { number: 80 } } };
   return {
-    ...{ apiVersion: 'networking.k8s.io/v1', kind: 'Ingress' },
+    apiVersion: 'networking.k8s.io/v1',
+    kind: 'Ingress',
     metadata: { name: app.name, namespace: NAMESPACE, labels: labelsOf(app) },
     spec: {
       ingressClassName: 'nginx',
@@ -117,7 +127,8 @@ export const FOUNDATION: Manifest = {
   objects: [
     namespaceOf(NAMESPACE),
     {
-      ...{ apiVersion: 'v1', kind: 'ConfigMap' },
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
       metadata: { name: CONFIGURATION, namespace: NAMESPACE },
       data: BACK_ENDS,
     },

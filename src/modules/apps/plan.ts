@@ -31,10 +31,14 @@ export function planApps({ verb, inventory }: PlanRequest, hashOf: ScriptHash): 
     case 'validate':
       return [
         scriptStep(hashOf, {
-          ...{ id: 'names', title: 'Test each app through each worker', risk: 'safe', mode: 'read' },
+          id: 'names',
+          title: 'Test each app through each worker',
+          risk: 'safe',
+          mode: 'read',
           script: 'apps/test-apps.sh',
           work: [{ host: master.name, args: [...APP_ARGS, ...waysOf(members)] }],
-          ...{ secrets: [], timeoutSeconds: 120 },
+          secrets: [],
+          timeoutSeconds: 120,
         }),
         checksStep('checks', 'Verify', CHECK_IDS, 0),
       ];
@@ -45,10 +49,14 @@ export function planApps({ verb, inventory }: PlanRequest, hashOf: ScriptHash): 
     case 'remove':
       return [
         scriptStep(hashOf, {
-          ...{ id: 'remove', title: 'Delete all apps', risk: 'destructive', effect: 'All apps stop' },
+          id: 'remove',
+          title: 'Delete all apps',
+          risk: 'destructive',
+          effect: 'All apps stop',
           script: 'apps/remove-apps.sh',
           work: [{ host: master.name, args: [master.privateIp] }],
-          ...{ secrets: [], timeoutSeconds: 180 },
+          secrets: [],
+          timeoutSeconds: 180,
         }),
       ];
   }
@@ -60,7 +68,9 @@ function deploySteps({ artifacts }: Inventory, { masters: [master] }: Members, h
   const manifests = [FOUNDATION, ...manifestsOf(artifacts)].flatMap(manifestArgs);
   return [
     scriptStep(hashOf, {
-      ...{ id: 'apply', title: 'Roll out the apps', effect: 'Pods are replaced one at a time' },
+      id: 'apply',
+      title: 'Roll out the apps',
+      effect: 'Pods are replaced one at a time',
       script: 'apps/deploy-apps.sh',
       work: [
         {
@@ -83,7 +93,9 @@ function drillSteps(members: Members, hashOf: ScriptHash): Step[] {
   return [
     checksStep('before', 'Preflight checks', DRILL_CHECKS, 0),
     scriptStep(hashOf, {
-      ...{ id: 'kill', title: 'Delete pods and drain a worker', effect: 'Some requests may fail for a few seconds' },
+      id: 'kill',
+      title: 'Delete pods and drain a worker',
+      effect: 'Some requests may fail for a few seconds',
       script: 'apps/drill-apps.sh',
       work: [
         {
@@ -91,13 +103,17 @@ function drillSteps(members: Members, hashOf: ScriptHash): Step[] {
           args: [master.privateIp, drained, String(OUTAGE_SECONDS), ...APP_ARGS, ...waysOf(members)],
         },
       ],
-      ...{ secrets: [], timeoutSeconds: 600 },
+      secrets: [],
+      timeoutSeconds: 600,
     }),
     scriptStep(hashOf, {
-      ...{ id: 'uncordon', title: 'Uncordon the worker and spread the pods' },
-      ...{ script: 'apps/uncordon-worker.sh', always: true },
+      id: 'uncordon',
+      title: 'Uncordon the worker and spread the pods',
+      script: 'apps/uncordon-worker.sh',
+      always: true,
       work: [{ host: master.name, args: [master.privateIp, ...APPS.map(({ name }) => name)] }],
-      ...{ secrets: [], timeoutSeconds: 300 },
+      secrets: [],
+      timeoutSeconds: 300,
     }),
     checksStep('after', 'Wait until the apps are healthy', DRILL_CHECKS, 120),
   ];

@@ -18,11 +18,19 @@ const unpinned = (name: string): Pin => ({ name, version: '', sha256: '', path: 
 
 export const APPS: readonly AppSettings[] = [
   {
-    ...{ name: 'platform-api', port: 8080, replicas: 2, path: '/healthz', host: 'platform-api.keybuzz.io' },
+    name: 'platform-api',
+    port: 8080,
+    replicas: 2,
+    path: '/healthz',
+    host: 'platform-api.keybuzz.io',
     image: unpinned('platform-api'),
   },
   {
-    ...{ name: 'platform', port: 3000, replicas: 2, path: '/', host: 'platform.keybuzz.io' },
+    name: 'platform',
+    port: 3000,
+    replicas: 2,
+    path: '/',
+    host: 'platform.keybuzz.io',
     image: unpinned('platform'),
   },
 ];

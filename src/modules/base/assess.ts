@@ -37,8 +37,10 @@ function assessServices(facts: Facts): Finding[] {
 
 function assessSwap(facts: Facts): Finding[] {
   const findings = expectFact(facts, {
-    ...{ key: 'swap.fstab', wanted: '0' },
-    ...{ what: '/etc/fstab', broken: '/etc/fstab has swap' },
+    key: 'swap.fstab',
+    wanted: '0',
+    what: '/etc/fstab',
+    broken: '/etc/fstab has swap',
   });
   if (facts['swap.on'] === 'container') return findings;
   return [

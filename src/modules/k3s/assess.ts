@@ -298,7 +298,9 @@ function assessRoom({ masters, workers }: Cluster): Assessment {
   });
   return {
     ...databases,
-    ...{ value: disks.value, passText: disks.passText, cause: disks.cause },
+    value: disks.value,
+    passText: disks.passText,
+    cause: disks.cause,
     faults: [...disks.faults, ...databases.faults],
     unknowns: [...new Set([...disks.unknowns, ...databases.unknowns])],
     warnings: [...disks.warnings, ...databases.warnings],
@@ -338,9 +340,14 @@ function nodesOf(text: string | undefined): NodeStatus[] | undefined {
   const nodes = groupsOf(text).map((fields): NodeStatus => {
     const of = (name: string): string => fields.get(name) ?? '';
     return {
-      ...{ name: of('name').replace(/\..*/, ''), ready: of('ready'), reason: of('reason'), pressure: of('pressure') },
-      ...{ isMaster: of('master') === 'yes', isCordoned: of('closed') === 'yes' },
-      ...{ voter: of('voter'), version: of('version') },
+      name: of('name').replace(/\..*/, ''),
+      ready: of('ready'),
+      reason: of('reason'),
+      pressure: of('pressure'),
+      isMaster: of('master') === 'yes',
+      isCordoned: of('closed') === 'yes',
+      voter: of('voter'),
+      version: of('version'),
     };
   });
   return nodes.some(({ name, version }) => name === '' || version === '') ? undefined : nodes;

@@ -16,7 +16,9 @@ interface Rule {
 }
 
 const rule = (group: string, resources: string[], verbs: string[], resourceNames?: string[]): Rule => ({
-  ...{ apiGroups: [group], resources, verbs },
+  apiGroups: [group],
+  resources,
+  verbs,
   ...(resourceNames === undefined ? {} : { resourceNames }),
 });
 
@@ -44,7 +46,11 @@ const fieldEnv = (name: string, fieldPath: string) => ({ name, valueFrom: { fiel
 
 const healthProbe = (failureThreshold: number) => ({
   httpGet: { path: '/healthz', port: 10254, scheme: 'HTTP' },
-  ...{ initialDelaySeconds: 10, periodSeconds: 10, timeoutSeconds: 1, successThreshold: 1, failureThreshold },
+  initialDelaySeconds: 10,
+  periodSeconds: 10,
+  timeoutSeconds: 1,
+  successThreshold: 1,
+  failureThreshold,
 });
 
 const CONTROLLER_CONTAINER = {
@@ -70,7 +76,10 @@ const CONTROLLER_CONTAINER = {
   lifecycle: { preStop: { exec: { command: ['/wait-shutdown'] } } },
   resources: { requests: { cpu: '100m', memory: '128Mi' } },
   securityContext: {
-    ...{ allowPrivilegeEscalation: false, runAsNonRoot: true, runAsUser: 101, runAsGroup: 82 },
+    allowPrivilegeEscalation: false,
+    runAsNonRoot: true,
+    runAsUser: 101,
+    runAsGroup: 82,
     capabilities: { add: ['NET_BIND_SERVICE'], drop: ['ALL'] },
     seccompProfile: { type: 'RuntimeDefault' },
   },
@@ -98,20 +107,23 @@ const INGRESS_MANIFEST: Manifest = {
   objects: [
     namespaceOf(INGRESS_NAMESPACE),
     {
-      ...{ apiVersion: 'v1', kind: 'ServiceAccount' },
+      apiVersion: 'v1',
+      kind: 'ServiceAccount',
       metadata: { name: INGRESS, namespace: INGRESS_NAMESPACE, labels: INGRESS_LABELS },
       automountServiceAccountToken: true,
     },
     ...roleWithBinding('ClusterRole', CLUSTER_RULES),
     ...roleWithBinding('Role', OWN_RULES),
     {
-      ...{ apiVersion: 'v1', kind: 'ConfigMap' },
+      apiVersion: 'v1',
+      kind: 'ConfigMap',
       metadata: { name: CONTROLLER, namespace: INGRESS_NAMESPACE, labels: INGRESS_LABELS },
       // Only administrators may write Ingresses, and none of ours needs snippets.
       data: { 'allow-snippet-annotations': 'false' },
     },
     {
-      ...{ apiVersion: 'apps/v1', kind: 'DaemonSet' },
+      apiVersion: 'apps/v1',
+      kind: 'DaemonSet',
       metadata: { name: CONTROLLER, namespace: INGRESS_NAMESPACE, labels: INGRESS_LABELS },
       spec: {
         selector: { matchLabels: INGRESS_LABELS },
@@ -120,7 +132,9 @@ const INGRESS_MANIFEST: Manifest = {
         template: {
           metadata: { labels: INGRESS_LABELS },
           spec: {
-            ...{ hostNetwork: true, dnsPolicy: 'ClusterFirstWithHostNet', serviceAccountName: INGRESS },
+            hostNetwork: true,
+            dnsPolicy: 'ClusterFirstWithHostNet',
+            serviceAccountName: INGRESS,
             nodeSelector: { 'kubernetes.io/os': 'linux', [INGRESS_LABEL]: 'true' },
             terminationGracePeriodSeconds: 60,
             containers: [CONTROLLER_CONTAINER],
@@ -129,7 +143,8 @@ const INGRESS_MANIFEST: Manifest = {
       },
     },
     {
-      ...{ apiVersion: `${NETWORKING}/v1`, kind: 'IngressClass' },
+      apiVersion: `${NETWORKING}/v1`,
+      kind: 'IngressClass',
       metadata: { name: 'nginx', labels: INGRESS_LABELS },
       spec: { controller: 'k8s.io/ingress-nginx' },
     },
@@ -154,7 +169,8 @@ const PROBE_MANIFEST: Manifest = {
   objects: [
     namespaceOf(PROBE_NAMESPACE),
     {
-      ...{ apiVersion: 'v1', kind: 'Service' },
+      apiVersion: 'v1',
+      kind: 'Service',
       metadata: { name: 'probe', namespace: PROBE_NAMESPACE },
       // Pods that are not ready must be found as well, or none would ever become ready.
       spec: {
@@ -165,19 +181,23 @@ const PROBE_MANIFEST: Manifest = {
       },
     },
     {
-      ...{ apiVersion: 'apps/v1', kind: 'DaemonSet' },
+      apiVersion: 'apps/v1',
+      kind: 'DaemonSet',
       metadata: { name: 'probe', namespace: PROBE_NAMESPACE, labels: PROBE_LABELS },
       spec: {
         selector: { matchLabels: PROBE_LABELS },
         template: {
           metadata: { labels: PROBE_LABELS },
           spec: {
-            ...{ automountServiceAccountToken: false, terminationGracePeriodSeconds: 1 },
+            automountServiceAccountToken: false,
+            terminationGracePeriodSeconds: 1,
             tolerations: [{ operator: 'Exists' }],
             nodeSelector: { 'kubernetes.io/os': 'linux' },
             containers: [
               {
-                ...{ name: 'probe', image: PROBE_IMAGE, imagePullPolicy: 'IfNotPresent' },
+                name: 'probe',
+                image: PROBE_IMAGE,
+                imagePullPolicy: 'IfNotPresent',
                 command: [
                   'sh',
                   '-c',
@@ -186,11 +206,17 @@ const PROBE_MANIFEST: Manifest = {
                 ports: [{ name: 'http', containerPort: PROBE_PORT, protocol: 'TCP' }],
                 readinessProbe: {
                   exec: { command: ['sh', '-c', PROBE_SCRIPT] },
-                  ...{ initialDelaySeconds: 2, periodSeconds: 10, timeoutSeconds: 20, failureThreshold: 2 },
+                  initialDelaySeconds: 2,
+                  periodSeconds: 10,
+                  timeoutSeconds: 20,
+                  failureThreshold: 2,
                 },
                 resources: { requests: { cpu: '5m', memory: '8Mi' }, limits: { memory: '32Mi' } },
                 securityContext: {
-                  ...{ runAsNonRoot: true, runAsUser: 65534, runAsGroup: 65534, allowPrivilegeEscalation: false },
+                  runAsNonRoot: true,
+                  runAsUser: 65534,
+                  runAsGroup: 65534,
+                  allowPrivilegeEscalation: false,
                   capabilities: { drop: ['ALL'] },
                 },
               },

@@ -226,7 +226,11 @@ const API_PORT = 6443;
 function planFailover(verb: FailoverVerb, members: Members, hashOf: ScriptHash): Step[] {
   const [seed] = members.masters;
   return failoverSteps({
-    ...{ module: 'k3s', verb, hashOf, must: FAILOVER_CHECKS, probeHost: seed.name },
+    module: 'k3s',
+    verb,
+    hashOf,
+    must: FAILOVER_CHECKS,
+    probeHost: seed.name,
     servers: members.masters.map(({ name }) => ({ host: name, args: [name, ...namedMasters(members)] })),
     alwaysRecovers: true,
     cluster: [seed.privateIp],
@@ -249,8 +253,13 @@ function planRemove({ masters, workers }: Members, hashOf: ScriptHash): ScriptSt
   ];
   return parts.map(({ id, effect, hosts }) =>
     scriptStep(hashOf, {
-      ...{ id, title: `Uninstall K3s on the ${id}, keep the data`, risk: 'destructive', effect },
-      ...{ script: 'k3s/remove-node.sh', secrets: [], timeoutSeconds: 300 },
+      id,
+      title: `Uninstall K3s on the ${id}, keep the data`,
+      risk: 'destructive',
+      effect,
+      script: 'k3s/remove-node.sh',
+      secrets: [],
+      timeoutSeconds: 300,
       work: hosts.map(({ name }) => ({ host: name, args: [name] })),
     }),
   );

@@ -120,7 +120,11 @@ function testStep(members: Members, hashOf: ScriptHash): ScriptStep {
 function planFailover(verb: FailoverVerb, inventory: Inventory, members: Members, hashOf: ScriptHash): Step[] {
   const isDrill = verb === 'drill';
   return failoverSteps({
-    ...{ module: 'mariadb', verb, hashOf, must: FAILOVER_CHECKS, probeHost: findProbeHost('mariadb', inventory).name },
+    module: 'mariadb',
+    verb,
+    hashOf,
+    must: FAILOVER_CHECKS,
+    probeHost: findProbeHost('mariadb', inventory).name,
     servers: workOf(members),
     alwaysRecovers: true,
     cluster: [members.servers.map((server) => server.privateIp).join(',')],

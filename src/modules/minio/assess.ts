@@ -264,13 +264,13 @@ function peersOf(status: HostStatus): PeerNode[] | undefined {
   const nodes = groupsOf(text).map((fields): PeerNode => {
     const count = (key: string): number => Number(fields.get(key) ?? Number.NaN);
     return {
-      ...{
-        name: fields.get('host') ?? '',
-        isOnline: fields.get('state') === 'online',
-        version: fields.get('version') ?? 'none',
-        fault: fields.get('fault') ?? 'none',
-      },
-      ...{ drives: count('all'), ok: count('ok'), healing: count('healing') },
+      name: fields.get('host') ?? '',
+      isOnline: fields.get('state') === 'online',
+      version: fields.get('version') ?? 'none',
+      fault: fields.get('fault') ?? 'none',
+      drives: count('all'),
+      ok: count('ok'),
+      healing: count('healing'),
     };
   });
   return nodes.length > 0 && nodes.every(({ drives, ok, healing }) => [drives, ok, healing].every(Number.isInteger))

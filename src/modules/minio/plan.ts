@@ -53,7 +53,9 @@ const namesOf = (servers: readonly Host[]): string => servers.map(({ fqdn }) => 
 /** All nodes start together: a node serves only once enough of them run. */
 function deploySteps({ artifacts }: Inventory, servers: readonly Host[], hashOf: ScriptHash): Step[] {
   const shared = [
-    ...[volumesOf(servers, DRIVES_PER_NODE, DATA), String(DRIVES_PER_NODE), namesOf(servers)],
+    volumesOf(servers, DRIVES_PER_NODE, DATA),
+    String(DRIVES_PER_NODE),
+    namesOf(servers),
     ...artifactArgs(SERVER_PIN, artifacts),
     ...namedMembers(servers),
   ];
@@ -137,7 +139,11 @@ function testStep(servers: readonly Host[], hashOf: ScriptHash): ScriptStep {
 
 function planFailover(verb: FailoverVerb, inventory: Inventory, servers: readonly Host[], hashOf: ScriptHash): Step[] {
   return failoverSteps({
-    ...{ module: 'minio', verb, hashOf, must: FAILOVER_CHECKS, probeHost: findProbeHost('minio', inventory).name },
+    module: 'minio',
+    verb,
+    hashOf,
+    must: FAILOVER_CHECKS,
+    probeHost: findProbeHost('minio', inventory).name,
     servers: servers.map(({ name }) => ({ host: name, args: [name, ...namedMembers(servers)] })),
     alwaysRecovers: true,
     catchUp: healStep('failover', servers, hashOf),

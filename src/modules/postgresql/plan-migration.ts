@@ -17,7 +17,11 @@ function swapSteps(members: Members, settings: PostgresqlSettings, hashOf: Scrip
   const { scope, major, network, synchronous } = settings;
   const swap = (part: 'primary' | 'replica', title: string, effect: string): ScriptStep =>
     scriptStep(hashOf, {
-      ...{ id: `${part}-swap`, title, effect, script: 'postgresql/migrate-server.sh', order: 'one-by-one' },
+      id: `${part}-swap`,
+      title,
+      effect,
+      script: 'postgresql/migrate-server.sh',
+      order: 'one-by-one',
       work: members.servers.map(({ name }) => ({
         host: name,
         args: [part, name, scope, major, network, synchronous, ...namedMembers(members)],
@@ -49,8 +53,11 @@ export function planMigration(
   hashOf: ScriptHash,
 ): Step[] {
   const probe = probeSteps({
-    ...{ module: 'postgresql', hashOf, probeHost: findProbeHost('postgresql', inventory).name },
-    ...{ ...probeTargets(members), outageSeconds: OUTAGE_SECONDS },
+    module: 'postgresql',
+    hashOf,
+    probeHost: findProbeHost('postgresql', inventory).name,
+    ...probeTargets(members),
+    outageSeconds: OUTAGE_SECONDS,
     secrets: { probe: ['APP_PASSWORD'] },
   });
   return [
@@ -58,7 +65,9 @@ export function planMigration(
     storeStep(members, settings, hashOf),
     probe.start,
     scriptStep(hashOf, {
-      ...{ id: 'pause', title: 'Pause Patroni', effect: 'No automatic failover while Patroni is paused' },
+      id: 'pause',
+      title: 'Pause Patroni',
+      effect: 'No automatic failover while Patroni is paused',
       script: 'postgresql/migrate-pause.sh',
       work: workOnMembers(members),
       secrets: ['POSTGRES_PASSWORD', 'PATRONI_PASSWORD'],
@@ -67,7 +76,9 @@ export function planMigration(
     }),
     ...swapSteps(members, settings, hashOf),
     scriptStep(hashOf, {
-      ...{ id: 'resume', title: 'Resume Patroni', effect: 'Automatic failover works again' },
+      id: 'resume',
+      title: 'Resume Patroni',
+      effect: 'Automatic failover works again',
       script: 'postgresql/migrate-resume.sh',
       work: workOnMembers(members),
       secrets: ['PATRONI_PASSWORD'],
@@ -76,7 +87,9 @@ export function planMigration(
     }),
     checksStep('after', 'Wait until the cluster is healthy', FAILOVER_CHECKS, 120),
     scriptStep(hashOf, {
-      ...{ id: 'clean', title: "Move RAFT's old data away", risk: 'safe' },
+      id: 'clean',
+      title: "Move RAFT's old data away",
+      risk: 'safe',
       script: 'postgresql/migrate-cleanup.sh',
       work: workOnMembers(members),
       secrets: [],

@@ -160,7 +160,10 @@ function planFailover(verb: FailoverVerb, inventory: Inventory, members: Members
   const isDrill = verb === 'drill';
   const proxies = isDrill ? [] : [members.proxies.map(({ privateIp }) => privateIp).join(',')];
   return failoverSteps({
-    ...{ module: 'postgresql', verb, hashOf, must: FAILOVER_CHECKS },
+    module: 'postgresql',
+    verb,
+    hashOf,
+    must: FAILOVER_CHECKS,
     probeHost: findProbeHost('postgresql', inventory).name,
     ...probeTargets(members),
     servers: members.servers.map(({ name }) => ({ host: name, args: [name, ...proxies, ...namedMembers(members)] })),

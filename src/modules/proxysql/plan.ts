@@ -151,13 +151,11 @@ function planFailover(verb: FailoverVerb, inventory: Inventory, members: Members
   const named = servers.map(({ name, privateIp }) => `${name}=${privateIp}`);
   const proxyAddresses = proxies.map(({ privateIp }) => privateIp).join(',');
   const steps = failoverSteps({
-    ...{
-      module: 'proxysql',
-      verb,
-      hashOf,
-      must: FAILOVER_CHECKS,
-      probeHost: findProbeHost('proxysql', inventory).name,
-    },
+    module: 'proxysql',
+    verb,
+    hashOf,
+    must: FAILOVER_CHECKS,
+    probeHost: findProbeHost('proxysql', inventory).name,
     servers: servers.map(({ name }) => ({ host: name, args: [name, proxyAddresses, ...named] })),
     alwaysRecovers: true,
     cluster: [servers.map(({ privateIp }) => privateIp).join(',')],

@@ -137,13 +137,11 @@ const FAILOVER_CHECKS = CHECK_IDS.filter((id) => !UNRELATED_CHECKS.includes(id))
 /** The steps of `failover` and `drill`. Throws ConfigError when the inventory has no host for the write probe. */
 function planFailover(verb: FailoverVerb, inventory: Inventory, members: Members, hashOf: ScriptHash): Step[] {
   return failoverSteps({
-    ...{
-      module: 'rabbitmq',
-      verb,
-      hashOf,
-      must: FAILOVER_CHECKS,
-      probeHost: findProbeHost('rabbitmq', inventory).name,
-    },
+    module: 'rabbitmq',
+    verb,
+    hashOf,
+    must: FAILOVER_CHECKS,
+    probeHost: findProbeHost('rabbitmq', inventory).name,
     servers: members.servers.map(({ name }) => ({ host: name, args: [name, ...namedMembers(members)] })),
     alwaysRecovers: true,
     cluster: [namedMembers(members).join(',')],

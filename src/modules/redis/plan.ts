@@ -149,7 +149,11 @@ const FAILOVER_CHECKS: readonly string[] = CHECK_IDS.filter((id) => !UNRELATED_C
 function planFailover(verb: FailoverVerb, inventory: Inventory, members: Members, hashOf: ScriptHash): Step[] {
   const addresses = members.servers.map((host) => host.privateIp);
   return failoverSteps({
-    ...{ module: 'redis', verb, hashOf, must: FAILOVER_CHECKS, probeHost: findProbeHost('redis', inventory).name },
+    module: 'redis',
+    verb,
+    hashOf,
+    must: FAILOVER_CHECKS,
+    probeHost: findProbeHost('redis', inventory).name,
     servers: members.servers.map((host) => ({
       host: host.name,
       args: [host.privateIp, ...addresses],

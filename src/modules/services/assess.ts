@@ -13,7 +13,12 @@ function servicesOf(status: HostStatus): HostService[] | undefined {
     if (!key.startsWith('service.')) return [];
     const [name, runtime, state = '', restarts, seconds, image, ports] = line.split(' ');
     const parsed = HostService.safeParse({
-      ...{ host: status.host.name, name, runtime, state, restarts: Number(restarts), ports: portsIn(ports) },
+      host: status.host.name,
+      name,
+      runtime,
+      state,
+      restarts: Number(restarts),
+      ports: portsIn(ports),
       image: image === '-' ? '' : image,
       isStale: ['stopped', 'failed'].includes(state) && Number(seconds) > STALE_SECONDS,
     });

@@ -22,7 +22,10 @@ export function recordsOf(nodes: readonly Host[]): DesiredRecord[] {
 /** Writes MinIO's records if the zone is in the worker's project. MinIO can't start without them; module 10 checks them. */
 export function dnsRecordsStep(nodes: readonly Host[]): HetznerStep {
   return {
-    ...{ kind: 'hetzner', id: 'dns-records', risk: 'safe', timeoutSeconds: NO_PROGRESS_SECONDS },
+    kind: 'hetzner',
+    id: 'dns-records',
+    risk: 'safe',
+    timeoutSeconds: NO_PROGRESS_SECONDS,
     title: 'Create the DNS records of MinIO',
     work: [{ do: 'records', zone: ZONE, records: recordsOf(nodes) }],
   };

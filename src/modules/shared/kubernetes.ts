@@ -9,7 +9,8 @@ export interface Manifest {
 }
 
 export const namespaceOf = (name: string): KubernetesObject => ({
-  ...{ apiVersion: 'v1', kind: 'Namespace' },
+  apiVersion: 'v1',
+  kind: 'Namespace',
   metadata: { name },
 });
 

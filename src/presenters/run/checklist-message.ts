@@ -6,7 +6,10 @@ import { bold, mark, say, type Mark, type Text } from '../message/rich-text.ts';
 
 /** The sign of a check's result. */
 export const ANSWER_MARKS: Readonly<Record<Answer, Mark>> = {
-  ...{ fail: 'failed', unknown: 'unknown', warn: 'degraded', pass: 'healthy' },
+  fail: 'failed',
+  unknown: 'unknown',
+  warn: 'degraded',
+  pass: 'healthy',
 };
 
 /** The platform's checklist of a `validate` run, section by section; undefined for other runs. */

@@ -55,13 +55,15 @@ function workingMessage(state: RunState): Message {
   switch (state.status) {
     case 'waiting-approval':
       return {
-        ...{ mark: 'needs-answer', parts: [footer(state)] },
+        mark: 'needs-answer',
+        parts: [footer(state)],
         title: say`${bold(`${capitalise(words.noun)} is waiting for approval`)}: ${changeCount(state.approval?.changes ?? [])}`,
       };
     case 'waiting-locks':
       if (state.waitingFor === undefined) return { mark: 'working', ...common, title: [bold(words.doing)] };
       return {
-        ...{ mark: 'waiting', ...common },
+        mark: 'waiting',
+        ...common,
         title: say`${bold(`${capitalise(words.noun)} is waiting`)} for ${state.waitingFor.holder} to finish`,
       };
     case 'running': {
@@ -72,7 +74,8 @@ function workingMessage(state: RunState): Message {
       const doing = state.cancel === undefined ? words.doing : `Cancelling ${words.noun}`;
       const detail = step === undefined ? '' : stepDetail(step);
       return {
-        ...{ mark: 'working', ...common },
+        mark: 'working',
+        ...common,
         title: say`${bold(doing)}${where === '' ? '' : ` · ${where}`}`,
         notification: [where === '' ? doing : `${doing}: ${where}`],
         lines: step === undefined ? [] : [[`${step.title}${detail === '' ? '' : `: ${detail}`}`]],
@@ -81,7 +84,9 @@ function workingMessage(state: RunState): Message {
     default: {
       const step = state.steps.find(({ status }) => status === 'running');
       return {
-        ...{ mark: 'working', ...common, title: [bold(`Planning ${words.noun}`)] },
+        mark: 'working',
+        ...common,
+        title: [bold(`Planning ${words.noun}`)],
         lines: step === undefined ? [] : [[step.title]],
       };
     }

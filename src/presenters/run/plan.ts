@@ -170,7 +170,8 @@ export function answeredMessage(state: RunState, at: string): Message {
       return { mark: 'stopped', title: say`No longer valid: ${reason}` };
     default:
       return {
-        ...{ mark: 'stopped', title: say`Expired at ${time(expiresAt)}, ${tooFewApprovals(state)}` },
+        mark: 'stopped',
+        title: say`Expired at ${time(expiresAt)}, ${tooFewApprovals(state)}`,
         actions: [{ id: 'retry', value: state.command, label: 'Plan again' }],
       };
   }

@@ -39,7 +39,8 @@ function figuresOf(who: string, costs: readonly Cost[], canLose: boolean): Figur
 
 function phaseFigures(samples: readonly Sample[]): Figure[] {
   return Object.keys(samples[0]?.phases ?? {}).map((phase) => ({
-    ...{ what: `drill: ${phase}`, unit: 's' },
+    what: `drill: ${phase}`,
+    unit: 's',
     ...spreadOf(samples.flatMap(({ phases }) => phases?.[phase] ?? [])),
   }));
 }

@@ -48,7 +48,11 @@ export interface TunedEngine extends DrillEngine {
 }
 
 const REDIS: TunedEngine = {
-  ...{ name: 'redis', module: 'redis', setup: ['deploy redis'], hosts: redis.HOSTS, secrets: REDIS_SECRETS },
+  name: 'redis',
+  module: 'redis',
+  setup: ['deploy redis'],
+  hosts: redis.HOSTS,
+  secrets: REDIS_SECRETS,
   unit: 'redis-server.service',
   open: () => openMovable(redis.HOSTS),
   nextHost: (real) => redis.masterOf(real),
@@ -57,7 +61,9 @@ const REDIS: TunedEngine = {
     const info = await real.askRedis(host, '127.0.0.1', 'info replication');
     return info.includes('role:slave') && info.includes('master_link_status:up');
   },
-  ...{ servers: Object.keys(redis.SERVERS), targetSeconds: 4, heartbeatSeconds: 1 },
+  servers: Object.keys(redis.SERVERS),
+  targetSeconds: 4,
+  heartbeatSeconds: 1,
   // The new primary accepts writes once it has a replica.
   phaseEnds: {
     detection: /\+odown/,
@@ -71,15 +77,21 @@ const REDIS: TunedEngine = {
 };
 
 const POSTGRESQL_RAFT: TunedEngine = {
-  ...{ name: 'postgresql-raft', module: 'postgresql', setup: ['deploy postgresql'] },
-  ...{ hosts: postgresql.HOSTS, secrets: postgresql.CANARIES, unit: 'patroni.service' },
+  name: 'postgresql-raft',
+  module: 'postgresql',
+  setup: ['deploy postgresql'],
+  hosts: postgresql.HOSTS,
+  secrets: postgresql.CANARIES,
+  unit: 'patroni.service',
   open: () => postgresql.openPostgresql(),
   nextHost: (real) => postgresql.leaderOf(real),
   servesWithout: async (real, without) => (await postgresql.leaderOf(real)) !== without,
   async isMember(real, host) {
     return (await postgresql.streamingFrom(real, await postgresql.leaderOf(real))).split(',').includes(host);
   },
-  ...{ servers: Object.keys(postgresql.SERVERS), targetSeconds: 19, heartbeatSeconds: 10 },
+  servers: Object.keys(postgresql.SERVERS),
+  targetSeconds: 19,
+  heartbeatSeconds: 10,
   phaseEnds: {
     detection: /Got response from|Request failed to|promoted self/,
     election: /promoted self/,
@@ -105,8 +117,12 @@ async function queueLeader(real: Movable, from: string): Promise<string> {
 }
 
 const RABBITMQ: DrillEngine = {
-  ...{ name: 'rabbitmq', module: 'rabbitmq', setup: ['deploy rabbitmq'] },
-  ...{ hosts: rabbitmq.HOSTS, secrets: rabbitmq.CANARIES, unit: 'rabbitmq-server.service' },
+  name: 'rabbitmq',
+  module: 'rabbitmq',
+  setup: ['deploy rabbitmq'],
+  hosts: rabbitmq.HOSTS,
+  secrets: rabbitmq.CANARIES,
+  unit: 'rabbitmq-server.service',
   open: () => rabbitmq.openRabbitmq(),
   nextHost: (real) => queueLeader(real, 'queue-01'),
   async servesWithout(real, without) {
@@ -134,13 +150,19 @@ async function isGaleraWhole(real: Movable): Promise<boolean> {
 }
 
 const MARIADB: TunedEngine = {
-  ...{ name: 'mariadb', module: 'mariadb', setup: ['deploy mariadb'], unit: 'mariadb.service' },
-  ...{ hosts: [...mariadb.servers, mariadb.PROBE_HOST], secrets: mariadb.CANARIES },
+  name: 'mariadb',
+  module: 'mariadb',
+  setup: ['deploy mariadb'],
+  unit: 'mariadb.service',
+  hosts: [...mariadb.servers, mariadb.PROBE_HOST],
+  secrets: mariadb.CANARIES,
   open: () => mariadb.openMariadb(),
   nextHost: (real) => mariadb.chosenOf(real),
   servesWithout: goesOnWithout,
   isMember: (real) => isGaleraWhole(real),
-  ...{ servers: mariadb.servers, targetSeconds: 3, heartbeatSeconds: 0.5 },
+  servers: mariadb.servers,
+  targetSeconds: 3,
+  heartbeatSeconds: 0.5,
   // Every node accepts writes, so none is promoted.
   phaseEnds: { detection: /suspecting node/, election: /New COMPONENT: primary = yes/ },
   // Rises when a node is dropped, and again when it rejoins.
@@ -158,13 +180,12 @@ async function writerOf(real: Movable): Promise<string> {
 }
 
 const PROXYSQL: DrillEngine = {
-  ...{
-    name: 'fake-proxysql',
-    module: 'proxysql',
-    setup: ['deploy mariadb', 'deploy proxysql'],
-    unit: 'mariadb.service',
-  },
-  ...{ hosts: proxysql.HOSTS, secrets: { ...proxysql.CANARIES, ...mariadb.CANARIES } },
+  name: 'fake-proxysql',
+  module: 'proxysql',
+  setup: ['deploy mariadb', 'deploy proxysql'],
+  unit: 'mariadb.service',
+  hosts: proxysql.HOSTS,
+  secrets: { ...proxysql.CANARIES, ...mariadb.CANARIES },
   open: () => proxysql.openProxysql(),
   nextHost: (real) => writerOf(real),
   async servesWithout(real, without) {
@@ -197,8 +218,12 @@ async function drivesOf(real: Movable): Promise<Map<string, boolean>> {
 }
 
 const MINIO: DrillEngine = {
-  ...{ name: 'minio', module: 'minio', setup: ['deploy minio'], unit: minio.UNIT },
-  ...{ hosts: [...minio.servers, minio.PROBE_HOST], secrets: minio.CANARIES },
+  name: 'minio',
+  module: 'minio',
+  setup: ['deploy minio'],
+  unit: minio.UNIT,
+  hosts: [...minio.servers, minio.PROBE_HOST],
+  secrets: minio.CANARIES,
   open: () => minio.openMinio(),
   repair: 'deploy minio',
   nextHost: () => Promise.resolve(minio.servers.at(-1) ?? 'none'),

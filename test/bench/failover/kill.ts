@@ -58,8 +58,10 @@ function writesOf(facts: Record<string, string>): Writes {
     return value;
   };
   return {
-    ...{ outageSeconds: numberOf('outage-seconds'), acknowledged: numberOf('acknowledged') },
-    ...{ lost: numberOf('lost'), lostByAll: numberOf('lost-by-all') },
+    outageSeconds: numberOf('outage-seconds'),
+    acknowledged: numberOf('acknowledged'),
+    lost: numberOf('lost'),
+    lostByAll: numberOf('lost-by-all'),
   };
 }
 

@@ -15,7 +15,12 @@ const code = await runProcess({
   log,
   open: async () => {
     const worker = await startWorker({
-      ...{ endpoint, prefix, inventory, credentialsDirectory, leaseMs, sweepMs },
+      endpoint,
+      prefix,
+      inventory,
+      credentialsDirectory,
+      leaseMs,
+      sweepMs,
       modules: [load],
       assemble: assembleLoad,
       ssh: {

@@ -132,8 +132,20 @@ describe('the verdict on a disturbed run', () => {
     const [first, ...others] = WORK;
     if (first === undefined) throw new Error('no work');
     const lost: EventBody = {
-      ...{ type: 'host.finished', step: first.step, host: first.host, attempt: 1, outcome: 'unknown', exitCode: null },
-      ...{ changes: [], checks: [], facts: {}, tail: [], outputBytes: 0, outputHash: '', reason: '', fix: '' },
+      type: 'host.finished',
+      step: first.step,
+      host: first.host,
+      attempt: 1,
+      outcome: 'unknown',
+      exitCode: null,
+      changes: [],
+      checks: [],
+      facts: {},
+      tail: [],
+      outputBytes: 0,
+      outputHash: '',
+      reason: '',
+      fix: '',
     };
     const resumed: EventBody = { type: 'resume.requested', person: ANDRE, interaction: 'r' };
     const again: EventBody = { type: 'host.started', ...first, attempt: 2, work: 2 };

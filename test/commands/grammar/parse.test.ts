@@ -189,10 +189,21 @@ describe('parse', () => {
 
 describe('pasted formatting', () => {
   it.each([
-    ...['`status redis`', 'status `redis`', '```status redis```', '```\nstatus redis\n```', '*status redis*'],
-    ...['_status redis_', '**status redis**', '*_status_ `redis`*', '`status` *_redis_*'],
-    ...['“status redis”', '&gt; status redis', '`/keybuzz status redis`', '<@U0BOT> `status redis`'],
-    ...['status ```redis```', '\u200E`sta\u00ADtus\u00A0redis`\u200B'],
+    '`status redis`',
+    'status `redis`',
+    '```status redis```',
+    '```\nstatus redis\n```',
+    '*status redis*',
+    '_status redis_',
+    '**status redis**',
+    '*_status_ `redis`*',
+    '`status` *_redis_*',
+    '“status redis”',
+    '&gt; status redis',
+    '`/keybuzz status redis`',
+    '<@U0BOT> `status redis`',
+    'status ```redis```',
+    '\u200E`sta\u00ADtus\u00A0redis`\u200B',
   ])('is dropped from %j', (text) => {
     expect(read(text)).toEqual({ verb: 'status', module: 'redis' });
   });

@@ -10,7 +10,10 @@ import { hashOf, inventory, modules, redis } from '../fakes.ts';
 /** Deployed on every host, and locks all clusters, though each host belongs to few of them. */
 const base: Module = {
   ...redis,
-  ...{ name: 'base', number: 2, isPerHost: true, locks: ['base', 'haproxy', 'postgresql', 'redis'] },
+  name: 'base',
+  number: 2,
+  isPerHost: true,
+  locks: ['base', 'haproxy', 'postgresql', 'redis'],
   hosts: (of) => of.hosts,
 };
 
@@ -79,7 +82,11 @@ describe('planOf', () => {
       { ...sources, modules: [base, ...modules] },
     );
     expect(plan.steps.map(({ id, risk }) => `${id} ${risk}`)).toEqual([
-      ...['before-base none', 'before-redis none', 'power disruptive', 'after-base none', 'after-redis none'],
+      'before-base none',
+      'before-redis none',
+      'power disruptive',
+      'after-base none',
+      'after-redis none',
     ]);
     expect(plan.steps[0]).toMatchObject({ of: 'base', hosts: ['redis-01'], must: [] });
     expect(plan.steps[4]).toMatchObject({ of: 'redis', asBefore: 'before-redis', deadlineSeconds: 300 });
@@ -113,7 +120,9 @@ describe('planOf', () => {
     it('turns the lost host off before anything is promoted, and checks the proxies afterwards', () => {
       const { plan, requests, previewOnly } = emergency('postgresql', 'db-slave-01');
       expect(plan.steps.map(({ id, risk }) => `${id} ${risk}`)).toEqual([
-        ...['fence destructive', 'promote destructive', 'proxies safe'],
+        'fence destructive',
+        'promote destructive',
+        'proxies safe',
       ]);
       expect(plan.steps[0]).toMatchObject({
         work: [{ do: 'fence', host: 'db-slave-01', address: '10.0.0.121', ports: [5432, 8008] }],

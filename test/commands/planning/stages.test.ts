@@ -9,11 +9,20 @@ import { hashOf, inventory, policy, postgresql, redis } from '../fakes.ts';
 
 const checkOnly: Module = {
   ...redis,
-  ...{ name: 'inventory', number: 1, verbs: ['status'], locks: [], requires: [], requiredChecks: ['alive'] },
+  name: 'inventory',
+  number: 1,
+  verbs: ['status'],
+  locks: [],
+  requires: [],
+  requiredChecks: ['alive'],
 };
 const base: Module = {
   ...redis,
-  ...{ name: 'base', number: 2, requires: ['inventory'], isPerHost: true, locks: ['base', 'redis'] },
+  name: 'base',
+  number: 2,
+  requires: ['inventory'],
+  isPerHost: true,
+  locks: ['base', 'redis'],
   hosts: ({ hosts }) => hosts,
 };
 const modules = [

@@ -156,19 +156,31 @@ describe('mayApprove', () => {
 
 describe('gateFor', () => {
   const step = (id: string, risk: Risk): Step => ({
-    ...{ kind: 'checks', id, title: id, risk, must: [], deadlineSeconds: 0 },
+    kind: 'checks',
+    id,
+    title: id,
+    risk,
+    must: [],
+    deadlineSeconds: 0,
   });
   const planOf = (module: string, ...risks: Risk[]) => ({
-    ...{ title: '', verb: 'deploy', module, locks: [] },
+    title: '',
+    verb: 'deploy',
+    module,
+    locks: [],
     steps: risks.map((risk, index) => step(`s${index}`, risk)),
   });
 
   it('follows from the step with the highest risk, wherever it is', () => {
     expect(gateFor(policy, planOf('redis', 'none', 'destructive', 'safe'))).toEqual({
-      ...{ approvals: 2, risk: 'destructive', expiresAfterSeconds: 3600 },
+      approvals: 2,
+      risk: 'destructive',
+      expiresAfterSeconds: 3600,
     });
     expect(gateFor(policy, planOf('redis', 'safe', 'disruptive'))).toEqual({
-      ...{ approvals: 1, risk: 'disruptive', expiresAfterSeconds: 1800 },
+      approvals: 1,
+      risk: 'disruptive',
+      expiresAfterSeconds: 1800,
     });
   });
 

@@ -104,8 +104,15 @@ function stateOf({ command, is, isOwn, isBroken }: Standing, visitor: Visitor): 
   const change = { host: 'redis-01', step: first, kind: 'file', target: '/etc/x', detail: 'y' };
   const bodies: EventBody[] = [
     {
-      ...{ type: 'run.requested', command: plan.title, plan, planHash: hashPlan(plan), gate, person },
-      ...{ origin: { via: 'slack', channel: 'C0OPS' }, interaction: 'asked', previewOnly: false },
+      type: 'run.requested',
+      command: plan.title,
+      plan,
+      planHash: hashPlan(plan),
+      gate,
+      person,
+      origin: { via: 'slack', channel: 'C0OPS' },
+      interaction: 'asked',
+      previewOnly: false,
       ...(isBroken === true ? { breakGlass: { reason: 'it is night' } } : {}),
     },
     { type: 'preview.taken', attempt: 1, locked: false, hash: 'p', changes: [change], diffs: [], problems: [] },

@@ -12,7 +12,12 @@ const { plan } = planOf({ verb: 'deploy', module: 'redis' }, { inventory, module
 /** A run of `deploy redis` after these events. */
 function stateAfter(...bodies: EventBody[]): RunState {
   const requested: EventBody = {
-    ...{ type: 'run.requested', command: 'deploy redis', plan, planHash: '', interaction: 'i', previewOnly: false },
+    type: 'run.requested',
+    command: 'deploy redis',
+    plan,
+    planHash: '',
+    interaction: 'i',
+    previewOnly: false,
     gate: { approvals: 0, risk: 'disruptive', expiresAfterSeconds: 60 },
     person: { id: 'olga', name: 'Olga' },
     origin: { via: 'terminal', channel: '' },
@@ -31,8 +36,18 @@ function stateAfter(...bodies: EventBody[]): RunState {
 
 const started = (host: string): EventBody => ({ type: 'host.started', step: 'install', host, attempt: 1, work: 1 });
 const finished = (host: string, outcome: 'ok' | 'failed'): EventBody => ({
-  ...{ type: 'host.finished', step: 'install', host, attempt: 1, outcome, exitCode: 0, changes: [], tail: [] },
-  ...{ outputBytes: 0, outputHash: '', reason: '', fix: '' },
+  type: 'host.finished',
+  step: 'install',
+  host,
+  attempt: 1,
+  outcome,
+  exitCode: 0,
+  changes: [],
+  tail: [],
+  outputBytes: 0,
+  outputHash: '',
+  reason: '',
+  fix: '',
 });
 
 describe('chooseLog', () => {

@@ -115,7 +115,9 @@ export async function openWatched(): Promise<Watched> {
   const engine = openEngine({ endpoint, prefix: 'keybuzz', sweepMs: 500, warn: () => undefined });
   const running: Record<'bot' | 'worker', Started> = { bot: real.bot, worker: real.worker };
   return {
-    ...{ ...real, ...watchMonitor(real, engine), engine },
+    ...real,
+    ...watchMonitor(real, engine),
+    engine,
     async restart(kind) {
       await running[kind].end('SIGKILL');
       running[kind] = await real.start(kind, kind === 'worker' ? MONITOR : {});

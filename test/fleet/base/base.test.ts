@@ -135,13 +135,17 @@ describe('deploy base on real hosts', () => {
   });
 
   describeFaults({
-    ...{ module: inventoryModule, faults: INVENTORY_FAULTS, fixtures: INVENTORY_FIXTURES },
+    module: inventoryModule,
+    faults: INVENTORY_FAULTS,
+    fixtures: INVENTORY_FIXTURES,
     inCi: ['a host that refuses SSH'],
     open: () => ({ fleet: real.fleet, ask: () => real.status('inventory') }),
   });
 
   describeFaults({
-    ...{ module: baseWith(TEST_SETTINGS), faults: BASE_FAULTS, fixtures: BASE_FIXTURES },
+    module: baseWith(TEST_SETTINGS),
+    faults: BASE_FAULTS,
+    fixtures: BASE_FIXTURES,
     inCi: ['the firewall off', 'a full file system'],
     open: () => ({ fleet: real.fleet, ask: () => real.status('base') }),
   });

@@ -81,8 +81,18 @@ export async function startHost(settings: FleetSettings, host: FleetHost): Promi
   rmSync(join(dir, 'nspawn.pid'), { force: true });
   const log = openSync(join(dir, 'console.log'), 'a');
   const [program = '', ...args] = [
-    ...['unshare', '--mount', '--propagation', 'private', script, 'run'],
-    ...[settings.name, host.name, host.address, dir, image.base, image.repo],
+    'unshare',
+    '--mount',
+    '--propagation',
+    'private',
+    script,
+    'run',
+    settings.name,
+    host.name,
+    host.address,
+    dir,
+    image.base,
+    image.repo,
   ];
   const child = spawn(program, args, { detached: true, stdio: ['ignore', log, log], cwd: '/' });
   closeSync(log);

@@ -65,7 +65,11 @@ export function writeKnownHosts(settings: FleetSettings, hosts: readonly FleetHo
 export function sshArgv(settings: FleetSettings, host: FleetHost, command: string): string[] {
   const option = (text: string) => ['-o', text];
   return [
-    ...['ssh', '-F', 'none', '-i', settings.sshKeyFile],
+    'ssh',
+    '-F',
+    'none',
+    '-i',
+    settings.sshKeyFile,
     ...option('BatchMode=yes'),
     ...option('IdentitiesOnly=yes'),
     ...option('StrictHostKeyChecking=yes'),

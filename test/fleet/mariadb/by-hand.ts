@@ -4,10 +4,18 @@ import { CANARIES, SERVERS, servers, type Server } from './cluster.ts';
 /** The platform's later native layout; only the applications' user and database are shared. */
 function serverByHand(host: Server): string {
   const settings = [
-    ...['[mysqld]', 'wsrep_on = ON', 'wsrep_provider = /usr/lib/galera/libgalera_smm.so', 'binlog_format = ROW'],
-    ...['wsrep_cluster_name = theirs', `wsrep_cluster_address = gcomm://${Object.values(SERVERS).join(',')}`],
-    ...[`wsrep_node_address = ${SERVERS[host]}`, 'innodb_autoinc_lock_mode = 2', 'bind_address = 0.0.0.0'],
-    ...['wsrep_sst_method = mariabackup', 'wsrep_sst_auth = mysql:', 'wsrep_provider_options = gcache.size=64M'],
+    '[mysqld]',
+    'wsrep_on = ON',
+    'wsrep_provider = /usr/lib/galera/libgalera_smm.so',
+    'binlog_format = ROW',
+    'wsrep_cluster_name = theirs',
+    `wsrep_cluster_address = gcomm://${Object.values(SERVERS).join(',')}`,
+    `wsrep_node_address = ${SERVERS[host]}`,
+    'innodb_autoinc_lock_mode = 2',
+    'bind_address = 0.0.0.0',
+    'wsrep_sst_method = mariabackup',
+    'wsrep_sst_auth = mysql:',
+    'wsrep_provider_options = gcache.size=64M',
     'datadir = /data/mariadb',
   ];
   return [

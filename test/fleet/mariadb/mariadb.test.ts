@@ -119,7 +119,9 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
   });
 
   describeFaults({
-    ...{ module: mariadb, faults: FAULTS, fixtures: FIXTURES },
+    module: mariadb,
+    faults: FAULTS,
+    fixtures: FIXTURES,
     inCi: ['an empty gcomm:// left in the configuration'],
     open: () => ({ fleet: real.fleet, ask: () => real.ask(mariadb) }),
   });

@@ -8,7 +8,8 @@ const ENTRY = 's3\\.keybuzz\\.io';
 /** Each fault of MinIO as root makes it by hand on a node, how it is taken back, and what must notice it. */
 export const FAULTS: readonly InjectedFault[] = [
   {
-    ...{ title: 'a node stopped', on: 'minio-02' },
+    title: 'a node stopped',
+    on: 'minio-02',
     make: 'systemctl stop minio',
     undo: 'systemctl start minio',
     turns: {
@@ -21,26 +22,30 @@ export const FAULTS: readonly InjectedFault[] = [
     },
   },
   {
-    ...{ title: 'a node restarted by hand', on: 'minio-03', turns: { maintenance: 'fail', healing: 'fail' } },
+    title: 'a node restarted by hand',
+    on: 'minio-03',
+    turns: { maintenance: 'fail', healing: 'fail' },
     make: 'systemctl restart minio',
     undo: 'true',
   },
   {
-    ...{ title: 'a drive gone', on: 'minio-03', turns: { maintenance: 'fail', drives: 'fail', healing: 'unknown' } },
+    title: 'a drive gone',
+    on: 'minio-03',
+    turns: { maintenance: 'fail', drives: 'fail', healing: 'unknown' },
     make: `mv ${DRIVE} ${DRIVE}.aside`,
     undo: `mv ${DRIVE}.aside ${DRIVE}`,
   },
   {
-    ...{ title: 'one address of the S3 endpoint missing', on: 'minio-02', turns: { 'dns-records': 'fail' } },
+    title: 'one address of the S3 endpoint missing',
+    on: 'minio-02',
+    turns: { 'dns-records': 'fail' },
     make: `sed -i '/10.0.0.134 ${ENTRY}/s/^/#/' /etc/hosts`,
     undo: "sed -i 's/^#//' /etc/hosts",
   },
   {
-    ...{
-      title: 'the S3 endpoint resolves to a host without MinIO',
-      on: 'minio-01',
-      turns: { entry: 'fail', 'dns-records': 'fail' },
-    },
+    title: 'the S3 endpoint resolves to a host without MinIO',
+    on: 'minio-01',
+    turns: { entry: 'fail', 'dns-records': 'fail' },
     make: `sed -i '/ ${ENTRY}/s/^/#/' /etc/hosts && echo '10.0.0.250 s3.keybuzz.io' >>/etc/hosts`,
     undo: `sed -i -e '/10.0.0.250 ${ENTRY}/d' -e 's/^#//' /etc/hosts`,
   },

@@ -127,7 +127,10 @@ describe('postgresql leaves RAFT for etcd3, and lives there, on real hosts', () 
   });
 
   describeFaults({
-    ...{ module: ON_ETCD, variant: 'etcd3', faults: ETCD_FAULTS, fixtures: ETCD_FIXTURES },
+    module: ON_ETCD,
+    variant: 'etcd3',
+    faults: ETCD_FAULTS,
+    fixtures: ETCD_FIXTURES,
     open: () => ({ fleet: real.fleet, ask: () => real.status(ON_ETCD), hostOf: (host) => hostOf(real, host) }),
   });
 

@@ -34,78 +34,97 @@ const OWN_DISK = `umount ${DATA} /run/small /run/own && rmdir /run/small /run/ow
  */
 export const FAULTS: readonly InjectedFault[] = [
   {
-    ...{ title: 'a replica stopped', on: 'replica' },
+    title: 'a replica stopped',
+    on: 'replica',
     make: 'systemctl stop patroni',
     undo: 'systemctl start patroni',
     turns: { ...MUTE_PATRONI, password: 'unknown', replicas: 'fail', 'replication-lag': 'fail' },
   },
   {
-    ...{ title: "a replica's Patroni hangs, its PostgreSQL does not", on: 'replica' },
+    title: "a replica's Patroni hangs, its PostgreSQL does not",
+    on: 'replica',
     make: 'systemctl kill --kill-whom=main --signal=STOP patroni',
     undo: 'systemctl kill --kill-whom=main --signal=CONT patroni',
     turns: MUTE_PATRONI,
   },
   {
-    ...{ title: 'Patroni paused', on: 'primary' },
+    title: 'Patroni paused',
+    on: 'primary',
     make: patroni('pause --wait'),
     undo: patroni('resume --wait'),
     turns: { 'not-paused': 'fail' },
   },
   {
-    ...{ title: "the primary's PostgreSQL stopped while Patroni is paused", on: 'primary' },
+    title: "the primary's PostgreSQL stopped while Patroni is paused",
+    on: 'primary',
     make: `${patroni('pause --wait')} && runuser -u postgres -- /usr/lib/postgresql/17/bin/pg_ctl -D /opt/keybuzz/postgresql/data -m fast -s stop`,
     undo: `${patroni('restart keybuzz-pg "$(hostname)" --force')} && ${patroni('resume --wait')}`,
     turns: {
-      ...{ 'one-primary': 'fail', 'members-agree': 'fail', replicas: 'fail', 'replication-lag': 'fail' },
-      ...{ 'synchronous-replica': 'fail', 'not-paused': 'fail', 'write-entry': 'fail', pooler: 'fail' },
-      ...{ pgvector: 'fail', backup: 'fail' },
+      'one-primary': 'fail',
+      'members-agree': 'fail',
+      replicas: 'fail',
+      'replication-lag': 'fail',
+      'synchronous-replica': 'fail',
+      'not-paused': 'fail',
+      'write-entry': 'fail',
+      pooler: 'fail',
+      pgvector: 'fail',
+      backup: 'fail',
     },
   },
   {
-    ...{ title: 'a setting that needs a restart', on: 'primary' },
+    title: 'a setting that needs a restart',
+    on: 'primary',
     make: setting('-p max_connections=210'),
     undo: setting('-p max_connections=200'),
     turns: { 'not-paused': 'warn' },
   },
   {
-    ...{ title: 'synchronous replication off', on: 'primary' },
+    title: 'synchronous replication off',
+    on: 'primary',
     make: setting('-s synchronous_mode=false'),
     undo: setting('-s synchronous_mode=true'),
     turns: { 'synchronous-replica': 'fail' },
   },
   {
-    ...{ title: 'a replica that applies nothing, 2 MiB behind', on: 'replica' },
+    title: 'a replica that applies nothing, 2 MiB behind',
+    on: 'replica',
     // Patroni resumes a replay that is only paused.
     make: `kill -STOP ${REPLAYING} && ${TWO_MEBIBYTES}`,
     undo: `kill -CONT ${REPLAYING}`,
     turns: { 'replication-lag': 'fail' },
   },
   {
-    ...{ title: 'the extension vector dropped', on: 'primary' },
+    title: 'the extension vector dropped',
+    on: 'primary',
     make: sql('keybuzz', 'drop extension vector'),
     undo: sql('keybuzz', 'create extension vector'),
     turns: { pgvector: 'fail' },
   },
   {
-    ...{ title: "a replica's disk 90% full", on: 'replica' },
+    title: "a replica's disk 90% full",
+    on: 'replica',
     make: FULLER_DISK,
     undo: OWN_DISK,
     turns: { disk: 'warn' },
   },
   {
-    ...{ title: 'a HAProxy stopped', on: 'haproxy-01' },
+    title: 'a HAProxy stopped',
+    on: 'haproxy-01',
     make: 'systemctl stop haproxy',
     undo: 'systemctl start haproxy',
     turns: { 'write-entry': 'fail', 'read-entry': 'fail', pooler: 'fail' },
   },
   {
-    ...{ title: 'a PgBouncer stopped', on: 'haproxy-01' },
+    title: 'a PgBouncer stopped',
+    on: 'haproxy-01',
     make: 'systemctl stop pgbouncer',
     undo: 'systemctl start pgbouncer',
     turns: { pooler: 'fail' },
   },
   {
-    ...{ title: 'a proxy that refuses SSH', on: 'haproxy-02' },
+    title: 'a proxy that refuses SSH',
+    on: 'haproxy-02',
     make: 'systemctl stop ssh "session-*.scope"',
     undo: 'systemctl start ssh',
     turns: { 'write-entry': 'unknown', 'read-entry': 'unknown', pooler: 'unknown' },
@@ -114,15 +133,18 @@ export const FAULTS: readonly InjectedFault[] = [
 
 export const FIXTURES: readonly Fixture[] = [
   {
-    ...{ check: 'dcs-supported', test: 'test/modules/postgresql/assess.test.ts' },
+    check: 'dcs-supported',
+    test: 'test/modules/postgresql/assess.test.ts',
     because: 'always warns about RAFT, never about etcd',
   },
   {
-    ...{ check: 'unit', test: 'test/fleet/running/postgresql.test.ts' },
+    check: 'unit',
+    test: 'test/fleet/running/postgresql.test.ts',
     because: 'needs Patroni in a container',
   },
   {
-    ...{ check: 'backup', test: 'test/modules/postgresql/assess.test.ts' },
+    check: 'backup',
+    test: 'test/modules/postgresql/assess.test.ts',
     because: 'archiving starts with a restart of all nodes',
   },
 ];
@@ -130,13 +152,15 @@ export const FIXTURES: readonly Fixture[] = [
 /** With etcd3 as the store: what is different then. The other faults turn what they turn with RAFT. */
 export const ETCD_FAULTS: readonly InjectedFault[] = [
   {
-    ...{ title: 'an etcd stopped', on: 'replica' },
+    title: 'an etcd stopped',
+    on: 'replica',
     make: 'systemctl stop etcd',
     undo: 'systemctl start etcd',
     turns: { 'dcs-quorum': 'fail' },
   },
   {
-    ...{ title: 'a replica stopped, its etcd not', on: 'replica' },
+    title: 'a replica stopped, its etcd not',
+    on: 'replica',
     make: 'systemctl stop patroni',
     undo: 'systemctl start patroni',
     turns: {

@@ -142,7 +142,9 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
     afterAll(() => look(10));
 
     describeFaults({
-      ...{ module: postgresql, faults: FAULTS, fixtures: FIXTURES },
+      module: postgresql,
+      faults: FAULTS,
+      fixtures: FIXTURES,
       inCi: ['synchronous replication off', 'a proxy that refuses SSH'],
       open: () => ({
         fleet: real.fleet,

@@ -74,7 +74,9 @@ export function describeProxysql(open: () => Movable): void {
     });
 
     describeFaults({
-      ...{ module: proxysql, faults: FAULTS, fixtures: [] },
+      module: proxysql,
+      faults: FAULTS,
+      fixtures: [],
       inCi: ['a proxy stopped'],
       note: 'Tested with `fake-proxysql` (test/fleet/host/fakes) in place of ProxySQL, in front of real Galera nodes.',
       open: () => ({ fleet: real.fleet, ask: () => real.ask(proxysql) }),

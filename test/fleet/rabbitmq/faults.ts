@@ -27,9 +27,17 @@ const reconciles = (does: boolean): string =>
 
 /** All that a node itself must say, and what others see of it. */
 const NOBODY_SAYS: InjectedFault['turns'] = {
-  ...{ 'nodes-agree': 'fail', partitions: 'fail', 'in-service': 'fail', alarms: 'fail', 'virtual-hosts': 'fail' },
-  ...{ 'quorum-critical': 'fail', 'queue-members': 'fail', 'leader-spread': 'fail', 'default-type': 'fail' },
-  ...{ 'feature-flags': 'fail', entry: 'fail' },
+  'nodes-agree': 'fail',
+  partitions: 'fail',
+  'in-service': 'fail',
+  alarms: 'fail',
+  'virtual-hosts': 'fail',
+  'quorum-critical': 'fail',
+  'queue-members': 'fail',
+  'leader-spread': 'fail',
+  'default-type': 'fail',
+  'feature-flags': 'fail',
+  entry: 'fail',
 };
 
 /** A small file system in the place of the data, full to so many of its 100 blocks. */
@@ -42,57 +50,72 @@ export const FEW = { make: evaluate(declared('fault-1', 1)), undo: evaluate(dele
 /** Each fault of a RabbitMQ as root makes it by hand on a host; `follower` leads no queue. */
 export const FAULTS: readonly InjectedFault[] = [
   {
-    ...{ title: 'a node stopped', on: 'follower', turns: NOBODY_SAYS },
+    title: 'a node stopped',
+    on: 'follower',
+    turns: NOBODY_SAYS,
     make: 'systemctl stop rabbitmq-server',
     undo: 'systemctl start rabbitmq-server',
   },
   {
     // A node that runs would write into the small file system.
-    ...{ title: 'a node stopped whose disk is full', on: 'follower', turns: { ...NOBODY_SAYS, disk: 'fail' } },
+    title: 'a node stopped whose disk is full',
+    on: 'follower',
+    turns: { ...NOBODY_SAYS, disk: 'fail' },
     make: `systemctl stop rabbitmq-server && ${filled(99)}`,
     undo: 'umount /opt/keybuzz/rabbitmq/data && systemctl start rabbitmq-server',
   },
   {
-    ...{ title: 'a node that no longer accepts AMQP connections', on: 'queue-02' },
+    title: 'a node that no longer accepts AMQP connections',
+    on: 'queue-02',
     make: listener('suspend'),
     undo: listener('resume'),
     turns: { 'in-service': 'fail', entry: 'fail' },
   },
   {
-    ...{ title: 'a node out of memory', on: 'queue-02', turns: { alarms: 'fail' } },
+    title: 'a node out of memory',
+    on: 'queue-02',
+    turns: { alarms: 'fail' },
     make: ctl('set_vm_memory_high_watermark 0.00001'),
     undo: ctl('set_vm_memory_high_watermark 0.4'),
   },
   {
-    ...{ title: 'a virtual host that does not run on a node', on: 'queue-02', turns: { 'virtual-hosts': 'fail' } },
+    title: 'a virtual host that does not run on a node',
+    on: 'queue-02',
+    turns: { 'virtual-hosts': 'fail' },
     make: `${ctl('add_vhost spare')} && ${evaluate(reconciles(false))} && ${evaluate(KILLED)}`,
     undo: `${evaluate(reconciles(true))} && ${ctl('delete_vhost spare')}`,
   },
   {
-    ...{
-      title: 'a queue with one copy',
-      on: 'follower',
-      turns: { 'quorum-critical': 'fail', 'queue-members': 'warn' },
-    },
+    title: 'a queue with one copy',
+    on: 'follower',
+    turns: { 'quorum-critical': 'fail', 'queue-members': 'warn' },
     ...FEW,
   },
   {
-    ...{ title: 'most queues led by one node', on: 'follower', turns: { 'leader-spread': 'warn' } },
+    title: 'most queues led by one node',
+    on: 'follower',
+    turns: { 'leader-spread': 'warn' },
     make: evaluate(LED.map((name) => declared(name, 3)).join(', ')),
     undo: evaluate(LED.map(deleted).join(', ')),
   },
   {
-    ...{ title: 'new queues that are classic by default', on: 'queue-03', turns: { 'default-type': 'fail' } },
+    title: 'new queues that are classic by default',
+    on: 'queue-03',
+    turns: { 'default-type': 'fail' },
     make: ctl('update_vhost_metadata keybuzz --default-queue-type classic'),
     undo: ctl('update_vhost_metadata keybuzz --default-queue-type quorum'),
   },
   {
-    ...{ title: 'a HAProxy stopped', on: 'haproxy-01', turns: { entry: 'fail' } },
+    title: 'a HAProxy stopped',
+    on: 'haproxy-01',
+    turns: { entry: 'fail' },
     make: 'systemctl stop haproxy',
     undo: 'systemctl start haproxy',
   },
   {
-    ...{ title: "a wrong password for the applications' user", on: 'queue-03', turns: { entry: 'unknown' } },
+    title: "a wrong password for the applications' user",
+    on: 'queue-03',
+    turns: { entry: 'unknown' },
     make: ctl('change_password keybuzz something-else'),
     undo: ctl(`change_password keybuzz ${CANARIES.APP_PASSWORD}`),
   },

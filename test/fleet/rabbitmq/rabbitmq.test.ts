@@ -83,7 +83,9 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
   });
 
   describeFaults({
-    ...{ module: rabbitmq, faults: FAULTS, fixtures: FIXTURES },
+    module: rabbitmq,
+    faults: FAULTS,
+    fixtures: FIXTURES,
     inCi: ['a HAProxy stopped', 'new queues that are classic by default'],
     open: () => ({ fleet: real.fleet, ask: () => real.ask(rabbitmq), hostOf }),
   });

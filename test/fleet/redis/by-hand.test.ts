@@ -37,10 +37,16 @@ function serverByHand(address: string): string {
 /** The backend that most guides show. */
 function proxyByHand(address: string): string {
   const lines = [
-    ...['listen redis', '  mode tcp', `  bind ${address}:6379`, '  option tcp-check', '  tcp-check connect'],
+    'listen redis',
+    '  mode tcp',
+    `  bind ${address}:6379`,
+    '  option tcp-check',
+    '  tcp-check connect',
     `  tcp-check send AUTH\\\\ ${CANARIES.REDIS_PASSWORD}\\\\r\\\\n`,
-    ...['  tcp-check expect string +OK', '  tcp-check send info\\\\ replication\\\\r\\\\n'],
-    ...['  tcp-check expect string role:master', '  default-server check inter 1s'],
+    '  tcp-check expect string +OK',
+    '  tcp-check send info\\\\ replication\\\\r\\\\n',
+    '  tcp-check expect string role:master',
+    '  default-server check inter 1s',
     ...servers.map(([name, own]) => `  server ${name} ${own}:6379`),
   ];
   return [

@@ -102,7 +102,9 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
   });
 
   describeFaults({
-    ...{ module: redis, faults: FAULTS, fixtures: FIXTURES },
+    module: redis,
+    faults: FAULTS,
+    fixtures: FIXTURES,
     inCi: ['a replica without its append-only file', 'a HAProxy host without network'],
     open: () => ({ fleet: real.fleet, ask: () => real.ask(redis), hostOf }),
   });

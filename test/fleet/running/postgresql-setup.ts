@@ -34,8 +34,12 @@ function patroniOf(address: string, directory: string, method: string) {
       pg_hba: [`host all all 10.0.0.0/16 ${method}`, `host replication kb_repl 10.0.0.0/16 ${method}`],
     },
     postgresql: {
-      ...{ listen: '0.0.0.0:5432', connect_address: `${address}:5432`, data_dir: directory, pgpass: '/tmp/pgpass' },
-      ...{ bin_dir: '/usr/lib/postgresql/17/bin', basebackup: [{ checkpoint: 'fast' }, 'no-sync'] },
+      listen: '0.0.0.0:5432',
+      connect_address: `${address}:5432`,
+      data_dir: directory,
+      pgpass: '/tmp/pgpass',
+      bin_dir: '/usr/lib/postgresql/17/bin',
+      basebackup: [{ checkpoint: 'fast' }, 'no-sync'],
       parameters: { password_encryption: method },
       authentication: {
         superuser: { username: 'kb_admin', password: PASSWORD },
@@ -49,8 +53,15 @@ function patroniOf(address: string, directory: string, method: string) {
 const HAPROXY = write(
   '/etc/haproxy/haproxy.cfg',
   [
-    ...['global', 'maxconn 4096', 'defaults', 'timeout connect 10s', 'timeout client 30s', 'timeout server 30s'],
-    ...['listen be_pg_primary', 'bind *:5432', 'option httpchk GET /master'],
+    'global',
+    'maxconn 4096',
+    'defaults',
+    'timeout connect 10s',
+    'timeout client 30s',
+    'timeout server 30s',
+    'listen be_pg_primary',
+    'bind *:5432',
+    'option httpchk GET /master',
     'default-server check port 8008 inter 3s fall 3 rise 2',
     ...Object.entries(SERVERS).map(([host, address], at) => `server ${host} ${address}:5432${at > 0 ? ' backup' : ''}`),
   ].join('\n'),
@@ -71,9 +82,16 @@ const startProxy = (name: string, command: string) =>
   );
 
 const POOLER = [
-  ...['[databases]', 'shop = host=10.0.0.10 port=5432', '[pgbouncer]', 'listen_addr = 0.0.0.0', 'listen_port = 6432'],
-  ...['auth_type = scram-sha-256', 'auth_file = /etc/pgbouncer/userlist.txt', 'pool_mode = transaction'],
-  ...['min_pool_size = 5', 'server_round_robin = 1'],
+  '[databases]',
+  'shop = host=10.0.0.10 port=5432',
+  '[pgbouncer]',
+  'listen_addr = 0.0.0.0',
+  'listen_port = 6432',
+  'auth_type = scram-sha-256',
+  'auth_file = /etc/pgbouncer/userlist.txt',
+  'pool_mode = transaction',
+  'min_pool_size = 5',
+  'server_round_robin = 1',
 ];
 
 /** The running fleet, with its defects. */
@@ -118,7 +136,8 @@ export const NATIVE: Layout = {
       ssl_key_file: '/etc/ssl/private/ssl-cert-snakeoil.key',
     };
     const own = {
-      ...{ scope: 'keybuzz-pg17', name: `node-${NODES.indexOf(host)}` },
+      scope: 'keybuzz-pg17',
+      name: `node-${NODES.indexOf(host)}`,
       raft: { ...raftOf(address, 5010, '/data/db_postgres/raft'), password: CANARIES.RAFT_PASSWORD },
       restapi: { ...shared.restapi, authentication: { username: 'theirs', password: CANARIES.PATRONI_PASSWORD } },
       postgresql: { ...shared.postgresql, parameters: { ...shared.postgresql.parameters, ...tls } },

@@ -30,7 +30,12 @@ describe('a host', () => {
   const work = (body = BODY) => workOn(fleet, host, body, { pool });
   const plan = () =>
     runRead(pool, targetOf(fleet, host), {
-      ...{ script: assemble(BODY), args: [], mode: 'check', secrets: [], timeoutSeconds: 60, redact: createRedact() },
+      script: assemble(BODY),
+      args: [],
+      mode: 'check',
+      secrets: [],
+      timeoutSeconds: 60,
+      redact: createRedact(),
     });
 
   async function expectPlanAndChange(): Promise<void> {

@@ -4,7 +4,12 @@ import { CHECK_RULE, isBad, REPORTED_RULE } from '../../../src/jobs/alerts/alarm
 import { at, observation, observed, person, play, times, types, type Answer } from '../../helpers/played-alerts.ts';
 
 const two = (minute: number): AlertInput => ({
-  ...{ type: 'observed', at: at(minute), isWhole: true, rule: CHECK_RULE, unreachable: [], suppressedBy: '' },
+  type: 'observed',
+  at: at(minute),
+  isWhole: true,
+  rule: CHECK_RULE,
+  unreachable: [],
+  suppressedBy: '',
   observations: [observation('one', 'fail'), observation('two', 'fail')],
 });
 

@@ -36,7 +36,11 @@ describe('an interaction that is repeated after newer decisions', () => {
   async function prompted(approvals: number): Promise<string> {
     const plan = planOf([changeStep('servers', ['redis-01'])]);
     const { state } = await engine.startRun({
-      ...{ command: 'deploy redis', plan, planHash: hashOf(plan), person: OLGA, interaction: 'asked' },
+      command: 'deploy redis',
+      plan,
+      planHash: hashOf(plan),
+      person: OLGA,
+      interaction: 'asked',
       gate: { approvals, risk: 'disruptive', expiresAfterSeconds: 3600 },
       origin: { via: 'slack', channel: 'C1' },
       previewOnly: false,
@@ -52,7 +56,10 @@ describe('an interaction that is repeated after newer decisions', () => {
   }
 
   const typed = (runId: string, person: typeof ANDRE, interaction: string) => ({
-    ...{ runId, person, via: 'slack', interaction },
+    runId,
+    person,
+    via: 'slack',
+    interaction,
   });
 
   it('does not approve a preview that the person has not seen', async () => {

@@ -52,7 +52,9 @@ describe('credentials files', () => {
 
   it('pass with the modes and names as evidence', () => {
     expect(assessCredentials(survey, 'install-01')).toEqual({
-      ...{ check: 'credentials', answer: 'pass', value: '1/1' },
+      check: 'credentials',
+      answer: 'pass',
+      value: '1/1',
       text: '/srv/credentials 0700; redis.env 0600, complete (install-01)',
     });
   });

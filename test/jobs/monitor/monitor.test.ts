@@ -70,10 +70,18 @@ const EVERY_MS = 500;
 
 async function openWorker(only: readonly string[] | undefined = ['redis']) {
   const worker = await startWorker({
-    ...{ endpoint: parseRedisUrl(redis.url), prefix, inventory, modules: MODULES, assemble: assembleScript },
+    endpoint: parseRedisUrl(redis.url),
+    prefix,
+    inventory,
+    modules: MODULES,
+    assemble: assembleScript,
     ssh: { keyFile: site.keyFile, agentSocket: undefined, port: fleet.port },
-    ...{ knownHostsFile: site.knownHostsFile, credentialsDirectory: site.credentialsDirectory },
-    ...{ leaseMs: 1000, sweepMs: 200, unreachableMs: 5000, monitor: { everyMs: EVERY_MS, only } },
+    knownHostsFile: site.knownHostsFile,
+    credentialsDirectory: site.credentialsDirectory,
+    leaseMs: 1000,
+    sweepMs: 200,
+    unreachableMs: 5000,
+    monitor: { everyMs: EVERY_MS, only },
     warn: (what, error) => void warnings.push(`${what}: ${String(error)}`),
   });
   let isClosed = false;

@@ -23,7 +23,12 @@ describe('reports that are refused', () => {
   it('are given up with one call to `gaveUp`, and only retried after a new event', async () => {
     const plan = planOf([changeStep('servers', ['redis-01'])]);
     const { state } = await engine.startRun({
-      ...{ command: 'deploy redis', plan, planHash: hashOf(plan), person: OLGA, interaction: 'i', previewOnly: false },
+      command: 'deploy redis',
+      plan,
+      planHash: hashOf(plan),
+      person: OLGA,
+      interaction: 'i',
+      previewOnly: false,
       gate: { approvals: 1, risk: 'disruptive', expiresAfterSeconds: 3600 },
       origin: { via: 'slack', channel: 'C1' },
     });

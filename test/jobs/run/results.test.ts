@@ -12,7 +12,10 @@ import { changeStep, planOf } from '../../helpers/runs.ts';
 import { hostState, runState, stepState } from '../../terminal/fixtures.ts';
 
 const check = (id: string, answer: CheckResult['answer'], text = ''): CheckResult => ({
-  ...{ check: id, answer, value: '', text },
+  check: id,
+  answer,
+  value: '',
+  text,
 });
 const begun = { startedAt: '2026-03-01T13:00:00.000Z', status: 'ok' as const };
 const asked = (...checks: CheckResult[]) => stepState('after', { ...begun, risk: 'none', checks });

@@ -50,7 +50,10 @@ describe('a step whose work must be confirmed over a new connection', () => {
     const common = { endpoint, prefix: freshPrefix(), sweepMs: 200, warn: () => undefined };
     startOne = async () => {
       const worker = await startWorker({
-        ...{ ...common, inventory, modules: [base], assemble: assembleScript },
+        ...common,
+        inventory,
+        modules: [base],
+        assemble: assembleScript,
         ssh: { keyFile: site.keyFile, agentSocket: undefined, port: fleet.port },
         knownHostsFile: site.knownHostsFile,
         credentialsDirectory: site.credentialsDirectory,
@@ -75,7 +78,11 @@ describe('a step whose work must be confirmed over a new connection', () => {
   async function deploy(): Promise<string> {
     const { plan } = planOf({ verb: 'deploy', module: 'base' }, { inventory, modules: [base], hashOf });
     const { state } = await engine.startRun({
-      ...{ command: 'deploy base', plan, planHash: hashPlan(plan), person: OLGA, interaction: 'trigger' },
+      command: 'deploy base',
+      plan,
+      planHash: hashPlan(plan),
+      person: OLGA,
+      interaction: 'trigger',
       gate: { approvals: 1, risk: 'disruptive', expiresAfterSeconds: 3600 },
       origin: { via: 'slack', channel: 'C1' },
       previewOnly: false,

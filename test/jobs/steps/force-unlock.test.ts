@@ -50,7 +50,8 @@ describe('a run whose lock is taken away', () => {
     const asked = { command: 'deploy redis', plan, planHash: hashOf(plan), gate: GATE, person: OLGA, interaction };
     const { state } = await engine.startRun({
       ...asked,
-      ...{ origin: { via: 'slack', channel: 'C1' }, previewOnly: false },
+      origin: { via: 'slack', channel: 'C1' },
+      previewOnly: false,
     });
     return state.runId;
   }

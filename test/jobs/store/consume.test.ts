@@ -13,7 +13,9 @@ describe('a consumer that is closed', () => {
 
   const open = (handle: () => Promise<void>) =>
     consume(parseRedisUrl(redis.url), 'test', {
-      ...{ name: 'advance', concurrency: 1, handle },
+      name: 'advance',
+      concurrency: 1,
+      handle,
       failed: () => undefined,
     });
 

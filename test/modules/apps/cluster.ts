@@ -47,7 +47,10 @@ export function healthy(): HostAnswer[] {
     Object.entries({ ...deploymentFact(name), [`pods.${name}`]: 'none', [`endpoints.${name}`]: 'ready=2' }),
   );
   return Object.keys(MASTERS).map((host) => ({
-    ...{ host, outcome: 'ok', checks: [], reason: '' },
+    host,
+    outcome: 'ok',
+    checks: [],
+    reason: '',
     facts: {
       api: 'answers',
       ...Object.fromEntries(apps),

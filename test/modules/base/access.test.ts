@@ -46,8 +46,12 @@ describe('arming the rollback of sshd and firewall', () => {
     const { ran, log } = await arm(false);
     expect(ran.exitCode).toBe(0);
     expect(log).toEqual([
-      ...['armed: held', 'keep: held', expect.stringMatching(/^systemctl stop \S+\.timer: held$/)],
-      ...[expect.stringMatching(/^systemctl stop \S+\.service: held$/), expect.stringMatching(NEW_TIMER), 'end: free'],
+      'armed: held',
+      'keep: held',
+      expect.stringMatching(/^systemctl stop \S+\.timer: held$/),
+      expect.stringMatching(/^systemctl stop \S+\.service: held$/),
+      expect.stringMatching(NEW_TIMER),
+      'end: free',
     ]);
   });
 

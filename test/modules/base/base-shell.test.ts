@@ -9,8 +9,14 @@ import { functionsOf, runShell, type Ran } from '../shell.ts';
 const STATUS = functionsOf('base/status-host.sh');
 
 const NEEDS = [
-  ...['lib.sh', 'system.sh', 'preflight.sh', 'base/confirm-or-revert.sh', 'base/sshd.sh', 'base/firewall.sh'],
-  ...['base/host.sh', 'base/docker.sh'],
+  'lib.sh',
+  'system.sh',
+  'preflight.sh',
+  'base/confirm-or-revert.sh',
+  'base/sshd.sh',
+  'base/firewall.sh',
+  'base/host.sh',
+  'base/docker.sh',
 ];
 
 const CONNECTION = 'read_settings peer=10.0.0.250; read_connection 10.0.0.123';

@@ -17,8 +17,15 @@ const anyFleet = fc
 
 /** Prefixes of host names of which a batch may have only one. */
 const QUORUMS = [
-  ...['redis-', 'queue-', 'minio-', 'maria-', 'proxysql-', 'haproxy-'],
-  ...['k8s-master-', 'k8s-worker-', 'mail-mx-'],
+  'redis-',
+  'queue-',
+  'minio-',
+  'maria-',
+  'proxysql-',
+  'haproxy-',
+  'k8s-master-',
+  'k8s-worker-',
+  'mail-mx-',
 ];
 
 describe('the batches of a deploy', () => {

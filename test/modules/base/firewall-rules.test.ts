@@ -42,15 +42,24 @@ const TABLE: [host: string, ports: string[]][] = [
   [
     'k8s-master-01',
     [
-      ...['k3s 8472/udp', 'k3s 10250/tcp', 'k3s 6443/tcp', 'k3s 2379:2380/tcp'],
-      ...['pods any/any from 10.42.0.0/16', 'pods any/any from 10.43.0.0/16'],
+      'k3s 8472/udp',
+      'k3s 10250/tcp',
+      'k3s 6443/tcp',
+      'k3s 2379:2380/tcp',
+      'pods any/any from 10.42.0.0/16',
+      'pods any/any from 10.43.0.0/16',
     ],
   ],
   [
     'k8s-worker-05',
     [
-      ...['k3s 8472/udp', 'k3s 10250/tcp', 'ingress 80/tcp', 'ingress 443/tcp', 'ingress 10254/tcp'],
-      ...['pods any/any from 10.42.0.0/16', 'pods any/any from 10.43.0.0/16'],
+      'k3s 8472/udp',
+      'k3s 10250/tcp',
+      'ingress 80/tcp',
+      'ingress 443/tcp',
+      'ingress 10254/tcp',
+      'pods any/any from 10.42.0.0/16',
+      'pods any/any from 10.43.0.0/16',
     ],
   ],
   ['api-gateway-01', ['gateway 80/tcp from any', 'gateway 443/tcp from any']],

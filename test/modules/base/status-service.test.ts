@@ -20,7 +20,8 @@ describe('whether a service is installed', () => {
     ['/opt/keybuzz/nothing', 'no'],
   ])('with %s: %s', async (trace, installed) => {
     const { facts, exitCode } = await runShell(`${FUNCTIONS}\n${FAKES}\nmain none-such.service ${trace}`, {
-      ...{ mode: 'read', needs: ['lib.sh', 'preflight.sh', 'kubectl.sh'] },
+      mode: 'read',
+      needs: ['lib.sh', 'preflight.sh', 'kubectl.sh'],
     });
     expect([exitCode, facts]).toEqual([0, { installed }]);
   });

@@ -12,7 +12,10 @@ const module = createInventory(MODULES);
 
 const answersOf = (inventory: Inventory): HostAnswer[] =>
   inventory.hosts.map(({ name, privateIp }) => ({
-    ...{ host: name, outcome: 'ok', checks: [], reason: '' },
+    host: name,
+    outcome: 'ok',
+    checks: [],
+    reason: '',
     facts: { name, address: 'yes', 'route.source': privateIp, peers: '2', 'peers.unreachable': '' },
   }));
 

@@ -19,8 +19,17 @@ export function inventoryOf(change: (host: Host) => Host | undefined = (host) =>
     roles: Pick<Host, 'role' | 'subrole' | 'stack'>,
     line: number,
   ): Host => ({
-    ...{ name, privateIp, ...roles, line, env: 'prod', publicIp: `203.0.113.${line}`, fqdn: `${name}.example.test` },
-    ...{ user: 'root', pool: 'p', core: 'core', notes: '' },
+    name,
+    privateIp,
+    ...roles,
+    line,
+    env: 'prod',
+    publicIp: `203.0.113.${line}`,
+    fqdn: `${name}.example.test`,
+    user: 'root',
+    pool: 'p',
+    core: 'core',
+    notes: '',
   });
   const of = (hosts: Record<string, string>, subrole: string, first: number): Host[] =>
     Object.entries(hosts).map(([name, address], index) =>
@@ -38,14 +47,15 @@ export function nodesText(own: Record<string, Record<string, string>> = {}, name
   const groups = names.map((name) => {
     const isMaster = name.includes('master');
     const fields = {
-      ...{
-        name,
-        ready: 'True',
-        reason: 'KubeletReady',
-        since: '2026-11-28T08:00:00Z',
-        master: isMaster ? 'yes' : 'no',
-      },
-      ...{ closed: 'no', pressure: 'none', voter: isMaster ? 'True' : 'none', version: 'v1.33.5+k3s1' },
+      name,
+      ready: 'True',
+      reason: 'KubeletReady',
+      since: '2026-11-28T08:00:00Z',
+      master: isMaster ? 'yes' : 'no',
+      closed: 'no',
+      pressure: 'none',
+      voter: isMaster ? 'True' : 'none',
+      version: 'v1.33.5+k3s1',
       ...own[name],
     };
     return Object.entries(fields)
@@ -76,17 +86,31 @@ export function workloadsText(own: Record<string, [ready: number, wanted: number
 /** The answers of a healthy cluster. */
 export function healthy(): HostAnswer[] {
   const master = (host: string): HostAnswer => ({
-    ...{ host, outcome: 'ok', checks: [], reason: '' },
+    host,
+    outcome: 'ok',
+    checks: [],
+    reason: '',
     facts: {
-      ...{ 'disk.used': '28', api: 'answers', 'api.ready': 'yes' },
-      ...{ 'api.nodes': nodesText(), 'api.workloads': workloadsText() },
-      ...{ etcd: 'answers', 'etcd.has-leader': '1', 'etcd.is-leader': host === 'k8s-master-02' ? '1' : '0' },
-      ...{ 'etcd.is-learner': '0', 'etcd.size': '4000000', 'etcd.quota': '2147483648' },
-      ...{ 'cert.days': '364', 'snapshot.hours': '2' },
+      'disk.used': '28',
+      api: 'answers',
+      'api.ready': 'yes',
+      'api.nodes': nodesText(),
+      'api.workloads': workloadsText(),
+      etcd: 'answers',
+      'etcd.has-leader': '1',
+      'etcd.is-leader': host === 'k8s-master-02' ? '1' : '0',
+      'etcd.is-learner': '0',
+      'etcd.size': '4000000',
+      'etcd.quota': '2147483648',
+      'cert.days': '364',
+      'snapshot.hours': '2',
     },
   });
   const worker = (host: string): HostAnswer => ({
-    ...{ host, outcome: 'ok', checks: [], reason: '' },
+    host,
+    outcome: 'ok',
+    checks: [],
+    reason: '',
     facts: { 'disk.used': '30', kubelet: '200', 'ingress.http': '200', 'ingress.health': '200', 'ingress.tls': 'yes' },
   });
   return [...Object.keys(MASTERS).map(master), ...Object.keys(WORKERS).map(worker)];

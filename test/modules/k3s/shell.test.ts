@@ -12,13 +12,11 @@ const node = (name: string, conditions: Record<string, string>, own: object = {}
   status: {
     nodeInfo: { kubeletVersion: 'v1.33.5+k3s1' },
     conditions: Object.entries(conditions).map(([type, status]) => ({
-      ...{
-        type,
-        status,
-        reason: `Kubelet${type}`,
-        message: 'Ready, steady, go',
-        lastTransitionTime: '2026-11-28T08:00:00Z',
-      },
+      type,
+      status,
+      reason: `Kubelet${type}`,
+      message: 'Ready, steady, go',
+      lastTransitionTime: '2026-11-28T08:00:00Z',
     })),
   },
   ...own,
@@ -43,8 +41,11 @@ describe('the shell of k3s', () => {
     expect(exitCode).toBe(0);
     expect(facts.nodes?.split(' ')).toHaveLength(3);
     expect(facts).toMatchObject({
-      ...{ 'ready.k8s-master-01': 'True', 'ready.k8s-worker-01': 'False', 'ready.k8s-worker-02': 'none' },
-      ...{ voter: 'True', pressure: 'DiskPressure+PIDPressure' },
+      'ready.k8s-master-01': 'True',
+      'ready.k8s-worker-01': 'False',
+      'ready.k8s-worker-02': 'none',
+      voter: 'True',
+      pressure: 'DiskPressure+PIDPressure',
     });
     expect(facts['ready.k8s-worker'] ?? '').toBe('');
     expect(facts.nodes).toContain(

@@ -11,7 +11,10 @@ import { recordsOf } from '../../../src/modules/shared/dns-records.ts';
 const inventory = loadInventory(join(import.meta.dirname, '../../../inventory/servers.tsv'));
 
 const cloud = (dns: Partial<HostAnswer['checks'][number]> = {}): HostAnswer => ({
-  ...{ host: HETZNER, outcome: 'ok', facts: {}, reason: '' },
+  host: HETZNER,
+  outcome: 'ok',
+  facts: {},
+  reason: '',
   checks: CHECKS.filter(({ id }) => id !== 'requests').map(({ id }) => {
     return { id, answer: 'pass', value: '', text: 'fine', ...(id === 'dns' ? dns : {}) };
   }),

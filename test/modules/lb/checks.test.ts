@@ -63,8 +63,12 @@ describe('which check notices which fault in the project', () => {
   }
 
   describeFaults({
-    ...{ module: lb, faults: faultsOf(() => at), fixtures: [], note: NOTE },
-    ...{ patienceMs: 10_000, askAgainMs: 20 },
+    module: lb,
+    faults: faultsOf(() => at),
+    fixtures: [],
+    note: NOTE,
+    patienceMs: 10_000,
+    askAgainMs: 20,
     open: () => ({ ask: async () => assessLb(inventory, [orchestrator(), await hetzner()]) }),
   });
 });

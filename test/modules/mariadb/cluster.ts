@@ -16,8 +16,17 @@ export function inventoryOf(change: (host: Host) => Host | undefined = (host) =>
     roles: Pick<Host, 'role' | 'subrole' | 'stack'>,
     line: number,
   ): Host => ({
-    ...{ name, privateIp, ...roles, line, env: 'prod', publicIp: `203.0.113.${line}`, fqdn: `${name}.example.test` },
-    ...{ user: 'root', pool: 'p', core: 'core', notes: '' },
+    name,
+    privateIp,
+    ...roles,
+    line,
+    env: 'prod',
+    publicIp: `203.0.113.${line}`,
+    fqdn: `${name}.example.test`,
+    user: 'root',
+    pool: 'p',
+    core: 'core',
+    notes: '',
   });
   const servers = Object.entries(SERVERS).map(([name, address], index) =>
     host(name, address, { role: 'db', subrole: 'mariadb', stack: 'mariadb-galera' }, index + 2),
@@ -33,7 +42,10 @@ export function inventoryOf(change: (host: Host) => Host | undefined = (host) =>
 /** The answers of a healthy cluster, recorded from three hosts with MariaDB 11.8.9 and Galera 26.4.23. */
 export function healthy(): HostAnswer[] {
   return Object.keys(SERVERS).map((host, index): HostAnswer => ({
-    ...{ host, outcome: 'ok', checks: [], reason: '' },
+    host,
+    outcome: 'ok',
+    checks: [],
+    reason: '',
     facts: {
       mariadb: 'answers',
       'mariadb.wsrep_cluster_status': 'Primary',
@@ -91,7 +103,10 @@ export function stopped(...positions: string[]): HostAnswer[] {
     const seqno = text.replace('*', '');
     const position = /^-?\d+$/.test(seqno) ? `${UUID}:${seqno}` : seqno;
     return {
-      ...{ host, outcome: 'ok', checks: [], reason: '' },
+      host,
+      outcome: 'ok',
+      checks: [],
+      reason: '',
       facts: {
         mariadb: 'stopped',
         'mariadb.position': position,

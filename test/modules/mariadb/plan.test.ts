@@ -54,7 +54,13 @@ describe('the plan of mariadb', () => {
   it.each(['failover', 'drill'] as const)('checks the cluster before and after a %s, and always recovers', (verb) => {
     const steps = plan(verb);
     expect(steps.map(({ id }) => id)).toEqual([
-      ...['before', 'probe-start', verb === 'drill' ? 'kill' : 'switch', 'recover', 'after', 'probe-stop', 'verdict'],
+      'before',
+      'probe-start',
+      verb === 'drill' ? 'kill' : 'switch',
+      'recover',
+      'after',
+      'probe-stop',
+      'verdict',
     ]);
     const always = steps.flatMap((step) => (step.kind === 'script' && step.always === true ? [step.id] : []));
     expect(always).toEqual(['recover', 'probe-stop']);
@@ -70,7 +76,9 @@ describe('the plan of mariadb', () => {
       {
         host: 'install-01',
         args: [
-          ...['start', '10', 'maria-01=10.0.0.170:3306,maria-02=10.0.0.171:3306,maria-03=10.0.0.172:3306'],
+          'start',
+          '10',
+          'maria-01=10.0.0.170:3306,maria-02=10.0.0.171:3306,maria-03=10.0.0.172:3306',
           '10.0.0.170,10.0.0.171,10.0.0.172',
         ],
       },

@@ -62,7 +62,11 @@ function run(script: string, mode: 'check' | 'apply' | 'read', body = '', args =
     ${body}`;
   const path = `${directory}:${process.env.PATH ?? ''}`;
   return runShell(`${own}\n${stubs}\nscript_main ${args}`, {
-    ...{ mode, needs: neededBy(text), module: 'mariadb', path, secrets: { APP_PASSWORD: 'password' } },
+    mode,
+    needs: neededBy(text),
+    module: 'mariadb',
+    path,
+    secrets: { APP_PASSWORD: 'password' },
   });
 }
 
@@ -129,7 +133,9 @@ describe('system tables whose creation was interrupted', () => {
   it('are created again by the next deploy, as its preview says, and only once', async () => {
     const preview = await bootstrap('check');
     expect([preview.changes, exist('half'), calls(/^mariadb-install-db/).length]).toEqual([
-      ...[expect.arrayContaining([emptied]), [true], 1],
+      expect.arrayContaining([emptied]),
+      [true],
+      1,
     ]);
     const next = await bootstrap();
     expect([next.exitCode, next.changes]).toEqual([0, preview.changes]);

@@ -11,14 +11,25 @@ export const VERSION = '2025-09-07T16:13:09Z';
 /** Three nodes, not sorted by name, a similar host and the orchestrator; `change` can alter or drop hosts. */
 export function inventoryOf(change: (host: Host) => Host | undefined = (host) => host): Inventory {
   const host = (name: string, privateIp: string, roles: Pick<Host, 'role' | 'subrole'>, line: number): Host => ({
-    ...{ name, privateIp, ...roles, line, env: 'prod', publicIp: `203.0.113.${line}`, fqdn: `${name}.keybuzz.io` },
-    ...{ user: 'root', pool: 'p', stack: '', core: 'core', notes: '' },
+    name,
+    privateIp,
+    ...roles,
+    line,
+    env: 'prod',
+    publicIp: `203.0.113.${line}`,
+    fqdn: `${name}.keybuzz.io`,
+    user: 'root',
+    pool: 'p',
+    stack: '',
+    core: 'core',
+    notes: '',
   });
   const servers = Object.entries(SERVERS).map(([name, address], index) =>
     host(name, address, { role: 'storage', subrole: 'minio' }, index + 2),
   );
   const hosts = [
-    ...[...servers.slice(1), ...servers.slice(0, 1)],
+    ...servers.slice(1),
+    ...servers.slice(0, 1),
     host('backup-01', '10.0.0.140', { role: 'storage', subrole: 'backup' }, 7),
     host('install-01', '10.0.0.250', { role: 'orchestrator', subrole: 'base' }, 9),
   ];
@@ -29,7 +40,12 @@ export function inventoryOf(change: (host: Host) => Host | undefined = (host) =>
 export function seen(change: Record<string, Record<string, string>> = {}): string {
   return Object.keys(SERVERS)
     .map((name) => ({
-      ...{ host: `${name}.keybuzz.io`, state: 'online', version: VERSION, ok: '1', all: '1', healing: '0' },
+      host: `${name}.keybuzz.io`,
+      state: 'online',
+      version: VERSION,
+      ok: '1',
+      all: '1',
+      healing: '0',
       ...change[name],
     }))
     .map((node) =>
@@ -44,7 +60,10 @@ export function seen(change: Record<string, Record<string, string>> = {}): strin
 export function healthy(): HostAnswer[] {
   const names = Object.entries(SERVERS).map(([name, address]): [string, string] => [`dns.${name}.keybuzz.io`, address]);
   return Object.keys(SERVERS).map((host): HostAnswer => ({
-    ...{ host, outcome: 'ok', checks: [], reason: '' },
+    host,
+    outcome: 'ok',
+    checks: [],
+    reason: '',
     facts: {
       minio: 'answers',
       'minio.info': 'answers',

@@ -31,7 +31,9 @@ describe('the plan of minio', () => {
       const { work } = scriptOf('deploy', id);
       expect(work.map(({ host }) => host)).toEqual(HOSTS);
       expect(work[1]?.args.slice(0, 4)).toEqual([
-        ...['minio-02', VOLUMES, '1'],
+        'minio-02',
+        VOLUMES,
+        '1',
         'minio-01.keybuzz.io,minio-02.keybuzz.io,minio-03.keybuzz.io',
       ]);
       expect(work[1]?.args.slice(-3)).toEqual(MEMBERS);
@@ -101,7 +103,8 @@ describe('the plan of minio', () => {
       {
         host: 'install-01',
         args: [
-          ...['start', verb === 'drill' ? '10' : '5'],
+          'start',
+          verb === 'drill' ? '10' : '5',
           'minio-01=10.0.0.134:9000,minio-02=10.0.0.131:9000,minio-03=10.0.0.132:9000,s3=s3.keybuzz.io:9000',
           MEMBERS.join(','),
         ],

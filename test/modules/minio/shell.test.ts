@@ -21,7 +21,9 @@ describeWithConda(MINIO)('the shell of minio, against the real MinIO, with the c
 
   const run = (body: string, options: RunOptions = {}) =>
     runShell(`use_minio_secrets\nAPI_PORT=${server.port}\nAT=localhost:${server.port}\n${body}`, {
-      ...{ needs: NEEDS, secrets: SECRETS, path },
+      needs: NEEDS,
+      secrets: SECRETS,
+      path,
       ...options,
     });
 

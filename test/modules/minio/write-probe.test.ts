@@ -7,7 +7,14 @@ import { functionsOf, runShell } from '../shell.ts';
 import { SECRETS, startServer, type Server } from './server.ts';
 
 const needs = [
-  ...['lib.sh', 'system.sh', 'perl.sh', 'json.sh', 'http.sh', 'minio/s3.sh', 'minio/minio.sh', 'write-probe.sh'],
+  'lib.sh',
+  'system.sh',
+  'perl.sh',
+  'json.sh',
+  'http.sh',
+  'minio/s3.sh',
+  'minio/minio.sh',
+  'write-probe.sh',
 ];
 
 describeWithConda(MINIO)('the write probe of minio, against the real MinIO, with the curl of Debian 12', () => {

@@ -15,8 +15,17 @@ export function inventoryOf(change: (host: Host) => Host | undefined = (host) =>
     roles: Pick<Host, 'role' | 'subrole' | 'stack'>,
     line: number,
   ): Host => ({
-    ...{ name, privateIp, ...roles, line, env: 'prod', publicIp: `203.0.113.${line}`, fqdn: `${name}.example.test` },
-    ...{ user: 'root', pool: 'p', core: 'core', notes: '' },
+    name,
+    privateIp,
+    ...roles,
+    line,
+    env: 'prod',
+    publicIp: `203.0.113.${line}`,
+    fqdn: `${name}.example.test`,
+    user: 'root',
+    pool: 'p',
+    core: 'core',
+    notes: '',
   });
   const servers = Object.entries(SERVERS).map(([name, address], index) =>
     host(name, address, { role: 'db', subrole: 'postgres', stack: 'patroni-node' }, index + 2),
@@ -60,7 +69,10 @@ export function patroniJson(name: string, more: Record<string, unknown> = {}): s
  */
 export function healthy(): HostAnswer[] {
   const server = (host: string, own: Record<string, string>): HostAnswer => ({
-    ...{ host, outcome: 'ok', checks: [], reason: '' },
+    host,
+    outcome: 'ok',
+    checks: [],
+    reason: '',
     facts: {
       patroni: 'answers',
       'patroni.patroni': patroniJson(host),
@@ -88,7 +100,10 @@ export function healthy(): HostAnswer[] {
   });
   const replica = { 'postgresql.recovery': 't', 'postgresql.synchronous': 'f' };
   const proxy = (host: string): HostAnswer => ({
-    ...{ host, outcome: 'ok', checks: [], reason: '' },
+    host,
+    outcome: 'ok',
+    checks: [],
+    reason: '',
     facts: {
       write: 'answers',
       'write.node': SERVERS['db-master-01'],

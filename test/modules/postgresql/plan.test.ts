@@ -19,7 +19,12 @@ describe('the plan of postgresql', () => {
     expect(servers).toMatchObject({ order: 'one-by-one', risk: 'disruptive', mode: 'change', gateSeconds: 60 });
     expect(servers.work.map((work) => work.host)).toEqual(['db-master-01', 'db-slave-01', 'db-slave-02']);
     expect(servers.work[1]?.args).toEqual([
-      ...['db-slave-01', 'keybuzz-pg', 'distribution', '10.0.0.0/16', 'on', 'raft'],
+      'db-slave-01',
+      'keybuzz-pg',
+      'distribution',
+      '10.0.0.0/16',
+      'on',
+      'raft',
       ...MEMBERS,
     ]);
     expect(servers.scriptHash).toBe('hash of postgresql/deploy-server.sh');
@@ -41,8 +46,17 @@ describe('the plan of postgresql', () => {
   it('migrates the primary first, always resumes Patroni, and only then cleans up', () => {
     const steps = plan('migrate');
     expect(steps.map(({ id }) => id)).toEqual([
-      ...['before', 'store', 'probe-start', 'pause', 'primary-swap', 'replica-swap', 'resume'],
-      ...['after', 'clean', 'probe-stop', 'verdict'],
+      'before',
+      'store',
+      'probe-start',
+      'pause',
+      'primary-swap',
+      'replica-swap',
+      'resume',
+      'after',
+      'clean',
+      'probe-stop',
+      'verdict',
     ]);
     const always = steps.filter((step) => step.kind === 'script' && step.always === true);
     expect(always.map(({ id }) => id)).toEqual(['resume', 'probe-stop']);
@@ -118,7 +132,8 @@ describe('the plan of postgresql', () => {
       {
         host: 'install-01',
         args: [
-          ...['start', '35'],
+          'start',
+          '35',
           'haproxy-01-5432=10.0.0.11:5432,haproxy-01-6432=10.0.0.11:6432,' +
             'haproxy-02-5432=10.0.0.12:5432,haproxy-02-6432=10.0.0.12:6432',
           '10.0.0.120,10.0.0.121,10.0.0.122',

@@ -99,7 +99,10 @@ describeWith('python3')('promote-server.sh', () => {
       .replace('PATRONI_PORT=8008', `PATRONI_PORT=${port}`)
       .replace('TAKEOVER_SECONDS=90', 'TAKEOVER_SECONDS=1');
     return runShell(here, {
-      ...{ mode, needs: [], args: [own, 'a', ...MEMBERS], secrets: { PATRONI_PASSWORD: 'password-of-the-test' } },
+      mode,
+      needs: [],
+      args: [own, 'a', ...MEMBERS],
+      secrets: { PATRONI_PASSWORD: 'password-of-the-test' },
       path: `${tools}:${process.env.PATH ?? ''}`,
     });
   }

@@ -25,7 +25,10 @@ interface Remaining {
 
 const ownOf = ({ name, received, replayed, timeline = 1, state = 'running' }: Remaining): string =>
   JSON.stringify({
-    ...{ state, role: 'replica', timeline, patroni: { name } },
+    state,
+    role: 'replica',
+    timeline,
+    patroni: { name },
     xlog: { received_location: received, replayed_location: replayed },
   });
 
@@ -104,10 +107,13 @@ describeWith('python3')('which replica is promoted', () => {
   it('never has less than another candidate, and is only safe with everything that a synchronous one has', async () => {
     const place = fc.option(fc.integer({ min: 0, max: 5 }), { nil: null });
     const member = fc.record({
-      ...{ received: place, replayed: place, timeline: fc.integer({ min: 1, max: 2 }) },
+      received: place,
+      replayed: place,
+      timeline: fc.integer({ min: 1, max: 2 }),
       lag: fc.constantFrom<number | 'unknown'>(0, 7, 'unknown'),
       role: fc.constantFrom('replica', 'sync_standby', 'quorum_standby'),
-      ...{ state: fc.constantFrom('running', 'running', 'stopped'), nofailover: fc.boolean() },
+      state: fc.constantFrom('running', 'running', 'stopped'),
+      nofailover: fc.boolean(),
     });
     const two = fc.tuple(member, member).map(([b, c]) => [
       { ...b, name: 'b' },

@@ -14,8 +14,17 @@ export function inventoryOf(change: (host: Host) => Host | undefined = (host) =>
     roles: Pick<Host, 'role' | 'subrole' | 'stack'>,
     line: number,
   ): Host => ({
-    ...{ name, privateIp, ...roles, line, env: 'prod', publicIp: `203.0.113.${line}`, fqdn: `${name}.example.test` },
-    ...{ user: 'root', pool: 'p', core: 'core', notes: '' },
+    name,
+    privateIp,
+    ...roles,
+    line,
+    env: 'prod',
+    publicIp: `203.0.113.${line}`,
+    fqdn: `${name}.example.test`,
+    user: 'root',
+    pool: 'p',
+    core: 'core',
+    notes: '',
   });
   const hosts = [
     ...Object.entries(SERVERS).map(([name, address], index) =>
@@ -41,7 +50,10 @@ export function serversWith(writer: string, offline: readonly string[] = []): st
 /** The answers of healthy proxies behind a load balancer, with 10.0.0.170 as writer. */
 export function healthy(): HostAnswer[] {
   return Object.keys(PROXIES).map((host): HostAnswer => ({
-    ...{ host, outcome: 'ok', checks: [], reason: '' },
+    host,
+    outcome: 'ok',
+    checks: [],
+    reason: '',
     facts: {
       admin: 'answers',
       'admin.factory': 'no',

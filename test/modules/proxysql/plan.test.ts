@@ -50,10 +50,19 @@ describe('the plan of proxysql', () => {
 
   it('moves the writer during test writes through both proxies, and always recovers', () => {
     expect(plan('failover').map(({ id }) => id)).toEqual([
-      ...['before', 'probe-start', 'switch', 'recover', 'after', 'probe-stop', 'verdict'],
+      'before',
+      'probe-start',
+      'switch',
+      'recover',
+      'after',
+      'probe-stop',
+      'verdict',
     ]);
     expect(scriptOf('failover', 'probe-start').work[0]?.args).toEqual([
-      ...['start', '5', 'proxysql-01=10.0.0.173:3306,proxysql-02=10.0.0.174:3306', '10.0.0.170,10.0.0.171,10.0.0.172'],
+      'start',
+      '5',
+      'proxysql-01=10.0.0.173:3306,proxysql-02=10.0.0.174:3306',
+      '10.0.0.170,10.0.0.171,10.0.0.172',
     ]);
     expect(scriptOf('failover', 'switch').work[0]).toEqual({
       host: 'maria-01',
@@ -63,7 +72,15 @@ describe('the plan of proxysql', () => {
 
   it('also kills one proxy in a drill, and always starts it again', () => {
     expect(plan('drill').map(({ id }) => id)).toEqual([
-      ...['before', 'probe-start', 'kill', 'recover', 'kill-proxy', 'recover-proxy', 'after', 'probe-stop', 'verdict'],
+      'before',
+      'probe-start',
+      'kill',
+      'recover',
+      'kill-proxy',
+      'recover-proxy',
+      'after',
+      'probe-stop',
+      'verdict',
     ]);
     const always = plan('drill').flatMap((step) => (step.kind === 'script' && step.always === true ? [step.id] : []));
     expect(always).toEqual(['recover', 'recover-proxy', 'probe-stop']);

@@ -14,8 +14,17 @@ export function inventoryOf(change: (host: Host) => Host | undefined = (host) =>
     roles: Pick<Host, 'role' | 'subrole' | 'stack'>,
     line: number,
   ): Host => ({
-    ...{ name, privateIp, ...roles, line, env: 'prod', publicIp: `203.0.113.${line}`, fqdn: `${name}.example.test` },
-    ...{ user: 'root', pool: 'p', core: 'core', notes: '' },
+    name,
+    privateIp,
+    ...roles,
+    line,
+    env: 'prod',
+    publicIp: `203.0.113.${line}`,
+    fqdn: `${name}.example.test`,
+    user: 'root',
+    pool: 'p',
+    core: 'core',
+    notes: '',
   });
   const servers = Object.entries(SERVERS).map(([name, address], index) =>
     host(name, address, { role: 'queue', subrole: 'rabbitmq', stack: 'rabbitmq' }, index + 2),
@@ -32,7 +41,9 @@ export function inventoryOf(change: (host: Host) => Host | undefined = (host) =>
 /** The answer to GET /api/nodes, recorded from RabbitMQ 4.0.5; `changes` overrides fields of some nodes. */
 export function nodesJson(changes: Record<string, Record<string, unknown>> = {}, names = Object.keys(SERVERS)): string {
   const healthyNode = {
-    ...{ running: true, partitions: [], being_drained: false },
+    running: true,
+    partitions: [],
+    being_drained: false,
   };
   return JSON.stringify(names.map((name) => ({ name: `rabbit@${name}`, ...healthyNode, ...changes[name] })));
 }
@@ -40,7 +51,10 @@ export function nodesJson(changes: Record<string, Record<string, unknown>> = {},
 /** The answers of a healthy cluster. */
 export function healthy(): HostAnswer[] {
   const server = (host: string): HostAnswer => ({
-    ...{ host, outcome: 'ok', checks: [], reason: '' },
+    host,
+    outcome: 'ok',
+    checks: [],
+    reason: '',
     facts: {
       'disk.used': '28',
       amqp: 'listens',
@@ -63,7 +77,10 @@ export function healthy(): HostAnswer[] {
     },
   });
   const proxy = (host: string): HostAnswer => ({
-    ...{ host, outcome: 'ok', checks: [], reason: '' },
+    host,
+    outcome: 'ok',
+    checks: [],
+    reason: '',
     facts: { entry: 'answers', 'entry.cluster': 'keybuzz-queue', 'entry.up': 'queue-01,queue-02,queue-03' },
   });
   return [...Object.keys(SERVERS).map(server), ...Object.keys(PROXIES).map(proxy)];

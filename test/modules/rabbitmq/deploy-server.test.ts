@@ -65,7 +65,9 @@ describe('an interrupted join', () => {
         if [[ -e ${directory}/counted ]]; then BODY='[{"name":"rabbit@a","running":true},{"name":"rabbit@b","running":false}]'; fi
       }`;
     return runShell(`${SCRIPT}\n${stubs}\ndeploy_main b keybuzz-queue ${MEMBERS}`, {
-      ...{ mode, needs: NEEDS, path: `${directory}:${process.env.PATH ?? ''}` },
+      mode,
+      needs: NEEDS,
+      path: `${directory}:${process.env.PATH ?? ''}`,
       secrets: { ERLANG_COOKIE: 'cookie', MONITOR_PASSWORD: 'password' },
     });
   }

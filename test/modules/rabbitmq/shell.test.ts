@@ -67,7 +67,9 @@ describe('asking the management API', () => {
   }
 
   const queue = (name: string, leader: string | null, type = 'quorum') => ({
-    ...{ vhost: 'keybuzz', name, type },
+    vhost: 'keybuzz',
+    name,
+    type,
     ...(leader === null ? {} : { leader: `rabbit@${leader}` }),
   });
   const choose = (port: number) =>

@@ -178,7 +178,8 @@ describe('assessRedis', () => {
     });
     const tilt = resultsOf(answers).find(({ check }) => check === 'tilt');
     expect(tilt).toMatchObject({
-      ...{ answer: 'unknown', value: '0/3' },
+      answer: 'unknown',
+      value: '0/3',
       text: 'no password; cut off',
     });
   });

@@ -9,8 +9,18 @@ export const PROXIES = { 'haproxy-01': '10.0.0.11', 'haproxy-02': '10.0.0.12' };
 /** The module's hosts and a similar one; `change` may drop or alter them. */
 export function inventoryOf(change: (host: Host) => Host | undefined = (host) => host): Inventory {
   const host = (name: string, privateIp: string, roles: Pick<Host, 'role' | 'subrole'>, line: number): Host => ({
-    ...{ name, privateIp, ...roles, line, env: 'prod', publicIp: `203.0.113.${line}`, fqdn: `${name}.example.test` },
-    ...{ user: 'root', pool: 'p', stack: roles.role, core: 'core', notes: '' },
+    name,
+    privateIp,
+    ...roles,
+    line,
+    env: 'prod',
+    publicIp: `203.0.113.${line}`,
+    fqdn: `${name}.example.test`,
+    user: 'root',
+    pool: 'p',
+    stack: roles.role,
+    core: 'core',
+    notes: '',
   });
   const servers = Object.entries(SERVERS).map(([name, address], index) =>
     host(name, address, { role: 'redis', subrole: index === 0 ? 'master' : 'replica' }, index + 2),
@@ -81,7 +91,10 @@ export function healthy(): HostAnswer[] {
   };
   const listed = (address: string): string => `ip=${address},port=6379,state=online,offset=54313,lag=0`;
   const proxy = (host: string): HostAnswer => ({
-    ...{ host, outcome: 'ok', checks: [], reason: '' },
+    host,
+    outcome: 'ok',
+    checks: [],
+    reason: '',
     facts: {
       proxy: 'answers',
       'proxy.run_id': 'id-of-01',

@@ -51,7 +51,8 @@ describe('redis.sh, with real Redis and Sentinel', () => {
 
   const startRedis = (address: string, replicaOf = ''): Promise<ChildProcess> =>
     start(address, 'redis', [
-      ...[`requirepass ${secrets.REDIS_PASSWORD}`, `masterauth ${secrets.REDIS_PASSWORD}`],
+      `requirepass ${secrets.REDIS_PASSWORD}`,
+      `masterauth ${secrets.REDIS_PASSWORD}`,
       ...(replicaOf === '' ? [] : [`replicaof ${replicaOf} ${ports.redis}`, `replica-announce-ip ${address}`]),
     ]);
   const startSentinel = (address: string, master: string): Promise<ChildProcess> =>
@@ -112,8 +113,11 @@ describe('redis.sh, with real Redis and Sentinel', () => {
     ['the primary again if no other took over', SECOND, 'master'],
   ])('makes a killed primary that returns as a replica of the first node %s', async (_, primary, role) => {
     await Promise.all([
-      ...[startRedis(FIRST, primary), startRedis(SECOND, FIRST), startRedis(THIRD, primary === THIRD ? '' : primary)],
-      ...[startSentinel(FIRST, primary), startSentinel(THIRD, primary)],
+      startRedis(FIRST, primary),
+      startRedis(SECOND, FIRST),
+      startRedis(THIRD, primary === THIRD ? '' : primary),
+      startSentinel(FIRST, primary),
+      startSentinel(THIRD, primary),
     ]);
     const ran = await runShell(
       `${functionsOf('redis/recover-server.sh')}

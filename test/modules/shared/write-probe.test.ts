@@ -147,7 +147,10 @@ describe.each(probed.map((module) => [module.name, module] as const))('the write
     const args = steps.find((step) => step.id === id)?.work[0]?.args ?? [];
     const body = `${functionsOf(`${name}/write-probe.sh`)}\nPROBE_PREFIX=${directory}/probe\n${more}\nmain "$@"`;
     return runShell(body, {
-      ...{ mode: 'check', module: name, needs: neededBy(own), args: [...args] },
+      mode: 'check',
+      module: name,
+      needs: neededBy(own),
+      args: [...args],
       secrets: Object.fromEntries(given.map((secret) => [secret, 'of-the-test'])),
     });
   }

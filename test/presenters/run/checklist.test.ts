@@ -65,7 +65,11 @@ describe('the checklist', () => {
   it('has the lines of every module, section by section', () => {
     const lines = checklistOf(validated())?.lines ?? [];
     expect([...new Set(lines.map(({ section }) => section))]).toEqual([
-      ...['Base', 'Stateful', 'Stateless', 'Load balancers', 'Failovers tested'],
+      'Base',
+      'Stateful',
+      'Stateless',
+      'Load balancers',
+      'Failovers tested',
     ]);
     const titles = ALL_MODULES.flatMap(({ checklist = [] }) => checklist.map(({ title }) => title));
     expect(lines.map(({ title }) => title)).toEqual(expect.arrayContaining(titles));
@@ -74,7 +78,10 @@ describe('the checklist', () => {
   it("says what the bot doesn't have yet, and counts it as not passed", () => {
     const state = validated();
     expect(lineOf(state, 'Stateful', 'MinIO')).toEqual({
-      ...{ section: 'Stateful', title: 'MinIO', answer: 'unknown', evidence: 'not part of this version' },
+      section: 'Stateful',
+      title: 'MinIO',
+      answer: 'unknown',
+      evidence: 'not part of this version',
     });
     expect(lineOf(state, 'Failovers tested', 'K3s master')?.evidence).toBe('not part of this version');
     expect([checklistOf(state)?.isComplete, worstOfRun(state)]).toEqual([false, 'unknown']);

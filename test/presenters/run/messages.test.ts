@@ -26,7 +26,9 @@ import { LAYOUTS, layoutOf } from '../layouts.ts';
 
 const approvers: Approvers = {
   mention: [{ kind: 'group', id: 'S0614TZR7' }],
-  ...{ isSelfAllowed: false, isAlone: false, needsCode: false },
+  isSelfAllowed: false,
+  isAlone: false,
+  needsCode: false,
 };
 
 const inventory = loadInventory('inventory/servers.tsv');
@@ -48,14 +50,17 @@ function failedOver(): RunState {
     started('switch', 'redis-01'),
     finished('switch', 'redis-01'),
     {
-      ...{ type: 'checks.answered', step: 'after', hosts: [] },
+      type: 'checks.answered',
+      step: 'after',
+      hosts: [],
       results: checks.map(({ id }) => measured(id, id === 'one-primary' ? 'redis-02' : '')),
     },
     started('verdict', 'install-01'),
     finished('verdict', 'install-01', {
       checks: [
         measured('outage', '1.08s', 'longest time without an acknowledged write: haproxy-01 1.08 s; target 2 s'),
-        ...[measured('lost-writes', '0'), measured('two-primaries', '0.00s')],
+        measured('lost-writes', '0'),
+        measured('two-primaries', '0.00s'),
       ],
       facts: { 'outage-seconds': '1.08', 'outage-haproxy-01': '1.08', 'outage-haproxy-02': '0.98' },
     }),

@@ -121,7 +121,9 @@ describe('the simulated fleet', () => {
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2 * silentMs);
     };
     const done = await followDetached(pool, target('redis-03'), {
-      ...{ key, redact, deadlineMs: silentMs },
+      key,
+      redact,
+      deadlineMs: silentMs,
       // The question that follows the first line is under way by then.
       onLine: () => {
         if (cut === 0) setImmediate(() => setImmediate(pauseProcess));
@@ -160,7 +162,12 @@ describe('the simulated fleet', () => {
     writeFileSync(keyFile, generateSshKey().private, { mode: 0o600 });
     const stranger = createSshPool({ keyFile, knownHosts: () => parseKnownHosts(fleet.knownHosts) });
     const result = await runRead(stranger, target('redis-01'), {
-      ...{ script: status, args: [], mode: 'read', secrets: [], timeoutSeconds: 5, redact },
+      script: status,
+      args: [],
+      mode: 'read',
+      secrets: [],
+      timeoutSeconds: 5,
+      redact,
     });
     expect(result.outcome).toBe('unknown');
     await stranger.close();

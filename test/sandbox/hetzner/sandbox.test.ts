@@ -56,7 +56,10 @@ async function over(said: Said): Promise<void> {
 
 const CREATE = { name: 'x', load_balancer_type: 'lb11', network_zone: 'eu-central', public_interface: false };
 const SERVICE = {
-  ...{ protocol: 'tcp', listen_port: 80, destination_port: 80, proxyprotocol: false },
+  protocol: 'tcp',
+  listen_port: 80,
+  destination_port: 80,
+  proxyprotocol: false,
   health_check: { protocol: 'tcp', port: 80, interval: 3, timeout: 2, retries: 3 },
 };
 

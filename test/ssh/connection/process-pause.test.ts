@@ -68,7 +68,12 @@ describe('a request to a host while this process is paused', () => {
 
   const read = (signal?: AbortSignal): Promise<ScriptResult> =>
     runRead(pool, server.target, {
-      ...{ script: assemble('true'), args: [], mode: 'read', secrets: [], timeoutSeconds: 30, redact: createRedact() },
+      script: assemble('true'),
+      args: [],
+      mode: 'read',
+      secrets: [],
+      timeoutSeconds: 30,
+      redact: createRedact(),
       ...(signal === undefined ? {} : { signal }),
     });
 
@@ -112,7 +117,8 @@ describe('a request to a host while this process is paused', () => {
   it('asks for the state of work again', async () => {
     await open([pauseProcess, reportAbsent]);
     expect(await inspectDetached(pool, server.target, { key: KEY, how: 'look' })).toEqual({
-      ...{ state: 'absent', reason: '' },
+      state: 'absent',
+      reason: '',
     });
     expect(execs).toBe(2);
   });

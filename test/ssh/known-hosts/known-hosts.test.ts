@@ -52,8 +52,17 @@ describe('known_hosts', () => {
   });
 
   describe.each([
-    ...['redis-01', '*', 'redis-*', 'REDIS-0?', '!redis-02,redis-*', '10.0.0.123', '10.0.0.*'],
-    ...['{redis-01}', '{10.0.0.123}', '[redis-*]:2222', '{[redis-01]:2222}'],
+    'redis-01',
+    '*',
+    'redis-*',
+    'REDIS-0?',
+    '!redis-02,redis-*',
+    '10.0.0.123',
+    '10.0.0.*',
+    '{redis-01}',
+    '{10.0.0.123}',
+    '[redis-*]:2222',
+    '{[redis-01]:2222}',
   ])('with a line for %s', (names) => {
     it('pins the key', () => {
       expect(keysIn(`${names} <K1>`, 2222)).toEqual({ accepted: [one], revoked: [] });
@@ -107,8 +116,22 @@ describe('known_hosts', () => {
 describeWith('ssh-keygen')('compared with OpenSSH', () => {
   it('the same lines match a name', async () => {
     const patterns = [
-      ...['*', 'redis-01', 'REDIS-*', 'redis-0?', 'redis-?', 'r**s*1', 'redis-0[12]*', 'redis.0*', '*.io', '10.0.0.1?'],
-      ...['[redis-*]:2222', '[*]:*', '*:2222', '10.0.0.0/16', '(redis*', 'redis-01*'],
+      '*',
+      'redis-01',
+      'REDIS-*',
+      'redis-0?',
+      'redis-?',
+      'r**s*1',
+      'redis-0[12]*',
+      'redis.0*',
+      '*.io',
+      '10.0.0.1?',
+      '[redis-*]:2222',
+      '[*]:*',
+      '*:2222',
+      '10.0.0.0/16',
+      '(redis*',
+      'redis-01*',
     ];
     const pairs = patterns.flatMap((a) => patterns.flatMap((b) => [`${a},${b}`, `!${a},${b}`, `${a},!${b}`]));
     const lines = [...patterns, ...pairs, hashed('redis-01'), hashed('[redis-01]:2222')];
