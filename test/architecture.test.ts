@@ -109,7 +109,7 @@ describe('the rules themselves', () => {
     ['the bot behind the public API of jobs', 'src/bot/app.ts', "import { x } from '../jobs/store/run-log.ts';"],
     ['a package outside its folder', 'src/jobs/engine.ts', "import type { x } from '@slack/bolt';"],
     ['a package loaded late', 'src/bot/app.ts', "const x = await import('node-ssh');"],
-    ['src reaching into the sandbox', 'src/cli.ts', "import { x } from '../sandbox/demo.ts';"],
+    ['src reaching into the sandbox', 'src/cli/main.ts', "import { x } from '../sandbox/demo.ts';"],
     ['the environment read outside config/', 'src/jobs/engine.ts', 'const home = process.env.HOME;'],
     ['shell beside TypeScript', 'src/modules/redis/deploy.sh', ''],
     ['a private word', 'src/jobs/engine.ts', 'export interface DeployMaterial {}'],

@@ -15,7 +15,7 @@ const SCRIPTS_MAX = 25;
  * any module; modules can't import each other.
  */
 const TREE: readonly string[] = [
-  '',
+  'cli',
   'bot',
   'bot/listeners',
   'bot/reporters',

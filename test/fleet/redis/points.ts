@@ -52,7 +52,7 @@ export async function openLane(cluster: Cluster): Promise<Lane> {
   const inventoryFile = join(directory, 'servers.tsv');
   await writeInventory(inventoryFile, cluster);
   // From its source: die-at-point.js can't reach into the bundled program.
-  const workerCommand = [process.execPath, '--import', 'tsx', projectFile('src/cli.ts'), 'worker'];
+  const workerCommand = [process.execPath, '--import', 'tsx', projectFile('src/cli/main.ts'), 'worker'];
   const real = await openMovable(hostsOf(cluster), { inventoryFile, workerCommand });
   const { port } = real.redis;
   const engine = openEngine({

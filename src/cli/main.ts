@@ -1,20 +1,20 @@
 #!/usr/bin/env node
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { parse } from './commands/grammar/parse.ts';
-import { grammarOf } from './commands/index.ts';
-import { openCommands } from './commands/open.ts';
-import { loadPartialConfig, loadTerminalConfig } from './config/index.ts';
-import { CommandError, sentenceOf } from './core/errors.ts';
-import { projectFile } from './core/project-file.ts';
-import { printableJson } from './core/text.ts';
-import { doctorMessage, exitCodeOfDiagnosis } from './terminal/doctor.ts';
-import { EXIT, exitCodeOfError } from './terminal/exit-code.ts';
-import { jsonOfError, jsonOfReply } from './terminal/json.ts';
-import { runTerminal } from './terminal/main.ts';
-import { renderMessage } from './terminal/render-message.ts';
-import { styleOf, escapeLines } from './terminal/text.ts';
-import { PROCESSES, usageMessage } from './terminal/usage.ts';
+import { parse } from '../commands/grammar/parse.ts';
+import { grammarOf } from '../commands/index.ts';
+import { openCommands } from '../commands/open.ts';
+import { loadPartialConfig, loadTerminalConfig } from '../config/index.ts';
+import { CommandError, sentenceOf } from '../core/errors.ts';
+import { projectFile } from '../core/project-file.ts';
+import { printableJson } from '../core/text.ts';
+import { doctorMessage, exitCodeOfDiagnosis } from '../terminal/doctor.ts';
+import { EXIT, exitCodeOfError } from '../terminal/exit-code.ts';
+import { jsonOfError, jsonOfReply } from '../terminal/json.ts';
+import { runTerminal } from '../terminal/main.ts';
+import { renderMessage } from '../terminal/render-message.ts';
+import { styleOf, escapeLines } from '../terminal/text.ts';
+import { PROCESSES, usageMessage } from '../terminal/usage.ts';
 
 function writeLine(text: string): void {
   process.stdout.write(`${text}\n`);
@@ -60,7 +60,7 @@ async function runDoctor(args: readonly string[]): Promise<number> {
     const fix = 'Usage: keybuzz doctor [--json]';
     throw new CommandError('`doctor` takes no arguments.', { code: 'KEYBUZZ_COMMAND_INVALID', fix });
   }
-  const { diagnose } = await import('./cli-doctor.ts');
+  const { diagnose } = await import('./doctor.ts');
   const diagnosis = await diagnose(loadPartialConfig());
   const exit = exitCodeOfDiagnosis(diagnosis);
   if (args.includes('--json')) writeLine(printableJson(JSON.stringify(jsonOfReply(diagnosis, exit), undefined, 2)));
@@ -73,7 +73,7 @@ async function run(args: readonly string[]): Promise<number> {
   const name = PROCESSES.find((one) => one === word);
   if (name !== undefined) {
     // Imported late: the packages for Slack, BullMQ and SSH take longer to load than any verb takes to answer.
-    const { runBot, runWorker, runBoth } = await import('./cli-processes.ts');
+    const { runBot, runWorker, runBoth } = await import('./processes.ts');
     const processes = { bot: runBot, worker: runWorker, start: () => runBoth(import.meta.filename) };
     return processes[name]();
   }

@@ -1,16 +1,16 @@
 import { hostname } from 'node:os';
-import type { ConnectionHealth } from './bot/connection/socket-mode.ts';
-import { watchPolicy, windowFreeze } from './commands/index.ts';
-import { openCommands, openPolicyOf } from './commands/open.ts';
-import { loadBotConfig, loadStartConfig, loadWorkerConfig, type SharedConfig } from './config/index.ts';
-import { RedisAccessError } from './core/errors.ts';
-import { createRedact } from './core/secret.ts';
-import { sshPortOf } from './inventory/index.ts';
-import type { Engine } from './jobs/index.ts';
-import { assembleScript, MODULES } from './modules/index.ts';
-import { serveHealth, type HealthOptions } from './process/health.ts';
-import { openAll, openLog, runProcess, secretsIn, type Log } from './process/lifecycle.ts';
-import { supervise } from './process/supervise.ts';
+import type { ConnectionHealth } from '../bot/connection/socket-mode.ts';
+import { watchPolicy, windowFreeze } from '../commands/index.ts';
+import { openCommands, openPolicyOf } from '../commands/open.ts';
+import { loadBotConfig, loadStartConfig, loadWorkerConfig, type SharedConfig } from '../config/index.ts';
+import { RedisAccessError } from '../core/errors.ts';
+import { createRedact } from '../core/secret.ts';
+import { sshPortOf } from '../inventory/index.ts';
+import type { Engine } from '../jobs/index.ts';
+import { assembleScript, MODULES } from '../modules/index.ts';
+import { serveHealth, type HealthOptions } from '../process/health.ts';
+import { openAll, openLog, runProcess, secretsIn, type Log } from '../process/lifecycle.ts';
+import { supervise } from '../process/supervise.ts';
 
 async function openHealth(config: SharedConfig, answers: Omit<HealthOptions, 'host' | 'port'>) {
   if (config.http === undefined) return () => Promise.resolve();
@@ -35,10 +35,10 @@ async function checkRedisAccess(engine: Engine): Promise<void> {
 export async function runBot(): Promise<number> {
   const config = loadBotConfig();
   // Imported late: Bolt and BullMQ load slowly, and an invalid configuration should be reported at once.
-  const { startBot } = await import('./bot/app.ts');
-  const { alertmanagerWebhook } = await import('./jobs/index.ts');
-  const { assessRejection } = await import('./bot/connection/unhandled-rejections.ts');
-  const { connectionMetrics } = await import('./bot/connection/socket-mode.ts');
+  const { startBot } = await import('../bot/app.ts');
+  const { alertmanagerWebhook } = await import('../jobs/index.ts');
+  const { assessRejection } = await import('../bot/connection/unhandled-rejections.ts');
+  const { connectionMetrics } = await import('../bot/connection/socket-mode.ts');
   const log = openLog({ role: 'bot', level: config.logLevel, redact: createRedact(secretsIn(config)) });
   let connection: ConnectionHealth | undefined;
   let engine: Engine | undefined;
@@ -73,7 +73,7 @@ export async function runBot(): Promise<number> {
 /** Runs a worker until it is stopped; returns the exit code. Throws ConfigError. */
 export async function runWorker(): Promise<number> {
   const config = loadWorkerConfig();
-  const { startWorker } = await import('./jobs/start-worker.ts');
+  const { startWorker } = await import('../jobs/start-worker.ts');
   const log = openLog({ role: 'worker', level: config.logLevel, redact: createRedact(secretsIn(config)) });
   const {
     redis: endpoint,
