@@ -1,0 +1,50 @@
+import { planEnroll, planOf, type ModuleRequest, type PlanSources } from '../../src/commands/planning/plan.ts';
+import { planPower } from '../../src/commands/planning/power.ts';
+import { planLogs, planRestart, planServices } from '../../src/commands/planning/services.ts';
+import { withAdopted } from '../../src/modules/contract/adopted.ts';
+import type { Module } from '../../src/modules/contract/module.ts';
+import type { Plan } from '../../src/modules/contract/plan.ts';
+import { MODULES } from '../../src/modules/index.ts';
+import { inventory } from '../commands/fakes.ts';
+
+const ADOPTABLE = MODULES.filter(({ adoption }) => adoption !== undefined).map(({ name }) => name);
+
+const deployed: PlanSources = { inventory, modules: MODULES, hashOf: () => '' };
+const adopted: PlanSources = { ...deployed, modules: withAdopted(MODULES, ADOPTABLE) };
+
+function planVerbs({ name, verbs }: Module, sources: PlanSources): Plan[] {
+  return verbs.filter((verb) => verb !== 'plan').map((verb) => planOf({ verb, module: name }, sources).plan);
+}
+
+function planOnHosts(sources: PlanSources): Plan[] {
+  return [
+    ...['redis-01', 'minio-01', 'maria-01'].map((host) => planPower({ host, isHard: false }, sources)),
+    planRestart({ host: 'minio-01', service: 'minio' }, sources),
+  ].map(({ plan }) => plan);
+}
+
+function planTheRest(): Plan[] {
+  const requests: ModuleRequest[] = [
+    { verb: 'deploy', module: 'all' },
+    { verb: 'validate', module: '' },
+    { verb: 'deploy', module: 'lb', prune: true },
+    { verb: 'adopt', module: 'redis', undo: true },
+    { verb: 'failover', module: 'postgresql', emergency: 'db-master-01' },
+  ];
+  return [
+    ...requests.map((request) => planOf(request, deployed)),
+    planPower({ host: 'db-master-01', isHard: true }, deployed),
+    planServices('redis-01', deployed),
+    planLogs({ host: 'redis-01', service: 'redis-server' }, deployed),
+    planEnroll('redis-01', deployed),
+  ].map(({ plan }) => plan);
+}
+
+/** Every plan for the default inventory: where KeyBuzz has deployed the modules, and where it has adopted them. */
+export const ALL_PLANS = {
+  deployed: [...MODULES.flatMap((module) => planVerbs(module, deployed)), ...planOnHosts(deployed), ...planTheRest()],
+  adopted: [
+    ...adopted.modules.filter(({ isAdopted }) => isAdopted).flatMap((module) => planVerbs(module, adopted)),
+    ...planOnHosts(adopted),
+  ],
+};

@@ -1,0 +1,76 @@
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { expect, it } from '@jest/globals';
+import { sha256 } from '../../src/core/hash.ts';
+import type { Module } from '../../src/modules/contract/module.ts';
+import type { Plan, Step } from '../../src/modules/contract/plan.ts';
+import { MODULES } from '../../src/modules/index.ts';
+import { inventory } from '../commands/fakes.ts';
+import { ALL_PLANS } from './all-plans.ts';
+
+/** `KEYBUZZ_WRITE_PLANS=1 npm test -- test/modules/plans` rewrites it; review the diff. */
+const FILE = join(import.meta.dirname, 'plans.txt');
+
+const indent = (lines: readonly string[]): string[] => lines.map((line) => `  ${line}`);
+
+/** A long value, such as a manifest, ends in its hash, so that a change still shows. */
+function format(value: unknown): string {
+  const text = Array.isArray(value)
+    ? value.map(format).join(' ')
+    : typeof value === 'string'
+      ? value
+      : JSON.stringify(value);
+  return text.length > 500 ? `${text.slice(0, 40)}…${sha256(text).slice(0, 8)}` : text;
+}
+
+/** `name=value`, sorted. Without the hashes of scripts, which change with every edit. */
+function listFields(fields: object): string[] {
+  return Object.entries(fields)
+    .filter(([name]) => name !== 'scriptHash')
+    .map(([name, value]) => `${name}=${format(value)}`)
+    .sort();
+}
+
+/** What all hosts have in common, then the rest of each host. */
+function listHosts(work: readonly { host: string }[]): string[] {
+  const rows = work.map(({ host, ...fields }) => ({ host, fields: listFields(fields) }));
+  const common = rows[0]?.fields.filter((field) => rows.every(({ fields }) => fields.includes(field))) ?? [];
+  const own = rows.map(({ host, fields }) => [`on ${host}`, ...fields.filter((field) => !common.includes(field))]);
+  return [...common, ...own.map((words) => words.join('; '))];
+}
+
+function listStep({ id, title, ...step }: Step): string[] {
+  if (step.kind !== 'script') return [`${id}: ${title}`, ...indent([listFields(step).join('; ')])];
+  const { work, ...fields } = step;
+  return [`${id}: ${title}`, ...indent([listFields(fields).join('; '), ...listHosts(work)])];
+}
+
+/** Of a plan for several modules only the stages: their steps are in the modules' own plans. */
+function listPlan({ title, steps, stages, ...plan }: Plan): string[] {
+  const parts = stages?.map((stage) => listFields(stage).join('; ')) ?? steps.flatMap(listStep);
+  return [`${title} (${listFields(plan).join('; ')})`, ...indent(parts)];
+}
+
+function listProbes(module: Module): string[] {
+  const probes = module.probes(inventory);
+  const scripts = [...new Set(probes.map(({ script }) => script))];
+  const lines = scripts.flatMap((one) => listHosts(probes.filter(({ script }) => script === one)));
+  return [`checks of ${module.name}`, ...indent(lines)];
+}
+
+it('plans what the listing shows', () => {
+  const { deployed, adopted } = ALL_PLANS;
+  const different = adopted.filter((plan) => !deployed.some((other) => isDeepStrictEqual(plan, other)));
+  const blocks = [
+    ['# What the checks run'],
+    ...MODULES.map(listProbes),
+    ['# Plans for deployed modules'],
+    ...deployed.map(listPlan),
+    ['# Plans that differ for adopted modules'],
+    ...different.map(listPlan),
+  ];
+  const listing = blocks.map((lines) => `${lines.join('\n')}\n`).join('\n');
+  if (process.env.KEYBUZZ_WRITE_PLANS !== undefined) writeFileSync(FILE, listing);
+  expect(listing.split('\n')).toEqual(readFileSync(FILE, 'utf8').split('\n'));
+});
