@@ -34,9 +34,9 @@ const CONTAINERS: readonly [string, string, string, ...number[]][] = [
 export function preinstall(world: World, module: Module): void {
   const steps = module.plan({ verb: 'deploy', inventory: loopbackInventory() }, () => '');
   for (const { script, work } of steps.filter((step) => step.kind === 'script')) {
-    for (const { host: name, args } of work) {
+    for (const { host: name, inputs } of work) {
       const host = world.get(name);
-      if (host !== undefined) SCRIPTS[script]?.({ world, host, script, mode: 'apply', args }).then?.();
+      if (host !== undefined) SCRIPTS[script]?.({ world, host, script, mode: 'apply', inputs }).then?.();
     }
   }
 }

@@ -1,34 +1,30 @@
 import { simulateRemoval } from './failover.ts';
-import { contentHash, deployment, facts } from './world.ts';
+import { contentHash, deployment, facts, listInput, textInput } from './world.ts';
 import type { Call, ChangeLine, ScriptResult } from './world.ts';
 
 const DEPLOY = 'apps/deploy-apps.sh';
 const MASTER = 'k3s/deploy-server.sh';
 
-/** The values of a script's `kind=value` arguments, each split at its commas. */
-function wordsOf({ args }: Call, kind: string): string[][] {
-  return args.filter((word) => word.startsWith(`${kind}=`)).map((word) => word.slice(kind.length + 1).split(','));
-}
+/** The Deployment of each application that was applied, by its name. */
+const deployed = new WeakMap<Call['world'], Map<string, { image: string; replicas: number }>>();
 
-/** The applications' `name=image` arguments; the script's third argument is their count. */
-function imagesOf({ args }: Call): [name: string, image: string][] {
-  return args.slice(3, 3 + Number(args[2])).map((word) => {
-    const at = word.indexOf('=');
-    return [word.slice(0, at), word.slice(at + 1)];
+function readDeployments(call: Call) {
+  const [images, manifests] = [listInput(call, 'IMAGES'), listInput(call, 'MANIFESTS')];
+  return listInput(call, 'APPS').map((name, index) => {
+    const replicas = Number(/"replicas":(\d+)/.exec(manifests[index] ?? '')?.[1]);
+    return [name, { image: images[index] ?? '', replicas }] as const;
   });
 }
-
-const deployed = new WeakMap<Call['world'], ReturnType<typeof imagesOf>>();
 
 /** The manifests are in the cluster, whichever host applied them. */
 const isApplied = ({ world }: Call): boolean => [...world.values()].some((host) => host.deployed.has(DEPLOY));
 
 function deployApps(call: Call): ScriptResult {
-  const images = imagesOf(call);
+  const apps = readDeployments(call);
   const manifest = (name: string): ChangeLine => ['manifest', name, contentHash(call.host, name)];
   const performance = deployment(call, [
     { text: 'writing the configuration', changes: [manifest('back-ends'), manifest('credentials')] },
-    ...images.map(([name]) => ({ text: `rolling out ${name}`, changes: [manifest(name)] })),
+    ...apps.map(([name]) => ({ text: `rolling out ${name}`, changes: [manifest(name)] })),
   ]);
   const { then } = performance;
   if (then === undefined) return performance;
@@ -36,15 +32,27 @@ function deployApps(call: Call): ScriptResult {
     ...performance,
     then: () => {
       then();
-      deployed.set(call.world, images);
+      deployed.set(call.world, new Map(apps));
     },
   };
 }
 
+function describeApp({ world }: Call, name: string): [string, string][] {
+  const app = deployed.get(world)?.get(name);
+  const pods = app?.replicas ?? 0;
+  const state = `wanted=${pods},ready=${pods},pods=${pods},nodes=${Math.min(pods, 2)},whole=yes`;
+  return [
+    [`deployment.${name}`, app === undefined ? 'none' : `${state},image=${app.image}`],
+    [`pods.${name}`, 'none'],
+    [`endpoints.${name}`, `ready=${pods}`],
+  ];
+}
+
 function statusApps(call: Call): ScriptResult {
-  const apps = wordsOf(call, 'app').map(([name = '']) => name);
+  const apps = listInput(call, 'APPS');
   const isUp = isApplied(call);
-  const ways = wordsOf(call, 'way').flatMap(([way = '']) =>
+  const names = [...listInput(call, 'WORKERS'), ...listInput(call, 'BALANCERS')].map((way) => way.replace(/=.*/, ''));
+  const ways = names.flatMap((way) =>
     apps.map((app): [string, string] => [`way.${way}.${app}`, isUp ? '200' : 'absent']),
   );
   if (!call.host.deployed.has(MASTER) || call.host.isKilled) return facts([['api', 'stopped'], ...ways]);
@@ -53,14 +61,9 @@ function statusApps(call: Call): ScriptResult {
     const none = [...keys, 'apps.configuration', 'apps.secret'].map((key): [string, string] => [key, 'none']);
     return facts([['api', 'answers'], ...none, ...ways]);
   }
-  const images = new Map(deployed.get(call.world));
   return facts([
     ['api', 'answers'],
-    ...apps.flatMap((app): [string, string][] => [
-      [`deployment.${app}`, `wanted=2,ready=2,pods=2,nodes=2,whole=yes,image=${images.get(app) ?? ''}`],
-      [`pods.${app}`, 'none'],
-      [`endpoints.${app}`, 'ready=2'],
-    ]),
+    ...apps.flatMap((app) => describeApp(call, app)),
     [
       'apps.configuration',
       [
@@ -94,21 +97,20 @@ function testApps(call: Call): ScriptResult {
 function drillApps(call: Call): ScriptResult {
   const changes = [
     '::change pods keybuzz one pod of each app deleted',
-    `::change node ${call.args[1] ?? ''} cordoned and drained, then uncordoned`,
+    `::change node ${textInput(call, 'DRAINED_WORKER')} cordoned and drained, then uncordoned`,
   ];
   if (call.mode === 'check') return { lines: changes, exitCode: 0 };
   const check = '::check outage pass 0.00s longest time without a successful response: 0.00 s; target 5 s (simulated)';
   return { lines: [...changes, 1_500, check], exitCode: 0 };
 }
 
-const REMOVED = [
-  ...['ingress', 'poddisruptionbudget', 'deployment', 'service'].flatMap((kind) => [
-    `${kind}/platform`,
-    `${kind}/platform-api`,
-  ]),
-  'configmap/back-ends',
-  'secret/credentials',
-];
+function removeApps(call: Call): ScriptResult {
+  const apps = [...(deployed.get(call.world)?.keys() ?? [])].sort();
+  const kinds = ['ingress', 'poddisruptionbudget', 'deployment', 'service'];
+  const objects = kinds.flatMap((kind) => apps.map((app) => `${kind}/${app}`));
+  const changes = [...objects, 'configmap/back-ends', 'secret/credentials'].map((name) => `object ${name} deleted`);
+  return simulateRemoval(DEPLOY, changes)(call);
+}
 
 /** Simulates the scripts of the apps module. */
 export const APPS_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>> = {
@@ -120,8 +122,5 @@ export const APPS_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>
     lines: mode === 'check' ? ['::change node worker uncordoned if it is drained; pods move back to it'] : [],
     exitCode: 0,
   }),
-  'apps/remove-apps.sh': simulateRemoval(
-    DEPLOY,
-    REMOVED.map((name) => `object ${name} deleted`),
-  ),
+  'apps/remove-apps.sh': removeApps,
 };

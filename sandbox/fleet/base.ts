@@ -1,5 +1,5 @@
 import { MODULES } from '../../src/modules/index.ts';
-import { contentHash, deployment } from './world.ts';
+import { contentHash, deployment, listInput, textInput } from './world.ts';
 import type { Call, ChangeLine, ScriptResult } from './world.ts';
 
 const DEPLOY = 'base/deploy-host.sh';
@@ -14,15 +14,10 @@ function facts(pairs: readonly Fact[]): ScriptResult {
   return { lines, exitCode: 0 };
 }
 
-/** The values of a script's `kind=value` arguments. */
-function valuesOf({ args }: Call, kind: string): string[] {
-  return args.filter((word) => word.startsWith(`${kind}=`)).map((word) => word.slice(kind.length + 1));
-}
-
 function deployHost(call: Call): ScriptResult {
   const file = (target: string): ChangeLine => ['file', target, contentHash(call.host, target)];
-  const rules = valuesOf(call, 'rule').map((rule): ChangeLine => {
-    const [name = '', protocol = '', port = '', from = ''] = rule.split(',');
+  const rules = listInput(call, 'RULES').map((rule): ChangeLine => {
+    const [name = '', protocol = '', port = '', from = ''] = rule.split(' ');
     return ['rule', `${name}:${protocol}/${port}`, `allow from ${from}`];
   });
   return deployment(call, [
@@ -67,11 +62,11 @@ function confirmHost({ host }: Call): ScriptResult {
 function statusHost(call: Call): ScriptResult {
   const isDeployed = call.host.deployed.has(DEPLOY);
   const pairs = (kind: string, otherwise: string): Fact[] =>
-    valuesOf(call, kind).map((setting) => {
+    listInput(call, kind.toUpperCase()).map((setting) => {
       const [key = '', value = ''] = setting.split('=');
       return [`${kind}.${key}`, isDeployed ? value : otherwise];
     });
-  const names = valuesOf(call, 'rule').map((rule) => rule.split(',')[0] ?? '');
+  const names = listInput(call, 'RULES').map((rule) => rule.split(' ')[0] ?? '');
   return facts([
     ['docker', isDeployed ? 'answers' : 'stopped'],
     ['docker.driver', 'json-file'],
@@ -86,12 +81,12 @@ function statusHost(call: Call): ScriptResult {
     ['sshd', 'ok'],
     ...pairs('sshd', 'unset'),
     ['resolver', isDeployed ? 'active' : 'inactive'],
-    ['resolver.servers', valuesOf(call, 'resolver').join(' ')],
+    ['resolver.servers', listInput(call, 'RESOLVERS').join(' ')],
     ['resolver.used', 'yes'],
     ['resolver.answers', 'yes'],
     ['clock', isDeployed ? 'yes' : 'no'],
     ['clock.offset', 3],
-    ['clock.zone', isDeployed ? (valuesOf(call, 'zone')[0] ?? '') : 'Etc/UTC'],
+    ['clock.zone', isDeployed ? textInput(call, 'TIME_ZONE') : 'Etc/UTC'],
     ...pairs('sysctl', 'default'),
     ['reboot', 'no'],
     ['disk', call.host.isDiskFull ? '100 /' : '31 /'],
@@ -103,34 +98,39 @@ function statusHost(call: Call): ScriptResult {
   ]);
 }
 
-function statusInventory({ world, host, args }: Call): ScriptResult {
-  const [own = '', , , ...peers] = args;
+function statusInventory(call: Call): ScriptResult {
+  const { world, host } = call;
+  const peers = listInput(call, 'PEER_ADDRESSES');
   const isUp = (address: string) => [...world.values()].some((one) => one.address === address);
   return facts([
     ['name', host.name],
     ['address', 'yes'],
-    ['route.source', own],
+    ['route.source', textInput(call, 'ADDRESS')],
     ['peers', peers.length],
     ['peers.unreachable', peers.filter((address) => !isUp(address)).join(',')],
   ]);
 }
 
 /** A service is installed where its module was deployed; applications are in K3s, so any host will do. */
-function statusService({ world, host, args }: Call): ScriptResult {
-  const module = MODULES.find(({ traces }) => traces?.join() === args.join());
+function statusService(call: Call): ScriptResult {
+  const { world, host } = call;
+  const module = MODULES.find(({ traces }) => traces?.join() === listInput(call, 'TRACES').join());
   const hosts = module?.name === 'apps' ? [...world.values()] : [host];
   const isInstalled = hosts.some(({ deployed }) => [...deployed].some((one) => one.startsWith(`${module?.name}/`)));
   return facts([['installed', isInstalled ? 'yes' : 'no']]);
 }
 
-function adoptServices({ host, mode, args: [action, ...args] }: Call): ScriptResult {
+function adoptServices(call: Call): ScriptResult {
+  const { host, mode } = call;
   const { inherited, containers = [] } = host;
   if (inherited === undefined) {
     const lines = ['::fact reason No container runs this service.', '::fact fix Start the demo with --running.'];
     return { lines, exitCode: 69 };
   }
-  const isUndo = action === 'undo';
-  const ports = args.map((port) => Number.parseInt(port)).filter((port) => inherited.adoptedPorts.has(port) === isUndo);
+  const isUndo = textInput(call, 'ACTION') === 'undo';
+  const ports = listInput(call, 'PORTS')
+    .map((port) => Number.parseInt(port))
+    .filter((port) => inherited.adoptedPorts.has(port) === isUndo);
   const lines = ports.flatMap((port) => {
     const found = containers.find((container) => container.ports.includes(port));
     if (found === undefined) return [];

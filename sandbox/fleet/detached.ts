@@ -1,6 +1,7 @@
 import { EventEmitter, once } from 'node:events';
+import type { Inputs } from '../../src/ssh/protocol/target.ts';
 import { loadScripts } from '../../src/ssh/protocol/transport.ts';
-import { argumentsIn, variableIn } from './ssh/shell.ts';
+import { inputsIn, variableIn } from './ssh/shell.ts';
 import type { Program } from './ssh/shell.ts';
 import type { Execution } from './ssh/ssh-server.ts';
 
@@ -10,7 +11,7 @@ export interface Work {
   name: string;
   /** The whole script. */
   text: string;
-  args: string[];
+  inputs: Inputs;
   write: (text: string) => void;
   /** Aborted when the unit is stopped or the host goes down. */
   signal: AbortSignal;
@@ -71,7 +72,7 @@ function newUnit(script: string): Unit {
   return { script, output: Buffer.alloc(0), result: '', isLost: false, stop: new AbortController(), events };
 }
 
-async function run(unit: Unit, asked: { name: string; args: string[] }, runWork: RunWork): Promise<void> {
+async function run(unit: Unit, asked: { name: string; inputs: Inputs }, runWork: RunWork): Promise<void> {
   const write = (text: string) => {
     unit.output = Buffer.concat([unit.output, Buffer.from(text)]);
     unit.events.emit('news');
@@ -136,7 +137,7 @@ export function createRuns(runWork: RunWork): Runs {
     const unit = newUnit(script);
     units.set(directory, unit);
     const name = directory.slice(directory.lastIndexOf('/') + 1);
-    void run(unit, { name, args: argumentsIn(variableIn(program.text, 'WORK')) }, runWork);
+    void run(unit, { name, inputs: inputsIn(variableIn(program.text, 'WORK')) }, runWork);
     return 'started';
   }
 

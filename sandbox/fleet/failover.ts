@@ -1,4 +1,4 @@
-import type { Call, ScriptResult, SimulatedHost, World } from './world.ts';
+import { textInput, type Call, type ScriptResult, type SimulatedHost, type World } from './world.ts';
 
 /**
  * The primary since the last failover, by the script that deploys a member. Before one, the first member is primary.
@@ -81,7 +81,8 @@ export function simulateRecovery(call: Call, unit: string): ScriptResult {
 /** Simulates a module's write probe; `report` gives its checks for a target outage in seconds. */
 export function simulateWriteProbe(module: string, through: string, report: (target: string) => readonly string[]) {
   return (call: Call): ScriptResult => {
-    const [action, target = ''] = call.args;
+    const action = textInput(call, 'ACTION');
+    const target = textInput(call, 'OUTAGE_SECONDS');
     const start = `::change probe keybuzz-probe-${module}.service writes through ${through} (simulated)`;
     if (action === 'start') return { lines: [start], exitCode: 0 };
     const isReporting = action === 'stop' && isApplying(call);

@@ -48,7 +48,7 @@ export interface Fleet {
 interface Running {
   text: string;
   mode: string;
-  args: readonly string[];
+  inputs: Call['inputs'];
   write: (text: string) => void;
   signal: AbortSignal;
 }
@@ -89,7 +89,7 @@ async function perform({ world, host }: Stage, running: Running): Promise<number
     running.write(`::fact reason Simulated hosts can't run ${script}.\n::fact fix Use real hosts.\n`);
     return 69;
   }
-  const { lines, exitCode, then } = play({ world, host, script, mode: running.mode, args: running.args });
+  const { lines, exitCode, then } = play({ world, host, script, mode: running.mode, inputs: running.inputs });
   for (const line of lines) {
     if (running.signal.aborted) return 143;
     if (typeof line === 'string') running.write(`${line}\n`);
@@ -103,8 +103,8 @@ async function startHost(
   stage: Stage,
   options: FleetOptions & { hostKey: string },
 ): Promise<{ server: SshServer; runs: Runs }> {
-  const runs = createRuns(({ text, args, write, signal }) =>
-    perform(stage, { text, args, write, signal, mode: 'apply' }),
+  const runs = createRuns(({ text, inputs, write, signal }) =>
+    perform(stage, { text, inputs, write, signal, mode: 'apply' }),
   );
   const server = await startSshServer({
     address: stage.host.address,

@@ -1,26 +1,25 @@
 import { membersOf, simulateFailover, simulateRemoval, simulateRecovery, simulateWriteProbe } from './failover.ts';
-import { contentHash, deployment, facts, failDiskFull } from './world.ts';
+import { contentHash, deployment, facts, failDiskFull, listInput, textInput } from './world.ts';
 import type { Call, ChangeLine, ScriptResult, SimulatedHost } from './world.ts';
 
 const SERVER = 'k3s/deploy-server.sh';
 const WORKER = 'k3s/deploy-worker.sh';
 const CLUSTER = 'k3s/deploy-cluster.sh';
-const VERSION = 'v1.33.5+k3s1';
 
 /** A failover or drill takes the first running master. */
 const MASTER = { part: SERVER, primary: 'master', kind: 'master', target: 'k3s.service' };
 
 const file = (call: Call, target: string): ChangeLine => ['file', target, contentHash(call.host, target)];
 
-function deployNode(call: Call, unit: string, program: readonly string[], own: readonly string[]): ScriptResult {
+function deployNode(call: Call, unit: string, own: readonly string[]): ScriptResult {
   if (call.host.isDiskFull) return failDiskFull(call.host, '/opt/keybuzz/k3s/data');
-  const [version = '', hash = ''] = program;
+  const [version, hash] = [textInput(call, 'DOWNLOAD_VERSION'), textInput(call, 'DOWNLOAD_SHA256')];
   return deployment(call, [
     {
       text: 'installing K3s',
       changes: [
         ...own.map((path) => file(call, path)),
-        ['artifact', '/usr/local/bin/k3s', `${version} sha256:${hash || 'of artifacts.yaml'}`],
+        ['artifact', '/usr/local/bin/k3s', `${version} sha256:${hash || 'of platform.yaml'}`],
         file(call, '/etc/rancher/k3s/config.yaml'),
         file(call, `/etc/systemd/system/${unit}`),
         ['service', unit, 'start'],
@@ -30,17 +29,13 @@ function deployNode(call: Call, unit: string, program: readonly string[], own: r
 }
 
 const deployServer = (call: Call): ScriptResult =>
-  deployNode(call, 'k3s.service', call.args.slice(2, 4), [
-    '/etc/rancher/k3s/keybuzz-server-token',
-    '/etc/rancher/k3s/keybuzz-agent-token',
-  ]);
+  deployNode(call, 'k3s.service', ['/etc/rancher/k3s/keybuzz-server-token', '/etc/rancher/k3s/keybuzz-agent-token']);
 
 const deployWorker = (call: Call): ScriptResult =>
-  deployNode(call, 'k3s-agent.service', call.args.slice(3, 5), ['/etc/rancher/k3s/keybuzz-agent-token']);
+  deployNode(call, 'k3s-agent.service', ['/etc/rancher/k3s/keybuzz-agent-token']);
 
-/** Every third argument from the second on is a manifest's name. */
 function deployCluster(call: Call): ScriptResult {
-  const names = call.args.slice(1).filter((_, index) => index % 3 === 0);
+  const names = listInput(call, 'MANIFEST_NAMES');
   return deployment(call, [
     {
       text: 'applying the manifests',
@@ -58,8 +53,8 @@ const isUp = (host: SimulatedHost): boolean =>
 const isApplied = ({ world }: Pick<Call, 'world'>): boolean =>
   [...world.values()].some((host) => host.deployed.has(CLUSTER));
 
-function nodesOf({ world }: Call): string {
-  const known = [...world.values()].filter((host) => host.deployed.has(SERVER) || host.deployed.has(WORKER));
+function nodesOf(call: Call): string {
+  const known = [...call.world.values()].filter((host) => host.deployed.has(SERVER) || host.deployed.has(WORKER));
   const nodes = known.map((host) => {
     const isMaster = host.deployed.has(SERVER);
     return [
@@ -70,7 +65,7 @@ function nodesOf({ world }: Call): string {
       'closed=no',
       'pressure=none',
       `voter=${isMaster ? 'True' : 'none'}`,
-      `version=${VERSION}`,
+      `version=${textInput(call, 'DOWNLOAD_VERSION')}`,
     ].join(',');
   });
   return nodes.join(' ');

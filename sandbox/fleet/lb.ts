@@ -1,17 +1,15 @@
-import { facts } from './world.ts';
+import { facts, listInput } from './world.ts';
 import type { Call, ScriptResult } from './world.ts';
 
 /** There are no real load balancers or DNS records, so it reports the results that a working setup would give. */
-function statusHost({ world, args }: Call): ScriptResult {
-  const valuesOf = (kind: string) =>
-    args.filter((word) => word.startsWith(`${kind}=`)).map((word) => word.slice(kind.length + 1));
-  const ports = valuesOf('port').map((value): [string, string] => {
-    const [name = '', , port = ''] = value.split(',');
+function statusHost(call: Call): ScriptResult {
+  const ports = listInput(call, 'ENDPOINTS').map((endpoint): [string, string] => {
+    const [name = '', , port = ''] = endpoint.split(' ');
     return [`request.${name}.${port}`, 'answers'];
   });
-  const names = valuesOf('name').map((fqdn): [string, string] => {
+  const names = listInput(call, 'DNS_NAMES').map((fqdn): [string, string] => {
     const [name = ''] = fqdn.split('.');
-    const matching = [...world.values()].filter((host) =>
+    const matching = [...call.world.values()].filter((host) =>
       name === 's3' ? host.name.startsWith('minio-') : host.name === name,
     );
     return [`dns.${fqdn}`, matching.map(({ address }) => address).join(',')];

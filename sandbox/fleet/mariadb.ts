@@ -1,6 +1,6 @@
 import { membersOf, simulateRemoval, simulateRecovery, simulateWriteProbe } from './failover.ts';
 import { newFile } from './scripts.ts';
-import { deployment, facts, failDiskFull } from './world.ts';
+import { deployment, facts, failDiskFull, textInput } from './world.ts';
 import type { Call, ScriptResult } from './world.ts';
 
 const INSTALL = 'mariadb/install-server.sh';
@@ -26,14 +26,15 @@ function install(call: Call): ScriptResult {
   ]);
 }
 
-/**
- * While no node runs, the first one in the arguments bootstraps the cluster. On all others there is nothing to do.
- */
+/** While no node runs, the seed bootstraps the cluster. On all others there is nothing to do. */
 function bootstrap(call: Call): ScriptResult {
-  const seed = call.args[3]?.split('=')[0];
+  const seed = textInput(call, 'SEED');
   if (call.host.name !== seed || membersOf(call, JOIN).length > 0) return { lines: [], exitCode: 0 };
   return deployment(call, [
-    { text: 'starting MariaDB', changes: [['cluster', 'keybuzz-galera', 'bootstrapped on this node, position none']] },
+    {
+      text: 'starting MariaDB',
+      changes: [['cluster', textInput(call, 'CLUSTER'), 'bootstrapped on this node, position none']],
+    },
   ]);
 }
 
@@ -55,12 +56,15 @@ function deployCluster(call: Call): ScriptResult {
     {
       text: 'creating the database and the user',
       changes: [
-        ['database', 'erpnext', 'utf8mb4'],
-        ['account', 'erpnext', 'created'],
+        ['database', textInput(call, 'DATABASE'), 'utf8mb4'],
+        ['account', textInput(call, 'DATABASE'), 'created'],
       ],
     },
   ]);
 }
+
+/** A size such as `512M` or `1G`. */
+const toBytes = (size: string): number => Number.parseInt(size, 10) * 1024 ** (size.endsWith('G') ? 3 : 2);
 
 function statusServer(call: Call): ScriptResult {
   const { host } = call;
@@ -97,12 +101,12 @@ function statusServer(call: Call): ScriptResult {
     ['mariadb.wsrep_replicated_bytes', 40_000],
     ['mariadb.wsrep_received_bytes', 80_000],
     ['mariadb.uptime', 3600],
-    ['mariadb.gcache-bytes', 1_073_741_824],
+    ['mariadb.gcache-bytes', toBytes(textInput(call, 'GCACHE'))],
     ['mariadb.wsrep_desync', 'OFF'],
     ['mariadb.wsrep_desync_count', 0],
     ['mariadb.wsrep_reject_queries', 'NONE'],
     ['mariadb.read_only', 'OFF'],
-    ['mariadb.wsrep_cluster_name', 'keybuzz-galera'],
+    ['mariadb.wsrep_cluster_name', textInput(call, 'CLUSTER')],
     ['mariadb.binlog_format', 'ROW'],
     ['mariadb.innodb_autoinc_lock_mode', 2],
     ['mariadb.version', '11.8.9-MariaDB'],

@@ -1,6 +1,6 @@
 import { membersOf, simulateRemoval, simulateRecovery, simulateWriteProbe } from './failover.ts';
 import { newFile } from './scripts.ts';
-import { deployment, facts, failDiskFull } from './world.ts';
+import { deployment, facts, failDiskFull, listInput, textInput } from './world.ts';
 import type { Call, ScriptResult, SimulatedHost } from './world.ts';
 
 const INSTALL = 'minio/install-server.sh';
@@ -15,16 +15,20 @@ const NODES = 3;
 /** A write needs two of the three. */
 const WRITE_QUORUM = 2;
 
+/** By default, MinIO uses half of the drives for parity, up to this many. */
+const PARITY_MAX = 4;
+
 const isChecking = ({ mode }: Call): boolean => mode === 'check';
 
 function install(call: Call): ScriptResult {
   if (call.host.isDiskFull) return failDiskFull(call.host, '/opt/keybuzz/minio/data/drive1');
+  const download = `${textInput(call, 'DOWNLOAD_VERSION')} sha256:${textInput(call, 'DOWNLOAD_SHA256')}`;
   return deployment(call, [
     {
       text: 'installing MinIO',
       changes: [
         ['user', 'minio', 'system, /opt/keybuzz/minio'],
-        ['artifact', '/opt/keybuzz/minio/bin/minio', `${call.args[5] ?? ''} sha256:${call.args[6] ?? ''}`],
+        ['artifact', '/opt/keybuzz/minio/bin/minio', download],
         newFile(call, '/etc/default/minio', 'minio_environment'),
         newFile(call, '/etc/systemd/system/minio.service', 'minio_unit'),
       ],
@@ -60,29 +64,29 @@ function heal({ host }: Call): ScriptResult {
 }
 
 function healObjects(call: Call): ScriptResult {
-  if (call.args[1] === 'deploy' && isHealed(call)) return { lines: [], exitCode: 0 };
+  if (textInput(call, 'CAUSE') === 'deploy' && isHealed(call)) return { lines: [], exitCode: 0 };
   const change = '::change heal minio every node gets its part of every object';
   const healed = isChecking(call) ? { lines: [], exitCode: 0 } : heal(call);
   return { ...healed, lines: [change, ...healed.lines] };
 }
 
 function healAfterRestart(call: Call): ScriptResult {
-  const isMinio = ['-', 'minio', 'minio.service'].includes(call.args[1] ?? '');
+  const isMinio = ['', 'minio', 'minio.service'].includes(textInput(call, 'RESTARTED_SERVICE'));
   return isMinio && membersOf(call, START).length === NODES ? heal(call) : { lines: [], exitCode: 0 };
 }
 
-/** Names, DNS names and addresses of all nodes, from the status script's arguments. */
-function nodesOf({ args }: Call): { fqdn: string; address: string; name: string }[] {
-  const [, , names = '', ...members] = args;
-  return members.map((member, at) => {
-    const [name = '', address = ''] = member.split('=');
-    return { name, address, fqdn: names.split(',')[at] ?? '' };
+/** Names, DNS names and addresses of all nodes. */
+function nodesOf(call: Call): { fqdn: string; address: string; name: string }[] {
+  return listInput(call, 'SERVERS').map((server, at) => {
+    const [name = '', address = ''] = server.split('=');
+    return { name, address, fqdn: listInput(call, 'SERVER_FQDNS')[at] ?? '' };
   });
 }
 
 function statusServer(call: Call): ScriptResult {
-  const { host, args } = call;
-  const entry = args[1] ?? '';
+  const { host } = call;
+  const entry = textInput(call, 'S3_HOST');
+  const drives = Number(textInput(call, 'DRIVES_PER_NODE'));
   const nodes = nodesOf(call);
   const running = membersOf(call, START);
   const addresses = nodes.map(({ address }) => address).sort();
@@ -99,8 +103,8 @@ function statusServer(call: Call): ScriptResult {
   const code = (needed: number, broken: number): number => (running.length >= needed ? 200 : broken);
   const isUp = (name: string): boolean => running.some((one: SimulatedHost) => one.name === name);
   const servers = nodes.map(({ fqdn, name }) => {
-    const [state, ok] = isUp(name) ? ['online', 1] : ['offline', 0];
-    return `host=${fqdn},state=${state},version=${isUp(name) ? VERSION : 'none'},ok=${ok},all=1,healing=0`;
+    const [state, ok] = isUp(name) ? ['online', drives] : ['offline', 0];
+    return `host=${fqdn},state=${state},version=${isUp(name) ? VERSION : 'none'},ok=${ok},all=${drives},healing=0`;
   });
   return facts([
     ['minio', 'answers'],
@@ -111,14 +115,14 @@ function statusServer(call: Call): ScriptResult {
     ['minio.read', code(WRITE_QUORUM, 503)],
     ['minio.maintenance', code(WRITE_QUORUM + 1, 412)],
     ['minio.deployment', DEPLOYMENT],
-    ['minio.parity', 1],
+    ['minio.parity', Math.min(PARITY_MAX, Math.floor((NODES * drives) / 2))],
     ['minio.servers', servers.join(' ')],
     ...common,
   ]);
 }
 
 function testServer(call: Call): ScriptResult {
-  const [, entry = ''] = call.args;
+  const entry = textInput(call, 'S3_HOST');
   if (membersOf(call, START).length < NODES) {
     const lines = ['::fact reason A node is not running (simulated fleet).', '::fact fix Deploy minio first.'];
     return { lines, exitCode: 1 };
@@ -130,7 +134,7 @@ function testServer(call: Call): ScriptResult {
 /** The last node leaves the cluster; another script brings it back. */
 function simulateLeave(how: { detail: string; ms: number; check: string }): (call: Call) => ScriptResult {
   return (call) => {
-    const chosen = call.args.at(-1)?.split('=')[0];
+    const chosen = listInput(call, 'SERVERS').at(-1)?.split('=')[0];
     if (chosen !== call.host.name) return { lines: [], exitCode: 0 };
     const change = `::change node minio.service ${how.detail}`;
     if (isChecking(call)) return { lines: [change], exitCode: 0 };

@@ -7,9 +7,10 @@ import {
   simulateWriteProbe,
 } from './failover.ts';
 import { newFile } from './scripts.ts';
-import { deployment, facts, failDiskFull } from './world.ts';
-import type { Call, ScriptResult } from './world.ts';
+import { deployment, facts, failDiskFull, textInput } from './world.ts';
+import type { Call, ScriptResult, SimulatedHost } from './world.ts';
 
+const ETCD = 'postgresql/deploy-etcd.sh';
 const SERVER = 'postgresql/deploy-server.sh';
 const CLUSTER = 'postgresql/deploy-cluster.sh';
 const PROXY = 'postgresql/deploy-proxy.sh';
@@ -17,14 +18,34 @@ const PROXY = 'postgresql/deploy-proxy.sh';
 /** The scripts' facts are called `old-leader` and `new-leader`. */
 const PRIMARY = { part: SERVER, primary: 'leader', target: 'patroni.service' };
 
+/** Simulated hosts run Debian 13. */
+function majorVersion(call: Call): string {
+  const version = textInput(call, 'VERSION');
+  return version === 'distribution' ? '17' : version;
+}
+
+function deployEtcd(call: Call): ScriptResult {
+  return deployment(call, [
+    {
+      text: 'setting up etcd',
+      changes: [
+        ['package', 'etcd-server', 'newest, predicted', '3.5.16-4'],
+        newFile(call, '/etc/default/etcd', 'etcd_configuration'),
+        ['service', 'etcd.service', 'start'],
+      ],
+    },
+  ]);
+}
+
 function deployServer(call: Call): ScriptResult {
+  const major = majorVersion(call);
   if (call.host.isDiskFull) return failDiskFull(call.host, '/opt/keybuzz/postgresql/data');
   return deployment(call, [
     {
       text: 'installing PostgreSQL',
       changes: [
-        ['package', 'postgresql-17', 'newest, predicted', '17.12-0+deb13u1'],
-        ['package', 'postgresql-17-pgvector', 'newest, predicted', '0.8.0-1'],
+        ['package', `postgresql-${major}`, 'newest, predicted', `${major}.12-0+deb13u1`],
+        ['package', `postgresql-${major}-pgvector`, 'newest, predicted', '0.8.0-1'],
       ],
     },
     {
@@ -32,25 +53,25 @@ function deployServer(call: Call): ScriptResult {
       changes: [
         ['package', 'patroni', 'newest, predicted', '4.0.7-3~deb13u1'],
         ['directory', '/opt/keybuzz/postgresql/data', '0700 postgres:postgres'],
-        newFile(call, '/etc/patroni/config.yml', 'MAJOR=17 patroni_config'),
+        newFile(call, '/etc/patroni/config.yml', `MAJOR=${major} patroni_config "$STORE"`),
         ['service', 'patroni.service', 'start'],
       ],
     },
   ]);
 }
 
-/** Runs on the primary or, while there is none, on the first node in the arguments. */
+/** Runs on the primary or, while there is none, on the seed. */
 function deployCluster(call: Call): ScriptResult {
   const [primary] = membersOf(call, SERVER);
-  const seed = call.args[3]?.split('=')[0];
-  if ((primary?.name ?? seed) !== call.host.name) return { lines: [], exitCode: 0 };
+  const database = textInput(call, 'DATABASE');
+  if ((primary?.name ?? textInput(call, 'SEED')) !== call.host.name) return { lines: [], exitCode: 0 };
   return deployment(call, [
     {
       text: 'creating user, database and extension',
       changes: [
-        ['role', 'keybuzz', 'can log in, password from the credentials file'],
-        ['database', 'keybuzz', 'owned by keybuzz'],
-        ['extension', 'keybuzz:vector', 'created'],
+        ['role', database, 'can log in, password from the credentials file'],
+        ['database', database, `owned by ${database}`],
+        ['extension', `${database}:vector`, 'created'],
       ],
     },
   ]);
@@ -82,7 +103,29 @@ function clusterJson(call: Call): string {
     name,
     role: index === 0 ? 'leader' : 'replica',
   }));
-  return JSON.stringify({ members, scope: 'keybuzz-pg' });
+  return JSON.stringify({ members, scope: textInput(call, 'CLUSTER') });
+}
+
+function storeFacts(call: Call, primary: SimulatedHost, replicas: readonly SimulatedHost[]): [string, string][] {
+  const nodes = [primary, ...replicas];
+  if (textInput(call, 'STORE') === 'etcd3') {
+    return [
+      ['store', 'etcd3'],
+      ['raft', 'stopped'],
+      ['etcd', 'answers'],
+      ['etcd.members', nodes.map(({ name, address }) => `name=${name},address=${address},voter=yes`).join(' ')],
+      ['etcd.leader', replicas.length === 0 ? 'none' : primary.name],
+      ['etcd.health', String(replicas.length > 0)],
+    ];
+  }
+  const partners = nodes.filter((node) => node !== call.host);
+  return [
+    ['store', 'raft'],
+    ['etcd', 'stopped'],
+    ['raft', 'answers'],
+    ['raft.partners', partners.map(({ address }) => `address=${address},connected=yes`).join(' ')],
+    ['raft.leader', replicas.length === 0 ? 'None' : `${primary.address}:7000`],
+  ];
 }
 
 function statusServer(call: Call): ScriptResult {
@@ -100,31 +143,27 @@ function statusServer(call: Call): ScriptResult {
       disk,
     ]);
   }
+  const isSynchronous = textInput(call, 'SYNCHRONOUS') === 'true';
   const listed = replicas.map(
-    ({ name }, at) => `name=${name},state=streaming,sync=${at === 0 ? 'sync' : 'async'},lag=0`,
+    ({ name }, at) => `name=${name},state=streaming,sync=${isSynchronous && at === 0 ? 'sync' : 'async'},lag=0`,
   );
-  const partners = [primary, ...replicas].filter((one) => one !== host);
   const isSet = primary.deployed.has(CLUSTER) || replicas.some((one) => one.deployed.has(CLUSTER));
   return facts([
     ['patroni', 'answers'],
     ['patroni.patroni', JSON.stringify({ state: 'running', patroni: { name: host.name } })],
     ['patroni.cluster', clusterJson(call)],
     ['postgresql', 'answers'],
-    ['postgresql.version', '17.12'],
+    ['postgresql.version', `${majorVersion(call)}.12`],
     ['postgresql.timeline', 1],
     ['postgresql.recovery', host === primary ? 'f' : 't'],
-    ['postgresql.synchronous', host === primary && replicas.length > 0 ? 't' : 'f'],
+    ['postgresql.synchronous', isSynchronous && host === primary && replicas.length > 0 ? 't' : 'f'],
     ...(host === primary && listed.length > 0 ? [['postgresql.replicas', listed.join(' ')] as const] : []),
     ['postgresql.archive', 'off'],
     ['postgresql.vector', isSet ? 1 : 0],
     ...(isSet ? [['postgresql.distance', 5] as const] : []),
-    ['store', 'raft'],
     ['patroni.no-password', 'none'],
     unit,
-    ['etcd', 'stopped'],
-    ['raft', 'answers'],
-    ['raft.partners', partners.map(({ address }) => `address=${address},connected=yes`).join(' ')],
-    ['raft.leader', replicas.length === 0 ? 'None' : `${primary.address}:7000`],
+    ...storeFacts(call, primary, replicas),
     disk,
   ]);
 }
@@ -168,7 +207,7 @@ function testProxy(call: Call): ScriptResult {
 
 /** Promotes the first node that isn't the lost one. */
 function promote(call: Call): ScriptResult {
-  const [, lost = 'none'] = call.args;
+  const lost = textInput(call, 'LOST');
   const chosen = membersOf(call, SERVER).find(({ name }) => name !== lost);
   if (chosen !== call.host) return { lines: [], exitCode: 0 };
   const detail = 'promoted at 0/5000000, 0 bytes behind: no acknowledged write is lost (simulated)';
@@ -194,8 +233,28 @@ const probe = simulateWriteProbe('postgresql', 'each HAProxy', (target) => {
   ];
 });
 
+const removeNode = simulateRemoval(SERVER, [
+  'service patroni.service stopped and disabled',
+  'directory /opt/keybuzz/postgresql/data kept under a new name with the date',
+]);
+
+/** Removing a node also removes its etcd. */
+function removeServer(call: Call): ScriptResult {
+  const result = removeNode(call);
+  const { then } = result;
+  if (then === undefined) return result;
+  return {
+    ...result,
+    then: () => {
+      then();
+      call.host.deployed.delete(ETCD);
+    },
+  };
+}
+
 /** Simulates the scripts of the postgresql module. */
 export const POSTGRESQL_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>> = {
+  [ETCD]: deployEtcd,
   [SERVER]: deployServer,
   [CLUSTER]: deployCluster,
   [PROXY]: deployProxy,
@@ -225,8 +284,5 @@ export const POSTGRESQL_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptR
     'service pgbouncer.service stopped and disabled',
     'file /etc/haproxy/conf.d/30-postgresql.cfg removed',
   ]),
-  'postgresql/remove-server.sh': simulateRemoval(SERVER, [
-    'service patroni.service stopped and disabled',
-    'directory /opt/keybuzz/postgresql/data kept under a new name with the date',
-  ]),
+  'postgresql/remove-server.sh': removeServer,
 };

@@ -1,6 +1,6 @@
 import { membersOf, simulateRemoval, simulateRecovery, simulateWriteProbe } from './failover.ts';
 import { newFile } from './scripts.ts';
-import { deployment, facts } from './world.ts';
+import { deployment, facts, listInput, textInput } from './world.ts';
 import type { Call, ScriptResult, SimulatedHost } from './world.ts';
 
 const PROXY = 'proxysql/deploy-proxy.sh';
@@ -61,7 +61,7 @@ function statusProxy(call: Call): ScriptResult {
     ['admin.factory', 'no'],
     ['admin.galera', 'writers=10,backups=20,max=1,active=1'],
     ['admin.servers', listed.join(' ')],
-    ['admin.users', 'user=erpnext,group=10'],
+    ['admin.users', `user=${textInput(call, 'DATABASE')},group=10`],
     ['admin.rules', 'group=10,apply=1'],
     [
       'admin.checksums',
@@ -109,8 +109,7 @@ function simulateLeave(how: { detail: string; ms: number; check: string }): (cal
 }
 
 function drillProxy(call: Call): ScriptResult {
-  const [own, killed] = call.args;
-  if (own !== killed) return { lines: [], exitCode: 0 };
+  if (textInput(call, 'ADDRESS') !== listInput(call, 'PROXY_ADDRESSES').at(-1)) return { lines: [], exitCode: 0 };
   const change = '::change proxy proxysql.service killed (SIGKILL), started again after the test';
   if (isChecking(call)) return { lines: [change], exitCode: 0 };
   return { lines: [change, 400, '::check other-serves pass 0.40s The other proxy took over (simulated)'], exitCode: 0 };

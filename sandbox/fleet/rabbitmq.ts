@@ -1,6 +1,6 @@
 import { membersOf, simulateFailover, simulateRemoval, simulateRecovery, simulateWriteProbe } from './failover.ts';
 import { newFile } from './scripts.ts';
-import { deployment, facts, failDiskFull } from './world.ts';
+import { deployment, facts, failDiskFull, textInput } from './world.ts';
 import type { Call, ChangeLine, ScriptResult, SimulatedHost } from './world.ts';
 
 const SERVER = 'rabbitmq/deploy-server.sh';
@@ -11,9 +11,8 @@ const PROXY = 'rabbitmq/deploy-proxy.sh';
 const NODE = { part: SERVER, primary: 'node', kind: 'node', target: 'rabbitmq-server.service' };
 
 function deployServer(call: Call): ScriptResult {
-  const { host, args } = call;
+  const { host } = call;
   if (host.isDiskFull) return failDiskFull(host, '/opt/keybuzz/rabbitmq/data');
-  const seed = args[2]?.split('=')[0] ?? host.name;
   return deployment(call, [
     {
       text: 'setting up RabbitMQ',
@@ -23,9 +22,11 @@ function deployServer(call: Call): ScriptResult {
         newFile(call, '/var/lib/rabbitmq/.erlang.cookie', 'erlang_cookie'),
         newFile(call, '/etc/rabbitmq/rabbitmq.conf', 'rabbitmq_configuration'),
         ['service', 'rabbitmq-server.service', 'start'],
-        ...(host.name === seed
+        ...(host.name === textInput(call, 'SEED')
           ? []
-          : [['member', `rabbit@${host.name}`, 'joins the cluster keybuzz-queue'] satisfies ChangeLine]),
+          : [
+              ['member', `rabbit@${host.name}`, `joins the cluster ${textInput(call, 'CLUSTER')}`] satisfies ChangeLine,
+            ]),
       ],
     },
   ]);
@@ -33,17 +34,18 @@ function deployServer(call: Call): ScriptResult {
 
 /** The definitions are imported in two parts: `bootstrap` and `complete`. */
 function deployCluster(call: Call): ScriptResult {
-  const [part = ''] = call.args;
+  const part = textInput(call, 'PART');
+  const vhost = textInput(call, 'VHOST');
   const changes: ChangeLine[] =
     part === 'bootstrap'
       ? [
-          ['vhost', 'keybuzz', 'quorum queues by default'],
+          ['vhost', vhost, 'quorum queues by default'],
           ['user', 'keybuzz', 'with the password from rabbitmq.env'],
           ['user', 'keybuzz-monitor', 'with the password from rabbitmq.env'],
         ]
       : [
-          ['queue', 'keybuzz:keybuzz.dead-letters', 'quorum'],
-          ['policy', 'keybuzz:keybuzz', 'applies to all queues'],
+          ['queue', `${vhost}:keybuzz.dead-letters`, 'quorum'],
+          ['policy', `${vhost}:keybuzz`, 'applies to all queues'],
         ];
   return deployment({ ...call, script: `${CLUSTER} ${part}` }, [{ text: 'definitions', changes }]);
 }
@@ -77,13 +79,13 @@ function statusServer(call: Call): ScriptResult {
     ['amqp', 'listens'],
     ['broker', 'answers'],
     ['broker.nodes', JSON.stringify(nodes)],
-    ['broker.cluster_name', 'keybuzz-queue'],
+    ['broker.cluster_name', textInput(call, 'CLUSTER')],
     ['broker.rabbitmq_version', '4.0.5'],
     ['broker.alarms', 'holds'],
     ['broker.vhosts', 'holds'],
     ['broker.critical', isComplete && running.length < known.length ? 'fails' : 'holds'],
     ['broker.flags-off', 'none'],
-    ['vhost.name', 'keybuzz'],
+    ['vhost.name', textInput(call, 'VHOST')],
     ['vhost.type', has(known, 'bootstrap') ? 'quorum' : 'missing'],
     ['queues.count', isComplete ? 1 : 0],
     ['queues.short', isComplete && running.length < known.length ? 1 : 0],
@@ -105,7 +107,7 @@ function statusProxy(call: Call): ScriptResult {
   }
   return facts([
     ['entry', 'answers'],
-    ['entry.cluster', 'keybuzz-queue'],
+    ['entry.cluster', textInput(call, 'CLUSTER')],
     ['entry.up', running.map(({ name }) => name).join(',')],
   ]);
 }

@@ -3,7 +3,9 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { listSecrets } from '../../src/modules/contract/secrets.ts';
 import { assembleScript } from '../../src/modules/shared/assemble-script.ts';
+import { buildAssignments } from '../../src/ssh/protocol/transport.ts';
 import type { Call, ChangeLine } from './world.ts';
 
 const MODULES = fileURLToPath(new URL('../../src/modules', import.meta.url));
@@ -32,20 +34,22 @@ export function scriptIn(text: string): string | undefined {
 const printInstead = (printer: string) => `
 print_file() { text=$(${printer}); printf '%s\n' "$(redact "$text")" | hide_strangers; exit; }
 for name in $(compgen -A function -X '!*preflight*') require_plain; do eval "$name() { print_file; }"; done
-use_secrets() { SECRETS=("$@"); for name; do printf -v "$name" '<%s>' "$name"; done; }
 main "$@" </dev/null
 `;
 
 const texts = new Map<string, string>();
 
 /** The text of a file that a real host would get; empty without bash 4.4, as on macOS. */
-function textOf({ script, args }: Call, printer: string): string {
-  const key = [script, printer, ...args].join('\n');
+function textOf({ script, inputs }: Call, printer: string): string {
+  const own = assembleScript(script).text;
+  const secrets = listSecrets(own).map(({ name, isOptional }) => [name, isOptional ? '' : `<${name}>`] as const);
+  const variables = buildAssignments({ ...inputs, ...Object.fromEntries(secrets), SECRET_NAMES: [] });
+  const key = [script, printer, variables].join('\n');
   const known = texts.get(key);
   if (known !== undefined) return known;
-  const input = assembleScript(script).text.replace(/main .*\n$/, printInstead(printer));
+  const input = variables + own.replace(/main .*\n$/, printInstead(printer));
   const env = { PATH: process.env.PATH, KEYBUZZ_MODE: 'check' };
-  const { status, stdout } = spawnSync('bash', ['-s', '--', ...args], { input, env, encoding: 'utf8' });
+  const { status, stdout } = spawnSync('bash', ['-s'], { input, env, encoding: 'utf8' });
   const text = status === 0 ? stdout : '';
   texts.set(key, text);
   return text;

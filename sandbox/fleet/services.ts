@@ -1,4 +1,4 @@
-import { facts, type Call, type Container, type ScriptResult, type SimulatedHost } from './world.ts';
+import { facts, textInput, type Call, type Container, type ScriptResult, type SimulatedHost } from './world.ts';
 
 /** The units that deploy scripts install, each with a port. */
 const UNITS = [
@@ -51,8 +51,9 @@ const refuse = (reason: string, fix: string): ScriptResult => ({
   exitCode: 69,
 });
 
-function withNamed({ host, args: [wanted = ''] }: Call, play: (service: Container) => ScriptResult): ScriptResult {
-  const all = servicesOf(host);
+function withNamed(call: Call, play: (service: Container) => ScriptResult): ScriptResult {
+  const wanted = textInput(call, 'SERVICE_NAME');
+  const all = servicesOf(call.host);
   const found = [...all, unit('docker', [])].find(({ name }) => [wanted, `${wanted}.service`].includes(name));
   if (found !== undefined) return play(found);
   return refuse(`There is no service ${wanted}.`, `Choose from ${all.map(({ name }) => name).join(', ')}.`);

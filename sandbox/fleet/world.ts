@@ -1,4 +1,5 @@
 import { createHash } from 'node:crypto';
+import type { Inputs } from '../../src/ssh/protocol/target.ts';
 
 /** A container on a simulated host. One on the port of a deployed module also stops with `isKilled`. */
 export interface Container {
@@ -50,7 +51,18 @@ export interface Call {
   /** Path below src/modules. */
   script: string;
   mode: string;
-  args: readonly string[];
+  inputs: Inputs;
+}
+
+/** An input that is a list; empty if the script didn't get it. */
+export function listInput({ inputs }: Pick<Call, 'inputs'>, name: string): readonly string[] {
+  const value = inputs[name] ?? [];
+  return typeof value === 'string' ? [value] : value;
+}
+
+/** An input that is a text; empty if the script didn't get it. */
+export function textInput(call: Pick<Call, 'inputs'>, name: string): string {
+  return listInput(call, name)[0] ?? '';
 }
 
 /** The lines that a script prints, with pauses (ms) in between, and its exit code. */

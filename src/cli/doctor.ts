@@ -149,7 +149,14 @@ async function checkLogin(shared: SharedConfig, worker: WorkerPart): Promise<Res
   const login = key.kind === 'file' ? { keyFile: key.file } : { agentSocket: key.socket };
   const pool = createSshPool({ ...login, knownHosts: () => known });
   const script = assembleScript('base/boot-id.sh');
-  const request = { script, args: [], mode: 'read', secrets: [], timeoutSeconds: 10, redact: createRedact() } as const;
+  const request = {
+    script,
+    inputs: {},
+    mode: 'read',
+    secrets: [],
+    timeoutSeconds: 10,
+    redact: createRedact(),
+  } as const;
   const reads = enrolled.map((target) => async () => ({
     ...(await runRead(pool, target, request)),
     host: target.host,

@@ -2,7 +2,7 @@ import { userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { KeybuzzError, configError, type ValidationError } from '../core/errors.ts';
 import type { Secret } from '../core/secret.ts';
-import { findHost, loadInventory, LOAD_BALANCERS, select, type Inventory } from '../inventory/index.ts';
+import { findHost, listLoadBalancers, loadInventory, select, type Inventory } from '../inventory/index.ts';
 import {
   addFault,
   isReadable,
@@ -67,7 +67,8 @@ const WORKER_ONLY = Object.keys(WorkerVariables.shape);
 function checkRedis(reading: Reading, redis: RedisEndpoint, inventory: Inventory): void {
   const hosts = [...select(inventory, { role: 'redis' }), ...select(inventory, { stack: 'haproxy' })];
   for (const { host } of addressesOf(redis)) {
-    const owner = findHost({ hosts }, host) ?? LOAD_BALANCERS.find(({ address }) => address === host);
+    const owner =
+      findHost({ hosts }, host) ?? listLoadBalancers(inventory.platform).find(({ address }) => address === host);
     if (owner === undefined) continue;
     const what = `${host} is ${owner.name}, part of the Redis that KeyBuzz manages`;
     addFault(reading, 'REDIS_URL', what, 'Use a separate Redis, such as redis://127.0.0.1:6379/0 on install-01.');

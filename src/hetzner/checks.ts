@@ -112,18 +112,22 @@ function assessHealth(all: readonly Comparison[]): CloudCheck {
   return answerOf('healthy', found, { value: `${healthy}/${total}`, text: 'All targets are healthy' });
 }
 
-/** Summary of one load balancer, for the checklist. */
-function assessBalancer(comparison: Comparison): CloudCheck {
-  const { desired, current, difference, obstacles } = comparison;
-  const health = assessHealth([comparison]);
+/** Summary of the load balancers that serve one purpose, for the checklist. */
+function assessSummary(id: string, all: readonly Comparison[]): CloudCheck {
+  const group = all.filter(({ desired }) => desired.summaryCheck === id);
   const found = noFindings();
-  if (current === undefined) found.faults.push(`${desired.name} does not exist`);
-  else if (health.answer !== 'pass') found[health.answer === 'fail' ? 'faults' : 'unknowns'].push(health.text);
-  found.faults.push(...obstacles);
-  const needs = current === undefined ? [] : (difference?.actions ?? []).map(describeNeed);
-  if (needs.length > 0) found.faults.push(`${desired.name} needs ${needs.join(', ')}`);
-  const text = `Configured correctly, ${health.value.replace('/', ' of ')} health checks pass`;
-  return answerOf(desired.name, found, { value: desired.address, text });
+  for (const comparison of group) {
+    const { desired, current, difference, obstacles } = comparison;
+    const health = assessHealth([comparison]);
+    if (current === undefined) found.faults.push(`${desired.name} does not exist`);
+    else if (health.answer !== 'pass') found[health.answer === 'fail' ? 'faults' : 'unknowns'].push(health.text);
+    found.faults.push(...obstacles.filter((reason) => !found.faults.includes(reason)));
+    const needs = current === undefined ? [] : (difference?.actions ?? []).map(describeNeed);
+    if (needs.length > 0) found.faults.push(`${desired.name} needs ${needs.join(', ')}`);
+  }
+  const names = group.map(({ desired }) => `${desired.name} (${desired.address})`).join(', ');
+  const text = `${names}: configured correctly, ${assessHealth(group).value.replace('/', ' of ')} health checks pass`;
+  return answerOf(id, found, { value: group.map(({ desired }) => desired.address).join(', '), text });
 }
 
 function assessRecords(desired: DesiredCloud, actions: readonly RecordAction[] | undefined): CloudCheck {
@@ -143,6 +147,7 @@ export function assess(
   records: readonly RecordAction[] | undefined,
 ): CloudCheck[] {
   const all = desired.balancers.map((balancer) => compare(balancer, project));
+  const summaries = new Set(desired.balancers.map(({ summaryCheck }) => summaryCheck));
   const extrasOf = (pick: (comparison: Comparison) => readonly string[]) =>
     all.flatMap((comparison) => pick(comparison).map((one) => `${comparison.desired.name} also has ${one}`));
   return [
@@ -161,6 +166,6 @@ export function assess(
     assessHealth(all),
     assessServers(desired, project),
     assessRecords(desired, records),
-    ...all.map(assessBalancer),
+    ...[...summaries].map((id) => assessSummary(id, all)),
   ];
 }

@@ -1,3 +1,4 @@
+import { overlaps } from '../core/networks.ts';
 import type { DesiredBalancer } from '../modules/contract/cloud.ts';
 import type { Project } from './current-state.ts';
 import type { NetworkAnswer } from './schemas.ts';
@@ -16,21 +17,10 @@ export interface Resolved {
   targets: { host: string; serverId: number }[];
 }
 
-function toNumber(address: string): number {
-  return address.split('.').reduce((sum, part) => sum * 256 + Number(part), 0);
-}
-
-/** True if the address is in the IPv4 range, such as `10.0.0.0/16`. */
-function contains(range: string, address: string): boolean {
-  const [base = '', bits = '32'] = range.split('/');
-  const size = 2 ** (32 - Number(bits));
-  return Math.floor(toNumber(base) / size) === Math.floor(toNumber(address) / size);
-}
-
 /** The network zone of the subnet that contains the address; undefined if there is none for load balancers. */
 function zoneOf({ subnets }: NetworkAnswer, address: string): string | undefined {
   const isMatch = ({ type, ip_range }: NetworkAnswer['subnets'][number]) =>
-    type !== 'vswitch' && ip_range !== undefined && contains(ip_range, address);
+    type !== 'vswitch' && ip_range !== undefined && overlaps(ip_range, address);
   return subnets.find(isMatch)?.network_zone;
 }
 

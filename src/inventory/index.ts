@@ -1,6 +1,6 @@
 import { readFileSync } from 'node:fs';
 import { ConfigError } from '../core/errors.ts';
-import { loadArtifacts } from './artifacts.ts';
+import { loadPlatform } from './platform.ts';
 import { parseInventory, type Host, type Inventory } from './servers.ts';
 
 /** Matches hosts for which all given fields are equal. */
@@ -11,7 +11,7 @@ export interface Selector {
   name?: string;
 }
 
-/** Reads servers.tsv and the artifacts.yaml next to it. Throws ConfigError with all faults of one of them. */
+/** Reads servers.tsv and the platform.yaml beside it. Throws ConfigError with all faults of one of them. */
 export function loadInventory(file: string): Inventory {
   let content: Buffer;
   try {
@@ -24,7 +24,7 @@ export function loadInventory(file: string): Inventory {
       cause,
     });
   }
-  return { ...parseInventory(content, file), artifacts: loadArtifacts(file) };
+  return parseInventory(content, file, loadPlatform(file));
 }
 
 /** The matching hosts, in the order of the file. An empty selector matches all. */
@@ -61,4 +61,6 @@ export function isNameOf(host: Host, reported: string): boolean {
   return [reported, reported.replace(/\..*/, '')].some((name) => findHost({ hosts: [host] }, name) !== undefined);
 }
 
-export { formatInventory, listedHosts, LOAD_BALANCERS, parseInventory, type Host, type Inventory } from './servers.ts';
+export type { Platform } from './platform-schema.ts';
+export { DEFAULT_PLATFORM, listLoadBalancers, parsePlatform, type LoadBalancer } from './platform.ts';
+export { formatInventory, listedHosts, parseInventory, type Host, type Inventory } from './servers.ts';

@@ -1,7 +1,10 @@
 import { isIPv4 } from 'node:net';
 import { configError, type ValidationError } from '../core/errors.ts';
+import { overlaps } from '../core/networks.ts';
+import { count } from '../core/text.ts';
 import { visibleText } from '../core/visible-text.ts';
-import type { Artifacts } from './artifacts.ts';
+import type { Platform } from './platform-schema.ts';
+import { DEFAULT_PLATFORM, listLoadBalancers } from './platform.ts';
 import { delimiterOf, readRows, type Row } from './rows.ts';
 
 /** One row of servers.tsv. */
@@ -30,8 +33,8 @@ export interface Inventory {
   hosts: Host[];
   /** Hosts of other environments: listed, but never checked or changed. */
   otherHosts?: Host[];
-  /** Where hosts download programs that no package repository offers. */
-  artifacts?: Artifacts;
+  /** The settings of platform.yaml, with their defaults. */
+  platform: Platform;
   /** KEYBUZZ_SSH_PORT; read it with `sshPortOf`. */
   sshPort?: number;
 }
@@ -53,14 +56,6 @@ const COLUMNS = [
 ] as const;
 
 type Field = (typeof COLUMNS)[number]['field'];
-
-/** Private addresses of the platform's load balancers, which are not servers. */
-export const LOAD_BALANCERS: readonly { name: string; address: string }[] = [
-  { name: 'lb-keybuzz-1', address: '10.0.0.5' },
-  { name: 'lb-keybuzz-2', address: '10.0.0.6' },
-  { name: 'lb-haproxy', address: '10.0.0.10' },
-  { name: 'lb-mariadb', address: '10.0.0.20' },
-];
 
 /** A host label of RFC 1123, in lower case since it also names directories. */
 const LABEL = '[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?';
@@ -174,10 +169,11 @@ function parseRow(cells: string[], line: number): { host: Host; faults: Validati
 }
 
 /** Checks that names, FQDNs and addresses are unique; each fault names both lines. */
-function duplicateFaults(hosts: readonly Host[]): ValidationError[] {
+function duplicateFaults(hosts: readonly Host[], platform: Platform): ValidationError[] {
   const faults: ValidationError[] = [];
   const seen = { address: new Map<string, string>(), name: new Map<string, string>(), fqdn: new Map<string, string>() };
-  for (const { name, address } of LOAD_BALANCERS) seen.address.set(address, `the load balancer ${name}`);
+  for (const { name, address } of listLoadBalancers(platform))
+    seen.address.set(address, `the load balancer ${name} (platform.yaml)`);
   for (const host of hosts) {
     const own = new Map<string, string>();
     for (const [index, { title, field }] of COLUMNS.entries()) {
@@ -197,6 +193,19 @@ function duplicateFaults(hosts: readonly Host[]): ValidationError[] {
     for (const [address, owner] of own) seen.address.set(address, owner);
   }
   return faults;
+}
+
+/**
+ * The firewall and the databases admit only the platform's network, so hosts outside of it couldn't reach each other. Hosts are
+ * not held to the default network: simulated and adopted ones work anywhere.
+ */
+function networkFaults(hosts: readonly Host[], { network }: Platform): ValidationError[] {
+  const [first, ...others] = hosts.filter(({ privateIp }) => !overlaps(network, privateIp));
+  if (first === undefined || network === DEFAULT_PLATFORM.network) return [];
+  const more = others.length === 0 ? '' : `, like ${count(others.length, 'other host')}`;
+  const what = `${first.privateIp} is outside of the network ${network}${more}`;
+  const column = COLUMNS.findIndex(({ field }) => field === 'privateIp');
+  return [{ where: whereOf(first.line, column), what, fix: 'Correct the address, or network in platform.yaml.' }];
 }
 
 /** The orchestrator's ENV, and the rows that leave in doubt which hosts belong to it. */
@@ -219,7 +228,7 @@ function environmentOf(hosts: readonly Host[]): { env: string; faults: Validatio
  * Parses servers.tsv as an editor or a spreadsheet saves it. Throws one ConfigError that lists every fault with line,
  * column and fix.
  */
-export function parseInventory(content: Buffer | string, file: string): Inventory {
+export function parseInventory(content: Buffer | string, file: string, platform = DEFAULT_PLATFORM): Inventory {
   const text = visibleText(content);
   const delimiter = delimiterOf(text);
   const [header, ...body] = readRows(text, { file, delimiter, columns: COLUMNS.length });
@@ -234,17 +243,19 @@ export function parseInventory(content: Buffer | string, file: string): Inventor
   const parsed = body.map((row) => parseRow(cellsOf(row, delimiter), row.line));
   const faults = parsed.flatMap((row) => row.faults);
   const hosts = parsed.map((row) => row.host);
-  faults.push(...duplicateFaults(hosts));
+  faults.push(...duplicateFaults(hosts, platform));
   if (hosts.length === 0) {
     faults.push({ where: `line ${header.line}`, what: 'no host follows the header', fix: 'Add a row for each host.' });
   }
   const { env, faults: doubts } = environmentOf(hosts);
+  const managed = hosts.filter((host) => host.env === env);
   // An invalid row may be the orchestrator's.
-  if (faults.length === 0) faults.push(...doubts);
+  if (faults.length === 0) faults.push(...doubts, ...networkFaults(managed, platform));
   if (faults.length > 0) throw configError(file, 'KEYBUZZ_INVENTORY_INVALID', faults);
   return {
     file,
-    hosts: hosts.filter((host) => host.env === env),
+    platform,
+    hosts: managed,
     otherHosts: hosts.filter((host) => host.env !== env),
   };
 }
@@ -261,7 +272,7 @@ export function listedHosts({
 }
 
 /** The inverse of `parseInventory`, except for line numbers. */
-export function formatInventory(inventory: Inventory): string {
+export function formatInventory(inventory: Omit<Inventory, 'platform'>): string {
   const quoted = (cell: string) => (cell.includes('"') ? `"${cell.replaceAll('"', '""')}"` : cell);
   const rows = listedHosts(inventory).map((host) => COLUMNS.map(({ field }) => quoted(host[field])).join('\t'));
   return [COLUMNS.map(({ title }) => title).join('\t'), ...rows, ''].join('\n');

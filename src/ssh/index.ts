@@ -33,5 +33,6 @@ export {
   RunKey,
   unitNameOf,
   type AssembledScript,
+  type Inputs,
   type SshTarget,
 } from './protocol/target.ts';

@@ -14,12 +14,12 @@ import {
   type Ending,
   type ScriptResult,
 } from './protocol/result.ts';
-import type { AssembledScript, SshTarget } from './protocol/target.ts';
+import type { AssembledScript, Inputs, SshTarget } from './protocol/target.ts';
 import { buildRead } from './protocol/transport.ts';
 
 export interface ReadRequest {
   script: AssembledScript;
-  args: readonly string[];
+  inputs: Inputs;
   /** `check`: a script that would change the host must only report what it would do. */
   mode: 'read' | 'check';
   secrets: readonly Secret[];

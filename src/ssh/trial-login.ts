@@ -6,7 +6,7 @@ import type { SshPool } from './connection/pool.ts';
 import { createOutputReader } from './protocol/output.ts';
 import { resultOf, type ScriptResult } from './protocol/result.ts';
 import type { SshTarget } from './protocol/target.ts';
-import { wrap } from './protocol/transport.ts';
+import { buildAssignments, wrap } from './protocol/transport.ts';
 import { endingOfEnd, endingOfError, type ReadRequest } from './read.ts';
 
 const TIMEOUT_SECONDS = 30;
@@ -47,7 +47,7 @@ async function findRefusal(pool: SshPool, target: SshTarget, tunnel: Duplex): Pr
 export async function tryLogin(
   pool: SshPool,
   target: SshTarget,
-  { script, args, signal }: Pick<ReadRequest, 'script' | 'args' | 'signal'>,
+  { script, inputs, signal }: Pick<ReadRequest, 'script' | 'inputs' | 'signal'>,
 ): Promise<Trial> {
   const redact = createRedact();
   const reader = createOutputReader({ redact });
@@ -61,7 +61,7 @@ export async function tryLogin(
   });
   let login: Promise<string | undefined> | undefined;
   const ending = await execScript(pool, target, {
-    ...wrap(`exec 3<&0 4>&1 1>&2\nexport KEYBUZZ_MODE=read\n${script.text}`, args),
+    ...wrap(`exec 3<&0 4>&1 1>&2\nexport KEYBUZZ_MODE=read\n${buildAssignments(inputs)}${script.text}`),
     input,
     isStdinOpen: true,
     redact,

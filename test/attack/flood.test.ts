@@ -72,7 +72,7 @@ describeWithSshd('a host that prints', () => {
   const read = (body: string) =>
     runRead(pool, sshd.target, {
       script: assemble(body),
-      args: [],
+      inputs: {},
       mode: 'read' as const,
       secrets: [],
       redact,

@@ -34,7 +34,7 @@ describe('a host whose key has changed', () => {
     const old = await startTestServer(({ channel }) => channel.end());
     const other = await startTestServer(({ command }) => seen.push(command));
     const pool = createSshPool({ keyFile: old.keyFile, knownHosts: () => old.knownHosts });
-    const request = { script: assemble('true'), args: [], mode: 'read' as const, timeoutSeconds: 5 };
+    const request = { script: assemble('true'), inputs: {}, mode: 'read' as const, timeoutSeconds: 5 };
     const result = await runRead(pool, other.target, { ...request, secrets: [secret], redact: createRedact([secret]) });
     expect(result).toMatchObject({ outcome: 'unknown', exitCode: null, code: 'KEYBUZZ_HOST_KEY_MISMATCH' });
     expect(result.reason).toBe('The SSH key of test-01 has changed.');

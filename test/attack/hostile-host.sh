@@ -1,12 +1,12 @@
 # shellcheck shell=bash
-# A host on which every program, file and argument is hostile. hostile-host.ts rewrites the scripts to run here.
-# Arguments: the directory of the rewritten files, `conditions` or `branches`, then the files of one script.
+# A host on which every program, file, input and argument is hostile. hostile-host.ts rewrites the scripts to run here.
+# Arguments: the directory of the rewritten files, `conditions` or `branches`, the names of a script's inputs, then its files.
 # Output: `evaluated <file>:<line>` on descriptor 3 whenever bash runs a command that came in a reply or an argument, and
 # `ended` when the script has reached its end.
 
 # Scripts use the low descriptors themselves.
 exec 200>&3 3>&-
-HOSTILE_DIRECTORY=$1 HOSTILE_WAY=$2 HOSTILE_FILES=("${@:3}")
+HOSTILE_DIRECTORY=$1 HOSTILE_WAY=$2 HOSTILE_INPUTS=$3 HOSTILE_FILES=("${@:4}")
 # shellcheck disable=SC2016 # only a script with a defect expands it
 HOSTILE='SECONDS[$(evaluated)0]'
 # Wherever a script cuts a reply, the piece starts with HOSTILE.
@@ -52,4 +52,6 @@ run_files() {
   done
 }
 
+# An array also serves where a script expects a text.
+for HOSTILE_INPUT in $HOSTILE_INPUTS; do mapfile -t "$HOSTILE_INPUT" <<<"$HOSTILE"$'\n'"$HOSTILE=$HOSTILE"; done
 run_files "$HOSTILE"{,,,,,,,,,,,,,,,}

@@ -6,6 +6,7 @@ import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { text as textOf } from 'node:stream/consumers';
 import type { SyntaxNode } from 'unbash';
+import { Origins } from '../modules/evaluation/origins.ts';
 import type { Script, ShellFile } from '../modules/evaluation/scripts.ts';
 
 /**
@@ -28,7 +29,7 @@ interface Edit {
 }
 
 /**
- * Runs scripts with hostile arguments, and hostile replies in place of each program and file, and returns what went wrong.
+ * Runs scripts with hostile inputs and arguments, and hostile replies in place of each program and file, and returns what went wrong.
  * No program runs, and no file is written.
  */
 export async function attack(scripts: Script[]): Promise<string[]> {
@@ -53,7 +54,12 @@ async function attackIn(directory: string, way: Way, scripts: Script[]): Promise
 }
 
 async function run(directory: string, way: Way, script: Script): Promise<string[]> {
-  const child = spawn('/bin/bash', ['-c', HOST, 'host', directory, way, ...script.files.map(({ path }) => path)], {
+  const inputs = new Origins(script)
+    .listInputs()
+    .map(({ name }) => name)
+    .filter((name) => !/^(BASH_|KEYBUZZ_MODE$|PATH$|EPOCH)/.test(name));
+  const args = [directory, way, [...new Set(inputs)].join(' '), ...script.files.map(({ path }) => path)];
+  const child = spawn('/bin/bash', ['-c', HOST, 'host', ...args], {
     cwd: directory,
     timeout: 60_000,
     env: { PATH: directory, KEYBUZZ_MODE: 'apply' },

@@ -1,13 +1,17 @@
+import { readFileSync } from 'node:fs';
 import { describe, it } from '@jest/globals';
 import fc from 'fast-check';
+import { parse as parseYaml } from 'yaml';
 import { slackMessage } from '../../src/bot/views/slack-message.ts';
 import { selectorOf } from '../../src/commands/grammar/arguments.ts';
 import { parse } from '../../src/commands/grammar/parse.ts';
 import { grammarOf } from '../../src/commands/verbs/index.ts';
 import { planOf } from '../../src/commands/planning/plan.ts';
 import { ConfigError, KeybuzzError } from '../../src/core/errors.ts';
-import { parseInventory, select, type Host, type Inventory } from '../../src/inventory/index.ts';
+import { projectFile } from '../../src/core/project-file.ts';
+import { parseInventory, parsePlatform, select, type Host, type Inventory } from '../../src/inventory/index.ts';
 import { MODULES } from '../../src/modules/index.ts';
+import { redis } from '../../src/modules/redis/index.ts';
 import { errorMessage, replyMessage } from '../../src/presenters/reply-messages.ts';
 import { renderMessage } from '../../src/terminal/render-message.ts';
 import { PLAIN } from '../terminal/fixtures.ts';
@@ -47,18 +51,13 @@ function assertError(error: unknown): void {
   assertTerminal(renderMessage(errorMessage(error), PLAIN));
 }
 
-/** The arguments of all scripts in all modules' plans and probes. */
-function argumentsOf(inventory: Inventory): string[] {
-  return MODULES.flatMap((module) => {
-    const verbs = ['deploy', 'failover', 'drill', 'validate', 'remove'] as const;
-    const steps = verbs
-      .filter((verb) => module.verbs.includes(verb))
-      .flatMap((verb) => {
-        const { plan } = planOf({ verb, module: module.name }, { inventory, modules: MODULES, hashOf: () => 'h' });
-        return plan.steps.flatMap((step) => (step.kind === 'script' ? step.work.flatMap(({ args }) => args) : []));
-      });
-    return [...steps, ...module.probes(inventory).flatMap(({ args }) => args)];
-  });
+/** The inputs of all scripts in the plans and probes of Redis, which gets every cell that any module gets but the FQDN. */
+function listInputs(inventory: Inventory): string[] {
+  const steps = (['deploy', 'failover', 'drill', 'validate', 'remove'] as const).flatMap(
+    (verb) => planOf({ verb, module: 'redis' }, { inventory, modules: MODULES, hashOf: () => 'h' }).plan.steps,
+  );
+  const work = [...steps.flatMap((step) => (step.kind === 'script' ? step.work : [])), ...redis.probes(inventory)];
+  return [...work.flatMap(({ inputs }) => Object.values(inputs).flat()), ...inventory.hosts.map(({ fqdn }) => fqdn)];
 }
 
 function assertInventory(inventory: Inventory): void {
@@ -71,8 +70,8 @@ function assertInventory(inventory: Inventory): void {
       !/^[a-z0-9-]+$/.test(name) || !/^[0-9.]+$/.test(privateIp) || !/^[a-z0-9_-]+$/.test(user),
   );
   if (odd.length > 0) throw new Error(`a host that no shell should meet: ${JSON.stringify(odd)}`);
-  for (const argument of argumentsOf(inventory)) {
-    if (!/^[\w.,=:-]+$/.test(argument)) throw new Error(`an argument that needs quoting: ${JSON.stringify(argument)}`);
+  for (const input of listInputs(inventory)) {
+    if (!/^[\w.,=:-]+$/.test(input)) throw new Error(`an input that needs quoting: ${JSON.stringify(input)}`);
   }
 }
 
@@ -107,6 +106,51 @@ describe('any content of servers.tsv', () => {
           }
           attempt(() => assertInventory(inventory));
           for (const host of inventory.hosts) attempt(() => assertFilter(inventory, host));
+        }),
+        inputsOf('inventory cells'),
+      );
+    },
+    TIMEOUT_MS,
+  );
+});
+
+/** The example in inventory/platform.yaml, and the settings that it leaves empty. */
+const SETTINGS = {
+  ...(parseYaml(readFileSync(projectFile('inventory/platform.yaml'), 'utf8').replace(/^#(?=\w|  )/gm, '')) as object),
+  hosts: {
+    timeZone: 'UTC',
+    resolvers: ['10.0.0.2'],
+    sshFrom: ['10.1.0.0/16'],
+    sysctl: { 'a.b': '1' },
+    sshd: { Ab: 'no' },
+  },
+  apps: { api: { image: 'registry.example.org/api:1', port: 80, health: '/healthz', host: 'api.example.org' } },
+  downloads: { base: 'https://example.org/a', pins: { minio: { version: '1', sha256: '0'.repeat(64), path: 'a' } } },
+};
+
+/** Its keys and values, and the punctuation between them. JSON is YAML, too. */
+const TOKENS = JSON.stringify(SETTINGS).split(/("[^"]*")/);
+
+const corruptedSettings = fc
+  .tuple(fc.nat((TOKENS.length - 3) / 2), hostile, fc.boolean())
+  .map(([nth, text, isAppended]) => {
+    const at = 2 * nth + 1;
+    const before = isAppended ? (JSON.parse(TOKENS[at] ?? '') as string) : '';
+    return TOKENS.with(at, JSON.stringify(before + text)).join('');
+  });
+
+describe('any content of platform.yaml', () => {
+  it(
+    'is refused with ConfigError, or has nothing that is special in SQL or a configuration file',
+    () => {
+      parsePlatform(TOKENS.join(''), 'platform.yaml');
+      fc.assert(
+        fc.property(corruptedSettings, (text) => {
+          attempt(() => {
+            const texts = JSON.stringify(parsePlatform(text, 'platform.yaml')).match(/"(?:[^"\\]|\\.)*"/g) ?? [];
+            const odd = texts.filter((one) => !/^"[\w @.,:/+%~-]*"$/.test(one));
+            if (odd.length > 0) throw new Error(`settings that no script should get: ${odd.join(' ')}`);
+          });
         }),
         inputsOf('inventory cells'),
       );

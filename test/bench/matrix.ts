@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { createRedact, Secret } from '../../src/core/secret.ts';
 import { loadInventory } from '../../src/inventory/index.ts';
 import type { Module, Probe } from '../../src/modules/contract/module.ts';
+import { listSecrets } from '../../src/modules/contract/secrets.ts';
 import { assembleScript, MODULES } from '../../src/modules/index.ts';
 import { createSshPool, openKnownHosts, runRead, type SshPool } from '../../src/ssh/index.ts';
 import { fleetSettings } from '../fleet/host/settings.ts';
@@ -37,12 +38,13 @@ async function askProbes(
   asked: { probes: readonly Probe[]; secrets: readonly Secret[]; addressOf: (host: string) => string },
 ): Promise<void> {
   await Promise.all(
-    asked.probes.map(async ({ host, script, args, secrets, timeoutSeconds }) => {
+    asked.probes.map(async ({ host, script, inputs, timeoutSeconds }) => {
+      const names = listSecrets(assembleScript(script).text).map(({ name }) => name);
       const target = { host, address: asked.addressOf(host), port: 22, user: 'root' };
       const { outcome, reason } = await runRead(pool, target, {
         script: assembleScript(script),
-        args,
-        secrets: asked.secrets.filter(({ name }) => secrets.includes(name)),
+        inputs,
+        secrets: names.map((name) => asked.secrets.find((secret) => secret.name === name) ?? new Secret(name, '')),
         mode: 'read',
         timeoutSeconds,
         redact: createRedact(asked.secrets),

@@ -146,7 +146,10 @@ describe('deploy all and validate: the eleven modules on 25 real hosts, driven b
   );
 
   const ALL_PASSED = /^(\d+) of \1 checks passed$/;
-  const HEALTHY = /^Configured correctly, (\d+) of \1 health checks pass$/;
+  const healthy = (balancers: string) =>
+    new RegExp(
+      String.raw`^${balancers.replace(/[().]/g, '\\$&')}: configured correctly, (\d+) of \1 health checks pass$`,
+    );
 
   /**
    * The platform's checklist: section, title, expected answer (on test hosts, which are containers that share a disk),
@@ -154,7 +157,7 @@ describe('deploy all and validate: the eleven modules on 25 real hosts, driven b
    */
   const LINES: readonly (readonly [string, string, string, RegExp])[] = [
     ['Base', 'Base system on all hosts', 'warn', /^10 of 10 checks passed; ./],
-    ['Base', 'Private network 10.0.0.0/16', 'pass', ALL_PASSED],
+    ['Base', 'Private network', 'pass', ALL_PASSED],
     ['Base', 'Internal DNS', 'pass', /resolves on all/],
     [
       ...(['Base', 'Credentials', 'pass'] as const),
@@ -171,9 +174,9 @@ describe('deploy all and validate: the eleven modules on 25 real hosts, driven b
     ],
     ['Stateless', 'K3s', 'pass', ALL_PASSED],
     ['Stateless', 'Ingress', 'pass', /./],
-    ['Load balancers', 'HAProxy (10.0.0.10)', 'pass', HEALTHY],
-    ['Load balancers', 'MariaDB (10.0.0.20)', 'pass', HEALTHY],
-    ['Load balancers', 'Public (10.0.0.5 and 10.0.0.6)', 'pass', ALL_PASSED],
+    ['Load balancers', 'HAProxy', 'pass', healthy('lb-haproxy (10.0.0.10)')],
+    ['Load balancers', 'MariaDB', 'pass', healthy('lb-mariadb (10.0.0.20)')],
+    ['Load balancers', 'Public', 'pass', healthy('lb-keybuzz-1 (10.0.0.5), lb-keybuzz-2 (10.0.0.6)')],
     ...['PostgreSQL', 'Redis', 'RabbitMQ', 'K3s master'].map(
       (title) => ['Failovers tested', title, 'fail', /^no successful failover or drill yet/] as const,
     ),

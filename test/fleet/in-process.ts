@@ -2,7 +2,7 @@ import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { hashPlan, planOf, type ModuleRequest } from '../../src/commands/planning/plan.ts';
-import { loadInventory, sshPortOf, type Inventory } from '../../src/inventory/index.ts';
+import { loadInventory, sshPortOf, type Inventory, type Platform } from '../../src/inventory/index.ts';
 import { openEngine, type Closer, type RunState } from '../../src/jobs/index.ts';
 import { startWorker } from '../../src/jobs/start-worker.ts';
 import type { CheckResult } from '../../src/modules/contract/checks.ts';
@@ -15,8 +15,10 @@ import { openFleet, type Fleet } from './host/fleet.ts';
 
 export interface InProcessOptions {
   hosts: readonly string[];
-  /** The worker's modules, with the test's own settings. */
+  /** The worker's modules. */
   modules: readonly Module[];
+  /** Default: that of the repository. */
+  platform?: Platform;
   /** Imported credentials: file name in the credentials directory -> its text. */
   credentials?: Record<string, string>;
 }
@@ -58,7 +60,7 @@ export interface InProcess extends OwnWorker {
 const HASH_OF = (script: string): string => assembleScript(script).hash;
 
 /** Opens hosts, and a directory with everything that a worker needs. Adds their closers in the order of opening. */
-async function openPlace({ hosts, credentials = {} }: InProcessOptions, closers: Closer[]) {
+async function openPlace({ hosts, platform, credentials = {} }: InProcessOptions, closers: Closer[]) {
   const fleet = await openFleet({ hosts, isFresh: true });
   closers.push(() => fleet.close());
   const directory = await mkdtemp(join(tmpdir(), 'keybuzz-fleet-in-process-'));
@@ -71,7 +73,11 @@ async function openPlace({ hosts, credentials = {} }: InProcessOptions, closers:
     await writeFile(join(credentialsDirectory, name), text, { mode: 0o600 });
   }
   const all = loadInventory(join(import.meta.dirname, '../../inventory/servers.tsv'));
-  const inventory: Inventory = { ...all, hosts: all.hosts.filter(({ name }) => hosts.includes(name)) };
+  const inventory: Inventory = {
+    ...all,
+    platform: platform ?? all.platform,
+    hosts: all.hosts.filter(({ name }) => hosts.includes(name)),
+  };
   return { fleet, inventory, knownHostsFile, credentialsDirectory };
 }
 

@@ -1,7 +1,10 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { listSecrets } from '../../src/modules/contract/secrets.ts';
 import { assembleScript } from '../../src/modules/index.ts';
 import { createLineReader } from '../../src/ssh/protocol/lines.ts';
+import type { Inputs } from '../../src/ssh/protocol/target.ts';
+import { buildAssignments } from '../../src/ssh/protocol/transport.ts';
 import type { Fleet } from './host/fleet.ts';
 
 /** The result of a script. */
@@ -11,11 +14,11 @@ export interface Ran {
   facts: Record<string, string>;
 }
 
-/** A module's script to run on a host, with its secrets. */
+/** A module's script to run on a host. It gets those of the secrets that it names; the others it names are empty. */
 export interface ScriptAt {
   address: string;
   script: string;
-  args: readonly string[];
+  inputs: Inputs;
   secrets: Record<string, string>;
 }
 
@@ -29,11 +32,13 @@ export async function runScript(
   mode: 'check' | 'apply' | 'read',
   limitSeconds = 300,
 ): Promise<Ran> {
-  const secrets = Object.entries(at.secrets).map(([name, value]) => `${name}='${value}'\n`);
-  const input = `{\nexec 2>&1\nexport KEYBUZZ_MODE=${mode}\n${secrets.join('')}${assembleScript(at.script).text}}\n`;
+  const { text } = assembleScript(at.script);
+  const secrets = Object.fromEntries(listSecrets(text).map(({ name }) => [name, at.secrets[name] ?? '']));
+  const variables = buildAssignments({ ...at.inputs, ...secrets, SECRET_NAMES: Object.keys(secrets) });
+  const input = `{\nexec 2>&1\nexport KEYBUZZ_MODE=${mode}\n${variables}${text}}\n`;
   const limits = `-p RuntimeMaxSec=${limitSeconds} -p KillSignal=SIGKILL -p TimeoutStopSec=1`;
   const options = ['-i', fleet.sshKeyFile, '-o', `UserKnownHostsFile=${fleet.knownHostsFile}`, '-o', 'BatchMode=yes'];
-  const command = `systemd-run -q --pipe --wait ${limits} bash -s -- ${at.args.join(' ')}`;
+  const command = `systemd-run -q --pipe --wait ${limits} bash -s`;
   const [program = '', ...rest] = fleet.enterNetns(['ssh', ...options, `root@${at.address}`, command]);
   const child = spawn(program, rest, { stdio: ['pipe', 'pipe', 'inherit'] });
   let output = '';

@@ -2,13 +2,11 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startHetznerSandbox, type HetznerSandbox } from '../../sandbox/hetzner/index.ts';
-import { loadInventory, LOAD_BALANCERS, type Inventory } from '../../src/inventory/index.ts';
+import { DEFAULT_PLATFORM, loadInventory, type Inventory } from '../../src/inventory/index.ts';
 import type { Closer } from '../../src/jobs/index.ts';
-import { APPS } from '../../src/modules/apps/settings.ts';
-import { SETTINGS as BASE } from '../../src/modules/base/settings.ts';
-import { PROGRAM } from '../../src/modules/k3s/settings.ts';
-import { BALANCERS } from '../../src/modules/lb/settings.ts';
-import { SERVER_PIN } from '../../src/modules/minio/settings.ts';
+import { PROGRAM } from '../../src/modules/k3s/constants.ts';
+import { listBalancers } from '../../src/modules/lb/balancers.ts';
+import { SERVER_PIN } from '../../src/modules/minio/pin.ts';
 import { startBalancer } from './balancers.ts';
 import { startDns } from './host/dns.ts';
 import { startMirror } from './host/mirror.ts';
@@ -48,13 +46,14 @@ const ROLES = [
 ];
 const K3S_HOSTS = ROLES.filter((name) => name.startsWith('k8s-'));
 
-/** The apps' pins. fake-k3s pulls no image, so any digest will do. */
-const IMAGES = APPS.map(
-  ({ name }) => `  ${name}: { version: 1.0.0, sha256: ${'a'.repeat(64)}, path: registry.test/${name} }\n`,
+/** The default apps, as lines of platform.yaml. fake-k3s pulls no image, so any digest will do. */
+const APPS = DEFAULT_PLATFORM.apps.map(
+  ({ name, port, health }) =>
+    `  ${name}: { image: registry.test/${name}:1.0.0@sha256:${'a'.repeat(64)}, port: ${port}, health: ${health} }\n`,
 );
 
 /** The addresses of Hetzner's resolvers, as configured by base. Here, this process answers on them. */
-const RESOLVERS = BASE.resolvers;
+const RESOLVERS = DEFAULT_PLATFORM.hosts.resolvers;
 const RESOLVER_NETWORK = '185.12.64.0/24';
 
 /** How often to update the load balancers from the simulated project, ms. */
@@ -71,20 +70,20 @@ export interface WholePlatform extends Movable {
   credential(module: string, name: string): Promise<string>;
 }
 
-/** Writes servers.tsv with only these hosts, and an artifacts.yaml that points to the mirror. */
-async function writeInventory(directory: string, artifacts: string): Promise<string> {
+/** Writes servers.tsv with only these hosts, and a platform.yaml that points to the mirror. */
+async function writeInventory(directory: string, downloads: string): Promise<string> {
   const [header = '', ...rows] = (await readFile(join(ROOT, 'inventory/servers.tsv'), 'utf8')).split('\n');
   const kept = rows.filter((row) => ROLES.includes(row.split('\t')[2] ?? ''));
   const file = join(directory, 'servers.tsv');
   await writeFile(file, `${[header, ...kept].join('\n')}\n`);
-  await writeFile(join(directory, 'artifacts.yaml'), `${artifacts}${IMAGES.join('')}`);
+  await writeFile(join(directory, 'platform.yaml'), `${downloads}apps:\n${APPS.join('')}`);
   return file;
 }
 
 /** Starts load balancers that follow the project's current configuration, and DNS servers for its zone. */
 async function startNetworkServices(netns: string, hetzner: HetznerSandbox, closers: Closer[]): Promise<void> {
-  for (const { name, address } of LOAD_BALANCERS) {
-    const ports = BALANCERS.find((one) => one.name === name)?.services.map(({ port }) => port) ?? [];
+  for (const { name, address, services } of listBalancers(DEFAULT_PLATFORM)) {
+    const ports = services.map(({ port }) => port);
     const exists = () => hetzner.balancer(name)?.network?.ip === address;
     const targets = (port: number) => {
       const balancer = hetzner.balancer(name);
@@ -109,7 +108,7 @@ async function startNetworkServices(netns: string, hetzner: HetznerSandbox, clos
     });
   }
   const addressesOf = (asked: string) => {
-    if (asked === BASE.probeName) return ['192.0.2.1'];
+    if (asked === DEFAULT_PLATFORM.domain) return ['192.0.2.1'];
     const found = [...hetzner.world.zones.values()].flatMap(({ name: zone, rrsets }) =>
       rrsets.filter(({ name, type }) => type === 'A' && `${name}.${zone}` === asked),
     );
@@ -135,7 +134,7 @@ export async function openWholePlatform(): Promise<WholePlatform> {
     closers.push(() => mirror.close());
     const directory = await mkdtemp(join(tmpdir(), 'keybuzz-fleet-whole-'));
     closers.push(() => rm(directory, { recursive: true }));
-    const inventoryFile = await writeInventory(directory, mirror.artifacts);
+    const inventoryFile = await writeInventory(directory, mirror.downloads);
     const inventory = loadInventory(inventoryFile);
     const servers = inventory.hosts.map(({ name, privateIp }) => ({ name, privateIp }));
     const addressOf = new Map(servers.map(({ name, privateIp }) => [name, privateIp]));

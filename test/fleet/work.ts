@@ -56,7 +56,7 @@ export interface Work {
 export function workOn(fleet: Fleet, host: string, body: string, options: { pool: SshPool; key?: RunKey }): Work {
   const { pool, key = freshKey() } = options;
   const target = targetOf(fleet, host);
-  const base = { key, script: assemble(body), args: [], secrets: [] as Secret[], timeoutSeconds: 60, fences: [] };
+  const base = { key, script: assemble(body), inputs: {}, secrets: [] as Secret[], timeoutSeconds: 60, fences: [] };
   return {
     key,
     directory: `/var/lib/keybuzz/runs/${directoryNameOf(key)}`,

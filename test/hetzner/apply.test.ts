@@ -37,8 +37,13 @@ describe('deploy lb', () => {
         'healthy',
         'servers',
         'dns',
-        ...desiredCloud.balancers.map(({ name }) => name),
+        'lb-internal',
+        'lb-mariadb',
+        'lb-public',
       ].map((id) => `${id} pass`),
+    );
+    expect(checks.at(-1)?.text).toBe(
+      'lb-keybuzz-1 (10.0.0.5), lb-keybuzz-2 (10.0.0.6): configured correctly, 20 of 20 health checks pass',
     );
     expect(balancer('lb-haproxy')).toMatchObject({
       type: 'lb11',

@@ -4,7 +4,7 @@ import { Secret } from '../../src/core/secret.ts';
 import { openHetzner, type CloudChange, type Hetzner, type HetznerSettings } from '../../src/hetzner/index.ts';
 import { loadInventory } from '../../src/inventory/index.ts';
 import type { DesiredCloud, ProjectWork, DesiredBalancer } from '../../src/modules/contract/cloud.ts';
-import { desiredCloudOf } from '../../src/modules/lb/settings.ts';
+import { desiredCloudOf } from '../../src/modules/lb/balancers.ts';
 import { until as untilGiven } from '../fleet/host/process.ts';
 
 export const inventory = loadInventory(join(import.meta.dirname, '../../inventory/servers.tsv'));

@@ -7,7 +7,7 @@ import type { ServerAnswer } from '../../src/hetzner/schemas.ts';
 import { parseInventory, select, type Inventory } from '../../src/inventory/index.ts';
 import { MODULES } from '../../src/modules/index.ts';
 import { createInventory } from '../../src/modules/inventory/index.ts';
-import { desiredCloudOf } from '../../src/modules/lb/settings.ts';
+import { desiredCloudOf } from '../../src/modules/lb/balancers.ts';
 import { replyMessage } from '../../src/presenters/reply-messages.ts';
 import { fakeEngine, hashOf, inventory as production, policy } from '../commands/fakes.ts';
 

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { ConfigError } from '../../src/core/errors.ts';
-import { findHost, hostNamed, loadInventory, LOAD_BALANCERS, select } from '../../src/inventory/index.ts';
+import { findHost, hostNamed, listLoadBalancers, loadInventory, select } from '../../src/inventory/index.ts';
 
 const FILE = join(import.meta.dirname, '../..', 'inventory', 'servers.tsv');
 const inventory = loadInventory(FILE);
@@ -19,7 +19,7 @@ describe('the default inventory', () => {
 
   it('contains no load balancer', () => {
     const addresses = inventory.hosts.map(({ privateIp }) => privateIp);
-    for (const { address } of LOAD_BALANCERS) expect(addresses).not.toContain(address);
+    for (const { address } of listLoadBalancers(inventory.platform)) expect(addresses).not.toContain(address);
   });
 
   it('has FQDNs that do not follow from the host names', () => {
@@ -86,7 +86,7 @@ describe('hostNamed', () => {
   });
 
   it('keeps inventories apart', () => {
-    const other = { file: 'other.tsv', hosts: inventory.hosts.slice(1) };
+    const other = { ...inventory, file: 'other.tsv', hosts: inventory.hosts.slice(1) };
     const [first] = inventory.hosts;
     expect(hostNamed(inventory, first?.name ?? '')).toBe(first);
     expect(hostNamed(other, first?.name ?? '')).toBeUndefined();

@@ -57,9 +57,9 @@ describe('servers.tsv', () => {
   );
 });
 
-describe('artifacts.yaml', () => {
+describe('platform.yaml', () => {
   it('may be in UTF-16', () => {
-    writeFileSync(join(folder, 'artifacts.yaml'), utf16('base: https://files.example\n'));
-    expect(load(TEXT).artifacts?.base).toBe('https://files.example');
+    writeFileSync(join(folder, 'platform.yaml'), utf16('domain: example.org\n'));
+    expect(load(TEXT).platform.domain).toBe('example.org');
   });
 });

@@ -73,9 +73,9 @@ describe('a module that is added to the list', () => {
     const rulesOn = (name: string) =>
       base
         .probes(inventory)
-        .find(({ host }) => host === name)
-        ?.args.filter((word) => word.startsWith('rule=qdrant'));
-    expect(rulesOn('vector-db-01')).toEqual(['rule=qdrant,tcp,6333,10.0.0.0/16', 'rule=qdrant,tcp,6334,any']);
+        .flatMap(({ host, inputs }) => (host === name ? (inputs.RULES ?? []) : []))
+        .filter((rule) => rule.startsWith('qdrant '));
+    expect(rulesOn('vector-db-01')).toEqual(['qdrant tcp 6333 10.0.0.0/16', 'qdrant tcp 6334 any']);
     expect(rulesOn('redis-01')).toEqual([]);
     expect(base.locks).toContain('qdrant');
   });

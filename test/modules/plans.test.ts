@@ -4,8 +4,9 @@ import { isDeepStrictEqual } from 'node:util';
 import { expect, it } from '@jest/globals';
 import { sha256 } from '../../src/core/hash.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
-import type { Plan, Step } from '../../src/modules/contract/plan.ts';
-import { MODULES } from '../../src/modules/index.ts';
+import type { HostWork, Plan, Step } from '../../src/modules/contract/plan.ts';
+import { listSecrets } from '../../src/modules/contract/secrets.ts';
+import { assembleScript, MODULES } from '../../src/modules/index.ts';
 import { inventory } from '../commands/fakes.ts';
 import { ALL_PLANS } from './all-plans.ts';
 
@@ -32,9 +33,18 @@ function listFields(fields: object): string[] {
     .sort();
 }
 
-/** What all hosts have in common, then the rest of each host. */
-function listHosts(work: readonly { host: string }[]): string[] {
-  const rows = work.map(({ host, ...fields }) => ({ host, fields: listFields(fields) }));
+/** They are in the script's header, not in the plan. */
+function secretsField(script: string): { secrets: string[] } {
+  const secrets = listSecrets(assembleScript(script).text);
+  return { secrets: secrets.map(({ name, isOptional }) => (isOptional ? `${name}?` : name)) };
+}
+
+/** What all hosts have in common, then the rest of each host, with the inputs HOST and ADDRESS as `on host (address)`. */
+function listHosts(work: readonly HostWork[]): string[] {
+  const rows = work.map(({ host, inputs: { HOST, ADDRESS, ...inputs }, ...fields }) => ({
+    host: `${host}${HOST === host && ADDRESS !== undefined ? ` (${format(ADDRESS)})` : ''}`,
+    fields: [...listFields(fields), ...listFields(inputs)],
+  }));
   const common = rows[0]?.fields.filter((field) => rows.every(({ fields }) => fields.includes(field))) ?? [];
   const own = rows.map(({ host, fields }) => [`on ${host}`, ...fields.filter((field) => !common.includes(field))]);
   return [...common, ...own.map((words) => words.join('; '))];
@@ -42,7 +52,7 @@ function listHosts(work: readonly { host: string }[]): string[] {
 
 function listStep({ id, title, ...step }: Step): string[] {
   if (step.kind !== 'script') return [`${id}: ${title}`, ...indent([listFields(step).join('; ')])];
-  const { work, ...fields } = step;
+  const { work, ...fields } = { ...step, ...secretsField(step.script) };
   return [`${id}: ${title}`, ...indent([listFields(fields).join('; '), ...listHosts(work)])];
 }
 
@@ -53,7 +63,7 @@ function listPlan({ title, steps, stages, ...plan }: Plan): string[] {
 }
 
 function listProbes(module: Module): string[] {
-  const probes = module.probes(inventory);
+  const probes = module.probes(inventory).map((probe) => ({ ...probe, ...secretsField(probe.script) }));
   const scripts = [...new Set(probes.map(({ script }) => script))];
   const lines = scripts.flatMap((one) => listHosts(probes.filter(({ script }) => script === one)));
   return [`checks of ${module.name}`, ...indent(lines)];

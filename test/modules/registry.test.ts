@@ -4,8 +4,9 @@ import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { loadInventory } from '../../src/inventory/index.ts';
 import { CheckResult, type HostAnswer } from '../../src/modules/contract/checks.ts';
-import type { Module, Probe } from '../../src/modules/contract/module.ts';
+import type { Module } from '../../src/modules/contract/module.ts';
 import { Step, type ScriptStep } from '../../src/modules/contract/plan.ts';
+import { listSecrets } from '../../src/modules/contract/secrets.ts';
 import { assembleScript, findModule, MODULES } from '../../src/modules/index.ts';
 import { stepsOf } from '../../src/modules/shared/steps.ts';
 
@@ -19,9 +20,8 @@ const ANSWERED_BY_FILE = ['inventory/unique', 'inventory/servers', 'inventory/ro
 /** Scripts that change nothing, by name. */
 const READS = /\/(?:status|test)-/;
 
-/** A write probe's last step only reads, and gets no secrets. */
-const isVerdict = (step: Pick<ScriptStep, 'script'> | Probe): boolean =>
-  'work' in step && (step as ScriptStep).work[0]?.args[0] === 'verdict';
+/** A write probe's last step only reads. */
+const isVerdict = (step: ScriptStep): boolean => step.work[0]?.inputs.ACTION === 'verdict';
 
 const allSteps = (module: Module): Step[] => module.verbs.flatMap((verb) => stepsOf(module, verb, inventory, hashOf));
 
@@ -53,17 +53,11 @@ describe.each(MODULES.map((module) => [module.name, module] as const))('module %
     const hosts = module.hosts(inventory).map((host) => host.name);
     const credentials = module.credentials.map((credential) => credential.name);
     const scripts = [...allSteps(module).filter((step) => step.kind === 'script'), ...module.probes(inventory)];
-    for (const step of scripts) {
-      if ('confirm' in step && step.confirm !== undefined) expect(useSecretsOf(step.confirm.script)).toEqual([]);
-    }
     for (const script of scripts) {
       const named = 'work' in script ? script.work.map((work) => work.host) : [script.host];
       expect(hosts).toEqual(expect.arrayContaining(named));
-      expect(credentials).toEqual(expect.arrayContaining(script.secrets));
-      const declared = isVerdict(script) ? [] : useSecretsOf(script.script);
-      // Declaring a name would redact it, so scripts need not.
-      const isName = (name: string) => module.credentials.some((spec) => spec.name === name && spec.isName);
-      expect(declared).toEqual(script.secrets.filter((name) => declared.includes(name) || !isName(name)));
+      const secrets = listSecrets(assembleScript(script.script).text);
+      expect(credentials).toEqual(expect.arrayContaining(secrets.map(({ name }) => name)));
     }
   });
 
@@ -123,14 +117,6 @@ describe.each(MODULES.map((module) => [module.name, module] as const))('module %
     for (const { check, answer } of results) expect([check, answer]).toEqual([check, 'unknown']);
   });
 });
-
-/** The secrets that a script declares with use_secrets, a write probe in PROBE_SECRETS. */
-function useSecretsOf(script: string): string[] {
-  const { text } = assembleScript(script);
-  return [/^(?: {2}use_secrets |PROBE_SECRETS=\()([A-Z][A-Z_ ]+)\)?$/m, /^ {2}use_optional_secrets (.+)$/m].flatMap(
-    (pattern) => pattern.exec(text)?.[1]?.split(' ') ?? [],
-  );
-}
 
 /** Keys of the facts that the module's status scripts print, as far as their text has them literally. */
 function factKeysOf(module: Module): string[] {

@@ -4,6 +4,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathOfLibrary } from '../../src/modules/shared/assemble-script.ts';
 import { createLineReader, type ProtocolLine } from '../../src/ssh/protocol/lines.ts';
+import type { Inputs } from '../../src/ssh/protocol/target.ts';
+import { buildAssignments } from '../../src/ssh/protocol/transport.ts';
 
 const MODULES = join(import.meta.dirname, '../../src/modules');
 
@@ -26,6 +28,8 @@ export interface RunOptions {
   /** The module that the script belongs to: its own libraries need no `redis/` before their names. */
   module?: string;
   secrets?: Record<string, string>;
+  inputs?: Inputs;
+  /** For a body that passes texts from the test to a function. */
   args?: string[];
   path?: string;
 }
@@ -35,13 +39,13 @@ export function functionsOf(script: string): string {
   return readFileSync(join(MODULES, script.replace('/', '/scripts/')), 'utf8').replace(/^main "\$@".*$/m, '');
 }
 
-/** Runs a body as the worker runs a script: in real bash, on stdin, as one group, secrets as unexported variables. */
+/** Runs a body as the worker runs a script: in real bash, on stdin, as one group, inputs and secrets as unexported variables. */
 export async function runShell(body: string, options: RunOptions = {}): Promise<Ran> {
-  const { mode = 'apply', needs = ['lib.sh'], secrets = {}, args = [], module = '', path } = options;
+  const { mode = 'apply', needs = ['lib.sh'], secrets = {}, inputs = {}, args = [], module = '', path } = options;
   const shared = needs.map((name) => readFileSync(join(MODULES, pathOfLibrary(name, module)), 'utf8'));
-  const assignments = Object.entries(secrets).map(([name, value]) => `${name}='${value}'`);
+  const assignments = buildAssignments({ SECRET_NAMES: Object.keys(secrets), ...inputs, ...secrets });
   const main = `main() {\n${body}\n}\nmain "$@" </dev/null`;
-  const text = `{\nexec 2>&1\n${[...assignments, ...shared, main].join('\n')}\n}\n`;
+  const text = `{\nexec 2>&1\n${[assignments, ...shared, main].join('\n')}\n}\n`;
   const env = { PATH: path ?? process.env.PATH ?? '', KEYBUZZ_MODE: mode };
   const child = spawn('bash', ['-s', '--', ...args], { env, stdio: ['pipe', 'pipe', 'inherit'] });
   let output = '';

@@ -7,7 +7,7 @@ import { assemble } from './assemble.ts';
 import { describeWithSshd, startSshd, type Sshd } from './sshd.ts';
 import { onceStarted, startTestServer } from './test-server.ts';
 
-const base = { args: [], mode: 'read' as const, secrets: [], timeoutSeconds: 30, redact: createRedact() };
+const base = { inputs: {}, mode: 'read' as const, secrets: [], timeoutSeconds: 30, redact: createRedact() };
 
 /** Command line and environment of all processes, like `ps auxe`. */
 function everyProcess(): string {
@@ -50,7 +50,9 @@ describeWithSshd('runRead against sshd', () => {
   });
 
   it('returns lines and output', async () => {
-    const result = await read('echo "::check ping pass 1ms fine"\necho "$1" >&2\nwc -c', { args: ['a  b'] });
+    const result = await read('echo "::check ping pass 1ms fine"\necho "$TEXT" >&2\nwc -c', {
+      inputs: { TEXT: 'a  b' },
+    });
     expect(result).toEqual({
       outcome: 'ok',
       exitCode: 0,

@@ -1,7 +1,10 @@
+import type { Inputs } from '../../../src/ssh/protocol/target.ts';
+
 /** A script and how bash was called for it. */
 export interface Program {
-  /** Positional arguments. */
+  /** Positional arguments, which only the worker's control scripts have. */
   args: string[];
+  inputs: Inputs;
   /** KEYBUZZ_MODE of a script that runs directly, not in a unit. */
   mode: string;
   text: string;
@@ -27,8 +30,19 @@ export function variableIn(text: string, name: string): string {
 }
 
 /** The positional arguments that a text sets first. */
-export function argumentsIn(text: string): string[] {
+function argumentsIn(text: string): string[] {
   return splitCommand(/^ *set -- ((?:'[^']*'|\\.|[^\n'\\])*)/m.exec(text)?.[1] ?? '');
+}
+
+/** The inputs and secrets that a text assigns. */
+export function inputsIn(text: string): Inputs {
+  const assignments = text.matchAll(/^unset -v (\w+)\n\1=(\(?)((?:'[^']*'|\\'| )*)/gm);
+  return Object.fromEntries(
+    [...assignments].map(([, name = '', bracket, words = '']) => {
+      const values = splitCommand(words);
+      return [name, bracket === '' ? (values[0] ?? '') : values];
+    }),
+  );
 }
 
 /** What a wrapped script prints before it starts. */
@@ -38,5 +52,5 @@ export function markerOf(stdin: string): string {
 
 /** Parses a wrapped script. */
 export function readProgram(stdin: string): Program {
-  return { args: argumentsIn(stdin), mode: variableIn(stdin, 'KEYBUZZ_MODE'), text: stdin };
+  return { args: argumentsIn(stdin), inputs: inputsIn(stdin), mode: variableIn(stdin, 'KEYBUZZ_MODE'), text: stdin };
 }

@@ -36,8 +36,7 @@ export function planLogs({ host, service }: Target, { hashOf }: PlanSources): Pl
     script: 'services/status-log.sh',
     mode: 'read',
     risk: 'none',
-    work: [{ host, args: [service, String(LOG_LINES)] }],
-    secrets: [],
+    work: [{ host, inputs: { SERVICE_NAME: service, LOG_LINES: String(LOG_LINES) } }],
     timeoutSeconds: 30,
     redactsAll: true,
   });
@@ -58,8 +57,7 @@ export function planRestart({ host, service }: Target, sources: PlanSources): Pl
     title: 'Restart the service',
     effect: 'Its clients lose their connections',
     script: 'services/restart-service.sh',
-    work: [{ host, args: [service] }],
-    secrets: [],
+    work: [{ host, inputs: { SERVICE_NAME: service } }],
     timeoutSeconds: RESTART_SECONDS,
   });
   const steps = [

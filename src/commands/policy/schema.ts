@@ -1,12 +1,12 @@
 import * as z from 'zod';
 import { configError, type ValidationError } from '../../core/errors.ts';
+import { readYaml } from '../../core/yaml-lines.ts';
 import { count } from '../../core/text.ts';
 import { RISKS, type Risk } from '../../modules/contract/plan.ts';
 import { DURATION, durationSeconds } from '../grammar/durations.ts';
 import { LOGIN } from '../grammar/parameters.ts';
 import { nearest } from '../grammar/suggest.ts';
 import { FreezePolicy } from './freeze-windows.ts';
-import { readPolicyText } from './yaml-lines.ts';
 
 /** `30m`, `1h`, `2d`, as seconds. */
 const duration = z.string().regex(DURATION, 'should be a duration such as 30m, 1h or 2d').transform(durationSeconds);
@@ -285,7 +285,7 @@ function referenceErrors(policy: Policy, known: KnownNames): ValidationError[] {
 
 /** Parses policy.yaml. Throws one ConfigError with all errors and where they are: `line 12, people/olga/slack/0`. */
 export function parsePolicy(text: string, file: string, known: KnownNames): Policy {
-  const { value, withLine } = readPolicyText(text, file);
+  const { value, withLine } = readYaml(text, file, 'KEYBUZZ_POLICY_INVALID');
   const parsed = Policy.safeParse(value);
   const errors: ValidationError[] = parsed.success
     ? referenceErrors(parsed.data, known)

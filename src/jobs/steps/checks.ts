@@ -12,7 +12,7 @@ import { isRedisUnreachable } from '../store/redis.ts';
 import { lockoutFacts } from './sshd-trial.ts';
 import {
   HOSTS_AT_ONCE,
-  loadScriptInput,
+  loadScriptCall,
   OUTPUT_BYTES_MAX,
   projectOf,
   targetOf,
@@ -66,10 +66,9 @@ interface HostReply {
 async function askHost(context: WorkerContext, module: Module, probe: Probe, signal: AbortSignal): Promise<HostReply> {
   try {
     const scriptHash = context.assemble(probe.script).hash;
-    const input = await loadScriptInput(context, module.name, { ...probe, scriptHash }, 'imported');
+    const call = await loadScriptCall(context, module.name, { ...probe, scriptHash }, 'imported');
     const result = await runRead(context.pool, targetOf(context, probe.host), {
-      ...input,
-      args: probe.args,
+      ...call,
       mode: 'read',
       timeoutSeconds: probe.timeoutSeconds,
       outputBytesMax: OUTPUT_BYTES_MAX,
@@ -171,7 +170,7 @@ export async function isAbsent(
     return results.some(({ check, value }) => check === 'exists' && value.startsWith('0/'));
   if (traces === undefined || unreachable.length > 0 || findOutages(checks, results).length === 0) return false;
   if ((await readAdopted(context.store)).includes(module.name)) return false;
-  const probe = { script: 'base/status-service.sh', args: [...traces], secrets: [], timeoutSeconds: 20 };
+  const probe = { script: 'base/status-service.sh', inputs: { TRACES: traces }, timeoutSeconds: 20 };
   const hosts = checkedHostsOf(module, context.inventory);
   const replies = await Promise.all(hosts.map((host) => askHost(context, module, { ...probe, host }, signal)));
   return replies.every(({ answer }) => answer.facts.installed === 'no');

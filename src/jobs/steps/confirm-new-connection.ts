@@ -2,7 +2,7 @@ import { type ScriptStep, moduleOfStep } from '../../modules/contract/plan.ts';
 import { followDetached, type RunKey, type ScriptResult } from '../../ssh/index.ts';
 import type { HostState, RunState } from '../run/state.ts';
 import { startUntilAnswered, type HostTask } from './host-task.ts';
-import { loadScriptInput, OUTPUT_BYTES_MAX, targetOf, type WorkerContext } from './worker-context.ts';
+import { loadScriptCall, OUTPUT_BYTES_MAX, targetOf, type WorkerContext } from './worker-context.ts';
 
 /** A script that has succeeded on a host, and what confirms it. */
 interface Confirming {
@@ -43,16 +43,16 @@ export async function confirmOnHost(context: WorkerContext, task: HostTask, at: 
   const { confirm, host, state, result } = at;
   const target = targetOf(context, task.host);
   const module = moduleOfStep(state.plan, task.step.id);
-  const input = await loadScriptInput(context, module, { ...confirm, secrets: [] });
+  const call = await loadScriptCall(context, module, { ...confirm, inputs: {} });
   const key: RunKey = { run: state.runId, step: `${task.step.id}-confirm`, attempt: host.work };
   const withinMs = Math.max(context.unreachableMs, confirm.timeoutSeconds * 1000);
   context.pool.renew(target);
-  const request = { key, ...input, args: [], timeoutSeconds: confirm.timeoutSeconds, fences: state.fences };
+  const request = { key, ...call, timeoutSeconds: confirm.timeoutSeconds, fences: state.fences };
   const problem = await startUntilAnswered(context, { ...task, isOurs: true }, request, withinMs);
   if (problem !== undefined) return merged(result, unconfirmed(task.host, problem));
   const confirmation = await followDetached(context.pool, target, {
     key,
-    redact: input.redact,
+    redact: call.redact,
     outputBytesMax: OUTPUT_BYTES_MAX,
     deadlineMs: withinMs,
     signal: task.signal,

@@ -42,7 +42,7 @@ async function askBoot(context: WorkerContext, work: Booting, signal: AbortSigna
   context.pool.renew(target);
   const { outcome, lines } = await runRead(context.pool, target, {
     script: await plannedScript(context, work.bootScript),
-    args: [],
+    inputs: {},
     secrets: [],
     mode: 'read',
     timeoutSeconds: ASK_SECONDS,
@@ -91,7 +91,7 @@ export async function previewPower(
   const facts = await askBoot(context, work, signal);
   if (work.command === 'reboot') {
     refuseMissingVolume(work.host, facts);
-    await refuseLockout(context, { host: work.host, args: [], facts }, signal);
+    await refuseLockout(context, { host: work.host, inputs: {}, facts }, signal);
   }
   const boot = parseBoot(facts);
   const note = readNote(written);

@@ -25,7 +25,7 @@ import {
   unknownResult,
   type HostTask,
 } from './host-task.ts';
-import { loadScriptInput, OUTPUT_BYTES_MAX, targetOf, type ScriptInput, type WorkerContext } from './worker-context.ts';
+import { loadScriptCall, OUTPUT_BYTES_MAX, targetOf, type ScriptCall, type WorkerContext } from './worker-context.ts';
 
 const TAIL_LINES = 40;
 const TAIL_CHARACTERS_MAX = 300;
@@ -94,7 +94,7 @@ async function begin(context: WorkerContext, task: HostTask, state: RunState): P
 async function runChange(
   context: WorkerContext,
   task: HostTask,
-  at: { state: RunState; started: StartedHost; input: ScriptInput; args: string[] },
+  at: { state: RunState; started: StartedHost; call: ScriptCall },
 ): Promise<ScriptResult> {
   const target = targetOf(context, task.host);
   const { host, isOurs } = at.started;
@@ -109,8 +109,7 @@ async function runChange(
       { ...task, isOurs },
       {
         key,
-        ...at.input,
-        args: at.args,
+        ...at.call,
         removals: removedPackages(at.state.preview?.changes ?? [], task.host),
         timeoutSeconds: task.step.timeoutSeconds,
         fences: at.state.fences,
@@ -121,7 +120,7 @@ async function runChange(
   }
   const result = await followDetached(context.pool, target, {
     key,
-    redact: at.input.redact,
+    redact: at.call.redact,
     onLine: progressWriter(context, task, host.attempt),
     outputBytesMax: OUTPUT_BYTES_MAX,
     deadlineMs: context.unreachableMs,
@@ -131,10 +130,9 @@ async function runChange(
   return confirmOnHost(context, task, { state: at.state, host, confirm: task.step.confirm, result });
 }
 
-function runOnce(context: WorkerContext, task: HostTask, input: ScriptInput, args: string[]): Promise<ScriptResult> {
+function runOnce(context: WorkerContext, task: HostTask, call: ScriptCall): Promise<ScriptResult> {
   return runRead(context.pool, targetOf(context, task.host), {
-    ...input,
-    args,
+    ...call,
     mode: 'read',
     timeoutSeconds: task.step.timeoutSeconds,
     outputBytesMax: OUTPUT_BYTES_MAX,
@@ -186,14 +184,14 @@ async function finish(context: WorkerContext, task: HostTask, attempt: number, r
  */
 export async function workOnHost(context: WorkerContext, task: HostTask): Promise<void> {
   const state = await task.log.newest();
-  const input = await loadScriptInput(context, moduleOfStep(state.plan, task.step.id), task.step);
+  const inputs = task.step.work.find((work) => work.host === task.host)?.inputs ?? {};
+  const call = await loadScriptCall(context, moduleOfStep(state.plan, task.step.id), { ...task.step, inputs });
   const started = await begin(context, task, state);
   if (started === undefined) return;
-  const args = task.step.work.find((work) => work.host === task.host)?.args ?? [];
   const result =
     task.step.mode === 'read'
-      ? await runOnce(context, task, input, args)
-      : await runChange(context, task, { state, started, input, args });
+      ? await runOnce(context, task, call)
+      : await runChange(context, task, { state, started, call });
   task.signal.throwIfAborted();
   await finish(context, task, started.host.attempt, result);
 }

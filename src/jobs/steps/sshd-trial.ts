@@ -1,5 +1,5 @@
 import { HostError, RefusedError } from '../../core/errors.ts';
-import { tryLogin } from '../../ssh/index.ts';
+import { tryLogin, type Inputs } from '../../ssh/index.ts';
 import { targetOf, type WorkerContext } from './worker-context.ts';
 
 const SCRIPT = 'base/try-sshd.sh';
@@ -10,16 +10,16 @@ const SETTINGS = ['new', 'current'];
 /** A script that has run on a host. It asks for trial logins with the fact `sshd.try`. */
 interface Asking {
   host: string;
-  args: readonly string[];
+  inputs: Inputs;
   facts: Readonly<Record<string, string>>;
 }
 
 /** Why sshd would refuse us once it has loaded its files; undefined: it would not. Throws HostError if that is unknown. */
-async function findLockout(context: WorkerContext, { host, args, facts }: Asking, signal: AbortSignal) {
+async function findLockout(context: WorkerContext, { host, inputs, facts }: Asking, signal: AbortSignal) {
   if (facts['sshd.lockout'] !== undefined) return facts['sshd.lockout'];
   const asked = facts['sshd.try']?.split(' ') ?? [];
   for (const settings of SETTINGS.filter((one) => asked.includes(one))) {
-    const request = { script: context.assemble(SCRIPT), args: [settings, ...args], signal };
+    const request = { script: context.assemble(SCRIPT), inputs: { ...inputs, TRIAL: settings }, signal };
     const { result, refusal } = await tryLogin(context.pool, targetOf(context, host), request);
     if (refusal === undefined) continue;
     if (result.outcome !== 'ok') {

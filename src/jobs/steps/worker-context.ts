@@ -1,11 +1,12 @@
 import { ConfigError, DefectError } from '../../core/errors.ts';
 import { sha256 } from '../../core/hash.ts';
-import { createRedact, redactPasswords, type Redact, type Secret } from '../../core/secret.ts';
+import { createRedact, redactPasswords, Secret, type Redact } from '../../core/secret.ts';
 import type { Hetzner } from '../../hetzner/index.ts';
 import { hostNamed, type Inventory } from '../../inventory/index.ts';
-import { isOptional, type Module } from '../../modules/contract/module.ts';
+import type { Module } from '../../modules/contract/module.ts';
 import type { ScriptStep } from '../../modules/contract/plan.ts';
-import type { AssembledScript, SshPool, SshTarget } from '../../ssh/index.ts';
+import { listSecrets } from '../../modules/contract/secrets.ts';
+import type { AssembledScript, Inputs, SshPool, SshTarget } from '../../ssh/index.ts';
 import type { ChangeFreeze } from '../approvals/change-freeze.ts';
 import type { Locks } from '../locks/locks.ts';
 import { keysOf } from '../store/keys.ts';
@@ -77,9 +78,10 @@ export function moduleOf(context: WorkerContext, name: string): Module {
   });
 }
 
-/** What a script step needs on every host: its text, its secrets, and a redactor for all of the module's. */
-export interface ScriptInput {
+/** What it takes to run a script on a host: its text, inputs and secrets, and a redactor for all secrets of the module. */
+export interface ScriptCall {
   script: AssembledScript;
+  inputs: Inputs;
   secrets: Secret[];
   redact: Redact;
 }
@@ -142,31 +144,30 @@ function missingCredential(
 }
 
 /**
- * Loads the input of a step's script. Throws ConfigError when the script has changed since the plan, or a credential is
- * missing, also in `fallback`.
+ * Loads what a script needs on one host. It gets only the credentials that it names; one with `?` is empty if the module's
+ * file lacks it. Throws ConfigError when the script has changed since the plan, or a credential is missing, also in `fallback`.
  */
-export async function loadScriptInput(
+export async function loadScriptCall(
   context: WorkerContext,
   moduleName: string,
-  step: Pick<ScriptStep, 'script' | 'scriptHash' | 'secrets' | 'of' | 'redactsAll'>,
+  step: Pick<ScriptStep, 'script' | 'scriptHash' | 'of' | 'redactsAll'> & { inputs: Inputs },
   fallback?: Fallback,
-): Promise<ScriptInput> {
+): Promise<ScriptCall> {
   const module = moduleOf(context, step.of ?? moduleName);
   const script = await plannedScript(context, step);
   const known = await context.credentials.load(module.name, module.credentials, fallback);
-  const specOf = (name: string) => module.credentials.find((spec) => spec.name === name);
-  const secrets = step.secrets.flatMap((name) => {
+  const secrets = listSecrets(script.text).map(({ name, isOptional }) => {
     const secret = known.get(name);
-    if (secret !== undefined) return [secret];
-    if (step.of !== undefined) return [];
-    const spec = specOf(name);
-    if (spec !== undefined && known.size > 0 && isOptional(module, spec)) return [];
+    if (secret !== undefined) return secret;
+    if (step.of !== undefined || (isOptional && known.size > 0)) return new Secret(name, '');
     throw missingCredential(module, name, known);
   });
+  const isHidden = ({ name }: Secret) => !module.credentials.some((spec) => spec.name === name && spec.isName);
+  // For `redact` in lib.sh.
+  const inputs = { ...step.inputs, SECRET_NAMES: secrets.filter(isHidden).map(({ name }) => name) };
   if (step.redactsAll === true) {
     const redact = createRedact(await context.credentials.loadAll(context.modules.flatMap((one) => one.credentials)));
-    return { script, secrets, redact: (text) => redactPasswords(redact(text)) };
+    return { script, inputs, secrets, redact: (text) => redactPasswords(redact(text)) };
   }
-  const hidden = [...known.values()].filter(({ name }) => specOf(name)?.isName !== true);
-  return { script, secrets, redact: createRedact(hidden) };
+  return { script, inputs, secrets, redact: createRedact([...known.values()].filter(isHidden)) };
 }

@@ -6,6 +6,7 @@ import {
   isChange,
   modulesOf,
   type HetznerStep,
+  type Inputs,
   type ScriptStep,
   moduleOfStep,
   hostsOfStep,
@@ -27,7 +28,7 @@ import { previewLocal, type LocalStep } from '../steps/local-action.ts';
 import { refuseLockout } from '../steps/sshd-trial.ts';
 import {
   HOSTS_AT_ONCE,
-  loadScriptInput,
+  loadScriptCall,
   OUTPUT_BYTES_MAX,
   targetOf,
   type WorkerContext,
@@ -51,27 +52,26 @@ function problemsOf(step: string, host: string, result: ScriptResult): Problem[]
 async function previewScript(
   context: WorkerContext,
   state: RunState,
-  at: { step: ScriptStep; host: string; args: string[]; isNew: boolean },
+  at: { step: ScriptStep; host: string; inputs: Inputs; isNew: boolean },
   signal: AbortSignal,
 ): Promise<Candidate> {
-  const { step, host, args, isNew } = at;
+  const { step, host, inputs, isNew } = at;
   try {
-    const input = await loadScriptInput(
+    const call = await loadScriptCall(
       context,
       moduleOfStep(state.plan, step.id),
-      step,
+      { ...step, inputs },
       isNew ? 'generated' : undefined,
     );
     const result = await runRead(context.pool, targetOf(context, host), {
-      ...input,
-      args,
+      ...call,
       mode: 'check',
       timeoutSeconds: CHECK_MODE_SECONDS_MAX,
       outputBytesMax: OUTPUT_BYTES_MAX,
       signal,
     });
     const facts = factsOf(result.lines);
-    await refuseLockout(context, { host, args, facts }, signal);
+    await refuseLockout(context, { host, inputs, facts }, signal);
     const { interrupts } = facts;
     if (interrupts !== undefined) await guardRestart(context, { host, ports: portsIn(interrupts) }, signal);
     return {
@@ -88,16 +88,16 @@ async function previewScript(
 }
 
 /** Every change step with each host that it is not done on. */
-function remaining(state: RunState): { step: ScriptStep | HetznerStep | LocalStep; host: string; args: string[] }[] {
+function remaining(state: RunState): { step: ScriptStep | HetznerStep | LocalStep; host: string; inputs: Inputs }[] {
   return state.plan.steps.filter(isChange).flatMap((step) => {
     if (step.kind === 'checks' || step.kind === 'failover-history') return [];
     const progress = state.steps.find(({ id }) => id === step.id);
     if (progress?.status === 'ok') return [];
     const done = progress?.hosts.filter((host) => host.status === 'ok') ?? [];
-    const work = step.kind === 'script' ? step.work : hostsOfStep(step).map((host) => ({ host, args: [] }));
+    const work = step.kind === 'script' ? step.work : hostsOfStep(step).map((host) => ({ host, inputs: {} }));
     return work
       .filter(({ host }) => !done.some((finished) => finished.host === host))
-      .map(({ host, args }) => ({ step, host, args }));
+      .map(({ host, inputs }) => ({ step, host, inputs }));
   });
 }
 
@@ -142,13 +142,13 @@ export async function takePreview(
   );
   const installed = await installedBy(context, state);
   const candidates = await Promise.all(
-    pending.map(({ step, host, args }) =>
+    pending.map(({ step, host, inputs }) =>
       queue.add(() =>
         step.kind === 'script'
           ? previewScript(
               context,
               state,
-              { step, host, args, isNew: installed.includes(moduleOfStep(state.plan, step.id)) },
+              { step, host, inputs, isNew: installed.includes(moduleOfStep(state.plan, step.id)) },
               signal,
             )
           : step.kind === 'hetzner'

@@ -1,4 +1,4 @@
-import type { Inventory } from '../../inventory/index.ts';
+import type { Inventory, Platform } from '../../inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import {
   assessChecks,
@@ -11,15 +11,15 @@ import {
   type Assessment,
 } from '../shared/assess.ts';
 import { CHECKS, RESTARTS_MAX, UNREADY_MINUTES_MAX } from './checks.ts';
-import { imageOf } from './manifests.ts';
-import { findMembers, PUBLIC_BALANCERS, type Members } from './members.ts';
-import { APPS, BACK_ENDS, SECRET_KEYS, type AppSettings } from './settings.ts';
+import { SECRET_KEYS } from './constants.ts';
+import { backEnds, type App } from './manifests.ts';
+import { findMembers, type Members } from './members.ts';
 
 type Group = ReadonlyMap<string, string>;
 
 /** The masters' answers, and what to compare them with. */
 interface Cluster {
-  inventory: Inventory;
+  platform: Platform;
   members: Members;
   masters: HostStatus[];
 }
@@ -54,13 +54,13 @@ const distinct = (findings: Findings): Findings => ({
 
 /** Assesses each app by one fact from each master; `value` counts the apps without problems. */
 function assessFact(
-  { masters }: Cluster,
-  keyOf: (app: AppSettings) => string,
-  assess: (app: AppSettings, groups: readonly Group[]) => Problem[],
+  { platform, masters }: Cluster,
+  keyOf: (app: App) => string,
+  assess: (app: App, groups: readonly Group[]) => Problem[],
 ): Findings & { value: string } {
   const isGood = new Map<string, boolean>();
   const findings = assessEach(masters, 'api', (status, found) => {
-    for (const app of APPS) {
+    for (const app of platform.apps) {
       const groups = factGroups(status, keyOf(app));
       if (groups === undefined) {
         found.unknowns.push(`${status.host.name} did not report the state of ${app.name}`);
@@ -75,7 +75,7 @@ function assessFact(
   return { ...distinct(findings), value: `${good}/${isGood.size}` };
 }
 
-const deploymentKey = ({ name }: AppSettings): string => `deployment.${name}`;
+const deploymentKey = ({ name }: App): string => `deployment.${name}`;
 
 /** NaN when the field is missing or not a number. */
 const numberIn = (group: Group | undefined, field: string): number => Number.parseInt(fieldOf(group, field), 10);
@@ -107,7 +107,8 @@ function assessPods(cluster: Cluster): Assessment {
     (_, pods) => pods.flatMap(problemsOfPod),
   );
   const master = cluster.masters.find(({ facts }) => facts.api === 'answers');
-  const deployments = master === undefined ? [] : APPS.flatMap((app) => factGroups(master, deploymentKey(app)) ?? []);
+  const deployments =
+    master === undefined ? [] : cluster.platform.apps.flatMap((app) => factGroups(master, deploymentKey(app)) ?? []);
   const sumOf = (field: string) => deployments.reduce((sum, group) => sum + (numberIn(group, field) || 0), 0);
   return { ...findings, value: `${sumOf('ready')}/${sumOf('pods')}`, passText: 'No pod has a problem' };
 }
@@ -124,9 +125,8 @@ function assessEndpoints(cluster: Cluster): Assessment {
 function assessImages(cluster: Cluster): Assessment {
   const findings = assessFact(cluster, deploymentKey, (app, [deployment]) => {
     const image = fieldOf(deployment, 'image');
-    const wanted = imageOf(app, cluster.inventory.artifacts);
-    if (wanted === '') return [warning(`artifacts.yaml does not pin the image of ${app.name}`)];
-    return image === wanted ? [] : [warning(`${app.name} runs ${image || 'no image'}, not ${wanted}`)];
+    if (!app.image.includes('@sha256:')) return [warning(`apps.${app.name}.image in platform.yaml is not pinned`)];
+    return image === app.image ? [] : [warning(`${app.name} runs ${image || 'no image'}, not ${app.image}`)];
   });
   return { ...findings, passText: 'All apps run their pinned image' };
 }
@@ -142,8 +142,9 @@ function assessSpread(cluster: Cluster): Assessment {
 
 /** `value` counts the keys that are there. */
 function assessConfiguration(cluster: Cluster): Assessment {
+  const configurationKeys = Object.keys(backEnds(cluster.platform));
   const wanted = [
-    ['apps.configuration', 'ConfigMap back-ends', Object.keys(BACK_ENDS)],
+    ['apps.configuration', 'ConfigMap back-ends', configurationKeys],
     ['apps.secret', 'Secret credentials', [...SECRET_KEYS]],
   ] as const;
   const present = new Set<string>();
@@ -160,7 +161,7 @@ function assessConfiguration(cluster: Cluster): Assessment {
       if (missing.length > 0) found.faults.push(`Missing from the ${what}: ${missing.join(', ')}`);
     }
   });
-  const value = `${present.size}/${Object.keys(BACK_ENDS).length + SECRET_KEYS.length}`;
+  const value = `${present.size}/${configurationKeys.length + SECRET_KEYS.length}`;
   return { ...distinct(findings), value, passText: 'The ConfigMap and the Secret have every key' };
 }
 
@@ -170,7 +171,7 @@ function assessWays(cluster: Cluster, ways: readonly string[], absent: 'faults' 
   const reachable = cluster.masters.filter(({ error }) => error === '');
   let good = 0;
   for (const way of ways) {
-    for (const app of APPS) {
+    for (const app of cluster.platform.apps) {
       const answers = [...new Set(reachable.map(({ facts }) => facts[`way.${way}.${app.name}`] ?? 'missing'))];
       const bad = answers.filter((answer) => answer !== '200');
       if (answers.length > 0 && bad.length === 0) good += 1;
@@ -184,7 +185,7 @@ function assessWays(cluster: Cluster, ways: readonly string[], absent: 'faults' 
       }
     }
   }
-  const value = `${good}/${ways.length * APPS.length}`;
+  const value = `${good}/${ways.length * cluster.platform.apps.length}`;
   return { ...distinct(findings), value, passText: `All apps respond through ${ways.join(', ')}` };
 }
 
@@ -201,12 +202,17 @@ const ASSESSMENTS: Record<string, (cluster: Cluster) => Assessment> = {
       cluster.members.workers.map(({ name }) => name),
       'faults',
     ),
-  entry: (cluster) => assessWays(cluster, PUBLIC_BALANCERS, 'warnings'),
+  entry: (cluster) =>
+    assessWays(
+      cluster,
+      cluster.platform.loadBalancers.public.map(({ name }) => name),
+      'warnings',
+    ),
 };
 
 /** One result per check, in the order of CHECKS. Throws ConfigError like `findMembers`. */
 export function assessApps(inventory: Inventory, answers: readonly HostAnswer[]): CheckResult[] {
   const members = findMembers(inventory);
-  const cluster = { inventory, members, masters: members.masters.map((host) => statusOf(host, answers)) };
-  return assessChecks(CHECKS, ASSESSMENTS, cluster);
+  const masters = members.masters.map((host) => statusOf(host, answers));
+  return assessChecks(CHECKS, ASSESSMENTS, { platform: inventory.platform, members, masters });
 }

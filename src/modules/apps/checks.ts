@@ -35,7 +35,7 @@ export const CHECKS: readonly CheckSpec[] = [
     id: 'images',
     title: 'All apps run their pinned image',
     failure: 'An app does not run its pinned image',
-    criterion: 'each app runs the image that artifacts.yaml pins by its digest; otherwise a warning',
+    criterion: 'each app runs the image that platform.yaml pins by its digest; otherwise a warning',
     source: 'kubernetes.io/docs/concepts/containers/images: Image names',
   },
   {
@@ -62,10 +62,10 @@ export const CHECKS: readonly CheckSpec[] = [
   },
   {
     id: 'entry',
-    title: 'Apps respond through both load balancers',
+    title: 'Apps respond through every load balancer',
     failure: 'An app does not respond through a load balancer',
     criterion:
-      'every app returns 200 through 10.0.0.5 and 10.0.0.6; if port 443 is closed there, it is a warning, and lb fails',
+      'every app returns 200 through each public load balancer; if port 443 is closed there, it is a warning, and lb fails',
     source: "the platform's document: ports 80 and 443 of the public load balancers route to the workers",
   },
 ];

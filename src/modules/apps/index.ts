@@ -1,9 +1,9 @@
 import type { Module, ServiceSummary } from '../contract/module.ts';
 import { assessApps } from './assess.ts';
 import { CHECKS } from './checks.ts';
+import { CONFIGURATION, NAMESPACE } from './constants.ts';
 import { findMembers, ROLES } from './members.ts';
 import { planApps, probesOf } from './plan.ts';
-import { APPS, CONFIGURATION, NAMESPACE } from './settings.ts';
 
 /** A credential for the applications, by default their own. It is only in Kubernetes' encrypted store, in no file. */
 const credential = (name: string, of?: string) => ({ name, bytes: 32, files: [], ...(of === undefined ? {} : { of }) });
@@ -38,7 +38,8 @@ export function createApps(requires: readonly string[]): Module {
     checks: CHECKS,
     service: SERVICE,
     roles: ROLES,
-    traces: [`${NAMESPACE}/configmap/${CONFIGURATION}`, ...APPS.map(({ name }) => `${NAMESPACE}/deployment/${name}`)],
+    // Any Deployment counts: apps that someone else installed have neither our ConfigMap nor our labels.
+    traces: [`${NAMESPACE}/configmap/${CONFIGURATION}`, `${NAMESPACE}/deployment/*`],
     hosts: (inventory) => {
       const { masters, workers } = findMembers(inventory);
       return [...masters, ...workers];

@@ -1,9 +1,8 @@
 import { hashOf } from '../../core/hash.ts';
-import type { Artifacts } from '../../inventory/artifacts.ts';
+import type { Platform } from '../../inventory/index.ts';
+import { s3Host } from '../shared/dns-records.ts';
 import { namespaceOf, type KubernetesObject, type Manifest } from '../shared/kubernetes.ts';
 import {
-  APPS,
-  BACK_ENDS,
   CERTIFICATE,
   CONFIGURATION,
   MIN_READY_SECONDS,
@@ -11,23 +10,37 @@ import {
   PRE_STOP_SECONDS,
   ROLLOUT_SECONDS,
   SECRET,
-  type AppSettings,
-} from './settings.ts';
+} from './constants.ts';
 
-/** The image with its digest; empty when artifacts.yaml doesn't pin it. */
-export function imageOf({ image }: AppSettings, artifacts: Artifacts | undefined): string {
-  const { version, sha256, path } = artifacts?.pins.find(({ name }) => name === image.name) ?? image;
-  return sha256 === '' ? '' : `${path}:${version}@sha256:${sha256}`;
+/** One of the platform's own applications. */
+export type App = Platform['apps'][number];
+
+/** Where applications find the other modules' services: at the load balancers, and MinIO by its name. */
+export function backEnds(platform: Platform): Record<string, string> {
+  const { internal, mariadb } = platform.loadBalancers;
+  return {
+    POSTGRES_HOST: internal.address,
+    POSTGRES_PORT: '5432',
+    POSTGRES_READ_PORT: '5433',
+    PGBOUNCER_PORT: '6432',
+    REDIS_HOST: internal.address,
+    REDIS_PORT: '6379',
+    RABBITMQ_HOST: internal.address,
+    RABBITMQ_PORT: '5672',
+    MARIADB_HOST: mariadb.address,
+    MARIADB_PORT: '3306',
+    S3_ENDPOINT: `http://${s3Host(platform)}:9000`,
+  };
 }
 
-const labelsOf = ({ name }: AppSettings): Record<string, string> => ({
+const labelsOf = ({ name }: App): Record<string, string> => ({
   'app.kubernetes.io/name': name,
   'app.kubernetes.io/part-of': 'keybuzz',
 });
 
-function deploymentOf(app: AppSettings, image: string): KubernetesObject {
+function deploymentOf(app: App, platform: Platform): KubernetesObject {
   const labels = labelsOf(app);
-  const { name, port, replicas, path } = app;
+  const { name, image, port, replicas, health } = app;
   return {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
@@ -42,7 +55,7 @@ function deploymentOf(app: AppSettings, image: string): KubernetesObject {
       strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 0, maxSurge: '25%' } },
       template: {
         // A new configuration changes the template, so that the pods are replaced.
-        metadata: { labels, annotations: { 'keybuzz.io/back-ends': hashOf(BACK_ENDS) } },
+        metadata: { labels, annotations: { 'keybuzz.io/back-ends': hashOf(backEnds(platform)) } },
         spec: {
           automountServiceAccountToken: false,
           topologySpreadConstraints: [
@@ -64,7 +77,7 @@ function deploymentOf(app: AppSettings, image: string): KubernetesObject {
               env: [{ name: 'PORT', value: String(port) }],
               envFrom: [{ configMapRef: { name: CONFIGURATION } }, { secretRef: { name: SECRET } }],
               readinessProbe: {
-                httpGet: { path, port, scheme: 'HTTP' },
+                httpGet: { path: health, port, scheme: 'HTTP' },
                 periodSeconds: 5,
                 timeoutSeconds: 3,
                 failureThreshold: 3,
@@ -84,7 +97,7 @@ function deploymentOf(app: AppSettings, image: string): KubernetesObject {
   };
 }
 
-function serviceOf(app: AppSettings): KubernetesObject {
+function serviceOf(app: App): KubernetesObject {
   return {
     apiVersion: 'v1',
     kind: 'Service',
@@ -96,17 +109,17 @@ function serviceOf(app: AppSettings): KubernetesObject {
   };
 }
 
-/** At least one pod keeps running while a node is drained. */
-function budgetOf(app: AppSettings): KubernetesObject {
+/** At least one pod keeps running while a node is drained, unless it is the only one: that would block every drain. */
+function budgetOf(app: App): KubernetesObject {
   return {
     apiVersion: 'policy/v1',
     kind: 'PodDisruptionBudget',
     metadata: { name: app.name, namespace: NAMESPACE, labels: labelsOf(app) },
-    spec: { minAvailable: 1, selector: { matchLabels: { 'app.kubernetes.io/name': app.name } } },
+    spec: { minAvailable: app.replicas > 1 ? 1 : 0, selector: { matchLabels: { 'app.kubernetes.io/name': app.name } } },
   };
 }
 
-function ingressOf(app: AppSettings): KubernetesObject {
+function ingressOf(app: App): KubernetesObject {
   const backend = { service: { name: app.name, port: { number: 80 } } };
   return {
     apiVersion: 'networking.k8s.io/v1',
@@ -121,25 +134,27 @@ function ingressOf(app: AppSettings): KubernetesObject {
 }
 
 /** The namespace and the ConfigMap, which must exist before any pod starts. */
-export const FOUNDATION: Manifest = {
-  name: CONFIGURATION,
-  namespace: NAMESPACE,
-  objects: [
-    namespaceOf(NAMESPACE),
-    {
-      apiVersion: 'v1',
-      kind: 'ConfigMap',
-      metadata: { name: CONFIGURATION, namespace: NAMESPACE },
-      data: BACK_ENDS,
-    },
-  ],
-};
+export function sharedManifest(platform: Platform): Manifest {
+  return {
+    name: CONFIGURATION,
+    namespace: NAMESPACE,
+    objects: [
+      namespaceOf(NAMESPACE),
+      {
+        apiVersion: 'v1',
+        kind: 'ConfigMap',
+        metadata: { name: CONFIGURATION, namespace: NAMESPACE },
+        data: backEnds(platform),
+      },
+    ],
+  };
+}
 
 /** The manifest of each application, in the order in which they are rolled out. */
-export function manifestsOf(artifacts: Artifacts | undefined): Manifest[] {
-  return APPS.map((app) => ({
+export function manifestsOf(platform: Platform): Manifest[] {
+  return platform.apps.map((app) => ({
     name: app.name,
     namespace: NAMESPACE,
-    objects: [deploymentOf(app, imageOf(app, artifacts)), serviceOf(app), budgetOf(app), ingressOf(app)],
+    objects: [deploymentOf(app, platform), serviceOf(app), budgetOf(app), ingressOf(app)],
   }));
 }

@@ -1,4 +1,3 @@
-import { LOAD_BALANCERS } from '../../inventory/index.ts';
 import { memberFinder } from '../shared/members.ts';
 
 /** K3s' masters, for their API, and its workers, for their ingress. */
@@ -12,18 +11,3 @@ export const ROLES = {
 export const findMembers = memberFinder('apps', ROLES);
 
 export type Members = ReturnType<typeof findMembers>;
-
-/** The public load balancers in front of the workers. */
-export const PUBLIC_BALANCERS = ['lb-keybuzz-1', 'lb-keybuzz-2'];
-
-/** Script arguments `way=<name>,<address>`, one per worker: each worker's ingress is a way to the applications. */
-export function waysOf({ workers }: Members): string[] {
-  return workers.map(({ name, privateIp }) => `way=${name},${privateIp}`);
-}
-
-/** The same for the public load balancers, with their private addresses. */
-export function balancerWays(): string[] {
-  return LOAD_BALANCERS.filter(({ name }) => PUBLIC_BALANCERS.includes(name)).map(
-    ({ name, address }) => `way=${name},${address}`,
-  );
-}

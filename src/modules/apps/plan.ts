@@ -1,12 +1,13 @@
-import type { Inventory } from '../../inventory/index.ts';
+import type { Inventory, Platform } from '../../inventory/index.ts';
 import type { PlanRequest, Probe, ScriptHash } from '../contract/module.ts';
-import type { Step } from '../contract/plan.ts';
-import { manifestArgs } from '../shared/kubernetes.ts';
+import type { Inputs, Step } from '../contract/plan.ts';
+import { probesOn, withAddresses, workOn } from '../shared/inputs.ts';
+import { formatManifest } from '../shared/kubernetes.ts';
 import { checksStep, scriptStep } from '../shared/steps.ts';
 import { CHECKS } from './checks.ts';
-import { FOUNDATION, imageOf, manifestsOf } from './manifests.ts';
-import { balancerWays, findMembers, waysOf, type Members } from './members.ts';
-import { APPS, ROLLOUT_SECONDS } from './settings.ts';
+import { ROLLOUT_SECONDS } from './constants.ts';
+import { manifestsOf, sharedManifest } from './manifests.ts';
+import { findMembers, type Members } from './members.ts';
 
 const CHECK_IDS = CHECKS.map((check) => check.id);
 
@@ -16,18 +17,36 @@ const DRILL_CHECKS = ['rollouts', 'pods', 'endpoints', 'ingress'];
 /** Longest acceptable time without a response through a worker that isn't drained. */
 const OUTAGE_SECONDS = 5;
 
-const APP_ARGS = APPS.map(({ name, host, path }) => `app=${name},${host},${path}`);
+/** The module's hosts, and the inputs of all its scripts. */
+interface Site extends Members {
+  platform: Platform;
+  inputs: Inputs;
+}
+
+function findSite(inventory: Inventory): Site {
+  const members = findMembers(inventory);
+  const { platform } = inventory;
+  const inputs = {
+    // These three lists have the same order.
+    APPS: platform.apps.map(({ name }) => name),
+    APP_HOSTS: platform.apps.map(({ host }) => host),
+    HEALTH_PATHS: platform.apps.map(({ health }) => health),
+    WORKERS: withAddresses(members.workers),
+    BALANCERS: platform.loadBalancers.public.map(({ name, address }) => `${name}=${address}`),
+  };
+  return { ...members, platform, inputs };
+}
 
 /** The steps of a verb. Throws ConfigError for the inventory. */
 export function planApps({ verb, inventory }: PlanRequest, hashOf: ScriptHash): Step[] {
-  const members = findMembers(inventory);
-  const [master] = members.masters;
+  const site = findSite(inventory);
+  const [master] = site.masters;
   switch (verb) {
     case 'status':
       return [checksStep('checks', 'Verify', [], 0)];
     case 'plan':
     case 'deploy':
-      return deploySteps(inventory, members, hashOf);
+      return deploySteps(site, hashOf);
     case 'validate':
       return [
         scriptStep(hashOf, {
@@ -36,14 +55,13 @@ export function planApps({ verb, inventory }: PlanRequest, hashOf: ScriptHash): 
           risk: 'safe',
           mode: 'read',
           script: 'apps/test-apps.sh',
-          work: [{ host: master.name, args: [...APP_ARGS, ...waysOf(members)] }],
-          secrets: [],
-          timeoutSeconds: 120,
+          work: workOn([master], site.inputs),
+          timeoutSeconds: site.platform.apps.length * 60,
         }),
         checksStep('checks', 'Verify', CHECK_IDS, 0),
       ];
     case 'drill':
-      return drillSteps(members, hashOf);
+      return drillSteps(site, hashOf);
     case 'failover':
       return [];
     case 'remove':
@@ -54,8 +72,7 @@ export function planApps({ verb, inventory }: PlanRequest, hashOf: ScriptHash): 
           risk: 'destructive',
           effect: 'All apps stop',
           script: 'apps/remove-apps.sh',
-          work: [{ host: master.name, args: [master.privateIp] }],
-          secrets: [],
+          work: workOn([master], site.inputs),
           timeoutSeconds: 180,
         }),
       ];
@@ -63,33 +80,30 @@ export function planApps({ verb, inventory }: PlanRequest, hashOf: ScriptHash): 
 }
 
 /** Everything is applied from one master, as all of them have the same API. */
-function deploySteps({ artifacts }: Inventory, { masters: [master] }: Members, hashOf: ScriptHash): Step[] {
-  const images = APPS.map((app) => `${app.name}=${imageOf(app, artifacts)}`);
-  const manifests = [FOUNDATION, ...manifestsOf(artifacts)].flatMap(manifestArgs);
+function deploySteps({ masters: [master], platform, inputs }: Site, hashOf: ScriptHash): Step[] {
   return [
     scriptStep(hashOf, {
       id: 'apply',
       title: 'Roll out the apps',
       effect: 'Pods are replaced one at a time',
       script: 'apps/deploy-apps.sh',
-      work: [
-        {
-          host: master.name,
-          args: [master.privateIp, String(ROLLOUT_SECONDS), String(APPS.length), ...images, ...manifests],
-        },
-      ],
-      secrets: ['SESSION_KEY', 'APP_PASSWORD', 'REDIS_PASSWORD'],
+      work: workOn([master], {
+        ...inputs,
+        IMAGES: platform.apps.map(({ image }) => image),
+        MANIFESTS: manifestsOf(platform).map(formatManifest),
+        SHARED_MANIFEST: formatManifest(sharedManifest(platform)),
+        ROLLOUT_SECONDS: String(ROLLOUT_SECONDS),
+      }),
       // A failed rollout shows the application's log.
       redactsAll: true,
-      timeoutSeconds: 60 + APPS.length * 2 * ROLLOUT_SECONDS,
+      timeoutSeconds: 60 + platform.apps.length * 2 * ROLLOUT_SECONDS,
     }),
     checksStep('checks', 'Verify', CHECK_IDS, 120),
   ];
 }
 
-function drillSteps(members: Members, hashOf: ScriptHash): Step[] {
-  const [master] = members.masters;
-  const drained = members.workers.at(-1)?.name ?? '';
+function drillSteps({ masters: [master], workers, platform, inputs }: Site, hashOf: ScriptHash): Step[] {
+  const drained = workers.at(-1)?.name ?? '';
   return [
     checksStep('before', 'Preflight checks', DRILL_CHECKS, 0),
     scriptStep(hashOf, {
@@ -97,13 +111,7 @@ function drillSteps(members: Members, hashOf: ScriptHash): Step[] {
       title: 'Delete pods and drain a worker',
       effect: 'Some requests may fail for a few seconds',
       script: 'apps/drill-apps.sh',
-      work: [
-        {
-          host: master.name,
-          args: [master.privateIp, drained, String(OUTAGE_SECONDS), ...APP_ARGS, ...waysOf(members)],
-        },
-      ],
-      secrets: [],
+      work: workOn([master], { ...inputs, DRAINED_WORKER: drained, OUTAGE_SECONDS: String(OUTAGE_SECONDS) }),
       timeoutSeconds: 600,
     }),
     scriptStep(hashOf, {
@@ -111,9 +119,8 @@ function drillSteps(members: Members, hashOf: ScriptHash): Step[] {
       title: 'Uncordon the worker and spread the pods',
       script: 'apps/uncordon-worker.sh',
       always: true,
-      work: [{ host: master.name, args: [master.privateIp, ...APPS.map(({ name }) => name)] }],
-      secrets: [],
-      timeoutSeconds: 300,
+      work: workOn([master], inputs),
+      timeoutSeconds: 180 + platform.apps.length * 60,
     }),
     checksStep('after', 'Wait until the apps are healthy', DRILL_CHECKS, 120),
   ];
@@ -121,12 +128,6 @@ function drillSteps(members: Members, hashOf: ScriptHash): Step[] {
 
 /** Each master reports the state in its own API. */
 export function probesOf(inventory: Inventory): Probe[] {
-  const members = findMembers(inventory);
-  return members.masters.map(({ name, privateIp }) => ({
-    host: name,
-    script: 'apps/status-apps.sh',
-    args: [privateIp, ...APP_ARGS, ...waysOf(members), ...balancerWays()],
-    secrets: [],
-    timeoutSeconds: 40,
-  }));
+  const { masters, platform, inputs } = findSite(inventory);
+  return probesOn(masters, inputs, 'apps/status-apps.sh', 30 + platform.apps.length * 5);
 }

@@ -1,9 +1,8 @@
-import type { Host, Inventory } from '../../inventory/index.ts';
+import type { Host, Inventory, Platform } from '../../inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import { statusOf } from '../shared/assess.ts';
 import { expectFact, assessHosts, type Finding, type HostCheck } from '../shared/assess-hosts.ts';
 import { CLOCK_OFFSET_MAX, DISK_MAX, DISK_WARN, UPDATES_DAYS_MAX } from './checks.ts';
-import type { BaseSettings } from './settings.ts';
 
 type Facts = Readonly<Record<string, string>>;
 
@@ -62,7 +61,7 @@ function assessFirewall(facts: Facts): Finding[] {
   return findings;
 }
 
-function assessSshd({ sshd }: BaseSettings): HostCheck['assess'] {
+function assessSshd({ hosts: { sshd } }: Platform): HostCheck['assess'] {
   return (facts) => {
     if (facts.sshd !== 'ok') {
       return expectFact(facts, { key: 'sshd', wanted: 'ok', what: 'sshd', broken: 'The sshd settings are invalid' });
@@ -77,7 +76,7 @@ function assessSshd({ sshd }: BaseSettings): HostCheck['assess'] {
   };
 }
 
-function assessResolver({ resolvers, probeName }: BaseSettings): HostCheck['assess'] {
+function assessResolver({ domain, hosts: { resolvers } }: Platform): HostCheck['assess'] {
   const wanted = resolvers.join(' ');
   return (facts) => {
     const what = 'systemd-resolved';
@@ -89,12 +88,12 @@ function assessResolver({ resolvers, probeName }: BaseSettings): HostCheck['asse
     return [
       ...expectFact(first === undefined ? {} : { first }, { key: 'first', wanted, what: 'The list of DNS servers' }),
       ...expectFact(facts, { key: 'resolver.used', wanted: 'yes', what, broken: `${what} is not in use` }),
-      ...expectFact(facts, { key: 'resolver.answers', wanted: 'yes', what, broken: `${probeName} does not resolve` }),
+      ...expectFact(facts, { key: 'resolver.answers', wanted: 'yes', what, broken: `${domain} does not resolve` }),
     ];
   };
 }
 
-function assessClock({ timeZone }: BaseSettings): HostCheck['assess'] {
+function assessClock({ hosts: { timeZone } }: Platform): HostCheck['assess'] {
   return (facts) => {
     const zone = facts['clock.zone'];
     const findings = zone !== undefined && zone !== timeZone ? [warn(`The time zone is ${zone}, not ${timeZone}`)] : [];
@@ -108,7 +107,7 @@ function assessClock({ timeZone }: BaseSettings): HostCheck['assess'] {
   };
 }
 
-function assessSysctl({ sysctl }: BaseSettings): HostCheck['assess'] {
+function assessSysctl({ hosts: { sysctl } }: Platform): HostCheck['assess'] {
   return (facts) =>
     Object.entries(sysctl).flatMap(([key, wanted]) => expectFact(facts, { key: `sysctl.${key}`, wanted, what: key }));
 }
@@ -148,24 +147,17 @@ function assessUpdates(facts: Facts): Finding[] {
 }
 
 /** One result per check, in the order of CHECKS, each for all hosts of the inventory. */
-export function assessBase(
-  inventory: Inventory,
-  answers: readonly HostAnswer[],
-  settings: BaseSettings,
-): CheckResult[] {
+export function assessBase(inventory: Inventory, answers: readonly HostAnswer[]): CheckResult[] {
+  const { platform } = inventory;
   const hosts = inventory.hosts.map((host) => statusOf(host, answers));
   const checks: HostCheck[] = [
     { check: 'services', passText: (on) => `Docker, fail2ban and auditd are running on ${on}`, assess: assessServices },
     { check: 'swap', passText: (on) => `Swap is off on ${on}`, assess: assessSwap },
     { check: 'firewall', passText: (on) => `The firewall has all rules on ${on}`, assess: assessFirewall },
-    { check: 'sshd', passText: (on) => `Correct on ${on}`, assess: assessSshd(settings) },
-    {
-      check: 'resolver',
-      passText: (on) => `${settings.probeName} resolves on ${on}`,
-      assess: assessResolver(settings),
-    },
-    { check: 'clock', passText: (on) => `Synchronised on ${on}`, assess: assessClock(settings) },
-    { check: 'sysctl', passText: (on) => `Correct on ${on}`, assess: assessSysctl(settings) },
+    { check: 'sshd', passText: (on) => `Correct on ${on}`, assess: assessSshd(platform) },
+    { check: 'resolver', passText: (on) => `${platform.domain} resolves on ${on}`, assess: assessResolver(platform) },
+    { check: 'clock', passText: (on) => `Synchronised on ${on}`, assess: assessClock(platform) },
+    { check: 'sysctl', passText: (on) => `Correct on ${on}`, assess: assessSysctl(platform) },
     { check: 'reboot', passText: (on) => `None pending on ${on}`, assess: assessReboot },
     { check: 'disk', passText: (on) => `At most ${DISK_WARN}% full on ${on}`, assess: assessDisk },
     { check: 'updates', passText: (on) => `None overdue on ${on}`, assess: assessUpdates },

@@ -48,7 +48,7 @@ export const CHECKS: readonly CheckSpec[] = [
     id: 'resolver',
     title: 'DNS works',
     failure: 'DNS does not work',
-    criterion: 'systemd-resolved is in use, has the DNS servers of the settings and resolves the name of the settings',
+    criterion: 'systemd-resolved is in use, has the DNS servers of platform.yaml and resolves the domain',
     source: `${PLATFORM}; resolvectl(1): query`,
   },
   {
@@ -63,7 +63,7 @@ export const CHECKS: readonly CheckSpec[] = [
     id: 'sysctl',
     title: 'Kernel settings are correct',
     failure: 'Kernel settings are wrong',
-    criterion: '/proc/sys has the values of the settings',
+    criterion: '/proc/sys has our values and those of platform.yaml',
     source: `${PLATFORM}; sysctl(8)`,
   },
   {

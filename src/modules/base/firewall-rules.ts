@@ -1,6 +1,5 @@
-import { select, sshPortOf, type Host, type Inventory } from '../../inventory/index.ts';
+import { select, sshPortOf, type Host, type Inventory, type Platform } from '../../inventory/index.ts';
 import type { Role } from '../contract/module.ts';
-import type { BaseOptions } from './settings.ts';
 
 /** Incoming traffic to allow. */
 interface FirewallRule {
@@ -26,23 +25,34 @@ const OTHERS: readonly Pick<Role, 'hosts' | 'ports'>[] = [
   },
 ];
 
-/** Parses a port of a role: `8472/udp`, `80 from any`. */
-function ruleOf(name: string, text: string, privateNetwork: string): FirewallRule {
-  const [opened = '', from = privateNetwork] = text.split(' from ');
+/** The source of a rule as UFW writes it, which is a single address without `/32`. */
+function resolveSource(source: string, { k3s }: Platform): string {
+  return source === 'pods' || source === 'services' ? k3s[source] : source.replace(/\/32$/, '');
+}
+
+/** Parses a port of a role: `8472/udp`, `80 from any`, `any from pods`. */
+function ruleOf(name: string, text: string, platform: Platform): FirewallRule {
+  const [opened = '', source = platform.network] = text.split(' from ');
   const [port = '', protocol] = opened.split('/');
+  const from = resolveSource(source, platform);
   if (port === 'any') return { name, protocol: 'any', port, from };
   return { name, protocol: protocol === 'udp' ? 'udp' : 'tcp', port, from };
 }
 
-/** A host's rules. SSH comes first: from the private network, the orchestrator and `sshFrom`. */
-export function firewallRulesOf(host: Host, inventory: Inventory, options: BaseOptions): FirewallRule[] {
-  const { privateNetwork, sshFrom, roles } = options;
+/** Who may log in: the private network, the orchestrator's public address and `hosts.sshFrom`. */
+export function listSshSources(inventory: Inventory): string[] {
+  const { platform } = inventory;
   const admins = select(inventory, { role: 'orchestrator' }).flatMap(({ publicIp }) => (publicIp ? [publicIp] : []));
-  const ssh = [privateNetwork, ...admins, ...sshFrom].map((from) =>
-    ruleOf('ssh', `${sshPortOf(inventory)} from ${from}`, privateNetwork),
-  );
+  const sources = [platform.network, ...admins, ...platform.hosts.sshFrom];
+  return [...new Set(sources.map((source) => resolveSource(source, platform)))];
+}
+
+/** A host's rules, with those for SSH first. */
+export function firewallRulesOf(host: Host, inventory: Inventory, roles: readonly Role[]): FirewallRule[] {
+  const { platform } = inventory;
+  const ssh = listSshSources(inventory).map((from) => ruleOf('ssh', `${sshPortOf(inventory)} from ${from}`, platform));
   const services = [...roles, ...OTHERS]
     .filter(({ hosts }) => select({ hosts: [host] }, hosts).length > 0)
     .flatMap(({ ports = {} }) => Object.entries(ports));
-  return [...ssh, ...services.flatMap(([name, ports]) => ports.map((port) => ruleOf(name, port, privateNetwork)))];
+  return [...ssh, ...services.flatMap(([name, ports]) => ports.map((port) => ruleOf(name, port, platform)))];
 }

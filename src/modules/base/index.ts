@@ -2,7 +2,9 @@ import type { Module } from '../contract/module.ts';
 import { assessBase } from './assess.ts';
 import { CHECKS } from './checks.ts';
 import { planBase, probesOf } from './plan.ts';
-import { SETTINGS, type BaseSettings } from './settings.ts';
+
+/** Seconds after which a host reverts an unconfirmed change of sshd and firewall. */
+const ROLLBACK_SECONDS = 120;
 
 /**
  * Module 2: what every host needs, whatever runs on it. `modules` are those that run on the hosts: base opens their ports,
@@ -10,9 +12,9 @@ import { SETTINGS, type BaseSettings } from './settings.ts';
  */
 export function createBase(
   modules: readonly Pick<Module, 'locks' | 'roles'>[],
-  settings: BaseSettings = SETTINGS,
+  rollbackSeconds = ROLLBACK_SECONDS,
 ): Module {
-  const options = { ...settings, roles: modules.flatMap(({ roles = {} }) => Object.values(roles)) };
+  const options = { rollbackSeconds, roles: modules.flatMap(({ roles = {} }) => Object.values(roles)) };
   return {
     name: 'base',
     number: 2,
@@ -28,7 +30,7 @@ export function createBase(
       { section: 'base', title: 'Base system on all hosts' },
       {
         section: 'base',
-        title: 'Private network 10.0.0.0/16',
+        title: 'Private network',
         modules: ['inventory'],
         checks: ['reachable', 'private-route', 'peers'],
       },
@@ -37,6 +39,6 @@ export function createBase(
     hosts: (inventory) => inventory.hosts,
     plan: (request, hashOf) => planBase(request, hashOf, options),
     probes: (inventory) => probesOf(inventory, options),
-    assess: (inventory, answers) => assessBase(inventory, answers, settings),
+    assess: assessBase,
   };
 }

@@ -1,10 +1,16 @@
-import { LOAD_BALANCERS, select, sshPortOf, type Host, type Inventory } from '../../inventory/index.ts';
-import type { PlanRequest, Probe, ScriptHash } from '../contract/module.ts';
-import type { ChecksStep, ScriptStep, Step } from '../contract/plan.ts';
+import { listLoadBalancers, select, sshPortOf, type Host, type Inventory } from '../../inventory/index.ts';
+import type { PlanRequest, Probe, Role, ScriptHash } from '../contract/module.ts';
+import type { ChecksStep, Inputs, ScriptStep, Step } from '../contract/plan.ts';
+import { probesOn, workOn } from '../shared/inputs.ts';
 import { batchesOf } from './batches.ts';
 import { CHECKS } from './checks.ts';
-import { firewallRulesOf } from './firewall-rules.ts';
-import type { BaseOptions } from './settings.ts';
+import { firewallRulesOf, listSshSources } from './firewall-rules.ts';
+
+interface BaseOptions {
+  /** Of the modules that run on the hosts. */
+  roles: readonly Role[];
+  rollbackSeconds: number;
+}
 
 const DEPLOY = 'base/deploy-host.sh';
 const CONFIRM = 'base/confirm-host.sh';
@@ -52,8 +58,7 @@ function batchStep(
     script: DEPLOY,
     scriptHash: hashOf(DEPLOY),
     order: index === 0 ? 'first-then-rest' : 'together',
-    work: hosts.map((host) => ({ host: host.name, args: scriptArgsOf(host, inventory, options) })),
-    secrets: [],
+    work: hosts.flatMap((host) => workOn([host], hostInputs(host, inventory, options))),
     timeoutSeconds: 900,
     gateSeconds: 0,
     confirm: {
@@ -64,39 +69,34 @@ function batchStep(
   };
 }
 
-/** Arguments of the scripts: the host's own address, then `kind=value` words for `read_settings` in host.sh. */
-export function scriptArgsOf(host: Host, inventory: Inventory, options: BaseOptions): string[] {
-  const [bot = host] = select(inventory, { role: 'orchestrator' });
-  const rules = firewallRulesOf(host, inventory, options);
-  const pairs = (kind: string, values: Readonly<Record<string, string>>) =>
-    Object.entries(values).map(([key, value]) => `${kind}=${key}=${value}`);
-  const sshSources = rules.filter(({ name }) => name === 'ssh').map(({ from }) => from);
-  const addresses = [
-    ...inventory.hosts.map(({ privateIp }) => privateIp),
-    ...LOAD_BALANCERS.map(({ address }) => address),
-  ];
-  return [
-    host.privateIp,
-    `zone=${options.timeZone}`,
-    `peer=${bot.privateIp}`,
-    `port=${sshPortOf(inventory)}`,
-    `platform=${addresses.join(',')}`,
-    `probe=${options.probeName}`,
-    `rollback=${options.rollbackSeconds}`,
-    ...options.resolvers.map((address) => `resolver=${address}`),
-    ...[...new Set([options.privateNetwork, ...sshSources])].map((from) => `exempt=${from}`),
-    ...pairs('sysctl', options.sysctl),
-    ...pairs('sshd', options.sshd),
-    ...rules.map(({ name, protocol, port, from }) => `rule=${name},${protocol},${port},${from}`),
-  ];
+/** The inputs of deploy-host.sh and status-host.sh. Only RULES differs from host to host. */
+function hostInputs(host: Host, inventory: Inventory, { roles, rollbackSeconds }: BaseOptions): Inputs {
+  const { platform } = inventory;
+  const [orchestrator = host] = select(inventory, { role: 'orchestrator' });
+  const pairs = (values: Readonly<Record<string, string>>) =>
+    Object.entries(values).map(([key, value]) => `${key}=${value}`);
+  return {
+    DOMAIN: platform.domain,
+    TIME_ZONE: platform.hosts.timeZone,
+    RESOLVERS: platform.hosts.resolvers,
+    SYSCTL: pairs(platform.hosts.sysctl),
+    SSHD: pairs(platform.hosts.sshd),
+    SSH_PORT: String(sshPortOf(inventory)),
+    SSH_SOURCES: listSshSources(inventory),
+    ORCHESTRATOR_ADDRESS: orchestrator.privateIp,
+    PLATFORM_ADDRESSES: [
+      ...inventory.hosts.map(({ privateIp }) => privateIp),
+      ...listLoadBalancers(platform).map(({ address }) => address),
+    ],
+    ROLLBACK_SECONDS: String(rollbackSeconds),
+    RULES: firewallRulesOf(host, inventory, roles).map(
+      ({ name, protocol, port, from }) => `${name} ${protocol} ${port} ${from}`,
+    ),
+  };
 }
 
 export function probesOf(inventory: Inventory, options: BaseOptions): Probe[] {
-  return inventory.hosts.map((host) => ({
-    host: host.name,
-    script: 'base/status-host.sh',
-    args: scriptArgsOf(host, inventory, options),
-    secrets: [],
-    timeoutSeconds: 45,
-  }));
+  return inventory.hosts.flatMap((host) =>
+    probesOn([host], hostInputs(host, inventory, options), 'base/status-host.sh', 45),
+  );
 }

@@ -28,6 +28,8 @@ export const DesiredBalancer = z.object({
   name: z.string(),
   /** Its fixed address in the private network. */
   address: z.string(),
+  /** ID of the check that sums it up, together with the others that serve the same purpose. */
+  summaryCheck: z.string(),
   type: z.string(),
   algorithm: z.enum(['round_robin', 'least_connections']),
   isPublic: z.boolean(),

@@ -2,15 +2,11 @@ import { ConfigError } from '../../core/errors.ts';
 import type { Host, Inventory, Selector } from '../../inventory/index.ts';
 import type { CheckResult, CheckSpec, HostAnswer } from './checks.ts';
 import type { DesiredCloud } from './cloud.ts';
-import type { Verb, Step } from './plan.ts';
-import { type OfferedVerb } from './plan.ts';
+import type { HostWork, OfferedVerb, Step, Verb } from './plan.ts';
 
 /** A status script to run on one host, for `assess`. */
-export interface Probe {
-  host: string;
+export interface Probe extends HostWork {
   script: string;
-  args: string[];
-  secrets: string[];
   timeoutSeconds: number;
 }
 
@@ -74,7 +70,8 @@ export interface Role {
   isMinimum?: boolean;
   /**
    * Ports to open, by service: `5432`, `2379:2380`, `8472/udp`. They are open to the private network unless another source
-   * is given: `80 from any`, `any from 10.42.0.0/16`.
+   * is given: `80 from any`, `any from pods`. The sources `pods` and `services` are the networks `k3s.pods` and
+   * `k3s.services` of platform.yaml.
    */
   ports?: Readonly<Record<string, readonly string[]>>;
 }
@@ -149,7 +146,7 @@ export interface Module {
   roles?: Roles;
   checklist?: readonly ChecklistLine[];
   /**
-   * Signs that the service is installed on a host, running or not and whoever installed it: arguments of
+   * Signs that the service is installed on a host, running or not and whoever installed it: TRACES of
    * base/status-service.sh. Left out when the module installs no service on hosts.
    */
   traces?: readonly string[];
@@ -185,11 +182,6 @@ export function requiredChecksOf({
   checks,
 }: Pick<Module, 'requiredChecks' | 'checks'>): readonly string[] {
   return requiredChecks ?? checks.map(({ id }) => id);
-}
-
-/** True for a credential that only deployed services have, or only adopted ones. Scripts say when they need it. */
-export function isOptional({ adoption }: Pick<Module, 'adoption'>, { bytes, importedFrom }: CredentialSpec): boolean {
-  return adoption !== undefined && (bytes === undefined || importedFrom === undefined);
 }
 
 /** An empty list when the inventory lacks the module's roles; the module's own commands report that. */

@@ -14,8 +14,12 @@ export type Verb = z.infer<typeof Verb>;
 /** Also `adopt`, and `migrate`, by which a few modules replace a discontinued component with its successor. */
 export type OfferedVerb = Verb | 'adopt' | 'migrate';
 
-/** One host's share of a step: its positional arguments, never secrets. */
-export const HostWork = z.object({ host: z.string(), args: z.array(z.string()) });
+/** A script's shell variables by name: each a text or an array. Never secrets: a script names those in its header. */
+export const Inputs = z.record(z.string(), z.union([z.string(), z.array(z.string()).readonly()]));
+export type Inputs = z.infer<typeof Inputs>;
+
+/** One host's share of a step. */
+export const HostWork = z.object({ host: z.string(), inputs: Inputs });
 export type HostWork = z.infer<typeof HostWork>;
 
 const stepBase = {
@@ -40,9 +44,7 @@ export const ScriptStep = z.object({
   /** `first-then-rest`: the first host as a trial, then the others together. `one-by-one`: for members of a quorum. */
   order: z.enum(['together', 'one-by-one', 'first-then-rest']),
   work: z.array(HostWork),
-  /** Names of the module's credentials that the script gets; no others reach the host. */
-  secrets: z.array(z.string()),
-  /** For a `read` step in the plan of another module: whose credentials these are. It gets none if there are none yet. */
+  /** For a `read` step in the plan of another module: whose credentials it gets. They are empty if there are none yet. */
   of: z.string().optional(),
   timeoutSeconds: z.number().int().positive(),
   /**
@@ -64,7 +66,7 @@ export const ScriptStep = z.object({
   gateSeconds: z.number().int().nonnegative(),
   /**
    * For changes that could lock us out. After the step's script, this one must succeed on the host over a new connection;
-   * the host reverts changes that are not confirmed like this. It gets no secrets and no arguments.
+   * the host reverts changes that are not confirmed like this. It gets no inputs.
    */
   confirm: z
     .object({

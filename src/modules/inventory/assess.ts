@@ -1,5 +1,5 @@
 import { count, listNames } from '../../core/text.ts';
-import { isNameOf, LOAD_BALANCERS, type Inventory } from '../../inventory/index.ts';
+import { isNameOf, listLoadBalancers, type Inventory } from '../../inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import type { Module } from '../contract/module.ts';
 import { statusOf } from '../shared/assess.ts';
@@ -17,12 +17,12 @@ function duplicatesIn(values: readonly string[]): string[] {
   return [...new Set(values.filter((value, index) => value !== '' && values.indexOf(value) !== index))];
 }
 
-function assessUnique({ hosts }: Inventory): CheckResult {
+function assessUnique({ hosts, platform }: Inventory): CheckResult {
   const duplicates = [
     ...duplicatesIn(hosts.map(({ name }) => name)),
     ...duplicatesIn(hosts.map(({ fqdn }) => fqdn)),
     ...duplicatesIn([
-      ...LOAD_BALANCERS.map(({ address }) => address),
+      ...listLoadBalancers(platform).map(({ address }) => address),
       ...hosts.flatMap(({ privateIp, publicIp }) => [...new Set([privateIp, publicIp])]),
     ]),
   ];

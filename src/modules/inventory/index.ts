@@ -1,5 +1,6 @@
 import { select, sshPortOf, type Host, type Inventory } from '../../inventory/index.ts';
 import type { Module, Probe } from '../contract/module.ts';
+import { probesOn } from '../shared/inputs.ts';
 import { assessInventory, type ModuleRoles } from './assess.ts';
 import { CHECKS } from './checks.ts';
 
@@ -15,18 +16,14 @@ function peersOf(host: Host, inventory: Inventory, modules: readonly ModuleRoles
 /** Each host reports its route to the next host in the file, and which of its peers it can't reach. */
 function probesOf(inventory: Inventory, modules: readonly ModuleRoles[]): Probe[] {
   const { hosts } = inventory;
-  return hosts.map((host, index) => ({
-    host: host.name,
-    script: 'inventory/status-host.sh',
-    args: [
-      host.privateIp,
-      (hosts[index + 1] ?? hosts[0] ?? host).privateIp,
-      String(sshPortOf(inventory)),
-      ...peersOf(host, inventory, modules).map(({ privateIp }) => privateIp),
-    ],
-    secrets: [],
-    timeoutSeconds: 20,
-  }));
+  return hosts.flatMap((host, index) => {
+    const inputs = {
+      NEXT_ADDRESS: (hosts[index + 1] ?? hosts[0] ?? host).privateIp,
+      SSH_PORT: String(sshPortOf(inventory)),
+      PEER_ADDRESSES: peersOf(host, inventory, modules).map(({ privateIp }) => privateIp),
+    };
+    return probesOn([host], inputs, 'inventory/status-host.sh', 20);
+  });
 }
 
 /**

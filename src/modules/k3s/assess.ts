@@ -25,8 +25,8 @@ import {
   ETCD_PERCENT_WARN,
   SNAPSHOT_HOURS_MAX,
 } from './checks.ts';
+import { INGRESS_NAMESPACE, PROBE_NAMESPACE, PROGRAM, SYSTEM_NAMESPACE } from './constants.ts';
 import { MASTER_COUNT, findMembers } from './members.ts';
-import { INGRESS_NAMESPACE, PROBE_NAMESPACE, PROGRAM, SYSTEM_NAMESPACE } from './settings.ts';
 
 const ratioOf = ({ clean }: { clean: number }): string => `${clean}/${MASTER_COUNT}`;
 
@@ -204,8 +204,8 @@ function assessVersions(cluster: Cluster): Assessment {
   });
   const value = [...versions].sort().join(',') || 'unknown';
   if (versions.size > 1) findings.faults.push(`Nodes run different versions: ${value}`);
-  else if (versions.size === 1 && !versions.has(PROGRAM.version) && !cluster.isKubeadm) {
-    findings.warnings.push(`All nodes run ${value}, but ${PROGRAM.version} is pinned`);
+  else if (versions.size === 1 && !versions.has(cluster.pinnedVersion) && !cluster.isKubeadm) {
+    findings.warnings.push(`All nodes run ${value}, but ${cluster.pinnedVersion} is pinned`);
   }
   return { ...findings, value, passText: `All nodes run ${value}` };
 }
@@ -333,6 +333,7 @@ interface Cluster {
   workers: HostStatus[];
   /** It was set up with kubeadm, so it has none of what `deploy k3s` adds. */
   isKubeadm: boolean;
+  pinnedVersion: string;
 }
 
 function nodesOf(text: string | undefined): NodeStatus[] | undefined {
@@ -364,6 +365,7 @@ function clusterOf(inventory: Inventory, answers: readonly HostAnswer[]): Cluste
     }),
     workers: workers.map((host) => statusOf(host, answers)),
     isKubeadm: distributions.includes('kubeadm') && !distributions.includes('k3s'),
+    pinnedVersion: (inventory.platform.downloads.pins[PROGRAM.name] ?? PROGRAM).version,
   };
 }
 

@@ -1,5 +1,5 @@
 import { namespaceOf, type KubernetesObject, type Manifest } from '../shared/kubernetes.ts';
-import { INGRESS_IMAGE, INGRESS_LABEL, INGRESS_NAMESPACE, PROBE_IMAGE, PROBE_NAMESPACE } from './settings.ts';
+import { INGRESS_IMAGE, INGRESS_LABEL, INGRESS_NAMESPACE, PROBE_IMAGE, PROBE_NAMESPACE } from './constants.ts';
 
 const INGRESS = 'ingress-nginx';
 const CONTROLLER = 'ingress-nginx-controller';

@@ -1,5 +1,4 @@
 import { memberFinder } from '../shared/members.ts';
-import { SETTINGS } from './settings.ts';
 
 /** With three masters, etcd survives the loss of one. */
 export const MASTER_COUNT = 3;
@@ -7,7 +6,7 @@ export const MASTER_COUNT = 3;
 const NODE_PORTS = ['8472/udp', '10250'];
 
 /** Pods and services must reach the nodes as well (docs.k3s.io, "Requirements"). */
-const POD_NETWORKS = { pods: [`any from ${SETTINGS.pods}`, `any from ${SETTINGS.services}`] };
+const POD_NETWORKS = { pods: ['any from pods', 'any from services'] };
 
 export const ROLES = {
   /** In the order in which they are deployed: a new cluster is bootstrapped on the first. */
@@ -29,8 +28,3 @@ export const ROLES = {
 export const findMembers = memberFinder('k3s', ROLES);
 
 export type Members = ReturnType<typeof findMembers>;
-
-/** `name=address` of each master, the seed first. */
-export function namedMasters({ masters }: Members): string[] {
-  return masters.map(({ name, privateIp }) => `${name}=${privateIp}`);
-}

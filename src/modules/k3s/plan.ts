@@ -1,46 +1,57 @@
 import { ConfigError } from '../../core/errors.ts';
-import { artifactArgs } from '../../inventory/artifacts.ts';
+import { nthAddress, overlaps } from '../../core/networks.ts';
 import type { Host, Inventory } from '../../inventory/index.ts';
 import type { PlanRequest, Probe, ScriptHash } from '../contract/module.ts';
-import type { ScriptStep, Step } from '../contract/plan.ts';
-import { manifestArgs } from '../shared/kubernetes.ts';
+import type { Inputs, ScriptStep, Step } from '../contract/plan.ts';
+import { clusterInputs, downloadInputs, probesOn, workOn } from '../shared/inputs.ts';
+import { formatManifest } from '../shared/kubernetes.ts';
 import { checksStep, scriptStep, failoverSteps, type FailoverVerb } from '../shared/steps.ts';
 import { CHECKS } from './checks.ts';
+import { INGRESS_NAMESPACE, PORTS, PROBE_NAMESPACE, PROGRAM, SYSTEM_NAMESPACE } from './constants.ts';
 import { MANIFESTS } from './manifests.ts';
-import { findMembers, namedMasters, type Members } from './members.ts';
-import {
-  INGRESS_NAMESPACE,
-  PORTS,
-  PROBE_NAMESPACE,
-  PROGRAM,
-  SETTINGS,
-  SYSTEM_NAMESPACE,
-  type K3sSettings,
-} from './settings.ts';
+import { findMembers, type Members } from './members.ts';
+
+/** The module's hosts, and the inputs of all its scripts. */
+interface Site extends Members {
+  inputs: Inputs;
+}
+
+function findSite(inventory: Inventory): Site {
+  const members = findMembers(inventory);
+  const { pods, services } = inventory.platform.k3s;
+  const inputs = {
+    ...clusterInputs({ servers: members.masters }),
+    ...downloadInputs(PROGRAM, inventory.platform),
+    POD_NETWORK: pods,
+    SERVICE_NETWORK: services,
+    CLUSTER_DNS: nthAddress(services, 10),
+  };
+  return { ...members, inputs };
+}
 
 const CHECK_IDS = CHECKS.map((check) => check.id);
 
 /** Timeout of the port test between the nodes, s. */
 const PORTS_SECONDS = 20;
 
-/** Throws ConfigError when the inventory lacks hosts, and for `plan` and `deploy` when networks overlap. */
+/** Throws ConfigError when the inventory lacks hosts, and for `plan` and `deploy` when a network can't be used. */
 export function planK3s(request: PlanRequest, hashOf: ScriptHash): Step[] {
   const { inventory } = request;
-  const members = findMembers(inventory);
+  const site = findSite(inventory);
   switch (request.verb) {
     case 'status':
       return [checksStep('checks', 'Verify', [], 0)];
     case 'plan':
     case 'deploy':
-      assertNoOverlap(inventory);
-      return deploySteps(inventory, members, hashOf);
+      assertUsableNetworks(inventory, site);
+      return deploySteps(site, hashOf);
     case 'validate':
-      return [testStep(members, hashOf), checksStep('checks', 'Verify', CHECK_IDS, 0)];
+      return [testStep(site, hashOf), checksStep('checks', 'Verify', CHECK_IDS, 0)];
     case 'failover':
     case 'drill':
-      return planFailover(request.verb, members, hashOf);
+      return planFailover(request.verb, site, hashOf);
     case 'remove':
-      return planRemove(members, hashOf);
+      return planRemove(site, hashOf);
   }
 }
 
@@ -48,24 +59,19 @@ export function planK3s(request: PlanRequest, hashOf: ScriptHash): Step[] {
 const NO_EFFECT = 'Nothing restarts';
 
 /** Masters join one by one, so that etcd never has more learners than voters. */
-function deploySteps({ artifacts }: Inventory, members: Members, hashOf: ScriptHash): Step[] {
-  const [seed, ...others] = members.masters;
-  const program = artifactArgs(PROGRAM, artifacts);
+function deploySteps(site: Site, hashOf: ScriptHash): Step[] {
+  const [seed, ...others] = site.masters;
   return [
-    portsStep(members, hashOf),
-    mastersStep(members, hashOf, { id: 'seed', title: 'Start the first master', hosts: [seed], program }),
-    mastersStep(members, hashOf, { id: 'masters', title: 'Join the other masters', hosts: others, program }),
+    portsStep(site, hashOf),
+    mastersStep(site, hashOf, { id: 'seed', title: 'Start the first master', hosts: [seed] }),
+    mastersStep(site, hashOf, { id: 'masters', title: 'Join the other masters', hosts: others }),
     scriptStep(hashOf, {
       id: 'workers',
       title: 'Join the workers',
       effect: NO_EFFECT,
       script: 'k3s/deploy-worker.sh',
       order: 'first-then-rest',
-      work: members.workers.map(({ name, privateIp }) => ({
-        host: name,
-        args: [name, privateIp, ...program, SETTINGS.pods, SETTINGS.services, seed.privateIp],
-      })),
-      secrets: ['AGENT_TOKEN'],
+      work: workOn(site.workers, site.inputs),
       timeoutSeconds: 900,
     }),
     scriptStep(hashOf, {
@@ -73,8 +79,12 @@ function deploySteps({ artifacts }: Inventory, members: Members, hashOf: ScriptH
       title: 'Deploy the ingress and the network probe',
       risk: 'safe',
       script: 'k3s/deploy-cluster.sh',
-      work: [{ host: seed.name, args: [seed.privateIp, ...MANIFESTS.flatMap(manifestArgs)] }],
-      secrets: [],
+      work: workOn([seed], {
+        ...site.inputs,
+        MANIFESTS: MANIFESTS.map(formatManifest),
+        MANIFEST_NAMES: MANIFESTS.map(({ name }) => name),
+        NAMESPACES: MANIFESTS.map(({ namespace }) => namespace),
+      }),
       timeoutSeconds: 300,
     }),
     checksStep('checks', 'Verify', CHECK_IDS, 300),
@@ -89,7 +99,7 @@ function portsOf(from: Host, to: Host): string[] {
 }
 
 /** Runs on all nodes at the same time: each answers the others' test packets. */
-function portsStep({ masters, workers }: Members, hashOf: ScriptHash): ScriptStep {
+function portsStep({ masters, workers, inputs }: Site, hashOf: ScriptHash): ScriptStep {
   const nodes = [...masters, ...workers];
   return scriptStep(hashOf, {
     id: 'ports',
@@ -97,117 +107,78 @@ function portsStep({ masters, workers }: Members, hashOf: ScriptHash): ScriptSte
     risk: 'none',
     mode: 'read',
     script: 'k3s/test-ports.sh',
-    work: nodes.map((node) => ({
-      host: node.name,
-      args: [
-        String(PORTS_SECONDS),
-        node.privateIp,
-        (node.subrole === 'master' ? [PORTS.api, ...PORTS.etcd, ...PORTS.everyNode] : PORTS.everyNode).join(','),
-        ...nodes
+    work: nodes.flatMap((node) =>
+      workOn([node], {
+        ...inputs,
+        WAIT_SECONDS: String(PORTS_SECONDS),
+        OWN_PORTS: node.subrole === 'master' ? [PORTS.api, ...PORTS.etcd, ...PORTS.everyNode] : PORTS.everyNode,
+        PEERS: nodes
           .filter((peer) => peer !== node)
           .map((peer) => `${peer.name}=${peer.privateIp}=${portsOf(node, peer).join(',')}`),
-      ],
-    })),
-    secrets: [],
+      }),
+    ),
     timeoutSeconds: PORTS_SECONDS + 20,
   });
 }
 
 function mastersStep(
-  members: Members,
+  site: Site,
   hashOf: ScriptHash,
-  { id, title, hosts, program }: { id: string; title: string; hosts: readonly Host[]; program: readonly string[] },
+  { id, title, hosts }: { id: string; title: string; hosts: readonly Host[] },
 ): ScriptStep {
-  const { pods, services, dns } = SETTINGS;
   return scriptStep(hashOf, {
     id,
     title,
     effect: NO_EFFECT,
     script: 'k3s/deploy-server.sh',
     order: 'one-by-one',
-    work: hosts.map(({ name }) => ({
-      host: name,
-      args: [name, ...program, pods, services, dns, ...namedMasters(members)],
-    })),
-    secrets: ['SERVER_TOKEN', 'AGENT_TOKEN'],
+    work: workOn(hosts, site.inputs),
     timeoutSeconds: 900,
     gateSeconds: 60,
   });
 }
 
-function testStep(members: Members, hashOf: ScriptHash): ScriptStep {
+function testStep(site: Site, hashOf: ScriptHash): ScriptStep {
   return scriptStep(hashOf, {
     id: 'masters',
     title: 'Test a write through each master',
     risk: 'safe',
     mode: 'read',
     script: 'k3s/test-server.sh',
-    work: members.masters.map(({ name }) => ({ host: name, args: [name, ...namedMasters(members)] })),
-    secrets: [],
+    work: workOn(site.masters, site.inputs),
     timeoutSeconds: 60,
   });
 }
 
 /** One status script per host; `assessK3s` compares the answers. */
 export function probesOf(inventory: Inventory): Probe[] {
-  const { masters, workers } = findMembers(inventory);
-  const namespaces = [SYSTEM_NAMESPACE, INGRESS_NAMESPACE, PROBE_NAMESPACE].join(',');
+  const { masters, workers, inputs } = findSite(inventory);
+  const namespaces = [SYSTEM_NAMESPACE, INGRESS_NAMESPACE, PROBE_NAMESPACE];
   return [
-    ...masters.map(({ name, privateIp }) => ({
-      host: name,
-      script: 'k3s/status-server.sh',
-      args: [privateIp, namespaces],
-      secrets: [],
-      timeoutSeconds: 30,
-    })),
-    ...workers.map(({ name, privateIp }) => ({
-      host: name,
-      script: 'k3s/status-worker.sh',
-      args: [privateIp],
-      secrets: [],
-      timeoutSeconds: 20,
-    })),
+    ...probesOn(masters, { ...inputs, NAMESPACES: namespaces }, 'k3s/status-server.sh', 30),
+    ...probesOn(workers, inputs, 'k3s/status-worker.sh', 20),
   ];
 }
 
-interface Network {
-  first: number;
-  last: number;
-}
-
-function networkOf(text: string): Network | undefined {
-  const match = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})(?:\/(\d{1,2}))?$/.exec(text);
-  const parts = match?.slice(1, 5).map(Number) ?? [];
-  const length = Number(match?.[5] ?? 32);
-  if (match === null || parts.some((part) => part > 255) || length > 32) return undefined;
-  const size = 2 ** (32 - length);
-  const first = Math.floor(parts.reduce((sum, part) => sum * 256 + part, 0) / size) * size;
-  return { first, last: first + size - 1 };
-}
-
-/** Whether two networks (`10.42.0.0/16`, or a single address) overlap; undefined when one of them is invalid. */
-export function overlap(one: string, other: string): boolean | undefined {
-  const [a, b] = [networkOf(one), networkOf(other)];
-  if (a === undefined || b === undefined) return undefined;
-  return a.first <= b.last && b.first <= a.last;
-}
-
-/** Throws ConfigError when the networks of pods and services overlap, or contain a host of the inventory. */
-export function assertNoOverlap(inventory: Inventory, settings: K3sSettings = SETTINGS): void {
-  const { pods, services, dns } = settings;
-  const refuse = (what: string): never => {
-    throw new ConfigError(`Can't use these networks for K3s: ${what}.`, {
-      code: 'KEYBUZZ_NETWORKS_OVERLAP',
-      fix: 'Choose others in src/modules/k3s/settings.ts before the first deploy, then deploy base and k3s.',
+/** Throws ConfigError when the network of pods or services contains a host, or that of pods is too small. */
+function assertUsableNetworks({ hosts, platform: { k3s } }: Inventory, { masters, workers }: Members): void {
+  for (const key of ['pods', 'services'] as const) {
+    const host = hosts.find(({ privateIp }) => overlaps(k3s[key], privateIp));
+    if (host === undefined) continue;
+    throw new ConfigError(
+      `Can't use this network for K3s: ${k3s[key]} overlaps with ${host.privateIp} of ${host.name}.`,
+      {
+        code: 'KEYBUZZ_NETWORKS_OVERLAP',
+        fix: `Correct k3s.${key} in platform.yaml before the first deploy, then deploy base and k3s.`,
+      },
+    );
+  }
+  const nodes = masters.length + workers.length;
+  if (2 ** (24 - Number(k3s.pods.split('/')[1])) < nodes) {
+    throw new ConfigError(`The pod network ${k3s.pods} is too small: each of the ${nodes} K3s nodes needs a /24.`, {
+      code: 'KEYBUZZ_NETWORK_TOO_SMALL',
+      fix: 'Correct k3s.pods in platform.yaml before the first deploy, then deploy base and k3s.',
     });
-  };
-  const invalid = [pods, services, dns].find((network) => networkOf(network) === undefined);
-  if (invalid !== undefined) refuse(`${invalid} is not a valid network`);
-  if (overlap(pods, services) !== false) refuse(`the pod network ${pods} and the service network ${services} overlap`);
-  if (overlap(dns, services) !== true) refuse(`the DNS address ${dns} is outside of the service network ${services}`);
-  for (const { name, privateIp } of inventory.hosts) {
-    const clash = [pods, services].find((network) => overlap(network, privateIp) !== false);
-    if (clash !== undefined) refuse(`${clash} overlaps with ${privateIp} of ${name}`);
   }
 }
 
@@ -220,24 +191,21 @@ const UNRELATED_CHECKS = ['certificates', 'snapshots', 'versions', 'room'];
 /** Must pass before a failover or drill, and again after it. */
 const FAILOVER_CHECKS = CHECK_IDS.filter((id) => !UNRELATED_CHECKS.includes(id));
 
-const API_PORT = 6443;
-
 /** The write probe runs on the first master, which is never taken out. */
-function planFailover(verb: FailoverVerb, members: Members, hashOf: ScriptHash): Step[] {
-  const [seed] = members.masters;
+function planFailover(verb: FailoverVerb, site: Site, hashOf: ScriptHash): Step[] {
+  const [seed] = site.masters;
   return failoverSteps({
     module: 'k3s',
     verb,
     hashOf,
     must: FAILOVER_CHECKS,
-    probeHost: seed.name,
-    servers: members.masters.map(({ name }) => ({ host: name, args: [name, ...namedMasters(members)] })),
+    probeHost: seed,
+    servers: site.masters,
+    inputs: site.inputs,
     alwaysRecovers: true,
-    cluster: [seed.privateIp],
-    endpoints: members.masters.map(({ name, privateIp }) => `${name}=${privateIp}:${API_PORT}`),
+    endpoints: site.masters.map(({ name, privateIp }) => `${name}=${privateIp}:${PORTS.api}`),
     outageSeconds: OUTAGE_SECONDS,
     limits: { failover: 420, recover: 300 },
-    secrets: { failover: [], recover: [], probe: [] },
     titles: {
       failover: verb === 'drill' ? 'Kill a master and wait for failover' : 'Drain, restart and uncordon a master',
       recover: 'Bring the master back',
@@ -246,7 +214,7 @@ function planFailover(verb: FailoverVerb, members: Members, hashOf: ScriptHash):
 }
 
 /** Workers first, so that the masters know of every pod as long as it runs. */
-function planRemove({ masters, workers }: Members, hashOf: ScriptHash): ScriptStep[] {
+function planRemove({ masters, workers, inputs }: Site, hashOf: ScriptHash): ScriptStep[] {
   const parts = [
     { id: 'workers', effect: 'All applications on K3s stop', hosts: workers },
     { id: 'masters', effect: "Applications can't be deployed any more", hosts: masters },
@@ -258,9 +226,8 @@ function planRemove({ masters, workers }: Members, hashOf: ScriptHash): ScriptSt
       risk: 'destructive',
       effect,
       script: 'k3s/remove-node.sh',
-      secrets: [],
       timeoutSeconds: 300,
-      work: hosts.map(({ name }) => ({ host: name, args: [name] })),
+      work: workOn(hosts, inputs),
     }),
   );
 }

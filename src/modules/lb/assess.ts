@@ -4,8 +4,8 @@ import { HETZNER, type DesiredRecord } from '../contract/cloud.ts';
 import { resultOf, errorsOf, statusOf, type HostStatus } from '../shared/assess.ts';
 import { recordsOf } from '../shared/dns-records.ts';
 import { findProbeHost } from '../shared/steps.ts';
+import { hostsInDns, listBalancers } from './balancers.ts';
 import { CHECKS } from './checks.ts';
-import { BALANCERS, hostsInDns } from './settings.ts';
 
 const PROBLEMS: Readonly<Record<string, string>> = {
   refused: 'refuses connections',
@@ -13,10 +13,10 @@ const PROBLEMS: Readonly<Record<string, string>> = {
   odd: 'responds in another protocol',
 };
 
-function assessRequests(status: HostStatus): CheckResult {
+function assessRequests({ platform }: Inventory, status: HostStatus): CheckResult {
   const faults: string[] = [];
   const unknowns = errorsOf([status]);
-  const ports = BALANCERS.flatMap(({ name, services }) => services.map(({ port }) => ({ name, port })));
+  const ports = listBalancers(platform).flatMap(({ name, services }) => services.map(({ port }) => ({ name, port })));
   let answered = 0;
   for (const { name, port } of status.error === '' ? ports : []) {
     const outcome = status.facts[`request.${name}.${port}`];
@@ -45,7 +45,7 @@ function describeWrongRecord({ name, zone, addresses }: DesiredRecord, status: H
 
 /** Assesses the zone at Hetzner, and what the orchestrator resolves: that must be right wherever the zone is hosted. */
 function assessDnsRecords(inventory: Inventory, zone: CheckResult | undefined, status: HostStatus): CheckResult {
-  const records = recordsOf(hostsInDns(inventory));
+  const records = recordsOf(hostsInDns(inventory), inventory.platform);
   const isElsewhere = zone?.value === 'elsewhere';
   const wrong =
     status.error === ''
@@ -77,7 +77,7 @@ export function assessLb(inventory: Inventory, answers: readonly HostAnswer[]): 
   const reason = cloud?.reason.replace(/\.$/, '') ?? '';
   const error = reason === '' ? "Hetzner's API was not checked" : reason;
   return CHECKS.map(({ id }) => {
-    if (id === 'requests') return assessRequests(status);
+    if (id === 'requests') return assessRequests(inventory, status);
     if (id === 'dns') return assessDnsRecords(inventory, reported(id), status);
     return reported(id) ?? { check: id, answer: 'unknown', value: '', text: error };
   });

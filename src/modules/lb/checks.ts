@@ -1,4 +1,3 @@
-import { LOAD_BALANCERS } from '../../inventory/index.ts';
 import type { CheckSpec } from '../contract/checks.ts';
 
 const API = 'Hetzner Cloud API, load balancers';
@@ -51,7 +50,7 @@ const ASPECTS: readonly CheckSpec[] = [
     id: 'public',
     title: 'Public access is correct',
     failure: 'A load balancer has the wrong public access',
-    criterion: 'the two for the ingress have a public interface, and the others have none',
+    criterion: 'those for the ingress have a public interface, and the others have none',
     source: PLATFORM,
   },
   {
@@ -87,17 +86,23 @@ const ASPECTS: readonly CheckSpec[] = [
   },
 ];
 
-/** One check that sums up each load balancer, for the platform's checklist. */
-const WHOLE: readonly CheckSpec[] = LOAD_BALANCERS.map(({ name }) => ({
-  id: name,
-  title: `${name} is healthy`,
-  failure: `${name} is unhealthy`,
-  criterion: 'it is configured correctly, and all of its targets are healthy on every port',
+/** One check that sums up the load balancers of each purpose, for the platform's checklist. */
+const SUMMARIES: readonly CheckSpec[] = [
+  {
+    id: 'lb-internal',
+    title: 'The internal load balancer is healthy',
+    failure: 'The internal load balancer is unhealthy',
+  },
+  { id: 'lb-mariadb', title: "MariaDB's load balancer is healthy", failure: "MariaDB's load balancer is unhealthy" },
+  { id: 'lb-public', title: 'The public load balancers are healthy', failure: 'A public load balancer is unhealthy' },
+].map((check) => ({
+  ...check,
+  criterion: 'the configuration is correct, and all targets are healthy on every port',
   source: PLATFORM,
 }));
 
 /** The module's checks; `assessLb` returns their results in this order. */
-export const CHECKS: readonly CheckSpec[] = [...ASPECTS, ...WHOLE];
+export const CHECKS: readonly CheckSpec[] = [...ASPECTS, ...SUMMARIES];
 
 /** The checks that must pass after a deploy. Services behind the load balancers belong to other modules. */
 export const DEPLOYED = ['api', 'exists', 'settings', 'services', 'targets', 'address', 'public', 'healthy'];

@@ -2,9 +2,9 @@ import { select } from '../../inventory/index.ts';
 import type { Module, ServiceSummary } from '../contract/module.ts';
 import { findProbeHost } from '../shared/steps.ts';
 import { assessLb } from './assess.ts';
+import { balancersOf, desiredCloudOf } from './balancers.ts';
 import { CHECKS } from './checks.ts';
 import { planLb, probesOf } from './plan.ts';
-import { balancersOf, desiredCloudOf } from './settings.ts';
 
 const SERVICE: ServiceSummary = {
   facts: [
@@ -30,9 +30,9 @@ export const lb: Module = {
   checks: CHECKS,
   service: SERVICE,
   checklist: [
-    { section: 'balancers', title: 'HAProxy (10.0.0.10)', checks: ['lb-haproxy'] },
-    { section: 'balancers', title: 'MariaDB (10.0.0.20)', checks: ['lb-mariadb'] },
-    { section: 'balancers', title: 'Public (10.0.0.5 and 10.0.0.6)', checks: ['lb-keybuzz-1', 'lb-keybuzz-2'] },
+    { section: 'balancers', title: 'HAProxy', checks: ['lb-internal'] },
+    { section: 'balancers', title: 'MariaDB', checks: ['lb-mariadb'] },
+    { section: 'balancers', title: 'Public', checks: ['lb-public'] },
   ],
   prunes: true,
   hosts: (inventory) => {

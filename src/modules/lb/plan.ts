@@ -3,9 +3,10 @@ import type { CloudWork, DesiredBalancer } from '../contract/cloud.ts';
 import type { PlanRequest, Probe } from '../contract/module.ts';
 import type { HetznerStep, Step } from '../contract/plan.ts';
 import { dnsRecordsStep, recordsOf } from '../shared/dns-records.ts';
+import { probesOn } from '../shared/inputs.ts';
 import { checksStep, findProbeHost } from '../shared/steps.ts';
+import { balancersOf, hostsInDns, listBalancers } from './balancers.ts';
 import { DEPLOYED, SERVING } from './checks.ts';
-import { BALANCERS, balancersOf, hostsInDns } from './settings.ts';
 
 /** A new target is healthy after three checks, 3 s apart, but first Hetzner has to apply the change. */
 const HEALTHY_SECONDS = 180;
@@ -29,7 +30,7 @@ function deploySteps(inventory: Inventory, prune: boolean): Step[] {
         : 'Connections may drop where a target or address changes',
       work,
     }),
-    dnsRecordsStep(hostsInDns(inventory)),
+    dnsRecordsStep(hostsInDns(inventory), inventory.platform),
     checksStep('verify', 'Wait until all targets are healthy', DEPLOYED, HEALTHY_SECONDS),
   ];
 }
@@ -82,14 +83,12 @@ export function planLb({ verb, inventory, prune = false }: PlanRequest): Step[] 
 
 /** The orchestrator sends a request to every port of every load balancer, and resolves MinIO's names. */
 export function probesOf(inventory: Inventory): Probe[] {
-  const balancers = balancersOf(inventory);
-  const ports = BALANCERS.flatMap(({ name, services }) =>
-    services.map(({ port, protocol }) => {
-      const address = balancers.find((balancer) => balancer.name === name)?.address ?? '';
-      return `port=${name},${address},${port},${protocol}`;
-    }),
-  );
-  const names = recordsOf(hostsInDns(inventory)).map(({ name, zone }) => `name=${name}.${zone}`);
-  const host = findProbeHost('lb', inventory).name;
-  return [{ host, script: 'lb/status-host.sh', args: [...ports, ...names], secrets: [], timeoutSeconds: 30 }];
+  const { platform } = inventory;
+  const inputs = {
+    ENDPOINTS: listBalancers(platform).flatMap(({ name, address, services }) =>
+      services.map(({ port, protocol }) => `${name} ${address} ${port} ${protocol}`),
+    ),
+    DNS_NAMES: recordsOf(hostsInDns(inventory), platform).map(({ name, zone }) => `${name}.${zone}`),
+  };
+  return probesOn([findProbeHost('lb', inventory)], inputs, 'lb/status-host.sh', 30);
 }

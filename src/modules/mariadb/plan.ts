@@ -1,11 +1,33 @@
+import { withNetmask } from '../../core/networks.ts';
 import type { Inventory } from '../../inventory/index.ts';
 import type { PlanRequest, Probe, ScriptHash } from '../contract/module.ts';
-import type { ScriptStep, Step } from '../contract/plan.ts';
+import type { Inputs, ScriptStep, Step } from '../contract/plan.ts';
+import { clusterInputs, probesOn, withAddresses, workOn } from '../shared/inputs.ts';
 import { checksStep, findProbeHost, failoverSteps, scriptStep, type FailoverVerb } from '../shared/steps.ts';
 import { CHECKS } from './checks.ts';
-import { ALL_LOGINS, APP_LOGIN } from '../shared/mariadb-credentials.ts';
 import { findMembers, type Members } from './members.ts';
-import { APP_NETWORK, CLUSTER_NAME, GCACHE_SIZE, MARIADB_PORT } from './settings.ts';
+
+/** Port for clients: ProxySQL and the write probe. */
+const MARIADB_PORT = 3306;
+
+/** The module's hosts, and the inputs of all its scripts. */
+interface Site extends Members {
+  inputs: Inputs;
+}
+
+function findSite(inventory: Inventory): Site {
+  const members = findMembers(inventory);
+  const { network, mariadb } = inventory.platform;
+  const inputs = {
+    ...clusterInputs(members),
+    CLUSTER: mariadb.cluster,
+    DATABASE: mariadb.database,
+    GCACHE: mariadb.gcache,
+    // MariaDB's accounts don't take CIDR notation.
+    NETWORK: withNetmask(network),
+  };
+  return { ...members, inputs };
+}
 
 /** The check that must pass before the cluster is bootstrapped. */
 const BOOTSTRAP = 'bootstrap';
@@ -26,40 +48,29 @@ const FAILOVER_CHECKS = CHECK_IDS.filter((id) => !UNRELATED_CHECKS.includes(id))
 
 /** Throws ConfigError when the inventory lacks hosts. */
 export function planMariadb(request: PlanRequest, hashOf: ScriptHash): Step[] {
-  const members = findMembers(request.inventory);
+  const site = findSite(request.inventory);
   switch (request.verb) {
     case 'status':
       return [checksStep('checks', 'Verify', [], 0)];
     case 'plan':
     case 'deploy':
-      return [...deploySteps(members, hashOf), checksStep('checks', 'Verify', CHECK_IDS, 60)];
+      return [...deploySteps(site, hashOf), checksStep('checks', 'Verify', CHECK_IDS, 60)];
     case 'validate':
-      return [testStep(members, hashOf), checksStep('checks', 'Verify', CHECK_IDS, 0)];
+      return [testStep(site, hashOf), checksStep('checks', 'Verify', CHECK_IDS, 0)];
     case 'failover':
     case 'drill':
-      return planFailover(request.verb, request.inventory, members, hashOf);
+      return planFailover(request.verb, request.inventory, site, hashOf);
     case 'remove':
-      return [removeStep(members, hashOf)];
+      return [removeStep(site, hashOf)];
   }
-}
-
-/** `name=address` of each server, the seed first. */
-function namedMembers({ servers }: Members): string[] {
-  return servers.map((server) => `${server.name}=${server.privateIp}`);
-}
-
-/** Arguments on each server: its own name, `options`, and all nodes. */
-function workOf(members: Members, ...options: string[]): ScriptStep['work'] {
-  return members.servers.map(({ name }) => ({ host: name, args: [name, ...options, ...namedMembers(members)] }));
 }
 
 /**
  * If no node runs, the only one that may bootstraps the cluster. The others then join, or restart with a new
  * configuration, one at a time, to keep quorum.
  */
-function deploySteps(members: Members, hashOf: ScriptHash): Step[] {
-  const work = workOf(members, CLUSTER_NAME, GCACHE_SIZE);
-  const [seed] = members.servers;
+function deploySteps(site: Site, hashOf: ScriptHash): Step[] {
+  const work = workOn(site.servers, site.inputs);
   return [
     scriptStep(hashOf, {
       id: 'install',
@@ -68,7 +79,6 @@ function deploySteps(members: Members, hashOf: ScriptHash): Step[] {
       script: 'mariadb/install-server.sh',
       order: 'first-then-rest',
       work,
-      secrets: [],
       timeoutSeconds: 900,
     }),
     checksStep('may-bootstrap', 'Find the node that can bootstrap the cluster', [BOOTSTRAP], 0),
@@ -78,7 +88,6 @@ function deploySteps(members: Members, hashOf: ScriptHash): Step[] {
       effect: 'MariaDB starts on one node',
       script: 'mariadb/bootstrap-server.sh',
       work,
-      secrets: [],
       timeoutSeconds: 300,
     }),
     scriptStep(hashOf, {
@@ -88,7 +97,6 @@ function deploySteps(members: Members, hashOf: ScriptHash): Step[] {
       script: 'mariadb/join-server.sh',
       order: 'one-by-one',
       work,
-      secrets: [],
       timeoutSeconds: 1800,
       gateSeconds: 60,
     }),
@@ -97,40 +105,37 @@ function deploySteps(members: Members, hashOf: ScriptHash): Step[] {
       title: 'Create the application database and user',
       risk: 'safe',
       script: 'mariadb/deploy-cluster.sh',
-      work: [{ host: seed.name, args: [APP_NETWORK] }],
-      secrets: ['APP_PASSWORD'],
+      work: work.slice(0, 1),
       timeoutSeconds: 120,
     }),
   ];
 }
 
-function testStep(members: Members, hashOf: ScriptHash): ScriptStep {
+function testStep(site: Site, hashOf: ScriptHash): ScriptStep {
   return scriptStep(hashOf, {
     id: 'servers',
     title: 'Test a write on each node',
     risk: 'safe',
     mode: 'read',
     script: 'mariadb/test-server.sh',
-    work: workOf(members),
-    secrets: APP_LOGIN,
+    work: workOn(site.servers, site.inputs),
     timeoutSeconds: 90,
   });
 }
 
-function planFailover(verb: FailoverVerb, inventory: Inventory, members: Members, hashOf: ScriptHash): Step[] {
+function planFailover(verb: FailoverVerb, inventory: Inventory, site: Site, hashOf: ScriptHash): Step[] {
   const isDrill = verb === 'drill';
   return failoverSteps({
     module: 'mariadb',
     verb,
     hashOf,
     must: FAILOVER_CHECKS,
-    probeHost: findProbeHost('mariadb', inventory).name,
-    servers: workOf(members),
+    probeHost: findProbeHost('mariadb', inventory),
+    servers: site.servers,
+    inputs: site.inputs,
     alwaysRecovers: true,
-    cluster: [members.servers.map((server) => server.privateIp).join(',')],
-    endpoints: members.servers.map(({ name, privateIp }) => `${name}=${privateIp}:${MARIADB_PORT}`),
+    endpoints: withAddresses(site.servers).map((server) => `${server}:${MARIADB_PORT}`),
     outageSeconds: OUTAGE_SECONDS[verb],
-    secrets: { failover: ALL_LOGINS, recover: ALL_LOGINS, probe: APP_LOGIN },
     titles: {
       failover: isDrill ? 'Kill one node and wait for failover' : 'Stop one node',
       recover: 'Start and sync the stopped node',
@@ -139,7 +144,7 @@ function planFailover(verb: FailoverVerb, inventory: Inventory, members: Members
 }
 
 /** One at a time, so that Galera marks the last one as having the newest data (`safe_to_bootstrap`). */
-function removeStep(members: Members, hashOf: ScriptHash): ScriptStep {
+function removeStep(site: Site, hashOf: ScriptHash): ScriptStep {
   return scriptStep(hashOf, {
     id: 'servers',
     title: 'Uninstall MariaDB, keep the data',
@@ -147,19 +152,13 @@ function removeStep(members: Members, hashOf: ScriptHash): ScriptStep {
     effect: 'Applications lose MariaDB',
     script: 'mariadb/remove-server.sh',
     order: 'one-by-one',
-    work: members.servers.map(({ name }) => ({ host: name, args: [] })),
-    secrets: [],
+    work: workOn(site.servers, site.inputs),
     timeoutSeconds: 420,
   });
 }
 
 /** One status script per server; `assessMariadb` compares the answers. */
 export function probesOf(inventory: Inventory): Probe[] {
-  return findMembers(inventory).servers.map(({ name, privateIp }) => ({
-    host: name,
-    script: 'mariadb/status-server.sh',
-    args: [privateIp],
-    secrets: ALL_LOGINS,
-    timeoutSeconds: 60,
-  }));
+  const { servers, inputs } = findSite(inventory);
+  return probesOn(servers, inputs, 'mariadb/status-server.sh', 60);
 }

@@ -1,5 +1,5 @@
 import { count } from '../../core/text.ts';
-import { isNameOf, type Inventory } from '../../inventory/index.ts';
+import { isNameOf, type Inventory, type Platform } from '../../inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import {
   assessChecks,
@@ -15,9 +15,9 @@ import {
   programsOf,
   type HostStatus,
 } from '../shared/assess.ts';
+import { s3Host } from '../shared/dns-records.ts';
 import { CHECKS, DISK_PERCENT_MAX, DISK_PERCENT_WARN } from './checks.ts';
 import { findServers, SERVER_COUNT } from './members.ts';
-import { DRIVES_PER_NODE, ENTRY } from './settings.ts';
 
 const ratioOf = ({ clean }: { clean: number }): string => `${clean}/${SERVER_COUNT}`;
 
@@ -69,10 +69,10 @@ function assessMaintenance(servers: Servers): Assessment {
   return { ...findings, faults: [NOT_HEALED], value: ratioOf({ clean: 0 }), passText };
 }
 
-function assessDrives(servers: Servers): Assessment {
+function assessDrives(servers: Servers, platform: Platform): Assessment {
   const isOurs = (node: PeerNode) => servers.some(({ host }) => isNameOf(host, node.name));
   let drives = 0;
-  let perNode = DRIVES_PER_NODE;
+  let perNode = 0;
   const parities = new Set<number>();
   const findings = assessPeers(servers, (status, nodes, found) => {
     const { name } = status.host;
@@ -106,15 +106,16 @@ function assessDrives(servers: Servers): Assessment {
   const [parity = 0] = parities;
   if (parities.size > 1) findings.faults.push(`Nodes report different parities: ${[...parities].join(', ')}`);
   if (parities.has(0)) findings.warnings.push('Parity is 0: the loss of any drive loses objects');
-  const value = `${drives}/${SERVER_COUNT * perNode}`;
+  // What MinIO reports comes first: the setting doesn't describe an adopted cluster.
+  const value = `${drives}/${SERVER_COUNT * (perNode || platform.minio.drivesPerNode)}`;
   const passText = `All drives are online, and objects survive the loss of ${count(parity, 'drive')} (EC:${parity})`;
   return { ...findings, faults: [...new Set(findings.faults)], value, passText };
 }
 
 /** Only fails when a heal would help: it needs all nodes and drives. */
-function assessHealing(servers: Servers): Assessment {
+function assessHealing(servers: Servers, platform: Platform): Assessment {
   const passText = 'Every node has its part of every object';
-  const { faults, unknowns, stopped = [] } = assessDrives(servers);
+  const { faults, unknowns, stopped = [] } = assessDrives(servers, platform);
   const healing = servers.flatMap((status) => peersOf(status) ?? []).filter((node) => node.healing > 0);
   const warnings = [...new Set(healing.map(({ name }) => `MinIO is filling a new drive on ${name}`))];
   const obstacles = [...faults, ...unknowns];
@@ -146,31 +147,32 @@ const ENTRY_FAULTS: Readonly<Record<string, string>> = {
 };
 
 /** All nodes share the endpoint, so it isn't a service that has stopped on one of them. */
-function assessEntry(servers: Servers): Assessment {
+function assessEntry(servers: Servers, platform: Platform): Assessment {
+  const entry = s3Host(platform);
   const findings: Findings = { faults: [], unknowns: errorsOf(servers), warnings: [] };
   let clean = 0;
   for (const status of servers.filter(({ error }) => error === '')) {
     const { host, facts } = status;
     const fault = ENTRY_FAULTS[facts.entry ?? ''];
-    const problem = problemOf(status, 'entry');
+    const problem = programsOf({ entry }).problemOf(status, 'entry');
     const code = facts['entry.unsigned'];
-    if (fault !== undefined) findings.faults.push(`${ENTRY} ${fault} ${host.name}`);
+    if (fault !== undefined) findings.faults.push(`${entry} ${fault} ${host.name}`);
     else if (problem !== undefined) findings[problem.kind].push(problem.text);
-    else if (code === undefined) findings.unknowns.push(`${host.name} did not test an unsigned request to ${ENTRY}`);
+    else if (code === undefined) findings.unknowns.push(`${host.name} did not test an unsigned request to ${entry}`);
     else if (code !== '403') {
-      findings.faults.push(`${ENTRY} returned HTTP ${code}, not 403, to an unsigned request from ${host.name}`);
+      findings.faults.push(`${entry} returned HTTP ${code}, not 403, to an unsigned request from ${host.name}`);
     } else clean += 1;
   }
-  return { ...findings, value: ratioOf({ clean }), passText: `${ENTRY} accepts signed requests only` };
+  return { ...findings, value: ratioOf({ clean }), passText: `${entry} accepts signed requests only` };
 }
 
-function assessDnsRecords(servers: Servers): Assessment {
+function assessDnsRecords(servers: Servers, platform: Platform): Assessment {
   // A node that the cluster knows by its address needs no name.
   const peers = servers.flatMap((status) => peersOf(status) ?? []);
   const named = servers.filter(({ host }) => peers.every(({ name }) => name !== host.privateIp));
   const expected = [
     ...named.map(({ host }) => ({ name: host.fqdn, addresses: [host.privateIp] })),
-    { name: ENTRY, addresses: servers.map(({ host }) => host.privateIp) },
+    { name: s3Host(platform), addresses: servers.map(({ host }) => host.privateIp) },
   ];
   const findings: Findings = { faults: [], unknowns: errorsOf(servers), warnings: [] };
   let clean = 0;
@@ -217,7 +219,7 @@ function assessEndOfLife(servers: Servers): Assessment {
     : { faults: [], unknowns: [], warnings: [END_OF_LIFE_ADVICE], value, passText: '' };
 }
 
-const ASSESSMENTS: Record<string, (servers: Servers) => Assessment> = {
+const ASSESSMENTS: Record<string, (servers: Servers, platform: Platform) => Assessment> = {
   live: assessLive,
   quorum: assessQuorum,
   maintenance: assessMaintenance,
@@ -233,11 +235,11 @@ const ASSESSMENTS: Record<string, (servers: Servers) => Assessment> = {
 /** Compares the nodes' answers. One result per check, in the order of CHECKS. Throws ConfigError like `findServers`. */
 export function assessMinio(inventory: Inventory, answers: readonly HostAnswer[]): CheckResult[] {
   const servers = findServers(inventory).map((host) => statusOf(host, answers));
-  return assessChecks(CHECKS, ASSESSMENTS, servers);
+  return assessChecks(CHECKS, ASSESSMENTS, servers, inventory.platform);
 }
 
 /** The programs that a status script reports on. */
-const PROGRAMS = { minio: 'MinIO', 'minio.info': 'MinIO', entry: ENTRY };
+const PROGRAMS = { minio: 'MinIO', 'minio.info': 'MinIO' };
 
 const { assessEach, problemOf } = programsOf(PROGRAMS);
 

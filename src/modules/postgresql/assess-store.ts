@@ -1,4 +1,4 @@
-import { isNameOf } from '../../inventory/index.ts';
+import { isNameOf, type Platform } from '../../inventory/index.ts';
 import {
   errorsOf,
   groupsOf,
@@ -10,7 +10,9 @@ import {
 } from '../shared/assess.ts';
 import { assessEach, type Cluster } from './cluster.ts';
 import { SERVER_COUNT } from './members.ts';
-import type { Store } from './settings.ts';
+
+/** Patroni's distributed configuration store: `raft` inside Patroni itself, or `etcd3`, an etcd on each server. */
+type Store = Platform['postgresql']['store'];
 
 const NO_STORE = 'No node reported whether Patroni uses RAFT or etcd';
 

@@ -1,5 +1,5 @@
 import { unescape } from 'node:querystring';
-import type { Inventory } from '../../inventory/index.ts';
+import type { Inventory, Platform } from '../../inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import {
   assessChecks,
@@ -18,7 +18,7 @@ import { assessDcs, assessQuorum } from './assess-store.ts';
 import { CHECKS, DISK_PERCENT_MAX, DISK_PERCENT_WARN, LAG_BYTES_MAX, ARCHIVED_HOURS_MAX } from './checks.ts';
 import { assessEach, patroniName, reportMissingPrimary, unknownRoles, clusterOf, type Cluster } from './cluster.ts';
 import { SERVER_COUNT } from './members.ts';
-import { ENTRY_PORTS, type PostgresqlSettings } from './settings.ts';
+import { ENTRY_PORTS } from './ports.ts';
 
 const REPLICA_COUNT = SERVER_COUNT - 1;
 
@@ -134,9 +134,9 @@ function assessLag(cluster: Cluster): Assessment {
   return { ...findings, value, passText: `The replicas are at most ${value} bytes behind` };
 }
 
-function assessSynchronous(cluster: Cluster, { synchronous }: PostgresqlSettings): Assessment {
-  if (synchronous === 'off') {
-    const passText = 'Synchronous replication is turned off in settings.ts';
+function assessSynchronous(cluster: Cluster, { postgresql }: Platform): Assessment {
+  if (!postgresql.synchronous) {
+    const passText = 'Synchronous replication is turned off in platform.yaml';
     return { faults: [], unknowns: [], warnings: [], value: 'off', passText };
   }
   const findings: Findings = { faults: [], unknowns: [], warnings: [] };
@@ -180,7 +180,7 @@ function assessPause(cluster: Cluster): Assessment {
   return { ...findings, value: `${findings.clean}/${SERVER_COUNT}`, passText: 'Patroni is not paused' };
 }
 
-const ASSESSMENTS: Record<string, (cluster: Cluster, settings: PostgresqlSettings) => Assessment> = {
+const ASSESSMENTS: Record<string, (cluster: Cluster, platform: Platform) => Assessment> = {
   'one-primary': assessOnePrimary,
   'members-agree': assessMembersAgree,
   replicas: assessReplicas,
@@ -200,13 +200,9 @@ const ASSESSMENTS: Record<string, (cluster: Cluster, settings: PostgresqlSetting
 };
 
 /** One result per check, in the order of CHECKS. Throws ConfigError like `findMembers`. */
-export function assessPostgresql(
-  inventory: Inventory,
-  answers: readonly HostAnswer[],
-  settings: PostgresqlSettings,
-): CheckResult[] {
+export function assessPostgresql(inventory: Inventory, answers: readonly HostAnswer[]): CheckResult[] {
   const cluster = clusterOf(inventory, answers);
-  return assessChecks(CHECKS, ASSESSMENTS, cluster, settings);
+  return assessChecks(CHECKS, ASSESSMENTS, cluster, inventory.platform);
 }
 
 /** The name of the server with this address; the address itself when it is none of ours. */

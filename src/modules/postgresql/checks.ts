@@ -49,7 +49,7 @@ export const CHECKS: readonly CheckSpec[] = [
     id: 'synchronous-replica',
     title: 'Synchronous replication is on',
     failure: 'PostgreSQL commits are not replicated synchronously',
-    criterion: 'commits wait for a streaming replica, so a failover loses none; settings.ts can turn this off',
+    criterion: 'commits wait for a streaming replica, so a failover loses none; platform.yaml can turn this off',
     source: 'Patroni, replication modes: synchronous_mode',
     isSetting: true,
   },

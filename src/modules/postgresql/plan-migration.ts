@@ -1,10 +1,9 @@
 import type { Inventory } from '../../inventory/index.ts';
 import type { ScriptHash } from '../contract/module.ts';
 import type { ScriptStep, Step } from '../contract/plan.ts';
+import { workOn } from '../shared/inputs.ts';
 import { checksStep, findProbeHost, probeSteps, scriptStep } from '../shared/steps.ts';
-import type { Members } from './members.ts';
-import { MEMBER_SECRETS, FAILOVER_CHECKS, namedMembers, probeTargets, storeStep } from './plan.ts';
-import type { PostgresqlSettings } from './settings.ts';
+import { FAILOVER_CHECKS, findSite, listEndpoints, storeStep, type Site } from './plan.ts';
 
 /** Longest acceptable outage in seconds: HAProxy marks the primary down while its Patroni restarts. */
 const OUTAGE_SECONDS = 10;
@@ -13,8 +12,7 @@ const OUTAGE_SECONDS = 10;
 const BEFORE = ['one-primary', 'replicas', 'replication-lag', 'write-entry', 'pooler'];
 
 /** One node at a time, the primary first: from then on, only nodes in etcd may elect one (decision 0024). */
-function swapSteps(members: Members, settings: PostgresqlSettings, hashOf: ScriptHash): ScriptStep[] {
-  const { scope, major, network, synchronous } = settings;
+function swapSteps(site: Site, hashOf: ScriptHash): ScriptStep[] {
   const swap = (part: 'primary' | 'replica', title: string, effect: string): ScriptStep =>
     scriptStep(hashOf, {
       id: `${part}-swap`,
@@ -22,11 +20,7 @@ function swapSteps(members: Members, settings: PostgresqlSettings, hashOf: Scrip
       effect,
       script: 'postgresql/migrate-server.sh',
       order: 'one-by-one',
-      work: members.servers.map(({ name }) => ({
-        host: name,
-        args: [part, name, scope, major, network, synchronous, ...namedMembers(members)],
-      })),
-      secrets: MEMBER_SECRETS,
+      work: workOn(site.servers, { ...site.inputs, PART: part }),
       timeoutSeconds: 420,
       onlyChanged: true,
     });
@@ -36,52 +30,43 @@ function swapSteps(members: Members, settings: PostgresqlSettings, hashOf: Scrip
   ];
 }
 
-/** Runs on every server, as the primary isn't known beforehand. */
-function workOnMembers(members: Members): ScriptStep['work'] {
-  return members.servers.map(({ name }) => ({ host: name, args: [name, ...namedMembers(members)] }));
-}
-
 /**
  * The steps of `migrate`, from RAFT to etcd3. Even after a failure, Patroni is resumed wherever that is safe, and
  * running `migrate` again continues with the remaining nodes. Throws ConfigError when the inventory has no host for
  * the write probe.
  */
-export function planMigration(
-  inventory: Inventory,
-  members: Members,
-  settings: PostgresqlSettings,
-  hashOf: ScriptHash,
-): Step[] {
+export function planMigration(inventory: Inventory, hashOf: ScriptHash): Step[] {
+  const site = findSite(inventory);
+  // On every server, as the primary isn't known beforehand.
+  const work = workOn(site.servers, site.inputs);
   const probe = probeSteps({
     module: 'postgresql',
     hashOf,
-    probeHost: findProbeHost('postgresql', inventory).name,
-    ...probeTargets(members),
+    probeHost: findProbeHost('postgresql', inventory),
+    inputs: site.inputs,
+    endpoints: listEndpoints(site),
     outageSeconds: OUTAGE_SECONDS,
-    secrets: { probe: ['APP_PASSWORD'] },
   });
   return [
     checksStep('before', 'Preflight checks', BEFORE, 0),
-    storeStep(members, settings, hashOf),
+    storeStep(site, hashOf),
     probe.start,
     scriptStep(hashOf, {
       id: 'pause',
       title: 'Pause Patroni',
       effect: 'No automatic failover while Patroni is paused',
       script: 'postgresql/migrate-pause.sh',
-      work: workOnMembers(members),
-      secrets: ['POSTGRES_PASSWORD', 'PATRONI_PASSWORD'],
+      work,
       timeoutSeconds: 120,
       onlyChanged: true,
     }),
-    ...swapSteps(members, settings, hashOf),
+    ...swapSteps(site, hashOf),
     scriptStep(hashOf, {
       id: 'resume',
       title: 'Resume Patroni',
       effect: 'Automatic failover works again',
       script: 'postgresql/migrate-resume.sh',
-      work: workOnMembers(members),
-      secrets: ['PATRONI_PASSWORD'],
+      work,
       timeoutSeconds: 180,
       always: true,
     }),
@@ -91,8 +76,7 @@ export function planMigration(
       title: "Move RAFT's old data away",
       risk: 'safe',
       script: 'postgresql/migrate-cleanup.sh',
-      work: workOnMembers(members),
-      secrets: [],
+      work,
       timeoutSeconds: 60,
     }),
     probe.stop,

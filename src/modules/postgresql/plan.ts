@@ -1,38 +1,58 @@
 import type { Inventory } from '../../inventory/index.ts';
 import type { PlanRequest, Probe, ScriptHash, Promotion } from '../contract/module.ts';
-import type { ScriptStep, Step } from '../contract/plan.ts';
+import type { Inputs, ScriptStep, Step } from '../contract/plan.ts';
+import { clusterInputs, probesOn, workOn } from '../shared/inputs.ts';
 import { checksStep, scriptStep, findProbeHost, failoverSteps, type FailoverVerb } from '../shared/steps.ts';
 import { CHECKS } from './checks.ts';
 import { findMembers, type Members } from './members.ts';
-import { type PostgresqlSettings, ENTRY_PORTS, PATRONI_PORT } from './settings.ts';
+import { ENTRY_PORTS, PATRONI_PORT } from './ports.ts';
 
 const CHECK_IDS = CHECKS.map((check) => check.id);
 
-/** What it takes to log in through an endpoint. */
-const CLIENT_SECRETS = ['APP_PASSWORD', 'APP_USER', 'APP_DATABASE'];
+/** The module's hosts, and the inputs of all its scripts. */
+export interface Site extends Members {
+  inputs: Inputs;
+}
+
+/** Throws ConfigError like `findMembers`. */
+export function findSite(inventory: Inventory): Site {
+  const members = findMembers(inventory);
+  const { network, postgresql } = inventory.platform;
+  const inputs = {
+    ...clusterInputs(members),
+    CLUSTER: postgresql.cluster,
+    NETWORK: network,
+    // Also the name of the applications' user.
+    DATABASE: postgresql.database,
+    STORE: postgresql.store,
+    VERSION: postgresql.version,
+    SYNCHRONOUS: String(postgresql.synchronous),
+  };
+  return { ...members, inputs };
+}
 
 /** The steps of a verb. Throws ConfigError for the inventory. */
-export function planPostgresql(request: PlanRequest, settings: PostgresqlSettings, hashOf: ScriptHash): Step[] {
-  const members = findMembers(request.inventory);
+export function planPostgresql(request: PlanRequest, hashOf: ScriptHash): Step[] {
+  const site = findSite(request.inventory);
   switch (request.verb) {
     case 'status':
       return [checksStep('checks', 'Verify', [], 0)];
     case 'plan':
     case 'deploy':
       return [
-        ...(settings.store === 'etcd3' ? [storeStep(members, settings, hashOf)] : []),
-        serversStep(members, settings, hashOf),
-        clusterStep(members, settings, hashOf),
-        proxiesStep(members, hashOf),
+        ...(request.inventory.platform.postgresql.store === 'etcd3' ? [storeStep(site, hashOf)] : []),
+        serversStep(site, hashOf),
+        clusterStep(site, hashOf),
+        proxiesStep(site, hashOf),
         checksStep('checks', 'Verify', CHECK_IDS, 60),
       ];
     case 'validate':
-      return [testStep(members, hashOf), checksStep('checks', 'Verify', CHECK_IDS, 0)];
+      return [testStep(site, hashOf), checksStep('checks', 'Verify', CHECK_IDS, 0)];
     case 'failover':
     case 'drill':
-      return planFailover(request.verb, request.inventory, members, hashOf);
+      return planFailover(request.verb, request.inventory, site, hashOf);
     case 'remove':
-      return planRemove(members, hashOf);
+      return planRemove(site, hashOf);
   }
 }
 
@@ -40,91 +60,64 @@ export function planPostgresql(request: PlanRequest, settings: PostgresqlSetting
  * One at a time, to keep a majority and a replica. The script restarts nothing that runs, so the primary doesn't have
  * to be last.
  */
-function serversStep(members: Members, settings: PostgresqlSettings, hashOf: ScriptHash): ScriptStep {
-  const { scope, major, network, synchronous, store } = settings;
+function serversStep(site: Site, hashOf: ScriptHash): ScriptStep {
   return scriptStep(hashOf, {
     id: 'servers',
     title: 'Install PostgreSQL and Patroni',
     effect: 'Patroni reloads',
     script: 'postgresql/deploy-server.sh',
     order: 'one-by-one',
-    work: members.servers.map(({ name }) => ({
-      host: name,
-      args: [name, scope, major, network, synchronous, store, ...namedMembers(members)],
-    })),
-    secrets: MEMBER_SECRETS,
+    work: workOn(site.servers, site.inputs),
     timeoutSeconds: 1800,
     gateSeconds: 60,
   });
 }
 
 /** Runs on every server, as the primary isn't known beforehand. */
-function clusterStep(members: Members, settings: PostgresqlSettings, hashOf: ScriptHash): ScriptStep {
+function clusterStep(site: Site, hashOf: ScriptHash): ScriptStep {
   return scriptStep(hashOf, {
     id: 'cluster',
     title: 'Create databases, users and extensions',
     risk: 'safe',
     script: 'postgresql/deploy-cluster.sh',
-    work: members.servers.map(({ name }) => ({
-      host: name,
-      args: [name, settings.network, settings.synchronous, ...namedMembers(members)],
-    })),
-    secrets: ['POSTGRES_PASSWORD', 'APP_PASSWORD', 'PATRONI_PASSWORD'],
+    work: workOn(site.servers, site.inputs),
     timeoutSeconds: 180,
   });
 }
 
 /** One proxy at a time: the load balancer uses the other one meanwhile. */
-function proxiesStep(members: Members, hashOf: ScriptHash): ScriptStep {
+function proxiesStep(site: Site, hashOf: ScriptHash): ScriptStep {
   return scriptStep(hashOf, {
     id: 'proxies',
     title: 'Set up HAProxy and PgBouncer',
     effect: 'HAProxy and PgBouncer reload',
     script: 'postgresql/deploy-proxy.sh',
     order: 'one-by-one',
-    work: members.proxies.map((host) => ({ host: host.name, args: [host.privateIp, ...namedMembers(members)] })),
-    secrets: ['APP_PASSWORD'],
+    work: workOn(site.proxies, site.inputs),
     timeoutSeconds: 600,
     gateSeconds: 60,
   });
 }
 
 /** Tests each proxy's endpoints, waiting up to `waitSeconds` until they route to the primary. */
-function testStep(members: Members, hashOf: ScriptHash, waitSeconds = 0): ScriptStep {
-  const addresses = members.servers.map((server) => server.privateIp).join(',');
+function testStep(site: Site, hashOf: ScriptHash, waitSeconds = 0): ScriptStep {
   return scriptStep(hashOf, {
     id: 'proxies',
     title: 'Test a write through each HAProxy',
     risk: 'safe',
     mode: 'read',
     script: 'postgresql/test-proxy.sh',
-    work: members.proxies.map((host) => ({
-      host: host.name,
-      args: [host.name, host.privateIp, addresses, String(waitSeconds)],
-    })),
-    secrets: CLIENT_SECRETS,
+    work: workOn(site.proxies, { ...site.inputs, WAIT_SECONDS: String(waitSeconds) }),
     timeoutSeconds: 90 + waitSeconds,
   });
 }
 
 /** One read-only script per host; `assessPostgresql` compares the answers. */
 export function probesOf(inventory: Inventory): Probe[] {
-  const members = findMembers(inventory);
+  const { servers, proxies, inputs } = findSite(inventory);
   return [
-    ...members.servers.map(({ name }) => ({
-      host: name,
-      script: 'postgresql/status-server.sh',
-      args: [name, ...namedMembers(members)],
-      secrets: ['POSTGRES_PASSWORD', 'APP_DATABASE'],
-      timeoutSeconds: 20,
-    })),
-    ...members.proxies.map((host) => ({
-      host: host.name,
-      script: 'postgresql/status-proxy.sh',
-      args: [host.privateIp],
-      secrets: CLIENT_SECRETS,
-      timeoutSeconds: 30,
-    })),
+    ...probesOn(servers, inputs, 'postgresql/status-server.sh', 20),
+    ...probesOn(proxies, inputs, 'postgresql/status-proxy.sh', 30),
   ];
 }
 
@@ -140,39 +133,26 @@ const UNRELATED_CHECKS = ['dcs-supported', 'password', 'unit', 'pgvector', 'disk
 /** The checks that must pass before a verb, and again after it. */
 export const FAILOVER_CHECKS = CHECK_IDS.filter((id) => !UNRELATED_CHECKS.includes(id));
 
-/** `name=address` of each server, first the one that bootstraps a new cluster. */
-export function namedMembers({ servers }: Members): string[] {
-  return servers.map((server) => `${server.name}=${server.privateIp}`);
-}
-
-/** The write probe's targets: the servers' addresses, and each endpoint that applications use. */
-export function probeTargets({ servers, proxies }: Members): { cluster: string[]; endpoints: string[] } {
-  return {
-    cluster: [servers.map((server) => server.privateIp).join(',')],
-    endpoints: proxies.flatMap(({ name, privateIp }) =>
-      [ENTRY_PORTS.write, ENTRY_PORTS.pooler].map((port) => `${name}-${port}=${privateIp}:${port}`),
-    ),
-  };
+/** `name=address:port` of each endpoint that applications write to. */
+export function listEndpoints({ proxies }: Members): string[] {
+  return proxies.flatMap(({ name, privateIp }) =>
+    [ENTRY_PORTS.write, ENTRY_PORTS.pooler].map((port) => `${name}-${port}=${privateIp}:${port}`),
+  );
 }
 
 /** The steps of `failover` and `drill`. Throws ConfigError when the inventory has no host for the write probe. */
-function planFailover(verb: FailoverVerb, inventory: Inventory, members: Members, hashOf: ScriptHash): Step[] {
+function planFailover(verb: FailoverVerb, inventory: Inventory, site: Site, hashOf: ScriptHash): Step[] {
   const isDrill = verb === 'drill';
-  const proxies = isDrill ? [] : [members.proxies.map(({ privateIp }) => privateIp).join(',')];
   return failoverSteps({
     module: 'postgresql',
     verb,
     hashOf,
     must: FAILOVER_CHECKS,
-    probeHost: findProbeHost('postgresql', inventory).name,
-    ...probeTargets(members),
-    servers: members.servers.map(({ name }) => ({ host: name, args: [name, ...proxies, ...namedMembers(members)] })),
+    probeHost: findProbeHost('postgresql', inventory),
+    servers: site.servers,
+    inputs: site.inputs,
+    endpoints: listEndpoints(site),
     outageSeconds: OUTAGE_SECONDS[verb],
-    secrets: {
-      failover: isDrill ? [] : ['POSTGRES_PASSWORD', ...CLIENT_SECRETS],
-      recover: [],
-      probe: CLIENT_SECRETS,
-    },
     titles: {
       failover: isDrill ? 'Kill the primary and wait for failover' : 'Promote a replica',
       recover: 'Bring the old primary back as a replica',
@@ -181,7 +161,7 @@ function planFailover(verb: FailoverVerb, inventory: Inventory, members: Members
 }
 
 /** The steps of `remove`: first the proxies stop routing, then all servers stop together. */
-function planRemove(members: Members, hashOf: ScriptHash): ScriptStep[] {
+function planRemove(site: Site, hashOf: ScriptHash): ScriptStep[] {
   return [
     scriptStep(hashOf, {
       id: 'proxies',
@@ -190,8 +170,7 @@ function planRemove(members: Members, hashOf: ScriptHash): ScriptStep[] {
       effect: 'Applications lose PostgreSQL',
       order: 'one-by-one',
       script: 'postgresql/remove-proxy.sh',
-      work: members.proxies.map((proxy) => ({ host: proxy.name, args: [proxy.privateIp] })),
-      secrets: [],
+      work: workOn(site.proxies, site.inputs),
       timeoutSeconds: 120,
     }),
     scriptStep(hashOf, {
@@ -200,8 +179,7 @@ function planRemove(members: Members, hashOf: ScriptHash): ScriptStep[] {
       risk: 'destructive',
       effect: 'PostgreSQL stops on all nodes',
       script: 'postgresql/remove-server.sh',
-      work: members.servers.map(({ name }) => ({ host: name, args: [name, ...namedMembers(members)] })),
-      secrets: [],
+      work: workOn(site.servers, site.inputs),
       timeoutSeconds: 420,
     }),
   ];
@@ -214,44 +192,35 @@ const ENDPOINT_SECONDS = 60;
  * The steps after the lost primary's host was powered off: the other nodes agree which of them has most of its writes,
  * and that one is promoted. Undefined when the host is not a node.
  */
-export function planPromotion(members: Members, lost: string, hashOf: ScriptHash): Promotion | undefined {
-  const remaining = members.servers.filter(({ name }) => name !== lost);
-  if (remaining.length === members.servers.length) return undefined;
+export function planPromotion(inventory: Inventory, lost: string, hashOf: ScriptHash): Promotion | undefined {
+  const site = findSite(inventory);
+  const remaining = site.servers.filter(({ name }) => name !== lost);
+  if (remaining.length === site.servers.length) return undefined;
   const promote = scriptStep(hashOf, {
     id: 'promote',
     title: 'Promote the most recent replica',
     risk: 'destructive',
     effect: 'Writes work again, the last ones may be lost',
     script: 'postgresql/promote-server.sh',
-    work: remaining.map(({ name }) => ({ host: name, args: [name, lost, ...namedMembers(members)] })),
-    secrets: ['PATRONI_PASSWORD'],
+    work: workOn(remaining, { ...site.inputs, LOST: lost }),
     timeoutSeconds: 180,
   });
-  const test = testStep({ ...members, servers: remaining }, hashOf, ENDPOINT_SECONDS);
+  const inputs = { ...site.inputs, ...clusterInputs({ servers: remaining }) };
+  const test = testStep({ ...site, inputs }, hashOf, ENDPOINT_SECONDS);
   return { ports: [ENTRY_PORTS.write, PATRONI_PORT], steps: [promote, test] };
 }
-
-/** The secrets in a member's configuration, whichever store it uses. */
-export const MEMBER_SECRETS = [
-  'POSTGRES_PASSWORD',
-  'REPLICATION_PASSWORD',
-  'PATRONI_PASSWORD',
-  'RAFT_PASSWORD',
-  'ETCD_PASSWORD',
-];
 
 /**
  * Installs etcd on each server. All at once, as a single node has no majority; it restarts nothing that runs, so an
  * existing majority stays.
  */
-export function storeStep(members: Members, { scope }: PostgresqlSettings, hashOf: ScriptHash): ScriptStep {
+export function storeStep(site: Site, hashOf: ScriptHash): ScriptStep {
   return scriptStep(hashOf, {
     id: 'store',
     title: 'Install etcd',
     risk: 'safe',
     script: 'postgresql/deploy-etcd.sh',
-    work: members.servers.map(({ name }) => ({ host: name, args: [name, scope, ...namedMembers(members)] })),
-    secrets: ['ETCD_PASSWORD', 'ETCD_ROOT_PASSWORD'],
+    work: workOn(site.servers, site.inputs),
     timeoutSeconds: 600,
   });
 }

@@ -178,27 +178,28 @@ const LOGIN_PROBLEMS: Readonly<Record<string, string>> = {
 };
 
 function assessBalancer(cluster: Cluster): Assessment {
+  const address = cluster.balancerAddress;
   const findings: Findings = { faults: [], unknowns: errorsOf(cluster.proxies), warnings: [] };
   const reachable = cluster.proxies.filter(({ error }) => error === '');
   const absent = reachable.filter(({ facts }) => facts.balancer === 'absent');
   const expected = cluster.targets.length === 0 ? 'but there is no common writer' : `not to ${writerOf(cluster)}`;
   for (const { host, facts } of reachable.filter((proxy) => !absent.includes(proxy))) {
     const { balancer, 'balancer.node': node } = facts;
-    if (balancer === undefined) findings.unknowns.push(`${host.name} did not report the state of 10.0.0.20`);
+    if (balancer === undefined) findings.unknowns.push(`${host.name} did not report the state of ${address}`);
     else if (balancer !== 'answers') {
       findings.faults.push(
-        `Applications can't log in through 10.0.0.20:3306 (${LOGIN_PROBLEMS[balancer] ?? balancer})`,
+        `Applications can't log in through ${address}:3306 (${LOGIN_PROBLEMS[balancer] ?? balancer})`,
       );
     } else if (!cluster.targets.includes(node ?? '')) {
-      findings.faults.push(`10.0.0.20 routes to ${nameOf(cluster, node ?? 'no node')}, ${expected}`);
+      findings.faults.push(`${address} routes to ${nameOf(cluster, node ?? 'no node')}, ${expected}`);
     }
   }
-  if (absent.length > 0) findings.warnings.push('Port 3306 of the load balancer 10.0.0.20 is closed; see status lb');
+  if (absent.length > 0) findings.warnings.push(`Port 3306 of the load balancer ${address} is closed; see status lb`);
   return {
     ...findings,
     faults: [...new Set(findings.faults)],
     value: balancerState(findings),
-    passText: `10.0.0.20 routes to ${writerOf(cluster)}`,
+    passText: `${address} routes to ${writerOf(cluster)}`,
   };
 }
 
@@ -257,6 +258,7 @@ interface Cluster {
   members: ReadonlyMap<string, string>;
   /** Addresses that queries should reach: the only writer of both proxies, or all writers without Galera hostgroups. */
   targets: string[];
+  balancerAddress: string;
 }
 
 /** The name of the host with this address, or the address if it isn't a node of ours. */
@@ -303,6 +305,7 @@ function clusterOf(inventory: Inventory, answers: readonly HostAnswer[]): Cluste
     proxies: statuses,
     members: new Map(servers.map(({ name, privateIp }) => [privateIp, name])),
     targets: isAgreed || isSpread ? writers : [],
+    balancerAddress: inventory.platform.loadBalancers.mariadb.address,
   };
 }
 

@@ -80,8 +80,8 @@ export const CHECKS: readonly CheckSpec[] = [
     id: 'load-balancer',
     title: 'The load balancer routes to the writer',
     failure: 'The load balancer does not route to the writer',
-    criterion: 'applications can log in through 10.0.0.20:3306, and reach the writer; a closed port is a warning',
-    source: 'the platform: lb-mariadb',
+    criterion: 'applications can log in through the load balancer, and reach the writer; a closed port is a warning',
+    source: 'the platform: loadBalancers.mariadb in platform.yaml',
   },
   {
     id: 'monitor',

@@ -284,7 +284,7 @@ interface Cluster {
   proxies: HostStatus[];
 }
 
-/** `rabbit@queue-01` and `rabbit@queue-01.keybuzz.io` run on `queue-01`. */
+/** `rabbit@queue-01` and `rabbit@queue-01.example.org` run on `queue-01`. */
 function hostOf(node: string): string {
   return node.slice(node.indexOf('@') + 1).replace(/\..*/, '');
 }

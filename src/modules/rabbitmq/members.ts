@@ -17,11 +17,3 @@ export const ROLES = {
 export const findMembers = memberFinder('rabbitmq', ROLES);
 
 export type Members = ReturnType<typeof findMembers>;
-
-/** `name=address` of each server, first the one that bootstraps a new cluster. */
-export function namedMembers({ servers }: Members): string[] {
-  return servers.map((server) => `${server.name}=${server.privateIp}`);
-}
-
-/** The cluster's name, as clients see it. */
-export const CLUSTER_NAME = 'keybuzz-queue';

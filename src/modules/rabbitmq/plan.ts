@@ -1,31 +1,40 @@
 import type { Host, Inventory } from '../../inventory/index.ts';
 import type { PlanRequest, Probe, ScriptHash } from '../contract/module.ts';
-import type { ScriptStep, Step } from '../contract/plan.ts';
+import type { Inputs, ScriptStep, Step } from '../contract/plan.ts';
+import { clusterInputs, probesOn, withAddresses, workOn } from '../shared/inputs.ts';
 import { checksStep, scriptStep, findProbeHost, failoverSteps, type FailoverVerb } from '../shared/steps.ts';
 import { CHECKS } from './checks.ts';
-import { findMembers, namedMembers, type Members, CLUSTER_NAME } from './members.ts';
+import { findMembers, type Members } from './members.ts';
 
 const CHECK_IDS = CHECKS.map((check) => check.id);
 
-/** Only an adopted cluster has these; they replace our own user names and virtual host. */
-const NAMES = ['ADOPTED_USER', 'ADOPTED_VHOST'];
+/** The module's hosts, and the inputs of all its scripts. */
+interface Site extends Members {
+  inputs: Inputs;
+}
+
+function findSite(inventory: Inventory): Site {
+  const members = findMembers(inventory);
+  const { cluster, vhost } = inventory.platform.rabbitmq;
+  return { ...members, inputs: { ...clusterInputs(members), CLUSTER: cluster, VHOST: vhost } };
+}
 
 /** The steps of a verb. Throws ConfigError for the inventory. */
 export function planRabbitmq(request: PlanRequest, hashOf: ScriptHash): Step[] {
-  const members = findMembers(request.inventory);
+  const site = findSite(request.inventory);
   switch (request.verb) {
     case 'status':
       return [checksStep('checks', 'Verify', [], 0)];
     case 'plan':
     case 'deploy':
-      return deploySteps(members, hashOf);
+      return deploySteps(site, hashOf);
     case 'validate':
-      return [testStep(members, hashOf), checksStep('checks', 'Verify', CHECK_IDS, 0)];
+      return [testStep(site, hashOf), checksStep('checks', 'Verify', CHECK_IDS, 0)];
     case 'failover':
     case 'drill':
-      return planFailover(request.verb, request.inventory, members, hashOf);
+      return planFailover(request.verb, request.inventory, site, hashOf);
     case 'remove':
-      return planRemove(members, hashOf);
+      return planRemove(site, hashOf);
   }
 }
 
@@ -33,21 +42,21 @@ export function planRabbitmq(request: PlanRequest, hashOf: ScriptHash): Step[] {
  * The first node bootstraps the cluster and gets the users, by which joining nodes recognise it. What is replicated to
  * every node is created once all have joined.
  */
-function deploySteps(members: Members, hashOf: ScriptHash): Step[] {
-  const [seed, ...others] = members.servers;
+function deploySteps(site: Site, hashOf: ScriptHash): Step[] {
+  const [seed, ...others] = site.servers;
   return [
-    serversStep(members, hashOf, { id: 'seed', title: 'Start the first node', hosts: [seed] }),
-    sharedStep(seed, hashOf, 'bootstrap', 'Import users and the virtual host'),
-    serversStep(members, hashOf, { id: 'servers', title: 'Join the other nodes', hosts: others }),
-    sharedStep(seed, hashOf, 'complete', 'Import policies and the dead-letter queue'),
-    proxiesStep(members, hashOf),
+    serversStep(site, hashOf, { id: 'seed', title: 'Start the first node', hosts: [seed] }),
+    sharedStep(site, hashOf, 'bootstrap', 'Import users and the virtual host'),
+    serversStep(site, hashOf, { id: 'servers', title: 'Join the other nodes', hosts: others }),
+    sharedStep(site, hashOf, 'complete', 'Import policies and the dead-letter queue'),
+    proxiesStep(site, hashOf),
     checksStep('checks', 'Verify', CHECK_IDS, 60),
   ];
 }
 
 /** One at a time, to keep a majority. The script restarts nothing that runs. */
 function serversStep(
-  members: Members,
+  site: Site,
   hashOf: ScriptHash,
   { id, title, hosts }: { id: string; title: string; hosts: readonly Host[] },
 ): ScriptStep {
@@ -56,72 +65,56 @@ function serversStep(
     title,
     script: 'rabbitmq/deploy-server.sh',
     order: 'one-by-one',
-    work: hosts.map(({ name }) => ({ host: name, args: [name, CLUSTER_NAME, ...namedMembers(members)] })),
-    secrets: ['ERLANG_COOKIE', 'MONITOR_PASSWORD'],
+    work: workOn(hosts, site.inputs),
     // Longer than the script's own timeouts; the longest is GROW_SECONDS, for copying queues.
     timeoutSeconds: 1500,
     gateSeconds: 60,
   });
 }
 
-function sharedStep(seed: Host, hashOf: ScriptHash, part: 'bootstrap' | 'complete', title: string): ScriptStep {
+function sharedStep(site: Site, hashOf: ScriptHash, part: 'bootstrap' | 'complete', title: string): ScriptStep {
   return scriptStep(hashOf, {
     id: part,
     title,
     risk: 'safe',
     script: 'rabbitmq/deploy-cluster.sh',
-    work: [{ host: seed.name, args: [part] }],
-    secrets: ['APP_PASSWORD', 'MONITOR_PASSWORD'],
+    work: workOn([site.servers[0]], { ...site.inputs, PART: part }),
     timeoutSeconds: 180,
   });
 }
 
 /** One proxy at a time: the load balancer uses the other one meanwhile. */
-function proxiesStep(members: Members, hashOf: ScriptHash): ScriptStep {
+function proxiesStep(site: Site, hashOf: ScriptHash): ScriptStep {
   return scriptStep(hashOf, {
     id: 'proxies',
     title: 'Route port 5672 to the nodes in service',
     effect: 'HAProxy reloads',
     script: 'rabbitmq/deploy-proxy.sh',
     order: 'one-by-one',
-    work: members.proxies.map(({ name, privateIp }) => ({ host: name, args: [privateIp, ...namedMembers(members)] })),
-    secrets: ['MONITOR_PASSWORD'],
+    work: workOn(site.proxies, site.inputs),
     timeoutSeconds: 600,
     gateSeconds: 60,
   });
 }
 
-function testStep(members: Members, hashOf: ScriptHash): ScriptStep {
+function testStep(site: Site, hashOf: ScriptHash): ScriptStep {
   return scriptStep(hashOf, {
     id: 'proxies',
     title: 'Test a message through each HAProxy',
     risk: 'safe',
     mode: 'read',
     script: 'rabbitmq/test-proxy.sh',
-    work: members.proxies.map(({ name, privateIp }) => ({ host: name, args: [name, privateIp] })),
-    secrets: ['APP_PASSWORD', ...NAMES],
+    work: workOn(site.proxies, site.inputs),
     timeoutSeconds: 60,
   });
 }
 
 /** One read-only script per host; `assessRabbitmq` compares the answers. */
 export function probesOf(inventory: Inventory): Probe[] {
-  const members = findMembers(inventory);
+  const { servers, proxies, inputs } = findSite(inventory);
   return [
-    ...members.servers.map(({ name }) => ({
-      host: name,
-      script: 'rabbitmq/status-server.sh',
-      args: [name, ...namedMembers(members)],
-      secrets: ['MONITOR_PASSWORD', ...NAMES],
-      timeoutSeconds: 30,
-    })),
-    ...members.proxies.map(({ name, privateIp }) => ({
-      host: name,
-      script: 'rabbitmq/status-proxy.sh',
-      args: [privateIp],
-      secrets: ['APP_PASSWORD', ...NAMES],
-      timeoutSeconds: 20,
-    })),
+    ...probesOn(servers, inputs, 'rabbitmq/status-server.sh', 30),
+    ...probesOn(proxies, inputs, 'rabbitmq/status-proxy.sh', 20),
   ];
 }
 
@@ -135,25 +128,20 @@ const UNRELATED_CHECKS = ['default-type', 'leader-spread', 'feature-flags', 'dis
 const FAILOVER_CHECKS = CHECK_IDS.filter((id) => !UNRELATED_CHECKS.includes(id));
 
 /** The steps of `failover` and `drill`. Throws ConfigError when the inventory has no host for the write probe. */
-function planFailover(verb: FailoverVerb, inventory: Inventory, members: Members, hashOf: ScriptHash): Step[] {
+function planFailover(verb: FailoverVerb, inventory: Inventory, site: Site, hashOf: ScriptHash): Step[] {
   return failoverSteps({
     module: 'rabbitmq',
     verb,
     hashOf,
     must: FAILOVER_CHECKS,
-    probeHost: findProbeHost('rabbitmq', inventory).name,
-    servers: members.servers.map(({ name }) => ({ host: name, args: [name, ...namedMembers(members)] })),
+    probeHost: findProbeHost('rabbitmq', inventory),
+    servers: site.servers,
+    inputs: site.inputs,
     alwaysRecovers: true,
-    cluster: [namedMembers(members).join(',')],
-    endpoints: members.proxies.map(({ name, privateIp }) => `${name}=${privateIp}`),
+    endpoints: withAddresses(site.proxies),
     outageSeconds: OUTAGE_SECONDS,
     // Draining, stopping and booting a busy node can each take minutes.
     limits: { failover: 540, recover: 240 },
-    secrets: {
-      failover: ['MONITOR_PASSWORD', ...NAMES],
-      recover: ['MONITOR_PASSWORD', ...NAMES],
-      probe: ['MONITOR_PASSWORD', 'APP_PASSWORD', ...NAMES],
-    },
     titles: {
       failover: verb === 'drill' ? 'Kill one node and wait for new queue leaders' : 'Drain and restart one node',
       recover: 'Bring the node back into service',
@@ -162,7 +150,7 @@ function planFailover(verb: FailoverVerb, inventory: Inventory, members: Members
 }
 
 /** The steps of `remove`: first the proxies stop routing, then all servers stop together. */
-function planRemove(members: Members, hashOf: ScriptHash): ScriptStep[] {
+function planRemove(site: Site, hashOf: ScriptHash): ScriptStep[] {
   return [
     scriptStep(hashOf, {
       id: 'proxies',
@@ -171,8 +159,7 @@ function planRemove(members: Members, hashOf: ScriptHash): ScriptStep[] {
       effect: 'Applications lose RabbitMQ',
       order: 'one-by-one',
       script: 'rabbitmq/remove-proxy.sh',
-      work: members.proxies.map(({ name, privateIp }) => ({ host: name, args: [privateIp] })),
-      secrets: [],
+      work: workOn(site.proxies, site.inputs),
       timeoutSeconds: 120,
     }),
     scriptStep(hashOf, {
@@ -181,8 +168,7 @@ function planRemove(members: Members, hashOf: ScriptHash): ScriptStep[] {
       risk: 'destructive',
       effect: 'RabbitMQ stops on all nodes',
       script: 'rabbitmq/remove-server.sh',
-      work: members.servers.map(({ name }) => ({ host: name, args: [name] })),
-      secrets: [],
+      work: workOn(site.servers, site.inputs),
       timeoutSeconds: 300,
     }),
   ];

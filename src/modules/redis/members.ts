@@ -1,9 +1,6 @@
 import type { Host, Inventory } from '../../inventory/index.ts';
 import { memberFinder } from '../shared/members.ts';
 
-/** The "master name" in Sentinel of a cluster that we deploy. Other verbs get the name from Sentinel. */
-export const MASTER_NAME = 'kb-redis-master';
-
 /** Redis nodes, each with a Sentinel: with three, one can be lost and two still form a majority. */
 export const SERVER_COUNT = 3;
 

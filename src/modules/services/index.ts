@@ -1,5 +1,6 @@
 import type { Module } from '../contract/module.ts';
 import { SERVICES_MODULE } from '../contract/services.ts';
+import { probesOn } from '../shared/inputs.ts';
 import { checksStep } from '../shared/steps.ts';
 import { assessServices } from './assess.ts';
 
@@ -27,13 +28,6 @@ export const hostServices: Module = {
   ],
   hosts: ({ hosts }) => hosts,
   plan: () => [checksStep('checks', 'List the services', [], 0)],
-  probes: ({ hosts }) =>
-    hosts.map(({ name }) => ({
-      host: name,
-      script: 'services/status-host.sh',
-      args: [],
-      secrets: [],
-      timeoutSeconds: 30,
-    })),
+  probes: ({ hosts }) => probesOn(hosts, {}, 'services/status-host.sh', 30),
   assess: assessServices,
 };

@@ -1,8 +1,6 @@
-import type { Host } from '../../inventory/index.ts';
+import type { Host, Platform } from '../../inventory/index.ts';
 import type { DesiredRecord } from '../contract/cloud.ts';
 import type { HetznerStep } from '../contract/plan.ts';
-
-const ZONE = 'keybuzz.io';
 
 /** Short, so that clients soon notice a new address. */
 const TTL_SECONDS = 300;
@@ -10,23 +8,28 @@ const TTL_SECONDS = 300;
 /** How long the change may go without progress. */
 const NO_PROGRESS_SECONDS = 300;
 
+/** The name of all MinIO nodes together, which applications use. */
+export function s3Host({ domain }: Platform): string {
+  return `s3.${domain}`;
+}
+
 /** The DNS records of MinIO: one for each node, and `s3` for all of them. */
-export function recordsOf(nodes: readonly Host[]): DesiredRecord[] {
+export function recordsOf(nodes: readonly Host[], { domain }: Platform): DesiredRecord[] {
   const record = (name: string, hosts: readonly Host[]): DesiredRecord => {
-    return { zone: ZONE, name, addresses: hosts.map(({ privateIp }) => privateIp).sort(), ttlSeconds: TTL_SECONDS };
+    return { zone: domain, name, addresses: hosts.map(({ privateIp }) => privateIp).sort(), ttlSeconds: TTL_SECONDS };
   };
   const sorted = [...nodes].sort((a, b) => (a.name < b.name ? -1 : 1));
   return [...sorted.map((host) => record(host.name, [host])), record('s3', nodes)];
 }
 
 /** Writes MinIO's records if the zone is in the worker's project. MinIO can't start without them; module 10 checks them. */
-export function dnsRecordsStep(nodes: readonly Host[]): HetznerStep {
+export function dnsRecordsStep(nodes: readonly Host[], platform: Platform): HetznerStep {
   return {
     kind: 'hetzner',
     id: 'dns-records',
     risk: 'safe',
     timeoutSeconds: NO_PROGRESS_SECONDS,
     title: 'Create the DNS records of MinIO',
-    work: [{ do: 'records', zone: ZONE, records: recordsOf(nodes) }],
+    work: [{ do: 'records', zone: platform.domain, records: recordsOf(nodes, platform) }],
   };
 }

@@ -14,7 +14,7 @@ export const namespaceOf = (name: string): KubernetesObject => ({
   metadata: { name },
 });
 
-/** Arguments for `ensure_manifest` of k3s/manifests.sh: name, namespace, and the objects as one List in JSON. */
-export function manifestArgs({ name, namespace, objects }: Manifest): [string, string, string] {
-  return [name, namespace, JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects })];
+/** The objects as one List in JSON, which `ensure_manifest` of k3s/manifests.sh takes. */
+export function formatManifest({ objects }: Manifest): string {
+  return JSON.stringify({ apiVersion: 'v1', kind: 'List', items: objects });
 }

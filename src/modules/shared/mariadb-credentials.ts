@@ -1,15 +1,9 @@
 import type { CredentialSpec } from '../contract/module.ts';
 
-/** A deployed cluster has only the first: its names are fixed, and root needs no password. */
+/** A deployed cluster has only the first: its names are in platform.yaml, and root needs no password. */
 export const CREDENTIALS: readonly CredentialSpec[] = [
   { name: 'APP_PASSWORD', bytes: 32, importedFrom: 'mariadb.env:MARIADB_APP_PASSWORD', files: [] },
   { name: 'APP_USER', isName: true, importedFrom: 'mariadb.env:MARIADB_APP_USER', files: [] },
   { name: 'APP_DATABASE', isName: true, importedFrom: 'mariadb.env:MARIADB_DB', files: [] },
   { name: 'ROOT_PASSWORD', importedFrom: 'mariadb.env:MARIADB_ROOT_PASSWORD', files: [] },
 ];
-
-/** What a script needs to log in as the applications do. */
-export const APP_LOGIN = ['APP_PASSWORD', 'APP_USER', 'APP_DATABASE'];
-
-/** The same, and as root. */
-export const ALL_LOGINS = [...APP_LOGIN, 'ROOT_PASSWORD'];

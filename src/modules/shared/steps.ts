@@ -1,9 +1,10 @@
 import { ConfigError } from '../../core/errors.ts';
 import { select, type Host, type Inventory } from '../../inventory/index.ts';
 import type { Module, ScriptHash } from '../contract/module.ts';
-import type { ChecksStep, OfferedVerb, ScriptStep, Step } from '../contract/plan.ts';
+import type { ChecksStep, Inputs, OfferedVerb, ScriptStep, Step } from '../contract/plan.ts';
+import { workOn } from './inputs.ts';
 
-type RequiredFields = Pick<ScriptStep, 'id' | 'title' | 'script' | 'work' | 'secrets' | 'timeoutSeconds'>;
+type RequiredFields = Pick<ScriptStep, 'id' | 'title' | 'script' | 'work' | 'timeoutSeconds'>;
 
 /** A script step; by default a disruptive change on all of its hosts at once. */
 export function scriptStep(hashOf: ScriptHash, step: RequiredFields & Partial<ScriptStep>): ScriptStep {
@@ -49,42 +50,39 @@ export interface FailoverParts {
   /** The checks that must pass before the failover, and again after it. */
   must: readonly string[];
   /** Every server; only the one that the approved preview names (the primary, or the chosen node) is changed. */
-  servers: ScriptStep['work'];
+  servers: readonly Host[];
+  /** The inputs of the module's scripts. */
+  inputs: Inputs;
   /** The failover stops a node, too, so `recover` must start it again whatever happens. A drill always has that step. */
   alwaysRecovers?: boolean;
   /** Lets the stopped node catch up, if it doesn't by itself. That may take hours, so the test writes stop first. */
   catchUp?: ScriptStep;
-  /** Name of the host that runs the write probe. */
-  probeHost: string;
-  /** Arguments that describe the cluster to the write probe. */
-  cluster: readonly string[];
+  /** The host that runs the write probe. */
+  probeHost: Host;
   /** `name=address` of each endpoint that the write probe writes through. */
   endpoints: readonly string[];
   /** Longest acceptable time without an acknowledged write. */
   outageSeconds: number;
   /** Timeouts of the failover and the recovery in seconds; default: 120 and 180. */
   limits?: { failover: number; recover: number };
-  secrets: { failover: string[]; recover: string[]; probe: string[] };
   titles: { failover: string; recover: string };
 }
 
-type ProbeParts = Pick<FailoverParts, 'module' | 'hashOf' | 'probeHost' | 'cluster' | 'endpoints' | 'outageSeconds'> & {
-  secrets: Pick<FailoverParts['secrets'], 'probe'>;
-};
+type ProbeParts = Pick<FailoverParts, 'module' | 'hashOf' | 'probeHost' | 'inputs' | 'endpoints' | 'outageSeconds'>;
 
 /** Steps that start test writes, stop them (whatever happened) and report the outage, and fail when it was too long. */
 export function probeSteps(parts: ProbeParts): Record<'start' | 'stop' | 'verdict', ScriptStep> {
-  const { module, hashOf, probeHost: host, cluster, endpoints, secrets, outageSeconds } = parts;
+  const { module, hashOf, probeHost, inputs, endpoints, outageSeconds } = parts;
   const script = `${module}/write-probe.sh`;
-  const args = [String(outageSeconds), endpoints.join(','), ...cluster];
+  const work = (action: string) =>
+    workOn([probeHost], { ...inputs, ACTION: action, ENDPOINTS: endpoints, OUTAGE_SECONDS: String(outageSeconds) });
   return {
     start: scriptStep(hashOf, {
       id: 'probe-start',
       title: 'Start test writes',
       risk: 'safe',
       script,
-      work: [{ host, args: ['start', ...args] }],
-      secrets: secrets.probe,
+      work: work('start'),
       timeoutSeconds: 60,
     }),
     stop: scriptStep(hashOf, {
@@ -92,8 +90,7 @@ export function probeSteps(parts: ProbeParts): Record<'start' | 'stop' | 'verdic
       title: 'Stop test writes',
       risk: 'safe',
       script,
-      work: [{ host, args: ['stop', ...args] }],
-      secrets: secrets.probe,
+      work: work('stop'),
       timeoutSeconds: 120,
       always: true,
     }),
@@ -103,8 +100,7 @@ export function probeSteps(parts: ProbeParts): Record<'start' | 'stop' | 'verdic
       risk: 'none',
       mode: 'read',
       script,
-      work: [{ host, args: ['verdict'] }],
-      secrets: [],
+      work: work('verdict'),
       timeoutSeconds: 20,
     }),
   };
@@ -115,16 +111,8 @@ export function probeSteps(parts: ProbeParts): Record<'start' | 'stop' | 'verdic
  * test writes (whatever happened), and fail when the outage was too long or writes were lost.
  */
 export function failoverSteps(parts: FailoverParts): (ScriptStep | ChecksStep)[] {
-  const {
-    module,
-    verb,
-    hashOf,
-    must,
-    servers: work,
-    secrets,
-    titles,
-    limits = { failover: 120, recover: 180 },
-  } = parts;
+  const { module, verb, hashOf, must, titles, limits = { failover: 120, recover: 180 } } = parts;
+  const work = workOn(parts.servers, parts.inputs);
   const probe = probeSteps(parts);
   const recover = scriptStep(hashOf, {
     id: 'recover',
@@ -132,7 +120,6 @@ export function failoverSteps(parts: FailoverParts): (ScriptStep | ChecksStep)[]
     effect: 'The stopped node starts again',
     script: `${module}/recover-server.sh`,
     work,
-    secrets: secrets.recover,
     timeoutSeconds: limits.recover,
     always: true,
   });
@@ -146,7 +133,6 @@ export function failoverSteps(parts: FailoverParts): (ScriptStep | ChecksStep)[]
       effect: `Writes stop for up to ${parts.outageSeconds} s`,
       script: `${module}/${verb}-server.sh`,
       work,
-      secrets: secrets.failover,
       timeoutSeconds: limits.failover,
       onlyChanged: true,
     }),
@@ -161,9 +147,9 @@ export function adoptSteps(module: Module, inventory: Inventory, hashOf: ScriptH
   const work = Object.entries(module.roles ?? {}).flatMap(([role, { hosts }]) => {
     const ports = module.adoption?.ports[role];
     if (ports === undefined) return [];
-    return select(inventory, hosts).map(({ name }) => ({ host: name, args: [isUndo ? 'undo' : 'adopt', ...ports] }));
+    return workOn(select(inventory, hosts), { ACTION: isUndo ? 'undo' : 'adopt', PORTS: ports });
   });
-  const services = { id: 'services', script: 'base/adopt-services.sh', work, secrets: [], timeoutSeconds: 60 };
+  const services = { id: 'services', script: 'base/adopt-services.sh', work, timeoutSeconds: 60 };
   const record = { kind: 'adopt', id: 'adopt', risk: 'disruptive', module: module.name, isUndo } as const;
   if (isUndo) {
     return [

@@ -3,9 +3,16 @@ import type { Redact, Secret } from '../../core/secret.ts';
 import { safeText } from '../../core/text.ts';
 import { isWorthRetrying } from '../connection/exec-script.ts';
 import type { SshPool } from '../connection/pool.ts';
-import { quote, quoteAll } from '../protocol/quote.ts';
-import { assertAssembled, Fence, type AssembledScript, type RunKey, type SshTarget } from '../protocol/target.ts';
-import { assertSeconds, buildSecretAssignments } from '../protocol/transport.ts';
+import { quote } from '../protocol/quote.ts';
+import {
+  assertAssembled,
+  Fence,
+  type AssembledScript,
+  type Inputs,
+  type RunKey,
+  type SshTarget,
+} from '../protocol/target.ts';
+import { assertSeconds, buildAssignments, buildSecretAssignments } from '../protocol/transport.ts';
 import { runControlScript, type ControlRequest, type ControlReply } from './control-script.ts';
 import { errorOfEnd, reasonOfState } from './exit-status.ts';
 import { buildFenceArguments, buildWork } from './unit.ts';
@@ -13,7 +20,7 @@ import { buildFenceArguments, buildWork } from './unit.ts';
 export interface StartRequest {
   key: RunKey;
   script: AssembledScript;
-  args: readonly string[];
+  inputs: Inputs;
   secrets: readonly Secret[];
   /** The packages that the script may remove; it gets them as KEYBUZZ_REMOVALS. */
   removals?: readonly string[];
@@ -52,8 +59,8 @@ export async function startDetached(pool: SshPool, target: SshTarget, request: S
   const fences = request.fences.map((fence) => Fence.parse(fence));
   const variables = [
     `SCRIPT=${quote(request.script.text)}`,
-    `ASKED=${quote(quoteAll(request.args))}`,
-    `WORK=${quote(buildWork(request.key, request.args, request.secrets.length > 0, request.removals))}`,
+    `ASKED=${quote(buildAssignments(request.inputs))}`,
+    `WORK=${quote(buildWork(request.key, request.inputs, request.secrets.length > 0, request.removals))}`,
     `SECRETS=${quote(buildSecretAssignments(request.secrets))}`,
   ];
   const controlRequest = {

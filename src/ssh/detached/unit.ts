@@ -1,5 +1,6 @@
-import { quote, quoteAll } from '../protocol/quote.ts';
-import { directoryNameOf, unitNameOf, type Fence, type RunKey } from '../protocol/target.ts';
+import { quote } from '../protocol/quote.ts';
+import { directoryNameOf, unitNameOf, type Fence, type Inputs, type RunKey } from '../protocol/target.ts';
+import { buildAssignments } from '../protocol/transport.ts';
 
 /** On the host, accessible only to root; one directory per piece of detached work. */
 const RUNS_DIRECTORY = '/var/lib/keybuzz/runs';
@@ -23,12 +24,7 @@ export function buildFenceArguments(fences: readonly Fence[]): string[] {
  * starts only once; `run` (ExecStart) loads and deletes the secrets, then runs the script; `end` (ExecStopPost) stores
  * the result.
  */
-export function buildWork(
-  key: RunKey,
-  args: readonly string[],
-  hasSecrets: boolean,
-  removals: readonly string[] = [],
-): string {
+export function buildWork(key: RunKey, inputs: Inputs, hasSecrets: boolean, removals: readonly string[] = []): string {
   const name = directoryNameOf(key);
   const directory = `${RUNS_DIRECTORY}/${name}`;
   const secrets = `${HANDOVER_DIRECTORY}/${name}`;
@@ -47,7 +43,8 @@ case "$1" in
   run)
     export KEYBUZZ_MODE=apply
     KEYBUZZ_REMOVALS=${quote(removals.join(' '))}
-    set -- ${quoteAll(args)}${hasSecrets ? takeSecrets : ''}
+    set --${hasSecrets ? takeSecrets : ''}
+${buildAssignments(inputs)}
     . ${directory}/script
     ;;
   end)

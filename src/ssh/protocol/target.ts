@@ -18,6 +18,9 @@ export interface AssembledScript {
   hash: string;
 }
 
+/** A script's shell variables by name: each a text or an array. Never secrets. */
+export type Inputs = Readonly<Record<string, string | readonly string[]>>;
+
 /** Every script ends with this line, so that a truncated one runs nothing. It also gives `main` an empty stdin. */
 export const LAST_LINE = 'main "$@" </dev/null';
 

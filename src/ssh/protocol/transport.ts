@@ -4,13 +4,13 @@ import { DefectError } from '../../core/errors.ts';
 import { projectFile } from '../../core/project-file.ts';
 import type { Secret } from '../../core/secret.ts';
 import { quote, quoteAll } from './quote.ts';
-import { assertAssembled, type AssembledScript } from './target.ts';
+import { assertAssembled, type AssembledScript, type Inputs } from './target.ts';
 
 /** A script, ready to be sent to a host. */
 export interface Transport {
   /**
    * For the login shell: one line that means the same to sh, bash, zsh, fish and tcsh. Other users of the host can see
-   * it; the script, its arguments and its secrets go to stdin.
+   * it; the script, its inputs and its secrets go to stdin.
    */
   command: string;
   stdin: string;
@@ -21,7 +21,7 @@ export interface Transport {
 /** Where hosts have their programs. */
 const SYSTEM_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
-const SECRET_NAME = /^[A-Z][A-Z0-9_]{0,99}$/;
+const VARIABLE_NAME = /^[A-Z][A-Z0-9_]{0,99}$/;
 
 /** These would change the behaviour of the shell or its children. */
 const RESERVED =
@@ -31,19 +31,23 @@ const RESERVED =
 const KILL_AFTER_SECONDS = 5;
 
 /**
- * Shell assignments for secrets. They are not exported, so that child processes don't have them in their environment.
- * Throws DefectError for a forbidden name.
+ * Shell assignments for a script's inputs. They are not exported, so that child processes don't have them in their
+ * environment. Throws DefectError for a forbidden name.
  */
-export function buildSecretAssignments(secrets: readonly Secret[]): string {
-  return secrets.map((secret) => buildAssignment(secret.name, secret.reveal())).join('');
+export function buildAssignments(inputs: Inputs): string {
+  const assignments = Object.entries(inputs).map(([name, value]) => {
+    if (!VARIABLE_NAME.test(name) || RESERVED.test(name)) {
+      throw defect(`${JSON.stringify(name)} can't be the name of an input or a secret.`);
+    }
+    // A variable that sshd has put into the environment would stay exported without `unset`.
+    return `unset -v ${name}\n${name}=${typeof value === 'string' ? quote(value) : `(${quoteAll(value)})`}\n`;
+  });
+  return assignments.join('');
 }
 
-function buildAssignment(name: string, value: string): string {
-  if (!SECRET_NAME.test(name) || RESERVED.test(name)) {
-    throw defect(`${JSON.stringify(name)} can't be the name of a secret.`);
-  }
-  // A variable that sshd has put into the environment would stay exported without `unset`.
-  return `unset -v ${name}\n${name}=${quote(value)}\n`;
+/** The same for secrets. */
+export function buildSecretAssignments(secrets: readonly Secret[]): string {
+  return buildAssignments(Object.fromEntries(secrets.map((secret) => [secret.name, secret.reveal()])));
 }
 
 /**
@@ -52,7 +56,7 @@ function buildAssignment(name: string, value: string): string {
  */
 export function buildRead(request: {
   script: AssembledScript;
-  args: readonly string[];
+  inputs: Inputs;
   mode: 'read' | 'check';
   secrets: readonly Secret[];
   timeoutSeconds: number;
@@ -62,9 +66,9 @@ export function buildRead(request: {
   const body = [
     'exec 2>&1',
     `export KEYBUZZ_MODE=${request.mode}`,
-    buildSecretAssignments(request.secrets) + request.script.text,
+    buildAssignments(request.inputs) + buildSecretAssignments(request.secrets) + request.script.text,
   ].join('\n');
-  const { command, stdin, marker } = wrap(body, request.args);
+  const { command, stdin, marker } = wrap(body);
   const given = `KEYBUZZ_LENGTH=${Buffer.byteLength(stdin)} KEYBUZZ_LIMIT=${limit} KEYBUZZ_GRACE=${KILL_AFTER_SECONDS}`;
   const inLoginShell = `test "$0" = bash && eval '${given};' ${loadReadScript()}`;
   const inNewShell = `exec timeout --kill-after=${KILL_AFTER_SECONDS} ${limit} ${command}`;
@@ -90,7 +94,7 @@ function loadReadScript(): string {
  * Wraps every text that is sent to a host, so that it runs the same whatever the host's language, login shell and
  * start-up files are. It runs only if all of it has arrived.
  */
-export function wrap(text: string, args: readonly string[]): Transport {
+export function wrap(text: string, args: readonly string[] = []): Transport {
   const nonce = randomUUID();
   const stdin = [
     // A shell that .bashrc or a forced command starts instead of our command would take stdin for its own script.

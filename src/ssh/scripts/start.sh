@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Starts one piece of detached work, at most once per directory, however often it is called.
 # Arguments: script_sha256 timeout_seconds [lock number]...
-# Variables: $SCRIPT the script, $ASKED its arguments, $WORK the text its unit runs, $SECRETS assignments or nothing.
+# Variables: $SCRIPT the script, $ASKED its inputs, $WORK the text its unit runs, $SECRETS assignments or nothing.
 # Output: one answer line: started | attached | fenced <lock> <newest> | refused <code> <text>.
 # Exit: 0 if it answered; otherwise the outcome is unknown. Safe to repeat.
 

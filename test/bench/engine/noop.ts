@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { markerOf } from '../../../sandbox/fleet/ssh/shell.ts';
 import { parseRedisUrl } from '../../../src/config/redis-url.ts';
 import { hashOf, sha256 } from '../../../src/core/hash.ts';
+import { DEFAULT_PLATFORM } from '../../../src/inventory/index.ts';
 import { openBase, openEngine } from '../../../src/jobs/engine.ts';
 import type { Engine } from '../../../src/jobs/index.ts';
 import { openLocks } from '../../../src/jobs/locks/locks.ts';
@@ -60,8 +61,7 @@ function stepOf(kind: NoopKind, index: number): Step {
     script: 'noop.sh',
     scriptHash: NOOP_SCRIPT.hash,
     order: 'together',
-    work: [{ host: HOST, args: [] }],
-    secrets: [],
+    work: [{ host: HOST, inputs: {} }],
     timeoutSeconds: 10,
     gateSeconds: 0,
   };
@@ -115,7 +115,11 @@ export function openNoopEngine(
       queues: base.queues,
       locks: openLocks(base.store.redis, options.prefix),
       pool: emptyPool(answerMs),
-      inventory: { file: 'none', hosts: [host] as unknown as WorkerContext['inventory']['hosts'] },
+      inventory: {
+        platform: DEFAULT_PLATFORM,
+        file: 'none',
+        hosts: [host] as unknown as WorkerContext['inventory']['hosts'],
+      },
       modules: [noop],
       assemble: () => NOOP_SCRIPT,
       credentials: {

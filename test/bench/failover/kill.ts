@@ -42,11 +42,10 @@ function stepOf(engine: DrillEngine, id: string): Step {
 
 /** Runs a step of the drill's write probe directly, without a worker. */
 async function runProbe(real: Movable, engine: DrillEngine, id: 'probe-start' | 'probe-stop'): Promise<Ran> {
-  const { script, work, secrets } = stepOf(engine, id) as ScriptStep;
-  const { host = '', args = [] } = work[0] ?? {};
+  const { script, work } = stepOf(engine, id) as ScriptStep;
+  const { host = '', inputs = {} } = work[0] ?? {};
   const address = real.fleet.hosts.find(({ name }) => name === host)?.address ?? '';
-  const given = Object.fromEntries(Object.entries(engine.secrets).filter(([name]) => secrets.includes(name)));
-  const ran = await runScript(real.fleet, { address, script, args, secrets: given }, 'apply');
+  const ran = await runScript(real.fleet, { address, script, inputs, secrets: engine.secrets }, 'apply');
   if (ran.exitCode !== 0) throw new Error(`${script} on ${host}: exit ${ran.exitCode}: ${ran.facts.reason ?? ''}`);
   return ran;
 }

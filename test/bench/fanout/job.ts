@@ -1,12 +1,13 @@
 import { createHash } from 'node:crypto';
 import { Secret } from '../../../src/core/secret.ts';
 import { assembleScript } from '../../../src/modules/index.ts';
-import type { AssembledScript } from '../../../src/ssh/index.ts';
+import type { AssembledScript, Inputs } from '../../../src/ssh/index.ts';
+import { buildAssignments, buildSecretAssignments } from '../../../src/ssh/protocol/transport.ts';
 
 /** One question asked of every host: as our read, and as the command line and stdin that other tools are given. */
 export interface Job {
   script: AssembledScript;
-  args: readonly string[];
+  inputs: Inputs;
   secrets: readonly Secret[];
   /** What the others run: for `uptime` just that, for a script a bash that reads it from stdin. */
   command: string;
@@ -19,7 +20,7 @@ export interface Job {
 export function uptimeJob(): Job {
   const text = 'main() {\n  exec uptime\n}\n\nmain "$@" </dev/null\n';
   const script = { text, hash: createHash('sha256').update(text).digest('hex') };
-  return { script, args: [], secrets: [], command: 'uptime', stdin: '', mark: 'load average' };
+  return { script, inputs: {}, secrets: [], command: 'uptime', stdin: '', mark: 'load average' };
 }
 
 /** It opens nothing: no Redis runs on the hosts of these benches. */
@@ -27,17 +28,19 @@ const PASSWORD = 'bench-no-password';
 
 /**
  * The status script of the redis module, which says on any host what Redis and Sentinel are doing there. Every tool sends
- * the same text; the others get its two passwords as its first lines, as ours sends them.
+ * the same text; the others get its inputs and passwords as its first lines, as ours sends them.
  */
 export function statusJob(): Job {
   const script = assembleScript('redis/status-server.sh');
   const names = ['REDIS_PASSWORD', 'SENTINEL_PASSWORD'];
-  const given = names.map((name) => `${name}='${PASSWORD}'\n`).join('');
+  const inputs = { ADDRESS: '127.0.0.1', SERVER_ADDRESSES: [], SECRET_NAMES: names };
+  const secrets = names.map((name) => new Secret(name, PASSWORD));
+  const given = buildAssignments(inputs) + buildSecretAssignments(secrets);
   return {
     script,
-    args: ['keybuzz'],
-    secrets: names.map((name) => new Secret(name, PASSWORD)),
-    command: 'bash -s -- keybuzz',
+    inputs,
+    secrets,
+    command: 'bash -s',
     stdin: `export KEYBUZZ_MODE=read\n${given}${script.text}`,
     mark: '::fact redis ',
   };

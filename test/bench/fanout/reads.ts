@@ -14,7 +14,7 @@ export async function readAll(pool: SshPool, targets: readonly SshTarget[], job:
   const queue = new PQueue({ concurrency: HOSTS_AT_ONCE });
   const request = {
     script: job.script,
-    args: job.args,
+    inputs: job.inputs,
     secrets: job.secrets,
     mode: 'read' as const,
     timeoutSeconds: TIMEOUT_SECONDS,

@@ -10,8 +10,9 @@ import type { HostsOrder } from './processes.ts';
 /** So many servers begin to listen at the same time. */
 const LISTEN_AT_ONCE = 200;
 
-async function work({ args, write, signal }: Work): Promise<number> {
-  const [pieces = 0, pieceMs = 0] = args.map(Number);
+async function work({ inputs, write, signal }: Work): Promise<number> {
+  const pieces = Number(inputs.PIECES);
+  const pieceMs = Number(inputs.PIECE_MS);
   for (let piece = 1; piece <= pieces; piece += 1) {
     await delay(pieceMs, undefined, { signal }).catch(() => undefined);
     if (signal.aborted) return 143;

@@ -33,8 +33,7 @@ export const load: Module = {
     inventory.hosts.map(({ name }) => ({
       host: name,
       script: 'load/status.sh',
-      args: [],
-      secrets: [],
+      inputs: {},
       timeoutSeconds: 30,
     })),
   assess: (_inventory, answers) => {
@@ -70,8 +69,7 @@ export function planOfWork(host: string, pieces: number, pieceMs: number): Plan 
         script: 'load/work.sh',
         scriptHash: assembleLoad('load/work.sh').hash,
         order: 'together',
-        work: [{ host, args: [String(pieces), String(pieceMs)] }],
-        secrets: [],
+        work: [{ host, inputs: { PIECES: String(pieces), PIECE_MS: String(pieceMs) } }],
         timeoutSeconds: Math.ceil((pieces * pieceMs) / 1000) + 600,
         gateSeconds: 0,
       },

@@ -58,13 +58,13 @@ function answer(host: LoopbackHost, runs: Runs, execution: Execution): Promise<n
     return Promise.resolve(0);
   }
   if (!program.text.includes(WORK) || program.mode !== 'check') throw new Error('this script is none of ours');
-  const { args } = program;
-  return performWork(host, { mode: 'check', args, unit: '', write: execution.write, signal: execution.signal });
+  const { inputs } = program;
+  return performWork(host, { mode: 'check', inputs, unit: '', write: execution.write, signal: execution.signal });
 }
 
 async function startHost(host: LoopbackHost, trap: Trap, at: { port: number; key: string; authorized: string }) {
-  const runs = createRuns(({ name, args, write, signal }) =>
-    performWork(host, { mode: 'apply', args, unit: name, write, signal }),
+  const runs = createRuns(({ name, inputs, write, signal }) =>
+    performWork(host, { mode: 'apply', inputs, unit: name, write, signal }),
   );
   const server = await startSshServer({
     address: host.address,

@@ -1,5 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
+import { textInput } from '../../../sandbox/fleet/world.ts';
+import type { Inputs } from '../../../src/ssh/index.ts';
 import type { LedgerLine } from './ledger.ts';
 
 /** The state of a simulated host. */
@@ -20,7 +22,7 @@ export function newLoopbackHost(name: string, address: string): LoopbackHost {
 /** A call of work.sh. */
 export interface WorkCall {
   mode: 'check' | 'apply';
-  args: readonly string[];
+  inputs: Inputs;
   /** `<run>.<step>.<attempt>`; empty in check mode. */
   unit: string;
   write: (text: string) => void;
@@ -32,32 +34,32 @@ function record(host: LoopbackHost, kind: LedgerLine['kind'], unit: string): voi
 }
 
 /** What work.sh would change: its mark file or its service. */
-function changes(host: LoopbackHost, args: readonly string[]): string[] {
-  const [token = '', step = '', , , service, verb] = args;
-  if (service === undefined) {
-    const mark = `${token}.${step}`;
-    return host.marks.has(mark) ? [] : [`::change mark /var/lib/keybuzz-chaos/${mark} done\n`];
-  }
-  if (verb === 'start') return [`::change service ${service}.service started again, should it be stopped\n`];
+function changes(host: LoopbackHost, call: WorkCall): string[] {
+  const mark = textInput(call, 'MARK');
+  const service = textInput(call, 'SERVICE');
+  if (service === '') return host.marks.has(mark) ? [] : [`::change mark /var/lib/keybuzz-chaos/${mark} done\n`];
+  if (call.inputs.ACTION === 'start')
+    return [`::change service ${service}.service started again, should it be stopped\n`];
   return host.services.get(service) === true ? [`::change service ${service}.service stopped\n`] : [];
 }
 
 /** Simulates work.sh line by line. Returns its exit status. */
-export async function performWork(host: LoopbackHost, { mode, args, unit, write, signal }: WorkCall): Promise<number> {
-  const [token = '', step = '', pieces = '0', pieceSeconds = '0', service, verb] = args;
+export async function performWork(host: LoopbackHost, call: WorkCall): Promise<number> {
+  const { mode, inputs, unit, write, signal } = call;
   if (mode === 'check') {
-    for (const change of changes(host, args)) write(change);
+    for (const change of changes(host, call)) write(change);
     return 0;
   }
   record(host, 'begin', unit);
-  for (let piece = 1; piece <= Number(pieces); piece += 1) {
-    await delay(Number(pieceSeconds) * 1000, undefined, { signal }).catch(() => undefined);
+  const pieces = Number(inputs.PIECES);
+  for (let piece = 1; piece <= pieces; piece += 1) {
+    await delay(Number(inputs.PIECE_SECONDS) * 1000, undefined, { signal }).catch(() => undefined);
     if (signal.aborted) return 143;
     write(`::progress ${piece}/${pieces} piece ${piece}\n`);
   }
-  for (const change of changes(host, args)) write(change);
-  if (service === undefined) host.marks.add(`${token}.${step}`);
-  else host.services.set(service, verb === 'start');
+  for (const change of changes(host, call)) write(change);
+  if (inputs.SERVICE === undefined) host.marks.add(textInput(call, 'MARK'));
+  else host.services.set(textInput(call, 'SERVICE'), inputs.ACTION === 'start');
   record(host, 'end', unit);
   return 0;
 }

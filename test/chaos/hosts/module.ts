@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import { sha256 } from '../../../src/core/hash.ts';
 import { projectFile } from '../../../src/core/project-file.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
-import type { ChecksStep, Plan, ScriptStep } from '../../../src/modules/contract/plan.ts';
+import type { ChecksStep, Inputs, Plan, ScriptStep } from '../../../src/modules/contract/plan.ts';
 import type { AssembledScript } from '../../../src/modules/index.ts';
 
 /** Hosts of the step that runs on all hosts in parallel. */
@@ -42,8 +42,7 @@ export const chaos: Module = {
   ],
   hosts: (inventory) => inventory.hosts.filter(({ name }) => SPREAD_HOSTS.includes(name)),
   plan: () => [],
-  probes: () =>
-    SPREAD_HOSTS.map((host) => ({ host, script: 'chaos/status.sh', args: [], secrets: [], timeoutSeconds: 10 })),
+  probes: () => SPREAD_HOSTS.map((host) => ({ host, script: 'chaos/status.sh', inputs: {}, timeoutSeconds: 10 })),
   assess: (_inventory, answers) => {
     const silent = answers.filter(({ outcome }) => outcome !== 'ok').map(({ host }) => host);
     const answer = silent.length === 0 ? 'pass' : 'unknown';
@@ -51,8 +50,8 @@ export const chaos: Module = {
   },
 };
 
-function step(id: string, hosts: readonly string[], extra: Partial<ScriptStep> & { args: string[] }): ScriptStep {
-  const { args, ...rest } = extra;
+function step(id: string, hosts: readonly string[], extra: Partial<ScriptStep> & { inputs: Inputs }): ScriptStep {
+  const { inputs, ...rest } = extra;
   return {
     kind: 'script',
     id,
@@ -62,8 +61,7 @@ function step(id: string, hosts: readonly string[], extra: Partial<ScriptStep> &
     script: 'chaos/work.sh',
     scriptHash: assembleChaos('chaos/work.sh').hash,
     order: 'together',
-    work: hosts.map((host) => ({ host, args })),
-    secrets: ['CHAOS_SECRET'],
+    work: hosts.map((host) => ({ host, inputs })),
     timeoutSeconds: 60,
     gateSeconds: 0,
     ...rest,
@@ -111,14 +109,17 @@ export function startsOf(shape: Shape): number {
  * it.
  */
 export function planOfChaos(token: string, lock: string, { shape, pieces }: { shape: Shape; pieces: Pieces }): Plan {
-  const args = (id: string, count: number) => [token, id, String(count), PIECE_SECONDS];
-  const spread = step('spread', SPREAD_HOSTS, { args: args('spread', pieces.spread) });
-  const roll = step('roll', ROLL_HOSTS, { args: args('roll', pieces.roll), order: 'one-by-one', gateSeconds: 20 });
-  const stopping = (count: number) => [...args('stop', count), serviceOf(lock), 'stop'];
-  const stop = step('stop', ROLL_HOSTS, { args: stopping(Math.min(pieces.stop, STOP_PIECES_MAX)) });
+  const lasting = (count: number) => ({ PIECES: String(count), PIECE_SECONDS });
+  const marking = (id: string, count: number) => ({ ...lasting(count), MARK: `${token}.${id}` });
+  const acting = (action: string, count: number) => ({ ...lasting(count), SERVICE: serviceOf(lock), ACTION: action });
+  const spread = step('spread', SPREAD_HOSTS, { inputs: marking('spread', pieces.spread) });
+  const roll = step('roll', ROLL_HOSTS, { inputs: marking('roll', pieces.roll), order: 'one-by-one', gateSeconds: 20 });
+  const stop = step('stop', ROLL_HOSTS, { inputs: acting('stop', Math.min(pieces.stop, STOP_PIECES_MAX)) });
   // The slow host has no limit: its step may time out and the clean-up start before its work ends.
-  stop.work = stop.work.map((work) => (work.host === SLOW_HOST ? { ...work, args: stopping(pieces.stop) } : work));
-  const start = step('start', ROLL_HOSTS, { args: [...args('start', 1), serviceOf(lock), 'start'], always: true });
+  stop.work = stop.work.map((work) =>
+    work.host === SLOW_HOST ? { ...work, inputs: acting('stop', pieces.stop) } : work,
+  );
+  const start = step('start', ROLL_HOSTS, { inputs: acting('start', 1), always: true });
   const steps = shape === 'rolling' ? [spread, roll, CHECKS] : [stop, spread, start, CHECKS];
   return { title: 'deploy chaos', verb: 'deploy', module: 'chaos', steps, locks: [lock] };
 }

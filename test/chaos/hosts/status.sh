@@ -1,7 +1,5 @@
 # shellcheck shell=bash
 # Purpose: reports that this host answers.
-# Arguments: none.
-# Secrets: none.
 # Changes: nothing.
 # Exit codes: 0.
 # Safe to repeat: yes.

@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # Purpose: does a little work in small pieces for chaos tests; the host's ledger records when it began and ended.
-# Arguments: token step pieces piece_seconds [service stop|start]
-# Secrets: CHAOS_SECRET.
-# Changes: creates one empty file per token and step, or stops or starts the service.
+# Inputs: MARK (a file name), PIECES, PIECE_SECONDS; instead of MARK also SERVICE and ACTION (stop or start).
+# Secrets: CHAOS_SECRET
+# Changes: creates one empty file, or stops or starts the service.
 # Exit codes: 0 done, 69 the secret did not arrive.
 # Safe to repeat: yes, but the ledger shows each repetition.
 
@@ -25,8 +25,7 @@ report_change() {
 }
 
 main() {
-  local token=$1 step=$2 pieces=$3 piece_seconds=$4 service=${5:-} verb=${6:-} unit piece mark
-  mark=$directory/$token.$step
+  local mark=$directory/${MARK:-} service=${SERVICE:-} verb=${ACTION:-} unit piece
   if [[ $KEYBUZZ_MODE == check ]]; then
     report_change "$mark" "$service" "$verb"
     return 0
@@ -36,9 +35,9 @@ main() {
   # Our own unit is named after run, step and attempt.
   unit=$(sed -n 's|^0::.*/keybuzz-\(.*\)\.service$|\1|p' /proc/self/cgroup)
   record begin
-  for ((piece = 1; piece <= pieces; piece++)); do
-    sleep "$piece_seconds"
-    printf '::progress %d/%d piece %d\n' "$piece" "$pieces" "$piece"
+  for ((piece = 1; piece <= PIECES; piece++)); do
+    sleep "$PIECE_SECONDS"
+    printf '::progress %d/%d piece %d\n' "$piece" "$PIECES" "$piece"
   done
   report_change "$mark" "$service" "$verb"
   if [[ -z $service ]]; then

@@ -128,7 +128,7 @@ describe('planOf', () => {
         work: [{ do: 'fence', host: 'db-slave-01', address: '10.0.0.121', ports: [5432, 8008] }],
       });
       const [, promote] = plan.steps as [unknown, ScriptStep];
-      expect(promote.work.map(({ host, args }) => [host, ...args.slice(0, 2)])).toEqual([
+      expect(promote.work.map(({ host, inputs }) => [host, inputs.HOST, inputs.LOST])).toEqual([
         ['db-master-01', 'db-master-01', 'db-slave-01'],
         ['db-slave-02', 'db-slave-02', 'db-slave-01'],
       ]);

@@ -1,13 +1,23 @@
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import { createApps } from '../../../src/modules/apps/index.ts';
-import { APPS } from '../../../src/modules/apps/settings.ts';
 import { KUBERNETES } from '../../helpers/conda.ts';
 import { describeWithConda } from '../../helpers/tools.ts';
 import { filesWithCanary, hasCanary, watchedWhile } from '../canary.ts';
 import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
 import { answersOf, moveModule } from '../operator.ts';
-import { APP_NAMES, CANARIES, MASTER, onEachWorker, openApps, serving, WAYS, type AppsDeployment } from './cluster.ts';
+import { runScript } from '../run-script.ts';
+import {
+  APP_NAMES,
+  APPS,
+  CANARIES,
+  MASTER,
+  onEachWorker,
+  openApps,
+  serving,
+  WAYS,
+  type AppsDeployment,
+} from './cluster.ts';
 import { faultsOf } from './faults.ts';
 import { request, requestsWhile } from './requests.ts';
 import { describeRollouts } from './rollouts.ts';
@@ -34,7 +44,7 @@ describeWithConda(KUBERNETES)('apps on a real Kubernetes cluster, driven by Slac
   it('refuses to deploy images that are not pinned, and says how to pin them', async () => {
     const { outcome } = await real.attempt('deploy apps');
     expect(outcome).toContain('The image of platform-api is not pinned.');
-    expect(outcome).toContain('under pins in artifacts.yaml');
+    expect(outcome).toContain('apps.platform-api.image in platform.yaml');
   });
 
   describeTakeovers(() => real);
@@ -59,13 +69,27 @@ describeWithConda(KUBERNETES)('apps on a real Kubernetes cluster, driven by Slac
   it('serves every app through each worker and both load balancers, and no other name', async () => {
     for (const address of Object.values(WAYS)) {
       for (const app of APPS) expect(await request(address, app)).toBe('1.0.0');
-      expect(await request(address, { host: 'stranger.keybuzz.io', path: '/' })).toBe('failed: 404');
+      expect(await request(address, { host: 'stranger.keybuzz.io', health: '/' })).toBe('failed: 404');
     }
     expect((await real.attempt('validate apps')).outcome).toBe(HEALTHY);
   });
 
   it('changes nothing when it is deployed again', async () => {
     expect((await real.attempt('deploy apps')).outcome).toBe('ok: Nothing to change.');
+  });
+
+  it('counts any Deployment in its namespace as a trace of the apps', async () => {
+    const isInstalled = async (trace: string) => {
+      const probe = {
+        address: '10.0.0.100',
+        script: 'base/status-service.sh',
+        inputs: { TRACES: [trace] },
+        secrets: {},
+      };
+      return (await runScript(real.fleet, probe, 'read')).facts.installed;
+    };
+    expect(await isInstalled('keybuzz/deployment/*')).toBe('yes');
+    expect(await isInstalled('default/deployment/*')).toBe('no');
   });
 
   describeRollouts(() => real);

@@ -1,8 +1,8 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { DEFAULT_PLATFORM } from '../../../src/inventory/index.ts';
 import type { RunState } from '../../../src/jobs/index.ts';
-import { APPS } from '../../../src/modules/apps/settings.ts';
 import { isOver, outcomeOf } from '../../helpers/slack/runs.ts';
 import { startBalancer, type Balancer } from '../balancers.ts';
 import { MASTERS } from '../k3s/cluster.ts';
@@ -43,6 +43,7 @@ export interface AppsDeployment extends Movable, Cluster {
   podsOf(app: string): Promise<string[]>;
 }
 
+export const APPS = DEFAULT_PLATFORM.apps;
 export const APP_NAMES = APPS.map(({ name }) => name);
 
 /** Writes the platform's inventory without the masters and workers that aren't among these hosts. */
@@ -80,7 +81,7 @@ export async function openApps(): Promise<AppsDeployment> {
     'lb-keybuzz-1': await balance(PUBLIC['lb-keybuzz-1']),
     'lb-keybuzz-2': await balance(PUBLIC['lb-keybuzz-2']),
   };
-  const pins: Record<string, object> = {};
+  const images: Record<string, string> = {};
   let running = [real.bot, real.worker];
   return {
     ...real,
@@ -89,9 +90,10 @@ export async function openApps(): Promise<AppsDeployment> {
     async pin(apps, version, script) {
       for (const app of apps) {
         const sha256 = script === undefined ? '0'.repeat(64) : await cluster.push(app, version, script);
-        pins[app] = { version, sha256, path: `${REGISTRY}/${app}` };
+        images[app] = `${REGISTRY}/${app}:${version}@sha256:${sha256}`;
       }
-      await writeFile(join(directory, 'artifacts.yaml'), JSON.stringify({ pins }));
+      const settings = APPS.map(({ name, port, health }) => [name, { image: images[name], port, health }] as const);
+      await writeFile(join(directory, 'platform.yaml'), JSON.stringify({ apps: Object.fromEntries(settings) }));
       await Promise.all(running.map((one) => one.end('SIGTERM')));
       running = await Promise.all([real.start('bot'), real.start('worker')]);
     },

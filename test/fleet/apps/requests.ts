@@ -1,8 +1,8 @@
 import { get } from 'node:https';
 import { text } from 'node:stream/consumers';
 import { setTimeout as pause } from 'node:timers/promises';
-import { APPS, type AppSettings } from '../../../src/modules/apps/settings.ts';
-import { PUBLIC } from './cluster.ts';
+import type { App } from '../../../src/modules/apps/manifests.ts';
+import { APPS, PUBLIC } from './cluster.ts';
 
 // A client of the apps that shares nothing with KeyBuzz's own probe, and never retries.
 
@@ -10,7 +10,7 @@ const TIMEOUT_MS = 10_000;
 const INTERVAL_MS = 150;
 
 /** Requests an app over a new connection. Resolves to its version, or to `failed: ` and the status or error. */
-export function request(address: string, { host, path }: Pick<AppSettings, 'host' | 'path'>): Promise<string> {
+export function request(address: string, { host, health: path }: Pick<App, 'host' | 'health'>): Promise<string> {
   return new Promise((resolve) => {
     const fail = (error: unknown) => resolve(`failed: ${String(error)}`);
     const signal = AbortSignal.timeout(TIMEOUT_MS);

@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it } from '@jest/globals';
 import { loadInventory } from '../../../src/inventory/index.ts';
 import { createApps } from '../../../src/modules/apps/index.ts';
 import { until } from '../host/process.ts';
-import { quoted, REGISTRY } from '../kubernetes/cluster.ts';
+import { REGISTRY } from '../kubernetes/cluster.ts';
 import { itLong } from '../long.ts';
 import { runScript } from '../run-script.ts';
 import { CANARIES, onEachWorker, serving, type AppsDeployment } from './cluster.ts';
@@ -11,19 +11,24 @@ import { requestsWhile } from './requests.ts';
 const API = 'platform-api';
 const ROLLED_BACK = `The rollout of ${API} failed and was rolled back: the previous version is running. Cause:`;
 
-/** Runs the deploy's script with a shorter limit for each rollout than the five minutes of a real run; `edit` changes its arguments. */
+/** Runs the deploy's script with a shorter limit for each rollout than the five minutes of a real run; `edit` changes its manifests. */
 function deployWithin(
   real: AppsDeployment,
   seconds: number,
-  edit = (arg: string) => arg,
+  edit = (manifest: string) => manifest,
   mode: 'apply' | 'check' = 'apply',
 ) {
   const inventory = loadInventory(real.environmentOf('worker').KEYBUZZ_INVENTORY ?? '');
   const [step] = createApps([]).plan({ verb: 'deploy', inventory }, () => '');
   if (step?.kind !== 'script') throw new Error('A deploy of the apps no longer starts with a script.');
-  const [address = '', , ...rest] = step.work[0]?.args ?? [];
-  const args = [address, String(seconds), ...rest].map(edit).map(quoted);
-  return runScript(real.fleet, { address, script: step.script, args, secrets: CANARIES }, mode);
+  const planned = step.work[0]?.inputs ?? {};
+  const manifests = [planned.MANIFESTS ?? []].flat().map(edit);
+  const inputs = { ...planned, ROLLOUT_SECONDS: String(seconds), MANIFESTS: manifests };
+  return runScript(
+    real.fleet,
+    { address: String(planned.ADDRESS), script: step.script, inputs, secrets: CANARIES },
+    mode,
+  );
 }
 
 /** For apps that run version 1.0.0. Afterwards, platform-api runs 1.1.0. */
@@ -131,7 +136,7 @@ export function describeRollouts(open: () => AppsDeployment): void {
       const real = open();
       await pinGood();
       await real.pin(['platform'], '1.4.0');
-      const onOtherPort = (arg: string) => arg.replace('"containerPort":3000', '"containerPort":9090');
+      const onOtherPort = (manifest: string) => manifest.replace('"containerPort":3000', '"containerPort":9090');
       const failed = await deployWithin(real, 300, onOtherPort);
       const planned = await deployWithin(real, 300, onOtherPort, 'check');
       await real.pin(['platform'], '1.0.0', serving('1.0.0'));

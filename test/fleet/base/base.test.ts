@@ -1,12 +1,13 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import type { Platform } from '../../../src/inventory/index.ts';
 import type { RunState } from '../../../src/jobs/index.ts';
-import { scriptArgsOf } from '../../../src/modules/base/plan.ts';
+import { createBase } from '../../../src/modules/base/index.ts';
 import { createInventory } from '../../../src/modules/inventory/index.ts';
 import { openOwnWorker, type OwnWorker } from '../in-process.ts';
 import { describeFaults } from '../injected.ts';
 import { describeLong, isLong, itLong } from '../long.ts';
 import { runScript } from '../run-script.ts';
-import { baseWith, inventoryModule, openBaseDeployment, TEST_SETTINGS, type BaseDeployment } from './deployment.ts';
+import { baseWith, inventoryModule, openBaseDeployment, TEST_PLATFORM, type BaseDeployment } from './deployment.ts';
 import { describeDisks } from './disks.ts';
 import { BASE_FAULTS, BASE_FIXTURES, INVENTORY_FAULTS, INVENTORY_FIXTURES } from './faults.ts';
 import { describePackages } from './packages.ts';
@@ -58,6 +59,13 @@ describe('deploy base on real hosts', () => {
     return results
       .filter(({ check, answer }) => answer !== 'pass' && !CONTAINERS.includes(check))
       .map(({ check, answer }) => `${check}: ${answer}`);
+  }
+
+  /** Runs deploy-host.sh on redis-01 without a worker, for another platform and without the modules' ports. */
+  function runDeployScript(platform: Platform, mode: 'check' | 'apply') {
+    const probes = createBase([], 600).probes({ ...real.inventory, platform });
+    const inputs = probes.find(({ host }) => host === 'redis-01')?.inputs ?? {};
+    return runScript(real.fleet, { address: '10.0.0.123', script: 'base/deploy-host.sh', inputs, secrets: {} }, mode);
   }
 
   const starts = () =>
@@ -121,6 +129,12 @@ describe('deploy base on real hosts', () => {
     expect(await starts()).toEqual(before);
   });
 
+  it('refuses a time zone that the host lacks', async () => {
+    const hosts = { ...TEST_PLATFORM.hosts, timeZone: 'Europe/Atlantis' };
+    const { exitCode, facts } = await runDeployScript({ ...TEST_PLATFORM, hosts }, 'check');
+    expect([exitCode, facts.fix]).toEqual([69, 'Correct hosts.timeZone in platform.yaml.']);
+  });
+
   it('passes every check that containers can', async () => {
     expect(await notPassing()).toEqual([]);
     const clock = (await real.status('base')).find(({ check }) => check === 'clock');
@@ -143,7 +157,7 @@ describe('deploy base on real hosts', () => {
   });
 
   describeFaults({
-    module: baseWith(TEST_SETTINGS),
+    module: baseWith(),
     faults: BASE_FAULTS,
     fixtures: BASE_FIXTURES,
     inCi: ['the firewall off', 'a full file system'],
@@ -183,8 +197,8 @@ describe('deploy base on real hosts', () => {
     const dropIn = '/run/systemd/system/ssh.service.d';
     await onAll(`cp /root/.ssh/authorized_keys /etc/ssh/none; mkdir -p ${dropIn}
       printf '[Service]\\nExecReload=rm -f /etc/ssh/none\\n' >${dropIn}/keys.conf; systemctl daemon-reload`);
-    const sshd = { ...TEST_SETTINGS.sshd, AuthorizedKeysFile: '/etc/ssh/none' };
-    const state = await real.deploy({ ...TEST_SETTINGS, sshd, sshFrom: ['10.9.0.0/16'], rollbackSeconds: 12 });
+    const sshd = { ...TEST_PLATFORM.hosts.sshd, AuthorizedKeysFile: '/etc/ssh/none' };
+    const state = await real.deploy({ hosts: { sshd, sshFrom: ['10.9.0.0/16'] }, rollbackSeconds: 12 });
     expect(state.status).toBe('paused');
     expect(state.pause?.reason).toContain('reverted its sshd and firewall settings');
     const touched = state.steps.flatMap(({ hosts }) =>
@@ -219,17 +233,8 @@ describe('deploy base on real hosts', () => {
 
   itLong('comes up as it was when it is restarted before anybody confirmed', async () => {
     // Without a connection the script assumes that we are install-01, so it does not notice that it locks us out.
-    const wrong = {
-      ...TEST_SETTINGS,
-      privateNetwork: '10.9.0.0/16',
-      sshFrom: ['10.0.0.250'],
-      rollbackSeconds: 600,
-      roles: [],
-    };
-    const host = real.inventory.hosts.find(({ name }) => name === 'redis-01');
-    if (host === undefined) throw new Error('no redis-01');
-    const at = { address: host.privateIp, script: 'base/deploy-host.sh', secrets: {} };
-    const ran = await runScript(real.fleet, { ...at, args: scriptArgsOf(host, real.inventory, wrong) }, 'apply');
+    const hosts = { ...TEST_PLATFORM.hosts, sshFrom: ['10.0.0.250'] };
+    const ran = await runDeployScript({ ...TEST_PLATFORM, network: '10.9.0.0/16', hosts }, 'apply');
     expect(ran.exitCode).toBe(0);
     expect((await ask('redis-01', 'ufw show added')).match(/10\.9\.0\.0/g)).not.toBeNull();
     await real.fleet.reboot('redis-01');
@@ -243,7 +248,7 @@ describe('deploy base on real hosts', () => {
   describeLong('with SSH on port 2222, lists of users and groups, and rules that deny', () => {
     const HARDENED = ['redis-01', 'db-master-01'];
     const SSHD = ['Port 2222', 'Match LocalPort 2222', 'AllowGroups ssh-users', 'AllowUsers ro*@10.0.0.254'];
-    const base = baseWith(TEST_SETTINGS);
+    const base = baseWith();
     const peers = createInventory([{ ...base, roles: { all: { hosts: {}, count: 2 } } }]);
     let worker: OwnWorker;
 

@@ -1,7 +1,6 @@
-import type { Inventory } from '../../../src/inventory/index.ts';
+import { parsePlatform, type Inventory, type Platform } from '../../../src/inventory/index.ts';
 import type { Closer, RunState } from '../../../src/jobs/index.ts';
 import { createBase } from '../../../src/modules/base/index.ts';
-import { SETTINGS, type BaseSettings } from '../../../src/modules/base/settings.ts';
 import type { CheckResult } from '../../../src/modules/contract/checks.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
 import { MODULES } from '../../../src/modules/index.ts';
@@ -13,21 +12,31 @@ import { openInProcess } from '../in-process.ts';
 /** The machine's own address when install-01 is one of the hosts. */
 const OWN_ADDRESS = '10.0.0.254';
 
-/** The platform's settings, with a resolver that the hosts can reach. */
-export const TEST_SETTINGS: BaseSettings = {
-  ...SETTINGS,
-  resolvers: [OWN_ADDRESS],
-  probeName: 'probe.keybuzz.test',
-};
+/** Another domain, and a resolver that the hosts can reach. */
+export const TEST_PLATFORM = parsePlatform(
+  `{ domain: keybuzz.test, hosts: { resolvers: [${OWN_ADDRESS}] } }`,
+  'platform.yaml',
+);
+
+/** What one deploy does differently from TEST_PLATFORM. */
+interface Changes {
+  hosts?: Partial<Platform['hosts']>;
+  rollbackSeconds?: number;
+}
 
 export const inventoryModule = createInventory(MODULES);
 
 /** The module base with the ports of all modules, and without their locks, as it is alone here. */
-export function baseWith(settings: BaseSettings): Module {
-  return createBase(
+export function baseWith({ hosts, rollbackSeconds }: Changes = {}): Module {
+  const base = createBase(
     MODULES.map((module) => ({ ...module, locks: [] })),
-    settings,
+    rollbackSeconds,
   );
+  const platform = { ...TEST_PLATFORM, hosts: { ...TEST_PLATFORM.hosts, ...hosts } };
+  return {
+    ...base,
+    plan: (request, hashOf) => base.plan({ ...request, inventory: { ...request.inventory, platform } }, hashOf),
+  };
 }
 
 /** A worker in this process over real hosts, with the modules base and inventory. */
@@ -35,8 +44,8 @@ export interface BaseDeployment {
   fleet: Fleet;
   inventory: Inventory;
   credentialsDirectory: string;
-  /** Deploys with these settings, approved where it asks; gives the state in which it ended or was paused. */
-  deploy(settings?: BaseSettings): Promise<RunState>;
+  /** Deploys with these changes, approved where it asks; gives the state in which it ended or was paused. */
+  deploy(changes?: Changes): Promise<RunState>;
   /** Goes on with a paused run, with the settings of its plan. */
   resume(runId: string): Promise<RunState>;
   abandon(runId: string): Promise<RunState>;
@@ -46,12 +55,12 @@ export interface BaseDeployment {
 
 /** Opens it over freshly reset hosts. */
 export async function openBaseDeployment(hosts: readonly string[]): Promise<BaseDeployment> {
-  const base = baseWith(TEST_SETTINGS);
-  const real = await openInProcess({ hosts, modules: [inventoryModule, base] });
+  const base = baseWith();
+  const real = await openInProcess({ hosts, modules: [inventoryModule, base], platform: TEST_PLATFORM });
   const dns = await startDns(OWN_ADDRESS);
   return {
     ...real,
-    deploy: (settings = TEST_SETTINGS) => real.run('deploy', baseWith(settings)),
+    deploy: (changes) => real.run('deploy', baseWith(changes)),
     status: (module) => real.status(module === 'base' ? base : inventoryModule),
     async close() {
       await dns.close();

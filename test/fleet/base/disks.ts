@@ -2,6 +2,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { planOf } from '../../../src/commands/planning/plan.ts';
 import { loadInventory } from '../../../src/inventory/index.ts';
+import { listSecrets } from '../../../src/modules/contract/secrets.ts';
 import { assembleScript, MODULES } from '../../../src/modules/index.ts';
 import { runScript } from '../run-script.ts';
 import { detach } from '../volumes/volume.ts';
@@ -10,7 +11,7 @@ import type { BaseDeployment } from './deployment.ts';
 const HOST = 'redis-01';
 const ADDRESS = '10.0.0.123';
 
-/** A deploy script with the arguments of the platform's plan, as if its first host had the address of ours. */
+/** A deploy script with the inputs of the platform's plan, as if its first host had the address of ours. */
 function plannedScript(script: string) {
   const inventory = loadInventory(join(import.meta.dirname, '../../../inventory/servers.tsv'));
   const context = { inventory, modules: MODULES, hashOf: (name: string) => assembleScript(name).hash };
@@ -19,9 +20,17 @@ function plannedScript(script: string) {
   const [work] = step?.work ?? [];
   const host = inventory.hosts.find(({ name }) => name === work?.host);
   if (step === undefined || work === undefined || host === undefined) throw new Error(`No step runs ${script}.`);
-  const args = work.args.map((word) => `'${word.replaceAll(host.privateIp, ADDRESS)}'`);
-  const secrets = Object.fromEntries(step.secrets.map((name) => [name, 'not-a-real-secret']));
-  return { address: ADDRESS, script, args, secrets };
+  const move = (text: string) => text.replaceAll(host.privateIp, ADDRESS);
+  const inputs = Object.fromEntries(
+    Object.entries(work.inputs).map(([name, value]) => [
+      name,
+      typeof value === 'string' ? move(value) : value.map(move),
+    ]),
+  );
+  const secrets = Object.fromEntries(
+    listSecrets(assembleScript(script).text).map(({ name }) => [name, 'not-a-real-secret']),
+  );
+  return { address: ADDRESS, script, inputs, secrets };
 }
 
 /** Tests of volumes on a host that has its base. `ask` runs a command on a host, and throws if it fails. */
@@ -56,11 +65,8 @@ export function describeDisks(
       await ask(HOST, `mkdir -p /srv/volume /opt/keybuzz && echo '${entry}' >>/etc/fstab && mount /opt/keybuzz`);
       const planned = plannedScript('redis/deploy-server.sh');
       // As the only node: the script refuses while others don't respond.
-      const { exitCode, facts } = await runScript(
-        open().fleet,
-        { ...planned, args: planned.args.slice(0, 4) },
-        'check',
-      );
+      const inputs = { ...planned.inputs, SERVER_ADDRESSES: [ADDRESS] };
+      const { exitCode, facts } = await runScript(open().fleet, { ...planned, inputs }, 'check');
       await ask(HOST, 'umount /opt/keybuzz');
       expect([exitCode, facts.reason]).toEqual([0, undefined]);
     });

@@ -4,7 +4,7 @@ import { readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join, normalize } from 'node:path';
-import type { Pin } from '../../../src/inventory/artifacts.ts';
+import type { Pin } from '../../../src/modules/shared/inputs.ts';
 import { install, MINIO } from '../../helpers/conda.ts';
 import { besideInstallAddress } from './network.ts';
 import { codeDir } from './settings.ts';
@@ -15,8 +15,8 @@ import { codeDir } from './settings.ts';
 export interface Mirror {
   /** Its address. */
   base: string;
-  /** The text of an artifacts.yaml that points to this server. */
-  artifacts: string;
+  /** The `downloads:` section of a platform.yaml that points to this server. */
+  downloads: string;
   close(): Promise<void>;
 }
 
@@ -45,11 +45,11 @@ export async function startMirror(pins: readonly Pin[]): Promise<Mirror> {
     const sha256 = createHash('sha256')
       .update(files.get(`/${path}`) ?? '')
       .digest('hex');
-    return `  ${name}: { version: ${version}, sha256: ${sha256}, path: ${path} }\n`;
+    return `    ${name}: { version: ${version}, sha256: ${sha256}, path: ${path} }\n`;
   });
   return {
     base,
-    artifacts: `base: ${base}\npins:\n${served.join('')}`,
+    downloads: `downloads:\n  base: ${base}\n  pins:\n${served.join('')}`,
     async close() {
       server.closeAllConnections();
       await new Promise((resolve) => server.close(resolve));

@@ -1,7 +1,7 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { PROGRAM } from '../../../src/modules/k3s/settings.ts';
+import { PROGRAM } from '../../../src/modules/k3s/constants.ts';
 import { startMirror } from '../host/mirror.ts';
 import { openMovable, type Movable } from '../operator.ts';
 
@@ -36,7 +36,7 @@ export async function openK3s(): Promise<K3sDeployment> {
   const inventory = await readFile(join(ROOT, 'inventory/servers.tsv'), 'utf8');
   const isKept = (line: string) => !/\tk8s-worker-0[3-5]\t/.test(line);
   const inventoryFile = join(directory, 'servers.tsv');
-  await writeFile(join(directory, 'artifacts.yaml'), mirror.artifacts);
+  await writeFile(join(directory, 'platform.yaml'), mirror.downloads);
   await writeFile(inventoryFile, inventory.split('\n').filter(isKept).join('\n'));
   const tokens = Object.entries(CANARIES).map(([name, value]) => `${name}=${value}\n`);
   const closeMirror = async () => {

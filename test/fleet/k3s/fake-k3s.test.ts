@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { loadInventory } from '../../../src/inventory/index.ts';
 import { k3s } from '../../../src/modules/k3s/index.ts';
 import { hasStopped, isOver, outcomeOf } from '../../helpers/slack/runs.ts';
 import { filesWithCanary, watchedWhile } from '../canary.ts';
@@ -6,6 +7,7 @@ import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
 import { answersOf, command, moveModule, resume, type Moved } from '../operator.ts';
+import { runScript } from '../run-script.ts';
 import { CANARIES, kubectl, MASTERS, NODES, on, openK3s, UNITS, WORKERS, type K3sDeployment } from './cluster.ts';
 import { FAULTS, FIXTURES } from './faults.ts';
 
@@ -68,6 +70,25 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
     );
     expect(worked).toEqual([]);
     expect(await real.starts(NODES, UNITS)).toEqual(before);
+  });
+
+  it.each([
+    ['pods', '10.42.0.0/16'],
+    ['services', '10.43.0.0/16'],
+  ])('refuses another network for its %s', async (key, current) => {
+    const inventory = loadInventory(real.environmentOf('worker').KEYBUZZ_INVENTORY ?? '');
+    const platform = { ...inventory.platform, k3s: { ...inventory.platform.k3s, [key]: '10.50.0.0/16' } };
+    const step = k3s.plan({ verb: 'deploy', inventory: { ...inventory, platform } }, () => '')[1];
+    if (step?.kind !== 'script') throw new Error('The second step of a deploy is no longer a script.');
+    const seed = { address: '10.0.0.100', script: step.script, inputs: step.work[0]?.inputs ?? {}, secrets: CANARIES };
+    expect(await runScript(real.fleet, seed, 'check')).toEqual({
+      exitCode: 69,
+      changes: [],
+      facts: {
+        reason: `The cluster was created with the network ${current}, not 10.50.0.0/16, and K3s can't change its networks.`,
+        fix: `Set k3s.${key} in platform.yaml back to ${current}.`,
+      },
+    });
   });
 
   it('left the tokens nowhere but in the files that the module lists, closed to others; workers have the agents’ alone', async () => {

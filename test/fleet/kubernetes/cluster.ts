@@ -29,7 +29,7 @@ export interface Cluster {
 }
 
 /** A word for the shell. */
-export const quoted = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;
+const quoted = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;
 
 /** Copies conda-forge's programs to where hosts see them: /srv/repo/kubernetes. */
 async function sharePrograms(): Promise<void> {

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { DEFAULT_PLATFORM } from '../../../src/inventory/index.ts';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
-import { CLUSTER_NAME } from '../../../src/modules/mariadb/settings.ts';
 import { outcomeOf } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
 import { command, moveModule, type Movable } from '../operator.ts';
@@ -16,7 +16,7 @@ DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends galer
 cd "$(mktemp -d)"
 printf '%s\\n' 'my_uuid: ${LOWEST_UUID}' '#vwbeg' 'view_id: 3 ${LOWEST_UUID} 1' 'bootstrap: 0' \\
   'member: ${LOWEST_UUID} 0' 'member: ${LOWEST_UUID.replace('1', '2')} 0' '#vwend' >gvwstate.dat
-systemd-run -q --same-dir --unit=arbitrator garbd -g ${CLUSTER_NAME} -a gcomm://${Object.values(SERVERS).join(',')}`;
+systemd-run -q --same-dir --unit=arbitrator garbd -g ${DEFAULT_PLATFORM.mariadb.cluster} -a gcomm://${Object.values(SERVERS).join(',')}`;
 
 describe('mariadb with an arbitrator that has index 0, on real hosts', () => {
   let real: Movable;

@@ -6,6 +6,7 @@ import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { isLong, itLong } from '../long.ts';
 import { command, moveModule, resume, type Movable } from '../operator.ts';
+import { previewWith } from '../preview-with.ts';
 import { openProxysql } from '../proxysql/cluster.ts';
 import { describeProxysql } from '../proxysql/suite.ts';
 import { answersOf, ask, askRoot, chosenOf, HEALTHY, OWN_TABLES, servers, statusOf, untilWhole } from './cluster.ts';
@@ -74,6 +75,18 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
     expect(outcomeOf(again)).toBe('ok: Nothing to change.');
     expect((await real.events(again)).filter(({ type }) => type === 'host.started')).toEqual([]);
     expect(await real.starts(servers, UNITS)).toEqual(before);
+  });
+
+  it.each([
+    ['cluster', "This node belongs to the cluster keybuzz-galera, not to other, and a cluster can't be renamed."],
+    ['database', "MariaDB has its data in erpnext, not in other, and a database can't be renamed."],
+  ])('refuses another mariadb.%s in the plan', async (key, reason) => {
+    const facts = { reason, fix: `Correct mariadb.${key} in platform.yaml.` };
+    expect(await previewWith(real.fleet, mariadb, `mariadb: { ${key}: other }`)).toEqual({
+      exitCode: 69,
+      changes: [],
+      facts,
+    });
   });
 
   it("replaces Galera's default timeouts with ours without a restart", async () => {

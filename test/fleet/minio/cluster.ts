@@ -1,7 +1,7 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { SERVER_PIN } from '../../../src/modules/minio/settings.ts';
+import { SERVER_PIN } from '../../../src/modules/minio/pin.ts';
 import { startMirror } from '../host/mirror.ts';
 import { openMovable, type Movable } from '../operator.ts';
 
@@ -37,7 +37,7 @@ export async function openMinio(credentials: Partial<typeof CANARIES> = CANARIES
   const inventory = await readFile(join(ROOT, 'inventory/servers.tsv'), 'utf8');
   const inventoryFile = join(directory, 'servers.tsv');
   const otherInventory = join(directory, 'other.tsv');
-  await writeFile(join(directory, 'artifacts.yaml'), mirror.artifacts);
+  await writeFile(join(directory, 'platform.yaml'), mirror.downloads);
   await writeFile(inventoryFile, inventory);
   await writeFile(otherInventory, inventory.replace('minio-03.keybuzz.io', 'minio-04.keybuzz.io'));
   const text = Object.entries(credentials).map(([name, value]) => `${name}=${value}\n`);

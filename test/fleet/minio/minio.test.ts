@@ -8,6 +8,7 @@ import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
 import { answersOf, command, measureMove, moveModule, resume, type Moved } from '../operator.ts';
+import { previewWith } from '../preview-with.ts';
 import { applicationOf } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
 import { CANARIES, on, openMinio, s3, servers, UNIT, PROBE_HOST, type MinioDeployment } from './cluster.ts';
@@ -115,6 +116,18 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
     const { preview } = await command(real, 'plan minio');
     await on(real, 'minio-02', 'mv /etc/default/minio.kept /etc/default/minio');
     expect(preview?.changes.filter(({ target }) => target === 'minio:root-user')).toMatchObject([{ host: 'minio-02' }]);
+  });
+
+  it('refuses another minio.drivesPerNode in the plan', async () => {
+    const facts = {
+      reason: "MinIO has data, so its drives per node can't be changed from 1 to 2.",
+      fix: expect.stringContaining('Correct minio.drivesPerNode in platform.yaml.'),
+    };
+    expect(await previewWith(real.fleet, minio, 'minio: { drivesPerNode: 2 }', CANARIES)).toEqual({
+      exitCode: 69,
+      changes: [],
+      facts,
+    });
   });
 
   it('takes objects through each node and the endpoint, as validate minio shows, and leaves none behind', async () => {

@@ -106,7 +106,7 @@ describe('postgresql leaves RAFT for etcd3, and lives there, on real hosts', () 
 
   it('is not taken back to RAFT by a deploy', async () => {
     const refused = await real.run('deploy', ON_RAFT);
-    expect(endingOf(refused)).toMatch(/uses etcd, but store is raft in settings\.ts of the module/);
+    expect(endingOf(refused)).toMatch(/uses etcd, but postgresql\.store is raft in platform\.yaml/);
     await real.abandon(refused.runId);
   });
 

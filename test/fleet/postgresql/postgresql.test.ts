@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { RunState } from '../../../src/jobs/index.ts';
+import type { Module } from '../../../src/modules/contract/module.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { hasStopped, outcomeOf } from '../../helpers/slack/runs.ts';
 import { filesWithCanary, watchedWhile } from '../canary.ts';
@@ -8,10 +9,12 @@ import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { isLong, itLong } from '../long.ts';
 import { command, moveModule, restartService, resume, type Movable, type Moved } from '../operator.ts';
+import { previewWith } from '../preview-with.ts';
 import { startStreams, stopStreams, STREAMS } from './barman.ts';
 import {
   ask,
   askServer,
+  CANARIES,
   hostOf,
   leaderOf,
   openPostgresql,
@@ -33,6 +36,14 @@ const OWN_TABLES = 'select count(*) from pg_tables where tableowner = current_us
 
 /** RAFT is deprecated, and nothing is backed up yet: the two checks that only ever warn here. */
 const HEALTHY = 'ok: 14 pass, 2 warn';
+
+/** The module with only this step in its plans. */
+function onlyStep(id: string): Module {
+  return {
+    ...postgresql,
+    plan: (request, hashOf) => postgresql.plan(request, hashOf).filter((step) => step.id === id),
+  };
+}
 
 describe('postgresql, driven by Slack messages alone, on real hosts', () => {
   let real: Movable;
@@ -93,6 +104,22 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
     expect(outcomeOf(again)).toBe('ok: Nothing to change.');
     expect((await real.events(again)).filter(({ type }) => type === 'host.started')).toEqual([]);
     expect(await real.starts(deployed, UNITS)).toEqual(before);
+  });
+
+  it.each([
+    ['cluster: other', 'servers', /can't be renamed/, 'postgresql.cluster to keybuzz-pg in platform.yaml'],
+    ['cluster: other, store: etcd3', 'store', /can't be renamed/, 'postgresql.cluster to keybuzz-pg'],
+    ['version: 16', 'servers', /can't upgrade it to 16/, 'postgresql.version to 17 in platform.yaml'],
+    ['store: etcd3', 'servers', /uses RAFT, but postgresql.store is etcd3/, 'migrate postgresql'],
+    ['database: other', 'proxies', /data would stay behind/, 'postgresql.database to keybuzz in platform.yaml'],
+  ])('refuses to deploy with %s', async (settings, step, reason, fix) => {
+    const platform = `postgresql: { ${settings} }`;
+    const { exitCode, facts } = await previewWith(real.fleet, onlyStep(step), platform, CANARIES);
+    expect([exitCode, facts.reason, facts.fix]).toEqual([
+      69,
+      expect.stringMatching(reason),
+      expect.stringContaining(fix),
+    ]);
   });
 
   it('left its credentials nowhere but in the files that the module lists, closed to others', async () => {

@@ -1,12 +1,21 @@
+import type { Platform } from '../../../src/inventory/index.ts';
 import type { RunState } from '../../../src/jobs/index.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
-import { createPostgresql } from '../../../src/modules/postgresql/index.ts';
-import { SETTINGS, type Store } from '../../../src/modules/postgresql/settings.ts';
+import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { openInProcess, type InProcess } from '../in-process.ts';
 import { askServer, CREDENTIALS, HOSTS, SERVERS } from './cluster.ts';
 
-/** The base is not on these hosts. */
-const withStore = (store: Store): Module => ({ ...createPostgresql({ ...SETTINGS, store }), requires: [] });
+/** The module as it plans after a change of postgresql.store. The base is not on these hosts. */
+function withStore(store: Platform['postgresql']['store']): Module {
+  return {
+    ...postgresql,
+    requires: [],
+    plan({ inventory, ...request }, hashOf) {
+      const platform = { ...inventory.platform, postgresql: { ...inventory.platform.postgresql, store } };
+      return postgresql.plan({ ...request, inventory: { ...inventory, platform } }, hashOf);
+    },
+  };
+}
 
 export const ON_RAFT = withStore('raft');
 export const ON_ETCD = withStore('etcd3');

@@ -7,6 +7,7 @@ import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
 import { OWN_TABLES, servers, statusOf } from '../mariadb/cluster.ts';
 import { command, moveModule, type Movable, type Moved } from '../operator.ts';
+import { previewWith } from '../preview-with.ts';
 import { ask as askThrough, CANARIES, client, proxies, type Proxy } from './cluster.ts';
 import { FAULTS } from './faults.ts';
 
@@ -67,6 +68,18 @@ export function describeProxysql(open: () => Movable): void {
         for (const host of servers) expect(await filesWithCanary(real.fleet, host)).toEqual([]);
       },
     );
+
+    it('refuses another mariadb.database in the plan, as applications would lose their login', async () => {
+      const facts = {
+        reason: expect.stringContaining('in erpnext, not in other'),
+        fix: 'Correct mariadb.database in platform.yaml.',
+      };
+      expect(await previewWith(real.fleet, proxysql, 'mariadb: { database: other }', CANARIES)).toEqual({
+        exitCode: 69,
+        changes: [],
+        facts,
+      });
+    });
 
     it('answers test, and leaves no rows behind', async () => {
       expect(outcomeOf(await command(real, 'validate proxysql'))).toBe(HEALTHY);

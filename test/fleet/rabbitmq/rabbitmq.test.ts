@@ -8,7 +8,8 @@ import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { isLong, itLong } from '../long.ts';
 import { command, moveModule, resume, type Movable, type Moved } from '../operator.ts';
-import { leadersOf, on, openRabbitmq, PROXIES, runningOf, servers, UNITS, PROBE_HOST } from './cluster.ts';
+import { previewWith } from '../preview-with.ts';
+import { CANARIES, leadersOf, on, openRabbitmq, PROXIES, runningOf, servers, UNITS, PROBE_HOST } from './cluster.ts';
 import { FAULTS, FEW, FIXTURES } from './faults.ts';
 
 const deployed = [...servers, ...Object.keys(PROXIES)];
@@ -63,6 +64,19 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
     expect(outcomeOf(again)).toBe('ok: Nothing to change.');
     expect((await real.events(again)).filter(({ type }) => type === 'host.started')).toEqual([]);
     expect(await real.starts(deployed, UNITS)).toEqual(before);
+  });
+
+  it.each([
+    ['cluster: other', /can't be renamed/, 'rabbitmq.cluster to keybuzz-queue in platform.yaml'],
+    ['vhost: other', /queues would stay behind/, 'rabbitmq.vhost to keybuzz in platform.yaml'],
+  ])('refuses to deploy with %s', async (settings, reason, fix) => {
+    const platform = `rabbitmq: { ${settings} }`;
+    const { exitCode, facts } = await previewWith(real.fleet, rabbitmq, platform, CANARIES);
+    expect([exitCode, facts.reason, facts.fix]).toEqual([
+      69,
+      expect.stringMatching(reason),
+      expect.stringContaining(fix),
+    ]);
   });
 
   it('left its credentials nowhere but in the files that the module lists, closed to others', async () => {

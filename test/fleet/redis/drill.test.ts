@@ -13,7 +13,7 @@ find_name() { NAME=the-master; }
 find_master() { MASTER=10.0.0.124 MASTER_FROM=sentinels; }
 require_service() { RUNTIME=systemd SERVICE=${UNIT}; }
 refuse_outside_candidates() { :; }
-use_secrets() { :; }
+ADDRESS=10.0.0.124 SERVER_ADDRESSES=(10.0.0.123 10.0.0.124)
 run_perl() { fact awaited yes; }
 `;
 
@@ -41,8 +41,10 @@ describe('a drill keeps systemd from starting again what it kills', () => {
 
   /** The drill's script with its own last line, after what is played. */
   async function drill(more = ''): Promise<{ exitCode: number | null; said: string }> {
-    const last = `main 10.0.0.124 10.0.0.123 10.0.0.124 </dev/null`;
-    const script = assembleScript('redis/drill-server.sh').text.replace(LAST_LINE, `${PLAYED}${more}\n${last}`);
+    const script = assembleScript('redis/drill-server.sh').text.replace(
+      LAST_LINE,
+      () => `${PLAYED}${more}\n${LAST_LINE}`,
+    );
     const ran = await fleet.exec(host, `export KEYBUZZ_MODE=apply\n${script}`);
     return { exitCode: ran.exitCode, said: ran.stdout };
   }

@@ -6,6 +6,12 @@ import { runScript, type Ran } from '../run-script.ts';
 const SERVERS = { 'redis-01': '10.0.0.123', 'redis-02': '10.0.0.124', 'redis-03': '10.0.0.125' };
 const PASSWORDS = { REDIS_PASSWORD: 'canaryRedis0123456789', SENTINEL_PASSWORD: 'canarySentinel0123456789' };
 
+const INPUTS = {
+  CLUSTER: 'kb-redis-master',
+  SERVERS: Object.entries(SERVERS).map(([name, address]) => `${name}=${address}`),
+  SERVER_ADDRESSES: Object.values(SERVERS),
+};
+
 type Server = keyof typeof SERVERS;
 
 /** For what a test waits for but claims no time of. */
@@ -24,14 +30,13 @@ describe('the scripts of redis on real hosts', () => {
   });
 
   const deploy = (host: Server, mode: 'check' | 'apply' = 'apply', limitSeconds?: number): Promise<Ran> => {
-    const args = [SERVERS[host], SERVERS['redis-01'], 'kb-redis-master', ...Object.values(SERVERS)];
-    const at = { address: SERVERS[host], script: 'redis/deploy-server.sh', args, secrets: PASSWORDS };
+    const inputs = { ...INPUTS, ADDRESS: SERVERS[host] };
+    const at = { address: SERVERS[host], script: 'redis/deploy-server.sh', inputs, secrets: PASSWORDS };
     return runScript(fleet, at, mode, limitSeconds);
   };
   const deployProxy = (): Promise<Ran> => {
-    const members = Object.entries(SERVERS).map(([name, address]) => `${name}=${address}`);
-    const args = ['10.0.0.11', 'kb-redis-master', ...members];
-    const at = { address: '10.0.0.11', script: 'redis/deploy-proxy.sh', args, secrets: PASSWORDS };
+    const inputs = { ...INPUTS, ADDRESS: '10.0.0.11' };
+    const at = { address: '10.0.0.11', script: 'redis/deploy-proxy.sh', inputs, secrets: PASSWORDS };
     return runScript(fleet, at, 'apply');
   };
   const startsOf = async (host: string): Promise<string> =>

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
-import { SERVER_PIN } from '../../../src/modules/minio/settings.ts';
+import { SERVER_PIN } from '../../../src/modules/minio/pin.ts';
 import { MINIO } from '../../helpers/conda.ts';
 import { outcomeOf } from '../../helpers/slack/runs.ts';
 import { describeWithConda } from '../../helpers/tools.ts';

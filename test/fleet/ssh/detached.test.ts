@@ -23,12 +23,12 @@ describe('detached work', () => {
   const look = ask('look');
   const said = async (command: string) => (await fleet.exec(host, command)).stdout.trim();
 
-  it('runs with its arguments in apply mode, a sane environment and no stdin, and its lines arrive', async () => {
+  it('runs with its inputs in apply mode, a sane environment and no stdin, and its lines arrive', async () => {
     const seen: ProtocolLine[] = [];
     const task = work(
-      'echo "::fact mode $KEYBUZZ_MODE"\nprintf "%s|" "$@" "$HOME" "$LANG" "$USER"\necho\ncat\npwd >&2',
+      'echo "::fact mode $KEYBUZZ_MODE"\nprintf "%s|" "${LIST[@]}" "$HOME" "$LANG" "$USER"\necho\ncat\npwd >&2',
     );
-    expect(await task.start({ args: ['a b', "it's", '$HOME', '%n'] })).toEqual({ kind: 'started' });
+    expect(await task.start({ inputs: { LIST: ['a b', "it's", '$HOME', '%n'] } })).toEqual({ kind: 'started' });
     const result = await task.follow({ onLine: (line) => seen.push(line) });
     expect(result).toMatchObject({
       outcome: 'ok',
@@ -155,14 +155,17 @@ describe('detached work', () => {
     await task.start();
     const other = work('false', task.key);
     expect(await other.start()).toMatchObject({ kind: 'failed', code: 'KEYBUZZ_RUN_KEY_REUSED' });
-    expect(await task.start({ args: ['more'] })).toMatchObject({ kind: 'failed', code: 'KEYBUZZ_RUN_KEY_REUSED' });
+    expect(await task.start({ inputs: { TEXT: 'more' } })).toMatchObject({
+      kind: 'failed',
+      code: 'KEYBUZZ_RUN_KEY_REUSED',
+    });
   });
 
   it('is attached to by a worker of another version, which wraps the same work in another text', async () => {
-    const task = work('sleep 0.5\necho "$1"');
-    expect(await task.start({ args: ['once'] })).toEqual({ kind: 'started' });
+    const task = work('sleep 0.5\necho "$TEXT"');
+    expect(await task.start({ inputs: { TEXT: 'once' } })).toEqual({ kind: 'started' });
     await fleet.exec(host, `sed -i '1s/$/ By an older version./' ${task.directory}/work`);
-    expect(await task.start({ args: ['once'] })).toEqual({ kind: 'attached' });
+    expect(await task.start({ inputs: { TEXT: 'once' } })).toEqual({ kind: 'attached' });
     expect(await task.follow()).toMatchObject({ outcome: 'ok', output: 'once\n' });
   });
 

@@ -2,7 +2,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/glob
 import { startHetznerSandbox } from '../../../sandbox/hetzner/index.ts';
 import { assembleScript } from '../../../src/modules/index.ts';
 import { tryLogin, type SshPool } from '../../../src/ssh/index.ts';
-import { openBaseDeployment, TEST_SETTINGS, type BaseDeployment } from '../base/deployment.ts';
+import { openBaseDeployment, TEST_PLATFORM, type BaseDeployment } from '../base/deployment.ts';
 import { describeLong, itLong } from '../long.ts';
 import { openMovable } from '../operator.ts';
 import { on, refusalOf } from '../volumes/volume.ts';
@@ -46,7 +46,10 @@ describe('settings of sshd that someone has written, but not loaded yet', () => 
   async function refusalWith(settings: string): Promise<string | undefined> {
     await on(real.fleet, HOST, pending(settings));
     const script = assembleScript('base/try-sshd.sh');
-    const { result, refusal } = await tryLogin(pool, targetOf(real.fleet, HOST), { script, args: ['current'] });
+    const { result, refusal } = await tryLogin(pool, targetOf(real.fleet, HOST), {
+      script,
+      inputs: { TRIAL: 'current' },
+    });
     expect([result.outcome, result.reason]).toEqual(['ok', '']);
     return refusal;
   }
@@ -111,8 +114,8 @@ describe('settings of sshd that someone has written, but not loaded yet', () => 
       expect((await real.fleet.ssh(host, 'true')).exitCode).toBe(0);
       await on(real.fleet, host, loseKeyAtRestart);
     }
-    const sshd = { ...TEST_SETTINGS.sshd, AuthorizedKeysFile: '/etc/ssh/none' };
-    const state = await real.deploy({ ...TEST_SETTINGS, sshd, rollbackSeconds: 12 });
+    const sshd = { ...TEST_PLATFORM.hosts.sshd, AuthorizedKeysFile: '/etc/ssh/none' };
+    const state = await real.deploy({ hosts: { sshd }, rollbackSeconds: 12 });
     expect(state.pause?.reason).toContain('reverted its sshd and firewall settings');
     for (const host of HOSTS) expect((await real.fleet.ssh(host, 'true')).exitCode).toBe(0);
     await real.abandon(state.runId);

@@ -31,7 +31,7 @@ describe('a host', () => {
   const plan = () =>
     runRead(pool, targetOf(fleet, host), {
       script: assemble(BODY),
-      args: [],
+      inputs: {},
       mode: 'check',
       secrets: [],
       timeoutSeconds: 60,

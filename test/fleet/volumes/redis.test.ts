@@ -84,7 +84,11 @@ describe('a Redis node without its data', () => {
     expect(await refusalOf(real, `restart ${first} redis-server`)).toContain(reason);
     expect(await refusalOf(real, 'deploy redis')).toContain(reason);
     const address = real.fleet.hosts.find(({ name }) => name === first)?.address ?? '';
-    const recovery = { address, args: [address, ...Object.values(SERVERS)], secrets: CANARIES };
+    const recovery = {
+      address,
+      inputs: { ADDRESS: address, SERVER_ADDRESSES: Object.values(SERVERS) },
+      secrets: CANARIES,
+    };
     const { facts } = await runScript(real.fleet, { ...recovery, script: 'redis/recover-server.sh' }, 'apply');
     expect(facts.reason).toContain(reason);
     expect(await isRunning(first)).toBe(false);

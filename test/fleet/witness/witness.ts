@@ -19,10 +19,14 @@ export interface Witness {
   kill(): Promise<void>;
 }
 
-/** Connects the network namespace of a process to the fleet's bridge. The link disappears with the process. */
-async function plugIn(pid: number): Promise<void> {
+/**
+ * Connects the network namespace of a process to the fleet's bridge, in the /16 of the application's service. The link
+ * disappears with the process.
+ */
+async function plugIn(pid: number, { addresses }: Application): Promise<void> {
   started += 1;
   const port = `witness-${pid}`;
+  const address = addresses[0]?.host.replace(/\d+\.\d+$/, `250.${started}`) ?? '';
   const ip = (commands: string[], inside: string[] = []) =>
     must([...inside, 'ip', '-batch', '-'], { input: commands.join('\n') });
   // A bridge takes the lowest MAC address of its ports, and a change would cut the worker off.
@@ -30,7 +34,7 @@ async function plugIn(pid: number): Promise<void> {
     `link add ${port} address fe:ff:ff:ff:ff:ff type veth peer name enp7s0 netns ${pid}`,
     `link set ${port} master br0 up`,
   ]);
-  await ip([`address add 10.0.250.${started}/16 dev enp7s0`, 'link set enp7s0 up'], ['nsenter', '-n', '-t', `${pid}`]);
+  await ip([`address add ${address}/16 dev enp7s0`, 'link set enp7s0 up'], ['nsenter', '-n', '-t', `${pid}`]);
 }
 
 /**
@@ -54,7 +58,7 @@ export async function startWitness(application: Application): Promise<Witness> {
   };
   try {
     await nextLine();
-    await plugIn(child.pid ?? 0);
+    await plugIn(child.pid ?? 0, application);
     child.stdin.write(`${JSON.stringify(application)}\n`);
     await nextLine();
   } catch (error) {

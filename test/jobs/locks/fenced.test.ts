@@ -71,7 +71,7 @@ describe('a worker, a Redis and hosts that answer over SSH', () => {
     const request = {
       key,
       script: assembleScript('redis/status-server.sh'),
-      args: [],
+      inputs: {},
       secrets: [],
       timeoutSeconds: 60,
       redact: createRedact(),

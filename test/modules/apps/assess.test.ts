@@ -62,7 +62,7 @@ describe('assessing the applications', () => {
     expect(resultsOf(answers)[0]).toMatchObject({ check: 'rollouts', value: '1/2', text });
   });
 
-  it('warns when artifacts.yaml does not pin the images', () => {
+  it('warns when platform.yaml does not pin the images', () => {
     expect(notPassing(healthy(), bareInventory())).toEqual(['images: warn']);
   });
 

@@ -1,22 +1,17 @@
-import type { Inventory } from '../../../src/inventory/index.ts';
+import { DEFAULT_PLATFORM, type Inventory } from '../../../src/inventory/index.ts';
 import { assessApps } from '../../../src/modules/apps/assess.ts';
-import { PUBLIC_BALANCERS } from '../../../src/modules/apps/members.ts';
-import { APPS, BACK_ENDS, SECRET_KEYS } from '../../../src/modules/apps/settings.ts';
+import { SECRET_KEYS } from '../../../src/modules/apps/constants.ts';
+import { backEnds } from '../../../src/modules/apps/manifests.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { faultyAnswers, silentAnswers, type Fault } from '../answers.ts';
 import { inventoryOf as clusterInventory, MASTERS, WORKERS } from '../k3s/cluster.ts';
 
 const DIGEST = 'b'.repeat(64);
 
-/** The inventory of a K3s cluster whose artifacts.yaml pins the applications' images. */
+/** The inventory of a K3s cluster whose platform.yaml pins the applications' images. */
 export function inventoryOf(): Inventory {
-  const pins = APPS.map(({ image }) => ({
-    name: image.name,
-    version: '1.4.0',
-    sha256: DIGEST,
-    path: `registry.test/${image.name}`,
-  }));
-  return { ...clusterInventory(), artifacts: { base: '', pins } };
+  const apps = DEFAULT_PLATFORM.apps.map((app) => ({ ...app, image: imageText(app.name) }));
+  return { ...clusterInventory(), platform: { ...DEFAULT_PLATFORM, apps } };
 }
 
 export const imageText = (name: string): string => `registry.test/${name}:1.4.0@sha256:${DIGEST}`;
@@ -39,11 +34,12 @@ export function podFact(own: Record<string, string>): Record<string, string> {
 }
 
 /** Each master's answer when the applications are healthy. */
-export function healthy(): HostAnswer[] {
-  const ways = [...Object.keys(WORKERS), ...PUBLIC_BALANCERS].flatMap((way) =>
-    APPS.map(({ name }): [string, string] => [`way.${way}.${name}`, '200']),
+export function healthy(platform = DEFAULT_PLATFORM): HostAnswer[] {
+  const balancers = platform.loadBalancers.public.map(({ name }) => name);
+  const ways = [...Object.keys(WORKERS), ...balancers].flatMap((way) =>
+    platform.apps.map(({ name }): [string, string] => [`way.${way}.${name}`, '200']),
   );
-  const apps = APPS.flatMap(({ name }) =>
+  const apps = platform.apps.flatMap(({ name }) =>
     Object.entries({ ...deploymentFact(name), [`pods.${name}`]: 'none', [`endpoints.${name}`]: 'ready=2' }),
   );
   return Object.keys(MASTERS).map((host) => ({
@@ -54,7 +50,7 @@ export function healthy(): HostAnswer[] {
     facts: {
       api: 'answers',
       ...Object.fromEntries(apps),
-      'apps.configuration': Object.keys(BACK_ENDS).join(','),
+      'apps.configuration': Object.keys(backEnds(platform)).join(','),
       'apps.secret': SECRET_KEYS.join(','),
       ...Object.fromEntries(ways),
     },

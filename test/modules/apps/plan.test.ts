@@ -1,11 +1,12 @@
 import { describe, expect, it } from '@jest/globals';
+import { parsePlatform } from '../../../src/inventory/index.ts';
+import { NAMESPACE } from '../../../src/modules/apps/constants.ts';
 import { createApps } from '../../../src/modules/apps/index.ts';
-import { FOUNDATION, imageOf, manifestsOf } from '../../../src/modules/apps/manifests.ts';
-import { APPS, NAMESPACE } from '../../../src/modules/apps/settings.ts';
+import { manifestsOf } from '../../../src/modules/apps/manifests.ts';
 import type { ScriptStep, Verb } from '../../../src/modules/contract/plan.ts';
-import { findModule, MODULES } from '../../../src/modules/index.ts';
-import { inventoryOf as bareInventory } from '../k3s/cluster.ts';
-import { imageText, inventoryOf } from './cluster.ts';
+import { listSecrets } from '../../../src/modules/contract/secrets.ts';
+import { assembleScript, findModule, MODULES } from '../../../src/modules/index.ts';
+import { healthy, imageText, inventoryOf, notPassing, resultsOf } from './cluster.ts';
 
 const apps = createApps([]);
 const hashOf = (script: string): string => `hash of ${script}`;
@@ -18,7 +19,7 @@ interface ManifestObject {
   spec?: Record<string, unknown>;
 }
 
-const objects = manifestsOf(inventoryOf().artifacts).flatMap(({ objects: own }) => own as unknown as ManifestObject[]);
+const objects = manifestsOf(inventoryOf().platform).flatMap(({ objects: own }) => own as unknown as ManifestObject[]);
 
 describe('the plan of apps', () => {
   it('is refused until every other module is valid', () => {
@@ -26,22 +27,12 @@ describe('the plan of apps', () => {
     expect([...(findModule('apps')?.requires ?? [])].sort()).toEqual(others.sort());
   });
 
-  it('applies the shared objects first, then each application, from one master', () => {
-    const [apply] = plan('deploy');
-    expect(apply?.work.map(({ host }) => host)).toEqual(['k8s-master-01']);
-    const args = apply?.work[0]?.args ?? [];
-    expect(args.slice(2, 5)).toEqual(['2', ...APPS.map(({ name }) => `${name}=${imageText(name)}`)]);
-    expect(args.slice(5).filter((_, index) => index % 3 === 0)).toEqual([
-      FOUNDATION.name,
-      ...APPS.map(({ name }) => name),
-    ]);
-    expect(apply?.secrets).toEqual(['SESSION_KEY', 'APP_PASSWORD', 'REDIS_PASSWORD']);
-  });
-
   it('passes secrets only to the deploy', () => {
     const verbs = ['drill', 'validate', 'remove'] as const;
-    expect(verbs.flatMap((verb) => plan(verb).flatMap(({ secrets }) => secrets))).toEqual([]);
-    expect(JSON.stringify(manifestsOf(inventoryOf().artifacts))).not.toContain('"Secret"');
+    expect(
+      verbs.flatMap((verb) => plan(verb).flatMap(({ script }) => listSecrets(assembleScript(script).text))),
+    ).toEqual([]);
+    expect(JSON.stringify(manifestsOf(inventoryOf().platform))).not.toContain('"Secret"');
   });
 
   it('uncordons the worker even if the drill fails', () => {
@@ -53,21 +44,17 @@ describe('the plan of apps', () => {
 });
 
 describe('the manifests of the applications', () => {
-  it('name each image with its digest, and none that artifacts.yaml does not pin', () => {
-    for (const app of APPS) {
-      expect(imageOf(app, inventoryOf().artifacts)).toBe(imageText(app.name));
-      expect(imageOf(app, bareInventory().artifacts)).toBe('');
-    }
-  });
-
   it('connect host name, Service and pods by matching names and labels', () => {
-    for (const { name, host, port } of APPS) {
+    for (const { name, host, port } of inventoryOf().platform.apps) {
       const find = (kind: string): ManifestObject | undefined =>
         objects.find((one) => one.kind === kind && one.metadata.name === name);
       const labels = { 'app.kubernetes.io/name': name };
       expect(find('Deployment')?.spec).toMatchObject({
         selector: { matchLabels: labels },
-        template: { metadata: { labels }, spec: { containers: [{ ports: [{ containerPort: port }] }] } },
+        template: {
+          metadata: { labels },
+          spec: { containers: [{ image: imageText(name), ports: [{ containerPort: port }] }] },
+        },
         strategy: { rollingUpdate: { maxUnavailable: 0 } },
       });
       expect(find('Service')?.spec).toMatchObject({ selector: labels, ports: [{ targetPort: 'http' }] });
@@ -78,5 +65,53 @@ describe('the manifests of the applications', () => {
       });
     }
     for (const one of objects) expect(one.metadata.namespace).toBe(NAMESPACE);
+  });
+});
+
+describe('apps on another platform', () => {
+  const yaml = `
+domain: example.org
+network: 10.9.0.0/16
+loadBalancers: { public: [{ name: edge, address: 10.9.0.7 }] }
+apps:
+  shop: { image: '${imageText('shop')}', port: 9000, replicas: 3, health: /up }
+  blog: { image: '${imageText('blog')}', port: 2368, replicas: 1, host: www.example.com }
+  wiki: { image: 'registry.test/wiki:latest', port: 8000 }`;
+  const platform = parsePlatform(yaml, 'platform.yaml');
+  const inventory = { ...inventoryOf(), platform };
+
+  it('are deployed with its addresses and names', () => {
+    const inputs = plan('deploy', inventory)[0]?.work[0]?.inputs;
+    expect(inputs).toMatchObject({
+      APPS: ['shop', 'blog', 'wiki'],
+      APP_HOSTS: ['shop.example.org', 'www.example.com', 'wiki.example.org'],
+      HEALTH_PATHS: ['/up', '/', '/'],
+      IMAGES: [imageText('shop'), imageText('blog'), 'registry.test/wiki:latest'],
+      BALANCERS: ['edge=10.9.0.7'],
+      SHARED_MANIFEST: expect.stringMatching(/"10\.9\.0\.10".*"10\.9\.0\.20".*s3\.example\.org:9000/),
+    });
+    expect(inputs?.SHARED_MANIFEST).not.toContain('10.0.');
+    expect(manifestsOf(platform)[0]?.objects[0]?.spec).toMatchObject({
+      replicas: 3,
+      template: { spec: { containers: [{ readinessProbe: { httpGet: { path: '/up', port: 9000 } } }] } },
+    });
+  });
+
+  it("don't block a drain with a single pod", () => {
+    const budgets = manifestsOf(platform)
+      .flatMap(({ objects: own }) => own)
+      .filter(({ kind }) => kind === 'PodDisruptionBudget');
+    expect(budgets.map(({ spec }) => spec)).toMatchObject([
+      { minAvailable: 1 },
+      { minAvailable: 0 },
+      { minAvailable: 1 },
+    ]);
+  });
+
+  it('are checked through its load balancers, and an image without a digest is not pinned', () => {
+    expect(notPassing(healthy(platform), inventory)).toEqual(['images: warn']);
+    expect(resultsOf(healthy(platform), inventory).map(({ text }) => text)).toEqual(
+      expect.arrayContaining(['apps.wiki.image in platform.yaml is not pinned', 'All apps respond through edge']),
+    );
   });
 });

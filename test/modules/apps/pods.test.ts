@@ -31,12 +31,12 @@ function runWith(status: object, pods: object[], body: string) {
     status,
   };
   const replicaSets = [{ metadata: { uid: 'old', ...revision('1') } }, { metadata: { uid: 'new', ...revision('2') } }];
-  const api = `SELF=''; api_get() { case $1 in
+  const api = `api_get() { case $1 in
     */deployments*) echo '${JSON.stringify({ items: [deployment] })}' ;;
     */replicasets*) echo '${JSON.stringify({ items: replicaSets })}' ;;
     *) echo '${JSON.stringify({ items: pods })}' ;;
   esac; }`;
-  return runShell(`${functionsOf('apps/status-apps.sh')}\n${api}\n${body}`, { needs });
+  return runShell(`${functionsOf('apps/status-apps.sh')}\n${api}\n${body}`, { needs, inputs: { ADDRESS: '' } });
 }
 
 describe('the check of pods', () => {

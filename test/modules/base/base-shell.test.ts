@@ -19,7 +19,7 @@ const NEEDS = [
   'base/docker.sh',
 ];
 
-const CONNECTION = 'read_settings peer=10.0.0.250; read_connection 10.0.0.123';
+const CONNECTION = "SSH_CONNECTION='10.0.0.250 40000 10.0.0.123 22' PLATFORM_ADDRESSES=(); read_connection";
 
 const hex = (text: string): string => Buffer.from(text).toString('hex');
 
@@ -58,11 +58,11 @@ describe('the shell of base, with fake system programs', () => {
   describe('comparing rules', () => {
     const compare = (noted: string, wanted: string[]): Promise<string[]> => {
       const file = write('user.rules', `*filter\n${noted}COMMIT\n`);
-      return printed(`${CONNECTION}; USER_RULES=${file}; RULES=(${wanted.join(' ')}); compare_rules`);
+      return printed(`${CONNECTION}; USER_RULES=${file}; RULES=('${wanted.join("' '")}'); compare_rules`);
     };
 
     it('adds all of them where UFW has none', async () => {
-      expect(await compare('', ['ssh,tcp,22,10.0.0.0/16', 'mail,tcp,25,any'])).toEqual([
+      expect(await compare('', ['ssh tcp 22 10.0.0.0/16', 'mail tcp 25 any'])).toEqual([
         'add tcp 22 10.0.0.0/16 ssh',
         'add tcp 25 0.0.0.0/0 mail',
       ]);
@@ -75,8 +75,8 @@ describe('the shell of base, with fake system programs', () => {
         tuple('allow any any 0.0.0.0/0 any 10.42.0.0/16', 'keybuzz:pods'),
         tuple('allow tcp 25 0.0.0.0/0 any 0.0.0.0/0', 'keybuzz:mail'),
       ].join('');
-      const wanted = ['ssh,tcp,22,10.0.0.0/16', 'k3s,tcp,2379:2380,10.0.0.0/16', 'pods,any,any,10.42.0.0/16'];
-      expect(await compare(noted, [...wanted, 'mail,tcp,25,any'])).toEqual([]);
+      const wanted = ['ssh tcp 22 10.0.0.0/16', 'k3s tcp 2379:2380 10.0.0.0/16', 'pods any any 10.42.0.0/16'];
+      expect(await compare(noted, [...wanted, 'mail tcp 25 any'])).toEqual([]);
     });
 
     it('removes only our own rules, and accepts an equal rule that is not ours', async () => {
@@ -86,7 +86,7 @@ describe('the shell of base, with fake system programs', () => {
         tuple('allow tcp 9100 0.0.0.0/0 any 10.0.0.152'),
         tuple('deny tcp 23 0.0.0.0/0 any 0.0.0.0/0'),
       ].join('');
-      expect(await compare(noted, ['ssh,tcp,22,10.0.0.0/16'])).toEqual(['delete tcp 7777 10.0.0.0/16 -']);
+      expect(await compare(noted, ['ssh tcp 22 10.0.0.0/16'])).toEqual(['delete tcp 7777 10.0.0.0/16 -']);
     });
   });
 
@@ -107,6 +107,13 @@ describe('the shell of base, with fake system programs', () => {
     expect(await printed('clock_offset; echo')).toEqual(['800']);
     fake('busctl', `echo '${message(2_000_000, 1_450_000, 1_450_000, 2_100_000)}'`);
     expect(await printed('clock_offset; echo')).toEqual(['600']);
+  });
+
+  it('reports the time zone by its name in platform.yaml, also if that is a link', async () => {
+    fake('readlink', 'case $2 in /etc/localtime | */UTC) echo /usr/share/zoneinfo/Etc/UTC ;; *) echo "$2" ;; esac');
+    const report = async (zone: string) =>
+      (await run(`IN_CONTAINER=yes TIME_ZONE=${zone}; report_clock`)).facts['clock.zone'];
+    expect([await report('UTC'), await report('Europe/Paris')]).toEqual(['UTC', 'Etc/UTC']);
   });
 
   it("reads chrony's offset where chrony is installed", async () => {

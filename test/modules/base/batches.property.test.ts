@@ -13,7 +13,7 @@ const inBatches = (fleet: Inventory) => batchesOf(fleet, roles);
 /** Any part of the fleet, in any order. */
 const anyFleet = fc
   .shuffledSubarray(inventory.hosts, { minLength: 1 })
-  .map((hosts): Inventory => ({ file: 'servers.tsv', hosts }));
+  .map((hosts): Inventory => ({ ...inventory, hosts }));
 
 /** Prefixes of host names of which a batch may have only one. */
 const QUORUMS = [
@@ -59,7 +59,7 @@ describe('the batches of a deploy', () => {
         const [worker] = select(inventory, { subrole: 'worker' });
         if (worker === undefined) throw new Error('no worker');
         const hosts = Array.from({ length: count }, (_, index) => ({ ...worker, name: `worker-${index}` }));
-        const most = Math.max(...inBatches({ file: '', hosts }).map((batch) => batch.length));
+        const most = Math.max(...inBatches({ ...inventory, hosts }).map((batch) => batch.length));
         expect(most).toBeLessThanOrEqual(Math.max(1, count / 4));
       }),
     );

@@ -2,21 +2,20 @@ import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { findHost, loadInventory } from '../../../src/inventory/index.ts';
 import { firewallRulesOf } from '../../../src/modules/base/firewall-rules.ts';
-import { SETTINGS } from '../../../src/modules/base/settings.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 
 const inventory = loadInventory(join(import.meta.dirname, '../../../inventory/servers.tsv'));
 
-const options = { ...SETTINGS, roles: MODULES.flatMap((module) => Object.values(module.roles ?? {})) };
+const roles = MODULES.flatMap((module) => Object.values(module.roles ?? {}));
 
 /** The ports of a host beside SSH, as `name port/protocol source`. */
 function portsOf(name: string): string[] {
   const host = findHost(inventory, name);
   if (host === undefined) throw new Error(`no ${name}`);
-  return firewallRulesOf(host, inventory, options)
+  return firewallRulesOf(host, inventory, roles)
     .filter((rule) => rule.name !== 'ssh')
     .map(({ name: of, protocol, port, from }) => {
-      return `${of} ${port}/${protocol}${from === SETTINGS.privateNetwork ? '' : ` from ${from}`}`;
+      return `${of} ${port}/${protocol}${from === inventory.platform.network ? '' : ` from ${from}`}`;
     });
 }
 
@@ -75,7 +74,7 @@ describe('the firewall rules', () => {
 
   it("open SSH on every host to the private network and the orchestrator's public address", () => {
     for (const host of inventory.hosts) {
-      const ssh = firewallRulesOf(host, inventory, options).filter(({ name }) => name === 'ssh');
+      const ssh = firewallRulesOf(host, inventory, roles).filter(({ name }) => name === 'ssh');
       expect(ssh.map(({ port, from }) => [port, from])).toEqual([
         ['22', '10.0.0.0/16'],
         ['22', '203.0.113.250'],
@@ -85,7 +84,7 @@ describe('the firewall rules', () => {
 
   it('are unique on each host, so that no rule is both added and removed', () => {
     for (const host of inventory.hosts) {
-      const keys = firewallRulesOf(host, inventory, options).map(
+      const keys = firewallRulesOf(host, inventory, roles).map(
         ({ protocol, port, from }) => `${protocol} ${port} ${from}`,
       );
       expect(new Set(keys).size).toBe(keys.length);

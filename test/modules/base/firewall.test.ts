@@ -5,8 +5,8 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { runShell, type Ran } from '../shell.ts';
 
 const ANY = '0.0.0.0/0';
-const POSTGRESQL = 'rule=postgresql,tcp,5432,10.0.0.0/16';
-const SSH = 'rule=ssh,tcp,22,10.0.0.0/16';
+const POSTGRESQL = 'postgresql tcp 5432 10.0.0.0/16';
+const SSH = 'ssh tcp 22 10.0.0.0/16';
 
 // Rules as UFW writes them to user.rules.
 const OURS = `allow tcp 5432 ${ANY} any 10.0.0.0/16 in comment=${Buffer.from('keybuzz:postgresql').toString('hex')}`;
@@ -27,18 +27,18 @@ afterAll(() => {
 function run(
   call: string,
   rules: string[],
-  wanted = POSTGRESQL,
+  wanted = [POSTGRESQL],
   { peer = '10.0.0.250', port = 22 } = {},
 ): Promise<Ran> {
   writeFileSync(join(directory, 'user.rules'), rules.map((rule) => `### tuple ### ${rule}\n`).join(''));
   const body = `
     ufw() { echo "ufw $*" >&2; }
     USER_RULES=${directory}/user.rules SSH_CONNECTION='${peer} 40000 10.0.0.120 ${port}'
-    read_settings port=22 platform=10.0.0.11,10.0.0.120 ${wanted}
-    read_connection 10.0.0.120
+    read_connection
     ${call}`;
   const path = `${directory}:${process.env.PATH ?? ''}`;
-  return runShell(body, { needs: ['lib.sh', 'base/firewall.sh', 'base/host.sh'], path });
+  const inputs = { SSH_PORT: '22', PLATFORM_ADDRESSES: ['10.0.0.11', '10.0.0.120'], RULES: wanted };
+  return runShell(body, { needs: ['lib.sh', 'base/firewall.sh', 'base/host.sh'], inputs, path });
 }
 
 describe('the order of firewall rules', () => {
@@ -72,17 +72,17 @@ describe('the order of firewall rules', () => {
   });
 
   it('names the blocked part of a range', async () => {
-    const { output } = await run('blocked_ports', [DENY], 'rule=some,tcp,5430:5439,10.0.0.0/16');
+    const { output } = await run('blocked_ports', [DENY], ['some tcp 5430:5439 10.0.0.0/16']);
     expect(output).toBe('5432\n');
   });
 
   it('keeps a ban first, and moves the lowest rule first so that positions stay valid', async () => {
-    const { output } = await run('ensure_rules', [BAN, DENY, DENY.replace('5432', '22'), OURS], `${POSTGRESQL} ${SSH}`);
+    const { output } = await run('ensure_rules', [BAN, DENY, DENY.replace('5432', '22'), OURS], [POSTGRESQL, SSH]);
     expect(output).toMatch(/insert 3 .* port 22 [^]*insert 2 .* port 5432 /);
   });
 
   it('refuses to overtake a ban that stands behind the blocking rule', async () => {
-    const { facts } = await run('require_firewall', [DENY, BAN, OURS], `${POSTGRESQL} ${SSH}`);
+    const { facts } = await run('require_firewall', [DENY, BAN, OURS], [POSTGRESQL, SSH]);
     expect(facts.reason).toBe('An earlier rule blocks port 5432, and putting ours first would let in 10.0.9.9.');
   });
 
@@ -94,7 +94,7 @@ describe('the order of firewall rules', () => {
 
 describe('the firewall and our own connection', () => {
   it('refuses a plan that would close the port we came in on', async () => {
-    expect(await run('require_firewall', [OURS.replace('5432', '2222')], SSH, { port: 2222 })).toMatchObject({
+    expect(await run('require_firewall', [OURS.replace('5432', '2222')], [SSH], { port: 2222 })).toMatchObject({
       exitCode: 69,
       facts: {
         reason: 'The firewall would lock out KeyBuzz: no rule allows port 2222 from 10.0.0.250.',
@@ -105,8 +105,10 @@ describe('the firewall and our own connection', () => {
 
   it('refuses a plan that leaves out our address, unless a rule made by hand allows it', async () => {
     const vpn = { peer: '172.16.0.5' };
-    expect((await run('require_firewall', [], SSH, vpn)).facts.fix).toMatch(/^Add 172.16.0.5 to sshFrom/);
+    expect((await run('require_firewall', [], [SSH], vpn)).facts.fix).toMatch(
+      /^Add 172.16.0.5 to hosts.sshFrom in platform.yaml/,
+    );
     const byHand = `allow tcp 22 ${ANY} any ${ANY} OpenSSH - in`;
-    expect((await run('require_firewall', [byHand], SSH, vpn)).exitCode).toBe(0);
+    expect((await run('require_firewall', [byHand], [SSH], vpn)).exitCode).toBe(0);
   });
 });

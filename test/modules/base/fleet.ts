@@ -1,7 +1,6 @@
 import { join } from 'node:path';
 import { loadInventory, type Inventory } from '../../../src/inventory/index.ts';
 import { assessBase } from '../../../src/modules/base/assess.ts';
-import { SETTINGS } from '../../../src/modules/base/settings.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
 
 export const inventory: Inventory = loadInventory(join(import.meta.dirname, '../../../inventory/servers.tsv'));
@@ -19,15 +18,17 @@ export const HEALTHY: Readonly<Record<string, string>> = {
   'firewall.policy': 'DROP',
   'firewall.missing': '',
   sshd: 'ok',
-  ...Object.fromEntries(Object.entries(SETTINGS.sshd).map(([key, value]) => [`sshd.${key}`, value])),
+  ...Object.fromEntries(Object.entries(inventory.platform.hosts.sshd).map(([key, value]) => [`sshd.${key}`, value])),
   resolver: 'active',
-  'resolver.servers': `${SETTINGS.resolvers.join(' ')} 10.0.0.2`,
+  'resolver.servers': `${inventory.platform.hosts.resolvers.join(' ')} 10.0.0.2`,
   'resolver.used': 'yes',
   'resolver.answers': 'yes',
   clock: 'yes',
   'clock.offset': '3',
   'clock.zone': 'Europe/Paris',
-  ...Object.fromEntries(Object.entries(SETTINGS.sysctl).map(([key, value]) => [`sysctl.${key}`, value])),
+  ...Object.fromEntries(
+    Object.entries(inventory.platform.hosts.sysctl).map(([key, value]) => [`sysctl.${key}`, value]),
+  ),
   reboot: 'no',
   disk: '41 /',
   'disk.inodes': '7 /',
@@ -48,7 +49,7 @@ export function answersWith(changes: Record<string, Record<string, string | unde
   });
 }
 
-export const assess = (answers: readonly HostAnswer[]): CheckResult[] => assessBase(inventory, answers, SETTINGS);
+export const assess = (answers: readonly HostAnswer[]): CheckResult[] => assessBase(inventory, answers);
 
 /** What does not pass, as `check: answer`. */
 export function notPassing(answers: readonly HostAnswer[]): string[] {

@@ -1,11 +1,11 @@
 import { describe, expect, it } from '@jest/globals';
 import { loadTerminalConfig } from '../../../src/config/index.ts';
+import { parsePlatform } from '../../../src/inventory/index.ts';
 import { createBase } from '../../../src/modules/base/index.ts';
-import { SETTINGS } from '../../../src/modules/base/settings.ts';
 import type { ScriptStep, Verb } from '../../../src/modules/contract/plan.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
-import { inventory } from './fleet.ts';
+import { answersWith, inventory } from './fleet.ts';
 
 const base = createBase([redis]);
 const plan = (verb: Verb) => base.plan({ verb, inventory }, (script) => `hash of ${script}`);
@@ -23,38 +23,53 @@ describe('the plan of base', () => {
   });
 
   it('confirms every batch over a new connection, and tries for longer than a host waits to revert', () => {
-    for (const { confirm } of batches) {
+    for (const { confirm, work } of batches) {
       expect(confirm).toMatchObject({ script: 'base/confirm-host.sh', scriptHash: 'hash of base/confirm-host.sh' });
-      expect(confirm?.timeoutSeconds).toBeGreaterThan(SETTINGS.rollbackSeconds);
+      expect(confirm?.timeoutSeconds).toBeGreaterThan(Number(work[0]?.inputs.ROLLBACK_SECONDS));
     }
   });
 
-  it('passes a host its own address, the settings and its rules', () => {
-    const work = batches.flatMap((batch) => batch.work).find(({ host }) => host === 'redis-01');
-    expect(work?.args[0]).toBe('10.0.0.123');
-    expect(work?.args).toEqual(
-      expect.arrayContaining([
-        'zone=Europe/Paris',
-        'peer=10.0.0.250',
-        'rollback=120',
-        'exempt=10.0.0.0/16',
-        'exempt=203.0.113.250',
-        'sysctl=net.core.somaxconn=65535',
-        'sshd=PermitRootLogin=prohibit-password',
-        'rule=ssh,tcp,22,10.0.0.0/16',
-        'rule=redis,tcp,26379,10.0.0.0/16',
-      ]),
-    );
+  it('follows platform.yaml, in the inputs and in the checks', () => {
+    const text = `
+      domain: example.org
+      network: 10.0.0.0/20
+      k3s: { pods: 10.52.0.0/16, services: 10.53.0.0/16 }
+      hosts:
+        timeZone: UTC
+        resolvers: [10.0.0.53]
+        sshFrom: [198.51.100.7/32, 203.0.113.250]
+        sysctl: { vm.swappiness: 1 }
+        sshd: { MaxSessions: 8 }`;
+    const other = { ...inventory, platform: parsePlatform(text, 'platform.yaml') };
+    const pods = { hosts: { name: 'redis-01' }, count: 1, ports: { pods: ['any from pods', 'any from services'] } };
+    const steps = createBase([{ locks: [], roles: { pods } }]).plan({ verb: 'deploy', inventory: other }, () => '');
+    const work = steps.flatMap((step) => (step.kind === 'script' ? step.work : []));
+    expect(work.find(({ host }) => host === 'redis-01')?.inputs).toMatchObject({
+      DOMAIN: 'example.org',
+      TIME_ZONE: 'UTC',
+      RESOLVERS: ['10.0.0.53'],
+      SYSCTL: expect.arrayContaining(['vm.swappiness=1', 'net.core.somaxconn=65535']) as unknown,
+      SSHD: expect.arrayContaining(['MaxSessions=8', 'PermitRootLogin=prohibit-password']) as unknown,
+      SSH_SOURCES: ['10.0.0.0/20', '203.0.113.250', '198.51.100.7'],
+      RULES: [
+        'ssh tcp 22 10.0.0.0/20',
+        'ssh tcp 22 203.0.113.250',
+        'ssh tcp 22 198.51.100.7',
+        'pods any any 10.52.0.0/16',
+        'pods any any 10.53.0.0/16',
+      ],
+    });
+    const notPassing = base.assess(other, answersWith()).filter(({ answer }) => answer !== 'pass');
+    expect(notPassing.map(({ check }) => check)).toEqual(['sshd', 'resolver', 'clock', 'sysctl']);
   });
 
   it('opens the configured SSH port in place of 22', () => {
     const { inventory } = loadTerminalConfig({ KEYBUZZ_SSH_PORT: '2222' });
     const [batch] = base.plan({ verb: 'deploy', inventory }, () => '') as ScriptStep[];
-    expect(batch?.work[0]?.args.filter((word) => /^(port=|rule=ssh)/.test(word))).toEqual([
-      'port=2222',
-      'rule=ssh,tcp,2222,10.0.0.0/16',
-      'rule=ssh,tcp,2222,203.0.113.250',
-    ]);
+    expect(batch?.work[0]?.inputs).toMatchObject({
+      SSH_PORT: '2222',
+      RULES: ['ssh tcp 2222 10.0.0.0/16', 'ssh tcp 2222 203.0.113.250'],
+    });
   });
 
   it('takes the locks of all modules on its hosts, so that there is no failover meanwhile', () => {

@@ -3,6 +3,13 @@ import { runShell } from '../shell.ts';
 
 const ANY = '0.0.0.0/0';
 const NEEDS = ['lib.sh', 'services.sh', 'base/firewall.sh', 'base/host.sh', 'base/ports-in-use.sh'];
+const INPUTS = {
+  ADDRESS: '10.0.0.120',
+  ORCHESTRATOR_ADDRESS: '10.0.0.250',
+  PLATFORM_ADDRESSES: [],
+  SSH_PORT: '22',
+  RULES: ['ssh tcp 22 10.0.0.0/16', 'etcd tcp 2379:2380 10.0.0.0/16', 'pods any any 10.42.0.0/16'],
+};
 
 /** A line of `ss -Hntup`. */
 const socket = (protocol: string, local: string, program = 'app', peer = '*:*') =>
@@ -15,10 +22,9 @@ function check(listeners: string[], { clients = [], rules = [], rules6 = [] }: R
     firewall_is_on() { false; }; package_version() { echo 1; }; cgroup_of() { :; }
     scratch_directory; USER_RULES=$SCRATCH_DIRECTORY/user.rules SSH_CONNECTION=
     echo '${tuples(rules)}' >$USER_RULES; echo '${tuples(rules6)}' >$SCRATCH_DIRECTORY/user6.rules
-    read_settings peer=10.0.0.250 rule=ssh,tcp,22,10.0.0.0/16 rule=etcd,tcp,2379:2380,10.0.0.0/16 rule=pods,any,any,10.42.0.0/16
-    read_connection 10.0.0.120
+    read_connection
     require_ports_stay_open; show_limited_ports`;
-  return runShell(body, { needs: NEEDS, mode: 'check' });
+  return runShell(body, { needs: NEEDS, inputs: INPUTS, mode: 'check' });
 }
 
 describe('ports in use when the firewall is switched on', () => {

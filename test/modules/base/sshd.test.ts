@@ -25,10 +25,14 @@ describeWithSshd("sshd's settings for root from 10.0.0.250 to 10.0.0.123:2222", 
     const body = `
       getent() { echo 10.0.0.250 install.keybuzz.io; }
       SSHD_DIRECTORY=${directory} SSH_CONNECTION='10.0.0.250 40000 10.0.0.123 2222'
-      read_settings sshd=MaxSessions=4
-      read_connection 10.0.0.123
+      read_connection
       ${call}`;
-    return runShell(body, { mode: 'check', needs: NEEDS, path: `${process.env.PATH ?? ''}:/usr/sbin` });
+    return runShell(body, {
+      mode: 'check',
+      needs: NEEDS,
+      inputs: { SSHD: ['MaxSessions=4'] },
+      path: `${process.env.PATH ?? ''}:/usr/sbin`,
+    });
   }
 
   it('accepts an Include with a relative path', async () => {

@@ -19,7 +19,8 @@ describe('whether a service is installed', () => {
     ['minio.service', 'no'],
     ['/opt/keybuzz/nothing', 'no'],
   ])('with %s: %s', async (trace, installed) => {
-    const { facts, exitCode } = await runShell(`${FUNCTIONS}\n${FAKES}\nmain none-such.service ${trace}`, {
+    const { facts, exitCode } = await runShell(`${FUNCTIONS}\n${FAKES}\nmain`, {
+      inputs: { TRACES: ['none-such.service', trace] },
       mode: 'read',
       needs: ['lib.sh', 'preflight.sh', 'kubectl.sh'],
     });

@@ -11,7 +11,7 @@ interface Source {
 }
 
 const NUMBERS_OF_BASH = /^([#?!$]|SECONDS|EPOCHSECONDS|EUID|BASHPID|RANDOM|PIPESTATUS)$/;
-const PRINTS = { number: ['number', 'number_argument'], ours: ['number', 'number_argument', 'mktemp'] };
+const PRINTS = { number: ['number', 'number_input'], ours: ['number', 'number_input', 'mktemp'] };
 const DECLARES = ['local', 'declare'];
 const EMPTY: Word = { type: 'Word', text: '', value: '', pos: 0, end: 0 };
 const ALL_PARAMETERS: Word = { ...EMPTY, parts: [{ type: 'SimpleExpansion', text: '$@', pos: 0, end: 0 }] };
@@ -47,6 +47,21 @@ export class Origins {
   /** Bash doesn't calculate the subscript of such an array. */
   isAssociative(name: string): boolean {
     return this.associative.has(name);
+  }
+
+  /** True if the script sets a variable of this name anywhere. */
+  isAssigned(name: string): boolean {
+    return this.sources.has(name);
+  }
+
+  /** Each read of a variable in upper case that the script never sets. `hasDefault`: as in `${NAME:-}`. */
+  listInputs(): { name: string; hasDefault: boolean }[] {
+    const reads = this.places.flatMap(({ node }) => {
+      if (node.type === 'SimpleExpansion') return [{ name: node.text.slice(1), hasDefault: false }];
+      if (node.type !== 'ParameterExpansion') return [];
+      return [{ name: node.parameter, hasDefault: node.operation?.type === 'Default' }];
+    });
+    return reads.filter(({ name }) => /^[A-Z]/.test(name) && !NUMBERS_OF_BASH.test(name) && !this.isAssigned(name));
   }
 
   /** True if the word can only expand to what the proof allows. */

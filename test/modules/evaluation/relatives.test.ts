@@ -34,12 +34,8 @@ describe('a hostile reply', () => {
   });
 
   it("refuses MariaDB's failover when the open transactions are not a number", async () => {
-    const body = `${functionsOf('mariadb/failover-server.sh')}\nOWN=a; refuse_long_transactions ''`;
+    const body = `${functionsOf('mariadb/failover-server.sh')}\nHOST=a; refuse_long_transactions ''`;
     expect((await runShell(body)).facts.reason).toBe('MariaDB on a did not report its open transactions as a number.');
-  });
-
-  it("can't put SQL in the name of a node", async () => {
-    expect((await runShell(`know_members 'a; drop table b' a=10.0.0.1`)).exitCode).toBe(64);
   });
 });
 

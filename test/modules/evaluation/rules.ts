@@ -36,7 +36,7 @@ function faultsOf(evaluation: Evaluation, place: Place, origins: Origins): strin
   };
   const { parts, value } = evaluation.word;
   return (parts?.flatMap(unproven) ?? unprovenNames(value)).map(
-    (name) => `${name} may not be a number: set it only from number or number_argument`,
+    (name) => `${name} may not be a number: set it only from number or number_input`,
   );
 }
 

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { forEachChild, parse, type Command, type SyntaxNode, type Word } from 'unbash';
+import { listSecrets } from '../../../src/modules/contract/secrets.ts';
 import { neededBy, pathOfLibrary } from '../../../src/modules/shared/assemble-script.ts';
 
 const SOURCE = join(import.meta.dirname, '../../../src');
@@ -41,6 +42,12 @@ export function parseFile(path: string, text: string): ShellFile {
   return file;
 }
 
+/** The worker sets SECRET_NAMES from the script's own header, so it is no text from outside. */
+function listOfSecrets({ path, text }: ShellFile): ShellFile {
+  const names = listSecrets(text).map(({ name }) => name);
+  return parseFile(`${path}.secrets`, `SECRET_NAMES=(${names.join(' ')})\n`);
+}
+
 /** Every script that runs on a host: those of the modules, and those that start and follow them. */
 export function allScripts(): Script[] {
   const parsed = new Map<string, ShellFile>();
@@ -57,7 +64,7 @@ export function allScripts(): Script[] {
   return readdirSync(SOURCE, { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.sh') && /^main "\$@"/m.test(load(path).text))
     .sort()
-    .map((path) => ({ path, files: [...librariesOf(path), path].map(load) }));
+    .map((path) => ({ path, files: [listOfSecrets(load(path)), ...[...librariesOf(path), path].map(load)] }));
 }
 
 /** `path:line` */

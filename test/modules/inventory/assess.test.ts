@@ -99,15 +99,11 @@ describe('the checks of the inventory', () => {
   });
 
   it('ask each host only about the peers it shares a role with', () => {
-    const argsOf = (name: string) =>
-      module
-        .probes(whole)
-        .find(({ host }) => host === name)
-        ?.args.slice(3);
-    expect(argsOf('redis-01')).toEqual(['10.0.0.124', '10.0.0.125']);
-    expect(argsOf('haproxy-01')).toEqual(['10.0.0.12']);
-    expect(argsOf('k8s-master-01')).toEqual(['10.0.0.101', '10.0.0.102']);
-    expect(argsOf('vault-01')).toEqual([]);
+    const peers = (name: string) => module.probes(whole).find(({ host }) => host === name)?.inputs.PEER_ADDRESSES;
+    expect(peers('redis-01')).toEqual(['10.0.0.124', '10.0.0.125']);
+    expect(peers('haproxy-01')).toEqual(['10.0.0.12']);
+    expect(peers('k8s-master-01')).toEqual(['10.0.0.101', '10.0.0.102']);
+    expect(peers('vault-01')).toEqual([]);
   });
 
   it('say why a host can not be reached', () => {

@@ -1,4 +1,4 @@
-import type { Host, Inventory } from '../../../src/inventory/index.ts';
+import { DEFAULT_PLATFORM, type Host, type Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { assessK3s } from '../../../src/modules/k3s/assess.ts';
 import { faultyAnswers, silentAnswers, type Fault } from '../answers.ts';
@@ -39,7 +39,7 @@ export function inventoryOf(change: (host: Host) => Host | undefined = (host) =>
   const hosts = [...of(MASTERS, 'master', 2), ...of(WORKERS, 'worker', 5), unrelated].flatMap(
     (entry) => change(entry) ?? [],
   );
-  return { file: 'servers.tsv', hosts };
+  return { file: 'servers.tsv', hosts, platform: DEFAULT_PLATFORM };
 }
 
 /** The fact `api.nodes`. `own` overrides fields of some nodes. */

@@ -12,10 +12,10 @@ const objectOf = (metadata: object, spec: object = {}, kind = 'DaemonSet') => ({
 /** The plan for an object that the API has as `live`, and would store as `merged`. */
 function planOf(live: object, merged: object = live) {
   const [before, after] = [live, merged].map((object) => JSON.stringify({ items: [object] }, undefined, 4));
-  const body = `SELF=''; api_get() { :; }
+  const body = `api_get() { :; }
     kube() { cat >/dev/null; if [[ $1 == get ]]; then printf %s '${before}'; else printf %s '${after}'; fi; }
     ensure_manifest ingress ingress-nginx '${after}'`;
-  return runShell(body, { needs, mode: 'check' });
+  return runShell(body, { needs, mode: 'check', inputs: { ADDRESS: '' } });
 }
 
 describe('the plan of a manifest', () => {

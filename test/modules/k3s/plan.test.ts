@@ -1,19 +1,20 @@
 import { describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
 import { ConfigError } from '../../../src/core/errors.ts';
+import { parsePlatform } from '../../../src/inventory/index.ts';
 import type { ScriptStep, Verb } from '../../../src/modules/contract/plan.ts';
+import { listSecrets } from '../../../src/modules/contract/secrets.ts';
+import { assembleScript } from '../../../src/modules/index.ts';
 import { k3s } from '../../../src/modules/k3s/index.ts';
 import { MANIFESTS } from '../../../src/modules/k3s/manifests.ts';
-import { assertNoOverlap, overlap } from '../../../src/modules/k3s/plan.ts';
-import { SETTINGS } from '../../../src/modules/k3s/settings.ts';
-import { inventoryOf, MASTERS, WORKERS } from './cluster.ts';
+import { healthy, inventoryOf, WORKERS } from './cluster.ts';
 
 const hashOf = (script: string): string => `hash of ${script}`;
 const plan = (verb: Verb, inventory = inventoryOf()): ReturnType<typeof k3s.plan> =>
   k3s.plan({ verb, inventory }, hashOf);
 const scriptsOf = (verb: Verb): ScriptStep[] => plan(verb).flatMap((step) => (step.kind === 'script' ? [step] : []));
 
-const NAMED = Object.entries(MASTERS).map((pair) => pair.join('='));
+const withPlatform = (yaml: string) => ({ ...inventoryOf(), platform: parsePlatform(yaml, 'platform.yaml') });
+const seedInputs = (yaml: string) => (plan('deploy', withPlatform(yaml))[1] as ScriptStep).work[0]?.inputs;
 
 describe('the plan of k3s', () => {
   it('tests the ports, bootstraps one master, then joins the other masters one by one and the workers', () => {
@@ -21,7 +22,6 @@ describe('the plan of k3s', () => {
     const [ports, seed, masters, workers, cluster] = scriptsOf('deploy');
     expect(ports).toMatchObject({ mode: 'read', risk: 'none', order: 'together' });
     expect(seed?.work.map(({ host }) => host)).toEqual(['k8s-master-01']);
-    expect(seed?.work[0]?.args.slice(4)).toEqual([SETTINGS.pods, SETTINGS.services, SETTINGS.dns, ...NAMED]);
     expect(masters).toMatchObject({ order: 'one-by-one', gateSeconds: 60 });
     expect(masters?.work.map(({ host }) => host)).toEqual(['k8s-master-02', 'k8s-master-03']);
     expect(workers).toMatchObject({ order: 'first-then-rest' });
@@ -29,36 +29,39 @@ describe('the plan of k3s', () => {
     expect(cluster?.work).toHaveLength(1);
   });
 
-  it('uses the program pinned in artifacts.yaml, or else the default', () => {
-    const pin = { name: 'k3s', version: 'v1.34.1+k3s1', sha256: 'a'.repeat(64), path: 'k3s/k3s' };
-    const artifacts = { base: 'http://mirror.test', pins: [pin] };
-    const [, byDefault] = plan('deploy') as ScriptStep[];
-    const [, pinned] = plan('deploy', { ...inventoryOf(), artifacts }) as ScriptStep[];
-    expect(byDefault?.work[0]?.args.slice(1, 4)).toEqual(['-', 'v1.33.5+k3s1', '']);
-    expect(pinned?.work[0]?.args.slice(1, 4)).toEqual(['http://mirror.test/k3s/k3s', 'v1.34.1+k3s1', 'a'.repeat(64)]);
+  it('installs and expects the program pinned in platform.yaml, or else the default', () => {
+    const sha256 = 'a'.repeat(64);
+    const yaml = `downloads: { base: http://mirror.test, pins: { k3s: { version: v1.34.1+k3s1, sha256: ${sha256}, path: k3s/k3s } } }`;
+    expect(seedInputs('')).toMatchObject({ DOWNLOAD_URL: '-', DOWNLOAD_VERSION: 'v1.33.5+k3s1', DOWNLOAD_SHA256: '' });
+    expect(seedInputs(yaml)).toMatchObject({
+      DOWNLOAD_URL: 'http://mirror.test/k3s/k3s',
+      DOWNLOAD_VERSION: 'v1.34.1+k3s1',
+      DOWNLOAD_SHA256: sha256,
+    });
+    const versions = k3s.assess(withPlatform(yaml), healthy()).find(({ check }) => check === 'versions');
+    expect(versions?.text).toBe('All nodes run v1.33.5+k3s1, but v1.34.1+k3s1 is pinned');
   });
 
   it('tests every port that the nodes need of each other', () => {
     const work = scriptsOf('deploy')[0]?.work ?? [];
-    const portsTo = (host: string, peer: string): string =>
-      work.find((part) => part.host === host)?.args.find((arg) => arg.startsWith(`${peer}=`)) ?? '';
-    expect(portsTo('k8s-master-01', 'k8s-master-02')).toBe('k8s-master-02=10.0.0.101=6443,2379,2380,10250,8472/udp');
-    expect(portsTo('k8s-worker-01', 'k8s-master-02')).toBe('k8s-master-02=10.0.0.101=6443,10250,8472/udp');
-    expect(portsTo('k8s-master-02', 'k8s-worker-01')).toBe('k8s-worker-01=10.0.0.110=10250,8472/udp');
-    for (const { args } of work) expect(args.slice(3)).toHaveLength(4);
+    const peers = Object.fromEntries(work.map(({ host, inputs }) => [host, inputs.PEERS]));
+    expect(peers['k8s-master-01']).toContain('k8s-master-02=10.0.0.101=6443,2379,2380,10250,8472/udp');
+    expect(peers['k8s-worker-01']).toContain('k8s-master-02=10.0.0.101=6443,10250,8472/udp');
+    expect(peers['k8s-master-02']).toContain('k8s-worker-01=10.0.0.110=10250,8472/udp');
+    for (const { inputs } of work) expect(inputs.PEERS).toHaveLength(4);
   });
 
   it('gives the server token to masters only, and tokens to deploy scripts only', () => {
+    const secretsIn = ({ script }: { script: string }) =>
+      listSecrets(assembleScript(script).text).map(({ name }) => `${script} ${name}`);
     const verbs = ['deploy', 'failover', 'drill', 'validate', 'remove'] as const;
-    const given = verbs.flatMap((verb) =>
-      scriptsOf(verb).flatMap(({ script, secrets }) => secrets.map((name) => `${script} ${name}`)),
-    );
+    const given = verbs.flatMap((verb) => scriptsOf(verb).flatMap(secretsIn));
     expect([...new Set(given)].sort()).toEqual([
       'k3s/deploy-server.sh AGENT_TOKEN',
       'k3s/deploy-server.sh SERVER_TOKEN',
       'k3s/deploy-worker.sh AGENT_TOKEN',
     ]);
-    expect(k3s.probes(inventoryOf()).flatMap(({ secrets }) => secrets)).toEqual([]);
+    expect(k3s.probes(inventoryOf()).flatMap(secretsIn)).toEqual([]);
   });
 
   it.each(['failover', 'drill'] as const)('checks the cluster before and after a %s, and always recovers', (verb) => {
@@ -100,44 +103,33 @@ describe('the plan of k3s', () => {
     expect(() => k3s.probes(inventory)).toThrow(message);
   });
 
-  it('refuses to deploy when a host is in the pod network, but still plans status', () => {
+  it('refuses to deploy when a host is in the pod network, but still plans its removal', () => {
     const inventory = inventoryOf((host) => (host.name === 'builder-01' ? { ...host, privateIp: '10.42.7.1' } : host));
     expect(() => plan('deploy', inventory)).toThrow(/10\.42\.0\.0\/16 overlaps with 10\.42\.7\.1 of builder-01/);
-    expect(plan('status', inventory)).toHaveLength(1);
+    expect(plan('remove', inventory)).toHaveLength(2);
   });
 });
 
-describe('networks', () => {
-  const byte = fc.integer({ min: 0, max: 255 });
-  const network = fc
-    .tuple(byte, byte, byte, byte, fc.integer({ min: 1, max: 32 }))
-    .map(([a, b, c, d, length]) => `${a}.${b}.${c}.${d}/${length}`);
-
-  it('overlap with themselves and their own addresses, and symmetrically', () => {
-    fc.assert(
-      fc.property(network, network, (one, other) => {
-        expect(overlap(one, one)).toBe(true);
-        expect(overlap(one, one.split('/')[0] ?? '')).toBe(true);
-        expect(overlap(one, other)).toBe(overlap(other, one));
-      }),
-    );
-  });
-
-  it('are compared exactly at their boundaries', () => {
-    expect(overlap('10.42.0.0/16', '10.42.255.255')).toBe(true);
-    expect(overlap('10.42.0.0/16', '10.43.0.0/16')).toBe(false);
-    expect(overlap('10.0.0.0/8', '10.42.0.0/16')).toBe(true);
-    expect(overlap('10.42.0.0/33', '10.42.0.0')).toBeUndefined();
+describe('the networks of k3s', () => {
+  it('come from platform.yaml, with the DNS at the tenth address of the services', () => {
+    expect(seedInputs('k3s: { pods: 172.20.0.0/21, services: 172.21.4.0/22 }')).toMatchObject({
+      POD_NETWORK: '172.20.0.0/21',
+      SERVICE_NETWORK: '172.21.4.0/22',
+      CLUSTER_DNS: '172.21.4.10',
+    });
   });
 
   it.each([
-    ['pods and services that overlap', { services: '10.42.128.0/17', dns: '10.42.128.10' }, /overlap/],
-    ['a DNS outside of the services', { dns: '10.44.0.10' }, /outside of the service network/],
-    ['an invalid network', { pods: '10.42.0.0/64' }, /is not a valid network/],
-    ["the hosts' own network", { pods: '10.0.0.0/16' }, /overlaps with 10\.0\.0\.100 of k8s-master-01/],
-  ])('refuses %s', (_, own, message) => {
-    expect(() => assertNoOverlap(inventoryOf(), { ...SETTINGS, ...own })).toThrow(message);
-    expect(() => assertNoOverlap(inventoryOf())).not.toThrow();
+    ['pods', '10.0.0.0/16', 'overlaps with 10.0.0.100 of k8s-master-01'],
+    ['services', '10.0.0.192/27', 'overlaps with 10.0.0.200 of builder-01'],
+    ['pods', '10.42.0.0/22', 'each of the 5 K3s nodes needs a /24'],
+  ])('are refused with %s in %s', (key, network, reason) => {
+    expect(() => seedInputs(`k3s: { ${key}: ${network} }`)).toThrow(
+      expect.objectContaining({
+        message: expect.stringContaining(reason),
+        fix: expect.stringContaining(`k3s.${key} in platform.yaml`),
+      }),
+    );
   });
 });
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { overlap } from '../../../src/modules/k3s/plan.ts';
+import { overlaps } from '../../../src/core/networks.ts';
 import { functionsOf, runShell, type Ran } from '../shell.ts';
 
 const K3S = ['lib.sh', 'preflight.sh', 'perl.sh', 'json.sh', 'http.sh', 'kubectl.sh', 'k3s/k3s.sh'];
@@ -75,37 +75,40 @@ describe('the shell of k3s', () => {
       )
       .join('\n');
     const { facts } = await runShell(body, { needs });
-    expect(pairs.map((_, index) => facts[`p${index}`])).toEqual(pairs.map(([a, b]) => String(overlap(a, b))));
+    expect(pairs.map((_, index) => facts[`p${index}`])).toEqual(pairs.map(([a, b]) => String(overlaps(a, b))));
   });
 
   it('refuses a host that already has a route to the pod network', async () => {
     const needs = [...K3S, 'k3s/node.sh'];
+    const inputs = { POD_NETWORK: '10.42.0.0/16', SERVICE_NETWORK: '10.43.0.0/16' };
     const preflight = (routes: string) => `host_networks() { printf '%s\\n' ${routes}; }
-      preflight_networks 10.42.0.0/16 10.43.0.0/16; fact fine yes`;
-    expect((await runShell(preflight("'10.0.0.0/16 eth0' '172.17.0.0/16 docker0'"), { needs })).facts).toEqual({
+      preflight_networks; fact fine yes`;
+    expect((await runShell(preflight("'10.0.0.0/16 eth0' '172.17.0.0/16 docker0'"), { needs, inputs })).facts).toEqual({
       fine: 'yes',
     });
-    const { facts, exitCode } = await runShell(preflight("'10.0.0.0/16 eth0' '10.42.7.0/24 wg0'"), { needs });
+    const { facts, exitCode } = await runShell(preflight("'10.0.0.0/16 eth0' '10.42.7.0/24 wg0'"), { needs, inputs });
     expect(exitCode).toBe(69);
     expect(facts.reason).toContain('10.42.7.0/24 over wg0, which overlaps with 10.42.0.0/16');
   });
 });
 
 describe('the port test between nodes', () => {
-  const PORTS = '16443,18472/udp';
+  const PORTS = ['16443', '18472/udp'];
   // Its own network for each process: another copy of this test would answer on these ports, too.
   const network = `127.${64 + ((process.pid >> 8) % 128)}.${process.pid % 256}`;
   const addresses = [`${network}.1`, `${network}.2`, `${network}.3`];
 
   /** Runs the test on one host; it listens on some ports and tests others on its peers. */
   const testFrom = (own: string, listens = PORTS, tests = PORTS, seconds = 4): Promise<Ran> =>
-    runShell(
-      `${functionsOf('k3s/test-ports.sh')}\nmain ${seconds} ${own} ${listens} ${addresses
-        .filter((one) => one !== own)
-        .map((one) => `host-${one.slice(-1)}=${one}=${tests}`)
-        .join(' ')}`,
-      { needs: ['lib.sh', 'perl.sh'] },
-    );
+    runShell(`${functionsOf('k3s/test-ports.sh')}\nmain`, {
+      needs: ['lib.sh', 'perl.sh'],
+      inputs: {
+        ADDRESS: own,
+        WAIT_SECONDS: String(seconds),
+        OWN_PORTS: listens,
+        PEERS: addresses.filter((one) => one !== own).map((one) => `host-${one.slice(-1)}=${one}=${tests.join(',')}`),
+      },
+    });
 
   it('passes when every host reaches every other, without waiting for its timeout', async () => {
     const start = performance.now();
@@ -119,7 +122,7 @@ describe('the port test between nodes', () => {
     const [first, second] = await Promise.all([
       testFrom(`${network}.1`),
       testFrom(`${network}.2`),
-      testFrom(`${network}.3`, '16443'),
+      testFrom(`${network}.3`, ['16443']),
     ]);
     expect(first.facts['ports.blocked']).toBe('host-3:18472/udp');
     expect(second.exitCode).toBe(1);

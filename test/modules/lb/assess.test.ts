@@ -1,11 +1,12 @@
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
-import { loadInventory } from '../../../src/inventory/index.ts';
+import { loadInventory, parsePlatform } from '../../../src/inventory/index.ts';
 import type { HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { HETZNER } from '../../../src/modules/contract/cloud.ts';
 import { assessLb } from '../../../src/modules/lb/assess.ts';
+import { balancersOf, hostsInDns } from '../../../src/modules/lb/balancers.ts';
 import { CHECKS } from '../../../src/modules/lb/checks.ts';
-import { balancersOf, hostsInDns } from '../../../src/modules/lb/settings.ts';
+import { probesOf } from '../../../src/modules/lb/plan.ts';
 import { recordsOf } from '../../../src/modules/shared/dns-records.ts';
 
 const inventory = loadInventory(join(import.meta.dirname, '../../../inventory/servers.tsv'));
@@ -24,7 +25,7 @@ function orchestrator(changed: Record<string, string> = {}): HostAnswer {
   const ports = balancersOf(inventory).flatMap(({ name, services }) =>
     services.map(({ listenPort }) => [`request.${name}.${listenPort}`, 'answers']),
   );
-  const names = recordsOf(hostsInDns(inventory)).map(({ name, zone, addresses }) => [
+  const names = recordsOf(hostsInDns(inventory), inventory.platform).map(({ name, zone, addresses }) => [
     `dns.${name}.${zone}`,
     addresses.join(','),
   ]);
@@ -90,5 +91,27 @@ describe('the desired load balancers', () => {
     }
     expect(all.flatMap(({ targets }) => targets.map(({ host }) => host)).join()).not.toContain('master');
     expect(all.flatMap(({ services }) => services.map(({ listenPort }) => listenPort))).not.toContain(6443);
+  });
+
+  it('follow platform.yaml, and so do the requests and the checks', () => {
+    const text = `
+      domain: example.org
+      loadBalancers:
+        internal: { name: inner, address: 10.0.9.1 }
+        public: [{ name: front, address: 10.0.9.2 }]`;
+    const other = { ...inventory, platform: parsePlatform(text, 'platform.yaml') };
+    expect(balancersOf(other).map(({ name, address, summaryCheck }) => [name, address, summaryCheck])).toEqual([
+      ['inner', '10.0.9.1', 'lb-internal'],
+      ['lb-mariadb', '10.0.0.20', 'lb-mariadb'],
+      ['front', '10.0.9.2', 'lb-public'],
+    ]);
+    const { ENDPOINTS, DNS_NAMES } = probesOf(other)[0]?.inputs ?? {};
+    expect(ENDPOINTS).toContain('front 10.0.9.2 443 tls');
+    expect(DNS_NAMES).toContain('s3.example.org');
+    const texts = assessLb(other, [orchestrator(), cloud()])
+      .map((result) => result.text)
+      .join();
+    expect(texts).toContain('Port 5432 of inner was not checked');
+    expect(texts).toContain('minio-01.example.org does not resolve');
   });
 });

@@ -1,5 +1,4 @@
 import type { Balancer, HetznerSandbox } from '../../../sandbox/hetzner/index.ts';
-import { LOAD_BALANCERS } from '../../../src/inventory/index.ts';
 import type { Answer } from '../../../src/modules/contract/checks.ts';
 import type { InjectedFault } from '../../fleet/injected.ts';
 
@@ -27,7 +26,7 @@ function altered<T extends object>(find: () => T, change: (before: T) => Partial
   };
 }
 
-const WHOLE = LOAD_BALANCERS.map(({ name }) => name);
+const SUMMARIES = ['lb-internal', 'lb-mariadb', 'lb-public'];
 const OF_BALANCERS = ['settings', 'services', 'targets', 'address', 'public', 'healthy'];
 
 const answered = (checks: readonly string[], answer: Answer) =>
@@ -48,7 +47,7 @@ function ofSettings(at: () => Surroundings): InjectedFault[] {
   return [
     fault(
       'another type',
-      { settings: 'fail', 'lb-haproxy': 'fail' },
+      { settings: 'fail', 'lb-internal': 'fail' },
       altered(haproxy, () => ({ type: 'lb21' })),
     ),
     fault(
@@ -58,7 +57,7 @@ function ofSettings(at: () => Surroundings): InjectedFault[] {
     ),
     fault(
       'a missing service',
-      { services: 'fail', healthy: 'unknown', requests: 'fail', 'lb-haproxy': 'fail' },
+      { services: 'fail', healthy: 'unknown', requests: 'fail', 'lb-internal': 'fail' },
       altered(haproxy, ({ services }) => ({ services: services.slice(1) })),
     ),
     fault(
@@ -70,7 +69,7 @@ function ofSettings(at: () => Surroundings): InjectedFault[] {
     ),
     fault(
       'another private address, whose correction removes the targets for a moment',
-      { address: 'fail', targets: 'fail', requests: 'fail', 'lb-haproxy': 'fail' },
+      { address: 'fail', targets: 'fail', requests: 'fail', 'lb-internal': 'fail' },
       altered(haproxy, ({ network }) => ({ network: { id: network?.id ?? 0, ip: '10.0.0.99' } })),
     ),
     fault(
@@ -80,7 +79,7 @@ function ofSettings(at: () => Surroundings): InjectedFault[] {
     ),
     fault(
       'a public load balancer closed to the public',
-      { public: 'fail', 'lb-keybuzz-1': 'fail' },
+      { public: 'fail', 'lb-public': 'fail' },
       altered(ingress, () => ({ isPublic: false })),
     ),
   ];
@@ -110,7 +109,7 @@ function ofTargets(at: () => Surroundings): InjectedFault[] {
     ),
     fault(
       'a worker whose ingress is not responding',
-      { healthy: 'fail', 'lb-keybuzz-1': 'fail', 'lb-keybuzz-2': 'fail' },
+      { healthy: 'fail', 'lb-public': 'fail' },
       silent(['k8s-worker-01'], [80, 443]),
     ),
     fault(
@@ -126,7 +125,7 @@ function ofProject(at: () => Surroundings): InjectedFault[] {
   return [
     fault(
       'an invalid token',
-      answered(['api', 'exists', ...OF_BALANCERS, 'servers', 'dns', ...WHOLE], 'unknown'),
+      answered(['api', 'exists', ...OF_BALANCERS, 'servers', 'dns', ...SUMMARIES], 'unknown'),
       altered(at, () => ({ token: 'of-somebody-else' })),
     ),
     fault(

@@ -1,12 +1,10 @@
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer as createHttp } from 'node:http';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { createServer as createTls } from 'node:tls';
 import { afterEach, describe, expect, it } from '@jest/globals';
-import { assembleScript } from '../../../src/modules/index.ts';
-import { createLineReader } from '../../../src/ssh/protocol/lines.ts';
 import { startRedis } from '../../helpers/redis.ts';
+import { functionsOf, runShell } from '../shell.ts';
 
 const servers: Server[] = [];
 
@@ -35,17 +33,13 @@ const listenerWith = (answer: Buffer | string, request?: Buffer) =>
   );
 
 /** Runs the script as the worker does, and returns its facts. */
-async function run(...args: string[]): Promise<Record<string, string>> {
-  const env = { PATH: process.env.PATH ?? '', KEYBUZZ_MODE: 'read' };
-  const child = spawn('bash', ['-s', '--', ...args], { env, stdio: ['pipe', 'pipe', 'inherit'] });
-  let output = '';
-  child.stdout.setEncoding('utf8').on('data', (part: string) => (output += part));
-  child.stdin.end(assembleScript('lb/status-host.sh').text);
-  const [code] = (await once(child, 'close')) as [number | null];
-  expect([code, output]).toEqual([0, output]);
-  const reader = createLineReader();
-  for (const line of output.split('\n').slice(0, -1)) reader.read(line);
-  return Object.fromEntries(reader.lines.flatMap((line) => (line.kind === 'fact' ? [[line.key, line.value]] : [])));
+async function run(inputs: { ENDPOINTS?: string[]; DNS_NAMES?: string[] }): Promise<Record<string, string>> {
+  const { exitCode, output, facts } = await runShell(`${functionsOf('lb/status-host.sh')}\nmain`, {
+    mode: 'read',
+    inputs: { ENDPOINTS: [], DNS_NAMES: [], ...inputs },
+  });
+  expect([exitCode, output]).toEqual([0, output]);
+  return facts;
 }
 
 describe('a request through each port, as the orchestrator asks', () => {
@@ -53,11 +47,13 @@ describe('a request through each port, as the orchestrator asks', () => {
     const postgresql = await listenerWith('N', Buffer.from('0000000804d2162f', 'hex'));
     const amqp = await listenerWith(Buffer.from([1, 0, 0, 0, 0, 1, 200]), Buffer.from('AMQP\0\0\x09\x01', 'latin1'));
     const mysql = await listenerWith(Buffer.from('4a0000000a382e3000', 'hex'));
-    const facts = await run(
-      `port=lb-a,127.0.0.1,${postgresql},postgresql`,
-      `port=lb-a,127.0.0.1,${amqp},amqp`,
-      `port=lb-b,127.0.0.1,${mysql},mysql`,
-    );
+    const facts = await run({
+      ENDPOINTS: [
+        `lb-a 127.0.0.1 ${postgresql} postgresql`,
+        `lb-a 127.0.0.1 ${amqp} amqp`,
+        `lb-b 127.0.0.1 ${mysql} mysql`,
+      ],
+    });
     expect(facts).toEqual({
       [`request.lb-a.${postgresql}`]: 'answers',
       [`request.lb-a.${amqp}`]: 'answers',
@@ -74,12 +70,14 @@ describe('a request through each port, as the orchestrator asks', () => {
       const sick = await listen(createHttp((_, response) => response.writeHead(503).end()));
       // Without a certificate it can only refuse the handshake, which is TLS all the same.
       const tls = await listen(createTls({}).on('tlsClientError', () => undefined));
-      const facts = await run(
-        `port=lb-a,127.0.0.1,${redis.port},redis`,
-        `port=lb-a,127.0.0.1,${http},http`,
-        `port=lb-a,127.0.0.1,${sick},http`,
-        `port=lb-a,127.0.0.1,${tls},tls`,
-      );
+      const facts = await run({
+        ENDPOINTS: [
+          `lb-a 127.0.0.1 ${redis.port} redis`,
+          `lb-a 127.0.0.1 ${http} http`,
+          `lb-a 127.0.0.1 ${sick} http`,
+          `lb-a 127.0.0.1 ${tls} tls`,
+        ],
+      });
       expect(facts).toEqual({
         [`request.lb-a.${redis.port}`]: 'answers',
         [`request.lb-a.${http}`]: 'answers',
@@ -100,11 +98,9 @@ describe('a request through each port, as the orchestrator asks', () => {
     await once(closed, 'close');
     const silent = await listenerWith('');
     const odd = await listenerWith('220 mail.example ESMTP Postfix\r\n');
-    const facts = await run(
-      `port=lb-a,127.0.0.1,${refused},redis`,
-      `port=lb-a,127.0.0.1,${silent},redis`,
-      `port=lb-a,127.0.0.1,${odd},mysql`,
-    );
+    const facts = await run({
+      ENDPOINTS: [`lb-a 127.0.0.1 ${refused} redis`, `lb-a 127.0.0.1 ${silent} redis`, `lb-a 127.0.0.1 ${odd} mysql`],
+    });
     expect(facts).toEqual({
       [`request.lb-a.${refused}`]: 'refused',
       [`request.lb-a.${silent}`]: 'silent',
@@ -113,7 +109,7 @@ describe('a request through each port, as the orchestrator asks', () => {
   });
 
   it('reports the addresses that a name resolves to, and none for an unknown name', async () => {
-    const facts = await run('name=localhost', 'name=nobody.invalid');
+    const facts = await run({ DNS_NAMES: ['localhost', 'nobody.invalid'] });
     expect(facts).toEqual({ 'dns.localhost': '127.0.0.1', 'dns.nobody.invalid': '' });
   });
 });

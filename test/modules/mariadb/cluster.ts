@@ -1,4 +1,4 @@
-import type { Host, Inventory } from '../../../src/inventory/index.ts';
+import { DEFAULT_PLATFORM, type Host, type Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { assessMariadb } from '../../../src/modules/mariadb/assess.ts';
 import { type Fault, faultyAnswers, silentAnswers } from '../answers.ts';
@@ -36,7 +36,7 @@ export function inventoryOf(change: (host: Host) => Host | undefined = (host) =>
     host('temporal-db-01', '10.0.0.129', { role: 'db', subrole: 'postgres', stack: 'postgres-standalone' }, 7),
     host('install-01', '10.0.0.250', { role: 'orchestrator', subrole: 'base', stack: '' }, 9),
   ];
-  return { file: 'servers.tsv', hosts: hosts.flatMap((entry) => change(entry) ?? []) };
+  return { file: 'servers.tsv', platform: DEFAULT_PLATFORM, hosts: hosts.flatMap((entry) => change(entry) ?? []) };
 }
 
 /** The answers of a healthy cluster, recorded from three hosts with MariaDB 11.8.9 and Galera 26.4.23. */

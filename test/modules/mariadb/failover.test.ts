@@ -2,7 +2,13 @@ import { describe, expect, it } from '@jest/globals';
 import { chooseHosts } from '../../../src/jobs/run/choose-hosts.ts';
 import { runShell } from '../shell.ts';
 
-const MEMBERS = 'a=10.0.0.1 b=10.0.0.2 c=10.0.0.3';
+const inputs = {
+  HOST: 'a',
+  ADDRESS: '10.0.0.1',
+  SERVERS: ['a=10.0.0.1', 'b=10.0.0.2', 'c=10.0.0.3'],
+  SERVER_ADDRESSES: ['10.0.0.1', '10.0.0.2', '10.0.0.3'],
+  DATABASE: 'erpnext',
+};
 const needs = ['lib.sh', 'mariadb/mariadb.sh', 'mariadb/failover.sh'];
 
 describe('the node to stop', () => {
@@ -22,9 +28,9 @@ describe('the node to stop', () => {
 
   it('is not stopped when another node does not respond', async () => {
     const body = `require_service() { :; }; member_status() { [[ $1 != *.2 ]] && echo 1; }
-      know_members a ${MEMBERS}; offer_node`;
+      offer_node`;
     const facts = { reason: 'MariaDB on b is not responding.' };
-    expect(await runShell(body, { needs })).toMatchObject({ exitCode: 69, facts });
+    expect(await runShell(body, { needs, inputs })).toMatchObject({ exitCode: 69, facts });
   });
 });
 
@@ -68,10 +74,9 @@ describe('a failover beside an arbitrator', () => {
     ['ends when a list without addresses has changed', ',AUTO,AUTO,AUTO', ',AUTO,AUTO', 0],
     ['waits while such a list is the same', ',AUTO,AUTO,AUTO', ',AUTO,AUTO,AUTO', 1],
   ])('%s', async (_, before, now, exitCode) => {
-    const body = `know_members a ${MEMBERS}
-      NODES_BEFORE=${before}
+    const body = `NODES_BEFORE=${before}
       member_status() { if [[ $2 == wsrep_cluster_status ]]; then echo Primary; else echo ${now}; fi; }
       others_took_over`;
-    expect(await runShell(body, { needs })).toMatchObject({ exitCode, output: '' });
+    expect(await runShell(body, { needs, inputs })).toMatchObject({ exitCode, output: '' });
   });
 });

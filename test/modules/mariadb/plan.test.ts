@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { ConfigError } from '../../../src/core/errors.ts';
+import { parsePlatform } from '../../../src/inventory/index.ts';
 import type { ScriptStep, Verb } from '../../../src/modules/contract/plan.ts';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
 import { inventoryOf } from './cluster.ts';
@@ -9,7 +10,6 @@ const plan = (verb: Verb, inventory = inventoryOf()): ReturnType<typeof mariadb.
   mariadb.plan({ verb, inventory }, hashOf);
 const scriptOf = (verb: Verb, id: string) => plan(verb).find((step) => step.id === id) as ScriptStep;
 
-const MEMBERS = ['maria-01=10.0.0.170', 'maria-02=10.0.0.171', 'maria-03=10.0.0.172'];
 const HOSTS = ['maria-01', 'maria-02', 'maria-03'];
 
 describe('the plan of mariadb', () => {
@@ -27,19 +27,27 @@ describe('the plan of mariadb', () => {
     expect(scriptOf('deploy', 'servers')).toMatchObject({ order: 'one-by-one', risk: 'disruptive', gateSeconds: 60 });
     for (const id of ['install', 'bootstrap', 'servers']) {
       expect(scriptOf('deploy', id).work.map(({ host }) => host)).toEqual(HOSTS);
-      expect(scriptOf('deploy', id).work[1]?.args).toEqual(['maria-02', 'keybuzz-galera', '1G', ...MEMBERS]);
     }
     expect(steps.at(-1)).toMatchObject({ must: mariadb.checks.map(({ id }) => id), deadlineSeconds: 60 });
   });
 
-  it('only reads for status and validate, and plans the same as deploy', () => {
-    expect(plan('status')).toEqual([expect.objectContaining({ kind: 'checks', must: [], deadlineSeconds: 0 })]);
-    expect(plan('validate')[0]).toMatchObject({
-      mode: 'read',
-      risk: 'safe',
-      secrets: ['APP_PASSWORD', 'APP_USER', 'APP_DATABASE'],
-    });
-    expect(plan('plan')).toEqual(plan('deploy'));
+  it("gives its scripts the platform's settings", () => {
+    const text = 'network: 172.20.0.0/22\nmariadb: { cluster: shop-galera, database: shop, gcache: 512M }';
+    const inventory = { ...inventoryOf(), platform: parsePlatform(text, 'platform.yaml') };
+    const steps = (['deploy', 'validate', 'drill'] as const).flatMap((verb) => plan(verb, inventory));
+    const work = steps.flatMap((step) => (step.kind === 'script' ? step.work : []));
+    for (const { inputs } of [...work, ...mariadb.probes(inventory)]) {
+      expect(inputs).toMatchObject({
+        CLUSTER: 'shop-galera',
+        DATABASE: 'shop',
+        GCACHE: '512M',
+        NETWORK: '172.20.0.0/255.255.252.0',
+      });
+    }
+  });
+
+  it('only reads for validate', () => {
+    expect(plan('validate')[0]).toMatchObject({ mode: 'read', risk: 'safe' });
   });
 
   it.each([
@@ -47,8 +55,8 @@ describe('the plan of mariadb', () => {
     ['there is an extra server', 'temporal-db-01', { subrole: 'mariadb' }, /\(it has 4\)/],
   ])('refuses an inventory in which %s', (_, name, roles, message) => {
     const inventory = inventoryOf((host) => (host.name === name ? { ...host, ...roles } : host));
-    expect(() => plan('status', inventory)).toThrow(ConfigError);
-    expect(() => plan('status', inventory)).toThrow(message);
+    expect(() => plan('deploy', inventory)).toThrow(ConfigError);
+    expect(() => plan('deploy', inventory)).toThrow(message);
   });
 
   it.each(['failover', 'drill'] as const)('checks the cluster before and after a %s, and always recovers', (verb) => {
@@ -72,20 +80,13 @@ describe('the plan of mariadb', () => {
   });
 
   it('runs the write probe on the orchestrator, and refuses without one', () => {
-    expect(scriptOf('drill', 'probe-start').work).toEqual([
-      {
-        host: 'install-01',
-        args: [
-          'start',
-          '10',
-          'maria-01=10.0.0.170:3306,maria-02=10.0.0.171:3306,maria-03=10.0.0.172:3306',
-          '10.0.0.170,10.0.0.171,10.0.0.172',
-        ],
-      },
+    const ENDPOINTS = ['maria-01=10.0.0.170:3306', 'maria-02=10.0.0.171:3306', 'maria-03=10.0.0.172:3306'];
+    expect(scriptOf('drill', 'probe-start').work).toMatchObject([
+      { host: 'install-01', inputs: { ENDPOINTS, OUTAGE_SECONDS: '10' } },
     ]);
     const without = inventoryOf((host) => (host.role === 'orchestrator' ? undefined : host));
     expect(() => plan('drill', without)).toThrow(/mariadb needs 1 host with role orchestrator/);
-    expect(plan('status', without)).toHaveLength(1);
+    expect(plan('deploy', without)).toEqual(plan('deploy'));
   });
 
   it('removes as a destructive change, one by one', () => {

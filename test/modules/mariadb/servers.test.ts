@@ -6,7 +6,17 @@ import { neededBy } from '../../../src/modules/shared/assemble-script.ts';
 import { functionsOf, runShell, type Ran } from '../shell.ts';
 import { UUID } from './cluster.ts';
 
-const ARGS = 'maria-01 keybuzz-galera 1G maria-01=127.0.0.2 maria-02=127.0.0.3 maria-03=127.0.0.4';
+const INPUTS = {
+  HOST: 'maria-01',
+  ADDRESS: '127.0.0.2',
+  SEED: 'maria-01',
+  SERVERS: ['maria-01=127.0.0.2', 'maria-02=127.0.0.3', 'maria-03=127.0.0.4'],
+  SERVER_ADDRESSES: ['127.0.0.2', '127.0.0.3', '127.0.0.4'],
+  CLUSTER: 'keybuzz-galera',
+  DATABASE: 'erpnext',
+  GCACHE: '1G',
+  NETWORK: '10.0.0.0/255.255.0.0',
+};
 
 let directory: string;
 
@@ -48,7 +58,7 @@ const writeState = (uuid: string, seqno: number, safe = 0) => {
 };
 
 /** Runs a script of the module on the seed, with temporary data. The other members are down unless `body` changes that. */
-function run(script: string, mode: 'check' | 'apply' | 'read', body = '', args = ARGS): Promise<Ran> {
+function run(script: string, mode: 'check' | 'apply' | 'read', body = '', inputs = {}): Promise<Ran> {
   const text = functionsOf(`mariadb/${script}`);
   const own = text.replace(/^main\(\) \{$/m, 'script_main() {');
   const stubs = `
@@ -61,12 +71,13 @@ function run(script: string, mode: 'check' | 'apply' | 'read', body = '', args =
     port_state() { printf closed; }
     ${body}`;
   const path = `${directory}:${process.env.PATH ?? ''}`;
-  return runShell(`${own}\n${stubs}\nscript_main ${args}`, {
+  return runShell(`${own}\n${stubs}\nscript_main`, {
     mode,
     needs: neededBy(text),
     module: 'mariadb',
     path,
-    secrets: { APP_PASSWORD: 'password' },
+    inputs: { ...INPUTS, ...inputs },
+    secrets: { APP_PASSWORD: 'password', APP_USER: '', APP_DATABASE: '', ROOT_PASSWORD: '' },
   });
 }
 
@@ -104,7 +115,7 @@ describe('a member that is starting', () => {
   ])('reports no position (%s once stopped), and does not bootstrap %s', async (position, _, state) => {
     writeState(...state);
     const body = `mariadb_directory() { printf ${directory}/data; }`;
-    const status = async () => (await run('status-server.sh', 'read', body, '127.0.0.2')).facts['mariadb.position'];
+    const status = async () => (await run('status-server.sh', 'read', body)).facts['mariadb.position'];
     unitIs('activating');
     expect(await status()).toBe('starting');
     expect((await run('bootstrap-server.sh', 'apply')).changes).toEqual([]);
@@ -225,5 +236,50 @@ describe('a running node with another timeout', () => {
     ]);
     expect((await run('join-server.sh', 'apply', body)).exitCode).toBe(0);
     expect(calls(/^set |restart/)).toEqual([`set global ${assignment}`]);
+  });
+});
+
+describe('another name in platform.yaml, while the node is stopped', () => {
+  const addDatabases = (...names: string[]) => {
+    for (const name of names) {
+      mkdirSync(join(directory, 'data', name));
+      writeFileSync(join(directory, 'data', name, 'db.opt'), '');
+    }
+  };
+  const install = (inputs: Partial<typeof INPUTS>) => {
+    unitIs('inactive');
+    const body = `
+      MARIADB_FILE=${directory}/keybuzz.cnf
+      CLUSTER=keybuzz-galera mariadb_config >"$MARIADB_FILE"
+      server_preflight() { require_same_cluster; require_same_database; }`;
+    return run('install-server.sh', 'check', body, inputs);
+  };
+
+  it.each([
+    [{ CLUSTER: 'other' }, 'the cluster keybuzz-galera, not to other', 'mariadb.cluster'],
+    [{ DATABASE: 'other' }, 'its data in erpnext, site, not in other', 'mariadb.database'],
+  ])('is refused once there is data: %j', async (inputs, reason, key) => {
+    expect((await install(inputs)).exitCode).toBe(0);
+    addDatabases('mysql', 'erpnext', 'site');
+    const facts = { reason: expect.stringContaining(reason), fix: `Correct ${key} in platform.yaml.` };
+    expect(await install(inputs)).toMatchObject({ exitCode: 69, facts });
+    expect((await install({})).exitCode).toBe(0);
+  });
+
+  it("is accepted for the database while there are only MariaDB's own", async () => {
+    addDatabases('mysql', 'performance_schema', 'sys');
+    expect((await install({ DATABASE: 'other' })).exitCode).toBe(0);
+  });
+});
+
+describe("the applications' database", () => {
+  it('may have a keyword of SQL as its name, and its user gets no other database', async () => {
+    const answers = 'case $sql in *schemata*) echo 0 ;; *mysql.user*) echo -1 ;; esac';
+    fake('mariadb', `sql=$(cat); echo "$sql" >>${directory}/asked; ${answers}`);
+    expect((await run('deploy-cluster.sh', 'apply', '', { DATABASE: 'current_user' })).exitCode).toBe(0);
+    expect(calls(/^(?:create database|grant)/)).toEqual([
+      'create database `current_user` character set utf8mb4 collate utf8mb4_unicode_ci',
+      "grant all privileges on `current\\_user`.* to 'current_user'@'10.0.0.0/255.255.0.0'",
+    ]);
   });
 });

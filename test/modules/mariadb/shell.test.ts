@@ -8,8 +8,9 @@ import { runShell } from '../shell.ts';
 import { UUID } from './cluster.ts';
 
 const needs = ['lib.sh', 'preflight.sh', 'services.sh', 'mariadb/mariadb.sh', 'mariadb/accounts.sh'];
+const inputs = { DATABASE: 'erpnext' };
 const run = (body: string, secrets: Record<string, string> = {}, path?: string) =>
-  runShell(body, { needs, mode: 'read', secrets, ...(path === undefined ? {} : { path }) });
+  runShell(body, { needs, mode: 'read', inputs, secrets, ...(path === undefined ? {} : { path }) });
 
 let directory: string;
 
@@ -110,6 +111,8 @@ describe('a password', () => {
 
   it('is quoted in the option file of the write probe', async () => {
     const probe = [...needs, 'perl.sh', 'write-probe.sh', 'mariadb/sql-probe.sh'];
-    expect((await runShell('client_options', { needs: probe, secrets })).output).toContain('password="a\\\\b\\"c"\n');
+    expect((await runShell('client_options', { needs: probe, inputs, secrets })).output).toContain(
+      'password="a\\\\b\\"c"\n',
+    );
   });
 });

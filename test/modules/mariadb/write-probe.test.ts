@@ -40,7 +40,7 @@ describe('the report of the write probe', () => {
     writeFileSync(join(directory, 'rows'), rows.join(''));
     const ran = await runShell(
       `perl -e "$PROBE_COUNTER" -- ${directory} token 10 ${members.join(',')} ${answering} 1 <${directory}/rows`,
-      { needs },
+      { needs, inputs: { DATABASE: 'erpnext' } },
     );
     const checks = ran.lines.flatMap((line) => (line.kind === 'check' ? [[line.id, line.answer] as const] : []));
     const answers: Record<string, string | undefined> = Object.fromEntries(checks);

@@ -1,4 +1,4 @@
-import type { Host, Inventory } from '../../../src/inventory/index.ts';
+import { DEFAULT_PLATFORM, type Host, type Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { assessMinio } from '../../../src/modules/minio/assess.ts';
 import { type Fault, faultyAnswers, silentAnswers } from '../answers.ts';
@@ -33,7 +33,7 @@ export function inventoryOf(change: (host: Host) => Host | undefined = (host) =>
     host('backup-01', '10.0.0.140', { role: 'storage', subrole: 'backup' }, 7),
     host('install-01', '10.0.0.250', { role: 'orchestrator', subrole: 'base' }, 9),
   ];
-  return { file: 'servers.tsv', hosts: hosts.flatMap((entry) => change(entry) ?? []) };
+  return { file: 'servers.tsv', platform: DEFAULT_PLATFORM, hosts: hosts.flatMap((entry) => change(entry) ?? []) };
 }
 
 /** The fact `minio.servers`. `change` overrides fields of some nodes. */

@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import { install, MINIO, OLD_CURL } from '../../helpers/conda.ts';
 import { describeWithConda } from '../../helpers/tools.ts';
 import { runShell } from '../shell.ts';
-import { SECRETS, startServer, type Server } from './server.ts';
+import { INPUTS, SECRETS, startServer, type Server } from './server.ts';
 
 const needs = ['lib.sh', 'preflight.sh', 'perl.sh', 'json.sh', 'http.sh', 's3.sh', 'minio.sh', 'heal.sh'];
 
@@ -14,11 +14,13 @@ describeWithConda(MINIO)('a heal of the real MinIO', () => {
   let path: string;
 
   const run = (body: string) =>
-    runShell(
-      `API_PORT=${server.port} AT=127.0.0.1:${server.port} HEAL_RECORD=${server.root}/record
-      use_minio_secrets; know_members here here=127.0.0.1\n${body}`,
-      { needs, module: 'minio', secrets: SECRETS, path },
-    );
+    runShell(`API_PORT=${server.port} AT=127.0.0.1:${server.port} HEAL_RECORD=${server.root}/record\n${body}`, {
+      needs,
+      module: 'minio',
+      inputs: INPUTS,
+      secrets: SECRETS,
+      path,
+    });
   const put = (key: string) => `s3_expect put $AT PUT /shop/${key} ${server.root}/body`;
   const heal = 'if heal_objects; then fact result healed; else fact result "$HEAL_ERROR"; fi';
   const isRecorded = 'if is_unbroken finished; then fact recorded yes; else fact recorded no; fi';
@@ -63,18 +65,18 @@ describeWithConda(MINIO)('a heal of the real MinIO', () => {
   it('does not count when its record lacks the connections to a node', async () => {
     const record = `mkdir -p $HEAL_RECORD; minio_sockets >$HEAL_RECORD/finished`;
     expect((await run(`${record}; ${isRecorded}`)).facts).toEqual({ recorded: 'yes' });
-    const another = 'know_members here here=127.0.0.1 other=127.0.0.2';
+    const another = 'SERVER_ADDRESSES+=(127.0.0.2)';
     expect((await run(`${another}; ${isRecorded}; rm $HEAL_RECORD/finished`)).facts).toEqual({ recorded: 'no' });
   });
 
   it('does not believe MinIO that a heal has finished which someone stopped', async () => {
-    const stop = `start_heal $SELF '{"recursive":true}'; ask_heal $SELF forceStop=true '{}'`;
-    expect((await run(`${stop}; poll_heal $SELF; fact state $HEAL_STATE`)).facts.state).toBe('stopped');
+    const stop = `start_heal $ADDRESS '{"recursive":true}'; ask_heal $ADDRESS forceStop=true '{}'`;
+    expect((await run(`${stop}; poll_heal $ADDRESS; fact state $HEAL_STATE`)).facts.state).toBe('stopped');
   });
 
   it('fails while the node does not write to a drive, and names what is incomplete', async () => {
     renameSync(join(server.root, 'drive3'), join(server.root, 'away'));
-    const { facts } = await run(`lacks_drive() { ! uses_all_drives $SELF; }; wait_for 60 lacks_drive
+    const { facts } = await run(`lacks_drive() { ! uses_all_drives $ADDRESS; }; wait_for 60 lacks_drive
       visit_objects || fact result "$HEAL_ERROR"`);
     expect(facts.result).toMatch(/^MinIO could not heal \d+ of \d+ objects, first \S+ \(.*drive.*\)\.$/);
   });

@@ -4,11 +4,11 @@ import fc from 'fast-check';
 import { planPower } from '../../../src/commands/planning/power.ts';
 import { planRestart } from '../../../src/commands/planning/services.ts';
 import { ConfigError } from '../../../src/core/errors.ts';
-import { loadInventory, type Host, type Inventory } from '../../../src/inventory/index.ts';
+import { loadInventory, parsePlatform, type Host, type Inventory } from '../../../src/inventory/index.ts';
 import type { ScriptStep, Verb } from '../../../src/modules/contract/plan.ts';
 import { minio } from '../../../src/modules/minio/index.ts';
 import { volumesOf } from '../../../src/modules/minio/members.ts';
-import { inventoryOf } from './cluster.ts';
+import { healthy, inventoryOf } from './cluster.ts';
 
 const hashOf = (script: string): string => `hash of ${script}`;
 const plan = (verb: Verb, inventory = inventoryOf()): ReturnType<typeof minio.plan> =>
@@ -17,8 +17,12 @@ const scriptOf = (verb: Verb, id: string, inventory?: Inventory) =>
   plan(verb, inventory).find((step) => step.id === id) as ScriptStep;
 
 const HOSTS = ['minio-01', 'minio-02', 'minio-03'];
-const MEMBERS = ['minio-01=10.0.0.134', 'minio-02=10.0.0.131', 'minio-03=10.0.0.132'];
-const VOLUMES = 'http://minio-0{1...3}.keybuzz.io:9000/opt/keybuzz/minio/data/drive1';
+const DATA = '/opt/keybuzz/minio/data';
+
+const withPlatform = (text: string): Inventory => ({
+  ...inventoryOf(),
+  platform: parsePlatform(text, 'platform.yaml'),
+});
 
 describe('the plan of minio', () => {
   it('creates DNS records, installs all nodes, starts them together, and ends when every check passes', () => {
@@ -30,27 +34,39 @@ describe('the plan of minio', () => {
     for (const id of ['install', 'start']) {
       const { work } = scriptOf('deploy', id);
       expect(work.map(({ host }) => host)).toEqual(HOSTS);
-      expect(work[1]?.args.slice(0, 4)).toEqual([
-        'minio-02',
-        VOLUMES,
-        '1',
-        'minio-01.keybuzz.io,minio-02.keybuzz.io,minio-03.keybuzz.io',
-      ]);
-      expect(work[1]?.args.slice(-3)).toEqual(MEMBERS);
+      expect(work[1]?.inputs.VOLUMES).toBe(`http://minio-0{1...3}.keybuzz.io:9000${DATA}/drive1`);
     }
     expect(steps.at(-1)).toMatchObject({ must: minio.checks.map(({ id }) => id), deadlineSeconds: 60 });
-    expect(plan('plan')).toEqual(steps);
   });
 
-  it("uses the pins and the base address of artifacts.yaml, or else MinIO's own release", () => {
+  it("uses the platform's domain and drives in its scripts and checks", () => {
+    const inventory = withPlatform('domain: example.org\nminio: { drivesPerNode: 2 }');
+    expect(plan('deploy', inventory)[0]).toMatchObject({ work: [{ zone: 'example.org' }] });
+    expect(scriptOf('drill', 'probe-start', inventory).work[0]?.inputs.ENDPOINTS).toContain('s3=s3.example.org:9000');
+    for (const { inputs } of [...scriptOf('deploy', 'install', inventory).work, ...minio.probes(inventory)]) {
+      const VOLUMES = expect.stringMatching(/\/drive\{1\.\.\.2\}$/);
+      expect(inputs).toMatchObject({ S3_HOST: 's3.example.org', DRIVES_PER_NODE: '2', VOLUMES });
+    }
+    const results = Object.fromEntries(minio.assess(inventory, healthy()).map((result) => [result.check, result]));
+    expect(results.entry?.text).toBe('s3.example.org accepts signed requests only');
+    expect(results['dns-records']?.text).toContain('s3.example.org');
+    // These nodes report one drive each, whatever the setting.
+    expect(results.drives).toMatchObject({ answer: 'pass', value: '3/3' });
+    expect(minio.assess(inventory, []).find(({ check }) => check === 'drives')?.value).toBe('0/6');
+  });
+
+  it("uses the pins and the base address of platform.yaml, or else MinIO's own release", () => {
     const sha256 = 'b'.repeat(64);
-    const pins = [{ name: 'minio', version: 'own-build', sha256, path: 'own/minio' }];
-    const artifacts = { base: 'http://mirror.test', pins };
-    const args = scriptOf('deploy', 'install', { ...inventoryOf(), artifacts }).work[0]?.args.slice(4, 10);
-    expect(args?.slice(0, 3)).toEqual(['http://mirror.test/own/minio', 'own-build', sha256]);
+    const pin = `{ version: own-build, sha256: ${sha256}, path: own/minio }`;
+    const own = withPlatform(`downloads: { base: 'http://mirror.test', pins: { minio: ${pin} } }`);
+    expect(scriptOf('deploy', 'install', own).work[0]?.inputs).toMatchObject({
+      DOWNLOAD_URL: 'http://mirror.test/own/minio',
+      DOWNLOAD_VERSION: 'own-build',
+      DOWNLOAD_SHA256: sha256,
+    });
     const version = 'RELEASE.2025-09-07T16-13-09Z';
     const shipped = loadInventory(join(import.meta.dirname, '../../../inventory/servers.tsv'));
-    expect(scriptOf('deploy', 'install', shipped).work[0]?.args[4]).toBe(
+    expect(scriptOf('deploy', 'install', shipped).work[0]?.inputs.DOWNLOAD_URL).toBe(
       `https://github.com/minio/minio/releases/download/${version}/minio.linux-amd64.${version}`,
     );
   });
@@ -63,8 +79,7 @@ describe('the plan of minio', () => {
     }
   });
 
-  it('only reads for status and validate', () => {
-    expect(plan('status')).toEqual([expect.objectContaining({ kind: 'checks', must: [], deadlineSeconds: 0 })]);
+  it('only reads for validate', () => {
     expect(plan('validate')[0]).toMatchObject({ mode: 'read', risk: 'safe' });
   });
 
@@ -99,17 +114,16 @@ describe('the plan of minio', () => {
       must: expect.arrayContaining(['maintenance', 'drives', 'healing']),
       deadlineSeconds: 0,
     });
-    expect(scriptOf(verb, 'probe-start').work).toEqual([
-      {
-        host: 'install-01',
-        args: [
-          'start',
-          verb === 'drill' ? '10' : '5',
-          'minio-01=10.0.0.134:9000,minio-02=10.0.0.131:9000,minio-03=10.0.0.132:9000,s3=s3.keybuzz.io:9000',
-          MEMBERS.join(','),
-        ],
-      },
-    ]);
+    const inputs = {
+      ENDPOINTS: [
+        'minio-01=10.0.0.134:9000',
+        'minio-02=10.0.0.131:9000',
+        'minio-03=10.0.0.132:9000',
+        's3=s3.keybuzz.io:9000',
+      ],
+      OUTAGE_SECONDS: verb === 'drill' ? '10' : '5',
+    };
+    expect(scriptOf(verb, 'probe-start').work).toMatchObject([{ host: 'install-01', inputs }]);
   });
 
   it('heals through a node after its restart or reboot, before the checks must pass again', () => {
@@ -118,10 +132,10 @@ describe('the plan of minio', () => {
     const reboot = planPower({ host: 'minio-02', isHard: true }, sources).plan;
     for (const [{ steps }, service] of [
       [restart, 'minio'],
-      [reboot, '-'],
+      [reboot, ''],
     ] as const) {
       const at = steps.findIndex(({ id }) => id === 'after-minio');
-      const work = [{ host: 'minio-02', args: ['minio-02', service, ...MEMBERS] }];
+      const work = [{ host: 'minio-02', inputs: { RESTARTED_SERVICE: service } }];
       expect(steps[at - 1]).toMatchObject({ script: 'minio/heal-after-restart.sh', mode: 'read', of: 'minio', work });
     }
     const elsewhere = planRestart({ host: 'install-01', service: 'minio' }, sources).plan;
@@ -129,7 +143,7 @@ describe('the plan of minio', () => {
   });
 
   it('removes all nodes together, as a destructive change', () => {
-    expect(plan('remove')).toEqual([expect.objectContaining({ risk: 'destructive', order: 'together', secrets: [] })]);
+    expect(plan('remove')).toEqual([expect.objectContaining({ risk: 'destructive', order: 'together' })]);
   });
 });
 
@@ -146,11 +160,19 @@ describe('MINIO_VOLUMES', () => {
   const hostOf = (fqdn: string) => ({ fqdn }) as Host;
 
   it('is a range if the names count up, and a list otherwise', () => {
-    const names = (list: string[]) => volumesOf(list.map(hostOf), 1, '/d');
-    expect(names(['m-01.x.io', 'm-02.x.io', 'm-03.x.io'])).toBe('http://m-0{1...3}.x.io:9000/d/drive1');
-    expect(names(['m-01.x.io', 'm-03.x.io'])).toBe('http://m-01.x.io:9000/d/drive1 http://m-03.x.io:9000/d/drive1');
-    expect(names(['m-09.x.io', 'm-10.x.io'])).toBe('http://m-09.x.io:9000/d/drive1 http://m-10.x.io:9000/d/drive1');
-    expect(volumesOf(['m1.x.io', 'm2.x.io'].map(hostOf), 2, '/d')).toBe('http://m{1...2}.x.io:9000/d/drive{1...2}');
+    const names = (list: string[]) => volumesOf(list.map(hostOf), 1);
+    expect(names(['m-01.x.io', 'm-02.x.io', 'm-03.x.io'])).toBe(`http://m-0{1...3}.x.io:9000${DATA}/drive1`);
+    expect(names(['m-01.x.io', 'm-03.x.io'])).toBe(
+      `http://m-01.x.io:9000${DATA}/drive1 http://m-03.x.io:9000${DATA}/drive1`,
+    );
+    expect(names(['m-09.x.io', 'm-10.x.io'])).toBe(
+      `http://m-09.x.io:9000${DATA}/drive1 http://m-10.x.io:9000${DATA}/drive1`,
+    );
+    expect(volumesOf(['m1.x.io', 'm2.x.io'].map(hostOf), 2)).toBe(`http://m{1...2}.x.io:9000${DATA}/drive{1...2}`);
+  });
+
+  it('is one pool, so it has no range unless one word names all drives', () => {
+    expect(volumesOf(['a.x.io', 'b.x.io', 'c.x.io'].map(hostOf), 2)).not.toContain('{');
   });
 
   it('has every drive of every node in order, whatever their names', () => {
@@ -163,9 +185,9 @@ describe('MINIO_VOLUMES', () => {
         fc.uniqueArray(name, { minLength: 1, maxLength: 5 }),
         fc.integer({ min: 1, max: 4 }),
         (names, drives) => {
-          const text = volumesOf(names.map(hostOf), drives, '/d');
+          const text = volumesOf(names.map(hostOf), drives);
           const wanted = names.flatMap((one) =>
-            Array.from({ length: drives }, (_, at) => `http://${one}:9000/d/drive${at + 1}`),
+            Array.from({ length: drives }, (_, at) => `http://${one}:9000${DATA}/drive${at + 1}`),
           );
           expect(text.split(' ').flatMap(expand)).toEqual(wanted);
         },

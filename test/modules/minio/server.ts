@@ -9,6 +9,15 @@ import { install, MINIO } from '../../helpers/conda.ts';
 
 export const SECRETS = { ROOT_USER: 'a-user-0123456789', ROOT_PASSWORD: 'a-password-0123456789' };
 
+/** A cluster of that one node. */
+export const INPUTS = {
+  HOST: 'here',
+  ADDRESS: '127.0.0.1',
+  SERVERS: ['here=127.0.0.1'],
+  SERVER_ADDRESSES: ['127.0.0.1'],
+  DRIVES_PER_NODE: '4',
+};
+
 /** One node of the real MinIO on 127.0.0.1, with four drives. */
 export interface Server {
   port: number;

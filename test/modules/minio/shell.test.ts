@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import { install, MINIO, OLD_CURL } from '../../helpers/conda.ts';
 import { describeWithConda } from '../../helpers/tools.ts';
 import { runShell, type RunOptions } from '../shell.ts';
-import { SECRETS, startServer, type Server } from './server.ts';
+import { INPUTS, SECRETS, startServer, type Server } from './server.ts';
 
 const NEEDS = ['lib.sh', 'perl.sh', 'json.sh', 'http.sh', 'minio/s3.sh', 'minio/minio.sh'];
 
@@ -20,15 +20,16 @@ describeWithConda(MINIO)('the shell of minio, against the real MinIO, with the c
   afterAll(() => server.close());
 
   const run = (body: string, options: RunOptions = {}) =>
-    runShell(`use_minio_secrets\nAPI_PORT=${server.port}\nAT=localhost:${server.port}\n${body}`, {
+    runShell(`API_PORT=${server.port}\nAT=localhost:${server.port}\n${body}`, {
       needs: NEEDS,
+      inputs: INPUTS,
       secrets: SECRETS,
       path,
       ...options,
     });
 
   it('tests an object with signed requests, and cleans up', async () => {
-    const ran = await run(`know_members here here=127.0.0.1; scratch_directory; test_object $AT $AT $AT $AT
+    const ran = await run(`scratch_directory; test_object $AT $AT $AT $AT
       s3_ask $AT GET /keybuzz-probe-here; fact after "$WORD $(s3_error)"`);
     expect(ran.exitCode).toBe(0);
     expect(ran.facts.after).toBe('answers NoSuchBucket');
@@ -53,7 +54,7 @@ describeWithConda(MINIO)('the shell of minio, against the real MinIO, with the c
 
   it('refuses a name with the wrong address, waits for a new one, and accepts a missing one in a preview', async () => {
     const preflight = (answers: string) =>
-      `NAMES_SECONDS=2; dns_addresses() { ${answers}; }; NAMES=(minio-01.keybuzz.io) ADDRESSES=(10.0.0.134); preflight_minio_names`;
+      `NAMES_SECONDS=2; dns_addresses() { ${answers}; }; SERVER_FQDNS=(minio-01.keybuzz.io) SERVER_ADDRESSES=(10.0.0.134); preflight_minio_names`;
     const needs = [...NEEDS, 'minio/server.sh'];
     const elsewhere = await run(preflight('echo 127.0.1.1'), { needs, mode: 'check' });
     expect(elsewhere.facts.reason).toBe('minio-01.keybuzz.io resolves to 127.0.1.1, not to 10.0.0.134.');
@@ -64,8 +65,19 @@ describeWithConda(MINIO)('the shell of minio, against the real MinIO, with the c
     expect((await run(`${late}; ${preflight(answers)}`, { needs })).exitCode).toBe(0);
   });
 
+  it.each([
+    ['drive1', 'from 1 to 4', 'Correct minio.drivesPerNode in platform.yaml'],
+    ['drive{1...2}', 'from 2 to 4', 'Correct minio.drivesPerNode in platform.yaml'],
+    ['drive{1...4}', 'from http://old', 'Restore the inventory'],
+  ])('refuses other nodes or drives once it has data on %s', async (drives, reason, fix) => {
+    const body = `NODES_FILE=${server.root}/nodes VOLUMES='http://new{1...3}/drive{1...4}'
+      echo 'http://old{1...3}/${drives}' >$NODES_FILE; preflight_minio_nodes`;
+    const facts = { reason: expect.stringContaining(reason), fix: expect.stringContaining(fix) };
+    expect(await run(body, { needs: [...NEEDS, 'minio/server.sh'] })).toMatchObject({ exitCode: 69, facts });
+  });
+
   it('names the failed request', async () => {
-    const body = 'know_members here here=127.0.0.1; scratch_directory; s3_expect "read it" $AT GET /no-bucket/x';
+    const body = 'scratch_directory; s3_expect "read it" $AT GET /no-bucket/x';
     expect((await run(body)).facts.reason).toBe(`Could not read it through localhost:${server.port}: NoSuchBucket.`);
   });
 

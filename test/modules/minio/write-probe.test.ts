@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import { install, MINIO, OLD_CURL } from '../../helpers/conda.ts';
 import { describeWithConda } from '../../helpers/tools.ts';
 import { functionsOf, runShell } from '../shell.ts';
-import { SECRETS, startServer, type Server } from './server.ts';
+import { INPUTS, SECRETS, startServer, type Server } from './server.ts';
 
 const needs = [
   'lib.sh',
@@ -29,13 +29,12 @@ describeWithConda(MINIO)('the write probe of minio, against the real MinIO, with
   afterAll(() => server.close());
 
   /** Writes through a working and a dead endpoint, in a process group like a unit's, runs `tamper`, and returns the report. */
-  async function report(tamper: string, nodes = 'one=127.0.0.1') {
+  async function report(tamper: string, addresses = '127.0.0.1') {
     const at = `127.0.0.1:${server.port}`;
     const body = `${functionsOf('minio/write-probe.sh')}
-      use_minio_secrets
       API_PORT=${server.port} PROBE_DIRECTORY=${server.root}/probe PROBE_TOKEN=token
       rm -rf $PROBE_DIRECTORY; mkdir $PROBE_DIRECTORY
-      prepare_writes one=127.0.0.1
+      prepare_writes
       setsid perl -e "$PROBE_WRITER" $PROBE_DIRECTORY token node=${at} dead=127.0.0.1:9 &
       writer=$!
       enough() { [[ $(grep -c ' ok ' $PROBE_DIRECTORY/log-node 2>/dev/null) -ge 8 && -s $PROBE_DIRECTORY/log-dead ]]; }
@@ -45,10 +44,11 @@ describeWithConda(MINIO)('the write probe of minio, against the real MinIO, with
       ${tamper}
       ENDPOINTS=(node=${at} dead=127.0.0.1:9)
       COUNTER_ARGS=($PROBE_DIRECTORY token 10 node,dead)
-      count_writes ${nodes}
+      SERVER_ADDRESSES=(${addresses})
+      count_writes
       s3_ask ${at} GET /$PROBE_BUCKET
       fact bucket "$(s3_error)"`;
-    const ran = await runShell(body, { needs, secrets: SECRETS, path });
+    const ran = await runShell(body, { needs, inputs: INPUTS, secrets: SECRETS, path });
     const checks = ran.lines.flatMap((line) => (line.kind === 'check' ? [[line.id, line.answer] as const] : []));
     expect(ran.output).not.toMatch(new RegExp(Object.values(SECRETS).join('|')));
     return { answers: Object.fromEntries(checks) as Record<string, string>, facts: ran.facts, output: ran.output };
@@ -60,6 +60,16 @@ describeWithConda(MINIO)('the write probe of minio, against the real MinIO, with
     expect(facts).toMatchObject({ lost: '0', verdict: 'pass', 'secret-file': '0', bucket: 'NoSuchBucket' });
     expect(facts.answers).toMatch(/ok=\d+ unreached=\d+/);
     expect(Number(facts.acknowledged)).toBeGreaterThanOrEqual(8);
+  });
+
+  it.each([
+    ['true', 'node=a:1 s3=b:1'],
+    ['false', 'node=a:1'],
+  ])('writes through the S3 endpoint only if its name resolves (%s)', async (resolves, endpoints) => {
+    const body = `${functionsOf('minio/write-probe.sh')}
+      getent() { ${resolves}; }; run_write_probe() { fact endpoints "\${ENDPOINTS[*]}"; }; main`;
+    const inputs = { ACTION: 'start', S3_HOST: 'b', ENDPOINTS: ['node=a:1', 's3=b:1'] };
+    expect((await runShell(body, { needs, inputs })).facts).toEqual({ endpoints });
   });
 
   it('fails for a lost and for a changed object', async () => {
@@ -75,7 +85,7 @@ describeWithConda(MINIO)('the write probe of minio, against the real MinIO, with
       response.writeHead(request.url?.startsWith('/minio/health') === true ? 200 : 404).end();
     });
     await once(returned.listen(server.port, '127.0.0.2'), 'listening');
-    const { facts } = await report('', 'returned=127.0.0.2,one=127.0.0.1').finally(() => returned.close());
+    const { facts } = await report('', '127.0.0.2 127.0.0.1').finally(() => returned.close());
     expect(facts).toMatchObject({ lost: '0', verdict: 'pass' });
   });
 });

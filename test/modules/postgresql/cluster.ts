@@ -1,7 +1,6 @@
-import type { Host, Inventory } from '../../../src/inventory/index.ts';
+import { DEFAULT_PLATFORM, type Host, type Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { assessPostgresql } from '../../../src/modules/postgresql/assess.ts';
-import { SETTINGS } from '../../../src/modules/postgresql/settings.ts';
 import { type Fault, faultyAnswers, silentAnswers } from '../answers.ts';
 
 export const SERVERS = { 'db-master-01': '10.0.0.120', 'db-slave-01': '10.0.0.121', 'db-slave-02': '10.0.0.122' };
@@ -39,7 +38,7 @@ export function inventoryOf(change: (host: Host) => Host | undefined = (host) =>
   ];
   const probeHost = host('install-01', '10.0.0.250', { role: 'orchestrator', subrole: 'base', stack: '' }, 9);
   const hosts = [...servers, ...proxies, ...others, probeHost].flatMap((one) => change(one) ?? []);
-  return { file: 'servers.tsv', hosts };
+  return { file: 'servers.tsv', hosts, platform: DEFAULT_PLATFORM };
 }
 
 /** The answer to GET /cluster, recorded from Patroni 4.0.7, without unused fields. */
@@ -149,5 +148,5 @@ export function notPassing(answers: HostAnswer[]): string[] {
 }
 
 export function resultsOf(answers: HostAnswer[]): CheckResult[] {
-  return assessPostgresql(inventoryOf(), answers, SETTINGS);
+  return assessPostgresql(inventoryOf(), answers);
 }

@@ -7,7 +7,7 @@ function failOver(...streams: string[]) {
   return runShell(
     `${functionsOf('postgresql/failover-server.sh')}
      exec 3>&1
-     find_primary() { PRIMARY=$SELF; }
+     find_primary() { PRIMARY=$ADDRESS; }
      read_patroni_file() { true; }
      proxies_follow() { true; }
      is_replaced() { true; }
@@ -16,9 +16,16 @@ function failOver(...streams: string[]) {
        if [[ $2 == POST ]]; then fact request "$(cat)" >&3; fi
        printf '200\\n{"patroni": {"name": "node-%s"}}' "\${1##*.}"
      }
-     main a 10.0.0.11 a=10.0.0.1 b=10.0.0.2 c=10.0.0.3`,
+     main`,
     {
       needs: ['lib.sh', 'perl.sh', 'http.sh', 'postgresql/postgresql.sh'],
+      inputs: {
+        HOST: 'a',
+        ADDRESS: '10.0.0.1',
+        SERVER_ADDRESSES: ['10.0.0.1', '10.0.0.2', '10.0.0.3'],
+        PROXY_ADDRESSES: ['10.0.0.11'],
+        DATABASE: 'shop',
+      },
       secrets: { POSTGRES_PASSWORD: 'password-of-the-test', APP_PASSWORD: 'password-of-the-test' },
     },
   );

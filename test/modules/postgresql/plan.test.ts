@@ -1,46 +1,51 @@
 import { describe, expect, it } from '@jest/globals';
 import { ConfigError } from '../../../src/core/errors.ts';
+import { parsePlatform } from '../../../src/inventory/index.ts';
 import type { OfferedVerb, ScriptStep, Step } from '../../../src/modules/contract/plan.ts';
-import { createPostgresql, postgresql } from '../../../src/modules/postgresql/index.ts';
-import { SETTINGS } from '../../../src/modules/postgresql/settings.ts';
+import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { stepsOf } from '../../../src/modules/shared/steps.ts';
 import { inventoryOf } from './cluster.ts';
 
 const hashOf = (script: string): string => `hash of ${script}`;
-const plan = (verb: OfferedVerb, inventory = inventoryOf(), module = postgresql): Step[] =>
-  stepsOf(module, verb, inventory, hashOf);
-const onEtcd = createPostgresql({ ...SETTINGS, store: 'etcd3' });
-
-const MEMBERS = ['db-master-01=10.0.0.120', 'db-slave-01=10.0.0.121', 'db-slave-02=10.0.0.122'];
+const plan = (verb: OfferedVerb, inventory = inventoryOf()): Step[] => stepsOf(postgresql, verb, inventory, hashOf);
+const withPlatform = (yaml: string) => ({ ...inventoryOf(), platform: parsePlatform(yaml, 'platform.yaml') });
 
 describe('the plan of postgresql', () => {
   it('deploys servers one by one, then shared settings, then proxies, and ends when every check passes', () => {
     const [servers, cluster, proxies, checks] = plan('deploy') as [ScriptStep, ScriptStep, ScriptStep, unknown];
     expect(servers).toMatchObject({ order: 'one-by-one', risk: 'disruptive', mode: 'change', gateSeconds: 60 });
     expect(servers.work.map((work) => work.host)).toEqual(['db-master-01', 'db-slave-01', 'db-slave-02']);
-    expect(servers.work[1]?.args).toEqual([
-      'db-slave-01',
-      'keybuzz-pg',
-      'distribution',
-      '10.0.0.0/16',
-      'on',
-      'raft',
-      ...MEMBERS,
-    ]);
     expect(servers.scriptHash).toBe('hash of postgresql/deploy-server.sh');
     expect(cluster.work.map((work) => work.host)).toEqual(['db-master-01', 'db-slave-01', 'db-slave-02']);
-    expect(proxies).toMatchObject({ order: 'one-by-one', secrets: ['APP_PASSWORD'] });
-    expect(proxies.work[0]?.args).toEqual(['10.0.0.11', ...MEMBERS]);
+    expect(proxies).toMatchObject({ order: 'one-by-one' });
     const must = postgresql.checks.map((check) => check.id);
     expect(checks).toMatchObject({ kind: 'checks', must, deadlineSeconds: 60 });
   });
 
   it('deploys the store before the servers with etcd3', () => {
-    const steps = plan('deploy', inventoryOf(), onEtcd) as ScriptStep[];
+    const steps = plan('deploy', withPlatform('postgresql: { store: etcd3 }')) as ScriptStep[];
     expect(steps.map(({ id }) => id)).toEqual(['store', 'servers', 'cluster', 'proxies', 'checks']);
     expect(steps[0]).toMatchObject({ order: 'together', risk: 'safe' });
-    expect(steps[0]?.work[2]?.args).toEqual(['db-slave-02', 'keybuzz-pg', ...MEMBERS]);
-    expect(steps[1]?.work[0]?.args[5]).toBe('etcd3');
+    expect(steps[1]?.work[0]?.inputs.STORE).toBe('etcd3');
+  });
+
+  it("gives the platform's settings to its scripts and checks", () => {
+    const inventory = withPlatform(`
+      network: 172.20.0.0/20
+      postgresql: { cluster: shop-pg, database: shop, version: 16, synchronous: false }`);
+    const steps = (['deploy', 'validate', 'failover', 'migrate'] as const).flatMap((verb) => plan(verb, inventory));
+    const work = steps.flatMap((step) => (step.kind === 'script' ? step.work : []));
+    for (const { inputs } of [...work, ...postgresql.probes(inventory)]) {
+      expect(inputs).toMatchObject({
+        NETWORK: '172.20.0.0/20',
+        CLUSTER: 'shop-pg',
+        DATABASE: 'shop',
+        VERSION: '16',
+        SYNCHRONOUS: 'false',
+      });
+    }
+    const result = postgresql.assess(inventory, []).find(({ check }) => check === 'synchronous-replica');
+    expect(result).toMatchObject({ answer: 'pass', value: 'off' });
   });
 
   it('migrates the primary first, always resumes Patroni, and only then cleans up', () => {
@@ -62,10 +67,7 @@ describe('the plan of postgresql', () => {
     expect(always.map(({ id }) => id)).toEqual(['resume', 'probe-stop']);
     const swaps = steps.filter((step): step is ScriptStep => step.kind === 'script' && step.id.endsWith('-swap'));
     for (const swap of swaps) expect(swap).toMatchObject({ order: 'one-by-one', onlyChanged: true });
-    expect(swaps.map(({ work }) => work[1]?.args.slice(0, 2))).toEqual([
-      ['primary', 'db-slave-01'],
-      ['replica', 'db-slave-01'],
-    ]);
+    expect(swaps.map(({ work }) => work[1]?.inputs.PART)).toEqual(['primary', 'replica']);
     // A check that fails after half a migration must not keep it from being finished.
     const [before] = steps;
     expect(before?.kind === 'checks' && before.must).not.toContain('dcs-quorum');
@@ -77,13 +79,8 @@ describe('the plan of postgresql', () => {
     expect(hosts).not.toContain('api-gateway-01');
   });
 
-  it('only reads for status and validate', () => {
-    expect(plan('status')).toEqual([expect.objectContaining({ kind: 'checks', must: [], deadlineSeconds: 0 })]);
+  it('only reads for validate', () => {
     expect(plan('validate')[0]).toMatchObject({ mode: 'read', risk: 'safe', order: 'together' });
-  });
-
-  it('plans the same steps for plan and deploy', () => {
-    expect(plan('plan')).toEqual(plan('deploy'));
   });
 
   it.each([
@@ -128,21 +125,23 @@ describe('the plan of postgresql', () => {
 
   it('writes through HAProxy and PgBouncer of each proxy meanwhile, and refuses without an orchestrator', () => {
     const start = plan('drill').find((step) => step.id === 'probe-start') as ScriptStep;
-    expect(start.work).toEqual([
+    expect(start.work).toMatchObject([
       {
         host: 'install-01',
-        args: [
-          'start',
-          '35',
-          'haproxy-01-5432=10.0.0.11:5432,haproxy-01-6432=10.0.0.11:6432,' +
-            'haproxy-02-5432=10.0.0.12:5432,haproxy-02-6432=10.0.0.12:6432',
-          '10.0.0.120,10.0.0.121,10.0.0.122',
-        ],
+        inputs: {
+          OUTAGE_SECONDS: '35',
+          ENDPOINTS: [
+            'haproxy-01-5432=10.0.0.11:5432',
+            'haproxy-01-6432=10.0.0.11:6432',
+            'haproxy-02-5432=10.0.0.12:5432',
+            'haproxy-02-6432=10.0.0.12:6432',
+          ],
+        },
       },
     ]);
     const without = inventoryOf((host) => (host.role === 'orchestrator' ? undefined : host));
     expect(() => plan('drill', without)).toThrow(/postgresql needs 1 host with role orchestrator/);
-    expect(plan('status', without)).toHaveLength(1);
+    expect(plan('validate', without)).toHaveLength(2);
   });
 
   it('removes the proxies first, as a destructive change', () => {

@@ -10,7 +10,12 @@ import { describeWith } from '../../helpers/tools.ts';
 import { runShell } from '../shell.ts';
 
 /** `a` is lost; nothing listens at its address. */
-const MEMBERS = ['a=127.0.0.2', 'b=127.0.0.3', 'c=127.0.0.4'];
+const INPUTS = {
+  LOST: 'a',
+  SERVERS: ['a=127.0.0.2', 'b=127.0.0.3', 'c=127.0.0.4'],
+  SERVER_ADDRESSES: ['127.0.0.2', '127.0.0.3', '127.0.0.4'],
+  DATABASE: 'shop',
+};
 const ADDRESSES = { b: '127.0.0.3', c: '127.0.0.4', outsider: '127.0.0.5' };
 type Name = keyof typeof ADDRESSES;
 
@@ -101,7 +106,7 @@ describeWith('python3')('promote-server.sh', () => {
     return runShell(here, {
       mode,
       needs: [],
-      args: [own, 'a', ...MEMBERS],
+      inputs: { ...INPUTS, HOST: own, ADDRESS: ADDRESSES[own] },
       secrets: { PATRONI_PASSWORD: 'password-of-the-test' },
       path: `${tools}:${process.env.PATH ?? ''}`,
     });

@@ -10,6 +10,7 @@ import { describeWith } from '../../helpers/tools.ts';
 import { runShell } from '../shell.ts';
 
 const needs = ['lib.sh', 'perl.sh', 'http.sh', 'postgresql/postgresql.sh', 'postgresql/promotion.sh'];
+const inputs = { HOST: 'b', DATABASE: 'shop' };
 
 /** A remaining member, as reported by its own Patroni and by the cluster. */
 interface Remaining {
@@ -57,7 +58,7 @@ async function printed(cases: readonly (readonly [cluster: string, answers: stri
     const [file, driver] = [join(directory, 'cases'), join(directory, 'driver.py')];
     await writeFile(file, JSON.stringify(cases));
     await writeFile(driver, DRIVER);
-    const { facts } = await runShell(`python3 ${driver} "$PROMOTION_CHOICE" ${file}`, { needs, mode: 'read' });
+    const { facts } = await runShell(`python3 ${driver} "$PROMOTION_CHOICE" ${file}`, { needs, inputs, mode: 'read' });
     return cases.map((_, at) => facts[at] ?? 'no answer');
   } finally {
     await rm(directory, { recursive: true });
@@ -183,9 +184,9 @@ describe('a host is not lost', () => {
   /** Checks the member at 127.0.0.2, with a pg_isready that ends with this status. */
   async function check(patroniPort: number, readyStatus: number) {
     await writeFile(join(directory, 'pg_isready'), `#!/bin/sh\nexit ${readyStatus}\n`, { mode: 0o755 });
-    const body = `PATRONI_PORT=${patroniPort}; OWN=b; refuse_if_alive a 127.0.0.2; fact lost yes`;
+    const body = `PATRONI_PORT=${patroniPort}; refuse_if_alive a 127.0.0.2; fact lost yes`;
     const path = `${directory}:${process.env.PATH ?? ''}`;
-    const { facts, exitCode } = await runShell(body, { needs, mode: 'read', path });
+    const { facts, exitCode } = await runShell(body, { needs, inputs, mode: 'read', path });
     return [facts.lost ?? facts.reason ?? '', exitCode];
   }
 

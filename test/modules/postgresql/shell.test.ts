@@ -9,10 +9,16 @@ import { runShell } from '../shell.ts';
 const needs = ['lib.sh', 'perl.sh', 'http.sh', 'postgresql/postgresql.sh', 'postgresql/cluster.sh'];
 const PASSWORD = 'password-of-the-test';
 
-const run = (body: string, secrets: Record<string, string> = {}) => runShell(body, { needs, mode: 'read', secrets });
+const inputs = {
+  // Loopback addresses, so that the members can share a port like real ones.
+  SERVER_ADDRESSES: ['127.0.0.2', '127.0.0.3', '127.0.0.4'],
+  NETWORK: '172.20.0.0/20',
+  DATABASE: 'shop',
+  SYNCHRONOUS: 'true',
+};
 
-/** Three members on loopback addresses, so that they can share a port like real ones. */
-const MEMBERS = ['a=127.0.0.2', 'b=127.0.0.3', 'c=127.0.0.4'];
+const run = (body: string, secrets: Record<string, string> = {}) =>
+  runShell(body, { needs, mode: 'read', inputs, secrets });
 
 describe('asking Patroni', () => {
   const servers: Server[] = [];
@@ -40,15 +46,11 @@ describe('asking Patroni', () => {
     return port;
   }
 
-  const findPrimary = (port: number) =>
-    run(
-      `PATRONI_PORT=${port}; know_members b ${MEMBERS.join(' ')}
-       find_primary; fact primary "$PRIMARY"; fact self "$SELF"`,
-    );
+  const findPrimary = (port: number) => run(`PATRONI_PORT=${port}; find_primary; fact primary "$PRIMARY"`);
 
   it('finds the node with the lock, even when others are unreachable', async () => {
     const port = await patronis({ '127.0.0.3': 503, '127.0.0.4': 200 });
-    expect((await findPrimary(port)).facts).toEqual({ primary: '127.0.0.4', self: '127.0.0.3' });
+    expect((await findPrimary(port)).facts).toEqual({ primary: '127.0.0.4' });
   });
 
   it('finds none when there is no primary', async () => {
@@ -102,10 +104,8 @@ describe('asking Patroni', () => {
 });
 
 describeWith('python3')("the cluster's settings", () => {
-  const members = `know_members a ${MEMBERS.join(' ')}`;
-
   it("are JSON within Patroni's limits, and let the superuser connect from members only", async () => {
-    const ran = await run(`${members}; fact settings "$(cluster_settings 10.0.0.0/16 on)"`);
+    const ran = await run('fact settings "$(cluster_settings)"');
     const settings = JSON.parse(ran.facts.settings ?? '') as Record<string, number> & {
       postgresql: { pg_hba: string[] };
     };
@@ -119,6 +119,7 @@ describeWith('python3')("the cluster's settings", () => {
       '127.0.0.4/32',
     ]);
     expect(forSuperuser.at(-1)).toMatch(/reject$/);
+    expect(rules).toContain('host all all 172.20.0.0/20 scram-sha-256');
     expect(rules.indexOf('host replication replicator 127.0.0.1/32 scram-sha-256')).toBeGreaterThan(-1);
   });
 

@@ -37,7 +37,7 @@ describe('the report of the write probe', () => {
     const ran = await runShell(
       `${functionsOf('postgresql/write-probe.sh')}
        perl -e "$PROBE_COUNTER" -- ${directory} token 10 haproxy-01-5432 '${primary}' <${directory}/rows`,
-      { needs },
+      { needs, inputs: { DATABASE: 'shop' } },
     );
     const checks = ran.lines.flatMap((line) => (line.kind === 'check' ? [[line.id, line.answer] as const] : []));
     const answers: Record<string, string | undefined> = Object.fromEntries(checks);

@@ -1,4 +1,4 @@
-import type { Host, Inventory } from '../../../src/inventory/index.ts';
+import { DEFAULT_PLATFORM, type Host, type Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { assessProxysql } from '../../../src/modules/proxysql/assess.ts';
 import { type Fault, faultyAnswers } from '../answers.ts';
@@ -35,7 +35,7 @@ export function inventoryOf(change: (host: Host) => Host | undefined = (host) =>
     ),
     host('install-01', '10.0.0.250', { role: 'orchestrator', subrole: 'base', stack: '' }, 9),
   ];
-  return { file: 'servers.tsv', hosts: hosts.flatMap((entry) => change(entry) ?? []) };
+  return { file: 'servers.tsv', platform: DEFAULT_PLATFORM, hosts: hosts.flatMap((entry) => change(entry) ?? []) };
 }
 
 const backend = (group: number, host: string, status = 'ONLINE') => `group=${group},host=${host},status=${status}`;

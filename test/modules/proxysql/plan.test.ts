@@ -1,14 +1,13 @@
 import { describe, expect, it } from '@jest/globals';
+import { parsePlatform } from '../../../src/inventory/index.ts';
 import type { ScriptStep, Verb } from '../../../src/modules/contract/plan.ts';
 import { proxysql } from '../../../src/modules/proxysql/index.ts';
-import { inventoryOf } from './cluster.ts';
+import { healthy, inventoryOf, withFaults } from './cluster.ts';
 
 const hashOf = (script: string): string => `hash of ${script}`;
 const plan = (verb: Verb, inventory = inventoryOf()): ReturnType<typeof proxysql.plan> =>
   proxysql.plan({ verb, inventory }, hashOf);
 const scriptOf = (verb: Verb, id: string) => plan(verb).find((step) => step.id === id) as ScriptStep;
-
-const MEMBERS = ['maria-01=10.0.0.170', 'maria-02=10.0.0.171', 'maria-03=10.0.0.172'];
 
 describe('the plan of proxysql', () => {
   it('requires mariadb and locks it', () => {
@@ -18,22 +17,36 @@ describe('the plan of proxysql', () => {
 
   it('creates the monitoring user, deploys the proxies one by one, and ends when every check passes', () => {
     expect(plan('deploy').map(({ id }) => id)).toEqual(['account', 'proxies', 'checks']);
-    expect(scriptOf('deploy', 'account').work).toEqual([{ host: 'maria-01', args: ['10.0.0.0/255.255.0.0'] }]);
+    expect(scriptOf('deploy', 'account').work).toMatchObject([{ host: 'maria-01' }]);
     expect(scriptOf('deploy', 'proxies')).toMatchObject({ order: 'one-by-one', gateSeconds: 60 });
-    expect(scriptOf('deploy', 'proxies').work[1]).toEqual({
-      host: 'proxysql-02',
-      args: ['10.0.0.174', 'any', '1', '10.0.0.170', '10.0.0.171', '10.0.0.172'],
-    });
-    expect(plan('plan')).toEqual(plan('deploy'));
   });
 
-  it('only reads for status and validate', () => {
-    expect(plan('status')).toEqual([expect.objectContaining({ kind: 'checks', must: [] })]);
+  it("uses the platform's settings in its scripts and checks", () => {
+    const text = 'network: 172.20.0.0/22\nmariadb: { database: shop }';
+    const inventory = { ...inventoryOf(), platform: parsePlatform(text, 'platform.yaml') };
+    const steps = (['deploy', 'validate', 'drill'] as const).flatMap((verb) => plan(verb, inventory));
+    const work = steps.flatMap((step) => (step.kind === 'script' ? step.work : []));
+    for (const { inputs } of [...work, ...proxysql.probes(inventory)]) {
+      expect(inputs).toMatchObject({
+        DATABASE: 'shop',
+        NETWORK: '172.20.0.0/255.255.252.0',
+        BALANCER_ADDRESS: '172.20.0.20',
+      });
+    }
+    const faults = [
+      { balancer: '' },
+      { balancer: 'absent' },
+      { balancer: 'silent' },
+      { 'balancer.node': '10.0.0.171' },
+    ];
+    for (const answers of [healthy(), ...faults.map((facts) => withFaults(['proxysql-01', facts]))]) {
+      const result = proxysql.assess(inventory, answers).find(({ check }) => check === 'load-balancer');
+      expect(result?.text).toContain('172.20.0.20');
+    }
+  });
+
+  it('only reads for validate', () => {
     expect(plan('validate')[0]).toMatchObject({ mode: 'read', risk: 'safe' });
-    expect(proxysql.probes(inventoryOf()).map(({ host, args }) => [host, ...args])).toEqual([
-      ['proxysql-01', '10.0.0.173', '10.0.0.174', '10.0.0.20'],
-      ['proxysql-02', '10.0.0.174', '10.0.0.173', '10.0.0.20'],
-    ]);
   });
 
   it.each([
@@ -42,7 +55,7 @@ describe('the plan of proxysql', () => {
   ])('refuses an inventory in which %s', (_, name, message) => {
     expect(() =>
       plan(
-        'status',
+        'deploy',
         inventoryOf((host) => (host.name === name ? undefined : host)),
       ),
     ).toThrow(message);
@@ -58,15 +71,9 @@ describe('the plan of proxysql', () => {
       'probe-stop',
       'verdict',
     ]);
-    expect(scriptOf('failover', 'probe-start').work[0]?.args).toEqual([
-      'start',
-      '5',
-      'proxysql-01=10.0.0.173:3306,proxysql-02=10.0.0.174:3306',
-      '10.0.0.170,10.0.0.171,10.0.0.172',
-    ]);
-    expect(scriptOf('failover', 'switch').work[0]).toEqual({
-      host: 'maria-01',
-      args: ['maria-01', '10.0.0.173,10.0.0.174', ...MEMBERS],
+    expect(scriptOf('failover', 'probe-start').work[0]?.inputs).toMatchObject({
+      ENDPOINTS: ['proxysql-01=10.0.0.173:3306', 'proxysql-02=10.0.0.174:3306'],
+      OUTAGE_SECONDS: '5',
     });
   });
 
@@ -84,10 +91,6 @@ describe('the plan of proxysql', () => {
     ]);
     const always = plan('drill').flatMap((step) => (step.kind === 'script' && step.always === true ? [step.id] : []));
     expect(always).toEqual(['recover', 'recover-proxy', 'probe-stop']);
-    expect(scriptOf('drill', 'kill-proxy').work.map(({ args }) => args)).toEqual([
-      ['10.0.0.173', '10.0.0.174', '10.0.0.173'],
-      ['10.0.0.174', '10.0.0.174', '10.0.0.173'],
-    ]);
   });
 
   it('removes as a destructive change', () => {

@@ -5,8 +5,9 @@ const FUNCTIONS = functionsOf('proxysql/deploy-account.sh');
 
 describe('the monitoring user while MariaDB does not answer', () => {
   const run = (mode: 'check' | 'apply') =>
-    runShell(`${FUNCTIONS}\nask_root() { return 1; }\nmain 10.0.0.0/255.255.0.0`, {
+    runShell(`${FUNCTIONS}\nask_root() { return 1; }\nmain`, {
       mode,
+      inputs: { DATABASE: 'erpnext', NETWORK: '10.0.0.0/255.255.0.0' },
       secrets: { MONITOR_PASSWORD: 'secret' },
       needs: [
         'lib.sh',

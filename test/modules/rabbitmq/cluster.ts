@@ -1,4 +1,4 @@
-import type { Host, Inventory } from '../../../src/inventory/index.ts';
+import { DEFAULT_PLATFORM, type Host, type Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { assessRabbitmq } from '../../../src/modules/rabbitmq/assess.ts';
 import { type Fault, faultyAnswers, silentAnswers } from '../answers.ts';
@@ -35,7 +35,7 @@ export function inventoryOf(change: (host: Host) => Host | undefined = (host) =>
   const other = host('api-gateway-01', '10.0.0.135', { role: 'lb', subrole: 'api-gateway', stack: 'gateway' }, 8);
   const probeHost = host('install-01', '10.0.0.250', { role: 'orchestrator', subrole: 'base', stack: '' }, 9);
   const hosts = [...servers, ...proxies, other, probeHost].flatMap((one) => change(one) ?? []);
-  return { file: 'servers.tsv', hosts };
+  return { file: 'servers.tsv', hosts, platform: DEFAULT_PLATFORM };
 }
 
 /** The answer to GET /api/nodes, recorded from RabbitMQ 4.0.5; `changes` overrides fields of some nodes. */

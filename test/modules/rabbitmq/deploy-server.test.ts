@@ -6,7 +6,13 @@ import { functionsOf, runShell, type Ran } from '../shell.ts';
 
 const NEEDS =
   'lib.sh system.sh preflight.sh services.sh perl.sh json.sh http.sh rabbitmq/rabbitmq.sh rabbitmq/cli.sh'.split(' ');
-const MEMBERS = 'a=10.0.0.1 b=10.0.0.2 c=10.0.0.3';
+const INPUTS = {
+  HOST: 'b',
+  SEED: 'a',
+  SERVERS: ['a=10.0.0.1', 'b=10.0.0.2', 'c=10.0.0.3'],
+  CLUSTER: 'shop-queue',
+  VHOST: 'shop',
+};
 
 /** The functions of the script, without running it. */
 const SCRIPT = functionsOf('rabbitmq/deploy-server.sh').replace(/^main\(\) \{$/m, 'deploy_main() {');
@@ -64,9 +70,10 @@ describe('an interrupted join', () => {
         WORD=answers CODE=200 BODY='[{"name":"rabbit@a","running":true}]'
         if [[ -e ${directory}/counted ]]; then BODY='[{"name":"rabbit@a","running":true},{"name":"rabbit@b","running":false}]'; fi
       }`;
-    return runShell(`${SCRIPT}\n${stubs}\ndeploy_main b keybuzz-queue ${MEMBERS}`, {
+    return runShell(`${SCRIPT}\n${stubs}\ndeploy_main`, {
       mode,
       needs: NEEDS,
+      inputs: INPUTS,
       path: `${directory}:${process.env.PATH ?? ''}`,
       secrets: { ERLANG_COOKIE: 'cookie', MONITOR_PASSWORD: 'password' },
     });

@@ -1,6 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
 import { ConfigError } from '../../../src/core/errors.ts';
+import { parsePlatform } from '../../../src/inventory/index.ts';
 import type { ScriptStep, Verb } from '../../../src/modules/contract/plan.ts';
+import { listSecrets } from '../../../src/modules/contract/secrets.ts';
+import { assembleScript } from '../../../src/modules/index.ts';
 import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
 import { inventoryOf } from './cluster.ts';
 
@@ -8,39 +11,42 @@ const hashOf = (script: string): string => `hash of ${script}`;
 const plan = (verb: Verb, inventory = inventoryOf()): ReturnType<typeof rabbitmq.plan> =>
   rabbitmq.plan({ verb, inventory }, hashOf);
 
-const MEMBERS = ['queue-01=10.0.0.126', 'queue-02=10.0.0.127', 'queue-03=10.0.0.128'];
-
 describe('the plan of rabbitmq', () => {
   it('starts one node with the users, joins the others one by one, and ends when every check passes', () => {
     const steps = plan('deploy');
     const ids = ['seed', 'bootstrap', 'servers', 'complete', 'proxies', 'checks'];
     expect(steps.map(({ id }) => id)).toEqual(ids);
     const [seed, bootstrap, servers, complete, proxies, checks] = steps as ScriptStep[];
-    expect(seed?.work).toEqual([{ host: 'queue-01', args: ['queue-01', 'keybuzz-queue', ...MEMBERS] }]);
+    expect(seed?.work).toMatchObject([{ host: 'queue-01' }]);
     expect(servers).toMatchObject({ order: 'one-by-one', risk: 'disruptive', mode: 'change', gateSeconds: 60 });
     expect(servers?.work.map(({ host }) => host)).toEqual(['queue-02', 'queue-03']);
-    expect(bootstrap?.work).toEqual([{ host: 'queue-01', args: ['bootstrap'] }]);
-    expect(complete?.work).toEqual([{ host: 'queue-01', args: ['complete'] }]);
-    expect(proxies).toMatchObject({ order: 'one-by-one', secrets: ['MONITOR_PASSWORD'] });
+    expect(bootstrap?.work).toMatchObject([{ host: 'queue-01', inputs: { PART: 'bootstrap' } }]);
+    expect(complete?.work).toMatchObject([{ host: 'queue-01', inputs: { PART: 'complete' } }]);
+    expect(proxies).toMatchObject({ order: 'one-by-one' });
     expect(checks).toMatchObject({ kind: 'checks', must: rabbitmq.checks.map(({ id }) => id), deadlineSeconds: 60 });
   });
 
+  it("gives the platform's settings to its scripts", () => {
+    const platform = parsePlatform('rabbitmq: { cluster: shop-queue, vhost: shop }', 'platform.yaml');
+    const inventory = { ...inventoryOf(), platform };
+    const steps = (['deploy', 'validate', 'failover'] as const).flatMap((verb) => plan(verb, inventory));
+    const work = steps.flatMap((step) => (step.kind === 'script' ? step.work : []));
+    for (const { inputs } of [...work, ...rabbitmq.probes(inventory)]) {
+      expect(inputs).toMatchObject({ CLUSTER: 'shop-queue', VHOST: 'shop' });
+    }
+  });
+
   it('only gives the Erlang cookie to the servers', () => {
+    const getsCookie = ({ script }: ScriptStep) =>
+      listSecrets(assembleScript(script).text).some(({ name }) => name === 'ERLANG_COOKIE');
     const withCookie = (['deploy', 'failover', 'drill', 'validate', 'remove'] as const).flatMap((verb) =>
-      plan(verb).flatMap((step) =>
-        step.kind === 'script' && step.secrets.includes('ERLANG_COOKIE') ? [step.script] : [],
-      ),
+      plan(verb).flatMap((step) => (step.kind === 'script' && getsCookie(step) ? [step.script] : [])),
     );
     expect(new Set(withCookie)).toEqual(new Set(['rabbitmq/deploy-server.sh']));
   });
 
-  it('only reads for status and validate', () => {
-    expect(plan('status')).toEqual([expect.objectContaining({ kind: 'checks', must: [], deadlineSeconds: 0 })]);
+  it('only reads for validate', () => {
     expect(plan('validate')[0]).toMatchObject({ mode: 'read', risk: 'safe', order: 'together' });
-  });
-
-  it('plans the same steps for plan and deploy', () => {
-    expect(plan('plan')).toEqual(plan('deploy'));
   });
 
   it.each([
@@ -73,11 +79,11 @@ describe('the plan of rabbitmq', () => {
 
   it('publishes through each HAProxy meanwhile, and refuses without an orchestrator', () => {
     const start = plan('drill').find(({ id }) => id === 'probe-start') as ScriptStep;
-    const args = ['start', '10', 'haproxy-01=10.0.0.11,haproxy-02=10.0.0.12', MEMBERS.join(',')];
-    expect(start.work).toEqual([{ host: 'install-01', args }]);
+    const inputs = { OUTAGE_SECONDS: '10', ENDPOINTS: ['haproxy-01=10.0.0.11', 'haproxy-02=10.0.0.12'] };
+    expect(start.work).toMatchObject([{ host: 'install-01', inputs }]);
     const without = inventoryOf((host) => (host.role === 'orchestrator' ? undefined : host));
     expect(() => plan('drill', without)).toThrow(/rabbitmq needs 1 host with role orchestrator/);
-    expect(plan('status', without)).toHaveLength(1);
+    expect(plan('validate', without)).toHaveLength(2);
   });
 
   it('removes the proxies first, as a destructive change', () => {

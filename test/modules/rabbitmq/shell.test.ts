@@ -11,9 +11,16 @@ import { functionsOf, runShell } from '../shell.ts';
 
 const needs = ['lib.sh', 'perl.sh', 'json.sh', 'http.sh', 'rabbitmq/rabbitmq.sh'];
 const PASSWORD = 'password-of-the-test';
-const MEMBERS = ['a=127.0.0.2', 'b=127.0.0.3', 'c=127.0.0.4'];
+const inputs = {
+  HOST: 'a',
+  ADDRESS: '127.0.0.2',
+  SERVERS: ['a=127.0.0.2', 'b=127.0.0.3', 'c=127.0.0.4'],
+  SERVER_ADDRESSES: ['127.0.0.2', '127.0.0.3', '127.0.0.4'],
+  VHOST: 'keybuzz',
+};
 
-const run = (body: string, secrets: Record<string, string> = {}) => runShell(body, { needs, mode: 'read', secrets });
+const run = (body: string, secrets: Record<string, string> = {}) =>
+  runShell(body, { needs, inputs, mode: 'read', secrets });
 
 describe('reading JSON', () => {
   it('reads any valid JSON', async () => {
@@ -73,7 +80,7 @@ describe('asking the management API', () => {
     ...(leader === null ? {} : { leader: `rabbit@${leader}` }),
   });
   const choose = (port: number) =>
-    run(`API_PORT=${port}; know_members a ${MEMBERS.join(' ')}; choose_node; fact chosen "$CHOSEN"`, {
+    run(`API_PORT=${port}; choose_node; fact chosen "$CHOSEN"`, {
       MONITOR_PASSWORD: PASSWORD,
     });
 
@@ -103,7 +110,7 @@ describe('asking the management API', () => {
     ['is not healthy with another node in place of ours', ['a', 'b', 'cc'], 1],
   ])('finds that a node %s', async (_, names, exitCode) => {
     const port = await apis({ '127.0.0.2': [200, names.map((name) => ({ name: `rabbit@${name}`, running: true }))] });
-    const body = `API_PORT=${port}; know_members a ${MEMBERS.join(' ')}; node_healthy`;
+    const body = `API_PORT=${port}; node_healthy`;
     expect(await run(body, { MONITOR_PASSWORD: PASSWORD })).toMatchObject({ exitCode, output: '' });
   });
 
@@ -112,13 +119,13 @@ describe('asking the management API', () => {
     [{ ADOPTED_USER: 'theirs', ADOPTED_VHOST: 'shop' }, 'shop', 'quorum'],
   ])('reads the default queue type from RabbitMQ 3.12 with %j', async (names, name, type) => {
     const vhosts = '[{"name":"/","default_queue_type":"undefined"},{"name":"shop","default_queue_type":"quorum"}]';
-    const body = `${functionsOf('rabbitmq/status-server.sh')}\nread_json "$VHOST_REPORT" "$VHOST" <<<'${vhosts}'`;
+    const body = `${functionsOf('rabbitmq/status-server.sh')}\nread_json "$VHOST_REPORT" "$APP_VHOST" <<<'${vhosts}'`;
     expect((await run(body, names)).facts).toEqual({ 'vhost.name': name, 'vhost.type': type });
   });
 
   it('refuses to stop a node that queues need, and when that is unknown', async () => {
     const ask = (port: number) =>
-      run(`API_PORT=${port}; know_members a ${MEMBERS.join(' ')}; refuse_when_critical`, {
+      run(`API_PORT=${port}; refuse_when_critical`, {
         MONITOR_PASSWORD: PASSWORD,
       });
     expect((await ask(await apis({ '127.0.0.2': [200, { status: 'ok' }] }))).exitCode).toBe(0);
@@ -155,7 +162,7 @@ describe('connecting over AMQP', () => {
     const ran = await runShell(
       `AMQP_LIBRARY=\${AMQP_LIBRARY}; ENTER=\${ENTER/5672/${port}}
        run_client 'eval { enter("127.0.0.1", 1) }; chomp $@; fact("word", $@)'`,
-      { needs: [...needs, 'rabbitmq/amqp.sh', 'rabbitmq/client.sh'], secrets: { APP_PASSWORD: PASSWORD } },
+      { needs: [...needs, 'rabbitmq/amqp.sh', 'rabbitmq/client.sh'], inputs, secrets: { APP_PASSWORD: PASSWORD } },
     );
     return ran.facts.word;
   };
@@ -177,9 +184,10 @@ describe('the report of the write probe', () => {
     const ran = await runShell(
       `${functionsOf('rabbitmq/write-probe.sh')}
        PROBE_COUNTER=\${PROBE_COUNTER/1 .. 10/1 .. 1} ENTER=\${ENTER/5672/1}
-       run_client "$PROBE_COUNTER" ${directory} token 10 haproxy-01 127.0.0.2,127.0.0.3`,
+       run_client "$PROBE_COUNTER" ${directory} token 10 haproxy-01 127.0.0.2 127.0.0.3`,
       {
         needs: [...needs, 'rabbitmq/amqp.sh', 'rabbitmq/client.sh', 'write-probe.sh'],
+        inputs,
         secrets: { APP_PASSWORD: PASSWORD },
       },
     );
@@ -206,7 +214,7 @@ describe('the import of definitions', () => {
       WANTED=$(wanted_definitions "$present")
       printf 'wanted %s\\n' "\${WANTED//$'\\n'/ }"
       differences "$present" | sed 's/^/differs /'`;
-    const ran = await runShell(body, { needs: [...needs, 'rabbitmq/cli.sh'], mode: 'check', secrets });
+    const ran = await runShell(body, { needs: [...needs, 'rabbitmq/cli.sh'], inputs, mode: 'check', secrets });
     const lines = ran.output.split('\n');
     const wanted = lines.find((line) => line.startsWith('wanted '))?.slice(7) ?? '';
     return {

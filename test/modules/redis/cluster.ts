@@ -1,4 +1,4 @@
-import type { Inventory, Host } from '../../../src/inventory/index.ts';
+import { DEFAULT_PLATFORM, type Host, type Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { assessRedis } from '../../../src/modules/redis/assess.ts';
 import { type Fault, faultyAnswers, silentAnswers } from '../answers.ts';
@@ -31,7 +31,7 @@ export function inventoryOf(change: (host: Host) => Host | undefined = (host) =>
   const probeHost = host('install-01', '10.0.0.250', { role: 'orchestrator', subrole: 'base' }, 8);
   const other = host('api-gateway-01', '10.0.0.135', { role: 'lb', subrole: 'api-gateway' }, 7);
   const hosts = [...servers, ...proxies, other, probeHost].flatMap((one) => change(one) ?? []);
-  return { file: 'servers.tsv', hosts };
+  return { file: 'servers.tsv', hosts, platform: DEFAULT_PLATFORM };
 }
 
 /** The other Sentinels and the replicas, as the Sentinel of a healthy cluster lists them. */

@@ -65,7 +65,6 @@ describe('redis.sh, with real Redis and Sentinel', () => {
   async function findMaster(given = secrets): Promise<Ran> {
     return runShell(
       `REDIS_PORT=${ports.redis} SENTINEL_PORT=${ports.sentinel}
-       use_secrets REDIS_PASSWORD SENTINEL_PASSWORD
        find_master ${FIRST} the-master ${MEMBERS.join(' ')}
        fact master "$MASTER"; fact from "$MASTER_FROM"`,
       { needs: ['lib.sh', 'perl.sh', 'redis/redis.sh'], mode: 'check', secrets: given },
@@ -121,8 +120,8 @@ describe('redis.sh, with real Redis and Sentinel', () => {
     ]);
     const ran = await runShell(
       `${functionsOf('redis/recover-server.sh')}
-       REDIS_PORT=${ports.redis} SENTINEL_PORT=${ports.sentinel} SELF=${SECOND} MEMBERS=(${MEMBERS.join(' ')})
-       follow_master; ask_redis "$SELF" ROLE`,
+       REDIS_PORT=${ports.redis} SENTINEL_PORT=${ports.sentinel} ADDRESS=${SECOND} SERVER_ADDRESSES=(${MEMBERS.join(' ')})
+       follow_master; ask_redis "$ADDRESS" ROLE`,
       { needs: ['lib.sh', 'perl.sh', 'redis/redis.sh'], secrets },
     );
     expect(ran.output).toMatch(new RegExp(`^${role}\n`));

@@ -46,8 +46,9 @@ describeWith('curl')('fetch_artifact', () => {
     const { hash = HASH, version = '1.0', before = '', ...rest } = options;
     // The real timeouts would be too long here.
     const timeouts = 'ARTIFACT_SECONDS=2; ARTIFACT_SLOW=()';
-    const body = `${timeouts}; ${before}\nfetch_artifact tool '${path}' '${version}' '${hash}' ${root}/bin/tool`;
-    return runShell(body, { needs: ['lib.sh', 'system.sh', 'artifact.sh'], ...rest });
+    const body = `${timeouts}; ${before}\nfetch_artifact tool ${root}/bin/tool`;
+    const inputs = { DOWNLOAD_URL: path, DOWNLOAD_VERSION: version, DOWNLOAD_SHA256: hash };
+    return runShell(body, { needs: ['lib.sh', 'system.sh', 'artifact.sh'], inputs, ...rest });
   };
   const installedFiles = (): string[] => (existsSync(join(root, 'bin')) ? readdirSync(join(root, 'bin')) : []);
   const installedText = (): string => readFileSync(join(root, 'bin/tool'), 'utf8');
@@ -103,7 +104,7 @@ describeWith('curl')('fetch_artifact', () => {
     const ran = await fetch(`${base}${path}`);
     expect(ran.exitCode).toBe(1);
     expect(ran.facts.reason).toMatch(reason);
-    expect(ran.facts.fix).toContain('artifacts.yaml');
+    expect(ran.facts.fix).toContain('downloads.base in platform.yaml');
     expect(installedFiles()).toEqual([]);
   });
 
@@ -113,11 +114,11 @@ describeWith('curl')('fetch_artifact', () => {
   });
 
   it.each(['check', 'apply'] as const)(
-    'refuses in mode %s when artifacts.yaml is incomplete, and says what to enter',
+    'refuses in mode %s when platform.yaml is incomplete, and says what to enter',
     async (mode) => {
       const nowhere = await fetch('-', { mode });
       expect(nowhere).toMatchObject({ exitCode: 69, changes: [] });
-      expect(nowhere.facts.fix).toContain('enter its address as base in artifacts.yaml');
+      expect(nowhere.facts.fix).toContain('enter its address as downloads.base in platform.yaml');
       const unpinned = await fetch(`${base}/tool`, { mode, hash: '' });
       expect(unpinned).toMatchObject({ exitCode: 69, changes: [] });
       expect(unpinned.facts.fix).toContain('Enter version, sha256 and path of tool');

@@ -17,7 +17,7 @@ const textOf = (path: string): string => readFileSync(join(MODULES, path), 'utf8
 const ownTextOf = (script: string): string => textOf(script.replace('/', '/scripts/'));
 
 /** What a reader must find in the first comment of each script. */
-const HEADER = ['Purpose:', 'Arguments:', 'Secrets:', 'Changes:', 'Exit codes:', 'Safe to repeat:'];
+const HEADER = ['Purpose:', 'Changes:', 'Exit codes:', 'Safe to repeat:'];
 
 /** The header's faults, by what is missing. */
 function missingOf(text: string): string[] {
@@ -56,6 +56,12 @@ describe('every script', () => {
     expect(missingOf(textOf(path))).toEqual([]);
   });
 
+  it('names its secrets in one line of its own header, and takes no arguments', () => {
+    expect(libraries.filter((path) => textOf(path).includes('# Secrets:'))).toEqual([]);
+    const isOdd = (line: string) => /^# (Arguments:|Secrets:(?!( [A-Z][A-Z_]*\??)+$))/.test(line);
+    expect(scripts.filter((path) => ownTextOf(path).split('\n').some(isOdd))).toEqual([]);
+  });
+
   it('defines no function twice, which would silently replace that of a library', () => {
     const twice = scripts.flatMap((path) => {
       const names: string[] = assembleScript(path).text.match(/^\w+(?=\(\) [{(])/gm) ?? [];
@@ -64,7 +70,7 @@ describe('every script', () => {
     expect(twice).toEqual([]);
   });
 
-  it('would be told so without one', () => {
+  it('reports a missing header field', () => {
     expect(missingOf('#!/bin/bash\n# Purpose: x\n\ntrue\n')).toContain('Changes:');
   });
 

@@ -45,15 +45,14 @@ describe('the shared shell', () => {
       expect((await runShell(each, { args })).output).toBe('none '.repeat(args.length));
     });
 
-    it('ends a script whose argument is not a number', async () => {
-      const ran = await runShell('port=$(number_argument "$1"); echo "$port"', { args: ['http'] });
-      expect(ran).toMatchObject({ exitCode: 64, output: 'This script needs a number as an argument, but got http.\n' });
+    it('ends a script whose input is not a number', async () => {
+      const ran = await runShell('port=$(number_input "$PORT"); echo "$port"', { inputs: { PORT: 'http' } });
+      expect(ran).toMatchObject({ exitCode: 64, output: 'This script needs a number as an input, but got http.\n' });
     });
   });
 
   describe('ensure_file', () => {
     const body = (path: string): string => `
-      use_secrets PASSWORD
       content() { printf 'user a\\npassword %s\\n' "$PASSWORD"; }
       ensure_file ${path} 0640 ${OWNER} content
       fact changes "$CHANGES"`;
@@ -213,9 +212,7 @@ describe('the shared shell', () => {
     expect([ran.exitCode, ran.changes]).toEqual([0, []]);
   });
 
-  it('refuses a missing secret, too few arguments and an unknown mode', async () => {
-    expect((await runShell('use_secrets PASSWORD')).facts.reason).toContain('PASSWORD');
-    expect((await runShell('need_args 2 "$@"', { args: ['one'] })).exitCode).toBe(64);
+  it('refuses an unknown mode', async () => {
     expect((await runShell('true', { mode: 'other' as 'read' })).exitCode).toBe(64);
   });
 

@@ -49,7 +49,7 @@ describe('the data of a removed service', () => {
 
   it('is no sign of an installed service, and no new service gets its volume', async () => {
     await moveAside('data');
-    const traces = `${functionsOf('base/status-service.sh')}\nmain ${root}/data`;
+    const traces = `${functionsOf('base/status-service.sh')}\nTRACES=(${root}/data); main`;
     expect((await runShell(traces, { needs })).facts.installed).toBe('no');
     const { exitCode, facts } = await runShell(`require_mount ${root}/data`, { needs });
     expect([exitCode, facts.reason]).toEqual([69, expect.stringContaining('has the data of a removed service')]);

@@ -1,17 +1,20 @@
 import { describe, expect, it } from '@jest/globals';
+import type { Host } from '../../../src/inventory/index.ts';
 import { failoverSteps, type FailoverParts } from '../../../src/modules/shared/steps.ts';
+import { inventory } from '../../commands/fakes.ts';
+
+const [host] = inventory.hosts as [Host];
 
 const parts = (given: Partial<FailoverParts>): FailoverParts => ({
   module: 'engine',
   verb: 'failover',
   hashOf: (script) => `hash of ${script}`,
   must: ['whole'],
-  servers: [{ host: 'node-01', args: [] }],
-  probeHost: 'install-01',
-  cluster: [],
+  servers: [host],
+  probeHost: host,
+  inputs: {},
   endpoints: ['haproxy-01=10.0.0.11'],
   outageSeconds: 10,
-  secrets: { failover: [], recover: [], probe: [] },
   titles: { failover: 'Fail over', recover: 'Start again' },
   ...given,
 });

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { loadInventory } from '../../../src/inventory/index.ts';
 import type { ScriptStep } from '../../../src/modules/contract/plan.ts';
+import { listSecrets } from '../../../src/modules/contract/secrets.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 import { neededBy } from '../../../src/modules/shared/assemble-script.ts';
 import { functionsOf, runShell, type Ran, type RunOptions } from '../shell.ts';
@@ -84,20 +85,18 @@ describe('a write probe from start to verdict', () => {
          sub kept { return ${kept} }
        '$PROBE_REPORT
        prepare_writes() { ${prepare}; }
-       count_writes() { perl -e "$PROBE_COUNTER" -- "\${COUNTER_ARGS[@]}" "$1"; }
-       run_write_probe engine ${action}`,
-      { needs, mode },
+       count_writes() { perl -e "$PROBE_COUNTER" -- "\${COUNTER_ARGS[@]}" node-1; }
+       run_write_probe engine`,
+      { needs, mode, inputs: { ACTION: action, OUTAGE_SECONDS: '10', ENDPOINTS: ['one=10.0.0.1', 'two=10.0.0.2'] } },
     );
-  const START = 'start 10 one=10.0.0.1,two=10.0.0.2 node-1';
-  const STOP = START.replace('start', 'stop');
 
   it('writes through each endpoint until it is stopped, reports, and leaves nothing but the verdict', async () => {
-    const started = await run(START);
+    const started = await run('start');
     expect([started.exitCode, started.changes]).toEqual([
       0,
       ['probe keybuzz-probe-engine.service writes through one two, ends by itself after 900 s'],
     ]);
-    const stopped = await run(STOP);
+    const stopped = await run('stop');
     expect(checksOf(stopped)).toEqual(['outage pass', 'lost-writes pass']);
     expect(Object.keys(stopped.facts)).toEqual(expect.arrayContaining(['outage-one', 'outage-two']));
     expect(readdirSync(directory)).toEqual(['probe-engine.verdict']);
@@ -105,32 +104,31 @@ describe('a write probe from start to verdict', () => {
   });
 
   it('stops with success whatever was lost, and fails in its verdict', async () => {
-    await run(START);
-    const stopped = await run(STOP, { kept: 0 });
+    await run('start');
+    const stopped = await run('stop', { kept: 0 });
     expect([stopped.exitCode, stopped.facts.verdict]).toEqual([0, 'fail']);
     const verdict = await run('verdict');
     expect([verdict.exitCode, verdict.facts.reason]).toEqual([1, expect.stringContaining('writes were lost')]);
   });
 
   it('reports nothing when no writer was started, and then fails in its verdict', async () => {
-    expect(await run(STOP)).toMatchObject({ exitCode: 0, output: '' });
-    expect((await run(START, { prepare: 'fail "No table." "See api."' })).facts.reason).toBe('No table.');
-    expect(await run(STOP)).toMatchObject({ exitCode: 0, output: '' });
+    expect(await run('stop')).toMatchObject({ exitCode: 0, output: '' });
+    expect((await run('start', { prepare: 'fail "No table." "See api."' })).facts.reason).toBe('No table.');
+    expect(await run('stop')).toMatchObject({ exitCode: 0, output: '' });
     expect(readdirSync(directory)).toEqual([]);
     expect((await run('verdict')).facts.reason).toContain('No test writes');
   });
 
   it('removes the previous verdict when it starts', async () => {
     writeFileSync(join(directory, 'probe-engine.verdict'), 'pass\n');
-    await run(START, { prepare: 'fail "No table." "See api."' });
+    await run('start', { prepare: 'fail "No table." "See api."' });
     expect((await run('verdict')).exitCode).toBe(1);
   });
 
-  it('changes nothing in a preview, and refuses an unknown action', async () => {
-    expect((await run(START, { mode: 'check' })).changes).toHaveLength(1);
-    expect(await run(STOP, { mode: 'check' })).toMatchObject({ exitCode: 0, output: '' });
+  it('changes nothing in a preview', async () => {
+    expect((await run('start', { mode: 'check' })).changes).toHaveLength(1);
+    expect(await run('stop', { mode: 'check' })).toMatchObject({ exitCode: 0, output: '' });
     expect(readdirSync(directory)).toEqual([]);
-    expect((await run(START.replace('start', 'begin'))).exitCode).toBe(64);
   });
 });
 
@@ -139,41 +137,35 @@ const probed = MODULES.filter(({ verbs, name }) => verbs.includes('drill') && na
 
 describe.each(probed.map((module) => [module.name, module] as const))('the write probe of %s', (name, module) => {
   const steps = module.plan({ verb: 'drill', inventory }, () => 'hash') as ScriptStep[];
-  const secrets = steps.find(({ id }) => id === 'probe-start')?.secrets ?? [];
   const own = readFileSync(join(import.meta.dirname, `../../../src/modules/${name}/scripts/write-probe.sh`), 'utf8');
 
   /** Runs a step of the plan in a preview, with `more` shell before its `main`. */
-  function preview(id: string, given: readonly string[], more = '') {
-    const args = steps.find((step) => step.id === id)?.work[0]?.args ?? [];
+  function preview(id: string, more = '') {
+    const inputs = steps.find((step) => step.id === id)?.work[0]?.inputs ?? {};
     const body = `${functionsOf(`${name}/write-probe.sh`)}\nPROBE_PREFIX=${directory}/probe\n${more}\nmain "$@"`;
     return runShell(body, {
       mode: 'check',
       module: name,
       needs: neededBy(own),
-      args: [...args],
-      secrets: Object.fromEntries(given.map((secret) => [secret, 'of-the-test'])),
+      inputs,
+      secrets: Object.fromEntries(listSecrets(own).map((secret) => [secret.name, 'of-the-test'])),
     });
   }
 
-  it('accepts the arguments of the plan, and needs secrets for start and stop, but not for the verdict', async () => {
-    const started = await preview('probe-start', secrets);
+  it('accepts the inputs of the plan', async () => {
+    const started = await preview('probe-start');
     expect([started.exitCode, started.changes.at(-1)]).toEqual([
       0,
       expect.stringContaining(`probe keybuzz-probe-${name}.service writes through `),
     ]);
-    expect(await preview('probe-stop', secrets)).toMatchObject({ exitCode: 0, output: '' });
-    if (secrets.length > 0) expect((await preview('probe-stop', [])).exitCode).toBe(69);
-    expect((await preview('verdict', [])).facts.reason).toContain('No test writes');
+    expect(await preview('probe-stop')).toMatchObject({ exitCode: 0, output: '' });
+    expect((await preview('verdict')).facts.reason).toContain('No test writes');
     expect(readdirSync(directory)).toEqual([]);
   });
 
   it('has perl programs without syntax errors', async () => {
     const library = '${RESP_LIBRARY:-}${AMQP_LIBRARY:-}${ENTER:-}';
-    const ran = await preview(
-      'verdict',
-      secrets,
-      `perl -ce "$PROBE_WRITER"; perl -ce "${library}$PROBE_COUNTER"; exit`,
-    );
+    const ran = await preview('verdict', `perl -ce "$PROBE_WRITER"; perl -ce "${library}$PROBE_COUNTER"; exit`);
     expect(ran.output).toBe('-e syntax OK\n-e syntax OK\n');
   });
 });

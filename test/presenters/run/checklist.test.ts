@@ -99,7 +99,7 @@ describe('the checklist', () => {
 
   it('takes the worst answer of all that a line depends on', () => {
     const state = validated({ 'inventory/peers': { answer: 'fail', text: 'redis-01 does not reach redis-02' } });
-    const line = lineOf(state, 'Base', 'Private network 10.0.0.0/16');
+    const line = lineOf(state, 'Base', 'Private network');
     expect(line).toMatchObject({ answer: 'fail' });
     expect(line?.evidence).toContain('redis-01 does not reach redis-02');
     expect(lineOf(state, 'Stateful', 'MariaDB and ProxySQL')?.answer).toBe('unknown');

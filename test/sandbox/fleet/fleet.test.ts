@@ -57,13 +57,20 @@ describe('the simulated fleet', () => {
   });
 
   const read = (host: string, mode: 'read' | 'check', script = status) =>
-    runRead(pool, target(host), { script, args: ["it's", 'two words'], mode, secrets: [], timeoutSeconds: 5, redact });
+    runRead(pool, target(host), {
+      script,
+      inputs: { LIST: ["it's", 'two words'] },
+      mode,
+      secrets: [],
+      timeoutSeconds: 5,
+      redact,
+    });
 
   const start = (host: string, run: string, number = 1) =>
     startDetached(pool, target(host), {
       key: { run, step: 'servers', attempt: 1 },
       script: deploy,
-      args: ['127.77.1.1'],
+      inputs: { ADDRESS: '127.77.1.1', SERVER_ADDRESSES: ['127.77.1.1'], CLUSTER: 'redis' },
       secrets: [new Secret('REDIS_PASSWORD', "s3cr'et")],
       timeoutSeconds: 60,
       fences: [{ lock: 'redis', number }],
@@ -163,7 +170,7 @@ describe('the simulated fleet', () => {
     const stranger = createSshPool({ keyFile, knownHosts: () => parseKnownHosts(fleet.knownHosts) });
     const result = await runRead(stranger, target('redis-01'), {
       script: status,
-      args: [],
+      inputs: {},
       mode: 'read',
       secrets: [],
       timeoutSeconds: 5,

@@ -40,11 +40,11 @@ export function createPlayer(
   }
 
   /** Plays one script on one simulated host, and reads what it prints as a worker does. */
-  function play(world: World, script: string, { host: name, args }: HostWork, mode: string) {
+  function play(world: World, script: string, { host: name, inputs }: HostWork, mode: string) {
     const host = world.get(name);
     const act = scripts[script];
     if (host === undefined || act === undefined) throw new Error(`${script} on ${name}: nobody plays it`);
-    const { lines, exitCode, then } = act({ world, host, script, mode, args });
+    const { lines, exitCode, then } = act({ world, host, script, mode, inputs });
     const reader = createLineReader();
     for (const line of lines) if (typeof line === 'string') reader.read(line);
     then?.();
@@ -77,8 +77,8 @@ export function createPlayer(
       });
     },
     notPassing(world) {
-      const answers = module.probes(inventory).map(({ host, script, args }): HostAnswer => {
-        const lines = play(world, script, { host, args }, 'read');
+      const answers = module.probes(inventory).map(({ host, script, inputs }): HostAnswer => {
+        const lines = play(world, script, { host, inputs }, 'read');
         const facts = Object.fromEntries(
           lines.flatMap((line) => (line.kind === 'fact' ? [[line.key, line.value]] : [])),
         );

@@ -21,7 +21,7 @@ import { assemble } from '../assemble.ts';
 import { describeWithSshd, startSshd, type Sshd } from '../sshd.ts';
 
 const secrets = [new Secret('PROBE_TOKEN', 'canary-5d41402abc4b2a76')];
-const request = { args: [], mode: 'check' as const, secrets, timeoutSeconds: 30, redact: createRedact(secrets) };
+const request = { inputs: {}, mode: 'check' as const, secrets, timeoutSeconds: 30, redact: createRedact(secrets) };
 const key = { run: 'never-run', step: 'deploy', attempt: 1 };
 const NOT_STARTED = 'The script did not start on loop-01: the login shell ended first.';
 

@@ -69,7 +69,7 @@ describe('a request to a host while this process is paused', () => {
   const read = (signal?: AbortSignal): Promise<ScriptResult> =>
     runRead(pool, server.target, {
       script: assemble('true'),
-      args: [],
+      inputs: {},
       mode: 'read',
       secrets: [],
       timeoutSeconds: 30,

@@ -42,22 +42,22 @@ describe('the names of detached work', () => {
 });
 
 describe('the script of a unit', () => {
-  it('is valid bash for any arguments', () => {
+  it('is valid bash for any inputs', () => {
     fc.assert(
-      fc.property(fc.array(fc.string({ unit: 'binary' }).filter((text) => !text.includes('\0'))), (args) => {
-        expect(bash(['-n', '-s'], buildWork(key, args, true))).toEqual({ code: 0, stdout: '', stderr: '' });
+      fc.property(fc.array(fc.string({ unit: 'binary' }).filter((text) => !text.includes('\0'))), (texts) => {
+        expect(bash(['-n', '-s'], buildWork(key, { LIST: texts }, true))).toEqual({ code: 0, stdout: '', stderr: '' });
       }),
       { numRuns: 15 },
     );
   });
 
   it('loads secrets only if there are some', () => {
-    expect(buildWork(key, [], false)).not.toContain('The credentials for this step');
-    expect(buildWork(key, [], true)).toContain('The credentials for this step');
+    expect(buildWork(key, {}, false)).not.toContain('The credentials for this step');
+    expect(buildWork(key, {}, true)).toContain('The credentials for this step');
   });
 
   it('does not run the work if its secrets are missing', () => {
-    const text = buildWork(key, [], true);
+    const text = buildWork(key, {}, true);
     const { code, stdout } = bash(['-c', text, 'work', 'run'], '');
     expect({ code, said: stdout.split('\n')[0] }).toEqual({
       code: 69,

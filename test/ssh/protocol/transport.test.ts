@@ -9,7 +9,7 @@ import { buildRead, wrap, type Transport } from '../../../src/ssh/protocol/trans
 import { describeWith } from '../../helpers/tools.ts';
 import { assemble, assembleText } from '../assemble.ts';
 
-const request = { args: [] as string[], mode: 'read' as const, secrets: [] as Secret[], timeoutSeconds: 30 };
+const request = { inputs: {}, mode: 'read' as const, secrets: [] as Secret[], timeoutSeconds: 30 };
 
 /** `setsid` makes the shell a process group leader, as sshd does: only then does it run the script itself. */
 const SHELLS: [way: string, shell: string[]][] = [
@@ -37,9 +37,11 @@ describe.each(SHELLS)('a script for a channel, %s', (way, [program = '', ...befo
   });
   afterAll(() => rm(directory, { recursive: true }));
 
-  it('gets its arguments and mode, and returns its exit code', () => {
-    const script = assemble(`printf '<%s>' "$KEYBUZZ_MODE" "$@"\nexit 7`);
-    const { code, stdout } = run(buildRead({ ...request, script, args: ['a b', '$(id)', "it's", ''] }));
+  it('gets its inputs and mode, and returns its exit code', () => {
+    const script = assemble(`printf '<%s>' "$KEYBUZZ_MODE" "$TEXT" "\${LIST[@]}" "\${NONE[@]}"\nexit 7`);
+    const { code, stdout } = run(
+      buildRead({ ...request, script, inputs: { TEXT: 'a b', LIST: ['$(id)', "it's", ''], NONE: [] } }),
+    );
     expect({ code, stdout }).toEqual({ code: 7, stdout: "<read><a b><$(id)><it's><>" });
   });
 
@@ -103,8 +105,8 @@ describe.each(SHELLS)('a script for a channel, %s', (way, [program = '', ...befo
   });
 
   it('may contain more than ASCII', () => {
-    const script = assemble(`printf '%s' 'größe → 5 €' "\${#1}"`);
-    const ran = run(buildRead({ ...request, script, args: ['é'] }), { env: { LC_ALL: 'C.UTF-8' } });
+    const script = assemble(`printf '%s' 'größe → 5 €' "\${#LETTER}"`);
+    const ran = run(buildRead({ ...request, script, inputs: { LETTER: 'é' } }), { env: { LC_ALL: 'C.UTF-8' } });
     expect(ran).toMatchObject({ code: 0, stdout: 'größe → 5 €2' });
   });
 
@@ -140,10 +142,13 @@ describeWith(
     ['zsh', '-f'],
     ['fish', '--no-config'],
     ['tcsh', '-f'],
-  ])('runs reads and control scripts with their arguments: %s', (shell, withoutConfig) => {
-    const script = assemble(`printf '<%s>' "$@"\nexit 7`);
+  ])('runs reads and control scripts with their inputs and arguments: %s', (shell, withoutConfig) => {
+    const script = assemble(`printf '<%s>' "\${LIST[@]}" "$@"\nexit 7`);
     const args = ["it's!x", 'a\\\\b\nc'];
-    for (const { command, stdin, marker } of [buildRead({ ...request, script, args }), wrap(script.text, args)]) {
+    for (const { command, stdin, marker } of [
+      buildRead({ ...request, script, inputs: { LIST: args } }),
+      wrap(script.text, args),
+    ]) {
       const ran = spawnSync(shell, [withoutConfig, '-c', command], { input: stdin, encoding: 'utf8' });
       expect(ran).toMatchObject({ status: 7, stdout: `${marker}<${args.join('><')}>` });
     }

@@ -2,28 +2,24 @@
 # needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s/k3s.sh k3s/drain.sh workloads.sh
 #
 # Purpose: delete a pod of each application, then drain a worker, and measure how long the applications don't respond.
-# Arguments: <own address> <worker to drain> <acceptable outage, s> app=<name>,<host name>,<path>...
-#            way=<worker>,<address>... (requests go to the first that is not drained)
-# Secrets: none
+# Inputs: DRAINED_WORKER (requests go through the first other worker), OUTAGE_SECONDS (the longest acceptable outage).
 # Changes: pods are deleted and moved; the worker stays cordoned until uncordon-worker.sh runs.
 # Exit codes: 0 every application has all of its pods again, 64 wrong use, 69 refused, 1 failed.
 # Safe to repeat: no: it deletes pods each time.
 
 READY_SECONDS=120
 
-# await_apps <event> <application>...
+# await_apps <event>
 await_apps() {
-  if ! wait_for "$READY_SECONDS" are_ready "${@:2}"; then
+  if ! wait_for "$READY_SECONDS" are_ready "${APPS[@]}"; then
     fail "Not all apps are healthy $READY_SECONDS s after $1." "Run status apps to find the cause."
   fi
 }
 
-# watch_app <application>,<host name>,<path> <address>: writes a line `<uptime> <status>` for each answer, until it is killed.
+# watch_app <application> <address> <host name> <path>: writes a line `<uptime> <status>` for each answer, until it is killed.
 watch_app() {
-  local app host path
-  IFS=, read -r app host path <<<"$1"
   while :; do
-    printf '%s %s\n' "$(cut -d ' ' -f 1 /proc/uptime)" "$(https_code "$2" "$host" "$path")" >>"$SCRATCH_DIRECTORY/$app"
+    printf '%s %s\n' "$(cut -d ' ' -f 1 /proc/uptime)" "$(https_code "$2" "$3" "$4")" >>"$SCRATCH_DIRECTORY/$1"
     sleep 0.1
   done
 }
@@ -52,40 +48,33 @@ report_outage() {
 }
 
 main() {
-  need_args 5 "$@"
-  local node=$2 target=$3 word app apps=() way='' watchers=() start
-  # shellcheck disable=SC2034 # for the libraries
-  SELF=$1
-  for word in "${@:4}"; do
-    case $word in
-      app=*) apps+=("${word#app=}") ;;
-      way=*) if [[ $word != "way=$node,"* ]]; then way=${way:-${word#*,}}; fi ;;
-      *) exit 64 ;;
-    esac
+  local worker index app way='' watchers=() start
+  for worker in "${WORKERS[@]}"; do
+    if [[ $worker != "$DRAINED_WORKER="* ]]; then way=${way:-${worker#*=}}; fi
   done
   change pods "$APPS_NAMESPACE" "one pod of each app deleted"
-  change node "$node" "cordoned and drained, then uncordoned"
-  plan_drain "$node"
+  change node "$DRAINED_WORKER" "cordoned and drained, then uncordoned"
+  plan_drain "$DRAINED_WORKER"
   if ! applying; then return 0; fi
-  if ! are_ready "${apps[@]%%,*}"; then refuse "Not all apps are healthy." "Run status apps to find the cause."; fi
+  if ! are_ready "${APPS[@]}"; then refuse "Not all apps are healthy." "Run status apps to find the cause."; fi
   scratch_directory
-  for app in "${apps[@]}"; do
-    watch_app "$app" "$way" &
+  for index in "${!APPS[@]}"; do
+    watch_app "${APPS[index]}" "$way" "${APP_HOSTS[index]}" "${HEALTH_PATHS[index]}" &
     watchers+=("$!")
   done
   read -r start _ </proc/uptime
-  for app in "${apps[@]}"; do delete_pod "${app%%,*}"; done
-  await_apps "pods were deleted" "${apps[@]%%,*}"
+  for app in "${APPS[@]}"; do delete_pod "$app"; done
+  await_apps "pods were deleted"
   check replaced pass "$(seconds_since "$start")s" "all apps have all of their pods again"
   mkdir -p "$K3S_HOME"
-  printf '%s\n' "$node" >"$DRAINED_WORKER_FILE"
+  printf '%s\n' "$DRAINED_WORKER" >"$DRAINED_WORKER_FILE"
   read -r start _ </proc/uptime
-  drain_node "$node"
-  await_apps "$node was drained" "${apps[@]%%,*}"
-  check drained pass "$(seconds_since "$start")s" "all apps have all of their pods without $node"
+  drain_node "$DRAINED_WORKER"
+  await_apps "$DRAINED_WORKER was drained"
+  check drained pass "$(seconds_since "$start")s" "all apps have all of their pods without $DRAINED_WORKER"
   kill "${watchers[@]}"
   wait "${watchers[@]}" 2>/dev/null || true
-  report_outage "$target"
+  report_outage "$OUTAGE_SECONDS"
 }
 
 main "$@" </dev/null

@@ -2,8 +2,6 @@
 # needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s/k3s.sh k3s/manifests.sh workloads.sh
 #
 # Purpose: remove the applications from the cluster.
-# Arguments: <own address>
-# Secrets: none
 # Changes: deletes the objects of the namespace keybuzz that KeyBuzz applied. The namespace and everything else in it stay.
 # Exit codes: 0 done, also when nothing was there; 64 wrong use, 69 refused, 1 failed.
 # Safe to repeat: yes.
@@ -38,10 +36,8 @@ release() {
 }
 
 main() {
-  need_args 1 "$@"
   local objects action name kind
-  SELF=$1
-  if ! api_ready "$SELF" || ! objects=$(own_objects); then refuse "The Kubernetes API is not ready." "Run status k3s to find the cause."; fi
+  if ! api_ready "$ADDRESS" || ! objects=$(own_objects); then refuse "The Kubernetes API is not ready." "Run status k3s to find the cause."; fi
   if [[ -z $objects ]]; then return 0; fi
   while read -r action name kind; do
     if [[ $action == release ]]; then

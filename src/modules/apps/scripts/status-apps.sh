@@ -2,8 +2,6 @@
 # needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s/k3s.sh workloads.sh
 #
 # Purpose: report the applications' state in this master's API, and their responses through each worker and load balancer.
-# Arguments: <own address> app=<name>,<host name>,<path>... way=<name>,<address>... (workers, and load balancers)
-# Secrets: none
 # Changes: nothing.
 # Exit codes: 0 done, also when nothing responds; 64 wrong use.
 # Safe to repeat: yes.
@@ -39,16 +37,16 @@ report_app() {
 # report_endpoints <application>: how many endpoints of its Service are ready.
 report_endpoints() {
   local slices
-  slices=$(api_get "/apis/discovery.k8s.io/v1/namespaces/$APPS_NAMESPACE/endpointslices?labelSelector=kubernetes.io/service-name=$1" "$SELF") || return 0
+  slices=$(api_get "/apis/discovery.k8s.io/v1/namespaces/$APPS_NAMESPACE/endpointslices?labelSelector=kubernetes.io/service-name=$1" "$ADDRESS") || return 0
   # shellcheck disable=SC2016 # perl's own variables
   fact "endpoints.$1" "ready=$(read_json '
     print scalar grep { $_->{conditions}{ready} // 1 } map { @{ $_->{endpoints} // [] } } @{ decode(join "", <STDIN>)->{items} // [] }' <<<"$slices")"
 }
 
-# report_apps <application>...: fails when the API doesn't answer.
+# report_apps: fails when the API doesn't answer.
 report_apps() {
   local app
-  for app; do
+  for app in "${APPS[@]}"; do
     report_app "$app" || return 1
     report_endpoints "$app"
   done
@@ -57,38 +55,28 @@ report_apps() {
 # report_keys <fact> <kind> <name>: the keys of a ConfigMap or a Secret, never its values.
 report_keys() {
   local object
-  object=$(api_get "/api/v1/namespaces/$APPS_NAMESPACE/$2/$3" "$SELF") || object='{}'
+  object=$(api_get "/api/v1/namespaces/$APPS_NAMESPACE/$2/$3" "$ADDRESS") || object='{}'
   # shellcheck disable=SC2016 # perl's own variables
   fact "$1" "$(read_json 'print join(",", sort keys %{ decode(join "", <STDIN>)->{data} // {} }) || "none"' <<<"$object")"
 }
 
-# report_way <way> <application>: the HTTP status, or `absent` when nothing listens on port 443.
+# report_way <fact> <address> <host name> <path>: the HTTP status, or `absent` when nothing listens on port 443.
 report_way() {
-  local way address app host path
-  IFS=, read -r way address <<<"$1"
-  IFS=, read -r app host path <<<"$2"
-  if ! command -v curl >/dev/null; then fact "way.$way.$app" no-client; return 0; fi
-  if ! port_status "$address" 443; then fact "way.$way.$app" absent; return 0; fi
-  fact "way.$way.$app" "$(https_code "$address" "$host" "$path")"
+  if ! command -v curl >/dev/null; then fact "$1" no-client; return 0; fi
+  if ! port_status "$2" 443; then fact "$1" absent; return 0; fi
+  fact "$1" "$(https_code "$2" "$3" "$4")"
 }
 
 main() {
-  need_args 3 "$@"
-  local word apps=() ways=() app way state
-  SELF=$1
-  for word in "${@:2}"; do
-    case $word in
-      app=*) apps+=("${word#app=}") ;;
-      way=*) ways+=("${word#way=}") ;;
-      *) exit 64 ;;
-    esac
-  done
-  for way in "${ways[@]}"; do
-    for app in "${apps[@]}"; do report_way "$way" "$app" & done
+  local way index state
+  for way in "${WORKERS[@]}" "${BALANCERS[@]}"; do
+    for index in "${!APPS[@]}"; do
+      report_way "way.${way%%=*}.${APPS[index]}" "${way#*=}" "${APP_HOSTS[index]}" "${HEALTH_PATHS[index]}" &
+    done
   done
   if state=$(why_no_api); then
     fact api "$state"
-  elif ! report_apps "${apps[@]%%,*}"; then
+  elif ! report_apps; then
     fact api silent
   else
     fact api answers

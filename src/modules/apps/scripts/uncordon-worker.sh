@@ -2,8 +2,6 @@
 # needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s/k3s.sh k3s/drain.sh workloads.sh
 #
 # Purpose: uncordon the worker that a drill drained, and spread the applications over the nodes again.
-# Arguments: <own address> <application>...
-# Secrets: none
 # Changes: the worker accepts pods again; a pod of each healthy application that is left on one node is evicted.
 # Exit codes: 0 done, also when there was nothing to do; 64 wrong use, 1 the API refused.
 # Safe to repeat: yes.
@@ -11,7 +9,7 @@
 # takes_pods <node>: its taint is removed a moment after the uncordon.
 takes_pods() {
   # shellcheck disable=SC2016 # perl's own variables
-  api_get "/api/v1/nodes/$1" "$SELF" | read_json '
+  api_get "/api/v1/nodes/$1" "$ADDRESS" | read_json '
     exit !!grep { $_->{key} eq "node.kubernetes.io/unschedulable" } @{ decode(join "", <STDIN>)->{spec}{taints} // [] }'
 }
 
@@ -24,9 +22,7 @@ spread() {
 }
 
 main() {
-  need_args 2 "$@"
   local node app
-  SELF=$1
   if ! applying; then
     change node worker "uncordoned if it is drained; pods move back to it"
     return 0
@@ -38,7 +34,7 @@ main() {
     fail "Could not uncordon $node." "Run $KUBECTL_COMMAND uncordon $node on a master."
   fi
   rm -f -- "$DRAINED_WORKER_FILE"
-  for app in "${@:2}"; do spread "$app"; done
+  for app in "${APPS[@]}"; do spread "$app"; done
 }
 
 main "$@" </dev/null

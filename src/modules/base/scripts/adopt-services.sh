@@ -2,8 +2,7 @@
 # needs: lib.sh system.sh preflight.sh services.sh
 #
 # Purpose: show which service is behind each port, and record it, so that it is found when it is stopped.
-# Arguments: <adopt|undo> <port, with ? after it if a cluster may lack that service>...
-# Secrets: none.
+# Inputs: ACTION (adopt or undo), PORTS (each with ? after it if a cluster may lack that service)
 # Changes: /var/lib/keybuzz/services; no service.
 # Exit codes: 0 done, 64 usage error, 69 refused: a service is not running.
 # Safe to repeat: yes.
@@ -62,10 +61,9 @@ undo_port() {
 }
 
 main() {
-  need_args 2 "$@"
   local port
-  for port in "${@:2}"; do
-    if [[ $1 == undo ]]; then undo_port "$port"; else adopt_port "$port"; fi
+  for port in "${PORTS[@]}"; do
+    if [[ $ACTION == undo ]]; then undo_port "$port"; else adopt_port "$port"; fi
   done
 }
 

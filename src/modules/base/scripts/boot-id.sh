@@ -4,8 +4,6 @@
 #
 # Purpose: report the host's boot ID and uptime, so that the worker can tell whether it was rebooted, and what
 #          makes a reboot harmful: new settings of sshd, or an adopted service whose volume is missing.
-# Arguments: none
-# Secrets: none
 # Changes: nothing
 # Exit codes: 0 done, 64 wrong use, 1 failed.
 # Safe to repeat: yes.

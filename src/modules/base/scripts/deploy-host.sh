@@ -2,18 +2,17 @@
 # needs: lib.sh system.sh preflight.sh services.sh confirm-or-revert.sh sshd.sh firewall.sh host.sh ports-in-use.sh docker.sh
 #
 # Purpose: set up what every host needs; sshd and firewall come last, and must be confirmed.
-# Arguments: <own address> <kind=value>... (see read_settings)
-# Secrets: none.
 # Changes: see README.md of the module. The host reverts sshd and firewall unless confirm-host.sh runs in time.
 # Exit codes: 0 done, 64 wrong use, 69 refused before any change, 1 failed.
 # Safe to repeat: yes; a host that is already set up does not change.
 
 preflight() {
   local unit
-  require_host "$1"
+  require_host "$ADDRESS"
   for unit in docker.service fail2ban.service systemd-resolved.service ssh.service ufw.service; do require_unit "$unit"; done
   require_space /var 2048
   require_volumes "$(docker_data)"
+  require_time_zone
   require_swap
   require_daemon_file
   require_no_other_runtime
@@ -49,10 +48,8 @@ change_access() {
 }
 
 main() {
-  need_args 2 "$@"
-  read_settings "${@:2}"
-  read_connection "$1"
-  preflight "$1"
+  read_connection
+  preflight
   progress 0/4 "installing packages"
   ensure_resolver_file
   ensure_base_packages

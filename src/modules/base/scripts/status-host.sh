@@ -2,8 +2,6 @@
 # needs: lib.sh system.sh preflight.sh confirm-or-revert.sh sshd.sh firewall.sh host.sh docker.sh
 #
 # Purpose: report the settings in effect on this host, for the worker to assess.
-# Arguments: <own address> <kind=value>... (see read_settings)
-# Secrets: none.
 # Changes: a file in /run that caches apt's last answer.
 # Exit codes: 0 done, 64 wrong use.
 # Safe to repeat: yes.
@@ -39,7 +37,7 @@ report_resolver() {
   fact resolver.servers "$(sed -n 's/^nameserver //p' /run/systemd/resolve/resolv.conf 2>/dev/null || true)"
   if [[ $(readlink -f /etc/resolv.conf) == "$RESOLV_CONF" ]]; then fact resolver.used yes; else fact resolver.used no; fi
   # Only when it runs: resolvectl would start it over D-Bus.
-  if [[ ${STATES[systemd-resolved.service]} == active ]] && timeout 10 resolvectl query --cache=no --legend=no "$PROBE" >/dev/null 2>&1; then
+  if [[ ${STATES[systemd-resolved.service]} == active ]] && timeout 10 resolvectl query --cache=no --legend=no "$DOMAIN" >/dev/null 2>&1; then
     fact resolver.answers yes
   else
     fact resolver.answers no
@@ -63,6 +61,8 @@ clock_offset() {
 report_clock() {
   local zone
   zone=$(readlink -f /etc/localtime)
+  # Some names are links: UTC leads to Etc/UTC.
+  if [[ $zone == "$(readlink -f "/usr/share/zoneinfo/$TIME_ZONE")" ]]; then zone=$TIME_ZONE; fi
   fact clock.zone "${zone#/usr/share/zoneinfo/}"
   if in_container; then
     fact clock container
@@ -195,9 +195,7 @@ report_updates() {
 }
 
 main() {
-  need_args 2 "$@"
-  read_settings "${@:2}"
-  read_connection "$1"
+  read_connection
   ask_states docker.service fail2ban.service auditd.service systemd-resolved.service
   report_docker
   report_guards

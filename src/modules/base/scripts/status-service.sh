@@ -2,8 +2,7 @@
 # needs: lib.sh preflight.sh kubectl.sh
 #
 # Purpose: report whether a service is installed on this host, running or not.
-# Arguments: <trace>...: a port in use, a unit that is enabled, a path, or <namespace>/<kind>/<name> in Kubernetes.
-# Secrets: none.
+# Inputs: TRACES (each a port in use, a unit that is enabled, a path, or <namespace>/<kind>/<name> in Kubernetes)
 # Changes: nothing.
 # Exit codes: 0 done, 64 wrong use.
 # Safe to repeat: yes.
@@ -17,17 +16,16 @@ has_trace() {
   esac
 }
 
-# may_have <namespace/kind/name>: also succeeds when Kubernetes doesn't answer, as its objects still exist then.
+# may_have <namespace/kind/name, or * for any name>: also succeeds when Kubernetes doesn't answer, as its objects still exist then.
 may_have() {
-  local found
-  if ! found=$(kube get -n "${1%%/*}" "${1#*/}" --ignore-not-found -o name 2>/dev/null); then return 0; fi
+  local object=${1#*/} found
+  if ! found=$(kube get -n "${1%%/*}" "${object%/\*}" --ignore-not-found -o name 2>/dev/null); then return 0; fi
   [[ -n $found ]]
 }
 
 main() {
-  need_args 1 "$@"
   local trace installed=no
-  for trace; do
+  for trace in "${TRACES[@]}"; do
     if has_trace "$trace"; then installed=yes; fi
   done
   fact installed "$installed"

@@ -2,8 +2,7 @@
 # needs: lib.sh confirm-or-revert.sh sshd.sh host.sh
 #
 # Purpose: run a second sshd for one trial login of the worker, which reads from descriptor 4 and writes to descriptor 3.
-# Arguments: <new|current: with our new drop-in, or with the files as they are> [<own address> <kind=value>...]
-# Secrets: none.
+# Inputs: TRIAL (new: with our new drop-in; current: with the files as they are). Before a reboot it gets no others.
 # Changes: nothing.
 # Exit codes: 0 sshd has ended, whether or not it accepted the login; 64 wrong use, 1 failed.
 # Safe to repeat: yes.
@@ -34,12 +33,10 @@ waitpid $sshd, 0;
 ROUTINE='^(Connection (from|closed|reset)|Received disconnect|Disconnected from|Accepted|Postponed|debug)'
 
 main() {
-  need_args 1 "$@"
   local directory=$SSHD_DIRECTORY log
   local -a options
-  read_settings "${@:3}"
-  read_connection "${2:-}"
-  if [[ $1 == new ]]; then
+  read_connection
+  if [[ $TRIAL == new ]]; then
     candidate_sshd
     directory=$SCRATCH_DIRECTORY
   fi

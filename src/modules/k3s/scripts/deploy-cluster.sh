@@ -2,8 +2,7 @@
 # needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s.sh manifests.sh
 #
 # Purpose: apply the cluster-wide parts: the ingress, the pod network probe, and a first etcd snapshot.
-# Arguments: <own address> {<name> <namespace> <manifest, a List in JSON>}...
-# Secrets: none
+# Inputs: MANIFESTS (each a List in JSON), MANIFEST_NAMES and NAMESPACES (of each manifest).
 # Changes: objects that differ, by server-side apply; a snapshot in the data directory when there is none.
 # Exit codes: 0 done, 64 usage error, 1 failed.
 # Safe to repeat: yes; changes only what differs.
@@ -11,16 +10,12 @@
 has_snapshot() { [[ -n $(ls -A "$K3S_DATA/server/db/snapshots" 2>/dev/null) ]]; }
 
 main() {
-  need_args 4 "$@"
-  # shellcheck disable=SC2034 # used by k3s.sh and manifests.sh
-  SELF=$1
-  shift
-  if applying && ! wait_for 60 api_ready "$SELF"; then
+  local index
+  if applying && ! wait_for 60 api_ready "$ADDRESS"; then
     fail "The K3s API was not ready within 60 s." "Run status k3s to find the cause."
   fi
-  while (($# > 2)); do
-    ensure_manifest "$1" "$2" "$3"
-    shift 3
+  for index in "${!MANIFESTS[@]}"; do
+    ensure_manifest "${MANIFEST_NAMES[index]}" "${NAMESPACES[index]}" "${MANIFESTS[index]}"
   done
   if has_snapshot; then return 0; fi
   change snapshot "$K3S_DATA/server/db/snapshots" "first etcd snapshot, predicted"

@@ -1,10 +1,8 @@
 #!/usr/bin/env bash
 # needs: lib.sh system.sh preflight.sh services.sh artifact.sh perl.sh json.sh http.sh kubectl.sh k3s.sh node.sh
 #
-# Purpose: make this host a master: a K3s server with embedded etcd.
-# Arguments: <own name> <address of the program> <its version> <its SHA-256> <network of pods> <network of services>
-#            <address of the cluster's DNS> <name=address of each master, the seed first>... The seed bootstraps the
-#            cluster, once, when no other master runs.
+# Purpose: make this host a master: a K3s server with embedded etcd. SEED bootstraps the cluster, once, when no other
+#          master runs.
 # Secrets: SERVER_TOKEN AGENT_TOKEN
 # Changes: see the module's README.md. Starts K3s if it is stopped; never restarts it.
 # Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
@@ -21,13 +19,13 @@ $JOIN_LINE
 token-file: $K3S_SERVER_TOKEN
 agent-token-file: $K3S_AGENT_TOKEN
 data-dir: $K3S_DATA
-node-name: $OWN
-node-ip: $SELF
-advertise-address: $SELF
-flannel-iface: $(interface_of "$SELF")
-cluster-cidr: $PODS
-service-cidr: $SERVICES
-cluster-dns: $DNS
+node-name: $HOST
+node-ip: $ADDRESS
+advertise-address: $ADDRESS
+flannel-iface: $(interface_of "$ADDRESS")
+cluster-cidr: $POD_NETWORK
+service-cidr: $SERVICE_NETWORK
+cluster-dns: $CLUSTER_DNS
 write-kubeconfig-mode: "0600"
 secrets-encryption: true
 etcd-snapshot-schedule-cron: "0 */6 * * *"
@@ -37,11 +35,22 @@ disable:
   - servicelb
 tls-san:
 END
-  for member in "${MEMBERS[@]}"; do printf '  - %s\n  - %s\n' "${member%%=*}" "${member#*=}"; done
+  for member in "${SERVERS[@]}"; do printf '  - %s\n  - %s\n' "${member%%=*}" "${member#*=}"; done
 }
 
 server_token() { printf '%s' "$SERVER_TOKEN"; }
 agent_token() { printf '%s' "$AGENT_TOKEN"; }
+
+# require_same_network <option of K3s> <network> <key in platform.yaml>: nodes and Services keep their addresses in etcd, so K3s
+# would not start again with another network.
+require_same_network() {
+  local current
+  if [[ ! -d $K3S_DATA/server/db || $(state_of_config) != ours ]]; then return 0; fi
+  current=$(sed -n "s/^$1: //p" "$K3S_FILE")
+  if [[ -z $current || $current == "$2" ]]; then return 0; fi
+  refuse "The cluster was created with the network $current, not $2, and K3s can't change its networks." \
+    "Set $3 in platform.yaml back to $current."
+}
 
 # preflight_cluster: sets JOIN_LINE, the line of the configuration that bootstraps or joins the cluster. A master that has data
 # keeps its line. Refuses when no master runs and one is unreachable: it could have the cluster's data.
@@ -56,8 +65,8 @@ preflight_cluster() {
     refuse "$K3S_DATA has data of a K3s server that KeyBuzz did not deploy." \
       "Stop $K3S_UNIT and move the directory away, then try again."
   fi
-  for member in "${MEMBERS[@]}"; do
-    if [[ $member == "$OWN="* ]]; then continue; fi
+  for member in "${SERVERS[@]}"; do
+    if [[ $member == "$HOST="* ]]; then continue; fi
     status=0
     port_status "${member#*=}" "$API_PORT" || status=$?
     case $status in
@@ -71,32 +80,30 @@ preflight_cluster() {
   elif [[ -n $unreachable ]]; then
     refuse "Masters that may already have a cluster are unreachable:$unreachable." \
       "Bring them back or remove them from the inventory, then try again."
-  elif [[ $OWN == "$SEED" ]]; then
+  elif [[ $HOST == "$SEED" ]]; then
     JOIN_LINE='cluster-init: true'
   elif applying; then
     refuse "No master is running yet, and the cluster must start on $SEED." "Deploy $SEED first."
   else
     # The seed will run by the time this host is deployed.
-    JOIN_LINE="server: https://${MEMBERS[0]#*=}:$API_PORT"
+    JOIN_LINE="server: https://${SERVER_ADDRESSES[0]}:$API_PORT"
   fi
 }
 
-is_voter() { [[ $(node_field "$(nodes_of "$SELF")" "$OWN" voter) == True ]]; }
+is_voter() { [[ $(node_field "$(nodes_of "$ADDRESS")" "$HOST" voter) == True ]]; }
 
 main() {
-  need_args 9 "$@"
-  use_secrets SERVER_TOKEN AGENT_TOKEN
-  PODS=$5 SERVICES=$6 DNS=$7
-  know_members "$1" "${@:8}"
   require_plain SERVER_TOKEN AGENT_TOKEN
   preflight_node "$K3S_UNIT" "$AGENT_UNIT" "$API_PORT" 10250 2379 2380
-  preflight_networks "$PODS" "$SERVICES"
+  require_same_network cluster-cidr "$POD_NETWORK" k3s.pods
+  require_same_network service-cidr "$SERVICE_NETWORK" k3s.services
+  preflight_networks
   preflight_cluster
   progress 1/2 "installing K3s"
   ensure_dir "${K3S_FILE%/*}" 0755 root:root
   ensure_file "$K3S_SERVER_TOKEN" 0600 root:root server_token
   ensure_file "$K3S_AGENT_TOKEN" 0600 root:root agent_token
-  deploy_k3s "$K3S_UNIT" server server_configuration "${@:2:3}"
+  deploy_k3s "$K3S_UNIT" server server_configuration
   await_ready "$ADMIN_CONFIG" "$K3S_UNIT"
   if applying && ! wait_for "$VOTER_SECONDS" is_voter; then
     fail "The node is ready, but did not become an etcd voter within $VOTER_SECONDS s." \

@@ -2,8 +2,6 @@
 # needs: lib.sh system.sh preflight.sh services.sh artifact.sh perl.sh json.sh http.sh kubectl.sh k3s.sh node.sh
 #
 # Purpose: make this host a worker: a K3s agent that runs pods and the ingress.
-# Arguments: <own name> <own address> <address of the program> <its version> <its SHA-256> <network of pods>
-#            <network of services> <address of a master>
 # Secrets: AGENT_TOKEN
 # Changes: see the module's README.md. Starts K3s if it is stopped; never restarts it.
 # Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
@@ -13,12 +11,12 @@
 agent_configuration() {
   cat <<END
 # Written by keybuzz.
-server: https://$MASTER:$API_PORT
+server: https://${SERVER_ADDRESSES[0]}:$API_PORT
 token-file: $K3S_AGENT_TOKEN
 data-dir: $K3S_DATA
-node-name: $OWN
-node-ip: $SELF
-flannel-iface: $(interface_of "$SELF")
+node-name: $HOST
+node-ip: $ADDRESS
+flannel-iface: $(interface_of "$ADDRESS")
 node-label:
   - keybuzz.io/ingress=true
 END
@@ -27,16 +25,13 @@ END
 agent_token() { printf '%s' "$AGENT_TOKEN"; }
 
 main() {
-  need_args 8 "$@"
-  use_secrets AGENT_TOKEN
-  OWN=$1 SELF=$2 MASTER=$8
   require_plain AGENT_TOKEN
   preflight_node "$AGENT_UNIT" "$K3S_UNIT" 10250
-  preflight_networks "$6" "$7"
+  preflight_networks
   progress 1/2 "installing K3s"
   ensure_dir "${K3S_FILE%/*}" 0755 root:root
   ensure_file "$K3S_AGENT_TOKEN" 0600 root:root agent_token
-  deploy_k3s "$AGENT_UNIT" agent agent_configuration "${@:3:3}"
+  deploy_k3s "$AGENT_UNIT" agent agent_configuration
   await_ready "$NODE_CONFIG" "$AGENT_UNIT"
   progress 2/2 "done"
 }

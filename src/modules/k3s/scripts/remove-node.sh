@@ -2,8 +2,6 @@
 # needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s.sh
 #
 # Purpose: uninstall K3s and stop its pods on this host; its data is renamed, not deleted.
-# Arguments: <own name>
-# Secrets: none
 # Changes: K3s stopped and disabled, its containers killed, our files and tokens removed, the data directory renamed. The
 #          program stays. Container networks and mounts disappear with the next reboot.
 # Exit codes: 0 done, or nothing to remove; 64 usage error, 69 refused: not installed by KeyBuzz; 1 failed.
@@ -28,7 +26,6 @@ kill_containers() {
 }
 
 main() {
-  need_args 1 "$@"
   local file
   if [[ $(state_of_config) == foreign || ($(state_of_config) == absent && -n $(listener_of "$API_PORT")) ]]; then
     refuse "K3s on this host was not deployed by KeyBuzz." "Uninstall it by hand."

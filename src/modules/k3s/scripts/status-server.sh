@@ -2,8 +2,7 @@
 # needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s.sh
 #
 # Purpose: report the cluster as this master's API and etcd member see it.
-# Arguments: <own address> <namespaces whose workloads to report, comma-separated>
-# Secrets: none
+# Inputs: NAMESPACES (whose workloads to report).
 # Changes: nothing.
 # Exit codes: 0 done, also when K3s is down (see the facts `api` and `etcd`); 64 usage error.
 # Safe to repeat: yes.
@@ -11,8 +10,8 @@
 # Wanted and ready pods of each Deployment or DaemonSet in the given namespaces.
 # shellcheck disable=SC2016 # perl's own variables
 WORKLOADS='
-my ($kind, $wanted, $ready, $namespaces) = @ARGV;
-my %namespaces = map { $_ => 1 } split /,/, $namespaces;
+my ($kind, $wanted, $ready, @namespaces) = @ARGV;
+my %namespaces = map { $_ => 1 } @namespaces;
 my @groups;
 for my $workload (@{ decode(join "", <STDIN>)->{items} // [] }) {
   my ($meta, $status) = ($workload->{metadata}, $workload->{status} // {});
@@ -23,13 +22,13 @@ for my $workload (@{ decode(join "", <STDIN>)->{items} // [] }) {
 print join(" ", @groups), "\n";
 '
 
-# workloads <namespaces>: prints both kinds on one line; fails when the API does not respond.
+# workloads: prints both kinds on one line; fails when the API does not respond.
 workloads() {
   local deployments daemonsets
-  deployments=$(api_get /apis/apps/v1/deployments "$SELF") || return 1
-  daemonsets=$(api_get /apis/apps/v1/daemonsets "$SELF") || return 1
-  printf '%s %s' "$(read_json "$WORKLOADS" deployment '' readyReplicas "$1" <<<"$deployments")" \
-    "$(read_json "$WORKLOADS" daemonset desiredNumberScheduled numberReady "$1" <<<"$daemonsets")"
+  deployments=$(api_get /apis/apps/v1/deployments "$ADDRESS") || return 1
+  daemonsets=$(api_get /apis/apps/v1/daemonsets "$ADDRESS") || return 1
+  printf '%s %s' "$(read_json "$WORKLOADS" deployment '' readyReplicas "${NAMESPACES[@]}" <<<"$deployments")" \
+    "$(read_json "$WORKLOADS" daemonset desiredNumberScheduled numberReady "${NAMESPACES[@]}" <<<"$daemonsets")"
 }
 
 report_api() {
@@ -38,14 +37,14 @@ report_api() {
     fact api "$state"
     return 0
   fi
-  if ! api_get /version "$SELF" >/dev/null && ! api_get /livez "$SELF" >/dev/null; then
+  if ! api_get /version "$ADDRESS" >/dev/null && ! api_get /livez "$ADDRESS" >/dev/null; then
     fact api silent
     return 0
   fi
   fact api answers
-  if api_ready "$SELF"; then fact api.ready yes; else fact api.ready no; fi
-  if groups=$(nodes_of "$SELF"); then fact api.nodes "$groups"; fi
-  if groups=$(workloads "$1"); then fact api.workloads "$groups"; fi
+  if api_ready "$ADDRESS"; then fact api.ready yes; else fact api.ready no; fi
+  if groups=$(nodes_of "$ADDRESS"); then fact api.nodes "$groups"; fi
+  if groups=$(workloads); then fact api.workloads "$groups"; fi
 }
 
 report_etcd() {
@@ -83,11 +82,9 @@ snapshot_hours() {
 }
 
 main() {
-  need_args 2 "$@"
-  SELF=$1
   fact distribution "$DISTRIBUTION"
   report_volumes "$K3S_DATA"
-  report_api "$2"
+  report_api
   report_etcd
   if [[ $DISTRIBUTION == kubeadm ]]; then
     report_data_disks /var/lib/etcd /var/lib/kubelet

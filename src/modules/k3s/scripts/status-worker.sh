@@ -2,8 +2,6 @@
 # needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s.sh
 #
 # Purpose: report the health of this worker's kubelet and ingress, on the ports that the load balancers use.
-# Arguments: <own address>
-# Secrets: none
 # Changes: nothing.
 # Exit codes: 0 done, also when nothing responds; 64 usage error.
 # Safe to repeat: yes.
@@ -17,13 +15,12 @@ code_of() {
 }
 
 main() {
-  need_args 1 "$@"
   if [[ -e /etc/kubernetes/kubelet.conf ]]; then report_data_disks /var/lib/kubelet; else report_data_disks "$K3S_DATA"; fi
   report_volumes "$K3S_DATA"
   fact kubelet "$(code_of 127.0.0.1 "$KUBELET_HEALTH_PORT" /healthz)"
-  fact ingress.http "$(code_of "$1" 80 /healthz)"
-  fact ingress.health "$(code_of "$1" 10254 /healthz)"
-  if tls_answers "$1"; then fact ingress.tls yes; else fact ingress.tls no; fi
+  fact ingress.http "$(code_of "$ADDRESS" 80 /healthz)"
+  fact ingress.health "$(code_of "$ADDRESS" 10254 /healthz)"
+  if tls_answers "$ADDRESS"; then fact ingress.tls yes; else fact ingress.tls no; fi
 }
 
 main "$@" </dev/null

@@ -2,8 +2,7 @@
 # needs: lib.sh perl.sh
 #
 # Purpose: test before a deploy that this host reaches the cluster's ports on every other node.
-# Arguments: <timeout, s> <own address> <own ports, as 6443,8472/udp> <name=address=ports to reach there>...
-# Secrets: none
+# Inputs: WAIT_SECONDS (the timeout), OWN_PORTS (such as 6443 or 8472/udp), PEERS (name=address=port,port of each other node).
 # Changes: nothing; listens on the cluster's free ports while it runs.
 # Exit codes: 0 every port is reachable, 64 usage error, 1 some are not.
 # Safe to repeat: yes. All nodes must run it at the same time: each answers the others' test packets.
@@ -17,7 +16,7 @@ use Errno qw(EADDRINUSE ECONNREFUSED); use IO::Socket::INET; use IO::Select;
 my ($seconds, $own, $ports, @peers) = @ARGV;
 my ($select, %kind, %names, %pending, %done, $held) = (IO::Select->new);
 sub parts { my ($port) = @_; return $port =~ m{\A(\d+)/udp\z} ? ($1, "udp") : ($port, "tcp") }
-for my $port (split /,/, $ports) {
+for my $port (split / /, $ports) {
   my ($number, $protocol) = parts($port);
   my $socket = IO::Socket::INET->new(LocalAddr => $own, LocalPort => $number, Proto => $protocol,
     ($protocol eq "tcp" ? (Listen => 32, ReuseAddr => 1) : ()));
@@ -90,8 +89,7 @@ lose("Unreachable from this host for $seconds s: " . join(", ", @blocked) . ".",
 '
 
 main() {
-  need_args 4 "$@"
-  perl -e "$PORTS" -- "$@"
+  perl -e "$PORTS" -- "$WAIT_SECONDS" "$ADDRESS" "${OWN_PORTS[*]}" "${PEERS[@]}"
 }
 
 main "$@" </dev/null

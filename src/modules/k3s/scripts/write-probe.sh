@@ -2,10 +2,8 @@
 # shellcheck disable=SC2034 # used by write-probe.sh
 # needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s.sh write-probe.sh
 #
-# Purpose: write through every master's API during a failover or drill, and report the outage and lost writes.
-# Arguments: start|stop <acceptable outage, s> <name=address:port of each master's API, comma-separated> <own address>;
-#            or verdict.
-# Secrets: none; the writer uses K3s' own admin certificate.
+# Purpose: write through every master's API during a failover or drill, and report the outage and lost writes. The writer
+#          uses K3s' own admin certificate.
 # Changes: a transient unit and a directory in /run on this host; ConfigMaps keybuzz-probe-<token>-<endpoint> in the namespace
 #          default. Stop removes them.
 # Exit codes: 0 every endpoint takes writes (start), the report is printed (stop), no write was lost (verdict); 64 usage error,
@@ -103,13 +101,13 @@ last_numbers() {
 
 count_writes() {
   local numbers='' name
-  numbers=$(last_numbers "$1") || true
-  perl -e "$PROBE_COUNTER" -- "${COUNTER_ARGS[@]}" "$1" <<<"$numbers"
+  numbers=$(last_numbers "$ADDRESS") || true
+  perl -e "$PROBE_COUNTER" -- "${COUNTER_ARGS[@]}" "$ADDRESS" <<<"$numbers"
   for name in "${ENDPOINTS[@]%%=*}"; do
     kube delete --raw "$PROBE_MAPS/keybuzz-probe-$PROBE_TOKEN-$name" >/dev/null 2>&1 || true
   done
 }
 
-main() { run_write_probe k3s "$@"; }
+main() { run_write_probe k3s; }
 
 main "$@" </dev/null

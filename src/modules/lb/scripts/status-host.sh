@@ -2,8 +2,6 @@
 # needs: lib.sh
 #
 # Purpose: send a request to ports in their own protocol, and resolve names, as clients of the load balancers do.
-# Arguments: port=<load balancer>,<address>,<port>,<protocol> and name=<name>, any number of each
-# Secrets: none
 # Changes: nothing; a request is only the protocol's greeting.
 # Exit codes: 0 done, whatever answers; 64 wrong use.
 # Safe to repeat: yes.
@@ -37,10 +35,10 @@ while (sysread $socket, $answer, 64, length $answer) { finish("answers") if $ans
 finish(length $answer ? "odd" : "silent");
 '
 
-# ask_port <load balancer>,<address>,<port>,<protocol>
+# ask_port <one of ENDPOINTS: `<load balancer> <address> <port> <protocol>`>
 ask_port() {
   local name address port protocol
-  IFS=, read -r name address port protocol <<<"$1"
+  read -r name address port protocol <<<"$1"
   fact "request.$name.$port" "$(perl -e "$ASK_PORT" -- "$address" "$port" "$protocol" "$ANSWER_SECONDS" || echo silent)"
 }
 
@@ -49,15 +47,9 @@ ask_name() {
 }
 
 main() {
-  need_args 1 "$@"
-  local word
-  for word; do
-    case $word in
-      port=*) ask_port "${word#port=}" & ;;
-      name=*) ask_name "${word#name=}" & ;;
-      *) exit 64 ;;
-    esac
-  done
+  local endpoint name
+  for endpoint in "${ENDPOINTS[@]}"; do ask_port "$endpoint" & done
+  for name in "${DNS_NAMES[@]}"; do ask_name "$name" & done
   wait
 }
 

@@ -3,8 +3,6 @@
 #
 # Purpose: bootstrap the cluster on this host if no node runs and this one may: the one that Galera marked as the last to leave
 #          (safe_to_bootstrap), or the seed for a new cluster. The check `bootstrap` has already compared all nodes' positions.
-# Arguments: <own name> <cluster's name> <size of gcache> <name=address of each node, the seed first>...
-# Secrets: none
 # Changes: only where it bootstraps: our configuration, the system tables (created again if that was interrupted), the unit
 #          enabled and started. Never writes safe_to_bootstrap.
 # Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
@@ -14,7 +12,7 @@ may_bootstrap() {
   # A node that is starting does not listen yet.
   if ! is_down "$MARIADB_UNIT" || listens "$MARIADB_PORT"; then return 1; fi
   read_position "$MARIADB_DATA"
-  if [[ $POSITION == none ]]; then [[ $OWN == "$SEED" ]]; else [[ $SAFE == 1 ]]; fi
+  if [[ $POSITION == none ]]; then [[ $HOST == "$SEED" ]]; else [[ $SAFE == 1 ]]; fi
 }
 
 # Exists while the system tables are being created, also after an interruption.
@@ -52,8 +50,6 @@ create_system_tables() {
 }
 
 main() {
-  need_args 5 "$@"
-  take_server_args "$@"
   find_running
   if [[ -n $RUNNING ]] || ! may_bootstrap; then return 0; fi
   server_preflight

@@ -3,18 +3,13 @@
 #
 # Purpose: on the node that the plan chose, kill MariaDB without warning and check that the others take over;
 #          recover-server.sh starts it again.
-# Arguments: <own name> <name=address of each node>...
-# Secrets: APP_PASSWORD; optional: APP_USER APP_DATABASE ROOT_PASSWORD
+# Secrets: APP_PASSWORD APP_USER? APP_DATABASE? ROOT_PASSWORD?
 # Changes: MariaDB is killed; a drop-in in /run keeps systemd from restarting it until recover-server.sh removes it.
 # Exit codes: 0 the others took over; 64 usage error, 69 refused, 1 failed.
 # Safe to repeat: no; each run kills a node.
 
 main() {
-  need_args 3 "$@"
-  use_secrets APP_PASSWORD
-  use_optional_secrets APP_USER APP_DATABASE ROOT_PASSWORD
   local start
-  know_members "$1" "${@:2}"
   offer_node
   change member "$SERVICE" "killed (SIGKILL), started again after the test${CONTAINER:+; may need a full copy (SST)}"
   if ! applying; then return 0; fi

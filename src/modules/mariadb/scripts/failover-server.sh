@@ -2,8 +2,7 @@
 # needs: lib.sh system.sh preflight.sh mariadb.sh services.sh failover.sh
 #
 # Purpose: on the node that the plan chose, stop MariaDB cleanly; recover-server.sh starts it again.
-# Arguments: <own name> <name=address of each node>...
-# Secrets: APP_PASSWORD; optional: APP_USER APP_DATABASE ROOT_PASSWORD
+# Secrets: APP_PASSWORD APP_USER? APP_DATABASE? ROOT_PASSWORD?
 # Changes: MariaDB is stopped and its sessions end; a drop-in in /run marks the unit for recover-server.sh.
 # Exit codes: 0 the others took over; 64 usage error, 69 refused, 1 failed.
 # Safe to repeat: no; each run stops a node.
@@ -17,19 +16,15 @@ LONG_TRANSACTIONS_SQL="select count(*) from information_schema.innodb_trx where 
 refuse_long_transactions() {
   local count
   count=$(number "$1") ||
-    refuse "MariaDB on $OWN did not report its open transactions as a number." "Check its client and server: they may be compromised."
+    refuse "MariaDB on $HOST did not report its open transactions as a number." "Check its client and server: they may be compromised."
   if ((count > 0)); then
-    refuse "Transactions older than $TRANSACTION_SECONDS s on $OWN: $count. Stopping MariaDB would abort them." \
+    refuse "Transactions older than $TRANSACTION_SECONDS s on $HOST: $count. Stopping MariaDB would abort them." \
       "Wait for them or kill them (see information_schema.innodb_trx), then try again."
   fi
 }
 
 main() {
-  need_args 3 "$@"
-  use_secrets APP_PASSWORD
-  use_optional_secrets APP_USER APP_DATABASE ROOT_PASSWORD
   local start reply
-  know_members "$1" "${@:2}"
   offer_node
   change member "$SERVICE" "stopped, then started again; its sessions end"
   # Only root sees all transactions. Without root access this test is skipped.

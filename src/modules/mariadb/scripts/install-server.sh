@@ -2,8 +2,6 @@
 # needs: lib.sh system.sh preflight.sh mariadb.sh services.sh server.sh
 #
 # Purpose: install MariaDB and Galera without starting them, and find the position of a node that crashed.
-# Arguments: <own name> <cluster's name> <size of gcache> <name=address of each node, the seed first>...
-# Secrets: none
 # Changes: packages; after a crash, InnoDB recovers the data (wsrep_recover), as every start does, and the position is kept in
 #          /run for status and the next steps. A MariaDB that is starting is left alone.
 # Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
@@ -24,8 +22,6 @@ recover_position() {
 }
 
 main() {
-  need_args 5 "$@"
-  take_server_args "$@"
   server_preflight
   progress 1/2 "installing packages"
   mariadb_packages

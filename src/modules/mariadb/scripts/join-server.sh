@@ -2,8 +2,6 @@
 # needs: lib.sh system.sh preflight.sh services.sh mariadb.sh accounts.sh server.sh
 #
 # Purpose: make this host a synced node with our configuration.
-# Arguments: <own name> <cluster's name> <size of gcache> <name=address of each node, the seed first>...
-# Secrets: none
 # Changes: our configuration, the data directory, the unit enabled; MariaDB started if it is stopped, and restarted if its
 #          configuration changed in more than its timeouts. An empty or outdated node receives a copy of the data (SST).
 # Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
@@ -19,7 +17,7 @@ UPGRADE_SECONDS=240
 require_others() {
   local others
   read -ra others <<<"$RUNNING"
-  if ((${#others[@]} < ${#MEMBERS[@]} - 1)); then
+  if ((${#others[@]} < ${#SERVERS[@]} - 1)); then
     refuse "This node needs a restart, but only ${#others[@]} other nodes are running:${RUNNING:- none}." \
       "Start the others (systemctl start mariadb), then try again."
   fi
@@ -35,11 +33,11 @@ is_settled() {
   if [[ $state != 4 ]]; then return 1; fi
   UNSETTLED="it has no quorum"
   if [[ $(wsrep_status "$status" wsrep_cluster_status) != Primary ]]; then return 1; fi
-  for address in "${ADDRESSES[@]}"; do
+  for address in "${SERVER_ADDRESSES[@]}"; do
     UNSETTLED="the node $address is not in the cluster"
     if ! lists_node "$nodes" "$address"; then return 1; fi
     UNSETTLED="the node $address does not accept clients yet"
-    if [[ $address != "$SELF" && $(port_state "$address" "$MARIADB_PORT") != open ]]; then return 1; fi
+    if [[ $address != "$ADDRESS" && $(port_state "$address" "$MARIADB_PORT") != open ]]; then return 1; fi
   done
 }
 
@@ -73,8 +71,6 @@ ensure_timeouts() {
 is_upgraded() { ! pgrep --exact debian-start >/dev/null; }
 
 main() {
-  need_args 5 "$@"
-  take_server_args "$@"
   local action
   server_preflight
   find_running

@@ -2,17 +2,12 @@
 # needs: lib.sh system.sh preflight.sh mariadb.sh services.sh failover.sh
 #
 # Purpose: after a failover or drill, start MariaDB again, wait until it is synced, and report how it caught up.
-# Arguments: <own name> <name=address of each node>...
-# Secrets: APP_PASSWORD; optional: APP_USER APP_DATABASE ROOT_PASSWORD
+# Secrets: APP_PASSWORD APP_USER? APP_DATABASE? ROOT_PASSWORD?
 # Changes: removes the drop-in in /run; starts MariaDB if it is enabled but stopped.
 # Exit codes: 0 done, or nothing to do; 64 usage error, 1 MariaDB did not start or sync.
 # Safe to repeat: yes.
 
 main() {
-  need_args 3 "$@"
-  use_secrets APP_PASSWORD
-  use_optional_secrets APP_USER APP_DATABASE ROOT_PASSWORD
-  know_members "$1" "${@:2}"
   find_mariadb
   if ! applying; then
     change service "$SERVICE" "started again if it is stopped"

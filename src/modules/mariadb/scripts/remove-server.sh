@@ -2,8 +2,6 @@
 # needs: lib.sh system.sh preflight.sh services.sh mariadb.sh server.sh
 #
 # Purpose: uninstall MariaDB from this host; its data is renamed, not deleted.
-# Arguments: none
-# Secrets: none
 # Changes: MariaDB stopped and disabled, our configuration removed, the data directory renamed. Packages stay.
 # Exit codes: 0 done, or nothing to remove; 64 usage error, 69 refused: not installed by KeyBuzz; 1 failed.
 # Safe to repeat: yes.

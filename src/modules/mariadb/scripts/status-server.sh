@@ -2,8 +2,7 @@
 # needs: lib.sh system.sh preflight.sh mariadb.sh services.sh
 #
 # Purpose: report the state of this MariaDB and its view of the cluster, or its position if it is stopped.
-# Arguments: <own address>
-# Secrets: APP_PASSWORD; optional: APP_USER APP_DATABASE ROOT_PASSWORD
+# Secrets: APP_PASSWORD APP_USER? APP_DATABASE? ROOT_PASSWORD?
 # Changes: nothing.
 # Exit codes: 0 done, also when MariaDB is down (see the fact `mariadb`); 64 usage error.
 # Safe to repeat: yes.
@@ -22,11 +21,11 @@ VARIABLES_SQL="show global variables where variable_name in ('wsrep_on', 'wsrep_
 PROVIDER_SQL="show global variables like 'wsrep_provider_options'"
 FLOW_SQL="show global status where variable_name in ('wsrep_flow_control_paused_ns', 'wsrep_local_recv_queue',
   'wsrep_local_send_queue')"
-DATABASES_SQL="select 'databases', count(*) from information_schema.schemata where schema_name = '$DATABASE'"
+DATABASES_SQL="select 'databases', count(*) from information_schema.schemata where schema_name = '$APP_SCHEMA'"
 # Returns once every write committed so far in the cluster has been applied here.
 CAUGHT_UP_SQL="set session wsrep_sync_wait = 1; select 'caught-up', 'yes' from information_schema.schemata limit 1"
 
-ask() { ask_mariadb "$SELF" "$MARIADB_PORT" '' <<<"$1"; }
+ask() { ask_mariadb "$ADDRESS" "$MARIADB_PORT" '' <<<"$1"; }
 
 report_rows() {
   local name value
@@ -94,10 +93,6 @@ report_stopped() {
 }
 
 main() {
-  need_args 1 "$@"
-  use_secrets APP_PASSWORD
-  use_optional_secrets APP_USER APP_DATABASE ROOT_PASSWORD
-  SELF=$1
   find_mariadb
   fact_of mariadb.bootstrap-setting "$(bootstrap_setting)"
   DIRECTORY=$(mariadb_directory)

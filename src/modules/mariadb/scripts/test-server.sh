@@ -2,8 +2,7 @@
 # needs: lib.sh preflight.sh services.sh mariadb.sh
 #
 # Purpose: write a row on this host, read it on every node, and clean up.
-# Arguments: <own name> <name=address of each node>...
-# Secrets: APP_PASSWORD; optional: APP_USER APP_DATABASE
+# Secrets: APP_PASSWORD APP_USER? APP_DATABASE?
 # Changes: a table keybuzz_probe_<own name> in the applications' database, dropped at the end, also after a failure.
 # Exit codes: 0 passed, 64 usage error, 1 failed.
 # Safe to repeat: yes.
@@ -11,13 +10,13 @@
 # run_sql <address> <statement>: sets ROWS to the result, or fails.
 run_sql() {
   local status=0
-  ROWS=$(ask_mariadb "$1" "$MARIADB_PORT" "$DATABASE" <<<"$2") || status=$?
+  ROWS=$(ask_mariadb "$1" "$MARIADB_PORT" "$APP_SCHEMA" <<<"$2") || status=$?
   if ((status != 0)); then
     give_up "A statement failed at $1 ($(mariadb_problem "$status")): $2"
   fi
 }
 
-drop() { ask_mariadb "$SELF" "$MARIADB_PORT" "$DATABASE" <<<"drop table if exists $TABLE" >/dev/null 2>&1; }
+drop() { ask_mariadb "$ADDRESS" "$MARIADB_PORT" "$APP_SCHEMA" <<<"drop table if exists $TABLE" >/dev/null 2>&1; }
 
 give_up() {
   drop || true
@@ -25,28 +24,24 @@ give_up() {
 }
 
 main() {
-  need_args 3 "$@"
-  use_secrets APP_PASSWORD
-  use_optional_secrets APP_USER APP_DATABASE
-  know_members "$1" "${@:2}"
   find_mariadb
-  TABLE=keybuzz_probe_${OWN//-/_}
+  TABLE=keybuzz_probe_${HOST//-/_}
   local address value
   value=$(cat /proc/sys/kernel/random/uuid)
 
   progress 1/3 "writing a row"
-  run_sql "$SELF" "drop table if exists $TABLE; create table $TABLE (id int primary key, value char(36)) engine=InnoDB;
+  run_sql "$ADDRESS" "drop table if exists $TABLE; create table $TABLE (id int primary key, value char(36)) engine=InnoDB;
     insert into $TABLE values (1, '$value')"
 
   progress 2/3 "reading it on all nodes"
-  for address in "${ADDRESSES[@]}"; do
+  for address in "${SERVER_ADDRESSES[@]}"; do
     run_sql "$address" "set session wsrep_sync_wait = 1; select value from $TABLE where id = 1"
-    if [[ $ROWS != "$value" ]]; then give_up "A row written on $OWN can't be read at $address, which returns ${ROWS:-nothing}."; fi
+    if [[ $ROWS != "$value" ]]; then give_up "A row written on $HOST can't be read at $address, which returns ${ROWS:-nothing}."; fi
   done
 
   progress 3/3 "deleting it"
-  run_sql "$SELF" "drop table $TABLE"
-  check probe pass "$OWN" "Wrote a row on $OWN, read it on all ${#ADDRESSES[@]} nodes, deleted it"
+  run_sql "$ADDRESS" "drop table $TABLE"
+  check probe pass "$HOST" "Wrote a row on $HOST, read it on all ${#SERVER_ADDRESSES[@]} nodes, deleted it"
 }
 
 main "$@" </dev/null

@@ -3,9 +3,7 @@
 # needs: lib.sh system.sh preflight.sh services.sh mariadb.sh perl.sh write-probe.sh sql-probe.sh
 #
 # Purpose: write on every node during a failover or drill, and report the outage and lost writes.
-# Arguments: start|stop <acceptable outage, s> <name=address:port of each endpoint, comma-separated>
-#            <address of each node, comma-separated>; or verdict.
-# Secrets: APP_PASSWORD; none for verdict.
+# Secrets: APP_PASSWORD APP_USER? APP_DATABASE?
 # Changes: package mariadb-client; a transient unit and a directory in /run on this host and the table keybuzz_probe, which stop
 #          removes.
 # Exit codes: 0 every endpoint takes writes (start), the report is printed (stop), no write was lost (verdict); 64 usage error,
@@ -16,6 +14,6 @@ PROBE_CHECK=ready
 # Clients of the stopped node move to another.
 PROBE_APART=1
 
-main() { run_write_probe mariadb "$@"; }
+main() { run_write_probe mariadb; }
 
 main "$@" </dev/null

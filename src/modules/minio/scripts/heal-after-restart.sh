@@ -2,8 +2,9 @@
 # needs: lib.sh preflight.sh services.sh perl.sh json.sh http.sh s3.sh minio.sh heal.sh
 #
 # Purpose: heal all objects after a restart of MinIO or a reboot of this host, if all nodes are running.
-# Arguments: <own name> <the restarted service, or - after a reboot> <name=address of each node>...
-# Secrets: those of s3.sh; none if MinIO is neither deployed nor adopted, and then it does nothing.
+#          Without credentials, MinIO is neither deployed nor adopted, and there is nothing to do.
+# Inputs: RESTARTED_SERVICE (empty after a reboot).
+# Secrets: ROOT_PASSWORD ROOT_USER? ADOPTED_USER?
 # Changes: objects get their missing parts; a record in /run.
 # Exit codes: 0 also when the heal failed, since a paused run would keep others from starting the next node; 64 usage error.
 # Safe to repeat: yes.
@@ -19,18 +20,16 @@ is_live() { [[ $(minio_health "$1" live) == 200 ]]; }
 
 all_nodes_run() {
   local address
-  for address in "${ADDRESSES[@]}"; do
-    if [[ $address != "$SELF" ]] && ! is_live "$address"; then return 1; fi
+  for address in "${SERVER_ADDRESSES[@]}"; do
+    if [[ $address != "$ADDRESS" ]] && ! is_live "$address"; then return 1; fi
   done
-  wait_for 60 is_live "$SELF"
+  wait_for 60 is_live "$ADDRESS"
 }
 
 main() {
-  need_args 4 "$@"
   local start
-  know_members "$1" "${@:3}"
-  if [[ -z ${ROOT_PASSWORD:-} ]] || { [[ $2 != - ]] && ! is_minio "$2"; }; then return 0; fi
-  use_minio_secrets
+  if [[ -z $ROOT_PASSWORD ]] || { [[ -n $RESTARTED_SERVICE ]] && ! is_minio "$RESTARTED_SERVICE"; }; then return 0; fi
+  require_s3_user
   if ! all_nodes_run; then
     printf 'Not healed: a node of MinIO is not running.\n'
     return 0

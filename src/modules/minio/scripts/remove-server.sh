@@ -2,8 +2,6 @@
 # needs: lib.sh system.sh preflight.sh minio.sh
 #
 # Purpose: uninstall MinIO from this host; its data is renamed, not deleted.
-# Arguments: none
-# Secrets: none
 # Changes: MinIO stopped and disabled, its unit and environment file removed, the data directory renamed. Programs and user stay.
 # Exit codes: 0 done, or nothing to remove; 64 usage error, 69 refused: not installed by KeyBuzz; 1 failed.
 # Safe to repeat: yes.

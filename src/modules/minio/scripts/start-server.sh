@@ -3,18 +3,16 @@
 #
 # Purpose: start MinIO, or restart it if its files changed. Runs on all nodes at once: a node serves only once enough of them run,
 #          and nodes with different configurations refuse each other.
-# Arguments: <own name> <volumes> <drives of each node> <names in DNS, comma-separated> <address, version and SHA-256 of minio>
-#            <name=address of each node, sorted by name>...
-# Secrets: those of s3.sh.
+# Inputs: DOWNLOAD_URL, DOWNLOAD_VERSION, DOWNLOAD_SHA256 (of the program).
+# Secrets: ROOT_PASSWORD ROOT_USER? ADOPTED_USER?
 # Changes: the unit enabled and started, or restarted if its files changed.
 # Exit codes: 0 MinIO serves, 64 usage error, 69 refused, 1 it does not.
 # Safe to repeat: yes; changes only what differs.
 
-minio_serves() { [[ $(minio_health "$SELF" live) == 200 && $(minio_health "$SELF" cluster) == 200 ]]; }
+minio_serves() { [[ $(minio_health "$ADDRESS" live) == 200 && $(minio_health "$ADDRESS" cluster) == 200 ]]; }
 
 main() {
-  use_minio_secrets
-  take_minio_args "$@"
+  require_s3_user
   local action drive directories=()
   action=$(pending_of "$MINIO_UNIT")
   if minio_files_differ && unit_is "$MINIO_UNIT" active; then action=restart; fi

@@ -2,8 +2,7 @@
 # needs: lib.sh system.sh preflight.sh services.sh perl.sh json.sh http.sh s3.sh minio.sh heal.sh
 #
 # Purpose: report this node's health, its view of the cluster, and how this host resolves the DNS names.
-# Arguments: <own name> <the entry's name> <names in DNS, comma-separated> <name=address of each node>...
-# Secrets: those of s3.sh.
+# Secrets: ROOT_PASSWORD ROOT_USER? ADOPTED_USER?
 # Changes: only our record of the last heal, which it discards when it sees a node or drive away.
 # Exit codes: 0 done, also when MinIO is down (see the fact `minio`); 64 usage error.
 # Safe to repeat: yes.
@@ -13,12 +12,12 @@
 HTTP_SECONDS=15 S3_SECONDS=15
 
 # report_health <fact> <path below /minio/health>
-report_health() { fact_of "minio.$1" "$(minio_health "$SELF" "$2")"; }
+report_health() { fact_of "minio.$1" "$(minio_health "$ADDRESS" "$2")"; }
 
 # Needs no other node and no login.
 report_live() {
   local code
-  code=$(HTTP_SECONDS=5 minio_health "$SELF" live)
+  code=$(HTTP_SECONDS=5 minio_health "$ADDRESS" live)
   fact_of minio.live "$code"
   if [[ -n $code ]]; then fact minio answers; else fact minio silent; fi
 }
@@ -63,7 +62,7 @@ report_info() {
   scratch_directory
   touch "$SCRATCH_DIRECTORY/asked"
   S3_DIRECTORY=$SCRATCH_DIRECTORY
-  ask_minio_info "$SELF"
+  ask_minio_info "$ADDRESS"
   if [[ $WORD != answers ]]; then
     fact minio.info "$WORD"
     return 0
@@ -104,15 +103,11 @@ report_disk() {
 }
 
 main() {
-  need_args 5 "$@"
-  use_minio_secrets
-  local names
-  know_members "$1" "${@:4}"
-  IFS=, read -ra names <<<"$3"
+  require_s3_user
   DRIVES=()
-  report_names "${names[@]}" "$2"
+  report_names "${SERVER_FQDNS[@]}" "$S3_HOST"
   s3_prepare
-  report_entry "$2" &
+  report_entry "$S3_HOST" &
   if listens "$API_PORT"; then report_node; else fact minio stopped; fi
   wait
   report_disk

@@ -3,9 +3,7 @@
 # needs: lib.sh system.sh perl.sh json.sh http.sh s3.sh minio.sh write-probe.sh
 #
 # Purpose: put objects through each endpoint during a failover or drill, and report the outage and lost writes.
-# Arguments: start|stop <acceptable outage, s> <name=host:port of each endpoint, comma-separated>
-#            <name=address of each node, comma-separated>; or verdict.
-# Secrets: those of s3.sh; none for verdict.
+# Secrets: ROOT_PASSWORD ROOT_USER? ADOPTED_USER?
 # Changes: package curl if it is missing; a transient unit and a directory in /run on this host and the bucket keybuzz-probe,
 #          which stop removes.
 # Exit codes: 0 every endpoint takes writes (start), the report is printed (stop), no write was lost (verdict); 64 usage error,
@@ -13,7 +11,6 @@
 # Safe to repeat: yes; start replaces an earlier writer, and stop does nothing without one.
 
 PROBE_CHECK=entry
-PROBE_SECRETS=(ROOT_PASSWORD)
 PROBE_PACKAGES=(curl)
 PROBE_BUCKET=keybuzz-probe
 PROBE_BYTES=16384
@@ -123,22 +120,19 @@ delete_bucket() {
 }
 
 prepare_writes() {
-  local nodes
-  IFS=, read -ra nodes <<<"$1"
-  s3_ask "${nodes[0]#*=}:$API_PORT" PUT "/$PROBE_BUCKET"
+  s3_ask "${SERVER_ADDRESSES[0]}:$API_PORT" PUT "/$PROBE_BUCKET"
   if [[ $CODE != 200 && $CODE != 409 ]]; then
     fail "Could not create the bucket for test writes: $(s3_error)." "See the checks live, quorum and entry of minio."
   fi
   head -c "$PROBE_BYTES" /dev/urandom >"$PROBE_DIRECTORY/body"
   { s3_login && sha256_of "$PROBE_DIRECTORY/body"; } >"$PROBE_DIRECTORY/secret"
-  printf '%s\n' "${nodes[@]}" | sed -E 's/(.*)=(.*)/\2 \1/' >"$PROBE_DIRECTORY/nodes"
+  printf '%s\n' "${SERVERS[@]}" | sed -E 's/(.*)=(.*)/\2 \1/' >"$PROBE_DIRECTORY/nodes"
 }
 
 count_writes() {
-  local nodes hash
+  local hash
   hash=$(sha256_of "$PROBE_DIRECTORY/body")
-  IFS=, read -ra nodes <<<"$1"
-  wait_for 30 find_serving "${nodes[@]#*=}" || true
+  wait_for 30 find_serving "${SERVER_ADDRESSES[@]}" || true
   mkdir -p "$PROBE_DIRECTORY/got"
   # The counter takes its own start as the end of the writes, so it must not wait for the objects to be read.
   { read_back "$hash" && intact_objects "$hash"; } | perl -e "$PROBE_COUNTER" -- "${COUNTER_ARGS[@]}" "${#SERVING[@]}"
@@ -147,11 +141,9 @@ count_writes() {
 }
 
 main() {
-  local entry=${3:-}
-  entry=${entry##*=}
   # The last endpoint is the S3 endpoint, whose name an adopted MinIO may not have.
-  if (($# > 3)) && ! getent ahostsv4 "${entry%:*}" >/dev/null; then set -- "$1" "$2" "${3%,*}" "${@:4}"; fi
-  run_write_probe minio "$@"
+  if [[ $ACTION != verdict ]] && ! getent ahostsv4 "$S3_HOST" >/dev/null; then unset 'ENDPOINTS[-1]'; fi
+  run_write_probe minio
 }
 
 main "$@" </dev/null

@@ -2,7 +2,6 @@
 # needs: lib.sh perl.sh http.sh postgresql.sh cluster.sh
 #
 # Purpose: on the primary's host, set up the cluster's settings, the applications' user and database, and pgvector.
-# Arguments: <own name> <network> <synchronous: on|off> <name=address of each member, the seed first>...
 # Secrets: POSTGRES_PASSWORD APP_PASSWORD PATRONI_PASSWORD
 # Changes: Patroni's dynamic settings, a role, a database, an extension; nothing on the other hosts.
 # Exit codes: 0 done, 64 usage error, 69 refused, 1 failed.
@@ -20,14 +19,14 @@ sql() {
 
 ensure_cluster_settings() {
   local wanted reply present name value
-  wanted=$(cluster_settings "$NETWORK" "$SYNCHRONOUS")
-  reply=$(ask_patroni "$SELF" GET /config) || fail "Can't read the settings of Patroni." "See journalctl -u $PATRONI_UNIT."
+  wanted=$(cluster_settings)
+  reply=$(ask_patroni "$ADDRESS" GET /config) || fail "Can't read the settings of Patroni." "See journalctl -u $PATRONI_UNIT."
   present=${reply#*$'\n'}
   while read -r name value; do
     change setting "patroni:$name" "$value"
   done < <(settings_that_differ "$wanted" "$present")
   if ! applying || [[ -z $(settings_that_differ "$wanted" "$present") ]]; then return 0; fi
-  reply=$(ask_patroni "$SELF" PATCH /config <<<"$wanted") || reply=none
+  reply=$(ask_patroni "$ADDRESS" PATCH /config <<<"$wanted") || reply=none
   if [[ ${reply%%$'\n'*} != 200 ]]; then
     fail "Patroni rejected the settings: ${reply//$'\n'/ }" "Check that PATRONI_PASSWORD is the cluster's password."
   fi
@@ -36,47 +35,43 @@ ensure_cluster_settings() {
 # The query returns one row: whether the role exists, whether it can log in, and its password's verifier.
 ensure_role() {
   local exists can_login stored verifier
-  sql postgres "select count(*), coalesce(bool_or(rolcanlogin), false), coalesce(max(rolpassword), '') from pg_authid where rolname = '$APP'"
+  sql postgres "select count(*), coalesce(bool_or(rolcanlogin), false), coalesce(max(rolpassword), '') from pg_authid where rolname = '$DATABASE'"
   IFS='|' read -r exists can_login stored <<<"$ROWS"
   verifier=$(scram_verifier "$stored" APP_PASSWORD)
   if [[ $can_login == t && -z $verifier ]]; then return 0; fi
-  change role "$APP" "can log in, password from the credentials file"
+  change role "$DATABASE" "can log in, password from the credentials file"
   if ! applying; then return 0; fi
-  if [[ $exists == 0 ]]; then sql postgres "create role $APP"; fi
-  if [[ -n $verifier ]]; then sql postgres "alter role $APP password '$verifier'"; fi
-  sql postgres "alter role $APP login"
+  if [[ $exists == 0 ]]; then sql postgres "create role \"$DATABASE\""; fi
+  if [[ -n $verifier ]]; then sql postgres "alter role \"$DATABASE\" password '$verifier'"; fi
+  sql postgres "alter role \"$DATABASE\" login"
 }
 
 ensure_database() {
-  sql postgres "select count(*) from pg_database where datname = '$APP'"
+  sql postgres "select count(*) from pg_database where datname = '$DATABASE'"
   DATABASE_EXISTS=$ROWS
   if [[ $DATABASE_EXISTS == 1 ]]; then return 0; fi
-  change database "$APP" "owned by $APP"
-  if applying; then sql postgres "create database $APP owner $APP"; fi
+  change database "$DATABASE" "owned by $DATABASE"
+  if applying; then sql postgres "create database \"$DATABASE\" owner \"$DATABASE\""; fi
 }
 
 ensure_extension() {
   if [[ $DATABASE_EXISTS == 1 ]]; then
-    sql "$APP" "select count(*) from pg_extension where extname = 'vector'"
+    sql "$DATABASE" "select count(*) from pg_extension where extname = 'vector'"
     if [[ $ROWS == 1 ]]; then return 0; fi
   fi
-  change extension "$APP:vector"
-  if applying; then sql "$APP" "create extension vector"; fi
+  change extension "$DATABASE:vector"
+  if applying; then sql "$DATABASE" "create extension vector"; fi
 }
 
 # predict: without a primary yet, announces what the seed will get.
 predict() {
-  if [[ $OWN != "$SEED" ]]; then return 0; fi
-  change role "$APP" "can log in, password from the credentials file, predicted"
-  change database "$APP" "owned by $APP, predicted"
-  change extension "$APP:vector" predicted
+  if [[ $HOST != "$SEED" ]]; then return 0; fi
+  change role "$DATABASE" "can log in, password from the credentials file, predicted"
+  change database "$DATABASE" "owned by $DATABASE, predicted"
+  change extension "$DATABASE:vector" predicted
 }
 
 main() {
-  need_args 5 "$@"
-  use_secrets POSTGRES_PASSWORD APP_PASSWORD PATRONI_PASSWORD
-  NETWORK=$2 SYNCHRONOUS=$3
-  know_members "$1" "${@:4}"
   find_primary
   if [[ -z $PRIMARY ]] && ! applying; then
     predict
@@ -85,7 +80,7 @@ main() {
   if [[ -z $PRIMARY ]] && ! wait_for 60 has_primary; then
     fail "There is no primary after 60 s." "See journalctl -u $PATRONI_UNIT on each node."
   fi
-  if [[ $PRIMARY != "$SELF" ]]; then return 0; fi
+  if [[ $PRIMARY != "$ADDRESS" ]]; then return 0; fi
   log_in_as "$SUPERUSER" POSTGRES_PASSWORD
   ensure_cluster_settings
   ensure_role

@@ -2,24 +2,23 @@
 # needs: lib.sh system.sh preflight.sh services.sh perl.sh http.sh postgresql.sh etcd.sh
 #
 # Purpose: make this host a node of the etcd cluster in which Patroni keeps its state, protected by passwords.
-# Arguments: <own name> <scope> <name=address of each member>...
 # Secrets: ETCD_PASSWORD ETCD_ROOT_PASSWORD
 # Changes: see the module's README.md. Starts what is stopped, never restarts what runs.
 # Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
 # Safe to repeat: yes; changes nothing on an up-to-date member.
 
 etcd_configuration() {
-  local peers=("${MEMBERS[@]/=/=http://}")
+  local peers=("${SERVERS[@]/=/=http://}")
   cat <<END
-# Written by keybuzz: the store of Patroni's cluster $SCOPE.
-ETCD_NAME=$OWN
+# Written by keybuzz: the store of Patroni's cluster $CLUSTER.
+ETCD_NAME=$HOST
 ETCD_DATA_DIR=$ETCD_DATA
-ETCD_LISTEN_CLIENT_URLS=http://$SELF:$ETCD_PORT
-ETCD_ADVERTISE_CLIENT_URLS=http://$SELF:$ETCD_PORT
-ETCD_LISTEN_PEER_URLS=http://$SELF:$ETCD_PEER_PORT
-ETCD_INITIAL_ADVERTISE_PEER_URLS=http://$SELF:$ETCD_PEER_PORT
+ETCD_LISTEN_CLIENT_URLS=http://$ADDRESS:$ETCD_PORT
+ETCD_ADVERTISE_CLIENT_URLS=http://$ADDRESS:$ETCD_PORT
+ETCD_LISTEN_PEER_URLS=http://$ADDRESS:$ETCD_PEER_PORT
+ETCD_INITIAL_ADVERTISE_PEER_URLS=http://$ADDRESS:$ETCD_PEER_PORT
 ETCD_INITIAL_CLUSTER=$(printf '%s,' "${peers[@]/%/:$ETCD_PEER_PORT}" | sed 's/,$//')
-ETCD_INITIAL_CLUSTER_TOKEN=$SCOPE
+ETCD_INITIAL_CLUSTER_TOKEN=$CLUSTER
 ETCD_INITIAL_CLUSTER_STATE=new
 ETCD_AUTO_COMPACTION_MODE=periodic
 ETCD_AUTO_COMPACTION_RETENTION=1h
@@ -29,17 +28,17 @@ END
 # was_member: another member already lists this host.
 was_member() {
   local address reply
-  for address in "${ADDRESSES[@]}"; do
-    if [[ $address == "$SELF" ]]; then continue; fi
+  for address in "${SERVER_ADDRESSES[@]}"; do
+    if [[ $address == "$ADDRESS" ]]; then continue; fi
     reply=$(etcd_ask "$address" /v3/cluster/member/list <<<'{}') || continue
-    if [[ $reply == *"http://$SELF:$ETCD_PORT"* ]]; then return 0; fi
+    if [[ $reply == *"http://$ADDRESS:$ETCD_PORT"* ]]; then return 0; fi
   done
   return 1
 }
 
 preflight() {
   local port
-  require_host "$SELF"
+  require_host "$ADDRESS"
   require_plain ETCD_PASSWORD ETCD_ROOT_PASSWORD
   require_unit "$ETCD_UNIT"
   for port in "$ETCD_PORT" "$ETCD_PEER_PORT"; do require_port "$port" "$ETCD_UNIT"; done
@@ -49,9 +48,11 @@ preflight() {
     refuse "$ETCD_FILE was not written by KeyBuzz." \
       "A host can't run another etcd beside Patroni's: move that one to another host."
   fi
+  require_same_cluster "$ETCD_FILE" ETCD_INITIAL_CLUSTER_TOKEN=
+  require_same_cluster "$PATRONI_FILE" 'scope: '
   # A member that lost its data could vote twice.
   if [[ ! -d $ETCD_DATA/member ]] && was_member; then
-    refuse "$OWN is already part of the etcd cluster, but its data in $ETCD_DATA is gone." \
+    refuse "$HOST is already part of the etcd cluster, but its data in $ETCD_DATA is gone." \
       "Replace the node by hand: see \"An etcd node lost its data\" in README.md of the module."
   fi
 }
@@ -70,24 +71,24 @@ deploy_member() {
 # works.
 create_users() {
   local prefix end
-  prefix=$(printf '/service/%s/' "$SCOPE" | base64 -w 0)
-  end=$(printf '/service/%s0' "$SCOPE" | base64 -w 0)
+  prefix=$(printf '/service/%s/' "$CLUSTER" | base64 -w 0)
+  end=$(printf '/service/%s0' "$CLUSTER" | base64 -w 0)
   {
-    etcd_ask "$SELF" /v3/auth/role/add <<<'{"name": "root"}'
-    etcd_ask "$SELF" /v3/auth/user/add <<<"{\"name\": \"root\", \"password\": \"$ETCD_ROOT_PASSWORD\"}"
-    etcd_ask "$SELF" /v3/auth/user/grant <<<'{"user": "root", "role": "root"}'
-    etcd_ask "$SELF" /v3/auth/role/add <<<"{\"name\": \"$ETCD_USER\"}"
-    etcd_ask "$SELF" /v3/auth/role/grant <<<"{\"name\": \"$ETCD_USER\", \"perm\": {\"permType\": \"READWRITE\", \"key\": \"$prefix\", \"range_end\": \"$end\"}}"
-    etcd_ask "$SELF" /v3/auth/user/add <<<"{\"name\": \"$ETCD_USER\", \"password\": \"$ETCD_PASSWORD\"}"
-    etcd_ask "$SELF" /v3/auth/user/grant <<<"{\"user\": \"$ETCD_USER\", \"role\": \"$ETCD_USER\"}"
-    etcd_ask "$SELF" /v3/auth/enable <<<'{}'
+    etcd_ask "$ADDRESS" /v3/auth/role/add <<<'{"name": "root"}'
+    etcd_ask "$ADDRESS" /v3/auth/user/add <<<"{\"name\": \"root\", \"password\": \"$ETCD_ROOT_PASSWORD\"}"
+    etcd_ask "$ADDRESS" /v3/auth/user/grant <<<'{"user": "root", "role": "root"}'
+    etcd_ask "$ADDRESS" /v3/auth/role/add <<<"{\"name\": \"$ETCD_USER\"}"
+    etcd_ask "$ADDRESS" /v3/auth/role/grant <<<"{\"name\": \"$ETCD_USER\", \"perm\": {\"permType\": \"READWRITE\", \"key\": \"$prefix\", \"range_end\": \"$end\"}}"
+    etcd_ask "$ADDRESS" /v3/auth/user/add <<<"{\"name\": \"$ETCD_USER\", \"password\": \"$ETCD_PASSWORD\"}"
+    etcd_ask "$ADDRESS" /v3/auth/user/grant <<<"{\"user\": \"$ETCD_USER\", \"role\": \"$ETCD_USER\"}"
+    etcd_ask "$ADDRESS" /v3/auth/enable <<<'{}'
   } >/dev/null || true
 }
 
 # auth_is_off: etcd answers without a password.
-auth_is_off() { etcd_ask "$SELF" /v3/auth/role/list >/dev/null <<<'{}'; }
+auth_is_off() { etcd_ask "$ADDRESS" /v3/auth/role/list >/dev/null <<<'{}'; }
 
-patroni_can_log_in() { password_works "$SELF" "$ETCD_USER" ETCD_PASSWORD; }
+patroni_can_log_in() { password_works "$ADDRESS" "$ETCD_USER" ETCD_PASSWORD; }
 
 ensure_users() {
   if patroni_can_log_in; then return 0; fi
@@ -103,13 +104,9 @@ ensure_users() {
 }
 
 main() {
-  need_args 5 "$@"
-  use_secrets ETCD_PASSWORD ETCD_ROOT_PASSWORD
-  SCOPE=$2
-  know_members "$1" "${@:3}"
   preflight
   deploy_member
-  if applying && ! wait_for 90 etcd_healthy "$SELF"; then
+  if applying && ! wait_for 90 etcd_healthy "$ADDRESS"; then
     fail "etcd has no quorum 90 s after its start on this host." \
       "Check that port $ETCD_PEER_PORT is open between the three hosts, and see journalctl -u $ETCD_UNIT on each."
   fi

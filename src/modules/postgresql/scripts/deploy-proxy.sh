@@ -2,7 +2,6 @@
 # needs: lib.sh system.sh preflight.sh services.sh perl.sh http.sh postgresql.sh haproxy.sh
 #
 # Purpose: on this proxy, route 5432 to PostgreSQL's primary, 5433 to its replicas, and PgBouncer's 6432 to 5432.
-# Arguments: <own address> <name=address of each member>...
 # Secrets: APP_PASSWORD
 # Changes: those of haproxy.sh, the fragment 30-postgresql.cfg, packages pgbouncer and postgresql-client, PgBouncer's
 #          configuration, user list and unit drop-in.
@@ -20,13 +19,13 @@ postgresql_fragment() {
   cat <<END
 # Written by keybuzz.
 frontend fe_postgresql_primary from keybuzz-tcp
-    bind $SELF:$POSTGRES_PORT
+    bind $ADDRESS:$POSTGRES_PORT
     bind 127.0.0.1:$POSTGRES_PORT
     tcp-request connection reject if { nbsrv($WRITE_BACKEND) gt 1 }
     default_backend $WRITE_BACKEND
 
 frontend fe_postgresql_replicas from keybuzz-tcp
-    bind $SELF:$REPLICA_PORT
+    bind $ADDRESS:$REPLICA_PORT
     bind 127.0.0.1:$REPLICA_PORT
     default_backend be_postgresql_replicas
 
@@ -39,7 +38,7 @@ END
     filter trace quiet
     default-server check port $PATRONI_PORT inter 1s fastinter 250ms fall 2 rise 1 on-marked-down shutdown-sessions
 END
-    printf "    server %s:$POSTGRES_PORT\n" "${MEMBERS[@]/=/ }"
+    printf "    server %s:$POSTGRES_PORT\n" "${SERVERS[@]/=/ }"
     printf '\n'
   done
 }
@@ -49,10 +48,10 @@ pooler_configuration() {
   cat <<END
 ; Written by keybuzz.
 [databases]
-$APP = host=127.0.0.1 port=$POSTGRES_PORT dbname=$APP
+$DATABASE = host=127.0.0.1 port=$POSTGRES_PORT dbname=$DATABASE
 
 [pgbouncer]
-listen_addr = $SELF,127.0.0.1
+listen_addr = $ADDRESS,127.0.0.1
 listen_port = $POOLER_PORT
 unix_socket_dir = /var/run/postgresql
 auth_type = scram-sha-256
@@ -68,7 +67,17 @@ pidfile = /var/run/postgresql/pgbouncer.pid
 END
 }
 
-pooler_users() { printf '"%s" "%s"\n' "$APP" "$APP_PASSWORD"; }
+pooler_users() { printf '"%s" "%s"\n' "$DATABASE" "$APP_PASSWORD"; }
+
+# PgBouncer's file has the name of the database that applications use, also while PostgreSQL is stopped.
+preflight_database() {
+  local present
+  if [[ ! -f $POOLER_FILE ]]; then return 0; fi
+  present=$(sed -nE '/^\[databases\]$/{n; s/^([a-z0-9_]+) = host=.*/\1/p}' "$POOLER_FILE")
+  if [[ -z $present || $present == "$DATABASE" ]]; then return 0; fi
+  refuse "Applications use the database $present, not $DATABASE, and their data would stay behind in it." \
+    "Set postgresql.database to $present in platform.yaml."
+}
 
 preflight_pooler() {
   require_unit "$POOLER_UNIT"
@@ -76,6 +85,7 @@ preflight_pooler() {
   if [[ $(state_of "$POOLER_FILE" pgbouncer '^; Written by keybuzz') == foreign ]]; then
     refuse "$POOLER_FILE was not written by KeyBuzz." "Move the file away, then try again."
   fi
+  preflight_database
 }
 
 deploy_pooler() {
@@ -93,15 +103,12 @@ deploy_pooler() {
 }
 
 main() {
-  need_args 3 "$@"
-  use_secrets APP_PASSWORD
-  SELF=$1 MEMBERS=("${@:2}")
   require_plain APP_PASSWORD
-  haproxy_preflight "$SELF" "$FRAGMENT" "$POSTGRES_PORT" "$REPLICA_PORT"
+  haproxy_preflight "$ADDRESS" "$FRAGMENT" "$POSTGRES_PORT" "$REPLICA_PORT"
   preflight_pooler
   progress 1/2 "setting up HAProxy"
-  haproxy_deploy "$SELF" "$FRAGMENT" postgresql_fragment
-  if applying && ! wait_for 20 haproxy_settled "$WRITE_BACKEND" "${#MEMBERS[@]}"; then
+  haproxy_deploy "$ADDRESS" "$FRAGMENT" postgresql_fragment
+  if applying && ! wait_for 20 haproxy_settled "$WRITE_BACKEND" "${#SERVERS[@]}"; then
     fail "HAProxy has not settled on one primary 20 s after its reload." "See journalctl -u haproxy on the host."
   fi
   progress 2/2 "setting up PgBouncer"

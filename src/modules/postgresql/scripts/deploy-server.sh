@@ -1,10 +1,8 @@
 #!/usr/bin/env bash
 # needs: lib.sh system.sh preflight.sh services.sh perl.sh http.sh postgresql.sh etcd.sh cluster.sh member.sh
 #
-# Purpose: make this host a node of the PostgreSQL cluster, run by Patroni with RAFT or etcd as its store.
-# Arguments: <own name> <scope> <major version, or `distribution`> <network> <synchronous: on|off> <store: raft|etcd3>
-#            <name=address of each member, the seed first>... The seed bootstraps the cluster if there has never been
-#            one.
+# Purpose: make this host a node of the PostgreSQL cluster, run by Patroni with RAFT or etcd as its store. SEED
+#          bootstraps the cluster if there has never been one.
 # Secrets: POSTGRES_PASSWORD REPLICATION_PASSWORD PATRONI_PASSWORD RAFT_PASSWORD ETCD_PASSWORD
 # Changes: see the module's README.md. Starts what is stopped, never restarts what runs.
 # Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
@@ -23,35 +21,30 @@ preflight_store() {
   present=$(store_of_member)
   if [[ -z $present || $present == "$STORE" ]]; then return 0; fi
   if [[ $STORE == etcd3 ]]; then
-    refuse "Patroni on this host uses RAFT, but store is etcd3 in settings.ts of the module." "Run migrate postgresql first."
+    refuse "Patroni on this host uses RAFT, but postgresql.store is etcd3 in platform.yaml." "Run migrate postgresql first."
   fi
-  refuse "Patroni on this host uses etcd, but store is raft in settings.ts of the module." \
-    "Set store to etcd3 there: a cluster can't go back to RAFT."
+  refuse "Patroni on this host uses etcd, but postgresql.store is raft in platform.yaml." \
+    "Set it to etcd3: a cluster can't go back to RAFT."
 }
 
 preflight_data() {
-  local version
   PATRONI_STATE=$(state_of "$PATRONI_FILE" patroni '^# Written by keybuzz')
   if [[ $PATRONI_STATE == foreign ]]; then
     refuse "$PATRONI_FILE was not written by KeyBuzz." \
       "status, validate, failover and drill work with it as it is. To deploy it with KeyBuzz, move the file away."
   fi
   preflight_store
+  require_same_settings
   if [[ ! -f $POSTGRES_DATA/PG_VERSION ]]; then return 0; fi
-  version=$(cat -- "$POSTGRES_DATA/PG_VERSION")
-  if [[ $version != "$MAJOR" ]]; then
-    refuse "$POSTGRES_DATA has data of PostgreSQL $version, and deploy can't upgrade it to $MAJOR." \
-      "Set the major version to $version in settings.ts of the module, or upgrade by hand."
-  fi
-  if [[ $PATRONI_STATE != ours && $OWN != "$SEED" ]]; then
-    refuse "$POSTGRES_DATA already has data, but $OWN is new to the cluster. Only $SEED can start with existing data." \
+  if [[ $PATRONI_STATE != ours && $HOST != "$SEED" ]]; then
+    refuse "$POSTGRES_DATA already has data, but $HOST is new to the cluster. Only $SEED can start with existing data." \
       "Move the directory away: a new replica copies the primary's data."
   fi
 }
 
 preflight() {
   local port ports=("$POSTGRES_PORT" "$PATRONI_PORT")
-  require_host "$SELF"
+  require_host "$ADDRESS"
   require_plain POSTGRES_PASSWORD REPLICATION_PASSWORD PATRONI_PASSWORD RAFT_PASSWORD ETCD_PASSWORD
   require_unit "$PATRONI_UNIT"
   if [[ $STORE == raft ]]; then ports+=("$RAFT_PORT"); fi
@@ -59,11 +52,6 @@ preflight() {
   require_space "$POSTGRES_DATA" 1024
   require_mount "$POSTGRES_DATA"
   require_mount "$RAFT_DATA"
-  if [[ $MAJOR == distribution ]]; then MAJOR=$(major_of_distribution); fi
-  if [[ -z $MAJOR ]]; then
-    refuse "KeyBuzz does not know which PostgreSQL version this distribution supports." \
-      "Set the major version in settings.ts of the module."
-  fi
   preflight_data
 }
 
@@ -72,7 +60,7 @@ deploy_packages() {
   ensure_file "$NO_CLUSTER" 0644 root:root no_cluster
   ensure_package "postgresql-$MAJOR"
   ensure_package "postgresql-$MAJOR-pgvector"
-  ensure_store_packages
+  ensure_store_packages "$STORE"
   ensure_package patroni '' "$PATRONI_UNIT"
 }
 
@@ -88,21 +76,21 @@ deploy_patroni() {
   note_pending "$PATRONI_UNIT" reload
   before=$CHANGES
   ensure_dir "${PATRONI_FILE%/*}" 0755 root:root
-  ensure_file "$PATRONI_FILE" 0640 root:postgres patroni_config
+  ensure_file "$PATRONI_FILE" 0640 root:postgres patroni_config "$STORE"
   if ((CHANGES > before)); then action=reload; fi
   ensure_service "$PATRONI_UNIT" "$action"
   clear_pending "$PATRONI_UNIT"
 }
 
-patroni_answers() { [[ -n $(http_code "$SELF" "$PATRONI_PORT" /liveness) ]]; }
+patroni_answers() { [[ -n $(http_code "$ADDRESS" "$PATRONI_PORT" /liveness) ]]; }
 
 # majority_answers: enough nodes run to elect a primary.
 majority_answers() {
   local address count=0
-  for address in "${ADDRESSES[@]}"; do
+  for address in "${SERVER_ADDRESSES[@]}"; do
     if [[ -n $(http_code "$address" "$PATRONI_PORT" /liveness) ]]; then count=$((count + 1)); fi
   done
-  ((2 * count > ${#ADDRESSES[@]}))
+  ((2 * count > ${#SERVER_ADDRESSES[@]}))
 }
 
 # Without a majority there is no primary to follow yet. The next node's deploy waits for one, and the final checks
@@ -122,11 +110,6 @@ await_membership() {
 }
 
 main() {
-  need_args 9 "$@"
-  use_secrets POSTGRES_PASSWORD REPLICATION_PASSWORD PATRONI_PASSWORD RAFT_PASSWORD ETCD_PASSWORD
-  # shellcheck disable=SC2034 # used by the libraries
-  SCOPE=$2 MAJOR=$3 NETWORK=$4 SYNCHRONOUS=$5 STORE=$6
-  know_members "$1" "${@:7}"
   preflight
   progress 1/3 "installing PostgreSQL"
   deploy_packages

@@ -2,8 +2,6 @@
 # needs: lib.sh system.sh preflight.sh perl.sh http.sh postgresql.sh services.sh
 #
 # Purpose: kill Patroni and PostgreSQL on this host if it is the primary, and wait for another primary.
-# Arguments: <own name> <name=address of each member>...
-# Secrets: none
 # Changes: a drop-in in /run that keeps systemd from starting Patroni again (recover-server.sh removes it); both are killed.
 # Exit codes: 0 another node is primary, or this one was not; 64 usage error, 69 refused, 1 no node took over, or the
 #             kill failed.
@@ -12,20 +10,18 @@
 # The primary's lock lasts for ttl after it was last renewed.
 TAKEOVER_SECONDS=60
 
-is_replaced() { has_primary && [[ $PRIMARY != "$SELF" ]]; }
+is_replaced() { has_primary && [[ $PRIMARY != "$ADDRESS" ]]; }
 
 main() {
-  need_args 3 "$@"
   local start
-  know_members "$1" "${@:2}"
   find_primary
   if [[ -z $PRIMARY ]]; then refuse "There is no primary to kill." "See status postgresql."; fi
-  if [[ $PRIMARY != "$SELF" ]]; then return 0; fi
+  if [[ $PRIMARY != "$ADDRESS" ]]; then return 0; fi
   require_service "$PATRONI_PORT"
   change primary "$SERVICE" "killed (SIGKILL) with PostgreSQL, stays down until another node is primary"
   if ! applying; then return 0; fi
   keep_stopped
-  fact old-leader "$SELF"
+  fact old-leader "$ADDRESS"
   read -r start _ </proc/uptime
   service_kill "$POSTGRES_PORT"
   if ! wait_for "$TAKEOVER_SECONDS" is_replaced; then
@@ -33,7 +29,7 @@ main() {
       "See status postgresql, and Patroni's log on the replicas."
   fi
   fact new-leader "$PRIMARY"
-  check takeover pass "$(seconds_since "$start")s" "$PRIMARY took over from $SELF"
+  check takeover pass "$(seconds_since "$start")s" "$PRIMARY took over from $ADDRESS"
 }
 
 main "$@" </dev/null

@@ -2,8 +2,7 @@
 # needs: lib.sh system.sh preflight.sh services.sh perl.sh http.sh postgresql.sh layout.sh
 #
 # Purpose: if this host is the primary, fail over to a replica that has every write.
-# Arguments: <own name> <address of each proxy, joined by commas> <name=address of each member>...
-# Secrets: POSTGRES_PASSWORD APP_PASSWORD APP_USER APP_DATABASE
+# Secrets: POSTGRES_PASSWORD APP_PASSWORD APP_USER? APP_DATABASE?
 # Changes: this host's PostgreSQL ends its sessions and becomes a replica; another node becomes primary.
 # Exit codes: 0 another node is primary, or this one was not; 64 usage error, 69 refused, 1 the failover failed.
 # Safe to repeat: no: the current primary fails over each time.
@@ -31,61 +30,59 @@ patroni_name() {
 # subscribers stream, too.
 first_replica() {
   local address name names=()
-  for address in "${ADDRESSES[@]}"; do
-    if [[ $address != "$SELF" ]] && name=$(patroni_name "$address") && [[ -n $name ]]; then names+=(-e "$name"); fi
+  for address in "${SERVER_ADDRESSES[@]}"; do
+    if [[ $address != "$ADDRESS" ]] && name=$(patroni_name "$address") && [[ -n $name ]]; then names+=(-e "$name"); fi
   done
   ((${#names[@]} > 0)) && grep -m 1 -xF "${names[@]}" <<<"$1"
 }
 
-is_replaced() { has_primary && [[ $PRIMARY != "$SELF" ]]; }
+is_replaced() { has_primary && [[ $PRIMARY != "$ADDRESS" ]]; }
 
-# proxies_follow <addresses, joined by commas>: twice each, as HAProxy may take turns between the old and the new primary.
+# proxies_follow: twice each, as HAProxy may take turns between the old and the new primary.
 proxies_follow() {
   local address
-  for address in ${1//,/ }; do
+  for address in "${PROXY_ADDRESSES[@]}"; do
     takes_writes "$address" "$POSTGRES_PORT" && takes_writes "$address" "$POSTGRES_PORT" || return 1
   done
 }
 
-# end_stale_sessions <addresses of the proxies>: this node is back as a replica before a slow HAProxy marks it down. Without
+# end_stale_sessions: this node is back as a replica before a slow HAProxy marks it down. Without
 # `on-marked-down shutdown-sessions`, pools that reconnected meanwhile would stay here and fail every write. If this doesn't
 # work, the checks after the failover show it.
 end_stale_sessions() {
-  log_in_as "$APP" APP_PASSWORD
-  wait_for 30 proxies_follow "$1" || true
+  local proxies
+  proxies=$(IFS=, && printf '%s' "${PROXY_ADDRESSES[*]}")
+  log_in_as "$CLIENT_USER" APP_PASSWORD
+  wait_for 30 proxies_follow || true
   log_in_as "$SUPERUSER" POSTGRES_PASSWORD
   fact_of stale-sessions "$(ask_own_sql postgres <<<"select count(pg_terminate_backend(pid)) from pg_stat_activity
-    where pg_is_in_recovery() and backend_type = 'client backend' and client_addr = any('{$1}')")"
+    where pg_is_in_recovery() and backend_type = 'client backend' and client_addr = any('{$proxies}')")"
 }
 
 main() {
-  need_args 4 "$@"
-  use_secrets POSTGRES_PASSWORD APP_PASSWORD
   local count old_primary reply candidate start
-  plain_arguments "$2"
-  know_members "$1" "${@:3}"
   find_primary
   if [[ -z $PRIMARY ]]; then refuse "There is no primary to fail over." "See status postgresql."; fi
-  if [[ $PRIMARY != "$SELF" ]]; then return 0; fi
+  if [[ $PRIMARY != "$ADDRESS" ]]; then return 0; fi
   change primary postgresql "fails over to the most recent replica, open connections end"
   read_patroni_file || refuse "Can't read the configuration file of Patroni." "Use patronictl switchover on the host."
   log_in_as "$SUPERUSER" POSTGRES_PASSWORD
   sql "$LONG_SQL"
   count=$(number "$ROWS") ||
-    refuse "PostgreSQL on $OWN did not report its open transactions as a number." "Check the server: it may be compromised."
+    refuse "PostgreSQL on $HOST did not report its open transactions as a number." "Check the server: it may be compromised."
   if ((count > 0)); then
-    refuse "A failover would abort transactions that have been open for more than $TRANSACTION_SECONDS s on $OWN ($count)." \
+    refuse "A failover would abort transactions that have been open for more than $TRANSACTION_SECONDS s on $HOST ($count)." \
       "Wait for them or end them (see pg_stat_activity), then try again."
   fi
   if ! applying; then return 0; fi
   sql "$STREAMS_SQL"
-  candidate=$(first_replica "$ROWS") || refuse "No replica is streaming from $OWN." "See replicas in status postgresql."
+  candidate=$(first_replica "$ROWS") || refuse "No replica is streaming from $HOST." "See replicas in status postgresql."
   # Flush now, so that the shutdown has less to write while clients wait.
   sql checkpoint
-  old_primary=$(patroni_name "$SELF") || refuse "Patroni on this host is not responding." "See status postgresql."
-  fact old-leader "$SELF"
+  old_primary=$(patroni_name "$ADDRESS") || refuse "Patroni on this host is not responding." "See status postgresql."
+  fact old-leader "$ADDRESS"
   read -r start _ </proc/uptime
-  reply=$(HTTP_SECONDS=60 ask_patroni "$SELF" POST /switchover <<<"$(json_object leader "$old_primary" candidate "$candidate")") ||
+  reply=$(HTTP_SECONDS=60 ask_patroni "$ADDRESS" POST /switchover <<<"$(json_object leader "$old_primary" candidate "$candidate")") ||
     reply=none
   if [[ ${reply%%$'\n'*} != 200 ]]; then
     fail "Patroni did not fail over to $candidate: ${reply//$'\n'/ }" "See status postgresql."
@@ -94,8 +91,8 @@ main() {
     fail "Patroni reported a failover, but there is no new primary after 20 s." "See status postgresql."
   fi
   fact new-leader "$PRIMARY"
-  check switch pass "$(seconds_since "$start")s" "$OWN failed over to $candidate"
-  if [[ -z $(store_of_member) ]]; then end_stale_sessions "$2"; fi
+  check switch pass "$(seconds_since "$start")s" "$HOST failed over to $candidate"
+  if [[ -z $(store_of_member) ]]; then end_stale_sessions; fi
 }
 
 main "$@" </dev/null

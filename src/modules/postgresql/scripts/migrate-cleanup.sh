@@ -2,14 +2,11 @@
 # needs: lib.sh system.sh perl.sh http.sh postgresql.sh
 #
 # Purpose: move aside what RAFT left on this host, once it uses etcd.
-# Arguments: <own name> <name=address of each member>...
-# Secrets: none
 # Changes: RAFT's directory is moved aside. Packages stay.
 # Exit codes: 0 done, also when nothing was there; 64 usage error, 69 the host does not use etcd.
 # Safe to repeat: yes.
 
 main() {
-  need_args 3 "$@"
   if applying && [[ $(store_of_member) != etcd3 ]]; then
     refuse "Patroni on this host does not use etcd." "See the steps before this one."
   fi

@@ -2,7 +2,6 @@
 # needs: lib.sh perl.sh http.sh postgresql.sh migration.sh
 #
 # Purpose: pause Patroni on all nodes, if this host is the primary and still uses RAFT.
-# Arguments: <own name> <name=address of each member>...
 # Secrets: POSTGRES_PASSWORD PATRONI_PASSWORD
 # Changes: Patroni's dynamic setting `pause`, which migrate-resume.sh resets.
 # Exit codes: 0 done, 64 usage error, 69 refused, 1 not every node is paused.
@@ -10,18 +9,15 @@
 
 all_paused() {
   local address
-  for address in "${ADDRESSES[@]}"; do
+  for address in "${SERVER_ADDRESSES[@]}"; do
     if [[ $(member_field "$address" pause) != true ]]; then return 1; fi
   done
 }
 
 main() {
-  need_args 3 "$@"
-  use_secrets POSTGRES_PASSWORD PATRONI_PASSWORD
-  know_members "$1" "${@:2}"
   require_ours
   if ! is_primary_here || [[ $(store_of_member) == etcd3 ]]; then return 0; fi
-  if [[ $(member_field "$SELF" pause) == true && $(setting_of "$MIGRATION") != pausing ]]; then
+  if [[ $(member_field "$ADDRESS" pause) == true && $(setting_of "$MIGRATION") != pausing ]]; then
     refuse "Patroni was paused by hand." \
       "When that work is done, run patronictl -c $PATRONI_FILE resume, then try again."
   fi

@@ -2,21 +2,20 @@
 # needs: lib.sh system.sh perl.sh http.sh postgresql.sh migration.sh
 #
 # Purpose: resume Patroni, in the store that the primary uses.
-# Arguments: <own name> <name=address of each member>...
 # Secrets: PATRONI_PASSWORD
 # Changes: Patroni's dynamic setting `pause`, in the store of this host's node; starts Patroni where it is enabled but
 #          stopped. A node left behind in RAFT stays paused.
 # Exit codes: 0 done, also when nothing was paused; 64 usage error, 69 refused, 1 Patroni is still paused.
 # Safe to repeat: yes.
 
-is_resumed() { [[ -n $(member_field "$SELF" state) && $(member_field "$SELF" pause) != true ]]; }
-patroni_answers() { [[ -n $(member_field "$SELF" state) ]]; }
+is_resumed() { [[ -n $(member_field "$ADDRESS" state) && $(member_field "$ADDRESS" pause) != true ]]; }
+patroni_answers() { [[ -n $(member_field "$ADDRESS" state) ]]; }
 # others_left_raft: then a node still in RAFT must stay paused; with a majority there it would elect a second primary.
 others_left_raft() {
   local address
   if [[ $(setting_of "$MIGRATION") == moved ]]; then return 0; fi
-  for address in "${ADDRESSES[@]}"; do
-    if [[ $address != "$SELF" ]] && has_left_raft "$address"; then return 0; fi
+  for address in "${SERVER_ADDRESSES[@]}"; do
+    if [[ $address != "$ADDRESS" ]] && has_left_raft "$address"; then return 0; fi
   done
   return 1
 }
@@ -31,9 +30,6 @@ try_resume() {
 }
 
 main() {
-  need_args 3 "$@"
-  use_secrets PATRONI_PASSWORD
-  know_members "$1" "${@:2}"
   if [[ -z $(store_of_member) ]]; then return 0; fi
   if ! applying; then
     if [[ $(store_of_member) == raft || $(setting_of pause) == true ]]; then
@@ -50,7 +46,7 @@ main() {
       "See journalctl -u $PATRONI_UNIT on the host, then resume the run."
   fi
   if [[ $(store_of_member) == raft ]] && others_left_raft; then
-    fact left-paused "$OWN, which still uses RAFT: run migrate postgresql again to move it"
+    fact left-paused "$HOST, which still uses RAFT: run migrate postgresql again to move it"
     return 0
   fi
   if ! wait_for 60 try_resume; then

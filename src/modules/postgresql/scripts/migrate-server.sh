@@ -2,8 +2,7 @@
 # needs: lib.sh system.sh perl.sh http.sh postgresql.sh etcd.sh cluster.sh member.sh migration.sh
 #
 # Purpose: move this host's node from RAFT to etcd while PostgreSQL keeps running.
-# Arguments: <primary|replica: which role to move> <own name> <scope> <major version, or `distribution`> <network>
-#            <synchronous: on|off> <name=address of each member, the seed first>...
+# Inputs: PART (which role to move: primary or replica).
 # Secrets: POSTGRES_PASSWORD REPLICATION_PASSWORD PATRONI_PASSWORD RAFT_PASSWORD ETCD_PASSWORD
 # Changes: package python3-etcd, /etc/patroni/config.yml; Patroni is restarted. A primary that doesn't get etcd's lock
 #          returns to RAFT.
@@ -17,18 +16,18 @@ SERVER_SQL="select pg_postmaster_start_time(), case when pg_is_in_recovery() the
 # lists_primary: in its store, Patroni finds this node and exactly one primary, and this node has its expected role.
 lists_primary() {
   local reply
-  reply=$(ask_patroni "$SELF" GET /cluster) || return 1
+  reply=$(ask_patroni "$ADDRESS" GET /cluster) || return 1
   printf '%s' "${reply#*$'\n'}" | python3 -c '
 import json, sys
 members = json.load(sys.stdin)["members"]
 roles = {member["name"]: member["role"] for member in members}
 leads = [name for name, role in roles.items() if role == "leader"]
-sys.exit(not (sys.argv[1] in roles and len(leads) == 1 and (sys.argv[2] == "replica") == (leads != [sys.argv[1]])))' "$OWN" "$PART" 2>/dev/null
+sys.exit(not (sys.argv[1] in roles and len(leads) == 1 and (sys.argv[2] == "replica") == (leads != [sys.argv[1]])))' "$HOST" "$PART" 2>/dev/null
 }
 
 in_store() { unit_is "$PATRONI_UNIT" active && lists_primary && member_healthy; }
 
-is_paused() { [[ $(member_field "$SELF" pause) == true ]]; }
+is_paused() { [[ $(member_field "$ADDRESS" pause) == true ]]; }
 
 # Without the pause, Patroni would stop PostgreSQL when it ends.
 require_pause() {
@@ -45,8 +44,7 @@ restart_patroni() {
 
 # back_to_raft: undoes the move of the primary.
 back_to_raft() {
-  STORE=raft
-  ensure_file "$PATRONI_FILE" 0640 root:postgres patroni_config
+  ensure_file "$PATRONI_FILE" 0640 root:postgres patroni_config raft
   restart_patroni
   clear_pending "$PATRONI_UNIT"
   if wait_for 60 in_store; then set_setting "{\"$MIGRATION\": \"pausing\"}"; fi
@@ -58,7 +56,7 @@ move_member() {
   before=$(ask_own_sql postgres <<<"$SERVER_SQL") || fail "PostgreSQL on this host is not responding." "See status postgresql."
   if [[ $PART == primary ]]; then set_setting "{\"$MIGRATION\": \"moved\"}"; fi
   note_pending "$PATRONI_UNIT" restart
-  ensure_file "$PATRONI_FILE" 0640 root:postgres patroni_config
+  ensure_file "$PATRONI_FILE" 0640 root:postgres patroni_config etcd3
   restart_patroni
   if ! wait_for 60 in_store; then
     journalctl --no-pager -q -n 20 -u "$PATRONI_UNIT" || true
@@ -73,23 +71,18 @@ move_member() {
 }
 
 main() {
-  need_args 7 "$@"
-  use_secrets POSTGRES_PASSWORD REPLICATION_PASSWORD PATRONI_PASSWORD RAFT_PASSWORD ETCD_PASSWORD
   local role=replica
-  # shellcheck disable=SC2034 # used by the libraries
-  PART=$1 SCOPE=$3 MAJOR=$4 NETWORK=$5 SYNCHRONOUS=$6 STORE=etcd3
-  know_members "$2" "${@:7}"
   require_ours
   if is_primary_here; then role=primary; fi
   if [[ $role != "$PART" ]]; then return 0; fi
   # A pending restart means that an earlier run was interrupted before it.
   if [[ $(store_of_member) == etcd3 && $(pending_of "$PATRONI_UNIT") != restart ]]; then return 0; fi
-  if [[ $MAJOR == distribution ]]; then MAJOR=$(major_of_distribution); fi
-  ensure_store_packages
+  require_same_settings
+  ensure_store_packages etcd3
   if applying; then
     move_member
   else
-    ensure_file "$PATRONI_FILE" 0640 root:postgres patroni_config
+    ensure_file "$PATRONI_FILE" 0640 root:postgres patroni_config etcd3
     restart_patroni
   fi
 }

@@ -2,7 +2,7 @@
 # needs: lib.sh perl.sh http.sh postgresql.sh promotion.sh
 #
 # Purpose: promote this host's node if the primary's host is lost and this node has most of its writes.
-# Arguments: <own name> <name of the lost node> <name=address of each member, including the lost one>...
+# Inputs: LOST (the name of the lost node, which is among SERVERS).
 # Secrets: PATRONI_PASSWORD
 # Changes: asks Patroni to fail over to this host's node, which becomes the primary.
 # Exit codes: 0 there is a primary, or another node is to be promoted; 64 usage error, 69 refused, 1 no primary.
@@ -15,17 +15,13 @@ report_primary() {
   local text="${PRIMARY_NAME:-$PRIMARY} is the primary, $LOST is off. To bring it back as a replica: reboot $LOST --hard"
   fact new-leader "$PRIMARY"
   check promotion pass "$1" "$text"
-  if [[ $(json_of "$CLUSTER" pause) == true ]]; then
+  if [[ $(json_of "$CLUSTER_STATE" pause) == true ]]; then
     check patroni-may-act warn paused "Patroni is paused: run patronictl -c $PATRONI_FILE resume before you start $LOST again"
   fi
 }
 
 main() {
-  need_args 4 "$@"
-  use_secrets PATRONI_PASSWORD
   local start reply code
-  LOST=$2
-  know_members "$1" "${@:3}"
   know_others
   if find_other_primary; then
     if ! applying; then
@@ -37,12 +33,12 @@ main() {
   fi
   refuse_if_alive "$LOST" "$LOST_ADDRESS"
   choose_member
-  if [[ $CHOSEN != "$SELF" ]]; then return 0; fi
+  if [[ $CHOSEN != "$ADDRESS" ]]; then return 0; fi
   change primary postgresql "promoted at $CHOSEN_LSN, $CHOSEN_BEHIND bytes behind: $CHOSEN_LOSS"
-  printf '| %s\n' "$OWN has the writes of $LOST up to $CHOSEN_LSN, $CHOSEN_BEHIND bytes less than $LOST last reported." "$CHOSEN_WHY"
+  printf '| %s\n' "$HOST has the writes of $LOST up to $CHOSEN_LSN, $CHOSEN_BEHIND bytes less than $LOST last reported." "$CHOSEN_WHY"
   if ! applying; then return 0; fi
   read -r start _ </proc/uptime
-  reply=$(HTTP_SECONDS=60 ask_patroni "$SELF" POST /failover <<<"$(json_object candidate "$CHOSEN_NAME")") || reply=none
+  reply=$(HTTP_SECONDS=60 ask_patroni "$ADDRESS" POST /failover <<<"$(json_object candidate "$CHOSEN_NAME")") || reply=none
   code=${reply%%$'\n'*}
   # A 4xx is final. After any other answer Patroni may still promote, so wait for it.
   if [[ $code == 4?? ]]; then
@@ -51,7 +47,7 @@ main() {
   fi
   if ! wait_for "$TAKEOVER_SECONDS" find_other_primary; then
     fail "Patroni has not promoted $CHOSEN_NAME within $TAKEOVER_SECONDS s (its response: ${reply//$'\n'/ })." \
-      "It may still do so: check status postgresql, then resume the run. See also journalctl -u $PATRONI_UNIT on $OWN."
+      "It may still do so: check status postgresql, then resume the run. See also journalctl -u $PATRONI_UNIT on $HOST."
   fi
   read_cluster
   report_primary "$(seconds_since "$start")s"

@@ -2,8 +2,6 @@
 # needs: lib.sh system.sh preflight.sh perl.sh http.sh postgresql.sh haproxy.sh
 #
 # Purpose: stop routing to PostgreSQL: removes this module's part of HAProxy, and PgBouncer.
-# Arguments: <own address>
-# Secrets: none
 # Changes: PgBouncer is stopped and disabled, its configuration and drop-in are removed; the fragment 30-postgresql.cfg
 #          is removed and HAProxy reloaded. Packages stay.
 # Exit codes: 0 done, also when nothing was there; 64 usage error, 69 refused before any change, 1 failed.
@@ -12,7 +10,6 @@
 FILES=(/etc/pgbouncer/pgbouncer.ini /etc/pgbouncer/userlist.txt "/etc/systemd/system/$POOLER_UNIT.d/keybuzz.conf")
 
 main() {
-  need_args 1 "$@"
   local file
   if [[ -e $HAPROXY_FRAGMENTS/$FRAGMENT ]]; then haproxy_without "$FRAGMENT"; fi
   if [[ $(state_of "${FILES[0]}" pgbouncer '^; Written by keybuzz') == ours ]]; then

@@ -2,8 +2,6 @@
 # needs: lib.sh system.sh preflight.sh perl.sh http.sh postgresql.sh etcd.sh
 #
 # Purpose: uninstall PostgreSQL, Patroni and their etcd from this host; the data is kept under another name.
-# Arguments: <own name> <name=address of each member>...
-# Secrets: none
 # Changes: Patroni (with PostgreSQL) and our etcd are stopped and disabled, our configuration is removed, the
 #          directories of the data, RAFT and etcd are moved aside. Packages stay.
 # Exit codes: 0 done, also when nothing was there; 64 usage error, 69 not ours: nothing was changed; 1 failed.
@@ -21,7 +19,6 @@ remove_etcd() {
 }
 
 main() {
-  need_args 2 "$@"
   local state file
   state=$(state_of "$PATRONI_FILE" patroni '^# Written by keybuzz')
   if [[ $state == foreign || ($state != ours && -n $(listener_of "$POSTGRES_PORT")) ]]; then

@@ -2,8 +2,7 @@
 # needs: lib.sh system.sh preflight.sh services.sh perl.sh http.sh postgresql.sh layout.sh
 #
 # Purpose: report which PostgreSQL answers at each endpoint of this host: 5432 (writes), 5433 (reads), 6432 (PgBouncer).
-# Arguments: <own address>
-# Secrets: APP_PASSWORD APP_USER APP_DATABASE
+# Secrets: APP_PASSWORD APP_USER? APP_DATABASE?
 # Changes: nothing.
 # Exit codes: 0 done, also when nothing answers: the endpoint's fact says so; 64 usage error.
 # Safe to repeat: yes.
@@ -15,7 +14,7 @@ report_endpoint() {
     if lacks_endpoint "$2"; then fact "$1" absent; else fact "$1" stopped; fi
     return 0
   fi
-  reply=$(ask_sql "$SELF" "$2" <<<"select host(inet_server_addr()), pg_is_in_recovery()") || status=$?
+  reply=$(ask_sql "$ADDRESS" "$2" <<<"select host(inet_server_addr()), pg_is_in_recovery()") || status=$?
   fact "$1" "$(sql_word "$status")"
   if ((status != 0)); then return 0; fi
   fact "$1.node" "${reply%|*}"
@@ -23,10 +22,7 @@ report_endpoint() {
 }
 
 main() {
-  need_args 1 "$@"
-  use_secrets APP_PASSWORD
-  SELF=$1
-  log_in_as "$APP" APP_PASSWORD
+  log_in_as "$CLIENT_USER" APP_PASSWORD
   report_endpoint write "$POSTGRES_PORT"
   report_endpoint read "$REPLICA_PORT"
   report_endpoint pooler "$POOLER_PORT"

@@ -2,8 +2,7 @@
 # needs: lib.sh system.sh preflight.sh services.sh perl.sh http.sh postgresql.sh layout.sh etcd.sh
 #
 # Purpose: report the state of this host's Patroni and PostgreSQL; the worker compares the hosts.
-# Arguments: <own name> <name=address of each member>...
-# Secrets: POSTGRES_PASSWORD APP_DATABASE
+# Secrets: POSTGRES_PASSWORD APP_DATABASE?
 # Changes: nothing.
 # Exit codes: 0 done, also when something is down: `patroni`, `postgresql`, `raft` and `etcd` say so; 64 usage error.
 # Safe to repeat: yes.
@@ -48,7 +47,7 @@ report_patroni() {
     return 0
   fi
   for path in patroni cluster; do
-    if ! reply=$(ask_patroni "$SELF" GET "/$path"); then
+    if ! reply=$(ask_patroni "$ADDRESS" GET "/$path"); then
       fact patroni silent
       return 0
     fi
@@ -76,10 +75,10 @@ report_postgresql() {
 # report_vector: where pgvector is installed, a test distance, which must be 5.
 report_vector() {
   local installed distance
-  installed=$(ask_own_sql "$DATABASE" <<<"select count(*) from pg_extension where extname = 'vector'") || return 0
+  installed=$(ask_own_sql "$CLIENT_DATABASE" <<<"select count(*) from pg_extension where extname = 'vector'") || return 0
   fact postgresql.vector "$installed"
   if [[ $installed != 1 ]]; then return 0; fi
-  distance=$(ask_own_sql "$DATABASE" <<<"select '[1,2,3]'::vector <-> '[4,6,3]'::vector") || return 0
+  distance=$(ask_own_sql "$CLIENT_DATABASE" <<<"select '[1,2,3]'::vector <-> '[4,6,3]'::vector") || return 0
   fact postgresql.distance "$distance"
 }
 
@@ -87,9 +86,9 @@ report_raft() {
   local reply leader partners
   if ! listens "$RAFT_PORT"; then
     fact raft stopped
-  elif [[ -z $STORE ]]; then
+  elif [[ -z $RUNNING_STORE ]]; then
     fact raft unknown
-  elif reply=$(printf '%s\n' "$RAFT_PASSWORD" | patroni_python "$RAFT_STATUS" "$SELF:$RAFT_PORT"); then
+  elif reply=$(printf '%s\n' "$RAFT_PASSWORD" | patroni_python "$RAFT_STATUS" "$ADDRESS:$RAFT_PORT"); then
     read -r leader partners <<<"$reply"
     fact raft.partners "$partners"
     fact raft.leader "$leader"
@@ -104,9 +103,9 @@ report_etcd() {
   local reply members
   if ! listens "$ETCD_PORT"; then
     fact etcd stopped
-  elif reply=$(etcd_ask "$SELF" /v3/maintenance/status <<<'{}') && members=$(etcd_ask "$SELF" /v3/cluster/member/list <<<'{}') &&
+  elif reply=$(etcd_ask "$ADDRESS" /v3/maintenance/status <<<'{}') && members=$(etcd_ask "$ADDRESS" /v3/cluster/member/list <<<'{}') &&
     etcd_facts "${reply#*$'\n'}" "${members#*$'\n'}"; then
-    fact etcd.health "$(json_of "$(http_ask "$SELF" "$ETCD_PORT" GET /health </dev/null | tail -n 1)" health)"
+    fact etcd.health "$(json_of "$(http_ask "$ADDRESS" "$ETCD_PORT" GET /health </dev/null | tail -n 1)" health)"
     fact etcd answers
   else
     fact etcd silent
@@ -115,9 +114,9 @@ report_etcd() {
 
 report_settings() {
   local open=()
-  fact patroni.store "$STORE"
+  fact patroni.store "$RUNNING_STORE"
   if [[ -z $PATRONI_PASSWORD ]]; then open+=(api); fi
-  if [[ $STORE == raft && -z $RAFT_PASSWORD ]]; then open+=(raft); fi
+  if [[ $RUNNING_STORE == raft && -z $RAFT_PASSWORD ]]; then open+=(raft); fi
   fact patroni.no-password "${open[*]:-none}"
 }
 
@@ -149,10 +148,7 @@ report_disks() {
 }
 
 main() {
-  need_args 2 "$@"
-  use_secrets POSTGRES_PASSWORD
-  know_members "$1" "${@:2}"
-  STORE='' DIRECTORY=''
+  RUNNING_STORE='' DIRECTORY=''
   if read_patroni_file; then report_settings; fi
   log_in_as "$SUPERUSER" POSTGRES_PASSWORD
   report_patroni

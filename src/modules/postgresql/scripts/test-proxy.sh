@@ -3,10 +3,9 @@
 #
 # Purpose: test this host's endpoints: write through 5432 and PgBouncer's 6432, read back through 5433. An adopted
 #          proxy may have only 5432.
-# Arguments: <own name> <own address> <address of each member, joined by commas> <seconds to wait until the endpoints
-#            route to the primary; 0: no wait>
-# Secrets: APP_PASSWORD APP_USER APP_DATABASE
-# Changes: a table keybuzz_probe_<own name> in the applications' database, dropped at the end.
+# Inputs: WAIT_SECONDS (how long to wait until the endpoints route to the primary; 0: no wait).
+# Secrets: APP_PASSWORD APP_USER? APP_DATABASE?
+# Changes: a table keybuzz_probe_<host> in the applications' database, dropped at the end.
 # Exit codes: 0 passed, 64 usage error, 1 failed.
 # Safe to repeat: yes.
 
@@ -27,16 +26,13 @@ all_take_writes() {
 reads_back() { [[ $(ask_sql "$ADDRESS" "$READ_PORT" <<<"select count(*) from $TABLE where value = '$VALUE'") == "${#PORTS[@]}" ]]; }
 
 main() {
-  need_args 4 "$@"
-  plain_arguments "${@:1:3}"
-  use_secrets APP_PASSWORD
-  log_in_as "$APP" APP_PASSWORD
-  ADDRESS=$2 TABLE=keybuzz_probe_${1//-/_} VALUE=$(cat /proc/sys/kernel/random/uuid)
+  log_in_as "$CLIENT_USER" APP_PASSWORD
+  TABLE=keybuzz_probe_${HOST//-/_} VALUE=$(cat /proc/sys/kernel/random/uuid)
   PORTS=("$POSTGRES_PORT") READ_PORT=$REPLICA_PORT
   if ! lacks_endpoint "$POOLER_PORT"; then PORTS+=("$POOLER_PORT"); fi
   if lacks_endpoint "$REPLICA_PORT"; then READ_PORT=$POSTGRES_PORT; fi
   local port primary seconds
-  seconds=$(number_argument "$4")
+  seconds=$(number_input "$WAIT_SECONDS")
 
   progress 1/4 "writing test data"
   # If this times out, the statements below fail with the reason.
@@ -49,7 +45,7 @@ main() {
   primary=$ROWS
 
   progress 2/4 "checking the primary"
-  ROWS=$(ask_primary "$3" "select host(inet_server_addr()), count(*) from $TABLE where value = '$VALUE'") || ROWS=
+  ROWS=$(ask_primary "select host(inet_server_addr()), count(*) from $TABLE where value = '$VALUE'") || ROWS=
   if [[ $ROWS != "$primary|${#PORTS[@]}" ]]; then
     fail "The test writes are not on the primary, which returns ${ROWS:-nothing}." "See status postgresql."
   fi

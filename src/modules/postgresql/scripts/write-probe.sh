@@ -3,9 +3,7 @@
 # needs: lib.sh system.sh perl.sh http.sh postgresql.sh write-probe.sh
 #
 # Purpose: write to PostgreSQL through each endpoint during a failover, and report the outage and lost writes.
-# Arguments: start|stop <longest acceptable outage in seconds> <name=address:port of each endpoint, joined by commas>
-#            <address of each member, joined by commas>; or verdict.
-# Secrets: APP_PASSWORD APP_USER APP_DATABASE; none for verdict.
+# Secrets: APP_PASSWORD APP_USER? APP_DATABASE?
 # Changes: package postgresql-client; a transient unit and a directory in /run on this host, and the table
 #          keybuzz_probe, which stop removes.
 # Exit codes: 0 every endpoint takes writes, they were counted, or none was lost; 64 usage error, 69 refused, 1 an
@@ -13,7 +11,6 @@
 # Safe to repeat: yes; start replaces an earlier writer, and stop does nothing without one.
 
 PROBE_CHECK=write-entry
-PROBE_SECRETS=(APP_PASSWORD)
 PROBE_PACKAGES=(postgresql-client)
 PROBE_TABLE=keybuzz_probe
 
@@ -63,7 +60,7 @@ $nodes{$_->[1]} = $_->[1] for @oks;
 sub kept { my ($endpoint, $number) = @_; return $kept{$endpoint}{$number} }
 '$PROBE_REPORT
 
-primary_answers() { PRIMARY=$(ask_primary "$1" 'select host(inet_server_addr())'); }
+primary_answers() { PRIMARY=$(ask_primary 'select host(inet_server_addr())'); }
 
 # drop_missing_poolers: an adopted cluster may have no PgBouncer at all. A stopped one has failed the preflight checks.
 drop_missing_poolers() {
@@ -77,34 +74,34 @@ drop_missing_poolers() {
       return 0
     fi
   done
-  ENDPOINTS=("${others[@]}")
+  PROBE_ENDPOINTS=("${others[@]}")
 }
 
 prepare_writes() {
-  log_in_as "$APP" APP_PASSWORD
-  if ! ask_primary "$1" "drop table if exists $PROBE_TABLE;
+  log_in_as "$CLIENT_USER" APP_PASSWORD
+  if ! ask_primary "drop table if exists $PROBE_TABLE;
     create table $PROBE_TABLE (token uuid, endpoint text, number int, primary key (token, endpoint, number))" >/dev/null; then
     fail "Can't create the table for test writes on the primary." "See status postgresql."
   fi
   printf '%s\n' "$APP_PASSWORD" | sed 's/[\\:]/\\&/g; s/^/*:*:*:*:/' >"$PROBE_DIRECTORY/secret"
-  printf '%s\n' "$APP" "$DATABASE" >"$PROBE_DIRECTORY/login"
+  printf '%s\n' "$CLIENT_USER" "$CLIENT_DATABASE" >"$PROBE_DIRECTORY/login"
   drop_missing_poolers
-  printf '%s\n' "${ENDPOINTS[@]%%=*}" | paste -s -d , >"$PROBE_DIRECTORY/endpoints"
+  printf '%s\n' "${PROBE_ENDPOINTS[@]%%=*}" | paste -s -d , >"$PROBE_DIRECTORY/endpoints"
 }
 
 count_writes() {
-  log_in_as "$APP" APP_PASSWORD
+  log_in_as "$CLIENT_USER" APP_PASSWORD
   PRIMARY=''
-  if wait_for 30 primary_answers "$1"; then
-    ask_primary "$1" "select endpoint, number from $PROBE_TABLE where token = '$PROBE_TOKEN'"
+  if wait_for 30 primary_answers; then
+    ask_primary "select endpoint, number from $PROBE_TABLE where token = '$PROBE_TOKEN'"
   else
     PRIMARY=''
   fi >"$PROBE_DIRECTORY/rows" || PRIMARY=''
   perl -e "$PROBE_COUNTER" -- "${COUNTER_ARGS[@]:0:3}" "$(<"$PROBE_DIRECTORY/endpoints")" "$PRIMARY" <"$PROBE_DIRECTORY/rows"
   # If this fails, the next failover drops the table.
-  ask_primary "$1" "drop table if exists $PROBE_TABLE" >/dev/null || true
+  ask_primary "drop table if exists $PROBE_TABLE" >/dev/null || true
 }
 
-main() { run_write_probe postgresql "$@"; }
+main() { run_write_probe postgresql; }
 
 main "$@" </dev/null

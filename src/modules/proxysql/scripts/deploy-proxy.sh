@@ -2,8 +2,7 @@
 # needs: lib.sh system.sh preflight.sh services.sh mariadb/mariadb.sh proxysql.sh configuration.sh
 #
 # Purpose: install ProxySQL, and route port 3306 of this host to the Galera node that takes the writes.
-# Arguments: <own address> <pinned version, or `any`> <writer is also reader: 0|1|2> <address of each node>...
-# Secrets: ADMIN_PASSWORD MONITOR_PASSWORD APP_PASSWORD; optional: APP_USER APP_DATABASE
+# Secrets: ADMIN_PASSWORD MONITOR_PASSWORD APP_PASSWORD APP_USER? APP_DATABASE?
 # Changes: packages proxysql and mariadb-client, /etc/proxysql.cnf (only read at the first start), a drop-in of
 #          proxysql.service; through the admin interface, servers, users, rules and variables that differ.
 # Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
@@ -21,7 +20,7 @@ admin_variables=
 }
 mysql_variables=
 {
-    interfaces="$SELF:$MARIADB_PORT"
+    interfaces="$ADDRESS:$MARIADB_PORT"
     monitor_username="$MONITOR"
     monitor_password="$MONITOR_PASSWORD"
     monitor_galera_healthcheck_interval=1000
@@ -31,7 +30,7 @@ END
 }
 
 preflight() {
-  require_host "$SELF"
+  require_host "$ADDRESS"
   require_plain ADMIN_PASSWORD MONITOR_PASSWORD APP_PASSWORD
   require_unit "$PROXYSQL_UNIT"
   require_port "$MARIADB_PORT" "$PROXYSQL_UNIT"
@@ -47,11 +46,11 @@ preflight() {
 admin_answers() { ask_admin <<<'select 1' >/dev/null; }
 
 # listens_on_interface: ProxySQL applies a change of its interface only after a restart.
-listens_on_interface() { [[ -n $(ss -Hltn "src $SELF:$MARIADB_PORT") ]]; }
+listens_on_interface() { [[ -n $(ss -Hltn "src $ADDRESS:$MARIADB_PORT") ]]; }
 
 routes_to_member() {
   local writer
-  writer=$(writer_behind "$SELF" "$MARIADB_PORT") && [[ " ${ADDRESSES[*]} " == *" $writer "* ]]
+  writer=$(writer_behind "$ADDRESS" "$MARIADB_PORT") && [[ " ${SERVER_ADDRESSES[*]} " == *" $writer "* ]]
 }
 
 deploy_sections() {
@@ -68,18 +67,10 @@ deploy_sections() {
 }
 
 main() {
-  need_args 4 "$@"
-  plain_arguments "$1" "${@:3}"
-  use_secrets ADMIN_PASSWORD MONITOR_PASSWORD APP_PASSWORD
-  use_optional_secrets APP_USER APP_DATABASE
-  # shellcheck disable=SC2034 # for configuration.sh
-  SELF=$1 ALSO_READER=$3 ADDRESSES=("${@:4}")
-  local version=$2
-  if [[ $version == any ]]; then version=''; fi
   preflight
   progress 1/3 "installing packages"
   ensure_package mariadb-client
-  ensure_package proxysql "$version" "$PROXYSQL_UNIT"
+  ensure_package proxysql '' "$PROXYSQL_UNIT"
   progress 2/3 "configuring ProxySQL"
   # ProxySQL's database contains passwords.
   ensure_drop_in "$PROXYSQL_UNIT" UMask=0077

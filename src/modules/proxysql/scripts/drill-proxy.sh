@@ -1,9 +1,8 @@
 #!/usr/bin/env bash
 # needs: lib.sh system.sh preflight.sh mariadb/mariadb.sh services.sh mariadb/failover.sh proxysql.sh failover.sh
 #
-# Purpose: if this host is the chosen proxy, kill ProxySQL without warning and check that the other one serves.
-# Arguments: <own address> <address of the proxy to kill> <address of the other>
-# Secrets: APP_PASSWORD; optional: APP_USER APP_DATABASE
+# Purpose: if this host is the last proxy, kill ProxySQL without warning and check that the other one serves.
+# Secrets: APP_PASSWORD APP_USER? APP_DATABASE?
 # Changes: ProxySQL is killed; a drop-in in /run keeps systemd from restarting it until recover-proxy.sh removes it.
 # Exit codes: 0 the other serves, or another host was chosen; 64 usage error, 69 refused, 1 failed.
 # Safe to repeat: yes.
@@ -11,21 +10,18 @@
 other_serves() { writer_behind "$1" "$MARIADB_PORT" >/dev/null; }
 
 main() {
-  need_args 3 "$@"
-  use_secrets APP_PASSWORD
-  use_optional_secrets APP_USER APP_DATABASE
-  local start
-  if [[ $1 != "$2" ]]; then return 0; fi
+  local start other=${PROXY_ADDRESSES[0]}
+  if [[ $ADDRESS != "${PROXY_ADDRESSES[-1]}" ]]; then return 0; fi
   require_service "$MARIADB_PORT"
   change proxy "$SERVICE" "killed (SIGKILL), started again after the test"
   if ! applying; then return 0; fi
   keep_stopped
   read -r start _ </proc/uptime
   service_kill "$MARIADB_PORT"
-  if ! wait_for 10 other_serves "$3"; then
-    fail "The other proxy ($3) can't reach MariaDB." "See entry in status proxysql."
+  if ! wait_for 10 other_serves "$other"; then
+    fail "The other proxy ($other) can't reach MariaDB." "See entry in status proxysql."
   fi
-  check other-serves pass "$(seconds_since "$start")s" "The other proxy ($3) took over"
+  check other-serves pass "$(seconds_since "$start")s" "The other proxy ($other) took over"
 }
 
 main "$@" </dev/null

@@ -2,18 +2,14 @@
 # needs: lib.sh system.sh preflight.sh mariadb/mariadb.sh services.sh mariadb/failover.sh proxysql.sh failover.sh
 #
 # Purpose: if this host is the writer, kill MariaDB without warning and check that the proxies switch to another node.
-# Arguments: <own name> <addresses of the proxies, comma-separated> <name=address of each node>...
-# Secrets: APP_PASSWORD; optional: APP_USER APP_DATABASE ROOT_PASSWORD
+# Secrets: APP_PASSWORD APP_USER? APP_DATABASE? ROOT_PASSWORD?
 # Changes: MariaDB is killed; a drop-in in /run keeps systemd from restarting it until recover-server.sh removes it.
 # Exit codes: 0 there is a new writer, or this host was not the writer; 64 usage error, 69 refused, 1 failed.
 # Safe to repeat: no; each run kills a writer.
 
 main() {
-  need_args 4 "$@"
-  use_secrets APP_PASSWORD
-  use_optional_secrets APP_USER APP_DATABASE ROOT_PASSWORD
   local start
-  take_failover_args "$@"
+  find_mariadb
   if ! is_writer; then return 0; fi
   require_service "$MARIADB_PORT"
   change member "$SERVICE" "killed (SIGKILL), started again after the test"

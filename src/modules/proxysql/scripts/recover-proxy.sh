@@ -2,8 +2,6 @@
 # needs: lib.sh system.sh preflight.sh mariadb/mariadb.sh services.sh mariadb/failover.sh proxysql.sh failover.sh
 #
 # Purpose: after a drill, start ProxySQL again and wait until it listens.
-# Arguments: none
-# Secrets: none
 # Changes: removes the drill's drop-in in /run; starts ProxySQL if it is enabled but stopped.
 # Exit codes: 0 done, or nothing to do; 64 usage error, 1 ProxySQL did not start.
 # Safe to repeat: yes.

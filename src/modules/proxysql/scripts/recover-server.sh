@@ -2,18 +2,13 @@
 # needs: lib.sh system.sh preflight.sh mariadb/mariadb.sh services.sh mariadb/failover.sh
 #
 # Purpose: after a failover or drill, start MariaDB again or let it take clients again, and wait until it is synced.
-# Arguments: <own name> <addresses of the proxies, comma-separated> <name=address of each node>...
-# Secrets: APP_PASSWORD; optional: APP_USER APP_DATABASE ROOT_PASSWORD
+# Secrets: APP_PASSWORD APP_USER? APP_DATABASE? ROOT_PASSWORD?
 # Changes: removes the drill's drop-in in /run; starts MariaDB if it is enabled but stopped; sets wsrep_desync to OFF if a
 #          failover set it to ON.
 # Exit codes: 0 done, or nothing to do; 64 usage error, 1 MariaDB did not start or sync.
 # Safe to repeat: yes.
 
 main() {
-  need_args 4 "$@"
-  use_secrets APP_PASSWORD
-  use_optional_secrets APP_USER APP_DATABASE ROOT_PASSWORD
-  know_members "$1" "${@:3}"
   find_mariadb
   if ! applying; then
     change service "$SERVICE" "started again if it is stopped; accepts clients again"

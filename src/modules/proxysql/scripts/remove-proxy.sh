@@ -2,8 +2,6 @@
 # needs: lib.sh system.sh preflight.sh services.sh mariadb/mariadb.sh proxysql.sh
 #
 # Purpose: uninstall ProxySQL from this host.
-# Arguments: none
-# Secrets: none
 # Changes: ProxySQL stopped and disabled, its configuration file and database removed (both contain passwords). Packages stay.
 # Exit codes: 0 done, or nothing to remove; 64 usage error, 69 refused: not installed by KeyBuzz; 1 failed.
 # Safe to repeat: yes.

@@ -2,8 +2,7 @@
 # needs: lib.sh system.sh preflight.sh services.sh mariadb/mariadb.sh proxysql.sh
 #
 # Purpose: report how this ProxySQL sees the nodes, and which one serves applications.
-# Arguments: <own address> <address of the other proxy> <address of the load balancer>
-# Secrets: APP_PASSWORD; optional: APP_USER APP_DATABASE ADMIN_PASSWORD
+# Secrets: APP_PASSWORD APP_USER? APP_DATABASE? ADMIN_PASSWORD?
 # Changes: nothing.
 # Exit codes: 0 done, also when ProxySQL is down (see the facts `admin` and `entry`); 64 usage error.
 # Safe to repeat: yes.
@@ -83,18 +82,20 @@ report_entry() {
 }
 
 main() {
-  need_args 3 "$@"
-  use_secrets APP_PASSWORD
-  use_optional_secrets APP_USER APP_DATABASE ADMIN_PASSWORD
-  local port=$MARIADB_PORT
-  SELF=$1
+  local port=$MARIADB_PORT proxy
   find_service "$ADMIN_PORT" "$PROXYSQL_UNIT"
   report_service_volumes "$PROXYSQL_DATA"
   if ! listens "$port" && ! grep -qs '^# Written by keybuzz' "$PROXYSQL_FILE"; then port=$DEFAULT_PORT; fi
   report_admin
-  if listens "$port"; then report_entry entry "$SELF" "$port"; else fact entry stopped; fi
-  if [[ $(port_state "$3" "$MARIADB_PORT") == open ]]; then report_entry balancer "$3" "$MARIADB_PORT"; else fact balancer absent; fi
-  fact peer-admin "$(port_state "$2" "$ADMIN_PORT")"
+  if listens "$port"; then report_entry entry "$ADDRESS" "$port"; else fact entry stopped; fi
+  if [[ $(port_state "$BALANCER_ADDRESS" "$MARIADB_PORT") == open ]]; then
+    report_entry balancer "$BALANCER_ADDRESS" "$MARIADB_PORT"
+  else
+    fact balancer absent
+  fi
+  for proxy in "${PROXY_ADDRESSES[@]}"; do
+    if [[ $proxy != "$ADDRESS" ]]; then fact peer-admin "$(port_state "$proxy" "$ADMIN_PORT")"; fi
+  done
 }
 
 main "$@" </dev/null

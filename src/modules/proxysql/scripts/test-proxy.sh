@@ -2,8 +2,7 @@
 # needs: lib.sh preflight.sh services.sh mariadb/mariadb.sh proxysql.sh
 #
 # Purpose: write a row through this host's ProxySQL, read it on every node, and clean up.
-# Arguments: <own name> <own address> <address of each node, comma-separated>
-# Secrets: APP_PASSWORD; optional: APP_USER APP_DATABASE
+# Secrets: APP_PASSWORD APP_USER? APP_DATABASE?
 # Changes: a table keybuzz_probe_<own name> in the applications' database, dropped at the end, also after a failure.
 # Exit codes: 0 passed, 64 usage error, 1 failed.
 # Safe to repeat: yes.
@@ -11,11 +10,11 @@
 # run_sql <address> <statement>: sets ROWS to the result, or fails.
 run_sql() {
   local status=0
-  ROWS=$(ask_mariadb "$1" "$MARIADB_PORT" "$DATABASE" <<<"$2") || status=$?
+  ROWS=$(ask_mariadb "$1" "$MARIADB_PORT" "$APP_SCHEMA" <<<"$2") || status=$?
   if ((status != 0)); then give_up "A statement failed at $1 ($(mariadb_problem "$status")): $2"; fi
 }
 
-drop() { ask_mariadb "$ADDRESS" "$MARIADB_PORT" "$DATABASE" <<<"drop table if exists $TABLE" >/dev/null 2>&1; }
+drop() { ask_mariadb "$ADDRESS" "$MARIADB_PORT" "$APP_SCHEMA" <<<"drop table if exists $TABLE" >/dev/null 2>&1; }
 
 give_up() {
   drop || true
@@ -23,13 +22,8 @@ give_up() {
 }
 
 main() {
-  need_args 3 "$@"
-  plain_arguments "$@"
-  use_secrets APP_PASSWORD
-  use_optional_secrets APP_USER APP_DATABASE
-  ADDRESS=$2 TABLE=keybuzz_probe_${1//-/_}
-  local addresses address value writer
-  IFS=, read -ra addresses <<<"$3"
+  TABLE=keybuzz_probe_${HOST//-/_}
+  local address value writer
   value=$(cat /proc/sys/kernel/random/uuid)
 
   progress 1/3 "writing a row"
@@ -40,14 +34,14 @@ main() {
   progress 2/3 "reading it on all nodes"
   run_sql "$ADDRESS" "select value from $TABLE where id = 1"
   if [[ $ROWS != "$value" ]]; then give_up "A row written through ProxySQL can't be read through it, which returns ${ROWS:-nothing}."; fi
-  for address in "${addresses[@]}"; do
+  for address in "${SERVER_ADDRESSES[@]}"; do
     run_sql "$address" "set session wsrep_sync_wait = 1; select value from $TABLE where id = 1"
     if [[ $ROWS != "$value" ]]; then give_up "A row written through ProxySQL can't be read at $address, which returns ${ROWS:-nothing}."; fi
   done
 
   progress 3/3 "deleting it"
   run_sql "$ADDRESS" "drop table $TABLE"
-  check probe pass "$writer" "Wrote a row on $writer through ProxySQL, read it on all ${#addresses[@]} nodes, deleted it"
+  check probe pass "$writer" "Wrote a row on $writer through ProxySQL, read it on all ${#SERVER_ADDRESSES[@]} nodes, deleted it"
 }
 
 main "$@" </dev/null

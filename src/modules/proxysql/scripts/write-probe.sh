@@ -3,9 +3,7 @@
 # needs: lib.sh system.sh preflight.sh services.sh mariadb/mariadb.sh perl.sh write-probe.sh mariadb/sql-probe.sh
 #
 # Purpose: write through each proxy while the writer changes, and report the outage and lost writes.
-# Arguments: start|stop <acceptable outage, s> <name=address:port of each endpoint, comma-separated>
-#            <address of each node, comma-separated>; or verdict.
-# Secrets: APP_PASSWORD; none for verdict.
+# Secrets: APP_PASSWORD APP_USER? APP_DATABASE?
 # Changes: package mariadb-client; a transient unit and a directory in /run on this host and the table keybuzz_probe, which stop
 #          removes.
 # Exit codes: 0 every endpoint takes writes (start), the report is printed (stop), no write was lost (verdict); 64 usage error,
@@ -15,6 +13,6 @@
 PROBE_CHECK=entry
 PROBE_APART=0
 
-main() { run_write_probe proxysql "$@"; }
+main() { run_write_probe proxysql; }
 
 main "$@" </dev/null

@@ -3,15 +3,12 @@
 #
 # Purpose: import what the cluster shares: users, the applications' virtual host with quorum queues by default, and its
 #          policy.
-# Arguments: <bootstrap|complete>: `bootstrap` imports what must exist before other nodes join (users, virtual host,
-#            permissions); `complete` adds what is replicated to every node, so it needs them all (exchange, queue,
-#            policy).
+# Inputs: PART (`bootstrap` imports what must exist before other nodes join: users, virtual host, permissions; `complete`
+#         adds what is replicated to every node, so it needs them all: exchange, queue, policy).
 # Secrets: APP_PASSWORD MONITOR_PASSWORD
 # Changes: definitions are imported where they differ; the default user `guest` is deleted.
 # Exit codes: 0 done, 64 usage error, 69 refused, 1 failed.
 # Safe to repeat: yes; only changes what differs, and keeps definitions of others.
-
-DEAD=keybuzz.dead-letters
 
 # present_definitions: as exported by the node; `{}` when it is not running.
 present_definitions() {
@@ -70,10 +67,10 @@ END
   fi
   cat <<END
 , "policies": [{"vhost": "$VHOST", "name": "keybuzz", "pattern": "^(?!keybuzz[.]dead-letters$)", "apply-to": "queues", "priority": 0,
-   "definition": {"delivery-limit": 20, "dead-letter-exchange": "$DEAD"}}],
- "exchanges": [{"name": "$DEAD", "vhost": "$VHOST", "type": "fanout", "durable": true, "auto_delete": false, "arguments": {}}],
- "queues": [{"name": "$DEAD", "vhost": "$VHOST", "durable": true, "auto_delete": false, "arguments": {"x-queue-type": "quorum"}}],
- "bindings": [{"source": "$DEAD", "vhost": "$VHOST", "destination": "$DEAD", "destination_type": "queue", "routing_key": "", "arguments": {}}]}
+   "definition": {"delivery-limit": 20, "dead-letter-exchange": "$DEAD_LETTERS"}}],
+ "exchanges": [{"name": "$DEAD_LETTERS", "vhost": "$VHOST", "type": "fanout", "durable": true, "auto_delete": false, "arguments": {}}],
+ "queues": [{"name": "$DEAD_LETTERS", "vhost": "$VHOST", "durable": true, "auto_delete": false, "arguments": {"x-queue-type": "quorum"}}],
+ "bindings": [{"source": "$DEAD_LETTERS", "vhost": "$VHOST", "destination": "$DEAD_LETTERS", "destination_type": "queue", "routing_key": "", "arguments": {}}]}
 END
 }
 
@@ -110,10 +107,7 @@ differences() { { printf '%s\x1e%s' "$WANTED" "$1"; } | read_json "$DIFFERENCES"
 is_imported() { [[ -z $(differences "$(present_definitions)") ]]; }
 
 main() {
-  need_args 1 "$@"
-  use_secrets APP_PASSWORD MONITOR_PASSWORD
   local present kind target file
-  PART=$1
   present=$(present_definitions) ||
     refuse "RabbitMQ could not export its definitions." "See journalctl -u $RABBITMQ_UNIT on the host."
   WANTED=$(wanted_definitions "$present")

@@ -2,7 +2,6 @@
 # needs: lib.sh system.sh preflight.sh services.sh perl.sh json.sh http.sh rabbitmq.sh haproxy.sh
 #
 # Purpose: route port 5672 of this HAProxy to the RabbitMQ nodes that are in service.
-# Arguments: <own address> <name=address of each member>...
 # Secrets: MONITOR_PASSWORD
 # Changes: those of haproxy.sh, and the fragment 50-rabbitmq.cfg.
 # Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
@@ -16,7 +15,7 @@ rabbitmq_fragment() {
   cat <<END
 # Written by keybuzz.
 frontend fe_rabbitmq from keybuzz-tcp
-    bind $SELF:$AMQP_PORT
+    bind $ADDRESS:$AMQP_PORT
     bind 127.0.0.1:$AMQP_PORT
     default_backend $BACKEND
 
@@ -32,22 +31,19 @@ backend $BACKEND from keybuzz-tcp
     http-check connect port $AMQP_PORT
     default-server check inter 2s fastinter 250ms fall 2 rise 1 on-marked-down shutdown-sessions
 END
-  printf "    server %s:$AMQP_PORT\n" "${MEMBERS[@]/=/ }"
+  printf "    server %s:$AMQP_PORT\n" "${SERVERS[@]/=/ }"
 }
 
 authorization() { printf '%s:%s' "$MONITOR" "$MONITOR_PASSWORD" | base64 -w 0; }
 
 main() {
-  need_args 3 "$@"
-  use_secrets MONITOR_PASSWORD
-  SELF=$1 MEMBERS=("${@:2}")
   # The fragment contains the password in base64: hide that in diffs, too.
   # shellcheck disable=SC2034 # read by redact
   MONITOR_AUTHORIZATION=$(authorization)
-  SECRETS+=(MONITOR_AUTHORIZATION)
-  haproxy_preflight "$SELF" "$FRAGMENT" "$AMQP_PORT"
-  haproxy_deploy "$SELF" "$FRAGMENT" rabbitmq_fragment
-  if applying && ! wait_for 20 haproxy_settled "$BACKEND" "${#MEMBERS[@]}" "${#MEMBERS[@]}"; then
+  SECRET_NAMES+=(MONITOR_AUTHORIZATION)
+  haproxy_preflight "$ADDRESS" "$FRAGMENT" "$AMQP_PORT"
+  haproxy_deploy "$ADDRESS" "$FRAGMENT" rabbitmq_fragment
+  if applying && ! wait_for 20 haproxy_settled "$BACKEND" "${#SERVERS[@]}" "${#SERVERS[@]}"; then
     fail "HAProxy has not loaded all nodes of $BACKEND 20 s after its reload." "See journalctl -u haproxy on the host."
   fi
 }

@@ -1,9 +1,7 @@
 #!/usr/bin/env bash
 # needs: lib.sh system.sh preflight.sh services.sh perl.sh json.sh http.sh rabbitmq.sh cli.sh
 #
-# Purpose: make this host a node of the RabbitMQ cluster.
-# Arguments: <own name> <cluster name> <name=address of each member, the seed first>... The seed bootstraps the cluster
-#            if no other node runs.
+# Purpose: make this host a node of the RabbitMQ cluster. SEED bootstraps the cluster if no other node runs.
 # Secrets: ERLANG_COOKIE MONITOR_PASSWORD
 # Changes: see the module's README.md. Starts what is stopped, never restarts what runs.
 # Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
@@ -19,8 +17,8 @@ GROW_SECONDS=600
 rabbitmq_configuration() {
   cat <<END
 # Written by keybuzz. What all nodes share (users, virtual host, policies) is in the cluster itself.
-listeners.tcp.1 = $SELF:$AMQP_PORT
-management.tcp.ip = $SELF
+listeners.tcp.1 = $ADDRESS:$AMQP_PORT
+management.tcp.ip = $ADDRESS
 management.tcp.port = $API_PORT
 cluster_name = $CLUSTER
 # A node that does not see the majority stops serving until it does.
@@ -31,7 +29,7 @@ END
 }
 
 rabbitmq_environment() {
-  printf '# Written by keybuzz.\nNODENAME=rabbit@%s\nMNESIA_BASE=%s\n' "$OWN" "$RABBITMQ_DATA"
+  printf '# Written by keybuzz.\nNODENAME=rabbit@%s\nMNESIA_BASE=%s\n' "$HOST" "$RABBITMQ_DATA"
 }
 
 enabled_plugins() { printf '%% Written by keybuzz.\n[rabbitmq_management].\n'; }
@@ -41,11 +39,32 @@ erlang_cookie() { printf '%s' "$ERLANG_COOKIE"; }
 # preflight_names: nodes find each other by name, so the names must resolve to private addresses.
 preflight_names() {
   local member
-  for member in "${MEMBERS[@]}"; do
-    if [[ $member == "$OWN="* ]] || getent ahostsv4 "${member%%=*}" | grep -q "^${member#*=} "; then continue; fi
+  for member in "${SERVERS[@]}"; do
+    if [[ $member == "$HOST="* ]] || getent ahostsv4 "${member%%=*}" | grep -q "^${member#*=} "; then continue; fi
     refuse "The name ${member%%=*} does not resolve to ${member#*=} on this host." \
       "Correct it in the platform's DNS or in /etc/hosts, then try again."
   done
+}
+
+preflight_cluster_name() {
+  local present
+  if ! grep -qs "$OURS" "$RABBITMQ_FILE"; then return 0; fi
+  present=$(sed -n 's/^cluster_name = //p' "$RABBITMQ_FILE")
+  if [[ -z $present || $present == "$CLUSTER" ]]; then return 0; fi
+  refuse "This host belongs to the cluster $present, not $CLUSTER, and a cluster can't be renamed." \
+    "Set rabbitmq.cluster to $present in platform.yaml."
+}
+
+# preflight_vhost: our virtual host is the one with the dead-letter queue. Each replica of a quorum queue has a file `config`
+# that names it as '<virtual host>_<queue>', so this also works while the node is stopped.
+preflight_vhost() {
+  local present
+  present=$(grep -rsahoE --include=config "'[a-z0-9_-]+_$DEAD_LETTERS'" "$RABBITMQ_DATA/rabbit@$HOST/quorum" |
+    sed -E "s/^'(.+)_$DEAD_LETTERS'/\1/") || true
+  if [[ -z $present ]] || grep -qxF -- "$VHOST" <<<"$present"; then return 0; fi
+  present=${present%%$'\n'*}
+  refuse "Applications use the virtual host $present, not $VHOST, and their queues would stay behind in it." \
+    "Set rabbitmq.vhost to $present in platform.yaml."
 }
 
 # preflight_cluster: sets PARTNER to a running node whose cluster this host is to join; empty when there is nothing to
@@ -62,14 +81,14 @@ preflight_cluster() {
   fi
   IS_NEW=no
   if [[ -z $(ls -A "$RABBITMQ_DATA" 2>/dev/null) ]]; then IS_NEW=yes; fi
-  for member in "${MEMBERS[@]}"; do
-    if [[ $member == "$OWN="* ]]; then continue; fi
+  for member in "${SERVERS[@]}"; do
+    if [[ $member == "$HOST="* ]]; then continue; fi
     ask_api "${member#*=}" '/nodes?columns=name,running'
     case $WORD in
       answers)
         # shellcheck disable=SC2016 # perl's own variables
         nodes=$(read_json 'print map { $_->{name} =~ /@(.+)/ ? "$1\n" : () } @{ decode(join "", <STDIN>) }' <<<"$BODY")
-        if ! grep -qxF -- "$OWN" <<<"$nodes"; then
+        if ! grep -qxF -- "$HOST" <<<"$nodes"; then
           PARTNER=${PARTNER:-${member%%=*}}
         elif [[ $IS_NEW == no ]]; then
           PARTNER=''
@@ -93,7 +112,7 @@ preflight_cluster() {
   fi
   if [[ -n $PARTNER ]]; then
     if [[ $IS_NEW == no ]]; then preflight_join; fi
-  elif [[ $IS_NEW == yes && $OWN != "$SEED" ]]; then
+  elif [[ $IS_NEW == yes && $HOST != "$SEED" ]]; then
     if applying; then
       refuse "There is no cluster to join yet, and the first node must be $SEED." "Deploy $SEED first."
     fi
@@ -111,13 +130,15 @@ preflight_join() {
 
 preflight() {
   local port
-  require_host "$SELF"
+  require_host "$ADDRESS"
   require_plain ERLANG_COOKIE MONITOR_PASSWORD
   require_unit "$RABBITMQ_UNIT"
   for port in "$AMQP_PORT" "$API_PORT" "$CLUSTER_PORT"; do require_port "$port" "$RABBITMQ_UNIT"; done
   require_space "$RABBITMQ_DATA" 1536
   require_mount "$RABBITMQ_DATA"
   preflight_names
+  preflight_cluster_name
+  preflight_vhost
   preflight_cluster
 }
 
@@ -142,7 +163,7 @@ deploy_node() {
 }
 
 join_cluster() {
-  change member "rabbit@$OWN" "joins the cluster $CLUSTER"
+  change member "rabbit@$HOST" "joins the cluster $CLUSTER"
   if ! applying; then return 0; fi
   run_cli rabbitmqctl stop_app
   run_cli rabbitmqctl join_cluster "rabbit@$PARTNER"
@@ -151,38 +172,34 @@ join_cluster() {
 
 # finish_join: this node has joined, but not every queue has a copy here.
 finish_join() {
-  change member "rabbit@$OWN" "finishes joining the cluster $CLUSTER"
+  change member "rabbit@$HOST" "finishes joining the cluster $CLUSTER"
   if applying; then complete_join; fi
 }
 
 # complete_join: starts the node and copies the existing queues to it; changes nothing when that is done.
 complete_join() {
   run_cli rabbitmqctl start_app
-  CLI_SECONDS=$GROW_SECONDS run_cli rabbitmq-queues grow "rabbit@$OWN" all
+  CLI_SECONDS=$GROW_SECONDS run_cli rabbitmq-queues grow "rabbit@$HOST" all
   rm -f -- "$JOINING"
 }
 
 # forget_former_node: the cluster still lists the node that lost its data, and its name must be free for the new one.
 forget_former_node() {
-  change member "rabbit@$OWN" "leaves the cluster first, as its old data is gone"
-  if applying; then run_cli rabbitmqctl -n "rabbit@$PARTNER" forget_cluster_node "rabbit@$OWN"; fi
+  change member "rabbit@$HOST" "leaves the cluster first, as its old data is gone"
+  if applying; then run_cli rabbitmqctl -n "rabbit@$PARTNER" forget_cluster_node "rabbit@$HOST"; fi
 }
 
 # is_in_service: every reachable node sees this node running, and it accepts clients.
 is_in_service() {
   local address
-  for address in "${ADDRESSES[@]}"; do
+  for address in "${SERVER_ADDRESSES[@]}"; do
     ask_api "$address" '/nodes?columns=name,running'
-    if [[ $WORD == answers ]] && ! running_nodes "$address" | grep -qxF -- "$OWN"; then return 1; fi
+    if [[ $WORD == answers ]] && ! running_nodes "$address" | grep -qxF -- "$HOST"; then return 1; fi
   done
   listens "$AMQP_PORT"
 }
 
 main() {
-  need_args 4 "$@"
-  use_secrets ERLANG_COOKIE MONITOR_PASSWORD
-  CLUSTER=$2
-  know_members "$1" "${@:3}"
   preflight
   progress 1/2 "setting up RabbitMQ"
   deploy_node

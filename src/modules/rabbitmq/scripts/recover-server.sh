@@ -2,8 +2,7 @@
 # needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh rabbitmq.sh cli.sh services.sh
 #
 # Purpose: restart what a failover or drill stopped on this host, and revive a node that is still drained.
-# Arguments: <own name> <name=address of each member>...
-# Secrets: MONITOR_PASSWORD
+# Secrets: MONITOR_PASSWORD ADOPTED_USER? ADOPTED_VHOST?
 # Changes: removes the drill's drop-in in /run; starts RabbitMQ where it is enabled but stopped; revives a drained node.
 # Exit codes: 0 done, also when there was nothing to do; 64 usage error, 1 it does not start, or is not in service.
 # Safe to repeat: yes.
@@ -13,9 +12,6 @@ serves() { listens "$AMQP_PORT"; }
 has_booted() { HOME=/root service_run 30 rabbitmqctl await_startup &>/dev/null; }
 
 main() {
-  need_args 3 "$@"
-  use_secrets MONITOR_PASSWORD
-  know_members "$1" "${@:2}"
   if ! applying; then
     find_service "$AMQP_PORT" "$RABBITMQ_UNIT"
     change service "$SERVICE" "started again if it is stopped, revived if it is drained"
@@ -30,7 +26,7 @@ main() {
   fi
   if ! wait_for 120 node_healthy; then
     fail "RabbitMQ is running again, but is not in service or does not see all other nodes after 120 s." \
-      "See logs $OWN ${SERVICE%.service}."
+      "See logs $HOST ${SERVICE%.service}."
   fi
 }
 

@@ -2,8 +2,6 @@
 # needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh rabbitmq.sh
 #
 # Purpose: uninstall RabbitMQ from this host; the data is kept under another name.
-# Arguments: <own name>
-# Secrets: none
 # Changes: RabbitMQ is stopped and disabled, our configuration and the cookie are removed, the data directory is moved
 #          aside. The package stays.
 # Exit codes: 0 done, also when nothing was there; 64 usage error, 69 not ours: nothing was changed; 1 failed.
@@ -12,7 +10,6 @@
 FILES=("$RABBITMQ_FILE" "$ENVIRONMENT_FILE" /etc/rabbitmq/enabled_plugins "$RABBITMQ_COOKIE" "$RABBITMQ_HOME/joining")
 
 main() {
-  need_args 1 "$@"
   local state file
   state=$(state_of "$RABBITMQ_FILE" rabbitmq-server '^# Written by keybuzz')
   if [[ $state == foreign || ($state != ours && -n $(listener_of "$AMQP_PORT")) ]]; then

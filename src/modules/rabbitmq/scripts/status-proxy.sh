@@ -2,8 +2,7 @@
 # needs: lib.sh perl.sh amqp.sh json.sh http.sh rabbitmq.sh client.sh haproxy.sh
 #
 # Purpose: report whether the applications' user can log in through port 5672 of this HAProxy, and to which cluster.
-# Arguments: <own address>
-# Secrets: APP_PASSWORD
+# Secrets: APP_PASSWORD ADOPTED_USER? ADOPTED_VHOST?
 # Changes: nothing; no queue is created.
 # Exit codes: 0 done, also when nothing answers: `entry` says so; 64 usage error.
 # Safe to repeat: yes.
@@ -18,10 +17,8 @@ hang_up($link);
 '
 
 main() {
-  need_args 1 "$@"
-  use_secrets APP_PASSWORD
   local servers
-  run_client "$LOGIN" "$1"
+  run_client "$LOGIN" "$ADDRESS"
   if servers=$(haproxy_statistics); then fact entry.up "$(haproxy_up "$servers" "$BACKEND")"; fi
 }
 

@@ -2,8 +2,7 @@
 # needs: lib.sh system.sh preflight.sh services.sh perl.sh json.sh http.sh rabbitmq.sh
 #
 # Purpose: report this host's node, and how it sees the cluster and its queues; the worker compares the hosts.
-# Arguments: <own name> <name=address of each member>...
-# Secrets: MONITOR_PASSWORD
+# Secrets: MONITOR_PASSWORD ADOPTED_USER? ADOPTED_VHOST?
 # Changes: nothing.
 # Exit codes: 0 done, also when something is down: `broker` says so; 64 usage error.
 # Safe to repeat: yes.
@@ -51,7 +50,7 @@ fact("vhost.type", $type eq "undefined" ? "classic" : $type);
 
 # health <fact> <path of a health check>: holds or fails; no fact without an answer.
 health() {
-  ask_api "$SELF" "/health/checks/$2"
+  ask_api "$ADDRESS" "/health/checks/$2"
   if [[ $WORD == answers ]]; then
     if [[ $CODE == 200 ]]; then fact "broker.$1" holds; else fact "broker.$1" fails; fi
   fi
@@ -59,7 +58,7 @@ health() {
 
 # report <path> <perl program> [<argument>...]: facts from the answer; none without one.
 report() {
-  ask_api "$SELF" "$1"
+  ask_api "$ADDRESS" "$1"
   if [[ $WORD == answers ]]; then read_json "$2" "${@:3}" <<<"$BODY"; fi
 }
 
@@ -75,16 +74,13 @@ data_directory() {
 }
 
 main() {
-  need_args 2 "$@"
-  use_secrets MONITOR_PASSWORD
-  know_members "$1" "${@:2}"
   local directory
   find_service "$AMQP_PORT" "$RABBITMQ_UNIT"
   directory=$(data_directory)
   report_data_disks "$directory"
   report_service_volumes "$directory"
   if listens "$AMQP_PORT"; then fact amqp listens; else fact amqp stopped; fi
-  ask_api "$SELF" '/nodes?columns=name,running,partitions,being_drained'
+  ask_api "$ADDRESS" '/nodes?columns=name,running,partitions,being_drained'
   fact broker "$WORD"
   if [[ $WORD != answers ]]; then return 0; fi
   fact broker.nodes "$BODY"
@@ -93,8 +89,8 @@ main() {
   health vhosts virtual-hosts
   health critical node-is-quorum-critical
   report '/feature-flags?columns=name,state,stability' "$FLAGS_REPORT"
-  report '/vhosts?disable_stats=true' "$VHOST_REPORT" "$VHOST"
-  report "$QUEUES_PATH" "$QUORUM_QUEUES$QUEUES_REPORT" "${#MEMBERS[@]}"
+  report '/vhosts?disable_stats=true' "$VHOST_REPORT" "$APP_VHOST"
+  report "$QUEUES_PATH" "$QUORUM_QUEUES$QUEUES_REPORT" "${#SERVERS[@]}"
 }
 
 main "$@" </dev/null

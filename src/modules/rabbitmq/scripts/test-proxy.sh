@@ -2,9 +2,8 @@
 # needs: lib.sh perl.sh amqp.sh json.sh http.sh rabbitmq.sh client.sh
 #
 # Purpose: test that a message published through this HAProxy is confirmed, and can be consumed through it.
-# Arguments: <own name> <own address>
-# Secrets: APP_PASSWORD
-# Changes: one quorum queue `keybuzz-probe-<own name>-<random>`, deleted at the end; it expires after 60 s without use.
+# Secrets: APP_PASSWORD ADOPTED_USER? ADOPTED_VHOST?
+# Changes: one quorum queue `keybuzz-probe-<host>-<random>`, deleted at the end; it expires after 60 s without use.
 # Exit codes: 0 passed, 64 usage error, 1 failed.
 # Safe to repeat: yes.
 
@@ -40,9 +39,7 @@ check("probe", "pass", sprintf("%.2fs", $took), "published and consumed a messag
 '
 
 main() {
-  need_args 2 "$@"
-  use_secrets APP_PASSWORD
-  run_client "$PROBE" "$1" "$2" "$(cat /proc/sys/kernel/random/uuid)"
+  run_client "$PROBE" "$HOST" "$ADDRESS" "$(cat /proc/sys/kernel/random/uuid)"
 }
 
 main "$@" </dev/null

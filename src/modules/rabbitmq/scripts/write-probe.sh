@@ -3,9 +3,7 @@
 # needs: lib.sh system.sh perl.sh amqp.sh json.sh http.sh rabbitmq.sh client.sh write-probe.sh
 #
 # Purpose: publish through each HAProxy during a failover, and report the outage and lost messages.
-# Arguments: start|stop <longest acceptable outage in seconds> <name=address of each HAProxy, joined by commas>
-#            <name=address of each member, joined by commas>; or verdict.
-# Secrets: MONITOR_PASSWORD APP_PASSWORD; none for verdict.
+# Secrets: MONITOR_PASSWORD APP_PASSWORD ADOPTED_USER? ADOPTED_VHOST?
 # Changes: a transient unit and a directory in /run on this host, and quorum queues keybuzz-probe-<token>-<endpoint>,
 #          which stop removes. The node that the failover takes leads these queues, to measure the worst case.
 # Exit codes: 0 every endpoint takes writes, they were counted, or none was lost; 64 usage error, 69 refused, 1 an
@@ -13,7 +11,6 @@
 # Safe to repeat: yes; start replaces an earlier writer, and stop does nothing without one.
 
 PROBE_CHECK=entry
-PROBE_SECRETS=(MONITOR_PASSWORD APP_PASSWORD)
 
 # Each write is a persistent message in the endpoint's own quorum queue. It counts as acknowledged once confirmed, that
 # is, once a majority has it on disk. The connection is reused while it lasts.
@@ -41,11 +38,11 @@ QUEUE_ARGUMENTS='
 sub QUEUE_ARGUMENTS { return ("x-expires" => 3600000, "x-queue-leader-locator" => "client-local") }
 '
 
-# Argument after COUNTER_ARGS: the members' addresses, joined by commas. A queue counts as empty when no message has
-# come for a while after the number it reported.
+# Arguments after COUNTER_ARGS: the members' addresses. A queue counts as empty when no message has come
+# for a while after the number it reported.
 # shellcheck disable=SC2016 # perl's own variables
 PROBE_COUNTER=$QUEUE_ARGUMENTS$PROBE_OUTAGE'
-my ($members) = @ARGV;
+my @members = @ARGV;
 my %words = (primary => "node", safe => "a majority", shared => 1);
 my ($primary, %kept) = ("");
 sub drain {
@@ -69,7 +66,7 @@ sub drain {
   hang_up($link);
 }
 for (1 .. 10) {
-  for my $address (split /,/, $members) { if (eval { drain($address); 1 }) { $primary = $address; last } }
+  for my $address (@members) { if (eval { drain($address); 1 }) { $primary = $address; last } }
   last if $primary ne "";
   nap(0.5);
 }
@@ -88,11 +85,9 @@ if ($@ ne "") {
 '
 
 prepare_writes() {
-  local nodes member address='' queues=("${ENDPOINTS[@]%%=*}")
-  IFS=, read -ra nodes <<<"$1"
-  know_members none "${nodes[@]}"
+  local member address='' queues=("${ENDPOINTS[@]%%=*}")
   choose_node
-  for member in "${MEMBERS[@]}"; do
+  for member in "${SERVERS[@]}"; do
     if [[ ${member%%=*} == "$CHOSEN" ]]; then address=${member#*=}; fi
   done
   run_client "$QUEUE_ARGUMENTS$MAKE_QUEUES" "$address" "${queues[@]/#/keybuzz-probe-$PROBE_TOKEN-}"
@@ -100,11 +95,9 @@ prepare_writes() {
 }
 
 count_writes() {
-  local nodes
-  IFS=, read -ra nodes <<<"$1"
-  run_client "$PROBE_COUNTER" "${COUNTER_ARGS[@]}" "$(IFS=, && printf '%s' "${nodes[*]#*=}")"
+  run_client "$PROBE_COUNTER" "${COUNTER_ARGS[@]}" "${SERVER_ADDRESSES[@]}"
 }
 
-main() { run_write_probe rabbitmq "$@"; }
+main() { run_write_probe rabbitmq; }
 
 main "$@" </dev/null

@@ -2,7 +2,6 @@
 # needs: lib.sh system.sh preflight.sh services.sh perl.sh redis.sh http.sh haproxy.sh client.sh haproxy-master.sh process.sh entry.sh
 #
 # Purpose: route port 6379 of this HAProxy to the Redis primary, and only there.
-# Arguments: <own address> <master name> <name=address of each member>...
 # Secrets: REDIS_PASSWORD SENTINEL_PASSWORD
 # Changes: those of haproxy.sh, the fragment 40-redis.cfg, and the timer of haproxy-master.sh.
 # Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
@@ -17,28 +16,25 @@ redis_fragment() {
   cat <<END
 # Written by keybuzz.
 frontend fe_redis from keybuzz-tcp
-    bind $SELF:$REDIS_PORT
+    bind $ADDRESS:$REDIS_PORT
     bind 127.0.0.1:$REDIS_PORT
     tcp-request connection reject if { nbsrv($BACKEND) gt 1 }
     default_backend $BACKEND
 
 backend $BACKEND from keybuzz-tcp
 END
-  redis_backend "${MEMBERS[@]}"
+  redis_backend "${SERVERS[@]}"
 }
 
 main() {
-  need_args 3 "$@"
-  use_secrets REDIS_PASSWORD SENTINEL_PASSWORD
-  SELF=$1 MEMBERS=("${@:3}")
   require_plain REDIS_PASSWORD SENTINEL_PASSWORD
-  haproxy_preflight "$SELF" "$FRAGMENT" "$REDIS_PORT"
-  haproxy_deploy "$SELF" "$FRAGMENT" redis_fragment
-  if applying && ! wait_for 20 haproxy_settled "$BACKEND" "${#MEMBERS[@]}"; then
+  haproxy_preflight "$ADDRESS" "$FRAGMENT" "$REDIS_PORT"
+  haproxy_deploy "$ADDRESS" "$FRAGMENT" redis_fragment
+  if applying && ! wait_for 20 haproxy_settled "$BACKEND" "${#SERVERS[@]}"; then
     fail "HAProxy has not finished its health checks 20 s after its reload ($BACKEND)." \
       "See journalctl -u haproxy on the host."
   fi
-  ensure_updater "$2" "$BACKEND" "${MEMBERS[@]}"
+  ensure_updater "$CLUSTER" "$BACKEND" "${SERVERS[@]}"
   if applying && ! wait_for 10 has_result; then
     fail "$UPDATER has no result after 10 s." "See journalctl -u $UPDATER on the host."
   fi

@@ -1,9 +1,8 @@
 #!/usr/bin/env bash
 # needs: lib.sh system.sh preflight.sh services.sh perl.sh redis.sh data.sh
 #
-# Purpose: make this host a node of the Redis cluster, with one Redis and one Sentinel.
-# Arguments: <own address> <seed address> <master name> <address of each member>... The seed becomes the first primary
-#            when no node of the cluster knows one.
+# Purpose: make this host a node of the Redis cluster, with one Redis and one Sentinel. The first of SERVERS
+#          becomes the primary when no node of the cluster knows one.
 # Secrets: REDIS_PASSWORD SENTINEL_PASSWORD
 # Changes: see the module's README.md. Starts what is stopped, never restarts what runs.
 # Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
@@ -20,8 +19,8 @@ SYNC_SECONDS=600
 
 # Redis settings as `name value`; all but `dir` can be changed at runtime.
 redis_settings() {
-  printf '%s\n' "bind $SELF 127.0.0.1" "port $REDIS_PORT" "dir $DATA" 'appendonly yes' 'appendfsync everysec' \
-    'maxmemory-policy noeviction' 'min-replicas-to-write 1' 'min-replicas-max-lag 5' "replica-announce-ip $SELF" \
+  printf '%s\n' "bind $ADDRESS 127.0.0.1" "port $REDIS_PORT" "dir $DATA" 'appendonly yes' 'appendfsync everysec' \
+    'maxmemory-policy noeviction' 'min-replicas-to-write 1' 'min-replicas-max-lag 5' "replica-announce-ip $ADDRESS" \
     "masterauth $REDIS_PASSWORD" "requirepass $REDIS_PASSWORD"
 }
 
@@ -32,7 +31,7 @@ redis_own() {
 
 redis_seed() {
   printf "# Seeded once by keybuzz, then Redis' own: Sentinel's failovers and CONFIG REWRITE change it.\n%s\n" "$INCLUDE"
-  if [[ $MASTER != "$SELF" ]]; then printf 'replicaof %s %s\n' "$MASTER" "$REDIS_PORT"; fi
+  if [[ $MASTER != "$ADDRESS" ]]; then printf 'replicaof %s %s\n' "$MASTER" "$REDIS_PORT"; fi
 }
 
 # For a Redis that we didn't configure but that has our password: the settings in its own file override ours.
@@ -48,12 +47,12 @@ sentinel_settings() {
 sentinel_seed() {
   local name value
   printf "# Seeded once by keybuzz, then Sentinel's own: it writes the cluster's state into it.\n"
-  printf '%s\n' "bind $SELF 127.0.0.1" "port $SENTINEL_PORT" 'dir /var/lib/redis' "sentinel announce-ip $SELF"
+  printf '%s\n' "bind $ADDRESS 127.0.0.1" "port $SENTINEL_PORT" 'dir /var/lib/redis' "sentinel announce-ip $ADDRESS"
   printf 'requirepass %s\nsentinel sentinel-pass %s\n' "$SENTINEL_PASSWORD" "$SENTINEL_PASSWORD"
-  printf 'sentinel monitor %s %s %s %s\n' "$NAME" "$MASTER" "$REDIS_PORT" "$QUORUM"
-  printf 'sentinel auth-pass %s %s\n' "$NAME" "$REDIS_PASSWORD"
+  printf 'sentinel monitor %s %s %s %s\n' "$CLUSTER" "$MASTER" "$REDIS_PORT" "$QUORUM"
+  printf 'sentinel auth-pass %s %s\n' "$CLUSTER" "$REDIS_PASSWORD"
   while read -r name value; do
-    if [[ $name != quorum ]]; then printf 'sentinel %s %s %s\n' "$name" "$NAME" "$value"; fi
+    if [[ $name != quorum ]]; then printf 'sentinel %s %s %s\n' "$name" "$CLUSTER" "$value"; fi
   done < <(sentinel_settings)
 }
 
@@ -93,19 +92,26 @@ preflight_redis() {
   fi
 }
 
+# refuse_other_cluster <the master names that Sentinel has, each after a space>
+refuse_other_cluster() {
+  refuse "Sentinel on this host monitors${1:- nothing}, not $CLUSTER, and a cluster can't be renamed." \
+    "Correct redis.cluster in platform.yaml. If this host belongs to another cluster, correct the inventory."
+}
+
 preflight_sentinel() {
   local names
   local_state "$SENTINEL_PORT" SENTINEL_PASSWORD Sentinel SENTINEL MASTERS
   SENTINEL_RUNNING=$RUNNING
-  SENTINEL_STATE=$(state_of "$SENTINEL_SEEDED" redis-sentinel "^sentinel monitor \"?$NAME\"? ")
+  SENTINEL_STATE=$(state_of "$SENTINEL_SEEDED" redis-sentinel "^sentinel monitor \"?$CLUSTER\"? ")
   if [[ $SENTINEL_RUNNING == yes ]]; then
     names=$(printf '%s\n' "$REPLY" | awk 'NR % 2 == 1 { hit = $0 == "name"; next } hit { printf " %s", $0 }')
-    if [[ "$names " != *" $NAME "* ]]; then
-      refuse "Sentinel on this host belongs to another cluster: it monitors${names:- nothing}, not $NAME." \
-        "Stop it and remove $SENTINEL_SEEDED, or correct the inventory."
+    if [[ "$names " != *" $CLUSTER "* ]]; then
+      refuse_other_cluster "$names"
     fi
   elif [[ $SENTINEL_STATE == foreign ]]; then
-    refuse "$SENTINEL_SEEDED is not from KeyBuzz and does not contain $NAME." "Move the file away, then try again."
+    names=$(awk '$1 == "sentinel" && $2 == "monitor" { gsub(/"/, ""); printf " %s", $3 }' "$SENTINEL_SEEDED")
+    if [[ -n $names ]]; then refuse_other_cluster "$names"; fi
+    refuse "$SENTINEL_SEEDED is not from KeyBuzz and does not contain $CLUSTER." "Move the file away, then try again."
   fi
 }
 
@@ -116,10 +122,10 @@ preflight_empty() {
   if ! starts_empty; then return 0; fi
   # Sentinel is set up after Redis has run.
   if [[ $MASTER_FROM == nobody && $SENTINEL_STATE != ours ]]; then
-    if [[ $MASTER == "$SELF" ]] || ! applying; then return 0; fi
+    if [[ $MASTER == "$ADDRESS" ]] || ! applying; then return 0; fi
     refuse "Redis has no primary yet, and the first one must be $MASTER." "Deploy $MASTER first."
   fi
-  if [[ $MASTER_FROM == sentinels && $MASTER == "$SELF" ]]; then
+  if [[ $MASTER_FROM == sentinels && $MASTER == "$ADDRESS" ]]; then
     refuse "The Sentinels consider this host the primary, but it has no data. Starting it would wipe its replicas." \
       "Wait a few seconds until they have promoted a replica, then try again. If no node has data, remove redis first."
   fi
@@ -138,7 +144,7 @@ preflight_stopped() {
 }
 
 preflight() {
-  require_host "$SELF"
+  require_host "$ADDRESS"
   require_plain REDIS_PASSWORD SENTINEL_PASSWORD
   require_unit "$REDIS_UNIT"
   require_unit "$SENTINEL_UNIT"
@@ -148,7 +154,7 @@ preflight() {
   require_mount "$DATA"
   preflight_redis
   preflight_sentinel
-  find_master "$SEED" "$NAME" "${MEMBERS[@]}"
+  find_master "${SERVER_ADDRESSES[0]}" "$CLUSTER" "${SERVER_ADDRESSES[@]}"
   preflight_empty
   preflight_stopped
   fact master "$MASTER"
@@ -191,9 +197,9 @@ redis_answers() { [[ $(ask_redis 127.0.0.1 PING) == PONG ]]; }
 replica_in_sync() {
   local info expected
   info=$(ask_redis 127.0.0.1 INFO replication)
-  expected=$(ask_sentinel 127.0.0.1 SENTINEL GET-MASTER-ADDR-BY-NAME "$NAME")
+  expected=$(ask_sentinel 127.0.0.1 SENTINEL GET-MASTER-ADDR-BY-NAME "$CLUSTER")
   expected=${expected%%$'\n'*}
-  if [[ $expected == "$SELF" ]]; then
+  if [[ $expected == "$ADDRESS" ]]; then
     info_field "$info" role
     [[ $FOUND == master ]]
   else
@@ -228,7 +234,7 @@ deploy_redis() {
     *) ensure_file "$REDIS_SEEDED" 0640 redis:redis redis_seed ;;
   esac
   if starts_empty; then
-    if [[ $REDIS_STATE == ours && $MASTER != "$SELF" ]]; then follow_from_start; fi
+    if [[ $REDIS_STATE == ours && $MASTER != "$ADDRESS" ]]; then follow_from_start; fi
     if applying; then allow_empty_start; fi
   fi
   ensure_service "$REDIS_UNIT"
@@ -239,7 +245,7 @@ deploy_redis() {
   if [[ $REDIS_RUNNING == yes ]]; then ensure_saved_role; fi
 }
 
-sentinel_answers() { [[ -n $(ask_sentinel 127.0.0.1 SENTINEL GET-MASTER-ADDR-BY-NAME "$NAME") ]]; }
+sentinel_answers() { [[ -n $(ask_sentinel 127.0.0.1 SENTINEL GET-MASTER-ADDR-BY-NAME "$CLUSTER") ]]; }
 
 deploy_sentinel() {
   ensure_package redis-sentinel '' "$SENTINEL_UNIT"
@@ -248,7 +254,7 @@ deploy_sentinel() {
     ensure_mode "$SENTINEL_SEEDED" 0640 redis:redis
   else
     # Redis runs here by now, so there may be a primary where there was none before.
-    if applying; then find_master "$SEED" "$NAME" "${MEMBERS[@]}"; fi
+    if applying; then find_master "${SERVER_ADDRESSES[0]}" "$CLUSTER" "${SERVER_ADDRESSES[@]}"; fi
     ensure_file "$SENTINEL_SEEDED" 0640 redis:redis sentinel_seed
   fi
   ensure_service "$SENTINEL_UNIT"
@@ -256,16 +262,13 @@ deploy_sentinel() {
     fail "Sentinel is not responding 30 s after its start." "See journalctl -u $SENTINEL_UNIT on the host."
   fi
   if applying || [[ $SENTINEL_RUNNING == yes ]]; then
-    ensure_settings sentinel "$(ask_sentinel 127.0.0.1 SENTINEL MASTER "$NAME")" sentinel_settings \
-      ask_sentinel 127.0.0.1 SENTINEL SET "$NAME"
+    ensure_settings sentinel "$(ask_sentinel 127.0.0.1 SENTINEL MASTER "$CLUSTER")" sentinel_settings \
+      ask_sentinel 127.0.0.1 SENTINEL SET "$CLUSTER"
   fi
 }
 
 main() {
-  need_args 4 "$@"
-  use_secrets REDIS_PASSWORD SENTINEL_PASSWORD
-  SELF=$1 SEED=$2 NAME=$3 MEMBERS=("${@:4}")
-  QUORUM=$((${#MEMBERS[@]} / 2 + 1))
+  QUORUM=$((${#SERVER_ADDRESSES[@]} / 2 + 1))
   preflight
   progress 1/3 "setting up Redis"
   deploy_redis

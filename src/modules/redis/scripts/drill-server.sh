@@ -2,8 +2,7 @@
 # needs: lib.sh system.sh preflight.sh perl.sh redis.sh client.sh services.sh
 #
 # Purpose: kill Redis on this host without warning if it is the primary, and wait for another primary.
-# Arguments: <own address> <address of each member>...
-# Secrets: REDIS_PASSWORD SENTINEL_PASSWORD
+# Secrets: REDIS_PASSWORD SENTINEL_PASSWORD?
 # Changes: a drop-in in /run that keeps systemd from starting Redis again (recover-server.sh removes it); Redis is killed.
 # Exit codes: 0 another node is primary, or this one was not; 64 usage error, 69 refused, 1 nobody took over, or the
 #             kill failed.
@@ -32,24 +31,20 @@ lose("No replica was promoted within $seconds s.", "See the logs of the Sentinel
 '
 
 main() {
-  need_args 3 "$@"
-  use_secrets REDIS_PASSWORD
-  use_optional_secrets SENTINEL_PASSWORD
-  local address=$1 members=("${@:2}")
-  find_name "${members[@]}"
-  find_master "$address" "$NAME" "${members[@]}"
+  find_name "${SERVER_ADDRESSES[@]}"
+  find_master "$ADDRESS" "$NAME" "${SERVER_ADDRESSES[@]}"
   if [[ $MASTER_FROM != sentinels ]]; then
     refuse "No Sentinel knows the primary, so there can be no failover." "Start the Sentinels, then try again."
   fi
-  if [[ $MASTER != "$address" ]]; then return 0; fi
-  refuse_outside_candidates "$address" "$NAME" "${members[@]}"
+  if [[ $MASTER != "$ADDRESS" ]]; then return 0; fi
+  refuse_outside_candidates "$ADDRESS" "$NAME" "${SERVER_ADDRESSES[@]}"
   require_service "$REDIS_PORT"
   change primary "$SERVICE" "killed (SIGKILL), kept stopped until a replica is promoted"
   if ! applying; then return 0; fi
   keep_stopped
-  fact old-master "$address"
+  fact old-master "$ADDRESS"
   service_kill "$REDIS_PORT"
-  run_perl "$AWAIT_MASTER" "$TAKEOVER_SECONDS" "$address" "$NAME" "${members[@]}"
+  run_perl "$AWAIT_MASTER" "$TAKEOVER_SECONDS" "$ADDRESS" "$NAME" "${SERVER_ADDRESSES[@]}"
 }
 
 main "$@" </dev/null

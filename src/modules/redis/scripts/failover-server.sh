@@ -2,8 +2,7 @@
 # needs: lib.sh perl.sh redis.sh client.sh
 #
 # Purpose: if this host is the primary, fail over to a replica that has every write.
-# Arguments: <own address> <address of each member>...
-# Secrets: REDIS_PASSWORD SENTINEL_PASSWORD
+# Secrets: REDIS_PASSWORD SENTINEL_PASSWORD?
 # Changes: writes wait for less than Sentinel's down-after; the primary becomes a replica of the new one, and saves that.
 # Exit codes: 0 another node is primary, or this one was not; 64 usage error, 69 refused, 1 the failover failed.
 # Safe to repeat: no: it fails over each time.
@@ -81,19 +80,15 @@ check("switch", "pass", sprintf("%.2fs", $moved),
 '
 
 main() {
-  need_args 3 "$@"
-  use_secrets REDIS_PASSWORD
-  use_optional_secrets SENTINEL_PASSWORD
-  find_name "${@:2}"
-  set -- "$1" "$NAME" "${@:2}"
-  find_master "$@"
+  find_name "${SERVER_ADDRESSES[@]}"
+  find_master "$ADDRESS" "$NAME" "${SERVER_ADDRESSES[@]}"
   if [[ $MASTER_FROM != sentinels ]]; then
     refuse "No Sentinel knows the primary, so there can be no failover." "Start the Sentinels, then try again."
   fi
-  if [[ $MASTER != "$1" ]]; then return 0; fi
-  refuse_outside_candidates "$@"
+  if [[ $MASTER != "$ADDRESS" ]]; then return 0; fi
+  refuse_outside_candidates "$ADDRESS" "$NAME" "${SERVER_ADDRESSES[@]}"
   change primary redis "fails over to a replica, with writes paused meanwhile"
-  if applying; then run_perl "$SWITCH" "$@"; fi
+  if applying; then run_perl "$SWITCH" "$ADDRESS" "$NAME" "${SERVER_ADDRESSES[@]}"; fi
 }
 
 main "$@" </dev/null

@@ -2,8 +2,7 @@
 # needs: lib.sh system.sh preflight.sh perl.sh redis.sh services.sh
 #
 # Purpose: restart what a drill stopped on this host, and make it follow the primary.
-# Arguments: <own address> <address of each member>...
-# Secrets: REDIS_PASSWORD SENTINEL_PASSWORD
+# Secrets: REDIS_PASSWORD SENTINEL_PASSWORD?
 # Changes: removes the drill's drop-in in /run; starts Redis and Sentinel where they are enabled but stopped.
 # Exit codes: 0 done, also when there was nothing to do; 64 usage error, 69 refused, 1 a service does not start.
 # Safe to repeat: yes.
@@ -11,14 +10,14 @@
 # set_role <arguments of REPLICAOF>: does what Sentinel does, which also saves the role and makes clients look for the primary.
 # Saving fails without a file that Redis can write, which the check keeps-state shows.
 set_role() {
-  ask_redis "$SELF" REPLICAOF "$@" >/dev/null || return 1
-  ask_redis "$SELF" CONFIG REWRITE ';' CLIENT KILL TYPE normal ';' CLIENT KILL TYPE pubsub >/dev/null || true
+  ask_redis "$ADDRESS" REPLICAOF "$@" >/dev/null || return 1
+  ask_redis "$ADDRESS" CONFIG REWRITE ';' CLIENT KILL TYPE normal ';' CLIENT KILL TYPE pubsub >/dev/null || true
 }
 
 # Without a failover this node is still the primary, but its arguments may have made it a replica of its own replica.
 lead_again() {
   local member
-  for member in "${MEMBERS[@]}"; do
+  for member in "${SERVER_ADDRESSES[@]}"; do
     if [[ $(ask_redis "$member" ROLE) != slave* ]]; then return 1; fi
   done
   set_role NO ONE
@@ -28,11 +27,11 @@ lead_again() {
 # primary, and a minute for a replica of the wrong node, so tell it at once.
 follow_master() {
   local reply
-  find_name "${MEMBERS[@]}"
-  find_master "$SELF" "$NAME" "${MEMBERS[@]}"
+  find_name "${SERVER_ADDRESSES[@]}"
+  find_master "$ADDRESS" "$NAME" "${SERVER_ADDRESSES[@]}"
   if [[ $MASTER_FROM != sentinels ]]; then return 0; fi
-  reply=$(ask_redis "$SELF" ROLE) || return 1
-  if [[ $MASTER == "$SELF" ]]; then
+  reply=$(ask_redis "$ADDRESS" ROLE) || return 1
+  if [[ $MASTER == "$ADDRESS" ]]; then
     [[ $reply == master* ]] || lead_again
   elif [[ $reply != slave$'\n'"$MASTER"$'\n'* ]]; then
     # Only a node that confirms its role, or there would be no primary at all.
@@ -41,10 +40,6 @@ follow_master() {
 }
 
 main() {
-  need_args 3 "$@"
-  use_secrets REDIS_PASSWORD
-  use_optional_secrets SENTINEL_PASSWORD
-  SELF=$1 MEMBERS=("${@:2}")
   if ! applying; then
     find_service "$REDIS_PORT" redis-server.service
     change service "$SERVICE" "started again if it is stopped"

@@ -2,8 +2,6 @@
 # needs: lib.sh system.sh perl.sh redis.sh http.sh haproxy.sh client.sh haproxy-master.sh
 #
 # Purpose: stop routing to Redis: removes this module's part of HAProxy.
-# Arguments: <own address>
-# Secrets: none
 # Changes: the timer of redis-update-master and its files, the fragment 40-redis.cfg; HAProxy is reloaded.
 # Exit codes: 0 done, also when nothing was there; 64 usage error, 69 refused before any change, 1 failed.
 # Safe to repeat: yes.
@@ -11,7 +9,6 @@
 FRAGMENT=40-redis.cfg
 
 main() {
-  need_args 1 "$@"
   local file
   if [[ -e $HAPROXY_FRAGMENTS/$FRAGMENT ]]; then haproxy_without "$FRAGMENT"; fi
   if [[ -e $UPDATER_UNITS/$UPDATER.timer ]]; then

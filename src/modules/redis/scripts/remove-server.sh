@@ -2,8 +2,6 @@
 # needs: lib.sh system.sh preflight.sh perl.sh redis.sh data.sh
 #
 # Purpose: uninstall Redis and Sentinel from this host; the data is kept under another name.
-# Arguments: <own address> <master name>
-# Secrets: REDIS_PASSWORD SENTINEL_PASSWORD
 # Changes: both services are stopped and disabled, our configuration is removed, the data directory is moved aside.
 #          Packages and sysctl stay.
 # Exit codes: 0 done, also when nothing was there; 64 usage error, 69 not ours: nothing was changed; 1 failed.
@@ -21,8 +19,6 @@ refuse_foreign() {
 }
 
 main() {
-  need_args 2 "$@"
-  use_secrets REDIS_PASSWORD SENTINEL_PASSWORD
   local unit file
   refuse_foreign
   for unit in "${UNITS[@]}"; do stop_for_good "$unit"; done
@@ -37,7 +33,7 @@ main() {
 # is_ours <path>: we wrote it; the package's own default file stays.
 is_ours() {
   if [[ $1 == */sentinel.conf ]]; then
-    [[ $(state_of "$1" redis-sentinel "^sentinel monitor \"?kb-redis-master\"? ") == ours ]]
+    [[ $(state_of "$1" redis-sentinel "^sentinel monitor \"?$CLUSTER\"? ") == ours ]]
   else
     [[ $(state_of "$1" redis-server '^include /etc/redis/keybuzz.conf$') == ours ]]
   fi

@@ -2,7 +2,6 @@
 # needs: lib.sh system.sh preflight.sh services.sh perl.sh redis.sh process.sh entry.sh
 #
 # Purpose: make an adopted HAProxy follow a failover of Redis.
-# Arguments: <own address> <name=address of each member>...
 # Secrets: REDIS_PASSWORD
 # Changes: the backend in HAProxy's file, of which a copy is kept; stops the watcher; restarts or reloads HAProxy.
 # Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
@@ -86,25 +85,23 @@ write_in_place() {
 load_file() { if [[ -n $CONTAINER ]]; then service_restart; else systemctl reload-or-restart "$SERVICE"; fi; }
 
 main() {
-  need_args 2 "$@"
-  use_secrets REDIS_PASSWORD
-  local text before members=("${@:2}") by_hand="Give the port one frontend and one backend in one file, then try again."
+  local text before by_hand="Give the port one frontend and one backend in one file, then try again."
   require_service "$REDIS_PORT"
-  find_entry "${members[@]}" || refuse "Can't find the one backend of port $REDIS_PORT in the configuration of $SERVICE." "$by_hand"
+  find_entry "${SERVERS[@]}" || refuse "Can't find the one backend of port $REDIS_PORT in the configuration of $SERVICE." "$by_hand"
   if [[ $ENTRY == follows ]] && ! entry_is_stale; then return 0; fi
   require_plain REDIS_PASSWORD
-  require_primary "${members[@]}"
+  require_primary "${SERVERS[@]}"
   FILE=$(service_file "$ENTRY_FILE") || refuse "$ENTRY_FILE exists only in the container $CONTAINER." "Mount it, then try again."
   BACKUP=$FILE.before-keybuzz
   require_space "${FILE%/*}" 1
-  text=$(with_our_backend "$FILE" "${members[@]}") || refuse "$FILE lacks the frontend or backend of port $REDIS_PORT." "$by_hand"
+  text=$(with_our_backend "$FILE" "${SERVERS[@]}") || refuse "$FILE lacks the frontend or backend of port $REDIS_PORT." "$by_hand"
   validate "$text"
   stop_watchers
   open_file
   before=$(<"$OPENED")
   if [[ $before != "$text" ]]; then write_in_place "$text"; fi
   if [[ -n $CONTAINER ]]; then change service "$SERVICE" restart; else change service "$SERVICE" reload; fi
-  if ! applying || { (load_file) && wait_for 20 serves_writes "$1"; }; then return 0; fi
+  if ! applying || { (load_file) && wait_for 20 serves_writes "$ADDRESS"; }; then return 0; fi
   printf '%s\n' "$(redact "$(service_logs 20)")"
   printf '%s\n' "$before" >"$OPENED"
   load_file

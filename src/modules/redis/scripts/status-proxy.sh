@@ -2,17 +2,14 @@
 # needs: lib.sh system.sh preflight.sh services.sh perl.sh redis.sh http.sh haproxy.sh client.sh haproxy-master.sh process.sh entry.sh
 #
 # Purpose: report which Redis answers behind port 6379 of this HAProxy, whether it would follow a failover, and the state of its timer.
-# Arguments: <own address> <name=address of each member>...
 # Secrets: REDIS_PASSWORD
 # Changes: nothing.
 # Exit codes: 0 done, also when nothing answers: `proxy` says so; 64 usage error.
 # Safe to repeat: yes.
 
 main() {
-  need_args 2 "$@"
-  use_secrets REDIS_PASSWORD
-  local info status=0 servers ours=no
-  info=$(ask_redis "$1" INFO) || status=$?
+  local info status=0 statistics ours=no
+  info=$(ask_redis "$ADDRESS" INFO) || status=$?
   case $status in
     0) fact proxy answers ;;
     3) fact proxy stopped ;;
@@ -26,13 +23,13 @@ main() {
     fact proxy.role "$FOUND"
   fi
   status=0
-  servers=$(haproxy_statistics) || status=$?
+  statistics=$(haproxy_statistics) || status=$?
   if ((status == 0)); then
-    fact proxy.up "$(haproxy_up "$servers" be_redis_master)"
+    fact proxy.up "$(haproxy_up "$statistics" be_redis_master)"
   fi
   if [[ -f $HAPROXY_FRAGMENTS/40-redis.cfg ]]; then ours=yes; fi
   fact proxy.ours "$ours"
-  if find_entry "${@:2}"; then
+  if find_entry "${SERVERS[@]}"; then
     # For our own HAProxy, deploy keeps track of a pending reload.
     if [[ $ENTRY == follows && $ours == no ]] && entry_is_stale; then ENTRY=stale; fi
     fact proxy.entry "$ENTRY"

@@ -2,8 +2,7 @@
 # needs: lib.sh system.sh preflight.sh services.sh perl.sh redis.sh data.sh
 #
 # Purpose: report the state of this host's Redis and Sentinel; the worker compares the hosts.
-# Arguments: <own address> <address of each member>...
-# Secrets: REDIS_PASSWORD SENTINEL_PASSWORD
+# Secrets: REDIS_PASSWORD SENTINEL_PASSWORD?
 # Changes: nothing.
 # Exit codes: 0 done, also when Redis or Sentinel is down: `redis` and `sentinel` say so; 64 usage error.
 # Safe to repeat: yes.
@@ -27,7 +26,7 @@ word_of() {
 
 # report_password <redis|sentinel> <port>
 report_password() {
-  case $(redis_ask "$SELF" "$2" NO_PASSWORD PING) in
+  case $(redis_ask "$ADDRESS" "$2" NO_PASSWORD PING) in
     -NOAUTH*) fact "$1.password" yes ;;
     PONG) fact "$1.password" no ;;
     *) ;;
@@ -57,7 +56,7 @@ report_saved_role() {
 
 report_redis() {
   local info status=0 name config
-  info=$(ask_redis "$SELF" INFO) || status=$?
+  info=$(ask_redis "$ADDRESS" INFO) || status=$?
   fact redis "$(word_of "$status")"
   if ((status != 0)); then return 0; fi
   for name in "${INFO_FIELDS[@]}"; do
@@ -75,7 +74,7 @@ report_redis() {
   # slave0:ip=10.0.0.124,port=6379,state=online,offset=1234,lag=0
   fact_of redis.replicas "$(printf '%s\n' "$info" | sed -nE 's/^slave[0-9]+:(.*)$/\1/p' | tr '\n' ' ')"
   status=0
-  config=$(ask_redis "$SELF" CONFIG GET min-replicas-to-write min-replicas-max-lag) || status=$?
+  config=$(ask_redis "$ADDRESS" CONFIG GET min-replicas-to-write min-replicas-max-lag) || status=$?
   if ((status != 0)); then return 0; fi
   pairs_of "$config"
   for name in min-replicas-to-write min-replicas-max-lag; do fact_of "redis.$name" "${PAIRS[$name]:-}"; done
@@ -83,10 +82,10 @@ report_redis() {
 
 report_sentinel() {
   local info master reply status=0 name
-  info=$(ask_sentinel "$SELF" INFO) || status=$?
+  info=$(ask_sentinel "$ADDRESS" INFO) || status=$?
   if [[ $info == -DENIED* ]]; then fact sentinel.password protected; fi
-  if ((status == 0)) && ! name_in "$info" "$@"; then status=2; fi
-  if ((status == 0)); then master=$(ask_sentinel "$SELF" SENTINEL MASTER "$NAME") || status=$?; fi
+  if ((status == 0)) && ! name_in "$info" "${SERVER_ADDRESSES[@]}"; then status=2; fi
+  if ((status == 0)); then master=$(ask_sentinel "$ADDRESS" SENTINEL MASTER "$NAME") || status=$?; fi
   fact sentinel "$(word_of "$status")"
   if ((status != 0)); then return 0; fi
   pairs_of "$master"
@@ -98,9 +97,9 @@ report_sentinel() {
   info_field "$info" config_file
   report_saved "$FOUND" "${PAIRS['config-epoch']:-0}"
   report_password sentinel "$SENTINEL_PORT"
-  master=$(ask_sentinel "$SELF" SENTINEL CKQUORUM "$NAME") || status=$?
+  master=$(ask_sentinel "$ADDRESS" SENTINEL CKQUORUM "$NAME") || status=$?
   if ((status == 0)); then fact sentinel.ckquorum ok; else fact_of sentinel.ckquorum "$master"; fi
-  reply=$(ask_sentinel "$SELF" SENTINEL SENTINELS "$NAME" ';' SENTINEL REPLICAS "$NAME") || return 0
+  reply=$(ask_sentinel "$ADDRESS" SENTINEL SENTINELS "$NAME" ';' SENTINEL REPLICAS "$NAME") || return 0
   peers_of "$reply"
   fact sentinel.peers "${PEERS[*]}"
 }
@@ -112,12 +111,9 @@ report_data() {
 }
 
 main() {
-  need_args 1 "$@"
-  use_secrets REDIS_PASSWORD
-  use_optional_secrets SENTINEL_PASSWORD
-  SELF=$1 NAME=''
+  NAME=''
   report_redis
-  report_sentinel "${@:2}"
+  report_sentinel
   report_data
 }
 

@@ -2,8 +2,7 @@
 # needs: lib.sh perl.sh redis.sh
 #
 # Purpose: test that a write through this HAProxy reaches the primary that the Sentinels report.
-# Arguments: <own name> <own address> <address of each member>...
-# Secrets: REDIS_PASSWORD SENTINEL_PASSWORD
+# Secrets: REDIS_PASSWORD SENTINEL_PASSWORD?
 # Changes: one key `keybuzz:probe:<own name>:<random>`, deleted at the end; it expires after 60 s.
 # Exit codes: 0 passed, 64 usage error, 69 no primary is known, 1 failed.
 # Safe to repeat: yes.
@@ -22,15 +21,11 @@ through_proxy() {
 }
 
 main() {
-  need_args 3 "$@"
-  use_secrets REDIS_PASSWORD
-  use_optional_secrets SENTINEL_PASSWORD
-  ADDRESS=$2
   local key value direct status=0
-  key=keybuzz:probe:$1:$(cat /proc/sys/kernel/random/uuid)
+  key=keybuzz:probe:$HOST:$(cat /proc/sys/kernel/random/uuid)
   value=$(cat /proc/sys/kernel/random/uuid)
-  find_name "${@:3}"
-  find_master "$3" "$NAME" "${@:3}"
+  find_name "${SERVER_ADDRESSES[@]}"
+  find_master "${SERVER_ADDRESSES[0]}" "$NAME" "${SERVER_ADDRESSES[@]}"
   if [[ $MASTER_FROM == nobody ]]; then refuse "Redis has no primary." "Deploy redis first."; fi
 
   progress 1/4 "writing a key"

@@ -3,9 +3,7 @@
 # needs: lib.sh system.sh perl.sh redis.sh client.sh write-probe.sh
 #
 # Purpose: write to Redis through each HAProxy during a failover, and report the outage and lost writes.
-# Arguments: start|stop <longest acceptable outage in seconds> <name=address of each HAProxy, joined by commas>
-#            <address of each member, joined by commas>; or verdict.
-# Secrets: REDIS_PASSWORD SENTINEL_PASSWORD; none for verdict.
+# Secrets: REDIS_PASSWORD SENTINEL_PASSWORD?
 # Changes: a transient unit and a directory in /run on this host, and keys keybuzz:probe:<token>:<endpoint>, which stop
 #          removes.
 # Exit codes: 0 every endpoint takes writes, they were counted, or none was lost; 64 usage error, 69 refused, 1 an
@@ -13,7 +11,6 @@
 # Safe to repeat: yes; start replaces an earlier writer, and stop does nothing without one.
 
 PROBE_CHECK=haproxy-points-to-primary
-PROBE_SECRETS=(REDIS_PASSWORD)
 
 # Each write sets one bit of the endpoint's key, so a thousand writes take 125 bytes; the keys expire after an hour. A
 # node is identified by its run_id. Like an application, the writer keeps its connection until that is closed.
@@ -57,12 +54,11 @@ sub write_one {
 }
 '$PROBE_LOOP
 
-# Arguments after COUNTER_ARGS: the master name, and the members' addresses joined by commas.
+# Arguments after COUNTER_ARGS: the master name, and the members' addresses.
 # shellcheck disable=SC2016 # perl's own variables
 PROBE_COUNTER=$PROBE_OUTAGE'
 my ($redis, $sentinel) = passwords();
-my ($master_name, $members) = @ARGV;
-my @members = split /,/, $members;
+my ($master_name, @members) = @ARGV;
 my %words = (primary => "primary", safe => "every attached replica");
 my ($primary, %bits) = ("");
 for (1 .. 100) {
@@ -95,21 +91,15 @@ for my $address (@ARGV) {
 '
 
 prepare_writes() {
-  local members
-  use_optional_secrets SENTINEL_PASSWORD
-  IFS=, read -ra members <<<"$1"
-  run_perl "$NODE_IDS" "${members[@]}" >"$PROBE_DIRECTORY/nodes"
+  run_perl "$NODE_IDS" "${SERVER_ADDRESSES[@]}" >"$PROBE_DIRECTORY/nodes"
   printf '%s\n' "$REDIS_PASSWORD" >"$PROBE_DIRECTORY/secret"
 }
 
 count_writes() {
-  local members
-  use_optional_secrets SENTINEL_PASSWORD
-  IFS=, read -ra members <<<"$1"
-  find_name "${members[@]}"
-  run_perl "$PROBE_COUNTER" "${COUNTER_ARGS[@]}" "$NAME" "$1"
+  find_name "${SERVER_ADDRESSES[@]}"
+  run_perl "$PROBE_COUNTER" "${COUNTER_ARGS[@]}" "$NAME" "${SERVER_ADDRESSES[@]}"
 }
 
-main() { run_write_probe redis "$@"; }
+main() { run_write_probe redis; }
 
 main "$@" </dev/null

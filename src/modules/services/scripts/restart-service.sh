@@ -2,8 +2,7 @@
 # needs: lib.sh system.sh preflight.sh services.sh list.sh
 #
 # Purpose: restart a service, or start it if it is stopped, and report whether it stays up.
-# Arguments: <name of a container or unit>
-# Secrets: none.
+# Inputs: SERVICE_NAME (of a container or unit)
 # Changes: the service; no file.
 # Exit codes: 0 done, 64 wrong use, 69 refused: no such service, or it must not be stopped.
 # Safe to repeat: yes; it restarts the service again.
@@ -25,9 +24,8 @@ has_crashed() {
 }
 
 main() {
-  need_args 1 "$@"
   local listed ports action=restart
-  use_named "$1"
+  use_named "$SERVICE_NAME"
   require_stoppable
   listed=$(list_services | awk -v name="$SERVICE" '$1 == name')
   # Such units set up the network or the firewall, or stop other services with them.

@@ -1,7 +1,6 @@
 # shellcheck shell=bash
 # Purpose: download a program that no package repository has, and install it only if its hash matches.
-# Arguments: none; put before each script that says `# needs: lib.sh system.sh artifact.sh`.
-# Secrets: none.
+# Inputs: DOWNLOAD_URL, DOWNLOAD_VERSION, DOWNLOAD_SHA256.
 # Changes: the file, printed as `::change artifact`; packages curl and ca-certificates where they are missing.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes; a file with the right hash is not downloaded again.
@@ -14,15 +13,15 @@ ARTIFACT_SLOW=(--speed-limit 1024 --speed-time 30)
 # is_artifact <path> <sha256>
 is_artifact() { [[ -f $1 ]] && printf '%s  %s\n' "$2" "$1" | sha256sum --check --status 2>/dev/null; }
 
-# require_artifact <name> <address> <version> <sha256>: refuses when artifacts.yaml lacks any of them.
+# require_artifact <name>: refuses when platform.yaml lacks its address, version or hash.
 require_artifact() {
-  if [[ -z $3 || ! $4 =~ ^[0-9a-f]{64}$ ]]; then
-    refuse "The version or SHA-256 of $1 is missing (version ${3:-none}, SHA-256 ${4:-none})." \
-      "Enter version, sha256 and path of $1 under pins in artifacts.yaml, next to servers.tsv."
+  if [[ -z $DOWNLOAD_VERSION || ! $DOWNLOAD_SHA256 =~ ^[0-9a-f]{64}$ ]]; then
+    refuse "The version or SHA-256 of $1 is missing (version ${DOWNLOAD_VERSION:-none}, SHA-256 ${DOWNLOAD_SHA256:-none})." \
+      "Enter version, sha256 and path of $1 under downloads.pins in platform.yaml."
   fi
-  if [[ ! $2 =~ ^https?://[^[:space:]]+$ ]]; then
-    refuse "There is no download address for $1 $3 (SHA-256 $4)." \
-      "Put the file on a web server, and enter its address as base in artifacts.yaml, next to servers.tsv."
+  if [[ ! $DOWNLOAD_URL =~ ^https?://[^[:space:]]+$ ]]; then
+    refuse "There is no download address for $1 $DOWNLOAD_VERSION (SHA-256 $DOWNLOAD_SHA256)." \
+      "Put the file on a web server, and enter its address as downloads.base in platform.yaml."
   fi
 }
 
@@ -39,15 +38,16 @@ curl_problem() {
   esac
 }
 
-# fetch_artifact <name> <URL of the file> <version> <sha256> <destination> [<mode, 0755>]: replaces the existing file
+# fetch_artifact <name> <destination> [<mode, 0755>]: replaces the existing file
 # atomically, and only once the new one is complete and has the right hash.
 fetch_artifact() {
-  local name=$1 address=$2 version=$3 hash=$4 destination=$5 mode=${6:-0755} temporary found status=0 code
+  local name=$1 destination=$2 mode=${3:-0755} temporary found status=0 code
+  local address=$DOWNLOAD_URL version=$DOWNLOAD_VERSION hash=$DOWNLOAD_SHA256
   if is_artifact "$destination" "$hash"; then
     ensure_mode "$destination" "$mode" root:root
     return 0
   fi
-  require_artifact "$name" "$address" "$version" "$hash"
+  require_artifact "$name"
   if ! command -v curl >/dev/null || [[ $address == https://* ]]; then ensure_packages curl ca-certificates; fi
   change artifact "$destination" "$version sha256:$hash"
   if ! applying; then return 0; fi
@@ -58,7 +58,7 @@ fetch_artifact() {
     --max-time "$ARTIFACT_SECONDS" "${ARTIFACT_SLOW[@]}" -w '%{http_code}' -o "$temporary" -- "$address") || status=$?
   if ((status != 0)); then
     fail "Could not download $name $version from $address: $(curl_problem "$status" "$code")." \
-      "Check the web server, or set base in artifacts.yaml to one that has a copy. Then try again. The installed version was kept."
+      "Check the web server, or set downloads.base in platform.yaml to one that has a copy. Then try again. The installed version was kept."
   fi
   if ! is_artifact "$temporary" "$hash"; then
     found=$(sha256sum -- "$temporary")

@@ -1,7 +1,5 @@
 # shellcheck shell=bash
 # Purpose: HAProxy, which several modules share: common settings, statistics, and a configuration fragment for each module.
-# Arguments: none; put before each script that says `# needs: lib.sh system.sh preflight.sh perl.sh http.sh haproxy.sh`.
-# Secrets: those that the module's fragment holds.
 # Changes: package haproxy, a drop-in of haproxy.service, /etc/haproxy/conf.d (a fragment 0640 root:haproxy).
 # Exit codes: those of lib.sh; 69 when the fragments would not be valid together.
 # Safe to repeat: yes; HAProxy is reloaded only when a fragment changed, restarted only when its command line did.

@@ -1,7 +1,5 @@
 # shellcheck shell=bash
 # Purpose: HTTP requests without curl: perl-base is enough.
-# Arguments: none; put before each script that says `# needs: lib.sh perl.sh http.sh`.
-# Secrets: the password of a request that needs one, passed on stdin.
 # Changes: nothing by itself.
 # Exit codes: http_ask has its own.
 # Safe to repeat: yes.

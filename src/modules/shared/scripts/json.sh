@@ -1,7 +1,5 @@
 # shellcheck shell=bash
 # Purpose: parse JSON in small perl programs: perl-base has no module for it.
-# Arguments: none; put before each script that says `# needs: ... perl.sh json.sh`.
-# Secrets: none.
 # Changes: nothing.
 # Exit codes: none of its own.
 # Safe to repeat: yes.

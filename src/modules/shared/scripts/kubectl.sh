@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this file
 # Purpose: find the Kubernetes cluster of which this host is a master, and run kubectl on it.
-# Arguments: none; prepended to each script with `# needs: lib.sh kubectl.sh`.
-# Secrets: none; only root can read the kubeconfigs.
 # Changes: nothing by itself.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.

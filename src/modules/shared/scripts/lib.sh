@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # Purpose: functions for every module's scripts: output for the worker, and idempotent changes of a host.
-# Arguments: none; assemble-script.ts puts this text before each script that says `# needs: lib.sh`.
+# Inputs: shell variables that the worker sets first, never exported. Scripts get HOST, ADDRESS and the inputs of their module.
+#   They also get the credentials in their `Secrets` line, and never print them; one with `?` may be empty.
 # Mode: KEYBUZZ_MODE=check prints what would change and changes nothing; apply does it; read is for status.
-# Secrets: shell variables, never exported; a script declares them with use_secrets and never prints them.
 # Changes: nothing by itself; each ensure_* prints `::change <kind> <target> [<detail>]` for what it (would) change.
 # Exit codes: 0 done, 64 wrong use, 69 refused: something needed is missing, 1 failed.
 # Safe to repeat: yes; an ensure_* that finds the wanted state prints and does nothing.
@@ -14,7 +14,6 @@ shopt -s inherit_errexit
 export LC_ALL=C
 umask 022
 
-SECRETS=()
 # Number of changes printed so far; callers compare it before and after a function to see whether that changed anything.
 CHANGES=0
 DIFF_LINES_MAX=60
@@ -65,68 +64,19 @@ fail() {
   exit 1
 }
 
-# need_args <minimum> "$@"
-need_args() {
-  if (($# - 1 >= $1)); then return 0; fi
-  printf 'This script needs at least %s arguments, but got %s.\n' "$1" "$(($# - 1))"
-  exit 64
-}
-
 # number <text>: prints it without leading zeros, which bash reads as octal. Returns 1 unless it is a whole number from 0 up
 # with at most 18 digits, so that a sum of two can't overflow. Bash runs the commands in a text such as `a[$(command)]` when it
-# calculates with it, so each reply and argument passes through here first: `lag=$(number "$reply") || fail ...`.
+# calculates with it, so each reply and input passes through here first: `lag=$(number "$reply") || fail ...`.
 number() {
   [[ $1 =~ ^0*([0-9]{1,18})$ ]] || return 1
   printf '%s' "${BASH_REMATCH[1]}"
 }
 
-# number_argument <text>: number, for an argument: `PORT=$(number_argument "$1")` ends the script when it isn't one.
-number_argument() {
+# number_input <text>: number, for an input: `port=$(number_input "$PORT")` ends the script when it isn't one.
+number_input() {
   if number "$1"; then return 0; fi
-  printf 'This script needs a number as an argument, but got %q.\n' "$1" >&2
+  printf 'This script needs a number as an input, but got %q.\n' "$1" >&2
   exit 64
-}
-
-# plain_arguments <argument>...: ends the script unless they are names, addresses or lists of them, and so are safe in SQL, in a
-# configuration file and among a program's options.
-plain_arguments() {
-  local word
-  for word; do
-    if [[ ! $word =~ ^([A-Za-z0-9%][A-Za-z0-9%_.,:=/-]*)?$ ]]; then
-      printf 'This script needs a name or an address as an argument, but got %q.\n' "$word"
-      exit 64
-    fi
-  done
-}
-
-# know_members <own name> <name=address of each member, the seed first>...: sets OWN, SELF (own address), SEED (a name),
-# MEMBERS and ADDRESSES.
-# shellcheck disable=SC2034 # for the scripts that use this library
-know_members() {
-  local member
-  plain_arguments "$@"
-  OWN=$1 SELF='' MEMBERS=("${@:2}")
-  ADDRESSES=("${MEMBERS[@]#*=}")
-  SEED=${MEMBERS[0]%%=*}
-  for member in "${MEMBERS[@]}"; do
-    if [[ ${member%%=*} == "$OWN" ]]; then SELF=${member#*=}; fi
-  done
-}
-
-# use_secrets <name>...: declares the script's secrets, and refuses when one is missing.
-use_secrets() {
-  local name
-  SECRETS=("$@")
-  for name; do
-    if [[ -z ${!name:-} ]]; then refuse "$name is missing in the credentials file of the module." "Add it, then try again."; fi
-  done
-}
-
-# use_optional_secrets <name>...: after use_secrets, declares those that an adopted service may lack; they are empty then.
-use_optional_secrets() {
-  local name
-  SECRETS+=("$@")
-  for name; do printf -v "$name" '%s' "${!name:-}"; done
 }
 
 # wait_for <seconds> <command...>: polls until the command succeeds; returns 1 on timeout.
@@ -142,7 +92,7 @@ wait_for() {
 # redact <text>: prints it with each secret replaced by <NAME>.
 redact() {
   local text=$1 name
-  for name in "${SECRETS[@]}"; do
+  for name in "${SECRET_NAMES[@]}"; do
     if [[ -n ${!name:-} ]]; then text=${text//"${!name}"/"<$name>"}; fi
   done
   printf '%s' "$text"

@@ -1,7 +1,5 @@
 # shellcheck shell=bash
 # Purpose: functions for small perl programs: a monotonic clock, and the output of lib.sh. They need only perl-base.
-# Arguments: none; put before each script that says `# needs: ... perl.sh`.
-# Secrets: none.
 # Changes: nothing.
 # Exit codes: none of its own.
 # Safe to repeat: yes.

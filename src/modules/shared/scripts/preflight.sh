@@ -1,7 +1,5 @@
 # shellcheck shell=bash
 # Purpose: find what would make a deploy fail, and refuse before any change.
-# Arguments: none; put before each script that says `# needs: lib.sh preflight.sh`.
-# Secrets: checked by require_plain, never printed.
 # Changes: nothing.
 # Exit codes: 69 when refused.
 # Safe to repeat: yes.

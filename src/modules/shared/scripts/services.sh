@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # Purpose: find the service behind a port, a systemd unit or a Docker container, whoever started it; stop it, start it, and
 #          run its clients. The service_* functions act on the one that was found last.
-# Arguments: none; put before each script that says `# needs: lib.sh system.sh preflight.sh services.sh`.
-# Secrets: none. The arguments and environment of a container may hold some, so they are never printed.
 # Changes: a drop-in in /run (no reboot survives it), which start_again removes.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.

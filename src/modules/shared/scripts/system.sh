@@ -1,7 +1,5 @@
 # shellcheck shell=bash
 # Purpose: idempotent changes of a host's packages, services, users and kernel settings.
-# Arguments: none; put before each script that says `# needs: lib.sh system.sh`.
-# Secrets: none.
 # Changes: those of the ensure_* functions, each printed as `::change`.
 # Exit codes: those of lib.sh; 75 when another package installation does not end.
 # Safe to repeat: yes.

@@ -1,22 +1,20 @@
 # shellcheck shell=bash
 # Purpose: write through the real endpoints during a failover, then report the outage and lost writes.
-# Arguments: none; put before each module's write-probe.sh, which says how to prepare, write and count.
-# Secrets: those of PROBE_SECRETS; what the writer needs of them is in the directory in /run, readable only by root.
+# Inputs: ACTION (start, stop or verdict), ENDPOINTS (name=address of each), OUTAGE_SECONDS (the longest acceptable outage).
 # Changes: a transient unit and a directory in /run; only the verdict, one word, stays there.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
 #
 # A module's write-probe.sh sets
 #   PROBE_CHECK      the module's check that explains why an endpoint accepts no writes
-#   PROBE_SECRETS    names of the secrets that start and stop need
 #   PROBE_PACKAGES   packages that the writer needs on this host
 #   PROBE_WRITER     perl that writes: the module's part, then PROBE_LOOP
 #   PROBE_COUNTER    perl that reports: PROBE_OUTAGE, the module's part, then PROBE_REPORT
-# and defines two functions, which get the arguments that describe the cluster:
-#   prepare_writes   creates the table (or the like) to write to, and the writer's files in PROBE_DIRECTORY
+# and defines two functions:
+#   prepare_writes   creates the table (or the like) to write to, and the writer's files in PROBE_DIRECTORY; the one named
+#                    `secret` is removed when the writer stops. It may drop endpoints from PROBE_ENDPOINTS
 #   count_writes     runs PROBE_COUNTER with "${COUNTER_ARGS[@]}" as its first arguments, and removes what was written
 
-PROBE_SECRETS=()
 PROBE_PACKAGES=()
 PROBE_PREFIX=/run/keybuzz-probe
 # The writer stops by itself after this time, in case nobody else stops it.
@@ -151,31 +149,19 @@ fact("answers", join " ", map { "$_=$answers{$_}" } sort keys %answers);
 fact("verdict", $verdict);
 '
 
-# run_write_probe <module> start|stop <acceptable outage, s> <name=address of each endpoint, joined by commas> <cluster>...
-# run_write_probe <module> verdict
+# run_write_probe <module>
 run_write_probe() {
   PROBE_UNIT=keybuzz-probe-$1.service
   PROBE_DIRECTORY=$PROBE_PREFIX-$1
   PROBE_VERDICT=$PROBE_DIRECTORY.verdict
-  if [[ ${2:-} == verdict ]]; then
-    check_verdict
-    return 0
-  fi
-  need_args 4 "${@:2}"
-  plain_arguments "${@:2}"
-  IFS=, read -ra ENDPOINTS <<<"$4"
-  use_secrets "${PROBE_SECRETS[@]}"
-  case $2 in
-    start) start_probe "${@:5}" ;;
-    stop) stop_probe "$3" "${@:5}" ;;
-    *)
-      printf 'The action must be start, stop or verdict, not %s.\n' "$2"
-      exit 64
-      ;;
+  case $ACTION in
+    start) start_probe ;;
+    stop) stop_probe ;;
+    *) check_verdict ;;
   esac
 }
 
-# start_probe <cluster>...: runs the writer in a unit of its own, so that it outlives this script and the worker. The file
+# start_probe: runs the writer in a unit of its own, so that it outlives this script and the worker. The file
 # `secret` is removed when it stops. The file `token` shows stop_probe that a writer was started.
 start_probe() {
   ensure_packages "${PROBE_PACKAGES[@]}"
@@ -185,16 +171,17 @@ start_probe() {
   umask 077
   mkdir "$PROBE_DIRECTORY"
   PROBE_TOKEN=$(cat /proc/sys/kernel/random/uuid)
-  prepare_writes "$@"
+  PROBE_ENDPOINTS=("${ENDPOINTS[@]}")
+  prepare_writes
   printf '%s\n' "$PROBE_TOKEN" >"$PROBE_DIRECTORY/token"
   printf '%s\n' "$PROBE_WRITER" >"$PROBE_DIRECTORY/writer"
   systemd-run --quiet --collect --unit="$PROBE_UNIT" --description="KeyBuzz test writes" --setenv=LC_ALL=C \
     --property=RuntimeMaxSec="$PROBE_SECONDS_MAX" --property=StandardInput=null --property=UMask=0077 \
     --property=ExecStopPost="/bin/rm -f $PROBE_DIRECTORY/secret" \
-    perl "$PROBE_DIRECTORY/writer" "$PROBE_DIRECTORY" "$PROBE_TOKEN" "${ENDPOINTS[@]}"
+    perl "$PROBE_DIRECTORY/writer" "$PROBE_DIRECTORY" "$PROBE_TOKEN" "${PROBE_ENDPOINTS[@]}"
   if wait_for 10 every_endpoint_writes; then return 0; fi
   remove_probe
-  fail "Test writes failed for 10 s on at least one of ${ENDPOINTS[*]}." "See the check $PROBE_CHECK of the module."
+  fail "Test writes failed for 10 s on at least one of ${PROBE_ENDPOINTS[*]}." "See the check $PROBE_CHECK of the module."
 }
 
 remove_probe() {
@@ -205,12 +192,12 @@ remove_probe() {
 # every_endpoint_writes: succeeds when each log has an acknowledged write.
 every_endpoint_writes() {
   local endpoint
-  for endpoint in "${ENDPOINTS[@]}"; do
+  for endpoint in "${PROBE_ENDPOINTS[@]}"; do
     if ! grep -q ' ok ' "$PROBE_DIRECTORY/log-${endpoint%%=*}" 2>/dev/null; then return 1; fi
   done
 }
 
-# stop_probe <acceptable outage, s> <cluster>...: stops the writer, if there is one, and reports. As clean-up it must succeed
+# stop_probe: stops the writer, if there is one, and reports. As clean-up it must succeed
 # whatever was lost, so another step fails because of the verdict.
 stop_probe() {
   local names
@@ -221,8 +208,8 @@ stop_probe() {
     PROBE_TOKEN=$(cat -- "$PROBE_DIRECTORY/token")
     names=$(printf '%s\n' "${ENDPOINTS[@]%%=*}" | paste -s -d ,)
     # shellcheck disable=SC2034 # for count_writes
-    COUNTER_ARGS=("$PROBE_DIRECTORY" "$PROBE_TOKEN" "$1" "$names")
-    count_writes "${@:2}" >"$PROBE_DIRECTORY/report"
+    COUNTER_ARGS=("$PROBE_DIRECTORY" "$PROBE_TOKEN" "$OUTAGE_SECONDS" "$names")
+    count_writes >"$PROBE_DIRECTORY/report"
     sed -n 's/^::fact verdict //p' "$PROBE_DIRECTORY/report" >"$PROBE_VERDICT"
     cat -- "$PROBE_DIRECTORY/report"
   fi

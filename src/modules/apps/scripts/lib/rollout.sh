@@ -1,7 +1,5 @@
 # shellcheck shell=bash
 # Purpose: watch an application's rollout, and go back to the previous version when it fails.
-# Arguments: none; put before each script that says `# needs: ... k3s/k3s.sh workloads.sh rollout.sh`.
-# Secrets: none; the template of somebody's Deployment may hold some, so kubectl gets it on stdin.
 # Changes: await_rollout restores the pod template.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
@@ -72,7 +70,7 @@ follow() {
 # last_warning <pod>: the message of its newest warning, such as that of a failing readiness probe.
 last_warning() {
   # shellcheck disable=SC2016 # perl's own variables
-  api_get "/api/v1/namespaces/$APPS_NAMESPACE/events?fieldSelector=type=Warning,involvedObject.name=$1" "$SELF" | read_json '
+  api_get "/api/v1/namespaces/$APPS_NAMESPACE/events?fieldSelector=type=Warning,involvedObject.name=$1" "$ADDRESS" | read_json '
     my @events = sort { ($a->{lastTimestamp} // "") cmp ($b->{lastTimestamp} // "") } @{ decode(join "", <STDIN>)->{items} // [] };
     print substr($events[-1]{message} // "", 0, 400) if @events'
 }

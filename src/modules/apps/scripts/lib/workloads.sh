@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # for the scripts that use this library
 # Purpose: ask the API about the applications' Deployments and pods.
-# Arguments: none; put before each script that says `# needs: ... kubectl.sh k3s/k3s.sh workloads.sh`.
-# Secrets: none.
 # Changes: nothing by itself.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
@@ -50,9 +48,9 @@ sub whole { return $deployment && is_observed() && !grep { ($deployment->{status
 # ask_app <application> <program> [<argument>...]: runs a perl program after APP_READER; fails when the API doesn't answer.
 ask_app() {
   local own="labelSelector=app.kubernetes.io/name=$1" deployments pods replica_sets
-  deployments=$(api_get "/apis/apps/v1/namespaces/$APPS_NAMESPACE/deployments?fieldSelector=metadata.name=$1" "$SELF") || return 1
-  replica_sets=$(api_get "/apis/apps/v1/namespaces/$APPS_NAMESPACE/replicasets?$own" "$SELF") || return 1
-  pods=$(api_get "/api/v1/namespaces/$APPS_NAMESPACE/pods?$own" "$SELF") || return 1
+  deployments=$(api_get "/apis/apps/v1/namespaces/$APPS_NAMESPACE/deployments?fieldSelector=metadata.name=$1" "$ADDRESS") || return 1
+  replica_sets=$(api_get "/apis/apps/v1/namespaces/$APPS_NAMESPACE/replicasets?$own" "$ADDRESS") || return 1
+  pods=$(api_get "/api/v1/namespaces/$APPS_NAMESPACE/pods?$own" "$ADDRESS") || return 1
   printf '%s\x1e%s\x1e%s' "$deployments" "$pods" "$replica_sets" | read_json "$APP_READER$2" "$1" "${@:3}"
 }
 

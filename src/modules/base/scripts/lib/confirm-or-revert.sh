@@ -1,7 +1,5 @@
 # shellcheck shell=bash
 # Purpose: let the host revert a change of sshd and firewall by itself, unless it is confirmed in time.
-# Arguments: none; put before each script that says `# needs: lib.sh confirm-or-revert.sh`.
-# Secrets: none.
 # Changes: /var/lib/keybuzz/access, a systemd unit and a timer, until the change is confirmed.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes; arming again keeps the first backup and restarts the timer.

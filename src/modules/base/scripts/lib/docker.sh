@@ -1,7 +1,5 @@
 # shellcheck shell=bash
 # Purpose: Docker Engine for the apps, with limited logs; no module runs in it.
-# Arguments: none; put before each script that says `# needs: lib.sh system.sh preflight.sh docker.sh`.
-# Secrets: none.
 # Changes: /etc/docker/daemon.json (merged with its present content), docker.service and a drop-in of it.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes; Docker is never restarted on a host with containers.

@@ -1,9 +1,5 @@
 # shellcheck shell=bash
 # Purpose: the firewall (UFW): only traffic that a rule allows comes in. Our rules are added and removed one by one.
-# Arguments: none; put before each script that says `# needs: lib.sh preflight.sh firewall.sh`.
-#            It reads RULES, an array of `name,protocol,port,from` (all but the name may be `any`), PLATFORM, the
-#            private addresses of the inventory with commas between them, and our connection (read_connection in host.sh).
-# Secrets: none.
 # Changes: UFW's rules with a comment `keybuzz:...`, its default for incoming traffic, and that it is enabled.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes; rules of others stay, unless they are for exactly the same traffic as one of ours.
@@ -12,11 +8,12 @@ USER_RULES=/etc/ufw/user.rules
 # UFW keeps comments as hex: this is `keybuzz:`.
 OWN_COMMENT=6b657962757a7a3a
 
-# wanted_rules: prints each of RULES as `<protocol> <port> <from> <hex comment> <name>`, in UFW's own notation.
+# wanted_rules: prints each of RULES, `<name> <protocol> <port> <from>`, in UFW's own notation:
+# `<protocol> <port> <from> <hex comment> <name>`.
 wanted_rules() {
   local rule name protocol port from comment index
   for rule in "${RULES[@]}"; do
-    IFS=, read -r name protocol port from <<<"$rule"
+    read -r name protocol port from <<<"$rule"
     comment=$OWN_COMMENT
     for ((index = 0; index < ${#name}; index++)); do printf -v comment '%s%02x' "$comment" "'${name:index:1}"; done
     printf '%s %s %s %s %s\n' "$protocol" "$port" "${from/#any/0.0.0.0/0}" "$comment" "$name"
@@ -28,7 +25,7 @@ wanted_rules() {
 #   ### tuple ### <action>[_log] <protocol> <ports> <to> <source ports> <from> [<app> <app>] in[_<interface>] [comment=<hex>]
 # shellcheck disable=SC2016 # awk's own fields
 RULES_AWK='
-  BEGIN { ANYWHERE = "0.0.0.0/0"; HOSTS = split(addresses, HOST, ",") }
+  BEGIN { ANYWHERE = "0.0.0.0/0"; HOSTS = split(addresses, HOST, " ") }
   $1 ~ /^(tcp|udp|any)$/ {
     WANTED_KEY[++WANTED] = $1 " " $2 " " $3; IS_WANTED[$1 " " $2 " " $3] = 1
     WANTED_PROTOCOL[WANTED] = $1; WANTED_PORTS[WANTED] = $2; WANTED_FROM[WANTED] = $3
@@ -85,7 +82,7 @@ RULES_AWK='
     for (i = 1; i < n; i++) if (word[i] == field) return word[i + 1]
     return ""
   }
-  function is_host(source) { return index("," addresses ",", "," source ",") }
+  function is_host(source) { return index(" " addresses " ", " " source " ") }
   function is_on_path(r, source, pattern) {
     if (TO[r] != ANYWHERE && !contains(TO[r], is_host(source) ? self : route(source, "src"))) return 0
     pattern = INTERFACE[r]; sub(/[+]$/, ".*", pattern)
@@ -133,7 +130,7 @@ RULES_AWK='
 query_rules() {
   local file=$USER_RULES
   if [[ ! -f $file ]]; then file=/dev/null; fi
-  awk -v own="^$OWN_COMMENT" -v self="$LOCAL_ADDRESS" -v addresses="${PLATFORM:+$PLATFORM,}$PEER" \
+  awk -v own="^$OWN_COMMENT" -v self="$LOCAL_ADDRESS" -v addresses="${PLATFORM_ADDRESSES[*]} $PEER" \
     "$RULES_AWK END { $1 }" "${@:2}" <(wanted_rules) "$file"
 }
 
@@ -190,7 +187,7 @@ overtaken_ban() {
 
 # require_firewall: refuses rules that would lock us out, or let in somebody who is banned.
 require_firewall() {
-  local ban fix="Add $PEER to sshFrom in src/modules/base/settings.ts, then try again."
+  local ban fix="Add $PEER to hosts.sshFrom in platform.yaml, then try again."
   if ! admits_us; then
     if [[ $LOCAL_PORT != "$SSH_PORT" ]]; then fix="Set KEYBUZZ_SSH_PORT=$LOCAL_PORT for bot, worker and terminal, then try again."; fi
     refuse "The firewall would lock out KeyBuzz: no rule allows port $LOCAL_PORT from $PEER." "$fix"

@@ -1,42 +1,14 @@
 # shellcheck shell=bash
 # Purpose: the base system without sshd and firewall: packages, clock, swap, kernel, journal, name resolution, updates.
-# Arguments: none; put before each script that says `# needs: lib.sh system.sh preflight.sh host.sh`.
-# Secrets: none.
 # Changes: those of the ensure_* functions, each printed as `::change`.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
 
-# read_settings <kind=value>...: sets the variables that the functions here and in base's other libraries read.
-# shellcheck disable=SC2034 # for the other libraries
-read_settings() {
-  local word
-  RULES=() SSHD=() SYSCTL=() RESOLVERS=() ZONE='' PEER='' PROBE='' EXEMPT=() ROLLBACK_SECONDS='' SSH_PORT=22 PLATFORM=''
-  for word; do
-    case ${word%%=*} in
-      rule) RULES+=("${word#*=}") ;;
-      sshd) SSHD+=("${word#*=}") ;;
-      sysctl) SYSCTL+=("${word#*=}") ;;
-      resolver) RESOLVERS+=("${word#*=}") ;;
-      exempt) EXEMPT+=("${word#*=}") ;;
-      zone) ZONE=${word#*=} ;;
-      peer) PEER=${word#*=} ;;
-      port) SSH_PORT=${word#*=} ;;
-      platform) PLATFORM=${word#*=} ;;
-      probe) PROBE=${word#*=} ;;
-      rollback) ROLLBACK_SECONDS=${word#*=} ;;
-      *)
-        printf 'Unknown setting %s.\n' "$word"
-        exit 64
-        ;;
-    esac
-  done
-}
-
-# read_connection <own address>: sets PEER, LOCAL_ADDRESS and LOCAL_PORT to those of our SSH connection. A script that
-# was not started over SSH assumes the connection of the settings.
+# read_connection: sets PEER, LOCAL_ADDRESS and LOCAL_PORT to those of our SSH connection. A script that was not started
+# over SSH assumes one from the orchestrator.
 # shellcheck disable=SC2034 # for the other libraries
 read_connection() {
-  read -r PEER _ LOCAL_ADDRESS LOCAL_PORT <<<"${SSH_CONNECTION:-$PEER - $1 $SSH_PORT}"
+  read -r PEER _ LOCAL_ADDRESS LOCAL_PORT <<<"${SSH_CONNECTION:-$ORCHESTRATOR_ADDRESS - $ADDRESS $SSH_PORT}"
 }
 
 # A container shares clock, swap and audit with its machine, so it can't change them.
@@ -86,13 +58,20 @@ ensure_base_packages() {
   ensure_packages "${names[@]}"
 }
 
+# Debian leaves out old names such as US/Eastern. With a link to a missing file, the host would silently use UTC.
+require_time_zone() {
+  if [[ -d /usr/share/zoneinfo && ! -f /usr/share/zoneinfo/$TIME_ZONE ]]; then
+    refuse "The time zone $TIME_ZONE is not in /usr/share/zoneinfo." "Correct hosts.timeZone in platform.yaml."
+  fi
+}
+
 ensure_clock() {
-  local zone=/usr/share/zoneinfo/$ZONE unit
+  local zone=/usr/share/zoneinfo/$TIME_ZONE unit
   if [[ $(readlink -f /etc/localtime) != "$(readlink -f "$zone")" ]]; then
     change link /etc/localtime "$zone"
     if applying; then ln -sfn -- "$zone" /etc/localtime; fi
   fi
-  if [[ -f /etc/timezone ]]; then ensure_file /etc/timezone 0644 root:root printf '%s' "$ZONE"; fi
+  if [[ -f /etc/timezone ]]; then ensure_file /etc/timezone 0644 root:root printf '%s' "$TIME_ZONE"; fi
   if in_container; then return 0; fi
   unit=$(clock_unit)
   if [[ -n $(package_version "${unit%.service}") ]]; then ensure_service "$unit"; fi
@@ -213,9 +192,9 @@ ensure_updates() {
   fi
 }
 
-# EXEMPT has the networks of the bot and the hosts, so that failed logins never ban them.
+# SSH_SOURCES has the networks of the bot and the hosts, so that failed logins never ban them.
 ban_rules() {
-  printf '# Written by keybuzz.\n[DEFAULT]\nbackend = systemd\nignoreip = 127.0.0.1/8 ::1 %s\n\n' "${EXEMPT[*]}"
+  printf '# Written by keybuzz.\n[DEFAULT]\nbackend = systemd\nignoreip = 127.0.0.1/8 ::1 %s\n\n' "${SSH_SOURCES[*]}"
   printf '[sshd]\nenabled = true\nport = %s\n' "$SSH_PORT"
 }
 

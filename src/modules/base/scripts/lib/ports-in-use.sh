@@ -1,7 +1,5 @@
 # shellcheck shell=bash
 # Purpose: find what switching on the firewall would cut off, and refuse until the operator has a rule for it.
-# Arguments: none; put before each script that says `# needs: lib.sh preflight.sh services.sh firewall.sh host.sh ports-in-use.sh`.
-# Secrets: none.
 # Changes: nothing.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
@@ -101,7 +99,7 @@ rules_to_add() {
         *) rule="to $address port $port proto $protocol" ;;
       esac
       printf '%s\n' "$port/$protocol ($(socket_owner "$port" "$pid" "$program"))|ufw allow $rule"
-    # Scanners connect to a public sshd all the time. sshFrom in the settings says who may.
+    # Scanners connect to a public sshd all the time. hosts.sshFrom in platform.yaml says who may.
     elif [[ $protocol == tcp && $port != "$LOCAL_PORT" ]]; then
       while read -r client; do
         if has_rule_for_client "$port" "$client"; then continue; fi

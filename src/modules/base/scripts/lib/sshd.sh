@@ -1,8 +1,5 @@
 # shellcheck shell=bash
 # Purpose: our settings for sshd, in a drop-in that is read first; the whole configuration is validated with it.
-# Arguments: none; put before each script that says `# needs: lib.sh system.sh preflight.sh confirm-or-revert.sh sshd.sh`.
-#            It reads SSHD, an array of `Keyword=value`, and our connection (read_connection in host.sh).
-# Secrets: none.
 # Changes: the drop-in, and a reload of sshd.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.

@@ -1,7 +1,5 @@
 # shellcheck shell=bash
 # Purpose: plan the drain of a node, and drain it.
-# Arguments: none; prepended to each script with `# needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s.sh drain.sh`.
-# Secrets: none.
 # Changes: drain_node cordons a node and evicts its pods.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
@@ -33,7 +31,7 @@ evict() {
 # plan_drain <node>: prints a change for each pod of others that a drain evicts; refuses when one can't be evicted.
 plan_drain() {
   local nodes pods namespace pod kind error
-  if ! nodes=$(nodes_of "$SELF") || ! pods=$(api_get "/api/v1/pods?fieldSelector=spec.nodeName=$1" "$SELF" | read_json "$EVICTED_PODS"); then
+  if ! nodes=$(nodes_of "$ADDRESS") || ! pods=$(api_get "/api/v1/pods?fieldSelector=spec.nodeName=$1" "$ADDRESS" | read_json "$EVICTED_PODS"); then
     refuse "Could not list the pods of $1." "Run status k3s to find the cause."
   fi
   if [[ $(node_field "$nodes" "$1" closed) == yes ]]; then

@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this file
 # Purpose: K3s' paths and ports, and queries to its API and etcd.
-# Arguments: none; prepended to each script with `# needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s.sh`.
-# Secrets: none; only root can read the kubeconfigs.
 # Changes: nothing by itself.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.

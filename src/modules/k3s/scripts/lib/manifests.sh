@@ -1,8 +1,5 @@
 # shellcheck shell=bash
 # Purpose: bring Kubernetes objects to their desired state by server-side apply, and show what that changes.
-# Arguments: none; prepended to each script with
-#            `# needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s.sh manifests.sh`.
-# Secrets: those in a manifest, which kubectl reads from stdin.
 # Changes: the objects given to ensure_manifest, printed as `::change manifest`.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
@@ -125,7 +122,7 @@ was_applied_by_hand() { [[ $LIVE_OBJECTS == *"\"$LAST_APPLIED\""* ]]; }
 # there is none. A preview without a ready API predicts that everything changes.
 plan_manifest() {
   LIVE_OBJECTS='' MANIFEST_DIFFERENCE=''
-  if { applying || api_ready "$SELF"; } && ! manifest_differs "$1" "$2" "$3"; then return 1; fi
+  if { applying || api_ready "$ADDRESS"; } && ! manifest_differs "$1" "$2" "$3"; then return 1; fi
   change manifest "$1" "sha256:$(printf '%s' "${4:-$3}" | sha256sum | cut -d ' ' -f 1)"
   if was_applied_by_hand; then MANIFEST_DIFFERENCE="-annotation $LAST_APPLIED"$'\n'$MANIFEST_DIFFERENCE; fi
   redact "$MANIFEST_DIFFERENCE" | print_diff

@@ -1,8 +1,5 @@
 # shellcheck shell=bash
 # Purpose: what masters and workers share: preflight checks, program, unit, and waiting until the node is Ready.
-# Arguments: none; prepended to each script with
-#            `# needs: lib.sh system.sh preflight.sh artifact.sh perl.sh json.sh http.sh kubectl.sh k3s.sh node.sh`.
-# Secrets: none.
 # Changes: see the module's README.md.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
@@ -29,14 +26,14 @@ host_networks() {
   } | awk '$2 !~ /^(lo|cni0|flannel.*|veth.*|kube-.*)$/ { if ($1 !~ /\//) $1 = $1 "/32"; print }' | sort -u
 }
 
-# preflight_networks <network of pods> <network of services>: refuses if this host already routes to either of them.
+# preflight_networks: refuses if this host already routes to the network of pods or services.
 preflight_networks() {
   local network device cluster_network
   while read -r network device; do
-    for cluster_network in "$1" "$2"; do
+    for cluster_network in "$POD_NETWORK" "$SERVICE_NETWORK"; do
       if overlaps "$cluster_network" "$network"; then
         refuse "This host reaches $network over $device, which overlaps with $cluster_network of K3s." \
-          "Change the network of $device, or the K3s networks in src/modules/k3s/settings.ts."
+          "Change the network of $device, or correct k3s.pods or k3s.services in platform.yaml."
       fi
     done
   done < <(host_networks)
@@ -45,7 +42,7 @@ preflight_networks() {
 # preflight_node <unit> <the other unit> <port>...
 preflight_node() {
   local port
-  require_host "$SELF"
+  require_host "$ADDRESS"
   if [[ $(state_of_config) == foreign ]]; then
     refuse "$K3S_FILE was not written by KeyBuzz." \
       "status, validate and drill work with this cluster as it is. To take it over, move the file away."
@@ -93,14 +90,13 @@ WantedBy=multi-user.target
 END
 }
 
-# deploy_k3s <unit> <server|agent> <function that prints the configuration> <address, version and SHA-256 of the program>: never
-# restarts a running K3s.
+# deploy_k3s <unit> <server|agent> <function that prints the configuration>: never restarts a running K3s.
 deploy_k3s() {
   local before=$CHANGES
   # A server exits when it joins while etcd is still adding another one; systemd restarts it, and it tries again.
   # shellcheck disable=SC2034 # ensure_service reads it
   local START_SECONDS=60
-  fetch_artifact k3s "${@:4}" "$K3S"
+  fetch_artifact k3s "$K3S"
   ensure_dir "$K3S_HOME" 0755 root:root
   ensure_dir "$K3S_DATA" 0755 root:root
   ensure_file "$K3S_FILE" 0600 root:root "$3"
@@ -116,7 +112,7 @@ deploy_k3s() {
 is_node_ready() {
   local json
   NODE_STATE="its state is unknown"
-  json=$(timeout 20 "$K3S" kubectl --kubeconfig "$1" --request-timeout=5s get --raw "/api/v1/nodes/$OWN" 2>/dev/null) || return 1
+  json=$(timeout 20 "$K3S" kubectl --kubeconfig "$1" --request-timeout=5s get --raw "/api/v1/nodes/$HOST" 2>/dev/null) || return 1
   # shellcheck disable=SC2016 # perl's own variables
   NODE_STATE=$(read_json 'my ($ready) = grep { $_->{type} eq "Ready" } @{ decode(join "", <STDIN>)->{status}{conditions} // [] };
     print defined $ready ? $ready->{status} eq "True" ? "Ready" : "$ready->{reason} ($ready->{message})" : "it has not reported its state"' <<<"$json")

@@ -1,7 +1,5 @@
 # shellcheck shell=bash
 # Purpose: manage the cluster's users as root, over one node's socket; Galera replicates them.
-# Arguments: none; prepended to each script with `# needs: lib.sh preflight.sh services.sh mariadb.sh accounts.sh`.
-# Secrets: the passwords given to ensure_mariadb_account; statements contain only their hashes.
 # Changes: the users given to ensure_mariadb_account.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
@@ -33,10 +31,9 @@ mariadb_hash() {
   printf '*%s' "${once^^}"
 }
 
-# ensure_mariadb_account <user> <host or network> <name of the password variable> <privileges, as in grant>
+# ensure_mariadb_account <user> <host or network> <name of the password variable> [<database that it owns>]
 ensure_mariadb_account() {
-  local user=$1 from=$2 hash privileges=$4 reason=
-  plain_arguments "$from"
+  local user=$1 from=$2 database=${4:-} hash reason=
   hash=$(mariadb_hash "$3")
   as_root "select coalesce(max(authentication_string = '$hash'), -1) from mysql.user where user = '$user' and host = '$from'"
   case $ROWS in
@@ -49,20 +46,24 @@ ensure_mariadb_account() {
     if applying; then
       as_root "create user if not exists '$user'@'$from' identified by password '$hash'"
       as_root "alter user '$user'@'$from' identified by password '$hash'"
-      as_root "grant $privileges to '$user'@'$from'"
+      if [[ -n $database ]]; then grant_database "$user" "$from" "$database"; fi
     fi
     return 0
   fi
-  ensure_privileges "$user" "$from" "$privileges"
+  if [[ -n $database ]]; then ensure_privileges "$user" "$from" "$database"; fi
 }
 
-# ensure_privileges <user> <host or network> <privileges>: `all privileges on <database>.*`, or `usage on *.*`, which every user has.
+# grant_pattern <database>: in a grant, `_` stands for any character.
+grant_pattern() { printf '%s' "${1//_/\\_}"; }
+
+# grant_database <user> <host or network> <database>
+grant_database() { as_root "grant all privileges on \`$(grant_pattern "$3")\`.* to '$1'@'$2'"; }
+
+# ensure_privileges <user> <host or network> <database>
 ensure_privileges() {
-  local database=${3#all privileges on }
-  if [[ $database == "$3" ]]; then return 0; fi
-  as_root "select count(*) from information_schema.schema_privileges where table_schema = '${database%.\*}'
+  as_root "select count(*) from information_schema.schema_privileges where table_schema = '$(grant_pattern "$3")'
     and grantee = concat('''', '$1', '''@''', '$2', '''') and privilege_type = 'DROP'"
   if [[ $ROWS != 0 ]]; then return 0; fi
-  change account "$1" "$3"
-  if applying; then as_root "grant $3 to '$1'@'$2'"; fi
+  change account "$1" "all privileges on $3.*"
+  if applying; then grant_database "$@"; fi
 }

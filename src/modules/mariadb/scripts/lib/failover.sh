@@ -1,8 +1,5 @@
 # shellcheck shell=bash
 # Purpose: take a node out for a failover or drill, and bring it back.
-# Arguments: none; prepended to each script with
-#            `# needs: lib.sh system.sh preflight.sh mariadb.sh services.sh failover.sh`.
-# Secrets: those of mariadb.sh.
 # Changes: files in /run that mark the node's data and wsrep_desync; starts MariaDB, and a container for its client.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
@@ -24,9 +21,9 @@ member_is() { [[ $(member_status "$1" "$2") == "$3" ]]; }
 offer_node() {
   local member index
   require_service "$MARIADB_PORT"
-  for member in "${MEMBERS[@]}"; do
+  for member in "${SERVERS[@]}"; do
     # In a plan, leave the other nodes to the preflight checks, which name the cause.
-    if ! applying && [[ ${member%%=*} != "$OWN" ]]; then continue; fi
+    if ! applying && [[ ${member%%=*} != "$HOST" ]]; then continue; fi
     index=$(member_status "${member#*=}" wsrep_local_index) || true
     if [[ -z $index ]]; then refuse "MariaDB on ${member%%=*} is not responding." "See status mariadb."; fi
   done
@@ -49,7 +46,7 @@ start_spare_client() {
 # prepare_stop: keeps what await_others and report_rejoin need once this node is down.
 prepare_stop() {
   if [[ -n $CONTAINER ]]; then start_spare_client; fi
-  NODES_BEFORE=$(member_status "$SELF" wsrep_incoming_addresses) || true
+  NODES_BEFORE=$(member_status "$ADDRESS" wsrep_incoming_addresses) || true
   data_mark >"$DATA_MARK_FILE"
 }
 
@@ -60,10 +57,10 @@ data_mark() { stat -c '%i %Y' -- "$(mariadb_directory)/mysql/db.frm" 2>/dev/null
 # we didn't install may never have had our addresses in it.
 others_took_over() {
   local address nodes
-  for address in "${ADDRESSES[@]}"; do
-    if [[ $address == "$SELF" ]]; then continue; fi
+  for address in "${SERVER_ADDRESSES[@]}"; do
+    if [[ $address == "$ADDRESS" ]]; then continue; fi
     nodes=$(member_status "$address" wsrep_incoming_addresses) || return 1
-    if [[ $nodes == "$NODES_BEFORE" ]] || lists_node "$nodes" "$SELF"; then return 1; fi
+    if [[ $nodes == "$NODES_BEFORE" ]] || lists_node "$nodes" "$ADDRESS"; then return 1; fi
     if ! member_is "$address" wsrep_cluster_status Primary; then return 1; fi
   done
 }
@@ -73,7 +70,7 @@ await_others() {
   if ! wait_for "$TAKEOVER_SECONDS" others_took_over; then
     fail "The other nodes did not take over within $TAKEOVER_SECONDS s." "See status mariadb."
   fi
-  check "$2" pass "$(seconds_since "$1")s" "The other nodes took over from $OWN"
+  check "$2" pass "$(seconds_since "$1")s" "The other nodes took over from $HOST"
 }
 
 # report_rejoin <uptime when this node was started>
@@ -82,18 +79,18 @@ report_rejoin() {
   before=$(cat -- "$DATA_MARK_FILE" 2>/dev/null || true)
   rm -f -- "$DATA_MARK_FILE"
   if [[ -z $before ]]; then
-    check rejoin warn "$(seconds_since "$1")s" "$OWN is in sync again, but it is unknown whether it needed a full copy"
+    check rejoin warn "$(seconds_since "$1")s" "$HOST is in sync again, but it is unknown whether it needed a full copy"
   elif [[ $before == "$(data_mark)" ]]; then
-    check rejoin pass "$(seconds_since "$1")s" "$OWN rejoined without a full copy (IST)"
+    check rejoin pass "$(seconds_since "$1")s" "$HOST rejoined without a full copy (IST)"
   else
-    check rejoin warn "$(seconds_since "$1")s" "$OWN needed a full copy to rejoin (SST): it lost its position, or gcache was too small"
+    check rejoin warn "$(seconds_since "$1")s" "$HOST needed a full copy to rejoin (SST): it lost its position, or gcache was too small"
   fi
 }
 
 # A unit's container is only found once it listens.
 member_is_synced() {
   find_mariadb
-  member_is "$SELF" wsrep_local_state 4 && member_is "$SELF" wsrep_ready ON && member_is "$SELF" wsrep_cluster_status Primary
+  member_is "$ADDRESS" wsrep_local_state 4 && member_is "$ADDRESS" wsrep_ready ON && member_is "$ADDRESS" wsrep_cluster_status Primary
 }
 
 # desync <ON|OFF>: ProxySQL routes no clients to a desynced node. A file in /run tells bring_back to undo it.
@@ -118,7 +115,7 @@ bring_back() {
     return 0
   fi
   if ! wait_for 150 member_is_synced; then
-    fail "MariaDB is running again, but not in sync after 150 s." "See logs $OWN $SERVICE."
+    fail "MariaDB is running again, but not in sync after 150 s." "See logs $HOST $SERVICE."
   fi
   if ((STARTED > 0)); then report_rejoin "$start"; fi
 }

@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this file
 # Purpose: query MariaDB, and find which Galera nodes run and a stopped node's position.
-# Arguments: none; prepended to each script with `# needs: lib.sh preflight.sh services.sh mariadb.sh`.
-# Secrets: APP_PASSWORD; of an adopted cluster also APP_USER, APP_DATABASE and ROOT_PASSWORD.
 # Changes: nothing.
 # Exit codes: those of lib.sh; ask_mariadb has its own.
 # Safe to repeat: yes.
@@ -17,9 +15,9 @@ MARIADB_DATA=$MARIADB_HOME/data
 # Read after the package's own files, so it overrides them.
 MARIADB_FILE=/etc/mysql/mariadb.conf.d/90-keybuzz.cnf
 MARIADB_SOCKET=/run/mysqld/mysqld.sock
-# The applications' user and database.
-APP=${APP_USER:-erpnext}
-DATABASE=${APP_DATABASE:-erpnext}
+# The applications' user and database. Only an adopted cluster has their names among its credentials.
+APP=${APP_USER:-$DATABASE}
+APP_SCHEMA=${APP_DATABASE:-$DATABASE}
 # Position that wsrep_recover found after a crash; a reboot deletes it.
 POSITION_FILE=/run/keybuzz-mariadb.position
 NO_UUID=00000000-0000-0000-0000-000000000000
@@ -45,8 +43,9 @@ ask_as() {
 
 # ask_root: SQL on stdin, as root over the socket. Ours needs no password; of any other, the client's defaults have the path.
 ask_root() {
-  if [[ -n ${ROOT_PASSWORD:-} ]]; then
-    run_mariadb "$ROOT_PASSWORD" -u root
+  local password=${ROOT_PASSWORD:-}
+  if [[ -n $password ]]; then
+    run_mariadb "$password" -u root
   else
     run_mariadb '' --no-defaults -u root -S "$MARIADB_SOCKET"
   fi
@@ -103,8 +102,8 @@ port_state() {
 find_running() {
   local address
   RUNNING='' SILENT=''
-  for address in "${ADDRESSES[@]}"; do
-    if [[ $address == "$SELF" ]]; then continue; fi
+  for address in "${SERVER_ADDRESSES[@]}"; do
+    if [[ $address == "$ADDRESS" ]]; then continue; fi
     case $(port_state "$address" "$GALERA_PORT") in
       open) RUNNING+=" $address" ;;
       closed) ;;
@@ -132,6 +131,25 @@ mariadb_directory() {
   fi
   directory=${directory:-/var/lib/mysql}
   printf '%s' "${directory%/}"
+}
+
+# list_databases: those in our data directory, without MariaDB's own. Needs no running server.
+list_databases() {
+  local file name
+  for file in "$MARIADB_DATA"/*/db.opt; do
+    name=${file%/*} name=${name##*/}
+    if [[ -f $file && ! $name =~ ^(mysql|performance_schema|sys)$ ]]; then printf '%s\n' "$name"; fi
+  done
+}
+
+# require_same_database: under another name, applications would get an empty database, and lose their login at ProxySQL.
+require_same_database() {
+  local databases
+  if [[ -d $MARIADB_DATA/$APP_SCHEMA ]] || ! grep -qs '^# Written by keybuzz' "$MARIADB_FILE"; then return 0; fi
+  databases=$(list_databases)
+  if [[ -z $databases ]]; then return 0; fi
+  refuse "MariaDB has its data in ${databases//$'\n'/, }, not in $APP_SCHEMA, and a database can't be renamed." \
+    "Correct mariadb.database in platform.yaml."
 }
 
 # grastate <data directory> <name>: a value of the state that Galera saved there.

@@ -1,9 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this file
 # Purpose: a node's packages, configuration and data directory.
-# Arguments: none; prepended to each script with
-#            `# needs: lib.sh system.sh preflight.sh services.sh mariadb.sh server.sh`.
-# Secrets: none: nodes trust each other by address, and a copy (SST) runs as the system user mysql.
 # Changes: see each function.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
@@ -11,17 +8,11 @@
 # A running node accepts these without a restart. In seconds, written as Galera prints them; README.md has the reasons.
 GALERA_TIMEOUTS=(evs.keepalive_period=PT0.5S evs.join_retrans_period=PT0.1S evs.suspect_timeout=PT2S)
 
-# take_server_args <own name> <cluster's name> <size of gcache> <name=address of each node, the seed first>...
-take_server_args() {
-  CLUSTER=$2 GCACHE=$3
-  know_members "$1" "${@:4}"
-}
-
 mariadb_config() {
   cat <<END
 # Written by keybuzz.
 [mysqld]
-bind_address = $SELF,127.0.0.1
+bind_address = $ADDRESS,127.0.0.1
 port = $MARIADB_PORT
 datadir = $MARIADB_DATA
 character_set_server = utf8mb4
@@ -36,9 +27,9 @@ innodb_flush_log_at_trx_commit = 1
 wsrep_on = ON
 wsrep_provider = /usr/lib/galera/libgalera_smm.so
 wsrep_cluster_name = $CLUSTER
-wsrep_cluster_address = gcomm://$(IFS=, && printf '%s' "${ADDRESSES[*]}")
-wsrep_node_name = $OWN
-wsrep_node_address = $SELF
+wsrep_cluster_address = gcomm://$(IFS=, && printf '%s' "${SERVER_ADDRESSES[*]}")
+wsrep_node_name = $HOST
+wsrep_node_address = $ADDRESS
 wsrep_sst_method = mariabackup
 wsrep_sst_auth = mysql:
 wsrep_provider_options = "gcache.size=$GCACHE;gcache.recover=yes$(printf ';%s' "${GALERA_TIMEOUTS[@]}")"
@@ -59,15 +50,28 @@ is_our_mariadb() { [[ $(state_of "$MARIADB_FILE" mariadb-server '^# Written by k
 
 has_mariadb_data() { [[ -n $(ls -A "$MARIADB_DATA" 2>/dev/null) ]]; }
 
+# require_same_cluster: Galera rejects a node with another name, so the first one to restart could not rejoin.
+require_same_cluster() {
+  local name
+  name=$(sed -n 's/^wsrep_cluster_name = //p' "$MARIADB_FILE" | tail -n 1)
+  if [[ -z $name || $name == "$CLUSTER" ]] || ! has_mariadb_data; then return 0; fi
+  refuse "This node belongs to the cluster $name, not to $CLUSTER, and a cluster can't be renamed." \
+    "Correct mariadb.cluster in platform.yaml."
+}
+
 # server_preflight: refuses what would make a deploy fail, and names it.
 server_preflight() {
   local port
-  require_host "$SELF"
+  require_host "$ADDRESS"
   require_unit "$MARIADB_UNIT"
   for port in "$MARIADB_PORT" "$GALERA_PORT" "$IST_PORT" "$SST_PORT"; do require_port "$port" "$MARIADB_UNIT"; done
   require_space "$MARIADB_DATA" 2048
   require_mount "$MARIADB_DATA"
-  if is_our_mariadb; then return 0; fi
+  if is_our_mariadb; then
+    require_same_cluster
+    require_same_database
+    return 0
+  fi
   if listens "$MARIADB_PORT"; then
     refuse "MariaDB on this host was not installed by KeyBuzz." \
       "status, validate, failover and drill work with it as it is. To replace it, stop it and move its data aside, then deploy."

@@ -1,14 +1,10 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by write-probe.sh
 # Purpose: the write probe for MariaDB, directly or through ProxySQL.
-# Arguments: none; prepended to each script with
-#            `# needs: lib.sh system.sh preflight.sh services.sh mariadb.sh perl.sh write-probe.sh sql-probe.sh`, and sets PROBE_APART.
-# Secrets: APP_PASSWORD, in the file `secret` that the client reads.
 # Changes: package mariadb-client; the table keybuzz_probe, which count_writes removes.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
 
-PROBE_SECRETS=(APP_PASSWORD)
 PROBE_PACKAGES=(mariadb-client)
 PROBE_TABLE=keybuzz_probe
 
@@ -79,14 +75,13 @@ sub kept { my ($who, $number) = @_; return ($kept{$who}{$number} // 0) == $membe
 client_options() {
   local password=${APP_PASSWORD//\\/\\\\}
   printf '[client]\nuser=%s\npassword="%s"\nprotocol=tcp\nssl-verify-server-cert=0\n' "$APP" "${password//\"/\\\"}"
-  printf 'database=%s\n' "$DATABASE"
+  printf 'database=%s\n' "$APP_SCHEMA"
 }
 
 prepare_writes() {
   local address
-  use_optional_secrets APP_USER APP_DATABASE
-  for address in ${1//,/ }; do
-    if ask_mariadb "$address" "$MARIADB_PORT" "$DATABASE" <<<"drop table if exists $PROBE_TABLE; create table $PROBE_TABLE
+  for address in "${SERVER_ADDRESSES[@]}"; do
+    if ask_mariadb "$address" "$MARIADB_PORT" "$APP_SCHEMA" <<<"drop table if exists $PROBE_TABLE; create table $PROBE_TABLE
       (token char(36), endpoint varchar(64), number int, primary key (token, endpoint, number)) engine=InnoDB" >/dev/null; then
       client_options >"$PROBE_DIRECTORY/secret"
       return 0
@@ -101,7 +96,7 @@ collect_rows() {
   ANSWERED=0
   : >"$PROBE_DIRECTORY/rows"
   for address; do
-    if ask_mariadb "$address" "$MARIADB_PORT" "$DATABASE" <<<"set session wsrep_sync_wait = 1;
+    if ask_mariadb "$address" "$MARIADB_PORT" "$APP_SCHEMA" <<<"set session wsrep_sync_wait = 1;
       select endpoint, number from $PROBE_TABLE where token = '$PROBE_TOKEN'" >"$PROBE_DIRECTORY/member-rows"; then
       cat -- "$PROBE_DIRECTORY/member-rows" >>"$PROBE_DIRECTORY/rows"
       ANSWERED=$((ANSWERED + 1))
@@ -111,12 +106,11 @@ collect_rows() {
 }
 
 count_writes() {
-  local addresses address
-  IFS=, read -ra addresses <<<"$1"
-  wait_for 30 collect_rows "${addresses[@]}" || true
+  local address
+  wait_for 30 collect_rows "${SERVER_ADDRESSES[@]}" || true
   perl -e "$PROBE_COUNTER" -- "${COUNTER_ARGS[@]}" "$ANSWERED" "$PROBE_APART" <"$PROBE_DIRECTORY/rows"
   # If this fails, the next write probe drops the table.
-  for address in "${addresses[@]}"; do
-    if ask_mariadb "$address" "$MARIADB_PORT" "$DATABASE" <<<"drop table if exists $PROBE_TABLE" >/dev/null; then break; fi
+  for address in "${SERVER_ADDRESSES[@]}"; do
+    if ask_mariadb "$address" "$MARIADB_PORT" "$APP_SCHEMA" <<<"drop table if exists $PROBE_TABLE" >/dev/null; then break; fi
   done
 }

@@ -1,7 +1,5 @@
 # shellcheck shell=bash
 # Purpose: heal what a node missed while it was away, and tell whether a node has been away since. MinIO does neither.
-# Arguments: none; prepended to each script with `# needs: lib.sh preflight.sh services.sh perl.sh json.sh http.sh s3.sh minio.sh heal.sh`.
-# Secrets: those of s3.sh.
 # Changes: heal_objects lets MinIO complete objects, and writes the record below.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
@@ -22,7 +20,7 @@ minio_sockets() {
     find_listener "$API_PORT" && pid=$(number "$(inspect_container "$CONTAINER" '{{.State.Pid}}')") || return 0
     enter=(nsenter --net --target "$pid") owner=ino:
   fi
-  "${enter[@]}" ss -Htanpe "( sport = :$API_PORT or dport = :$API_PORT )" | OWNER=$owner NODES=" ${ADDRESSES[*]} " awk -v self="$SELF" '
+  "${enter[@]}" ss -Htanpe "( sport = :$API_PORT or dport = :$API_PORT )" | OWNER=$owner NODES=" ${SERVER_ADDRESSES[*]} " awk -v self="$ADDRESS" '
     !index($0, ENVIRON["OWNER"]) || !match($0, / ino:[0-9]+/) { next }
     { inode = substr($0, RSTART + 5, RLENGTH - 5); peer = $5; gsub(/^\[::ffff:|\]?:[0-9]+$/, "", peer) }
     $1 == "LISTEN" { print "self", inode }
@@ -33,7 +31,7 @@ minio_sockets() {
 # one of them restarts or stops responding.
 is_unbroken() {
   [[ -s $HEAL_RECORD/$1 ]] || return 1
-  minio_sockets | NODES="${ADDRESSES[*]}" awk -v self="$SELF" '
+  minio_sockets | NODES="${SERVER_ADDRESSES[*]}" awk -v self="$ADDRESS" '
     BEGIN { split(ENVIRON["NODES"], nodes); for (at in nodes) missing[nodes[at] == self ? "self" : nodes[at]] }
     NR == FNR { recorded[$0]; next }
     $0 in recorded { delete missing[$1] }
@@ -106,7 +104,7 @@ uses_all_drives() {
 # wait_for_drives <seconds>: until every node sees all drives online, and writes to them.
 wait_for_drives() {
   local address end=$((SECONDS + $1))
-  for address in "${ADDRESSES[@]}"; do
+  for address in "${SERVER_ADDRESSES[@]}"; do
     wait_for "$((end - SECONDS))" sees_all_drives "$address" && wait_for "$((end - SECONDS))" uses_all_drives "$address" || return 1
   done
 }
@@ -116,13 +114,13 @@ wait_for_drives() {
 visit_objects() {
   local bad=0 first=''
   HEALED=0 GONE=0 HEAL_STATE=running
-  if ! start_heal "$SELF" '{"recursive":true,"scanMode":1}'; then
+  if ! start_heal "$ADDRESS" '{"recursive":true,"scanMode":1}'; then
     HEAL_ERROR="MinIO did not start to heal: $(s3_error)."
     return 1
   fi
   while [[ $HEAL_STATE == running ]]; do
     sleep 0.5
-    if ! poll_heal "$SELF" || [[ $HEAL_STATE == stopped ]]; then
+    if ! poll_heal "$ADDRESS" || [[ $HEAL_STATE == stopped ]]; then
       HEAL_ERROR="The heal broke off after $HEALED objects."
       return 1
     fi

@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this file
 # Purpose: MinIO's paths and ports, and queries to its nodes.
-# Arguments: none; prepended to each script with `# needs: lib.sh perl.sh json.sh http.sh s3.sh minio.sh`.
-# Secrets: those of s3.sh.
 # Changes: nothing by itself; test_object writes an object and deletes it.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
@@ -53,11 +51,11 @@ sees_all_drives() {
   [[ $WORD == answers ]] || return 1
   # shellcheck disable=SC2016 # perl's own variables
   read_minio_info 'exit !(@servers == $ARGV[0] && !grep { $_->{state} ne "online" || !$_->{all} || $_->{ok} < $_->{all} } @servers)' \
-    "${#MEMBERS[@]}" 2>/dev/null
+    "${#SERVERS[@]}" 2>/dev/null
 }
 
 has_healing_drive() {
-  ask_minio_info "$SELF"
+  ask_minio_info "$ADDRESS"
   # shellcheck disable=SC2016 # perl's own variables
   [[ $WORD == answers ]] && read_minio_info 'exit !grep { $_->{healing} } @servers' 2>/dev/null
 }
@@ -65,19 +63,19 @@ has_healing_drive() {
 # other_nodes_serve: every other node accepts reads and writes.
 other_nodes_serve() {
   local address
-  for address in "${ADDRESSES[@]}"; do
-    if [[ $address == "$SELF" ]]; then continue; fi
+  for address in "${SERVER_ADDRESSES[@]}"; do
+    if [[ $address == "$ADDRESS" ]]; then continue; fi
     [[ $(minio_health "$address" cluster) == 200 && $(minio_health "$address" cluster/read) == 200 ]] || return 1
   done
 }
 
 # is_chosen: failovers and drills use the last node by name, so the hosts need not agree first.
-is_chosen() { [[ $OWN == "${MEMBERS[-1]%%=*}" ]]; }
+is_chosen() { [[ $HOST == "${SERVERS[-1]%%=*}" ]]; }
 
 # test_object <host:port for PUT> <host:port for DELETE> <host:port for GET>...: puts 64 KiB, compares them through each, and deletes
 # object and bucket.
 test_object() {
-  local put=$1 delete=$2 bucket=keybuzz-probe-$OWN object get
+  local put=$1 delete=$2 bucket=keybuzz-probe-$HOST object get
   local sent=$SCRATCH_DIRECTORY/sent
   object=/$bucket/$(cat /proc/sys/kernel/random/uuid)
   head -c 65536 /dev/urandom >"$sent"

@@ -1,7 +1,5 @@
 # shellcheck shell=bash
 # Purpose: signed S3 requests (Signature Version 4) with curl.
-# Arguments: none; prepended to each script with `# needs: lib.sh perl.sh http.sh s3.sh`.
-# Secrets: ROOT_PASSWORD, and ROOT_USER or (imported by adopt) the name ADOPTED_USER; curl reads them from stdin.
 # Changes: nothing by itself.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
@@ -12,10 +10,10 @@ EMPTY_HASH=e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855
 
 sha256_of() { sha256sum -- "$1" | cut -d ' ' -f 1; }
 
-# Our user's name is a secret too: it is all that MinIO's known holes need to write.
-use_minio_secrets() {
-  if [[ -n ${ADOPTED_USER:-} ]]; then use_secrets ROOT_PASSWORD && return 0; fi
-  use_secrets ROOT_PASSWORD ROOT_USER
+# require_s3_user: an adopted MinIO has ADOPTED_USER, ours has ROOT_USER. That name is a secret too: it is all that MinIO's known
+# holes need to write.
+require_s3_user() {
+  if [[ -z $(s3_user) ]]; then refuse "ROOT_USER is missing in the credentials file of the module." "Add it, then try again."; fi
 }
 
 s3_user() { printf '%s' "${ADOPTED_USER:-$ROOT_USER}"; }

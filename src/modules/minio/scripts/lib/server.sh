@@ -1,21 +1,10 @@
 # shellcheck shell=bash
 # Purpose: MinIO's preflight checks and files on a node.
-# Arguments: none; prepended to each script with
-#            `# needs: lib.sh system.sh preflight.sh artifact.sh perl.sh json.sh http.sh s3.sh minio.sh server.sh`.
-# Secrets: those of s3.sh, in the unit's environment file, which only root can read.
 # Changes: see minio_files.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
 
-# take_minio_args <own name> <volumes> <drives> <names in DNS, comma-separated> <address, version, SHA-256 of minio>
-# <name=address of each node>...
-take_minio_args() {
-  need_args 10 "$@"
-  VOLUMES=$2 DRIVES=$(number_argument "$3")
-  IFS=, read -ra NAMES <<<"$4"
-  SERVER_PIN=("${@:5:3}")
-  know_members "$1" "${@:8}"
-}
+DRIVES=$(number_input "$DRIVES_PER_NODE")
 
 minio_environment() {
   cat <<END
@@ -68,7 +57,7 @@ is_our_minio() { grep -qE '^# Written by keybuzz' "$MINIO_ENV" 2>/dev/null; }
 # minio_files_differ: the environment, the unit or the program needs an update.
 minio_files_differ() {
   ! minio_environment | cmp -s -- - "$MINIO_ENV" || ! minio_unit | cmp -s -- - "$MINIO_UNIT_FILE" ||
-    ! is_artifact "$MINIO_BIN" "${SERVER_PIN[2]}"
+    ! is_artifact "$MINIO_BIN" "$DOWNLOAD_SHA256"
 }
 
 dns_addresses() { getent ahostsv4 "$1" | awk '{ print $1 }' | sort -u | paste -s -d ,; }
@@ -88,12 +77,12 @@ resolves() {
 # before this step.
 preflight_minio_names() {
   local at
-  for at in "${!NAMES[@]}"; do
-    if ! applying && ! resolves "${NAMES[at]}"; then continue; fi
-    wait_for "$NAMES_SECONDS" resolves "${NAMES[at]}" || true
-    if [[ $RESOLVED != "${ADDRESSES[at]}" ]]; then
-      refuse "${NAMES[at]} resolves to ${RESOLVED:-nothing}, not to ${ADDRESSES[at]}." \
-        "Correct /etc/hosts on this host, or create the record ${NAMES[at]} A ${ADDRESSES[at]} where the zone is hosted. Then try again."
+  for at in "${!SERVER_FQDNS[@]}"; do
+    if ! applying && ! resolves "${SERVER_FQDNS[at]}"; then continue; fi
+    wait_for "$NAMES_SECONDS" resolves "${SERVER_FQDNS[at]}" || true
+    if [[ $RESOLVED != "${SERVER_ADDRESSES[at]}" ]]; then
+      refuse "${SERVER_FQDNS[at]} resolves to ${RESOLVED:-nothing}, not to ${SERVER_ADDRESSES[at]}." \
+        "Correct /etc/hosts on this host, or create the record ${SERVER_FQDNS[at]} A ${SERVER_ADDRESSES[at]} where the zone is hosted. Then try again."
     fi
   done
 }
@@ -103,14 +92,20 @@ preflight_minio_nodes() {
   local original
   original=$(cat -- "$NODES_FILE" 2>/dev/null || true)
   if [[ -z $original || $original == "$VOLUMES" ]]; then return 0; fi
+  # The list ends with a node's last drive: `drive2`, or `drive{1...2}`.
+  if [[ $original =~ ([0-9]+)\}?$ && ${BASH_REMATCH[1]} != "$DRIVES" ]]; then
+    refuse "MinIO has data, so its drives per node can't be changed from ${BASH_REMATCH[1]} to $DRIVES." \
+      "Correct minio.drivesPerNode in platform.yaml. To get other drives, see \"Other nodes\" in README.md of the module."
+  fi
   refuse "MinIO has data, so its nodes and drives can't be changed from $original to $VOLUMES." \
     "Restore the inventory. To move to other nodes, see \"Other nodes\" in README.md of the module."
 }
 
 minio_preflight() {
   local port drive
-  require_host "$SELF"
-  require_plain "${SECRETS[@]}"
+  require_host "$ADDRESS"
+  require_plain ROOT_PASSWORD
+  if [[ -z $ADOPTED_USER ]]; then require_plain ROOT_USER; fi
   if ((${#ROOT_PASSWORD} < 8)); then refuse "ROOT_PASSWORD is too short: MinIO needs at least 8 characters." "Set a longer one in minio.env."; fi
   if [[ $(uname -m) != x86_64 ]]; then
     refuse "The host has a $(uname -m) CPU, but MinIO is installed for x86_64." "Use an x86_64 host."
@@ -137,7 +132,7 @@ minio_files() {
   ensure_dir "$MINIO_HOME/bin" 0755 root:root
   ensure_dir "$MINIO_DATA" 0755 root:root
   for ((drive = 1; drive <= DRIVES; drive++)); do ensure_dir "$MINIO_DATA/drive$drive" 0750 minio:minio; done
-  fetch_artifact minio "${SERVER_PIN[@]}" "$MINIO_BIN"
+  fetch_artifact minio "$MINIO_BIN"
   ensure_file "$NODES_FILE" 0644 root:root minio_nodes_text
   if [[ -e $MINIO_ENV && $'\n'$(<"$MINIO_ENV") != *$'\n'"MINIO_ROOT_USER=$(s3_user)"$'\n'* ]]; then
     change setting minio:root-user "renamed to ROOT_USER of minio.env; logins and access keys of the old one stop working"

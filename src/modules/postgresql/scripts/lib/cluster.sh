@@ -1,25 +1,21 @@
 # shellcheck shell=bash
 # Purpose: what all nodes of the PostgreSQL cluster share: Patroni's dynamic settings and password verifiers.
-# Arguments: none; prepended to scripts with `# needs: lib.sh perl.sh http.sh postgresql.sh cluster.sh`.
-# Secrets: the password given to scram_verifier.
 # Changes: nothing.
 # Exit codes: none of its own.
 # Safe to repeat: yes.
 
-# cluster_settings <network> <synchronous: on|off>: prints them as JSON, which is also YAML. Patroni requires loop_wait
-# + 2 * retry_timeout <= ttl. The superuser may connect from members only, applications from the private network.
+# cluster_settings: prints them as JSON, which is also YAML. Patroni requires loop_wait + 2 * retry_timeout <= ttl. The
+# superuser may connect from members only, applications from the private network.
 cluster_settings() {
   local address rules=('local all postgres peer' 'local all all scram-sha-256')
   # Patroni reads its own PostgreSQL's position over this connection, to detect when a rewind is needed.
   rules+=("host replication $REPLICATION_USER 127.0.0.1/32 scram-sha-256")
-  local synchronous=false
-  if [[ $2 == on ]]; then synchronous=true; fi
-  for address in "${ADDRESSES[@]}"; do
+  for address in "${SERVER_ADDRESSES[@]}"; do
     rules+=("host replication $REPLICATION_USER $address/32 scram-sha-256" "host all $SUPERUSER $address/32 scram-sha-256")
   done
-  rules+=("host all $SUPERUSER,$REPLICATION_USER all reject" "host all all $1 scram-sha-256")
+  rules+=("host all $SUPERUSER,$REPLICATION_USER all reject" "host all all $NETWORK scram-sha-256")
   rules+=('host all all 127.0.0.1/32 scram-sha-256')
-  printf '{"ttl": 20, "loop_wait": 10, "retry_timeout": 5, "maximum_lag_on_failover": 1048576, "synchronous_mode": %s,' "$synchronous"
+  printf '{"ttl": 20, "loop_wait": 10, "retry_timeout": 5, "maximum_lag_on_failover": 1048576, "synchronous_mode": %s,' "$SYNCHRONOUS"
   printf ' "postgresql": {"use_pg_rewind": true, "use_slots": true, "parameters": {"max_connections": 200}, "pg_hba": ['
   printf '"%s", ' "${rules[@]}" | sed 's/, $//'
   printf ']}}\n'

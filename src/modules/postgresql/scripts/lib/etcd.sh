@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this one
 # Purpose: talk to Patroni's etcd over its JSON gateway.
-# Arguments: none; prepended to scripts with `# needs: lib.sh perl.sh http.sh postgresql.sh etcd.sh`.
-# Secrets: those in the request bodies, on stdin.
 # Changes: nothing by itself.
 # Exit codes: none of its own.
 # Safe to repeat: yes.

@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this one
 # Purpose: find how this host's part of the cluster is set up, whoever installed it.
-# Arguments: none; prepended to scripts with `# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh layout.sh`.
-# Secrets: reads PATRONI_PASSWORD and RAFT_PASSWORD from Patroni's file; never prints them.
 # Changes: nothing.
 # Exit codes: none of its own.
 # Safe to repeat: yes.
@@ -39,9 +37,9 @@ read_patroni_file() {
   mapfile -t values < <(patroni_python "$PATRONI_SETTINGS" "${command[-1]}" postgresql.{data_dir,authentication.superuser.username} \
     restapi.authentication.{username,password} raft.{self_addr,password})
   if ((${#values[@]} != 7)); then return 1; fi
-  STORE=${values[0]} DIRECTORY=${values[1]} SUPERUSER=${values[2]:-$SUPERUSER}
+  RUNNING_STORE=${values[0]} DIRECTORY=${values[1]} SUPERUSER=${values[2]:-$SUPERUSER}
   PATRONI_USER=${values[3]} PATRONI_PASSWORD=${values[4]} RAFT_PASSWORD=${values[6]}
-  SECRETS+=(PATRONI_PASSWORD RAFT_PASSWORD)
+  SECRET_NAMES+=(PATRONI_PASSWORD RAFT_PASSWORD)
   if port=$(number "${values[5]##*:}"); then RAFT_PORT=$port; fi
 }
 

@@ -1,9 +1,5 @@
 # shellcheck shell=bash
 # Purpose: the configuration of a cluster node, for either store.
-# Arguments: none; prepended to scripts with `# needs: lib.sh system.sh perl.sh http.sh postgresql.sh etcd.sh
-#            cluster.sh member.sh` and sets SCOPE, MAJOR, NETWORK, SYNCHRONOUS and STORE.
-# Secrets: POSTGRES_PASSWORD REPLICATION_PASSWORD PATRONI_PASSWORD, RAFT_PASSWORD or ETCD_PASSWORD, in the output of
-#          patroni_config.
 # Changes: the packages of ensure_store_packages.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
@@ -20,9 +16,27 @@ major_of_distribution() {
   esac
 }
 
-# ensure_store_packages: the Python client of the store.
+# require_same_settings: sets MAJOR to the version of PostgreSQL. Refuses when the node has another one, or another cluster.
+require_same_settings() {
+  local present
+  require_same_cluster "$PATRONI_FILE" 'scope: '
+  MAJOR=$VERSION
+  if [[ $VERSION == distribution ]]; then MAJOR=$(major_of_distribution); fi
+  if [[ -z $MAJOR ]]; then
+    refuse "KeyBuzz does not know which PostgreSQL version this distribution supports." \
+      "Set postgresql.version in platform.yaml."
+  fi
+  if [[ ! -f $POSTGRES_DATA/PG_VERSION ]]; then return 0; fi
+  present=$(cat -- "$POSTGRES_DATA/PG_VERSION")
+  if [[ $present != "$MAJOR" ]]; then
+    refuse "$POSTGRES_DATA has data of PostgreSQL $present, and KeyBuzz can't upgrade it to $MAJOR." \
+      "Set postgresql.version to $present in platform.yaml, or upgrade by hand."
+  fi
+}
+
+# ensure_store_packages <store>: the Python client of the store.
 ensure_store_packages() {
-  if [[ $STORE == etcd3 ]]; then
+  if [[ $1 == etcd3 ]]; then
     ensure_package python3-etcd
   else
     ensure_package python3-pysyncobj
@@ -34,36 +48,37 @@ ensure_store_packages() {
 # yaml_items <text>...: as the items of a YAML list.
 yaml_items() { printf '"%s", ' "$@" | sed 's/, $//'; }
 
+# store_section <store>
 store_section() {
   local partners=() address
-  if [[ $STORE == etcd3 ]]; then
-    printf 'etcd3:\n  hosts: [%s]\n' "$(yaml_items "${ADDRESSES[@]/%/:$ETCD_PORT}")"
+  if [[ $1 == etcd3 ]]; then
+    printf 'etcd3:\n  hosts: [%s]\n' "$(yaml_items "${SERVER_ADDRESSES[@]/%/:$ETCD_PORT}")"
     printf '  username: %s\n  password: "%s"\n' "$ETCD_USER" "$ETCD_PASSWORD"
     return 0
   fi
-  for address in "${ADDRESSES[@]}"; do
-    if [[ $address != "$SELF" ]]; then partners+=("$address:$RAFT_PORT"); fi
+  for address in "${SERVER_ADDRESSES[@]}"; do
+    if [[ $address != "$ADDRESS" ]]; then partners+=("$address:$RAFT_PORT"); fi
   done
-  printf 'raft:\n  data_dir: %s\n  self_addr: %s\n' "$RAFT_DATA" "$SELF:$RAFT_PORT"
+  printf 'raft:\n  data_dir: %s\n  self_addr: %s\n' "$RAFT_DATA" "$ADDRESS:$RAFT_PORT"
   printf '  partner_addrs: [%s]\n  password: "%s"\n' "$(yaml_items "${partners[@]}")" "$RAFT_PASSWORD"
 }
 
-# Only the seed gets `bootstrap`, without which Patroni never creates a new cluster.
+# patroni_config <store>: only the seed gets `bootstrap`, without which Patroni never creates a new cluster.
 patroni_config() {
   cat <<END
 # Written by keybuzz. Settings that all nodes share: patronictl -c $PATRONI_FILE show-config
-scope: $SCOPE
-name: $OWN
+scope: $CLUSTER
+name: $HOST
 restapi:
-  listen: $SELF:$PATRONI_PORT
-  connect_address: $SELF:$PATRONI_PORT
+  listen: $ADDRESS:$PATRONI_PORT
+  connect_address: $ADDRESS:$PATRONI_PORT
   authentication:
     username: $PATRONI_USER
     password: "$PATRONI_PASSWORD"
-$(store_section)
+$(store_section "$1")
 postgresql:
-  listen: $SELF,127.0.0.1:$POSTGRES_PORT
-  connect_address: $SELF:$POSTGRES_PORT
+  listen: $ADDRESS,127.0.0.1:$POSTGRES_PORT
+  connect_address: $ADDRESS:$POSTGRES_PORT
   data_dir: $POSTGRES_DATA
   bin_dir: /usr/lib/postgresql/$MAJOR/bin
   use_unix_socket: true
@@ -80,8 +95,8 @@ postgresql:
   parameters:
     unix_socket_directories: /var/run/postgresql
 END
-  if [[ $OWN == "$SEED" ]]; then
-    printf 'bootstrap:\n  dcs: %s\n' "$(cluster_settings "$NETWORK" "$SYNCHRONOUS")"
+  if [[ $HOST == "$SEED" ]]; then
+    printf 'bootstrap:\n  dcs: %s\n' "$(cluster_settings)"
     printf '  initdb: [encoding: UTF8, locale: C.UTF-8, data-checksums]\n'
   fi
 }

@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this one
 # Purpose: queries and state shared by the scripts that migrate from RAFT to etcd.
-# Arguments: none; prepended to scripts with `# needs: lib.sh perl.sh http.sh postgresql.sh migration.sh`.
-# Secrets: POSTGRES_PASSWORD for is_primary_here, PATRONI_PASSWORD for set_setting.
 # Changes: set_setting: Patroni's dynamic settings, in the store of this host's member.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
@@ -41,14 +39,14 @@ has_left_raft() {
 # setting_of <key>: the dynamic setting as seen by this host's member.
 setting_of() {
   local reply
-  reply=$(ask_patroni "$SELF" GET /config) || return 0
+  reply=$(ask_patroni "$ADDRESS" GET /config) || return 0
   json_of "${reply#*$'\n'}" "$1"
 }
 
 # patch_settings <JSON>: sets REPLY; fails when Patroni rejects them, for example because another member is changing
 # them.
 patch_settings() {
-  REPLY=$(ask_patroni "$SELF" PATCH /config <<<"$1") || REPLY=none
+  REPLY=$(ask_patroni "$ADDRESS" PATCH /config <<<"$1") || REPLY=none
   [[ ${REPLY%%$'\n'*} == 200 ]]
 }
 

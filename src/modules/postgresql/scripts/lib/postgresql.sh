@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this one
 # Purpose: talk to PostgreSQL and Patroni, and find the primary of the cluster.
-# Arguments: none; prepended to scripts with `# needs: lib.sh perl.sh http.sh postgresql.sh`.
-# Secrets: the password given to log_in_as, and PATRONI_PASSWORD, each on its client's stdin.
 # Changes: nothing.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
@@ -24,12 +22,23 @@ SUPERUSER=postgres
 REPLICATION_USER=replicator
 PATRONI_USER=keybuzz
 # The user and database for the endpoints. Only the credentials of an adopted cluster have these names.
-APP=${APP_USER:-keybuzz}
-DATABASE=${APP_DATABASE:-keybuzz}
+CLIENT_USER=${APP_USER:-$DATABASE}
+CLIENT_DATABASE=${APP_DATABASE:-$DATABASE}
 
 # store_of_member: raft or etcd3, from this host's Patroni configuration; nothing when we didn't write it.
 store_of_member() {
   if grep -qs '^# Written by keybuzz' "$PATRONI_FILE"; then sed -nE 's/^(raft|etcd3):$/\1/p' "$PATRONI_FILE"; fi
+}
+
+# require_same_cluster <file> <text before the name>: refuses when we wrote the file for a cluster of another name. Under a
+# new name Patroni would find an empty store, and each node could become a primary.
+require_same_cluster() {
+  local present
+  if ! grep -qs '^# Written by keybuzz' "$1"; then return 0; fi
+  present=$(sed -n "s/^$2//p" "$1")
+  if [[ -z $present || $present == "$CLUSTER" ]]; then return 0; fi
+  refuse "This host belongs to the cluster $present, not $CLUSTER, and a cluster can't be renamed." \
+    "Set postgresql.cluster to $present in platform.yaml."
 }
 
 # ask_patroni <address> <method> <path>: like http_ask, with the body on stdin; everything but GET is authenticated.
@@ -49,7 +58,7 @@ patroni_ok() { [[ $(http_code "$1" "$PATRONI_PORT" "$2") == 200 ]]; }
 find_primary() {
   local address
   PRIMARY=''
-  for address in "${ADDRESSES[@]}"; do
+  for address in "${SERVER_ADDRESSES[@]}"; do
     if ! patroni_ok "$address" /primary; then continue; fi
     if [[ -n $PRIMARY ]]; then
       refuse "There are two primaries: $PRIMARY and $address." "Decide whose data to keep. See status postgresql."
@@ -64,7 +73,7 @@ has_primary() {
 }
 
 # member_healthy: this host's node is the primary, or a replica that accepts reads.
-member_healthy() { patroni_ok "$SELF" /primary || patroni_ok "$SELF" /replica; }
+member_healthy() { patroni_ok "$ADDRESS" /primary || patroni_ok "$ADDRESS" /replica; }
 
 # log_in_as <user> <name of the password variable>: for ask_sql.
 log_in_as() { SQL_USER=$1 SQL_PASSWORD=${!2}; }
@@ -130,21 +139,21 @@ send(b"X", b"")
 # ask_sql <address> <port> [<database>]: runs the SQL on stdin as one transaction; prints one row per line, with columns
 # separated by `|`. Status 1 or 2: no session; 3: refused, or an error in the SQL; 4: wrong password; 124: timeout.
 ask_sql() {
-  { printf '%s\n' "$SQL_PASSWORD" && cat; } | timeout 8 python3 -IS -c "$SQL_CLIENT" "$1" "$2" "$SQL_USER" "${3:-$DATABASE}" 2>/dev/null
+  { printf '%s\n' "$SQL_PASSWORD" && cat; } | timeout 8 python3 -IS -c "$SQL_CLIENT" "$1" "$2" "$SQL_USER" "${3:-$CLIENT_DATABASE}" 2>/dev/null
 }
 
 # ask_own_sql <database>: on this host's PostgreSQL.
-ask_own_sql() { ask_sql "$SELF" "$POSTGRES_PORT" "$1"; }
+ask_own_sql() { ask_sql "$ADDRESS" "$POSTGRES_PORT" "$1"; }
 
 # takes_writes <address> <port>
 takes_writes() { [[ $(ask_sql "$1" "$2" <<<'select pg_is_in_recovery()') == f ]]; }
 
-# ask_primary <addresses, joined by commas> <statement>: on the first node that accepts writes.
+# ask_primary <statement>: on the first node that accepts writes.
 ask_primary() {
   local address
-  for address in ${1//,/ }; do
+  for address in "${SERVER_ADDRESSES[@]}"; do
     if takes_writes "$address" "$POSTGRES_PORT"; then
-      ask_sql "$address" "$POSTGRES_PORT" <<<"$2"
+      ask_sql "$address" "$POSTGRES_PORT" <<<"$1"
       return
     fi
   done

@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this one
 # Purpose: find which remaining node has most of a lost primary's writes, and whether any may be lost.
-# Arguments: none; prepended to scripts with `# needs: lib.sh perl.sh http.sh postgresql.sh promotion.sh` and sets LOST.
-# Secrets: none.
 # Changes: nothing.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
@@ -11,10 +9,10 @@
 know_others() {
   local member
   OTHERS=() LOST_ADDRESS=''
-  for member in "${MEMBERS[@]}"; do
+  for member in "${SERVERS[@]}"; do
     if [[ ${member%%=*} == "$LOST" ]]; then LOST_ADDRESS=${member#*=}; else OTHERS+=("$member"); fi
   done
-  if [[ -z $LOST_ADDRESS ]]; then refuse "$LOST is not part of this cluster." "Choose one of: ${MEMBERS[*]%%=*}."; fi
+  if [[ -z $LOST_ADDRESS ]]; then refuse "$LOST is not part of this cluster." "Choose one of: ${SERVERS[*]%%=*}."; fi
 }
 
 # find_other_primary: sets PRIMARY and PRIMARY_NAME to the remaining node that is primary with the lock.
@@ -35,34 +33,34 @@ find_other_primary() {
 refuse_if_alive() {
   local status=0
   if [[ -n $(http_code "$2" "$PATRONI_PORT" /liveness) ]]; then
-    refuse "$1 is not lost: its Patroni responds to $OWN." "Use failover postgresql without --emergency."
+    refuse "$1 is not lost: its Patroni responds to $HOST." "Use failover postgresql without --emergency."
   fi
   pg_isready -q -h "$2" -p "$POSTGRES_PORT" -t 3 || status=$?
   case $status in
     2) ;;
-    0 | 1) refuse "$1 is not lost: its PostgreSQL responds to $OWN." "Use failover postgresql without --emergency." ;;
+    0 | 1) refuse "$1 is not lost: its PostgreSQL responds to $HOST." "Use failover postgresql without --emergency." ;;
     *)
-      refuse "Can't check PostgreSQL on $1: pg_isready failed on $OWN (status $status)." \
-        "Install postgresql-client-common on $OWN, then try again."
+      refuse "Can't check PostgreSQL on $1: pg_isready failed on $HOST (status $status)." \
+        "Install postgresql-client-common on $HOST, then try again."
       ;;
   esac
 }
 
-# read_cluster: sets CLUSTER to GET /cluster of this host's Patroni.
+# read_cluster: sets CLUSTER_STATE to GET /cluster of this host's Patroni.
 read_cluster() {
   local reply
-  reply=$(ask_patroni "$SELF" GET /cluster) || refuse "Patroni on this host is not responding." "See status postgresql."
-  CLUSTER=${reply#*$'\n'}
+  reply=$(ask_patroni "$ADDRESS" GET /cluster) || refuse "Patroni on this host is not responding." "See status postgresql."
+  CLUSTER_STATE=${reply#*$'\n'}
 }
 
-# refuse_if_outsider_leads: refuses when Patroni has promoted a node that is not one of ours. Needs CLUSTER.
+# refuse_if_outsider_leads: refuses when Patroni has promoted a node that is not one of ours. Needs CLUSTER_STATE.
 refuse_if_outsider_leads() {
   local address
   address=$(python3 -c '
 import json, sys
-print(*(member.get("host", "") for member in json.load(sys.stdin)["members"] if member["role"] == "leader"))' <<<"$CLUSTER" 2>/dev/null) ||
+print(*(member.get("host", "") for member in json.load(sys.stdin)["members"] if member["role"] == "leader"))' <<<"$CLUSTER_STATE" 2>/dev/null) ||
     refuse "Patroni on this host did not report the nodes of its cluster." "See status postgresql."
-  if [[ -n $address && " ${ADDRESSES[*]} " != *" $address "* ]] && patroni_ok "$address" /primary; then
+  if [[ -n $address && " ${SERVER_ADDRESSES[*]} " != *" $address "* ]] && patroni_ok "$address" /primary; then
     refuse "Patroni has already promoted $address, which is not a PostgreSQL node in the inventory." \
       "Move the primary back with patronictl switchover."
   fi
@@ -119,12 +117,12 @@ choose_member() {
   refuse_if_outsider_leads
   for member in "${OTHERS[@]}"; do
     reply=$(ask_patroni "${member#*=}" GET /patroni) || refuse \
-      "Patroni on ${member%%=*} is not responding to $OWN either, so there may be no majority to promote a replica." \
+      "Patroni on ${member%%=*} is not responding to $HOST either, so there may be no majority to promote a replica." \
       "Bring ${member%%=*} back first. If that is impossible, see \"No majority\" in README.md of the module."
     reply=${reply#*$'\n'}
     answers+="${member#*=} ${reply//$'\n'/ }"$'\n'
   done
-  read -r CHOSEN CHOSEN_NAME CHOSEN_LSN CHOSEN_BEHIND safety < <(printf '%s' "$answers" | python3 -c "$PROMOTION_CHOICE" "$CLUSTER") || true
+  read -r CHOSEN CHOSEN_NAME CHOSEN_LSN CHOSEN_BEHIND safety < <(printf '%s' "$answers" | python3 -c "$PROMOTION_CHOICE" "$CLUSTER_STATE") || true
   if [[ -z $CHOSEN ]]; then
     refuse "No replica reports its LSN and lag." "See replicas and replication-lag in status postgresql."
   fi

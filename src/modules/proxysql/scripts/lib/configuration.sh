@@ -1,8 +1,5 @@
 # shellcheck shell=bash
 # Purpose: bring ProxySQL's configuration to its desired state, section by section.
-# Arguments: none; prepended to each script with
-#            `# needs: lib.sh preflight.sh services.sh mariadb/mariadb.sh proxysql.sh configuration.sh`. Needs SELF, ADDRESSES and ALSO_READER.
-# Secrets: ADMIN_PASSWORD, MONITOR_PASSWORD, APP_PASSWORD; sent to ProxySQL over the client's stdin.
 # Changes: the sections given to ensure_section, only where they differ.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
@@ -13,12 +10,14 @@ BACKUP_WRITERS=20
 READERS=30
 OFFLINE=9999
 WRITERS_MAX=1
+# writer_is_also_reader. Our one query rule sends everything to the writer anyway.
+ALSO_READER=1
 # Write sets that a reader may lag behind.
 LAG_MAX=100
 
 mysql_variables() {
   cat <<END
-mysql-interfaces $SELF:$MARIADB_PORT
+mysql-interfaces $ADDRESS:$MARIADB_PORT
 mysql-monitor_galera_healthcheck_interval 1000
 mysql-monitor_galera_healthcheck_timeout 800
 mysql-monitor_password $MONITOR_PASSWORD
@@ -69,7 +68,7 @@ section_wanted() {
   case $1 in
     'MYSQL SERVERS')
       section_row "$WRITERS" "$BACKUP_WRITERS" "$READERS" "$OFFLINE" 1 "$WRITERS_MAX" "$ALSO_READER" "$LAG_MAX"
-      printf '%s\n' "${ADDRESSES[@]}" | sort | while read -r address; do section_row "$address" "$MARIADB_PORT"; done
+      printf '%s\n' "${SERVER_ADDRESSES[@]}" | sort | while read -r address; do section_row "$address" "$MARIADB_PORT"; done
       ;;
     'MYSQL USERS')
       if [[ $2 == runtime_ ]]; then section_row "$APP" "$WRITERS" 1 1; else section_row "$APP" "$APP_PASSWORD" "$WRITERS" 1 1; fi
@@ -93,7 +92,7 @@ section_statements() {
       printf 'insert into mysql_galera_hostgroups (%s) values (%s);\n' \
         'writer_hostgroup, backup_writer_hostgroup, reader_hostgroup, offline_hostgroup, active, max_writers, writer_is_also_reader, max_transactions_behind' \
         "$WRITERS, $BACKUP_WRITERS, $READERS, $OFFLINE, 1, $WRITERS_MAX, $ALSO_READER, $LAG_MAX"
-      for address in "${ADDRESSES[@]}"; do
+      for address in "${SERVER_ADDRESSES[@]}"; do
         printf "insert into mysql_servers (hostgroup_id, hostname, port) values (%s, '%s', %s);\n" "$WRITERS" "$address" "$MARIADB_PORT"
       done
       ;;

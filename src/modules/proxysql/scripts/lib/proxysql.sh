@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this file
 # Purpose: query this host's ProxySQL admin interface, and the Galera cluster through ProxySQL.
-# Arguments: none; prepended to each script with `# needs: lib.sh preflight.sh services.sh mariadb/mariadb.sh proxysql.sh`.
-# Secrets: ADMIN_PASSWORD.
 # Changes: nothing.
 # Exit codes: those of lib.sh; ask_admin returns those of ask_mariadb.
 # Safe to repeat: yes.
@@ -22,4 +20,4 @@ ask_admin() { ask_as "$ADMIN" "${ADMIN_PASSWORD:-admin}" 127.0.0.1 "$ADMIN_PORT"
 accepts_default_login() { ask_as admin admin 127.0.0.1 "$ADMIN_PORT" '' <<<'select 1' >/dev/null; }
 
 # writer_behind <address> <port>: prints the address of the node that answers there (wsrep_node_address).
-writer_behind() { ask_mariadb "$1" "$2" "$DATABASE" <<<"select @@wsrep_node_address"; }
+writer_behind() { ask_mariadb "$1" "$2" "$APP_SCHEMA" <<<"select @@wsrep_node_address"; }

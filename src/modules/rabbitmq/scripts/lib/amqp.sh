@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # Purpose: a small AMQP 0-9-1 client for programs that measure milliseconds; it only needs perl-base, as hosts have no
 #          client library.
-# Arguments: none; prepended to scripts with `# needs: ... perl.sh amqp.sh`.
-# Secrets: the password, read by the programs from stdin or a file, never from arguments or environment.
 # Changes: nothing by itself.
 # Exit codes: none of its own.
 # Safe to repeat: yes.

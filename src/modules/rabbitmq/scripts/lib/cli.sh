@@ -1,7 +1,5 @@
 # shellcheck shell=bash
 # Purpose: run RabbitMQ's command-line tools on the host, or in the container that was found last.
-# Arguments: none; prepended to scripts with `# needs: lib.sh ... services.sh cli.sh`.
-# Secrets: none; the tools read the Erlang cookie of the user rabbitmq.
 # Changes: those of the command.
 # Exit codes: those of lib.sh.
 # Safe to repeat: depends on the command.

@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this one
 # Purpose: connect to RabbitMQ as the applications' user.
-# Arguments: none; prepended to scripts with `# needs: ... perl.sh amqp.sh ... rabbitmq.sh client.sh`.
-# Secrets: APP_PASSWORD, read by the programs from stdin.
 # Changes: nothing by itself.
 # Exit codes: none of its own.
 # Safe to repeat: yes.
@@ -18,7 +16,7 @@ sub enter {
 }
 '
 
-print_login() { printf '%s\n' "$APP" "$VHOST" "$APP_PASSWORD"; }
+print_login() { printf '%s\n' "$APP" "$APP_VHOST" "$APP_PASSWORD"; }
 
 # run_client <program> [<argument>...]: with both libraries, and the login on stdin.
 run_client() { print_login | perl -e "$AMQP_LIBRARY${ENTER}read_login(*STDIN);$1" -- "${@:2}"; }

@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this one
 # Purpose: talk to RabbitMQ's management API, and choose the node for a failover or drill.
-# Arguments: none; prepended to scripts with `# needs: lib.sh perl.sh json.sh http.sh rabbitmq.sh`.
-# Secrets: MONITOR_PASSWORD, passed to the client on stdin; the names ADOPTED_USER and ADOPTED_VHOST, if there are any.
 # Changes: nothing.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
@@ -18,13 +16,12 @@ ENVIRONMENT_FILE=/etc/rabbitmq/rabbitmq-env.conf
 RABBITMQ_COOKIE=/var/lib/rabbitmq/.erlang.cookie
 FRAGMENT=50-rabbitmq.cfg
 BACKEND=be_rabbitmq
-# The applications' virtual host and user.
-VHOST=keybuzz
-APP=keybuzz
-# The monitoring user, with read-only access.
-MONITOR=keybuzz-monitor
-# An adopted cluster has one user for both. Names are not declared as secrets, so that they aren't redacted.
-if [[ -n ${ADOPTED_USER:-} ]]; then APP=$ADOPTED_USER MONITOR=$ADOPTED_USER VHOST=${ADOPTED_VHOST:-/}; fi
+DEAD_LETTERS=keybuzz.dead-letters
+# The applications' user, and the monitoring user with read-only access. An adopted cluster has one user for both.
+APP=${ADOPTED_USER:-keybuzz}
+MONITOR=${ADOPTED_USER:-keybuzz-monitor}
+APP_VHOST=$VHOST
+if [[ -n ${ADOPTED_USER:-} ]]; then APP_VHOST=${ADOPTED_VHOST:-/}; fi
 
 # ask_api <address> <path>: sets WORD (answers, stopped, silent, wrong-password, refuses), CODE and BODY. A failed
 # health check answers 503.
@@ -58,8 +55,8 @@ QUEUES_PATH='/queues?disable_stats=true&columns=vhost,name,type,leader,members,o
 # node.
 choose_node() {
   local address leader=''
-  CHOSEN=${MEMBERS[-1]%%=*}
-  for address in "${ADDRESSES[@]}"; do
+  CHOSEN=${SERVERS[-1]%%=*}
+  for address in "${SERVER_ADDRESSES[@]}"; do
     ask_api "$address" "$QUEUES_PATH"
     if [[ $WORD != answers ]]; then continue; fi
     # shellcheck disable=SC2016 # perl's own variables
@@ -73,7 +70,7 @@ choose_node() {
 # is_member <name>
 is_member() {
   local member
-  for member in "${MEMBERS[@]}"; do
+  for member in "${SERVERS[@]}"; do
     if [[ ${member%%=*} == "$1" ]]; then return 0; fi
   done
   return 1
@@ -92,27 +89,27 @@ running_nodes() {
 # node_healthy: this host's node is in service, and sees all of our nodes running.
 node_healthy() {
   local running name
-  ask_api "$SELF" "/health/checks/port-listener/$AMQP_PORT"
+  ask_api "$ADDRESS" "/health/checks/port-listener/$AMQP_PORT"
   if [[ $WORD != answers || $CODE != 200 ]]; then return 1; fi
-  running=$(running_nodes "$SELF")
-  for name in "${MEMBERS[@]%%=*}"; do grep -qxF -- "$name" <<<"$running" || return 1; done
+  running=$(running_nodes "$ADDRESS")
+  for name in "${SERVERS[@]%%=*}"; do grep -qxF -- "$name" <<<"$running" || return 1; done
 }
 
 # classic_warning: prints what an approver must know when this node has classic queues; test writes can't show it.
 classic_warning() {
-  ask_api "$SELF" "$QUEUES_PATH"
+  ask_api "$ADDRESS" "$QUEUES_PATH"
   if [[ $WORD != answers ]]; then return 0; fi
   # shellcheck disable=SC2016 # perl's own variables
-  read_json "$QUORUM_QUEUES"' print "; its classic queues may stop and lose messages" if grep { host($_->{node}) eq $ARGV[0] } @classic' "$OWN" <<<"$BODY"
+  read_json "$QUORUM_QUEUES"' print "; its classic queues may stop and lose messages" if grep { host($_->{node}) eq $ARGV[0] } @classic' "$HOST" <<<"$BODY"
 }
 
 # refuse_when_critical: refuses when a queue would lose its majority without this node.
 refuse_when_critical() {
-  ask_api "$SELF" /health/checks/node-is-quorum-critical
+  ask_api "$ADDRESS" /health/checks/node-is-quorum-critical
   if [[ $WORD != answers ]]; then
-    refuse "Could not check whether queues need the node of $OWN ($WORD)." "See nodes-agree in status rabbitmq."
+    refuse "Could not check whether queues need the node of $HOST ($WORD)." "See nodes-agree in status rabbitmq."
   fi
   if [[ $CODE == 200 ]]; then return 0; fi
   show_reply "$BODY"
-  refuse "Some queues would lose their majority without $OWN." "See queue-members in status rabbitmq."
+  refuse "Some queues would lose their majority without $HOST." "See queue-members in status rabbitmq."
 }

@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # Purpose: a small Redis client for programs that keep connections open and measure milliseconds; it only needs
 #          perl-base.
-# Arguments: none; prepended to scripts with `# needs: ... perl.sh client.sh`.
-# Secrets: REDIS_PASSWORD, SENTINEL_PASSWORD, read by the programs from stdin, never from arguments or environment.
 # Changes: nothing.
 # Exit codes: none of its own.
 # Safe to repeat: yes.

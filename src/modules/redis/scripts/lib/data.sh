@@ -1,7 +1,5 @@
 # shellcheck shell=bash
 # Purpose: keep a node that has lost its data from starting by itself: as primary, or once promoted, it would wipe the others.
-# Arguments: none; prepended to scripts with `# needs: lib.sh data.sh`.
-# Secrets: none.
 # Changes: a file in /run, which the next start of Redis removes.
 # Exit codes: none of its own.
 # Safe to repeat: yes.

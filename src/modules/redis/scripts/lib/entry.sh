@@ -1,7 +1,5 @@
 # shellcheck shell=bash
 # Purpose: the entry, port 6379 of a HAProxy: our backend, and whether a configuration follows a failover.
-# Arguments: none; prepended to scripts with `# needs: ... redis.sh process.sh entry.sh`.
-# Secrets: REDIS_PASSWORD, in the backend.
 # Changes: nothing.
 # Exit codes: none of its own.
 # Safe to repeat: yes.

@@ -1,7 +1,5 @@
 # shellcheck shell=bash
 # Purpose: the program, service and timer that tell HAProxy which Redis the Sentinels consider the primary.
-# Arguments: none; prepended to scripts with `# needs: lib.sh system.sh perl.sh client.sh haproxy-master.sh`.
-# Secrets: REDIS_PASSWORD, SENTINEL_PASSWORD, in a file that only root can read.
 # Changes: those of ensure_updater.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.

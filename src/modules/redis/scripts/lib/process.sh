@@ -1,7 +1,5 @@
 # shellcheck shell=bash
 # Purpose: find the process behind a port, to read files as it sees them: a container may see others than its host.
-# Arguments: none; prepended to scripts with `# needs: lib.sh system.sh preflight.sh services.sh process.sh`.
-# Secrets: none.
 # Changes: nothing.
 # Exit codes: none of its own.
 # Safe to repeat: yes.

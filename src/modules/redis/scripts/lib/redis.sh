@@ -1,7 +1,5 @@
 # shellcheck shell=bash
 # Purpose: talk to Redis and Sentinel, and find the primary of the cluster.
-# Arguments: none; prepended to scripts with `# needs: lib.sh perl.sh redis.sh`.
-# Secrets: REDIS_PASSWORD, SENTINEL_PASSWORD, passed to the client on stdin.
 # Changes: nothing.
 # Exit codes: those of lib.sh; redis_ask has its own.
 # Safe to repeat: yes.

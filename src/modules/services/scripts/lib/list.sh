@@ -1,7 +1,5 @@
 # shellcheck shell=bash
 # Purpose: list the services of a host, and find one by its name.
-# Arguments: none; put after services.sh.
-# Secrets: none.
 # Changes: nothing.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.

@@ -99,9 +99,11 @@ def main(arguments):
     if verb == "get" and "f" in options:
         return get(client, [path_of(one) for one in documents(options)])
     if verb == "get":
-        kind, name = words[1].split("/")
+        kind, _, name = words[1].partition("/")
         root = "/apis/apps/v1" if kind == "deployment" else "/api/v1"
-        return get(client, [f"{root}/namespaces/{options['namespace']}/{kind}s/{name}"])
+        path = f"{root}/namespaces/{options['namespace']}/{kind}s"
+        names = [name] if name else [one["metadata"]["name"] for one in json.loads(client.must("GET", path))["items"]]
+        return get(client, [f"{path}/{one}" for one in names])
     if verb == "apply":
         return apply(client, options)
     if verb in ("cordon", "uncordon"):

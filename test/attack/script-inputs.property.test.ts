@@ -23,21 +23,27 @@ function representable(texts: readonly string[]): string[] {
   return texts.filter((text) => !text.includes('\0')).map((text) => Buffer.from(text).toString());
 }
 
-const PRINT = 'printf "%s\\0" "$@"';
+const PRINT = 'printf "%s\\0" "${WORDS[@]}"';
 
-describe('any script argument', () => {
+describe('any input of a script', () => {
   it(
     'reaches the script unchanged through the real command line and bash, and executes nothing',
     () => {
       const directory = mkdtempSync(join(tmpdir(), 'keybuzz-attack-'));
       fc.assert(
         fc.property(batches, (texts) => {
-          const args = representable(texts);
-          const request = { script: assemble(PRINT), args, mode: 'read' as const, secrets: [], timeoutSeconds: 60 };
+          const words = representable(texts);
+          const request = {
+            script: assemble(PRINT),
+            inputs: { WORDS: words },
+            mode: 'read' as const,
+            secrets: [],
+            timeoutSeconds: 60,
+          };
           const { command, stdin, marker } = buildRead(request);
           const ran = bash(['-c', `cd ${quote(directory)} && ${command}`], stdin);
           expect(ran).toMatchObject({ code: 0, stderr: '' });
-          expect(ran.stdout.replace(marker, '').split('\0').slice(0, -1)).toEqual(args);
+          expect(ran.stdout.replace(marker, '').split('\0').slice(0, -1)).toEqual(words);
           expect(readdirSync(directory)).toEqual([]);
         }),
         batched('script arguments'),
@@ -51,7 +57,11 @@ describe('any script argument', () => {
     const withNul = fc.tuple(hostile, hostile).map(([before, after]) => `${before}\0${after}`);
     fc.assert(
       fc.property(withNul, (text) => {
-        for (const build of [() => quote(text), () => quoteAll(['a', text]), () => buildWork(KEY, [text], false)]) {
+        for (const build of [
+          () => quote(text),
+          () => quoteAll(['a', text]),
+          () => buildWork(KEY, { TEXT: text }, false),
+        ]) {
           expect(build).toThrow(DefectError);
         }
       }),
@@ -67,17 +77,17 @@ describe('any script argument', () => {
       const runs = join('/var/lib/keybuzz/runs', 'brave-otter.deploy.1');
       fc.assert(
         fc.property(batches, (texts) => {
-          const args = representable(texts);
+          const words = representable(texts);
           // The unit's real text, except that its path leads to our script.
-          const work = buildWork(KEY, args, false).replace(`. ${runs}/script`, `. ${quote(script)}`);
+          const work = buildWork(KEY, { WORDS: words }, false).replace(`. ${runs}/script`, `. ${quote(script)}`);
           const ran = bash(['-s', '--', 'run'], work);
           expect(ran).toMatchObject({ code: 0, stderr: '' });
-          expect(ran.stdout.split('\0').slice(0, -1)).toEqual(args);
-          const [value = 'x'] = args;
+          expect(ran.stdout.split('\0').slice(0, -1)).toEqual(words);
+          const [value = 'x'] = words;
           const secret = new Secret('PROBE_TOKEN', value);
           const read = {
             script: assemble('printf %s "$PROBE_TOKEN"'),
-            args: [],
+            inputs: {},
             mode: 'read' as const,
             timeoutSeconds: 9,
           };

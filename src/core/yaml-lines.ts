@@ -1,8 +1,8 @@
-import { isNode, LineCounter, parseDocument, YAMLParseError, type Document } from 'yaml';
-import { configError, type ValidationError } from '../../core/errors.ts';
+import { isMap, isNode, isScalar, LineCounter, parseDocument, YAMLParseError, type Document } from 'yaml';
+import { configError, type ValidationError } from './errors.ts';
 
-/** The parsed policy.yaml as plain data, with the line numbers of its parts. */
-export interface PolicyText {
+/** A YAML file as plain data, with the line numbers of its parts. */
+export interface YamlText {
   value: unknown;
   /** Adds the line number to an error, if the file has the part it is about. */
   withLine: (error: ValidationError) => ValidationError;
@@ -11,14 +11,18 @@ export interface PolicyText {
 /** Line of the node at this path, or of its nearest parent in the file; undefined: there is neither. */
 function lineAt(document: Document, lines: LineCounter, path: readonly (string | number)[]): number | undefined {
   for (let length = path.length; length > 0; length -= 1) {
-    const node: unknown = document.getIn(path.slice(0, length), true);
+    const parent: unknown = document.getIn(path.slice(0, length - 1), true);
+    const pairs = isMap(parent) ? parent.items : [];
+    // The value of a key may start on the next line.
+    const key = pairs.find((pair) => isScalar(pair.key) && pair.key.value === path[length - 1])?.key;
+    const node: unknown = key ?? document.getIn(path.slice(0, length), true);
     if (isNode(node) && node.range) return lines.linePos(node.range[0]).line;
   }
   return undefined;
 }
 
-/** Parses YAML. Throws ConfigError with the line of a syntax error. */
-export function readPolicyText(text: string, file: string): PolicyText {
+/** Parses YAML. Throws ConfigError with this code and the line of a syntax error. */
+export function readYaml(text: string, file: string, code: string): YamlText {
   const lines = new LineCounter();
   try {
     const document = parseDocument(text, { uniqueKeys: true, lineCounter: lines });
@@ -36,6 +40,6 @@ export function readPolicyText(text: string, file: string): PolicyText {
   } catch (cause) {
     const where = cause instanceof YAMLParseError ? `line ${cause.linePos?.[0].line ?? 1}` : 'the file';
     const what = cause instanceof Error ? (cause.message.split('\n')[0] ?? '').replace(/[.:]?$/, '') : String(cause);
-    throw configError(file, 'KEYBUZZ_POLICY_INVALID', [{ where, what, fix: 'Correct the YAML there.' }]);
+    throw configError(file, code, [{ where, what, fix: 'Correct the YAML there.' }]);
   }
 }

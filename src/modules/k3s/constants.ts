@@ -1,20 +1,8 @@
-import type { Pin } from '../../inventory/artifacts.ts';
-
-/** Can't be changed once the cluster exists. */
-export interface K3sSettings {
-  /** Neither network may overlap with the other, or contain a host's address. */
-  pods: string;
-  services: string;
-  /** Address of the cluster's DNS, within `services`. */
-  dns: string;
-}
-
-/** K3s' own defaults. */
-export const SETTINGS: K3sSettings = { pods: '10.42.0.0/16', services: '10.43.0.0/16', dns: '10.43.0.10' };
+import type { Pin } from '../shared/inputs.ts';
 
 /**
  * The release's SHA-256 is in sha256sum-amd64.txt at github.com/k3s-io/k3s. We have not verified it against the file, so
- * artifacts.yaml must set it.
+ * downloads.pins in platform.yaml must set it.
  */
 export const PROGRAM: Pin = { name: 'k3s', version: 'v1.33.5+k3s1', sha256: '', path: 'k3s/v1.33.5+k3s1/k3s' };
 

@@ -1,0 +1,54 @@
+# Your platform's settings; inventory/README.md explains them. The values below are the defaults. To change one, remove the #
+# before it and before its section, restart bot and worker, then deploy its module.
+
+#domain: keybuzz.io
+#network: 10.0.0.0/16
+
+#hosts:
+#  timeZone: Europe/Paris
+#  resolvers: [185.12.64.1, 185.12.64.2]
+#  sshFrom: []
+#  sysctl: {}
+#  sshd: {}
+
+#loadBalancers:
+#  internal: { name: lb-haproxy, address: 10.0.0.10 }
+#  mariadb: { name: lb-mariadb, address: 10.0.0.20 }
+#  public:
+#    - { name: lb-keybuzz-1, address: 10.0.0.5 }
+#    - { name: lb-keybuzz-2, address: 10.0.0.6 }
+
+#postgresql:
+#  cluster: keybuzz-pg
+#  store: raft
+#  version: distribution
+#  synchronous: true
+#  database: keybuzz
+
+#redis:
+#  cluster: kb-redis-master
+
+#rabbitmq:
+#  cluster: keybuzz-queue
+#  vhost: keybuzz
+
+#mariadb:
+#  cluster: keybuzz-galera
+#  database: erpnext
+#  gcache: 1G
+
+#minio:
+#  drivesPerNode: 1
+
+#k3s:
+#  pods: 10.42.0.0/16
+#  services: 10.43.0.0/16
+
+# Before you can deploy an app, it needs `image: registry.example.org/name:tag@sha256:<64 digits>`.
+#apps:
+#  platform-api: { port: 8080, health: /healthz, replicas: 2, host: platform-api.keybuzz.io }
+#  platform: { port: 3000, health: /, replicas: 2, host: platform.keybuzz.io }
+
+#downloads:
+#  base: ''
+#  pins: {}

@@ -1,0 +1,225 @@
+import { isIP, isIPv4 } from 'node:net';
+import * as z from 'zod';
+import { isNetwork, nthAddress } from '../core/networks.ts';
+
+// The error of each schema here is the fix that the operator reads. Settings end up in SQL, in configuration files and
+// among the options of programs, so no schema accepts a character that is special there.
+
+/** Text that passes a test. YAML reads `16` as a number, which counts as its digits. */
+function text(test: RegExp | ((value: string) => boolean), error: string) {
+  return z.preprocess(
+    (value) => (typeof value === 'number' ? String(value) : value),
+    z.string({ error }).refine((value) => (test instanceof RegExp ? test.test(value) : test(value)), { error }),
+  );
+}
+
+function integer(min: number, max: number) {
+  return z
+    .int({ error: `Write a whole number from ${min} to ${max}.` })
+    .min(min)
+    .max(max);
+}
+
+function list<Item extends z.ZodType>(item: Item, minLength = 1) {
+  return z
+    .array(item, { error: `Write a list in [ ]${minLength > 0 ? ', with at least one item' : ''}.` })
+    .min(minLength);
+}
+
+function section<Shape extends z.ZodRawShape>(shape: Shape) {
+  return z.strictObject(shape, { error: `The settings here are ${Object.keys(shape).join(', ')}.` });
+}
+
+/** Values by names that the operator chooses. */
+function named<Value extends z.ZodType>(name: RegExp, value: Value, error: string) {
+  return z.record(z.string().regex(name), value, { error });
+}
+
+function isTimeZone(name: string): boolean {
+  try {
+    // Intl ignores case, but the hosts' file names don't.
+    const known = new Intl.DateTimeFormat('en', { timeZone: name }).resolvedOptions().timeZone;
+    return /^[A-Z][\w/+-]*$/.test(name) && (known === name || known.toLowerCase() !== name.toLowerCase());
+  } catch {
+    return false;
+  }
+}
+
+const LABEL = '[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?';
+
+const domain = text(
+  new RegExp(`^${LABEL}(?:\\.${LABEL})+$`),
+  'Write a domain name in lower case, such as example.org.',
+);
+const address = text(isIPv4, 'Write an IPv4 address, such as 10.0.0.10.');
+
+/** A smaller network has no room for the load balancers' default addresses. */
+const network = text(
+  (value) => isNetwork(value) && Number(value.split('/')[1]) <= 27,
+  'Write a network by its first address, such as 10.0.0.0/16, and no smaller than /27.',
+);
+
+/** Galera allows 32 characters. */
+const name = text(/^[a-z][a-z0-9_-]{0,31}$/, 'Write up to 32 of a-z, 0-9, - and _, starting with a letter.');
+
+/** Databases and users that PostgreSQL, PgBouncer, MariaDB, ProxySQL or our own scripts already have. */
+const RESERVED =
+  /^(?:postgres|template[01]|public|none|replicator|pgbouncer|pg_.*|mysql|root|sys|admin|stats|keybuzz_monitor|.*_schema)$/;
+
+/** The name of the applications' database, and of their user. */
+const database = text(
+  (value) => /^[a-z][a-z0-9_]{0,31}$/.test(value) && !RESERVED.test(value),
+  'Write up to 32 of a-z, 0-9 and _, starting with a letter, and no name of a built-in database or user.',
+);
+
+/** From the platform's document. */
+const SYSCTL = {
+  'net.core.somaxconn': '65535',
+  'net.ipv4.tcp_fin_timeout': '15',
+  'net.ipv4.tcp_keepalive_time': '300',
+  'fs.inotify.max_user_instances': '8192',
+  'fs.inotify.max_user_watches': '524288',
+  'vm.swappiness': '10',
+};
+
+const SSHD = {
+  PasswordAuthentication: 'no',
+  KbdInteractiveAuthentication: 'no',
+  PermitRootLogin: 'prohibit-password',
+  PubkeyAuthentication: 'yes',
+  X11Forwarding: 'no',
+  AllowTcpForwarding: 'no',
+  MaxSessions: '4',
+  MaxAuthTries: '3',
+};
+
+/** Settings of another program, which are added to ours or replace them. */
+function overriding(ours: Record<string, string>, key: RegExp, example: string) {
+  const value = text(/^[\w@.,:/+-]+(?: [\w@.,:/+-]+)*$/, 'Write words or numbers, such as yes or 1024 65535.');
+  return named(key, value, `Write settings such as ${example}.`)
+    .default({})
+    .transform((own) => ({ ...ours, ...own }));
+}
+
+const Hosts = section({
+  timeZone: text(isTimeZone, 'Write a time zone such as Europe/Paris or UTC.').default('Europe/Paris'),
+  // docs.hetzner.com, "Recursive name servers".
+  resolvers: list(
+    text((value) => isIP(value) !== 0 && !value.includes('%'), 'Write an IP address, such as 185.12.64.1.'),
+  ).default(['185.12.64.1', '185.12.64.2']),
+  sshFrom: list(
+    text((value) => isIPv4(value) || isNetwork(value), 'Write an address or a network, such as 203.0.113.0/24.'),
+    0,
+  ).default([]),
+  sysctl: overriding(SYSCTL, /^[a-z]+(?:\.[\w-]+)+$/, 'vm.swappiness: 10'),
+  sshd: overriding(SSHD, /^[A-Z][A-Za-z0-9]+$/, 'MaxAuthTries: 3'),
+});
+
+const balancerName = text(new RegExp(`^${LABEL}$`), 'Write a name of a-z, 0-9 and -, such as lb-haproxy.');
+
+function privateBalancer(defaultName: string) {
+  return section({ name: balancerName.default(defaultName), address: address.optional() }).prefault({});
+}
+
+const LoadBalancers = section({
+  internal: privateBalancer('lb-haproxy'),
+  mariadb: privateBalancer('lb-mariadb'),
+  public: list(section({ name: balancerName, address })).optional(),
+});
+
+const Postgresql = section({
+  cluster: name.default('keybuzz-pg'),
+  store: z.enum(['raft', 'etcd3'], { error: 'Write raft or etcd3.' }).default('raft'),
+  version: text(/^(?:distribution|[1-9]\d)$/, 'Write a major version such as 17, or distribution.').default(
+    'distribution',
+  ),
+  synchronous: z.boolean({ error: 'Write true or false.' }).default(true),
+  database: database.default('keybuzz'),
+});
+
+const Mariadb = section({
+  cluster: name.default('keybuzz-galera'),
+  database: database.default('erpnext'),
+  gcache: text(/^[1-9]\d{0,5}[MG]$/, 'Write a size such as 512M or 1G.').default('1G'),
+});
+
+/** Names with `/` between them. The first may be a registry with a port. */
+const PATH = String.raw`[A-Za-z0-9][\w.+%~-]*(?::\d{1,5}(?=/))?(?:/[A-Za-z0-9][\w.+%~-]*)*`;
+
+const App = section({
+  image: text(
+    new RegExp(String.raw`^${PATH}(?::\w[\w.-]{0,127})?(?:@sha256:[0-9a-f]{64})?$`),
+    'Write an image as registry.example.org/api:1.2@sha256:<64 digits>.',
+  ).default(''),
+  port: integer(1, 65_535),
+  replicas: integer(1, 100).default(2),
+  health: text(/^\/[\w./~-]*$/, 'Write a path such as /healthz.').default('/'),
+  host: domain.optional(),
+});
+
+const Apps = named(
+  /^[a-z](?:[a-z0-9-]{0,38}[a-z0-9])?$/,
+  App,
+  'List apps by names of a-z, 0-9 and -, such as platform-api.',
+)
+  .refine((apps) => Object.keys(apps).length > 0, { error: 'List at least one app, or leave this out.' })
+  .prefault({ 'platform-api': { port: 8080, health: '/healthz' }, platform: { port: 3000 } });
+
+const Pin = section({
+  version: text(/^\w[\w.+~:-]{0,79}$/, 'Write a version such as v1.33.5+k3s1.'),
+  sha256: text(/^[0-9a-f]{64}$/, 'Write the 64 digits that sha256sum prints for the file.'),
+  path: text(new RegExp(`^${PATH}$`), 'Write a path below base, such as minio/minio.'),
+});
+
+const Downloads = section({
+  base: text(
+    new RegExp(`^(?:https?://[A-Za-z0-9][\\w.-]*(?::\\d{1,5})?(?:/[\\w.+%~-]*)*)?$`),
+    'Write an address such as https://files.example.org/keybuzz, without a password.',
+  )
+    .default('')
+    .transform((base) => base.replace(/\/+$/, '')),
+  pins: named(/^[a-z0-9-]{1,40}$/, Pin, 'List pins by the name of their program, such as minio.').default({}),
+});
+
+const Settings = section({
+  domain: domain.default('keybuzz.io'),
+  network: network.default('10.0.0.0/16'),
+  hosts: Hosts.prefault({}),
+  loadBalancers: LoadBalancers.prefault({}),
+  postgresql: Postgresql.prefault({}),
+  redis: section({ cluster: name.default('kb-redis-master') }).prefault({}),
+  rabbitmq: section({ cluster: name.default('keybuzz-queue'), vhost: name.default('keybuzz') }).prefault({}),
+  mariadb: Mariadb.prefault({}),
+  // MinIO accepts more, but its default parity is at most 4: with 5 drives, no object can be read while a node is down.
+  minio: section({ drivesPerNode: integer(1, 4).default(1) }).prefault({}),
+  // K3s' own defaults.
+  k3s: section({ pods: network.default('10.42.0.0/16'), services: network.default('10.43.0.0/16') }).prefault({}),
+  apps: Apps,
+  downloads: Downloads.prefault({}),
+});
+
+/** Fills in the defaults that follow from the domain and the network. */
+function deriveDefaults(settings: z.infer<typeof Settings>) {
+  const { internal, mariadb } = settings.loadBalancers;
+  const at = (n: number) => nthAddress(settings.network, n);
+  return {
+    ...settings,
+    loadBalancers: {
+      internal: { name: internal.name, address: internal.address ?? at(10) },
+      mariadb: { name: mariadb.name, address: mariadb.address ?? at(20) },
+      public: settings.loadBalancers.public ?? [
+        { name: 'lb-keybuzz-1', address: at(5) },
+        { name: 'lb-keybuzz-2', address: at(6) },
+      ],
+    },
+    apps: Object.entries(settings.apps).map(([app, own]) => ({
+      ...own,
+      name: app,
+      host: own.host ?? `${app}.${settings.domain}`,
+    })),
+  };
+}
+
+/** Everything that belongs to one platform: platform.yaml with its defaults. inventory/README.md explains each setting. */
+export const Platform = Settings.transform(deriveDefaults);
+export type Platform = z.infer<typeof Platform>;
