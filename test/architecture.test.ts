@@ -78,9 +78,7 @@ describe('the architecture', () => {
   });
 
   it('ends every script so that a half-sent one does nothing, and runs each strictly', () => {
-    const scripts = sourceFiles('src/modules/*/scripts/*.sh').filter(
-      ({ path }) => !/scripts\/lib\/|modules\/shared\//.test(path),
-    );
+    const scripts = sourceFiles('src/modules/*/scripts/*.sh').filter(({ path }) => !path.includes('/scripts/lib/'));
     const loose = scripts.filter(({ text }) => !text.trimEnd().endsWith('main "$@" </dev/null'));
     expect(loose.map(({ path }) => `${path}: the last line must be exactly: main "$@" </dev/null`)).toEqual([]);
   });

@@ -6,7 +6,8 @@ import ts from 'typescript';
 import { planEnroll, planForceUnlock, planOf } from '../src/commands/planning/plan.ts';
 import { planPower } from '../src/commands/planning/power.ts';
 import { loadInventory } from '../src/inventory/index.ts';
-import { assembleScript, MODULES } from '../src/modules/index.ts';
+import { listVerbs } from '../src/modules/contract/module.ts';
+import { MODULES } from '../src/modules/index.ts';
 
 const ROOT = join(import.meta.dirname, '..');
 
@@ -150,11 +151,10 @@ describe('what people read', () => {
 
 describe('titles', () => {
   const inventory = loadInventory(join(ROOT, 'inventory/servers.tsv'));
-  const sources = { inventory, modules: MODULES, hashOf: (script: string) => assembleScript(script).hash };
+  const sources = { inventory, modules: MODULES };
   const checks = MODULES.flatMap((module) => module.checks);
   const plans = [
-    ...MODULES.flatMap(({ name, verbs }) => verbs.map((verb) => planOf({ verb, module: name }, sources))),
-    ...MODULES.map(({ name }) => planOf({ verb: 'status', module: name }, sources)),
+    ...MODULES.flatMap((module) => listVerbs(module).map((verb) => planOf({ verb, module: module.name }, sources))),
     planOf({ verb: 'failover', module: 'postgresql', emergency: 'db-master-01' }, sources),
     planPower({ host: 'haproxy-01', isHard: true }, sources),
     planForceUnlock('unlock --force', 'postgresql', sources),

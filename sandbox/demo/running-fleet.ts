@@ -32,7 +32,7 @@ const CONTAINERS: readonly [string, string, string, ...number[]][] = [
 
 /** Plays a module's deploy without its pauses. */
 export function preinstall(world: World, module: Module): void {
-  const steps = module.plan({ verb: 'deploy', inventory: loopbackInventory() }, () => '');
+  const steps = module.operations.deploy?.(loopbackInventory()) ?? [];
   for (const { script, work } of steps.filter((step) => step.kind === 'script')) {
     for (const { host: name, inputs } of work) {
       const host = world.get(name);

@@ -1,4 +1,4 @@
-import { textInput, type Call, type ScriptResult, type SimulatedHost, type World } from './world.ts';
+import { listInput, textInput, type Call, type ScriptResult, type SimulatedHost, type World } from './world.ts';
 
 /**
  * The primary since the last failover, by the script that deploys a member. Before one, the first member is primary.
@@ -87,6 +87,25 @@ export function simulateWriteProbe(module: string, through: string, report: (tar
     if (action === 'start') return { lines: [start], exitCode: 0 };
     const isReporting = action === 'stop' && isApplying(call);
     return { lines: isReporting ? report(target).map((check) => `::check ${check} (simulated)`) : [], exitCode: 0 };
+  };
+}
+
+/** Simulates shared/scripts/remove.sh. `parts` are the scripts that deployed what it removes, by PROGRAM or else FRAGMENT. */
+export function simulateUninstall(parts: Readonly<Record<string, readonly string[]>>): (call: Call) => ScriptResult {
+  return (call) => {
+    const fragment = textInput(call, 'FRAGMENT');
+    const deployed = (parts[textInput(call, 'PROGRAM') || fragment] ?? []).filter((part) =>
+      call.host.deployed.has(part),
+    );
+    if (deployed.length === 0) return { lines: [], exitCode: 0 };
+    const files = [textInput(call, 'CONFIG'), fragment && `/etc/haproxy/conf.d/${fragment}`].filter(Boolean);
+    const lines = [
+      ...listInput(call, 'UNITS').map((unit) => `::change service ${unit} stopped and disabled`),
+      ...listInput(call, 'DATA').map((path) => `::change directory ${path} kept under a new name with the date`),
+      ...files.map((file) => `::change file ${file} removed`),
+    ];
+    const then = () => deployed.forEach((part) => call.host.deployed.delete(part));
+    return { lines, exitCode: 0, ...(isApplying(call) && { then }) };
   };
 }
 

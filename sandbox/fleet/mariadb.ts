@@ -1,4 +1,4 @@
-import { membersOf, simulateRemoval, simulateRecovery, simulateWriteProbe } from './failover.ts';
+import { membersOf, simulateUninstall, simulateRecovery, simulateWriteProbe } from './failover.ts';
 import { newFile } from './scripts.ts';
 import { deployment, facts, failDiskFull, textInput } from './world.ts';
 import type { Call, ScriptResult } from './world.ts';
@@ -183,8 +183,5 @@ export const MARIADB_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResu
   }),
   'mariadb/recover-server.sh': (call) => simulateRecovery(call, 'mariadb.service'),
   'mariadb/write-probe.sh': probe,
-  'mariadb/remove-server.sh': simulateRemoval(JOIN, [
-    'service mariadb.service stopped and disabled',
-    'directory /opt/keybuzz/mariadb/data kept under a new name with the date',
-  ]),
+  'mariadb/remove.sh': simulateUninstall({ MariaDB: [JOIN] }),
 };

@@ -1,4 +1,4 @@
-import { membersOf, simulateRemoval, simulateRecovery, simulateWriteProbe } from './failover.ts';
+import { membersOf, simulateUninstall, simulateRecovery, simulateWriteProbe } from './failover.ts';
 import { newFile } from './scripts.ts';
 import { deployment, facts, failDiskFull, listInput, textInput } from './world.ts';
 import type { Call, ScriptResult, SimulatedHost } from './world.ts';
@@ -149,12 +149,6 @@ const probe = simulateWriteProbe('minio', 'each node and the S3 endpoint', (targ
   'lost-writes pass 0 no write lost',
 ]);
 
-const removeServer = simulateRemoval(START, [
-  'service minio.service stopped and disabled',
-  'directory /opt/keybuzz/minio/data kept under a new name with the date',
-  'file /etc/default/minio removed',
-]);
-
 /** Simulates the scripts of the minio module. */
 export const MINIO_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>> = {
   [INSTALL]: install,
@@ -171,9 +165,5 @@ export const MINIO_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult
   'minio/drill-server.sh': simulateLeave({ detail: 'killed (SIGKILL)', ms: 600, check: 'takeover' }),
   'minio/recover-server.sh': (call) => simulateRecovery(call, 'minio.service'),
   'minio/write-probe.sh': probe,
-  'minio/remove-server.sh': (call) => {
-    const { then, ...result } = removeServer(call);
-    if (then === undefined) return result;
-    return { ...result, then: () => [START, INSTALL, HEAL].forEach((part) => call.host.deployed.delete(part)) };
-  },
+  'minio/remove.sh': simulateUninstall({ MinIO: [START, INSTALL, HEAL] }),
 };

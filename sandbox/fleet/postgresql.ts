@@ -2,7 +2,7 @@ import {
   membersOf,
   simulateFailover,
   setPrimary,
-  simulateRemoval,
+  simulateUninstall,
   simulateRecovery,
   simulateWriteProbe,
 } from './failover.ts';
@@ -233,25 +233,6 @@ const probe = simulateWriteProbe('postgresql', 'each HAProxy', (target) => {
   ];
 });
 
-const removeNode = simulateRemoval(SERVER, [
-  'service patroni.service stopped and disabled',
-  'directory /opt/keybuzz/postgresql/data kept under a new name with the date',
-]);
-
-/** Removing a node also removes its etcd. */
-function removeServer(call: Call): ScriptResult {
-  const result = removeNode(call);
-  const { then } = result;
-  if (then === undefined) return result;
-  return {
-    ...result,
-    then: () => {
-      then();
-      call.host.deployed.delete(ETCD);
-    },
-  };
-}
-
 /** Simulates the scripts of the postgresql module. */
 export const POSTGRESQL_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>> = {
   [ETCD]: deployEtcd,
@@ -280,9 +261,5 @@ export const POSTGRESQL_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptR
   'postgresql/promote-server.sh': promote,
   'postgresql/recover-server.sh': (call) => simulateRecovery(call, 'patroni.service'),
   'postgresql/write-probe.sh': probe,
-  'postgresql/remove-proxy.sh': simulateRemoval(PROXY, [
-    'service pgbouncer.service stopped and disabled',
-    'file /etc/haproxy/conf.d/30-postgresql.cfg removed',
-  ]),
-  'postgresql/remove-server.sh': removeServer,
+  'postgresql/remove.sh': simulateUninstall({ PgBouncer: [PROXY], PostgreSQL: [SERVER], etcd: [ETCD] }),
 };

@@ -1,4 +1,4 @@
-import { membersOf, simulateRemoval, simulateRecovery, simulateWriteProbe } from './failover.ts';
+import { membersOf, simulateUninstall, simulateRecovery, simulateWriteProbe } from './failover.ts';
 import { newFile } from './scripts.ts';
 import { deployment, facts, listInput, textInput } from './world.ts';
 import type { Call, ScriptResult, SimulatedHost } from './world.ts';
@@ -143,9 +143,5 @@ export const PROXYSQL_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptRes
   'proxysql/drill-proxy.sh': drillProxy,
   'proxysql/recover-proxy.sh': (call) => simulateRecovery(call, 'proxysql.service'),
   'proxysql/write-probe.sh': probe,
-  'proxysql/remove-proxy.sh': simulateRemoval(PROXY, [
-    'service proxysql.service stopped and disabled',
-    'file /var/lib/proxysql/proxysql.db removed',
-    'file /etc/proxysql.cnf removed',
-  ]),
+  'proxysql/remove.sh': simulateUninstall({ ProxySQL: [PROXY] }),
 };

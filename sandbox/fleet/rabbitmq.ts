@@ -1,4 +1,4 @@
-import { membersOf, simulateFailover, simulateRemoval, simulateRecovery, simulateWriteProbe } from './failover.ts';
+import { membersOf, simulateFailover, simulateUninstall, simulateRecovery, simulateWriteProbe } from './failover.ts';
 import { newFile } from './scripts.ts';
 import { deployment, facts, failDiskFull, textInput } from './world.ts';
 import type { Call, ChangeLine, ScriptResult, SimulatedHost } from './world.ts';
@@ -137,25 +137,6 @@ const probe = simulateWriteProbe('rabbitmq', 'each HAProxy', (target) => [
   'lost-writes pass 0 no write lost',
 ]);
 
-const removeNode = simulateRemoval(SERVER, [
-  'service rabbitmq-server.service stopped and disabled',
-  'directory /opt/keybuzz/rabbitmq/data kept under a new name with the date',
-]);
-
-/** Removing a node also deletes the imported definitions. */
-function removeServer(call: Call): ScriptResult {
-  const performance = removeNode(call);
-  const { then } = performance;
-  if (then === undefined) return performance;
-  return {
-    ...performance,
-    then: () => {
-      then();
-      for (const part of ['bootstrap', 'complete']) call.host.deployed.delete(`${CLUSTER} ${part}`);
-    },
-  };
-}
-
 /** Simulates the scripts of the rabbitmq module. */
 export const RABBITMQ_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>> = {
   [SERVER]: deployServer,
@@ -182,6 +163,8 @@ export const RABBITMQ_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptRes
     }),
   'rabbitmq/recover-server.sh': (call) => simulateRecovery(call, 'rabbitmq-server.service'),
   'rabbitmq/write-probe.sh': probe,
-  'rabbitmq/remove-proxy.sh': simulateRemoval(PROXY, ['file /etc/haproxy/conf.d/50-rabbitmq.cfg removed']),
-  'rabbitmq/remove-server.sh': removeServer,
+  'rabbitmq/remove.sh': simulateUninstall({
+    '50-rabbitmq.cfg': [PROXY],
+    RabbitMQ: [SERVER, `${CLUSTER} bootstrap`, `${CLUSTER} complete`],
+  }),
 };

@@ -43,13 +43,5 @@ export const MOVE_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>
     }),
   'redis/recover-server.sh': (call) => moves.simulateRecovery(call, 'redis-server.service'),
   'redis/write-probe.sh': probe,
-  'redis/remove-proxy.sh': moves.simulateRemoval('redis/deploy-proxy.sh', [
-    'service keybuzz-redis-update-master.timer stopped and disabled',
-    'file /etc/haproxy/conf.d/40-redis.cfg removed',
-  ]),
-  'redis/remove-server.sh': moves.simulateRemoval(SERVER, [
-    'service redis-sentinel.service stopped and disabled',
-    'service redis-server.service stopped and disabled',
-    'directory /opt/keybuzz/redis/data kept under a new name with the date',
-  ]),
+  'redis/remove.sh': moves.simulateUninstall({ 'redis-update-master': ['redis/deploy-proxy.sh'], Redis: [SERVER] }),
 };

@@ -1,30 +1,13 @@
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { readdirSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { listSecrets } from '../../src/modules/contract/secrets.ts';
 import { assembleScript } from '../../src/modules/shared/assemble-script.ts';
 import { buildAssignments } from '../../src/ssh/protocol/transport.ts';
 import type { Call, ChangeLine } from './world.ts';
 
-const MODULES = fileURLToPath(new URL('../../src/modules', import.meta.url));
-
-/** The modules' scripts: `redis/deploy-server.sh` -> its text, without the libraries that are put before it. */
-function loadScripts(): Map<string, string> {
-  const paths = readdirSync(MODULES, { recursive: true, encoding: 'utf8' });
-  const scripts = paths.filter(
-    (path) => /^[a-z0-9]+\/scripts\/[a-z0-9-]+\.sh$/.test(path) && !path.startsWith('shared/'),
-  );
-  return new Map(scripts.map((path) => [path.replace('/scripts', ''), readFileSync(join(MODULES, path), 'utf8')]));
-}
-
-let scripts: Map<string, string> | undefined;
-
-/** Finds out which module's script a host received: `redis/deploy-server.sh`; undefined if it is none of ours. */
+/** The name of the module's script that a host received: `redis/deploy-server.sh`; undefined if it is none of ours. */
 export function scriptIn(text: string): string | undefined {
-  scripts ??= loadScripts();
-  return [...scripts].find(([, own]) => text.includes(own))?.[0];
+  return /^# KeyBuzz script (\S+)$/m.exec(text)?.[1];
 }
 
 /**

@@ -136,7 +136,7 @@ function fixesOf({ alert, isAdopted }: AlertView): Action[] {
   if (module === undefined) return [];
   if (module === hostServices) return checks[0]?.stopped?.flatMap(serviceActions) ?? [];
   if (isAdopted === true) return adoptedActions(module, checks);
-  return module.verbs.includes('deploy') ? [{ id: 'alert_deploy', value: module.name, label: 'Plan a fix' }] : [];
+  return 'deploy' in module.operations ? [{ id: 'alert_deploy', value: module.name, label: 'Plan a fix' }] : [];
 }
 
 function actionsOf(view: AlertView): Action[] {

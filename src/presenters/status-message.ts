@@ -10,7 +10,7 @@ import type { Fact, Message } from './message/message.ts';
 import { bold, join, mark, plainText, quoted, say, type Text } from './message/rich-text.ts';
 import { adoptedActions } from './run/adopted-actions.ts';
 
-type Shown = Pick<Module, 'name' | 'title' | 'isPlural' | 'checks' | 'service' | 'verbs' | 'adoption'>;
+type Shown = Pick<Module, 'name' | 'title' | 'isPlural' | 'checks' | 'service' | 'operations' | 'adoption'>;
 
 /** "2 of 3 in sync" of the value `2/3`. */
 function factValue(value: string, counts = ''): string {
@@ -54,9 +54,9 @@ function stateTitle({ title, isPlural }: Pick<Module, 'title' | 'isPlural'>, { s
 }
 
 function nextActions(module: Shown, state: ModuleState, { runId, checks, management }: StatusRun): Action[] {
-  const { name: value, verbs } = module;
+  const { name: value, operations } = module;
   const deploy = (label: string, typed: string): Action[] =>
-    verbs.includes('deploy') ? [{ id: 'alert_deploy', value, label, style: 'primary', typed }] : [];
+    'deploy' in operations ? [{ id: 'alert_deploy', value, label, style: 'primary', typed }] : [];
   const adopt: Action[] =
     management === 'unmanaged' ? [{ id: 'retry', value: `adopt ${value}`, label: 'Plan adoption' }] : [];
   const fixes = {

@@ -54,7 +54,7 @@ function assertError(error: unknown): void {
 /** The inputs of all scripts in the plans and probes of Redis, which gets every cell that any module gets but the FQDN. */
 function listInputs(inventory: Inventory): string[] {
   const steps = (['deploy', 'failover', 'drill', 'validate', 'remove'] as const).flatMap(
-    (verb) => planOf({ verb, module: 'redis' }, { inventory, modules: MODULES, hashOf: () => 'h' }).plan.steps,
+    (verb) => planOf({ verb, module: 'redis' }, { inventory, modules: MODULES }).plan.steps,
   );
   const work = [...steps.flatMap((step) => (step.kind === 'script' ? step.work : [])), ...redis.probes(inventory)];
   return [...work.flatMap(({ inputs }) => Object.values(inputs).flat()), ...inventory.hosts.map(({ fqdn }) => fqdn)];

@@ -12,22 +12,38 @@ import type { RunEvent } from '../../src/jobs/run/events.ts';
 import { applyEvent } from '../../src/jobs/run/reduce.ts';
 import type { StartRequest } from '../../src/jobs/run/run-id.ts';
 import type { RunState } from '../../src/jobs/run/state.ts';
-import type { Module } from '../../src/modules/contract/module.ts';
-import type { Step } from '../../src/modules/contract/plan.ts';
+import type { Module, Operation } from '../../src/modules/contract/module.ts';
 
 export const inventory = loadInventory(join(import.meta.dirname, '..', '..', 'inventory', 'servers.tsv'));
 
 /** Contains the script's name, so that a test sees it in the plan. */
 export const hashOf = (script: string) => `hash of ${script}`;
 
-function module(name: string, number: number, stack: string): Module {
+function module(name: string, number: number, stack: string, verbs: readonly string[]): Module {
   const hosts: Module['hosts'] = (of) => select(of, { stack });
+  const operation =
+    (verb: string): Operation =>
+    (of) => [
+      {
+        kind: 'script',
+        id: 'install',
+        title: `Install ${name}`,
+        risk: 'disruptive',
+        mode: 'change',
+        script: `${name}/${verb}.sh`,
+        scriptHash: '',
+        order: 'one-by-one',
+        work: hosts(of).map((host) => ({ host: host.name, inputs: {} })),
+        timeoutSeconds: 60,
+        gateSeconds: 0,
+      },
+    ];
   return {
     name,
     number,
     title: `The ${name} module`,
     requires: [],
-    verbs: ['status', 'plan', 'deploy'],
+    operations: Object.fromEntries(verbs.map((verb) => [verb, operation(verb)])),
     locks: [name, 'haproxy', name],
     credentials: [],
     hosts,
@@ -42,29 +58,11 @@ function module(name: string, number: number, stack: string): Module {
         source: 'the tests',
       },
     ],
-    plan: ({ verb, inventory: of }, hash): Step[] => [
-      {
-        kind: 'script',
-        id: 'install',
-        title: `Install ${name}`,
-        risk: 'disruptive',
-        mode: 'change',
-        script: `${name}/${verb}.sh`,
-        scriptHash: hash(`${name}/${verb}.sh`),
-        order: 'one-by-one',
-        work: hosts(of).map((host) => ({ host: host.name, inputs: {} })),
-        timeoutSeconds: 60,
-        gateSeconds: 0,
-      },
-    ],
   };
 }
 
-export const redis: Module = {
-  ...module('redis', 4, 'redis-sentinel'),
-  verbs: ['status', 'plan', 'deploy', 'failover', 'drill', 'validate', 'remove'],
-};
-export const postgresql = module('postgresql', 3, 'patroni-node');
+export const redis = module('redis', 4, 'redis-sentinel', ['deploy', 'failover', 'drill', 'validate', 'remove']);
+export const postgresql = module('postgresql', 3, 'patroni-node', ['deploy']);
 export const modules = [postgresql, redis];
 export const known = {
   modules: modules.map(({ name }) => name),

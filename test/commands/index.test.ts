@@ -126,7 +126,9 @@ describe('a decision', () => {
   });
 
   it('to cancel the validation of a module needs more than read access, also at the terminal', async () => {
-    const { engine, slack, terminal } = open([{ ...redis, plan: () => [checksStep('checks', 'Ask', [], 0)] }]);
+    const { engine, slack, terminal } = open([
+      { ...redis, operations: { validate: () => [checksStep('checks', 'Ask', [], 0)] } },
+    ]);
     await slack('U0OLGA', 'validate redis');
     await errorOf(terminal('root', 'cancel lusab-babad'));
     expect(engine.decisions).toEqual([]);

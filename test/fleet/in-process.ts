@@ -7,10 +7,11 @@ import { openEngine, type Closer, type RunState } from '../../src/jobs/index.ts'
 import { startWorker } from '../../src/jobs/start-worker.ts';
 import type { CheckResult } from '../../src/modules/contract/checks.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
-import { highestRisk, type OfferedVerb } from '../../src/modules/contract/plan.ts';
+import { highestRisk } from '../../src/modules/contract/plan.ts';
 import { assembleScript } from '../../src/modules/index.ts';
 import { freshPrefix, startRedis } from '../helpers/redis.ts';
 import { ANDRE, OLGA } from '../helpers/runs.ts';
+import { withRealHashes } from '../modules/operations.ts';
 import { openFleet, type Fleet } from './host/fleet.ts';
 
 export interface InProcessOptions {
@@ -41,7 +42,7 @@ export interface OwnWorker {
   /** The types of a run's events, in order. */
   typesOf(runId: string): Promise<string[]>;
   /** Runs a module's verb in the same way. */
-  run(verb: Exclude<OfferedVerb, 'plan'>, module: Module): Promise<RunState>;
+  run(verb: string, module: Module): Promise<RunState>;
   /** Resumes a paused run. */
   resume(runId: string): Promise<RunState>;
   abandon(runId: string): Promise<RunState>;
@@ -56,8 +57,6 @@ export interface InProcess extends OwnWorker {
   inventory: Inventory;
   credentialsDirectory: string;
 }
-
-const HASH_OF = (script: string): string => assembleScript(script).hash;
 
 /** Opens hosts, and a directory with everything that a worker needs. Adds their closers in the order of opening. */
 async function openPlace({ hosts, platform, credentials = {} }: InProcessOptions, closers: Closer[]) {
@@ -143,7 +142,7 @@ export async function openOwnWorker(place: Place, modules: readonly Module[]): P
   }
 
   async function perform(command: ModuleRequest, planned = modules): Promise<RunState> {
-    const { plan } = planOf(command, { inventory, modules: planned, hashOf: HASH_OF });
+    const plan = withRealHashes(planOf(command, { inventory, modules: planned }).plan);
     const risk = highestRisk(plan.steps);
     const { state } = await engine.startRun({
       command: plan.title,
@@ -158,7 +157,7 @@ export async function openOwnWorker(place: Place, modules: readonly Module[]): P
     return untilDone(state.runId, 0);
   }
 
-  function run(verb: Exclude<OfferedVerb, 'plan'>, module: Module): Promise<RunState> {
+  function run(verb: string, module: Module): Promise<RunState> {
     const planned = modules.map((one) => (one.name === module.name ? module : one));
     return perform({ verb, module: module.name }, planned);
   }

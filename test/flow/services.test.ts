@@ -49,7 +49,7 @@ const cluster: Module = {
     { ...extra, id: 'setting', isSetting: true },
   ],
   restartChecks: ['in-sync'],
-  adoption: { ports: {}, canFailOver: true, repair: { check: 'repaired', purpose: 'repair it', plan: () => [] } },
+  adoption: { ports: {}, canFailOver: true, repair: { check: 'repaired', purpose: 'repair it', operation: () => [] } },
   assess: (inventory, answers) => [
     ...redis.assess(inventory, answers),
     ...['repaired', 'in-sync', 'setting'].map((check) => ({

@@ -10,6 +10,7 @@ import { openEngine, type Closer, type Engine, type RunState } from '../../src/j
 import { startWorker } from '../../src/jobs/start-worker.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import { assembleScript } from '../../src/modules/index.ts';
+import { withRealHashes } from '../modules/operations.ts';
 import { freshPrefix, type PrivateRedis } from './redis.ts';
 import { ANDRE, OLGA } from './runs.ts';
 
@@ -68,7 +69,6 @@ export async function openWorkerBench(
   const common = { endpoint, prefix: freshPrefix(), sweepMs: 200, warn: () => undefined };
   const engine = openEngine(common);
   closers.push(() => engine.close());
-  const hashOf = (script: string): string => assembleScript(script).hash;
   let interactions = 0;
   const interaction = () => `interaction-${(interactions += 1)}`;
 
@@ -106,7 +106,8 @@ export async function openWorkerBench(
     },
     prefix: common.prefix,
     async start(command, breakGlass) {
-      const { plan, previewOnly = false } = planOf(command, { inventory, modules, hashOf });
+      const { plan: unhashed, previewOnly = false } = planOf(command, { inventory, modules });
+      const plan = withRealHashes(unhashed);
       const { state } = await engine.startRun({
         command: plan.title,
         plan,

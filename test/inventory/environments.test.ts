@@ -25,8 +25,7 @@ function execute(command: string) {
 
 describe('a host of another environment', () => {
   it('joins no cluster, and changes no step of any deploy', () => {
-    const deployAll = (of: Inventory) =>
-      planOf({ verb: 'deploy', module: 'all' }, { inventory: of, modules: MODULES, hashOf });
+    const deployAll = (of: Inventory) => planOf({ verb: 'deploy', module: 'all' }, { inventory: of, modules: MODULES });
     expect(select(inventory, { role: 'k3s', subrole: 'worker' })).toHaveLength(5);
     expect(deployAll(inventory)).toEqual(deployAll(production));
   });

@@ -2,18 +2,20 @@ import { planEnroll, planOf, type ModuleRequest, type PlanSources } from '../../
 import { planPower } from '../../src/commands/planning/power.ts';
 import { planLogs, planRestart, planServices } from '../../src/commands/planning/services.ts';
 import { withAdopted } from '../../src/modules/contract/adopted.ts';
-import type { Module } from '../../src/modules/contract/module.ts';
+import { listVerbs, type Module } from '../../src/modules/contract/module.ts';
 import type { Plan } from '../../src/modules/contract/plan.ts';
 import { MODULES } from '../../src/modules/index.ts';
 import { inventory } from '../commands/fakes.ts';
 
 const ADOPTABLE = MODULES.filter(({ adoption }) => adoption !== undefined).map(({ name }) => name);
 
-const deployed: PlanSources = { inventory, modules: MODULES, hashOf: () => '' };
+const deployed: PlanSources = { inventory, modules: MODULES };
 const adopted: PlanSources = { ...deployed, modules: withAdopted(MODULES, ADOPTABLE) };
 
-function planVerbs({ name, verbs }: Module, sources: PlanSources): Plan[] {
-  return verbs.filter((verb) => verb !== 'plan').map((verb) => planOf({ verb, module: name }, sources).plan);
+function planVerbs(module: Module, sources: PlanSources): Plan[] {
+  return listVerbs(module)
+    .filter((verb) => verb !== 'plan')
+    .map((verb) => planOf({ verb, module: module.name }, sources).plan);
 }
 
 function planOnHosts(sources: PlanSources): Plan[] {

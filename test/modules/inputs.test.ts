@@ -2,6 +2,7 @@ import { describe, expect, it } from '@jest/globals';
 import type { HostWork } from '../../src/modules/contract/plan.ts';
 import { listSecrets } from '../../src/modules/contract/secrets.ts';
 import { assembleScript, MODULES } from '../../src/modules/index.ts';
+import { pathOfScript } from '../../src/modules/shared/assemble-script.ts';
 import { inventory } from '../commands/fakes.ts';
 import { ALL_PLANS } from './all-plans.ts';
 import { Origins } from './evaluation/origins.ts';
@@ -20,7 +21,7 @@ const calls: (HostWork & { script: string })[] = [
 const scripts = allScripts();
 
 describe.each([...new Set(calls.map(({ script }) => script))])('%s', (name) => {
-  const script = scripts.find(({ path }) => path === `modules/${name.replace('/', '/scripts/')}`);
+  const script = scripts.find(({ path }) => path === `modules/${pathOfScript(name)}`);
   if (script === undefined) throw new Error(`There is no script ${name}.`);
   const origins = new Origins(script);
   const secrets = listSecrets(assembleScript(name).text).map((secret) => secret.name);

@@ -2,25 +2,21 @@ import { describe, expect, it } from '@jest/globals';
 import { planChecklist } from '../../src/commands/planning/stages.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import { createModules } from '../../src/modules/index.ts';
-import { memberFinder } from '../../src/modules/shared/members.ts';
+import { defineModule } from '../../src/modules/shared/define-module.ts';
 import { checklistOf } from '../../src/presenters/run/checklist.ts';
-import { hashOf, inventory } from '../commands/fakes.ts';
+import { inventory } from '../commands/fakes.ts';
 import { open } from '../commands/slack-and-terminal.ts';
 import { Rehearsal } from '../helpers/rehearsal.ts';
 import { requested } from '../helpers/runs.ts';
 
-const ROLES = { servers: { hosts: { role: 'vectordb' }, count: 1, ports: { qdrant: ['6333', '6334 from any'] } } };
-const findMembers = memberFinder('qdrant', ROLES);
-
 /** Everything that a new module has to define. */
-const qdrant: Module = {
+const qdrant = defineModule({
   name: 'qdrant',
   number: 12,
   title: 'Qdrant',
   requires: ['base'],
-  verbs: ['status'],
-  locks: ['qdrant'],
-  credentials: [],
+  roles: { servers: { hosts: { role: 'vectordb' }, count: 1, ports: { qdrant: ['6333', '6334 from any'] } } },
+  status: ({ servers }) => [{ script: 'status-server.sh', on: servers, timeoutSeconds: 20 }],
   checks: [
     {
       id: 'answers',
@@ -30,13 +26,9 @@ const qdrant: Module = {
       source: 'the tests',
     },
   ],
-  roles: ROLES,
-  checklist: [{ section: 'stateful', title: 'Qdrant' }],
-  hosts: (of) => findMembers(of).servers,
-  plan: () => [],
-  probes: () => [],
   assess: () => [{ check: 'answers', answer: 'pass', value: '', text: 'it answers' }],
-};
+  checklist: [{ section: 'stateful', title: 'Qdrant' }],
+});
 
 const modules = createModules([qdrant]);
 
@@ -54,7 +46,7 @@ describe('a module that is added to the list', () => {
   });
 
   it('has its checks and its line in the platform checklist', () => {
-    const { plan } = planChecklist({ modules, inventory, hashOf });
+    const { plan } = planChecklist({ modules, inventory });
     const run = new Rehearsal(requested(plan));
     for (let next = run.settle(); next.do === 'ask-checks'; next = run.settle()) {
       const { step } = next;

@@ -8,11 +8,9 @@ import type { Module } from '../../src/modules/contract/module.ts';
 import { Step, type ScriptStep } from '../../src/modules/contract/plan.ts';
 import { listSecrets } from '../../src/modules/contract/secrets.ts';
 import { assembleScript, findModule, MODULES } from '../../src/modules/index.ts';
-import { stepsOf } from '../../src/modules/shared/steps.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const inventory = loadInventory(join(ROOT, 'inventory/servers.tsv'));
-const hashOf = (script: string): string => assembleScript(script).hash;
 
 /** Checks that need no answers from hosts. */
 const ANSWERED_BY_FILE = ['inventory/unique', 'inventory/servers', 'inventory/roles'];
@@ -23,7 +21,8 @@ const READS = /\/(?:status|test)-/;
 /** A write probe's last step only reads. */
 const isVerdict = (step: ScriptStep): boolean => step.work[0]?.inputs.ACTION === 'verdict';
 
-const allSteps = (module: Module): Step[] => module.verbs.flatMap((verb) => stepsOf(module, verb, inventory, hashOf));
+const allSteps = (module: Module): Step[] =>
+  Object.values(module.operations).flatMap((operation) => operation(inventory, module.hosts(inventory)[0]?.name));
 
 describe('the registry', () => {
   it('has every folder of src/modules, and only those', () => {
@@ -40,12 +39,13 @@ describe('the registry', () => {
 
 describe.each(MODULES.map((module) => [module.name, module] as const))('module %s', (_, module) => {
   it('plans valid steps with unique ids, and always the same ones', () => {
-    for (const verb of module.verbs) {
-      const steps = stepsOf(module, verb, inventory, hashOf);
+    for (const operation of Object.values(module.operations)) {
+      const plan = () => operation(inventory, module.hosts(inventory)[0]?.name);
+      const steps = plan();
       expect(steps).not.toEqual([]);
       expect(steps.map((step) => Step.parse(step))).toEqual(steps);
       expect(new Set(steps.map((step) => step.id)).size).toBe(steps.length);
-      expect(stepsOf(module, verb, inventory, hashOf)).toEqual(steps);
+      expect(plan()).toEqual(steps);
     }
   });
 

@@ -11,7 +11,7 @@ type Arguments = SlackActionMiddlewareArgs<BlockAction> & AllMiddlewareArgs;
 
 /** The modules that a form can offer for this verb. */
 function modulesWith(kind: RunKind): string[] {
-  return MODULES.filter(({ verbs }) => verbs.includes(kind)).map(({ name }) => name);
+  return MODULES.filter(({ operations }) => kind in operations).map(({ name }) => name);
 }
 
 /** The trigger expires after 3 s, so the form is opened before anything else. */

@@ -1,14 +1,14 @@
-import { CommandError, RefusedError } from '../../core/errors.ts';
+import { CommandError, RefusedError, type KeybuzzError } from '../../core/errors.ts';
 import { hashOf as hashOfValue } from '../../core/hash.ts';
-import type { Module } from '../../modules/contract/module.ts';
-import { isChange, type OfferedVerb, type Plan, type Step } from '../../modules/contract/plan.ts';
+import { listVerbs, type Module } from '../../modules/contract/module.ts';
+import { isChange, type Plan, type Step } from '../../modules/contract/plan.ts';
 import { whatWorksOn } from '../../modules/contract/adopted.ts';
-import { adoptSteps, stepsOf } from '../../modules/shared/steps.ts';
+import { checksStep } from '../../modules/shared/steps.ts';
 import { ALL } from '../grammar/spec.ts';
 import type { AccessRequest } from '../policy/rules.ts';
 import { planEmergency } from './emergency-failover.ts';
 import { KNOWN_HOSTS_LOCK, requestOnLock } from './lock-names.ts';
-import { deploySteps, planAll, planChecklist, targetsOf, type PlanSources } from './stages.ts';
+import { planAll, planChecklist, requirementSteps, targetsOf, type PlanSources } from './stages.ts';
 
 /** A plan, and what it would touch. */
 export interface PlannedRun {
@@ -21,7 +21,8 @@ export interface PlannedRun {
 
 /** A command for one module or for all of them. */
 export interface ModuleRequest {
-  verb: OfferedVerb;
+  /** `status`, `plan`, or one of the module's operations. */
+  verb: string;
   /** `all` for `deploy` and `plan`; empty for `validate`: the whole checklist. */
   module: string;
   /** Also remove what isn't ours. */
@@ -43,43 +44,42 @@ function findModule(name: string, modules: readonly Module[]): Module {
   });
 }
 
-/** The same for every module: all its checks, once; none has to pass. */
-function statusSteps(module: Module): Step[] {
-  const title = `Check ${module.name}`;
-  return [{ kind: 'checks', id: 'checks', title, risk: 'none', must: [], deadlineSeconds: 0 }];
+/** The flag that selects another operation of the same verb, after a space; empty without one. */
+function flagIn({ prune, undo, emergency }: ModuleRequest): string {
+  if (emergency !== undefined) return ' --emergency';
+  return prune === true ? ' --prune' : undo === true ? ' --undo' : '';
 }
 
-/** Throws CommandError when `--prune` doesn't apply. */
-function refusePrune({ verb, module: name, prune }: ModuleRequest, module: Module | undefined): void {
-  if (prune === undefined || (module?.prunes === true && (verb === 'deploy' || verb === 'plan'))) return;
-  throw new CommandError(`\`${verb} ${name}\` doesn't support \`--prune\`.`, {
-    code: 'KEYBUZZ_NOT_PRUNABLE',
+function unsupportedFlag(request: ModuleRequest): CommandError {
+  return new CommandError(`\`${request.verb} ${request.module}\` doesn't support \`${flagIn(request).trim()}\`.`, {
+    code: 'KEYBUZZ_FLAG_NOT_OFFERED',
     fix: 'Leave the flag out.',
   });
 }
 
 const NOT_OURS = "it was adopted, so KeyBuzz doesn't manage its installation.";
 
-/** Throws CommandError when the module lacks the verb, RefusedError when that is because it was adopted. */
-function refuseUnlessOffered(module: Module, verb: OfferedVerb): void {
-  const { name, verbs, isAdopted } = module;
-  if (verb === 'status' || verbs.includes(verb)) return;
+/** CommandError when the module lacks the verb, RefusedError when that is because it was adopted. */
+function unsupportedVerb(module: Module, verb: string): KeybuzzError {
+  const { name, isAdopted } = module;
   const code = 'KEYBUZZ_VERB_NOT_OFFERED';
   if (isAdopted !== true) {
-    throw new CommandError(`${name} doesn't support \`${verb}\`.`, { code, fix: `Choose from ${verbs.join(', ')}.` });
+    const fix = `Choose from ${listVerbs(module).join(', ')}.`;
+    return new CommandError(`${name} doesn't support \`${verb}\`.`, { code, fix });
   }
   const reason = ['validate', 'failover', 'drill'].includes(verb)
     ? `\`${verb}\` is not tested on an adopted ${module.title}.`
     : `Can't ${verb} ${name}: ${NOT_OURS}`;
-  throw new RefusedError(reason, { code, fix: whatWorksOn(module) });
+  return new RefusedError(reason, { code, fix: whatWorksOn(module) });
 }
 
-function stepsFor({ verb, override, prune, undo }: ModuleRequest, module: Module, sources: PlanSources): Step[] {
-  if (verb === 'status') return statusSteps(module);
-  if (undo === true) return adoptSteps(module, sources.inventory, sources.hashOf, true);
-  if (verb !== 'deploy') return stepsOf(module, verb, sources.inventory, sources.hashOf);
-  const { requirements, steps } = deploySteps(module, sources, { override, prune: prune === true });
-  return [...requirements, ...steps];
+/** The steps of the module's operation. Throws when it has none for this verb and flag. */
+function stepsFor(verb: string, request: ModuleRequest, module: Module, sources: PlanSources): Step[] {
+  if (verb === 'status') return [checksStep('checks', `Check ${module.name}`, [], 0)];
+  if (!(verb in module.operations)) throw unsupportedVerb(module, verb);
+  const steps = module.operations[verb + flagIn(request)]?.(sources.inventory, request.emergency);
+  if (steps === undefined) throw unsupportedFlag(request);
+  return verb === 'deploy' ? [...requirementSteps(module, steps, sources.modules, request.override), ...steps] : steps;
 }
 
 /**
@@ -91,20 +91,17 @@ export function planOf(request: ModuleRequest, sources: PlanSources): PlannedRun
   const { verb: requested, override, emergency } = request;
   const preview = requested === 'plan' ? { previewOnly: true as const } : {};
   if (request.module === ALL) {
-    refusePrune(request, undefined);
+    if (flagIn(request) !== '') throw unsupportedFlag(request);
     return { ...planAll(requested === 'plan' ? 'plan' : 'deploy', sources, override), ...preview };
   }
   if (requested === 'validate' && request.module === '') return planChecklist(sources);
   const { inventory, modules } = sources;
   const module = findModule(request.module, modules);
   const verb = requested === 'plan' ? 'deploy' : requested;
-  refuseUnlessOffered(module, verb);
-  if (emergency !== undefined) return planEmergency(module, emergency, sources);
-  refusePrune(request, module);
-  const steps = stepsFor({ ...request, verb }, module, sources);
-  const flag = request.prune === true ? ' --prune' : request.undo === true ? ' --undo' : '';
+  const steps = stepsFor(verb, request, module, sources);
+  if (emergency !== undefined) return planEmergency(module, emergency, steps, sources);
   const plan: Plan = {
-    title: `${verb} ${module.name}${flag}`,
+    title: `${verb} ${module.name}${flagIn(request)}`,
     verb,
     module: module.name,
     steps,

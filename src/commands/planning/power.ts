@@ -2,11 +2,10 @@ import { CommandError } from '../../core/errors.ts';
 import { hostNamed, select, type Host } from '../../inventory/index.ts';
 import { type Module, type Restarted, hostsOfModule } from '../../modules/contract/module.ts';
 import type { HetznerStep, Plan, Step } from '../../modules/contract/plan.ts';
-import { checksStep, probeHostOf } from '../../modules/shared/steps.ts';
+import { probeHostOf } from '../../modules/shared/roles.ts';
+import { BOOT_SCRIPT, checksStep } from '../../modules/shared/steps.ts';
 import type { AccessRequest } from '../policy/rules.ts';
 import type { PlanSources } from './stages.ts';
-
-export const BOOT_SCRIPT = 'base/boot-id.sh';
 
 /** For the host to stop its services, and for Hetzner to carry out the request. */
 const POWER_TIMEOUT_SECONDS = 600;
@@ -18,7 +17,7 @@ const RECOVERY_SECONDS = 300;
 export function modulesOn(host: Pick<Host, 'name'>, { inventory, modules }: PlanSources): Module[] {
   return modules.filter(
     (module) =>
-      (module.isAdopted ?? module.verbs.includes('deploy')) && hostsOfModule(module, inventory).includes(host.name),
+      (module.isAdopted ?? 'deploy' in module.operations) && hostsOfModule(module, inventory).includes(host.name),
   );
 }
 
@@ -26,6 +25,11 @@ export function modulesOn(host: Pick<Host, 'name'>, { inventory, modules }: Plan
 export function locksOn(modules: readonly Module[]): string[] {
   const own = modules.flatMap(({ name, locks, isPerHost }) => (isPerHost === true ? [name] : locks));
   return [...new Set(own)].sort();
+}
+
+/** For whoever approves that a host goes down: a line for each module on it, and one for the locks. */
+export function describeMembership(host: string, modules: readonly Module[], locks: readonly string[]): string[] {
+  return [...modules.map(({ name, title }) => `${host} is part of ${name} (${title})`), `locks: ${locks.join(', ')}`];
 }
 
 /** A module's checks before and after the work. Modules that are checked per host are only checked on this one. */
@@ -42,7 +46,7 @@ export function checksAround(module: Module, host: Pick<Host, 'name'>, work: str
 
 /** What these modules must do after a restart or reboot, before their checks can pass again. */
 export function catchUpSteps(modules: readonly Module[], restarted: Restarted, sources: PlanSources): Step[] {
-  return modules.flatMap((module) => module.catchUp?.(sources.inventory, restarted, sources.hashOf) ?? []);
+  return modules.flatMap((module) => module.catchUp?.(sources.inventory, restarted) ?? []);
 }
 
 /** Refuses to reboot a node that an adopted cluster would not survive without, or would not get back. */
@@ -61,7 +65,7 @@ export function planPower(
   { host: name, isHard }: { host: string; isHard: boolean },
   sources: PlanSources,
 ): { plan: Plan; requests: AccessRequest[] } {
-  const { inventory, hashOf } = sources;
+  const { inventory } = sources;
   const host = hostNamed(inventory, name);
   if (host === undefined || probeHostOf(inventory)?.name === name) {
     throw new CommandError(`Can't reboot ${name}: KeyBuzz runs on it.`, {
@@ -72,7 +76,6 @@ export function planPower(
   const modules = modulesOn(host, sources);
   const locks = locksOn(modules);
   const checks = modules.map((module) => checksAround(module, host, 'reboot'));
-  const partOf = modules.map(({ name: module, title }) => `${name} is part of ${module} (${title})`);
   const power: HetznerStep = {
     kind: 'hetzner',
     id: 'power',
@@ -84,8 +87,8 @@ export function planPower(
         host: name,
         address: host.privateIp,
         command: isHard ? 'hard-reboot' : 'reboot',
-        partOf: [...partOf, `locks: ${locks.join(', ')}`],
-        bootScript: { script: BOOT_SCRIPT, scriptHash: hashOf(BOOT_SCRIPT) },
+        partOf: describeMembership(name, modules, locks),
+        bootScript: BOOT_SCRIPT,
       },
     ],
     timeoutSeconds: POWER_TIMEOUT_SECONDS,

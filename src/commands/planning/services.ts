@@ -1,6 +1,7 @@
+import { select } from '../../inventory/index.ts';
 import type { Plan, Step } from '../../modules/contract/plan.ts';
 import { hostServices } from '../../modules/services/index.ts';
-import { checksStep, scriptStep } from '../../modules/shared/steps.ts';
+import { checksStep, expandTask, type ScriptTask } from '../../modules/shared/steps.ts';
 import type { PlannedRun, PlanSources } from './plan.ts';
 import { catchUpSteps, checksAround, locksOn, modulesOn } from './power.ts';
 
@@ -17,6 +18,12 @@ interface Target {
   service: string;
 }
 
+/** A script of the module `services` for one service. */
+function serviceStep({ host, service }: Target, { inventory }: PlanSources, task: Omit<ScriptTask, 'on'>): Step {
+  const on = select(inventory, { name: host });
+  return expandTask({ ...task, on }, { name: module, inputs: { SERVICE_NAME: service } });
+}
+
 function planRead(verb: string, subject: string, step: Step, targets: string[]): PlannedRun {
   const plan: Plan = { title: `${verb} ${subject}`.trim(), verb, module, steps: [step], locks: [] };
   return { plan, requests: [{ verb, isRead: true, module, targets }] };
@@ -29,14 +36,14 @@ export function planServices(host: string, { inventory }: PlanSources): PlannedR
 }
 
 /** Reads the end of a service's log. */
-export function planLogs({ host, service }: Target, { hashOf }: PlanSources): PlannedRun {
-  const step = scriptStep(hashOf, {
+export function planLogs({ host, service }: Target, sources: PlanSources): PlannedRun {
+  const step = serviceStep({ host, service }, sources, {
     id: 'log',
     title: 'Read the log',
-    script: 'services/status-log.sh',
+    script: 'status-log.sh',
     mode: 'read',
     risk: 'none',
-    work: [{ host, inputs: { SERVICE_NAME: service, LOG_LINES: String(LOG_LINES) } }],
+    inputs: { LOG_LINES: String(LOG_LINES) },
     timeoutSeconds: 30,
     redactsAll: true,
   });
@@ -52,12 +59,11 @@ export function planRestart({ host, service }: Target, sources: PlanSources): Pl
   // Checking base would suppress its alerts for all hosts.
   const checked = [...modules.filter(({ isPerHost }) => isPerHost !== true), hostServices];
   const checks = checked.map((one) => checksAround(one, { name: host }, 'restart'));
-  const restart = scriptStep(sources.hashOf, {
+  const restart = serviceStep({ host, service }, sources, {
     id: 'restart',
     title: 'Restart the service',
     effect: 'Its clients lose their connections',
-    script: 'services/restart-service.sh',
-    work: [{ host, inputs: { SERVICE_NAME: service } }],
+    script: 'restart-service.sh',
     timeoutSeconds: RESTART_SECONDS,
   });
   const steps = [

@@ -1,6 +1,6 @@
 import { RefusedError } from '../../core/errors.ts';
 import type { Inventory } from '../../inventory/index.ts';
-import { type Module, type ScriptHash, requiredChecksOf } from '../../modules/contract/module.ts';
+import { type Module, requiredChecksOf } from '../../modules/contract/module.ts';
 import { orderOf } from '../../modules/contract/order.ts';
 import {
   isChange,
@@ -17,7 +17,6 @@ import type { AccessRequest } from '../policy/rules.ts';
 export interface PlanSources {
   inventory: Inventory;
   modules: readonly Module[];
-  hashOf: ScriptHash;
 }
 
 /** How long the checks of a freshly deployed module may take to pass. */
@@ -58,16 +57,16 @@ function refuseAdoptedAccounts({ name, credentials }: Module, modules: readonly 
   });
 }
 
-/** The steps that deploy a module, and the checks of the modules it requires, which come first. */
-export function deploySteps(
+/** The checks of the modules that one requires, which come before these steps of its deploy. Throws RefusedError. */
+export function requirementSteps(
   module: Module,
-  { inventory, modules, hashOf }: PlanSources,
-  { override, prune }: { override: string | undefined; prune: boolean },
-): { requirements: ChecksStep[]; steps: Step[] } {
+  steps: readonly Step[],
+  modules: readonly Module[],
+  override: string | undefined,
+): ChecksStep[] {
   refuseAdoptedAccounts(module, modules);
-  const steps = module.plan({ verb: 'deploy', inventory, ...(prune ? { prune } : {}) }, hashOf);
   const required = modules.filter(({ name }) => module.requires.includes(name));
-  return { requirements: required.map((one) => requirement(one, steps, override)), steps };
+  return required.map((one) => requirement(one, steps, override));
 }
 
 /** A module's steps as one stage of a longer plan; their ids and titles start with the module's name. */
@@ -94,7 +93,7 @@ function planOfStages(title: string, verb: string, staged: readonly Staged[]): P
 
 const hasStage = ({ partOf }: Module): boolean => partOf === undefined;
 
-const canDeploy = ({ verbs, isAdopted }: Module): boolean => verbs.includes('deploy') && isAdopted !== true;
+const canDeploy = ({ operations, isAdopted }: Module): boolean => 'deploy' in operations && isAdopted !== true;
 
 /** The stage of a module that can't be deployed, only checked. Others require it. */
 function checkStage(module: Module, override: string | undefined): Staged {
@@ -107,7 +106,8 @@ function checkStage(module: Module, override: string | undefined): Staged {
  * modules that can only be checked had their own stage.
  */
 function deployStage(module: Module, sources: PlanSources, override: string | undefined): Staged {
-  const { requirements, steps } = deploySteps(module, sources, { override, prune: false });
+  const steps = module.operations.deploy?.(sources.inventory) ?? [];
+  const requirements = requirementSteps(module, steps, sources.modules, override);
   const isDeployed = ({ of }: ChecksStep) => sources.modules.some((one) => one.name === of && canDeploy(one));
   const checks = requirements.filter(isDeployed).map((step) => ({ ...step, deadlineSeconds: SETTLING_SECONDS }));
   return stageOf(module, [...checks, ...steps]);

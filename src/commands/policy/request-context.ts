@@ -2,7 +2,7 @@ import { RefusedError } from '../../core/errors.ts';
 import type { Inventory } from '../../inventory/index.ts';
 import type { Engine } from '../../jobs/engine.ts';
 import type { RunState } from '../../jobs/run/state.ts';
-import type { Module, ScriptHash } from '../../modules/contract/module.ts';
+import type { Module } from '../../modules/contract/module.ts';
 import {
   highestRisk,
   isChange,
@@ -57,7 +57,8 @@ export interface ExecuteDeps {
   /** Gives the current policy; may throw ConfigError. */
   policy: () => Policy;
   modules: readonly Module[];
-  hashOf: ScriptHash;
+  /** The SHA-256 (hex) of an assembled script. */
+  hashOf: (script: string) => string;
 }
 
 /** What one command is authorised and executed with. */

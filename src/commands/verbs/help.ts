@@ -1,4 +1,4 @@
-import type { Module } from '../../modules/contract/module.ts';
+import { listVerbs, type Module } from '../../modules/contract/module.ts';
 import type { Risk } from '../../modules/contract/plan.ts';
 import type { Reply, UsageLine } from '../../presenters/reply.ts';
 import { ALL, usageOf } from '../grammar/spec.ts';
@@ -17,9 +17,8 @@ const RISK_NOTES: Readonly<Record<Risk, string>> = {
 const needsModule = ({ parameters }: Verb): boolean =>
   Object.values(parameters).some(({ kind, isOptional }) => kind === 'module' && isOptional !== true);
 
-/** True when the module has the verb: `plan` comes with `deploy`, and `status` works for every module. */
 function offers(module: Module, { name }: Verb): boolean {
-  return name === 'status' || module.verbs.some((one) => one === (name === 'plan' ? 'deploy' : name));
+  return listVerbs(module).includes(name);
 }
 
 /** False for a verb that needs a module when no module has it. */

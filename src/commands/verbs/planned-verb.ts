@@ -7,6 +7,7 @@ import type { Reply } from '../../presenters/reply.ts';
 import { format } from '../grammar/format.ts';
 import type { Args, Flag, Parameter, Values } from '../grammar/spec.ts';
 import { hashPlan, type PlannedRun, type PlanSources } from '../planning/plan.ts';
+import { withScriptHashes } from '../planning/script-hashes.ts';
 import { refuseWhileFrozen } from '../policy/change-freeze.ts';
 import { requireCode, takeCode, type GivenCode } from '../policy/one-time-codes.ts';
 import { authorise, authoriseBreakGlass, type RequestContext } from '../policy/request-context.ts';
@@ -107,7 +108,8 @@ function approvalsNeeded({ policy }: RequestContext, plan: Plan): NonNullable<Pe
 
 async function startRun(context: RequestContext, request: RunRequest, breakGlass: string | undefined): Promise<Reply> {
   const { caller, actor, policy } = context;
-  const { plan, previewOnly = false } = request.planned;
+  const { previewOnly = false } = request.planned;
+  const plan = withScriptHashes(request.planned.plan, context.hashOf);
   const { thread } = caller;
   // In a thread the answer is for everyone.
   const isPrivate = caller.identity.via === 'slack' && thread === undefined && !plan.steps.some(isChange);

@@ -34,7 +34,7 @@ async function newestProof(store: LogStore, verb: string, module: string): Promi
 }
 
 async function checkFailover(store: LogStore, module: Module): Promise<CheckResult> {
-  const verbs = FAILOVER_VERBS.filter((verb) => module.verbs.includes(verb));
+  const verbs = FAILOVER_VERBS.filter((verb) => verb in module.operations);
   const found = await Promise.all(verbs.map((verb) => newestProof(store, verb, module.name)));
   const [newest] = found
     .flatMap((proof) => (proof === undefined ? [] : [proof]))
@@ -44,7 +44,7 @@ async function checkFailover(store: LogStore, module: Module): Promise<CheckResu
 
 /** The check `failover-<module>` of each module that can fail over: when it last did so successfully. */
 export async function readProofs(store: LogStore, modules: readonly Module[]): Promise<CheckResult[]> {
-  const movable = modules.filter(({ verbs }) => FAILOVER_VERBS.some((verb) => verbs.includes(verb)));
+  const movable = modules.filter(({ operations }) => FAILOVER_VERBS.some((verb) => verb in operations));
   return Promise.all(movable.map((module) => checkFailover(store, module)));
 }
 

@@ -85,7 +85,7 @@ async function checkModule(
   const probeAnswers = await askProbes(context, { module }, signal);
   // What KeyBuzz never removes, such as a load balancer, has vanished if it was there before.
   const isKept =
-    !module.verbs.includes('remove') && Object.keys((await alerts.subject(module.name)).watches).length > 0;
+    !('remove' in module.operations) && Object.keys((await alerts.subject(module.name)).watches).length > 0;
   const outcome = { problem: '', isAbsent: !isKept && (await isAbsent(context, module, probeAnswers, signal)) };
   await store.clock.sync();
   const at = new Date(store.clock.nowMs()).toISOString();

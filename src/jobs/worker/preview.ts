@@ -184,13 +184,13 @@ export type ReadAction = Extract<NextAction, { do: 'preview' | 'ask-checks' }>;
 
 /** What to do about failed checks. */
 function fixOf(step: ChecksStep, module: Module, failing: readonly CheckResult[]): string {
-  const { name, verbs, checks, adoption, isAdopted } = module;
+  const { name, operations, checks, adoption, isAdopted } = module;
   if (isAdopted === true) {
     const needsRepair = failing.some(({ check, answer }) => check === adoption?.repair?.check && answer === 'fail');
     return needsRepair ? `Type \`deploy ${name}\` to repair this first.` : whatWorksOn(module);
   }
   if (step.isRequirement !== true) return `Type \`status ${name}\` to see all checks.`;
-  if (verbs.includes('deploy') && needsDeploy(checks, failing)) return `Deploy ${name} first.`;
+  if ('deploy' in operations && needsDeploy(checks, failing)) return `Deploy ${name} first.`;
   const isUnreachable = failing.every(({ answer }) => answer === 'unknown');
   return isUnreachable ? 'Check power and network of the host.' : 'Fix the cause, then try again.';
 }

@@ -1,4 +1,4 @@
-import type { Inventory, Platform } from '../../inventory/index.ts';
+import type { Platform } from '../../inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import {
   assessChecks,
@@ -10,17 +10,17 @@ import {
   type HostStatus,
   type Assessment,
 } from '../shared/assess.ts';
+import type { Site } from '../shared/roles.ts';
 import { CHECKS, RESTARTS_MAX, UNREADY_MINUTES_MAX } from './checks.ts';
 import { SECRET_KEYS } from './constants.ts';
 import { backEnds, type App } from './manifests.ts';
-import { findMembers, type Members } from './members.ts';
 
 type Group = ReadonlyMap<string, string>;
 
 /** The masters' answers, and what to compare them with. */
 interface Cluster {
   platform: Platform;
-  members: Members;
+  members: Site<'masters' | 'workers'>;
   masters: HostStatus[];
 }
 
@@ -210,9 +210,8 @@ const ASSESSMENTS: Record<string, (cluster: Cluster) => Assessment> = {
     ),
 };
 
-/** One result per check, in the order of CHECKS. Throws ConfigError like `findMembers`. */
-export function assessApps(inventory: Inventory, answers: readonly HostAnswer[]): CheckResult[] {
-  const members = findMembers(inventory);
-  const masters = members.masters.map((host) => statusOf(host, answers));
-  return assessChecks(CHECKS, ASSESSMENTS, { platform: inventory.platform, members, masters });
+/** One result per check, in the order of CHECKS. */
+export function assessApps(site: Site<'masters' | 'workers'>, answers: readonly HostAnswer[]): CheckResult[] {
+  const masters = site.masters.map((host) => statusOf(host, answers));
+  return assessChecks(CHECKS, ASSESSMENTS, { platform: site.platform, members: site, masters });
 }

@@ -1,10 +1,42 @@
-import type { Module } from '../contract/module.ts';
+import type { Inventory } from '../../inventory/index.ts';
+import type { Module, Role } from '../contract/module.ts';
+import { defineModule } from '../shared/define-module.ts';
+import { checksStep, type ScriptTask } from '../shared/steps.ts';
 import { assessBase } from './assess.ts';
+import { batchesOf } from './batches.ts';
 import { CHECKS } from './checks.ts';
-import { planBase, probesOf } from './plan.ts';
+import { hostInputs } from './inputs.ts';
 
 /** Seconds after which a host reverts an unconfirmed change of sshd and firewall. */
 const ROLLBACK_SECONDS = 120;
+
+/** Checks that a deploy can't make pass, or not at once. They run after it, but need not pass. */
+const NOT_REQUIRED = ['clock', 'reboot', 'disk', 'updates'];
+
+/** Try a host for this much longer than it waits before it reverts: then we can connect again, and learn that it did. */
+const CONFIRM_GRACE_SECONDS = 60;
+
+/**
+ * In the first batch one host goes first, as a trial of everything including sshd and firewall. The script succeeds only when
+ * its changes are in effect. There is no gate of checks: one that fails on a broken host would keep Resume from repairing it.
+ */
+function deployBatches(inventory: Inventory, roles: readonly Role[], rollbackSeconds: number): ScriptTask[] {
+  return batchesOf(inventory, roles).map((hosts, index, { length }) => ({
+    id: `host-${index + 1}`,
+    title: `Set up ${hosts.length === 1 ? (hosts[0]?.name ?? '') : `${hosts.length} hosts`} (batch ${index + 1} of ${length})`,
+    effect: 'The firewall blocks ports that no rule allows',
+    script: 'deploy-host.sh',
+    on: hosts,
+    inputs: (host) => hostInputs(host, inventory, roles),
+    order: index === 0 ? 'first-then-rest' : 'together',
+    timeoutSeconds: 900,
+    confirm: {
+      script: 'base/confirm-host.sh',
+      scriptHash: '',
+      timeoutSeconds: rollbackSeconds + CONFIRM_GRACE_SECONDS,
+    },
+  }));
+}
 
 /**
  * Module 2: what every host needs, whatever runs on it. `modules` are those that run on the hosts: base opens their ports,
@@ -14,18 +46,23 @@ export function createBase(
   modules: readonly Pick<Module, 'locks' | 'roles'>[],
   rollbackSeconds = ROLLBACK_SECONDS,
 ): Module {
-  const options = { rollbackSeconds, roles: modules.flatMap(({ roles = {} }) => Object.values(roles)) };
-  return {
+  const roles = modules.flatMap((module) => Object.values(module.roles ?? {}));
+  const must = CHECKS.map(({ id }) => id).filter((id) => !NOT_REQUIRED.includes(id));
+  return defineModule({
     name: 'base',
     number: 2,
     title: 'Hosts',
     isPlural: true,
     requires: ['inventory'],
     isPerHost: true,
-    verbs: ['status', 'plan', 'deploy'],
     locks: [...new Set(['base', ...modules.flatMap(({ locks }) => locks)])].sort(),
-    credentials: [],
+    hosts: ({ hosts }) => hosts,
+    inputs: () => ({ ROLLBACK_SECONDS: String(rollbackSeconds) }),
+    status: (site) => [
+      { script: 'status-host.sh', on: site.hosts, inputs: (host) => hostInputs(host, site, roles), timeoutSeconds: 45 },
+    ],
     checks: CHECKS,
+    assess: assessBase,
     checklist: [
       { section: 'base', title: 'Base system on all hosts' },
       {
@@ -36,9 +73,11 @@ export function createBase(
       },
       { section: 'base', title: 'Internal DNS', checks: ['resolver'] },
     ],
-    hosts: (inventory) => inventory.hosts,
-    plan: (request, hashOf) => planBase(request, hashOf, options),
-    probes: (inventory) => probesOf(inventory, options),
-    assess: assessBase,
-  };
+    operations: {
+      deploy: (site) => [
+        ...deployBatches(site, roles, rollbackSeconds),
+        checksStep('checks', 'Check all hosts', must, 120),
+      ],
+    },
+  });
 }

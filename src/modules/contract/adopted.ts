@@ -1,5 +1,5 @@
 import { isPassing } from './checks.ts';
-import type { Module } from './module.ts';
+import type { Module, Operation } from './module.ts';
 import type { ChecksStep, Step } from './plan.ts';
 
 /** The check that refuses to stop a node of an adopted module before its repair; none for other modules. */
@@ -15,22 +15,34 @@ function withoutTimeLimit(step: Step): Step {
   return isFailover ? { ...step, effect: 'Writes stop until another node takes over' } : step;
 }
 
+function adoptedOperations(module: Module): Module['operations'] {
+  const { repair, canFailOver = false } = module.adoption ?? {};
+  const pick = (commands: string[]) =>
+    Object.entries(module.operations).filter(([command]) => commands.includes(command));
+  const afterRepair =
+    (operation: Operation): Operation =>
+    (inventory) => [...requireRepair({ ...module, isAdopted: true }), ...operation(inventory).map(withoutTimeLimit)];
+  const failovers = pick(['failover', 'drill']).map(
+    ([command, operation]) => [command, afterRepair(operation)] as const,
+  );
+  return {
+    ...Object.fromEntries(pick(['adopt', 'adopt --undo'])),
+    ...(canFailOver && Object.fromEntries([...pick(['validate', 'failover --emergency']), ...failovers])),
+    ...(repair && { deploy: repair.operation }),
+  };
+}
+
 /**
  * What a module is once it was adopted: it needs no other module, `deploy` is only its repair, and its settings, which
  * someone else chose, only warn.
  */
 function asAdopted(module: Module): Module {
-  const { repair, canFailOver = false } = module.adoption ?? {};
   const isHealth = (id: string) => module.checks.every((check) => check.id !== id || check.isSetting !== true);
-  const adopted: Module = {
+  return {
     ...module,
     isAdopted: true,
     requires: [],
-    verbs: [
-      ...(['status', 'adopt'] as const),
-      ...(canFailOver ? (['validate', 'failover', 'drill'] as const) : []),
-      ...(repair === undefined ? [] : (['plan', 'deploy'] as const)),
-    ],
+    operations: adoptedOperations(module),
     assess: (inventory, answers) =>
       module
         .assess(inventory, answers)
@@ -39,13 +51,7 @@ function asAdopted(module: Module): Module {
             ? result
             : { ...result, answer: 'warn', isTolerated: true },
         ),
-    plan(request, hashOf) {
-      if (request.verb === 'deploy') return repair?.plan(request.inventory, hashOf) ?? [];
-      const steps = module.plan(request, hashOf);
-      return request.verb === 'validate' ? steps : [...requireRepair(adopted), ...steps.map(withoutTimeLimit)];
-    },
   };
-  return adopted;
 }
 
 /** The modules, with those named in `adopted` as they behave after `adopt`. */

@@ -2,7 +2,7 @@ import { ConfigError } from '../../core/errors.ts';
 import type { Host, Inventory, Selector } from '../../inventory/index.ts';
 import type { CheckResult, CheckSpec, HostAnswer } from './checks.ts';
 import type { DesiredCloud } from './cloud.ts';
-import type { HostWork, OfferedVerb, Step, Verb } from './plan.ts';
+import type { HostWork, Step } from './plan.ts';
 
 /** A status script to run on one host, for `assess`. */
 export interface Probe extends HostWork {
@@ -27,27 +27,17 @@ export interface CredentialSpec {
   files: string[];
 }
 
-/** What a person requested of a module. */
-export interface PlanRequest {
-  verb: Verb;
-  inventory: Inventory;
-  /** Also remove what we don't manage; only for modules with `prunes`. */
-  prune?: boolean;
-}
+/**
+ * The steps of a command, without the hashes of their scripts. `host` is the one that the command names, if any. Throws
+ * ConfigError when the inventory lacks hosts.
+ */
+export type Operation = (inventory: Inventory, host?: string) => Step[];
 
 /** A host that was rebooted, or one of whose services was restarted. */
 export interface Restarted {
   host: string;
   /** Left out after a reboot. */
   service?: string;
-}
-
-/** How another member becomes primary once the lost primary's host is turned off. */
-export interface Promotion {
-  /** Ports of the lost host's services, which must be closed once it is off. */
-  ports: number[];
-  /** Promote the best remaining member, and prove that the endpoints accept writes. */
-  steps: Step[];
 }
 
 /** How to take over a service that KeyBuzz didn't deploy. */
@@ -59,7 +49,7 @@ export interface Adoption {
   /** A check that must pass before one of its `servers` is rebooted. */
   rebootCheck?: string;
   /** The only thing that `deploy` does. Until `check` passes, no node is stopped. `purpose`: "repair its HAProxy". */
-  repair?: { check: string; purpose: string; plan(inventory: Inventory, hashOf: ScriptHash): Step[] };
+  repair?: { check: string; purpose: string; operation: Operation };
 }
 
 /** Equivalent hosts that a module needs. They must reach each other, and only some of them are changed at a time. */
@@ -68,6 +58,10 @@ export interface Role {
   /** Exactly this many hosts, or at least this many with `isMinimum`. */
   count: number;
   isMinimum?: boolean;
+  /** Added to the error when the inventory has another number. */
+  advice?: string;
+  /** Sorts the hosts; default: as in the inventory. A new cluster starts on the first. */
+  order?: (a: Host, b: Host) => number;
   /**
    * Ports to open, by service: `5432`, `2379:2380`, `8472/udp`. They are open to the private network unless another source
    * is given: `80 from any`, `any from pods`. The sources `pods` and `services` are the networks `k3s.pods` and
@@ -114,10 +108,7 @@ export interface ServiceSummary {
   outage: string;
 }
 
-/** Returns the hash of an assembled script. It is passed to `plan`, which therefore reads no files. */
-export type ScriptHash = (script: string) => string;
-
-/** A module: data and pure functions. To add one, add its folder and a line in services.ts. */
+/** A module as the engine sees it: data and pure functions. `defineModule` and `defineCluster` make one. */
 export interface Module {
   name: string;
   /** Its number in the platform's list. */
@@ -135,7 +126,8 @@ export interface Module {
   restartChecks?: readonly string[];
   /** Its checks assess each host on its own, so they can be run for some hosts only. */
   isPerHost?: boolean;
-  verbs: readonly OfferedVerb[];
+  /** What it does, by command: `deploy`, `deploy --prune`. `plan` comes with `deploy`, and `status` with every module. */
+  operations: Readonly<Record<string, Operation>>;
   /** Names of the locks for its cluster and for what it shares with other modules. */
   locks: readonly string[];
   credentials: readonly CredentialSpec[];
@@ -156,24 +148,19 @@ export interface Module {
   isAdopted?: true;
   /** Every host the module touches. Throws ConfigError when the inventory lacks roles it needs. */
   hosts(inventory: Inventory): Host[];
-  /** The steps of a verb; the caller hashes them. Throws ConfigError like `hosts`. */
-  plan(request: PlanRequest, hashOf: ScriptHash): Step[];
-  /** The steps of `migrate`, if the module offers it: they replace a discontinued component with its successor. */
-  migration?: (inventory: Inventory, hashOf: ScriptHash) => Step[];
-  /**
-   * How to replace the primary once its host, `lost`, is off; for modules that support it. Returns undefined when that host
-   * can't hold the primary. Throws ConfigError like `hosts`.
-   */
-  promotion?: (inventory: Inventory, lost: string, hashOf: ScriptHash) => Promotion | undefined;
   /** The steps that follow `restart` and `reboot`, for modules whose nodes don't catch up by themselves. */
-  catchUp?: (inventory: Inventory, restarted: Restarted, hashOf: ScriptHash) => Step[];
+  catchUp?: (inventory: Inventory, restarted: Restarted) => Step[];
   probes(inventory: Inventory): Probe[];
   /** Its resources at Hetzner. The worker compares them with the current state; `assess` gets that as host `hetzner`. */
   cloud?(inventory: Inventory): DesiredCloud;
-  /** Its deploy can remove what we don't manage, when `prune` is requested. */
-  prunes?: true;
   /** Returns exactly one result per check, in the order of `checks`; `unknown` when hosts didn't answer. */
   assess(inventory: Inventory, answers: readonly HostAnswer[]): CheckResult[];
+}
+
+/** The verbs that work on a module. */
+export function listVerbs({ operations }: Pick<Module, 'operations'>): string[] {
+  const verbs = Object.keys(operations).filter((command) => !command.includes(' '));
+  return ['status', ...('deploy' in operations ? ['plan'] : []), ...verbs];
 }
 
 /** IDs of the checks that must pass for modules that require this one. */

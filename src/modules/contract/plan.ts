@@ -6,14 +6,6 @@ export const RISKS = ['none', 'safe', 'disruptive', 'destructive'] as const;
 export const Risk = z.enum(RISKS);
 export type Risk = z.infer<typeof Risk>;
 
-/** Verbs that mean the same for every module. A module lists those it offers. */
-export const VERBS = ['status', 'plan', 'deploy', 'failover', 'drill', 'validate', 'remove'] as const;
-export const Verb = z.enum(VERBS);
-export type Verb = z.infer<typeof Verb>;
-
-/** Also `adopt`, and `migrate`, by which a few modules replace a discontinued component with its successor. */
-export type OfferedVerb = Verb | 'adopt' | 'migrate';
-
 /** A script's shell variables by name: each a text or an array. Never secrets: a script names those in its header. */
 export const Inputs = z.record(z.string(), z.union([z.string(), z.array(z.string()).readonly()]));
 export type Inputs = z.infer<typeof Inputs>;
@@ -39,7 +31,7 @@ export const ScriptStep = z.object({
   mode: z.enum(['read', 'change']),
   /** Path below src/modules: `redis/deploy-server.sh`. */
   script: z.string(),
-  /** SHA-256 (hex) of the assembled script text, so that the plan's hash covers what will run. */
+  /** SHA-256 (hex) of the assembled script text, so that the plan's hash covers what will run. The planner adds it. */
   scriptHash: z.string(),
   /** `first-then-rest`: the first host as a trial, then the others together. `one-by-one`: for members of a quorum. */
   order: z.enum(['together', 'one-by-one', 'first-then-rest']),

@@ -4,7 +4,7 @@ import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import type { Module } from '../contract/module.ts';
 import { statusOf } from '../shared/assess.ts';
 import { expectFact, assessHosts, type HostCheck } from '../shared/assess-hosts.ts';
-import { missingHosts } from '../shared/members.ts';
+import { missingHosts } from '../shared/roles.ts';
 import { SERVERS } from './checks.ts';
 
 /** What the inventory needs to know about a module. */

@@ -1,6 +1,6 @@
 import { select, sshPortOf, type Host, type Inventory } from '../../inventory/index.ts';
-import type { Module, Probe } from '../contract/module.ts';
-import { probesOn } from '../shared/inputs.ts';
+import type { Module } from '../contract/module.ts';
+import { defineModule } from '../shared/define-module.ts';
 import { assessInventory, type ModuleRoles } from './assess.ts';
 import { CHECKS } from './checks.ts';
 
@@ -13,40 +13,33 @@ function peersOf(host: Host, inventory: Inventory, modules: readonly ModuleRoles
   return [...new Set(groups.flat())].filter((peer) => peer !== host);
 }
 
-/** Each host reports its route to the next host in the file, and which of its peers it can't reach. */
-function probesOf(inventory: Inventory, modules: readonly ModuleRoles[]): Probe[] {
-  const { hosts } = inventory;
-  return hosts.flatMap((host, index) => {
-    const inputs = {
-      NEXT_ADDRESS: (hosts[index + 1] ?? hosts[0] ?? host).privateIp,
-      SSH_PORT: String(sshPortOf(inventory)),
-      PEER_ADDRESSES: peersOf(host, inventory, modules).map(({ privateIp }) => privateIp),
-    };
-    return probesOn([host], inputs, 'inventory/status-host.sh', 20);
-  });
-}
-
 /**
  * Module 1: checks that the servers match servers.tsv, and that `modules` have the hosts they need. It changes nothing, so
  * `status` is its only verb.
  */
 export function createInventory(modules: readonly ModuleRoles[]): Module {
-  return {
+  return defineModule({
     name: 'inventory',
     number: 1,
     title: 'Inventory',
-    requires: [],
     // Not `roles`: each module reports missing hosts itself.
     requiredChecks: ['unique', 'reachable', 'identity', 'private-route', 'peers'],
-    verbs: ['status'],
     locks: [],
-    credentials: [],
     checks: CHECKS,
     hosts: ({ hosts }) => hosts,
-    plan: () => [
-      { kind: 'checks', id: 'checks', title: 'Check all hosts', risk: 'none', must: [], deadlineSeconds: 0 },
+    // Each host reports its route to the next host in the file, and which of its peers it can't reach.
+    status: (site) => [
+      {
+        script: 'status-host.sh',
+        on: site.hosts,
+        inputs: (host) => ({
+          NEXT_ADDRESS: (site.hosts[site.hosts.indexOf(host) + 1] ?? site.hosts[0] ?? host).privateIp,
+          SSH_PORT: String(sshPortOf(site)),
+          PEER_ADDRESSES: peersOf(host, site, modules).map(({ privateIp }) => privateIp),
+        }),
+        timeoutSeconds: 20,
+      },
     ],
-    probes: (inventory) => probesOf(inventory, modules),
-    assess: (inventory, answers) => assessInventory(inventory, answers, modules),
-  };
+    assess: (site, answers) => assessInventory(site, answers, modules),
+  });
 }

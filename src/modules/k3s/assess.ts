@@ -1,5 +1,4 @@
 import { count } from '../../core/text.ts';
-import type { Inventory } from '../../inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import {
   assessChecks,
@@ -16,6 +15,7 @@ import {
   programsOf,
   statusOf,
 } from '../shared/assess.ts';
+import { SERVER_COUNT, type Site } from '../shared/roles.ts';
 import {
   CHECKS,
   CERTIFICATE_DAYS_LEAST,
@@ -26,9 +26,8 @@ import {
   SNAPSHOT_HOURS_MAX,
 } from './checks.ts';
 import { INGRESS_NAMESPACE, PROBE_NAMESPACE, PROGRAM, SYSTEM_NAMESPACE } from './constants.ts';
-import { MASTER_COUNT, findMembers } from './members.ts';
 
-const ratioOf = ({ clean }: { clean: number }): string => `${clean}/${MASTER_COUNT}`;
+const ratioOf = ({ clean }: { clean: number }): string => `${clean}/${SERVER_COUNT}`;
 
 const namesOf = ({ masters, workers }: Cluster): string[] =>
   [...masters, ...workers].map(({ host }) => host.name).sort();
@@ -61,7 +60,7 @@ function assessApi({ masters }: Cluster): Assessment {
     if (facts['api.ready'] === undefined) found.unknowns.push(`${host.name} did not report whether its API is ready`);
     else if (facts['api.ready'] !== 'yes') found.faults.push(`The API of ${host.name} is not ready`);
   });
-  return { ...findings, value: ratioOf(findings), passText: `The API is ready on all ${MASTER_COUNT} masters` };
+  return { ...findings, value: ratioOf(findings), passText: `The API is ready on all ${SERVER_COUNT} masters` };
 }
 
 function assessNodes(cluster: Cluster): Assessment {
@@ -108,13 +107,13 @@ function assessEtcd(cluster: Cluster): Assessment {
     if (extraMasters.length > 0) found.faults.push(`Not a master in the inventory: ${extraMasters.join(', ')}`);
   });
   if (leaders.length > 1) findings.faults.push(`etcd has several leaders: ${leaders.join(', ')}`);
-  else if (leaders.length === 0 && findings.clean === MASTER_COUNT) findings.faults.push('etcd has no leader');
+  else if (leaders.length === 0 && findings.clean === SERVER_COUNT) findings.faults.push('etcd has no leader');
   // Both name the unreachable hosts.
   const unknowns = [...new Set([...findings.unknowns, ...votes.unknowns])];
   const faults = [...findings.faults, ...votes.faults];
   const stopped = [findings, votes].flatMap((each) => each.stopped ?? []);
   const value = leaders.join(',') || 'no-leader';
-  const passText = `All ${MASTER_COUNT} masters vote, and ${value} is the leader`;
+  const passText = `All ${SERVER_COUNT} masters vote, and ${value} is the leader`;
   return { faults, unknowns, warnings: [], stopped, value, passText };
 }
 
@@ -240,9 +239,9 @@ const ASSESSMENTS: Record<string, (cluster: Cluster) => Assessment> = {
   room: assessRoom,
 };
 
-/** Compares the hosts' answers. One result per check, in the order of CHECKS. Throws ConfigError like `findMembers`. */
-export function assessK3s(inventory: Inventory, answers: readonly HostAnswer[]): CheckResult[] {
-  const cluster = clusterOf(inventory, answers);
+/** Compares the hosts' answers. One result per check, in the order of CHECKS. */
+export function assessK3s(site: Site<'servers' | 'workers'>, answers: readonly HostAnswer[]): CheckResult[] {
+  const cluster = clusterOf(site, answers);
   return assessChecks(CHECKS, ASSESSMENTS, cluster);
 }
 
@@ -273,7 +272,7 @@ function assessSnapshots({ masters }: Cluster): Assessment {
   const ages = answering.flatMap(({ facts }) => facts['snapshot.hours'] ?? []);
   if (ages.length < answering.length) findings.unknowns.push('Not every master reported its snapshots');
   const hours = Math.min(...ages.filter((text) => /^\d{1,9}$/.test(text)).map(Number));
-  if (ages.length === MASTER_COUNT && !Number.isFinite(hours)) {
+  if (ages.length === SERVER_COUNT && !Number.isFinite(hours)) {
     findings.warnings.push('No master has an etcd snapshot: run k3s etcd-snapshot save');
   } else if (hours > SNAPSHOT_HOURS_MAX && Number.isFinite(hours)) {
     findings.warnings.push(`The newest etcd snapshot is ${hours} h old`);
@@ -354,9 +353,8 @@ function nodesOf(text: string | undefined): NodeStatus[] | undefined {
   return nodes.some(({ name, version }) => name === '' || version === '') ? undefined : nodes;
 }
 
-/** Throws ConfigError when the inventory lacks members. */
-function clusterOf(inventory: Inventory, answers: readonly HostAnswer[]): Cluster {
-  const { masters, workers } = findMembers(inventory);
+function clusterOf(site: Site<'servers' | 'workers'>, answers: readonly HostAnswer[]): Cluster {
+  const { servers: masters, workers } = site;
   const distributions = masters.map((host) => statusOf(host, answers).facts.distribution);
   return {
     masters: masters.map((host): MasterStatus => {
@@ -365,7 +363,7 @@ function clusterOf(inventory: Inventory, answers: readonly HostAnswer[]): Cluste
     }),
     workers: workers.map((host) => statusOf(host, answers)),
     isKubeadm: distributions.includes('kubeadm') && !distributions.includes('k3s'),
-    pinnedVersion: (inventory.platform.downloads.pins[PROGRAM.name] ?? PROGRAM).version,
+    pinnedVersion: (site.platform.downloads.pins[PROGRAM.name] ?? PROGRAM).version,
   };
 }
 

@@ -3,7 +3,7 @@ import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import { HETZNER, type DesiredRecord } from '../contract/cloud.ts';
 import { resultOf, errorsOf, statusOf, type HostStatus } from '../shared/assess.ts';
 import { recordsOf } from '../shared/dns-records.ts';
-import { findProbeHost } from '../shared/steps.ts';
+import { findProbeHost } from '../shared/roles.ts';
 import { hostsInDns, listBalancers } from './balancers.ts';
 import { CHECKS } from './checks.ts';
 

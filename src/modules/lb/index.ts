@@ -1,46 +1,54 @@
-import { select } from '../../inventory/index.ts';
-import type { Module, ServiceSummary } from '../contract/module.ts';
-import { findProbeHost } from '../shared/steps.ts';
+import { defineModule } from '../shared/define-module.ts';
+import { recordsOf } from '../shared/dns-records.ts';
+import { findProbeHost } from '../shared/roles.ts';
+import { checksStep } from '../shared/steps.ts';
 import { assessLb } from './assess.ts';
-import { balancersOf, desiredCloudOf } from './balancers.ts';
+import { balancersOf, desiredCloudOf, hostsInDns, listBalancers } from './balancers.ts';
 import { CHECKS } from './checks.ts';
-import { planLb, probesOf } from './plan.ts';
-
-const SERVICE: ServiceSummary = {
-  facts: [
-    { label: 'Load balancers', check: 'exists', counts: 'exist' },
-    { label: 'Health checks', check: 'healthy', counts: 'passing' },
-    { label: 'Ports', check: 'requests', counts: 'respond' },
-  ],
-  works: 'The other targets take over the traffic',
-  atRisk: 'If the last target of a port fails, that port stops',
-  outage: "Applications and visitors can't reach any service",
-};
+import { deploySteps, failoverSteps } from './operations.ts';
 
 /** Module 10: the load balancers at Hetzner, and MinIO's DNS records if their zone is there, too. */
-export const lb: Module = {
+export const lb = defineModule({
   name: 'lb',
   number: 10,
   title: 'Load balancers',
   isPlural: true,
-  requires: [],
-  verbs: ['status', 'plan', 'deploy', 'failover', 'validate'],
-  locks: ['lb'],
-  credentials: [],
+  hosts(site) {
+    const names = new Set(balancersOf(site).flatMap(({ targets }) => targets.map(({ host }) => host)));
+    return [...site.hosts.filter(({ name }) => names.has(name)), findProbeHost('lb', site)];
+  },
+  inputs: (site) => ({
+    ENDPOINTS: listBalancers(site.platform).flatMap(({ name, address, services }) =>
+      services.map(({ port, protocol }) => `${name} ${address} ${port} ${protocol}`),
+    ),
+    DNS_NAMES: recordsOf(hostsInDns(site), site.platform).map(({ name, zone }) => `${name}.${zone}`),
+  }),
+
+  // The orchestrator sends a request to every port of every load balancer, and resolves MinIO's names.
+  status: (site) => [{ script: 'status-host.sh', on: [findProbeHost('lb', site)], timeoutSeconds: 30 }],
+  cloud: desiredCloudOf,
   checks: CHECKS,
-  service: SERVICE,
+  assess: assessLb,
+  service: {
+    facts: [
+      { label: 'Load balancers', check: 'exists', counts: 'exist' },
+      { label: 'Health checks', check: 'healthy', counts: 'passing' },
+      { label: 'Ports', check: 'requests', counts: 'respond' },
+    ],
+    works: 'The other targets take over the traffic',
+    atRisk: 'If the last target of a port fails, that port stops',
+    outage: "Applications and visitors can't reach any service",
+  },
   checklist: [
     { section: 'balancers', title: 'HAProxy', checks: ['lb-internal'] },
     { section: 'balancers', title: 'MariaDB', checks: ['lb-mariadb'] },
     { section: 'balancers', title: 'Public', checks: ['lb-public'] },
   ],
-  prunes: true,
-  hosts: (inventory) => {
-    const names = new Set(balancersOf(inventory).flatMap(({ targets }) => targets.map(({ host }) => host)));
-    return [...select(inventory, {}).filter(({ name }) => names.has(name)), findProbeHost('lb', inventory)];
+
+  operations: {
+    deploy: (site) => deploySteps(site, false),
+    'deploy --prune': (site) => deploySteps(site, true),
+    failover: failoverSteps,
+    validate: () => [checksStep('requests', 'Test all ports', ['requests'], 0)],
   },
-  plan: planLb,
-  probes: probesOf,
-  cloud: desiredCloudOf,
-  assess: assessLb,
-};
+});

@@ -1,4 +1,4 @@
-import { isNameOf, type Inventory } from '../../inventory/index.ts';
+import { isNameOf } from '../../inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import {
   assessChecks,
@@ -14,6 +14,7 @@ import {
   programsOf,
   statusOf,
 } from '../shared/assess.ts';
+import { SERVER_COUNT, type Site } from '../shared/roles.ts';
 import {
   CHECKS,
   CONFLICT_PERCENT_WARN,
@@ -24,7 +25,6 @@ import {
   PAUSED_PERCENT_WARN,
   QUEUE_WARN,
 } from './checks.ts';
-import { SERVER_COUNT, findMembers } from './members.ts';
 
 type Assess = (members: readonly HostStatus[]) => Assessment;
 
@@ -261,9 +261,9 @@ const ASSESSMENTS: Record<string, Assess> = {
   disk: (members) => assessDisk(members, { warn: DISK_PERCENT_WARN, most: DISK_PERCENT_MAX }),
 };
 
-/** Compares the nodes' answers. One result per check, in the order of CHECKS. Throws ConfigError like `findMembers`. */
-export function assessMariadb(inventory: Inventory, answers: readonly HostAnswer[]): CheckResult[] {
-  const members = findMembers(inventory).servers.map((host) => statusOf(host, answers));
+/** Compares the nodes' answers. One result per check, in the order of CHECKS. */
+export function assessMariadb(site: Site<'servers'>, answers: readonly HostAnswer[]): CheckResult[] {
+  const members = site.servers.map((host) => statusOf(host, answers));
   return assessChecks(CHECKS, ASSESSMENTS, members);
 }
 

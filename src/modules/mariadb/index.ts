@@ -1,43 +1,135 @@
-import type { Module, ServiceSummary } from '../contract/module.ts';
-import { probeHostOf } from '../shared/steps.ts';
+import { withNetmask } from '../../core/networks.ts';
+import { defineCluster } from '../shared/define-cluster.ts';
+import { withAddresses } from '../shared/inputs.ts';
+import { CREDENTIALS } from '../shared/mariadb-credentials.ts';
+import { SERVER_COUNT } from '../shared/roles.ts';
+import { checksStep, removalTask, ROLLING, TEST, type Installation } from '../shared/steps.ts';
 import { assessMariadb } from './assess.ts';
 import { CHECKS } from './checks.ts';
-import { CREDENTIALS } from '../shared/mariadb-credentials.ts';
-import { findMembers, ROLES } from './members.ts';
-import { planMariadb, probesOf } from './plan.ts';
 
-const SERVICE: ServiceSummary = {
-  facts: [
-    { label: 'Nodes', check: 'ready', counts: 'ready' },
-    { label: 'In sync', check: 'synced', counts: 'nodes' },
-    { label: 'Disk', check: 'disk' },
-    { label: 'Logins', check: 'app-database', counts: 'nodes' },
-  ],
-  works: 'Reads and writes work',
-  atRisk: 'If one more node fails, the database stops',
-  outage: "Applications can't read or write",
+const PORT = 3306;
+const DATA = '/opt/keybuzz/mariadb/data';
+
+const MARIADB: Installation = {
+  program: 'MariaDB',
+  config: '/etc/mysql/mariadb.conf.d/90-keybuzz.cnf',
+  port: PORT,
+  units: ['mariadb.service'],
+  data: [DATA],
 };
 
 /** Module 7: a Galera cluster of three MariaDB nodes, all of which accept writes. */
-export const mariadb: Module = {
+export const mariadb = defineCluster({
   name: 'mariadb',
   number: 7,
   title: 'MariaDB',
-  requires: ['base'],
-  verbs: ['status', 'plan', 'deploy', 'failover', 'drill', 'validate', 'remove', 'adopt'],
-  locks: ['mariadb'],
-  credentials: CREDENTIALS,
-  checks: CHECKS,
-  restartChecks: ['primary', 'synced'],
-  service: SERVICE,
-  roles: ROLES,
-  traces: ['3306', 'mariadb.service', '/opt/keybuzz/mariadb/data'],
-  adoption: { ports: { servers: ['3306'] }, canFailOver: true, rebootCheck: 'restart-safe' },
-  hosts: (inventory) => {
-    const probeHost = probeHostOf(inventory);
-    return [...findMembers(inventory).servers, ...(probeHost === undefined ? [] : [probeHost])];
+  roles: {
+    servers: {
+      hosts: { role: 'db', subrole: 'mariadb' },
+      count: SERVER_COUNT,
+      ports: { mariadb: ['3306', '4567', '4567/udp', '4568', '4444'] },
+    },
   },
-  plan: planMariadb,
-  probes: probesOf,
+  credentials: CREDENTIALS,
+  inputs: ({ platform }) => ({
+    CLUSTER: platform.mariadb.cluster,
+    DATABASE: platform.mariadb.database,
+    GCACHE: platform.mariadb.gcache,
+    // MariaDB's accounts don't take CIDR notation.
+    NETWORK: withNetmask(platform.network),
+  }),
+
+  status: ({ servers }) => [{ script: 'status-server.sh', on: servers, timeoutSeconds: 60 }],
+  checks: CHECKS,
   assess: assessMariadb,
-};
+  restartChecks: ['primary', 'synced'],
+  service: {
+    facts: [
+      { label: 'Nodes', check: 'ready', counts: 'ready' },
+      { label: 'In sync', check: 'synced', counts: 'nodes' },
+      { label: 'Disk', check: 'disk' },
+      { label: 'Logins', check: 'app-database', counts: 'nodes' },
+    ],
+    works: 'Reads and writes work',
+    atRisk: 'If one more node fails, the database stops',
+    outage: "Applications can't read or write",
+  },
+  traces: ['3306', ...MARIADB.units, DATA],
+  adoption: { ports: { servers: ['3306'] }, canFailOver: true, rebootCheck: 'restart-safe' },
+
+  // If no node runs, the only one that may bootstraps the cluster. The others then join, or restart with a new configuration.
+  deploy: ({ servers }) => [
+    {
+      id: 'install',
+      title: 'Install MariaDB and Galera',
+      risk: 'safe',
+      script: 'install-server.sh',
+      on: servers,
+      order: 'first-then-rest',
+      timeoutSeconds: 900,
+    },
+    checksStep('may-bootstrap', 'Find the node that can bootstrap the cluster', ['bootstrap'], 0),
+    {
+      id: 'bootstrap',
+      title: 'Start the first node',
+      effect: 'MariaDB starts on one node',
+      script: 'bootstrap-server.sh',
+      on: servers,
+      timeoutSeconds: 300,
+    },
+    {
+      id: 'servers',
+      title: 'Start and sync all nodes',
+      effect: 'If MariaDB needs a restart, one node is down at a time',
+      script: 'join-server.sh',
+      on: servers,
+      ...ROLLING,
+      timeoutSeconds: 1800,
+    },
+    {
+      id: 'cluster',
+      title: 'Create the application database and user',
+      risk: 'safe',
+      script: 'deploy-cluster.sh',
+      on: [servers[0]],
+      timeoutSeconds: 120,
+    },
+  ],
+
+  validate: ({ servers }) => [
+    {
+      id: 'servers',
+      title: 'Test a write on each node',
+      script: 'test-server.sh',
+      on: servers,
+      ...TEST,
+      timeoutSeconds: 90,
+    },
+  ],
+
+  node: {
+    endpoints: ({ servers }) => withAddresses(servers, PORT),
+    // A node that is stopped cleanly leaves at once. A killed one is dropped after 2 s, or Galera's default of 5 s if adopted.
+    outageSeconds: { failover: 3, drill: 10 },
+    unrelatedChecks: ['bootstrap', 'restart-safe', 'queues', 'ist-cover', 'certification', 'disk'],
+    titles: {
+      failover: 'Stop one node',
+      drill: 'Kill one node and wait for failover',
+      rejoin: 'Start and sync the stopped node',
+    },
+    failoverStops: true,
+  },
+
+  // One at a time, so that Galera marks the last one as having the newest data (`safe_to_bootstrap`).
+  remove: ({ servers }) => [
+    removalTask({
+      id: 'servers',
+      title: 'Uninstall MariaDB, keep the data',
+      effect: 'Applications lose MariaDB',
+      installation: MARIADB,
+      on: servers,
+      order: 'one-by-one',
+      timeoutSeconds: 420,
+    }),
+  ],
+});

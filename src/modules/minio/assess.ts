@@ -1,5 +1,5 @@
 import { count } from '../../core/text.ts';
-import { isNameOf, type Inventory, type Platform } from '../../inventory/index.ts';
+import { isNameOf, type Platform } from '../../inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import {
   assessChecks,
@@ -16,8 +16,8 @@ import {
   type HostStatus,
 } from '../shared/assess.ts';
 import { s3Host } from '../shared/dns-records.ts';
+import { SERVER_COUNT, type Site } from '../shared/roles.ts';
 import { CHECKS, DISK_PERCENT_MAX, DISK_PERCENT_WARN } from './checks.ts';
-import { findServers, SERVER_COUNT } from './members.ts';
 
 const ratioOf = ({ clean }: { clean: number }): string => `${clean}/${SERVER_COUNT}`;
 
@@ -232,10 +232,10 @@ const ASSESSMENTS: Record<string, (servers: Servers, platform: Platform) => Asse
   'end-of-life': assessEndOfLife,
 };
 
-/** Compares the nodes' answers. One result per check, in the order of CHECKS. Throws ConfigError like `findServers`. */
-export function assessMinio(inventory: Inventory, answers: readonly HostAnswer[]): CheckResult[] {
-  const servers = findServers(inventory).map((host) => statusOf(host, answers));
-  return assessChecks(CHECKS, ASSESSMENTS, servers, inventory.platform);
+/** Compares the nodes' answers. One result per check, in the order of CHECKS. */
+export function assessMinio(site: Site<'servers'>, answers: readonly HostAnswer[]): CheckResult[] {
+  const servers = site.servers.map((host) => statusOf(host, answers));
+  return assessChecks(CHECKS, ASSESSMENTS, servers, site.platform);
 }
 
 /** The programs that a status script reports on. */

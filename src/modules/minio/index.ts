@@ -1,52 +1,168 @@
-import type { Module, ServiceSummary } from '../contract/module.ts';
-import { probeHostOf } from '../shared/steps.ts';
+import type { Host } from '../../inventory/index.ts';
+import { defineCluster } from '../shared/define-cluster.ts';
+import { dnsRecordsStep, s3Host } from '../shared/dns-records.ts';
+import { downloadInputs, withAddresses } from '../shared/inputs.ts';
+import { SERVER_COUNT } from '../shared/roles.ts';
+import { checksStep, removalTask, TEST, type Installation, type ScriptTask } from '../shared/steps.ts';
 import { assessMinio } from './assess.ts';
 import { CHECKS } from './checks.ts';
-import { findServers, ROLES } from './members.ts';
-import { planCatchUp, planHeal, planMinio, probesOf } from './plan.ts';
+import { SERVER_PIN } from './pin.ts';
+import { API_PORT, DATA, volumesOf } from './volumes.ts';
 
-const SERVICE: ServiceSummary = {
-  facts: [
-    { label: 'Nodes', check: 'live', counts: 'running' },
-    { label: 'Drives', check: 'drives', counts: 'online' },
-    { label: 'Disk', check: 'disk' },
-    { label: 'S3 endpoint', check: 'entry', counts: 'nodes reach it' },
-  ],
-  works: 'Reads and writes work',
-  atRisk: 'If one more node fails, file storage stops',
-  outage: "Applications can't read or write files",
+const MINIO: Installation = {
+  program: 'MinIO',
+  config: '/etc/default/minio',
+  port: API_PORT,
+  units: ['minio.service'],
+  data: [DATA],
+  files: ['/etc/systemd/system/minio.service'],
 };
 
+/** A heal visits every object, so this only ends one that hangs. */
+const HEAL_SECONDS = 7 * 24 * 3600;
+
+/** One node heals the objects of all. */
+function healTask(node: Host, cause: 'deploy' | 'failover'): ScriptTask {
+  return {
+    id: 'heal',
+    title: 'Heal the objects that a node missed',
+    risk: 'safe',
+    script: 'heal-objects.sh',
+    on: [node],
+    inputs: { CAUSE: cause },
+    timeoutSeconds: HEAL_SECONDS,
+  };
+}
+
 /** Module 6: three MinIO nodes with erasure coding across all of them; each accepts every request. */
-export const minio: Module = {
+export const minio = defineCluster({
   name: 'minio',
   number: 6,
   title: 'MinIO',
-  requires: ['base'],
-  verbs: ['status', 'plan', 'deploy', 'failover', 'drill', 'validate', 'remove', 'adopt'],
-  locks: ['minio'],
+  roles: {
+    servers: {
+      hosts: { role: 'storage', subrole: 'minio' },
+      count: SERVER_COUNT,
+      advice: 'Once MinIO has data, its nodes are fixed. README.md of the module explains how to move to others.',
+      // MinIO's data depends on the order of the nodes, and rows of servers.tsv may move.
+      order: (a, b) => (a.name < b.name ? -1 : 1),
+      ports: { minio: ['9000', '9001'] },
+    },
+  },
   credentials: [
-    { name: 'ROOT_PASSWORD', bytes: 32, importedFrom: 'minio.env:MINIO_ROOT_PASSWORD', files: ['/etc/default/minio'] },
-    { name: 'ROOT_USER', bytes: 16, files: ['/etc/default/minio'] },
+    { name: 'ROOT_PASSWORD', bytes: 32, importedFrom: 'minio.env:MINIO_ROOT_PASSWORD', files: [MINIO.config] },
+    { name: 'ROOT_USER', bytes: 16, files: [MINIO.config] },
     { name: 'ADOPTED_USER', isName: true, importedFrom: 'minio.env:MINIO_ROOT_USER', files: [] },
   ],
+  inputs: ({ servers, platform }) => ({
+    SERVER_FQDNS: servers.map(({ fqdn }) => fqdn),
+    S3_HOST: s3Host(platform),
+    DRIVES_PER_NODE: String(platform.minio.drivesPerNode),
+    VOLUMES: volumesOf(servers, platform.minio.drivesPerNode),
+  }),
+
+  status: ({ servers }) => [{ script: 'status-server.sh', on: servers, timeoutSeconds: 40 }],
   checks: CHECKS,
+  assess: assessMinio,
   restartChecks: ['maintenance'],
-  service: SERVICE,
-  roles: ROLES,
+  service: {
+    facts: [
+      { label: 'Nodes', check: 'live', counts: 'running' },
+      { label: 'Drives', check: 'drives', counts: 'online' },
+      { label: 'Disk', check: 'disk' },
+      { label: 'S3 endpoint', check: 'entry', counts: 'nodes reach it' },
+    ],
+    works: 'Reads and writes work',
+    atRisk: 'If one more node fails, file storage stops',
+    outage: "Applications can't read or write files",
+  },
   checklist: [{ section: 'stateful', title: 'MinIO' }],
-  traces: ['9000', 'minio.service', '/opt/keybuzz/minio/data'],
+  traces: ['9000', ...MINIO.units, DATA],
+
   adoption: {
     ports: { servers: ['9000'] },
     canFailOver: true,
-    repair: { check: 'healing', purpose: 'heal its objects', plan: planHeal },
+    repair: {
+      check: 'healing',
+      purpose: 'heal its objects',
+      tasks: ({ servers }) => [healTask(servers[0], 'deploy'), checksStep('checks', 'Verify', ['healing'], 60)],
+    },
   },
-  hosts: (inventory) => {
-    const probeHost = probeHostOf(inventory);
-    return [...findServers(inventory), ...(probeHost === undefined ? [] : [probeHost])];
+
+  deploy: ({ servers, platform }) => [
+    dnsRecordsStep(servers, platform),
+    {
+      id: 'install',
+      title: 'Install and configure MinIO',
+      risk: 'safe',
+      script: 'install-server.sh',
+      on: servers,
+      inputs: downloadInputs(SERVER_PIN, platform),
+      order: 'first-then-rest',
+      timeoutSeconds: 900,
+    },
+    // All together: a node serves only once enough of them run.
+    {
+      id: 'start',
+      title: 'Start MinIO on all nodes',
+      effect: 'File storage pauses if MinIO restarts',
+      script: 'start-server.sh',
+      on: servers,
+      inputs: downloadInputs(SERVER_PIN, platform),
+      timeoutSeconds: 300,
+    },
+    healTask(servers[0], 'deploy'),
+  ],
+
+  validate: ({ servers }) => [
+    {
+      id: 'servers',
+      title: 'Test an object through each node',
+      script: 'test-server.sh',
+      on: servers,
+      ...TEST,
+      order: 'one-by-one',
+      timeoutSeconds: 90,
+    },
+  ],
+
+  node: {
+    endpoints: ({ servers, platform }) => [...withAddresses(servers, API_PORT), `s3=${s3Host(platform)}:${API_PORT}`],
+    outageSeconds: { failover: 5, drill: 10 },
+    unrelatedChecks: ['disk', 'end-of-life'],
+    titles: {
+      failover: 'Stop one node for maintenance',
+      drill: 'Kill one node and check the others',
+      rejoin: 'Bring the node back',
+    },
+    failoverStops: true,
+    catchUp: ({ servers }) => healTask(servers[0], 'failover'),
   },
-  plan: planMinio,
-  catchUp: planCatchUp,
-  probes: probesOf,
-  assess: assessMinio,
-};
+
+  // Through the restarted node, the only one that is sure to be up then. As a read, as the host may be unreachable for a plan.
+  catchUp: ({ servers }, { host, service = '' }) =>
+    servers
+      .filter(({ name }) => name === host)
+      .map((node) => ({
+        id: 'heal-minio',
+        title: 'Heal MinIO if its node was away',
+        risk: 'safe',
+        mode: 'read',
+        script: 'heal-after-restart.sh',
+        on: [node],
+        inputs: { RESTARTED_SERVICE: service },
+        of: 'minio',
+        timeoutSeconds: HEAL_SECONDS,
+      })),
+
+  remove: ({ servers }) => [
+    removalTask({
+      id: 'servers',
+      title: 'Uninstall MinIO, keep the data',
+      effect: 'Applications lose file storage',
+      installation: MINIO,
+      on: servers,
+      timeoutSeconds: 300,
+    }),
+  ],
+});

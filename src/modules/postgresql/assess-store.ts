@@ -8,8 +8,8 @@ import {
   type Findings,
   type HostStatus,
 } from '../shared/assess.ts';
+import { SERVER_COUNT } from '../shared/roles.ts';
 import { assessEach, type Cluster } from './cluster.ts';
-import { SERVER_COUNT } from './members.ts';
 
 /** Patroni's distributed configuration store: `raft` inside Patroni itself, or `etcd3`, an etcd on each server. */
 type Store = Platform['postgresql']['store'];

@@ -1,5 +1,5 @@
 import { unescape } from 'node:querystring';
-import type { Inventory, Platform } from '../../inventory/index.ts';
+import type { Platform } from '../../inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import {
   assessChecks,
@@ -13,11 +13,11 @@ import {
   numberOf,
   type HostStatus,
 } from '../shared/assess.ts';
+import { SERVER_COUNT, type Site } from '../shared/roles.ts';
 import { assessPassword, assessUnit } from './assess-setup.ts';
 import { assessDcs, assessQuorum } from './assess-store.ts';
 import { CHECKS, DISK_PERCENT_MAX, DISK_PERCENT_WARN, LAG_BYTES_MAX, ARCHIVED_HOURS_MAX } from './checks.ts';
 import { assessEach, patroniName, reportMissingPrimary, unknownRoles, clusterOf, type Cluster } from './cluster.ts';
-import { SERVER_COUNT } from './members.ts';
 import { ENTRY_PORTS } from './ports.ts';
 
 const REPLICA_COUNT = SERVER_COUNT - 1;
@@ -199,10 +199,10 @@ const ASSESSMENTS: Record<string, (cluster: Cluster, platform: Platform) => Asse
   backup: assessBackup,
 };
 
-/** One result per check, in the order of CHECKS. Throws ConfigError like `findMembers`. */
-export function assessPostgresql(inventory: Inventory, answers: readonly HostAnswer[]): CheckResult[] {
-  const cluster = clusterOf(inventory, answers);
-  return assessChecks(CHECKS, ASSESSMENTS, cluster, inventory.platform);
+/** One result per check, in the order of CHECKS. */
+export function assessPostgresql(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): CheckResult[] {
+  const cluster = clusterOf(site, answers);
+  return assessChecks(CHECKS, ASSESSMENTS, cluster, site.platform);
 }
 
 /** The name of the server with this address; the address itself when it is none of ours. */

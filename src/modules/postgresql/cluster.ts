@@ -1,8 +1,8 @@
 import * as z from 'zod';
-import { isNameOf, type Inventory } from '../../inventory/index.ts';
+import { isNameOf } from '../../inventory/index.ts';
 import type { HostAnswer } from '../contract/checks.ts';
 import { jsonOf, programsOf, errorsOf, statusOf, type Findings, type HostStatus } from '../shared/assess.ts';
-import { findMembers } from './members.ts';
+import type { Site } from '../shared/roles.ts';
 
 /** What we read of Patroni's GET /cluster. */
 const ClusterAnswer = z.object({
@@ -33,10 +33,9 @@ export interface Cluster {
   primary: ServerStatus | undefined;
 }
 
-/** Combines the hosts' answers. Throws ConfigError when the inventory lacks hosts. */
-export function clusterOf(inventory: Inventory, answers: readonly HostAnswer[]): Cluster {
-  const members = findMembers(inventory);
-  const servers = members.servers.map((host): ServerStatus => {
+/** Combines the hosts' answers. */
+export function clusterOf(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): Cluster {
+  const servers = site.servers.map((host): ServerStatus => {
     const status = statusOf(host, answers);
     const { 'patroni.cluster': cluster, 'patroni.patroni': patroni } = status.facts;
     return { ...status, cluster: jsonOf(cluster, ClusterAnswer), patroni: jsonOf(patroni, PatroniAnswer) };
@@ -44,7 +43,7 @@ export function clusterOf(inventory: Inventory, answers: readonly HostAnswer[]):
   const primaries = servers.filter((status) => status.facts['postgresql.recovery'] === 'f');
   return {
     servers,
-    proxies: members.proxies.map((host) => statusOf(host, answers)),
+    proxies: site.proxies.map((host) => statusOf(host, answers)),
     primaries,
     primary: primaries.length === 1 ? primaries[0] : undefined,
   };

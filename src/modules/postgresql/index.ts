@@ -1,67 +1,186 @@
-import type { Module, ServiceSummary } from '../contract/module.ts';
-import { probeHostOf } from '../shared/steps.ts';
+import { defineCluster } from '../shared/define-cluster.ts';
+import { haproxyRole, SERVER_COUNT } from '../shared/roles.ts';
+import { removalTask, ROLLING, type Installation } from '../shared/steps.ts';
 import { assessPostgresql } from './assess.ts';
 import { CHECKS } from './checks.ts';
-import { findMembers, ROLES } from './members.ts';
-import { planMigration } from './plan-migration.ts';
-import { planPromotion, planPostgresql, probesOf } from './plan.ts';
+import {
+  installEtcd,
+  listEndpoints,
+  migrateToEtcd,
+  replaceLostPrimary,
+  testEndpoints,
+  UNRELATED_CHECKS,
+} from './operations.ts';
 
-const PATRONI_FILE = '/etc/patroni/config.yml';
+const HOME = '/opt/keybuzz/postgresql';
+const PASSWORD_FILE = '/var/lib/postgresql/pgpass';
+const POOLER_USERS = '/etc/pgbouncer/userlist.txt';
 const SUPERUSER_PASSWORD = 'postgres.env:POSTGRES_SUPERPASS';
 
-const SERVICE: ServiceSummary = {
-  facts: [
-    { label: 'Primary', check: 'one-primary' },
-    { label: 'Replicas', check: 'replicas', counts: 'streaming' },
-    { label: 'Last backup', check: 'backup' },
-    { label: 'HAProxy', check: 'write-entry', counts: 'route to the primary' },
-  ],
-  works: 'Reads and writes work',
-  atRisk: 'If one more node fails, writes stop',
-  outage: "Applications can't write",
+const PATRONI: Installation = {
+  program: 'PostgreSQL',
+  package: 'patroni',
+  config: '/etc/patroni/config.yml',
+  port: 5432,
+  units: ['patroni.service'],
+  data: [`${HOME}/data`, `${HOME}/raft`],
+  files: [PASSWORD_FILE],
+};
+
+const ETCD: Installation = {
+  program: 'etcd',
+  config: '/etc/default/etcd',
+  units: ['etcd.service'],
+  data: [`${HOME}/etcd`],
+};
+
+const PGBOUNCER: Installation = {
+  program: 'PgBouncer',
+  config: '/etc/pgbouncer/pgbouncer.ini',
+  units: ['pgbouncer.service'],
+  files: [POOLER_USERS],
 };
 
 /**
  * Module 3: three PostgreSQL nodes under Patroni; HAProxy routes 5432 to the primary and 5433 to replicas, with
  * PgBouncer on 6432.
  */
-export const postgresql: Module = {
+export const postgresql = defineCluster({
   name: 'postgresql',
   number: 3,
   title: 'PostgreSQL',
-  requires: ['base'],
-  verbs: ['status', 'plan', 'deploy', 'failover', 'drill', 'validate', 'migrate', 'remove', 'adopt'],
   locks: ['haproxy', 'postgresql'],
+  roles: {
+    // Found by stack, as other PostgreSQL hosts belong to no cluster.
+    servers: {
+      hosts: { stack: 'patroni-node' },
+      count: SERVER_COUNT,
+      ports: { postgresql: ['5432', '8008', '7000', '6432', '2379:2380'] },
+    },
+    proxies: haproxyRole('5432', '5433', '6432'),
+  },
   credentials: [
-    { name: 'POSTGRES_PASSWORD', bytes: 32, importedFrom: SUPERUSER_PASSWORD, files: [PATRONI_FILE] },
-    { name: 'REPLICATION_PASSWORD', bytes: 32, files: [PATRONI_FILE, '/var/lib/postgresql/pgpass'] },
+    { name: 'POSTGRES_PASSWORD', bytes: 32, importedFrom: SUPERUSER_PASSWORD, files: [PATRONI.config] },
+    { name: 'REPLICATION_PASSWORD', bytes: 32, files: [PATRONI.config, PASSWORD_FILE] },
     // The running fleet's installer names an application user but never creates it, so the superuser tests the endpoints.
     { name: 'APP_USER', importedFrom: 'postgres.env:POSTGRES_SUPERUSER', isName: true, files: [] },
     { name: 'APP_DATABASE', importedFrom: 'postgres.env:POSTGRES_DB', isName: true, files: [] },
-    { name: 'APP_PASSWORD', bytes: 32, importedFrom: SUPERUSER_PASSWORD, files: ['/etc/pgbouncer/userlist.txt'] },
-    { name: 'PATRONI_PASSWORD', bytes: 32, files: [PATRONI_FILE] },
-    { name: 'RAFT_PASSWORD', bytes: 32, files: [PATRONI_FILE] },
-    { name: 'ETCD_PASSWORD', bytes: 32, files: [PATRONI_FILE] },
+    { name: 'APP_PASSWORD', bytes: 32, importedFrom: SUPERUSER_PASSWORD, files: [POOLER_USERS] },
+    { name: 'PATRONI_PASSWORD', bytes: 32, files: [PATRONI.config] },
+    { name: 'RAFT_PASSWORD', bytes: 32, files: [PATRONI.config] },
+    { name: 'ETCD_PASSWORD', bytes: 32, files: [PATRONI.config] },
     { name: 'ETCD_ROOT_PASSWORD', bytes: 32, files: [] },
   ],
+  inputs: ({ platform: { network, postgresql: settings } }) => ({
+    CLUSTER: settings.cluster,
+    NETWORK: network,
+    // Also the name of the applications' user.
+    DATABASE: settings.database,
+    STORE: settings.store,
+    VERSION: settings.version,
+    SYNCHRONOUS: String(settings.synchronous),
+  }),
+
+  status: ({ servers, proxies }) => [
+    { script: 'status-server.sh', on: servers, timeoutSeconds: 20 },
+    { script: 'status-proxy.sh', on: proxies, timeoutSeconds: 30 },
+  ],
   checks: CHECKS,
+  assess: assessPostgresql,
   restartChecks: ['one-primary', 'replicas'],
-  service: SERVICE,
-  roles: ROLES,
+  service: {
+    facts: [
+      { label: 'Primary', check: 'one-primary' },
+      { label: 'Replicas', check: 'replicas', counts: 'streaming' },
+      { label: 'Last backup', check: 'backup' },
+      { label: 'HAProxy', check: 'write-entry', counts: 'route to the primary' },
+    ],
+    works: 'Reads and writes work',
+    atRisk: 'If one more node fails, writes stop',
+    outage: "Applications can't write",
+  },
   checklist: [
     { section: 'stateful', title: 'PostgreSQL' },
     { section: 'failovers', title: 'PostgreSQL' },
   ],
-  traces: ['5432', 'patroni.service', '/opt/keybuzz/postgresql/data', '/opt/keybuzz/postgres/data'],
+  traces: ['5432', ...PATRONI.units, `${HOME}/data`, '/opt/keybuzz/postgres/data'],
   adoption: { ports: { servers: ['8008', '2379?'], proxies: ['5432', '5433?', '6432?'] }, canFailOver: true },
-  hosts: (inventory) => {
-    const { servers, proxies } = findMembers(inventory);
-    const probeHost = probeHostOf(inventory);
-    return [...servers, ...proxies, ...(probeHost === undefined ? [] : [probeHost])];
+
+  deploy: (site) => [
+    ...(site.platform.postgresql.store === 'etcd3' ? [installEtcd(site)] : []),
+    // The script restarts nothing that runs, so the primary doesn't have to be last.
+    {
+      id: 'servers',
+      title: 'Install PostgreSQL and Patroni',
+      effect: 'Patroni reloads',
+      script: 'deploy-server.sh',
+      on: site.servers,
+      ...ROLLING,
+      timeoutSeconds: 1800,
+    },
+    // On every server, as the primary isn't known beforehand.
+    {
+      id: 'cluster',
+      title: 'Create databases, users and extensions',
+      risk: 'safe',
+      script: 'deploy-cluster.sh',
+      on: site.servers,
+      timeoutSeconds: 180,
+    },
+    {
+      id: 'proxies',
+      title: 'Set up HAProxy and PgBouncer',
+      effect: 'HAProxy and PgBouncer reload',
+      script: 'deploy-proxy.sh',
+      on: site.proxies,
+      ...ROLLING,
+      timeoutSeconds: 600,
+    },
+  ],
+
+  validate: (site) => [testEndpoints(site, 0)],
+
+  node: {
+    endpoints: listEndpoints,
+    // A killed primary's lock lasts for ttl (20 s; Patroni's default of 30 s if adopted), then come the election and HAProxy's check.
+    outageSeconds: { failover: 10, drill: 35 },
+    unrelatedChecks: UNRELATED_CHECKS,
+    titles: {
+      failover: 'Promote a replica',
+      drill: 'Kill the primary and wait for failover',
+      rejoin: 'Bring the old primary back as a replica',
+    },
   },
-  plan: planPostgresql,
-  migration: planMigration,
-  promotion: planPromotion,
-  probes: probesOf,
-  assess: assessPostgresql,
-};
+
+  operations: { 'failover --emergency': replaceLostPrimary, migrate: migrateToEtcd },
+
+  remove: ({ servers, proxies }) => [
+    removalTask({
+      id: 'proxies',
+      title: 'Close ports 5432, 5433 and 6432',
+      effect: 'Applications lose PostgreSQL',
+      installation: PGBOUNCER,
+      fragment: '30-postgresql.cfg',
+      on: proxies,
+      order: 'one-by-one',
+      timeoutSeconds: 120,
+    }),
+    removalTask({
+      id: 'servers',
+      title: 'Uninstall PostgreSQL, keep the data',
+      effect: 'PostgreSQL stops on all nodes',
+      installation: PATRONI,
+      on: servers,
+      timeoutSeconds: 420,
+    }),
+    // Whatever the store: a migration may have left etcd beside RAFT.
+    removalTask({
+      id: 'store',
+      title: "Uninstall Patroni's etcd, if it has one",
+      effect: 'etcd stops on all nodes',
+      installation: ETCD,
+      on: servers,
+      timeoutSeconds: 120,
+    }),
+  ],
+});

@@ -1,5 +1,4 @@
 import { count } from '../../core/text.ts';
-import type { Inventory } from '../../inventory/index.ts';
 import type { CheckResult, HostAnswer, StoppedService } from '../contract/checks.ts';
 import {
   assessChecks,
@@ -15,8 +14,8 @@ import {
   statusOf,
   type HostStatus,
 } from '../shared/assess.ts';
+import { SERVER_COUNT, type Site } from '../shared/roles.ts';
 import { CHECKS } from './checks.ts';
-import { SERVER_COUNT, findMembers } from './members.ts';
 
 type Assess = (cluster: Cluster) => Assessment;
 
@@ -231,9 +230,9 @@ const ASSESSMENTS: Record<string, Assess> = {
   monitor: assessMonitor,
 };
 
-/** Compares the proxies' answers. One result per check, in the order of CHECKS. Throws ConfigError like `findMembers`. */
-export function assessProxysql(inventory: Inventory, answers: readonly HostAnswer[]): CheckResult[] {
-  const cluster = clusterOf(inventory, answers);
+/** Compares the proxies' answers. One result per check, in the order of CHECKS. */
+export function assessProxysql(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): CheckResult[] {
+  const cluster = clusterOf(site, answers);
   return assessChecks(CHECKS, ASSESSMENTS, cluster);
 }
 
@@ -294,9 +293,8 @@ function proxyStatusOf(status: HostStatus): ProxyStatus {
   };
 }
 
-/** Throws ConfigError when the inventory lacks hosts. */
-function clusterOf(inventory: Inventory, answers: readonly HostAnswer[]): Cluster {
-  const { proxies, servers } = findMembers(inventory);
+function clusterOf(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): Cluster {
+  const { proxies, servers } = site;
   const statuses = proxies.map((host) => proxyStatusOf(statusOf(host, answers)));
   const writers = [...new Set(statuses.flatMap((status) => status.writers))];
   const isSpread = statuses.every(({ groups }) => groups?.max === undefined);
@@ -305,7 +303,7 @@ function clusterOf(inventory: Inventory, answers: readonly HostAnswer[]): Cluste
     proxies: statuses,
     members: new Map(servers.map(({ name, privateIp }) => [privateIp, name])),
     targets: isAgreed || isSpread ? writers : [],
-    balancerAddress: inventory.platform.loadBalancers.mariadb.address,
+    balancerAddress: site.platform.loadBalancers.mariadb.address,
   };
 }
 

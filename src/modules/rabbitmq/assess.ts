@@ -1,6 +1,5 @@
 import * as z from 'zod';
 import { count } from '../../core/text.ts';
-import type { Inventory } from '../../inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import {
   assessChecks,
@@ -17,8 +16,8 @@ import {
   statusOf,
   type HostStatus,
 } from '../shared/assess.ts';
+import { SERVER_COUNT, type Site } from '../shared/roles.ts';
 import { CHECKS, DISK_PERCENT_MAX, DISK_PERCENT_WARN, SPREAD_SHARE_MAX } from './checks.ts';
-import { SERVER_COUNT, findMembers } from './members.ts';
 
 /** Assesses each node that responds. What several of them report is shown only once. */
 function assessServers(
@@ -254,9 +253,9 @@ const ASSESSMENTS: Record<string, (cluster: Cluster) => Assessment> = {
   disk: ({ servers }) => assessDisk(servers, { warn: DISK_PERCENT_WARN, most: DISK_PERCENT_MAX }),
 };
 
-/** One result per check, in the order of CHECKS. Throws ConfigError like `findMembers`. */
-export function assessRabbitmq(inventory: Inventory, answers: readonly HostAnswer[]): CheckResult[] {
-  const cluster = clusterOf(inventory, answers);
+/** One result per check, in the order of CHECKS. */
+export function assessRabbitmq(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): CheckResult[] {
+  const cluster = clusterOf(site, answers);
   return assessChecks(CHECKS, ASSESSMENTS, cluster);
 }
 
@@ -289,11 +288,10 @@ function hostOf(node: string): string {
   return node.slice(node.indexOf('@') + 1).replace(/\..*/, '');
 }
 
-/** Combines the hosts' answers. Throws ConfigError when the inventory lacks some of them. */
-function clusterOf(inventory: Inventory, answers: readonly HostAnswer[]): Cluster {
-  const members = findMembers(inventory);
+/** Combines the hosts' answers. */
+function clusterOf(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): Cluster {
   return {
-    servers: members.servers.map((host): ServerStatus => {
+    servers: site.servers.map((host): ServerStatus => {
       const status = statusOf(host, answers);
       const nodes = jsonOf(status.facts['broker.nodes'], NodesAnswer);
       // A node that accepts clients is running, even when its management API is closed.
@@ -301,7 +299,7 @@ function clusterOf(inventory: Inventory, answers: readonly HostAnswer[]): Cluste
       const facts = isRunning ? { ...status.facts, broker: 'refuses' } : status.facts;
       return { ...status, facts, nodes: nodes?.map((node) => ({ ...node, name: hostOf(node.name) })) };
     }),
-    proxies: members.proxies.map((host) => statusOf(host, answers)),
+    proxies: site.proxies.map((host) => statusOf(host, answers)),
   };
 }
 

@@ -1,4 +1,3 @@
-import type { Inventory } from '../../inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import {
   addCause,
@@ -12,6 +11,7 @@ import {
   type HostStatus,
   type Assessment,
 } from '../shared/assess.ts';
+import { SERVER_COUNT, type Site } from '../shared/roles.ts';
 import { assessEntry, assessProxies, assessUpdater } from './assess-proxies.ts';
 import {
   CHECKS,
@@ -33,7 +33,6 @@ import {
   unknownRoles,
   type Cluster,
 } from './cluster.ts';
-import { SERVER_COUNT } from './members.ts';
 
 const REPLICA_COUNT = SERVER_COUNT - 1;
 
@@ -353,9 +352,9 @@ const ASSESSMENTS: Record<string, Assess> = {
   'update-primary': assessUpdater,
 };
 
-/** One result per check, in the order of CHECKS. Throws ConfigError like `findMembers`. */
-export function assessRedis(inventory: Inventory, answers: readonly HostAnswer[]): CheckResult[] {
-  const cluster = clusterOf(inventory, answers);
+/** One result per check, in the order of CHECKS. */
+export function assessRedis(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): CheckResult[] {
+  const cluster = clusterOf(site, answers);
   return assessChecks(CHECKS, ASSESSMENTS, cluster);
 }
 

@@ -1,7 +1,7 @@
-import { isNameOf, type Inventory } from '../../inventory/index.ts';
+import { isNameOf } from '../../inventory/index.ts';
 import type { HostAnswer } from '../contract/checks.ts';
 import { groupsOf, matchNodes, programsOf, statusOf, type Findings, type HostStatus } from '../shared/assess.ts';
-import { findMembers } from './members.ts';
+import type { Site } from '../shared/roles.ts';
 
 const PORTS = { redis: '6379', sentinel: '26379' };
 
@@ -15,14 +15,13 @@ export interface Cluster {
   primary: HostStatus | undefined;
 }
 
-/** Combines the hosts' answers. Throws ConfigError when the inventory lacks some of them. */
-export function clusterOf(inventory: Inventory, answers: readonly HostAnswer[]): Cluster {
-  const members = findMembers(inventory);
-  const servers = members.servers.map((host) => statusOf(host, answers));
+/** Combines the hosts' answers. */
+export function clusterOf(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): Cluster {
+  const servers = site.servers.map((host) => statusOf(host, answers));
   const primaries = servers.filter((status) => status.facts['redis.role'] === 'master');
   return {
     servers,
-    proxies: members.proxies.map((host) => statusOf(host, answers)),
+    proxies: site.proxies.map((host) => statusOf(host, answers)),
     primaries,
     primary: primaries.length === 1 ? primaries[0] : undefined,
   };

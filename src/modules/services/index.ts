@@ -1,21 +1,16 @@
-import type { Module } from '../contract/module.ts';
 import { SERVICES_MODULE } from '../contract/services.ts';
-import { probesOn } from '../shared/inputs.ts';
-import { checksStep } from '../shared/steps.ts';
+import { defineModule } from '../shared/define-module.ts';
 import { assessServices } from './assess.ts';
 
 /** Whatever runs on each host, with or without a module of its own. */
-export const hostServices: Module = {
+export const hostServices = defineModule({
   name: SERVICES_MODULE,
   number: 12,
   title: 'Services',
   isPlural: true,
   partOf: 'base',
-  requires: [],
   isPerHost: true,
-  verbs: ['status'],
   locks: [],
-  credentials: [],
   checks: [
     {
       id: 'running',
@@ -27,7 +22,6 @@ export const hostServices: Module = {
     },
   ],
   hosts: ({ hosts }) => hosts,
-  plan: () => [checksStep('checks', 'List the services', [], 0)],
-  probes: ({ hosts }) => probesOn(hosts, {}, 'services/status-host.sh', 30),
+  status: ({ hosts }) => [{ script: 'status-host.sh', on: hosts, timeoutSeconds: 30 }],
   assess: assessServices,
-};
+});

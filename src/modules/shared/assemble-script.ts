@@ -21,20 +21,30 @@ const LAST_LINE = 'main "$@" </dev/null';
 const cache = new Map<string, AssembledScript>();
 
 /**
- * A module's script with its libraries: `redis/deploy-server.sh` is src/modules/redis/scripts/deploy-server.sh. Each is read
+ * A module's script, such as `redis/deploy-server.sh`, after a line with that name and its libraries. Each is read
  * once per process, so that a plan's hash matches what runs. Throws DefectError when a file is missing or malformed.
  */
 export function assembleScript(script: string): AssembledScript {
   const cached = cache.get(script);
   if (cached !== undefined) return cached;
   if (!SCRIPT_NAME.test(script)) throw defect(`${script} is not a script of a module.`);
-  const [module = '', name = ''] = script.split('/');
-  const own = load(`${module}/scripts/${name}`);
+  const [module = ''] = script.split('/');
+  const own = load(pathOfScript(script));
   if (!own.endsWith(`\n${LAST_LINE}\n`)) throw defect(`The script ${script} does not end with the line ${LAST_LINE}.`);
-  const text = [...neededBy(own).map((library) => load(pathOfLibrary(library, module))), own].join('\n');
+  const text = [
+    `# KeyBuzz script ${script}`,
+    ...neededBy(own).map((library) => load(pathOfLibrary(library, module))),
+    own,
+  ].join('\n');
   const result = { text, hash: sha256(text) };
   cache.set(script, result);
   return result;
+}
+
+/** Path below src/modules of a module's script: in its own `scripts/`, else in `shared/scripts/`. */
+export function pathOfScript(script: string): string {
+  const own = script.replace('/', '/scripts/');
+  return existsSync(projectFile(`src/modules/${own}`)) ? own : script.replace(/.*\//, 'shared/scripts/');
 }
 
 /** Names of the libraries in a script's `# needs:` line. */
@@ -44,13 +54,13 @@ export function neededBy(text: string): string[] {
 
 /**
  * Path below src/modules of a library that a script of `module` needs: in the module's own `scripts/lib/`, else in
- * `shared/scripts/`. `mariadb/accounts.sh` names a library of another module.
+ * `shared/scripts/lib/`. `mariadb/accounts.sh` names a library of another module.
  */
 export function pathOfLibrary(library: string, module: string): string {
   if (!LIBRARY_NAME.test(library)) throw defect(`A script of ${module} needs ${library}, which is not a library.`);
   if (library.includes('/')) return library.replace('/', '/scripts/lib/');
   const own = `${module}/scripts/lib/${library}`;
-  return existsSync(projectFile(`src/modules/${own}`)) ? own : `shared/scripts/${library}`;
+  return existsSync(projectFile(`src/modules/${own}`)) ? own : `shared/scripts/lib/${library}`;
 }
 
 function load(path: string): string {

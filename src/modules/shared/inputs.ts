@@ -1,20 +1,9 @@
 import type { Host, Platform } from '../../inventory/index.ts';
-import type { Probe } from '../contract/module.ts';
-import type { HostWork, Inputs } from '../contract/plan.ts';
+import type { Inputs } from '../contract/plan.ts';
 
-/** A script's work on these hosts. Besides `inputs`, each gets its own name as HOST and its private address as ADDRESS. */
-export function workOn(hosts: readonly Host[], inputs: Inputs = {}): HostWork[] {
-  return hosts.map(({ name, privateIp }) => ({ host: name, inputs: { HOST: name, ADDRESS: privateIp, ...inputs } }));
-}
-
-/** A status script on these hosts, with inputs as in `workOn`. */
-export function probesOn(hosts: readonly Host[], inputs: Inputs, script: string, timeoutSeconds: number): Probe[] {
-  return workOn(hosts, inputs).map((work) => ({ ...work, script, timeoutSeconds }));
-}
-
-/** `name=address` of each host. */
-export function withAddresses(hosts: readonly Host[]): string[] {
-  return hosts.map(({ name, privateIp }) => `${name}=${privateIp}`);
+/** `name=address` of each host, or with a port `name=address:port`. */
+export function withAddresses(hosts: readonly Host[], port?: number | string): string[] {
+  return hosts.map(({ name, privateIp }) => `${name}=${privateIp}${port === undefined ? '' : `:${port}`}`);
 }
 
 /**

@@ -1,21 +1,70 @@
-import { ConfigError } from '../../core/errors.ts';
-import { select, type Host, type Inventory } from '../../inventory/index.ts';
-import type { Module, ScriptHash } from '../contract/module.ts';
-import type { ChecksStep, Inputs, OfferedVerb, ScriptStep, Step } from '../contract/plan.ts';
-import { workOn } from './inputs.ts';
+import type { Host } from '../../inventory/index.ts';
+import type { ChecksStep, HetznerStep, Inputs, ScriptStep, Step } from '../contract/plan.ts';
 
-type RequiredFields = Pick<ScriptStep, 'id' | 'title' | 'script' | 'work' | 'timeoutSeconds'>;
+/** Reports a host's boot, to whatever reboots it or powers it off. */
+export const BOOT_SCRIPT = { script: 'base/boot-id.sh', scriptHash: '' };
 
-/** A script step; by default a disruptive change on all of its hosts at once. */
-export function scriptStep(hashOf: ScriptHash, step: RequiredFields & Partial<ScriptStep>): ScriptStep {
+/** A script on some hosts. */
+export interface HostScript {
+  /** `deploy-server.sh` is the module's own, or else the one in shared/scripts. `base/boot-id.sh` is another module's. */
+  script: string;
+  on: readonly Host[];
+  /** Besides HOST, ADDRESS and the inputs of the module, which they override. */
+  inputs?: Inputs | ((host: Host) => Inputs);
+  timeoutSeconds: number;
+}
+
+/** A script step as a module writes it. By default it is a disruptive change on all of its hosts at once. */
+export type ScriptTask = HostScript &
+  Pick<ScriptStep, 'id' | 'title'> &
+  Partial<Omit<ScriptStep, 'kind' | 'work' | 'scriptHash'>>;
+
+export type Task = ScriptTask | Step;
+
+/** One host at a time, and the next only once the checks that passed before pass again. */
+export const ROLLING = { order: 'one-by-one', gateSeconds: 60 } as const;
+
+/** A test that leaves nothing behind, so it needs neither a plan nor locks. */
+export const TEST = { mode: 'read', risk: 'safe' } as const;
+
+/** What a module adds to each of its scripts. */
+export interface Owner {
+  name: string;
+  inputs: Inputs;
+}
+
+/** The full name of a script, and its work on each host. */
+export function expandScript(
+  { script, on, inputs = {} }: HostScript,
+  owner: Owner,
+): Pick<ScriptStep, 'script' | 'work'> {
+  return {
+    script: script.includes('/') ? script : `${owner.name}/${script}`,
+    work: on.map((host) => ({
+      host: host.name,
+      inputs: {
+        HOST: host.name,
+        ADDRESS: host.privateIp,
+        ...owner.inputs,
+        ...(typeof inputs === 'function' ? inputs(host) : inputs),
+      },
+    })),
+  };
+}
+
+/** The step of a task. Its script has no hash yet: see `withScriptHashes`. */
+export function expandTask(task: Task, owner: Owner): Step {
+  if ('kind' in task) return task;
+  const { on, inputs = {}, ...step } = task;
   return {
     kind: 'script',
     mode: 'change',
     risk: 'disruptive',
     order: 'together',
     gateSeconds: 0,
-    scriptHash: hashOf(step.script),
+    scriptHash: '',
     ...step,
+    ...expandScript({ ...step, on, inputs }, owner),
   };
 }
 
@@ -24,149 +73,65 @@ export function checksStep(id: string, title: string, must: readonly string[], d
   return { kind: 'checks', id, title, risk: 'none', must: [...must], deadlineSeconds };
 }
 
-/** The orchestrator, which runs write probes during a failover; undefined when the inventory has none. */
-export function probeHostOf(inventory: Inventory): Host | undefined {
-  return select(inventory, { role: 'orchestrator' })[0];
-}
-
-/** The orchestrator. Throws ConfigError when the inventory has none. */
-export function findProbeHost(module: string, inventory: Inventory): Host {
-  const probeHost = probeHostOf(inventory);
-  if (probeHost !== undefined) return probeHost;
-  throw new ConfigError(`The module ${module} needs 1 host with role orchestrator to run write probes (it has 0).`, {
-    code: 'KEYBUZZ_ROLES_MISSING',
-    fix: `Correct ROLE in ${inventory.file}.`,
-  });
-}
-
-/** A planned switchover, or the primary killed without warning. */
-export type FailoverVerb = 'failover' | 'drill';
-
-/** How a module fails over its primary, or one of several equal nodes. The scripts have the same names in every module. */
-export interface FailoverParts {
-  module: string;
-  verb: FailoverVerb;
-  hashOf: ScriptHash;
-  /** The checks that must pass before the failover, and again after it. */
-  must: readonly string[];
-  /** Every server; only the one that the approved preview names (the primary, or the chosen node) is changed. */
-  servers: readonly Host[];
-  /** The inputs of the module's scripts. */
-  inputs: Inputs;
-  /** The failover stops a node, too, so `recover` must start it again whatever happens. A drill always has that step. */
-  alwaysRecovers?: boolean;
-  /** Lets the stopped node catch up, if it doesn't by itself. That may take hours, so the test writes stop first. */
-  catchUp?: ScriptStep;
-  /** The host that runs the write probe. */
-  probeHost: Host;
-  /** `name=address` of each endpoint that the write probe writes through. */
-  endpoints: readonly string[];
-  /** Longest acceptable time without an acknowledged write. */
-  outageSeconds: number;
-  /** Timeouts of the failover and the recovery in seconds; default: 120 and 180. */
-  limits?: { failover: number; recover: number };
-  titles: { failover: string; recover: string };
-}
-
-type ProbeParts = Pick<FailoverParts, 'module' | 'hashOf' | 'probeHost' | 'inputs' | 'endpoints' | 'outageSeconds'>;
-
-/** Steps that start test writes, stop them (whatever happened) and report the outage, and fail when it was too long. */
-export function probeSteps(parts: ProbeParts): Record<'start' | 'stop' | 'verdict', ScriptStep> {
-  const { module, hashOf, probeHost, inputs, endpoints, outageSeconds } = parts;
-  const script = `${module}/write-probe.sh`;
-  const work = (action: string) =>
-    workOn([probeHost], { ...inputs, ACTION: action, ENDPOINTS: endpoints, OUTAGE_SECONDS: String(outageSeconds) });
+/** Turns off the host of a lost primary. It is done once these ports are closed. The planner adds what else the host is part of. */
+export function fenceStep(module: string, { name, privateIp }: Host, ports: number[]): HetznerStep {
   return {
-    start: scriptStep(hashOf, {
-      id: 'probe-start',
-      title: 'Start test writes',
-      risk: 'safe',
-      script,
-      work: work('start'),
-      timeoutSeconds: 60,
-    }),
-    stop: scriptStep(hashOf, {
-      id: 'probe-stop',
-      title: 'Stop test writes',
-      risk: 'safe',
-      script,
-      work: work('stop'),
-      timeoutSeconds: 120,
-      always: true,
-    }),
-    verdict: scriptStep(hashOf, {
-      id: 'verdict',
-      title: 'Measure the outage',
-      risk: 'none',
-      mode: 'read',
-      script,
-      work: work('verdict'),
-      timeoutSeconds: 20,
-    }),
+    kind: 'hetzner',
+    id: 'fence',
+    title: 'Power off the lost primary',
+    risk: 'destructive',
+    work: [
+      {
+        do: 'fence',
+        host: name,
+        address: privateIp,
+        ports,
+        partOf: [],
+        bootScript: BOOT_SCRIPT,
+        instead: `Fail over without --emergency: failover ${module}`,
+      },
+    ],
+    timeoutSeconds: 300,
   };
 }
 
-/**
- * The steps of a failover or drill: check, start test writes, fail over, recover (whatever happened), check again, stop the
- * test writes (whatever happened), and fail when the outage was too long or writes were lost.
- */
-export function failoverSteps(parts: FailoverParts): (ScriptStep | ChecksStep)[] {
-  const { module, verb, hashOf, must, titles, limits = { failover: 120, recover: 180 } } = parts;
-  const work = workOn(parts.servers, parts.inputs);
-  const probe = probeSteps(parts);
-  const recover = scriptStep(hashOf, {
-    id: 'recover',
-    title: titles.recover,
-    effect: 'The stopped node starts again',
-    script: `${module}/recover-server.sh`,
-    work,
-    timeoutSeconds: limits.recover,
-    always: true,
-  });
-  const after = checksStep('after', 'Wait until the cluster is healthy', must, 120);
-  return [
-    checksStep('before', 'Preflight checks', must, 0),
-    probe.start,
-    scriptStep(hashOf, {
-      id: verb === 'drill' ? 'kill' : 'switch',
-      title: titles.failover,
-      effect: `Writes stop for up to ${parts.outageSeconds} s`,
-      script: `${module}/${verb}-server.sh`,
-      work,
-      timeoutSeconds: limits.failover,
-      onlyChanged: true,
-    }),
-    ...(verb === 'drill' || parts.alwaysRecovers === true ? [recover] : []),
-    ...(parts.catchUp === undefined ? [after, probe.stop] : [probe.stop, parts.catchUp, after]),
-    probe.verdict,
-  ];
+/** What a deploy has put on a host. shared/scripts/remove.sh takes it off. */
+export interface Installation {
+  /** The program's name for people. */
+  program: string;
+  /** A file that shows whether KeyBuzz installed it, by a line that starts with `mark`. */
+  config: string;
+  /** An extended regular expression; default: our "Written by keybuzz". */
+  mark?: string;
+  /** The Debian package whose unchanged `config` is no sign of somebody else's installation. */
+  package?: string;
+  /** Refuse the host if the program is somebody else's: it listens here, or has another `config`. */
+  port?: number;
+  units: readonly string[];
+  /** Directories that are renamed, never deleted. */
+  data?: readonly string[];
+  /** Deleted besides `config`. They may be patterns of the shell. */
+  files?: readonly string[];
 }
 
-/** The steps of `adopt`, or with `isUndo` those that forget the adoption. They change no service. */
-export function adoptSteps(module: Module, inventory: Inventory, hashOf: ScriptHash, isUndo = false): Step[] {
-  const work = Object.entries(module.roles ?? {}).flatMap(([role, { hosts }]) => {
-    const ports = module.adoption?.ports[role];
-    if (ports === undefined) return [];
-    return workOn(select(inventory, hosts), { ACTION: isUndo ? 'undo' : 'adopt', PORTS: ports });
-  });
-  const services = { id: 'services', script: 'base/adopt-services.sh', work, timeoutSeconds: 60 };
-  const record = { kind: 'adopt', id: 'adopt', risk: 'disruptive', module: module.name, isUndo } as const;
-  if (isUndo) {
-    return [
-      scriptStep(hashOf, { ...services, title: 'Forget the services' }),
-      { ...record, title: 'Forget the adoption', effect: 'No service changes now, but deploy can change them later' },
-    ];
-  }
-  return [
-    { ...checksStep('checks', 'Check health', [], 0), isRequirement: true },
-    scriptStep(hashOf, { ...services, title: 'Record the services' }),
-    { ...record, title: 'Import the credentials', effect: 'No service changes now, but failover can stop them later' },
-  ];
-}
+type Removal = Pick<ScriptTask, 'id' | 'title' | 'on' | 'timeoutSeconds' | 'effect' | 'order'> & {
+  installation?: Installation;
+  /** The module's file in HAProxy's conf.d. */
+  fragment?: string;
+};
 
-/** The steps of a verb that the module offers. Throws ConfigError when the inventory lacks roles it needs. */
-export function stepsOf(module: Module, verb: OfferedVerb, inventory: Inventory, hashOf: ScriptHash): Step[] {
-  if (verb === 'adopt') return adoptSteps(module, inventory, hashOf);
-  if (verb === 'migrate') return module.migration?.(inventory, hashOf) ?? [];
-  return module.plan({ verb, inventory }, hashOf);
+/** The task that uninstalls a program, or takes a module out of HAProxy, or both. */
+export function removalTask({ installation, fragment = '', ...task }: Removal): ScriptTask {
+  const inputs = {
+    PROGRAM: installation?.program ?? '',
+    CONFIG: installation?.config ?? '',
+    MARK: installation?.mark ?? '[#;] Written by keybuzz',
+    PACKAGE: installation?.package ?? '',
+    PORT: String(installation?.port ?? ''),
+    UNITS: installation?.units ?? [],
+    DATA: installation?.data ?? [],
+    FILES: installation?.files ?? [],
+    FRAGMENT: fragment,
+  };
+  return { ...task, risk: 'destructive', script: 'remove.sh', inputs };
 }

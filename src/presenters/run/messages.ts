@@ -212,7 +212,7 @@ function afterRefusal(state: RunState): Action[] {
   const isAdopted = state.steps.some(({ status, management }) => status === 'failed' && management === 'adopted');
   if (checked !== undefined && isAdopted) return adoptedActions(checked, results);
   const module = findModule(required);
-  return module?.verbs.includes('deploy') === true && needsDeploy(module.checks, results)
+  return module?.operations.deploy !== undefined && needsDeploy(module.checks, results)
     ? [{ id: 'alert_deploy', value: module.name, label: 'Plan deploy', style: 'primary' }]
     : [{ id: 'retry', value: state.command, label: 'Try again' }];
 }

@@ -41,12 +41,11 @@ const noop: Module = {
   number: 0,
   title: 'No-op',
   requires: [],
-  verbs: ['status'],
+  operations: {},
   locks: [],
   credentials: [],
   checks: [],
   hosts: () => [],
-  plan: () => [],
   probes: () => [],
   assess: () => [],
 };

@@ -2,13 +2,13 @@ import { join } from 'node:path';
 import { loadInventory } from '../../../src/inventory/index.ts';
 import { notPassing } from '../../../src/jobs/steps/checks.ts';
 import type { ChecksStep, ScriptStep, Step } from '../../../src/modules/contract/plan.ts';
-import { assembleScript, findModule } from '../../../src/modules/index.ts';
-import { stepsOf } from '../../../src/modules/shared/steps.ts';
+import { findModule } from '../../../src/modules/index.ts';
 import { outcomeOf } from '../../helpers/slack/runs.ts';
 import type { DrillEngine } from './engines.ts';
 import { until } from '../../fleet/host/process.ts';
 import { answersOf, command, measureMove, type Movable } from '../../fleet/operator.ts';
 import { runScript, type Ran } from '../../fleet/run-script.ts';
+import { planSteps } from '../../modules/operations.ts';
 
 const INVENTORY = join(import.meta.dirname, '../../../inventory/servers.tsv');
 
@@ -34,7 +34,7 @@ export interface Cost extends Writes {
 
 function stepOf(engine: DrillEngine, id: string): Step {
   const module = findModule(engine.module);
-  const steps = module && stepsOf(module, 'drill', loadInventory(INVENTORY), (script) => assembleScript(script).hash);
+  const steps = module && planSteps(module, 'drill', loadInventory(INVENTORY));
   const step = steps?.find((one) => one.id === id);
   if (step === undefined) throw new Error(`A drill of ${engine.name} has no step ${id}.`);
   return step;

@@ -15,7 +15,7 @@ export const load: Module = {
   number: 0,
   title: 'Load',
   requires: [],
-  verbs: ['status', 'deploy'],
+  operations: { deploy: () => [] },
   locks: [],
   credentials: [],
   checks: [
@@ -28,7 +28,6 @@ export const load: Module = {
     },
   ],
   hosts: (inventory) => inventory.hosts,
-  plan: () => [],
   probes: (inventory) =>
     inventory.hosts.map(({ name }) => ({
       host: name,

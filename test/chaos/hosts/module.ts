@@ -28,7 +28,7 @@ export const chaos: Module = {
   number: 0,
   title: 'Chaos',
   requires: [],
-  verbs: ['deploy'],
+  operations: { deploy: () => [] },
   locks: ['chaos'],
   credentials: [{ name: 'CHAOS_SECRET', bytes: 16, files: [] }],
   checks: [
@@ -41,7 +41,6 @@ export const chaos: Module = {
     },
   ],
   hosts: (inventory) => inventory.hosts.filter(({ name }) => SPREAD_HOSTS.includes(name)),
-  plan: () => [],
   probes: () => SPREAD_HOSTS.map((host) => ({ host, script: 'chaos/status.sh', inputs: {}, timeoutSeconds: 10 })),
   assess: (_inventory, answers) => {
     const silent = answers.filter(({ outcome }) => outcome !== 'ok').map(({ host }) => host);

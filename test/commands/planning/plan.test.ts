@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { hashPlan, planEnroll, planForceUnlock, planOf } from '../../../src/commands/planning/plan.ts';
 import { planPower } from '../../../src/commands/planning/power.ts';
+import { withScriptHashes } from '../../../src/commands/planning/script-hashes.ts';
 import { CommandError } from '../../../src/core/errors.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
 import { isChange, Plan, type ScriptStep } from '../../../src/modules/contract/plan.ts';
@@ -17,7 +18,7 @@ const base: Module = {
   hosts: (of) => of.hosts,
 };
 
-const sources = { inventory, modules, hashOf };
+const sources = { inventory, modules };
 const deploy = planOf({ verb: 'deploy', module: 'redis' }, sources);
 
 describe('planOf', () => {
@@ -28,7 +29,6 @@ describe('planOf', () => {
       module: 'redis',
       locks: ['haproxy', 'redis'],
     });
-    expect(deploy.plan.steps[0]).toMatchObject({ scriptHash: 'hash of redis/deploy.sh' });
     expect(deploy.requests).toEqual([
       { verb: 'deploy', module: 'redis', targets: ['redis-01', 'redis-02', 'redis-03'] },
     ]);
@@ -172,8 +172,8 @@ describe('planOf', () => {
 
 describe('hashPlan', () => {
   it('changes with a script, but not with the order of keys', () => {
-    const other = planOf({ verb: 'deploy', module: 'redis' }, { ...sources, hashOf: (script) => `new ${script}` });
-    expect(hashPlan(other.plan)).not.toBe(hashPlan(deploy.plan));
+    const other = withScriptHashes(deploy.plan, (script) => `new ${script}`);
+    expect(hashPlan(other)).not.toBe(hashPlan(withScriptHashes(deploy.plan, hashOf)));
     const { title, verb, module, steps, locks } = deploy.plan;
     expect(hashPlan({ locks, steps, module, verb, title })).toBe(hashPlan(deploy.plan));
   });

@@ -4,14 +4,14 @@ import { approvalsOf, gateFor, mayApproveAll, personOfSlack } from '../../../src
 import { createBase } from '../../../src/modules/base/index.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
 import { isChange, Plan, moduleOfStep, stagesOf } from '../../../src/modules/contract/plan.ts';
-import { assembleScript, MODULES } from '../../../src/modules/index.ts';
-import { hashOf, inventory, policy, postgresql, redis } from '../fakes.ts';
+import { MODULES } from '../../../src/modules/index.ts';
+import { inventory, policy, postgresql, redis } from '../fakes.ts';
 
 const checkOnly: Module = {
   ...redis,
   name: 'inventory',
   number: 1,
-  verbs: ['status'],
+  operations: {},
   locks: [],
   requires: [],
   requiredChecks: ['alive'],
@@ -31,7 +31,7 @@ const modules = [
   base,
   checkOnly,
 ];
-const sources = { inventory, modules, hashOf };
+const sources = { inventory, modules };
 const all = planOf({ verb: 'deploy', module: 'all' }, sources);
 
 describe('the plan of every module', () => {
@@ -93,7 +93,7 @@ describe('the plan of every module', () => {
   });
 
   it('fits into the run log with the real modules', () => {
-    const real = { inventory, modules: MODULES, hashOf: (script: string) => assembleScript(script).hash };
+    const real = { inventory, modules: MODULES };
     const commands = [
       { verb: 'deploy', module: 'all' },
       { verb: 'validate', module: '' },
@@ -133,7 +133,7 @@ describe('what a deploy requires', () => {
   it('names the real hosts that redis is deployed on', () => {
     const real = planOf(
       { verb: 'deploy', module: 'redis' },
-      { inventory, modules: [...MODULES.filter(({ name }) => name === 'redis'), createBase([])], hashOf },
+      { inventory, modules: [...MODULES.filter(({ name }) => name === 'redis'), createBase([])] },
     );
     expect(real.plan.steps[0]).toMatchObject({
       hosts: ['haproxy-01', 'haproxy-02', 'redis-01', 'redis-02', 'redis-03'],

@@ -14,7 +14,7 @@ import {
 import { parsePolicy } from '../../../src/commands/policy/schema.ts';
 import { RefusedError } from '../../../src/core/errors.ts';
 import { RISKS, type Risk, type Step } from '../../../src/modules/contract/plan.ts';
-import { hashOf, inventory, known, modules, policy, POLICY } from '../fakes.ts';
+import { inventory, known, modules, policy, POLICY } from '../fakes.ts';
 
 const olga = personOfSlack(policy, 'U0OLGA');
 const ada = personOfSlack(policy, 'U0ADA');
@@ -193,9 +193,7 @@ describe('gateFor', () => {
     const approvals = { ...policy.approvals, disruptive: { ...policy.approvals.disruptive, approvals: 0 } };
     const lax = { ...policy, approvals };
     expect(gateFor(lax, planOf('redis', 'disruptive')).approvals).toBe(0);
-    expect(
-      gateFor(lax, planForceUnlock('unlock --force', 'redis', { inventory, modules, hashOf }).plan).approvals,
-    ).toBe(1);
+    expect(gateFor(lax, planForceUnlock('unlock --force', 'redis', { inventory, modules }).plan).approvals).toBe(1);
   });
 
   it('applies overrides for a module', () => {

@@ -96,7 +96,7 @@ function stateFor(standing: Standing, visitor: Visitor): RunState {
 }
 
 function stateOf({ command, is, isOwn, isBroken }: Standing, visitor: Visitor): RunState {
-  const { plan } = planOf(command, { inventory, modules: MODULES, hashOf });
+  const { plan } = planOf(command, { inventory, modules: MODULES });
   const person = isOwn === true ? visitor.person : MARC;
   const gate = gateFor(policy, plan);
   const approval = { approval: `${RUN}-2`, previewHash: 'p', expiresAt: new Date(START + 3_600_000).toISOString() };

@@ -5,9 +5,9 @@ import { CommandError } from '../../../src/core/errors.ts';
 import type { EventBody, RunEvent } from '../../../src/jobs/run/events.ts';
 import { reduce } from '../../../src/jobs/run/reduce.ts';
 import type { RunState } from '../../../src/jobs/run/state.ts';
-import { hashOf, inventory, modules } from '../fakes.ts';
+import { inventory, modules } from '../fakes.ts';
 
-const { plan } = planOf({ verb: 'deploy', module: 'redis' }, { inventory, modules, hashOf });
+const { plan } = planOf({ verb: 'deploy', module: 'redis' }, { inventory, modules });
 
 /** A run of `deploy redis` after these events. */
 function stateAfter(...bodies: EventBody[]): RunState {

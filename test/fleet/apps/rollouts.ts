@@ -5,6 +5,7 @@ import { until } from '../host/process.ts';
 import { REGISTRY } from '../kubernetes/cluster.ts';
 import { itLong } from '../long.ts';
 import { runScript } from '../run-script.ts';
+import { planSteps } from '../../modules/operations.ts';
 import { CANARIES, onEachWorker, serving, type AppsDeployment } from './cluster.ts';
 import { requestsWhile } from './requests.ts';
 
@@ -19,7 +20,7 @@ function deployWithin(
   mode: 'apply' | 'check' = 'apply',
 ) {
   const inventory = loadInventory(real.environmentOf('worker').KEYBUZZ_INVENTORY ?? '');
-  const [step] = createApps([]).plan({ verb: 'deploy', inventory }, () => '');
+  const [step] = planSteps(createApps([]), 'deploy', inventory);
   if (step?.kind !== 'script') throw new Error('A deploy of the apps no longer starts with a script.');
   const planned = step.work[0]?.inputs ?? {};
   const manifests = [planned.MANIFESTS ?? []].flat().map(edit);

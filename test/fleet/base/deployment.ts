@@ -8,6 +8,7 @@ import { createInventory } from '../../../src/modules/inventory/index.ts';
 import { startDns } from '../host/dns.ts';
 import type { Fleet } from '../host/fleet.ts';
 import { openInProcess } from '../in-process.ts';
+import { planSteps } from '../../modules/operations.ts';
 
 /** The machine's own address when install-01 is one of the hosts. */
 const OWN_ADDRESS = '10.0.0.254';
@@ -35,7 +36,7 @@ export function baseWith({ hosts, rollbackSeconds }: Changes = {}): Module {
   const platform = { ...TEST_PLATFORM, hosts: { ...TEST_PLATFORM.hosts, ...hosts } };
   return {
     ...base,
-    plan: (request, hashOf) => base.plan({ ...request, inventory: { ...request.inventory, platform } }, hashOf),
+    operations: { deploy: (inventory) => planSteps(base, 'deploy', { ...inventory, platform }) },
   };
 }
 

@@ -14,7 +14,7 @@ const ADDRESS = '10.0.0.123';
 /** A deploy script with the inputs of the platform's plan, as if its first host had the address of ours. */
 function plannedScript(script: string) {
   const inventory = loadInventory(join(import.meta.dirname, '../../../inventory/servers.tsv'));
-  const context = { inventory, modules: MODULES, hashOf: (name: string) => assembleScript(name).hash };
+  const context = { inventory, modules: MODULES };
   const { plan } = planOf({ verb: 'deploy', module: script.replace(/\/.*/, '') }, context);
   const step = plan.steps.filter((one) => one.kind === 'script').find((one) => one.script === script);
   const [work] = step?.work ?? [];

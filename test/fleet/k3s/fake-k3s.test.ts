@@ -8,6 +8,7 @@ import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
 import { answersOf, command, moveModule, resume, type Moved } from '../operator.ts';
 import { runScript } from '../run-script.ts';
+import { planSteps } from '../../modules/operations.ts';
 import { CANARIES, kubectl, MASTERS, NODES, on, openK3s, UNITS, WORKERS, type K3sDeployment } from './cluster.ts';
 import { FAULTS, FIXTURES } from './faults.ts';
 
@@ -78,7 +79,7 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
   ])('refuses another network for its %s', async (key, current) => {
     const inventory = loadInventory(real.environmentOf('worker').KEYBUZZ_INVENTORY ?? '');
     const platform = { ...inventory.platform, k3s: { ...inventory.platform.k3s, [key]: '10.50.0.0/16' } };
-    const step = k3s.plan({ verb: 'deploy', inventory: { ...inventory, platform } }, () => '')[1];
+    const step = planSteps(k3s, 'deploy', { ...inventory, platform })[1];
     if (step?.kind !== 'script') throw new Error('The second step of a deploy is no longer a script.');
     const seed = { address: '10.0.0.100', script: step.script, inputs: step.work[0]?.inputs ?? {}, secrets: CANARIES };
     expect(await runScript(real.fleet, seed, 'check')).toEqual({

@@ -10,6 +10,7 @@ import { describeFaults } from '../injected.ts';
 import { isLong, itLong } from '../long.ts';
 import { command, moveModule, restartService, resume, type Movable, type Moved } from '../operator.ts';
 import { previewWith } from '../preview-with.ts';
+import { planSteps } from '../../modules/operations.ts';
 import { startStreams, stopStreams, STREAMS } from './barman.ts';
 import {
   ask,
@@ -41,7 +42,7 @@ const HEALTHY = 'ok: 14 pass, 2 warn';
 function onlyStep(id: string): Module {
   return {
     ...postgresql,
-    plan: (request, hashOf) => postgresql.plan(request, hashOf).filter((step) => step.id === id),
+    operations: { deploy: (inventory) => planSteps(postgresql, 'deploy', inventory).filter((step) => step.id === id) },
   };
 }
 

@@ -3,6 +3,7 @@ import type { RunState } from '../../../src/jobs/index.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { openInProcess, type InProcess } from '../in-process.ts';
+import { planSteps } from '../../modules/operations.ts';
 import { askServer, CREDENTIALS, HOSTS, SERVERS } from './cluster.ts';
 
 /** The module as it plans after a change of postgresql.store. The base is not on these hosts. */
@@ -10,9 +11,12 @@ function withStore(store: Platform['postgresql']['store']): Module {
   return {
     ...postgresql,
     requires: [],
-    plan({ inventory, ...request }, hashOf) {
-      const platform = { ...inventory.platform, postgresql: { ...inventory.platform.postgresql, store } };
-      return postgresql.plan({ ...request, inventory: { ...inventory, platform } }, hashOf);
+    operations: {
+      ...postgresql.operations,
+      deploy(inventory) {
+        const platform = { ...inventory.platform, postgresql: { ...inventory.platform.postgresql, store } };
+        return planSteps(postgresql, 'deploy', { ...inventory, platform });
+      },
     },
   };
 }

@@ -11,7 +11,7 @@ import type { EventBody } from '../../../src/jobs/run/events.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
 import { openLog } from '../../../src/jobs/store/run-log.ts';
 import type { Plan } from '../../../src/modules/contract/plan.ts';
-import { assembleScript, MODULES } from '../../../src/modules/index.ts';
+import { MODULES } from '../../../src/modules/index.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { changeStep, OLGA, planOf } from '../../helpers/runs.ts';
 
@@ -90,7 +90,7 @@ describe('Suppressions', () => {
     expect(await suppressed()).toEqual({ modules: ['redis'], hosts: REDIS_HOSTS });
   });
 
-  const sources = { inventory, modules: MODULES, hashOf: (script: string) => assembleScript(script).hash };
+  const sources = { inventory, modules: MODULES };
   const planned = (request: ModuleRequest) => planOfCommand(request, sources).plan;
 
   it('by a reboot cover the modules on the host, but no other host', async () => {

@@ -10,10 +10,10 @@ import { createBase } from '../../../src/modules/base/index.ts';
 import { assembleScript } from '../../../src/modules/index.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { ANDRE, OLGA } from '../../helpers/runs.ts';
+import { withRealHashes } from '../../modules/operations.ts';
 
 const HOSTS = ['redis-01', 'redis-02', 'app-01'];
 const base = createBase([]);
-const hashOf = (script: string): string => assembleScript(script).hash;
 
 describe('a step whose work must be confirmed over a new connection', () => {
   let server: PrivateRedis;
@@ -76,7 +76,7 @@ describe('a step whose work must be confirmed over a new connection', () => {
   }
 
   async function deploy(): Promise<string> {
-    const { plan } = planOf({ verb: 'deploy', module: 'base' }, { inventory, modules: [base], hashOf });
+    const plan = withRealHashes(planOf({ verb: 'deploy', module: 'base' }, { inventory, modules: [base] }).plan);
     const { state } = await engine.startRun({
       command: 'deploy base',
       plan,

@@ -11,7 +11,7 @@ const inventory = loadInventory('inventory/servers.tsv');
 /** A module's steps at Hetzner. */
 const stepsOf = (name: string): HetznerStep[] => {
   const module = MODULES.find((one) => one.name === name);
-  const steps = module?.plan({ verb: 'deploy', inventory }, () => '') ?? [];
+  const steps = module?.operations.deploy?.(inventory) ?? [];
   return steps.flatMap((step) => (step.kind === 'hetzner' ? [step] : []));
 };
 

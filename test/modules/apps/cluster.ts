@@ -1,5 +1,5 @@
 import { DEFAULT_PLATFORM, type Inventory } from '../../../src/inventory/index.ts';
-import { assessApps } from '../../../src/modules/apps/assess.ts';
+import { createApps } from '../../../src/modules/apps/index.ts';
 import { SECRET_KEYS } from '../../../src/modules/apps/constants.ts';
 import { backEnds } from '../../../src/modules/apps/manifests.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
@@ -71,7 +71,7 @@ export function withSilence(...hosts: string[]): HostAnswer[] {
 }
 
 export function resultsOf(answers: HostAnswer[], inventory = inventoryOf()): CheckResult[] {
-  return assessApps(inventory, answers);
+  return createApps([]).assess(inventory, answers);
 }
 
 /** What does not pass, as `check: answer`, in the order of the checks. */

@@ -3,15 +3,15 @@ import { parsePlatform } from '../../../src/inventory/index.ts';
 import { NAMESPACE } from '../../../src/modules/apps/constants.ts';
 import { createApps } from '../../../src/modules/apps/index.ts';
 import { manifestsOf } from '../../../src/modules/apps/manifests.ts';
-import type { ScriptStep, Verb } from '../../../src/modules/contract/plan.ts';
+import type { ScriptStep } from '../../../src/modules/contract/plan.ts';
 import { listSecrets } from '../../../src/modules/contract/secrets.ts';
 import { assembleScript, findModule, MODULES } from '../../../src/modules/index.ts';
+import { planSteps } from '../operations.ts';
 import { healthy, imageText, inventoryOf, notPassing, resultsOf } from './cluster.ts';
 
 const apps = createApps([]);
-const hashOf = (script: string): string => `hash of ${script}`;
-const plan = (verb: Verb, inventory = inventoryOf()): ScriptStep[] =>
-  apps.plan({ verb, inventory }, hashOf).flatMap((step) => (step.kind === 'script' ? [step] : []));
+const plan = (verb: string, inventory = inventoryOf()): ScriptStep[] =>
+  planSteps(apps, verb, inventory).flatMap((step) => (step.kind === 'script' ? [step] : []));
 
 interface ManifestObject {
   kind: string;

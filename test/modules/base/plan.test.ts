@@ -2,13 +2,14 @@ import { describe, expect, it } from '@jest/globals';
 import { loadTerminalConfig } from '../../../src/config/index.ts';
 import { parsePlatform } from '../../../src/inventory/index.ts';
 import { createBase } from '../../../src/modules/base/index.ts';
-import type { ScriptStep, Verb } from '../../../src/modules/contract/plan.ts';
+import type { ScriptStep } from '../../../src/modules/contract/plan.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
+import { planSteps } from '../operations.ts';
 import { answersWith, inventory } from './fleet.ts';
 
 const base = createBase([redis]);
-const plan = (verb: Verb) => base.plan({ verb, inventory }, (script) => `hash of ${script}`);
+const plan = (verb: string) => planSteps(base, verb, inventory);
 const batches = plan('deploy').filter((step): step is ScriptStep => step.kind === 'script');
 
 describe('the plan of base', () => {
@@ -24,7 +25,7 @@ describe('the plan of base', () => {
 
   it('confirms every batch over a new connection, and tries for longer than a host waits to revert', () => {
     for (const { confirm, work } of batches) {
-      expect(confirm).toMatchObject({ script: 'base/confirm-host.sh', scriptHash: 'hash of base/confirm-host.sh' });
+      expect(confirm).toMatchObject({ script: 'base/confirm-host.sh' });
       expect(confirm?.timeoutSeconds).toBeGreaterThan(Number(work[0]?.inputs.ROLLBACK_SECONDS));
     }
   });
@@ -42,7 +43,7 @@ describe('the plan of base', () => {
         sshd: { MaxSessions: 8 }`;
     const other = { ...inventory, platform: parsePlatform(text, 'platform.yaml') };
     const pods = { hosts: { name: 'redis-01' }, count: 1, ports: { pods: ['any from pods', 'any from services'] } };
-    const steps = createBase([{ locks: [], roles: { pods } }]).plan({ verb: 'deploy', inventory: other }, () => '');
+    const steps = planSteps(createBase([{ locks: [], roles: { pods } }]), 'deploy', other);
     const work = steps.flatMap((step) => (step.kind === 'script' ? step.work : []));
     expect(work.find(({ host }) => host === 'redis-01')?.inputs).toMatchObject({
       DOMAIN: 'example.org',
@@ -65,7 +66,7 @@ describe('the plan of base', () => {
 
   it('opens the configured SSH port in place of 22', () => {
     const { inventory } = loadTerminalConfig({ KEYBUZZ_SSH_PORT: '2222' });
-    const [batch] = base.plan({ verb: 'deploy', inventory }, () => '') as ScriptStep[];
+    const [batch] = planSteps(base, 'deploy', inventory) as ScriptStep[];
     expect(batch?.work[0]?.inputs).toMatchObject({
       SSH_PORT: '2222',
       RULES: ['ssh tcp 2222 10.0.0.0/16', 'ssh tcp 2222 203.0.113.250'],

@@ -76,7 +76,7 @@ const FAULTS: [title: string, faults: Fault[], reported: string[]][] = [
   ['a database at its quota', [['k8s-master-01', { 'etcd.size': '2100000000' }]], ['room: fail']],
 ];
 
-describe('assessK3s', () => {
+describe('the checks of k3s', () => {
   it('passes a healthy cluster', () => {
     expect(notPassing(healthy())).toEqual([]);
   });

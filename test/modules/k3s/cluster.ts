@@ -1,6 +1,6 @@
 import { DEFAULT_PLATFORM, type Host, type Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
-import { assessK3s } from '../../../src/modules/k3s/assess.ts';
+import { k3s } from '../../../src/modules/k3s/index.ts';
 import { faultyAnswers, silentAnswers, type Fault } from '../answers.ts';
 
 export const MASTERS = {
@@ -127,7 +127,7 @@ export function withSilence(...hosts: string[]): HostAnswer[] {
 }
 
 export function resultsOf(answers: HostAnswer[]): CheckResult[] {
-  return assessK3s(inventoryOf(), answers);
+  return k3s.assess(inventoryOf(), answers);
 }
 
 /** The checks that don't pass, as `check: answer`. */

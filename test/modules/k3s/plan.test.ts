@@ -1,17 +1,16 @@
 import { describe, expect, it } from '@jest/globals';
 import { ConfigError } from '../../../src/core/errors.ts';
 import { parsePlatform } from '../../../src/inventory/index.ts';
-import type { ScriptStep, Verb } from '../../../src/modules/contract/plan.ts';
+import type { ScriptStep } from '../../../src/modules/contract/plan.ts';
 import { listSecrets } from '../../../src/modules/contract/secrets.ts';
 import { assembleScript } from '../../../src/modules/index.ts';
 import { k3s } from '../../../src/modules/k3s/index.ts';
 import { MANIFESTS } from '../../../src/modules/k3s/manifests.ts';
+import { planSteps } from '../operations.ts';
 import { healthy, inventoryOf, WORKERS } from './cluster.ts';
 
-const hashOf = (script: string): string => `hash of ${script}`;
-const plan = (verb: Verb, inventory = inventoryOf()): ReturnType<typeof k3s.plan> =>
-  k3s.plan({ verb, inventory }, hashOf);
-const scriptsOf = (verb: Verb): ScriptStep[] => plan(verb).flatMap((step) => (step.kind === 'script' ? [step] : []));
+const plan = (verb: string, inventory = inventoryOf()) => planSteps(k3s, verb, inventory);
+const scriptsOf = (verb: string): ScriptStep[] => plan(verb).flatMap((step) => (step.kind === 'script' ? [step] : []));
 
 const withPlatform = (yaml: string) => ({ ...inventoryOf(), platform: parsePlatform(yaml, 'platform.yaml') });
 const seedInputs = (yaml: string) => (plan('deploy', withPlatform(yaml))[1] as ScriptStep).work[0]?.inputs;

@@ -6,7 +6,7 @@ import { HETZNER } from '../../../src/modules/contract/cloud.ts';
 import { assessLb } from '../../../src/modules/lb/assess.ts';
 import { balancersOf, hostsInDns } from '../../../src/modules/lb/balancers.ts';
 import { CHECKS } from '../../../src/modules/lb/checks.ts';
-import { probesOf } from '../../../src/modules/lb/plan.ts';
+import { lb } from '../../../src/modules/lb/index.ts';
 import { recordsOf } from '../../../src/modules/shared/dns-records.ts';
 
 const inventory = loadInventory(join(import.meta.dirname, '../../../inventory/servers.tsv'));
@@ -105,7 +105,7 @@ describe('the desired load balancers', () => {
       ['lb-mariadb', '10.0.0.20', 'lb-mariadb'],
       ['front', '10.0.9.2', 'lb-public'],
     ]);
-    const { ENDPOINTS, DNS_NAMES } = probesOf(other)[0]?.inputs ?? {};
+    const { ENDPOINTS, DNS_NAMES } = lb.probes(other)[0]?.inputs ?? {};
     expect(ENDPOINTS).toContain('front 10.0.9.2 443 tls');
     expect(DNS_NAMES).toContain('s3.example.org');
     const texts = assessLb(other, [orchestrator(), cloud()])

@@ -11,7 +11,7 @@ const NOT_ASSESSED =
 const answerOf = (answers: ReturnType<typeof healthy>, check: string) =>
   resultsOf(answers).find((result) => result.check === check);
 
-describe('assessMariadb', () => {
+describe('the checks of mariadb', () => {
   it('passes a healthy cluster', () => {
     expect(notPassing(healthy())).toEqual([]);
   });

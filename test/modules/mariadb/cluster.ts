@@ -1,6 +1,6 @@
 import { DEFAULT_PLATFORM, type Host, type Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
-import { assessMariadb } from '../../../src/modules/mariadb/assess.ts';
+import { mariadb } from '../../../src/modules/mariadb/index.ts';
 import { type Fault, faultyAnswers, silentAnswers } from '../answers.ts';
 
 export const SERVERS = { 'maria-01': '10.0.0.170', 'maria-02': '10.0.0.171', 'maria-03': '10.0.0.172' };
@@ -119,7 +119,7 @@ export function stopped(...positions: string[]): HostAnswer[] {
 }
 
 export function resultsOf(answers: HostAnswer[]): CheckResult[] {
-  return assessMariadb(inventoryOf(), answers);
+  return mariadb.assess(inventoryOf(), answers);
 }
 
 /** The checks that don't pass, as `check: answer`. */

@@ -1,14 +1,13 @@
 import { describe, expect, it } from '@jest/globals';
 import { ConfigError } from '../../../src/core/errors.ts';
 import { parsePlatform } from '../../../src/inventory/index.ts';
-import type { ScriptStep, Verb } from '../../../src/modules/contract/plan.ts';
+import type { ScriptStep } from '../../../src/modules/contract/plan.ts';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
+import { planSteps } from '../operations.ts';
 import { inventoryOf } from './cluster.ts';
 
-const hashOf = (script: string): string => `hash of ${script}`;
-const plan = (verb: Verb, inventory = inventoryOf()): ReturnType<typeof mariadb.plan> =>
-  mariadb.plan({ verb, inventory }, hashOf);
-const scriptOf = (verb: Verb, id: string) => plan(verb).find((step) => step.id === id) as ScriptStep;
+const plan = (verb: string, inventory = inventoryOf()) => planSteps(mariadb, verb, inventory);
+const scriptOf = (verb: string, id: string) => plan(verb).find((step) => step.id === id) as ScriptStep;
 
 const HOSTS = ['maria-01', 'maria-02', 'maria-03'];
 

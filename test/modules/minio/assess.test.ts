@@ -7,7 +7,7 @@ const HOSTS = ['minio-01', 'minio-02', 'minio-03'];
 
 const answerOf = (answers: HostAnswer[], check: string) => resultsOf(answers).find((result) => result.check === check);
 
-describe('assessMinio', () => {
+describe('the checks of minio', () => {
   it('passes a healthy cluster, but warns that MinIO is no longer maintained', () => {
     expect(notPassing(healthy())).toEqual([]);
     expect(answerOf(healthy(), 'end-of-life')).toMatchObject({ answer: 'warn', value: '2025-09-07T16:13:09Z' });

@@ -1,6 +1,6 @@
 import { DEFAULT_PLATFORM, type Host, type Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
-import { assessMinio } from '../../../src/modules/minio/assess.ts';
+import { minio } from '../../../src/modules/minio/index.ts';
 import { type Fault, faultyAnswers, silentAnswers } from '../answers.ts';
 
 /** As in the real inventory, the addresses are not in the order of the names. */
@@ -96,7 +96,7 @@ export function withSilence(...hosts: string[]): HostAnswer[] {
 }
 
 export function resultsOf(answers: HostAnswer[]): CheckResult[] {
-  return assessMinio(inventoryOf(), answers);
+  return minio.assess(inventoryOf(), answers);
 }
 
 /** The checks that don't pass, as `check: answer`, without the permanent end-of-life warning. */

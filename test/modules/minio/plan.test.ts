@@ -5,17 +5,17 @@ import { planPower } from '../../../src/commands/planning/power.ts';
 import { planRestart } from '../../../src/commands/planning/services.ts';
 import { ConfigError } from '../../../src/core/errors.ts';
 import { loadInventory, parsePlatform, type Host, type Inventory } from '../../../src/inventory/index.ts';
-import type { ScriptStep, Verb } from '../../../src/modules/contract/plan.ts';
+import type { ScriptStep } from '../../../src/modules/contract/plan.ts';
 import { minio } from '../../../src/modules/minio/index.ts';
-import { volumesOf } from '../../../src/modules/minio/members.ts';
+import { volumesOf } from '../../../src/modules/minio/volumes.ts';
+import { planSteps } from '../operations.ts';
 import { healthy, inventoryOf } from './cluster.ts';
 
-const hashOf = (script: string): string => `hash of ${script}`;
-const plan = (verb: Verb, inventory = inventoryOf()): ReturnType<typeof minio.plan> =>
-  minio.plan({ verb, inventory }, hashOf);
-const scriptOf = (verb: Verb, id: string, inventory?: Inventory) =>
+const plan = (verb: string, inventory = inventoryOf()) => planSteps(minio, verb, inventory);
+const scriptOf = (verb: string, id: string, inventory?: Inventory) =>
   plan(verb, inventory).find((step) => step.id === id) as ScriptStep;
 
+const VERBS = ['deploy', 'failover', 'drill', 'validate', 'remove'];
 const HOSTS = ['minio-01', 'minio-02', 'minio-03'];
 const DATA = '/opt/keybuzz/minio/data';
 
@@ -74,9 +74,7 @@ describe('the plan of minio', () => {
   it('does not depend on the order of the inventory, since MinIO needs a fixed order of nodes', () => {
     const reversed = inventoryOf();
     reversed.hosts.reverse();
-    for (const verb of minio.verbs) {
-      if (verb !== 'migrate' && verb !== 'adopt') expect(plan(verb, reversed)).toEqual(plan(verb));
-    }
+    for (const verb of VERBS) expect(plan(verb, reversed)).toEqual(plan(verb));
   });
 
   it('only reads for validate', () => {
@@ -88,8 +86,7 @@ describe('the plan of minio', () => {
     ['there is an extra node', 'backup-01', { subrole: 'minio' }, /\(it has 4\).*its nodes are fixed/],
   ])('refuses an inventory in which %s, for every verb', (_, name, roles, message) => {
     const inventory = inventoryOf((host) => (host.name === name ? { ...host, ...roles } : host));
-    for (const verb of minio.verbs) {
-      if (verb === 'migrate' || verb === 'adopt') continue;
+    for (const verb of VERBS) {
       expect(() => plan(verb, inventory)).toThrow(ConfigError);
       expect(() => plan(verb, inventory)).toThrow(message);
     }
@@ -127,7 +124,7 @@ describe('the plan of minio', () => {
   });
 
   it('heals through a node after its restart or reboot, before the checks must pass again', () => {
-    const sources = { inventory: inventoryOf(), modules: [minio], hashOf };
+    const sources = { inventory: inventoryOf(), modules: [minio] };
     const restart = planRestart({ host: 'minio-02', service: 'minio' }, sources).plan;
     const reboot = planPower({ host: 'minio-02', isHard: true }, sources).plan;
     for (const [{ steps }, service] of [

@@ -19,7 +19,7 @@ const NOT_ASSESSED = /^(?:store|etcd|postgresql\.(?:version|directory)|(?:write|
 /** Facts that only count on the primary. */
 const OF_PRIMARY = /^postgresql\.(?:archive|archived-seconds-ago|vector|distance|synchronous)$/;
 
-describe('assessPostgresql', () => {
+describe('the checks of postgresql', () => {
   it('passes a healthy cluster, but warns about RAFT', () => {
     expect(notPassing(healthy())).toEqual([]);
     const raft = resultsOf(healthy()).find(({ check }) => check === 'dcs-supported');
@@ -213,7 +213,7 @@ describe('assessPostgresql', () => {
   });
 });
 
-describe('assessPostgresql, with outsiders', () => {
+describe('the checks of postgresql, with outsiders', () => {
   const stream = (name: string, lag = '0', sync = 'async') => `name=${name},state=streaming,sync=${sync},lag=${lag}`;
   const streaming = (...streams: string[]) =>
     withFaults(['db-master-01', { 'postgresql.replicas': streams.join(' ') }]);

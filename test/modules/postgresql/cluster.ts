@@ -1,6 +1,6 @@
 import { DEFAULT_PLATFORM, type Host, type Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
-import { assessPostgresql } from '../../../src/modules/postgresql/assess.ts';
+import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { type Fault, faultyAnswers, silentAnswers } from '../answers.ts';
 
 export const SERVERS = { 'db-master-01': '10.0.0.120', 'db-slave-01': '10.0.0.121', 'db-slave-02': '10.0.0.122' };
@@ -148,5 +148,5 @@ export function notPassing(answers: HostAnswer[]): string[] {
 }
 
 export function resultsOf(answers: HostAnswer[]): CheckResult[] {
-  return assessPostgresql(inventoryOf(), answers);
+  return postgresql.assess(inventoryOf(), answers);
 }

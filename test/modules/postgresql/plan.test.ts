@@ -1,13 +1,12 @@
 import { describe, expect, it } from '@jest/globals';
 import { ConfigError } from '../../../src/core/errors.ts';
 import { parsePlatform } from '../../../src/inventory/index.ts';
-import type { OfferedVerb, ScriptStep, Step } from '../../../src/modules/contract/plan.ts';
+import type { ScriptStep, Step } from '../../../src/modules/contract/plan.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
-import { stepsOf } from '../../../src/modules/shared/steps.ts';
+import { planSteps } from '../operations.ts';
 import { inventoryOf } from './cluster.ts';
 
-const hashOf = (script: string): string => `hash of ${script}`;
-const plan = (verb: OfferedVerb, inventory = inventoryOf()): Step[] => stepsOf(postgresql, verb, inventory, hashOf);
+const plan = (verb: string, inventory = inventoryOf()): Step[] => planSteps(postgresql, verb, inventory);
 const withPlatform = (yaml: string) => ({ ...inventoryOf(), platform: parsePlatform(yaml, 'platform.yaml') });
 
 describe('the plan of postgresql', () => {
@@ -15,7 +14,6 @@ describe('the plan of postgresql', () => {
     const [servers, cluster, proxies, checks] = plan('deploy') as [ScriptStep, ScriptStep, ScriptStep, unknown];
     expect(servers).toMatchObject({ order: 'one-by-one', risk: 'disruptive', mode: 'change', gateSeconds: 60 });
     expect(servers.work.map((work) => work.host)).toEqual(['db-master-01', 'db-slave-01', 'db-slave-02']);
-    expect(servers.scriptHash).toBe('hash of postgresql/deploy-server.sh');
     expect(cluster.work.map((work) => work.host)).toEqual(['db-master-01', 'db-slave-01', 'db-slave-02']);
     expect(proxies).toMatchObject({ order: 'one-by-one' });
     const must = postgresql.checks.map((check) => check.id);
@@ -114,8 +112,8 @@ describe('the plan of postgresql', () => {
   });
 
   it('only acts on the primary of the approved preview, and always cleans up', () => {
-    const scripts = (verb: OfferedVerb) => plan(verb).filter((step) => step.kind === 'script');
-    const idsWith = (verb: OfferedVerb, key: 'always' | 'onlyChanged') =>
+    const scripts = (verb: string) => plan(verb).filter((step) => step.kind === 'script');
+    const idsWith = (verb: string, key: 'always' | 'onlyChanged') =>
       scripts(verb).flatMap((step) => (step[key] === true ? [step.id] : []));
     expect(idsWith('failover', 'onlyChanged')).toEqual(['switch']);
     expect(idsWith('drill', 'onlyChanged')).toEqual(['kill']);
@@ -148,6 +146,7 @@ describe('the plan of postgresql', () => {
     expect(plan('remove').map((step) => [step.id, step.risk])).toEqual([
       ['proxies', 'destructive'],
       ['servers', 'destructive'],
+      ['store', 'destructive'],
     ]);
   });
 });

@@ -55,7 +55,7 @@ const FAULTS: readonly [what: string, faults: Fault[], reported: string[]][] = [
   ['monitoring errors', [['proxysql-01', { 'admin.errors': '4' }]], ['monitor: warn']],
 ];
 
-describe('assessProxysql', () => {
+describe('the checks of proxysql', () => {
   it('passes healthy proxies', () => {
     expect(notPassing(healthy())).toEqual([]);
   });

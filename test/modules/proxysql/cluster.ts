@@ -1,6 +1,6 @@
 import { DEFAULT_PLATFORM, type Host, type Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
-import { assessProxysql } from '../../../src/modules/proxysql/assess.ts';
+import { proxysql } from '../../../src/modules/proxysql/index.ts';
 import { type Fault, faultyAnswers } from '../answers.ts';
 
 export const PROXIES = { 'proxysql-01': '10.0.0.173', 'proxysql-02': '10.0.0.174' };
@@ -80,7 +80,7 @@ export function withFaults(...faults: Fault[]): HostAnswer[] {
 }
 
 export function resultsOf(answers: HostAnswer[]): CheckResult[] {
-  return assessProxysql(inventoryOf(), answers);
+  return proxysql.assess(inventoryOf(), answers);
 }
 
 /** The checks that don't pass, as `check: answer`. */

@@ -1,13 +1,12 @@
 import { describe, expect, it } from '@jest/globals';
 import { parsePlatform } from '../../../src/inventory/index.ts';
-import type { ScriptStep, Verb } from '../../../src/modules/contract/plan.ts';
+import type { ScriptStep } from '../../../src/modules/contract/plan.ts';
 import { proxysql } from '../../../src/modules/proxysql/index.ts';
+import { planSteps } from '../operations.ts';
 import { healthy, inventoryOf, withFaults } from './cluster.ts';
 
-const hashOf = (script: string): string => `hash of ${script}`;
-const plan = (verb: Verb, inventory = inventoryOf()): ReturnType<typeof proxysql.plan> =>
-  proxysql.plan({ verb, inventory }, hashOf);
-const scriptOf = (verb: Verb, id: string) => plan(verb).find((step) => step.id === id) as ScriptStep;
+const plan = (verb: string, inventory = inventoryOf()) => planSteps(proxysql, verb, inventory);
+const scriptOf = (verb: string, id: string) => plan(verb).find((step) => step.id === id) as ScriptStep;
 
 describe('the plan of proxysql', () => {
   it('requires mariadb and locks it', () => {

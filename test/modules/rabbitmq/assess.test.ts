@@ -81,7 +81,7 @@ const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
   ['a full disk', [['queue-02', { 'disk.used': '97' }]], ['disk: fail']],
 ];
 
-describe('assessRabbitmq', () => {
+describe('the checks of rabbitmq', () => {
   it('passes a healthy cluster', () => {
     expect(notPassing(healthy())).toEqual([]);
   });

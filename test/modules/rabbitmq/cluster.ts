@@ -1,6 +1,6 @@
 import { DEFAULT_PLATFORM, type Host, type Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
-import { assessRabbitmq } from '../../../src/modules/rabbitmq/assess.ts';
+import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
 import { type Fault, faultyAnswers, silentAnswers } from '../answers.ts';
 
 export const SERVERS = { 'queue-01': '10.0.0.126', 'queue-02': '10.0.0.127', 'queue-03': '10.0.0.128' };
@@ -104,5 +104,5 @@ export function notPassing(answers: HostAnswer[]): string[] {
 }
 
 export function resultsOf(answers: HostAnswer[]): CheckResult[] {
-  return assessRabbitmq(inventoryOf(), answers);
+  return rabbitmq.assess(inventoryOf(), answers);
 }

@@ -1,15 +1,14 @@
 import { describe, expect, it } from '@jest/globals';
 import { ConfigError } from '../../../src/core/errors.ts';
 import { parsePlatform } from '../../../src/inventory/index.ts';
-import type { ScriptStep, Verb } from '../../../src/modules/contract/plan.ts';
+import type { ScriptStep } from '../../../src/modules/contract/plan.ts';
 import { listSecrets } from '../../../src/modules/contract/secrets.ts';
 import { assembleScript } from '../../../src/modules/index.ts';
 import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
+import { planSteps } from '../operations.ts';
 import { inventoryOf } from './cluster.ts';
 
-const hashOf = (script: string): string => `hash of ${script}`;
-const plan = (verb: Verb, inventory = inventoryOf()): ReturnType<typeof rabbitmq.plan> =>
-  rabbitmq.plan({ verb, inventory }, hashOf);
+const plan = (verb: string, inventory = inventoryOf()) => planSteps(rabbitmq, verb, inventory);
 
 describe('the plan of rabbitmq', () => {
   it('starts one node with the users, joins the others one by one, and ends when every check passes', () => {

@@ -5,7 +5,7 @@ import { FAULTS, SILENT_REDIS } from './faults.ts';
 
 const STOPPED = { redis: 'stopped', sentinel: 'stopped' };
 
-describe('assessRedis', () => {
+describe('the checks of redis', () => {
   it('passes a healthy cluster', () => {
     expect(notPassing(healthy())).toEqual([]);
   });

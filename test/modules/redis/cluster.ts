@@ -1,6 +1,6 @@
 import { DEFAULT_PLATFORM, type Host, type Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
-import { assessRedis } from '../../../src/modules/redis/assess.ts';
+import { redis } from '../../../src/modules/redis/index.ts';
 import { type Fault, faultyAnswers, silentAnswers } from '../answers.ts';
 
 export const SERVERS = { 'redis-01': '10.0.0.123', 'redis-02': '10.0.0.124', 'redis-03': '10.0.0.125' };
@@ -142,5 +142,5 @@ export function notPassing(answers: HostAnswer[]): string[] {
 }
 
 export function resultsOf(answers: HostAnswer[]): CheckResult[] {
-  return assessRedis(inventoryOf(), answers);
+  return redis.assess(inventoryOf(), answers);
 }

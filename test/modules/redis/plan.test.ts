@@ -1,19 +1,17 @@
 import { describe, expect, it } from '@jest/globals';
 import { ConfigError } from '../../../src/core/errors.ts';
-import type { ScriptStep, Verb } from '../../../src/modules/contract/plan.ts';
+import type { ScriptStep } from '../../../src/modules/contract/plan.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
+import { planSteps } from '../operations.ts';
 import { inventoryOf } from './cluster.ts';
 
-const hashOf = (script: string): string => `hash of ${script}`;
-const plan = (verb: Verb, inventory = inventoryOf()): ReturnType<typeof redis.plan> =>
-  redis.plan({ verb, inventory }, hashOf);
+const plan = (verb: string, inventory = inventoryOf()) => planSteps(redis, verb, inventory);
 
 describe('the plan of redis', () => {
   it('deploys servers one by one, the seed first, then proxies, and ends when every check passes', () => {
     const [servers, proxies, checks] = plan('deploy') as [ScriptStep, ScriptStep, unknown];
     expect(servers).toMatchObject({ order: 'one-by-one', risk: 'disruptive', mode: 'change', gateSeconds: 60 });
     expect(servers.work.map((work) => work.host)).toEqual(['redis-01', 'redis-02', 'redis-03']);
-    expect(servers.scriptHash).toBe('hash of redis/deploy-server.sh');
     expect(proxies.order).toBe('one-by-one');
     expect(checks).toMatchObject({ kind: 'checks', must: redis.checks.map((check) => check.id), deadlineSeconds: 60 });
   });
@@ -27,14 +25,9 @@ describe('the plan of redis', () => {
     expect(servers.work[1]?.inputs.SERVER_ADDRESSES).toEqual(['10.0.0.125', '10.0.0.123', '10.0.0.124']);
   });
 
-  it('only reads for status and validate, and ignores the API gateway', () => {
-    expect(plan('status')).toEqual([expect.objectContaining({ kind: 'checks', must: [], deadlineSeconds: 0 })]);
+  it('only reads for validate, and ignores the API gateway', () => {
     expect(plan('validate')[0]).toMatchObject({ mode: 'read', risk: 'safe', order: 'together' });
     expect(redis.hosts(inventoryOf()).map((host) => host.name)).not.toContain('api-gateway-01');
-  });
-
-  it('plans the same steps for plan and deploy', () => {
-    expect(plan('plan')).toEqual(plan('deploy'));
   });
 
   it.each([
@@ -61,8 +54,8 @@ describe('the plan of redis', () => {
   });
 
   it('only acts on the primary of the approved preview, and always cleans up', () => {
-    const scripts = (verb: Verb) => plan(verb).filter((step) => step.kind === 'script');
-    const idsWith = (verb: Verb, key: 'always' | 'onlyChanged') =>
+    const scripts = (verb: string) => plan(verb).filter((step) => step.kind === 'script');
+    const idsWith = (verb: string, key: 'always' | 'onlyChanged') =>
       scripts(verb).flatMap((step) => (step[key] === true ? [step.id] : []));
     expect(idsWith('failover', 'onlyChanged')).toEqual(['switch']);
     expect(idsWith('drill', 'onlyChanged')).toEqual(['kill']);
@@ -79,7 +72,7 @@ describe('the plan of redis', () => {
     ]);
     const without = inventoryOf((host) => (host.role === 'orchestrator' ? undefined : host));
     expect(() => plan('drill', without)).toThrow(/1 host with role orchestrator/);
-    expect(plan('status', without)).toHaveLength(1);
+    expect(plan('validate', without)).toHaveLength(2);
   });
 
   it('removes the proxies first, as a destructive change', () => {

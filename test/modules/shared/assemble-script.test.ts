@@ -9,7 +9,7 @@ import { assembleScript, neededBy, pathOfLibrary } from '../../../src/modules/sh
 const MODULES = join(import.meta.dirname, '../../../src/modules');
 const MODULES_BY_NAME = new Map(REGISTRY.map((module) => [module.name, module]));
 const all = readdirSync(MODULES, { recursive: true, encoding: 'utf8' }).filter((path) => path.endsWith('.sh'));
-const isLibrary = (path: string): boolean => /\/scripts\/lib\/|^shared\//.test(path);
+const isLibrary = (path: string): boolean => path.includes('/scripts/lib/');
 const libraries = all.filter(isLibrary);
 /** As plans name them: `redis/deploy-server.sh`. */
 const scripts = all.filter((path) => !isLibrary(path)).map((path) => path.replace('/scripts', ''));
@@ -93,10 +93,16 @@ describe('every script', () => {
 describe('assembling a script', () => {
   it('puts the shared shell before the script and hashes what will run', () => {
     const { text, hash } = assembleScript('redis/status-server.sh');
-    expect(text.startsWith(textOf('shared/scripts/lib.sh'))).toBe(true);
+    expect(text.startsWith(`# KeyBuzz script redis/status-server.sh\n${textOf('shared/scripts/lib/lib.sh')}`)).toBe(
+      true,
+    );
     expect(text.endsWith(ownTextOf('redis/status-server.sh'))).toBe(true);
     expect(hash).toBe(sha256(text));
     expect(assembleScript('redis/status-server.sh')).toBe(assembleScript('redis/status-server.sh'));
+  });
+
+  it('takes a shared script where the module has none of that name', () => {
+    expect(assembleScript('redis/remove.sh').text.endsWith(textOf('shared/scripts/remove.sh'))).toBe(true);
   });
 
   it.each(['redis/no-such.sh', '../redis/x.sh', 'lib.sh', '/etc/passwd'])('refuses %s', (path) => {

@@ -8,6 +8,7 @@ import { listSecrets } from '../../../src/modules/contract/secrets.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 import { neededBy } from '../../../src/modules/shared/assemble-script.ts';
 import { functionsOf, runShell, type Ran, type RunOptions } from '../shell.ts';
+import { planSteps } from '../operations.ts';
 
 const needs = ['lib.sh', 'system.sh', 'perl.sh', 'write-probe.sh'];
 
@@ -133,10 +134,10 @@ describe('a write probe from start to verdict', () => {
 });
 
 const inventory = loadInventory(join(import.meta.dirname, '../../../inventory/servers.tsv'));
-const probed = MODULES.filter(({ verbs, name }) => verbs.includes('drill') && name !== 'apps');
+const probed = MODULES.filter(({ operations, name }) => 'drill' in operations && name !== 'apps');
 
 describe.each(probed.map((module) => [module.name, module] as const))('the write probe of %s', (name, module) => {
-  const steps = module.plan({ verb: 'drill', inventory }, () => 'hash') as ScriptStep[];
+  const steps = planSteps(module, 'drill', inventory) as ScriptStep[];
   const own = readFileSync(join(import.meta.dirname, `../../../src/modules/${name}/scripts/write-probe.sh`), 'utf8');
 
   /** Runs a step of the plan in a preview, with `more` shell before its `main`. */

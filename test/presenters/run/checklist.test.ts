@@ -6,7 +6,7 @@ import type { Module } from '../../../src/modules/contract/module.ts';
 import { MODULES as ALL_MODULES } from '../../../src/modules/index.ts';
 import { blockedSentence, checklistOf } from '../../../src/presenters/run/checklist.ts';
 import { worstOfRun } from '../../../src/presenters/run/results.ts';
-import { hashOf, inventory, redis as fake } from '../../commands/fakes.ts';
+import { inventory, redis as fake } from '../../commands/fakes.ts';
 import { Rehearsal } from '../../helpers/rehearsal.ts';
 import { requested } from '../../helpers/runs.ts';
 
@@ -29,7 +29,7 @@ type Answers = Record<string, Partial<CheckResult>>;
 
 /** A run of validate in which every check passes but those of `answers`, by `module/check`. */
 function validated(answers: Answers = {}, evidence: CheckResult[] = []): RunState {
-  const { plan } = planOf({ verb: 'validate', module: '' }, { inventory, modules: MODULES, hashOf });
+  const { plan } = planOf({ verb: 'validate', module: '' }, { inventory, modules: MODULES });
   const run = new Rehearsal({
     ...requested(plan),
     gate: { approvals: 0, risk: 'none', expiresAfterSeconds: 60 },
@@ -130,7 +130,7 @@ describe('the checklist', () => {
   });
 
   it('exists from the start of the run, and only for `validate` without a module', () => {
-    const { plan } = planOf({ verb: 'validate', module: '' }, { inventory, modules: MODULES, hashOf });
+    const { plan } = planOf({ verb: 'validate', module: '' }, { inventory, modules: MODULES });
     const begun = new Rehearsal(requested(plan)).state;
     expect(lineOf(begun, 'Stateful', 'Redis')).toMatchObject({ answer: 'unknown', evidence: 'not checked yet' });
     expect(checklistOf({ ...begun, plan: { ...plan, verb: 'status' } })).toBeUndefined();

@@ -3,7 +3,6 @@ import { threadOf } from '../../../src/bot/reporters/run-thread.ts';
 import { confirmModal } from '../../../src/bot/views/modals.ts';
 import { slackMessage } from '../../../src/bot/views/slack-message.ts';
 import { planOf } from '../../../src/commands/planning/plan.ts';
-import { hashOf } from '../../../src/core/hash.ts';
 import { loadInventory } from '../../../src/inventory/index.ts';
 import type { EventBody } from '../../../src/jobs/run/events.ts';
 import type { RunState } from '../../../src/jobs/run/state.ts';
@@ -33,7 +32,7 @@ const approvers: Approvers = {
 
 const inventory = loadInventory('inventory/servers.tsv');
 const planned = (verb: 'remove' | 'failover') =>
-  planOf({ verb, module: 'redis' }, { inventory, modules: MODULES, hashOf }).plan;
+  planOf({ verb, module: 'redis' }, { inventory, modules: MODULES }).plan;
 
 /** `remove redis` waits for its last approval. */
 const REMOVING = stateAfter([

@@ -2,15 +2,16 @@ import type { Call, ScriptResult, World } from '../../../sandbox/fleet/world.ts'
 import type { Inventory } from '../../../src/inventory/index.ts';
 import type { HostAnswer } from '../../../src/modules/contract/checks.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
-import type { HostWork, Verb } from '../../../src/modules/contract/plan.ts';
+import type { HostWork } from '../../../src/modules/contract/plan.ts';
 import { createLineReader } from '../../../src/ssh/protocol/lines.ts';
+import { planSteps } from '../../modules/operations.ts';
 
 /** Plays a module's scripts on simulated hosts, as a worker would have them run. */
 export interface Player {
   /** Hosts on which nothing is deployed. */
   newWorld: () => World;
   /** Plays a verb's scripts on all of their hosts; the changes they tell, as `host: kind target`. */
-  playVerb: (world: World, verb: Verb, mode: 'check' | 'apply') => string[];
+  playVerb: (world: World, verb: string, mode: 'check' | 'apply') => string[];
   /** Diffs of the files that a first deploy writes, on one host for each script. */
   diffs: () => string[];
   /** Checks that do not pass, asked of the simulated hosts. */
@@ -55,7 +56,7 @@ export function createPlayer(
   return {
     newWorld,
     playVerb(world, verb, mode) {
-      const steps = module.plan({ verb, inventory }, () => '').filter((step) => step.kind === 'script');
+      const steps = planSteps(module, verb, inventory).filter((step) => step.kind === 'script');
       return steps.flatMap((step) => {
         const isShown = (work: HostWork) =>
           play(world, step.script, work, 'check').some(({ kind }) => kind === 'change');
@@ -68,7 +69,7 @@ export function createPlayer(
       });
     },
     diffs() {
-      const steps = module.plan({ verb: 'deploy', inventory }, () => '').filter((step) => step.kind === 'script');
+      const steps = planSteps(module, 'deploy', inventory).filter((step) => step.kind === 'script');
       return steps.flatMap(({ script, work: [work] }) => {
         const lines = work === undefined ? [] : play(newWorld(), script, work, 'check');
         return lines.flatMap((line) =>

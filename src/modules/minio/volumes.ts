@@ -1,32 +1,10 @@
-import type { Host, Inventory } from '../../inventory/index.ts';
-import { memberFinder } from '../shared/members.ts';
+import type { Host } from '../../inventory/index.ts';
 
 /** For clients and between the nodes. minio.sh has the same, with the console's port. */
 export const API_PORT = 9000;
 
 /** Each drive is a directory `drive1`, `drive2`... in it, ideally a file system of its own. */
-const DATA = '/opt/keybuzz/minio/data';
-
-/** With three nodes, objects can be read and written while one is down. */
-export const SERVER_COUNT = 3;
-
-export const ROLES = {
-  servers: { hosts: { role: 'storage', subrole: 'minio' }, count: SERVER_COUNT, ports: { minio: ['9000', '9001'] } },
-};
-
-const findByRole = memberFinder(
-  'minio',
-  ROLES,
-  'Once MinIO has data, its nodes are fixed. README.md of the module explains how to move to others.',
-);
-
-/**
- * Sorted by name: MinIO's data depends on the order of the nodes, and rows of servers.tsv may move. Throws ConfigError unless the
- * inventory has exactly the hosts that are needed.
- */
-export function findServers(inventory: Inventory): Host[] {
-  return findByRole(inventory).servers.sort((a, b) => (a.name < b.name ? -1 : 1));
-}
+export const DATA = '/opt/keybuzz/minio/data';
 
 /** Splits a name with digits before its first dot: `minio-`, `01`, `.example.org`. */
 const NUMBERED = /^([^.]*?)(\d+)(\..*)?$/;

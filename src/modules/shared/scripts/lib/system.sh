@@ -57,7 +57,7 @@ state_of() {
     printf ours
   else
     # shellcheck disable=SC2016 # dpkg-query's own field
-    packaged=$(dpkg-query -W -f '${Conffiles}\n' "$2" 2>/dev/null | awk -v path="$1" '$1 == path { print $2 }')
+    packaged=$(dpkg-query -W -f '${Conffiles}\n' "$2" 2>/dev/null | awk -v path="$1" '$1 == path { print $2 }') || packaged=''
     if [[ $packaged == "$(md5sum "$1" | cut -d ' ' -f 1)" ]]; then printf untouched; else printf foreign; fi
   fi
 }

@@ -1,11 +1,9 @@
 import type { Inventory } from '../../inventory/index.ts';
 import type { CloudWork, DesiredBalancer } from '../contract/cloud.ts';
-import type { PlanRequest, Probe } from '../contract/module.ts';
 import type { HetznerStep, Step } from '../contract/plan.ts';
-import { dnsRecordsStep, recordsOf } from '../shared/dns-records.ts';
-import { probesOn } from '../shared/inputs.ts';
-import { checksStep, findProbeHost } from '../shared/steps.ts';
-import { balancersOf, hostsInDns, listBalancers } from './balancers.ts';
+import { dnsRecordsStep } from '../shared/dns-records.ts';
+import { checksStep } from '../shared/steps.ts';
+import { balancersOf, hostsInDns } from './balancers.ts';
 import { DEPLOYED, SERVING } from './checks.ts';
 
 /** A new target is healthy after three checks, 3 s apart, but first Hetzner has to apply the change. */
@@ -18,7 +16,8 @@ function hetznerStep(step: Pick<HetznerStep, 'id' | 'title' | 'risk' | 'work'> &
   return { kind: 'hetzner', timeoutSeconds: NO_PROGRESS_SECONDS, ...step };
 }
 
-function deploySteps(inventory: Inventory, prune: boolean): Step[] {
+/** Brings the load balancers and DNS records to their desired state. With `prune` it also removes what isn't ours. */
+export function deploySteps(inventory: Inventory, prune: boolean): Step[] {
   const work = balancersOf(inventory).map((balancer): CloudWork => ({ do: 'reconcile', balancer, prune }));
   return [
     hetznerStep({
@@ -36,7 +35,7 @@ function deploySteps(inventory: Inventory, prune: boolean): Step[] {
 }
 
 /** Takes the first of two targets out of each private load balancer, and puts it back. */
-function failoverSteps(inventory: Inventory): Step[] {
+export function failoverSteps(inventory: Inventory): Step[] {
   const balancers = balancersOf(inventory).filter(({ isPublic }) => !isPublic);
   const work = (kind: 'drain' | 'restore') =>
     balancers.map((balancer: DesiredBalancer): CloudWork => ({
@@ -65,30 +64,4 @@ function failoverSteps(inventory: Inventory): Step[] {
     }),
     checksStep('after', 'Wait until all targets are healthy', SERVING, HEALTHY_SECONDS),
   ];
-}
-
-/** The steps of a verb. Throws ConfigError when hosts are missing. */
-export function planLb({ verb, inventory, prune = false }: PlanRequest): Step[] {
-  switch (verb) {
-    case 'deploy':
-      return deploySteps(inventory, prune);
-    case 'failover':
-      return failoverSteps(inventory);
-    case 'validate':
-      return [checksStep('requests', 'Test all ports', ['requests'], 0)];
-    default:
-      return [checksStep('checks', 'Verify', [], 0)];
-  }
-}
-
-/** The orchestrator sends a request to every port of every load balancer, and resolves MinIO's names. */
-export function probesOf(inventory: Inventory): Probe[] {
-  const { platform } = inventory;
-  const inputs = {
-    ENDPOINTS: listBalancers(platform).flatMap(({ name, address, services }) =>
-      services.map(({ port, protocol }) => `${name} ${address} ${port} ${protocol}`),
-    ),
-    DNS_NAMES: recordsOf(hostsInDns(inventory), platform).map(({ name, zone }) => `${name}.${zone}`),
-  };
-  return probesOn([findProbeHost('lb', inventory)], inputs, 'lb/status-host.sh', 30);
 }

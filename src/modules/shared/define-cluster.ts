@@ -1,0 +1,127 @@
+import type { Host } from '../../inventory/index.ts';
+import type { Module, Role } from '../contract/module.ts';
+import { defineModule, type Definition, type Tasks } from './define-module.ts';
+import { clusterInputs } from './inputs.ts';
+import { findProbeHost, listMembers, probeHostOf, type Site } from './roles.ts';
+import { checksStep, type ScriptTask, type Task } from './steps.ts';
+
+/** How a cluster loses a node and gets it back: in a planned failover, or killed in a drill. */
+export interface NodeLifeCycle<R extends string> {
+  /** `name=address` of each endpoint that the test writes go through. */
+  endpoints: (site: Site<NoInfer<R>>) => string[];
+  /** The host that sends them; default: the orchestrator. */
+  probeHost?: (site: Site<R>) => Host;
+  /** Longest acceptable time without an acknowledged write. More is a warning, more than 60 s a failure. */
+  outageSeconds: { failover: number; drill: number };
+  /** The checks that a failover neither needs nor affects. All others must pass before it, and again after it. */
+  unrelatedChecks?: readonly string[];
+  titles: { failover: string; drill: string; rejoin: string };
+  /** Default: 120 s to leave, 180 s to rejoin. */
+  timeoutSeconds?: { leave: number; rejoin: number };
+  /** A failover stops the node, too, so that it must be started again whatever happens. */
+  failoverStops?: true;
+  /** Lets the node catch up, if it doesn't by itself. That may take hours, so the test writes stop first. */
+  catchUp?: (site: Site<R>) => Task;
+  /** What else a drill kills once the node is back. */
+  moreDrills?: Tasks<R>;
+}
+
+/** A replicated service on the hosts of the role `servers`, perhaps behind those of the role `proxies`. */
+export interface ClusterDefinition<R extends string> extends Definition<R> {
+  roles: Readonly<Record<R, Role>>;
+  /** Afterwards all checks must pass within `verifySeconds`. */
+  deploy: Tasks<R>;
+  /** Default: 60. */
+  verifySeconds?: number;
+  /** Afterwards all checks must pass. */
+  validate?: Tasks<R>;
+  /** With it, the module has the operations `failover` and `drill`. */
+  node?: NodeLifeCycle<R>;
+  remove?: Tasks<R>;
+}
+
+/** Tasks that start test writes, stop them (whatever happened) and report the outage, and fail when it was too long. */
+export function writeProbeTasks(host: Host, endpoints: string[], outageSeconds: number) {
+  const task = (id: string, title: string, action: string, timeoutSeconds: number): ScriptTask => ({
+    id,
+    title,
+    risk: 'safe',
+    script: 'write-probe.sh',
+    on: [host],
+    inputs: { ACTION: action, ENDPOINTS: endpoints, OUTAGE_SECONDS: String(outageSeconds) },
+    timeoutSeconds,
+  });
+  return {
+    start: task('probe-start', 'Start test writes', 'start', 60),
+    stop: { ...task('probe-stop', 'Stop test writes', 'stop', 120), always: true },
+    verdict: { ...task('verdict', 'Measure the outage', 'verdict', 20), risk: 'none', mode: 'read' },
+  } satisfies Record<string, ScriptTask>;
+}
+
+/** Check, start test writes, take a node out, bring it back (whatever happened), check again, and measure the outage. */
+function failoverTasks<R extends string>(
+  verb: 'failover' | 'drill',
+  { name, checks }: Pick<Module, 'name' | 'checks'>,
+  node: NodeLifeCycle<R | 'servers'>,
+): Tasks<R | 'servers'> {
+  const { outageSeconds, titles, timeoutSeconds = { leave: 120, rejoin: 180 }, unrelatedChecks = [] } = node;
+  const must = checks.map(({ id }) => id).filter((id) => !unrelatedChecks.includes(id));
+  const isDrill = verb === 'drill';
+  return (site) => {
+    const probeHost = node.probeHost?.(site) ?? findProbeHost(name, site);
+    const probe = writeProbeTasks(probeHost, node.endpoints(site), outageSeconds[verb]);
+    // Of all servers, only the one that the approved plan names is changed.
+    const leave: ScriptTask = {
+      id: isDrill ? 'kill' : 'switch',
+      title: titles[verb],
+      effect: `Writes stop for up to ${outageSeconds[verb]} s`,
+      script: `${verb}-server.sh`,
+      on: site.servers,
+      timeoutSeconds: timeoutSeconds.leave,
+      onlyChanged: true,
+    };
+    const rejoin: ScriptTask = {
+      id: 'recover',
+      title: titles.rejoin,
+      effect: 'The stopped node starts again',
+      script: 'recover-server.sh',
+      on: site.servers,
+      timeoutSeconds: timeoutSeconds.rejoin,
+      always: true,
+    };
+    const after = checksStep('after', 'Wait until the cluster is healthy', must, 120);
+    return [
+      checksStep('before', 'Preflight checks', must, 0),
+      probe.start,
+      leave,
+      ...(isDrill || node.failoverStops ? [rejoin] : []),
+      ...(isDrill ? (node.moreDrills?.(site) ?? []) : []),
+      ...(node.catchUp === undefined ? [after, probe.stop] : [probe.stop, node.catchUp(site), after]),
+      probe.verdict,
+    ];
+  };
+}
+
+/** Makes a module of a cluster's definition. It requires `base`, and its scripts also get the inputs of `clusterInputs`. */
+export function defineCluster<R extends string>(cluster: ClusterDefinition<R | 'servers'>): Module {
+  const { deploy, verifySeconds = 60, validate, node, remove, ...definition } = cluster;
+  const allChecks = cluster.checks.map(({ id }) => id);
+  const verify = (seconds: number) => checksStep('checks', 'Verify', allChecks, seconds);
+  return defineModule<R | 'servers'>({
+    requires: ['base'],
+    ...definition,
+    hosts(site) {
+      const probeHost = node && (node.probeHost?.(site) ?? probeHostOf(site));
+      const members = listMembers(cluster.roles, site);
+      return probeHost === undefined ? members : [...members, probeHost];
+    },
+    inputs: (site) => ({ ...clusterInputs(site), ...cluster.inputs?.(site) }),
+    operations: {
+      deploy: (site) => [...deploy(site), verify(verifySeconds)],
+      ...(node && { failover: failoverTasks('failover', cluster, node), drill: failoverTasks('drill', cluster, node) }),
+      ...(validate && { validate: (site) => [...validate(site), verify(0)] }),
+      ...cluster.operations,
+      ...(remove && { remove }),
+    },
+  });
+}

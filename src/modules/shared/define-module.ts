@@ -1,0 +1,112 @@
+import { select, type Host, type Inventory } from '../../inventory/index.ts';
+import type { CheckResult, HostAnswer } from '../contract/checks.ts';
+import type { Adoption, Module, Operation, Restarted, Role } from '../contract/module.ts';
+import type { Inputs, Step } from '../contract/plan.ts';
+import { findSite, listMembers, type Site } from './roles.ts';
+import { checksStep, expandScript, expandTask, type HostScript, type Task } from './steps.ts';
+
+/** What a module does for a command, in order. `host` is the one that the command names, if any. */
+export type Tasks<R extends string> = (site: Site<NoInfer<R>>, host?: string) => Task[];
+
+type Derived = 'roles' | 'hosts' | 'probes' | 'assess' | 'operations' | 'adoption' | 'catchUp';
+type Defaulted = 'requires' | 'locks' | 'credentials';
+
+/** A module as its author writes it. Its functions get the hosts of its roles, and the platform. */
+export interface Definition<R extends string>
+  extends Omit<Module, Derived | Defaulted>, Partial<Pick<Module, Defaulted>> {
+  roles?: Readonly<Record<R, Role>>;
+  /** Every host that it touches; default: those of its roles. */
+  hosts?: (site: Site<R>) => readonly Host[];
+  /** What all of its scripts get, besides HOST and ADDRESS. */
+  inputs?: (site: Site<R>) => Inputs;
+  /** The scripts that report to `assess`. */
+  status: (site: Site<R>) => HostScript[];
+  assess: (site: Site<NoInfer<R>>, answers: readonly HostAnswer[]) => CheckResult[];
+  /** By command: `deploy`, `deploy --prune`. */
+  operations?: Readonly<Record<string, Tasks<R>>>;
+  /** With it, the module also has the operations `adopt` and `adopt --undo`. */
+  adoption?: Omit<Adoption, 'repair'> & { repair?: { check: string; purpose: string; tasks: Tasks<R> } };
+  catchUp?: (site: Site<R>, restarted: Restarted) => Task[];
+}
+
+/** The steps of `adopt`, or of `adopt --undo`. They change no service. */
+function adoptionSteps(module: Pick<Module, 'name' | 'roles'>, ports: Adoption['ports'], isUndo: boolean): Operation {
+  const { name, roles = {} } = module;
+  return (inventory) => {
+    const portsByHost = new Map(
+      Object.entries(roles).flatMap(([role, { hosts }]) =>
+        role in ports ? select(inventory, hosts).map((host) => [host, ports[role] ?? []] as const) : [],
+      ),
+    );
+    const services = expandTask(
+      {
+        id: 'services',
+        title: isUndo ? 'Forget the services' : 'Record the services',
+        script: 'base/adopt-services.sh',
+        on: [...portsByHost.keys()],
+        inputs: (host) => ({ PORTS: portsByHost.get(host) ?? [] }),
+        timeoutSeconds: 60,
+      },
+      { name, inputs: { ACTION: isUndo ? 'undo' : 'adopt' } },
+    );
+    const record = { kind: 'adopt', id: 'adopt', risk: 'disruptive', module: name, isUndo } as const;
+    if (isUndo) {
+      const effect = 'No service changes now, but deploy can change them later';
+      return [services, { ...record, title: 'Forget the adoption', effect }];
+    }
+    return [
+      { ...checksStep('checks', 'Check health', [], 0), isRequirement: true },
+      services,
+      {
+        ...record,
+        title: 'Import the credentials',
+        effect: 'No service changes now, but failover can stop them later',
+      },
+    ];
+  };
+}
+
+/** Makes a module of its definition. By default it requires no other, has no credentials, and takes the lock of its name. */
+export function defineModule<R extends string = never>(definition: Definition<R>): Module {
+  const { hosts, inputs, status, assess, operations = {}, adoption, catchUp, ...data } = definition;
+  const { name, roles = {} as Record<R, Role> } = definition;
+  const siteIn = (inventory: Inventory) => findSite(name, roles, inventory);
+  const ownerAt = (site: Site<R>) => ({ name, inputs: inputs?.(site) ?? {} });
+  const expand =
+    <Argument>(tasks: (site: Site<R>, argument: Argument) => Task[]) =>
+    (inventory: Inventory, argument: Argument): Step[] => {
+      const site = siteIn(inventory);
+      return tasks(site, argument).map((task) => expandTask(task, ownerAt(site)));
+    };
+  const module: Module = {
+    requires: [],
+    locks: [name],
+    credentials: [],
+    ...data,
+    operations: Object.fromEntries(Object.entries(operations).map(([command, tasks]) => [command, expand(tasks)])),
+    ...(catchUp && { catchUp: expand(catchUp) }),
+    hosts(inventory) {
+      const site = siteIn(inventory);
+      return [...new Set(hosts?.(site) ?? listMembers(roles, site))];
+    },
+    probes(inventory) {
+      const site = siteIn(inventory);
+      return status(site).flatMap((call) => {
+        const { script, work } = expandScript(call, ownerAt(site));
+        return work.map((share) => ({ ...share, script, timeoutSeconds: call.timeoutSeconds }));
+      });
+    },
+    assess: (inventory, answers) => assess(siteIn(inventory), answers),
+  };
+  if (adoption === undefined) return module;
+  const { repair, ...rest } = adoption;
+  return {
+    ...module,
+    adoption: { ...rest, ...(repair && { repair: { ...repair, operation: expand(repair.tasks) } }) },
+    operations: {
+      ...module.operations,
+      adopt: adoptionSteps(module, adoption.ports, false),
+      'adopt --undo': adoptionSteps(module, adoption.ports, true),
+    },
+  };
+}
