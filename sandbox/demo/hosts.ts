@@ -28,14 +28,15 @@ const VICTIM = 'redis-02';
 /** The RabbitMQ node to kill, so that the monitor raises an alert. */
 const BROKER = 'queue-02';
 
-function faultsOf(fleet: Fleet): FaultSpec[] {
-  const getHost = (name: string): SimulatedHost => {
-    const host = fleet.world.get(name);
-    if (host === undefined) throw new SandboxError('no_host', `${name} is not in the inventory.`);
-    return host;
-  };
-  const victim = () => getHost(VICTIM);
-  const group = 'Hosts';
+const group = 'Hosts';
+
+function getHost(fleet: Fleet, name: string): SimulatedHost {
+  const host = fleet.world.get(name);
+  if (host === undefined) throw new SandboxError('no_host', `${name} is not in the inventory.`);
+  return host;
+}
+
+function serviceFaults(fleet: Fleet): FaultSpec[] {
   return [
     {
       id: 'kill-broker',
@@ -44,7 +45,7 @@ function faultsOf(fleet: Fleet): FaultSpec[] {
       label: `Kill RabbitMQ on ${BROKER}`,
       hint: 'An alert opens in #ops. Its “Plan a fix” starts RabbitMQ again.',
       make: () => {
-        getHost(BROKER).isKilled = true;
+        getHost(fleet, BROKER).isKilled = true;
         return undefined;
       },
     },
@@ -60,6 +61,12 @@ function faultsOf(fleet: Fleet): FaultSpec[] {
         return undefined;
       },
     },
+  ];
+}
+
+function hostFaults(fleet: Fleet): FaultSpec[] {
+  const victim = () => getHost(fleet, VICTIM);
+  return [
     {
       id: 'cut-host',
       group,
@@ -128,7 +135,7 @@ export async function openHosts(site: Site, isRunning: boolean): Promise<DemoHos
   return {
     knownHosts: fleet.knownHosts,
     port: fleet.port,
-    faults: isRunning ? runningFaults(fleet.world) : faultsOf(fleet),
+    faults: isRunning ? runningFaults(fleet.world) : [...serviceFaults(fleet), ...hostFaults(fleet)],
     onPower: fleet.power.touch,
     close: fleet.close,
   };

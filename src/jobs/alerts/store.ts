@@ -82,42 +82,45 @@ function createTurns() {
   };
 }
 
+/** Stores a reduced state unless the subject has another version by now. Returns whether it did. */
+async function write(
+  { redis, prefix, replicated }: LogStore,
+  { version, before, interaction }: Writing,
+  { state, events, changed }: Reduced,
+): Promise<boolean> {
+  const keys = keysOf(prefix);
+  const id = changed?.id ?? '';
+  const taken = await answered(
+    redis.eval(
+      WRITE,
+      6,
+      keys.alertSubjects,
+      keys.alertVersions,
+      keys.alertLog,
+      keys.alertOutbox,
+      keys.alert(id),
+      keys.idempotency(interaction ?? ''),
+      before.subject,
+      version,
+      JSON.stringify(state),
+      id,
+      JSON.stringify(changed ?? null),
+      changed?.resolvedAt === undefined ? 0 : KEPT_SECONDS,
+      LOG_LENGTH,
+      interaction === undefined ? 0 : IDEMPOTENCY_SECONDS,
+      ...events.map((event) => JSON.stringify(event)),
+    ),
+  );
+  if (taken === 1 && replicated) await requireReplicas(redis);
+  return taken === 1;
+}
+
 /** `enqueue` is called with the id of each alert that has changed; it is not awaited. */
-export function openAlertStore({ redis, prefix, replicated }: LogStore, enqueue: (id: string) => void): AlertStore {
+export function openAlertStore(store: LogStore, enqueue: (id: string) => void): AlertStore {
+  const { redis, prefix, replicated } = store;
   const keys = keysOf(prefix);
   const idempotency = openIdempotencyKeys({ redis, prefix });
   const inTurn = createTurns();
-
-  async function write(
-    { version, before, interaction }: Writing,
-    { state, events, changed }: Reduced,
-  ): Promise<boolean> {
-    const id = changed?.id ?? '';
-    const taken = await answered(
-      redis.eval(
-        WRITE,
-        6,
-        keys.alertSubjects,
-        keys.alertVersions,
-        keys.alertLog,
-        keys.alertOutbox,
-        keys.alert(id),
-        keys.idempotency(interaction ?? ''),
-        before.subject,
-        version,
-        JSON.stringify(state),
-        id,
-        JSON.stringify(changed ?? null),
-        changed?.resolvedAt === undefined ? 0 : KEPT_SECONDS,
-        LOG_LENGTH,
-        interaction === undefined ? 0 : IDEMPOTENCY_SECONDS,
-        ...events.map((event) => JSON.stringify(event)),
-      ),
-    );
-    if (taken === 1 && replicated) await requireReplicas(redis);
-    if (taken === 1 && id !== '') enqueue(id);
-    return taken === 1;
-  }
 
   async function change(name: string, input: AlertInput, interaction?: string): Promise<Reduced> {
     for (;;) {
@@ -129,7 +132,10 @@ export function openAlertStore({ redis, prefix, replicated }: LogStore, enqueue:
       const reduced = reduceAlerts(before, input);
       const isSame = reduced.events.length === 0 && reduced.changed === undefined && input.type !== 'observed';
       if (isSame && interaction !== undefined) await idempotency.note(interaction);
-      if (isSame || (await write({ version, before, interaction }, reduced))) return reduced;
+      if (isSame) return reduced;
+      if (!(await write(store, { version, before, interaction }, reduced))) continue;
+      if (reduced.changed !== undefined) enqueue(reduced.changed.id);
+      return reduced;
     }
   }
 

@@ -165,6 +165,35 @@ function reviewed(state: RunState, event: RunEvent, body: Body<'review.given'>):
   return { review: { person: body.person, at: event.at, note: body.note } };
 }
 
+type StepEvent = Extract<RunEvent['body'], { type: `step.${string}` | 'checks.answered' }>;
+
+function applyStepEvent(state: RunState, event: RunEvent, body: StepEvent): Partial<RunState> {
+  switch (body.type) {
+    case 'step.started':
+      return {
+        // Preflight checks run before the preview.
+        status: state.status === 'previewing' && state.preview === undefined ? 'previewing' : 'running',
+        ...withStep(state, body.step, (step) => ({ status: 'running', startedAt: step.startedAt ?? event.at })),
+      };
+    case 'step.baseline':
+      return withStep(state, body.step, () => ({ baseline: body.passing }));
+    case 'checks.answered':
+      return withStep(state, body.step, () => ({
+        checks: body.results,
+        isAbsent: body.isAbsent,
+        management: body.management,
+        hosts: body.hosts.map(checkedHost),
+      }));
+    case 'step.finished':
+      return withStep(state, body.step, () => ({
+        status: body.outcome,
+        endedAt: event.at,
+        reason: body.reason,
+        fix: body.fix,
+      }));
+  }
+}
+
 function change(state: RunState, event: RunEvent): Partial<RunState> {
   const { body } = event;
   switch (body.type) {
@@ -191,32 +220,15 @@ function change(state: RunState, event: RunEvent): Partial<RunState> {
         preview: state.preview === undefined ? undefined : { ...state.preview, locked: false },
       };
     case 'step.started':
-      return {
-        // Preflight checks run before the preview.
-        status: state.status === 'previewing' && state.preview === undefined ? 'previewing' : 'running',
-        ...withStep(state, body.step, (step) => ({ status: 'running', startedAt: step.startedAt ?? event.at })),
-      };
     case 'step.baseline':
-      return withStep(state, body.step, () => ({ baseline: body.passing }));
+    case 'checks.answered':
     case 'step.finished':
-      return withStep(state, body.step, () => ({
-        status: body.outcome,
-        endedAt: event.at,
-        reason: body.reason,
-        fix: body.fix,
-      }));
+      return applyStepEvent(state, event, body);
     case 'host.started':
     case 'host.progress':
     case 'host.noted':
     case 'host.finished':
       return applyHostEvent(state, event, body);
-    case 'checks.answered':
-      return withStep(state, body.step, () => ({
-        checks: body.results,
-        isAbsent: body.isAbsent,
-        management: body.management,
-        hosts: body.hosts.map(checkedHost),
-      }));
     case 'cancel.requested':
       return { cancel: state.cancel ?? { person: body.person, at: event.at } };
     case 'abandon.requested':

@@ -80,8 +80,7 @@ export async function startHost(settings: FleetSettings, host: FleetHost): Promi
   const image = JSON.parse(readFileSync(join(dir, 'image.json'), 'utf8')) as Image;
   rmSync(join(dir, 'nspawn.pid'), { force: true });
   const log = openSync(join(dir, 'console.log'), 'a');
-  const [program = '', ...args] = [
-    'unshare',
+  const args = [
     '--mount',
     '--propagation',
     'private',
@@ -94,7 +93,7 @@ export async function startHost(settings: FleetSettings, host: FleetHost): Promi
     image.base,
     image.repo,
   ];
-  const child = spawn(program, args, { detached: true, stdio: ['ignore', log, log], cwd: '/' });
+  const child = spawn('unshare', args, { detached: true, stdio: ['ignore', log, log], cwd: '/' });
   closeSync(log);
   if (child.pid === undefined) throw new Error(`${host.name}: unshare(1) does not start.`);
   writeFileSync(join(dir, 'supervisor.pid'), `${child.pid}\n`);
