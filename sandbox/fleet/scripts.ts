@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { listSecrets } from '../../src/modules/contract/secrets.ts';
-import { assembleScript } from '../../src/modules/shared/assemble-script.ts';
+import { assembleScript, findModule } from '../../src/modules/index.ts';
 import { buildAssignments } from '../../src/ssh/protocol/transport.ts';
 import type { Call, ChangeLine } from './world.ts';
 
@@ -25,7 +25,9 @@ const texts = new Map<string, string>();
 /** The text of a file that a real host would get; empty without bash 4.4, as on macOS. */
 function textOf({ script, inputs }: Call, printer: string): string {
   const own = assembleScript(script).text;
-  const secrets = listSecrets(own).map(({ name, isOptional }) => [name, isOptional ? '' : `<${name}>`] as const);
+  const created = findModule(script.replace(/\/.*/, ''))?.credentials.filter(({ bytes }) => bytes !== undefined) ?? [];
+  const isCreated = (name: string) => created.some((spec) => spec.name === name);
+  const secrets = listSecrets(own).map(({ name }) => [name, isCreated(name) ? `<${name}>` : ''] as const);
   const variables = buildAssignments({ ...inputs, ...Object.fromEntries(secrets), SECRET_NAMES: [] });
   const key = [script, printer, variables].join('\n');
   const known = texts.get(key);

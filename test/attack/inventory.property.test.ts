@@ -116,7 +116,7 @@ describe('any content of servers.tsv', () => {
 
 /** The example in inventory/platform.yaml, and the settings that it leaves empty. */
 const SETTINGS = {
-  ...(parseYaml(readFileSync(projectFile('inventory/platform.yaml'), 'utf8').replace(/^#(?=\w|  )/gm, '')) as object),
+  ...(parseYaml(readFileSync(projectFile('inventory/platform.yaml'), 'utf8').replace(/^#(?=\w| {2})/gm, '')) as object),
   hosts: {
     timeZone: 'UTC',
     resolvers: ['10.0.0.2'],

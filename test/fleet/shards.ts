@@ -17,7 +17,7 @@ export const IN_CI: readonly string[] = [
   'redis/redis',
   'redis/by-hand',
   'running/services',
-  'other-platform',
+  'platform/other-platform',
   'running/ports',
   'running/hostile',
   'ssh/detached-faults',

@@ -8,7 +8,7 @@ import { checksStep, type ScriptTask, type Task } from './steps.ts';
 /** How a cluster loses a node and gets it back: in a planned failover, or killed in a drill. */
 export interface NodeLifeCycle<R extends string> {
   /** `name=address` of each endpoint that the test writes go through. */
-  endpoints: (site: Site<NoInfer<R>>) => string[];
+  endpoints: (site: Site<R>) => string[];
   /** The host that sends them; default: the orchestrator. */
   probeHost?: (site: Site<R>) => Host;
   /** Longest acceptable time without an acknowledged write. More is a warning, more than 60 s a failure. */

@@ -6,7 +6,7 @@ import { findSite, listMembers, type Site } from './roles.ts';
 import { checksStep, expandScript, expandTask, type HostScript, type Task } from './steps.ts';
 
 /** What a module does for a command, in order. `host` is the one that the command names, if any. */
-export type Tasks<R extends string> = (site: Site<NoInfer<R>>, host?: string) => Task[];
+export type Tasks<R extends string> = (site: Site<R>, host?: string) => Task[];
 
 type Derived = 'roles' | 'hosts' | 'probes' | 'assess' | 'operations' | 'adoption' | 'catchUp';
 type Defaulted = 'requires' | 'locks' | 'credentials';

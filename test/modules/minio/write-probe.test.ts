@@ -42,7 +42,7 @@ describeWithConda(MINIO)('the write probe of minio, against the real MinIO, with
       fact secret-file "$(ls $PROBE_DIRECTORY | grep -c secret)"
       kill -- -$writer; wait $writer || true
       ${tamper}
-      ENDPOINTS=(node=${at} dead=127.0.0.1:9)
+      PROBE_ENDPOINTS=(node=${at} dead=127.0.0.1:9)
       COUNTER_ARGS=($PROBE_DIRECTORY token 10 node,dead)
       SERVER_ADDRESSES=(${addresses})
       count_writes
@@ -67,7 +67,7 @@ describeWithConda(MINIO)('the write probe of minio, against the real MinIO, with
     ['false', 'node=a:1'],
   ])('writes through the S3 endpoint only if its name resolves (%s)', async (resolves, endpoints) => {
     const body = `${functionsOf('minio/write-probe.sh')}
-      getent() { ${resolves}; }; run_write_probe() { fact endpoints "\${ENDPOINTS[*]}"; }; main`;
+      getent() { ${resolves}; }; run_write_probe() { fact endpoints "\${PROBE_ENDPOINTS[*]}"; }; main`;
     const inputs = { ACTION: 'start', S3_HOST: 'b', ENDPOINTS: ['node=a:1', 's3=b:1'] };
     expect((await runShell(body, { needs, inputs })).facts).toEqual({ endpoints });
   });

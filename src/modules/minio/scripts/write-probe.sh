@@ -74,7 +74,7 @@ find_serving() {
 # without being logged.
 attempted_objects() {
   local name
-  for name in "${ENDPOINTS[@]%%=*}"; do
+  for name in "${PROBE_ENDPOINTS[@]%%=*}"; do
     if [[ ! -e $PROBE_DIRECTORY/log-$name ]]; then continue; fi
     awk -v name="$name" -v more="$1" 'NF > 5 { print name, $1; last = $1 } END { while (more-- > 0) print name, ++last }' \
       "$PROBE_DIRECTORY/log-$name"
@@ -142,7 +142,7 @@ count_writes() {
 
 main() {
   # The last endpoint is the S3 endpoint, whose name an adopted MinIO may not have.
-  if [[ $ACTION != verdict ]] && ! getent ahostsv4 "$S3_HOST" >/dev/null; then unset 'ENDPOINTS[-1]'; fi
+  if [[ $ACTION != verdict ]] && ! getent ahostsv4 "$S3_HOST" >/dev/null; then unset 'PROBE_ENDPOINTS[-1]'; fi
   run_write_probe minio
 }
 

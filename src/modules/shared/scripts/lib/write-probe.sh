@@ -12,10 +12,12 @@
 #   PROBE_COUNTER    perl that reports: PROBE_OUTAGE, the module's part, then PROBE_REPORT
 # and defines two functions:
 #   prepare_writes   creates the table (or the like) to write to, and the writer's files in PROBE_DIRECTORY; the one named
-#                    `secret` is removed when the writer stops. It may drop endpoints from PROBE_ENDPOINTS
+#                    `secret` is removed when the writer stops
 #   count_writes     runs PROBE_COUNTER with "${COUNTER_ARGS[@]}" as its first arguments, and removes what was written
 
 PROBE_PACKAGES=()
+# A module may drop those that an adopted service lacks.
+PROBE_ENDPOINTS=("${ENDPOINTS[@]}")
 PROBE_PREFIX=/run/keybuzz-probe
 # The writer stops by itself after this time, in case nobody else stops it.
 PROBE_SECONDS_MAX=900
@@ -165,13 +167,12 @@ run_write_probe() {
 # `secret` is removed when it stops. The file `token` shows stop_probe that a writer was started.
 start_probe() {
   ensure_packages "${PROBE_PACKAGES[@]}"
-  change probe "$PROBE_UNIT" "writes through ${ENDPOINTS[*]%%=*}, ends by itself after $PROBE_SECONDS_MAX s"
+  change probe "$PROBE_UNIT" "writes through ${PROBE_ENDPOINTS[*]%%=*}, ends by itself after $PROBE_SECONDS_MAX s"
   if ! applying; then return 0; fi
   remove_probe
   umask 077
   mkdir "$PROBE_DIRECTORY"
   PROBE_TOKEN=$(cat /proc/sys/kernel/random/uuid)
-  PROBE_ENDPOINTS=("${ENDPOINTS[@]}")
   prepare_writes
   printf '%s\n' "$PROBE_TOKEN" >"$PROBE_DIRECTORY/token"
   printf '%s\n' "$PROBE_WRITER" >"$PROBE_DIRECTORY/writer"
@@ -206,7 +207,7 @@ stop_probe() {
   if [[ -e $PROBE_DIRECTORY/token ]]; then
     umask 077
     PROBE_TOKEN=$(cat -- "$PROBE_DIRECTORY/token")
-    names=$(printf '%s\n' "${ENDPOINTS[@]%%=*}" | paste -s -d ,)
+    names=$(printf '%s\n' "${PROBE_ENDPOINTS[@]%%=*}" | paste -s -d ,)
     # shellcheck disable=SC2034 # for count_writes
     COUNTER_ARGS=("$PROBE_DIRECTORY" "$PROBE_TOKEN" "$OUTAGE_SECONDS" "$names")
     count_writes >"$PROBE_DIRECTORY/report"

@@ -2,18 +2,18 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
-import { projectFile } from '../../src/core/project-file.ts';
-import { loadInventory, parsePlatform } from '../../src/inventory/index.ts';
-import { redis } from '../../src/modules/redis/index.ts';
-import { outcomeOf } from '../helpers/slack/runs.ts';
-import { CANARIES, CREDENTIALS } from './deployment.ts';
-import { must } from './host/process.ts';
-import { isLong, itLong } from './long.ts';
-import { answersOf, command, openMovable, type Movable } from './operator.ts';
-import * as postgresql from './postgresql/cluster.ts';
-import { runScript } from './run-script.ts';
-import { applicationOf, type WitnessedModule } from './witness/application.ts';
-import { witnessed } from './witness/witness.ts';
+import { projectFile } from '../../../src/core/project-file.ts';
+import { loadInventory, parsePlatform } from '../../../src/inventory/index.ts';
+import { redis } from '../../../src/modules/redis/index.ts';
+import { outcomeOf } from '../../helpers/slack/runs.ts';
+import { CANARIES, CREDENTIALS } from '../deployment.ts';
+import { must } from '../host/process.ts';
+import { isLong, itLong } from '../long.ts';
+import { answersOf, command, openMovable, type Movable } from '../operator.ts';
+import * as postgresql from '../postgresql/cluster.ts';
+import { runScript } from '../run-script.ts';
+import { applicationOf, type WitnessedModule } from '../witness/application.ts';
+import { witnessed } from '../witness/witness.ts';
 
 const PLATFORM = `
 domain: example.org
