@@ -2,7 +2,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { dirname, join, normalize } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
-import { faultsOf, faultsOfSize, importsOf, type SourceFile } from './helpers/architecture.ts';
+import { findViolations, faultsOfSize, listImports, type SourceFile } from './helpers/architecture.ts';
 import { unprovenIn } from './modules/evaluation/rules.ts';
 import { allScripts } from './modules/evaluation/scripts.ts';
 
@@ -30,7 +30,7 @@ describe('the architecture', () => {
   const files = sourceFiles('src/*.ts');
 
   it('lets folders import only from those below them, keeps packages and modules apart, and uses plain names', () => {
-    expect(faultsOf(sourceFiles('src'))).toEqual([]);
+    expect(findViolations(sourceFiles('src'))).toEqual([]);
   });
 
   it('has files and folders of a size that one can read', () => {
@@ -43,7 +43,7 @@ describe('the architecture', () => {
 
   it('lets the sandbox import nothing from the tests', () => {
     const reached = sourceFiles('sandbox').flatMap(({ path, text }) =>
-      importsOf(text)
+      listImports(text)
         .filter((name) => name.startsWith('.'))
         .map((name) => normalize(join(dirname(path), name)))
         .filter((target) => target.startsWith('test/'))
@@ -56,7 +56,7 @@ describe('the architecture', () => {
     const graph = new Map(
       files.map(({ path, text }) => [
         path,
-        importsOf(text)
+        listImports(text)
           .filter((name) => name.startsWith('.'))
           .map((name) => normalize(join(dirname(path), name))),
       ]),
@@ -112,7 +112,7 @@ describe('the rules themselves', () => {
     ['shell beside TypeScript', 'src/modules/redis/deploy.sh', ''],
     ['a private word', 'src/jobs/engine.ts', 'export interface DeployMaterial {}'],
   ])('see %s', (_what, path, text) => {
-    expect(faultsOf([{ path, text }])).toHaveLength(1);
+    expect(findViolations([{ path, text }])).toHaveLength(1);
   });
 
   it('see a file that is too long, and a folder that is too full', () => {

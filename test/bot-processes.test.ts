@@ -6,7 +6,7 @@ import { until } from './fleet/host/process.ts';
 import { startCli, type CliProcess } from './helpers/cli.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from './helpers/redis.ts';
 
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 describe('keybuzz bot', () => {
   let redis: PrivateRedis;
@@ -62,7 +62,7 @@ describe('keybuzz bot', () => {
     expect((await ask('readyz')).status).toBe(200);
     const heal = slack.fault({ method: 'websocket', kind: 'too_many_websockets', times: Infinity });
     slack.cutConnections();
-    const sick = await until('not ready', PATIENCE_MS, async () => {
+    const sick = await until('not ready', TIMEOUT_MS, async () => {
       const answer = await ask('readyz');
       return answer.text.includes('no more connections') ? answer : undefined;
     });

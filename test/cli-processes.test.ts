@@ -143,7 +143,7 @@ describe('keybuzz processes', () => {
     expect(bot.stderr()).toContain('SLACK_BOT_TOKEN');
   });
 
-  const namesOf = (pid: unknown) =>
+  const listVariables = (pid: unknown) =>
     readFileSync(`/proc/${String(pid)}/environ`, 'utf8')
       .split('\0')
       .map((pair) => pair.split('=')[0]);
@@ -151,8 +151,8 @@ describe('keybuzz processes', () => {
   it('start gives each process only its own keys, and ends both on SIGTERM', async () => {
     const both = start('start', { ...shared(), ...forBot(), ...forWorker() });
     await both.logged('ready', 'start');
-    const bot = namesOf((await both.logged('ready', 'bot')).pid);
-    const worker = namesOf((await both.logged('ready', 'worker')).pid);
+    const bot = listVariables((await both.logged('ready', 'bot')).pid);
+    const worker = listVariables((await both.logged('ready', 'worker')).pid);
     expect(bot).toContain('SLACK_BOT_TOKEN');
     for (const name of Object.keys(forWorker())) expect(bot).not.toContain(name);
     expect(worker).toContain('KEYBUZZ_SSH_KEY');

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import ts from 'typescript';
-import { planEnroll, planForceUnlock, planOf } from '../src/commands/planning/plan.ts';
+import { planEnroll, planForceUnlock, planRequest } from '../src/commands/planning/plan.ts';
 import { planPower } from '../src/commands/planning/power.ts';
 import { loadInventory } from '../src/inventory/index.ts';
 import { listVerbs } from '../src/modules/contract/module.ts';
@@ -46,15 +46,15 @@ const RAW_VALUE = /(?<!<@)\$\{(?:iso|\w*(?:At|[Hh]ash|teamId|userId))\}/;
 type Phrase = [where: string, text: string];
 
 /** The name of a value that is shown as it is; empty for one that a function formats. */
-function nameOf(value: ts.Expression): string {
+function getName(value: ts.Expression): string {
   if (ts.isPropertyAccessExpression(value)) return value.name.text;
   return ts.isIdentifier(value) ? value.text : '';
 }
 
-function textOf(node: ts.Node): string {
+function readText(node: ts.Node): string {
   if (ts.isStringLiteralLike(node)) return node.text;
   if (!ts.isTemplateExpression(node)) return '';
-  const parts = node.templateSpans.map(({ expression, literal }) => `\${${nameOf(expression)}}${literal.text}`);
+  const parts = node.templateSpans.map(({ expression, literal }) => `\${${getName(expression)}}${literal.text}`);
   return [node.head.text, ...parts].join('');
 }
 
@@ -64,7 +64,7 @@ function phrasesInCode(path: string, code: string): Phrase[] {
   const phrases: Phrase[] = [];
   const visit = (node: ts.Node): void => {
     if (ts.isImportDeclaration(node) || ts.isTypeNode(node)) return;
-    const text = textOf(node);
+    const text = readText(node);
     const line = source.getLineAndCharacterOfPosition(node.getStart()).line + 1;
     if (/^[A-Z][a-z]|^[^\n].*\s\S/.test(text)) phrases.push([`${path}:${line}`, text]);
     ts.forEachChild(node, visit);
@@ -91,7 +91,7 @@ function phrasesInPage(path: string, page: string): Phrase[] {
 }
 
 /** What is wrong with the texts of a file, and what to write instead. */
-function faultsOf(path: string, content: string): string[] {
+function findViolations(path: string, content: string): string[] {
   const isPage = path.endsWith('.md');
   const phrasesIn = isPage ? phrasesInPage : path.endsWith('.sh') ? phrasesInScript : phrasesInCode;
   return phrasesIn(path, content).flatMap(([where, text]) => {
@@ -115,7 +115,7 @@ describe('what people read', () => {
       files
         .trim()
         .split('\n')
-        .flatMap((path) => faultsOf(path, readFileSync(join(ROOT, path), 'utf8'))),
+        .flatMap((path) => findViolations(path, readFileSync(join(ROOT, path), 'utf8'))),
     ).toEqual([]);
   });
 
@@ -144,8 +144,8 @@ describe('what people read', () => {
     'The plan has the hash ${planHash}',
     `A sentence that is ${'very '.repeat(25)}long`,
   ])('has nothing like "%s"', (text) => {
-    expect(faultsOf('src/example.ts', `const text = \`${text}\`;`)).toHaveLength(1);
-    if (!text.includes('$')) expect(faultsOf('src/example.sh', `fail "${text}"`)).toHaveLength(1);
+    expect(findViolations('src/example.ts', `const text = \`${text}\`;`)).toHaveLength(1);
+    if (!text.includes('$')) expect(findViolations('src/example.sh', `fail "${text}"`)).toHaveLength(1);
   });
 });
 
@@ -154,8 +154,10 @@ describe('titles', () => {
   const sources = { inventory, modules: MODULES };
   const checks = MODULES.flatMap((module) => module.checks);
   const plans = [
-    ...MODULES.flatMap((module) => listVerbs(module).map((verb) => planOf({ verb, module: module.name }, sources))),
-    planOf({ verb: 'failover', module: 'postgresql', emergency: 'db-master-01' }, sources),
+    ...MODULES.flatMap((module) =>
+      listVerbs(module).map((verb) => planRequest({ verb, module: module.name }, sources)),
+    ),
+    planRequest({ verb: 'failover', module: 'postgresql', emergency: 'db-master-01' }, sources),
     planPower({ host: 'haproxy-01', isHard: true }, sources),
     planForceUnlock('unlock --force', 'postgresql', sources),
     planEnroll('haproxy-01', sources),

@@ -27,7 +27,7 @@ export interface ProgramSpec {
   logFile: string;
 }
 
-function tailOf(file: string): string {
+function readTail(file: string): string {
   return readFileSync(file, 'utf8').trimEnd().split('\n').slice(-LOG_LINES_SHOWN).join('\n');
 }
 
@@ -49,13 +49,13 @@ export async function startProgram({ name, environment, logFile }: ProgramSpec):
   }
 
   const failed = ended.then(() => {
-    throw new Error(`keybuzz ${name} stopped unexpectedly. Its last log lines:\n${tailOf(logFile)}`);
+    throw new Error(`keybuzz ${name} stopped unexpectedly. Its last log lines:\n${readTail(logFile)}`);
   });
   failed.catch(() => undefined);
   const timeout = AbortSignal.timeout(READY_DEADLINE_MS);
   const ready = once(child, 'message', { signal: timeout }).catch(() => {
     const seconds = READY_DEADLINE_MS / 1000;
-    throw new Error(`keybuzz ${name} was not ready after ${seconds} s. Its last log lines:\n${tailOf(logFile)}`);
+    throw new Error(`keybuzz ${name} was not ready after ${seconds} s. Its last log lines:\n${readTail(logFile)}`);
   });
   try {
     await Promise.race([ready, failed]);

@@ -66,24 +66,24 @@ export interface Site {
 export function createSite(logins: readonly string[] = []): Site {
   const inventory = loopbackInventory();
   const directory = mkdtempSync(join(tmpdir(), 'keybuzz-demo-'));
-  const pathOf = (name: string) => join(directory, name);
+  const locate = (name: string) => join(directory, name);
   const key = generateSshKey();
-  writeFileSync(pathOf('servers.tsv'), formatInventory(inventory));
-  writeFileSync(pathOf('policy.yaml'), stringify(policyFor(logins)));
-  writeFileSync(pathOf('id_ed25519'), key.private, { mode: 0o600 });
-  mkdirSync(pathOf('credentials'), { mode: 0o700 });
+  writeFileSync(locate('servers.tsv'), formatInventory(inventory));
+  writeFileSync(locate('policy.yaml'), stringify(policyFor(logins)));
+  writeFileSync(locate('id_ed25519'), key.private, { mode: 0o600 });
+  mkdirSync(locate('credentials'), { mode: 0o700 });
   return {
     hosts: inventory.hosts.map(({ name, privateIp: address }) => ({ name, address })),
     publicKey: key.public,
-    inventoryFile: pathOf('servers.tsv'),
-    policyFile: pathOf('policy.yaml'),
-    knownHostsFile: pathOf('known_hosts'),
-    keyFile: pathOf('id_ed25519'),
-    credentialsDirectory: pathOf('credentials'),
-    importDirectory: pathOf('fleet-credentials'),
-    commandFile: pathOf('keybuzz'),
-    logFile: (name) => pathOf(`${name}.log`),
-    pinHosts: (knownHosts) => writeFileSync(pathOf('known_hosts'), knownHosts),
+    inventoryFile: locate('servers.tsv'),
+    policyFile: locate('policy.yaml'),
+    knownHostsFile: locate('known_hosts'),
+    keyFile: locate('id_ed25519'),
+    credentialsDirectory: locate('credentials'),
+    importDirectory: locate('fleet-credentials'),
+    commandFile: locate('keybuzz'),
+    logFile: (name) => locate(`${name}.log`),
+    pinHosts: (knownHosts) => writeFileSync(locate('known_hosts'), knownHosts),
     remove: () => rmSync(directory, { recursive: true, force: true }),
   };
 }

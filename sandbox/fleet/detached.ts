@@ -51,11 +51,11 @@ export interface Runs {
 /** What forbid_start writes: this unit never started and never will. */
 const REFUSED = 'refused none 0 none';
 
-function sizeOf(unit: Unit | undefined): number {
+function getOutputSize(unit: Unit | undefined): number {
   return unit?.output.length ?? 0;
 }
 
-function stateOf(unit: Unit | undefined): string {
+function describeState(unit: Unit | undefined): string {
   if (unit === undefined) return 'absent';
   if (unit.result !== '') return 'done';
   return unit.isLost ? 'rebooted' : 'running';
@@ -92,21 +92,21 @@ async function follow(unit: Unit | undefined, args: string[], execution: Executi
   const [offset = 0, bytesMax = 0, waitSeconds = 0, tailBytes = 0] = args.map(Number);
   const deadlineMs = Date.now() + waitSeconds * 1000;
   while (
-    stateOf(unit) === 'running' &&
+    describeState(unit) === 'running' &&
     unit !== undefined &&
-    sizeOf(unit) <= offset &&
+    getOutputSize(unit) <= offset &&
     Date.now() < deadlineMs &&
     !execution.signal.aborted
   ) {
     await untilNews(unit, deadlineMs - Date.now(), execution.signal);
   }
-  const size = sizeOf(unit);
+  const size = getOutputSize(unit);
   let from = Math.min(offset, size);
   if (tailBytes > 0 && size - from > bytesMax) from = size - tailBytes;
   const text = unit?.output.subarray(from, Math.min(size, from + bytesMax)) ?? Buffer.alloc(0);
   const result = unit === undefined || unit.result === '' ? 'none none none none' : unit.result;
   const stop = unit?.stop.signal.aborted === true && !unit.isLost ? 'stop' : 'none';
-  return `${stateOf(unit)} ${size} ${from} ${text.length} ${result} ${stop}\n${text.toString('latin1')}`;
+  return `${describeState(unit)} ${size} ${from} ${text.length} ${result} ${stop}\n${text.toString('latin1')}`;
 }
 
 /** The host went down while it ran. */
@@ -150,16 +150,16 @@ export function createRuns(runWork: RunWork): Runs {
     forbid(directory);
     const unit = units.get(directory);
     if (unit === undefined || unit.result === REFUSED) return 'not-running never-started';
-    if (stateOf(unit) !== 'running') return `not-running ${stateOf(unit)}`;
+    if (describeState(unit) !== 'running') return `not-running ${describeState(unit)}`;
     unit.stop.abort();
-    if (stateOf(unit) === 'running') await once(unit.events, 'news');
+    if (describeState(unit) === 'running') await once(unit.events, 'news');
     return 'stopped';
   }
 
   function inspect(directory: string, how: string | undefined): string {
     if (how === 'forbid') forbid(directory);
     const unit = units.get(directory);
-    return unit?.result === REFUSED ? 'refused' : stateOf(unit);
+    return unit?.result === REFUSED ? 'refused' : describeState(unit);
   }
 
   async function respond(program: Program, execution: Execution): Promise<string> {
@@ -179,7 +179,7 @@ export function createRuns(runWork: RunWork): Runs {
       });
     },
     reboot() {
-      for (const unit of units.values()) if (stateOf(unit) === 'running') lose(unit);
+      for (const unit of units.values()) if (describeState(unit) === 'running') lose(unit);
     },
   };
 }

@@ -12,7 +12,7 @@ export function setPrimary(world: World, part: string, primary: SimulatedHost): 
 }
 
 /** The hosts on which `part` is deployed and running, the primary first. */
-export function membersOf({ world }: Pick<Call, 'world'>, part: string): SimulatedHost[] {
+export function listNodes({ world }: Pick<Call, 'world'>, part: string): SimulatedHost[] {
   const members = [...world.values()].filter((host) => host.deployed.has(part) && !host.isKilled);
   const primary = failovers.get(world)?.get(part)?.primary;
   return [...members.filter((host) => host.name === primary), ...members.filter((host) => host.name !== primary)];
@@ -26,7 +26,7 @@ export function primarySinceMs({ world }: Pick<Call, 'world'>, part: string): nu
 
 /** Kills the primary's services; the next member takes over. Returns the killed host, if there was a primary. */
 export function killPrimary(world: World, part: string): SimulatedHost | undefined {
-  const [primary, next] = membersOf({ world }, part);
+  const [primary, next] = listNodes({ world }, part);
   if (primary === undefined) return undefined;
   primary.isKilled = true;
   if (next !== undefined) setPrimary(world, part, next);
@@ -54,7 +54,7 @@ export interface Failover {
 
 /** Moves the primary to the next member. Does nothing on any other host. */
 export function simulateFailover(call: Call, how: Failover): ScriptResult {
-  const [primary, next] = membersOf(call, how.part);
+  const [primary, next] = listNodes(call, how.part);
   if (primary !== call.host || next === undefined) return { lines: [], exitCode: 0 };
   const change = `::change ${how.kind ?? 'primary'} ${how.target} ${how.detail}`;
   if (!isApplying(call)) return { lines: [change], exitCode: 0 };

@@ -1,4 +1,4 @@
-import { membersOf, simulateFailover, simulateRemoval, simulateRecovery, simulateWriteProbe } from './failover.ts';
+import { listNodes, simulateFailover, simulateRemoval, simulateRecovery, simulateWriteProbe } from './failover.ts';
 import { contentHash, deployment, facts, failDiskFull, listInput, textInput } from './world.ts';
 import type { Call, ChangeLine, ScriptResult, SimulatedHost } from './world.ts';
 
@@ -53,7 +53,7 @@ const isUp = (host: SimulatedHost): boolean =>
 const isApplied = ({ world }: Pick<Call, 'world'>): boolean =>
   [...world.values()].some((host) => host.deployed.has(CLUSTER));
 
-function nodesOf(call: Call): string {
+function formatNodes(call: Call): string {
   const known = [...call.world.values()].filter((host) => host.deployed.has(SERVER) || host.deployed.has(WORKER));
   const nodes = known.map((host) => {
     const isMaster = host.deployed.has(SERVER);
@@ -71,7 +71,7 @@ function nodesOf(call: Call): string {
   return nodes.join(' ');
 }
 
-function workloadsOf(call: Call): string {
+function formatWorkloads(call: Call): string {
   const hosts = [...call.world.values()].filter((host) => host.deployed.has(SERVER) || host.deployed.has(WORKER));
   const workers = hosts.filter((host) => host.deployed.has(WORKER));
   const workload = (kind: string, space: string, name: string, on: readonly SimulatedHost[]): string =>
@@ -88,7 +88,7 @@ function workloadsOf(call: Call): string {
 }
 
 function statusServer(call: Call): ScriptResult {
-  const running = membersOf(call, SERVER);
+  const running = listNodes(call, SERVER);
   const disk = ['disk.used', call.host.isDiskFull ? 100 : 31] as const;
   if (!running.includes(call.host)) {
     return facts([disk, ['api', 'stopped'], ['etcd', 'stopped'], ['snapshot.hours', 'none']]);
@@ -97,8 +97,8 @@ function statusServer(call: Call): ScriptResult {
     disk,
     ['api', 'answers'],
     ['api.ready', running.length > 1 || call.world.size === 1 ? 'yes' : 'no'],
-    ['api.nodes', nodesOf(call)],
-    ['api.workloads', workloadsOf(call)],
+    ['api.nodes', formatNodes(call)],
+    ['api.workloads', formatWorkloads(call)],
     ['etcd', 'answers'],
     ['etcd.has-leader', 1],
     ['etcd.is-leader', running[0] === call.host ? 1 : 0],
@@ -123,7 +123,7 @@ function statusWorker(call: Call): ScriptResult {
 }
 
 function testServer(call: Call): ScriptResult {
-  if (!membersOf(call, SERVER).includes(call.host)) {
+  if (!listNodes(call, SERVER).includes(call.host)) {
     const lines = [
       `::fact reason Could not write through the API of ${call.host.name} (simulated fleet).`,
       '::fact fix Deploy k3s first.',

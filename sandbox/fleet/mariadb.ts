@@ -1,4 +1,4 @@
-import { membersOf, simulateUninstall, simulateRecovery, simulateWriteProbe } from './failover.ts';
+import { listNodes, simulateUninstall, simulateRecovery, simulateWriteProbe } from './failover.ts';
 import { newFile } from './scripts.ts';
 import { deployment, facts, failDiskFull, textInput } from './world.ts';
 import type { Call, ScriptResult } from './world.ts';
@@ -29,7 +29,7 @@ function install(call: Call): ScriptResult {
 /** While no node runs, the seed bootstraps the cluster. On all others there is nothing to do. */
 function bootstrap(call: Call): ScriptResult {
   const seed = textInput(call, 'SEED');
-  if (call.host.name !== seed || membersOf(call, JOIN).length > 0) return { lines: [], exitCode: 0 };
+  if (call.host.name !== seed || listNodes(call, JOIN).length > 0) return { lines: [], exitCode: 0 };
   return deployment(call, [
     {
       text: 'starting MariaDB',
@@ -68,7 +68,7 @@ const toBytes = (size: string): number => Number.parseInt(size, 10) * 1024 ** (s
 
 function statusServer(call: Call): ScriptResult {
   const { host } = call;
-  const members = membersOf(call, JOIN);
+  const members = listNodes(call, JOIN);
   const disk = ['disk.used', host.isDiskFull ? 100 : 28] as const;
   const start = ['mariadb.bootstrap-setting', 'none'] as const;
   if (!members.includes(host)) {
@@ -121,7 +121,7 @@ function statusServer(call: Call): ScriptResult {
 /** The first node leaves the cluster; another script brings it back. */
 function simulateLeave(how: { detail: string; ms: number; check: string }): (call: Call) => ScriptResult {
   return (call) => {
-    const [chosen, ...others] = membersOf(call, JOIN);
+    const [chosen, ...others] = listNodes(call, JOIN);
     if (chosen !== call.host || others.length < 2) return { lines: [], exitCode: 0 };
     const change = `::change member mariadb.service ${how.detail}`;
     if (isChecking(call)) return { lines: [change], exitCode: 0 };
@@ -138,7 +138,7 @@ function simulateLeave(how: { detail: string; ms: number; check: string }): (cal
 }
 
 function testServer(call: Call): ScriptResult {
-  const members = membersOf(call, JOIN);
+  const members = listNodes(call, JOIN);
   if (members.length < 3) {
     const lines = ['::fact reason A node is unreachable (simulated fleet).', '::fact fix Deploy mariadb first.'];
     return { lines, exitCode: 1 };

@@ -1,4 +1,4 @@
-import { membersOf, simulateUninstall, simulateRecovery, simulateWriteProbe } from './failover.ts';
+import { listNodes, simulateUninstall, simulateRecovery, simulateWriteProbe } from './failover.ts';
 import { newFile } from './scripts.ts';
 import { deployment, facts, failDiskFull, listInput, textInput } from './world.ts';
 import type { Call, ScriptResult, SimulatedHost } from './world.ts';
@@ -51,7 +51,7 @@ function start(call: Call): ScriptResult {
 /** Nobody has healed a running fleet, and a node that is away undoes the last heal. */
 function isHealed(call: Call): boolean {
   const { host } = call;
-  if (membersOf(call, START).length < NODES) host.deployed.delete(HEAL);
+  if (listNodes(call, START).length < NODES) host.deployed.delete(HEAL);
   return host.deployed.has(HEAL) && host.inherited?.isRepaired !== false;
 }
 
@@ -72,11 +72,11 @@ function healObjects(call: Call): ScriptResult {
 
 function healAfterRestart(call: Call): ScriptResult {
   const isMinio = ['', 'minio', 'minio.service'].includes(textInput(call, 'RESTARTED_SERVICE'));
-  return isMinio && membersOf(call, START).length === NODES ? heal(call) : { lines: [], exitCode: 0 };
+  return isMinio && listNodes(call, START).length === NODES ? heal(call) : { lines: [], exitCode: 0 };
 }
 
 /** Names, DNS names and addresses of all nodes. */
-function nodesOf(call: Call): { fqdn: string; address: string; name: string }[] {
+function listAllNodes(call: Call): { fqdn: string; address: string; name: string }[] {
   return listInput(call, 'SERVERS').map((server, at) => {
     const [name = '', address = ''] = server.split('=');
     return { name, address, fqdn: listInput(call, 'SERVER_FQDNS')[at] ?? '' };
@@ -87,8 +87,8 @@ function statusServer(call: Call): ScriptResult {
   const { host } = call;
   const entry = textInput(call, 'S3_HOST');
   const drives = Number(textInput(call, 'DRIVES_PER_NODE'));
-  const nodes = nodesOf(call);
-  const running = membersOf(call, START);
+  const nodes = listAllNodes(call);
+  const running = listNodes(call, START);
   const addresses = nodes.map(({ address }) => address).sort();
   const common: (readonly [string, string | number])[] = [
     ['disk.used', host.isDiskFull ? 100 : 23],
@@ -123,7 +123,7 @@ function statusServer(call: Call): ScriptResult {
 
 function testServer(call: Call): ScriptResult {
   const entry = textInput(call, 'S3_HOST');
-  if (membersOf(call, START).length < NODES) {
+  if (listNodes(call, START).length < NODES) {
     const lines = ['::fact reason A node is not running (simulated fleet).', '::fact fix Deploy minio first.'];
     return { lines, exitCode: 1 };
   }

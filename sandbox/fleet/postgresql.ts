@@ -1,5 +1,5 @@
 import {
-  membersOf,
+  listNodes,
   simulateFailover,
   setPrimary,
   simulateUninstall,
@@ -62,7 +62,7 @@ function deployServer(call: Call): ScriptResult {
 
 /** Runs on the primary or, while there is none, on the seed. */
 function deployCluster(call: Call): ScriptResult {
-  const [primary] = membersOf(call, SERVER);
+  const [primary] = listNodes(call, SERVER);
   const database = textInput(call, 'DATABASE');
   if ((primary?.name ?? textInput(call, 'SEED')) !== call.host.name) return { lines: [], exitCode: 0 };
   return deployment(call, [
@@ -99,7 +99,7 @@ function deployProxy(call: Call): ScriptResult {
 }
 
 function clusterJson(call: Call): string {
-  const members = membersOf(call, SERVER).map(({ name }, index) => ({
+  const members = listNodes(call, SERVER).map(({ name }, index) => ({
     name,
     role: index === 0 ? 'leader' : 'replica',
   }));
@@ -130,7 +130,7 @@ function storeFacts(call: Call, primary: SimulatedHost, replicas: readonly Simul
 
 function statusServer(call: Call): ScriptResult {
   const { host } = call;
-  const [primary, ...replicas] = membersOf(call, SERVER);
+  const [primary, ...replicas] = listNodes(call, SERVER);
   const disk = ['disk.used', host.isDiskFull ? 100 : 28] as const;
   const unit = ['detached-unit', 'none'] as const;
   if (primary === undefined || !(host === primary || replicas.includes(host))) {
@@ -169,7 +169,7 @@ function statusServer(call: Call): ScriptResult {
 }
 
 function statusProxy(call: Call): ScriptResult {
-  const [primary, replica] = membersOf(call, SERVER);
+  const [primary, replica] = listNodes(call, SERVER);
   if (!call.host.deployed.has(PROXY)) {
     return facts([
       ['write', 'stopped'],
@@ -185,7 +185,7 @@ function statusProxy(call: Call): ScriptResult {
 }
 
 function testProxy(call: Call): ScriptResult {
-  const [primary, replica] = call.host.deployed.has(PROXY) ? membersOf(call, SERVER) : [];
+  const [primary, replica] = call.host.deployed.has(PROXY) ? listNodes(call, SERVER) : [];
   if (primary === undefined || replica === undefined) {
     const lines = [
       '::fact reason PostgreSQL is not responding on port 5432 (simulated fleet).',
@@ -208,7 +208,7 @@ function testProxy(call: Call): ScriptResult {
 /** Promotes the first node that isn't the lost one. */
 function promote(call: Call): ScriptResult {
   const lost = textInput(call, 'LOST');
-  const chosen = membersOf(call, SERVER).find(({ name }) => name !== lost);
+  const chosen = listNodes(call, SERVER).find(({ name }) => name !== lost);
   if (chosen !== call.host) return { lines: [], exitCode: 0 };
   const detail = 'promoted at 0/5000000, 0 bytes behind: no acknowledged write is lost (simulated)';
   const change = `::change primary postgresql ${detail}`;

@@ -1,4 +1,4 @@
-import { membersOf, simulateUninstall, simulateRecovery, simulateWriteProbe } from './failover.ts';
+import { listNodes, simulateUninstall, simulateRecovery, simulateWriteProbe } from './failover.ts';
 import { newFile } from './scripts.ts';
 import { deployment, facts, listInput, textInput } from './world.ts';
 import type { Call, ScriptResult, SimulatedHost } from './world.ts';
@@ -9,8 +9,8 @@ const MEMBER = 'mariadb/join-server.sh';
 const isChecking = ({ mode }: Call): boolean => mode === 'check';
 
 /** Each proxy routes to the first running node. */
-function writerOf(call: Call): SimulatedHost | undefined {
-  return call.host.deployed.has(PROXY) && !call.host.isKilled ? membersOf(call, MEMBER)[0] : undefined;
+function findWriter(call: Call): SimulatedHost | undefined {
+  return call.host.deployed.has(PROXY) && !call.host.isKilled ? listNodes(call, MEMBER)[0] : undefined;
 }
 
 function deployAccount(call: Call): ScriptResult {
@@ -18,7 +18,7 @@ function deployAccount(call: Call): ScriptResult {
 }
 
 function deployProxy(call: Call): ScriptResult {
-  if (membersOf(call, MEMBER).length === 0 && !isChecking(call)) {
+  if (listNodes(call, MEMBER).length === 0 && !isChecking(call)) {
     const lines = [
       "::fact reason ProxySQL on this host can't reach MariaDB after 30 s (simulated fleet).",
       '::fact fix Deploy mariadb first.',
@@ -52,7 +52,7 @@ function statusProxy(call: Call): ScriptResult {
       ['peer-admin', 'closed'],
     ]);
   }
-  const [writer, ...backups] = membersOf(call, MEMBER);
+  const [writer, ...backups] = listNodes(call, MEMBER);
   const listed = [writer, ...backups].flatMap((host, at) =>
     host === undefined ? [] : [`group=${at === 0 ? 10 : 20},host=${host.address},status=ONLINE`],
   );
@@ -78,7 +78,7 @@ function statusProxy(call: Call): ScriptResult {
 }
 
 function testProxy(call: Call): ScriptResult {
-  const writer = writerOf(call);
+  const writer = findWriter(call);
   if (writer === undefined) {
     const lines = ["::fact reason ProxySQL can't reach MariaDB (simulated fleet).", '::fact fix Deploy mariadb first.'];
     return { lines, exitCode: 1 };
@@ -98,7 +98,7 @@ function testProxy(call: Call): ScriptResult {
 /** The writer leaves the cluster; another script brings it back. */
 function simulateLeave(how: { detail: string; ms: number; check: string }): (call: Call) => ScriptResult {
   return (call) => {
-    const [writer, next] = membersOf(call, MEMBER);
+    const [writer, next] = listNodes(call, MEMBER);
     if (writer !== call.host || next === undefined) return { lines: [], exitCode: 0 };
     const change = `::change member ${writer.name} ${how.detail}`;
     if (isChecking(call)) return { lines: [change], exitCode: 0 };

@@ -1,4 +1,4 @@
-import { membersOf, simulateFailover, simulateUninstall, simulateRecovery, simulateWriteProbe } from './failover.ts';
+import { listNodes, simulateFailover, simulateUninstall, simulateRecovery, simulateWriteProbe } from './failover.ts';
 import { newFile } from './scripts.ts';
 import { deployment, facts, failDiskFull, textInput } from './world.ts';
 import type { Call, ChangeLine, ScriptResult, SimulatedHost } from './world.ts';
@@ -68,7 +68,7 @@ const has = (hosts: readonly SimulatedHost[], part: string): boolean =>
 
 function statusServer(call: Call): ScriptResult {
   const { host, world } = call;
-  const running = membersOf(call, SERVER);
+  const running = listNodes(call, SERVER);
   const disk = ['disk.used', host.isDiskFull ? 100 : 31] as const;
   if (!running.includes(host)) return facts([disk, ['amqp', 'stopped'], ['broker', 'stopped']]);
   const known = [...world.values()].filter((one) => one.deployed.has(SERVER));
@@ -97,7 +97,7 @@ function statusServer(call: Call): ScriptResult {
 }
 
 function statusProxy(call: Call): ScriptResult {
-  const running = membersOf(call, SERVER);
+  const running = listNodes(call, SERVER);
   if (!call.host.deployed.has(PROXY)) return facts([['entry', 'stopped']]);
   if (running.length === 0) {
     return facts([
@@ -113,7 +113,7 @@ function statusProxy(call: Call): ScriptResult {
 }
 
 function testProxy(call: Call): ScriptResult {
-  if (!call.host.deployed.has(PROXY) || membersOf(call, SERVER).length === 0) {
+  if (!call.host.deployed.has(PROXY) || listNodes(call, SERVER).length === 0) {
     const lines = [
       '::fact reason Could not log in through HAProxy: stopped (simulated fleet).',
       '::fact fix Deploy rabbitmq first.',

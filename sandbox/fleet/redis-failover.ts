@@ -4,7 +4,7 @@ import type { Call, ScriptResult, SimulatedHost, World } from './world.ts';
 const SERVER = 'redis/deploy-server.sh';
 
 /** The running servers, the primary first. */
-export const membersOf = (call: Pick<Call, 'world'>): SimulatedHost[] => moves.membersOf(call, SERVER);
+export const listServers = (call: Pick<Call, 'world'>): SimulatedHost[] => moves.listNodes(call, SERVER);
 
 /** For how long the primary has been primary, in ms: a minute if there was no failover. */
 export const masterSinceMs = (call: Call): number => moves.primarySinceMs(call, SERVER);

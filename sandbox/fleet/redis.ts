@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto';
 import { newFile } from './scripts.ts';
-import { masterSinceMs, membersOf, MOVE_SCRIPTS } from './redis-failover.ts';
+import { masterSinceMs, listServers, MOVE_SCRIPTS } from './redis-failover.ts';
 import { contentHash, deployment, facts, failDiskFull } from './world.ts';
 import type { Call, ScriptResult, SimulatedHost } from './world.ts';
 
@@ -74,7 +74,7 @@ const INHERITED_SETTINGS = Object.entries({
   'sentinel.saved': 'no',
 });
 
-function runIdOf(host: SimulatedHost): string {
+function deriveRunId(host: SimulatedHost): string {
   return createHash('sha1').update(host.name).digest('hex');
 }
 
@@ -104,7 +104,7 @@ function replicationFacts(host: SimulatedHost, members: readonly SimulatedHost[]
 
 function statusServer(call: Call): ScriptResult {
   const { host } = call;
-  const members = membersOf(call);
+  const members = listServers(call);
   if (!members.includes(host)) {
     return facts([
       ['redis', 'stopped'],
@@ -119,7 +119,7 @@ function statusServer(call: Call): ScriptResult {
   return facts([
     ['redis', 'answers'],
     ['redis.redis_version', '8.0.2'],
-    ['redis.run_id', runIdOf(host)],
+    ['redis.run_id', deriveRunId(host)],
     ...replicationFacts(host, members),
     ['redis.master_repl_offset', OFFSET],
     ['redis.loading', 0],
@@ -151,7 +151,7 @@ function statusServer(call: Call): ScriptResult {
 
 /** HAProxy only routes to a primary that has a replica. */
 function behindProxy(call: Call): SimulatedHost | undefined {
-  const [master, ...replicas] = membersOf(call);
+  const [master, ...replicas] = listServers(call);
   return replicas.length === 0 ? undefined : master;
 }
 
@@ -168,7 +168,7 @@ function statusProxy(call: Call): ScriptResult {
   }
   return facts([
     ['proxy', 'answers'],
-    ['proxy.run_id', runIdOf(master)],
+    ['proxy.run_id', deriveRunId(master)],
     ['proxy.role', 'master'],
     ['proxy.up', master.name],
     ['proxy.ours', 'yes'],

@@ -15,7 +15,7 @@ export function scriptIn(text: string): string | undefined {
  * file is printed instead, with names instead of secrets.
  */
 const printInstead = (printer: string) => `
-print_file() { text=$(${printer}); printf '%s\n' "$(redact "$text")" | hide_strangers; exit; }
+print_file() { text=$(${printer}); printf '%s\n' "$(redact "$text")" | mask_secrets; exit; }
 for name in $(compgen -A function -X '!*preflight*') require_plain; do eval "$name() { print_file; }"; done
 main "$@" </dev/null
 `;
@@ -23,7 +23,7 @@ main "$@" </dev/null
 const texts = new Map<string, string>();
 
 /** The text of a file that a real host would get; empty without bash 4.4, as on macOS. */
-function textOf({ script, inputs }: Call, printer: string): string {
+function renderFile({ script, inputs }: Call, printer: string): string {
   const own = assembleScript(script).text;
   const created = findModule(script.replace(/\/.*/, ''))?.credentials.filter(({ bytes }) => bytes !== undefined) ?? [];
   const isCreated = (name: string) => created.some((spec) => spec.name === name);
@@ -42,7 +42,7 @@ function textOf({ script, inputs }: Call, printer: string): string {
 
 /** A new file with its diff. `printer`: the script's function that prints it, after variables that it needs. */
 export function newFile(call: Call, path: string, printer: string): ChangeLine {
-  const text = textOf(call, printer);
+  const text = renderFile(call, printer);
   const lines = text.split('\n').slice(0, -1);
   const head = [`--- ${path}`, `+++ ${path}`, `@@ -0,0 +1,${lines.length} @@`];
   const diff = text === '' ? [] : [...head, ...lines.map((line) => `+${line}`)];

@@ -21,7 +21,7 @@ const unit = (name: string, ports: number[]): Container => ({ name: `${name}.ser
 const modulePorts = ({ deployed }: SimulatedHost) => UNITS.filter(([script]) => deployed.has(script));
 
 /** A container on a module's port takes the place of its unit. */
-function servicesOf(host: SimulatedHost): Container[] {
+function findServices(host: SimulatedHost): Container[] {
   const { containers = [] } = host;
   const units = new Map<string, number[]>([['ssh', [22]]]);
   for (const [, name, port] of modulePorts(host)) {
@@ -33,14 +33,14 @@ function servicesOf(host: SimulatedHost): Container[] {
 const isKilled = (host: SimulatedHost, { ports }: Container): boolean =>
   host.isKilled && modulePorts(host).some(([, , port]) => ports.includes(port));
 
-const stateOf = (host: SimulatedHost, service: Container) =>
+const getState = (host: SimulatedHost, service: Container) =>
   isKilled(host, service) ? 'stopped' : (service.state ?? 'running');
 
 function list({ host }: Call): ScriptResult {
-  const lines = servicesOf(host).map((service, at) => {
+  const lines = findServices(host).map((service, at) => {
     const { name, image, ports, restarts = 0, stoppedSeconds = 0 } = service;
     const runtime = image === '-' ? 'systemd' : 'docker';
-    const fields = [name, runtime, stateOf(host, service), restarts, stoppedSeconds, image, ports.join() || '-'];
+    const fields = [name, runtime, getState(host, service), restarts, stoppedSeconds, image, ports.join() || '-'];
     return [`service.${at + 1}`, fields.join(' ')] as const;
   });
   return facts([...lines, ['services', lines.length]]);
@@ -53,7 +53,7 @@ const refuse = (reason: string, fix: string): ScriptResult => ({
 
 function withNamed(call: Call, play: (service: Container) => ScriptResult): ScriptResult {
   const wanted = textInput(call, 'SERVICE_NAME');
-  const all = servicesOf(call.host);
+  const all = findServices(call.host);
   const found = [...all, unit('docker', [])].find(({ name }) => [wanted, `${wanted}.service`].includes(name));
   if (found !== undefined) return play(found);
   return refuse(`There is no service ${wanted}.`, `Choose from ${all.map(({ name }) => name).join(', ')}.`);
@@ -68,7 +68,7 @@ function restart({ host, mode }: Call, service: Container): ScriptResult {
     );
   }
   const lines =
-    stateOf(host, service) === 'stopped'
+    getState(host, service) === 'stopped'
       ? [`::change service ${name} start`]
       : [`::fact interrupts ${ports.join() || '-'}`, `::change service ${name} restart`];
   if (mode === 'check') return { lines, exitCode: 0 };

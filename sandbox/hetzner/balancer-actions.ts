@@ -114,7 +114,7 @@ function deleteService({ balancer, body }: ActionRequest): () => void {
 const isSame = (a: Pick<Target, 'serverId' | 'ip' | 'selector'>, b: Pick<Target, 'serverId' | 'ip' | 'selector'>) =>
   a.serverId === b.serverId && a.ip === b.ip && a.selector === b.selector;
 
-function targetOf(body: unknown, sinceMs: number): Target {
+function parseTarget(body: unknown, sinceMs: number): Target {
   const { type, server, ip, label_selector, use_private_ip: isPrivate } = readBody(TargetBody, body);
   if (type === 'server' && server !== undefined) return { type, serverId: server.id, isPrivate, sinceMs };
   if (type === 'ip' && ip !== undefined) return { type, ip: ip.ip, isPrivate: false, sinceMs };
@@ -140,7 +140,7 @@ function requireReachable(world: World, balancer: Balancer, target: Target): voi
 }
 
 function addTarget({ world, balancer, body }: ActionRequest): () => void {
-  const target = targetOf(body, world.nowMs());
+  const target = parseTarget(body, world.nowMs());
   if (balancer.targets.some((one) => isSame(one, target))) throw refuse('target_already_defined');
   if (balancer.targets.length >= typeNamed(balancer.type).targets) throw limit('load_balancer_targets');
   requireReachable(world, balancer, target);
@@ -148,7 +148,7 @@ function addTarget({ world, balancer, body }: ActionRequest): () => void {
 }
 
 function removeTarget({ balancer, body }: ActionRequest): () => void {
-  const target = targetOf(body, 0);
+  const target = parseTarget(body, 0);
   if (!balancer.targets.some((one) => isSame(one, target))) throw refuse('load_balancer_target_not_found');
   return () => void (balancer.targets = balancer.targets.filter((one) => !isSame(one, target)));
 }

@@ -3,7 +3,7 @@ import { matchesSelector } from './lists.ts';
 import type { Balancer, Server, Service, Target, World } from './model.ts';
 
 /** The servers behind a target. A label selector is evaluated each time. */
-export function serversOf(world: World, target: Target): Server[] {
+export function resolveServers(world: World, target: Target): Server[] {
   const all = [...world.servers.values()];
   if (target.type === 'server') return all.filter(({ id }) => id === target.serverId);
   return target.selector === undefined
@@ -15,7 +15,7 @@ function isAnswering(status: string, silent: Server['silent'], port: number): bo
   return status === 'running' && !silent.has('everything') && !silent.has(port);
 }
 
-function statusOf(world: World, at: { target: Target; service: Service & { sinceMs: number }; server: Server }) {
+function computeStatus(world: World, at: { target: Target; service: Service & { sinceMs: number }; server: Server }) {
   const { target, service, server } = at;
   const { nowMs, healthMs } = world;
   if (nowMs() < Math.max(target.sinceMs, service.sinceMs) + healthMs) return 'unknown';
@@ -25,11 +25,11 @@ function statusOf(world: World, at: { target: Target; service: Service & { since
 }
 
 /** A target's health in the API: one status per listen port. */
-export function healthOf(world: World, balancer: Balancer, target: Target): object[] {
-  const [server] = serversOf(world, target);
+export function reportHealth(world: World, balancer: Balancer, target: Target): object[] {
+  const [server] = resolveServers(world, target);
   return balancer.services.map((service) => ({
     listen_port: service.listen_port,
-    status: server === undefined ? 'unknown' : statusOf(world, { target, service, server }),
+    status: server === undefined ? 'unknown' : computeStatus(world, { target, service, server }),
   }));
 }
 
@@ -63,7 +63,7 @@ function acceptsConnections(at: { host: string; port: number }): Promise<boolean
 export async function checkBackends(world: World, backend: Backend): Promise<void> {
   const ports = new Map<Server, Set<number>>();
   for (const { targets, services } of world.balancers.values()) {
-    for (const server of targets.flatMap((target) => serversOf(world, target))) {
+    for (const server of targets.flatMap((target) => resolveServers(world, target))) {
       const known = ports.get(server) ?? new Set();
       ports.set(server, known);
       for (const { health_check } of services) known.add(health_check.port);

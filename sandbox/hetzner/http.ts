@@ -45,7 +45,7 @@ function take(bucket: Bucket, { limit, world }: Parts): boolean {
   return true;
 }
 
-function headersOf(bucket: Bucket, { limit, world }: Parts): Record<string, string> {
+function buildHeaders(bucket: Bucket, { limit, world }: Parts): Record<string, string> {
   const lacking = limit - bucket.remaining;
   return {
     'ratelimit-limit': String(limit),
@@ -123,7 +123,7 @@ async function serve(parts: Parts, bucket: Bucket, request: IncomingMessage, res
     body: text === '' ? undefined : text,
   };
   const isAllowed = take(bucket, parts);
-  const headers = headersOf(bucket, parts);
+  const headers = buildHeaders(bucket, parts);
   const replacement = FAULT_ANSWERS[isAllowed ? (fault ?? 'lost') : '429'];
   if (fault === 'cut') {
     parts.onExchange(exchange);

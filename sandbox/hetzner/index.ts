@@ -7,7 +7,7 @@ import { createWorld, type Balancer, type Power, type Server, type World, type Z
 export type { Fault, FaultKind } from './faults.ts';
 export type { Exchange } from './http.ts';
 export type { Balancer, Power, Server, Target } from './model.ts';
-export { templateOf } from './routes.ts';
+export { findPathTemplate } from './routes.ts';
 
 export interface HetznerSandboxOptions {
   /** The project's servers, with their addresses in its only network. */

@@ -23,13 +23,13 @@ export interface Answer {
 }
 
 const ok = (body: Record<string, unknown>): Answer => ({ status: 200, body });
-const idOf = ({ parts }: RouteRequest, name = 'id') => Number(parts[name]);
+const readId = ({ parts }: RouteRequest, name = 'id') => Number(parts[name]);
 
 function started(world: World, action: Action, body: Record<string, unknown> = {}): Answer {
   return { status: 201, body: { ...body, action: showAction(world, action) }, action };
 }
 
-function actionsOf({ world, query }: RouteRequest): Answer {
+function listActions({ world, query }: RouteRequest): Answer {
   const ids = query.getAll('id').map(Number);
   if (ids.length === 0) {
     const details = { announcement: 'https://docs.hetzner.cloud/changelog' };
@@ -49,7 +49,7 @@ function actionsOn({ world, query }: RouteRequest, type: 'load_balancer' | 'serv
   return ok(page(named, { key: 'actions', query }, (one) => showAction(world, one)));
 }
 
-function listOf<T extends { id: number; name: string }>(
+function routeList<T extends { id: number; name: string }>(
   key: string,
   all: (world: World) => Iterable<T>,
   show: (world: World, one: T) => object,
@@ -60,40 +60,40 @@ function listOf<T extends { id: number; name: string }>(
 
 function one<T>(map: (world: World) => ReadonlyMap<number, T>, key: string, show: (world: World, one: T) => object) {
   return (request: RouteRequest): Answer => {
-    const found = map(request.world).get(idOf(request));
+    const found = map(request.world).get(readId(request));
     if (found === undefined) throw notFound(`${key} with ID '${request.parts.id ?? ''}'`);
     return ok({ [key]: show(request.world, found) });
   };
 }
 
-const balancersOf = (world: World) => world.balancers;
-const serversOf = (world: World) => world.servers;
-const networksOf = (world: World) => world.networks;
-const zoneOf = ({ world, parts }: RouteRequest) => findZone(world, parts.zone ?? '');
-const rrsetOf = (request: RouteRequest) =>
-  findRrset(zoneOf(request), request.parts.name ?? '', request.parts.type ?? '');
+const getBalancers = (world: World) => world.balancers;
+const getServers = (world: World) => world.servers;
+const getNetworks = (world: World) => world.networks;
+const getZone = ({ world, parts }: RouteRequest) => findZone(world, parts.zone ?? '');
+const getRrset = (request: RouteRequest) =>
+  findRrset(getZone(request), request.parts.name ?? '', request.parts.type ?? '');
 
 type Handler = (request: RouteRequest) => Answer;
 
 const RRSET = '/zones/:zone/rrsets/:name/:type';
 
 const ROUTES: [method: string, path: string, handler: Handler][] = [
-  ['GET', '/actions', actionsOf],
+  ['GET', '/actions', listActions],
   [
     'GET',
     '/actions/:id',
-    (request) => ok({ action: showAction(request.world, findAction(request.world, idOf(request))) }),
+    (request) => ok({ action: showAction(request.world, findAction(request.world, readId(request))) }),
   ],
   [
     'GET',
     '/load_balancer_types',
-    listOf(
+    routeList(
       'load_balancer_types',
       () => TYPES,
       (_, type) => showType(type),
     ),
   ],
-  ['GET', '/load_balancers', listOf('load_balancers', (world) => world.balancers.values(), showBalancer)],
+  ['GET', '/load_balancers', routeList('load_balancers', (world) => world.balancers.values(), showBalancer)],
   [
     'POST',
     '/load_balancers',
@@ -102,12 +102,12 @@ const ROUTES: [method: string, path: string, handler: Handler][] = [
       return started(world, action, { load_balancer: showBalancer(world, balancer) });
     },
   ],
-  ['GET', '/load_balancers/:id', one(balancersOf, 'load_balancer', showBalancer)],
+  ['GET', '/load_balancers/:id', one(getBalancers, 'load_balancer', showBalancer)],
   [
     'PUT',
     '/load_balancers/:id',
     (request) => {
-      const balancer = findBalancer(request.world, idOf(request));
+      const balancer = findBalancer(request.world, readId(request));
       updateBalancer(request.world, balancer, request.body);
       return ok({ load_balancer: showBalancer(request.world, balancer) });
     },
@@ -116,32 +116,32 @@ const ROUTES: [method: string, path: string, handler: Handler][] = [
     'DELETE',
     '/load_balancers/:id',
     (request) => {
-      deleteBalancer(request.world, findBalancer(request.world, idOf(request)));
+      deleteBalancer(request.world, findBalancer(request.world, readId(request)));
       return { status: 204, body: undefined };
     },
   ],
   [
     'GET',
     '/load_balancers/:id/actions',
-    (request) => actionsOn(request, 'load_balancer', findBalancer(request.world, idOf(request)).id),
+    (request) => actionsOn(request, 'load_balancer', findBalancer(request.world, readId(request)).id),
   ],
   [
     'POST',
     '/load_balancers/:id/actions/:command',
     (request) => {
       const { world, body } = request;
-      const balancer = findBalancer(world, idOf(request));
+      const balancer = findBalancer(world, readId(request));
       return started(world, actOnBalancer(request.parts.command ?? '', { world, balancer, body }));
     },
   ],
-  ['GET', '/networks', listOf('networks', (world) => world.networks.values(), showNetwork)],
-  ['GET', '/networks/:id', one(networksOf, 'network', showNetwork)],
-  ['GET', '/servers', listOf('servers', (world) => world.servers.values(), showServer)],
-  ['GET', '/servers/:id', one(serversOf, 'server', showServer)],
+  ['GET', '/networks', routeList('networks', (world) => world.networks.values(), showNetwork)],
+  ['GET', '/networks/:id', one(getNetworks, 'network', showNetwork)],
+  ['GET', '/servers', routeList('servers', (world) => world.servers.values(), showServer)],
+  ['GET', '/servers/:id', one(getServers, 'server', showServer)],
   [
     'GET',
     '/servers/:id/actions',
-    (request) => actionsOn(request, 'server', findServer(request.world, idOf(request)).id),
+    (request) => actionsOn(request, 'server', findServer(request.world, readId(request)).id),
   ],
   [
     'POST',
@@ -149,24 +149,24 @@ const ROUTES: [method: string, path: string, handler: Handler][] = [
     (request) =>
       started(
         request.world,
-        actOnServer(request.world, findServer(request.world, idOf(request)), request.parts.command ?? ''),
+        actOnServer(request.world, findServer(request.world, readId(request)), request.parts.command ?? ''),
       ),
   ],
   [
     'GET',
     '/zones',
-    listOf(
+    routeList(
       'zones',
       (world) => world.zones.values(),
       (_, zone) => showZone(zone),
     ),
   ],
-  ['GET', '/zones/:zone', (request) => ok({ zone: showZone(zoneOf(request)) })],
+  ['GET', '/zones/:zone', (request) => ok({ zone: showZone(getZone(request)) })],
   [
     'GET',
     '/zones/:zone/rrsets',
     (request) => {
-      const zone = zoneOf(request);
+      const zone = getZone(request);
       const types = request.query.getAll('type');
       const sets = zone.rrsets
         .filter(({ type }) => types.length === 0 || types.includes(type))
@@ -178,12 +178,12 @@ const ROUTES: [method: string, path: string, handler: Handler][] = [
     'POST',
     '/zones/:zone/rrsets',
     (request) => {
-      const zone = zoneOf(request);
+      const zone = getZone(request);
       const { rrset, action } = createRrset(request.world, zone, request.body);
       return started(request.world, action, { rrset: showRrset(zone, rrset) });
     },
   ],
-  ['GET', RRSET, (request) => ok({ rrset: showRrset(zoneOf(request), rrsetOf(request)) })],
+  ['GET', RRSET, (request) => ok({ rrset: showRrset(getZone(request), getRrset(request)) })],
   [
     'POST',
     `${RRSET}/actions/:command`,
@@ -191,7 +191,7 @@ const ROUTES: [method: string, path: string, handler: Handler][] = [
       const { world, body, parts } = request;
       return started(
         world,
-        actOnRrset(world, { zone: zoneOf(request), rrset: rrsetOf(request), command: parts.command ?? '', body }),
+        actOnRrset(world, { zone: getZone(request), rrset: getRrset(request), command: parts.command ?? '', body }),
       );
     },
   ],
@@ -203,7 +203,7 @@ const COMPILED = ROUTES.map(([method, path, handler]) => {
 });
 
 /** The path as in the API's specification: `/load_balancers/{id}`. */
-export function templateOf(method: string, path: string): string {
+export function findPathTemplate(method: string, path: string): string {
   const found = COMPILED.find((route) => route.method === method && route.pattern.test(path));
   return (found?.path ?? '')
     .replace(':command', found?.pattern.exec(path)?.groups?.command ?? '')

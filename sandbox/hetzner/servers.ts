@@ -21,36 +21,37 @@ function signal(world: World, server: Server, effect: () => void): () => void {
   };
 }
 
-const POWER: Readonly<Record<string, { command: string; effectOf: (world: World, server: Server) => () => void }>> = {
-  // Hetzner shows a rebooting server as running all the time.
-  reboot: {
-    command: 'reboot_server',
-    effectOf: (world, server) => signal(world, server, () => world.onPower(server, 'reboot')),
-  },
-  shutdown: {
-    command: 'shutdown_server',
-    effectOf: (world, server) => signal(world, server, () => turnOff(world, server)),
-  },
-  reset: {
-    command: 'reset_server',
-    effectOf: (world, server) => () => {
-      if (server.status === 'running') world.onPower(server, 'reset');
+const POWER: Readonly<Record<string, { command: string; createEffect: (world: World, server: Server) => () => void }>> =
+  {
+    // Hetzner shows a rebooting server as running all the time.
+    reboot: {
+      command: 'reboot_server',
+      createEffect: (world, server) => signal(world, server, () => world.onPower(server, 'reboot')),
     },
-  },
-  poweroff: { command: 'stop_server', effectOf: (world, server) => () => turnOff(world, server) },
-  poweron: {
-    command: 'start_server',
-    effectOf: (world, server) => () => {
-      if (server.status === 'running') return;
-      server.status = 'running';
-      world.onPower(server, 'on');
+    shutdown: {
+      command: 'shutdown_server',
+      createEffect: (world, server) => signal(world, server, () => turnOff(world, server)),
     },
-  },
-};
+    reset: {
+      command: 'reset_server',
+      createEffect: (world, server) => () => {
+        if (server.status === 'running') world.onPower(server, 'reset');
+      },
+    },
+    poweroff: { command: 'stop_server', createEffect: (world, server) => () => turnOff(world, server) },
+    poweron: {
+      command: 'start_server',
+      createEffect: (world, server) => () => {
+        if (server.status === 'running') return;
+        server.status = 'running';
+        world.onPower(server, 'on');
+      },
+    },
+  };
 
 /** Starts a power action, named as in its path; throws 423 while another action is running. */
 export function actOnServer(world: World, server: Server, name: string): Action {
   const power = Object.hasOwn(POWER, name) ? POWER[name] : undefined;
   if (power === undefined) throw notFound(`action ${name}`);
-  return startAction(world, power.command, { type: 'server', id: server.id }, power.effectOf(world, server));
+  return startAction(world, power.command, { type: 'server', id: server.id }, power.createEffect(world, server));
 }

@@ -1,4 +1,4 @@
-import { healthOf, serversOf } from './health.ts';
+import { reportHealth, resolveServers } from './health.ts';
 import { typeNamed, type TYPES, type Balancer, type Network, type Server, type Target, type World } from './model.ts';
 
 /** Resources in the API's JSON format. */
@@ -31,12 +31,12 @@ export function showType({ id, name, services, targets, connections, certificate
 
 function showTarget(world: World, balancer: Balancer, target: Target): object {
   const { type, isPrivate } = target;
-  if (type === 'ip') return { type, ip: { ip: target.ip }, health_status: healthOf(world, balancer, target) };
+  if (type === 'ip') return { type, ip: { ip: target.ip }, health_status: reportHealth(world, balancer, target) };
   if (type === 'server') {
     const server = { id: target.serverId };
-    return { type, server, use_private_ip: isPrivate, health_status: healthOf(world, balancer, target) };
+    return { type, server, use_private_ip: isPrivate, health_status: reportHealth(world, balancer, target) };
   }
-  const nested = serversOf(world, target).map(({ id }): Target => ({ ...target, type: 'server', serverId: id }));
+  const nested = resolveServers(world, target).map(({ id }): Target => ({ ...target, type: 'server', serverId: id }));
   const targets = nested.map((one) => showTarget(world, balancer, one));
   return { type, label_selector: { selector: target.selector }, use_private_ip: isPrivate, targets };
 }

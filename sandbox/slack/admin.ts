@@ -1,5 +1,5 @@
 import { SandboxError, type Message } from './model.ts';
-import { channelOf, removeMessage } from './store.ts';
+import { lookUpChannel, removeMessage } from './store.ts';
 import type { World } from './world.ts';
 
 /** Changes that a workspace admin makes without telling the app. */
@@ -11,7 +11,7 @@ export interface Admin {
 }
 
 function changeMembers(world: World, channel: string, members: (members: string[]) => string[]): void {
-  const found = channelOf(world, channel);
+  const found = lookUpChannel(world, channel);
   if (!found) throw new SandboxError('no_channel', `There is no channel ${channel}.`);
   world.channels.set(found.id, { ...found, members: members(found.members) });
   world.events.emit('change');
@@ -23,7 +23,7 @@ export function createAdmin(world: World): Admin {
     removeBot: (channel) => changeMembers(world, channel, (members) => members.filter((id) => id !== botUserId)),
     deleteMessage: (message) => removeMessage(world, message),
     archive: (channel) => {
-      const found = channelOf(world, channel);
+      const found = lookUpChannel(world, channel);
       if (!found) throw new SandboxError('no_channel', `There is no channel ${channel}.`);
       world.channels.set(found.id, { ...found, is_archived: true });
     },

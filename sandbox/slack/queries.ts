@@ -1,6 +1,6 @@
 import type { Call } from './journal.ts';
 import { SandboxError, type Channel, type Message, type SlackFile, type User, type View } from './model.ts';
-import { userNamed, channelOf, messagesOf, threadOf } from './store.ts';
+import { userNamed, lookUpChannel, listMessages, listThread } from './store.ts';
 import type { World } from './world.ts';
 
 /** Read access to the workspace. */
@@ -26,7 +26,7 @@ export interface Queries {
 
 export function createQueries(world: World): Queries {
   const channel = (name: string): Channel => {
-    const found = channelOf(world, name);
+    const found = lookUpChannel(world, name);
     if (found) return found;
     const there = [...world.channels.values()].map((each) => `#${each.name}`).join(', ');
     throw new SandboxError('no_channel', `There is no channel ${name}; there are: ${there}.`);
@@ -38,10 +38,10 @@ export function createQueries(world: World): Queries {
   };
   return {
     messages: (name) =>
-      messagesOf(world, channel(name).id).filter(
+      listMessages(world, channel(name).id).filter(
         (each) => each.thread_ts === undefined || each.thread_ts === each.ts || each.reply_broadcast === true,
       ),
-    thread: (name, ts) => threadOf(world, channel(name).id, ts),
+    thread: (name, ts) => listThread(world, channel(name).id, ts),
     ephemerals: (name) => {
       const id = userId(name);
       return world.ephemerals.filter((each) => each.visibleTo === id);

@@ -3,7 +3,7 @@ import { without } from './validation/blocks.ts';
 import { announce, newId, type World } from './world.ts';
 
 /** Finds a conversation by ID, `#name` or name. */
-export function channelOf(world: World, nameOrId: string): Channel | undefined {
+export function lookUpChannel(world: World, nameOrId: string): Channel | undefined {
   const byId = world.channels.get(nameOrId);
   if (byId) return byId;
   const name = nameOrId.replace(/^#/, '');
@@ -28,7 +28,7 @@ export function directChannel(world: World, userId: string): Channel {
 
 /** Finds a conversation for the bot. Throws `channel_not_found` for private ones that the bot isn't in, too. */
 export function visibleChannel(world: World, nameOrId: string): Channel {
-  const channel = channelOf(world, nameOrId);
+  const channel = lookUpChannel(world, nameOrId);
   if (!channel || (channel.is_private && !channel.members.includes(world.app.botUserId))) {
     throw new SlackError('channel_not_found');
   }
@@ -43,29 +43,29 @@ export function joinedChannel(world: World, nameOrId: string): Channel {
 }
 
 /** All messages of a conversation, including thread replies, oldest first. */
-export function messagesOf(world: World, channelId: string): Message[] {
+export function listMessages(world: World, channelId: string): Message[] {
   return world.messages.get(channelId) ?? [];
 }
 
 export function findMessage(world: World, channelId: string, ts: string): Message | undefined {
-  return messagesOf(world, channelId).find((message) => message.ts === ts);
+  return listMessages(world, channelId).find((message) => message.ts === ts);
 }
 
 /** A thread: the parent message, then its replies. */
-export function threadOf(world: World, channelId: string, ts: string): Message[] {
-  return messagesOf(world, channelId).filter((message) => message.ts === ts || message.thread_ts === ts);
+export function listThread(world: World, channelId: string, ts: string): Message[] {
+  return listMessages(world, channelId).filter((message) => message.ts === ts || message.thread_ts === ts);
 }
 
 /** Appends a message to its conversation and notifies listeners. */
 export function addMessage(world: World, message: Message): Message {
-  world.messages.set(message.channel, [...messagesOf(world, message.channel), message]);
+  world.messages.set(message.channel, [...listMessages(world, message.channel), message]);
   announce(world, 'message', message);
   return message;
 }
 
 /** Replaces the message that has the same ts. */
 export function replaceMessage(world: World, message: Message): Message {
-  const others = messagesOf(world, message.channel);
+  const others = listMessages(world, message.channel);
   world.messages.set(
     message.channel,
     others.map((each) => (each.ts === message.ts ? message : each)),
@@ -75,7 +75,7 @@ export function replaceMessage(world: World, message: Message): Message {
 }
 
 export function removeMessage(world: World, message: Message): void {
-  const rest = messagesOf(world, message.channel).filter((each) => each.ts !== message.ts);
+  const rest = listMessages(world, message.channel).filter((each) => each.ts !== message.ts);
   world.messages.set(message.channel, rest);
   announce(world, 'delete', message);
 }
@@ -104,7 +104,7 @@ export function appMessage(world: World, channelId: string, text: string): Messa
 
 /** A message in the API's format, without the sandbox's own fields. */
 export function wireMessage(world: World, message: Message, withMetadata = true): Record<string, unknown> {
-  const replies = threadOf(world, message.channel, message.ts).filter((each) => each.thread_ts === message.ts);
+  const replies = listThread(world, message.channel, message.ts).filter((each) => each.thread_ts === message.ts);
   const last = replies.at(-1);
   const { metadata, files } = message;
   return {

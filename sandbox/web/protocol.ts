@@ -125,6 +125,6 @@ export type Push =
   { type: 'seen'; seen: Seen } | { type: 'answer'; id: number; error?: string; fields?: Record<string, string> };
 
 /** The text of a text object; empty without one. */
-export function textOf(part: Json | undefined): string {
+export function readText(part: Json | undefined): string {
   return typeof part?.text === 'string' ? part.text : '';
 }

@@ -1,6 +1,6 @@
 import type { Message, SlackFile, SlackSandbox, User, View } from '../slack/index.ts';
 import {
-  textOf,
+  readText,
   type Seen,
   type SeenFault,
   type SeenFile,
@@ -19,15 +19,15 @@ export interface SeenParts {
   faults: readonly SeenFault[];
 }
 
-function userOf({ id, name, real_name, is_bot }: User): SeenUser {
+function toSeenUser({ id, name, real_name, is_bot }: User): SeenUser {
   return { id, name, realName: real_name, isBot: is_bot };
 }
 
-function fileOf({ id, name, length, content }: SlackFile): SeenFile {
+function toSeenFile({ id, name, length, content }: SlackFile): SeenFile {
   return { id, name, bytes: length, text: content.toString('utf8').slice(0, FILE_CHARS_MAX) };
 }
 
-function messageOf(message: Message): SeenMessage {
+function toSeenMessage(message: Message): SeenMessage {
   const { ts, channel, user = '', text, blocks = [], thread_ts, files = [] } = message;
   return {
     ts,
@@ -39,13 +39,13 @@ function messageOf(message: Message): SeenMessage {
     isBroadcast: message.reply_broadcast === true,
     isEdited: message.edited !== undefined,
     isEphemeral: message.visibleTo !== undefined,
-    files: files.map(fileOf),
+    files: files.map(toSeenFile),
   };
 }
 
-function viewOf(view: View): SeenView {
+function toSeenView(view: View): SeenView {
   const { id, type, title, submit, close, blocks } = view;
-  return { id, type, title: textOf(title), submit: textOf(submit), close: textOf(close), blocks };
+  return { id, type, title: readText(title), submit: readText(submit), close: readText(close), blocks };
 }
 
 /** All messages of a channel that this person sees, with replies and ephemeral messages, by time. */
@@ -54,7 +54,7 @@ function messagesIn(slack: SlackSandbox, channel: string, person: string): SeenM
   const replies = roots.flatMap(({ ts }) => slack.thread(channel, ts).filter((message) => message.ts !== ts));
   const own = slack.ephemerals(person).filter((message) => message.channel === channel);
   const all = new Map([...roots, ...replies, ...own].map((message) => [message.ts, message]));
-  return [...all.values()].sort((a, b) => Number(a.ts) - Number(b.ts)).map(messageOf);
+  return [...all.values()].sort((a, b) => Number(a.ts) - Number(b.ts)).map(toSeenMessage);
 }
 
 export function seenBy(slack: SlackSandbox, person: string, parts: SeenParts): Seen {
@@ -67,15 +67,15 @@ export function seenBy(slack: SlackSandbox, person: string, parts: SeenParts): S
     team: 'KeyBuzz',
     me: me.id,
     bot: slack.botUserId,
-    users: users.map(userOf),
+    users: users.map(toSeenUser),
     channels: channels.map(({ id, name, is_im }) => ({
       id,
       isDirect: is_im,
       name: is_im ? (bot?.real_name ?? '') : name,
     })),
     messages: Object.fromEntries(channels.map(({ id }) => [id, messagesIn(slack, id, me.id)])),
-    modals: slack.modals(me.id).map(viewOf),
-    home: home === undefined ? null : viewOf(home),
+    modals: slack.modals(me.id).map(toSeenView),
+    home: home === undefined ? null : toSeenView(home),
     connections: slack.connections(),
     ...parts,
     faults: [...parts.faults],

@@ -73,7 +73,7 @@ const NO_REACTION: Readonly<Record<string, string>> = {
   no_ack: 'KeyBuzz is not responding.',
 };
 
-function sentenceOf(error: unknown): string {
+function describeError(error: unknown): string {
   if (!(error instanceof Error)) return String(error);
   return (error instanceof SandboxError ? NO_REACTION[error.code] : undefined) ?? error.message;
 }
@@ -89,7 +89,7 @@ async function answer({ slack, faults }: WebOptions, page: Page, text: string): 
     else result = await perform(slack, page.person, act);
     return { type: 'answer', id, ...result };
   } catch (error) {
-    return { type: 'answer', id, error: sentenceOf(error) };
+    return { type: 'answer', id, error: describeError(error) };
   }
 }
 

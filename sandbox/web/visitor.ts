@@ -1,7 +1,7 @@
 import type { Locator, Page } from 'playwright-core';
 
 /** Longer than anything on the page takes. */
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 /** The home tab only changes when it is opened or refreshed, so refresh it this often, and wait this long each time. */
 const LOOKS_MAX = 20;
@@ -52,7 +52,7 @@ const RAW =
 const OVERFLOW = 'document.documentElement.scrollWidth - document.documentElement.clientWidth';
 
 export function visit(page: Page): Visitor {
-  page.setDefaultTimeout(PATIENCE_MS);
+  page.setDefaultTimeout(TIMEOUT_MS);
   const panel = page.getByRole('button', { name: 'Simulate failures' });
   const visitor: Visitor = {
     page,

@@ -36,7 +36,7 @@ export interface BotParts {
   /** Reads the digest that is posted daily; left out: none is. */
   gatherDigest?: DigestReporterParts['gather'];
   /** Who is asked to approve a run. */
-  approversOf: (state: RunState) => Approvers;
+  findApprovers: (state: RunState) => Approvers;
   /** What to show to whom; left out: home tabs are empty, and private replies have all buttons. */
   rights?: Rights;
   /** How often silences and escalations of alerts are checked, ms. */
@@ -124,9 +124,9 @@ export async function startBot(given: BotParts): Promise<Closer> {
 
   const homes = createHomes({ engine, clients, clock, logger, workspace, rights: parts.rights });
   const modals = createModals(clients);
-  const { approversOf } = parts;
+  const { findApprovers } = parts;
   const { mayUse, mayDecide } = rightsIn(parts, workspace);
-  registerListeners(app, { engine, clients, responseUrls, logger, clock, modals, approversOf, mayDecide }, homes);
+  registerListeners(app, { engine, clients, responseUrls, logger, clock, modals, findApprovers, mayDecide }, homes);
   guardAcks(app, { logger, nowMs: () => clock.nowMs(), ...(onAck === undefined ? {} : { onAck }) });
   await engine.prepareInteractions();
   const disconnect = await openSockets({ ...config.slack, logger, clock, onHealth }, app);
@@ -147,7 +147,7 @@ export async function startBot(given: BotParts): Promise<Closer> {
     signal,
   });
   const reporting = { engine, clients, rateLimits, clock, opsChannel: config.opsChannel, logger, signal };
-  const report = createReporter({ ...reporting, approversOf, mayUse });
+  const report = createReporter({ ...reporting, findApprovers, mayUse });
   const reportAlert = createAlertReporter({
     ...reporting,
     workspaceUrl: workspace.url,

@@ -3,7 +3,7 @@ import { dirname } from 'node:path';
 import PQueue from 'p-queue';
 import { checkSlackSetup } from '../bot/connection/self-check.ts';
 import { ALL } from '../commands/grammar/spec.ts';
-import { openPolicyOf } from '../commands/open.ts';
+import { openConfiguredPolicy } from '../commands/open.ts';
 import { planEnroll } from '../commands/planning/plan.ts';
 import { approversOfPlan, gateFor } from '../commands/policy/rules.ts';
 import type { BotConfig, PartialConfig, SharedConfig, WorkerPart } from '../config/index.ts';
@@ -11,13 +11,13 @@ import { ConfigError, ExternalError, KeybuzzError, RedisReplyError } from '../co
 import { createRedact } from '../core/secret.ts';
 import { count, listNames } from '../core/text.ts';
 import { isLost, HetznerError, openHetzner } from '../hetzner/index.ts';
-import { sshPortOf } from '../inventory/index.ts';
+import { getSshPort } from '../inventory/index.ts';
 import { openCredentials } from '../jobs/steps/credentials.ts';
-import { HOSTS_AT_ONCE, targetOf } from '../jobs/steps/worker-context.ts';
+import { HOSTS_AT_ONCE, getSshTarget } from '../jobs/steps/worker-context.ts';
 import { checkDurability, openRedis } from '../jobs/store/redis.ts';
 import { assembleScript, MODULES } from '../modules/index.ts';
 import { createSshPool, findKnownKeys, loadKnownHosts, readPrivateKey, runRead } from '../ssh/index.ts';
-import { diagnosisOf, type Diagnosis, type Finding } from '../terminal/doctor.ts';
+import { buildDiagnosis, type Diagnosis, type Finding } from '../terminal/doctor.ts';
 
 type Result = Omit<Finding, 'check'>;
 
@@ -49,7 +49,7 @@ async function checkSlack(slack: BotConfig['slack'], { opsChannel }: SharedConfi
 
 /** A valid policy can still stop the very first run, when nobody but its requester could approve it. */
 function checkPolicy(shared: SharedConfig): Result {
-  const policy = openPolicyOf(shared).current();
+  const policy = openConfiguredPolicy(shared).current();
   const { plan } = planEnroll(ALL, shared);
   const { approvals, isSelfAllowed } = gateFor(policy, plan);
   const approvers = approversOfPlan(policy, plan);
@@ -118,7 +118,7 @@ async function checkHetzner({ hcloud: { token, endpoint } }: WorkerPart): Promis
       endpoint,
       retryMs: 500,
       pollMs: 500,
-      patienceMs: 10_000,
+      apiTimeoutMs: 10_000,
     }).countServers();
     return result('pass', `The project has ${count(servers, 'host')}. Write access was not checked.`);
   } catch (error) {
@@ -129,7 +129,7 @@ async function checkHetzner({ hcloud: { token, endpoint } }: WorkerPart): Promis
 
 function readEnrolled({ inventory }: SharedConfig, { ssh }: WorkerPart) {
   const known = loadKnownHosts(ssh.knownHostsFile);
-  const targets = inventory.hosts.map(({ name }) => targetOf({ inventory, sshPort: sshPortOf(inventory) }, name));
+  const targets = inventory.hosts.map(({ name }) => getSshTarget({ inventory, sshPort: getSshPort(inventory) }, name));
   const enrolled = targets.filter((target) => findKnownKeys(known, target).accepted.length > 0);
   return { known, enrolled, missing: targets.filter((target) => !enrolled.includes(target)).map(({ host }) => host) };
 }
@@ -210,5 +210,5 @@ export async function diagnose({ shared, slack, worker, faults }: PartialConfig)
       return [{ check, ...result('fail', error.message, error.fix) }];
     }
   });
-  return diagnosisOf((await Promise.all(findings)).flat());
+  return buildDiagnosis((await Promise.all(findings)).flat());
 }

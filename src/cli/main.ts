@@ -2,10 +2,10 @@
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { parse } from '../commands/grammar/parse.ts';
-import { grammarOf } from '../commands/index.ts';
+import { buildGrammar } from '../commands/index.ts';
 import { openCommands } from '../commands/open.ts';
 import { loadPartialConfig, loadTerminalConfig } from '../config/index.ts';
-import { CommandError, sentenceOf } from '../core/errors.ts';
+import { CommandError, explainError } from '../core/errors.ts';
 import { projectFile } from '../core/project-file.ts';
 import { printableJson } from '../core/text.ts';
 import { doctorMessage, exitCodeOfDiagnosis } from '../terminal/doctor.ts';
@@ -13,7 +13,7 @@ import { EXIT, exitCodeOfError } from '../terminal/exit-code.ts';
 import { jsonOfError, jsonOfReply } from '../terminal/json.ts';
 import { runTerminal } from '../terminal/main.ts';
 import { renderMessage } from '../terminal/render-message.ts';
-import { styleOf, escapeLines } from '../terminal/text.ts';
+import { detectStyle, escapeLines } from '../terminal/text.ts';
 import { PROCESSES, usageMessage } from '../terminal/usage.ts';
 
 function writeLine(text: string): void {
@@ -32,22 +32,22 @@ function version(): string {
 
 async function runVerb(args: readonly string[]): Promise<number> {
   // Reports an unknown verb before anything is opened.
-  const grammar = grammarOf([], []);
+  const grammar = buildGrammar([], []);
   if (!grammar.verbs.some(({ name }) => name === args[0])) parse(args[0] ?? '', grammar);
   const config = loadTerminalConfig();
   const caller = { identity: { via: 'terminal' as const, login: config.login }, channel: '' };
-  const warn = (what: string, error: unknown) => writeError(`warning: ${what}: ${sentenceOf(error)}`);
-  const { engine, approversOf, execute } = await openCommands({ config, warn });
+  const warn = (what: string, error: unknown) => writeError(`warning: ${what}: ${explainError(error)}`);
+  const { engine, findApprovers, execute } = await openCommands({ config, warn });
   const stop = new AbortController();
   process.on('SIGINT', () => (stop.signal.aborted ? process.exit(EXIT.detached) : stop.abort()));
   try {
     return await runTerminal(args, {
       execute: (text) => execute(text, { ...caller, interaction: randomUUID() }),
       engine,
-      approversOf,
+      findApprovers,
       write: (text) => process.stdout.write(text),
       writeError: (text) => process.stderr.write(text),
-      style: styleOf(process.stdout),
+      style: detectStyle(process.stdout),
       signal: stop.signal,
     });
   } finally {
@@ -64,7 +64,7 @@ async function runDoctor(args: readonly string[]): Promise<number> {
   const diagnosis = await diagnose(loadPartialConfig());
   const exit = exitCodeOfDiagnosis(diagnosis);
   if (args.includes('--json')) writeLine(printableJson(JSON.stringify(jsonOfReply(diagnosis, exit), undefined, 2)));
-  else writeLine(renderMessage(doctorMessage(diagnosis), styleOf(process.stdout)).join('\n'));
+  else writeLine(renderMessage(doctorMessage(diagnosis), detectStyle(process.stdout)).join('\n'));
   return exit;
 }
 
@@ -79,7 +79,7 @@ async function run(args: readonly string[]): Promise<number> {
   }
   if (word === 'doctor') return runDoctor(args.slice(1));
   if (word === undefined || word === '--help' || word === '-h') {
-    writeLine(renderMessage(usageMessage(), styleOf(process.stdout)).join('\n'));
+    writeLine(renderMessage(usageMessage(), detectStyle(process.stdout)).join('\n'));
   } else if (word === '--version' || word === '-v') writeLine(version());
   else return runVerb(args);
   return EXIT.ok;
@@ -90,7 +90,7 @@ function reportError(error: unknown, args: readonly string[]): number {
   const exit = exitCodeOfError(error);
   const isJson = args.includes('--json') && !PROCESSES.some((name) => name === args[0]);
   if (isJson) writeLine(printableJson(JSON.stringify(jsonOfError(error, exit), undefined, 2)));
-  else writeError(sentenceOf(error));
+  else writeError(explainError(error));
   return exit;
 }
 

@@ -1,11 +1,11 @@
 import { hostname } from 'node:os';
 import type { ConnectionHealth } from '../bot/connection/socket-mode.ts';
 import { watchPolicy, windowFreeze } from '../commands/index.ts';
-import { openCommands, openPolicyOf } from '../commands/open.ts';
+import { openCommands, openConfiguredPolicy } from '../commands/open.ts';
 import { loadBotConfig, loadStartConfig, loadWorkerConfig, type SharedConfig } from '../config/index.ts';
 import { RedisAccessError } from '../core/errors.ts';
 import { createRedact } from '../core/secret.ts';
-import { sshPortOf } from '../inventory/index.ts';
+import { getSshPort } from '../inventory/index.ts';
 import type { Engine } from '../jobs/index.ts';
 import { assembleScript, MODULES } from '../modules/index.ts';
 import { serveHealth, type HealthOptions } from '../process/health.ts';
@@ -88,7 +88,7 @@ export async function runWorker(): Promise<number> {
     ssh,
     hcloud,
   } = config;
-  const policyFile = openPolicyOf(config);
+  const policyFile = openConfiguredPolicy(config);
   let ping = (): Promise<void> => Promise.reject(new Error('not started'));
   const worker = async () => {
     const started = await startWorker({
@@ -107,7 +107,7 @@ export async function runWorker(): Promise<number> {
       ssh: {
         keyFile: ssh.key.kind === 'file' ? ssh.key.file : undefined,
         agentSocket: ssh.key.kind === 'agent' ? ssh.key.socket : undefined,
-        port: sshPortOf(inventory),
+        port: getSshPort(inventory),
       },
       knownHostsFile: ssh.knownHostsFile,
       userKnownHostsFile: ssh.userKnownHostsFile,

@@ -1,7 +1,7 @@
 import type { Engine } from '../jobs/engine.ts';
 import type { Inventory } from '../inventory/index.ts';
-import { checkedHostsOf, type Module } from '../modules/contract/module.ts';
-import { digestOf, type Digest } from '../presenters/digest.ts';
+import { listCheckedHosts, type Module } from '../modules/contract/module.ts';
+import { buildDigest, type Digest } from '../presenters/digest.ts';
 
 /** Reading a run means reading its log. */
 const RUNS_READ_MAX = 100;
@@ -20,7 +20,7 @@ export async function gatherDigest(
     engine.runs({ limit: RUNS_READ_MAX, openOnly: true }),
     engine.unreviewed(),
   ]);
-  return digestOf({
+  return buildDigest({
     now: new Date(engine.nowMs()).toISOString(),
     latestResults,
     monitored,
@@ -29,6 +29,6 @@ export async function gatherDigest(
     open,
     unreviewed,
     proofs,
-    modules: modules.map((module) => ({ ...module, hosts: checkedHostsOf(module, inventory) })),
+    modules: modules.map((module) => ({ ...module, hosts: listCheckedHosts(module, inventory) })),
   });
 }

@@ -3,14 +3,14 @@ import { format } from './grammar/format.ts';
 import { parse } from './grammar/parse.ts';
 import type { Caller, ExecuteDeps } from './policy/request-context.ts';
 import { personOfLogin, personOfSlack } from './policy/rules.ts';
-import { grammarOf } from './verbs/index.ts';
+import { buildGrammar } from './verbs/index.ts';
 
 /** Executes one command. Throws CommandError, RefusedError, ConfigError or ExternalError. */
 export type Execute = (text: string, caller: Caller) => Promise<Reply>;
 
 /** Slack and the terminal both run commands through this: parse, authorise, execute. */
 export function createExecute(deps: ExecuteDeps): Execute {
-  const grammar = grammarOf(deps.inventory.hosts, deps.modules, deps.inventory.otherHosts);
+  const grammar = buildGrammar(deps.inventory.hosts, deps.modules, deps.inventory.otherHosts);
   return async (text, caller) => {
     const policy = deps.policy();
     const { identity } = caller;
@@ -26,8 +26,8 @@ export function createExecute(deps: ExecuteDeps): Execute {
 
 export type { Caller, ExecuteDeps, Identity } from './policy/request-context.ts';
 export type { Reply, UsageLine } from '../presenters/reply.ts';
-export { grammarOf, POLICY_VERBS, VERBS } from './verbs/index.ts';
-export { usageOf } from './grammar/spec.ts';
+export { buildGrammar, POLICY_VERBS, VERBS } from './verbs/index.ts';
+export { formatUsage } from './grammar/spec.ts';
 export { windowFreeze } from './policy/change-freeze.ts';
 export { watchPolicy } from './policy/watch.ts';
 export { joinWords } from './grammar/tokenizer.ts';

@@ -13,14 +13,14 @@ import { watchPolicyAndFreeze } from './policy/watch.ts';
 import { openPolicy, type PolicyFile } from './policy/file.ts';
 import type { AlertPolicy } from './policy/schema.ts';
 import { POLICY_VERBS } from './verbs/index.ts';
-import { approversOf, mayDecide, mayRead, mayUseCommand, type Readable, type SlackUser } from './visibility.ts';
+import { findApprovers, mayDecide, mayRead, mayUseCommand, type Readable, type SlackUser } from './visibility.ts';
 
 /** The engine and the command executor, which bot and terminal share. */
 export interface Commands {
   engine: Engine;
   execute: Execute;
   /** Who is asked to approve a run. */
-  approversOf: (state: RunState) => Approvers;
+  findApprovers: (state: RunState) => Approvers;
   /** Who is notified of unacknowledged alerts. */
   alertPolicy: () => AlertPolicy;
   /** The current digest. Throws ExternalError when Redis is unreachable. */
@@ -44,7 +44,10 @@ export interface OpenOptions {
 }
 
 /** Opens policy.yaml, which may name known modules, hosts and commands only. Throws ConfigError. */
-export function openPolicyOf({ policyFile, inventory }: Pick<SharedConfig, 'policyFile' | 'inventory'>): PolicyFile {
+export function openConfiguredPolicy({
+  policyFile,
+  inventory,
+}: Pick<SharedConfig, 'policyFile' | 'inventory'>): PolicyFile {
   const names = (named: readonly { name: string }[]) => named.map(({ name }) => name);
   return openPolicy(policyFile, { modules: names(MODULES), hosts: names(listedHosts(inventory)), verbs: POLICY_VERBS });
 }
@@ -52,16 +55,16 @@ export function openPolicyOf({ policyFile, inventory }: Pick<SharedConfig, 'poli
 /** Reads the policy and connects to Redis; throws ConfigError. */
 export async function openCommands({ config, warn }: OpenOptions): Promise<Commands> {
   const { redis: endpoint, redisPrefix: prefix, sweepMs, inventory } = config;
-  const policyFile = openPolicyOf(config);
+  const policyFile = openConfiguredPolicy(config);
   const policy = policyFile.current;
   // BullMQ loads slowly, and a mistyped verb should be reported at once.
   const { openEngine } = await import('../jobs/engine.ts');
   const engine = openEngine({ endpoint, prefix, sweepMs, warn, totpKey: config.totpKey });
-  const hashOf = (script: string) => assembleScript(script).hash;
+  const hashScript = (script: string) => assembleScript(script).hash;
   return {
     engine,
-    execute: createExecute({ engine, inventory, policy, modules: MODULES, hashOf }),
-    approversOf: (state) => approversOf(policy(), state),
+    execute: createExecute({ engine, inventory, policy, modules: MODULES, hashScript }),
+    findApprovers: (state) => findApprovers(policy(), state),
     alertPolicy: () => policy().alerts,
     gatherDigest: () => gatherDigest(engine, { modules: MODULES, inventory }),
     watch: (machine) => watchPolicyAndFreeze({ engine, policyFile, machine, warn }),

@@ -7,7 +7,7 @@ import { needsCode } from './policy/one-time-codes.ts';
 import { approversOfPlan, howToBeMapped, isSelfAllowed, mayRun, personOfSlack } from './policy/rules.ts';
 import type { Policy } from './policy/schema.ts';
 import { mayUse } from './verbs/help.ts';
-import { grammarOf } from './verbs/index.ts';
+import { buildGrammar } from './verbs/index.ts';
 import { statusRequests } from './verbs/status.ts';
 
 /** A Slack user, as events identify them. */
@@ -52,7 +52,7 @@ export function mayUseCommand(
   { modules, inventory }: { modules: readonly Module[]; inventory: Inventory },
 ): boolean {
   const [name, about] = command.split(' ');
-  const grammar = grammarOf(inventory.hosts, modules);
+  const grammar = buildGrammar(inventory.hosts, modules);
   const verb = grammar.verbs.find((one) => one.name === name);
   const module = modules.find((one) => one.name === about)?.name;
   const actor = personOfSlack(policy, userId, teamId, homeTeam);
@@ -78,7 +78,7 @@ export function mayDecide(policy: Policy, { userId, teamId, homeTeam }: SlackUse
 const MENTIONED_MAX = 5;
 
 /** Who is asked to approve a run: the policy's user group, or people whose approval counts. */
-export function approversOf(policy: Policy, state: RunState): Approvers {
+export function findApprovers(policy: Policy, state: RunState): Approvers {
   const { notify } = policy.approvals;
   const missing = missingApprovers(policy, state);
   const isAlone = missing.includes(state.person.id);

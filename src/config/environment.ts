@@ -47,7 +47,7 @@ export function readVariables<T extends z.ZodType>(reading: Reading, schema: T):
 }
 
 /** Undefined if the file does not exist or is not accessible. */
-export function statOf(file: string): Stats | undefined {
+export function tryStat(file: string): Stats | undefined {
   try {
     return statSync(file, { throwIfNoEntry: false });
   } catch {
@@ -59,7 +59,7 @@ export function statOf(file: string): Stats | undefined {
 export function isReadable(file: string): boolean {
   try {
     accessSync(file, constants.R_OK);
-    return statOf(file)?.isFile() ?? false;
+    return tryStat(file)?.isFile() ?? false;
   } catch {
     return false;
   }
@@ -73,7 +73,7 @@ export function isPrivate(stat: Stats): boolean {
 /** Where the worker's SSH key is: in a file, or behind an agent's socket. Undefined if there is neither. */
 export function readKey(reading: Reading, file: string | undefined, socket: string | undefined) {
   if (file === undefined) {
-    if (socket !== undefined && statOf(socket)?.isSocket() === true) return { kind: 'agent' as const, socket };
+    if (socket !== undefined && tryStat(socket)?.isSocket() === true) return { kind: 'agent' as const, socket };
     if (socket === undefined) addFault(reading, 'KEYBUZZ_SSH_KEY', 'is missing, and so is SSH_AUTH_SOCK');
     else addFault(reading, 'SSH_AUTH_SOCK', `${socket} is not a socket`);
     return undefined;

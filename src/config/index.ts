@@ -12,9 +12,9 @@ import {
   type Reading,
   isPrivate,
   readKey,
-  statOf,
+  tryStat,
 } from './environment.ts';
-import { addressesOf, type RedisEndpoint } from './redis-url.ts';
+import { listAddresses, type RedisEndpoint } from './redis-url.ts';
 import { BotVariables, CommandVariables, SharedVariables, WorkerVariables, type LOG_LEVELS } from './variables.ts';
 
 export interface SharedConfig {
@@ -66,7 +66,7 @@ const WORKER_ONLY = Object.keys(WorkerVariables.shape);
 /** The bot must work while the fleet's Redis is down, so it can't store its data there, not even through a proxy. */
 function checkRedis(reading: Reading, redis: RedisEndpoint, inventory: Inventory): void {
   const hosts = [...select(inventory, { role: 'redis' }), ...select(inventory, { stack: 'haproxy' })];
-  for (const { host } of addressesOf(redis)) {
+  for (const { host } of listAddresses(redis)) {
     const owner =
       findHost({ hosts }, host) ?? listLoadBalancers(inventory.platform).find(({ address }) => address === host);
     if (owner === undefined) continue;
@@ -154,7 +154,7 @@ export function loadWorkerConfig(env: Environment = process.env): WorkerConfig {
 }
 
 /** The login name, also under sudo. SUDO_USER counts only for root: anybody else could have set it. */
-function loginOf(env: Record<string, string>): string {
+function findLogin(env: Record<string, string>): string {
   const { uid, username } = userInfo();
   return uid === 0 ? (env.SUDO_USER ?? username) : username;
 }
@@ -164,7 +164,7 @@ export function loadTerminalConfig(env: Environment = process.env): TerminalConf
   const reading = startReading(env);
   const shared = readShared(reading);
   const command = readCommand(reading);
-  return finish(reading, shared && command && { ...shared, ...command, login: loginOf(reading.env) });
+  return finish(reading, shared && command && { ...shared, ...command, login: findLogin(reading.env) });
 }
 
 function without(env: Record<string, string>, names: readonly string[]): Record<string, string> {
@@ -234,11 +234,11 @@ function readWorker(reading: Reading): WorkerPart | undefined {
   if (found === undefined) return undefined;
   const { KEYBUZZ_KNOWN_HOSTS: knownHostsFile, KEYBUZZ_CREDENTIALS: credentialsDirectory } = found;
   const key = readKey(reading, found.KEYBUZZ_SSH_KEY, found.SSH_AUTH_SOCK);
-  const isMissing = statOf(knownHostsFile) === undefined;
-  if (isMissing ? statOf(dirname(knownHostsFile))?.isDirectory() !== true : !isReadable(knownHostsFile)) {
+  const isMissing = tryStat(knownHostsFile) === undefined;
+  if (isMissing ? tryStat(dirname(knownHostsFile))?.isDirectory() !== true : !isReadable(knownHostsFile)) {
     addFault(reading, 'KEYBUZZ_KNOWN_HOSTS', `${knownHostsFile} can't be ${isMissing ? 'created' : 'read'}`);
   }
-  const stat = statOf(credentialsDirectory);
+  const stat = tryStat(credentialsDirectory);
   if (stat !== undefined && !stat.isDirectory()) {
     addFault(reading, 'KEYBUZZ_CREDENTIALS', `${credentialsDirectory} is not a directory`);
   } else if (stat !== undefined && !isPrivate(stat)) {

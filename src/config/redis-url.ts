@@ -87,6 +87,6 @@ export function parseRedisUrl(url: string): RedisEndpoint {
 }
 
 /** The addresses to connect to first: of the server, or of its Sentinels. */
-export function addressesOf(endpoint: RedisEndpoint): Address[] {
+export function listAddresses(endpoint: RedisEndpoint): Address[] {
   return endpoint.kind === 'single' ? [{ host: endpoint.host, port: endpoint.port }] : endpoint.sentinels;
 }

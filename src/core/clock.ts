@@ -52,8 +52,8 @@ export function localTime(nowMs: number, timeZone: string): LocalTime {
     minute: '2-digit',
   });
   const parts = new Map(format.formatToParts(nowMs).map(({ type, value }) => [type, value]));
-  const valueOf = (type: Intl.DateTimeFormatPartTypes) => parts.get(type) ?? '';
-  const time = `${valueOf('hour')}:${valueOf('minute')}`;
-  const day = DAYS.find((name) => name === valueOf('weekday').toLowerCase()) ?? 'mon';
-  return { day, time, stamp: `${valueOf('year').padStart(4, '0')}-${valueOf('month')}-${valueOf('day')}T${time}` };
+  const getPart = (type: Intl.DateTimeFormatPartTypes) => parts.get(type) ?? '';
+  const time = `${getPart('hour')}:${getPart('minute')}`;
+  const day = DAYS.find((name) => name === getPart('weekday').toLowerCase()) ?? 'mon';
+  return { day, time, stamp: `${getPart('year').padStart(4, '0')}-${getPart('month')}-${getPart('day')}T${time}` };
 }

@@ -61,7 +61,7 @@ export class RedisAccessError extends RedisReplyError {}
 export class DefectError extends KeybuzzError {}
 
 /** What happened and what to do, for people. Errors other than KeybuzzError are reported as unexpected. */
-export function sentenceOf(error: unknown): string {
+export function explainError(error: unknown): string {
   if (error instanceof KeybuzzError) return `${error.message} ${error.fix}`.trim();
   const what = error instanceof Error ? error.message : String(error);
   return `Something went wrong in KeyBuzz: ${what}. Its log has the details.`;
@@ -91,19 +91,19 @@ export function configError(source: string, code: string, faults: readonly Valid
  * Reads a field of an unknown error. `instanceof Error` is unreliable for errors from Node's own modules: jest runs our
  * code in a separate realm.
  */
-export function fieldOf(error: unknown, field: string): unknown {
+export function readField(error: unknown, field: string): unknown {
   return typeof error === 'object' && error !== null && field in error
     ? (error as Record<string, unknown>)[field]
     : undefined;
 }
 
 /** The error's system code, such as `ENOENT`. */
-export function osCodeOf(error: unknown): string | undefined {
-  const code = fieldOf(error, 'code');
+export function getOsCode(error: unknown): string | undefined {
+  const code = readField(error, 'code');
   return typeof code === 'string' ? code : undefined;
 }
 
 /** True if the file or directory does not exist. */
 export function isMissing(error: unknown): boolean {
-  return osCodeOf(error) === 'ENOENT';
+  return getOsCode(error) === 'ENOENT';
 }

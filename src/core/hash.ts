@@ -31,6 +31,6 @@ function notJson(cause?: unknown): DefectError {
 }
 
 /** SHA-256 (hex) of the canonical JSON. Used for plans, previews and events. */
-export function hashOf(value: unknown): string {
+export function hashJson(value: unknown): string {
   return sha256(canonicalJson(value));
 }

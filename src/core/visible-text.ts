@@ -1,7 +1,7 @@
 import { isUtf8 } from 'node:buffer';
 
 /** By the byte order mark; without one, a first character from ASCII gives UTF-16 away. */
-function encodingOf(bytes: Buffer): string {
+function detectEncoding(bytes: Buffer): string {
   const start = bytes.toString('hex', 0, 3);
   if (start.startsWith('fffe') || bytes[1] === 0) return 'utf-16le';
   if (start.startsWith('feff') || bytes[0] === 0) return 'utf-16be';
@@ -15,7 +15,7 @@ function encodingOf(bytes: Buffer): string {
 export function visibleText(content: Buffer | string): string {
   // Without `stream`, Node 20 decodes Windows-1252 as Latin-1, which lacks ’, œ and €.
   const text =
-    typeof content === 'string' ? content : new TextDecoder(encodingOf(content)).decode(content, { stream: true });
+    typeof content === 'string' ? content : new TextDecoder(detectEncoding(content)).decode(content, { stream: true });
   return text
     .replace(/\p{Default_Ignorable_Code_Point}/gu, '')
     .replace(/\p{Space_Separator}/gu, ' ')

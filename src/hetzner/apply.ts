@@ -1,7 +1,7 @@
 import { RefusedError } from '../core/errors.ts';
 import type { DesiredBalancer, ProjectWork } from '../modules/contract/cloud.ts';
 import type { HetznerSettings, ApiSession } from './client.ts';
-import { balancerOf, readProject, type CurrentBalancer, type Project } from './current-state.ts';
+import { toBalancer, readProject, type CurrentBalancer, type Project } from './current-state.ts';
 import { describe, type CloudChange } from './describe-changes.ts';
 import { HetznerError, isTransient } from './errors.ts';
 import { portsServedOnlyBy, reconcile, portsWithoutPeer, type Action } from './reconcile.ts';
@@ -42,7 +42,7 @@ export function describeTargetChange(work: Extract<BalancerWork, { do: 'drain' |
   return { kind: 'target', target: work.target, detail };
 }
 
-function serverOf({ balancer, target }: { balancer: DesiredBalancer; target: string }, project: Project): number {
+function findServerId({ balancer, target }: { balancer: DesiredBalancer; target: string }, project: Project): number {
   const { targets } = resolveOrThrow(balancer, project);
   const found = targets.find(({ host }) => host === target);
   if (found !== undefined) return found.serverId;
@@ -69,7 +69,7 @@ export function whyNotDrain(current: CurrentBalancer | undefined, serverId: numb
 
 function decideDrain(work: Extract<BalancerWork, { do: 'drain' }>): Decide {
   return (current, project) => {
-    const serverId = serverOf(work, project);
+    const serverId = findServerId(work, project);
     const target = current?.targets.find((one) => one.serverId === serverId);
     if (current !== undefined && target === undefined) return undefined;
     const reason = whyNotDrain(current, serverId);
@@ -85,7 +85,7 @@ function decideDrain(work: Extract<BalancerWork, { do: 'drain' }>): Decide {
 
 function decideRestore(work: Extract<BalancerWork, { do: 'restore' }>): Decide {
   return (current, project) => {
-    const serverId = serverOf(work, project);
+    const serverId = findServerId(work, project);
     const target = current?.targets.find((one) => one.serverId === serverId);
     if (current === undefined) throw refuse(`${work.balancer.name} no longer exists.`, 'Run `deploy lb` to create it.');
     if (target === undefined) return { action: { do: 'add-target', host: work.target, serverId } };
@@ -125,7 +125,7 @@ export async function applyToBalancer(
     const current = balancers.find(({ name }) => name === work.balancer.name);
     const decision = decide(current, { ...project, balancers });
     if (decision === undefined) return [...done.values()];
-    const change = 'action' in decision ? changeOf(work, decision.action) : undefined;
+    const change = 'action' in decision ? describeAction(work, decision.action) : undefined;
     const text = decision.wait ?? JSON.stringify(change);
     const isRepeated = text === last.text;
     // An error of the step before says nothing about this one.
@@ -153,10 +153,10 @@ export async function applyToBalancer(
 
 async function readBalancers(api: ApiSession, { servers }: Project): Promise<CurrentBalancer[]> {
   const answers = await api.list('/load_balancers', 'load_balancers', BalancerAnswer);
-  return answers.map((answer) => balancerOf(answer, servers));
+  return answers.map((answer) => toBalancer(answer, servers));
 }
 
-function changeOf(work: BalancerWork, action: Action): CloudChange {
+function describeAction(work: BalancerWork, action: Action): CloudChange {
   return work.do === 'reconcile' ? describe(action) : describeTargetChange(work);
 }
 

@@ -4,7 +4,7 @@ import { describeNeed } from './describe-changes.ts';
 import { describeRecord, type RecordAction } from './dns.ts';
 import { reconcile, type Action, type Difference } from './reconcile.ts';
 import { resolve, type Resolved } from './resolve-ids.ts';
-import { answerOf, noFindings, type CloudCheck, assessServers } from './server-checks.ts';
+import { buildResult, noFindings, type CloudCheck, assessServers } from './server-checks.ts';
 
 interface Comparison {
   desired: DesiredBalancer;
@@ -52,7 +52,7 @@ function assessActions(
     if (needs.length > 0) found.faults.push(`${desired.name} needs ${needs.join(', ')}`);
     else upToDate += 1;
   }
-  return answerOf(id, found, { value: `${upToDate}/${all.length}`, text: passText });
+  return buildResult(id, found, { value: `${upToDate}/${all.length}`, text: passText });
 }
 
 function withExtras(check: CloudCheck, extras: readonly string[]): CloudCheck {
@@ -67,7 +67,7 @@ function assessExistence(all: readonly Comparison[]): CloudCheck {
   for (const { desired, current } of all)
     if (current === undefined) found.faults.push(`${desired.name} does not exist`);
   const value = `${all.length - found.faults.length}/${all.length}`;
-  return answerOf('exists', found, { value, text: `All ${all.length} exist` });
+  return buildResult('exists', found, { value, text: `All ${all.length} exist` });
 }
 
 function assessAddress(all: readonly Comparison[]): CloudCheck {
@@ -87,7 +87,7 @@ function assessAddress(all: readonly Comparison[]): CloudCheck {
     if (found.faults.length + found.unknowns.length === before && obstacles.length === 0) correct += 1;
     found.faults.push(...obstacles.filter((reason) => !found.faults.includes(reason)));
   }
-  return answerOf('address', found, { value: `${correct}/${all.length}`, text: 'All addresses are correct' });
+  return buildResult('address', found, { value: `${correct}/${all.length}`, text: 'All addresses are correct' });
 }
 
 function assessHealth(all: readonly Comparison[]): CloudCheck {
@@ -109,7 +109,7 @@ function assessHealth(all: readonly Comparison[]): CloudCheck {
     }
     if (current?.targets.length === 0) found.faults.push(`${desired.name} has no target`);
   }
-  return answerOf('healthy', found, { value: `${healthy}/${total}`, text: 'All targets are healthy' });
+  return buildResult('healthy', found, { value: `${healthy}/${total}`, text: 'All targets are healthy' });
 }
 
 /** Summary of the load balancers that serve one purpose, for the checklist. */
@@ -127,7 +127,7 @@ function assessSummary(id: string, all: readonly Comparison[]): CloudCheck {
   }
   const names = group.map(({ desired }) => `${desired.name} (${desired.address})`).join(', ');
   const text = `${names}: configured correctly, ${assessHealth(group).value.replace('/', ' of ')} health checks pass`;
-  return answerOf(id, found, { value: group.map(({ desired }) => desired.address).join(', '), text });
+  return buildResult(id, found, { value: group.map(({ desired }) => desired.address).join(', '), text });
 }
 
 function assessRecords(desired: DesiredCloud, actions: readonly RecordAction[] | undefined): CloudCheck {
@@ -137,7 +137,7 @@ function assessRecords(desired: DesiredCloud, actions: readonly RecordAction[] |
     return { id: 'dns', answer: 'warn', value: 'elsewhere', text };
   }
   const faults = actions.map(describeRecord).map(({ target, detail }) => `${target} needs ${detail}`);
-  return answerOf('dns', { ...noFindings(), faults }, { value: `${count}`, text: 'All names are correct' });
+  return buildResult('dns', { ...noFindings(), faults }, { value: `${count}`, text: 'All names are correct' });
 }
 
 /** Compares desired and current state: one result per check. */
@@ -148,18 +148,18 @@ export function assess(
 ): CloudCheck[] {
   const all = desired.balancers.map((balancer) => compare(balancer, project));
   const summaries = new Set(desired.balancers.map(({ summaryCheck }) => summaryCheck));
-  const extrasOf = (pick: (comparison: Comparison) => readonly string[]) =>
+  const listExtras = (pick: (comparison: Comparison) => readonly string[]) =>
     all.flatMap((comparison) => pick(comparison).map((one) => `${comparison.desired.name} also has ${one}`));
   return [
     assessExistence(all),
     assessActions(all, 'settings', ['change-type', 'change-algorithm'], 'All types and algorithms are correct'),
     withExtras(
       assessActions(all, 'services', ['add-service', 'update-service'], 'All ports are configured correctly'),
-      extrasOf(({ difference }) => difference?.extras.services.map(({ listenPort }) => `port ${listenPort}`) ?? []),
+      listExtras(({ difference }) => difference?.extras.services.map(({ listenPort }) => `port ${listenPort}`) ?? []),
     ),
     withExtras(
       assessActions(all, 'targets', ['add-target', 'remove-target'], 'All targets are configured correctly'),
-      extrasOf(({ difference }) => difference?.extras.targets.map(({ name }) => `target ${name}`) ?? []),
+      listExtras(({ difference }) => difference?.extras.targets.map(({ name }) => `target ${name}`) ?? []),
     ),
     assessAddress(all),
     assessActions(all, 'public', ['enable-public', 'disable-public'], 'All public interfaces are correct'),

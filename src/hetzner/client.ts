@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { Client } from 'hcloud-js';
 import type { z } from 'zod';
 import type { Secret } from '../core/secret.ts';
-import { fixOf, HetznerError, isLost } from './errors.ts';
+import { suggestFix, HetznerError, isLost } from './errors.ts';
 import { ActionAnswer, ErrorAnswer, PageAnswer } from './schemas.ts';
 
 export interface HetznerSettings {
@@ -14,7 +14,7 @@ export interface HetznerSettings {
   /** First interval for polling an action, ms. */
   pollMs: number;
   /** Timeout for a read with its retries, and for an action to finish, ms. */
-  patienceMs: number;
+  apiTimeoutMs: number;
 }
 
 /** Shared by all sessions. */
@@ -45,7 +45,7 @@ interface AxiosFault {
   response?: { status: number; data: unknown; headers: Record<string, unknown> };
 }
 
-const headerOf = (headers: Readonly<Record<string, unknown>>, name: string): string => {
+const readHeader = (headers: Readonly<Record<string, unknown>>, name: string): string => {
   const value = headers[name];
   return typeof value === 'string' ? value : '';
 };
@@ -61,9 +61,9 @@ function toHetznerError({ message, code = '', config, response }: AxiosFault): H
   }
   const parsed = ErrorAnswer.safeParse(response.data);
   const reason = parsed.success ? parsed.data.error.code : 'no_json';
-  const correlationId = headerOf(response.headers, 'x-correlation-id');
+  const correlationId = readHeader(response.headers, 'x-correlation-id');
   const text = parsed.success ? parsed.data.error.message : 'the response is not from the API';
-  const parts = { status: response.status, reason, correlationId, request, fix: fixOf(reason), cause };
+  const parts = { status: response.status, reason, correlationId, request, fix: suggestFix(reason), cause };
   return new HetznerError(`Hetzner's API returned an error: ${text}`, parts);
 }
 
@@ -124,7 +124,7 @@ export function openApiSession(settings: HetznerSettings, shared: SharedState, s
 
   /** Sends a request as soon as the rate limit allows it. */
   async function send<T>(request: () => Promise<T>): Promise<T> {
-    const waitMs = waitMsOf(shared.rateLimit, performance.now());
+    const waitMs = computeWaitMs(shared.rateLimit, performance.now());
     if (waitMs > 0) await pause(waitMs);
     signal.throwIfAborted();
     try {
@@ -135,7 +135,7 @@ export function openApiSession(settings: HetznerSettings, shared: SharedState, s
   }
 
   async function retry<T>(request: () => Promise<T>): Promise<T> {
-    const deadlineMs = performance.now() + settings.patienceMs;
+    const deadlineMs = performance.now() + settings.apiTimeoutMs;
     for (let waitMs = settings.retryMs; ; waitMs = Math.min(2 * waitMs, RETRY_MS_MAX)) {
       const isLast = performance.now() + waitMs > deadlineMs;
       try {
@@ -151,7 +151,7 @@ export function openApiSession(settings: HetznerSettings, shared: SharedState, s
     retry(async () => (await client.axios.get<Record<string, unknown>>(path, { params })).data);
 
   async function waitForAction(action: ActionAnswer): Promise<void> {
-    const deadlineMs = performance.now() + settings.patienceMs;
+    const deadlineMs = performance.now() + settings.apiTimeoutMs;
     let now = action;
     for (let waitMs = settings.pollMs; now.status === 'running'; waitMs = Math.min(1.5 * waitMs, POLL_MS_MAX)) {
       await pause(waitMs);
@@ -185,7 +185,7 @@ export function openApiSession(settings: HetznerSettings, shared: SharedState, s
 }
 
 function actionError({ id, command }: ActionAnswer, text: string, status: number, reason: string): HetznerError {
-  const parts = { status, reason, correlationId: '', request: `action ${id} ${command}`, fix: fixOf(reason) };
+  const parts = { status, reason, correlationId: '', request: `action ${id} ${command}`, fix: suggestFix(reason) };
   return new HetznerError(`Hetzner's action ${command} failed: ${text}`, parts);
 }
 
@@ -216,13 +216,13 @@ export function readRateLimit(headers: Readonly<Record<string, unknown>>, atMs: 
 }
 
 /** Estimated number of requests left now. */
-export function leftOf(rateLimit: RateLimit, nowMs: number): number {
+export function estimateRequestsLeft(rateLimit: RateLimit, nowMs: number): number {
   const refilled = ((nowMs - rateLimit.atMs) / HOUR_MS) * rateLimit.limit;
   return Math.floor(Math.min(rateLimit.limit, rateLimit.remaining + refilled));
 }
 
 /** How long to wait before the next request, so that the reserve stays untouched. */
-export function waitMsOf(rateLimit: RateLimit | undefined, nowMs: number): number {
+export function computeWaitMs(rateLimit: RateLimit | undefined, nowMs: number): number {
   if (rateLimit === undefined) return 0;
   const reserve = Math.min(RESERVE, rateLimit.limit / 10);
   const lacking = reserve - (rateLimit.remaining + ((nowMs - rateLimit.atMs) / HOUR_MS) * rateLimit.limit);

@@ -38,9 +38,9 @@ export interface Project {
 
 type HttpCheck = NonNullable<ServiceAnswer['health_check']['http']>;
 
-const httpCheckOf = ({ path, tls, status_codes }: HttpCheck) => ({ http: { path, tls, statusCodes: status_codes } });
+const toHttpCheck = ({ path, tls, status_codes }: HttpCheck) => ({ http: { path, tls, statusCodes: status_codes } });
 
-function serviceOf(answer: ServiceAnswer): BalancerService {
+function toService(answer: ServiceAnswer): BalancerService {
   const { protocol, port, interval, timeout, retries, http } = answer.health_check;
   return {
     listenPort: answer.listen_port,
@@ -54,12 +54,12 @@ function serviceOf(answer: ServiceAnswer): BalancerService {
       interval,
       timeout,
       retries,
-      ...(protocol === 'http' && http ? httpCheckOf(http) : {}),
+      ...(protocol === 'http' && http ? toHttpCheck(http) : {}),
     },
   };
 }
 
-function targetOf(answer: TargetAnswer, servers: readonly ServerAnswer[]): CurrentTarget {
+function toTarget(answer: TargetAnswer, servers: readonly ServerAnswer[]): CurrentTarget {
   const { type: kind } = answer;
   if (kind === 'label_selector') {
     const name = answer.label_selector.selector;
@@ -74,7 +74,7 @@ function targetOf(answer: TargetAnswer, servers: readonly ServerAnswer[]): Curre
   return { key: `server ${id}`, kind, serverId: id, name, isPrivate: answer.use_private_ip, health };
 }
 
-export function balancerOf(answer: BalancerAnswer, servers: readonly ServerAnswer[]): CurrentBalancer {
+export function toBalancer(answer: BalancerAnswer, servers: readonly ServerAnswer[]): CurrentBalancer {
   return {
     id: answer.id,
     name: answer.name,
@@ -84,8 +84,8 @@ export function balancerOf(answer: BalancerAnswer, servers: readonly ServerAnswe
     algorithm: answer.algorithm.type,
     isPublic: answer.public_net.enabled,
     networks: answer.private_net.map(({ network, ip }) => ({ id: network, ip })),
-    services: answer.services.map(serviceOf),
-    targets: answer.targets.map((target) => targetOf(target, servers)),
+    services: answer.services.map(toService),
+    targets: answer.targets.map((target) => toTarget(target, servers)),
   };
 }
 
@@ -95,5 +95,5 @@ export async function readProject(api: ApiSession): Promise<Project> {
     api.list('/servers', 'servers', ServerAnswer),
     api.list('/networks', 'networks', NetworkAnswer),
   ]);
-  return { balancers: balancers.map((answer) => balancerOf(answer, servers)), servers, networks };
+  return { balancers: balancers.map((answer) => toBalancer(answer, servers)), servers, networks };
 }

@@ -24,7 +24,7 @@ async function ignoreNotFound<T>(read: () => Promise<T>): Promise<T | undefined>
   }
 }
 
-const pathOf = ({ zone, name }: DesiredRecord) =>
+const formatPath = ({ zone, name }: DesiredRecord) =>
   `/zones/${encodeURIComponent(zone)}/rrsets/${encodeURIComponent(name)}/A`;
 
 function reconcileRecord(record: DesiredRecord, current: RrsetAnswer | undefined): RecordAction[] {
@@ -56,8 +56,8 @@ async function requestRecord(api: ApiSession, action: RecordAction): Promise<voi
           { name: record.name, type: 'A', ttl: record.ttlSeconds, records },
         ]
       : action.do === 'set-records'
-        ? [`${pathOf(record)}/actions/set_records`, { records }]
-        : [`${pathOf(record)}/actions/change_ttl`, { ttl: record.ttlSeconds }];
+        ? [`${formatPath(record)}/actions/set_records`, { records }]
+        : [`${formatPath(record)}/actions/change_ttl`, { ttl: record.ttlSeconds }];
   await api.act(async (client) => (await client.axios.post<{ action: unknown }>(...request)).data.action);
 }
 
@@ -69,8 +69,8 @@ export async function recordActions(
 ): Promise<RecordAction[] | undefined> {
   if ((await findZone(api, zone)) === undefined) return undefined;
   const found = await api.list(`/zones/${encodeURIComponent(zone)}/rrsets`, 'rrsets', RrsetAnswer, { type: 'A' });
-  const rrsetOf = ({ name }: DesiredRecord) => found.find((rrset) => rrset.type === 'A' && rrset.name === name);
-  return records.flatMap((record) => reconcileRecord(record, rrsetOf(record)));
+  const findRrset = ({ name }: DesiredRecord) => found.find((rrset) => rrset.type === 'A' && rrset.name === name);
+  return records.flatMap((record) => reconcileRecord(record, findRrset(record)));
 }
 
 /** Makes one change at a time and reads the current state after each, like `applyToBalancer`. */

@@ -65,6 +65,6 @@ const FIXES: Readonly<Record<string, string>> = {
   deprecated_api_endpoint: 'Update KeyBuzz: Hetzner has removed a part of the API that it uses.',
 };
 
-export function fixOf(reason: string): string {
+export function suggestFix(reason: string): string {
   return FIXES[reason] ?? 'Check the project in the Hetzner Console, then try again.';
 }

@@ -3,7 +3,7 @@ import { PAUSE_MS_MAX, refuse, unapproved, type Preconditions, transientProblem 
 import { integer, type HetznerSettings, type ApiSession } from './client.ts';
 import type { CloudChange, CloudPreview } from './describe-changes.ts';
 import type { HetznerError } from './errors.ts';
-import { actionsOf, serverOf, type Boot } from './power.ts';
+import { fetchActions, findServer, type Boot } from './power.ts';
 import type { ServerAnswer } from './schemas.ts';
 
 export interface FencePreconditions extends Preconditions {
@@ -21,7 +21,7 @@ function describeFence({ address }: FenceWork, { id }: ServerAnswer): CloudChang
 
 /** A host that is reachable over SSH is an obstacle: it needs no fencing. No change if the server is off already. */
 export async function previewFence(api: ApiSession, work: FenceWork, boot: Boot | undefined): Promise<CloudPreview> {
-  const server = await serverOf(api, work);
+  const server = await findServer(api, work);
   const notes = [`Server ${server.id} (${work.address}) is ${server.status}`, ...work.partOf];
   const obstacles = [];
   if (boot !== undefined) {
@@ -44,8 +44,8 @@ async function waitUntilOff(api: ApiSession, context: FenceContext): Promise<Clo
   // Checked before each request: if this process is paused during one, it still gets one more attempt.
   let isLast = false;
   for (let pauseMs = retryMs; ; pauseMs = Math.min(1.5 * pauseMs, PAUSE_MS_MAX)) {
-    const server = await serverOf(api, work);
-    const isBusy = (await actionsOf(api, server.id)).some(({ status }) => status === 'running');
+    const server = await findServer(api, work);
+    const isBusy = (await fetchActions(api, server.id)).some(({ status }) => status === 'running');
     if (server.status === 'off' && !isBusy) return changes;
     // Even if all responses are slow, power off is requested at least once.
     const isUnderWay = isBusy || changes.length > 0;
@@ -97,7 +97,7 @@ export async function applyFence(
   const context: FenceContext = { ...preconditions, work, retryMs, startMs: performance.now() };
   const changes = await waitUntilOff(api, context);
   await waitUntilUnreachable(api, context);
-  const { id, status } = await serverOf(api, work);
+  const { id, status } = await findServer(api, work);
   if (status === 'off') return changes;
   throw refuse(
     `Server ${id} was started again (it is ${status}).`,

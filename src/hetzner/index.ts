@@ -1,13 +1,19 @@
 import type { DesiredCloud, FenceWork, PowerWork, ProjectWork } from '../modules/contract/cloud.ts';
 import { describeTargetChange, resolveOrThrow, whyNotDrain, applyToBalancer, type Preconditions } from './apply.ts';
 import { assess } from './checks.ts';
-import { leftOf, openApiSession, type HetznerSettings, type SharedState, type ApiSession } from './client.ts';
+import {
+  estimateRequestsLeft,
+  openApiSession,
+  type HetznerSettings,
+  type SharedState,
+  type ApiSession,
+} from './client.ts';
 import { readProject, type Project } from './current-state.ts';
 import { describe, describeService, type CloudChange, type CloudPreview } from './describe-changes.ts';
 import { describeRecord, recordActions, applyRecords, type RecordAction } from './dns.ts';
 import { previewFence, applyFence, type FencePreconditions } from './fence.ts';
 import { previewPower, applyPower, type Boot, type PowerPreconditions, type PowerNote } from './power.ts';
-import { obstaclesOf, reconcile } from './reconcile.ts';
+import { findObstacles, reconcile } from './reconcile.ts';
 import { resolve } from './resolve-ids.ts';
 import type { CloudCheck } from './server-checks.ts';
 
@@ -50,7 +56,7 @@ function previewReconcile(
     ...changes.map(({ target, detail }) => `+ ${target}: ${detail}`),
     ...extraNames.map((one) => `  ${one}: not managed by KeyBuzz, kept (--prune removes it)`),
   ];
-  return { changes, notes, obstacles: obstaclesOf(balancer, current, difference) };
+  return { changes, notes, obstacles: findObstacles(balancer, current, difference) };
 }
 
 function previewDrain(work: Extract<ProjectWork, { do: 'drain' }>, project: Project): CloudPreview {
@@ -110,7 +116,8 @@ export function openHetzner(settings: HetznerSettings): Hetzner {
       withApi(signal, async (api) => {
         const [project, records] = await Promise.all([readProject(api), readRecordActions(api, desired)]);
         const { rateLimit } = shared;
-        const value = rateLimit === undefined ? '' : `${leftOf(rateLimit, performance.now())}/${rateLimit.limit}`;
+        const value =
+          rateLimit === undefined ? '' : `${estimateRequestsLeft(rateLimit, performance.now())}/${rateLimit.limit}`;
         const text = rateLimit === undefined ? 'Available' : `Available, ${value} requests left this hour`;
         return [{ id: 'api', answer: 'pass', value, text }, ...assess(desired, project, records)];
       }),

@@ -5,7 +5,7 @@ import { integer, type HetznerSettings, type ApiSession } from './client.ts';
 import type { CloudChange, CloudPreview } from './describe-changes.ts';
 import { isLost, type HetznerError } from './errors.ts';
 import { ActionAnswer, ServerAnswer } from './schemas.ts';
-import { faultOf } from './server-checks.ts';
+import { describeMismatch } from './server-checks.ts';
 
 export interface Boot {
   id: string;
@@ -56,17 +56,17 @@ const SETTLING_PAUSES = 20;
 const Actions = z.array(ActionAnswer);
 
 /** The server's latest 50 actions, newest first. */
-export function actionsOf(api: ApiSession, serverId: number): Promise<ActionAnswer[]> {
+export function fetchActions(api: ApiSession, serverId: number): Promise<ActionAnswer[]> {
   return api.read(`/servers/${integer(serverId)}/actions?sort=id:desc&per_page=50`, 'actions', Actions);
 }
 
 /** Finds the host's server. Throws RefusedError unless both name and private address match. */
-export async function serverOf(
+export async function findServer(
   api: ApiSession,
   { host, address }: Pick<PowerWork, 'host' | 'address'>,
 ): Promise<ServerAnswer> {
   const servers = await api.list('/servers', 'servers', ServerAnswer);
-  const fault = faultOf({ host, address }, servers);
+  const fault = describeMismatch({ host, address }, servers);
   const server = servers.find(({ name }) => name === host);
   if (fault === '' && server !== undefined) return server;
   const fix = 'Correct servers.tsv or the server at Hetzner. Both the name and the address must match.';
@@ -102,7 +102,7 @@ export async function previewPower(
   work: PowerWork,
   { boot, note }: { boot?: Boot; note?: PowerNote },
 ): Promise<CloudPreview> {
-  const server = await serverOf(api, work);
+  const server = await findServer(api, work);
   const wasDone = note !== undefined && note.boot !== '' && boot !== undefined && boot.id !== note.boot;
   const notes = [`Server ${server.id} (${work.address}) is ${server.status}`, ...work.partOf];
   if (wasDone) return { changes: [], notes, obstacles: [] };
@@ -131,7 +131,7 @@ type PowerContext = PowerPreconditions & { work: PowerWork; server: ServerAnswer
 
 /** Stores the state before the first request, so that a restarted worker does not reboot the host again. */
 async function writeNote(api: ApiSession, { boot, note, nowMs, server, work }: PowerContext) {
-  const [newest] = await actionsOf(api, server.id);
+  const [newest] = await fetchActions(api, server.id);
   const now = await boot();
   const own = { action: actionFor(work, server), newestAction: newest?.id ?? 0, boot: now?.id ?? '', atMs: nowMs() };
   const change = describePower(work, server, own);
@@ -162,7 +162,7 @@ async function waitUntilDone(
   for (let pauseMs = retryMs; ; pauseMs = Math.min(1.5 * pauseMs, PAUSE_MS_MAX)) {
     // Checked before the requests: if this process is paused during one, it still gets one more attempt.
     const isLast = performance.now() - startMs > timeoutMs;
-    const newActions = (await actionsOf(api, server.id)).filter(
+    const newActions = (await fetchActions(api, server.id)).filter(
       ({ id, command, status }) => id > note.newestAction && command === wanted && status !== 'error',
     );
     if (newActions.some(({ status }) => status === 'success')) return true;
@@ -199,7 +199,7 @@ async function waitForReboot(api: ApiSession, context: PowerContext, note: Power
     if (boot !== undefined) lastAnswerMs = nowMs;
     const seconds = Math.round((nowMs - startMs) / 1000);
     if (boot === undefined && isUnreachable) {
-      const { status } = await serverOf(api, work);
+      const { status } = await findServer(api, work);
       throw refuse(
         `${work.host} is still unreachable ${seconds} s after the ${request}. Its server is ${status}.`,
         'Check its console at Hetzner. If the host comes back, resume the run. ' +
@@ -227,7 +227,7 @@ export async function applyPower(
   preconditions: PowerPreconditions,
   { retryMs }: Pick<HetznerSettings, 'retryMs'>,
 ): Promise<CloudChange[]> {
-  const context: PowerContext = { ...preconditions, work, retryMs, server: await serverOf(api, work) };
+  const context: PowerContext = { ...preconditions, work, retryMs, server: await findServer(api, work) };
   const { note, isOurs } =
     preconditions.noted === undefined ? await writeNote(api, context) : { note: preconditions.noted, isOurs: false };
   const isDone = await waitUntilDone(api, context, note, isOurs);

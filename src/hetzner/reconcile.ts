@@ -95,7 +95,7 @@ export function reconcile(
 }
 
 /** Reasons why the actions would fail halfway. */
-export function obstaclesOf(
+export function findObstacles(
   desired: DesiredBalancer,
   current: CurrentBalancer | undefined,
   { actions, extras }: Difference,

@@ -7,7 +7,7 @@ import type { Action } from './reconcile.ts';
 /** For people who look at Hetzner's console. */
 const LABELS = { 'managed-by': 'keybuzz' };
 
-function healthCheckOf({ health: { protocol, port, interval, timeout, retries, http } }: BalancerService) {
+function encodeHealthCheck({ health: { protocol, port, interval, timeout, retries, http } }: BalancerService) {
   const httpCheck =
     http === undefined
       ? {}
@@ -21,7 +21,7 @@ function serviceBody(service: BalancerService) {
     listen_port: service.listenPort,
     destination_port: service.destinationPort,
     proxyprotocol: service.proxyProtocol,
-    health_check: healthCheckOf(service),
+    health_check: encodeHealthCheck(service),
   };
 }
 
@@ -73,7 +73,14 @@ function change(client: Client, id: number, action: Exclude<Action, { do: 'creat
     case 'update-service': {
       const { service } = action;
       const { protocol, listenPort, destinationPort, proxyProtocol } = service;
-      const parameters = [id, protocol, listenPort, destinationPort, proxyProtocol, healthCheckOf(service)] as const;
+      const parameters = [
+        id,
+        protocol,
+        listenPort,
+        destinationPort,
+        proxyProtocol,
+        encodeHealthCheck(service),
+      ] as const;
       return action.do === 'add-service' ? actions.addService(...parameters) : actions.updateService(...parameters);
     }
   }

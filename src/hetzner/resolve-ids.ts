@@ -18,14 +18,14 @@ export interface Resolved {
 }
 
 /** The network zone of the subnet that contains the address; undefined if there is none for load balancers. */
-function zoneOf({ subnets }: NetworkAnswer, address: string): string | undefined {
+function findZone({ subnets }: NetworkAnswer, address: string): string | undefined {
   const isMatch = ({ type, ip_range }: NetworkAnswer['subnets'][number]) =>
     type !== 'vswitch' && ip_range !== undefined && overlaps(ip_range, address);
   return subnets.find(isMatch)?.network_zone;
 }
 
 /** What else uses the address: "server install-01", "load balancer lb-old", or empty. */
-function holderOf(project: Project, at: { networkId: number; address: string; except: string }): string {
+function findHolder(project: Project, at: { networkId: number; address: string; except: string }): string {
   const { networkId, address, except } = at;
   const server = project.servers.find(({ private_net }) =>
     private_net.some((net) => net.network === networkId && [net.ip, ...net.alias_ips].includes(address)),
@@ -40,7 +40,7 @@ function holderOf(project: Project, at: { networkId: number; address: string; ex
 /** Finds network and servers by their addresses, or returns what prevents it. */
 export function resolve(desired: DesiredBalancer, project: Project): Resolved | Obstacle[] {
   const { name, address } = desired;
-  const networks = project.networks.filter((network) => zoneOf(network, address) !== undefined);
+  const networks = project.networks.filter((network) => findZone(network, address) !== undefined);
   const [network] = networks;
   if (network === undefined || networks.length > 1) {
     const found = networks.map((one) => one.name).join(' and ');
@@ -56,7 +56,7 @@ export function resolve(desired: DesiredBalancer, project: Project): Resolved | 
   }
   const networkId = network.id;
   const obstacles: Obstacle[] = [];
-  const holder = holderOf(project, { networkId, address, except: name });
+  const holder = findHolder(project, { networkId, address, except: name });
   if (holder !== '') {
     obstacles.push({
       reason: `${address} is already used by ${holder}`,
@@ -75,5 +75,5 @@ export function resolve(desired: DesiredBalancer, project: Project): Resolved | 
     return [];
   });
   if (obstacles.length > 0) return obstacles;
-  return { networkId, networkZone: zoneOf(network, address) ?? '', targets };
+  return { networkId, networkZone: findZone(network, address) ?? '', targets };
 }

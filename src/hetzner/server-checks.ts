@@ -3,18 +3,21 @@ import type { DesiredCloud } from '../modules/contract/cloud.ts';
 import type { Project } from './current-state.ts';
 import type { ServerAnswer } from './schemas.ts';
 
-const addressesOf = ({ private_net }: ServerAnswer): string[] => private_net.map(({ ip }) => ip);
+const listAddresses = ({ private_net }: ServerAnswer): string[] => private_net.map(({ ip }) => ip);
 
 const format = (addresses: readonly string[]): string =>
   addresses.length === 0 ? 'no private address' : addresses.join(' and ');
 
 /** How a host's server differs from the inventory; empty if it doesn't. */
-export function faultOf({ host, address }: DesiredCloud['servers'][number], servers: readonly ServerAnswer[]): string {
+export function describeMismatch(
+  { host, address }: DesiredCloud['servers'][number],
+  servers: readonly ServerAnswer[],
+): string {
   const named = servers.find(({ name }) => name === host);
-  const holder = servers.find((server) => addressesOf(server).includes(address));
+  const holder = servers.find((server) => listAddresses(server).includes(address));
   if (named !== undefined && named === holder) return '';
   if (named !== undefined) {
-    const has = addressesOf(named);
+    const has = listAddresses(named);
     const what =
       has.length === 0
         ? `${host} has no private address at Hetzner, should have ${address}`
@@ -31,16 +34,16 @@ export function assessServers(
   { servers: desired, otherServers = [] }: DesiredCloud,
   { servers }: Pick<Project, 'servers'>,
 ): CloudCheck {
-  const faults = desired.map((one) => faultOf(one, servers)).filter((fault) => fault !== '');
+  const faults = desired.map((one) => describeMismatch(one, servers)).filter((fault) => fault !== '');
   const isKnown = (server: ServerAnswer) =>
     otherServers.includes(server.name) ||
-    desired.some(({ host, address }) => host === server.name || addressesOf(server).includes(address));
+    desired.some(({ host, address }) => host === server.name || listAddresses(server).includes(address));
   const unknownServers = servers.filter((server) => !isKnown(server));
   const warnings = unknownServers.map(
-    (server) => `${server.name} (${format(addressesOf(server))}) is not in the inventory`,
+    (server) => `${server.name} (${format(listAddresses(server))}) is not in the inventory`,
   );
   const value = `${desired.length - faults.length}/${desired.length}`;
-  return answerOf('servers', { ...noFindings(), faults, warnings }, { value, text: 'Servers match the inventory' });
+  return buildResult('servers', { ...noFindings(), faults, warnings }, { value, text: 'Servers match the inventory' });
 }
 
 /** A check result, with the same fields as in a host's script output. */
@@ -58,7 +61,7 @@ export interface Findings {
   unknowns: string[];
 }
 
-export function answerOf(
+export function buildResult(
   id: string,
   { faults, warnings, unknowns }: Findings,
   pass: { value: string; text: string },

@@ -36,7 +36,7 @@ export function select(inventory: Pick<Inventory, 'hosts'>, selector: Selector):
 }
 
 /** The port of sshd, which is the same on all hosts. */
-export function sshPortOf({ sshPort = 22 }: Inventory): number {
+export function getSshPort({ sshPort = 22 }: Inventory): number {
   return sshPort;
 }
 
@@ -57,7 +57,7 @@ export function findHost({ hosts }: Pick<Inventory, 'hosts'>, word: string): Hos
 }
 
 /** Like `findHost`, for a name that a host or a service reports: installers and DHCP add domains of their own. */
-export function isNameOf(host: Host, reported: string): boolean {
+export function matchesHost(host: Host, reported: string): boolean {
   return [reported, reported.replace(/\..*/, '')].some((name) => findHost({ hosts: [host] }, name) !== undefined);
 }
 

@@ -8,7 +8,7 @@ export interface Row {
 }
 
 /** What follows the first title: a TAB, or the `;` or `,` of a spreadsheet's CSV. */
-export function delimiterOf(text: string): string {
+export function detectDelimiter(text: string): string {
   return /^[ "]*ENV[ "]*([;,])/im.exec(text)?.[1] ?? '\t';
 }
 

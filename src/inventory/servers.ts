@@ -5,7 +5,7 @@ import { count } from '../core/text.ts';
 import { visibleText } from '../core/visible-text.ts';
 import type { Platform } from './platform-schema.ts';
 import { DEFAULT_PLATFORM, listLoadBalancers } from './platform.ts';
-import { delimiterOf, readRows, type Row } from './rows.ts';
+import { detectDelimiter, readRows, type Row } from './rows.ts';
 
 /** One row of servers.tsv. */
 export interface Host {
@@ -35,7 +35,7 @@ export interface Inventory {
   otherHosts?: Host[];
   /** The settings of platform.yaml, with their defaults. */
   platform: Platform;
-  /** KEYBUZZ_SSH_PORT; read it with `sshPortOf`. */
+  /** KEYBUZZ_SSH_PORT; read it with `getSshPort`. */
   sshPort?: number;
 }
 
@@ -114,12 +114,12 @@ const RULES: Partial<Record<Field, Rule>> = {
   },
 };
 
-function whereOf(line: number, column: number): string {
+function describeCell(line: number, column: number): string {
   return `line ${line}, ${COLUMNS[column]?.title ?? ''} (column ${column + 1})`;
 }
 
 /** The trimmed cells of a row, each on one line, without empty ones after the last column. */
-function cellsOf(row: Row, delimiter: string): string[] {
+function readCells(row: Row, delimiter: string): string[] {
   const cells = [...row.cells];
   const notes = COLUMNS.length - 1;
   while (cells.length > COLUMNS.length && cells.at(-1)?.trim() === '') cells.pop();
@@ -159,10 +159,14 @@ function parseRow(cells: string[], line: number): { host: Host; faults: Validati
     const rule = RULES[field];
     host[field] = KEYS.includes(field) ? cell.toLowerCase().replace(/\p{Dash}/gu, '-') : cell;
     if (CONTROL.test(cell)) {
-      faults.push({ where: whereOf(line, index), what: 'contains a control character', fix: 'Type the cell again.' });
+      faults.push({
+        where: describeCell(line, index),
+        what: 'contains a control character',
+        fix: 'Type the cell again.',
+      });
     } else if (rule !== undefined && !rule.isValid(host[field])) {
       const what = cell === '' ? `is empty, not ${rule.expected}` : `"${cell}" is not ${rule.expected}`;
-      faults.push({ where: whereOf(line, index), what, fix: rule.fix });
+      faults.push({ where: describeCell(line, index), what, fix: rule.fix });
     }
   }
   return { host, faults };
@@ -183,7 +187,7 @@ function duplicateFaults(hosts: readonly Host[], platform: Platform): Validation
       const earlier = seen[kind].get(value);
       if (earlier !== undefined) {
         const what = `${value} already belongs to ${earlier}`;
-        faults.push({ where: whereOf(host.line, index), what, fix: 'Correct one of the two.' });
+        faults.push({ where: describeCell(host.line, index), what, fix: 'Correct one of the two.' });
       } else if (kind === 'address') {
         own.set(value, `${host.name} (line ${host.line}, ${title})`);
       } else {
@@ -205,17 +209,17 @@ function networkFaults(hosts: readonly Host[], { network }: Platform): Validatio
   const more = others.length === 0 ? '' : `, like ${count(others.length, 'other host')}`;
   const what = `${first.privateIp} is outside of the network ${network}${more}`;
   const column = COLUMNS.findIndex(({ field }) => field === 'privateIp');
-  return [{ where: whereOf(first.line, column), what, fix: 'Correct the address, or network in platform.yaml.' }];
+  return [{ where: describeCell(first.line, column), what, fix: 'Correct the address, or network in platform.yaml.' }];
 }
 
 /** The orchestrator's ENV, and the rows that leave in doubt which hosts belong to it. */
-function environmentOf(hosts: readonly Host[]): { env: string; faults: ValidationError[] } {
+function findEnvironment(hosts: readonly Host[]): { env: string; faults: ValidationError[] } {
   const orchestrators = hosts.filter(({ role }) => role === 'orchestrator');
   const deciding = orchestrators.length > 0 ? orchestrators : hosts;
   const [first] = deciding;
   if (first === undefined || hosts.every(({ env }) => env === first.env)) return { env: first?.env ?? '', faults: [] };
   const faults = hosts.flatMap((host) => {
-    const where = whereOf(host.line, 0);
+    const where = describeCell(host.line, 0);
     if (host.env === '') return [{ where, what: 'is empty', fix: "Write the host's environment, such as prod." }];
     if (host.env === first.env || !deciding.includes(host)) return [];
     const what = `can't tell whether to manage "${host.env}" or "${first.env}" (line ${first.line})`;
@@ -230,24 +234,24 @@ function environmentOf(hosts: readonly Host[]): { env: string; faults: Validatio
  */
 export function parseInventory(content: Buffer | string, file: string, platform = DEFAULT_PLATFORM): Inventory {
   const text = visibleText(content);
-  const delimiter = delimiterOf(text);
+  const delimiter = detectDelimiter(text);
   const [header, ...body] = readRows(text, { file, delimiter, columns: COLUMNS.length });
   const titles = COLUMNS.map(({ title }) => title);
-  const found = header === undefined ? [] : cellsOf(header, delimiter).map((title) => title.toUpperCase());
+  const found = header === undefined ? [] : readCells(header, delimiter).map((title) => title.toUpperCase());
   if (header === undefined || titles.some((title, index) => found[index] !== title) || found.length !== titles.length) {
     const what = header === undefined ? 'has no header' : 'is not the expected header';
     const where = `line ${header?.line ?? 1}`;
     const fix = `Start with these columns, separated by TABs: ${titles.join(' ')}`;
     throw configError(file, 'KEYBUZZ_INVENTORY_INVALID', [{ where, what, fix }]);
   }
-  const parsed = body.map((row) => parseRow(cellsOf(row, delimiter), row.line));
+  const parsed = body.map((row) => parseRow(readCells(row, delimiter), row.line));
   const faults = parsed.flatMap((row) => row.faults);
   const hosts = parsed.map((row) => row.host);
   faults.push(...duplicateFaults(hosts, platform));
   if (hosts.length === 0) {
     faults.push({ where: `line ${header.line}`, what: 'no host follows the header', fix: 'Add a row for each host.' });
   }
-  const { env, faults: doubts } = environmentOf(hosts);
+  const { env, faults: doubts } = findEnvironment(hosts);
   const managed = hosts.filter((host) => host.env === env);
   // An invalid row may be the orchestrator's.
   if (faults.length === 0) faults.push(...doubts, ...networkFaults(managed, platform));

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { RedisEndpoint } from '../config/index.ts';
 import { DefectError } from '../core/errors.ts';
 import type { Secret } from '../core/secret.ts';
-import { type Alerts, alertsOf, openAlerts } from './alerts/alerts.ts';
+import { type Alerts, assembleAlerts, openAlerts } from './alerts/alerts.ts';
 import { type FreezeSwitch, openFreeze } from './approvals/change-freeze.ts';
 import {
   type Decision,
@@ -20,17 +20,17 @@ import { type Digests, openDigests } from './outbox/daily-digest.ts';
 import { alertReports, consumeReports, runReports } from './outbox/outbox.ts';
 import type { RunEvent, EventBody } from './run/events.ts';
 import { applyEvent, reduce } from './run/reduce.ts';
-import { type StartRequest, checkRunId, runIdOf } from './run/run-id.ts';
+import { type StartRequest, checkRunId, deriveRunId } from './run/run-id.ts';
 import type { RunState } from './run/state.ts';
 import { readAdopted } from './store/adopted.ts';
 import { tryAppend } from './store/append.ts';
 import { openIdempotencyKeys, staleInteraction } from './store/idempotency-keys.ts';
-import { keysOf } from './store/keys.ts';
+import { createKeys } from './store/keys.ts';
 import { type MessageRefs, openMessageRefs } from './store/message-refs.ts';
 import { consume, openQueues, type Queues } from './store/queues.ts';
 import { type SharedRateLimits, sharedRateLimits } from './store/rate-limiter.ts';
 import { openSharedClock } from './store/redis-clock.ts';
-import { answered, openRedis } from './store/redis.ts';
+import { withRedisErrors, openRedis } from './store/redis.ts';
 import { cacheLogs, nextEvent, openLog, readEvents, type LogStore } from './store/run-log.ts';
 import type { Closer, ConsumeOptions, ReportOptions, Interaction } from './store/types.ts';
 import { firstBrokenEvent, readWritten } from './store/verify-chain.ts';
@@ -150,7 +150,7 @@ async function appendRequest(store: LogStore, request: StartRequest) {
   const body: EventBody = { type: 'run.requested', ...request };
   await store.clock.sync();
   for (let round = 0; ; round += 1) {
-    const runId = runIdOf(request.interaction, round);
+    const runId = deriveRunId(request.interaction, round);
     const event = nextEvent(undefined, body, store.clock.nowMs());
     const state = applyEvent(runId, undefined, event);
     if (await tryAppend(store, runId, [event], state)) return { state, duplicate: false };
@@ -165,7 +165,7 @@ export function openEngine(options: EngineOptions): Engine {
   const { endpoint, prefix, sweepMs, warn } = options;
   const base = openBase(options);
   const { store, queues } = base;
-  const keys = keysOf(prefix);
+  const keys = createKeys(prefix);
   const reporting = { endpoint, store, sweepMs, warn };
   const logs = cacheLogs(store);
 
@@ -186,7 +186,7 @@ export function openEngine(options: EngineOptions): Engine {
       return started;
     },
     ...decisionMethods(base, warn),
-    unreviewed: async () => loadAll(await answered(store.redis.zrange(keys.unreviewed, 0, '-1'))),
+    unreviewed: async () => loadAll(await withRedisErrors(store.redis.zrange(keys.unreviewed, 0, '-1'))),
     adopted: () => readAdopted(store),
     audit: openAudit(store),
     ...openFreeze(store),
@@ -196,7 +196,7 @@ export function openEngine(options: EngineOptions): Engine {
     firstBrokenEvent: async (runId) => firstBrokenEvent(await readWritten(store, checkRunId(runId))),
     async runs({ limit, openOnly }) {
       const from = openOnly ? keys.open : keys.runs;
-      const ids = await answered(
+      const ids = await withRedisErrors(
         openOnly ? store.redis.zrange(from, 0, '-1') : store.redis.zrange(from, 0, `${limit - 1}`, 'REV'),
       );
       const states = await loadAll(ids);
@@ -204,7 +204,7 @@ export function openEngine(options: EngineOptions): Engine {
       return states.slice(0, limit);
     },
     async output(runId, step, host) {
-      return (await answered(store.redis.hget(keys.output(checkRunId(runId)), `${step}.${host}`))) ?? '';
+      return (await withRedisErrors(store.redis.hget(keys.output(checkRunId(runId)), `${step}.${host}`))) ?? '';
     },
     ...openMaintenanceLocks(base, warn),
     watch: (runId, watching) => watchRun(store, checkRunId(runId), watching),
@@ -221,13 +221,13 @@ export function openEngine(options: EngineOptions): Engine {
       }),
     consumeReports: (handle, options) =>
       consumeReports({ ...reporting, kind: runReports(prefix, queues), ...options }, handle),
-    messageRefs: openMessageRefs({ ...store, keyOf: (runId) => keys.messageRefs(checkRunId(runId)) }),
-    alerts: alertsOf(store, openAlerts(store, queues, warn), (handle, options) =>
+    messageRefs: openMessageRefs({ ...store, toKey: (runId) => keys.messageRefs(checkRunId(runId)) }),
+    alerts: assembleAlerts(store, openAlerts(store, queues, warn), (handle, options) =>
       consumeReports({ ...reporting, kind: alertReports(prefix, queues), ...options }, handle),
     ),
     digests: openDigests(endpoint, store, warn),
     nowMs: () => store.clock.nowMs(),
-    ping: () => answered(store.redis.ping()).then(() => undefined),
+    ping: () => withRedisErrors(store.redis.ping()).then(() => undefined),
     close: base.close,
   };
 }

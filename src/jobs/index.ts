@@ -20,7 +20,7 @@ export {
   HOSTS_SUBJECT,
   MONITOR_SUBJECT,
   POLICY_SUBJECT,
-  severityOf,
+  findSeverity,
   type Alert,
   type AlertCheck,
   type AlertEvent,

@@ -1,6 +1,6 @@
 import { hostname } from 'node:os';
 import type { RedisEndpoint } from '../config/index.ts';
-import { sentenceOf } from '../core/errors.ts';
+import { explainError } from '../core/errors.ts';
 import type { Secret } from '../core/secret.ts';
 import { openHetzner } from '../hetzner/index.ts';
 import type { Inventory } from '../inventory/index.ts';
@@ -15,13 +15,13 @@ import {
 import { type Alerts, openAlerts, alertReporter } from './alerts/alerts.ts';
 import { watchCondition, type ConditionWatch } from './alerts/condition-alerts.ts';
 import { KNOWN_HOSTS_SUBJECT } from './alerts/state.ts';
-import { readFreeze, changeFreezeOf, type ChangeFreeze } from './approvals/change-freeze.ts';
+import { readFreeze, toChangeFreeze, type ChangeFreeze } from './approvals/change-freeze.ts';
 import { openBase, processName } from './engine.ts';
 import { openLocks } from './locks/locks.ts';
 import { startMonitor } from './monitor/monitor.ts';
 import { openCredentials, type Credentials } from './steps/credentials.ts';
 import type { WorkerContext } from './steps/worker-context.ts';
-import { answered, checkDurability } from './store/redis.ts';
+import { withRedisErrors, checkDurability } from './store/redis.ts';
 import type { Closer } from './store/types.ts';
 import { startAdvancing } from './worker/worker.ts';
 
@@ -64,7 +64,7 @@ export interface StartedWorker {
 const RUNS_AT_ONCE = 20;
 
 /** Hetzner's slow actions take minutes. */
-const HETZNER_PACE = { retryMs: 500, pollMs: 500, patienceMs: 120_000 };
+const HETZNER_PACE = { retryMs: 500, pollMs: 500, apiTimeoutMs: 120_000 };
 
 function openProject(hcloud: WorkerSettings['hcloud']) {
   if (hcloud?.token === undefined) return undefined;
@@ -98,7 +98,7 @@ function watchKnownHosts(file: KnownHostsFile, parts: Pick<ConditionWatch, 'aler
     look() {
       const error = file.error();
       // An alert holds 300 characters: a long path loses its start.
-      return error === undefined ? '' : sentenceOf(error).slice(-300);
+      return error === undefined ? '' : explainError(error).slice(-300);
     },
     gone: 'no worker runs on that machine any more',
   });
@@ -143,7 +143,7 @@ export async function startWorker(settings: WorkerSettings): Promise<StartedWork
     unreachableMs: settings.unreachableMs,
     async changeFreeze() {
       const freeze = await readFreeze(base.store);
-      return freeze === undefined ? settings.window?.(base.store.clock.nowMs()) : changeFreezeOf(freeze);
+      return freeze === undefined ? settings.window?.(base.store.clock.nowMs()) : toChangeFreeze(freeze);
     },
     warn,
   };
@@ -158,7 +158,7 @@ export async function startWorker(settings: WorkerSettings): Promise<StartedWork
   const stop = await startAdvancing(context, { endpoint, concurrency: RUNS_AT_ONCE, sweepMs });
   return {
     async ping() {
-      await answered(base.store.redis.ping());
+      await withRedisErrors(base.store.redis.ping());
     },
     async close() {
       await Promise.all([stop(), stopMonitor(), unwatch(), unwatchKnownHosts()]);

@@ -10,12 +10,12 @@ import {
   type SubjectState,
 } from '../jobs/alerts/state.ts';
 import type { RunState } from '../jobs/run/state.ts';
-import { explanationOf, type CheckResult } from '../modules/contract/checks.ts';
+import { pickExplanation, type CheckResult } from '../modules/contract/checks.ts';
 import { findModule } from '../modules/index.ts';
 import { hostServices } from '../modules/services/index.ts';
 import type { Action } from './message/actions.ts';
 import { age } from './platform.ts';
-import { healthOf, type Health } from './run/health.ts';
+import { assessHealth, type Health } from './run/health.ts';
 import type { Fact, Message, Part } from './message/message.ts';
 import { bold, code, join, link, mark, person, quoted, say, time, type Mark, type Text } from './message/rich-text.ts';
 import { adoptedActions } from './run/adopted-actions.ts';
@@ -44,7 +44,7 @@ const TITLES: Readonly<Record<string, string>> = {
 };
 
 /** The checks that still alarm, or all of them once the alert is resolved. */
-function checksOf(alert: Alert): CheckResult[] {
+function listAlarmingChecks(alert: Alert): CheckResult[] {
   const open = alarming(alert);
   const shown = open.length > 0 ? open : Object.entries(alert.checks);
   // The newest failure leads: an old one must not hide it.
@@ -54,7 +54,7 @@ function checksOf(alert: Alert): CheckResult[] {
     answer,
     value,
     text,
-    ...explanationOf({ stopped, cause }),
+    ...pickExplanation({ stopped, cause }),
   }));
 }
 
@@ -82,7 +82,7 @@ function causeOfHosts(checks: readonly CheckResult[]): Cause {
 /** What an alert is about, in one sentence: the cause, not the checks that failed because of it. */
 export function causeOfAlert(alert: Alert): Cause {
   const { subject } = alert;
-  const checks = checksOf(alert);
+  const checks = listAlarmingChecks(alert);
   const known = TITLES[subject];
   if (known !== undefined) return { mark: 'degraded', headline: known, consequence: checks[0]?.text ?? '' };
   if (subject === HOSTS_SUBJECT) return causeOfHosts(checks);
@@ -94,7 +94,7 @@ export function causeOfAlert(alert: Alert): Cause {
   const module = findModule(subject);
   if (module === undefined)
     return { mark: 'degraded', headline: `${subject}: ${checks[0]?.text ?? ''}`, consequence: '' };
-  const health: Health = healthOf(module, { results: checks, unreachable: [] });
+  const health: Health = assessHealth(module, { results: checks, unreachable: [] });
   const { state, cause } = health;
   const isNamed = cause.startsWith(module.title);
   const headline = state === 'down' ? `${module.title} is down` : isNamed ? cause : `${module.title}: ${cause}`;
@@ -130,16 +130,16 @@ function peopleLines({ alert, subject }: AlertView): Text[] {
   ];
 }
 
-function fixesOf({ alert, isAdopted }: AlertView): Action[] {
+function offerFixes({ alert, isAdopted }: AlertView): Action[] {
   const module = findModule(alert.subject);
-  const checks = checksOf(alert);
+  const checks = listAlarmingChecks(alert);
   if (module === undefined) return [];
   if (module === hostServices) return checks[0]?.stopped?.flatMap(serviceActions) ?? [];
   if (isAdopted === true) return adoptedActions(module, checks);
   return 'deploy' in module.operations ? [{ id: 'alert_deploy', value: module.name, label: 'Plan a fix' }] : [];
 }
 
-function actionsOf(view: AlertView): Action[] {
+function offerActions(view: AlertView): Action[] {
   const { alert, subject } = view;
   const module = findModule(alert.subject);
   const { id: value } = alert;
@@ -147,7 +147,7 @@ function actionsOf(view: AlertView): Action[] {
     ...(alert.acknowledged === undefined
       ? [{ id: 'alert_ack', value, label: 'Acknowledge', style: 'primary' } as const]
       : []),
-    ...fixesOf(view),
+    ...offerFixes(view),
     ...(subject.silence === undefined
       ? [
           { id: 'silence', value: `${value} 1h`, label: 'Silence for 1 hour', isMinor: true } as const,
@@ -178,19 +178,19 @@ export function alertMessage(view: AlertView): Message {
     notification: [`${headline}${meaning === '' ? '' : `. ${meaning}`}`],
     lines: [...(meaning === '' ? [] : [quoted(meaning)]), ...peopleLines(view)],
     parts: [{ kind: 'facts', facts: [{ label: 'Since', value: [time(alert.openedAt)] }, ...changeFact(view)] }],
-    actions: actionsOf(view),
+    actions: offerActions(view),
   };
 }
 
 /** The first reply: which checks failed, for whoever looks closer. */
 export function failedChecksMessage(alert: Alert): Message {
-  const checks = checksOf(alert);
+  const checks = listAlarmingChecks(alert);
   if (alert.subject === hostServices.name) {
     return { title: [count(checks.length, 'problem')], lines: checks.map(({ text }) => [text]) };
   }
   const module = findModule(alert.subject);
   const all = module?.checks ?? [];
-  const health = module === undefined ? undefined : healthOf(module, { results: checks, unreachable: [] });
+  const health = module === undefined ? undefined : assessHealth(module, { results: checks, unreachable: [] });
   return {
     title: [`${checks.length} of ${count(all.length, 'check')} failed`],
     // Neither the headline of an outage nor the checks' lines say which node has stopped.

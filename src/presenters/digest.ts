@@ -6,9 +6,9 @@ import type { Module } from '../modules/contract/module.ts';
 import { isChange } from '../modules/contract/plan.ts';
 import { causeOfAlert } from './alert-messages.ts';
 import type { Message, Part } from './message/message.ts';
-import { platformOf, type Platform, type PlatformFacts } from './platform.ts';
+import { summarizePlatform, type Platform, type PlatformFacts } from './platform.ts';
 import { bold, link, mark, say, time, type Text } from './message/rich-text.ts';
-import { wordsOf } from './run/words.ts';
+import { chooseWords } from './run/words.ts';
 
 export interface DigestFacts extends Omit<PlatformFacts, 'modules'> {
   modules: readonly (Pick<Module, 'name' | 'title' | 'checks'> & { hosts: readonly string[] })[];
@@ -40,7 +40,7 @@ export interface Digest {
 const DAY_MS = 24 * 3_600_000;
 
 /** Certificates, backups, software and failovers that need work soon. */
-function dueOf({ modules, latestResults, monitored, proofs }: DigestFacts): string[] {
+function listDue({ modules, latestResults, monitored, proofs }: DigestFacts): string[] {
   const upkeep = modules.flatMap(({ name, title, checks }) => {
     const results = latestResults.find(({ module }) => module === name)?.results ?? [];
     const isDue = ({ check, answer }: CheckResult) =>
@@ -56,16 +56,16 @@ function dueOf({ modules, latestResults, monitored, proofs }: DigestFacts): stri
 }
 
 /** The digest, from stored results alone. */
-export function digestOf(facts: DigestFacts): Digest {
+export function buildDigest(facts: DigestFacts): Digest {
   const { now, subjects, newest, open, unreviewed } = facts;
   const isRecent = ({ endedAt = '' }: RunState) => Date.parse(now) - Date.parse(endedAt) < DAY_MS;
   return {
-    platform: platformOf(facts),
+    platform: summarizePlatform(facts),
     approvals: open.filter(({ status }) => status === 'waiting-approval'),
     paused: open.filter(({ status }) => status === 'paused'),
     unreviewed: [...unreviewed],
     alerts: subjects.filter(({ alert, silence }) => alert !== undefined && !alert.acknowledged && !silence),
-    due: dueOf(facts),
+    due: listDue(facts),
     changes: newest.filter((run) => isRecent(run) && !run.previewOnly && run.plan.steps.some(isChange)),
   };
 }
@@ -83,24 +83,25 @@ const ENDINGS = {
 const list = (title: string, lines: readonly Text[]): Part[] =>
   lines.length === 0 ? [] : [{ kind: 'lines', lines: [[bold(title)], ...lines.map((line) => say`• ${line}`)] }];
 
-/** The daily message. `linkOf`: the address of a run's or an alert's message; empty when there is none. */
-export function digestMessage(digest: Digest, linkOf: (id: string) => string): Message {
+/** The daily message. `formatLink`: the address of a run's or an alert's message; empty when there is none. */
+export function digestMessage(digest: Digest, formatLink: (id: string) => string): Message {
   const { platform, approvals, paused, unreviewed, alerts, due, changes } = digest;
   const needed: Text[] = [
     ...approvals.map((run): Text => {
-      const what = link(linkOf(run.runId), `Approve ${wordsOf(run).noun}`);
+      const what = link(formatLink(run.runId), `Approve ${chooseWords(run).noun}`);
       return say`${mark('needs-answer')} ${what}, expires ${time(run.approval?.expiresAt ?? '')}`;
     }),
     ...paused.map(
-      (run) => say`${mark('degraded')} ${link(linkOf(run.runId), `Resume or abandon ${wordsOf(run).noun}`)}`,
+      (run) => say`${mark('degraded')} ${link(formatLink(run.runId), `Resume or abandon ${chooseWords(run).noun}`)}`,
     ),
     ...unreviewed.map(
-      (run) => say`${mark('seen')} ${link(linkOf(run.runId), `Review ${wordsOf(run).noun}`)}, run without approval`,
+      (run) =>
+        say`${mark('seen')} ${link(formatLink(run.runId), `Review ${chooseWords(run).noun}`)}, run without approval`,
     ),
     ...alerts.flatMap(({ alert }) =>
       alert === undefined
         ? []
-        : [say`${mark('degraded')} ${link(linkOf(alert.id), causeOfAlert(alert).headline)}, not acknowledged`],
+        : [say`${mark('degraded')} ${link(formatLink(alert.id), causeOfAlert(alert).headline)}, not acknowledged`],
     ),
   ];
   const { modules, hosts } = platform;
@@ -122,7 +123,7 @@ export function digestMessage(digest: Digest, linkOf: (id: string) => string): M
         'Since yesterday',
         changes.map((run) => {
           const how = run.ending === undefined ? 'running' : ENDINGS[run.ending.ending];
-          return say`${link(linkOf(run.runId), run.command)}, ${run.person.name}: ${how}`;
+          return say`${link(formatLink(run.runId), run.command)}, ${run.person.name}: ${how}`;
         }),
       ),
       ...(isQuiet && healthy === modules.length ? [] : [{ kind: 'note', text: [status] } as const]),

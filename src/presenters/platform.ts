@@ -1,6 +1,6 @@
 import type { Monitored, LatestResults } from '../jobs/alerts/latest-results.ts';
 import type { Module } from '../modules/contract/module.ts';
-import { healthOf, STATES, type ModuleState } from './run/health.ts';
+import { assessHealth, STATES, type ModuleState } from './run/health.ts';
 
 export interface PlatformFacts {
   /** ISO 8601, UTC. */
@@ -49,7 +49,7 @@ function assessModule(
   if (isOld(latest, schedule, now)) return unknown(`last checked ${age(latest.at, now)} ago`);
   if (latest.problem !== '') return unknown(latest.problem);
   if (latest.isAbsent === true) return { state: 'not-deployed', cause: '' };
-  const { state, cause } = healthOf(module, latest);
+  const { state, cause } = assessHealth(module, latest);
   return { state, cause };
 }
 
@@ -77,7 +77,7 @@ function countHosts({ modules }: PlatformFacts, current: readonly LatestResults[
 }
 
 /** The platform's state, from these facts alone. */
-export function platformOf(facts: PlatformFacts): Platform {
+export function summarizePlatform(facts: PlatformFacts): Platform {
   const { now, modules, latestResults, monitored } = facts;
   const current = latestResults
     .filter((latest) => {

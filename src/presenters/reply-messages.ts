@@ -1,4 +1,4 @@
-import { BusyError, ExternalError, HostError, KeybuzzError, sentenceOf } from '../core/errors.ts';
+import { BusyError, ExternalError, HostError, KeybuzzError, explainError } from '../core/errors.ts';
 import { count } from '../core/text.ts';
 import type { LockInfo } from '../jobs/locks/locks.ts';
 import type { RunState } from '../jobs/run/state.ts';
@@ -72,7 +72,7 @@ function runsMessage({ runs }: Of<'runs'>): Message {
   return { title: [bold(count(runs.length, 'run'))], parts: [{ kind: 'table', columns, rows: runs.map(runRow) }] };
 }
 
-function holderOf({ run, owner }: LockInfo): Text {
+function describeHolder({ run, owner }: LockInfo): Text {
   if (run !== '') return say`${owner}'s run ${code(run)}`;
   return [owner === '' ? 'free for the next run' : owner];
 }
@@ -82,7 +82,7 @@ function locksMessage({ locks, changeFreeze }: Of<'locks'>): Message {
   if (locks.length === 0) return { title: ['No locks'], lines: frozen };
   const rows = locks.map((lock): Text[] => [
     [code(lock.lock)],
-    holderOf(lock),
+    describeHolder(lock),
     lock.since === '' ? [] : say`since ${time(lock.since)}`,
     [lock.reason],
     lock.queue.length === 0 ? [] : [`waiting: ${lock.queue.join(', ')}`],
@@ -150,7 +150,7 @@ function permissionMessage({ explanation }: Of<'permission'>): Message {
   return { mark: mark[decision], title: quoted(sentence), lines: [quoted(fix)] };
 }
 
-function secretMessage({ uri, secret }: Of<'totp-enrol'>): Message {
+function secretMessage({ uri, secret }: Of<'totp-enroll'>): Message {
   return {
     title: ['Enter this secret in your authenticator app. It is shown only once.'],
     // A notification must not show the secret.
@@ -227,7 +227,7 @@ export function replyMessage(reply: Reply): Message {
         title: ['Change freeze is off'],
         lines: reply.paused.map((run) => say`Paused: ${typed(`resume ${run}`)}`),
       };
-    case 'totp-enrol':
+    case 'totp-enroll':
       return secretMessage(reply);
     case 'totp':
       return {
@@ -248,7 +248,7 @@ const VALUE_CHARS_MAX = 300;
  * What went wrong, why, and one next action. `command` is offered again if it may work later.
  */
 export function errorMessage(error: unknown, command = ''): Message {
-  if (!(error instanceof KeybuzzError)) return { mark: 'failed', title: quoted(sentenceOf(error)) };
+  if (!(error instanceof KeybuzzError)) return { mark: 'failed', title: quoted(explainError(error)) };
   const { message, fix, meant, group } = error;
   const mayPass = error instanceof ExternalError || error instanceof HostError || error instanceof BusyError;
   const next = meant ?? (mayPass ? command : '');

@@ -70,7 +70,7 @@ export type Reply =
   | { kind: 'audit-export'; title: string; since: string; lines: string[]; isCut: boolean }
   | { kind: 'audit-verified'; verified: Verified }
   /** A new secret for the person's app, shown only to them; it is valid once confirmed. */
-  | { kind: 'totp-enrol'; person: Person; uri: string; secret: string }
+  | { kind: 'totp-enroll'; person: Person; uri: string; secret: string }
   /** `person`: whose codes are valid now, or were reset. */
   | { kind: 'totp'; did: 'confirm' | 'forget'; person: Person }
   /** Break-glass runs that nobody else has reviewed, the oldest first. */

@@ -4,7 +4,7 @@ import type { Answer, CheckResult, CheckSpec } from '../modules/contract/checks.
 import type { Module, ServiceSummary } from '../modules/contract/module.ts';
 import type { Action } from './message/actions.ts';
 import { ANSWER_MARKS } from './run/checklist-message.ts';
-import { healthOf, type Health, type ModuleState } from './run/health.ts';
+import { assessHealth, type Health, type ModuleState } from './run/health.ts';
 import { describePassed } from './run/results.ts';
 import type { Fact, Message } from './message/message.ts';
 import { bold, join, mark, plainText, quoted, say, type Text } from './message/rich-text.ts';
@@ -18,7 +18,7 @@ function factValue(value: string, counts = ''): string {
   return counts === '' ? text : `${text} ${counts}`;
 }
 
-function factsOf({ facts }: ServiceSummary, results: readonly CheckResult[]): Fact[] {
+function listFacts({ facts }: ServiceSummary, results: readonly CheckResult[]): Fact[] {
   return facts.flatMap(({ label, check, counts }) => {
     const found = results.find((one) => one.check === check);
     return found === undefined ? [] : [{ label, value: [factValue(found.value, counts)] }];
@@ -92,9 +92,9 @@ export function statusMessage(module: Shown, run: StatusRun): Message {
   const unreachable = hosts.filter(({ status, fix }) => status === 'unknown' || fix !== '');
   const health: Health = isAbsent
     ? { state: 'not-deployed', cause: '', isNodeDown: false }
-    : healthOf(module, { results: checks, unreachable });
+    : assessHealth(module, { results: checks, unreachable });
   const { state } = health;
-  const facts = module.service === undefined || isAbsent ? [] : factsOf(module.service, checks);
+  const facts = module.service === undefined || isAbsent ? [] : listFacts(module.service, checks);
   const actions = nextActions(module, state, run);
   const title = stateTitle(module, health);
   if (state === 'healthy') {
@@ -128,7 +128,7 @@ export function checkLines(checks: readonly CheckSpec[], results: readonly Check
 /** All checks of a module. */
 export function checksMessage(module: Shown, results: readonly CheckResult[]): Message {
   const { title, checks } = module;
-  const { cause, isNodeDown } = healthOf(module, { results, unreachable: [] });
+  const { cause, isNodeDown } = assessHealth(module, { results, unreachable: [] });
   return {
     title: say`${bold(title)}: ${describePassed(results)}`,
     lines: isNodeDown ? [[cause]] : [],

@@ -2,7 +2,7 @@ export { readPrivateKey } from './connection/authentication.ts';
 export { createSshPool, type SshPool, type SshPoolOptions } from './connection/pool.ts';
 export { scanHostKey } from './connection/connect.ts';
 export { keyMismatch } from './connection/host-errors.ts';
-export { fingerprintOf } from './known-hosts/read.ts';
+export { formatFingerprint } from './known-hosts/read.ts';
 export {
   findKnownKeys,
   loadKnownHosts,
@@ -28,10 +28,10 @@ export { followDetached, type FollowRequest } from './detached/follow.ts';
 export type { ScriptResult } from './protocol/result.ts';
 export { type ProtocolLine } from './protocol/lines.ts';
 export {
-  directoryNameOf,
+  formatDirectoryName,
   LAST_LINE,
   RunKey,
-  unitNameOf,
+  formatUnitName,
   type AssembledScript,
   type Inputs,
   type SshTarget,

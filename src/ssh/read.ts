@@ -10,7 +10,7 @@ import {
   endingOfSignal,
   endingOfTimeout,
   endingUnknown,
-  resultOf,
+  toScriptResult,
   type Ending,
   type ScriptResult,
 } from './protocol/result.ts';
@@ -64,9 +64,9 @@ export async function runRead(pool: SshPool, target: SshTarget, request: ReadReq
       reader = newReader(request);
       end = await attempt();
     }
-    return resultOf(endingOfEnd(end, { target, timeoutSeconds: request.timeoutSeconds }), reader.end());
+    return toScriptResult(endingOfEnd(end, { target, timeoutSeconds: request.timeoutSeconds }), reader.end());
   } catch (error) {
-    return resultOf(endingOfError(error, request.signal), reader.end());
+    return toScriptResult(endingOfError(error, request.signal), reader.end());
   }
 }
 

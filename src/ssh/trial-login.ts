@@ -4,7 +4,7 @@ import { createRedact } from '../core/secret.ts';
 import { execScript } from './connection/exec-script.ts';
 import type { SshPool } from './connection/pool.ts';
 import { createOutputReader } from './protocol/output.ts';
-import { resultOf, type ScriptResult } from './protocol/result.ts';
+import { toScriptResult, type ScriptResult } from './protocol/result.ts';
 import type { SshTarget } from './protocol/target.ts';
 import { buildAssignments, wrap } from './protocol/transport.ts';
 import { endingOfEnd, endingOfError, type ReadRequest } from './read.ts';
@@ -81,5 +81,5 @@ export async function tryLogin(
   );
   tunnel.push(null);
   tunnel.once('end', () => tunnel.destroy());
-  return { result: resultOf(ending, reader.end()), refusal: await (login ?? NO_CONNECTION) };
+  return { result: toScriptResult(ending, reader.end()), refusal: await (login ?? NO_CONNECTION) };
 }

@@ -24,7 +24,7 @@ export interface Diagnosis {
 const isOpen = ({ answer }: Finding): boolean => answer === 'fail' || answer === 'unknown';
 
 /** The next step is the first fix, so findings come in the order in which to fix them. */
-export function diagnosisOf(checks: readonly Finding[]): Diagnosis {
+export function buildDiagnosis(checks: readonly Finding[]): Diagnosis {
   const next = checks.filter(isOpen).find(({ fix }) => fix !== '')?.fix ?? 'keybuzz status';
   return { kind: 'doctor', checks, next };
 }

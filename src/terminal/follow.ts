@@ -5,7 +5,7 @@ import { answerMessage } from '../presenters/answer-message.ts';
 import type { Action } from '../presenters/message/actions.ts';
 import type { Message } from '../presenters/message/message.ts';
 import { join, say } from '../presenters/message/rich-text.ts';
-import { approvalMessage, isDiffLong, planMessage, riskOf, type Approvers } from '../presenters/run/plan.ts';
+import { approvalMessage, isDiffLong, planMessage, describeRisk, type Approvers } from '../presenters/run/plan.ts';
 import { pausedMessage, resultMessage, runMessage } from '../presenters/run/messages.ts';
 import { stepDetail } from '../presenters/run/progress.ts';
 import { plainLine, renderMessage } from './render-message.ts';
@@ -44,7 +44,7 @@ const diffAction = (state: RunState, command: string): Action[] =>
   isDiffLong(state) ? [{ id: 'retry', value: `${command} --diff`, label: 'Full diff' }] : [];
 
 /** What a run waits for people to decide; undefined when it doesn't. */
-export function questionOf(state: RunState, approvers: Approvers): Message | undefined {
+export function findQuestion(state: RunState, approvers: Approvers): Message | undefined {
   if (state.status === 'paused') return pausedMessage(state);
   if (state.status !== 'waiting-approval') return undefined;
   const { lines = [], actions = [], ...message } = approvalMessage(state, approvers);
@@ -71,7 +71,7 @@ function planAnswer(state: RunState, withDiff: boolean): Message {
   const { command } = state;
   return {
     ...planMessage(state, withDiff),
-    lines: [[riskOf(state)]],
+    lines: [[describeRisk(state)]],
     actions: [
       { id: 'retry', value: command.replace(/^plan/, 'deploy'), label: 'Apply' },
       ...(withDiff ? [] : diffAction(state, command)),
@@ -97,7 +97,7 @@ export function progressLines(before: RunState, after: RunState, options: Follow
   const isPlanned = preview?.locked === false && preview.changes.length > 0 && before.preview?.hash !== preview.hash;
   if (isPlanned && !isQuestion(after)) messages.push(planMessage(after, withDiff));
   const isNew = before.status !== status || before.approval?.id !== approval?.id;
-  const question = isNew ? questionOf(after, approvers) : undefined;
+  const question = isNew ? findQuestion(after, approvers) : undefined;
   if (question !== undefined) messages.push(question);
   if (isNew && status === 'ended') messages.push(endMessage(after, options));
   const shown = messages.map((message) => renderMessage(message, style));

@@ -1,6 +1,6 @@
 import type { Reply } from '../commands/index.ts';
-import { KeybuzzError, sentenceOf } from '../core/errors.ts';
-import { checklistOf } from '../presenters/run/checklist.ts';
+import { KeybuzzError, explainError } from '../core/errors.ts';
+import { buildChecklist } from '../presenters/run/checklist.ts';
 import type { Diagnosis } from './doctor.ts';
 
 /** What `--json` prints; docs/terminal.md describes it. `format` changes when a field changes its meaning. */
@@ -20,7 +20,7 @@ export interface JsonFailure {
 
 /** The document for a reply; that of `validate` has its checklist. */
 export function jsonOfReply(reply: Reply | Diagnosis, exit: number): JsonReply {
-  const checklist = reply.kind === 'started' || reply.kind === 'run' ? checklistOf(reply.state) : undefined;
+  const checklist = reply.kind === 'started' || reply.kind === 'run' ? buildChecklist(reply.state) : undefined;
   return { format: 1, exit, reply: checklist === undefined ? reply : ({ ...reply, checklist } as Reply) };
 }
 
@@ -32,7 +32,7 @@ export function jsonOfError(error: unknown, exit: number): JsonFailure {
     exit,
     error: {
       code: known ? error.code : 'KEYBUZZ_DEFECT',
-      message: known ? error.message : sentenceOf(error),
+      message: known ? error.message : explainError(error),
       fix: known ? error.fix : '',
     },
   };

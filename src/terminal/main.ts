@@ -4,7 +4,7 @@ import type { Engine, RunState } from '../jobs/index.ts';
 import { planMessage, type Approvers } from '../presenters/run/plan.ts';
 import { errorMessage, replyMessage } from '../presenters/reply-messages.ts';
 import { EXIT, exitCodeOfError, exitCodeOfReply, exitCodeOfRun } from './exit-code.ts';
-import { currentLine, isQuestion, progressLines, questionOf } from './follow.ts';
+import { currentLine, isQuestion, progressLines, findQuestion } from './follow.ts';
 import { jsonOfError, jsonOfReply } from './json.ts';
 import { renderMessage } from './render-message.ts';
 import type { Style } from './text.ts';
@@ -15,7 +15,7 @@ export interface Terminal {
   execute(commandText: string): Promise<Reply>;
   engine: Pick<Engine, 'watch' | 'hasWorker'>;
   /** Who is asked to approve a run. */
-  approversOf: (state: RunState) => Approvers;
+  findApprovers: (state: RunState) => Approvers;
   write(text: string): void;
   writeError(text: string): void;
   style: Style;
@@ -90,7 +90,7 @@ async function followLive(terminal: Terminal, run: RunState, options: Options): 
     terminal.write(`${isScreen ? ERASE_LINE : ''}${lines.map((line) => `${line}\n`).join('')}${current}`);
   let before = run;
   const last = await follow(terminal, run.runId, (state) => {
-    const lines = progressLines(before, state, { ...options, style, approvers: terminal.approversOf(state) });
+    const lines = progressLines(before, state, { ...options, style, approvers: terminal.findApprovers(state) });
     write(lines, isScreen && !isSettled(state) ? currentLine(state, style) : '');
     before = state;
   });
@@ -118,7 +118,7 @@ async function runJson(terminal: Terminal, options: Options): Promise<number> {
 
 /** The reply as lines; none if the answer follows with the end of the run. */
 function replyLines(reply: Reply, terminal: Terminal, { isDetached, withDiff }: Options): string[] {
-  const { style, approversOf } = terminal;
+  const { style, findApprovers } = terminal;
   if (reply.kind === 'audit-export') {
     if (reply.isCut) terminal.writeError('There are more events than one export can hold. Narrow it down.\n');
     return reply.lines.map(printableJson);
@@ -127,7 +127,7 @@ function replyLines(reply: Reply, terminal: Terminal, { isDetached, withDiff }: 
   if (reply.kind !== 'run') return renderMessage(replyMessage(reply), style);
   const { state } = reply;
   const shown = renderMessage(withDiff ? planMessage(state, true) : replyMessage(reply), style);
-  const question = questionOf(state, approversOf(state));
+  const question = findQuestion(state, findApprovers(state));
   return question === undefined ? shown : [...shown, '', ...renderMessage(question, style)];
 }
 

@@ -1,4 +1,4 @@
-import { commandOf, type Action } from '../presenters/message/actions.ts';
+import { toCommand, type Action } from '../presenters/message/actions.ts';
 import type { Fact, Message, Part, Table } from '../presenters/message/message.ts';
 import type { Mark, Text } from '../presenters/message/rich-text.ts';
 import {
@@ -7,7 +7,7 @@ import {
   formatTable,
   formatTime,
   paint,
-  widthOf,
+  measureWidth,
   wrap,
   type Colour,
   type Style,
@@ -68,7 +68,7 @@ function factLines(facts: readonly Fact[], style: Style): string[] {
     return at % 2 === 1 ? [] : [label === undefined ? cell : [...cell, `  ${label}`, value]];
   });
   const wide = formatTable(pairs, { ...style, columns: Infinity }).map((line) => `  ${line}`);
-  if (wide.every((line) => widthOf(line) <= style.columns)) return wide;
+  if (wide.every((line) => measureWidth(line) <= style.columns)) return wide;
   return tableLines({ kind: 'table', columns: [], rows: facts.map(({ label, value }) => [[label], value]) }, style);
 }
 
@@ -80,7 +80,7 @@ function tableLines({ columns, rows }: Table, style: Style): string[] {
   const cells = rows.map((row) => row.map((cell) => plainLine(cell, style)));
   const isHeaded = columns.some((column) => column !== '');
   const all = isHeaded ? [columns, ...cells] : cells;
-  const widths = (all[0] ?? []).map((_, at) => Math.max(...all.map((row) => widthOf(row[at] ?? ''))));
+  const widths = (all[0] ?? []).map((_, at) => Math.max(...all.map((row) => measureWidth(row[at] ?? ''))));
   const room = style.columns - 2 - widths.slice(0, -1).reduce((sum, width) => sum + width + 2, 0);
   if (room < Math.min(LAST_COLUMN_MIN, widths.at(-1) ?? 0)) {
     const paragraph = (row: readonly string[]) => row.filter((cell) => cell !== '').join(' · ');
@@ -121,14 +121,14 @@ function partLines(part: Part, style: Style): string[] {
 
 /** "Approve: keybuzz approve gomaz-zihos". */
 function offer(action: Action): string {
-  return escapeControl(action.typed ?? `${action.label.replace('…', '')}: keybuzz ${commandOf(action)}`);
+  return escapeControl(action.typed ?? `${action.label.replace('…', '')}: keybuzz ${toCommand(action)}`);
 }
 
 /** What to type next. */
 function nextLines(actions: readonly Action[], style: Style): string[] {
   const offers = actions.filter(({ isMinor }) => isMinor !== true).map(offer);
   const line = offers.join('    ');
-  return widthOf(line) <= style.columns ? [line] : offers;
+  return measureWidth(line) <= style.columns ? [line] : offers;
 }
 
 /** A message for a terminal, safe to print, wrapped at the style's width. The last line is the next command. */

@@ -35,7 +35,7 @@ export function escapeLines(text: string): string[] {
 }
 
 /** Cells that the text takes on a screen; it must hold no escape sequences. */
-export function widthOf(text: string): number {
+export function measureWidth(text: string): number {
   let width = 0;
   for (const character of text) width += ZERO_WIDTH.test(character) ? 0 : WIDE.test(character) ? 2 : 1;
   return width;
@@ -43,11 +43,11 @@ export function widthOf(text: string): number {
 
 /** The text cut to a width, the cut shown by `…`. */
 export function clip(text: string, columns: number): string {
-  if (widthOf(text) <= columns) return text;
+  if (measureWidth(text) <= columns) return text;
   let kept = '';
   let width = 0;
   for (const character of text) {
-    width += widthOf(character);
+    width += measureWidth(character);
     if (width > columns - 1) break;
     kept += character;
   }
@@ -58,14 +58,14 @@ export function clip(text: string, columns: number): string {
 export function wrap(text: string, columns: number): string[] {
   return text.split(' ').reduce<string[]>((lines, word) => {
     const last = lines.at(-1);
-    if (last === undefined || widthOf(last) + 1 + widthOf(word) > columns) return [...lines, word];
+    if (last === undefined || measureWidth(last) + 1 + measureWidth(word) > columns) return [...lines, word];
     return [...lines.slice(0, -1), `${last} ${word}`];
   }, []);
 }
 
 /** The text filled up with spaces to a width. */
 export function pad(text: string, columns: number): string {
-  return text + ' '.repeat(Math.max(0, columns - widthOf(text)));
+  return text + ' '.repeat(Math.max(0, columns - measureWidth(text)));
 }
 
 /** The text in a colour, if the style has colours; call it last, after clipping and padding. */
@@ -85,7 +85,7 @@ export function formatTime(iso: string, timeZone: string, nowMs = Date.now()): s
 /** Rows in columns, two spaces apart, each column as wide as its widest cell; lines are cut to the style's width. */
 export function formatTable(rows: readonly (readonly string[])[], style: Style): string[] {
   const widths: number[] = [];
-  for (const row of rows) row.forEach((cell, at) => (widths[at] = Math.max(widths[at] ?? 0, widthOf(cell))));
+  for (const row of rows) row.forEach((cell, at) => (widths[at] = Math.max(widths[at] ?? 0, measureWidth(cell))));
   return rows.map((row) => {
     const cells = row.map((cell, at) => (at === row.length - 1 ? cell : pad(cell, widths[at] ?? 0)));
     return clip(cells.join('  ').trimEnd(), style.columns);
@@ -93,7 +93,7 @@ export function formatTable(rows: readonly (readonly string[])[], style: Style):
 }
 
 /** The style for an output stream. */
-export function styleOf(output: NodeJS.WriteStream): Style {
+export function detectStyle(output: NodeJS.WriteStream): Style {
   return {
     columns: output.isTTY ? output.columns : Infinity,
     isColour: output.isTTY && output.hasColors(),

@@ -67,7 +67,7 @@ export async function openTestApp(): Promise<TestApp> {
     },
     clients,
     modals: createModals(clients),
-    approversOf: askAnne,
+    findApprovers: askAnne,
     mayDecide: () => true,
     responseUrls: createResponseUrls(systemClock),
     logger,

@@ -6,7 +6,7 @@ import { parsePolicy } from '../../src/commands/policy/schema.ts';
 import { openBot } from '../bot/bench.ts';
 import { createFakeEngine, type FakeEngine } from '../bot/fake-engine.ts';
 import * as runs from '../bot/runs.ts';
-import { hashOf, inventory, known, modules } from '../commands/fakes.ts';
+import { hashScript, inventory, known, modules } from '../commands/fakes.ts';
 import { POLICY } from '../helpers/deployment.ts';
 import { readable } from '../helpers/slack/messages.ts';
 import { openTestApp } from './bolt.ts';
@@ -26,7 +26,7 @@ function realExecute(engine: FakeEngine, decided: string[]): Execute {
   return createExecute({
     inventory,
     modules,
-    hashOf,
+    hashScript,
     policy: () => policy,
     engine: { ...watched, resume: record('resume'), abandon: record('abandon'), startRun: record('start') as never },
   });
@@ -76,9 +76,9 @@ describe('a forged button', () => {
     ['named __proto__', '__proto__ __proto__', INVALID],
     ['named constructor', 'constructor constructor', UNKNOWN],
   ])('%s is refused with the reason and what to do', async (_, value, reason) => {
-    const { slack, request, told, decided, engine } = await openBench();
+    const { slack, request, waitForReply, decided, engine } = await openBench();
     await slack.person('approver').click(forged(request, value), 'keybuzz_approve', { stale: true });
-    const answer = JSON.stringify((await told('approver', reason)).blocks);
+    const answer = JSON.stringify((await waitForReply('approver', reason)).blocks);
     expect(answer).toMatch(/\*\\n\S.{8}/);
     expect(answer).not.toContain('<!');
     await engine.idle();
@@ -86,18 +86,18 @@ describe('a forged button', () => {
   });
 
   it.each(['keybuzz_cancel', 'keybuzz_approve'])("%s in another run's channel is refused", async (action) => {
-    const { slack, elsewhere, told, decided, engine } = await openBench();
+    const { slack, elsewhere, waitForReply, decided, engine } = await openBench();
     await slack.person('operator').click(forged(elsewhere, RUN, action), action, { stale: true });
-    await told('operator', FOREIGN);
+    await waitForReply('operator', FOREIGN);
     await engine.idle();
     expect(decided).toEqual([]);
   });
 
   it('with another action only does what that action allows', async () => {
-    const { slack, request, told, decided, engine } = await openBench();
+    const { slack, request, waitForReply, decided, engine } = await openBench();
     const abandon = 'keybuzz_abandon';
     await slack.person('viewer').click(forged(request, RUN, abandon), abandon, { stale: true });
-    await told('viewer', "You can't abandon run");
+    await waitForReply('viewer', "You can't abandon run");
     await engine.idle();
     expect(decided).toEqual([]);
   });
@@ -154,9 +154,9 @@ describe('a person from another company in a shared channel', () => {
   });
 
   it('is not allowed anything, even with the same user ID as somebody in the policy', async () => {
-    const { request, told, decided, engine } = await openBench(slack);
+    const { request, waitForReply, decided, engine } = await openBench(slack);
     await slack.person('stranger').click(request, 'keybuzz_approve');
-    await told('stranger', 'Your Slack workspace `T0FOREIGN` has no access');
+    await waitForReply('stranger', 'Your Slack workspace `T0FOREIGN` has no access');
     await engine.idle();
     expect(decided).toEqual([]);
   });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { threadOf } from '../../src/bot/reporters/run-thread.ts';
+import { buildThread } from '../../src/bot/reporters/run-thread.ts';
 import { slackMessage } from '../../src/bot/views/slack-message.ts';
 import { DefectError } from '../../src/core/errors.ts';
 import { sha256 } from '../../src/core/hash.ts';
@@ -9,21 +9,21 @@ import { printableJson, safeText } from '../../src/core/text.ts';
 import { RunEvent, type EventBody } from '../../src/jobs/run/events.ts';
 import { applyEvent } from '../../src/jobs/run/reduce.ts';
 import type { RunState } from '../../src/jobs/run/state.ts';
-import { factsOf } from '../../src/jobs/steps/checks.ts';
-import { changesOf } from '../../src/jobs/steps/host-task.ts';
+import { collectFacts } from '../../src/jobs/steps/checks.ts';
+import { collectChanges } from '../../src/jobs/steps/host-task.ts';
 import { nextEvent } from '../../src/jobs/store/run-log.ts';
 import { replyMessage } from '../../src/presenters/reply-messages.ts';
 import { runMessage } from '../../src/presenters/run/messages.ts';
 import { parseAnswer } from '../../src/ssh/detached/control-script.ts';
 import { endingOfAnswer, parseFollowAnswer, reasonOfState } from '../../src/ssh/detached/exit-status.ts';
 import { createOutputReader, type ReadOutput } from '../../src/ssh/protocol/output.ts';
-import { endingOfExit, resultOf } from '../../src/ssh/protocol/result.ts';
+import { endingOfExit, toScriptResult } from '../../src/ssh/protocol/result.ts';
 import { progressLines } from '../../src/terminal/follow.ts';
 import { renderMessage } from '../../src/terminal/render-message.ts';
 import { hostFinished, hostStarted, stepFinished, WELL, RUN } from '../bot/runs.ts';
 import { askAnne } from '../helpers/slack/approvers.ts';
 import { PLAIN } from '../terminal/fixtures.ts';
-import { hostile, inputsOf, mixed, piece, TIMEOUT_MS } from './inputs.ts';
+import { hostile, chooseParameters, mixed, piece, TIMEOUT_MS } from './inputs.ts';
 import { assertMessage, assertPrintedJson, assertTerminal } from './safe.ts';
 
 const redact = createRedact();
@@ -61,9 +61,9 @@ function applied(bodies: readonly EventBody[]): { events: RunEvent[]; state: Run
 }
 
 /** The events that a worker writes for such an output, as in host-task.ts. */
-function eventsOf(read: ReadOutput, exitCode: number): EventBody[] {
-  const result = resultOf(endingOfExit(exitCode, 'redis-02'), read);
-  const { changes, diffs } = changesOf('install', 'redis-02', result);
+function toEvents(read: ReadOutput, exitCode: number): EventBody[] {
+  const result = toScriptResult(endingOfExit(exitCode, 'redis-02'), read);
+  const { changes, diffs } = collectChanges('install', 'redis-02', result);
   const checks = result.lines.flatMap((part) =>
     part.kind === 'check' ? [{ check: part.id, answer: part.answer, value: part.value, text: part.text }] : [],
   );
@@ -81,7 +81,7 @@ function eventsOf(read: ReadOutput, exitCode: number): EventBody[] {
       exitCode,
       changes,
       checks,
-      facts: factsOf(result.lines),
+      facts: collectFacts(result.lines),
       tail,
       reason,
       fix,
@@ -104,7 +104,7 @@ describe('any host output', () => {
           if (safeText(parsed) !== parsed) throw new Error(`not visible: ${parsed}`);
           if (read.outputBytes !== bytes.length) throw new Error('bytes were not counted');
         }),
-        inputsOf('host lines'),
+        chooseParameters('host lines'),
       );
     },
     TIMEOUT_MS,
@@ -116,10 +116,10 @@ describe('any host output', () => {
       fc.assert(
         fc.property(output, fc.constantFrom(0, 1, 69), (bytes, exitCode) => {
           const read = readOutput(bytes);
-          const { events, state } = applied([...WELL.slice(0, upTo), ...eventsOf(read, exitCode)]);
+          const { events, state } = applied([...WELL.slice(0, upTo), ...toEvents(read, exitCode)]);
           for (const event of events) RunEvent.parse(JSON.parse(JSON.stringify(event)));
           assertMessage(slackMessage(runMessage(state)));
-          for (const { message } of threadOf(RUN, events, askAnne)) assertMessage(slackMessage(message));
+          for (const { message } of buildThread(RUN, events, askAnne)) assertMessage(slackMessage(message));
           for (const reply of [
             { kind: 'run', state, events },
             { kind: 'logs', state, step: 'install', host: 'redis-02', text: read.output },
@@ -133,7 +133,7 @@ describe('any host output', () => {
             progressLines(before, state, { style: PLAIN, approvers: askAnne(), withChecks: true, withDiff: true }),
           );
         }),
-        inputsOf('host reports'),
+        chooseParameters('host reports'),
       );
     },
     TIMEOUT_MS,
@@ -175,7 +175,7 @@ describe('any answer of a compromised host to our control scripts', () => {
           const { events } = applied([...WELL.slice(0, upTo), hostStarted('redis-02'), finished]);
           RunEvent.parse(JSON.parse(JSON.stringify(events.at(-1))));
         }),
-        inputsOf('host answers'),
+        chooseParameters('host answers'),
       );
     },
     TIMEOUT_MS,

@@ -4,7 +4,7 @@ import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync 
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { Readable } from 'node:stream';
-import { text as textOf } from 'node:stream/consumers';
+import { text as readText } from 'node:stream/consumers';
 import type { SyntaxNode } from 'unbash';
 import { Origins } from '../modules/evaluation/origins.ts';
 import type { Script, ShellFile } from '../modules/evaluation/scripts.ts';
@@ -67,7 +67,7 @@ async function run(directory: string, way: Way, script: Script): Promise<string[
     ...(process.getuid?.() === 0 && { uid: NOBODY, gid: NOBODY }),
   });
   const streams = child.stdio.slice(1) as Readable[];
-  const [[output, errors, evaluated]] = await Promise.all([Promise.all(streams.map(textOf)), once(child, 'close')]);
+  const [[output, errors, evaluated]] = await Promise.all([Promise.all(streams.map(readText)), once(child, 'close')]);
   const lines = [output, errors, evaluated].join('\n').split('\n');
   const starting = (start: string): string[] => lines.filter((line) => line.startsWith(start));
   return [

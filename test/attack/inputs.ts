@@ -24,7 +24,7 @@ const INPUTS = Number(process.env.KEYBUZZ_ATTACK_INPUTS ?? (isLong ? 1_000_000 :
 export const TIMEOUT_MS = isLong ? 3_600_000 : 120_000;
 
 /** Parameters for fast-check. No shrinking in long runs: the first counterexample says enough. */
-export function inputsOf(share: Share): { numRuns: number; endOnFailure: boolean } {
+export function chooseParameters(share: Share): { numRuns: number; endOnFailure: boolean } {
   return { numRuns: Math.ceil(INPUTS * SHARES[share]), endOnFailure: INPUTS > 100_000 };
 }
 

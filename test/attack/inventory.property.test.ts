@@ -3,10 +3,10 @@ import { describe, it } from '@jest/globals';
 import fc from 'fast-check';
 import { parse as parseYaml } from 'yaml';
 import { slackMessage } from '../../src/bot/views/slack-message.ts';
-import { selectorOf } from '../../src/commands/grammar/arguments.ts';
+import { parseFilter } from '../../src/commands/grammar/arguments.ts';
 import { parse } from '../../src/commands/grammar/parse.ts';
-import { grammarOf } from '../../src/commands/verbs/index.ts';
-import { planOf } from '../../src/commands/planning/plan.ts';
+import { buildGrammar } from '../../src/commands/verbs/index.ts';
+import { planRequest } from '../../src/commands/planning/plan.ts';
 import { ConfigError, KeybuzzError } from '../../src/core/errors.ts';
 import { projectFile } from '../../src/core/project-file.ts';
 import { parseInventory, parsePlatform, select, type Host, type Inventory } from '../../src/inventory/index.ts';
@@ -15,19 +15,19 @@ import { redis } from '../../src/modules/redis/index.ts';
 import { errorMessage, replyMessage } from '../../src/presenters/reply-messages.ts';
 import { renderMessage } from '../../src/terminal/render-message.ts';
 import { PLAIN } from '../terminal/fixtures.ts';
-import { hostile, inputsOf, TIMEOUT_MS } from './inputs.ts';
+import { hostile, chooseParameters, TIMEOUT_MS } from './inputs.ts';
 import { assertMessage, assertTerminal } from './safe.ts';
 
 const HEADER = 'ENV\tIP_PUBLIQUE\tHOSTNAME\tIP_PRIVEE\tFQDN\tUSER_SSH\tPOOL\tROLE\tSUBROLE\tDOCKER_STACK\tCORE\tNOTES';
 
 /** The smallest inventory for the redis module: three servers, two proxies and the bot's own host. */
 const CELLS = [
-  ...['redis-01', 'redis-02', 'redis-03'].map((name, at) => rowOf(name, `10.0.0.${123 + at}`, 'redis', at)),
-  ...['haproxy-01', 'haproxy-02'].map((name, at) => rowOf(name, `10.0.0.${11 + at}`, 'lb', at)),
-  rowOf('install-01', '10.0.0.250', 'orchestrator', 0),
+  ...['redis-01', 'redis-02', 'redis-03'].map((name, at) => buildRow(name, `10.0.0.${123 + at}`, 'redis', at)),
+  ...['haproxy-01', 'haproxy-02'].map((name, at) => buildRow(name, `10.0.0.${11 + at}`, 'lb', at)),
+  buildRow('install-01', '10.0.0.250', 'orchestrator', 0),
 ];
 
-function rowOf(name: string, address: string, role: string, at: number): string[] {
+function buildRow(name: string, address: string, role: string, at: number): string[] {
   const subroles: Record<string, string> = { redis: at === 0 ? 'master' : 'replica', lb: 'internal-haproxy' };
   const stacks: Record<string, string> = { redis: 'redis-sentinel', lb: 'haproxy-internal' };
   const fqdn = `${name}.keybuzz.io`;
@@ -54,7 +54,7 @@ function assertError(error: unknown): void {
 /** The inputs of all scripts in the plans and probes of Redis, which gets every cell that any module gets but the FQDN. */
 function listInputs(inventory: Inventory): string[] {
   const steps = (['deploy', 'failover', 'drill', 'validate', 'remove'] as const).flatMap(
-    (verb) => planOf({ verb, module: 'redis' }, { inventory, modules: MODULES }).plan.steps,
+    (verb) => planRequest({ verb, module: 'redis' }, { inventory, modules: MODULES }).plan.steps,
   );
   const work = [...steps.flatMap((step) => (step.kind === 'script' ? step.work : [])), ...redis.probes(inventory)];
   return [...work.flatMap(({ inputs }) => Object.values(inputs).flat()), ...inventory.hosts.map(({ fqdn }) => fqdn)];
@@ -78,8 +78,8 @@ function assertInventory(inventory: Inventory): void {
 /** Using a cell's value as a filter either works or is refused with one of our errors. */
 function assertFilter(inventory: Inventory, host: Host): void {
   const typed = `inventory stack="${host.stack.replace(/["\\]/g, '\\$&')}" role=${host.role}`;
-  const { values } = parse(typed, grammarOf(inventory.hosts, MODULES));
-  select(inventory, selectorOf(String(values.filter)));
+  const { values } = parse(typed, buildGrammar(inventory.hosts, MODULES));
+  select(inventory, parseFilter(String(values.filter)));
 }
 
 function attempt(work: () => void): void {
@@ -107,7 +107,7 @@ describe('any content of servers.tsv', () => {
           attempt(() => assertInventory(inventory));
           for (const host of inventory.hosts) attempt(() => assertFilter(inventory, host));
         }),
-        inputsOf('inventory cells'),
+        chooseParameters('inventory cells'),
       );
     },
     TIMEOUT_MS,
@@ -152,7 +152,7 @@ describe('any content of platform.yaml', () => {
             if (odd.length > 0) throw new Error(`settings that no script should get: ${odd.join(' ')}`);
           });
         }),
-        inputsOf('inventory cells'),
+        chooseParameters('inventory cells'),
       );
     },
     TIMEOUT_MS,

@@ -1,17 +1,17 @@
 import { afterEach, beforeAll, describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { parse } from '../../src/commands/grammar/parse.ts';
-import { grammarOf } from '../../src/commands/verbs/index.ts';
+import { buildGrammar } from '../../src/commands/verbs/index.ts';
 import { personOfSlack } from '../../src/commands/policy/rules.ts';
 import { CommandError } from '../../src/core/errors.ts';
 import type { Interaction } from '../../src/jobs/index.ts';
 import { inventory, modules, policy } from '../commands/fakes.ts';
 import { openTestApp, type TestApp, type SlackCall } from './bolt.ts';
-import { inputsOf, TIMEOUT_MS } from './inputs.ts';
+import { chooseParameters, TIMEOUT_MS } from './inputs.ts';
 import { ORDINARY, payload } from './payloads.ts';
 import { assertMessage, assertMrkdwn } from './safe.ts';
 
-const vocabulary = grammarOf(inventory.hosts, modules);
+const vocabulary = buildGrammar(inventory.hosts, modules);
 
 let app: TestApp;
 beforeAll(async () => {
@@ -60,7 +60,7 @@ describe('any payload from Slack', () => {
           app.sent.forEach(assertSent);
           expect(({} as { id?: string }).id).toBeUndefined();
         }),
-        inputsOf('slack payloads'),
+        chooseParameters('slack payloads'),
       );
     },
     TIMEOUT_MS,

@@ -123,10 +123,10 @@ export const ORDINARY: Json[] = [
 ];
 
 /** The paths of all values in a payload. */
-function pathsOf(value: Json, path: (string | number)[] = []): (string | number)[][] {
+function listPaths(value: Json, path: (string | number)[] = []): (string | number)[][] {
   if (typeof value !== 'object' || value === null) return [path];
   const children = Array.isArray(value) ? [...value.entries()] : Object.entries(value);
-  return [path, ...children.flatMap(([key, child]) => pathsOf(child, [...path, key]))];
+  return [path, ...children.flatMap(([key, child]) => listPaths(child, [...path, key]))];
 }
 
 const REMOVED = Symbol('gone');
@@ -163,7 +163,7 @@ export const payload: fc.Arbitrary<Json> = fc.oneof(
 );
 
 function corrupt(ordinary: Json): fc.Arbitrary<Json> {
-  const paths = pathsOf(ordinary).slice(1);
+  const paths = listPaths(ordinary).slice(1);
   const change = fc.tuple(fc.nat(paths.length - 1), fc.oneof(odd, fc.constant(REMOVED)));
   return fc
     .array(change, { minLength: 1, maxLength: 3 })

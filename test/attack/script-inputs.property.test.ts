@@ -10,13 +10,16 @@ import { quote, quoteAll } from '../../src/ssh/protocol/quote.ts';
 import { buildRead } from '../../src/ssh/protocol/transport.ts';
 import { assemble } from '../ssh/assemble.ts';
 import { bash } from '../ssh/bash.ts';
-import { hostile, inputsOf, TIMEOUT_MS, type Share } from './inputs.ts';
+import { hostile, chooseParameters, TIMEOUT_MS, type Share } from './inputs.ts';
 
 /** Inputs per bash process, so that a million inputs don't need a million processes. */
 const BATCH = 100;
 
 const batches = fc.array(hostile, { minLength: BATCH, maxLength: BATCH });
-const batched = (share: Share) => ({ ...inputsOf(share), numRuns: Math.ceil(inputsOf(share).numRuns / BATCH) });
+const batched = (share: Share) => ({
+  ...chooseParameters(share),
+  numRuns: Math.ceil(chooseParameters(share).numRuns / BATCH),
+});
 
 /** Texts that a shell can represent: NUL is rejected, and lone surrogates become U+FFFD. */
 function representable(texts: readonly string[]): string[] {

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { slackMessage } from '../../src/bot/views/slack-message.ts';
 import { format } from '../../src/commands/grammar/format.ts';
 import { parse } from '../../src/commands/grammar/parse.ts';
-import { grammarOf, VERBS } from '../../src/commands/verbs/index.ts';
+import { buildGrammar, VERBS } from '../../src/commands/verbs/index.ts';
 import { joinWords } from '../../src/commands/grammar/tokenizer.ts';
 import { CommandError } from '../../src/core/errors.ts';
 import { printableJson } from '../../src/core/text.ts';
@@ -12,10 +12,10 @@ import { jsonOfError } from '../../src/terminal/json.ts';
 import { renderMessage } from '../../src/terminal/render-message.ts';
 import { inventory, modules } from '../commands/fakes.ts';
 import { PLAIN, runState, WAITING } from '../terminal/fixtures.ts';
-import { hostile, inputsOf, mixed, SHARES_SUM, TIMEOUT_MS } from './inputs.ts';
+import { hostile, chooseParameters, mixed, SHARES_SUM, TIMEOUT_MS } from './inputs.ts';
 import { assertMessage, assertPrintedJson, assertTerminal } from './safe.ts';
 
-const grammar = grammarOf(inventory.hosts, modules);
+const grammar = buildGrammar(inventory.hosts, modules);
 const NAMES = VERBS.map(({ name }) => name);
 const KNOWN = [
   'redis',
@@ -70,7 +70,7 @@ describe('any typed command', () => {
           ),
           assertCommand,
         ),
-        inputsOf('typed'),
+        chooseParameters('typed'),
       );
     },
     TIMEOUT_MS,
@@ -81,7 +81,7 @@ describe('any typed command', () => {
     () => {
       fc.assert(
         fc.property(words, (all) => assertCommand(joinWords(all))),
-        inputsOf('terminal words'),
+        chooseParameters('terminal words'),
       );
     },
     TIMEOUT_MS,
@@ -107,7 +107,7 @@ describe('any typed command', () => {
             assertPrintedJson(printableJson(JSON.stringify(reply)));
           }
         }),
-        inputsOf('free text'),
+        chooseParameters('free text'),
       );
     },
     TIMEOUT_MS,

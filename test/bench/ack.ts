@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { Bench } from './bench.ts';
 import { planOfWork } from './load/module.ts';
 import { openStage, type Stage } from './load/stage.ts';
-import { percentileOf, spreadOf, type Figure } from './stats.ts';
+import { computePercentile, computeSpread, type Figure } from './stats.ts';
 
 const RUNS = 20;
 const PER_SECOND = 100;
@@ -46,16 +46,16 @@ export const bench: Bench = {
         );
         const order = { do: 'drive' as const, perSecond: PER_SECOND, seconds: round < 0 ? 5 : seconds, texts: TEXTS };
         const { latenciesMs = [], unheard = [] } = await stage.slack.ask(order);
-        const shares = { p50: percentileOf(latenciesMs, 0.5), p99: percentileOf(latenciesMs, 0.99) };
+        const shares = { p50: computePercentile(latenciesMs, 0.5), p99: computePercentile(latenciesMs, 0.99) };
         if (round >= 0) all.push({ ...shares, max: Math.max(...latenciesMs), unheard: unheard.length });
       }
       const open = await stage.engine.runs({ limit: RUNS, openOnly: true });
       const figures: Figure[] = [
-        { what: 'ack: median', unit: 'ms', ...spreadOf(all.map(({ p50 }) => p50)) },
-        { what: 'ack: 99th percentile', unit: 'ms', target: TARGET_MS, ...spreadOf(all.map(({ p99 }) => p99)) },
-        { what: 'ack: slowest of a round', unit: 'ms', ...spreadOf(all.map(({ max }) => max)) },
-        { what: 'commands without an ack', unit: '', target: 0, ...spreadOf(all.map((one) => one.unheard)) },
-        { what: 'runs active at the end', unit: '', ...spreadOf([open.length]) },
+        { what: 'ack: median', unit: 'ms', ...computeSpread(all.map(({ p50 }) => p50)) },
+        { what: 'ack: 99th percentile', unit: 'ms', target: TARGET_MS, ...computeSpread(all.map(({ p99 }) => p99)) },
+        { what: 'ack: slowest of a round', unit: 'ms', ...computeSpread(all.map(({ max }) => max)) },
+        { what: 'commands without an ack', unit: '', target: 0, ...computeSpread(all.map((one) => one.unheard)) },
+        { what: 'runs active at the end', unit: '', ...computeSpread([open.length]) },
       ];
       return figures;
     } finally {

@@ -10,7 +10,7 @@ import { fleetSettings } from '../fleet/host/settings.ts';
 import { openDeployment, type Deployment } from '../helpers/deployment.ts';
 import type { Bench, BenchContext } from './bench.ts';
 import { untilQuiet } from './fanout/quiet.ts';
-import { differencesOf, measureInTurn, samplesOf, spreadOf, type Figure } from './stats.ts';
+import { computeDifferences, measureInTurn, getSamples, computeSpread, type Figure } from './stats.ts';
 
 const INVENTORY = join(import.meta.dirname, '../../inventory/servers.tsv');
 
@@ -35,12 +35,12 @@ function widestModule(context: BenchContext): { module: Module; probes: readonly
 /** The probes' reads alone, on open connections, as the worker does them. */
 async function askProbes(
   pool: SshPool,
-  asked: { probes: readonly Probe[]; secrets: readonly Secret[]; addressOf: (host: string) => string },
+  asked: { probes: readonly Probe[]; secrets: readonly Secret[]; findAddress: (host: string) => string },
 ): Promise<void> {
   await Promise.all(
     asked.probes.map(async ({ host, script, inputs, timeoutSeconds }) => {
       const names = listSecrets(assembleScript(script).text).map(({ name }) => name);
-      const target = { host, address: asked.addressOf(host), port: 22, user: 'root' };
+      const target = { host, address: asked.findAddress(host), port: 22, user: 'root' };
       const { outcome, reason } = await runRead(pool, target, {
         script: assembleScript(script),
         inputs,
@@ -72,7 +72,7 @@ export const bench: Bench = {
     const { module, probes } = widestModule(context);
     const settings = fleetSettings();
     const secrets = module.credentials.map(({ name }) => new Secret(name, randomBytes(16).toString('hex')));
-    const addressOf = (host: string): string => context.hosts.find(({ name }) => name === host)?.address ?? '';
+    const findAddress = (host: string): string => context.hosts.find(({ name }) => name === host)?.address ?? '';
     const { sshKeyFile: keyFile, knownHostsFile } = settings;
     const pool = createSshPool({ keyFile, knownHosts: openKnownHosts(knownHostsFile).current });
     const deployment = await openDeployment({
@@ -93,22 +93,22 @@ export const bench: Bench = {
             measure: async () => {
               await untilQuiet();
               const start = performance.now();
-              await askProbes(pool, { probes, secrets, addressOf });
+              await askProbes(pool, { probes, secrets, findAddress });
               return performance.now() - start;
             },
           },
         ],
         2 * context.rounds + 1,
       );
-      const [slack, reads] = [samplesOf(samples, 'slack'), samplesOf(samples, 'reads')];
+      const [slack, reads] = [getSamples(samples, 'slack'), getSamples(samples, 'reads')];
       const asked = `status ${module.name} (${probes.length} hosts)`;
       return [
-        { what: `${asked}: reading the hosts only`, unit: 'ms', ...spreadOf(reads) },
-        { what: `${asked}: complete in Slack`, unit: 'ms', ...spreadOf(slack) },
+        { what: `${asked}: reading the hosts only`, unit: 'ms', ...computeSpread(reads) },
+        { what: `${asked}: complete in Slack`, unit: 'ms', ...computeSpread(slack) },
         {
           what: 'added by Slack',
           unit: 'ms',
-          ...spreadOf(differencesOf(slack, reads)),
+          ...computeSpread(computeDifferences(slack, reads)),
           target: ADDED_MS_MAX,
         },
       ];

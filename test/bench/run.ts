@@ -12,7 +12,7 @@ import type { Bench } from './bench.ts';
 import { installPeers } from './fanout/peers.ts';
 import { BENCHES } from './list.ts';
 import { writeFigures } from './page.ts';
-import { tableOf, verdictOf, type Figure } from './stats.ts';
+import { formatTable, assessTarget, type Figure } from './stats.ts';
 
 // `npm run bench [-- NAME ...]`: builds the program, boots the hosts if a bench needs them, runs each bench in a process
 // of its own, prints its table and, after a full run, writes it into docs/bench.md. Exits 1 when a target is missed.
@@ -34,7 +34,7 @@ function firstHosts(count: number): FleetHost[] {
 }
 
 /** The hosts that a bench asks for, in this run. */
-function hostsOf({ hosts }: Bench): readonly FleetHost[] {
+function selectHosts({ hosts }: Bench): readonly FleetHost[] {
   if (hosts === 'none') return [];
   return hosts === 'all' ? firstHosts(hostCount) : chooseHosts({ hosts });
 }
@@ -43,7 +43,7 @@ function hostsOf({ hosts }: Bench): readonly FleetHost[] {
 async function runOne(name: string, directory: string): Promise<void> {
   const bench = BENCHES.find((each) => each.name === name);
   if (bench === undefined) throw new Error(`There is no bench ${name}.`);
-  const hosts = hostsOf(bench);
+  const hosts = selectHosts(bench);
   const figures = await bench.run({ rounds, hosts, isFull, directory, progress: (text) => say(`${name}: ${text}`) });
   writeFileSync(join(directory, 'figures.json'), JSON.stringify(figures));
 }
@@ -71,7 +71,7 @@ async function measure(bench: Bench, fleet: Fleet | undefined): Promise<Figure[]
 
 function circumstances(bench: Bench): string {
   const [load = 0] = loadavg();
-  const hosts = bench.hosts === 'none' ? '' : `${hostsOf(bench).length} hosts, `;
+  const hosts = bench.hosts === 'none' ? '' : `${selectHosts(bench).length} hosts, `;
   return `${hosts}${availableParallelism()} processors, Node ${process.version}, load average before ${load.toFixed(1)}`;
 }
 
@@ -85,7 +85,7 @@ function createHosts() {
   return {
     close,
     async openFor(bench: Bench): Promise<Fleet | undefined> {
-      const hosts = hostsOf(bench).map(({ name }) => name);
+      const hosts = selectHosts(bench).map(({ name }) => name);
       if (hosts.length === 0) return undefined;
       if (up?.names !== hosts.join()) {
         await close();
@@ -114,11 +114,11 @@ async function runAll(words: readonly string[]): Promise<number> {
     for (const bench of chosen) {
       const where = circumstances(bench);
       const figures = await measure(bench, await hosts.openFor(bench));
-      const misses = figures.filter((figure) => verdictOf(figure) === 'missed').length;
+      const misses = figures.filter((figure) => assessTarget(figure) === 'missed').length;
       if (misses > 0 && bench.hosts !== 'none') say(await keepLogs(fleetSettings()));
       missed += misses;
-      process.stdout.write(`\n${bench.name} (${where})\n\n${tableOf(figures)}\n\n`);
-      if (isFull) await writeFigures(bench.name, `${tableOf(figures)}\n\n${where}.`);
+      process.stdout.write(`\n${bench.name} (${where})\n\n${formatTable(figures)}\n\n`);
+      if (isFull) await writeFigures(bench.name, `${formatTable(figures)}\n\n${where}.`);
     }
   } finally {
     await hosts.close();

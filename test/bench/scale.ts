@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { measureFleet, type FleetFigures } from '../scale/fleet.ts';
 import { measureQueue } from '../scale/queue.ts';
 import type { Bench } from './bench.ts';
-import { percentileOf, spreadOf, type Figure } from './stats.ts';
+import { computePercentile, computeSpread, type Figure } from './stats.ts';
 
 /** Each ten times the one before: linear is ten times as long. */
 const FLEETS = { full: [52, 520, 5_200], smoke: [13, 130] };
@@ -15,25 +15,25 @@ const GROWTH_MAX = 20;
 
 const QUEUE = { full: { runs: 1_000, workers: 20 }, smoke: { runs: 100, workers: 10 } };
 
-function figuresOf(fleet: FleetFigures, before: FleetFigures | undefined): Figure[] {
+function computeFigures(fleet: FleetFigures, before: FleetFigures | undefined): Figure[] {
   const name = `${fleet.hosts} hosts`;
-  const median = (one: FleetFigures) => spreadOf(one.warmSeconds).median;
+  const median = (one: FleetFigures) => computeSpread(one.warmSeconds).median;
   const growth = before === undefined ? [] : [median(fleet) / median(before)];
   return [
-    { what: `${name}: first status, including connecting`, unit: 's', ...spreadOf([fleet.coldSeconds]) },
-    { what: `${name}: status`, unit: 's', ...spreadOf(fleet.warmSeconds) },
+    { what: `${name}: first status, including connecting`, unit: 's', ...computeSpread([fleet.coldSeconds]) },
+    { what: `${name}: status`, unit: 's', ...computeSpread(fleet.warmSeconds) },
     ...growth.map((one) => ({
       what: `${name}: status, compared with a tenth of the hosts`,
       unit: 'x' as const,
       target: GROWTH_MAX,
-      ...spreadOf([one]),
+      ...computeSpread([one]),
     })),
-    { what: `${name}: missing results`, unit: '', target: 0, ...spreadOf([fleet.silent]) },
+    { what: `${name}: missing results`, unit: '', target: 0, ...computeSpread([fleet.silent]) },
     {
       what: `${name}: peak memory of the worker`,
       unit: 'MiB',
       target: MEMORY_MIB_MAX,
-      ...spreadOf([fleet.memoryPeakMib]),
+      ...computeSpread([fleet.memoryPeakMib]),
     },
   ];
 }
@@ -55,16 +55,16 @@ export const bench: Bench = {
     const queue = await measureQueue({ runs, workers, answerMs: 100 });
     const name = `${runs} runs, ${workers} workers`;
     return [
-      ...fleets.flatMap((fleet, index) => figuresOf(fleet, fleets[index - 1])),
-      { what: `${name}: until all are finished`, unit: 's', ...spreadOf([queue.tookMs / 1000]) },
-      { what: `${name}: lost`, unit: '', target: 0, ...spreadOf([queue.lost]) },
-      { what: `${name}: wait before the start`, unit: 'ms', ...spreadOf(queue.waitsMs) },
-      { what: `${name}: 99th percentile`, unit: 'ms', ...spreadOf([percentileOf(queue.waitsMs, 0.99)]) },
+      ...fleets.flatMap((fleet, index) => computeFigures(fleet, fleets[index - 1])),
+      { what: `${name}: until all are finished`, unit: 's', ...computeSpread([queue.tookMs / 1000]) },
+      { what: `${name}: lost`, unit: '', target: 0, ...computeSpread([queue.lost]) },
+      { what: `${name}: wait before the start`, unit: 'ms', ...computeSpread(queue.waitsMs) },
+      { what: `${name}: 99th percentile`, unit: 'ms', ...computeSpread([computePercentile(queue.waitsMs, 0.99)]) },
       {
         what: `${name}: most places behind its turn`,
         unit: '',
         target: runs / 10,
-        ...spreadOf([queue.latenessMax]),
+        ...computeSpread([queue.latenessMax]),
       },
     ];
   },

@@ -1,33 +1,42 @@
 import { describe, expect, it } from '@jest/globals';
 import { withFigures } from './page.ts';
-import { measureInTurn, percentileOf, ratiosOf, samplesOf, shown, spreadOf, tableOf, verdictOf } from './stats.ts';
+import {
+  measureInTurn,
+  computePercentile,
+  computeRatios,
+  getSamples,
+  shown,
+  computeSpread,
+  formatTable,
+  assessTarget,
+} from './stats.ts';
 
 describe('a spread', () => {
   it('has the middle sample, or the mean of the two in the middle, whatever their order', () => {
-    expect(spreadOf([9, 1, 5])).toEqual({ median: 5, min: 1, max: 9, samples: 3 });
-    expect(spreadOf([4, 1, 2, 9]).median).toBe(3);
+    expect(computeSpread([9, 1, 5])).toEqual({ median: 5, min: 1, max: 9, samples: 3 });
+    expect(computeSpread([4, 1, 2, 9]).median).toBe(3);
   });
 
   it('is not made of nothing', () => {
-    expect(() => spreadOf([])).toThrow('at least one sample');
+    expect(() => computeSpread([])).toThrow('at least one sample');
   });
 });
 
 describe('a percentile', () => {
   it('is one of the samples, and the worst one when there are few', () => {
     const hundred = Array.from({ length: 100 }, (_, index) => index + 1);
-    expect(percentileOf(hundred, 0.99)).toBe(99);
-    expect(percentileOf([3, 1, 2], 0.99)).toBe(3);
+    expect(computePercentile(hundred, 0.99)).toBe(99);
+    expect(computePercentile([3, 1, 2], 0.99)).toBe(3);
   });
 });
 
 describe('ratios', () => {
   it('pair the samples of the same round', () => {
-    expect(ratiosOf([1, 20], [2, 10])).toEqual([0.5, 2]);
+    expect(computeRatios([1, 20], [2, 10])).toEqual([0.5, 2]);
   });
 
   it('refuse samples of different rounds', () => {
-    expect(() => ratiosOf([1], [1, 2])).toThrow('cannot be paired');
+    expect(() => computeRatios([1], [1, 2])).toThrow('cannot be paired');
   });
 });
 
@@ -37,32 +46,32 @@ describe('measuring in turn', () => {
     const contender = (name: string) => ({ name, measure: () => Promise.resolve(seen.push(name)) });
     const samples = await measureInTurn([contender('a'), contender('b'), contender('c')], 3);
     expect(seen.join('')).toBe('abc' + 'abc' + 'bac' + 'cab');
-    expect(samplesOf(samples, 'a')).toEqual([4, 8, 11]);
-    expect(samplesOf(samples, 'c')).toHaveLength(3);
+    expect(getSamples(samples, 'a')).toEqual([4, 8, 11]);
+    expect(getSamples(samples, 'c')).toHaveLength(3);
   });
 
   it('knows only what took part', () => {
-    expect(() => samplesOf(new Map(), 'clush')).toThrow('clush');
+    expect(() => getSamples(new Map(), 'clush')).toThrow('clush');
   });
 });
 
 describe('a table', () => {
-  const figure = { what: 'warm: a / b', unit: 'x' as const, ...spreadOf([0.411, 0.4, 0.45]), target: 0.45 };
+  const figure = { what: 'warm: a / b', unit: 'x' as const, ...computeSpread([0.411, 0.4, 0.45]), target: 0.45 };
 
   it('shows median, range and target, and whether it was missed', () => {
-    const row = (median: number) => tableOf([{ ...figure, median }]).split('\n')[2];
+    const row = (median: number) => formatTable([{ ...figure, median }]).split('\n')[2];
     expect(row(0.411)).toBe('| warm: a / b | 0.41 x | 0.40 to 0.45 x | ≤ 0.45 x |');
     expect(row(0.46)).toBe('| warm: a / b | 0.46 x | 0.40 to 0.45 x | ≤ 0.45 x: missed |');
   });
 
   it('has no range of a single sample', () => {
-    const once = { what: 'lost', unit: '' as const, ...spreadOf([0]) };
-    expect(tableOf([once]).split('\n')[2]).toBe('| lost | 0      |       |        |');
+    const once = { what: 'lost', unit: '' as const, ...computeSpread([0]) };
+    expect(formatTable([once]).split('\n')[2]).toBe('| lost | 0      |       |        |');
   });
 
   it('is judged by its median, and not at all without a target', () => {
-    expect(verdictOf({ ...figure, median: 0.46 })).toBe('missed');
-    expect(verdictOf({ what: '', unit: 'ms', ...spreadOf([1]) })).toBe('');
+    expect(assessTarget({ ...figure, median: 0.46 })).toBe('missed');
+    expect(assessTarget({ what: '', unit: 'ms', ...computeSpread([1]) })).toBe('');
   });
 
   it('shows digits that can be compared', () => {

@@ -17,7 +17,7 @@ export interface Figure extends Spread {
 }
 
 /** Throws for no samples: a figure of nothing would look like a good one. */
-export function spreadOf(samples: readonly number[]): Spread {
+export function computeSpread(samples: readonly number[]): Spread {
   const sorted = [...samples].sort((a, b) => a - b);
   const last = sorted.length - 1;
   const [lower, upper, min, max] = [sorted[Math.floor(last / 2)], sorted[Math.ceil(last / 2)], sorted[0], sorted[last]];
@@ -28,7 +28,7 @@ export function spreadOf(samples: readonly number[]): Spread {
 }
 
 /** The value below which a share (0.99) of the samples lies: the nearest rank, never between two samples. */
-export function percentileOf(samples: readonly number[], share: number): number {
+export function computePercentile(samples: readonly number[], share: number): number {
   const sorted = [...samples].sort((a, b) => a - b);
   const value = sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)];
   if (value === undefined) throw new Error('A percentile needs at least one sample.');
@@ -39,13 +39,13 @@ export function percentileOf(samples: readonly number[], share: number): number 
  * Round by round, ours divided by theirs: both were measured within the same moment, so that a machine that is slow for a
  * while is slow for both. Throws when they were not measured in the same rounds.
  */
-export function ratiosOf(ours: readonly number[], theirs: readonly number[]): number[] {
+export function computeRatios(ours: readonly number[], theirs: readonly number[]): number[] {
   if (ours.length !== theirs.length) throw new Error(`${ours.length} rounds cannot be paired with ${theirs.length}.`);
   return ours.map((value, round) => value / (theirs[round] ?? Number.NaN));
 }
 
-/** Round by round, ours minus theirs; see {@link ratiosOf}. */
-export function differencesOf(ours: readonly number[], theirs: readonly number[]): number[] {
+/** Round by round, ours minus theirs; see {@link computeRatios}. */
+export function computeDifferences(ours: readonly number[], theirs: readonly number[]): number[] {
   if (ours.length !== theirs.length) throw new Error(`${ours.length} rounds cannot be paired with ${theirs.length}.`);
   return ours.map((value, round) => value - (theirs[round] ?? Number.NaN));
 }
@@ -75,14 +75,14 @@ export async function measureInTurn(contenders: readonly Contender[], rounds: nu
 }
 
 /** The samples of a contender that took part. */
-export function samplesOf(samples: ReadonlyMap<string, number[]>, name: string): number[] {
+export function getSamples(samples: ReadonlyMap<string, number[]>, name: string): number[] {
   const found = samples.get(name);
   if (found === undefined) throw new Error(`Nothing called ${name} was measured.`);
   return found;
 }
 
 /** `met`, `missed` or nothing, for a figure's target. */
-export function verdictOf({ median, target }: Figure): string {
+export function assessTarget({ median, target }: Figure): string {
   if (target === undefined) return '';
   return median <= target ? 'met' : 'missed';
 }
@@ -97,7 +97,7 @@ export function shown(value: number): string {
 const HEADINGS = ['what', 'median', 'range', 'target'];
 
 /** The table as Markdown, its columns aligned: the same text for the screen and for docs/bench.md. */
-export function tableOf(figures: readonly Figure[]): string {
+export function formatTable(figures: readonly Figure[]): string {
   const withUnit = (value: string, unit: string): string => `${value}${unit === '' ? '' : ` ${unit}`}`;
   const rows = figures.map((figure) => {
     const { what, median, min, max, unit, target } = figure;
@@ -107,7 +107,7 @@ export function tableOf(figures: readonly Figure[]): string {
       min === max ? '' : withUnit(`${shown(min)} to ${shown(max)}`, unit),
       target === undefined
         ? ''
-        : `≤ ${withUnit(shown(target), unit)}${verdictOf(figure) === 'missed' ? ': missed' : ''}`,
+        : `≤ ${withUnit(shown(target), unit)}${assessTarget(figure) === 'missed' ? ': missed' : ''}`,
     ];
   });
   const widths = HEADINGS.map((heading, column) =>

@@ -7,7 +7,7 @@ import { SLACK_LIMITS } from '../../src/bot/connection/rate-limits.ts';
 import { createExecute } from '../../src/commands/index.ts';
 import { parsePolicy } from '../../src/commands/policy/schema.ts';
 import { POLICY_VERBS } from '../../src/commands/verbs/index.ts';
-import { approversOf, mayDecide, mayRead, mayUseCommand } from '../../src/commands/visibility.ts';
+import { findApprovers, mayDecide, mayRead, mayUseCommand } from '../../src/commands/visibility.ts';
 import { gatherDigest } from '../../src/commands/digest.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { openAlerts } from '../../src/jobs/alerts/alerts.ts';
@@ -18,7 +18,7 @@ import { assembleScript, MODULES } from '../../src/modules/index.ts';
 import { inventory } from '../commands/fakes.ts';
 import { until as untilGiven } from '../fleet/host/process.ts';
 import { freshPrefix, type PrivateRedis } from '../helpers/redis.ts';
-import { botConfigOf, NO_LIMITS } from '../helpers/bot-settings.ts';
+import { buildBotConfig, NO_LIMITS } from '../helpers/bot-settings.ts';
 import { keyIn, readable } from '../helpers/slack/messages.ts';
 
 const POLICY = `
@@ -93,12 +93,12 @@ export async function openAlertBench(
 
   const startOne = async () => {
     const engine = { ...openEngine(parts), ...engineParts };
-    const hashOf = (script: string) => assembleScript(script).hash;
+    const hashScript = (script: string) => assembleScript(script).hash;
     const stop = await startBot({
-      config: { ...botConfigOf(slack), digest },
+      config: { ...buildBotConfig(slack), digest },
       engine,
-      execute: createExecute({ engine, inventory, policy: () => policy, modules: MODULES, hashOf }),
-      approversOf: (state) => approversOf(policy, state),
+      execute: createExecute({ engine, inventory, policy: () => policy, modules: MODULES, hashScript }),
+      findApprovers: (state) => findApprovers(policy, state),
       logger: pino({ level: 'warn' }, { write: (line: string) => void log.push(line) }),
       alertWatch: { everyMs: 100 },
       limits: limits === 'off' ? NO_LIMITS : SLACK_LIMITS,

@@ -5,7 +5,7 @@ import { startBot } from '../../src/bot/app.ts';
 import type { ConnectionHealth } from '../../src/bot/connection/socket-mode.ts';
 import type { Execute } from '../../src/bot/listeners/run-command.ts';
 import type { Clock } from '../../src/core/clock.ts';
-import { botConfigOf, NO_LIMITS } from '../helpers/bot-settings.ts';
+import { buildBotConfig, NO_LIMITS } from '../helpers/bot-settings.ts';
 import { askAnne } from '../helpers/slack/approvers.ts';
 import { readable } from '../helpers/slack/messages.ts';
 import { createFakeEngine, type FakeEngine } from './fake-engine.ts';
@@ -52,12 +52,12 @@ export async function openBot(
   };
   const close = await startBot({
     config: {
-      ...botConfigOf({ ...slack, botToken: given.botToken ?? slack.botToken }),
+      ...buildBotConfig({ ...slack, botToken: given.botToken ?? slack.botToken }),
       opsChannel: given.opsChannel ?? 'C0OPSALERTS',
     },
     engine,
     execute,
-    approversOf: askAnne,
+    findApprovers: askAnne,
     logger: pino({ level: 'info' }, { write: (line: string) => void lines.push(line) }),
     onHealth: (now) => (health = now),
     ...(given.clock === undefined ? {} : { clock: given.clock }),
@@ -68,9 +68,9 @@ export async function openBot(
   /** A message in the channel, once it shows this or has this button. */
   const messageWith = (text: string) =>
     slack.waitFor(() => slack.messages('#ops').find((each) => readable(each).includes(text)));
-  const told = (person: string, text: string) =>
+  const waitForReply = (person: string, text: string) =>
     slack.waitFor(() => slack.ephemerals(person).find((each) => JSON.stringify(each).includes(text)));
   const operator = slack.person('operator');
   const connection = { health: () => health, log: () => lines.join('') };
-  return { slack, engine, executed, latencies, close, messageWith, told, operator, connection };
+  return { slack, engine, executed, latencies, close, messageWith, waitForReply, operator, connection };
 }

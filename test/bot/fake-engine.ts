@@ -1,5 +1,5 @@
 import { CommandError, ExternalError } from '../../src/core/errors.ts';
-import { hashOf } from '../../src/core/hash.ts';
+import { hashJson } from '../../src/core/hash.ts';
 import { type Engine, type Interaction, type RunEvent, type RunState, reduce } from '../../src/jobs/index.ts';
 
 type Body = RunEvent['body'];
@@ -86,7 +86,7 @@ function createRuns(stored: FakeEngine['stored'], appended: (runId: string) => v
       for (const body of bodies) {
         const open = { seq: log.length + 1, at: new Date(1_767_225_600_000 + log.length * 1000).toISOString(), body };
         const previous = log.at(-1)?.hash ?? '';
-        log.push({ ...open, previous, hash: hashOf({ ...open, previous }) });
+        log.push({ ...open, previous, hash: hashJson({ ...open, previous }) });
       }
       logs.set(runId, log);
       appended(runId);
@@ -182,7 +182,7 @@ export function createFakeEngine(): FakeEngine {
     abandon: unused,
     review: unused,
     unreviewed: unused,
-    totp: { check: unused, enrol: unused, confirm: unused, forget: unused },
+    totp: { check: unused, enroll: unused, confirm: unused, forget: unused },
     audit: { entries: unused, lines: unused, verify: unused },
     frozen: () => Promise.resolve(undefined),
     freeze: unused,

@@ -3,11 +3,11 @@ import { pino } from 'pino';
 import { startSlackSandbox, type SandboxOptions, type SlackSandbox } from '../../sandbox/slack/index.ts';
 import { boltLogger, createClients } from '../../src/bot/connection/clients.ts';
 import { createRateLimits } from '../../src/bot/connection/rate-limits.ts';
-import { threadOf } from '../../src/bot/reporters/run-thread.ts';
+import { buildThread } from '../../src/bot/reporters/run-thread.ts';
 import { createReporter } from '../../src/bot/reporters/run.ts';
 import { Secret } from '../../src/core/secret.ts';
 import { askAnne } from '../helpers/slack/approvers.ts';
-import { noteKeys, rootsOf } from '../helpers/slack/messages.ts';
+import { noteKeys, findRootMessages } from '../helpers/slack/messages.ts';
 import { createFakeEngine } from './fake-engine.ts';
 import { RUN } from './runs.ts';
 import { createVirtualClock } from './virtual-clock.ts';
@@ -42,7 +42,7 @@ export async function openBench({
     rateLimits: createRateLimits({ nowMs: () => clock.nowMs(), engine }),
     clock,
     opsChannel: hasOpsChannel ? 'C0OPSALERTS' : undefined,
-    approversOf: askAnne,
+    findApprovers: askAnne,
     mayUse: () => true,
     logger,
     signal: stopping.signal,
@@ -59,9 +59,9 @@ export async function openBench({
     }
   };
   /** The run's own message; if that was replaced, the newest. */
-  const root = () => rootsOf(slack, RUN).at(-1);
+  const root = () => findRootMessages(slack, RUN).at(-1);
   const thread = () => slack.thread('#ops', root()?.ts ?? '').slice(1);
   /** The keys of the notes in the run's thread. */
-  const notes = async () => noteKeys(slack, RUN, threadOf(RUN, await engine.events(RUN), askAnne));
+  const notes = async () => noteKeys(slack, RUN, buildThread(RUN, await engine.events(RUN), askAnne));
   return { clock, slack, engine, outputs, report, settle, root, thread, notes };
 }

@@ -1,12 +1,12 @@
 import type { RunEvent } from '../../src/jobs/index.ts';
-import { changeStep, OLGA, ANDRE, planOf, requested } from '../helpers/runs.ts';
+import { changeStep, OLGA, ANDRE, buildPlan, requested } from '../helpers/runs.ts';
 
 type Body = RunEvent['body'];
 
 export const RUN = 'lusab-babad';
 export const HOSTS = ['redis-01', 'redis-02', 'redis-03'];
 
-const plan = planOf([changeStep('install', HOSTS, { title: 'Install Redis' })]);
+const plan = buildPlan([changeStep('install', HOSTS, { title: 'Install Redis' })]);
 
 /** `deploy redis`, requested in #ops. */
 export function asked(channel = 'C0OPS', via: 'slack' | 'terminal' = 'slack'): Body {
@@ -15,7 +15,7 @@ export function asked(channel = 'C0OPS', via: 'slack' | 'terminal' = 'slack'): B
 
 /** A read-only run: `status redis`. */
 export function askedStatus(): Body {
-  const base = requested(planOf([], { title: 'status redis', verb: 'status', locks: [] }), {
+  const base = requested(buildPlan([], { title: 'status redis', verb: 'status', locks: [] }), {
     approvals: 0,
     risk: 'none',
   });

@@ -1,6 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ChaosHosts, CutMoment } from './hosts/hosts.ts';
-import type { Lane } from './lane.ts';
+import type { Shard } from './shard.ts';
 import { BLOCKED_MS, type Fault, type FaultKind } from './scenario.ts';
 
 /** An injected fault: when (epoch ms), and whether it had an effect. */
@@ -12,15 +12,15 @@ export interface InjectedFault {
 
 export interface Scene {
   hosts: ChaosHosts;
-  lane: Lane;
+  shard: Shard;
   runId: string;
   /** Aborted when the run is over. */
   over: AbortSignal;
 }
 
 /** Pauses the worker while it holds the run's lease, and continues it when another worker has taken over. */
-async function freeze({ lane, runId }: Scene, { forMs }: Fault): Promise<void> {
-  const { pid } = await lane.workerOf(runId);
+async function freeze({ shard, runId }: Scene, { forMs }: Fault): Promise<void> {
+  const { pid } = await shard.findWorker(runId);
   process.kill(pid, 'SIGSTOP');
   try {
     await delay(forMs);
@@ -29,25 +29,25 @@ async function freeze({ lane, runId }: Scene, { forMs }: Fault): Promise<void> {
   }
 }
 
-async function block({ lane, runId }: Scene): Promise<void> {
-  const { pid } = await lane.workerOf(runId);
+async function block({ shard, runId }: Scene): Promise<void> {
+  const { pid } = await shard.findWorker(runId);
   process.kill(pid, 'SIGUSR2');
   await delay(BLOCKED_MS);
 }
 
-async function endWorker({ lane, runId }: Scene, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
-  const victim = await lane.workerOf(runId);
-  const code = await lane.endWorker(victim, signal);
+async function endWorker({ shard, runId }: Scene, signal: 'SIGKILL' | 'SIGTERM'): Promise<void> {
+  const victim = await shard.findWorker(runId);
+  const code = await shard.endWorker(victim, signal);
   if (signal === 'SIGTERM' && code !== 0) throw new Error(`A worker ended with ${code ?? 'a signal'} after SIGTERM.`);
-  await lane.startWorker();
+  await shard.startWorker();
 }
 
-async function pauseRedis({ lane }: Scene, { forMs }: Fault): Promise<void> {
-  process.kill(lane.deployment.redis.pid, 'SIGSTOP');
+async function pauseRedis({ shard }: Scene, { forMs }: Fault): Promise<void> {
+  process.kill(shard.deployment.redis.pid, 'SIGSTOP');
   try {
     await delay(forMs);
   } finally {
-    process.kill(lane.deployment.redis.pid, 'SIGCONT');
+    process.kill(shard.deployment.redis.pid, 'SIGCONT');
   }
 }
 
@@ -87,10 +87,10 @@ async function recordOutage<T>({ hosts }: Scene, host: string, work: () => Promi
 
 /** Injects a fault. Resolves when it is over: connections work again, and killed processes are replaced. */
 export async function injectFault(scene: Scene, fault: Fault): Promise<InjectedFault> {
-  const { hosts, lane, runId, over } = scene;
+  const { hosts, shard, runId, over } = scene;
   const { kind, host, forMs } = fault;
   const injected: InjectedFault = { kind, atMs: Date.now(), hit: true };
-  const pids = lane.workers.map(({ pid }) => pid);
+  const pids = shard.workers.map(({ pid }) => pid);
   switch (kind) {
     case 'kill-worker':
       await endWorker(scene, 'SIGKILL');
@@ -105,7 +105,7 @@ export async function injectFault(scene: Scene, fault: Fault): Promise<InjectedF
       await block(scene);
       break;
     case 'take-lease':
-      injected.hit = (await lane.redis.del(lane.keys.lease(runId))) === 1;
+      injected.hit = (await shard.redis.del(shard.keys.lease(runId))) === 1;
       break;
     case 'cut':
       injected.hit = await recordOutage(scene, host, () => hosts.cut(host, pids));
@@ -129,18 +129,18 @@ export async function injectFault(scene: Scene, fault: Fault): Promise<InjectedF
       await recordOutage(scene, host, () => hosts.reboot(host));
       break;
     case 'kill-bot':
-      await lane.replaceBot();
+      await shard.replaceBot();
       break;
     case 'kill-redis':
-      await lane.deployment.redis.kill();
+      await shard.deployment.redis.kill();
       await delay(forMs);
-      await lane.deployment.redis.restart();
+      await shard.deployment.redis.restart();
       break;
     case 'redis-away':
       await pauseRedis(scene, fault);
       break;
     case 'slack-away': {
-      const endOutage = lane.deployment.slack.outage();
+      const endOutage = shard.deployment.slack.outage();
       await delay(forMs);
       endOutage();
       break;

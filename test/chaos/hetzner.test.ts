@@ -4,7 +4,7 @@ import type { FaultKind } from '../../sandbox/hetzner/index.ts';
 import { openHetzner } from '../../src/hetzner/index.ts';
 import type { ProjectWork } from '../../src/modules/contract/cloud.ts';
 import { DEPLOY, desiredCloud, startProject, until, type TestProject } from '../hetzner/project.ts';
-import { randomOf, type Random } from './random.ts';
+import { createRandom, type Random } from './random.ts';
 
 /** `KEYBUZZ_HETZNER_SEED=13` repeats one seed; `npm run test:long` plays 300. */
 const SEED = process.env.KEYBUZZ_HETZNER_SEED;
@@ -12,7 +12,7 @@ const COUNT = Number(process.env.KEYBUZZ_HETZNER_SEEDS ?? '10');
 const SEEDS = SEED === undefined ? Array.from({ length: COUNT }, (_, index) => index + 1) : [Number(SEED)];
 
 /** Seeds to play in parallel: they mostly wait. */
-const LANES = 4;
+const SHARDS = 4;
 
 const KINDS: readonly [FaultKind, ...FaultKind[]] = [
   ...(['409', '423', '429', '502', '504'] as const),
@@ -60,7 +60,7 @@ const totals = { faults: 0, kills: 0 };
 
 /** Plays one seed; returns what is wrong at its end. */
 async function play(seed: number): Promise<string[]> {
-  const random = randomOf(seed);
+  const random = createRandom(seed);
   let [left, isQuiet] = [FAULTS_MAX, true];
   const disturb = () => {
     if (isQuiet || left <= 0 || !random.oneIn(6)) return undefined;
@@ -104,12 +104,12 @@ describe('runs with random faults and killed workers', () => {
     `all end in the desired state, with no load balancer twice and no target without health (${SEEDS.length} seeds)`,
     async () => {
       const queue = [...SEEDS];
-      const lane = async () => {
+      const shard = async () => {
         const faults: string[] = [];
         for (let seed = queue.shift(); seed !== undefined; seed = queue.shift()) faults.push(...(await play(seed)));
         return faults;
       };
-      const all = await Promise.all(Array.from({ length: LANES }, lane));
+      const all = await Promise.all(Array.from({ length: SHARDS }, shard));
       expect(all.flat()).toEqual([]);
       expect(totals.faults).toBeGreaterThan(SEEDS.length * 5);
       if (SEED === undefined) expect(totals.kills).toBeGreaterThan(SEEDS.length / 2);

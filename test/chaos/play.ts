@@ -1,18 +1,18 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
-import { threadOf, type Note } from '../../src/bot/reporters/run-thread.ts';
+import { buildThread, type Note } from '../../src/bot/reporters/run-thread.ts';
 import { slackMessage } from '../../src/bot/views/slack-message.ts';
-import { hashOf } from '../../src/core/hash.ts';
+import { hashJson } from '../../src/core/hash.ts';
 import { reduce, type Person, type RunEvent } from '../../src/jobs/index.ts';
 import { isRedisUnreachable } from '../../src/jobs/store/redis.ts';
 import { runMessage } from '../../src/presenters/run/messages.ts';
 import { until } from '../fleet/host/process.ts';
 import { askAnne } from '../helpers/slack/approvers.ts';
-import { noteKeys, rootsOf } from '../helpers/slack/messages.ts';
+import { noteKeys, findRootMessages } from '../helpers/slack/messages.ts';
 import { createQueues, injectFault, type InjectedFault } from './faults.ts';
 import type { ChaosHosts } from './hosts/hosts.ts';
-import { planOfChaos, serviceOf } from './hosts/module.ts';
-import type { Lane } from './lane.ts';
+import { planOfChaos, nameService } from './hosts/module.ts';
+import type { Shard } from './shard.ts';
 import type { Fault, Scenario } from './scenario.ts';
 import { approve, clickUntilAcked } from './slack.ts';
 import type { Evidence } from './verdict/evidence.ts';
@@ -67,13 +67,13 @@ async function retryRedis<T>(query: () => Promise<T>): Promise<T> {
   return answer;
 }
 
-async function startRun(lane: Lane, scenario: Scenario): Promise<string> {
+async function startRun(shard: Shard, scenario: Scenario): Promise<string> {
   const token = randomUUID();
-  const plan = planOfChaos(token, lane.lock, scenario);
+  const plan = planOfChaos(token, shard.lock, scenario);
   const request = {
     command: `deploy chaos ${scenario.seed}`,
     plan,
-    planHash: hashOf(plan),
+    planHash: hashJson(plan),
     gate: { approvals: 1, risk: 'disruptive' as const, expiresAfterSeconds: 600 },
     person: OLGA,
     origin: { via: 'slack' as const, channel: 'C0OPS' },
@@ -81,7 +81,7 @@ async function startRun(lane: Lane, scenario: Scenario): Promise<string> {
     interaction: `chaos-${scenario.seed}-${token}`,
     previewOnly: false,
   };
-  const { state } = await retryRedis(() => lane.engine.startRun(request));
+  const { state } = await retryRedis(() => shard.engine.startRun(request));
   return state.runId;
 }
 
@@ -101,7 +101,7 @@ async function untilReachable(hosts: ChaosHosts): Promise<void> {
 }
 
 /** Resumes the run whenever it is paused, once the hosts are reachable. Returns the number of resumes. */
-async function resumeUntilDone(hosts: ChaosHosts, lane: Lane, watcher: RunWatcher): Promise<number> {
+async function resumeUntilDone(hosts: ChaosHosts, shard: Shard, watcher: RunWatcher): Promise<number> {
   const { runId } = watcher;
   for (let resumes = 0; ; resumes += 1) {
     const status = await watcher.until(`run ${runId} goes on`, RUN_DEADLINE_MS, ({ state }) =>
@@ -111,7 +111,7 @@ async function resumeUntilDone(hosts: ChaosHosts, lane: Lane, watcher: RunWatche
     if (resumes === RESUMES_MAX) throw new Error(`Run ${runId} was resumed ${RESUMES_MAX} times and is not done.`);
     const { attempt = 0 } = watcher.state ?? {};
     await untilReachable(hosts);
-    await clickUntilAcked(lane, 'operator', { runId, action: 'resume' });
+    await clickUntilAcked(shard, 'operator', { runId, action: 'resume' });
     await watcher.until(
       'the resume',
       RUN_DEADLINE_MS,
@@ -120,7 +120,7 @@ async function resumeUntilDone(hosts: ChaosHosts, lane: Lane, watcher: RunWatche
   }
 }
 
-async function locksLeft({ redis, keys, lock: own }: Lane): Promise<string[]> {
+async function locksLeft({ redis, keys, lock: own }: Shard): Promise<string[]> {
   const held = Object.entries(await redis.hgetall(keys.locks)).filter(([lock]) => lock === own);
   const waiting = await redis.zrange(keys.lockQueue(own), 0, '-1');
   return [...held.map(([lock, holder]) => `lock ${lock} is held: ${holder}`), ...waiting.map((run) => `${run} waits`)];
@@ -130,15 +130,16 @@ async function locksLeft({ redis, keys, lock: own }: Lane): Promise<string[]> {
 function wantedInSlack(runId: string, events: readonly RunEvent[]): { root: string; thread: Note[] } {
   const state = reduce(runId, events);
   const root = state === undefined ? '' : slackMessage(runMessage(state)).text;
-  return { root, thread: threadOf(runId, events, askAnne) };
+  return { root, thread: buildThread(runId, events, askAnne) };
 }
 
 /** Waits until Slack shows the end and the locks are free. On a timeout, the checks report what is missing. */
-async function untilShown(lane: Lane, runId: string, { root, thread }: ReturnType<typeof wantedInSlack>) {
-  const { slack } = lane.deployment;
+async function untilShown(shard: Shard, runId: string, { root, thread }: ReturnType<typeof wantedInSlack>) {
+  const { slack } = shard.deployment;
   const isShown = () =>
-    rootsOf(slack, runId).some(({ text }) => text === root) && noteKeys(slack, runId, thread).length >= thread.length;
-  const settled = async () => (isShown() && (await locksLeft(lane)).length === 0 ? true : undefined);
+    findRootMessages(slack, runId).some(({ text }) => text === root) &&
+    noteKeys(slack, runId, thread).length >= thread.length;
+  const settled = async () => (isShown() && (await locksLeft(shard)).length === 0 ? true : undefined);
   await until(`run ${runId} is shown`, SHOWN_DEADLINE_MS, settled).catch(() => undefined);
 }
 
@@ -150,14 +151,14 @@ interface FinishedRun {
 
 async function gatherEvidence(
   hosts: ChaosHosts,
-  lane: Lane,
+  shard: Shard,
   { runId, approvers, startMs }: FinishedRun,
 ): Promise<Evidence> {
-  const events = await retryRedis(() => lane.engine.events(runId));
+  const events = await retryRedis(() => shard.engine.events(runId));
   await untilReachable(hosts);
   const disturbedHosts = hosts.outages.filter(({ toMs }) => toMs >= startMs).map(({ host }) => host);
   const wanted = wantedInSlack(runId, events);
-  await untilShown(lane, runId, wanted);
+  await untilShown(shard, runId, wanted);
   const readHosts = async () => ({ ledger: await hosts.ledger(runId), boots: await hosts.boots() });
   const hasEnded = async () => openWork(await readHosts()).length === 0 || undefined;
   await until(`the work of ${runId} has ended`, WORK_DEADLINE_MS, hasEnded).catch(() => undefined);
@@ -165,21 +166,21 @@ async function gatherEvidence(
     runId,
     approvers,
     events,
-    firstBrokenEvent: await retryRedis(() => lane.engine.firstBrokenEvent(runId)),
+    firstBrokenEvent: await retryRedis(() => shard.engine.firstBrokenEvent(runId)),
     ...(await readHosts()),
     disturbedHosts,
-    stopped: await hosts.stopped(serviceOf(lane.lock)),
-    locks: await locksLeft(lane),
+    stopped: await hosts.stopped(nameService(shard.lock)),
+    locks: await locksLeft(shard),
     slack: {
-      roots: rootsOf(lane.deployment.slack, runId).map(({ text }) => text),
+      roots: findRootMessages(shard.deployment.slack, runId).map(({ text }) => text),
       wantedRoot: wanted.root,
-      notes: noteKeys(lane.deployment.slack, runId, wanted.thread),
+      notes: noteKeys(shard.deployment.slack, runId, wanted.thread),
       wantedNotes: wanted.thread.map(({ key }) => key),
     },
   };
 }
 
-function recoveriesOf(injected: readonly InjectedFault[], events: readonly RunEvent[]): number[] {
+function measureRecoveries(injected: readonly InjectedFault[], events: readonly RunEvent[]): number[] {
   const timesMs = events.map(({ at }) => Date.parse(at));
   return injected.map(({ atMs }) => (timesMs.find((eventMs) => eventMs > atMs) ?? atMs) - atMs);
 }
@@ -187,34 +188,34 @@ function recoveriesOf(injected: readonly InjectedFault[], events: readonly RunEv
 /** Plays a scenario from the request to the last message in Slack, and checks the result. */
 export async function play(
   hosts: ChaosHosts,
-  lane: Lane,
+  shard: Shard,
   scenario: Scenario,
 ): Promise<{ played: ScenarioResult; evidence: Evidence }> {
   const startMs = Date.now();
-  await lane.prepare(scenario);
-  const runId = await startRun(lane, scenario);
-  const watcher = watchRun(lane.engine, runId);
+  await shard.prepare(scenario);
+  const runId = await startRun(shard, scenario);
+  const watcher = watchRun(shard.engine, runId);
   const errors: string[] = [];
   const recordError = (error: unknown) => void errors.push(error instanceof Error ? error.message : String(error));
   const inTurn = createQueues();
   const over = new AbortController();
-  const scene = { hosts, lane, runId, over: over.signal };
+  const scene = { hosts, shard, runId, over: over.signal };
   const injecting = scenario.faults.map(async (fault) => {
     if (!(await isDue(watcher, fault))) return [];
     return [await inTurn(fault.kind, () => injectFault(scene, fault))];
   });
-  const approving = approve(lane, runId, scenario.approving);
+  const approving = approve(shard, runId, scenario.approving);
   const [injected, approvers, resumes] = await Promise.all([
     Promise.all(injecting.map((each) => each.catch((error: unknown) => (recordError(error), [])))).then((all) =>
       all.flat(),
     ),
     approving.catch((error: unknown) => (recordError(error), [])),
-    resumeUntilDone(hosts, lane, watcher)
+    resumeUntilDone(hosts, shard, watcher)
       .catch((error: unknown) => (recordError(error), RESUMES_MAX))
       .finally(() => over.abort()),
   ]);
   await watcher.stop();
-  const evidence = await gatherEvidence(hosts, lane, { runId, approvers, startMs });
+  const evidence = await gatherEvidence(hosts, shard, { runId, approvers, startMs });
   const { events } = evidence;
   return {
     evidence,
@@ -228,7 +229,7 @@ export async function play(
       clicks: approvers.length,
       approvals: events.filter(({ body }) => body.type === 'approval.given').length,
       tookMs: Date.now() - startMs,
-      recoveriesMs: recoveriesOf(injected, events),
+      recoveriesMs: measureRecoveries(injected, events),
     },
   };
 }

@@ -8,7 +8,7 @@ export interface Random {
 }
 
 /** The generator mulberry32 (Tommy Ettinger, public domain): 32 bits of state, good enough to spread moments. */
-export function randomOf(seed: number): Random {
+export function createRandom(seed: number): Random {
   let state = seed >>> 0;
   const next = (): number => {
     state = (state + 0x6d2b79f5) >>> 0;

@@ -1,5 +1,5 @@
-import { ROLL_HOSTS, SLOW_HOST, SPREAD_HOSTS, startsOf, type Pieces, type Shape } from './hosts/module.ts';
-import { randomOf, type Random } from './random.ts';
+import { ROLL_HOSTS, SLOW_HOST, SPREAD_HOSTS, countStarts, type Pieces, type Shape } from './hosts/module.ts';
+import { createRandom, type Random } from './random.ts';
 
 /** Faults that can happen during a run. */
 export const FAULT_KINDS = [
@@ -100,10 +100,10 @@ interface Draw {
 }
 
 /** The theme's first fault comes early enough to interrupt work. */
-function faultOf({ random, shape, scale }: Draw, kind: FaultKind, isFirst: boolean): Fault {
+function drawFault({ random, shape, scale }: Draw, kind: FaultKind, isFirst: boolean): Fault {
   const [min, max] = DURATIONS_MS[kind]?.[scale] ?? [0, 0];
   const early = SPREAD_HOSTS.length;
-  const afterStarts = isTrap(kind) ? random.integer(0, early) : random.integer(1, isFirst ? early : startsOf(shape));
+  const afterStarts = isTrap(kind) ? random.integer(0, early) : random.integer(1, isFirst ? early : countStarts(shape));
   // In the rolling step, the host that started last is the one at work.
   const rolling = shape === 'rolling' ? ROLL_HOSTS[afterStarts - SPREAD_HOSTS.length - 1] : undefined;
   const isSlow = shape === 'stopping' && random.oneIn(2);
@@ -151,15 +151,15 @@ const OVERTAKEN: Scenario = {
 };
 
 /** The scenario of a seed, always the same. */
-export function scenarioOf(seed: number, scale: Scale = 'short'): Scenario {
+export function drawScenario(seed: number, scale: Scale = 'short'): Scenario {
   if (seed === 0) return OVERTAKEN;
-  const random = randomOf(seed);
+  const random = createRandom(seed);
   const { first, others, isBlind = false, areClocksApart = false } = THEMES[seed % THEMES.length] ?? THEMES[0];
   const shape: Shape = random.oneIn(2) ? 'stopping' : 'rolling';
   const kinds = [first, ...Array.from({ length: random.integer(1, 2) }, () => random.pick(others))];
   const approving =
     first === 'kill-bot' ? random.pick(BOT_KILLED) : random.pick<Approving>(random.oneIn(6) ? BOT_KILLED : CLICKED);
-  const faults = kinds.map((kind, index) => faultOf({ random, shape, scale }, kind, index === 0));
+  const faults = kinds.map((kind, index) => drawFault({ random, shape, scale }, kind, index === 0));
   faults.sort((one, other) => one.afterStarts - other.afterStarts || one.delayMs - other.delayMs);
   const needsTwo = isBlind || areClocksApart || kinds.includes('freeze-worker') || kinds.includes('block-worker');
   return {

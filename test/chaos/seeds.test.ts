@@ -1,9 +1,9 @@
 import { beforeAll, describe, expect, it } from '@jest/globals';
 import { openLoopbackHosts } from './hosts/loopback-hosts.ts';
-import { describeScenario, FAULT_KINDS, scenarioOf } from './scenario.ts';
+import { describeScenario, FAULT_KINDS, drawScenario } from './scenario.ts';
 import { playAll, readSelection, type Outcome } from './suite.ts';
 
-const SELECTION = readSelection({ last: 30, lanes: 8 });
+const SELECTION = readSelection({ last: 30, shards: 8 });
 const { seeds, scale } = SELECTION;
 
 /** Enough for a five times slower machine and one or two stuck seeds. */
@@ -16,7 +16,7 @@ describe(`${seeds.length} runs on hosts in this process, each with the faults of
     outcome = await playAll(SELECTION, openLoopbackHosts, 'npm run test:chaos -- test/chaos/seeds');
   }, TIMEOUT_MS);
 
-  it.each(seeds.map((seed) => ({ seed, what: describeScenario(scenarioOf(seed, scale)) })))('$what', ({ seed }) => {
+  it.each(seeds.map((seed) => ({ seed, what: describeScenario(drawScenario(seed, scale)) })))('$what', ({ seed }) => {
     expect(outcome.violations.get(seed)).toEqual([]);
   });
 

@@ -2,16 +2,16 @@ import { SandboxError, type Message } from '../../sandbox/slack/index.ts';
 import type { ActionId } from '../../src/presenters/message/actions.ts';
 import { until } from '../fleet/host/process.ts';
 import { messageWith } from '../helpers/slack/messages.ts';
-import type { Lane } from './lane.ts';
+import type { Shard } from './shard.ts';
 import type { Approving } from './scenario.ts';
 
-const PATIENCE_MS = 240_000;
+const TIMEOUT_MS = 240_000;
 
 /** Waits until a message of the run has the button. */
-function untilButton({ deployment }: Lane, runId: string, action: ActionId): Promise<Message> {
+function untilButton({ deployment }: Shard, runId: string, action: ActionId): Promise<Message> {
   const { slack } = deployment;
   const find = () => messageWith(slack, runId, action);
-  return slack.waitFor(find, PATIENCE_MS, `the button ${action} of run ${runId}`);
+  return slack.waitFor(find, TIMEOUT_MS, `the button ${action} of run ${runId}`);
 }
 
 interface Click {
@@ -23,9 +23,9 @@ interface Click {
 /**
  * Clicks until there is an ack, as a person does who sees Slack's warning sign. False if the button has disappeared.
  */
-export async function clickUntilAcked(lane: Lane, who: string, click: Click): Promise<boolean> {
-  const { slack } = lane.deployment;
-  const message = await untilButton(lane, click.runId, click.action);
+export async function clickUntilAcked(shard: Shard, who: string, click: Click): Promise<boolean> {
+  const { slack } = shard.deployment;
+  const message = await untilButton(shard, click.runId, click.action);
   for (;;) {
     try {
       await slack.person(who).click(message, `keybuzz_${click.action}`, { duplicate: click.isTwice === true });
@@ -34,38 +34,38 @@ export async function clickUntilAcked(lane: Lane, who: string, click: Click): Pr
       if (!(error instanceof SandboxError)) throw error;
       if (error.code === 'no_element') return false;
       if (error.code !== 'no_ack' && error.code !== 'no_connection') throw error;
-      await until('a bot that is connected', PATIENCE_MS, () => slack.connections() > 0 || undefined);
+      await until('a bot that is connected', TIMEOUT_MS, () => slack.connections() > 0 || undefined);
     }
   }
 }
 
 /** Approves the run as the scenario demands. Returns the Slack IDs of those whose click was acked. */
-export async function approve(lane: Lane, runId: string, approving: Approving): Promise<string[]> {
+export async function approve(shard: Shard, runId: string, approving: Approving): Promise<string[]> {
   const click: Click = { runId, action: 'approve' };
-  const { slack } = lane.deployment;
+  const { slack } = shard.deployment;
   const [anne, aldo] = [slack.person('approver').id, slack.person('approver2').id];
-  const message = await untilButton(lane, runId, click.action);
+  const message = await untilButton(shard, runId, click.action);
   switch (approving) {
     case 'click':
-      await clickUntilAcked(lane, anne, click);
+      await clickUntilAcked(shard, anne, click);
       return [anne];
     case 'delivered-twice':
-      await clickUntilAcked(lane, anne, { ...click, isTwice: true });
+      await clickUntilAcked(shard, anne, { ...click, isTwice: true });
       return [anne];
     case 'two-people': {
       const both = [anne, aldo].map((who) => slack.person(who).click(message, 'keybuzz_approve'));
       const results = await Promise.allSettled(both);
       // Neither click was acked, because the bot died, so one of them tries again. A click may count without an ack.
-      if (results.every(({ status }) => status === 'rejected')) await clickUntilAcked(lane, anne, click);
+      if (results.every(({ status }) => status === 'rejected')) await clickUntilAcked(shard, anne, click);
       return [anne, aldo];
     }
     case 'bot-killed-before':
-      await lane.replaceBot();
-      await clickUntilAcked(lane, anne, click);
+      await shard.replaceBot();
+      await clickUntilAcked(shard, anne, click);
       return [anne];
     case 'bot-killed-after':
-      await clickUntilAcked(lane, anne, click);
-      await lane.replaceBot();
+      await clickUntilAcked(shard, anne, click);
+      await shard.replaceBot();
       return [anne];
   }
 }

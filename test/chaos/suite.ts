@@ -4,28 +4,28 @@ import { join } from 'node:path';
 import { bundle } from '../helpers/bundle.ts';
 import { formatStatistics, formatRun } from './figures.ts';
 import type { ChaosHosts } from './hosts/hosts.ts';
-import { openLane, type Lane } from './lane.ts';
+import { openShard, type Shard } from './shard.ts';
 import { play, type ScenarioResult } from './play.ts';
-import { scenarioOf, type Scale, type Scenario } from './scenario.ts';
+import { drawScenario, type Scale, type Scenario } from './scenario.ts';
 
 /** The seeds to play, and how many in parallel. */
 export interface Selection {
   seeds: readonly number[];
-  lanes: number;
+  shards: number;
   scale: Scale;
 }
 
 /**
  * KEYBUZZ_CHAOS_SEED=n plays one seed; KEYBUZZ_CHAOS_SEEDS=n plays all from KEYBUZZ_CHAOS_FROM (default: 0) to n;
- * KEYBUZZ_CHAOS_LANES sets how many in parallel; KEYBUZZ_LONG=1 makes outages as long as in production.
+ * KEYBUZZ_CHAOS_SHARDS sets how many in parallel; KEYBUZZ_LONG=1 makes outages as long as in production.
  */
-export function readSelection(defaults: { last: number; lanes: number }): Selection {
-  const { KEYBUZZ_CHAOS_SEED: one, KEYBUZZ_CHAOS_SEEDS, KEYBUZZ_CHAOS_FROM, KEYBUZZ_CHAOS_LANES } = process.env;
+export function readSelection(defaults: { last: number; shards: number }): Selection {
+  const { KEYBUZZ_CHAOS_SEED: one, KEYBUZZ_CHAOS_SEEDS, KEYBUZZ_CHAOS_FROM, KEYBUZZ_CHAOS_SHARDS } = process.env;
   const from = Number(KEYBUZZ_CHAOS_FROM ?? '0');
   const count = Number(KEYBUZZ_CHAOS_SEEDS ?? defaults.last) - from + 1;
   const seeds = one === undefined ? Array.from({ length: count }, (_, index) => from + index) : [Number(one)];
-  const lanes = Math.min(Number(KEYBUZZ_CHAOS_LANES ?? defaults.lanes), seeds.length);
-  return { seeds, lanes, scale: process.env.KEYBUZZ_LONG === undefined ? 'short' : 'long' };
+  const shards = Math.min(Number(KEYBUZZ_CHAOS_SHARDS ?? defaults.shards), seeds.length);
+  return { seeds, shards, scale: process.env.KEYBUZZ_LONG === undefined ? 'short' : 'long' };
 }
 
 /** Results of all seeds; `violations` by seed, with the command to repeat it. */
@@ -42,18 +42,18 @@ function takeNext(left: Scenario[], last: Scenario | undefined): Scenario | unde
   return left.splice(Math.max(0, at), 1)[0];
 }
 
-/** Opens a lane's hosts, which may be shared with other lanes. */
-export type OpenHosts = (lane: string) => Promise<ChaosHosts>;
+/** Opens a shard's hosts, which may be shared with other shards. */
+export type OpenHosts = (shard: string) => Promise<ChaosHosts>;
 
 interface Stage {
   name: string;
   hosts: ChaosHosts;
-  lane: Lane;
+  shard: Shard;
 }
 
-/** Plays seeds in parallel lanes. After a failure, a lane gets a fresh deployment and fresh hosts. */
+/** Plays seeds in parallel shards. After a failure, a shard gets a fresh deployment and fresh hosts. */
 export async function playAll(
-  { seeds, lanes, scale }: Selection,
+  { seeds, shards, scale }: Selection,
   openHosts: OpenHosts,
   replay: string,
 ): Promise<Outcome> {
@@ -61,27 +61,27 @@ export async function playAll(
   const worker = await bundle(join(import.meta.dirname, 'worker.ts'));
   const directory = mkdtempSync(join(tmpdir(), 'keybuzz-chaos-'));
   const startMs = Date.now();
-  const left = seeds.map((seed) => scenarioOf(seed, scale));
+  const left = seeds.map((seed) => drawScenario(seed, scale));
 
   async function open(name: string): Promise<Stage> {
     const hosts = await openHosts(name);
     try {
-      return { name, hosts, lane: await openLane(hosts, { name, workerFile: worker.file }) };
+      return { name, hosts, shard: await openShard(hosts, { name, workerFile: worker.file }) };
     } catch (error) {
       await hosts.close();
       throw error;
     }
   }
 
-  async function close({ hosts, lane }: Stage): Promise<void> {
-    await lane.close();
+  async function close({ hosts, shard }: Stage): Promise<void> {
+    await shard.close();
     await hosts.close();
   }
 
   /** Saves everything needed to analyse a failure, and returns where. */
-  function saveFailure({ lane }: Stage, seed: number, what: object): string[] {
+  function saveFailure({ shard }: Stage, seed: number, what: object): string[] {
     const file = join(directory, `seed-${seed}.json`);
-    writeFileSync(file, JSON.stringify({ ...what, logs: lane.deployment.logs() }, undefined, 2));
+    writeFileSync(file, JSON.stringify({ ...what, logs: shard.deployment.logs() }, undefined, 2));
     const again = `KEYBUZZ_CHAOS_SEED=${seed} ${replay}`;
     process.stderr.write(`seed ${seed} failed; play it again: ${again}\n`);
     return [`everything about it: ${file}`, `play it again: ${again}`];
@@ -90,7 +90,7 @@ export async function playAll(
   async function playSeed(stage: Stage, scenario: Scenario): Promise<boolean> {
     const { seed } = scenario;
     try {
-      const { played: result, evidence } = await play(stage.hosts, stage.lane, scenario);
+      const { played: result, evidence } = await play(stage.hosts, stage.shard, scenario);
       outcome.played.push(result);
       process.stderr.write(`${formatRun(result)}\n`);
       const isGood = result.violations.length === 0;
@@ -105,7 +105,7 @@ export async function playAll(
     }
   }
 
-  async function playLane(number: number): Promise<void> {
+  async function playShard(number: number): Promise<void> {
     let stage = await open(`${number}`);
     try {
       let last = takeNext(left, undefined);
@@ -122,7 +122,7 @@ export async function playAll(
     }
   }
 
-  const playing = Array.from({ length: lanes }, (_, index) => playLane(index + 1));
+  const playing = Array.from({ length: shards }, (_, index) => playShard(index + 1));
   const ended = await Promise.allSettled(playing);
   await worker.remove();
   for (const one of ended) if (one.status === 'rejected') throw one.reason;

@@ -1,6 +1,6 @@
 import { loadWorkerConfig } from '../../src/config/index.ts';
 import { createRedact } from '../../src/core/secret.ts';
-import { sshPortOf } from '../../src/inventory/index.ts';
+import { getSshPort } from '../../src/inventory/index.ts';
 import { startWorker } from '../../src/jobs/start-worker.ts';
 import { openLog, runProcess, secretsIn } from '../../src/process/lifecycle.ts';
 import { assembleChaos, chaos } from './hosts/module.ts';
@@ -40,7 +40,7 @@ const code = await runProcess({
       ssh: {
         keyFile: ssh.key.kind === 'file' ? ssh.key.file : undefined,
         agentSocket: ssh.key.kind === 'agent' ? ssh.key.socket : undefined,
-        port: sshPortOf(inventory),
+        port: getSshPort(inventory),
       },
       knownHostsFile: ssh.knownHostsFile,
       unreachableMs: Number(process.env.KEYBUZZ_CHAOS_UNREACHABLE_MS ?? '3000'),

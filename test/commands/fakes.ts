@@ -17,7 +17,7 @@ import type { Module, Operation } from '../../src/modules/contract/module.ts';
 export const inventory = loadInventory(join(import.meta.dirname, '..', '..', 'inventory', 'servers.tsv'));
 
 /** Contains the script's name, so that a test sees it in the plan. */
-export const hashOf = (script: string) => `hash of ${script}`;
+export const hashScript = (script: string) => `hash of ${script}`;
 
 function module(name: string, number: number, stack: string, verbs: readonly string[]): Module {
   const hosts: Module['hosts'] = (of) => select(of, { stack });
@@ -143,7 +143,7 @@ export function fakeEngine(): FakeEngine {
   const started: StartRequest[] = [];
   const decisions: FakeEngine['decisions'] = [];
 
-  function stateOf(runId: string): RunState {
+  function getState(runId: string): RunState {
     const events = logs.get(runId);
     const state = events?.reduce<RunState | undefined>((so, event) => applyEvent(runId, so, event), undefined);
     if (state !== undefined) return state;
@@ -151,7 +151,7 @@ export function fakeEngine(): FakeEngine {
   }
 
   const decide = (what: string) => (decision: Decision & { reason?: string }) => {
-    const state = stateOf(decision.runId);
+    const state = getState(decision.runId);
     if ((what === 'approve' || what === 'reject') && state.person.id === decision.person.id) {
       throw new RefusedError('The requester does not count.', { code: 'KEYBUZZ_OWN_RUN', fix: '' });
     }
@@ -168,12 +168,12 @@ export function fakeEngine(): FakeEngine {
     decisions,
     startRun(request) {
       const known_ = started.findIndex(({ interaction }) => interaction === request.interaction);
-      if (known_ >= 0) return Promise.resolve({ state: stateOf(IDS[known_] ?? ''), duplicate: true });
+      if (known_ >= 0) return Promise.resolve({ state: getState(IDS[known_] ?? ''), duplicate: true });
       started.push(request);
       const runId = IDS[started.length - 1] ?? '';
       const body = { type: 'run.requested' as const, ...request };
       logs.set(runId, [{ seq: 1, at: '2026-01-01T00:00:00.000Z', previous: '', hash: 'h1', body }]);
-      return Promise.resolve({ state: stateOf(runId), duplicate: false });
+      return Promise.resolve({ state: getState(runId), duplicate: false });
     },
     approve: decide('approve'),
     reject: decide('reject'),
@@ -184,7 +184,7 @@ export function fakeEngine(): FakeEngine {
     unreviewed: () => Promise.resolve([]),
     totp: {
       check: () => Promise.resolve(),
-      enrol: () => Promise.resolve({ uri: 'otpauth://totp/KeyBuzz', secret: 'GEZDGNBV' }),
+      enroll: () => Promise.resolve({ uri: 'otpauth://totp/KeyBuzz', secret: 'GEZDGNBV' }),
       confirm: () => Promise.resolve(),
       forget: () => Promise.resolve(),
     },
@@ -196,10 +196,10 @@ export function fakeEngine(): FakeEngine {
     frozen: () => Promise.resolve(undefined),
     freeze: (person, reason) => Promise.resolve({ person, reason, at: '2026-01-01T00:00:00.000Z' }),
     unfreeze: () => Promise.reject(notFrozen()),
-    run: (runId) => new Promise((resolve) => resolve(stateOf(runId))),
+    run: (runId) => new Promise((resolve) => resolve(getState(runId))),
     events: (runId) => Promise.resolve(logs.get(runId) ?? []),
     firstBrokenEvent: () => Promise.resolve(undefined),
-    runs: ({ limit }) => Promise.resolve([...logs.keys()].map(stateOf).reverse().slice(0, limit)),
+    runs: ({ limit }) => Promise.resolve([...logs.keys()].map(getState).reverse().slice(0, limit)),
     adopted: () => Promise.resolve([]),
     hasWorker: () => Promise.resolve(true),
     output: (runId, step, host) => Promise.resolve(`${runId} ${step} ${host}`),

@@ -4,7 +4,7 @@ import { CommandError, RefusedError } from '../../src/core/errors.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import { checksStep } from '../../src/modules/shared/steps.ts';
 import { modules, postgresql, redis } from './fakes.ts';
-import { errorOf, open } from './slack-and-terminal.ts';
+import { catchError, open } from './slack-and-terminal.ts';
 
 describe('a command that starts a run', () => {
   it('is passed to the engine with its plan, gate, person and origin', async () => {
@@ -42,13 +42,13 @@ describe('a command that starts a run', () => {
 
   it('is refused to people without permission, who learn whom to ask', async () => {
     const { engine, slack } = open();
-    const error = await errorOf(slack('U0RITA', 'deploy redis'));
+    const error = await catchError(slack('U0RITA', 'deploy redis'));
     expect(error).toBeInstanceOf(RefusedError);
     expect(error.message).toBe("You can't deploy redis.");
     expect(error.fix).toContain('operator');
-    await errorOf(slack('U0OLGA', 'deploy postgresql'));
-    await errorOf(slack('U0ROB', 'enroll redis-01'));
-    await errorOf(slack('U0NOBODY', 'status redis'));
+    await catchError(slack('U0OLGA', 'deploy postgresql'));
+    await catchError(slack('U0ROB', 'enroll redis-01'));
+    await catchError(slack('U0NOBODY', 'status redis'));
     expect(engine.started).toEqual([]);
   });
 
@@ -58,7 +58,7 @@ describe('a command that starts a run', () => {
     expect(engine.started[0]).toMatchObject({ person: { id: 'olga' }, origin: { via: 'terminal', channel: '' } });
     await terminal('root', 'status redis');
     expect(engine.started[1]?.person).toEqual({ id: 'login:root', name: 'root' });
-    expect((await errorOf(terminal('root', 'deploy redis'))).fix).toContain('`logins: [root]`');
+    expect((await catchError(terminal('root', 'deploy redis'))).fix).toContain('`logins: [root]`');
   });
 });
 
@@ -94,15 +94,15 @@ describe('a decision', () => {
     const { engine, slack } = await started();
     await slack('U0OLGA', 'reject lusab-babad wait for the backup');
     expect(engine.decisions[0]?.decision.reason).toBe('wait for the backup');
-    expect(await errorOf(slack('U0OLGA', 'reject lusab-babad'))).toBeInstanceOf(CommandError);
+    expect(await catchError(slack('U0OLGA', 'reject lusab-babad'))).toBeInstanceOf(CommandError);
   });
 
   it('counts only from those the policy names for that risk and module', async () => {
     const { engine, slack, terminal } = await started('deploy postgresql');
-    expect((await errorOf(slack('U0OLGA', 'approve lusab-babad'))).fix).toContain('admin');
-    await errorOf(slack('U0OLGA', 'reject lusab-babad no'));
-    await errorOf(slack('U0NOBODY', 'approve lusab-babad'));
-    await errorOf(terminal('root', 'approve lusab-babad'));
+    expect((await catchError(slack('U0OLGA', 'approve lusab-babad'))).fix).toContain('admin');
+    await catchError(slack('U0OLGA', 'reject lusab-babad no'));
+    await catchError(slack('U0NOBODY', 'approve lusab-babad'));
+    await catchError(terminal('root', 'approve lusab-babad'));
     expect(engine.decisions).toEqual([]);
     await slack('U0ADA', 'approve lusab-babad');
     expect(engine.decisions).toHaveLength(1);
@@ -111,9 +111,9 @@ describe('a decision', () => {
   it('to cancel, resume or abandon needs permission for that verb on that module', async () => {
     const { engine, slack, terminal } = await started('deploy postgresql');
     for (const verb of ['cancel', 'resume', 'abandon']) {
-      await errorOf(slack('U0OLGA', `${verb} lusab-babad`));
-      await errorOf(slack('U0RITA', `${verb} lusab-babad`));
-      await errorOf(terminal('root', `${verb} lusab-babad`));
+      await catchError(slack('U0OLGA', `${verb} lusab-babad`));
+      await catchError(slack('U0RITA', `${verb} lusab-babad`));
+      await catchError(terminal('root', `${verb} lusab-babad`));
     }
     expect(engine.decisions).toEqual([]);
   });
@@ -121,7 +121,7 @@ describe('a decision', () => {
   it('to cancel the checklist is allowed to everybody who may start it', async () => {
     const { engine, slack } = await started('validate');
     await slack('U0RITA', 'cancel lusab-babad');
-    await errorOf(slack('U0ROB', 'cancel lusab-babad'));
+    await catchError(slack('U0ROB', 'cancel lusab-babad'));
     expect(engine.decisions).toHaveLength(1);
   });
 
@@ -130,16 +130,16 @@ describe('a decision', () => {
       { ...redis, operations: { validate: () => [checksStep('checks', 'Ask', [], 0)] } },
     ]);
     await slack('U0OLGA', 'validate redis');
-    await errorOf(terminal('root', 'cancel lusab-babad'));
+    await catchError(terminal('root', 'cancel lusab-babad'));
     expect(engine.decisions).toEqual([]);
   });
 
   it('about an unknown run suggests the one that was probably meant', async () => {
     const { slack } = await started();
-    const error = await errorOf(slack('U0OLGA', 'approve lusab-babat'));
+    const error = await catchError(slack('U0OLGA', 'approve lusab-babat'));
     expect(error).toBeInstanceOf(CommandError);
     expect(error.fix).toContain('Did you mean `lusab-babad`?');
-    expect((await errorOf(open().slack('U0OLGA', 'approve x'))).fix).toBe('There are no runs yet.');
+    expect((await catchError(open().slack('U0OLGA', 'approve x'))).fix).toBe('There are no runs yet.');
   });
 });
 
@@ -157,12 +157,12 @@ describe('a command that only reads', () => {
     expect(await slack('U0RITA', 'runs --limit 5')).toMatchObject({ kind: 'runs', runs: [{ runId: 'lusab-babad' }] });
     const reply = await slack('U0RITA', 'runs lusab-babad');
     expect(reply).toMatchObject({ kind: 'run', events: [{ body: { type: 'run.requested' } }] });
-    await errorOf(slack('U0NOBODY', 'runs lusab-babad'));
+    await catchError(slack('U0NOBODY', 'runs lusab-babad'));
   });
 
   it('is refused before a stranger learns whether a run exists', async () => {
     const { slack } = open();
-    expect(await errorOf(slack('U0NOBODY', 'runs lusab-babad'))).toBeInstanceOf(RefusedError);
+    expect(await catchError(slack('U0NOBODY', 'runs lusab-babad'))).toBeInstanceOf(RefusedError);
   });
 });
 

@@ -6,9 +6,9 @@ import { authorise } from '../../src/commands/policy/request-context.ts';
 import { personOfSlack } from '../../src/commands/policy/rules.ts';
 import { parsePolicy } from '../../src/commands/policy/schema.ts';
 import { explain } from '../../src/commands/verbs/access.ts';
-import { grammarOf, VERBS } from '../../src/commands/verbs/index.ts';
+import { buildGrammar, VERBS } from '../../src/commands/verbs/index.ts';
 import { verb, type CommandContext } from '../../src/commands/verbs/verb.ts';
-import { fakeEngine, hashOf, inventory, known, modules, POLICY } from './fakes.ts';
+import { fakeEngine, hashScript, inventory, known, modules, POLICY } from './fakes.ts';
 
 /** All that there is of it. */
 const uptime = verb({
@@ -24,14 +24,14 @@ const uptime = verb({
 });
 
 describe('a command that is added to the list', () => {
-  const grammar = { ...grammarOf(inventory.hosts, modules), verbs: [...VERBS, uptime] };
+  const grammar = { ...buildGrammar(inventory.hosts, modules), verbs: [...VERBS, uptime] };
   const named = { ...known, verbs: [...known.verbs, ...uptime.policy] };
   const policy = parsePolicy(POLICY.replace('verbs: [status,', 'verbs: [uptime, status,'), 'policy.yaml', named);
   const context = (userId: string): CommandContext => ({
     engine: fakeEngine(),
     inventory,
     modules,
-    hashOf,
+    hashScript,
     policy,
     grammar,
     actor: personOfSlack(policy, userId),

@@ -3,12 +3,12 @@ import type { Policy } from '../../src/commands/policy/schema.ts';
 import { KeybuzzError } from '../../src/core/errors.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import type { Reply } from '../../src/presenters/reply.ts';
-import { fakeEngine, hashOf, inventory, modules, policy } from './fakes.ts';
+import { fakeEngine, hashScript, inventory, modules, policy } from './fakes.ts';
 
 /** Commands from Slack and from the terminal, with an engine in memory. */
 export function open(of: readonly Module[] = modules, by: Policy = policy) {
   const engine = fakeEngine();
-  const execute = createExecute({ engine, inventory, policy: () => by, modules: of, hashOf });
+  const execute = createExecute({ engine, inventory, policy: () => by, modules: of, hashScript });
   let count = 0;
   const caller = (identity: Caller['identity'], interaction: string): Caller => ({
     identity,
@@ -23,7 +23,7 @@ export function open(of: readonly Module[] = modules, by: Policy = policy) {
 }
 
 /** Why a command was not executed. */
-export async function errorOf(promise: Promise<Reply>): Promise<KeybuzzError> {
+export async function catchError(promise: Promise<Reply>): Promise<KeybuzzError> {
   try {
     await promise;
   } catch (error) {

@@ -24,7 +24,7 @@ afterEach(() => {
 const SLACK = { SLACK_BOT_TOKEN: 'xoxb-0000000000', SLACK_APP_TOKEN: 'xapp-1111111111' };
 const worker = (env = {}) => ({ KEYBUZZ_SSH_KEY: key, KEYBUZZ_CREDENTIALS: join(folder, 'credentials'), ...env });
 
-function faultsOf(load: () => unknown): string[] {
+function listErrors(load: () => unknown): string[] {
   try {
     load();
   } catch (error) {
@@ -72,7 +72,7 @@ describe('loadBotConfig', () => {
   });
 
   it('lists all faults at once, with variable and fix but without secrets', () => {
-    const faults = faultsOf(() =>
+    const faults = listErrors(() =>
       loadBotConfig({
         SLACK_BOT_TOKEN: 'wrong-secret',
         SLACK_APP_TOKEN: 'wrong-secret',
@@ -104,13 +104,13 @@ describe('loadBotConfig', () => {
     expect(digestAt('')).toMatchObject({ at: '08:00' });
     expect(digestAt('off')).toBeUndefined();
     for (const wrong of ['8:00', '24:00', '08:00 Nowhere/Land', 'noon']) {
-      const faults = faultsOf(() => loadBotConfig({ ...SLACK, KEYBUZZ_DIGEST_AT: wrong }));
+      const faults = listErrors(() => loadBotConfig({ ...SLACK, KEYBUZZ_DIGEST_AT: wrong }));
       expect(faults).toEqual([expect.stringMatching(/KEYBUZZ_DIGEST_AT: .*Use 08:00, 08:00 Europe\/Paris, or off/)]);
     }
   });
 
   it('reports missing variables, including empty ones', () => {
-    expect(faultsOf(() => loadBotConfig({ SLACK_BOT_TOKEN: '' }))).toEqual([
+    expect(listErrors(() => loadBotConfig({ SLACK_BOT_TOKEN: '' }))).toEqual([
       expect.stringContaining('SLACK_BOT_TOKEN: is missing'),
       expect.stringContaining('SLACK_APP_TOKEN: is missing'),
     ]);
@@ -119,13 +119,13 @@ describe('loadBotConfig', () => {
   it('includes the faults of the inventory', () => {
     const file = join(folder, 'servers.tsv');
     writeFileSync(file, 'ENV\tHOST\n');
-    expect(faultsOf(() => loadBotConfig({ ...SLACK, KEYBUZZ_INVENTORY: file })).join('\n')).toContain(
+    expect(listErrors(() => loadBotConfig({ ...SLACK, KEYBUZZ_INVENTORY: file })).join('\n')).toContain(
       'line 1: is not the expected header',
     );
   });
 
   it('needs a readable policy', () => {
-    const faults = faultsOf(() => loadBotConfig({ ...SLACK, KEYBUZZ_POLICY: join(folder, 'none.yaml') }));
+    const faults = listErrors(() => loadBotConfig({ ...SLACK, KEYBUZZ_POLICY: join(folder, 'none.yaml') }));
     expect(faults).toEqual([expect.stringContaining("none.yaml can't be read")]);
   });
 
@@ -137,7 +137,7 @@ describe('loadBotConfig', () => {
     'redis://haproxy-01:6379',
     'redis://10.0.0.10:6379',
   ])("refuses %s: the bot can't use the Redis it has to repair", (url) => {
-    expect(faultsOf(() => loadBotConfig({ ...SLACK, REDIS_URL: url }))).toEqual([
+    expect(listErrors(() => loadBotConfig({ ...SLACK, REDIS_URL: url }))).toEqual([
       expect.stringMatching(/REDIS_URL: .* part of the Redis that KeyBuzz manages/),
     ]);
   });
@@ -169,7 +169,7 @@ describe('loadWorkerConfig', () => {
 
   it('refuses a key that others may read, and says how to fix it', () => {
     chmodSync(key, 0o644);
-    expect(faultsOf(() => loadWorkerConfig(worker()))[0]).toContain(`Run: chmod 600 ${key}`);
+    expect(listErrors(() => loadWorkerConfig(worker()))[0]).toContain(`Run: chmod 600 ${key}`);
   });
 
   it.each(['"2222"', "'2222'", ' 2222\r\n', '2222\u200B'])('reads the value %j as it was meant', (port) => {
@@ -180,10 +180,10 @@ describe('loadWorkerConfig', () => {
   });
 
   it('refuses a missing key', () => {
-    expect(faultsOf(() => loadWorkerConfig(worker({ KEYBUZZ_SSH_KEY: join(folder, 'no') })))[0]).toContain(
+    expect(listErrors(() => loadWorkerConfig(worker({ KEYBUZZ_SSH_KEY: join(folder, 'no') })))[0]).toContain(
       "can't be read",
     );
-    expect(faultsOf(() => loadWorkerConfig({}))[0]).toContain('so is SSH_AUTH_SOCK');
+    expect(listErrors(() => loadWorkerConfig({}))[0]).toContain('so is SSH_AUTH_SOCK');
   });
 
   it('accepts the socket of an agent instead of a key', async () => {
@@ -197,25 +197,25 @@ describe('loadWorkerConfig', () => {
       await new Promise((resolve) => server.close(resolve));
       rmSync(directory, { recursive: true });
     }
-    expect(faultsOf(() => loadWorkerConfig({ SSH_AUTH_SOCK: key }))[0]).toContain('is not a socket');
+    expect(listErrors(() => loadWorkerConfig({ SSH_AUTH_SOCK: key }))[0]).toContain('is not a socket');
   });
 
   it('refuses a credentials directory that others may read, and accepts a missing one', () => {
     const credentials = join(folder, 'credentials');
-    expect(faultsOf(() => loadWorkerConfig(worker()))).toEqual([]);
+    expect(listErrors(() => loadWorkerConfig(worker()))).toEqual([]);
     mkdirSync(credentials, { mode: 0o755 });
-    expect(faultsOf(() => loadWorkerConfig(worker()))[0]).toContain(`Run: chmod 700 ${credentials}`);
+    expect(listErrors(() => loadWorkerConfig(worker()))[0]).toContain(`Run: chmod 700 ${credentials}`);
     chmodSync(credentials, 0o700);
-    expect(faultsOf(() => loadWorkerConfig(worker()))).toEqual([]);
+    expect(listErrors(() => loadWorkerConfig(worker()))).toEqual([]);
   });
 
   it('needs a known_hosts file, or at least its directory', () => {
     const valid = { KEYBUZZ_KNOWN_HOSTS: join(folder, 'known_hosts') };
-    expect(faultsOf(() => loadWorkerConfig(worker(valid)))).toEqual([]);
+    expect(listErrors(() => loadWorkerConfig(worker(valid)))).toEqual([]);
     const missing = { KEYBUZZ_KNOWN_HOSTS: join(folder, 'no', 'known_hosts') };
-    expect(faultsOf(() => loadWorkerConfig(worker(missing)))[0]).toContain("can't be created");
+    expect(listErrors(() => loadWorkerConfig(worker(missing)))[0]).toContain("can't be created");
     const file = { KEYBUZZ_KNOWN_HOSTS: join(key, 'known_hosts') };
-    expect(faultsOf(() => loadWorkerConfig(worker(file)))[0]).toContain('KEYBUZZ_KNOWN_HOSTS');
+    expect(listErrors(() => loadWorkerConfig(worker(file)))[0]).toContain('KEYBUZZ_KNOWN_HOSTS');
   });
 });
 
@@ -245,7 +245,7 @@ describe('loadStartConfig', () => {
   });
 
   it('lists the faults of both at once', () => {
-    const variables = faultsOf(() => loadStartConfig({})).map((fault) => /^- (\w+):/.exec(fault)?.[1]);
+    const variables = listErrors(() => loadStartConfig({})).map((fault) => /^- (\w+):/.exec(fault)?.[1]);
     expect(variables).toEqual(['SLACK_BOT_TOKEN', 'SLACK_APP_TOKEN', 'KEYBUZZ_SSH_KEY']);
   });
 });

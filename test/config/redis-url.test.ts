@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { addressesOf, parseRedisUrl } from '../../src/config/redis-url.ts';
+import { listAddresses, parseRedisUrl } from '../../src/config/redis-url.ts';
 import { ConfigError } from '../../src/core/errors.ts';
 
 describe('parseRedisUrl', () => {
@@ -34,7 +34,7 @@ describe('parseRedisUrl', () => {
   it.each(['p@ss', '@p@ss@', 'p#s?s', 'p:s,s@h:1'])('reads the unencoded password %s', (password) => {
     for (const url of [`redis://:${password}@127.0.0.1`, `redis+sentinel://bot:${password}@127.0.0.1,s2/main/1`]) {
       const endpoint = parseRedisUrl(url);
-      expect([endpoint.password?.reveal(), addressesOf(endpoint)[0]?.host]).toEqual([password, '127.0.0.1']);
+      expect([endpoint.password?.reveal(), listAddresses(endpoint)[0]?.host]).toEqual([password, '127.0.0.1']);
     }
   });
 
@@ -54,7 +54,7 @@ describe('parseRedisUrl', () => {
   it('reads Sentinels and the name of their master', () => {
     const endpoint = parseRedisUrl('redis+sentinel://:pw@s1:26380,s2/bot-master/1');
     expect(endpoint).toMatchObject({ kind: 'sentinel', master: 'bot-master', db: 1 });
-    expect(addressesOf(endpoint)).toEqual([
+    expect(listAddresses(endpoint)).toEqual([
       { host: 's1', port: 26380 },
       { host: 's2', port: 26379 },
     ]);

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { RunState } from '../../src/jobs/index.ts';
-import { stagesOf } from '../../src/modules/contract/plan.ts';
+import { listStages } from '../../src/modules/contract/plan.ts';
 import { MODULES } from '../../src/modules/index.ts';
-import { checklistOf, type ChecklistLine } from '../../src/presenters/run/checklist.ts';
-import { hasStopped, outcomeOf } from '../helpers/slack/runs.ts';
+import { buildChecklist, type ChecklistLine } from '../../src/presenters/run/checklist.ts';
+import { hasStopped, describeOutcome } from '../helpers/slack/runs.ts';
 import { command, moveModule, resume } from './operator.ts';
 import { openWholePlatform, type WholePlatform } from './whole-platform.ts';
 
@@ -37,8 +37,8 @@ const UNITS = [
 ].join(' ');
 
 /** Seconds per module in this attempt, from the start of its first step to the end of its last one. */
-function secondsOf(state: RunState): string[] {
-  return stagesOf(state.plan).flatMap(({ module, steps }) => {
+function timeModules(state: RunState): string[] {
+  return listStages(state.plan).flatMap(({ module, steps }) => {
     const done = state.steps.filter(({ id, endedAt }) => steps.includes(id) && endedAt !== undefined);
     const [begin, end] = [done[0]?.startedAt ?? '', done.at(-1)?.endedAt ?? ''];
     const seconds = (Date.parse(end) - Date.parse(begin)) / 1000;
@@ -60,12 +60,12 @@ describe('deploy all and validate: the eleven modules on 25 real hosts, driven b
 
   const starts = () => real.starts(real.hosts, UNITS);
 
-  const promptsOf = async (run: RunState) =>
+  const listApprovalRequests = async (run: RunState) =>
     (await real.events(run)).filter(({ type }) => type === 'approval.requested').length;
 
   /** `<host> <attempt>` for each host that a module changed. */
-  function attemptsOf(state: RunState, module: string): string[] {
-    const own = stagesOf(state.plan).find((stage) => stage.module === module)?.steps ?? [];
+  function listAttempts(state: RunState, module: string): string[] {
+    const own = listStages(state.plan).find((stage) => stage.module === module)?.steps ?? [];
     const worked = state.plan.steps.filter(({ id, kind }) => own.includes(id) && kind === 'script');
     const hosts = worked.flatMap(({ id }) => state.steps.find((step) => step.id === id)?.hosts ?? []);
     return [...new Set(hosts.map(({ host, attempt }) => `${host} ${attempt}`))];
@@ -81,7 +81,7 @@ describe('deploy all and validate: the eleven modules on 25 real hosts, driven b
 
   async function validate(): Promise<{ state: RunState; lines: readonly ChecklistLine[] }> {
     const state = await command(real, 'validate');
-    return { state, lines: checklistOf(state)?.lines ?? [] };
+    return { state, lines: buildChecklist(state)?.lines ?? [] };
   }
 
   it(
@@ -89,16 +89,16 @@ describe('deploy all and validate: the eleven modules on 25 real hosts, driven b
     async () => {
       await real.on('redis-02', BREAK);
       first = await deployAll();
-      process.stdout.write(`first attempt, s: ${secondsOf(first).join(', ')}\n`);
+      process.stdout.write(`first attempt, s: ${timeModules(first).join(', ')}\n`);
       expect(first.pause?.reason).toContain('redis-02');
-      expect(await promptsOf(first)).toBe(1);
-      expect(stagesOf(first.plan).map(({ module }) => module)).toEqual(
+      expect(await listApprovalRequests(first)).toBe(1);
+      expect(listStages(first.plan).map(({ module }) => module)).toEqual(
         MODULES.filter(({ partOf }) => !partOf).map(({ name }) => name),
       );
       for (const host of real.hosts) {
         expect(await real.on(host, 'systemctl is-active docker fail2ban')).toBe('active\nactive');
       }
-      expect(attemptsOf(first, 'rabbitmq').every((one) => one.endsWith(' 0'))).toBe(true);
+      expect(listAttempts(first, 'rabbitmq').every((one) => one.endsWith(' 0'))).toBe(true);
     },
     DEPLOY_MS,
   );
@@ -108,11 +108,11 @@ describe('deploy all and validate: the eleven modules on 25 real hosts, driven b
     async () => {
       await real.on('redis-02', UNDO_BREAK);
       const state = await resume(real, first, DEPLOY_MS);
-      process.stdout.write(`second attempt, s: ${secondsOf(state).join(', ')}\n`);
+      process.stdout.write(`second attempt, s: ${timeModules(state).join(', ')}\n`);
       expect([state.ending, state.pause?.reason]).toEqual([expect.objectContaining({ ending: 'ok' }), undefined]);
-      expect(attemptsOf(state, 'base').every((one) => one.endsWith(' 1'))).toBe(true);
-      expect(attemptsOf(state, 'redis')).toContain('redis-02 2');
-      expect(await promptsOf(first)).toBe(1);
+      expect(listAttempts(state, 'base').every((one) => one.endsWith(' 1'))).toBe(true);
+      expect(listAttempts(state, 'redis')).toContain('redis-02 2');
+      expect(await listApprovalRequests(first)).toBe(1);
     },
     DEPLOY_MS,
   );
@@ -190,7 +190,7 @@ describe('deploy all and validate: the eleven modules on 25 real hosts, driven b
         LINES.map(([section, title, answer]) => [section, title, answer]),
       );
       for (const [at, [, , , evidence]] of LINES.entries()) expect(lines[at]?.evidence).toMatch(evidence);
-      expect(checklistOf(state)).toMatchObject({ isComplete: false, blocking: [] });
+      expect(buildChecklist(state)).toMatchObject({ isComplete: false, blocking: [] });
     },
     2 * VALIDATE_MS,
   );
@@ -210,7 +210,7 @@ describe('deploy all and validate: the eleven modules on 25 real hosts, driven b
       for (const [at, runId] of [...moved.values()].entries()) {
         expect(proven[at]?.evidence).toMatch(new RegExp(`failover today: outage [\\d.]+s \\(run ${runId}\\)`));
       }
-      expect(checklistOf(state)).toMatchObject({ isComplete: true, passing: LINES.length, blocking: [] });
+      expect(buildChecklist(state)).toMatchObject({ isComplete: true, passing: LINES.length, blocking: [] });
     },
     DEPLOY_MS,
   );
@@ -219,16 +219,16 @@ describe('deploy all and validate: the eleven modules on 25 real hosts, driven b
     'refuses to deploy Redis while base fails on one of its hosts, and shows what that blocks',
     async () => {
       await real.on('redis-02', 'systemctl stop fail2ban');
-      const refused = outcomeOf(await command(real, 'deploy redis'));
+      const refused = describeOutcome(await command(real, 'deploy redis'));
       expect(refused).toContain('fail2ban is not running (redis-02)');
       expect(refused).toContain('Deploy base first.');
       const { state } = await validate();
       const others = MODULES.map(({ name }) => name).filter(
         (name) => !['inventory', 'base', 'lb', 'services'].includes(name),
       );
-      expect(checklistOf(state)?.blocking).toEqual([{ module: 'base', checks: ['services'], blocks: others }]);
+      expect(buildChecklist(state)?.blocking).toEqual([{ module: 'base', checks: ['services'], blocks: others }]);
       const overridden = await command(real, 'deploy redis --override fail2ban follows');
-      expect(outcomeOf(overridden)).toMatch(/^ok/);
+      expect(describeOutcome(overridden)).toMatch(/^ok/);
     },
     2 * VALIDATE_MS,
   );

@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { ChaosHosts } from '../chaos/hosts/hosts.ts';
 import { openRealHosts } from '../chaos/hosts/real-hosts.ts';
-import { describeScenario, scenarioOf } from '../chaos/scenario.ts';
+import { describeScenario, drawScenario } from '../chaos/scenario.ts';
 import { playAll, readSelection, type Outcome } from '../chaos/suite.ts';
 
-const SELECTION = readSelection({ last: 20, lanes: 4 });
+const SELECTION = readSelection({ last: 20, shards: 4 });
 const { seeds, scale } = SELECTION;
 
 const TIMEOUT_MS = Math.max(1_200_000, seeds.length * 60_000);
@@ -23,7 +23,7 @@ describe(`${seeds.length} runs on real hosts, each with the faults of its seed`,
     await hosts.close();
   });
 
-  it.each(seeds.map((seed) => ({ seed, what: describeScenario(scenarioOf(seed, scale)) })))('$what', ({ seed }) => {
+  it.each(seeds.map((seed) => ({ seed, what: describeScenario(drawScenario(seed, scale)) })))('$what', ({ seed }) => {
     expect(outcome.violations.get(seed)).toEqual([]);
   });
 });

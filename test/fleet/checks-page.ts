@@ -34,17 +34,17 @@ const ANSWERS: readonly Answer[] = ['fail', 'warn', 'unknown', 'pass'];
  * The section's text: a line for each fault with the checks it changes, and one for each check that no fault can
  * change.
  */
-export function sectionOf({ section, note, checks, healthy, seen, fixtures }: SeenFaults): string {
+export function formatSection({ section, note, checks, healthy, seen, fixtures }: SeenFaults): string {
   /** "fail `a`, `b`; unknown `c`" */
-  const textOf = (answers: Readonly<Record<string, Answer>>) =>
+  const formatAnswers = (answers: Readonly<Record<string, Answer>>) =>
     ANSWERS.flatMap((answer) => {
       const ids = checks.filter((check) => answers[check] === answer).map((check) => `\`${check}\``);
       return ids.length === 0 ? [] : [`${answer} ${ids.join(', ')}`];
     }).join('; ');
-  const unusual = textOf(Object.fromEntries(Object.entries(healthy).filter(([, answer]) => answer !== 'pass')));
+  const unusual = formatAnswers(Object.fromEntries(Object.entries(healthy).filter(([, answer]) => answer !== 'pass')));
   const shownElsewhere = checks.flatMap((check) => fixtures.filter((fixture) => fixture.check === check));
   const lines = [
-    ...seen.map(({ title, turned }) => `- ${title}: ${textOf(turned)}`),
+    ...seen.map(({ title, turned }) => `- ${title}: ${formatAnswers(turned)}`),
     ...shownElsewhere.map(({ check, test, because }) => `- \`${check}\`: shown by ${test} (${because})`),
   ];
   const parts = [
@@ -74,7 +74,7 @@ export function describedChecks(page: string, module: string): Set<string> {
 /** Compares the section of docs/checks.md with the results; with KEYBUZZ_WRITE_CHECKS it writes the section instead. */
 export function publishFaults(seen: SeenFaults): void {
   const page = readFileSync(CHECKS_PAGE, 'utf8');
-  const text = sectionOf(seen);
+  const text = formatSection(seen);
   const committed = committedSection(page, seen.section);
   if (process.env.KEYBUZZ_WRITE_CHECKS === undefined) {
     // If this fails, either a check doesn't behave as documented, or the section must be written again.

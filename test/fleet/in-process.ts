@@ -1,8 +1,8 @@
 import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { hashPlan, planOf, type ModuleRequest } from '../../src/commands/planning/plan.ts';
-import { loadInventory, sshPortOf, type Inventory, type Platform } from '../../src/inventory/index.ts';
+import { hashPlan, planRequest, type ModuleRequest } from '../../src/commands/planning/plan.ts';
+import { loadInventory, getSshPort, type Inventory, type Platform } from '../../src/inventory/index.ts';
 import { openEngine, type Closer, type RunState } from '../../src/jobs/index.ts';
 import { startWorker } from '../../src/jobs/start-worker.ts';
 import type { CheckResult } from '../../src/modules/contract/checks.ts';
@@ -40,7 +40,7 @@ export interface OwnWorker {
   /** Runs a command, approves it if needed, and resolves to the state in which it ended or paused. */
   perform(command: ModuleRequest): Promise<RunState>;
   /** The types of a run's events, in order. */
-  typesOf(runId: string): Promise<string[]>;
+  listEventTypes(runId: string): Promise<string[]>;
   /** Runs a module's verb in the same way. */
   run(verb: string, module: Module): Promise<RunState>;
   /** Resumes a paused run. */
@@ -120,7 +120,7 @@ export async function openOwnWorker(place: Place, modules: readonly Module[]): P
     assemble: assembleScript,
     knownHostsFile,
     credentialsDirectory,
-    ssh: { keyFile: fleet.sshKeyFile, agentSocket: undefined, port: sshPortOf(inventory) },
+    ssh: { keyFile: fleet.sshKeyFile, agentSocket: undefined, port: getSshPort(inventory) },
     leaseMs: 2_000,
     unreachableMs: 15_000,
   });
@@ -142,7 +142,7 @@ export async function openOwnWorker(place: Place, modules: readonly Module[]): P
   }
 
   async function perform(command: ModuleRequest, planned = modules): Promise<RunState> {
-    const plan = withRealHashes(planOf(command, { inventory, modules: planned }).plan);
+    const plan = withRealHashes(planRequest(command, { inventory, modules: planned }).plan);
     const risk = highestRisk(plan.steps);
     const { state } = await engine.startRun({
       command: plan.title,
@@ -171,7 +171,7 @@ export async function openOwnWorker(place: Place, modules: readonly Module[]): P
   return {
     run,
     perform: (command) => perform(command),
-    typesOf: async (runId) => (await engine.events(runId)).map(({ body }) => body.type),
+    listEventTypes: async (runId) => (await engine.events(runId)).map(({ body }) => body.type),
     async resume(runId) {
       const { seq } = await engine.resume(decisionOn(runId));
       return untilDone(runId, seq);

@@ -12,7 +12,7 @@ import { isLong } from './long.ts';
 //    changes. FIXTURES: checks that can't be made to fail on test hosts, each with the unit test that covers it.
 //    test/modules/checks-page.test.ts makes sure that each check of the module is in one of them.
 // 2. In the module's fleet test, inside the `describe` whose hosts are deployed and healthy by then:
-//      describeFaults({ module, faults: FAULTS, inCi: [TITLES], fixtures: FIXTURES, open: () => ({ fleet, ask, hostOf }) });
+//      describeFaults({ module, faults: FAULTS, inCi: [TITLES], fixtures: FIXTURES, open: () => ({ fleet, ask, resolveHost }) });
 //    This creates a test for each fault, and one that compares the module's section of docs/checks.md with the results.
 //    CI injects only the faults in `inCi`, a long run all of them.
 // 3. `KEYBUZZ_WRITE_CHECKS=1 npm run test:fleet -- test/fleet/<module>/<module>.test.ts` writes the section. Commit it.
@@ -47,7 +47,7 @@ export interface Injectable {
   /** Runs after a fault is undone, for a module that doesn't recover by itself. */
   repair?: () => Promise<void>;
   /** Resolves a fault's `on` to a host; default: it is a host's name. */
-  hostOf?: (on: string) => Promise<string>;
+  resolveHost?: (on: string) => Promise<string>;
 }
 
 export interface DescribedFaults {
@@ -62,12 +62,12 @@ export interface DescribedFaults {
   fixtures: readonly Fixture[];
   open: () => Injectable;
   /** Limit for a fault to take effect, and for the recovery, ms. */
-  patienceMs?: number;
+  timeoutMs?: number;
   /** Interval between checks, ms. */
   askAgainMs?: number;
 }
 
-const PATIENCE_MS = 600_000;
+const TIMEOUT_MS = 600_000;
 const ASK_AGAIN_MS = 500;
 
 /** With a fault, all checks may have to wait for one host. */
@@ -75,7 +75,7 @@ const TEST_MS = 1_200_000;
 
 type Answers = Readonly<Record<string, Answer>>;
 
-async function answersOf({ ask }: Injectable): Promise<Answers> {
+async function readAnswers({ ask }: Injectable): Promise<Answers> {
   return Object.fromEntries((await ask()).map(({ check, answer }) => [check, answer]));
 }
 
@@ -103,7 +103,7 @@ export function faultCalled(title: string, faults: readonly InjectedFault[]): In
   return fault;
 }
 
-type Patience = Required<Pick<DescribedFaults, 'patienceMs' | 'askAgainMs'>>;
+type Polling = Required<Pick<DescribedFaults, 'timeoutMs' | 'askAgainMs'>>;
 
 /**
  * Repeats the checks until the results are as expected `inARow` times in a row. Returns the last results in any case.
@@ -112,15 +112,15 @@ async function askUntil(
   at: Injectable,
   wanted: Answers,
   inARow: number,
-  { patienceMs, askAgainMs }: Patience,
+  { timeoutMs, askAgainMs }: Polling,
 ): Promise<Answers> {
   let [last, times]: [Answers, number] = [{}, 0];
   const isThere = async () => {
-    last = await answersOf(at);
+    last = await readAnswers(at);
     times = isEqual(last, wanted) ? times + 1 : 0;
     return times >= inARow || undefined;
   };
-  await until('the expected answers', patienceMs, isThere, askAgainMs).catch((error: unknown) => {
+  await until('the expected answers', timeoutMs, isThere, askAgainMs).catch((error: unknown) => {
     if (Object.keys(last).length === 0) throw error;
   });
   return last;
@@ -132,8 +132,8 @@ async function askUntil(
  */
 export function describeFaults(described: DescribedFaults): void {
   const { module, faults, inCi, fixtures, open, note } = described;
-  const patience = {
-    patienceMs: described.patienceMs ?? PATIENCE_MS,
+  const polling = {
+    timeoutMs: described.timeoutMs ?? TIMEOUT_MS,
     askAgainMs: described.askAgainMs ?? ASK_AGAIN_MS,
   };
   const section = [module.name, described.variant].filter((word) => word !== undefined).join(' with ');
@@ -144,22 +144,22 @@ export function describeFaults(described: DescribedFaults): void {
     `$title: changes exactly its checks of ${section}`,
     async ({ on, make, undo, turns }) => {
       const at = open();
-      healthy ??= await answersOf(at);
+      healthy ??= await readAnswers(at);
       const before = healthy;
-      const host = await (at.hostOf?.(on) ?? Promise.resolve(on));
+      const host = await (at.resolveHost?.(on) ?? Promise.resolve(on));
       await apply(at, host, make);
-      const after = await askUntil(at, { ...before, ...turns }, 2, patience);
+      const after = await askUntil(at, { ...before, ...turns }, 2, polling);
       await apply(at, host, undo);
       const turned = Object.fromEntries(Object.entries(after).filter(([check, answer]) => before[check] !== answer));
       await at.repair?.();
       expect(turned).toEqual(turns);
-      expect(await askUntil(at, before, 1, patience)).toEqual(before);
+      expect(await askUntil(at, before, 1, polling)).toEqual(before);
     },
     TEST_MS,
   );
 
   it(`docs/checks.md describes the faults of ${section}`, async () => {
-    healthy ??= await answersOf(open());
+    healthy ??= await readAnswers(open());
     const seen = faults.map(({ title, turns }) => ({ title, turned: turns }));
     const checks = module.checks.map(({ id }) => id);
     publishFaults({ section, note, checks, healthy, seen, fixtures });

@@ -7,20 +7,20 @@ import type { CheckResult } from '../../src/modules/contract/checks.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import { MODULES } from '../../src/modules/index.ts';
 import type { Started } from '../helpers/deployment.ts';
-import { hasStopped, isOver, outcomeOf } from '../helpers/slack/runs.ts';
+import { hasStopped, isOver, describeOutcome } from '../helpers/slack/runs.ts';
 import { openRealDeployment, type RealDeployment, type RealOptions } from './deployment.ts';
 import { openOwnWorker, type OwnWorker } from './in-process.ts';
-import { applicationOf, WITNESSED } from './witness/application.ts';
+import { describeApplication, WITNESSED } from './witness/application.ts';
 import { witnessed } from './witness/witness.ts';
 
 /** The result of a failover or drill: the run, its measurements and checks. */
 export interface Moved {
   run: RunState;
-  /** How it ended, as `outcomeOf` says it. */
+  /** How it ended, as `describeOutcome` says it. */
   outcome: string;
   facts: Record<string, string>;
   /** Results of the scripts' own checks, by ID. */
-  told: Record<string, string>;
+  checks: Record<string, string>;
 }
 
 /** A deployment whose operator may run failovers, with its first bot and worker. */
@@ -35,7 +35,7 @@ export interface Movable extends RealDeployment {
 function createChecker(real: RealDeployment): Pick<Movable, 'ask' | 'close'> {
   let own: Promise<OwnWorker> | undefined;
   const open = () => {
-    const inventory = loadInventory(real.environmentOf('worker').KEYBUZZ_INVENTORY ?? '');
+    const inventory = loadInventory(real.buildEnvironment('worker').KEYBUZZ_INVENTORY ?? '');
     return openOwnWorker({ ...real, inventory }, MODULES);
   };
   return {
@@ -87,10 +87,10 @@ export const deployModule = (real: RealDeployment, module: string): Promise<RunS
   command(real, `deploy ${module}`);
 
 /** The results of `status <module>`, run from Slack. */
-export async function answersOf(real: RealDeployment, module: string): Promise<CheckResult[]> {
+export async function runStatus(real: RealDeployment, module: string): Promise<CheckResult[]> {
   const run = await real.run('viewer', `status ${module}`);
-  const told = await real.events(await real.when(run, isOver));
-  return told.flatMap((event) => (event.type === 'checks.answered' ? event.results : []));
+  const events = await real.events(await real.when(run, isOver));
+  return events.flatMap((event) => (event.type === 'checks.answered' ? event.results : []));
 }
 
 type Finished = Extract<EventBody, { type: 'host.finished' }>;
@@ -101,9 +101,9 @@ export async function measureMove(real: RealDeployment, verb: 'failover' | 'dril
   const finished = (await real.events(run)).filter((event): event is Finished => event.type === 'host.finished');
   return {
     run,
-    outcome: outcomeOf(run),
+    outcome: describeOutcome(run),
     facts: Object.fromEntries(finished.flatMap((event) => Object.entries(event.facts ?? {}))),
-    told: Object.fromEntries(finished.flatMap((event) => event.checks ?? []).map((one) => [one.check, one.answer])),
+    checks: Object.fromEntries(finished.flatMap((event) => event.checks ?? []).map((one) => [one.check, one.answer])),
   };
 }
 
@@ -133,14 +133,14 @@ export async function moveModule(
   const name = WITNESSED.find((one) => one === module);
   if (name === undefined) return move();
   const mayLoseLastWrites = isAsynchronous && verb === 'drill';
-  return witnessed(await applicationOf(real, name), move, (moved) =>
+  return witnessed(await describeApplication(real, name), move, (moved) =>
     endedWell(moved) ? { outageSeconds: Number(moved.facts['outage-seconds']), mayLoseLastWrites } : undefined,
   );
 }
 
 /** Restarts a service. Throws unless the run ends with the service up. */
 export async function restartService(real: RealDeployment, host: string, service: string): Promise<void> {
-  const outcome = outcomeOf(await command(real, `restart ${host} ${service}`));
+  const outcome = describeOutcome(await command(real, `restart ${host} ${service}`));
   if (!/^ok: \d+ pass$/.test(outcome)) throw new Error(`restart ${host} ${service}: ${outcome}`);
 }
 

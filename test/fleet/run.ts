@@ -10,15 +10,15 @@ import { areUp, bringUp, takeDown, type Progress } from './host/lifecycle.ts';
 import { hasNamespace, inNamespace } from './host/network.ts';
 import { must } from './host/process.ts';
 import { codeDir, fleetSettings, type FleetSettings } from './host/settings.ts';
-import { IN_CI, longestFirst, runInLanes, summaryOf } from './shards.ts';
+import { IN_CI, longestFirst, runInShards, formatSummary } from './shards.ts';
 
-// `npm run test:fleet -- [--keep] [--lanes=N] JEST ARGUMENTS`: starts the fleet, runs jest inside its network, and
-// stops the fleet again, unless it was running before or --keep is given. With lanes, N fleets run in parallel, and
+// `npm run test:fleet -- [--keep] [--shards=N] JEST ARGUMENTS`: starts the fleet, runs jest inside its network, and
+// stops the fleet again, unless it was running before or --keep is given. With shards, N fleets run in parallel, and
 // each takes the next test file when it is done with one: tests wait more than they work. Without arguments for jest,
 // it runs the same files as CI.
 
 const ROOT = join(codeDir, '../../..');
-const LANES = /^[1-4]$/;
+const SHARDS = /^[1-4]$/;
 
 process.env.KEYBUZZ_SUITE = 'fleet';
 // A failed test file may leave handles open that keep jest from ending; a passing one must not.
@@ -67,50 +67,50 @@ async function inOneFleet(args: readonly string[], keep: boolean): Promise<numbe
   return withFleet(settings, keep, toStderr, async () => (await jest(settings.name, args, 'inherit')).exitCode);
 }
 
-async function filesOf(paths: readonly string[]): Promise<string[]> {
+async function listTestFiles(paths: readonly string[]): Promise<string[]> {
   const listed = await must([...JEST, '--listTests', ...paths]);
   return longestFirst(listed.split('\n').flatMap((path) => (path === '' ? [] : [relative(ROOT, path)])));
 }
 
-async function inLanes(lanes: number, files: readonly string[], keep: boolean): Promise<number> {
+async function inShards(shards: number, files: readonly string[], keep: boolean): Promise<number> {
   const { name } = fleetSettings();
-  const nameOf = (lane: number) => `${name}-${lane}`;
+  const nameFleet = (shard: number) => `${name}-${shard}`;
   const reports = await mkdtemp(join(tmpdir(), 'keybuzz-fleet-'));
-  const runFile = async (file: string, lane: number) => {
-    toStderr(`lane ${lane}: ${file}`);
-    const report = join(reports, `${lane}.json`);
+  const runFile = async (file: string, shard: number) => {
+    toStderr(`shard ${shard}: ${file}`);
+    const report = join(reports, `${shard}.json`);
     const args = ['--runTestsByPath', file, '--json', '--outputFile', report];
-    const { exitCode, written } = await jest(nameOf(lane), args, 'pipe');
+    const { exitCode, written } = await jest(nameFleet(shard), args, 'pipe');
     process.stderr.write(written);
     return { exitCode, failed: exitCode === 0 ? '' : await failedIn(report) };
   };
-  const open = (lane: number, work: () => Promise<number>): Promise<number> => {
-    if (lane === 0) return work();
-    const settings = fleetSettings({ ...process.env, KEYBUZZ_FLEET_NAME: nameOf(lane) });
-    const progress: Progress = (line) => toStderr(`lane ${lane}: ${line}`);
-    return withFleet(settings, keep, progress, () => open(lane - 1, work));
+  const open = (shard: number, work: () => Promise<number>): Promise<number> => {
+    if (shard === 0) return work();
+    const settings = fleetSettings({ ...process.env, KEYBUZZ_FLEET_NAME: nameFleet(shard) });
+    const progress: Progress = (line) => toStderr(`shard ${shard}: ${line}`);
+    return withFleet(settings, keep, progress, () => open(shard - 1, work));
   };
   const inAll = async () => {
-    const ran = await runInLanes(files, lanes, runFile, { signal: stopping.signal, tell: toStderr });
-    process.stderr.write(`${summaryOf(ran, files)}\n`);
+    const ran = await runInShards(files, shards, runFile, { signal: stopping.signal, tell: toStderr });
+    process.stderr.write(`${formatSummary(ran, files)}\n`);
     const isGreen = ran.length === files.length && ran.every(({ exitCode }) => exitCode === 0);
     return isGreen && files.length > 0 ? 0 : 1;
   };
-  return open(lanes, inAll).finally(() => rm(reports, { recursive: true }));
+  return open(shards, inAll).finally(() => rm(reports, { recursive: true }));
 }
 
 async function main(): Promise<number> {
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => stopping.abort());
   const args = process.argv.slice(2);
-  const rest = args.filter((arg) => arg !== '--keep' && !arg.startsWith('--lanes='));
+  const rest = args.filter((arg) => arg !== '--keep' && !arg.startsWith('--shards='));
   const keep = args.includes('--keep');
-  const lanes = args.find((arg) => arg.startsWith('--lanes='))?.slice('--lanes='.length) ?? '1';
-  if (!LANES.test(lanes)) throw new Error(`--lanes=${lanes} is no number of fleets beside each other: 1 to 4.`);
+  const shards = args.find((arg) => arg.startsWith('--shards='))?.slice('--shards='.length) ?? '1';
+  if (!SHARDS.test(shards)) throw new Error(`--shards=${shards} is no number of fleets beside each other: 1 to 4.`);
   await installForFleet(toStderr);
-  if (lanes === '1') return inOneFleet(rest.length > 0 ? rest : ['--runTestsByPath', ...IN_CI], keep);
+  if (shards === '1') return inOneFleet(rest.length > 0 ? rest : ['--runTestsByPath', ...IN_CI], keep);
   const option = rest.find((arg) => arg.startsWith('-'));
-  if (option !== undefined) throw new Error(`With lanes only paths can be given, not ${option}; leave out --lanes.`);
-  return inLanes(Number(lanes), rest.length > 0 ? await filesOf(rest) : IN_CI, keep);
+  if (option !== undefined) throw new Error(`With shards only paths can be given, not ${option}; leave out --shards.`);
+  return inShards(Number(shards), rest.length > 0 ? await listTestFiles(rest) : IN_CI, keep);
 }
 
 process.exitCode = await main().catch((error: unknown) => {

@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
 
 /**
- * The test files for CI, longest first: if a long one started last, the other lanes would be idle. All others only run
+ * The test files for CI, longest first: if a long one started last, the other shards would be idle. All others only run
  * in `npm run test:long`.
  */
 export const IN_CI: readonly string[] = [
@@ -35,10 +35,10 @@ export interface Ended {
   readonly failed: string;
 }
 
-/** The result of a file with its lane (from 1) and duration in seconds. */
+/** The result of a file with its shard (from 1) and duration in seconds. */
 export interface Ran extends Ended {
   readonly file: string;
-  readonly lane: number;
+  readonly shard: number;
   readonly seconds: number;
 }
 
@@ -52,29 +52,29 @@ export function longestFirst(files: readonly string[]): string[] {
 }
 
 /**
- * Runs files in parallel lanes; each takes the next file when it is done with one, until none is left or `signal` is
+ * Runs files in parallel shards; each takes the next file when it is done with one, until none is left or `signal` is
  * aborted. If `runFile` throws, the file counts as failed, and the reason is passed to `tell`.
  */
-export async function runInLanes(
+export async function runInShards(
   files: readonly string[],
-  lanes: number,
-  runFile: (file: string, lane: number) => Promise<Ended>,
+  shards: number,
+  runFile: (file: string, shard: number) => Promise<Ended>,
   { signal, tell }: { signal: AbortSignal; tell: (text: string) => void },
 ): Promise<Ran[]> {
   const left = [...files];
   const ran: Ran[] = [];
-  const work = async (lane: number) => {
+  const work = async (shard: number) => {
     for (let file = left.shift(); file !== undefined && !signal.aborted; file = left.shift()) {
       const start = performance.now();
-      const ended = await runFile(file, lane).catch((error: unknown) => {
+      const ended = await runFile(file, shard).catch((error: unknown) => {
         const failed = error instanceof Error ? error.message : String(error);
         tell(`${file}: ${failed}`);
         return { exitCode: 1, failed };
       });
-      ran.push({ file, lane, ...ended, seconds: (performance.now() - start) / 1000 });
+      ran.push({ file, shard, ...ended, seconds: (performance.now() - start) / 1000 });
     }
   };
-  await Promise.all(Array.from({ length: lanes }, (_, index) => work(index + 1)));
+  await Promise.all(Array.from({ length: shards }, (_, index) => work(index + 1)));
   return ran;
 }
 
@@ -82,9 +82,9 @@ export async function runInLanes(
  * The summary at the end of the log: the duration of each file, then the failed ones with the first lines of their
  * messages. Readers look at the end first, and often only the end of a long log is kept.
  */
-export function summaryOf(ran: readonly Ran[], files: readonly string[]): string {
-  const line = ({ file, lane, exitCode, seconds }: Ran) =>
-    `  ${exitCode === 0 ? 'PASS' : 'FAIL'} ${file} (${seconds.toFixed(0)} s, lane ${lane})`;
+export function formatSummary(ran: readonly Ran[], files: readonly string[]): string {
+  const line = ({ file, shard, exitCode, seconds }: Ran) =>
+    `  ${exitCode === 0 ? 'PASS' : 'FAIL'} ${file} (${seconds.toFixed(0)} s, shard ${shard})`;
   const details = (one: Ran) => {
     const lines = one.failed.split('\n').filter((text) => text.trim() !== '');
     return [line(one), ...lines.slice(0, REPEATED_LINES).map((text) => `    ${text}`)];

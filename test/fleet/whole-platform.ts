@@ -107,7 +107,7 @@ async function startNetworkServices(netns: string, hetzner: HetznerSandbox, clos
       return Promise.resolve();
     });
   }
-  const addressesOf = (asked: string) => {
+  const resolveName = (asked: string) => {
     if (asked === DEFAULT_PLATFORM.domain) return ['192.0.2.1'];
     const found = [...hetzner.world.zones.values()].flatMap(({ name: zone, rrsets }) =>
       rrsets.filter(({ name, type }) => type === 'A' && `${name}.${zone}` === asked),
@@ -116,7 +116,7 @@ async function startNetworkServices(netns: string, hetzner: HetznerSandbox, clos
   };
   for (const address of RESOLVERS) {
     await run(['ip', '-n', netns, 'addr', 'replace', `${address}/32`, 'dev', 'br0']);
-    const dns = await startDns(address, addressesOf);
+    const dns = await startDns(address, resolveName);
     closers.push(() => dns.close());
   }
 }
@@ -137,11 +137,11 @@ export async function openWholePlatform(): Promise<WholePlatform> {
     const inventoryFile = await writeInventory(directory, mirror.downloads);
     const inventory = loadInventory(inventoryFile);
     const servers = inventory.hosts.map(({ name, privateIp }) => ({ name, privateIp }));
-    const addressOf = new Map(servers.map(({ name, privateIp }) => [name, privateIp]));
+    const addressByName = new Map(servers.map(({ name, privateIp }) => [name, privateIp]));
     const hetzner = await startHetznerSandbox({
       servers,
       zones: ['keybuzz.io'],
-      backend: (server, port) => ({ host: addressOf.get(server) ?? '', port }),
+      backend: (server, port) => ({ host: addressByName.get(server) ?? '', port }),
     });
     closers.push(() => hetzner.close());
     const environment = { HCLOUD_TOKEN: hetzner.token, HCLOUD_ENDPOINT: hetzner.endpoint };

@@ -2,11 +2,11 @@ import { randomBytes } from 'node:crypto';
 import { createRedact, type Secret } from '../../src/core/secret.ts';
 import {
   createSshPool,
-  directoryNameOf,
+  formatDirectoryName,
   followDetached,
   openKnownHosts,
   startDetached,
-  unitNameOf,
+  formatUnitName,
   type FollowRequest,
   type RunKey,
   type ScriptResult,
@@ -34,7 +34,7 @@ export function poolFor(fleet: Fleet): SshPool {
   });
 }
 
-export function targetOf(fleet: Fleet, host: string): SshTarget {
+export function getSshTarget(fleet: Fleet, host: string): SshTarget {
   const found = fleet.hosts.find(({ name }) => name === host);
   if (found === undefined) throw new Error(`${host} is not in this fleet`);
   return { host, address: found.address, port: 22, user: 'root' };
@@ -55,12 +55,12 @@ export interface Work {
 
 export function workOn(fleet: Fleet, host: string, body: string, options: { pool: SshPool; key?: RunKey }): Work {
   const { pool, key = freshKey() } = options;
-  const target = targetOf(fleet, host);
+  const target = getSshTarget(fleet, host);
   const base = { key, script: assemble(body), inputs: {}, secrets: [] as Secret[], timeoutSeconds: 60, fences: [] };
   return {
     key,
-    directory: `/var/lib/keybuzz/runs/${directoryNameOf(key)}`,
-    unit: unitNameOf(key),
+    directory: `/var/lib/keybuzz/runs/${formatDirectoryName(key)}`,
+    unit: formatUnitName(key),
     pool,
     target,
     start: (more = {}) => startDetached(pool, target, { ...base, redact: createRedact(more.secrets), ...more }),

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { loopbackInventory } from '../../sandbox/demo/site.ts';
 import { MODULES } from '../../src/modules/index.ts';
 import { redis } from '../../src/modules/redis/index.ts';
-import { healthOf } from '../../src/presenters/run/health.ts';
+import { assessHealth } from '../../src/presenters/run/health.ts';
 import { statusMessage } from '../../src/presenters/status-message.ts';
 import { renderMessage } from '../../src/terminal/render-message.ts';
 import { openPlatform, type Platform, type Setup } from '../helpers/platform.ts';
@@ -44,6 +44,6 @@ describe('a host whose login shell exits at once', () => {
     const failed = { outcome: 'failed' as const, facts: {}, checks: [], reason: REASON };
     const answers = module.probes(inventory).map(({ host }) => ({ host, ...failed }));
     const results = module.assess(inventory, answers);
-    expect(healthOf(module, { results, unreachable: [] }).state).toBe('unknown');
+    expect(assessHealth(module, { results, unreachable: [] }).state).toBe('unknown');
   });
 });

@@ -2,20 +2,20 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { BASE_DEPLOYED } from '../../sandbox/fleet/base.ts';
 import type { Change, RunState } from '../../src/jobs/index.ts';
 import { createBase } from '../../src/modules/base/index.ts';
-import { stagesOf } from '../../src/modules/contract/plan.ts';
+import { listStages } from '../../src/modules/contract/plan.ts';
 import { createInventory } from '../../src/modules/inventory/index.ts';
 import { postgresql } from '../../src/modules/postgresql/index.ts';
 import { redis } from '../../src/modules/redis/index.ts';
 import { openPlatform, type Platform, type Setup } from '../helpers/platform.ts';
-import { hasStopped, outcomeOf } from '../helpers/slack/runs.ts';
+import { hasStopped, describeOutcome } from '../helpers/slack/runs.ts';
 
 const SERVICES = [postgresql, redis];
 const MODULES = [createInventory(SERVICES), createBase(SERVICES), ...SERVICES];
 
 /** The modules that these changes belong to, in the order of the plan. */
-function modulesOf({ plan }: RunState, changes: readonly Change[] = []): string[] {
+function listChangedModules({ plan }: RunState, changes: readonly Change[] = []): string[] {
   const changed = new Set(changes.map(({ step }) => step));
-  return stagesOf(plan).flatMap(({ module, steps }) => (steps.some((step) => changed.has(step)) ? [module] : []));
+  return listStages(plan).flatMap(({ module, steps }) => (steps.some((step) => changed.has(step)) ? [module] : []));
 }
 
 describe('deploy all, from the slash command to the message in Slack', () => {
@@ -44,16 +44,16 @@ describe('deploy all, from the slash command to the message in Slack', () => {
     platform.fleet.world.get('redis-02')?.deployed.clear();
     const asking = await setup.when(await setup.run('operator', 'deploy all'), hasStopped);
     const changed = ['base', 'postgresql', 'redis'];
-    expect(modulesOf(asking, asking.preview?.changes)).toEqual(changed);
+    expect(listChangedModules(asking, asking.preview?.changes)).toEqual(changed);
     await setup.decide('approver', asking, 'approve');
     const done = await setup.when(asking, hasStopped);
-    expect(outcomeOf(done)).toMatch(/^ok/);
+    expect(describeOutcome(done)).toMatch(/^ok/);
     const made = done.steps.flatMap(({ hosts }) => hosts.flatMap(({ changes }) => changes));
-    expect(modulesOf(done, made)).toEqual(changed);
+    expect(listChangedModules(done, made)).toEqual(changed);
     const events = await setup.engine.events(done.runId);
     expect(events.filter(({ body }) => body.type === 'approval.requested')).toHaveLength(1);
     await setup.reportedInFull(done.runId);
     const again = await setup.when(await setup.run('operator', 'deploy all'), hasStopped);
-    expect(outcomeOf(again)).toBe('ok: Nothing to change.');
+    expect(describeOutcome(again)).toBe('ok: Nothing to change.');
   });
 });

@@ -8,7 +8,7 @@ import { createBase } from '../../src/modules/base/index.ts';
 import { createInventory } from '../../src/modules/inventory/index.ts';
 import { postgresql } from '../../src/modules/postgresql/index.ts';
 import { openPlatform, type Platform, type Setup } from '../helpers/platform.ts';
-import { hasStopped, outcomeOf } from '../helpers/slack/runs.ts';
+import { hasStopped, describeOutcome } from '../helpers/slack/runs.ts';
 
 const MODULES = [createInventory([postgresql]), createBase([postgresql]), postgresql];
 
@@ -63,7 +63,7 @@ describe('an emergency failover, from the slash command to the new leader', () =
 
   const powerRequests = () => hetzner.exchanges.filter(({ method }) => method === 'POST').map(({ path }) => path);
 
-  async function stepsOf({ runId }: RunState): Promise<string[]> {
+  async function listSteps({ runId }: RunState): Promise<string[]> {
     const events = await setup.engine.events(runId);
     return events.flatMap(({ body }) => (body.type === 'host.finished' ? [`${body.step} ${body.outcome}`] : []));
   }
@@ -72,8 +72,8 @@ describe('an emergency failover, from the slash command to the new leader', () =
     await open();
     await disconnect();
     const done = await failOver();
-    expect(outcomeOf(done)).toMatch(/^ok/);
-    expect(await stepsOf(done)).toEqual(['fence ok', 'promote ok', 'promote ok', 'proxies ok', 'proxies ok']);
+    expect(describeOutcome(done)).toMatch(/^ok/);
+    expect(await listSteps(done)).toEqual(['fence ok', 'promote ok', 'promote ok', 'proxies ok', 'proxies ok']);
     expect(powerRequests()).toEqual([`/servers/${hetzner.server(LOST).id}/actions/poweroff`]);
     expect(hetzner.server(LOST).status).toBe('off');
     const plan = JSON.stringify(done.preview);
@@ -87,18 +87,18 @@ describe('an emergency failover, from the slash command to the new leader', () =
     await disconnect();
     const stopped = await failOver();
     expect(stopped.status).toBe('paused');
-    expect(await stepsOf(stopped)).toEqual(['fence failed']);
+    expect(await listSteps(stopped)).toEqual(['fence failed']);
     expect(hetzner.server(LOST).status).toBe('running');
   });
 
   it('is refused before approval if the host is reachable or the worker has no token', async () => {
     await open();
     const refused = async () => setup.when(await setup.run('operator', COMMAND), hasStopped);
-    expect(outcomeOf(await refused())).toMatch(/^paused: .*reachable over SSH/);
+    expect(describeOutcome(await refused())).toMatch(/^paused: .*reachable over SSH/);
     await setup.close();
     await open('');
     await disconnect();
-    expect(outcomeOf(await refused())).toMatch(/^paused: .*HCLOUD_TOKEN is not set/);
+    expect(describeOutcome(await refused())).toMatch(/^paused: .*HCLOUD_TOKEN is not set/);
     expect(powerRequests()).toEqual([]);
   });
 });

@@ -21,7 +21,7 @@ describe('the first day with a running fleet', () => {
 
   const type = (text: string) => setup.type('olga', ...text.split(' '));
   const approved = async (text: string) => setup.type('anne', 'approve', (await type(text)).runId);
-  const endingOf = async (text: string) => (await type(text)).reply?.state?.ending;
+  const runToEnding = async (text: string) => (await type(text)).reply?.state?.ending;
 
   it('shows what is wrong and the names of credentials, and copies them only after the approval', async () => {
     const { credentialsDirectory } = platform.site;
@@ -40,7 +40,7 @@ describe('the first day with a running fleet', () => {
   it.each(['failover redis', 'drill redis', 'restart redis-02 redis', 'reboot redis-01'])(
     'refuses %s before the repair',
     async (text) => {
-      expect(await endingOf(text)).toMatchObject({
+      expect(await runToEnding(text)).toMatchObject({
         ending: 'refused',
         fix: 'Type `deploy redis` to repair this first.',
       });
@@ -51,7 +51,7 @@ describe('the first day with a running fleet', () => {
     platform.fleet.world.get('haproxy-01')?.deployed.delete('base/deploy-host.sh');
     expect(await approved('deploy redis')).toMatchObject({ exit: 0 });
     expect(await approved('restart redis-02 redis')).toMatchObject({ exit: 0 });
-    expect(await endingOf('restart redis-01 redis')).toMatchObject({ fix: 'Type `failover redis` first.' });
+    expect(await runToEnding('restart redis-01 redis')).toMatchObject({ fix: 'Type `failover redis` first.' });
     expect(await type('validate redis')).toMatchObject({ exit: 1 });
   });
 

@@ -11,11 +11,11 @@ import { postgresql } from '../../src/modules/postgresql/index.ts';
 import { redis } from '../../src/modules/redis/index.ts';
 import { until } from '../fleet/host/process.ts';
 import { openPlatform, type Platform, type Setup } from '../helpers/platform.ts';
-import { hasStopped, outcomeOf } from '../helpers/slack/runs.ts';
+import { hasStopped, describeOutcome } from '../helpers/slack/runs.ts';
 
 const SERVICES = [postgresql, redis];
 const MODULES = [createInventory(SERVICES), createBase(SERVICES), ...SERVICES];
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 const HOST = 'redis-02';
 const HARD = `reboot ${HOST} --hard`;
@@ -70,7 +70,7 @@ describe('a reboot of a host, from the slash command to its next boot', () => {
   it('shows server, boot and clusters, holds their locks, and ends when the same checks pass as before', async () => {
     const [before, downsBefore] = [host().bootId, downs()];
     const done = await play(`reboot ${HOST}`, 'approver');
-    expect(outcomeOf(done)).toMatch(/^ok/);
+    expect(describeOutcome(done)).toMatch(/^ok/);
     expect([host().bootId === before, downs() - downsBefore]).toEqual([false, 1]);
     expect(powerRequests()).toEqual([`/servers/${hetzner.server(HOST).id}/actions/reboot`]);
     const events = await setup.engine.events(done.runId);
@@ -86,9 +86,9 @@ describe('a reboot of a host, from the slash command to its next boot', () => {
     hetzner.fault({ kind: '423', method: 'POST', path: 'reboot', times: 2 });
     hetzner.fault({ kind: 'lost', method: 'POST', path: 'reboot' });
     const done = play(`reboot ${HOST}`, 'approver');
-    await until('the third request', PATIENCE_MS, () => powerRequests().length >= 3 || undefined);
+    await until('the third request', TIMEOUT_MS, () => powerRequests().length >= 3 || undefined);
     await setup.replaceWorker();
-    expect(outcomeOf(await done)).toMatch(/^ok/);
+    expect(describeOutcome(await done)).toMatch(/^ok/);
     expect([downs() - downsBefore, powerRequests().length]).toEqual([1, 3]);
   });
 
@@ -96,22 +96,22 @@ describe('a reboot of a host, from the slash command to its next boot', () => {
     const downsBefore = downs();
     host().isStuck = true;
     const stopped = await play(`reboot ${HOST}`, 'approver');
-    expect(outcomeOf(stopped)).toMatch(
+    expect(describeOutcome(stopped)).toMatch(
       /still unreachable \d+ s after .*Its server is running.*If the host comes back, resume/,
     );
     host().isStuck = false;
     platform.fleet.power.touch(HOST, 'on');
     await setup.decide('operator', stopped, 'resume');
-    expect(outcomeOf(await setup.when(stopped, hasStopped))).toMatch(/^ok/);
+    expect(describeOutcome(await setup.when(stopped, hasStopped))).toMatch(/^ok/);
     expect([downs() - downsBefore, powerRequests().length]).toEqual([1, 1]);
   });
 
   it('refuses an orderly reboot of a host that hangs, and resets it after two approvals', async () => {
     const downsBefore = downs();
     await platform.fleet.lines.get(HOST)?.refuse();
-    expect(outcomeOf(await play(`reboot ${HOST}`))).toMatch(/unreachable over SSH.*reboot redis-02 --hard/);
+    expect(describeOutcome(await play(`reboot ${HOST}`))).toMatch(/unreachable over SSH.*reboot redis-02 --hard/);
     const done = await play(HARD, 'approver', 'approver2');
-    expect(outcomeOf(done)).toMatch(/^ok/);
+    expect(describeOutcome(done)).toMatch(/^ok/);
     expect(JSON.stringify(done.preview)).toMatch(/hard reset.*unreachable over SSH/);
     expect([downs() - downsBefore, powerRequests()]).toEqual([
       1,
@@ -131,12 +131,12 @@ describe('a reboot of a host, from the slash command to its next boot', () => {
     // A slow boot: until it is up, only the run log tells the next worker that the host was powered on.
     touch = () => undefined;
     const playing = play(HARD, 'approver', 'approver2');
-    await until('power', PATIENCE_MS, () => hetzner.server(HOST).status === 'running' || undefined);
+    await until('power', TIMEOUT_MS, () => hetzner.server(HOST).status === 'running' || undefined);
     await setup.replaceWorker();
     await delay(SETTLING_MS);
     platform.fleet.power.touch(HOST, 'on');
     const done = await playing;
-    expect(outcomeOf(done)).toMatch(/^ok/);
+    expect(describeOutcome(done)).toMatch(/^ok/);
     expect(JSON.stringify(done.preview)).toMatch(/power on .*off/);
     expect([downs() - downsBefore, powerRequests()]).toEqual([
       0,
@@ -157,14 +157,14 @@ describe('a reboot of a host, from the slash command to its next boot', () => {
       for (const person of ['approver', 'approver2']) await setup.decide(person, run, 'approve');
       return setup.when(run, hasStopped);
     };
-    expect(outcomeOf(await approve())).toMatch(/^paused: .*has changed since the approval.*hard reset/);
+    expect(describeOutcome(await approve())).toMatch(/^paused: .*has changed since the approval.*hard reset/);
     expect(powerRequests()).toEqual([]);
     platform.fleet.power.touch(HOST, 'on');
     await platform.fleet.power.settled();
     const { bootId } = host();
     await setup.decide('operator', run, 'resume');
     const done = await approve();
-    expect(outcomeOf(done)).toMatch(/^ok/);
+    expect(describeOutcome(done)).toMatch(/^ok/);
     expect(JSON.stringify(done.preview)).toMatch(new RegExp(`hard reset.*boot ${bootId}`));
   });
 });

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import type { Container, SimulatedHost } from '../../sandbox/fleet/world.ts';
 import { createExecute, POLICY_VERBS } from '../../src/commands/index.ts';
-import { approvalsOf } from '../../src/commands/policy/rules.ts';
+import { listApprovalSubjects } from '../../src/commands/policy/rules.ts';
 import { parsePolicy } from '../../src/commands/policy/schema.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { openAlertStore } from '../../src/jobs/alerts/store.ts';
@@ -14,18 +14,18 @@ import { askOnce } from '../../src/jobs/monitor/monitor.ts';
 import { openCredentials } from '../../src/jobs/steps/credentials.ts';
 import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';
 import { setAdopted } from '../../src/jobs/store/adopted.ts';
-import { keysOf } from '../../src/jobs/store/keys.ts';
-import { managementOf } from '../../src/jobs/audit/management.ts';
+import { createKeys } from '../../src/jobs/store/keys.ts';
+import { readManagement } from '../../src/jobs/audit/management.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import { assembleScript } from '../../src/modules/index.ts';
 import { redis } from '../../src/modules/redis/index.ts';
 import { hostServices } from '../../src/modules/services/index.ts';
 import { alertMessage } from '../../src/presenters/alert-messages.ts';
 import { answerMessage } from '../../src/presenters/answer-message.ts';
-import { commandOf } from '../../src/presenters/message/actions.ts';
+import { toCommand } from '../../src/presenters/message/actions.ts';
 import { createSshPool, openKnownHosts } from '../../src/ssh/index.ts';
 import { startRedis, type PrivateRedis } from '../helpers/redis.ts';
-import { outcomeOf } from '../helpers/slack/runs.ts';
+import { describeOutcome } from '../helpers/slack/runs.ts';
 import { openWorkerBench, type WorkerBench } from '../helpers/worker-bench.ts';
 
 const HOSTS = ['redis-01', 'redis-02', 'redis-03', 'haproxy-01', 'haproxy-02'];
@@ -87,7 +87,7 @@ beforeAll(async () => {
   } as unknown as WorkerContext;
   await context.credentials.save('redis', redis.credentials, 'generated');
   for (const name of HOSTS)
-    hostOf(name).deployed.add(`redis/deploy-${name.startsWith('redis') ? 'server' : 'proxy'}.sh`);
+    getHost(name).deployed.add(`redis/deploy-${name.startsWith('redis') ? 'server' : 'proxy'}.sh`);
   await bench.startWorker();
 });
 afterAll(async () => {
@@ -98,28 +98,33 @@ afterAll(async () => {
 });
 beforeEach(async () => {
   failing = [];
-  for (const name of HOSTS) Object.assign(hostOf(name), { isKilled: false, containers: [] });
-  const keys = keysOf(bench.prefix);
+  for (const name of HOSTS) Object.assign(getHost(name), { isKilled: false, containers: [] });
+  const keys = createKeys(bench.prefix);
   await base.store.redis.del(
     keys.adopted,
     keys.released,
     keys.deployed,
     keys.alertSubjects,
-    keys.runsOf('deploy', 'redis'),
+    keys.runsByCommand('deploy', 'redis'),
   );
 });
 
-function hostOf(name: string): SimulatedHost {
+function getHost(name: string): SimulatedHost {
   const host = bench.fleet.world.get(name);
   if (host === undefined) throw new Error(`no ${name}`);
   return host;
 }
 
 const addContainer = (host: string, name: string, rest: Partial<Container> = {}) =>
-  hostOf(host).containers?.push({ name, image: name, ports: [], ...rest });
+  getHost(host).containers?.push({ name, image: name, ports: [], ...rest });
 
 async function type(text: string, userId = 'U0OLGA'): Promise<RunState> {
-  const execute = createExecute({ ...bench, modules, policy: () => POLICY, hashOf: (one) => assembleScript(one).hash });
+  const execute = createExecute({
+    ...bench,
+    modules,
+    policy: () => POLICY,
+    hashScript: (one) => assembleScript(one).hash,
+  });
   const identity = { via: 'slack', userId, teamId: 'T1' } as const;
   const reply = await execute(text, { identity, channel: 'C1', interaction: `typed-${(interactions += 1)}` });
   if (!('state' in reply)) throw new Error(`no run for ${text}`);
@@ -128,11 +133,11 @@ async function type(text: string, userId = 'U0OLGA'): Promise<RunState> {
 
 async function approve({ runId }: RunState): Promise<string> {
   await bench.approve(runId);
-  return outcomeOf(await bench.reached(runId, 0, 'ended', 'paused'));
+  return describeOutcome(await bench.reached(runId, 0, 'ended', 'paused'));
 }
 
 /** What is in a module's alert after enough checks to open one. */
-async function alarmsOf(module: string, of = context): Promise<string[]> {
+async function listAlarms(module: string, of = context): Promise<string[]> {
   const alerts = openAlertStore(base.store, () => undefined);
   for (let times = 0; times < 3; times += 1)
     await askOnce(of, alerts, { module, everyMs: 0 }, new AbortController().signal);
@@ -143,18 +148,18 @@ describe('restart', () => {
   it('stops no node before the repair, adopted or not, but other services of its hosts', async () => {
     failing = ['repaired'];
     addContainer('redis-01', 'exporter', { ports: [9121] });
-    expect(outcomeOf(await type('restart redis-01 redis-server'))).toMatch(
+    expect(describeOutcome(await type('restart redis-01 redis-server'))).toMatch(
       /^refused: .*`adopt redis`, then `deploy redis`/,
     );
     await setAdopted(base.store, 'redis', true);
-    expect(outcomeOf(await type('restart redis-01 redis-sentinel'))).toMatch(/^refused: .*Type `deploy redis`/);
+    expect(describeOutcome(await type('restart redis-01 redis-sentinel'))).toMatch(/^refused: .*Type `deploy redis`/);
     expect(await approve(await type('restart redis-01 exporter'))).toBe('ok: 1 pass');
   });
 
   it('stops no node when another has failed since the plan, but starts that one', async () => {
     const run = await type('restart redis-02 redis-server');
     expect(run.plan.locks).toEqual(['haproxy', 'redis']);
-    hostOf('redis-03').isKilled = true;
+    getHost('redis-03').isKilled = true;
     expect(await approve(run)).toMatch(/^refused: .* is down on redis-03/);
     expect(await approve(await type('restart redis-03 redis-server'))).toBe('ok: 1 pass');
   });
@@ -162,17 +167,17 @@ describe('restart', () => {
   it('stops no node while the others respond but are not in sync, and needs the approval of its module', async () => {
     failing = ['in-sync'];
     const run = await type('restart redis-02 redis-server');
-    expect(outcomeOf(run)).toMatch(/^refused: .*in-sync failed/);
-    expect(approvalsOf(run.plan).map(({ module }) => module)).toEqual(['redis', 'services']);
+    expect(describeOutcome(run)).toMatch(/^refused: .*in-sync failed/);
+    expect(listApprovalSubjects(run.plan).map(({ module }) => module)).toEqual(['redis', 'services']);
   });
 
   it('suppresses alerts about the services of its own host only', async () => {
     const held = new AbortController();
-    hostOf('redis-01').held = held.signal;
+    getHost('redis-01').held = held.signal;
     for (const host of ['redis-01', 'redis-02']) addContainer(host, 'app', { state: 'stopped' });
     const ending = approve(await type('restart redis-01 app'));
     await bench.until(async () => (await context.locks.list()).length > 0);
-    const alarms = await alarmsOf('services');
+    const alarms = await listAlarms('services');
     held.abort();
     await ending;
     expect(alarms).toEqual(['redis-02/app']);
@@ -195,43 +200,43 @@ describe('logs of a service', () => {
 describe('alerts', () => {
   it('are raised for a module while it is adopted, and not for its settings', async () => {
     failing = ['repaired', 'setting'];
-    expect(await alarmsOf('redis')).toEqual([]);
-    expect(answerMessage(await type('status redis')).actions?.map(commandOf)).toEqual(['adopt redis', 'status']);
+    expect(await listAlarms('redis')).toEqual([]);
+    expect(answerMessage(await type('status redis')).actions?.map(toCommand)).toEqual(['adopt redis', 'status']);
     await setAdopted(base.store, 'redis', true);
-    expect(await alarmsOf('redis')).toEqual(['repaired']);
+    expect(await listAlarms('redis')).toEqual(['repaired']);
     await setAdopted(base.store, 'redis', false);
-    expect(await alarmsOf('redis')).toEqual([]);
+    expect(await listAlarms('redis')).toEqual([]);
   });
 
   it('start with a deploy, not with its plan, and continue for what an earlier version watched', async () => {
     await type('plan redis');
-    expect(await managementOf(base.store, 'redis')).toBe('unmanaged');
+    expect(await readManagement(base.store, 'redis')).toBe('unmanaged');
     await type('deploy redis');
     failing = ['setting'];
-    expect(await alarmsOf('redis')).toEqual(['setting']);
-    const keys = keysOf(bench.prefix);
-    await base.store.redis.del(keys.deployed, keys.runsOf('deploy', 'redis'));
-    expect(await managementOf(base.store, 'redis')).toBe('deployed');
+    expect(await listAlarms('redis')).toEqual(['setting']);
+    const keys = createKeys(bench.prefix);
+    await base.store.redis.del(keys.deployed, keys.runsByCommand('deploy', 'redis'));
+    expect(await readManagement(base.store, 'redis')).toBe('deployed');
   });
 
   it('leave a node to its module, which offers no deploy, and skip what was stopped long ago', async () => {
     await setAdopted(base.store, 'redis', true);
-    hostOf('redis-03').isKilled = true;
+    getHost('redis-03').isKilled = true;
     addContainer('redis-03', 'old', { state: 'stopped', stoppedSeconds: 30 * 24 * 3600 });
     addContainer('redis-03', 'new', { state: 'stopped' });
-    expect(await alarmsOf('redis')).not.toEqual([]);
-    expect(await alarmsOf('services')).toEqual(['redis-03/new']);
+    expect(await listAlarms('redis')).not.toEqual([]);
+    expect(await listAlarms('services')).toEqual(['redis-03/new']);
     const alert = await bench.engine.alerts.alert('redis-1');
     const view = { alert, subject: { suppressedBy: '' }, lastChange: undefined, isAdopted: true };
     for (const { actions = [] } of [alertMessage(view), answerMessage(await type('status redis'))]) {
-      expect(actions.map(commandOf)).toContain('services redis-03');
-      expect(actions.map(commandOf)).not.toContain('deploy redis');
+      expect(actions.map(toCommand)).toContain('services redis-03');
+      expect(actions.map(toCommand)).not.toContain('deploy redis');
     }
   });
 
   it('are not raised for hosts that were never enrolled', async () => {
     const hosts = bench.inventory.hosts.map((host) => ({ ...host, name: `new-${host.name}`, privateIp: '127.0.0.9' }));
-    expect(await alarmsOf('services', { ...context, inventory: { ...bench.inventory, hosts } })).toEqual([]);
+    expect(await listAlarms('services', { ...context, inventory: { ...bench.inventory, hosts } })).toEqual([]);
     expect((await bench.engine.alerts.subject('hosts')).alert).toBeUndefined();
   });
 });

@@ -6,7 +6,7 @@ import { openPlatform, type Platform, type Setup } from '../helpers/platform.ts'
 import { hasStopped } from '../helpers/slack/runs.ts';
 
 const STEP_MS = 30_000;
-const jsonOf = (message: object | undefined) => JSON.stringify(message ?? '');
+const toJson = (message: object | undefined) => JSON.stringify(message ?? '');
 
 describe('if the policy requires one-time codes', () => {
   let platform: Platform;
@@ -27,24 +27,24 @@ describe('if the policy requires one-time codes', () => {
   async function answerTo(person: string, command: string, text: string): Promise<string> {
     await setup.slack.person(person).command('#ops', '/keybuzz', command);
     const found = await setup.slack.waitFor(() =>
-      setup.slack.ephemerals(person).find((each) => jsonOf(each).includes(text)),
+      setup.slack.ephemerals(person).find((each) => toJson(each).includes(text)),
     );
-    return jsonOf(found);
+    return toJson(found);
   }
 
-  const codeOf = (secret: string, steps = 0) =>
+  const generateCode = (secret: string, steps = 0) =>
     new TOTP({ secret: Shared.fromBase32(secret) }).generate({ timestamp: Date.now() + steps * STEP_MS });
 
-  /** Enrols with the current code, so that the next one is unused, even if its time has begun. */
-  async function enrol(person: string): Promise<string> {
-    const answer = await answerTo(person, 'totp enrol', 'authenticator app');
+  /** Enrolls with the current code, so that the next one is unused, even if its time has begun. */
+  async function enroll(person: string): Promise<string> {
+    const answer = await answerTo(person, 'totp enroll', 'authenticator app');
     const secret = /`([A-Z2-7]{32})`/.exec(answer)?.[1] ?? '';
-    await answerTo(person, `totp confirm ${codeOf(secret)}`, 'are active');
+    await answerTo(person, `totp confirm ${generateCode(secret)}`, 'are active');
     return secret;
   }
 
   it('approving a run of such a risk needs one, in Slack and the terminal, and only the owner sees the secret', async () => {
-    const secret = await enrol('approver');
+    const secret = await enroll('approver');
     const started = await setup.type('olga', 'deploy', 'redis');
     expect(started.exit).toBe(3);
     const request = await setup.withButton(started, 'confirm');
@@ -52,31 +52,31 @@ describe('if the policy requires one-time codes', () => {
     // The trigger is too old for a form, so the answer says what to type.
     await approver.click(request, 'keybuzz_confirm', { triggerAgeMs: 4000 });
     await setup.slack.waitFor(() =>
-      setup.slack.ephemerals('approver').find((each) => jsonOf(each).includes(`approve ${started.runId}`)),
+      setup.slack.ephemerals('approver').find((each) => toJson(each).includes(`approve ${started.runId}`)),
     );
     expect(await setup.type('anne', 'approve', started.runId)).toMatchObject({
       exit: 4,
       error: 'KEYBUZZ_TOTP_REQUIRED',
     });
-    await answerTo('approver', `approve ${started.runId} --code ${codeOf(secret, 20)}`, 'Wrong one-time code');
-    const code = codeOf(secret, 1);
+    await answerTo('approver', `approve ${started.runId} --code ${generateCode(secret, 20)}`, 'Wrong one-time code');
+    const code = generateCode(secret, 1);
     const { view: form } = await approver.openModal(request, 'keybuzz_confirm');
     expect((await approver.submitView(form, { code: '12345' })).errors).toHaveProperty('code');
     await approver.submitView(form, { code: `${code.slice(0, 3)} ${code.slice(3)}` });
     await setup.when(started, ({ status }) => status !== 'waiting-approval');
     const events = await setup.engine.events(started.runId);
     expect(events.filter(({ body }) => body.type === 'approval.given')).toHaveLength(1);
-    expect(jsonOf(events)).not.toContain(code);
+    expect(toJson(events)).not.toContain(code);
     await setup.when(started, hasStopped);
-    const others = ['operator', 'approver2', 'viewer'].map((person) => jsonOf(setup.slack.ephemerals(person)));
-    expect([...others, jsonOf(setup.slack.messages('#ops'))].filter((text) => text.includes(secret))).toEqual([]);
+    const others = ['operator', 'approver2', 'viewer'].map((person) => toJson(setup.slack.ephemerals(person)));
+    expect([...others, toJson(setup.slack.messages('#ops'))].filter((text) => text.includes(secret))).toEqual([]);
   });
 
   it('break-glass needs one, which works only once', async () => {
-    const secret = await enrol('operator');
+    const secret = await enroll('operator');
     const bare = await setup.type('olga', 'deploy', 'redis', '--break-glass', 'it is night');
     expect(bare).toMatchObject({ exit: 4, error: 'KEYBUZZ_TOTP_REQUIRED' });
-    const code = codeOf(secret, 1);
+    const code = generateCode(secret, 1);
     const broke = await setup.type('olga', 'deploy', 'redis', '--code', code, '--break-glass', 'it is night');
     expect(broke.error).toBeUndefined();
     const { command, breakGlass } = await setup.engine.run(broke.runId);
@@ -86,10 +86,10 @@ describe('if the policy requires one-time codes', () => {
   });
 
   it('a lost secret can be reset by the people in resetBy, but not by its owner', async () => {
-    await enrol('approver');
+    await enroll('approver');
     expect(await setup.type('anne', 'totp', 'forget', 'anne')).toMatchObject({ exit: 4, error: 'KEYBUZZ_NOT_ALLOWED' });
     expect((await setup.type('olga', 'totp', 'forget', 'anne')).exit).toBe(0);
-    expect(await setup.type('anne', 'totp', 'enrol')).toMatchObject({ exit: 0 });
-    await answerTo('viewer', 'totp enrol', 'not in policy.yaml');
+    expect(await setup.type('anne', 'totp', 'enroll')).toMatchObject({ exit: 0 });
+    await answerTo('viewer', 'totp enroll', 'not in policy.yaml');
   });
 });

@@ -70,7 +70,7 @@ const PRIVATE_WORDS =
   /workshop|material|heeded|woken|standstill|aftermath|\btold|told\b|who-?is-?meant|clearance|misuse/i;
 
 /** All module specifiers in a file: static, type-only, re-exported and dynamic imports. */
-export function importsOf(text: string): string[] {
+export function listImports(text: string): string[] {
   const statics = [...text.matchAll(/^\s*(?:import|export)\b[^;'"]*?from\s*['"]([^'"]+)['"]/gm)];
   const bare = [...text.matchAll(/^\s*import\s*['"]([^'"]+)['"]/gm)];
   const dynamic = [...text.matchAll(/\bimport\(\s*['"]([^'"]+)['"]/g)];
@@ -78,13 +78,13 @@ export function importsOf(text: string): string[] {
 }
 
 /** The position of a file's folder in the tree, from the top; -1 if it is missing there. */
-function depthOf(path: string): number {
+function findDepth(path: string): number {
   const folder = dirname(path).replace(/^src\/?/, '');
   const depth = TREE.indexOf(folder);
   return depth === -1 && /^modules\/[\w-]+$/.test(folder) ? TREE.indexOf('modules/*') : depth;
 }
 
-function moduleOf(path: string): string | undefined {
+function findModule(path: string): string | undefined {
   const module = /^src\/modules\/([\w-]+)\//.exec(path)?.[1];
   return module === 'shared' || module === 'contract' ? undefined : module;
 }
@@ -97,7 +97,7 @@ function faultOfImport(path: string, name: string): string | undefined {
   if (!name.startsWith('.')) return undefined;
   const target = normalize(join(dirname(path), name));
   if (!target.startsWith('src/')) return `${path} imports ${target}: nothing in src/ may import sandbox/ or test/`;
-  const modules = [moduleOf(path), moduleOf(target)];
+  const modules = [findModule(path), findModule(target)];
   if (modules[0] !== undefined && modules[1] !== undefined && modules[0] !== modules[1]) {
     return `${path} imports ${target}: one module never imports another; share through lib.sh or the contract`;
   }
@@ -110,7 +110,7 @@ function faultOfImport(path: string, name: string): string | undefined {
 /** Finds imports of folders higher up in the tree, which would sooner or later become circular. */
 function faultOfDirection(path: string, name: string): string | undefined {
   const target = normalize(join(dirname(path), name));
-  if (!name.startsWith('.') || depthOf(target) >= depthOf(path)) return undefined;
+  if (!name.startsWith('.') || findDepth(target) >= findDepth(path)) return undefined;
   return `${path} imports ${target}, which stands above it in the tree: move what both need further down`;
 }
 
@@ -122,14 +122,14 @@ function faultsOfNames({ path, text }: SourceFile): string[] {
 }
 
 /** All violations of the rules in src/; each says what to do. */
-export function faultsOf(files: readonly SourceFile[]): string[] {
+export function findViolations(files: readonly SourceFile[]): string[] {
   return files.flatMap((file) => {
     const { path, text } = file;
     const isShell = path.endsWith('.sh');
     if (isShell && !/\/scripts(\/lib)?\/[^/]+$/.test(path)) return [`${path}: shell belongs in a scripts/ folder`];
     if (!path.endsWith('.ts')) return [];
-    const faults = importsOf(text).flatMap((name) => faultOfImport(path, name) ?? faultOfDirection(path, name) ?? []);
-    if (depthOf(path) === -1) faults.push(`${path}: its folder is not in the tree`);
+    const faults = listImports(text).flatMap((name) => faultOfImport(path, name) ?? faultOfDirection(path, name) ?? []);
+    if (findDepth(path) === -1) faults.push(`${path}: its folder is not in the tree`);
     if (text.includes('process.env') && !path.startsWith('src/config/')) {
       faults.push(`${path} reads process.env: only src/config/ does; take the value from a config`);
     }

@@ -14,7 +14,7 @@ export const NO_LIMITS: RateLimitSettings = {
 };
 
 /** The configuration of a bot in this workspace, with #ops as its ops channel. */
-export function botConfigOf({
+export function buildBotConfig({
   botToken,
   appToken,
   apiUrl,

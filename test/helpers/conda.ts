@@ -42,15 +42,15 @@ export const KUBERNETES: CondaPackages = {
 const FOR_FLEET: readonly CondaPackages[] = [MINIO, KUBERNETES];
 
 const CACHE = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'keybuzz-tests');
-const sha256Of = (data: string | Buffer) => createHash('sha256').update(data).digest('hex');
+const computeSha256 = (data: string | Buffer) => createHash('sha256').update(data).digest('hex');
 
 /** Where the packages are installed. Programs are in `bin` below it. */
-export function prefixOf(packages: CondaPackages): string {
-  return join(CACHE, `${packages.name}-${sha256Of(JSON.stringify(packages)).slice(0, 12)}`);
+export function getPrefix(packages: CondaPackages): string {
+  return join(CACHE, `${packages.name}-${computeSha256(JSON.stringify(packages)).slice(0, 12)}`);
 }
 
 /** Written last. A prefix can't be built elsewhere and renamed, because packages record its path. */
-const completeFile = (packages: CondaPackages) => join(prefixOf(packages), 'complete');
+const completeFile = (packages: CondaPackages) => join(getPrefix(packages), 'complete');
 
 /** Whether the packages are installed, or can be. The pins are those for Linux on x86-64. */
 export function isAvailable(packages: CondaPackages): boolean {
@@ -59,7 +59,7 @@ export function isAvailable(packages: CondaPackages): boolean {
 }
 
 async function create(packages: CondaPackages): Promise<void> {
-  const prefix = prefixOf(packages);
+  const prefix = getPrefix(packages);
   const downloads = `${prefix}.downloads`;
   await rm(prefix, { recursive: true, force: true });
   await must([
@@ -77,7 +77,7 @@ async function create(packages: CondaPackages): Promise<void> {
     ...packages.pins,
   ]).finally(() => rm(downloads, { recursive: true, force: true }));
   for (const [path, pinned] of Object.entries(packages.sha256 ?? {})) {
-    const found = sha256Of(await readFile(join(prefix, path)));
+    const found = computeSha256(await readFile(join(prefix, path)));
     if (found !== pinned) {
       throw new Error(`${path} of ${packages.name} has the SHA-256 ${found}, but ${pinned} is pinned in conda.ts.`);
     }
@@ -87,7 +87,7 @@ async function create(packages: CondaPackages): Promise<void> {
 
 /** Installs the packages into the user's cache, unless they are there already, and returns their prefix. */
 export async function install(packages: CondaPackages): Promise<string> {
-  const prefix = prefixOf(packages);
+  const prefix = getPrefix(packages);
   await withLock(`${prefix}.lock`, async () => {
     if (!existsSync(completeFile(packages))) await create(packages);
   });

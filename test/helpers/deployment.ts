@@ -13,7 +13,7 @@ import { followRuns, type SlackRuns } from './slack/runs.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 /** Whatever takes longer hangs, even on a busy machine. */
-const PATIENCE_MS = 600_000;
+const TIMEOUT_MS = 600_000;
 
 /** Permissions of the sandbox workspace's people: one operator, two approvers, one reader. */
 export const POLICY = `
@@ -63,7 +63,7 @@ export interface Deployment extends SlackRuns {
   directory: string;
   credentialsDirectory: string;
   knownHostsFile: string;
-  environmentOf(kind: 'bot' | 'worker'): Record<string, string>;
+  buildEnvironment(kind: 'bot' | 'worker'): Record<string, string>;
   /** Resolves when the process is ready. `more` is additional environment for this process. */
   start(kind: 'bot' | 'worker', more?: Record<string, string>): Promise<Started>;
   /** The output of all processes. */
@@ -104,7 +104,7 @@ async function untilReady(child: ChildProcess, started: Started): Promise<void> 
   });
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<'late'>((resolve) => {
-    timer = setTimeout(() => resolve('late'), PATIENCE_MS);
+    timer = setTimeout(() => resolve('late'), TIMEOUT_MS);
   });
   const first = await Promise.race([ready, late, once(child, 'exit').then(() => 'ended' as const)]);
   clearTimeout(timer);
@@ -150,7 +150,7 @@ export async function openDeployment(options: DeploymentOptions): Promise<Deploy
       KEYBUZZ_CREDENTIALS: credentialsDirectory,
     },
   };
-  const environmentOf = (kind: Started['kind']) => ({ ...shared, ...own[kind] });
+  const buildEnvironment = (kind: Started['kind']) => ({ ...shared, ...own[kind] });
   const program = (kind: Started['kind']) => [process.execPath, join(ROOT, 'dist/cli.js'), kind];
 
   return {
@@ -159,16 +159,16 @@ export async function openDeployment(options: DeploymentOptions): Promise<Deploy
     directory,
     credentialsDirectory,
     knownHostsFile: options.knownHostsFile,
-    environmentOf,
+    buildEnvironment,
     async start(kind, more = {}) {
       const command = kind === 'worker' && options.workerCommand !== undefined ? options.workerCommand : program(kind);
-      const { child, started } = launch(kind, command, { ...environmentOf(kind), ...more });
+      const { child, started } = launch(kind, command, { ...buildEnvironment(kind), ...more });
       processes.push(started);
       await untilReady(child, started);
       return started;
     },
     logs: () => processes.map((one) => one.output()).join(''),
-    ...followRuns({ slack, engine, patienceMs: PATIENCE_MS }),
+    ...followRuns({ slack, engine, defaultTimeoutMs: TIMEOUT_MS }),
     async events({ runId }) {
       return (await engine.events(runId)).map(({ body }) => body);
     },

@@ -13,7 +13,7 @@ function read(file: string): string {
 }
 
 /** Command lines of processes that have a path below the directory in their arguments or environment. */
-export function processesOf(directory: string): string[] {
+export function findProcesses(directory: string): string[] {
   const pids = readdirSync('/proc').filter((name) => /^\d+$/.test(name) && name !== String(process.pid));
   return pids.flatMap((pid) => {
     const command = read(`/proc/${pid}/cmdline`);

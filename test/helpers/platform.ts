@@ -5,11 +5,11 @@ import { startFleet, type Fleet } from '../../sandbox/fleet/index.ts';
 import type { HetznerSandbox } from '../../sandbox/hetzner/index.ts';
 import { startSlackSandbox, type Message, type SlackSandbox } from '../../sandbox/slack/index.ts';
 import { startBot } from '../../src/bot/app.ts';
-import { threadOf } from '../../src/bot/reporters/run-thread.ts';
+import { buildThread } from '../../src/bot/reporters/run-thread.ts';
 import { createExecute, type Execute } from '../../src/commands/index.ts';
 import { parsePolicy } from '../../src/commands/policy/schema.ts';
 import { POLICY_VERBS } from '../../src/commands/verbs/index.ts';
-import { approversOf } from '../../src/commands/visibility.ts';
+import { findApprovers } from '../../src/commands/visibility.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { Secret } from '../../src/core/secret.ts';
 import { loadInventory } from '../../src/inventory/index.ts';
@@ -21,8 +21,8 @@ import type { JsonReply } from '../../src/terminal/json.ts';
 import { runTerminal } from '../../src/terminal/main.ts';
 import type { Style } from '../../src/terminal/text.ts';
 import { freshPrefix, startRedis } from './redis.ts';
-import { botConfigOf, NO_LIMITS } from './bot-settings.ts';
-import { noteKeys, rootsOf } from './slack/messages.ts';
+import { buildBotConfig, NO_LIMITS } from './bot-settings.ts';
+import { noteKeys, findRootMessages } from './slack/messages.ts';
 import { followRuns, isOver, type SlackRuns } from './slack/runs.ts';
 
 const POLICY = `
@@ -38,10 +38,10 @@ breakGlass: { by: [everyone] }
 `;
 
 const PLAIN: Style = { columns: 100, isColour: false, timeZone: 'Europe/Paris' };
-const hashOf = (script: string) => assembleScript(script).hash;
+const hashScript = (script: string) => assembleScript(script).hash;
 
 /** A file whose upload was lost is searched for during 15 s before it is uploaded again, ms. */
-const PATIENCE_MS = 90_000;
+const TIMEOUT_MS = 90_000;
 
 const TOTP_KEY = new Secret('KEYBUZZ_TOTP_KEY', 'of these tests alone, and of nothing else');
 /** Short intervals for tests. */
@@ -81,8 +81,8 @@ export interface Platform {
 }
 
 /** Short intervals, because the simulated project is fast. */
-function hcloudOf({ token, endpoint }: HetznerSandbox) {
-  const pace = { retryMs: 20, pollMs: 10, patienceMs: 20_000 };
+function buildHcloudSettings({ token, endpoint }: HetznerSandbox) {
+  const pace = { retryMs: 20, pollMs: 10, apiTimeoutMs: 20_000 };
   return { token: new Secret('HCLOUD_TOKEN', token), endpoint, pace };
 }
 
@@ -101,9 +101,9 @@ export async function openPlatform(modules: readonly Module[], morePolicy = ''):
   const fleet = await startFleet({ hosts, authorizedKey: site.publicKey });
   site.pinHosts(fleet.knownHosts);
   const endpoint = parseRedisUrl(redis.url);
-  const executeOf = (on: Engine): Execute =>
-    createExecute({ engine: on, inventory, policy: () => policy, modules, hashOf });
-  const approvers = (state: RunState) => approversOf(policy, state);
+  const executeOn = (on: Engine): Execute =>
+    createExecute({ engine: on, inventory, policy: () => policy, modules, hashScript });
+  const approvers = (state: RunState) => findApprovers(policy, state);
 
   async function openSetup(hetzner?: HetznerSandbox): Promise<Setup> {
     const closers: Closer[] = [];
@@ -126,12 +126,12 @@ export async function openPlatform(modules: readonly Module[], morePolicy = ''):
         importDirectory: site.importDirectory,
         leaseMs: 1000,
         unreachableMs: 5000,
-        ...(hetzner === undefined ? {} : { hcloud: hcloudOf(hetzner) }),
+        ...(hetzner === undefined ? {} : { hcloud: buildHcloudSettings(hetzner) }),
       });
     let worker = await open();
     closers.push(() => worker.close());
     let typed = 0;
-    const runs = followRuns({ slack, engine, patienceMs: PATIENCE_MS });
+    const runs = followRuns({ slack, engine, defaultTimeoutMs: TIMEOUT_MS });
     return {
       ...runs,
       slack,
@@ -139,10 +139,10 @@ export async function openPlatform(modules: readonly Module[], morePolicy = ''):
       async openBot() {
         const botEngine = openEngine({ endpoint, prefix, ...PARTS });
         const stop = await startBot({
-          config: botConfigOf(slack),
+          config: buildBotConfig(slack),
           engine: botEngine,
-          execute: executeOf(botEngine),
-          approversOf: approvers,
+          execute: executeOn(botEngine),
+          findApprovers: approvers,
           logger: pino({ level: 'silent' }),
           limits: NO_LIMITS,
         });
@@ -155,12 +155,12 @@ export async function openPlatform(modules: readonly Module[], morePolicy = ''):
       },
       async type(login, ...args) {
         const written: string[] = [];
-        const execute = executeOf(engine);
+        const execute = executeOn(engine);
         const interaction = `${prefix}-${(typed += 1)}`;
         const exit = await runTerminal([...args, '--json'], {
           execute: (text) => execute(text, { identity: { via: 'terminal', login }, channel: '', interaction }),
           engine,
-          approversOf: approvers,
+          findApprovers: approvers,
           write: (text) => written.push(text),
           writeError: (text) => written.push(text),
           style: PLAIN,
@@ -175,9 +175,9 @@ export async function openPlatform(modules: readonly Module[], morePolicy = ''):
       },
       async reportedInFull(runId) {
         await runs.when({ runId }, isOver);
-        const notes = threadOf(runId, await engine.events(runId), approvers);
+        const notes = buildThread(runId, await engine.events(runId), approvers);
         expect(noteKeys(slack, runId, notes)).toEqual(notes.map(({ key }) => key));
-        const [root, ...others] = rootsOf(slack, runId);
+        const [root, ...others] = findRootMessages(slack, runId);
         if (root === undefined || others.length > 0) throw new Error(`${others.length} other messages of run ${runId}`);
         return root;
       },

@@ -1,4 +1,4 @@
-import { hashOf } from '../../src/core/hash.ts';
+import { hashJson } from '../../src/core/hash.ts';
 import type { EventBody, Gate, Person, RunEvent } from '../../src/jobs/run/events.ts';
 import type { Plan, ScriptStep } from '../../src/modules/contract/plan.ts';
 
@@ -24,7 +24,7 @@ export function changeStep(id: string, hosts: string[], extra: Partial<ScriptSte
 }
 
 /** A plan of the redis module with these steps, followed by its checks. */
-export function planOf(steps: ScriptStep[], extra: Partial<Plan> = {}): Plan {
+export function buildPlan(steps: ScriptStep[], extra: Partial<Plan> = {}): Plan {
   const checks = {
     kind: 'checks' as const,
     id: 'checks',
@@ -48,7 +48,7 @@ export function requested(plan: Plan, gate: Partial<Gate> = {}): EventBody {
     type: 'run.requested',
     command: plan.title,
     plan,
-    planHash: hashOf(plan),
+    planHash: hashJson(plan),
     gate: { approvals: 1, risk: 'disruptive', expiresAfterSeconds: 3600, ...gate },
     person: OLGA,
     origin: { via: 'slack', channel: 'C1' },
@@ -58,11 +58,11 @@ export function requested(plan: Plan, gate: Partial<Gate> = {}): EventBody {
 }
 
 /** Builds a hash-chained log of events, one second apart. */
-export function logOf(bodies: EventBody[], startMs = Date.UTC(2026, 0, 1)): RunEvent[] {
+export function buildLog(bodies: EventBody[], startMs = Date.UTC(2026, 0, 1)): RunEvent[] {
   let previous = '';
   return bodies.map((body, index) => {
     const unhashed = { seq: index + 1, at: new Date(startMs + index * 1000).toISOString(), previous, body };
-    previous = hashOf(unhashed);
+    previous = hashJson(unhashed);
     return { ...unhashed, hash: previous };
   });
 }

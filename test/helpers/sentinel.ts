@@ -21,7 +21,7 @@ const QUORUM = 2;
  * compared to a test.
  */
 const DOWN_AFTER_MS = 1_500;
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 /**
  * Three redis-servers behind three Sentinels, on loopback. Port, pid and `kill` refer to the current master. `kill`
@@ -106,7 +106,7 @@ export async function startGuardedRedis(): Promise<GuardedRedis> {
 
   /** Waits until all Sentinels agree on a running master with so many linked replicas. */
   async function untilStable(replicas: number): Promise<PrivateRedis> {
-    return until('one master that all Sentinels name', PATIENCE_MS, async () => {
+    return until('one master that all Sentinels name', TIMEOUT_MS, async () => {
       const answers = await Promise.all(sentinels.map(readView)).catch(() => []);
       const ports = new Set(answers.map((one) => one.master));
       const found = servers.find(({ port }) => ports.size === 1 && ports.has(port) && port !== dead?.port);

@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { createSite, type Site } from '../../sandbox/demo/site.ts';
 import { startFleet, type Fleet } from '../../sandbox/fleet/index.ts';
-import { hashPlan, planOf, type ModuleRequest } from '../../src/commands/planning/plan.ts';
+import { hashPlan, planRequest, type ModuleRequest } from '../../src/commands/planning/plan.ts';
 import { gateFor } from '../../src/commands/policy/rules.ts';
 import { parsePolicy } from '../../src/commands/policy/schema.ts';
 import { POLICY_VERBS } from '../../src/commands/verbs/index.ts';
@@ -106,7 +106,7 @@ export async function openWorkerBench(
     },
     prefix: common.prefix,
     async start(command, breakGlass) {
-      const { plan: unhashed, previewOnly = false } = planOf(command, { inventory, modules });
+      const { plan: unhashed, previewOnly = false } = planRequest(command, { inventory, modules });
       const plan = withRealHashes(unhashed);
       const { state } = await engine.startRun({
         command: plan.title,

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import type { ProjectWork } from '../../src/modules/contract/cloud.ts';
-import { DEPLOY, desiredCloud, desired, reconcileOf, startProject, until, type TestProject } from './project.ts';
+import { DEPLOY, desiredCloud, desired, buildReconcileWork, startProject, until, type TestProject } from './project.ts';
 
 let project: TestProject;
 
@@ -60,7 +60,7 @@ describe('deploy lb', () => {
   });
 
   it('creates a private load balancer, attaches it with its address, then adds targets one by one', async () => {
-    await project.run(reconcileOf('lb-mariadb'));
+    await project.run(buildReconcileWork('lb-mariadb'));
     const asked = project.sandbox.exchanges.filter(({ method }) => method === 'POST').map(({ path }) => path);
     expect(asked.map((path) => path.replace(/\d+/, 'N'))).toEqual([
       '/load_balancers',
@@ -79,7 +79,7 @@ describe('deploy lb', () => {
     haproxy.targets = haproxy.targets.filter(({ serverId }) => serverId !== project.sandbox.server('haproxy-02').id);
     haproxy.algorithm = 'round_robin';
     haproxy.isPublic = true;
-    expect(await project.plan(reconcileOf('lb-haproxy'))).toEqual([
+    expect(await project.plan(buildReconcileWork('lb-haproxy'))).toEqual([
       'algorithm least_connections',
       'service 6379',
       'target haproxy-02',
@@ -90,7 +90,7 @@ describe('deploy lb', () => {
     );
     expect(await project.check('targets')).toBe('fail: lb-haproxy needs target haproxy-02');
     expect(await project.check('public')).toBe('fail: lb-haproxy needs its public interface off');
-    expect(await project.run(reconcileOf('lb-haproxy'))).toHaveLength(4);
+    expect(await project.run(buildReconcileWork('lb-haproxy'))).toHaveLength(4);
     await allHealthy();
     expect(await project.deploy()).toEqual([]);
   });
@@ -107,7 +107,7 @@ describe('deploy lb', () => {
         }
         return undefined;
       });
-      return project.run(reconcileOf('lb-haproxy'));
+      return project.run(buildReconcileWork('lb-haproxy'));
     }
 
     it('is done if another worker made the same change', async () => {
@@ -127,22 +127,22 @@ describe('deploy lb', () => {
     if (first !== undefined) mariadb.services.push({ ...first, listen_port: 9999 });
     const strange = { type: 'server' as const, isPrivate: true, sinceMs: 0 };
     mariadb.targets.push({ ...strange, serverId: project.sandbox.server('app-01').id });
-    expect(await project.plan(reconcileOf('lb-mariadb'))).toEqual([]);
+    expect(await project.plan(buildReconcileWork('lb-mariadb'))).toEqual([]);
     expect(await project.check('targets')).toMatch(/^warn: lb-mariadb also has target app-01 \(not managed/);
     expect(await project.check('services')).toMatch(/^warn: lb-mariadb also has port 9999/);
-    const { notes } = await project.hetzner.preview(reconcileOf('lb-mariadb'), new AbortController().signal);
+    const { notes } = await project.hetzner.preview(buildReconcileWork('lb-mariadb'), new AbortController().signal);
     expect(notes.join('\n')).toMatch(/port 9999 .* kept[^]*target app-01 .* kept/);
     await allHealthy();
-    expect(await project.run(reconcileOf('lb-mariadb', true))).toEqual(['service 9999', 'target app-01']);
+    expect(await project.run(buildReconcileWork('lb-mariadb', true))).toEqual(['service 9999', 'target app-01']);
     expect(balancer('lb-mariadb')).toMatchObject({ services: [{ listen_port: 3306 }], targets: [{}, {}] });
   });
 
   it('reports who else uses the address, and changes nothing', async () => {
     const { sandbox } = project;
     sandbox.server('install-01').privateNet.push({ network: sandbox.networkId, ip: '10.0.0.20', aliasIps: [] });
-    const { obstacles } = await project.hetzner.preview(reconcileOf('lb-mariadb'), new AbortController().signal);
+    const { obstacles } = await project.hetzner.preview(buildReconcileWork('lb-mariadb'), new AbortController().signal);
     expect(obstacles).toMatchObject([{ reason: '10.0.0.20 is already used by server install-01' }]);
-    await expect(project.run(reconcileOf('lb-mariadb'))).rejects.toThrow('10.0.0.20 is already used by server');
+    await expect(project.run(buildReconcileWork('lb-mariadb'))).rejects.toThrow('10.0.0.20 is already used by server');
     expect(await project.check('address')).toContain('10.0.0.20 is already used by server install-01');
     expect(project.changes()).toBe(0);
   });
@@ -151,9 +151,9 @@ describe('deploy lb', () => {
     await project.deploy();
     balancer('lb-mariadb').network = { id: project.sandbox.networkId, ip: '10.0.0.99' };
     expect(await project.check('address')).toContain('lb-mariadb has 10.0.0.99, not 10.0.0.20');
-    const planned = await project.plan(reconcileOf('lb-mariadb'));
+    const planned = await project.plan(buildReconcileWork('lb-mariadb'));
     expect(planned).toEqual(['address 10.0.0.99', 'address 10.0.0.20', 'target proxysql-01', 'target proxysql-02']);
-    expect(await project.run(reconcileOf('lb-mariadb'))).toEqual(planned);
+    expect(await project.run(buildReconcileWork('lb-mariadb'))).toEqual(planned);
     await allHealthy();
   });
 
@@ -162,7 +162,7 @@ describe('deploy lb', () => {
     balancer('lb-mariadb').algorithm = 'round_robin';
     const preconditions = { isApproved: () => Promise.resolve(false), timeoutMs: 1_000 };
     const before = project.changes();
-    const doing = project.hetzner.apply(reconcileOf('lb-mariadb'), preconditions, new AbortController().signal);
+    const doing = project.hetzner.apply(buildReconcileWork('lb-mariadb'), preconditions, new AbortController().signal);
     await expect(doing).rejects.toThrow('does not cover this: least_connections, algorithm');
     expect(project.changes()).toBe(before);
   });
@@ -173,7 +173,7 @@ describe('deploy lb', () => {
     const mariadb = balancer('lb-mariadb');
     mariadb.isPublic = true;
     for (const target of mariadb.targets) target.isPrivate = false;
-    await project.run(reconcileOf('lb-mariadb'));
+    await project.run(buildReconcileWork('lb-mariadb'));
     expect(balancer('lb-mariadb')).toMatchObject({
       isPublic: false,
       targets: [{ isPrivate: true }, { isPrivate: true }],

@@ -2,10 +2,10 @@ import { inspect } from 'node:util';
 import { afterEach, describe, expect, it } from '@jest/globals';
 import { z } from 'zod';
 import { Secret } from '../../src/core/secret.ts';
-import { leftOf, readRateLimit, waitMsOf, openApiSession } from '../../src/hetzner/client.ts';
+import { estimateRequestsLeft, readRateLimit, computeWaitMs, openApiSession } from '../../src/hetzner/client.ts';
 import { HetznerError, openHetzner } from '../../src/hetzner/index.ts';
 import { ServerAnswer } from '../../src/hetzner/schemas.ts';
-import { desiredCloud, reconcileOf, startProject, type TestProject } from './project.ts';
+import { desiredCloud, buildReconcileWork, startProject, type TestProject } from './project.ts';
 
 let project: TestProject;
 
@@ -16,7 +16,7 @@ afterEach(async () => {
 const NEVER = new AbortController().signal;
 const posts = () => project.sandbox.exchanges.filter(({ method }) => method === 'POST');
 
-async function errorOf(doing: Promise<unknown>): Promise<HetznerError> {
+async function catchError(doing: Promise<unknown>): Promise<HetznerError> {
   const error: unknown = await doing.then(
     () => undefined,
     (one: unknown) => one,
@@ -37,7 +37,7 @@ describe("Hetzner's client", () => {
     project = await startProject();
     const secret = 'hcloud-wrong-token-0123456789';
     const hetzner = openHetzner({ ...project.settings, token: new Secret('HCLOUD_TOKEN', secret) });
-    const error = await errorOf(hetzner.ask(desiredCloud, NEVER));
+    const error = await catchError(hetzner.ask(desiredCloud, NEVER));
     expect(error).toMatchObject({ status: 401, reason: 'unauthorized' });
     expect(error.correlationId).toMatch(/^[0-9a-f]{32}$/);
     expect(error.message).toContain(error.correlationId);
@@ -50,7 +50,7 @@ describe("Hetzner's client", () => {
     const token = new Secret('HCLOUD_TOKEN', project.sandbox.readOnlyToken);
     const hetzner = openHetzner({ ...project.settings, token });
     const preconditions = { isApproved: () => Promise.resolve(true), timeoutMs: 1_000 };
-    const error = await errorOf(hetzner.apply(reconcileOf('lb-mariadb'), preconditions, NEVER));
+    const error = await catchError(hetzner.apply(buildReconcileWork('lb-mariadb'), preconditions, NEVER));
     expect(error).toMatchObject({ status: 401, reason: 'token_readonly' });
     expect(error.fix).toContain('read and write');
   });
@@ -66,8 +66,8 @@ describe("Hetzner's client", () => {
   it('gives up a read after its timeout', async () => {
     project = await startProject();
     project.sandbox.fault({ kind: '502', method: 'GET', times: Infinity });
-    const hetzner = openHetzner({ ...project.settings, patienceMs: 60 });
-    const error = await errorOf(hetzner.ask(desiredCloud, NEVER));
+    const hetzner = openHetzner({ ...project.settings, apiTimeoutMs: 60 });
+    const error = await catchError(hetzner.ask(desiredCloud, NEVER));
     expect(error).toMatchObject({ status: 502, reason: 'no_json' });
   });
 
@@ -75,7 +75,7 @@ describe("Hetzner's client", () => {
     project = await startProject();
     project.sandbox.fault({ kind: '502', method: 'GET', path: '/zones', times: Infinity });
     project.sandbox.server('proxysql-01').id = 'none' as unknown as number;
-    await errorOf(openHetzner(project.settings).ask(desiredCloud, NEVER));
+    await catchError(openHetzner(project.settings).ask(desiredCloud, NEVER));
     const asked = () => project.sandbox.exchanges.filter(({ path }) => path.startsWith('/zones')).length;
     const before = asked();
     const api = openApiSession(project.settings, { rateLimit: undefined }, NEVER);
@@ -87,7 +87,7 @@ describe("Hetzner's client", () => {
   it('creates no second load balancer when the response to the first request was lost', async () => {
     project = await startProject();
     project.sandbox.fault({ kind: 'lost', method: 'POST', path: '/load_balancers' });
-    await project.run(reconcileOf('lb-mariadb'));
+    await project.run(buildReconcileWork('lb-mariadb'));
     expect(posts().filter(({ path }) => path === '/load_balancers')).toHaveLength(1);
     expect(project.sandbox.world.balancers.size).toBe(1);
   });
@@ -98,7 +98,7 @@ describe("Hetzner's client", () => {
     project.sandbox.fault({ kind: 'action-error', method: 'POST', path: 'attach_to_network' });
     project.sandbox.fault({ kind: '423', method: 'POST', path: 'add_target' });
     project.sandbox.fault({ kind: 'slow', method: 'POST', path: 'add_target' });
-    await project.run(reconcileOf('lb-mariadb'));
+    await project.run(buildReconcileWork('lb-mariadb'));
     expect(project.sandbox.balancer('lb-mariadb')).toMatchObject({ network: { ip: '10.0.0.20' }, targets: [{}, {}] });
   });
 
@@ -106,10 +106,10 @@ describe("Hetzner's client", () => {
     project = await startProject({ actionMs: 50 });
     const stop = new AbortController();
     project.sandbox.fault({ kind: 'slow', method: 'POST', path: 'attach_to_network' });
-    const doing = project.run(reconcileOf('lb-mariadb'), stop.signal);
+    const doing = project.run(buildReconcileWork('lb-mariadb'), stop.signal);
     setTimeout(() => stop.abort(new Error('stopped')), 120);
     await expect(doing).rejects.toThrow('stopped');
-    await project.run(reconcileOf('lb-mariadb'));
+    await project.run(buildReconcileWork('lb-mariadb'));
     expect(posts().filter(({ path, status }) => path.endsWith('attach_to_network') && status === 201)).toHaveLength(1);
   });
 
@@ -117,7 +117,7 @@ describe("Hetzner's client", () => {
     project = await startProject();
     const [id] = [project.sandbox.server('proxysql-01').id];
     project.sandbox.server('proxysql-01').id = `${id}/../..` as unknown as number;
-    await expect(project.run(reconcileOf('lb-mariadb'))).rejects.toThrow('unexpected response: id');
+    await expect(project.run(buildReconcileWork('lb-mariadb'))).rejects.toThrow('unexpected response: id');
   });
 });
 
@@ -131,11 +131,11 @@ describe('the rate limit', () => {
     });
     expect(readRateLimit({}, 0)).toBeUndefined();
     const rateLimit = { limit: 3600, remaining: 5, atMs: 0 };
-    expect(leftOf(rateLimit, 10_000)).toBe(15);
-    expect(leftOf({ ...rateLimit, remaining: 3599 }, 10_000)).toBe(3600);
-    expect(waitMsOf(rateLimit, 0)).toBe(15_000);
-    expect(waitMsOf(rateLimit, 15_000)).toBe(0);
-    expect(waitMsOf(undefined, 0)).toBe(0);
+    expect(estimateRequestsLeft(rateLimit, 10_000)).toBe(15);
+    expect(estimateRequestsLeft({ ...rateLimit, remaining: 3599 }, 10_000)).toBe(3600);
+    expect(computeWaitMs(rateLimit, 0)).toBe(15_000);
+    expect(computeWaitMs(rateLimit, 15_000)).toBe(0);
+    expect(computeWaitMs(undefined, 0)).toBe(0);
   });
 
   it('delays requests when it is exhausted, and nothing fails', async () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import type { Exchange } from '../../sandbox/hetzner/index.ts';
-import { desired, reconcileOf, startProject, until } from './project.ts';
+import { desired, buildReconcileWork, startProject, until } from './project.ts';
 import { hasDocument, openDocument } from './openapi.ts';
 
 const suite = hasDocument ? describe : describe.skip;
@@ -8,7 +8,7 @@ const why = hasDocument ? '' : ' (skipped: ../shared/hetzner-openapi.json is not
 
 suite(`every request and answer, against Hetzner's OpenAPI document${why}`, () => {
   it('is valid while load balancers and records are created, changed and removed', async () => {
-    const faultsOf = openDocument();
+    const findViolations = openDocument();
     const project = await startProject();
     try {
       const { sandbox } = project;
@@ -31,9 +31,9 @@ suite(`every request and answer, against Hetzner's OpenAPI document${why}`, () =
       const [zone] = sandbox.world.zones.values();
       Object.assign(zone?.rrsets[0] ?? {}, { ttl: 60, records: [{ value: '10.9.9.9' }] });
       for (const kind of ['409', '423', '429', '504', '502'] as const) sandbox.fault({ kind, method: 'POST' });
-      await project.run(reconcileOf('lb-mariadb', true));
+      await project.run(buildReconcileWork('lb-mariadb', true));
       await project.deploy();
-      const wrong = sandbox.exchanges.flatMap((exchange) => faultsOf(exchange));
+      const wrong = sandbox.exchanges.flatMap((exchange) => findViolations(exchange));
       expect(wrong.slice(0, 5)).toEqual([]);
       const commands = new Set(sandbox.exchanges.map(({ path }) => path.split('/').at(-1)));
       for (const command of ['change_type', 'change_algorithm', 'detach_from_network', 'attach_to_network']) {
@@ -51,7 +51,7 @@ suite(`every request and answer, against Hetzner's OpenAPI document${why}`, () =
   });
 
   it('is valid while servers are rebooted, reset, shut down and powered on and off', async () => {
-    const faultsOf = openDocument();
+    const findViolations = openDocument();
     // Long enough for a second request to arrive during the first action.
     const project = await startProject({ actionMs: 400 });
     try {
@@ -76,14 +76,14 @@ suite(`every request and answer, against Hetzner's OpenAPI document${why}`, () =
       await until(() => sandbox.server('redis-02').status === 'off', 'it shuts down');
       expect(await statusAfter('poweron')).toBe('running');
       expect(await statusAfter('poweroff')).toBe('off');
-      expect(sandbox.exchanges.flatMap((exchange) => faultsOf(exchange)).slice(0, 5)).toEqual([]);
+      expect(sandbox.exchanges.flatMap((exchange) => findViolations(exchange)).slice(0, 5)).toEqual([]);
     } finally {
       await project.sandbox.close();
     }
   });
 
   it('detects an invalid request, an invalid response and an unknown parameter', () => {
-    const faultsOf = openDocument();
+    const findViolations = openDocument();
     const exchange: Exchange = {
       method: 'POST',
       path: '/load_balancers/7/actions/delete_service',
@@ -93,10 +93,10 @@ suite(`every request and answer, against Hetzner's OpenAPI document${why}`, () =
       status: 404,
       answer: { error: { code: 'not_found', message: 'no' } },
     };
-    expect(faultsOf(exchange)).toEqual([]);
-    expect(faultsOf({ ...exchange, body: '{"listen_port":"80"}' })).toHaveLength(1);
-    expect(faultsOf({ ...exchange, body: undefined })).toHaveLength(1);
-    expect(faultsOf({ ...exchange, answer: { error: { message: 'no' } } })).toHaveLength(1);
-    expect(faultsOf({ ...exchange, query: '?colour=red' })).toHaveLength(1);
+    expect(findViolations(exchange)).toEqual([]);
+    expect(findViolations({ ...exchange, body: '{"listen_port":"80"}' })).toHaveLength(1);
+    expect(findViolations({ ...exchange, body: undefined })).toHaveLength(1);
+    expect(findViolations({ ...exchange, answer: { error: { message: 'no' } } })).toHaveLength(1);
+    expect(findViolations({ ...exchange, query: '?colour=red' })).toHaveLength(1);
   });
 });

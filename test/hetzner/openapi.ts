@@ -1,7 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import Ajv from 'ajv';
-import { templateOf, type Exchange } from '../../sandbox/hetzner/index.ts';
+import { findPathTemplate, type Exchange } from '../../sandbox/hetzner/index.ts';
 
 /** Hetzner's OpenAPI document, which is not part of the repository. */
 const DOCUMENT = join(import.meta.dirname, '../../../shared/hetzner-openapi.json');
@@ -49,7 +49,7 @@ export function openDocument(): (exchange: Exchange) => string[] {
   const ajv = new Ajv({ unknownFormats: 'ignore', allErrors: true, logger: false });
   ajv.addSchema(withNull(document) as Json, 'hetzner');
 
-  function faultsOf(path: string[], value: unknown, what: string): string[] {
+  function findViolations(path: string[], value: unknown, what: string): string[] {
     const validate = ajv.getSchema(`hetzner${pointer(path)}`) ?? ajv.compile({ $ref: `hetzner${pointer(path)}` });
     if (validate(value) === true) return [];
     return [`${what}: ${ajv.errorsText(validate.errors)} in ${JSON.stringify(value)}`];
@@ -66,21 +66,21 @@ export function openDocument(): (exchange: Exchange) => string[] {
   return (exchange) => {
     const { method, path, body, status, answer, fault } = exchange;
     const what = `${method} ${path} ${status}`;
-    const template = templateOf(method, path);
+    const template = findPathTemplate(method, path);
     const verb = method.toLowerCase();
     const operation = at(document, 'paths', template, verb);
     if (operation === undefined) return [`${what}: the document has no ${method} ${template}`];
     const faults = queryFaults(operation, exchange, what);
     const asked = ['paths', template, verb, 'requestBody', 'content', 'application/json', 'schema'];
-    if (typeof body === 'string') faults.push(...faultsOf(asked, JSON.parse(body), `${what}: request`));
+    if (typeof body === 'string') faults.push(...findViolations(asked, JSON.parse(body), `${what}: request`));
     else if (at(document, ...asked.slice(0, 4)) !== undefined) faults.push(`${what}: lacks its body`);
     // No response, or one from a proxy: the document does not describe it.
     if (status === 0 || fault === '502') return faults;
     const code =
       String(status) in ((at(operation, 'responses') ?? {}) as Json) ? String(status) : `${Math.floor(status / 100)}xx`;
     if (status === 204) return faults;
-    const told = ['paths', template, verb, 'responses', code, 'content', 'application/json', 'schema'];
+    const responseSchema = ['paths', template, verb, 'responses', code, 'content', 'application/json', 'schema'];
     const given: unknown = typeof answer === 'string' ? JSON.parse(answer) : answer;
-    return [...faults, ...faultsOf(told, given, `${what}: answer`)];
+    return [...faults, ...findViolations(responseSchema, given, `${what}: answer`)];
   };
 }

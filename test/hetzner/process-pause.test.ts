@@ -5,7 +5,7 @@ import type { Boot, CloudChange, PowerNote } from '../../src/hetzner/index.ts';
 import { ServerAnswer } from '../../src/hetzner/schemas.ts';
 import type { FenceWork, PowerWork, ProjectWork } from '../../src/modules/contract/cloud.ts';
 import { pauseProcess } from '../helpers/process-pause.ts';
-import { desiredCloud, reconcileOf, startProject, type TestProject } from './project.ts';
+import { desiredCloud, buildReconcileWork, startProject, type TestProject } from './project.ts';
 
 const NEVER = new AbortController().signal;
 /** More than all requests before the pause take on a busy machine. */
@@ -81,7 +81,7 @@ describe('after a pause of the process during a request, there is one more attem
   it('to read', async () => {
     project = await startProject();
     const asked = loseFirst('GET', '/servers');
-    const api = openApiSession({ ...project.settings, patienceMs: LIMIT_MS }, { rateLimit: undefined }, NEVER);
+    const api = openApiSession({ ...project.settings, apiTimeoutMs: LIMIT_MS }, { rateLimit: undefined }, NEVER);
     expect((await api.list('/servers', 'servers', ServerAnswer)).length).toBeGreaterThan(0);
     expect(asked()).toBeGreaterThan(1);
   });
@@ -94,7 +94,7 @@ describe('after a pause of the process during a request, there is one more attem
       return undefined;
     });
     // The first response comes after 2.5 s, while the action is still running; the second one 0.75 s later.
-    const pace = { pollMs: 500, patienceMs: 2_000 };
+    const pace = { pollMs: 500, apiTimeoutMs: 2_000 };
     const api = openApiSession({ ...project.settings, ...pace }, { rateLimit: undefined }, NEVER);
     const { id } = project.sandbox.server('redis-02');
     await api.act(({ servers }) => servers.actions.reset(integer(id)));
@@ -133,7 +133,7 @@ describe('after a pause of the process during a request, there is one more attem
   it('to create a load balancer', async () => {
     project = await startProject();
     const asked = loseFirst('POST', '/load_balancers');
-    expect(await apply(reconcileOf('lb-mariadb'))).not.toEqual([]);
+    expect(await apply(buildReconcileWork('lb-mariadb'))).not.toEqual([]);
     expect(asked()).toBeGreaterThan(1);
   });
 

@@ -4,11 +4,11 @@ import { Secret } from '../../src/core/secret.ts';
 import { openHetzner, type CloudChange, type Hetzner, type HetznerSettings } from '../../src/hetzner/index.ts';
 import { loadInventory } from '../../src/inventory/index.ts';
 import type { DesiredCloud, ProjectWork, DesiredBalancer } from '../../src/modules/contract/cloud.ts';
-import { desiredCloudOf } from '../../src/modules/lb/balancers.ts';
+import { describeCloud } from '../../src/modules/lb/balancers.ts';
 import { until as untilGiven } from '../fleet/host/process.ts';
 
 export const inventory = loadInventory(join(import.meta.dirname, '../../inventory/servers.tsv'));
-export const desiredCloud: DesiredCloud = desiredCloudOf(inventory);
+export const desiredCloud: DesiredCloud = describeCloud(inventory);
 
 export function desired(name: string): DesiredBalancer {
   const found = desiredCloud.balancers.find((one) => one.name === name);
@@ -22,12 +22,12 @@ export const DEPLOY: readonly ProjectWork[] = [
   { do: 'records', zone: 'keybuzz.io', records: desiredCloud.records },
 ];
 
-export const reconcileOf = (name: string, prune = false): ProjectWork => {
+export const buildReconcileWork = (name: string, prune = false): ProjectWork => {
   return { do: 'reconcile', balancer: desired(name), prune };
 };
 
 /** Much faster than for the real API: nothing here takes more than a few ms. */
-const PACE = { retryMs: 2, pollMs: 1, patienceMs: 30_000 };
+const PACE = { retryMs: 2, pollMs: 1, apiTimeoutMs: 30_000 };
 
 const NEVER = new AbortController().signal;
 

@@ -8,7 +8,7 @@ import { desiredCloud } from './project.ts';
 
 const NETWORK = 7;
 
-const resolvedOf = ({ targets }: DesiredBalancer) => ({
+const resolveIds = ({ targets }: DesiredBalancer) => ({
   networkId: NETWORK,
   networkZone: 'eu-central',
   targets: targets.map(({ host }, index) => ({ host, serverId: 100 + index })),
@@ -78,7 +78,7 @@ const service = (listenPort: number): fc.Arbitrary<BalancerService> =>
     }),
   });
 
-function currentOf(desired: DesiredBalancer, prune: boolean): fc.Arbitrary<CurrentBalancer> {
+function drawCurrent(desired: DesiredBalancer, prune: boolean): fc.Arbitrary<CurrentBalancer> {
   const ports = [...desired.services.map(({ listenPort }) => listenPort), 9999];
   const ours = desired.targets.map((_, index) => 100 + index);
   return fc.record({
@@ -109,7 +109,7 @@ const scenario = fc
   .chain(({ index, prune }) => {
     const desired = desiredCloud.balancers[index];
     if (desired === undefined) throw new Error('no such balancer');
-    const current = fc.option(currentOf(desired, prune), { nil: undefined, freq: 8 });
+    const current = fc.option(drawCurrent(desired, prune), { nil: undefined, freq: 8 });
     return fc.record({ desired: fc.constant(desired), prune: fc.constant(prune), current });
   });
 
@@ -119,7 +119,7 @@ describe('reconcile', () => {
   it('leads from any state to the desired one, with actions in an order that Hetzner accepts', () => {
     fc.assert(
       fc.property(scenario, ({ desired, prune, current }) => {
-        const at = { resolved: resolvedOf(desired), prune };
+        const at = { resolved: resolveIds(desired), prune };
         const { actions } = reconcile(desired, current, at);
         const after = actions.reduce<CurrentBalancer | undefined>(apply, current);
         expect(reconcile(desired, after, at).actions).toEqual([]);
@@ -138,7 +138,7 @@ describe('reconcile', () => {
   it('returns exactly the remaining actions after some are done, so that the approval still covers them', () => {
     fc.assert(
       fc.property(scenario, fc.nat(20), ({ desired, prune, current }, cut) => {
-        const at = { resolved: resolvedOf(desired), prune };
+        const at = { resolved: resolveIds(desired), prune };
         const { actions } = reconcile(desired, current, at);
         const partial = actions.slice(0, cut).reduce<CurrentBalancer | undefined>(apply, current);
         expect(texts(reconcile(desired, partial, at).actions)).toEqual(texts(actions.slice(cut)));
@@ -150,7 +150,7 @@ describe('reconcile', () => {
   it('removes unknown services and targets only with prune', () => {
     fc.assert(
       fc.property(scenario, ({ desired, current }) => {
-        const { actions, extras } = reconcile(desired, current, { resolved: resolvedOf(desired), prune: false });
+        const { actions, extras } = reconcile(desired, current, { resolved: resolveIds(desired), prune: false });
         expect(actions.some((action) => action.do === 'delete-service')).toBe(false);
         expect(actions.some((action) => action.do === 'remove-target' && action.why === 'not-ours')).toBe(false);
         const strange = current?.services.filter(({ listenPort }) => listenPort === 9999) ?? [];
@@ -165,7 +165,7 @@ describe('reconcile', () => {
       fc.property(scenario, ({ desired, prune, current }) => {
         if (current === undefined) return;
         const reversed = { ...current, services: current.services.toReversed() };
-        const at = { resolved: resolvedOf(desired), prune };
+        const at = { resolved: resolveIds(desired), prune };
         expect(texts(reconcile(desired, reversed, at).actions)).toEqual(texts(reconcile(desired, current, at).actions));
       }),
       { numRuns: 200 },

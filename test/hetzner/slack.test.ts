@@ -16,9 +16,9 @@ import { startWorker, type StartedWorker } from '../../src/jobs/start-worker.ts'
 import { assembleScript, MODULES } from '../../src/modules/index.ts';
 import { until } from '../fleet/host/process.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../helpers/redis.ts';
-import { botConfigOf, NO_LIMITS } from '../helpers/bot-settings.ts';
+import { buildBotConfig, NO_LIMITS } from '../helpers/bot-settings.ts';
 import { askAnne } from '../helpers/slack/approvers.ts';
-import { followRuns, hasStopped, outcomeOf, type SlackRuns } from '../helpers/slack/runs.ts';
+import { followRuns, hasStopped, describeOutcome, type SlackRuns } from '../helpers/slack/runs.ts';
 
 const POLICY = `
 people:
@@ -40,7 +40,7 @@ const known = {
 };
 const policy = parsePolicy(POLICY, 'policy.yaml', known);
 const parts = { sweepMs: 200, warn: () => undefined };
-const hashOf = (script: string) => assembleScript(script).hash;
+const hashScript = (script: string) => assembleScript(script).hash;
 
 let redis: PrivateRedis;
 let fleet: Fleet;
@@ -76,7 +76,7 @@ beforeEach(async () => {
   closers.push(() => slack.close());
   engine = openEngine({ endpoint, prefix, ...parts });
   closers.push(() => engine.close());
-  runs = followRuns({ slack, engine, patienceMs: 40_000 });
+  runs = followRuns({ slack, engine, defaultTimeoutMs: 40_000 });
   startNextWorker = async (token = hetzner.token) => {
     const worker = await startWorker({
       endpoint,
@@ -91,7 +91,7 @@ beforeEach(async () => {
       hcloud: {
         token: token === '' ? undefined : new Secret('HCLOUD_TOKEN', token),
         endpoint: hetzner.endpoint,
-        pace: { retryMs: 10, pollMs: 10, patienceMs: 20_000 },
+        pace: { retryMs: 10, pollMs: 10, apiTimeoutMs: 20_000 },
       },
       leaseMs: 1000,
       unreachableMs: 5000,
@@ -100,10 +100,10 @@ beforeEach(async () => {
     return worker;
   };
   const stop = await startBot({
-    config: botConfigOf(slack),
+    config: buildBotConfig(slack),
     engine,
-    execute: createExecute({ engine, inventory, policy: () => policy, modules: MODULES, hashOf }),
-    approversOf: askAnne,
+    execute: createExecute({ engine, inventory, policy: () => policy, modules: MODULES, hashScript }),
+    findApprovers: askAnne,
     logger: pino({ level: 'silent' }),
     limits: NO_LIMITS,
   });
@@ -122,10 +122,10 @@ async function runCommand(text: string, ...approvers: string[]): Promise<RunStat
 }
 
 /** What the run would change, and what else its plan says. */
-const planOf = ({ preview }: RunState) => JSON.stringify([preview?.changes, preview?.diffs]);
+const formatPlan = ({ preview }: RunState) => JSON.stringify([preview?.changes, preview?.diffs]);
 
 /** The results of the checks, as text. */
-const answersOf = ({ steps }: RunState) => steps.flatMap(({ checks }) => checks.map(({ text }) => text)).join('\n');
+const formatResults = ({ steps }: RunState) => steps.flatMap(({ checks }) => checks.map(({ text }) => text)).join('\n');
 
 describe('/keybuzz deploy lb', () => {
   it('creates four load balancers after one approval, then does nothing, and corrects drift', async () => {
@@ -137,7 +137,7 @@ describe('/keybuzz deploy lb', () => {
     await until('the first load balancer', 20_000, () => hetzner.balancer('lb-keybuzz-1')?.network);
     await first.close();
     await startNextWorker();
-    expect(outcomeOf(await runs.when(deploy, hasStopped))).toMatch(/^ok/);
+    expect(describeOutcome(await runs.when(deploy, hasStopped))).toMatch(/^ok/);
     const made = [...hetzner.world.balancers.values()].map(({ name, network, isPublic, services, targets }) => {
       return { name, ip: network?.ip, isPublic, services: services.length, targets: targets.length };
     });
@@ -150,17 +150,17 @@ describe('/keybuzz deploy lb', () => {
 
     const posts = () => hetzner.exchanges.filter(({ method }) => method !== 'GET').length;
     const before = posts();
-    expect(outcomeOf(await runCommand('deploy lb'))).toBe('ok: Nothing to change.');
+    expect(describeOutcome(await runCommand('deploy lb'))).toBe('ok: Nothing to change.');
     expect(posts()).toBe(before);
 
     const haproxy = hetzner.balancer('lb-haproxy');
     haproxy?.targets.pop();
     haproxy?.services.push({ ...haproxy.services[0], listen_port: 9999, sinceMs: 0 } as never);
-    const plan = planOf(await runCommand('plan lb'));
+    const plan = formatPlan(await runCommand('plan lb'));
     expect(plan).toMatch(/haproxy-02.*target added/);
     expect(plan).toContain('not managed by KeyBuzz, kept');
     expect(posts()).toBe(before);
-    const answers = answersOf(await runCommand('status lb'));
+    const answers = formatResults(await runCommand('status lb'));
     expect(answers).toContain('lb-haproxy needs target haproxy-02');
     expect(answers).toContain('lb-haproxy also has port 9999');
     await runCommand('deploy lb', 'approver');
@@ -182,24 +182,24 @@ describe('/keybuzz deploy lb', () => {
       return undefined;
     });
     await runs.decide('approver', deploy, 'approve');
-    expect(outcomeOf(await runs.when(deploy, hasStopped))).toMatch(/^paused: .*has changed since the approval/);
+    expect(describeOutcome(await runs.when(deploy, hasStopped))).toMatch(/^paused: .*has changed since the approval/);
     expect(mariadb).toMatchObject({ algorithm: 'round_robin', targets: [{}, {}] });
     await runs.decide('operator', deploy, 'resume');
     await runs.decide('approver2', deploy, 'approve');
-    expect(outcomeOf(await runs.when(deploy, hasStopped))).toMatch(/^ok/);
+    expect(describeOutcome(await runs.when(deploy, hasStopped))).toMatch(/^ok/);
     expect(mariadb).toMatchObject({ algorithm: 'least_connections' });
   });
 
   it('names the missing variable if the worker has no token', async () => {
     await startNextWorker('');
-    expect(outcomeOf(await runCommand('plan lb'))).toContain('HCLOUD_TOKEN');
-    expect(answersOf(await runCommand('status lb'))).toContain('HCLOUD_TOKEN is not set');
+    expect(describeOutcome(await runCommand('plan lb'))).toContain('HCLOUD_TOKEN');
+    expect(formatResults(await runCommand('status lb'))).toContain('HCLOUD_TOKEN is not set');
   });
 
   it('changes nothing if the address is in use, and reports by whom', async () => {
     hetzner.server('install-01').privateNet.push({ network: hetzner.networkId, ip: '10.0.0.20', aliasIps: [] });
     await startNextWorker();
-    expect(outcomeOf(await runCommand('plan lb'))).toContain('10.0.0.20 is already used by server install-01');
+    expect(describeOutcome(await runCommand('plan lb'))).toContain('10.0.0.20 is already used by server install-01');
     expect(hetzner.exchanges.filter(({ method }) => method !== 'GET')).toEqual([]);
   });
 });
@@ -209,7 +209,7 @@ describe('/keybuzz failover lb', () => {
     await startNextWorker();
     await runCommand('deploy lb', 'approver');
     const asked = hetzner.exchanges.length;
-    expect(outcomeOf(await runCommand('failover lb', 'approver'))).toMatch(/^ok/);
+    expect(describeOutcome(await runCommand('failover lb', 'approver'))).toMatch(/^ok/);
     const paths = hetzner.exchanges.slice(asked).filter(({ method }) => method === 'POST');
     expect(paths.map(({ path }) => path.split('/').at(-1)).sort()).toEqual([
       'add_target',

@@ -43,15 +43,15 @@ function carryOut(built: Built, instruction: Instruction, stages: ReadonlyMap<st
 
 /** What came out starts as the user `node`, lists the faults of an empty configuration, and cannot write its own code. */
 function tryOut(built: Built, instructions: readonly Instruction[]): void {
-  const textOf = (keyword: string) => instructions.find((each) => each.keyword === keyword)?.words[0] ?? '';
-  const entry = execForm(textOf('ENTRYPOINT'));
-  const help = must(inside(built, [...entry, ...execForm(textOf('CMD'))]), 'the image without a command');
+  const findArgument = (keyword: string) => instructions.find((each) => each.keyword === keyword)?.words[0] ?? '';
+  const entry = execForm(findArgument('ENTRYPOINT'));
+  const help = must(inside(built, [...entry, ...execForm(findArgument('CMD'))]), 'the image without a command');
   if (!help.includes('keybuzz')) throw new Error('The help does not come.');
   for (const [role, variable] of Object.entries({ bot: 'SLACK_BOT_TOKEN', worker: 'KEYBUZZ_SSH_KEY' })) {
     const faults = must(inside(built, [...entry, role]), `${role} without a configuration`, 78);
     if (!faults.includes(variable)) throw new Error(`${role} does not list its faults: ${faults}`);
   }
-  must(inside(built, execForm(textOf('HEALTHCHECK'))), 'the health check where nothing runs', 1);
+  must(inside(built, execForm(findArgument('HEALTHCHECK'))), 'the health check where nothing runs', 1);
   must(inside(built, ['touch', '/app/dist/cli.js']), 'the code is not the user’s to write', 1);
   const sizes = must(['du', '-sm', join(built.root, 'app')], 'size');
   process.stdout.write(`/app has ${sizes.split('\t')[0] ?? '?'} MB\n`);

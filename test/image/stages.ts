@@ -23,22 +23,22 @@ export interface Stage {
 
 const WHOLE = ['RUN', 'CMD', 'ENTRYPOINT', 'HEALTHCHECK'];
 
-function flagsOf(instruction: ParsedInstruction): Record<string, string> {
+function readFlags(instruction: ParsedInstruction): Record<string, string> {
   const flags = instruction instanceof ModifiableInstruction ? instruction.getFlags() : [];
   return Object.fromEntries(flags.map((flag) => [flag.getName(), flag.getValue() ?? '']));
 }
 
-function instructionOf(instruction: ParsedInstruction): Instruction {
+function toInstruction(instruction: ParsedInstruction): Instruction {
   const keyword = instruction.getKeyword();
   const text = (instruction.getRawArgumentsContent() ?? '').replaceAll(/\\\n/g, ' ').trim();
-  return { keyword, flags: flagsOf(instruction), words: WHOLE.includes(keyword) ? [text] : text.split(/\s+/) };
+  return { keyword, flags: readFlags(instruction), words: WHOLE.includes(keyword) ? [text] : text.split(/\s+/) };
 }
 
 /** The stages of the project's Dockerfile, in order. */
 export function readStages(): Stage[] {
   const stages: Stage[] = [];
   for (const each of DockerfileParser.parse(readFileSync(join(ROOT, 'Dockerfile'), 'utf8')).getInstructions()) {
-    const instruction = instructionOf(each);
+    const instruction = toInstruction(each);
     if (instruction.keyword === 'FROM') {
       const [base = '', , name = ''] = instruction.words;
       stages.push({ name, base, instructions: [] });

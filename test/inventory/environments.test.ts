@@ -1,15 +1,15 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from '@jest/globals';
 import { createExecute } from '../../src/commands/index.ts';
-import { planOf } from '../../src/commands/planning/plan.ts';
+import { planRequest } from '../../src/commands/planning/plan.ts';
 import { assessServers } from '../../src/hetzner/server-checks.ts';
 import type { ServerAnswer } from '../../src/hetzner/schemas.ts';
 import { parseInventory, select, type Inventory } from '../../src/inventory/index.ts';
 import { MODULES } from '../../src/modules/index.ts';
 import { createInventory } from '../../src/modules/inventory/index.ts';
-import { desiredCloudOf } from '../../src/modules/lb/balancers.ts';
+import { describeCloud } from '../../src/modules/lb/balancers.ts';
 import { replyMessage } from '../../src/presenters/reply-messages.ts';
-import { fakeEngine, hashOf, inventory as production, policy } from '../commands/fakes.ts';
+import { fakeEngine, hashScript, inventory as production, policy } from '../commands/fakes.ts';
 
 const STAGING = `
 staging,,k8s-worker-06,10.0.0.115,worker-06.staging.example,root,k3s,k3s,worker,k3s-node,non,
@@ -19,20 +19,21 @@ const text = readFileSync(production.file, 'utf8').replace('\n', STAGING);
 const inventory = { ...production, ...parseInventory(text, production.file) };
 
 function execute(command: string) {
-  const run = createExecute({ engine: fakeEngine(), inventory, policy: () => policy, modules: MODULES, hashOf });
+  const run = createExecute({ engine: fakeEngine(), inventory, policy: () => policy, modules: MODULES, hashScript });
   return run(command, { identity: { via: 'terminal', login: 'andre' }, channel: '', interaction: command });
 }
 
 describe('a host of another environment', () => {
   it('joins no cluster, and changes no step of any deploy', () => {
-    const deployAll = (of: Inventory) => planOf({ verb: 'deploy', module: 'all' }, { inventory: of, modules: MODULES });
+    const deployAll = (of: Inventory) =>
+      planRequest({ verb: 'deploy', module: 'all' }, { inventory: of, modules: MODULES });
     expect(select(inventory, { role: 'k3s', subrole: 'worker' })).toHaveLength(5);
     expect(deployAll(inventory)).toEqual(deployAll(production));
   });
 
   it('is behind no load balancer and in no DNS record', () => {
-    const { balancers, records } = desiredCloudOf(production);
-    expect(desiredCloudOf(inventory)).toMatchObject({ balancers, records });
+    const { balancers, records } = describeCloud(production);
+    expect(describeCloud(inventory)).toMatchObject({ balancers, records });
   });
 
   it('is not checked by any module', () => {
@@ -40,7 +41,7 @@ describe('a host of another environment', () => {
   });
 
   it('may be in the Hetzner project, or not', () => {
-    const desired = desiredCloudOf(inventory);
+    const desired = describeCloud(inventory);
     const servers = [...desired.servers, { host: 'minio-04', address: '10.0.0.116' }].map(
       ({ host, address }) => ({ name: host, private_net: [{ ip: address }] }) as ServerAnswer,
     );

@@ -35,7 +35,7 @@ function parse(...lines: string[]) {
   return parseInventory(lines.join('\n'), 'servers.tsv');
 }
 
-function faultsOf(...lines: string[]): string[] {
+function listErrors(...lines: string[]): string[] {
   try {
     parse(...lines);
   } catch (error) {
@@ -75,7 +75,7 @@ describe('parseInventory', () => {
   });
 
   it('reports an invalid address with line, column and fix', () => {
-    expect(faultsOf(HEADER, row({ privateIp: '10.0.0.300' }))).toEqual([
+    expect(listErrors(HEADER, row({ privateIp: '10.0.0.300' }))).toEqual([
       '- line 2, IP_PRIVEE (column 4): "10.0.0.300" is not an IPv4 address. Write it as 10.0.0.123.',
     ]);
   });
@@ -94,13 +94,13 @@ describe('parseInventory', () => {
     ['role', '', 'ROLE'],
     ['notes', 'a\u001b[31m', 'NOTES'],
   ])('refuses the %s "%s"', (field, value, title) => {
-    const faults = faultsOf(HEADER, row({ [field]: value }));
+    const faults = listErrors(HEADER, row({ [field]: value }));
     expect(faults).toHaveLength(1);
     expect(faults[0]).toContain(`line 2, ${title} (column`);
   });
 
   it('lists all faults at once', () => {
-    const faults = faultsOf(HEADER, row({ privateIp: 'x', name: 'Y!' }), 'prod\tonly', row({ ...SECOND, user: '' }));
+    const faults = listErrors(HEADER, row({ privateIp: 'x', name: 'Y!' }), 'prod\tonly', row({ ...SECOND, user: '' }));
     expect(faults).toHaveLength(4);
     expect(faults.join('\n')).toContain('line 3: has 2 columns instead of 12');
   });
@@ -116,11 +116,11 @@ describe('parseInventory', () => {
     ],
     ['privateIp', '203.0.113.1', 'IP_PRIVEE (column 4): 203.0.113.1 already belongs to redis-01 (line 2, IP_PUBLIQUE)'],
   ])('refuses a second host with the %s of the first, naming both lines', (field, value, expected) => {
-    expect(faultsOf(HEADER, row(), row({ ...SECOND, [field]: value }))[0]).toContain(`line 3, ${expected}`);
+    expect(listErrors(HEADER, row(), row({ ...SECOND, [field]: value }))[0]).toContain(`line 3, ${expected}`);
   });
 
   it.each(['10.0.0.5', '10.0.0.6', '10.0.0.10', '10.0.0.20'])('refuses %s, which is a load balancer', (privateIp) => {
-    expect(faultsOf(HEADER, row({ privateIp }))[0]).toMatch(
+    expect(listErrors(HEADER, row({ privateIp }))[0]).toMatch(
       /line 2, IP_PRIVEE .* already belongs to the load balancer/,
     );
   });
@@ -134,7 +134,7 @@ describe('parseInventory', () => {
     [row(), 'is not the expected header'],
     [HEADER.replace('\tCORE', ''), 'is not the expected header'],
   ])('refuses a file that does not start with the header', (first, expected) => {
-    expect(faultsOf(first)[0]).toContain(expected);
+    expect(listErrors(first)[0]).toContain(expected);
   });
 
   it.each([
@@ -154,14 +154,14 @@ describe('parseInventory', () => {
 
   it.each(['', 'rack 19"'])('loses no host after an unclosed quote, with %j in the next row', (notes) => {
     const lines = [HEADER, row({ notes: '"old' }), row({ ...SECOND, notes })];
-    expect(faultsOf(...lines.map((line) => line.replaceAll('\t', ';')))).toEqual([
+    expect(listErrors(...lines.map((line) => line.replaceAll('\t', ';')))).toEqual([
       '- line 2: has a quote that is not closed. Close or remove it.',
     ]);
   });
 
   it('refuses a row whose cells an unquoted comma has shifted', () => {
     const lines = [HEADER, row({ pool: 'data,cache' })].map((line) => line.replaceAll('\t', ','));
-    expect(faultsOf(...lines)[0]).toContain('line 2: has 13 columns instead of 12');
+    expect(listErrors(...lines)[0]).toContain('line 2: has 13 columns instead of 12');
   });
 
   it.each([
@@ -169,13 +169,13 @@ describe('parseInventory', () => {
     ['no orchestrator', 'redis', { env: 'staging' }, "can't tell whether to manage"],
     ['an empty ENV', 'orchestrator', { env: '' }, 'is empty'],
   ])('does not guess the environment with %s', (_what, role, second, expected) => {
-    expect(faultsOf(HEADER, row({ role }), row({ ...SECOND, ...second }))).toEqual([
+    expect(listErrors(HEADER, row({ role }), row({ ...SECOND, ...second }))).toEqual([
       expect.stringContaining(`line 3, ENV (column 1): ${expected}`),
     ]);
   });
 
   it('refuses a file without hosts', () => {
-    expect(faultsOf(HEADER)[0]).toContain('no host follows');
+    expect(listErrors(HEADER)[0]).toContain('no host follows');
   });
 });
 

@@ -15,7 +15,7 @@ function load(content: Buffer | string) {
   return loadInventory(join(folder, 'servers.tsv'));
 }
 
-const hostsOf = (content: Buffer | string) => load(content).hosts.map((host) => ({ ...host, line: 0 }));
+const loadHosts = (content: Buffer | string) => load(content).hosts.map((host) => ({ ...host, line: 0 }));
 const utf16 = (text: string) => Buffer.from(`\uFEFF${text.replaceAll('\n', '\r\n')}`, 'utf16le');
 const quoted = (delimiter: string) => TEXT.replace(/[^\t\n]+/g, '"$&"').replaceAll('\t', delimiter);
 
@@ -41,10 +41,10 @@ describe('servers.tsv', () => {
     ],
     ['titles in lower case', TEXT.replace(/.*/, (header) => header.toLowerCase())],
   ])('has the same 52 hosts with %s', (_what, content) => {
-    const hosts = hostsOf(content);
+    const hosts = loadHosts(content);
     expect(hosts).toHaveLength(52);
     expect(hosts[0]?.notes).toContain('derrière');
-    expect(hosts).toEqual(hostsOf(TEXT));
+    expect(hosts).toEqual(loadHosts(TEXT));
   });
 
   it.each(['200B', '00AD', '2060', '200E', '202C', 'FE0F'])(
@@ -52,7 +52,7 @@ describe('servers.tsv', () => {
     (hex) => {
       const invisible = String.fromCodePoint(parseInt(hex, 16));
       const text = TEXT.replace(/.*db-slave-01.*/, (row) => row.replaceAll('\t', `${invisible}\t`));
-      expect(hostsOf(text)).toEqual(hostsOf(TEXT));
+      expect(loadHosts(text)).toEqual(loadHosts(TEXT));
     },
   );
 });

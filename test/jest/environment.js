@@ -12,7 +12,7 @@ const GRACE_MS = 3_000;
 const leaked = () => process.getActiveResourcesInfo().filter((name) => LEAKS.has(name));
 
 /** Command lines of a process's children, where Linux tells them. */
-function childrenOf(pid) {
+function listChildren(pid) {
   try {
     const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim().split(' ').filter(Boolean);
     return children.map((child) => readFileSync(`/proc/${child}/cmdline`, 'utf8').replaceAll('\0', ' '));
@@ -30,7 +30,7 @@ export default class LeakEnvironment extends TestEnvironment {
     const deadline = performance.now() + GRACE_MS;
     while (leaked().length > this.#before && performance.now() < deadline) await delay(10);
     if (leaked().length > this.#before) {
-      throw new Error(`This test file leaves open: ${leaked().join(', ')}\n${childrenOf(process.pid).join('\n')}`);
+      throw new Error(`This test file leaves open: ${leaked().join(', ')}\n${listChildren(process.pid).join('\n')}`);
     }
   }
 }

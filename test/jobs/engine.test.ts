@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
-import { hashOf } from '../../src/core/hash.ts';
+import { hashJson } from '../../src/core/hash.ts';
 import { type Engine, openBase, openEngine, type Base, type EngineOptions } from '../../src/jobs/engine.ts';
 import { decide } from '../../src/jobs/run/decide.ts';
 import type { Person } from '../../src/jobs/run/events.ts';
@@ -7,15 +7,15 @@ import type { StartRequest } from '../../src/jobs/run/run-id.ts';
 import { openLog } from '../../src/jobs/store/run-log.ts';
 import type { Interaction } from '../../src/jobs/store/types.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../helpers/redis.ts';
-import { ADA, ANDRE, changeStep, OLGA, planOf } from '../helpers/runs.ts';
+import { ADA, ANDRE, changeStep, OLGA, buildPlan } from '../helpers/runs.ts';
 
-const plan = planOf([changeStep('servers', ['redis-01'])]);
+const plan = buildPlan([changeStep('servers', ['redis-01'])]);
 
 function request(interaction: string, approvals = 1): StartRequest {
   return {
     command: 'deploy redis',
     plan,
-    planHash: hashOf(plan),
+    planHash: hashJson(plan),
     gate: { approvals, risk: 'disruptive', expiresAfterSeconds: 3600 },
     person: OLGA,
     origin: { via: 'slack', channel: 'C1' },
@@ -84,7 +84,7 @@ describe('the engine', () => {
       type: 'preview.taken',
       attempt: 1,
       locked: false,
-      hash: hashOf(changes),
+      hash: hashJson(changes),
       changes,
       diffs: [],
       problems: [],

@@ -1,4 +1,4 @@
-import { planEnroll, planOf, type ModuleRequest, type PlanSources } from '../../src/commands/planning/plan.ts';
+import { planEnroll, planRequest, type ModuleRequest, type PlanSources } from '../../src/commands/planning/plan.ts';
 import { planPower } from '../../src/commands/planning/power.ts';
 import { planLogs, planRestart, planServices } from '../../src/commands/planning/services.ts';
 import { withAdopted } from '../../src/modules/contract/adopted.ts';
@@ -15,7 +15,7 @@ const adopted: PlanSources = { ...deployed, modules: withAdopted(MODULES, ADOPTA
 function planVerbs(module: Module, sources: PlanSources): Plan[] {
   return listVerbs(module)
     .filter((verb) => verb !== 'plan')
-    .map((verb) => planOf({ verb, module: module.name }, sources).plan);
+    .map((verb) => planRequest({ verb, module: module.name }, sources).plan);
 }
 
 function planOnHosts(sources: PlanSources): Plan[] {
@@ -34,7 +34,7 @@ function planTheRest(): Plan[] {
     { verb: 'failover', module: 'postgresql', emergency: 'db-master-01' },
   ];
   return [
-    ...requests.map((request) => planOf(request, deployed)),
+    ...requests.map((request) => planRequest(request, deployed)),
     planPower({ host: 'db-master-01', isHard: true }, deployed),
     planServices('redis-01', deployed),
     planLogs({ host: 'redis-01', service: 'redis-server' }, deployed),

@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { MODULES } from '../../src/modules/index.ts';
-import { CHECKS_PAGE, committedSection, describedChecks, sectionOf } from '../fleet/checks-page.ts';
+import { CHECKS_PAGE, committedSection, describedChecks, formatSection } from '../fleet/checks-page.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const page = readFileSync(CHECKS_PAGE, 'utf8');
@@ -34,7 +34,7 @@ describe('a section of it', () => {
   };
 
   it('has a line for each fault, with the checks it affects in the order of the module', () => {
-    expect(sectionOf(seen).split('\n\n')).toEqual([
+    expect(formatSection(seen).split('\n\n')).toEqual([
       '## redis with two-words',
       'On healthy test hosts: warn `d`.',
       '- a fault: fail `a-check`, `c`; unknown `b`',
@@ -42,7 +42,7 @@ describe('a section of it', () => {
   });
 
   it('is found among others, and shows which checks no fault affects', () => {
-    const text = sectionOf(seen);
+    const text = formatSection(seen);
     const whole = `before\n\n## redis\n\n- other: fail \`e\`\n\n${text}\n\n## after\n\n- x: fail \`f\`\n`;
     expect(committedSection(whole, seen.section)).toBe(text);
     expect(committedSection('nothing', seen.section)).toBeUndefined();

@@ -3,10 +3,10 @@ import { planChecklist } from '../../src/commands/planning/stages.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import { createModules } from '../../src/modules/index.ts';
 import { defineModule } from '../../src/modules/shared/define-module.ts';
-import { checklistOf } from '../../src/presenters/run/checklist.ts';
+import { buildChecklist } from '../../src/presenters/run/checklist.ts';
 import { inventory } from '../commands/fakes.ts';
 import { open } from '../commands/slack-and-terminal.ts';
-import { Rehearsal } from '../helpers/rehearsal.ts';
+import { RunSimulator } from '../helpers/run-simulator.ts';
 import { requested } from '../helpers/runs.ts';
 
 /** Everything that a new module has to define. */
@@ -47,14 +47,14 @@ describe('a module that is added to the list', () => {
 
   it('has its checks and its line in the platform checklist', () => {
     const { plan } = planChecklist({ modules, inventory });
-    const run = new Rehearsal(requested(plan));
+    const run = new RunSimulator(requested(plan));
     for (let next = run.settle(); next.do === 'ask-checks'; next = run.settle()) {
       const { step } = next;
       const results = step === 'qdrant-checks' ? qdrant.assess(inventory, []) : [];
       run.append({ type: 'checks.answered', step, results, hosts: [] });
       run.append({ type: 'step.finished', step, outcome: 'ok', reason: '', fix: '' });
     }
-    const lines = checklistOf(run.state, modules)?.lines;
+    const lines = buildChecklist(run.state, modules)?.lines;
     expect(lines?.filter(({ section }) => section === 'Stateful')).toMatchObject([
       { title: 'Qdrant', answer: 'pass', evidence: '1 of 1 check passed' },
     ]);

@@ -90,7 +90,7 @@ describe.each(MODULES.map((module) => [module.name, module] as const))('module %
   it('returns one result per check, in order, whatever the hosts answer', () => {
     const names = module.hosts(inventory).map((host) => host.name);
     const words = ['master', 'slave', 'answers', 'stopped', 'silent', '0', '1', '2', 'ok', '10.0.0.123', 'up', ''];
-    const keys = factKeysOf(module);
+    const keys = listFactKeys(module);
     const facts = fc.dictionary(fc.constantFrom(...keys), fc.oneof(fc.constantFrom(...words), fc.string()));
     const answer = fc.record({
       host: fc.constantFrom(...names, 'a-stranger'),
@@ -119,7 +119,7 @@ describe.each(MODULES.map((module) => [module.name, module] as const))('module %
 });
 
 /** Keys of the facts that the module's status scripts print, as far as their text has them literally. */
-function factKeysOf(module: Module): string[] {
+function listFactKeys(module: Module): string[] {
   const texts = module.probes(inventory).map((probe) => assembleScript(probe.script).text);
   const found = texts.flatMap((text) =>
     [...text.matchAll(/fact(?:_of)? ([a-z.]+[a-z])/g)].map((match) => match[1] ?? ''),

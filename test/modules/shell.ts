@@ -35,7 +35,7 @@ export interface RunOptions {
 }
 
 /** The functions of a module's script, `redis/deploy-server.sh`, without its last line, which would run it. */
-export function functionsOf(script: string): string {
+export function loadFunctions(script: string): string {
   return readFileSync(join(MODULES, script.replace('/', '/scripts/')), 'utf8').replace(/^main "\$@".*$/m, '');
 }
 

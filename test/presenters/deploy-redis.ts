@@ -2,7 +2,7 @@ import type { Change, EventBody, Person, RunEvent } from '../../src/jobs/run/eve
 import { applyEvent } from '../../src/jobs/run/reduce.ts';
 import type { RunState } from '../../src/jobs/run/state.ts';
 import type { Plan } from '../../src/modules/contract/plan.ts';
-import { changeStep, logOf } from '../helpers/runs.ts';
+import { changeStep, buildLog } from '../helpers/runs.ts';
 
 export const RUN = 'gomaz-zihos';
 export const OLGA: Person = { id: 'olga', name: 'Olga', slack: 'U0OLGA0001' };
@@ -40,7 +40,7 @@ const change = (step: string, host: string) => (kind: string, target: string, de
   detail,
 });
 
-function changesOf(host: string): Change[] {
+function listChanges(host: string): Change[] {
   const [server, proxy] = [change('servers', host), change('proxies', host)];
   if (PROXIES.includes(host)) {
     return [
@@ -60,7 +60,7 @@ function changesOf(host: string): Change[] {
   ];
 }
 
-export const CHANGES = [...REDIS, ...PROXIES].flatMap(changesOf);
+export const CHANGES = [...REDIS, ...PROXIES].flatMap(listChanges);
 
 const DIFF = [
   '--- /etc/redis/redis.conf',
@@ -78,7 +78,7 @@ export const preview: EventBody = {
   diffs: [{ host: 'redis-01', target: '/etc/redis/redis.conf', text: DIFF.join('\n') }],
 };
 
-export const requestOf = (more: Partial<Extract<EventBody, { type: 'run.requested' }>> = {}): EventBody => ({
+export const buildRequest = (more: Partial<Extract<EventBody, { type: 'run.requested' }>> = {}): EventBody => ({
   type: 'run.requested',
   command: 'deploy redis',
   plan: PLAN,
@@ -95,7 +95,7 @@ const passed = { answer: 'pass' as const, value: '', text: '' };
 
 /** `deploy redis` by Olga, up to the request for an approval. */
 export const ASKED: readonly EventBody[] = [
-  requestOf(),
+  buildRequest(),
   { type: 'step.started', step: 'base', attempt: 1 },
   {
     type: 'checks.answered',
@@ -128,7 +128,7 @@ export const finished = (
   outputHash: 'h',
   reason: '',
   fix: '',
-  changes: changesOf(name),
+  changes: listChanges(name),
   ...more,
 });
 
@@ -160,7 +160,7 @@ export const DONE: readonly EventBody[] = [
 
 /** The state after these events. */
 export function stateAfter(bodies: readonly EventBody[]): RunState {
-  const state = logOf([...bodies]).reduce<RunState | undefined>(
+  const state = buildLog([...bodies]).reduce<RunState | undefined>(
     (last, event) => applyEvent(RUN, last, event),
     undefined,
   );
@@ -168,4 +168,4 @@ export function stateAfter(bodies: readonly EventBody[]): RunState {
   return state;
 }
 
-export const eventsOf = (bodies: readonly EventBody[]): RunEvent[] => logOf([...bodies]);
+export const buildEvents = (bodies: readonly EventBody[]): RunEvent[] => buildLog([...bodies]);

@@ -7,7 +7,7 @@ export const LAYOUTS = JSON.parse(readFileSync(new URL('layouts.json', import.me
 >;
 
 /** A payload without what a layout leaves out: Slack's defaults, and `verbatim`, which keeps text from being parsed. */
-export function layoutOf(payload: unknown): unknown {
+export function toLayout(payload: unknown): unknown {
   return JSON.parse(
     JSON.stringify(payload, (key, value: unknown) => (key === 'verbatim' || key === 'emoji' ? undefined : value)),
   );

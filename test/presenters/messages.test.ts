@@ -7,7 +7,7 @@ import type { CheckResult } from '../../src/modules/contract/checks.ts';
 import { findModule, MODULES } from '../../src/modules/index.ts';
 import { alertMessage, failedChecksMessage } from '../../src/presenters/alert-messages.ts';
 import { digestMessage } from '../../src/presenters/digest.ts';
-import { commandOf } from '../../src/presenters/message/actions.ts';
+import { toCommand } from '../../src/presenters/message/actions.ts';
 import type { Message } from '../../src/presenters/message/message.ts';
 import { platformMessage } from '../../src/presenters/platform-message.ts';
 import type { ModuleStatus, Platform } from '../../src/presenters/platform.ts';
@@ -16,8 +16,8 @@ import { runMessage } from '../../src/presenters/run/messages.ts';
 import { statusMessage } from '../../src/presenters/status-message.ts';
 import { renderMessage } from '../../src/terminal/render-message.ts';
 import { open } from '../commands/slack-and-terminal.ts';
-import { ASKED, DONE, requestOf, RUN, stateAfter } from './deploy-redis.ts';
-import { LAYOUTS, layoutOf } from './layouts.ts';
+import { ASKED, DONE, buildRequest, RUN, stateAfter } from './deploy-redis.ts';
+import { LAYOUTS, toLayout } from './layouts.ts';
 
 function moduleNamed(name: string) {
   const module = findModule(name);
@@ -111,7 +111,7 @@ const MESSAGES: readonly (readonly [string, () => Message])[] = [
 
 describe('messages', () => {
   it.each(MESSAGES)('%s looks as agreed', (name, message) => {
-    expect(layoutOf(slackMessage(message()))).toEqual(LAYOUTS[name]);
+    expect(toLayout(slackMessage(message()))).toEqual(LAYOUTS[name]);
   });
 
   it.each([
@@ -125,7 +125,7 @@ describe('messages', () => {
 
   it('a run that lacks base offers to deploy it', () => {
     const refused = stateAfter([
-      requestOf(),
+      buildRequest(),
       {
         type: 'checks.answered',
         step: 'base',
@@ -136,7 +136,7 @@ describe('messages', () => {
       { type: 'run.ended', ending: 'refused', reason: '', fix: 'Deploy base first.' },
     ]);
     const { actions = [] } = runMessage(refused);
-    expect(actions.map((action) => `${action.label}: ${commandOf(action)}`)).toEqual(['Plan deploy: deploy base']);
+    expect(actions.map((action) => `${action.label}: ${toCommand(action)}`)).toEqual(['Plan deploy: deploy base']);
   });
 
   it('Daily digest looks as agreed', () => {
@@ -152,12 +152,12 @@ describe('messages', () => {
       changes: [{ ...stateAfter(DONE), runId: 'lb', command: 'deploy lb' }],
     };
     const message = digestMessage(digest, (id) => `https://kb.slack.com/${links[id] ?? ''}`);
-    expect(layoutOf(slackMessage(message))).toEqual(LAYOUTS['Daily digest']);
+    expect(toLayout(slackMessage(message))).toEqual(LAYOUTS['Daily digest']);
   });
 
   it('Help looks as agreed', async () => {
     const help = await open(MODULES).slack('U0ANDRE', 'help');
-    expect(layoutOf(slackMessage(replyMessage(help)))).toEqual(LAYOUTS.Help);
+    expect(toLayout(slackMessage(replyMessage(help)))).toEqual(LAYOUTS.Help);
   });
 
   it('Home tab looks as agreed', () => {
@@ -172,7 +172,7 @@ describe('messages', () => {
       lastChange: { run: { ...stateAfter(DONE), command: 'deploy lb' }, link: 'https://kb.slack.com/p4' },
       may: { deploy: true, failover: true, acknowledge: true },
     });
-    expect(layoutOf(home)).toEqual(LAYOUTS['Home tab']);
+    expect(toLayout(home)).toEqual(LAYOUTS['Home tab']);
   });
 
   it('fit into a terminal of 80 columns', () => {

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals';
 import type { LatestResults } from '../../src/jobs/alerts/latest-results.ts';
 import type { CheckResult } from '../../src/modules/contract/checks.ts';
 import { MODULES } from '../../src/modules/index.ts';
-import { platformOf, type PlatformFacts } from '../../src/presenters/platform.ts';
+import { summarizePlatform, type PlatformFacts } from '../../src/presenters/platform.ts';
 
 const VITAL = 'haproxy-points-to-primary';
 const NOW = '2026-03-02T08:00:00.000Z';
@@ -29,7 +29,7 @@ const heard = (over: Partial<LatestResults>): LatestResults => ({
 
 function tell(latest: LatestResults | undefined, over: Partial<PlatformFacts> = {}) {
   const latestResults = latest === undefined ? [] : [latest];
-  return platformOf({
+  return summarizePlatform({
     now: NOW,
     modules: [module],
     latestResults,

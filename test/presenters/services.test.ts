@@ -4,7 +4,7 @@ import { redactPasswords } from '../../src/core/secret.ts';
 import type { HostState } from '../../src/jobs/run/state.ts';
 import { MODULES } from '../../src/modules/index.ts';
 import { hostServices } from '../../src/modules/services/index.ts';
-import { platformOf } from '../../src/presenters/platform.ts';
+import { summarizePlatform } from '../../src/presenters/platform.ts';
 import { servicesMessage } from '../../src/presenters/services-message.ts';
 import { inventory } from '../commands/fakes.ts';
 
@@ -37,7 +37,7 @@ describe('the services of all hosts', () => {
 
   it('count under Hosts', () => {
     const now = '2026-01-01T00:00:00Z';
-    const { modules } = platformOf({
+    const { modules } = summarizePlatform({
       now,
       monitored: [{ module: 'services', everyMs: 1000 }],
       modules: MODULES.filter(({ isPerHost }) => isPerHost).map((one) => ({ ...one, hosts: [] })),

@@ -8,7 +8,7 @@ import type { AlertReport } from '../../src/jobs/index.ts';
 import { serveHealth, type Health } from '../../src/process/health.ts';
 
 const TOKEN = 'a-token-of-twenty-four-c';
-const reports: { subject: string; told: AlertReport }[] = [];
+const reports: { subject: string; report: AlertReport }[] = [];
 let isRedisAway = false;
 let health: Health;
 
@@ -17,7 +17,7 @@ beforeEach(async () => {
   isRedisAway = false;
   const report = (subject: string, what: AlertReport) => {
     if (isRedisAway) return Promise.reject(new Error('away'));
-    reports.push({ subject, told: what });
+    reports.push({ subject, report: what });
     return Promise.resolve();
   };
   const webhooks = [alertmanagerWebhook(new Secret('KEYBUZZ_WEBHOOK_TOKEN', TOKEN), () => ({ report }))];
@@ -45,7 +45,7 @@ describe('The webhook of Alertmanager', () => {
     const billing = { alertname: 'QueueGrows', service: 'Billing API', severity: 'critical', instance: 'b1:9100' };
     expect(await post(payload(firing(billing), firing({ alertname: 'Slow', job: 'node' }, 'resolved')))).toBe(200);
     expect(reports.map(({ subject }) => subject)).toEqual(['am-billing-api', 'am-node']);
-    expect(reports[0]?.told.observations).toEqual([
+    expect(reports[0]?.report.observations).toEqual([
       {
         key: 'QueueGrows b1:9100 c0ffee01',
         answer: 'fail',
@@ -54,7 +54,7 @@ describe('The webhook of Alertmanager', () => {
         severity: 'critical',
       },
     ]);
-    expect(reports[1]?.told.observations).toMatchObject([{ answer: 'pass', severity: 'warning' }]);
+    expect(reports[1]?.report.observations).toMatchObject([{ answer: 'pass', severity: 'warning' }]);
   });
 
   it("prefixes subjects, so that external alerts can't pass for our own", () => {

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { filesIn, processesOf, untrackedFiles } from '../helpers/leftovers.ts';
+import { filesIn, findProcesses, untrackedFiles } from '../helpers/leftovers.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -63,7 +63,7 @@ export async function startDemo(): Promise<Demo> {
     async close() {
       process.kill(-(child.pid ?? 0), 'SIGINT');
       const code = await ended;
-      const left = { code, files: filesIn(directory), processes: processesOf(directory), page: await knock(url) };
+      const left = { code, files: filesIn(directory), processes: findProcesses(directory), page: await knock(url) };
       rmSync(directory, { recursive: true });
       return { ...left, strangers: untrackedFiles().filter((stranger) => !before.includes(stranger)) };
     },

@@ -12,7 +12,7 @@ afterAll(() => redis.stop());
 afterEach(() => bench.close());
 
 /** Until every alert is in the channel, which takes one post a second. */
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 /** What the budget lets through in so many ms, and what stands in Slack's own. */
 const postsMax = (ms: number) => Math.ceil(ms / SLACK_LIMITS.postSpacingMs) + 1;
@@ -31,7 +31,7 @@ describe('A storm of alerts', () => {
     for (let index = 0; index < 1000; index += 50) {
       await Promise.all(Array.from({ length: 50 }, (_, more) => tell(index + more)));
     }
-    await Promise.all(groups.map((group) => bench.message(`${group}-1`, undefined, PATIENCE_MS)));
+    await Promise.all(groups.map((group) => bench.message(`${group}-1`, undefined, TIMEOUT_MS)));
     expect(bench.alertMessages()).toHaveLength(groups.length);
     const open = await bench.engine.alerts.open();
     expect(open.map(({ alert }) => Object.keys(alert?.checks ?? {}).length)).toEqual(groups.map(() => 125));
@@ -51,7 +51,7 @@ describe('A storm of alerts', () => {
       const answers = Object.fromEntries(checks.map((check) => [check, round % 2 === 0 ? 'fail' : 'pass'] as const));
       await Promise.all(modules.map((module) => bench.answer(module, answers)));
     }
-    await Promise.all(modules.map((module) => bench.message(`${module}-1`, undefined, PATIENCE_MS)));
+    await Promise.all(modules.map((module) => bench.message(`${module}-1`, undefined, TIMEOUT_MS)));
     const took = Date.now() - started;
     expect(bench.alertMessages()).toHaveLength(modules.length);
     expect(bench.slack.calls().filter(({ status }) => status === 429)).toEqual([]);

@@ -8,13 +8,13 @@ import { slackMessage } from '../../src/bot/views/slack-message.ts';
 import type { RunState } from '../../src/jobs/index.ts';
 import { resultMessage } from '../../src/presenters/run/messages.ts';
 import { planMessage } from '../../src/presenters/run/plan.ts';
-import { compareKey, findKnownKeys, fingerprintOf, parseKnownHosts } from '../../src/ssh/index.ts';
+import { compareKey, findKnownKeys, formatFingerprint, parseKnownHosts } from '../../src/ssh/index.ts';
 import { renderMessage } from '../../src/terminal/render-message.ts';
-import { styleOf } from '../../src/terminal/text.ts';
+import { detectStyle } from '../../src/terminal/text.ts';
 import { openDeployment, type Deployment } from '../helpers/deployment.ts';
 import { hasStopped } from '../helpers/slack/runs.ts';
 
-const STYLE = { ...styleOf(process.stdout), columns: 80 };
+const STYLE = { ...detectStyle(process.stdout), columns: 80 };
 const [PINNED, OFF] = ['redis-03', 'queue-01'];
 
 function hashed(name: string): string {
@@ -29,25 +29,25 @@ describe('enroll all', () => {
   let real: Deployment;
   let run: RunState;
 
-  function keyOf(host: string, text = fleet.knownHosts): string | undefined {
+  function findKey(host: string, text = fleet.knownHosts): string | undefined {
     const { address = '' } = site.hosts.find(({ name }) => name === host) ?? {};
     return findKnownKeys(parseKnownHosts(text), { host, address, port: fleet.port, user: '' }).accepted[0]?.keyBase64;
   }
-  const lineOf = (name: string, host: string) => `${name} ssh-ed25519 ${keyOf(host)}\n`;
+  const formatLine = (name: string, host: string) => `${name} ssh-ed25519 ${findKey(host)}\n`;
   const newHosts = () => site.hosts.map(({ name }) => name).filter((name) => name !== PINNED && name !== OFF);
 
   beforeAll(async () => {
     site = createSite();
     fleet = await startFleet({ hosts: site.hosts.filter(({ name }) => name !== OFF), authorizedKey: site.publicKey });
-    site.pinHosts(lineOf(PINNED, 'redis-01'));
+    site.pinHosts(formatLine(PINNED, 'redis-01'));
     real = await openDeployment({ ...site, sshKeyFile: site.keyFile, sshPort: fleet.port });
     mkdirSync(join(real.directory, '.ssh'));
     const lines = [
-      lineOf(hashed('127.77.0.123'), 'redis-01'),
+      formatLine(hashed('127.77.0.123'), 'redis-01'),
       'a damaged line\n',
-      lineOf('redis-02.keybuzz.io', 'redis-02'),
-      lineOf('db-master-01', 'db-master-01'),
-      lineOf('maria-03', 'maria-01'),
+      formatLine('redis-02.keybuzz.io', 'redis-02'),
+      formatLine('db-master-01', 'db-master-01'),
+      formatLine('maria-03', 'maria-01'),
     ];
     writeFileSync(join(real.directory, '.ssh/known_hosts'), lines.join(''));
     await Promise.all([real.start('bot'), real.start('worker', { HOME: real.directory })]);
@@ -65,7 +65,8 @@ describe('enroll all', () => {
     ['a terminal', () => renderMessage(planMessage(run), STYLE).join('\n')],
   ])('shows every fingerprint in %s, those that need a look first', (_where, render) => {
     const text = render();
-    for (const host of newHosts()) expect(text).toContain(fingerprintOf(Buffer.from(keyOf(host) ?? '', 'base64')));
+    for (const host of newHosts())
+      expect(text).toContain(formatFingerprint(Buffer.from(findKey(host) ?? '', 'base64')));
     expect(text).toMatch(/1 key differs.*maria-03.*46 new keys.*3 keys match.*db-master-01.*redis-01.*redis-02/s);
     expect(text).toMatch(/1 host left out.*queue-01 is unreachable/s);
   });
@@ -79,8 +80,8 @@ describe('enroll all', () => {
     expect(real.slack.wire()).toContain('has a different key for maria-03');
     expect(slackMessage(resultMessage(ended)).text).toBe('Enrolled 50 hosts, left out queue-01');
     const pinned = readFileSync(site.knownHostsFile, 'utf8');
-    for (const host of newHosts()) expect(keyOf(host, pinned)).toBe(keyOf(host));
-    expect([keyOf(PINNED, pinned), keyOf(OFF, pinned)]).toEqual([keyOf('redis-01'), undefined]);
+    for (const host of newHosts()) expect(findKey(host, pinned)).toBe(findKey(host));
+    expect([findKey(PINNED, pinned), findKey(OFF, pinned)]).toEqual([findKey('redis-01'), undefined]);
   });
 
   it('flags a key of another type, a revoked one, and one that matches under only one name', () => {

@@ -18,7 +18,7 @@ export interface FleetFigures {
 }
 
 /** A figure of /proc/<pid>/status in MiB: `VmRSS` is the resident memory now, `VmHWM` at its peak (proc(5)). */
-function memoryOf(pid: number, figure: 'VmRSS' | 'VmHWM'): number {
+function readMemory(pid: number, figure: 'VmRSS' | 'VmHWM'): number {
   const [, kib] = new RegExp(`^${figure}:\\s+(\\d+) kB$`, 'm').exec(readFileSync(`/proc/${pid}/status`, 'utf8')) ?? [];
   return Number(kib) / 1024;
 }
@@ -45,7 +45,7 @@ export async function measureFleet(hosts: number, rounds: number, directory: str
   const stage = await openStage({ hosts, workers: 1, bot: undefined, directory });
   try {
     const [worker = 0] = stage.pids.workers;
-    const memoryBeforeMib = memoryOf(worker, 'VmRSS');
+    const memoryBeforeMib = readMemory(worker, 'VmRSS');
     const cold = await askOnce(stage);
     const warm = [];
     for (let round = 0; round < rounds; round += 1) warm.push(await askOnce(stage));
@@ -55,7 +55,7 @@ export async function measureFleet(hosts: number, rounds: number, directory: str
       coldSeconds: cold.seconds,
       warmSeconds: warm.map(({ seconds }) => seconds),
       memoryBeforeMib,
-      memoryPeakMib: memoryOf(worker, 'VmHWM'),
+      memoryPeakMib: readMemory(worker, 'VmHWM'),
     };
   } finally {
     await stage.close();

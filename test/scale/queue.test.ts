@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { latenessOf, measureQueue } from './queue.ts';
+import { measureLateness, measureQueue } from './queue.ts';
 
 describe('more runs than workers', () => {
   it('start in the order in which they were asked for, none is left out, and no sweep makes the queue longer', async () => {
@@ -12,8 +12,8 @@ describe('more runs than workers', () => {
   });
 
   it('are late by the places that others went ahead', () => {
-    expect(latenessOf(['a', 'b', 'c'], ['a', 'b', 'c'])).toEqual([0, 0, 0]);
-    expect(latenessOf(['a', 'b', 'c'], ['b', 'c', 'a'])).toEqual([2, -1, -1]);
-    expect(latenessOf(['a', 'b'], ['a'])).toEqual([0, 0]);
+    expect(measureLateness(['a', 'b', 'c'], ['a', 'b', 'c'])).toEqual([0, 0, 0]);
+    expect(measureLateness(['a', 'b', 'c'], ['b', 'c', 'a'])).toEqual([2, -1, -1]);
+    expect(measureLateness(['a', 'b'], ['a'])).toEqual([0, 0]);
   });
 });

@@ -1,5 +1,5 @@
 import { Redis } from 'ioredis';
-import { keysOf } from '../../src/jobs/store/keys.ts';
+import { createKeys } from '../../src/jobs/store/keys.ts';
 import { openNoopEngine } from '../bench/engine/noop.ts';
 import { until } from '../fleet/host/process.ts';
 import { startRedis } from '../helpers/redis.ts';
@@ -30,7 +30,7 @@ export interface QueueFigures {
 const DEADLINE_MS = 600_000;
 
 /** The places by which each run started later than it was asked for. */
-export function latenessOf(requested: readonly string[], started: readonly string[]): number[] {
+export function measureLateness(requested: readonly string[], started: readonly string[]): number[] {
   const place = new Map(started.map((runId, index) => [runId, index]));
   return requested.map((runId, index) => (place.get(runId) ?? started.length) - index);
 }
@@ -45,7 +45,7 @@ export async function measureQueue(size: QueueSize): Promise<QueueFigures> {
     const startedMs = performance.now();
     const requested = await Promise.all(Array.from({ length: runs }, () => noop.start('script', 1)));
     let wakeUpsMax = 0;
-    const { open } = keysOf('bench');
+    const { open } = createKeys('bench');
     await until('all runs are over', DEADLINE_MS, async () => {
       wakeUpsMax = Math.max(wakeUpsMax, await asking.llen('{bench}:advance:wait'));
       return (await asking.zcard(open)) === 0 || undefined;
@@ -64,7 +64,7 @@ export async function measureQueue(size: QueueSize): Promise<QueueFigures> {
       workers,
       lost: all.filter(({ isOk }) => !isOk).length,
       waitsMs: all.map(({ askedMs, beganMs }) => beganMs - askedMs),
-      latenessMax: Math.max(...latenessOf(requested, started)),
+      latenessMax: Math.max(...measureLateness(requested, started)),
       wakeUpsMax,
       tookMs,
     };

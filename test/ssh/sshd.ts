@@ -9,7 +9,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { describe } from '@jest/globals';
 import { freePort } from '../../sandbox/redis.ts';
 import type { HostKey, KnownHosts, SshTarget } from '../../src/ssh/index.ts';
-import { knownHostsOf } from '../../src/ssh/known-hosts/read.ts';
+import { indexKnownHosts } from '../../src/ssh/known-hosts/read.ts';
 import { writeKey } from './test-server.ts';
 
 const SSHD = '/usr/sbin/sshd';
@@ -73,7 +73,7 @@ export async function startSshd(...options: string[]): Promise<Sshd> {
   const target = { host: 'loop-01', address: '127.0.0.1', port, user: userInfo().username };
   return {
     target,
-    knownHosts: knownHostsOf([{ names: ['loop-01'], key: host.publicKey, isRevoked: false }]),
+    knownHosts: indexKnownHosts([{ names: ['loop-01'], key: host.publicKey, isRevoked: false }]),
     keyFile,
     home: directory,
     pid: sshd.pid ?? 0,

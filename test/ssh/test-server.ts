@@ -4,10 +4,10 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import ssh2, { type Connection, type ServerChannel } from 'ssh2';
-import { markerOf } from '../../sandbox/fleet/ssh/shell.ts';
+import { findMarker } from '../../sandbox/fleet/ssh/shell.ts';
 import { generateSshKey } from '../../sandbox/ssh-key.ts';
 import type { HostKey, KnownHosts, SshTarget } from '../../src/ssh/index.ts';
-import { knownHostsOf } from '../../src/ssh/known-hosts/read.ts';
+import { indexKnownHosts } from '../../src/ssh/known-hosts/read.ts';
 
 export type OnExec = (exec: { command: string; channel: ServerChannel; connection: Connection }) => void;
 
@@ -15,7 +15,7 @@ export type OnExec = (exec: { command: string; channel: ServerChannel; connectio
 export function onceStarted(onExec: OnExec): OnExec {
   return (exec) =>
     exec.channel.once('data', (chunk: Buffer) => {
-      exec.channel.write(markerOf(chunk.toString()));
+      exec.channel.write(findMarker(chunk.toString()));
       onExec(exec);
     });
 }
@@ -76,13 +76,13 @@ export async function startTestServer(onExec: OnExec, options: ServerOptions = {
   const target = { host: 'test-01', address: '127.0.0.1', port, user: 'root' };
   return {
     target,
-    knownHosts: knownHostsOf([{ names: [target.host], key: host.publicKey, isRevoked: false }]),
+    knownHosts: indexKnownHosts([{ names: [target.host], key: host.publicKey, isRevoked: false }]),
     hostKey: host.publicKey,
     keyFile,
     seen,
-    cut: () => connections.forEach((connection) => socketOf(connection).destroy()),
+    cut: () => connections.forEach((connection) => getSocket(connection).destroy()),
     async close() {
-      connections.forEach((connection) => socketOf(connection).destroy());
+      connections.forEach((connection) => getSocket(connection).destroy());
       await new Promise<void>((resolve) => server.close(() => resolve()));
       await rm(directory, { recursive: true });
     },
@@ -126,7 +126,7 @@ function serve(connection: Connection, { onExec, seen, sessionsMax, userKey }: S
   });
 }
 
-function socketOf(connection: Connection): { destroy(): void } {
+function getSocket(connection: Connection): { destroy(): void } {
   // ssh2 itself can only close a connection with a disconnect message.
   return (connection as unknown as { _sock: { destroy(): void } })._sock;
 }

@@ -49,17 +49,17 @@ describe('keybuzz doctor', () => {
     writeFileSync(file, text, { mode: 0o600 });
     return file;
   }
-  const environment = () => ({ ...real.environmentOf('bot'), ...real.environmentOf('worker') });
+  const environment = () => ({ ...real.buildEnvironment('bot'), ...real.buildEnvironment('worker') });
   const diagnoseWith = (more: Record<string, string>) => diagnose(loadPartialConfig({ ...environment(), ...more }));
-  const textsOf = ({ checks }: Diagnosis, answer: string) =>
+  const collectTexts = ({ checks }: Diagnosis, answer: string) =>
     Object.fromEntries(checks.filter((one) => one.answer === answer).map(({ check, text }) => [check, text]));
 
   it('exits 0 for a good setup, changes nothing and shows no secret', async () => {
     write('redis.env', 'REDIS_PASSWORD=canaryRedisPassword\n');
     const { code, stdout } = await runCli(['doctor', '--json'], environment());
     const { reply } = JSON.parse(stdout) as { reply: Diagnosis };
-    expect([code, textsOf(reply, 'fail'), reply.next]).toEqual([0, {}, 'keybuzz status']);
-    expect(textsOf(reply, 'warn').import ?? '').not.toContain('redis');
+    expect([code, collectTexts(reply, 'fail'), reply.next]).toEqual([0, {}, 'keybuzz status']);
+    expect(collectTexts(reply, 'warn').import ?? '').not.toContain('redis');
     expect(stdout).not.toMatch(/canary|xoxb-|xapp-/);
     const client = new Redis(real.redis.port);
     const keys = await client.keys('*').finally(() => client.disconnect());
@@ -74,8 +74,8 @@ describe('keybuzz doctor', () => {
       HCLOUD_TOKEN: 'wrong',
       KEYBUZZ_SSH_KEY: write('other-key', generateSshKey().private),
     });
-    expect(Object.keys(textsOf(diagnosis, 'fail'))).toEqual(['policy', 'redis', 'slack', 'hetzner', 'ssh-login']);
-    expect(textsOf(diagnosis, 'fail').redis).toContain('Wrong password');
+    expect(Object.keys(collectTexts(diagnosis, 'fail'))).toEqual(['policy', 'redis', 'slack', 'hetzner', 'ssh-login']);
+    expect(collectTexts(diagnosis, 'fail').redis).toContain('Wrong password');
     expect(diagnosis.next).toContain('self: confirm');
   });
 
@@ -87,8 +87,8 @@ describe('keybuzz doctor', () => {
 
   it("names what it can't check without a setting", async () => {
     const diagnosis = await diagnoseWith({ KEYBUZZ_SSH_KEY: '' });
-    expect(Object.keys(textsOf(diagnosis, 'fail'))).toEqual(['ssh-key']);
-    expect(Object.keys(textsOf(diagnosis, 'unknown'))).toEqual([
+    expect(Object.keys(collectTexts(diagnosis, 'fail'))).toEqual(['ssh-key']);
+    expect(Object.keys(collectTexts(diagnosis, 'unknown'))).toEqual([
       'credentials',
       'import',
       'hetzner',

@@ -30,7 +30,7 @@ async function type(args: string[], situation: Situation) {
       },
       hasWorker: () => Promise.resolve(situation.hasWorker ?? true),
     },
-    approversOf: askAnne,
+    findApprovers: askAnne,
     write: (text) => out.push(text),
     writeError: (text) => errors.push(text),
     style: { ...PLAIN, columns: Infinity },

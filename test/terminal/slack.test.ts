@@ -2,7 +2,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { BASE_DEPLOYED } from '../../sandbox/fleet/base.ts';
 import { MODULES } from '../../src/modules/index.ts';
 import { openPlatform, type Platform, type Setup } from '../helpers/platform.ts';
-import { messagesOf, readable, rootsOf } from '../helpers/slack/messages.ts';
+import { findMessages, readable, findRootMessages } from '../helpers/slack/messages.ts';
 
 let grounds: Platform;
 let house: Setup;
@@ -25,7 +25,7 @@ afterEach(async () => {
 });
 
 /** Everything that Slack shows of a run. */
-const shownOf = (runId: string) => messagesOf(house.slack, runId).map(readable).join('\n');
+const readThread = (runId: string) => findMessages(house.slack, runId).map(readable).join('\n');
 
 describe('a run that is started and approved in the terminal', () => {
   it('has one message with a thread in the ops channel, naming requester and approver', async () => {
@@ -35,7 +35,7 @@ describe('a run that is started and approved in the terminal', () => {
     expect(await house.type('olga', 'approve', runId)).toMatchObject({ exit: 4, error: 'KEYBUZZ_SELF_APPROVAL' });
     expect((await house.type('anne', 'approve', runId)).exit).toBe(0);
     await house.reportedInFull(runId);
-    for (const person of ['<@U0OPERATOR>', 'by <@U0APPROVER>']) expect(shownOf(runId)).toContain(person);
+    for (const person of ['<@U0OPERATOR>', 'by <@U0APPROVER>']) expect(readThread(runId)).toContain(person);
   });
 
   it('is reported completely when Slack comes back', async () => {
@@ -43,7 +43,7 @@ describe('a run that is started and approved in the terminal', () => {
     const heal = house.slack.outage();
     const { runId } = await house.type('olga', 'deploy', 'redis');
     expect((await house.type('anne', 'approve', runId)).exit).toBe(0);
-    expect(rootsOf(house.slack, runId)).toEqual([]);
+    expect(findRootMessages(house.slack, runId)).toEqual([]);
     heal();
     await house.reportedInFull(runId);
   });
@@ -51,7 +51,7 @@ describe('a run that is started and approved in the terminal', () => {
   it('continues in the same message after an outage of Slack', async () => {
     await house.openBot();
     const { runId } = await house.type('olga', 'deploy', 'redis');
-    const shown = await house.slack.waitFor(() => rootsOf(house.slack, runId)[0]);
+    const shown = await house.slack.waitFor(() => findRootMessages(house.slack, runId)[0]);
     const heal = house.slack.outage();
     expect((await house.type('anne', 'approve', runId)).exit).toBe(0);
     heal();
@@ -79,7 +79,7 @@ describe('a lock that is held by hand', () => {
     const taken = await house.type('anne', 'unlock', 'redis', '--force', 'Olga is ill');
     expect(taken.exit).toBe(3);
     await house.when(taken, ({ status }) => status === 'waiting-approval');
-    expect(shownOf(taken.runId)).toContain('taken from Olga Operator (disk of redis-02)');
+    expect(readThread(taken.runId)).toContain('taken from Olga Operator (disk of redis-02)');
     expect((await house.type('olga', 'approve', taken.runId)).exit).toBe(0);
     await house.reportedInFull(taken.runId);
     await house.reportedInFull(runId);

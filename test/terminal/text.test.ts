@@ -9,7 +9,7 @@ import {
   formatTime,
   pad,
   paint,
-  widthOf,
+  measureWidth,
 } from '../../src/terminal/text.ts';
 import { PLAIN } from './fixtures.ts';
 
@@ -27,10 +27,10 @@ describe('text for a terminal', () => {
   });
 
   it('keeps within the width, counting wide characters twice', () => {
-    expect(widthOf('é日本')).toBe(5);
+    expect(measureWidth('é日本')).toBe(5);
     fc.assert(
       fc.property(fc.string({ unit: 'grapheme' }), fc.integer({ min: 1, max: 40 }), (text, columns) => {
-        expect(widthOf(clip(text, columns))).toBeLessThanOrEqual(columns);
+        expect(measureWidth(clip(text, columns))).toBeLessThanOrEqual(columns);
       }),
     );
   });

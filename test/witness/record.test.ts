@@ -4,7 +4,7 @@ import { describe, expect, it } from '@jest/globals';
 import { objectionsTo, type WitnessRecord } from '../fleet/witness/record.ts';
 
 /** A client whose writes were acknowledged at these times, and refused in between. The run ends at the last of them. */
-function recordOf(times: number[], lost: number[] = [], end = Math.max(...times)): WitnessRecord {
+function buildRecord(times: number[], lost: number[] = [], end = Math.max(...times)): WitnessRecord {
   const writes = times.flatMap((at) => [
     { value: `${at}`, result: 'acknowledged' as const, at },
     { value: `refused-${at}`, result: 'refused' as const, at: at + 0.05 },
@@ -16,14 +16,14 @@ const PAUSED_FOR_3_S = [0, 0.5, 1, 1.5, 2, 5, 5.5];
 
 describe('the witness', () => {
   it('allows a pause of 1 s more than the run reported, and no more', () => {
-    expect(objectionsTo({ outageSeconds: 2 }, recordOf(PAUSED_FOR_3_S))).toEqual([]);
-    expect(objectionsTo({ outageSeconds: 1.9 }, recordOf(PAUSED_FOR_3_S))).toEqual([
+    expect(objectionsTo({ outageSeconds: 2 }, buildRecord(PAUSED_FOR_3_S))).toEqual([]);
+    expect(objectionsTo({ outageSeconds: 1.9 }, buildRecord(PAUSED_FOR_3_S))).toEqual([
       'client could not write for 3.00 s, not 1.9 s',
     ]);
   });
 
   it('objects to a client that never writes again, whatever the run reported', () => {
-    expect(objectionsTo({}, recordOf(PAUSED_FOR_3_S, [], 21))).toEqual([
+    expect(objectionsTo({}, buildRecord(PAUSED_FOR_3_S, [], 21))).toEqual([
       'client could not write from 5.5 s until the end',
     ]);
   });
@@ -34,7 +34,7 @@ describe('the witness', () => {
     ['long before a kill', 0.5, true, 1],
     ['after a kill', 5, true, 1],
   ])('judges a write that was lost %s', (_, at, mayLoseLastWrites, objections) => {
-    expect(objectionsTo({ mayLoseLastWrites }, recordOf(PAUSED_FOR_3_S, [at]))).toHaveLength(objections);
+    expect(objectionsTo({ mayLoseLastWrites }, buildRecord(PAUSED_FOR_3_S, [at]))).toHaveLength(objections);
   });
 
   it('imports nothing of KeyBuzz', () => {

@@ -46,7 +46,7 @@ export function inputsIn(text: string): Inputs {
 }
 
 /** What a wrapped script prints before it starts. */
-export function markerOf(stdin: string): string {
+export function findMarker(stdin: string): string {
   return `\nKEYBUZZ ${/^printf .*KEYBUZZ.* (\S+)$/m.exec(stdin)?.[1] ?? ''}\n`;
 }
 

@@ -1,7 +1,7 @@
 import ssh2 from 'ssh2';
 import type { AuthContext, Connection, ParsedKey, ServerChannel } from 'ssh2';
 import { openLine, type Line } from './line.ts';
-import { markerOf } from './shell.ts';
+import { findMarker } from './shell.ts';
 
 /** A program to execute: its script from standard input, and where its output goes. */
 export interface Execution {
@@ -75,7 +75,7 @@ async function runChannel(channel: ServerChannel, command: string, serving: Serv
   const stdin = await readScript(channel, command, serving);
   if (stdin === undefined) return;
   const isStarted = serving.isShellBroken?.() !== true;
-  if (isStarted) write(markerOf(stdin));
+  if (isStarted) write(findMarker(stdin));
   const status = isStarted ? await serving.execute({ stdin, write, signal: closed.signal }) : 0;
   if (closed.signal.aborted) return;
   channel.exit(status);

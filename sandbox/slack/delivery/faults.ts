@@ -40,7 +40,7 @@ export interface Faults {
   take: (method: string, params: Json) => FaultEffect | undefined;
 }
 
-function effectOf(fault: Fault): FaultEffect {
+function toEffect(fault: Fault): FaultEffect {
   switch (fault.kind) {
     case '429': {
       const headers = { 'retry-after': String(fault.retryAfterS ?? 1), 'content-type': 'application/json' };
@@ -94,7 +94,7 @@ export function createFaults(): Faults {
       }
       entry.left -= 1;
       if (entry.left <= 0) entries = entries.filter((each) => each !== entry);
-      return effectOf(entry.fault);
+      return toEffect(entry.fault);
     },
   };
 }

@@ -1,5 +1,5 @@
 import type { Block, Channel, Element, Json, Message, User, View } from '../model.ts';
-import { stateOf, valueOf, type Choice, type Choices } from '../people/state.ts';
+import { readState, readValue, type Choice, type Choices } from '../people/state.ts';
 import { wireMessage } from '../store.ts';
 import { isInteractive, without } from '../validation/blocks.ts';
 import { newResponseUrl, type World } from '../world.ts';
@@ -57,7 +57,7 @@ function action(world: World, target: { block: Block; element: Element }, choice
     ...(element.type === 'button'
       ? { text, ...(value === undefined ? {} : { value }), ...(style ? { style } : {}) }
       : {}),
-    ...(isInteractive(element.type) ? valueOf(element, choice) : {}),
+    ...(isInteractive(element.type) ? readValue(element, choice) : {}),
     action_ts: world.nextTs(),
   };
 }
@@ -89,7 +89,7 @@ export function messageActionPayload(world: World, actor: Actor, interaction: Me
     },
     channel: { id: message.channel, name: channel?.is_im === true ? 'directmessage' : channel?.name },
     ...(ephemeral ? {} : { message: wireMessage(world, message) }),
-    state: stateOf(message.blocks ?? [], interaction.state),
+    state: readState(message.blocks ?? [], interaction.state),
     response_url: newResponseUrl(world, { userId: actor.user.id, channel: message.channel, original, ...thread }),
     actions: [action(world, target, interaction.choice)],
   };

@@ -1,4 +1,4 @@
-import { contentOf } from '../methods/chat.ts';
+import { parseContent } from '../methods/chat.ts';
 import { SlackError, type Json, type Message, type ResponseUrl } from '../model.ts';
 import { addEphemeral, addMessage, appMessage, findMessage, removeMessage, replaceMessage } from '../store.ts';
 import { asText, without } from '../validation/blocks.ts';
@@ -18,7 +18,7 @@ export function respond(
     dropOriginal(world, url.channel, url.original);
     return undefined;
   }
-  const checked = contentOf({ ...params, text: asText(params.text) });
+  const checked = parseContent({ ...params, text: asText(params.text) });
   if (params.replace_original === true && url.original) return replaceOriginal(world, url, checked);
   const thread = asText(params.thread_ts);
   const message = {
@@ -41,7 +41,7 @@ function dropOriginal(world: World, channel: string, original: { ts: string; eph
 function replaceOriginal(
   world: World,
   url: Pick<ResponseUrl, 'channel' | 'original'>,
-  content: ReturnType<typeof contentOf>,
+  content: ReturnType<typeof parseContent>,
 ): Message | undefined {
   const ts = url.original?.ts ?? '';
   const merge = (old: Message): Message => ({ ...without(old, 'blocks'), ...content });

@@ -5,11 +5,11 @@ import {
   addEphemeral,
   addMessage,
   appMessage,
-  channelOf,
+  lookUpChannel,
   directChannel,
   findMessage,
   replaceMessage,
-  threadOf,
+  listThread,
   visibleChannel,
   wireMessage,
 } from '../store.ts';
@@ -38,7 +38,7 @@ interface Content {
 }
 
 /** Validates a message's content; throws Slack's error. Blocks or text may be missing, but not both. */
-export function contentOf(given: Content): Pick<Message, 'text' | 'blocks' | 'attachments' | 'metadata'> {
+export function parseContent(given: Content): Pick<Message, 'text' | 'blocks' | 'attachments' | 'metadata'> {
   if (given.blocks === BROKEN) throw new SlackError('invalid_blocks_format');
   if (given.attachments === BROKEN) throw new SlackError('invalid_attachments');
   const hasBlocks = Array.isArray(given.blocks) && given.blocks.length > 0;
@@ -78,7 +78,7 @@ function postableChannel(world: World, name: string): Channel {
 
 /** Finds one of the app's own messages; throws `fault` for anybody else's. */
 function ownMessage(world: World, channelId: string, ts: string, fault: string): Message {
-  const channel = channelOf(world, channelId);
+  const channel = lookUpChannel(world, channelId);
   if (channel?.id !== channelId) throw new SlackError('channel_not_found');
   const message = findMessage(world, channelId, ts);
   if (!message) throw new SlackError('message_not_found');
@@ -94,7 +94,7 @@ function threadFor(world: World, channel: Channel, ts: string | undefined): stri
   if (ts === undefined) return undefined;
   const root = findMessage(world, channel.id, ts);
   if (root) return root.thread_ts ?? root.ts;
-  return threadOf(world, channel.id, ts).length > 0 ? ts : undefined;
+  return listThread(world, channel.id, ts).length > 0 ? ts : undefined;
 }
 
 const postMessage = method({
@@ -110,7 +110,7 @@ const postMessage = method({
   }),
   run: (params, world) => {
     const channel = postableChannel(world, params.channel);
-    const checked = contentOf(params);
+    const checked = parseContent(params);
     const thread = threadFor(world, channel, params.thread_ts);
     const message: Message = {
       ...appMessage(world, channel.id, ''),
@@ -135,7 +135,7 @@ const update = method({
   run: (params, world) => {
     const old = ownMessage(world, params.channel, params.ts, 'cant_update_message');
     if ((params.text ?? '').length > UPDATE_TEXT_MAX) throw new SlackError('msg_too_long');
-    const checked = contentOf(params);
+    const checked = parseContent(params);
     // Omitted fields keep their value, but blocks are removed if there is a text (docs of chat.update).
     const kept = params.text === undefined ? old : without(old, 'blocks');
     const edited = { user: world.app.botUserId, ts: world.nextTs() };
@@ -154,7 +154,7 @@ const postEphemeral = method({
     if (!channel.members.includes(params.user)) throw new SlackError('user_not_in_channel');
     const message = {
       ...appMessage(world, channel.id, ''),
-      ...contentOf(params),
+      ...parseContent(params),
       visibleTo: params.user,
       ...(params.thread_ts === undefined ? {} : { thread_ts: params.thread_ts }),
     };

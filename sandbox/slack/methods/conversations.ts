@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { count, flag, method, word, type Method } from '../method.ts';
 import { SlackError, type Channel, type Json, type Message } from '../model.ts';
-import { findMessage, joinedChannel, messagesOf, threadOf, visibleChannel, wireMessage } from '../store.ts';
+import { findMessage, joinedChannel, listMessages, listThread, visibleChannel, wireMessage } from '../store.ts';
 import type { World } from '../world.ts';
 
 /** Slack's default page size. */
@@ -74,7 +74,7 @@ export const conversationMethods: Record<string, Method> = {
     params: z.object(page),
     run: (params, world) => {
       const channel = joinedChannel(world, params.channel);
-      return paginate(world, messagesOf(world, channel.id).filter(inChannel).reverse(), params);
+      return paginate(world, listMessages(world, channel.id).filter(inChannel).reverse(), params);
     },
   }),
   'conversations.replies': method({
@@ -84,7 +84,7 @@ export const conversationMethods: Record<string, Method> = {
     params: z.object({ ...page, ts: word }),
     run: (params, world) => {
       const channel = joinedChannel(world, params.channel);
-      const thread = threadOf(world, channel.id, findMessage(world, channel.id, params.ts)?.thread_ts ?? params.ts);
+      const thread = listThread(world, channel.id, findMessage(world, channel.id, params.ts)?.thread_ts ?? params.ts);
       if (thread.length === 0) throw new SlackError('thread_not_found');
       return paginate(world, thread, params);
     },

@@ -3,10 +3,10 @@ import { count, method, nested, word, type Method } from '../method.ts';
 import { SlackError, type SlackFile } from '../model.ts';
 import { addMessage, appMessage, joinedChannel } from '../store.ts';
 import { announce, newId, type World } from '../world.ts';
-import { contentOf } from './chat.ts';
+import { parseContent } from './chat.ts';
 
 /** The first part of a multipart body, or the whole body if it isn't multipart. */
-function partOf(upload: { body: Buffer; contentType: string }): Buffer {
+function readFirstPart(upload: { body: Buffer; contentType: string }): Buffer {
   const boundary = /boundary="?([^";]+)"?/.exec(upload.contentType)?.[1];
   if (boundary === undefined) return upload.body;
   const start = upload.body.indexOf('\r\n\r\n') + 4;
@@ -18,7 +18,7 @@ function partOf(upload: { body: Buffer; contentType: string }): Buffer {
 export function storeUpload(world: World, id: string, upload: { body: Buffer; contentType: string }): boolean {
   const file = world.files.get(id);
   if (file?.state !== 'asked') return false;
-  world.files.set(id, { ...file, content: partOf(upload), state: 'uploaded' });
+  world.files.set(id, { ...file, content: readFirstPart(upload), state: 'uploaded' });
   return true;
 }
 
@@ -44,7 +44,7 @@ function complete(params: z.output<typeof completeParams>, world: World): Record
     };
   });
   const text = params.initial_comment ?? '';
-  const content = params.blocks === undefined ? { text } : contentOf({ text, blocks: params.blocks });
+  const content = params.blocks === undefined ? { text } : parseContent({ text, blocks: params.blocks });
   for (const file of shared) world.files.set(file.id, file);
   if (channel) {
     const thread = params.thread_ts === undefined ? {} : { thread_ts: params.thread_ts };

@@ -1,6 +1,6 @@
 import type { Ack, Dispatcher, Outcome } from '../delivery/delivery.ts';
 import { SandboxError, SlackError, type Channel, type Json, type Message, type User } from '../model.ts';
-import { channelOf, directChannel } from '../store.ts';
+import { lookUpChannel, directChannel } from '../store.ts';
 import { newTrigger, type World } from '../world.ts';
 import type { Choice, Choices } from './state.ts';
 
@@ -99,7 +99,7 @@ export function carryOut<T>(context: PersonContext, label: string, work: () => T
 export function channelFor(context: PersonContext, name: string): Channel {
   const { world, user } = context;
   if (name === '@bot') return directChannel(world, user.id);
-  const channel = channelOf(world, name);
+  const channel = lookUpChannel(world, name);
   if (!channel) {
     const there = [...world.channels.values()].map((each) => `#${each.name}`).join(', ');
     throw new SandboxError('no_channel', `There is no channel ${name}; there are: ${there}.`);

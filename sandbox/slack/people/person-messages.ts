@@ -57,15 +57,15 @@ function onScreen(context: PersonContext, message: Message, stale: boolean): Mes
 }
 
 /** All blocks of a message, including its attachments. */
-function blocksOf(message: Message): Block[] {
+function listBlocks(message: Message): Block[] {
   const attached = (message.attachments ?? []).flatMap((each) => (each.blocks ?? []) as Block[]);
   return [...(message.blocks ?? []), ...attached];
 }
 
 function elementIn(message: Message, actionId: string, blockId?: string): { block: Block; element: Element } {
-  const found = findElement(blocksOf(message), actionId, blockId);
+  const found = findElement(listBlocks(message), actionId, blockId);
   if (found) return found;
-  const there = actionIds(blocksOf(message)).join(', ') || 'nothing to click';
+  const there = actionIds(listBlocks(message)).join(', ') || 'nothing to click';
   throw new SandboxError('no_element', `The message "${message.text}" has no ${actionId}; it has: ${there}.`);
 }
 

@@ -11,7 +11,7 @@ import {
   type Delivery,
   type PersonContext,
 } from './person-hands.ts';
-import { formErrors, stateOf, type Choices } from './state.ts';
+import { formErrors, readState, type Choices } from './state.ts';
 import { applySubmission, closeView, type SubmissionResult } from './view-stack.ts';
 
 /** The current version of a view that the person has open. */
@@ -41,7 +41,7 @@ export async function clickInView(
     const there = actionIds(now.blocks).join(', ') || 'nothing to click';
     throw new SandboxError('no_element', `The view ${now.callback_id} has no ${actionId}; it has: ${there}.`);
   }
-  const shown = { ...now, state: stateOf(now.blocks, options.state) };
+  const shown = { ...now, state: readState(now.blocks, options.state) };
   const interaction = { view: shown, target, choice: options.choice };
   const make = (triggerId: string): Json => payloads.viewActionPayload(world, { user, triggerId }, interaction);
   const delivery = await send(context, `click ${actionId} in ${now.callback_id}`, make, options);
@@ -58,7 +58,7 @@ export async function submitView(
 ): Promise<Delivery & SubmissionResult> {
   const { world, user } = context;
   const now = currentView(context, view);
-  const state = stateOf(now.blocks, values);
+  const state = readState(now.blocks, values);
   const faults = formErrors(now.blocks, state);
   if (faults.length > 0) {
     throw new SandboxError('form_incomplete', `${now.callback_id} can't be submitted: ${faults.join('; ')}.`);

@@ -1,5 +1,5 @@
 import { SandboxError, type Block, type Element, type Json } from '../model.ts';
-import { asJson, asList, asText, elementsOf, flatBlocks } from '../validation/blocks.ts';
+import { asJson, asList, asText, listElements, flatBlocks } from '../validation/blocks.ts';
 
 /** The input for an element: a text, an option's value, an ID, a date, or several of them. */
 export type Choice = string | number | readonly string[] | null;
@@ -32,29 +32,29 @@ const FIELDS: Record<string, { chosen: string; initial: string; kind: 'plain' | 
   rich_text_input: { chosen: 'rich_text_value', initial: 'initial_value', kind: 'plain' },
 };
 
-function optionsOf(element: Element): Json[] {
+function listOptions(element: Element): Json[] {
   return [...asList(element.options), ...asList(element.option_groups).flatMap((group) => asList(group.options))];
 }
 
 function option(element: Element, value: string): Json {
-  const known = optionsOf(element).find((each) => each.value === value);
+  const known = listOptions(element).find((each) => each.value === value);
   if (known) return known;
   if (element.type.includes('external')) return { text: { type: 'plain_text', text: value }, value };
-  const there = optionsOf(element).map((each) => asText(each.value));
+  const there = listOptions(element).map((each) => asText(each.value));
   throw new SandboxError('no_option', `${element.action_id} has no option "${value}"; it has: ${there.join(', ')}.`);
 }
 
-function listOf(choice: Choice): string[] {
+function toList(choice: Choice): string[] {
   if (choice === null) return [];
   return typeof choice === 'object' ? [...choice] : [String(choice)];
 }
 
 /** An element's current value (`{selected_option: …}`): the choice or, without one, the initial value. */
-export function valueOf(element: Element, choice?: Choice): Json {
+export function readValue(element: Element, choice?: Choice): Json {
   const field = FIELDS[element.type];
   if (!field) return {};
-  if (choice === undefined) return { [field.chosen]: element[field.initial] ?? emptyOf(field.kind) };
-  const texts = listOf(choice);
+  if (choice === undefined) return { [field.chosen]: element[field.initial] ?? getEmptyValue(field.kind) };
+  const texts = toList(choice);
   const [first] = texts;
   switch (field.kind) {
     case 'plain':
@@ -68,22 +68,22 @@ export function valueOf(element: Element, choice?: Choice): Json {
   }
 }
 
-function emptyOf(kind: 'plain' | 'option' | 'options' | 'list'): unknown {
+function getEmptyValue(kind: 'plain' | 'option' | 'options' | 'list'): unknown {
   return kind === 'options' || kind === 'list' ? [] : null;
 }
 
 /** `state.values` of a message or view, as Slack sends it: the current value of every stateful element. */
-export function stateOf(blocks: readonly Block[], choices: Choices = {}): { values: Record<string, Json> } {
+export function readState(blocks: readonly Block[], choices: Choices = {}): { values: Record<string, Json> } {
   const values: Record<string, Json> = {};
   const used = new Set<string>();
   for (const block of flatBlocks(blocks)) {
-    for (const element of elementsOf(block)) {
+    for (const element of listElements(block)) {
       if (!FIELDS[element.type] || element.type === 'overflow') continue;
       const key = element.action_id in choices ? element.action_id : block.block_id;
       used.add(key);
       values[block.block_id] ??= {};
       Object.assign(values[block.block_id] ?? {}, {
-        [element.action_id]: { type: element.type, ...valueOf(element, choices[key]) },
+        [element.action_id]: { type: element.type, ...readValue(element, choices[key]) },
       });
     }
   }

@@ -3,7 +3,7 @@ import { SlackError, type Json, type View } from '../model.ts';
 import { asJson, asText, withIds } from '../validation/blocks.ts';
 import { checkView } from '../validation/view-limits.ts';
 import { announce, newId, type World } from '../world.ts';
-import { stateOf } from './state.ts';
+import { readState } from './state.ts';
 
 /** Slack's limit of stacked modals. */
 const STACK_MAX = 3;
@@ -25,7 +25,7 @@ export function makeView(world: World, given: Json, old?: View): View {
     external_id: asText(given.external_id),
     private_metadata: asText(given.private_metadata),
     blocks,
-    state: stateOf(blocks),
+    state: readState(blocks),
     root_view_id: old?.root_view_id ?? id,
     previous_view_id: old?.previous_view_id ?? null,
     app_id: app.appId,
@@ -40,7 +40,7 @@ export function makeView(world: World, given: Json, old?: View): View {
 }
 
 /** The stack that contains this view, and whose it is. */
-export function stackOf(world: World, viewId: string): { userId: string; stack: View[] } | undefined {
+export function findStack(world: World, viewId: string): { userId: string; stack: View[] } | undefined {
   for (const [userId, stack] of world.modals) {
     if (stack.some((view) => view.id === viewId)) return { userId, stack };
   }
@@ -82,7 +82,7 @@ export function findView(
 
 /** Replaces an open modal. */
 export function replaceView(world: World, old: View, given: Json): View {
-  const place = stackOf(world, old.id);
+  const place = findStack(world, old.id);
   if (!place) throw new SlackError('not_found');
   const view = makeView(world, checkView(given, 'modal'), old);
   world.modals.set(
@@ -95,7 +95,7 @@ export function replaceView(world: World, old: View, given: Json): View {
 
 /** Closes this modal or, with `all`, the whole stack. */
 export function closeView(world: World, view: View, all = false): void {
-  const place = stackOf(world, view.id);
+  const place = findStack(world, view.id);
   if (!place) return;
   const rest = all ? [] : place.stack.filter((each) => each.id !== view.id);
   world.modals.set(place.userId, rest);
@@ -113,7 +113,7 @@ export interface SubmissionResult {
 
 /** Carries out the ack of a submission; throws SlackError if Slack would reject it. */
 export function applySubmission(world: World, view: View, payload: Json): SubmissionResult {
-  const userId = stackOf(world, view.id)?.userId ?? '';
+  const userId = findStack(world, view.id)?.userId ?? '';
   const resultWith = (responseAction: SubmissionResult['responseAction'], errors = {}): SubmissionResult => {
     const top = world.modals.get(userId)?.at(-1);
     return { responseAction, errors, ...(top ? { view: top } : {}) };

@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import { SlackError, type Json } from '../model.ts';
 import { blockOn, type Surface } from './block-shapes.ts';
-import { asJson, asList, asText, elementsOf, flatBlocks } from './blocks.ts';
-import { all, errorsOf, list, type Check } from './check.ts';
+import { asJson, asList, asText, listElements, flatBlocks } from './blocks.ts';
+import { all, collectErrors, list, type Check } from './check.ts';
 
 const BLOCKS_MAX: Readonly<Record<Surface, number>> = { message: 50, modal: 100, home: 100 };
 /** Total text length of a message's markdown blocks. */
@@ -16,7 +16,7 @@ const uniqueIds: Check = (blocks, at, note) => {
     if (blockIds.has(blockId)) note(`\`block_id\` "${blockId}" already exists`, `${at}/${index}/block_id`);
     if (blockId !== '') blockIds.add(blockId);
     const actionIds = new Set<string>();
-    elementsOf(block).forEach((element, place) => {
+    listElements(block).forEach((element, place) => {
       const actionId = asText(element.action_id);
       if (actionIds.has(actionId)) {
         note(`\`action_id\` "${actionId}" already exists`, `${at}/${index}/elements/${place}/action_id`);
@@ -51,7 +51,7 @@ export function validationError(error: string, faults: readonly string[]): Slack
 /** Throws `invalid_blocks` with all errors in a message's blocks; `pointer` is their place in the request. */
 export function checkMessageBlocks(blocks: unknown, pointer: string): void {
   if (!Array.isArray(blocks)) throw new SlackError('invalid_blocks_format');
-  const faults = errorsOf(blocksOn('message', 0), blocks, pointer);
+  const faults = collectErrors(blocksOn('message', 0), blocks, pointer);
   if (faults.length > 0) throw validationError('invalid_blocks', faults);
 }
 

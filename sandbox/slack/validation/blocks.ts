@@ -65,7 +65,7 @@ function possibleElements(block: Json): Json[] {
 }
 
 /** The interactive elements of a block. */
-export function elementsOf(block: Json): Element[] {
+export function listElements(block: Json): Element[] {
   const own = possibleElements(block).filter((each) => isInteractive(asText(each.type)));
   return own as unknown as Element[];
 }
@@ -87,7 +87,7 @@ export function withIds(blocks: unknown): Block[] {
   const copy = structuredClone(z.array(z.looseObject({ type: z.string() })).parse(blocks ?? []));
   for (const block of flatBlocks(copy)) {
     if (typeof block.block_id !== 'string' || block.block_id === '') block.block_id = newId();
-    for (const element of elementsOf(block)) {
+    for (const element of listElements(block)) {
       if (typeof element.action_id !== 'string' || element.action_id === '') element.action_id = newId();
     }
   }
@@ -102,7 +102,7 @@ export function findElement(
 ): { block: Block; element: Element } | undefined {
   for (const block of flatBlocks(blocks)) {
     if (blockId !== undefined && block.block_id !== blockId) continue;
-    const element = elementsOf(block).find((each) => each.action_id === actionId);
+    const element = listElements(block).find((each) => each.action_id === actionId);
     if (element) return { block, element };
   }
   return undefined;
@@ -110,5 +110,5 @@ export function findElement(
 
 /** All action_ids in these blocks, for error messages. */
 export function actionIds(blocks: readonly Block[]): string[] {
-  return flatBlocks(blocks).flatMap((block) => elementsOf(block).map((element) => element.action_id));
+  return flatBlocks(blocks).flatMap((block) => listElements(block).map((element) => element.action_id));
 }

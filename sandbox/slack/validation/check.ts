@@ -98,7 +98,7 @@ export function all(...checks: readonly Check[]): Check {
 /**
  * Runs a check and returns errors in Slack's format: `must be less than 25 characters [json-pointer:/view/title/text]`.
  */
-export function errorsOf(check: Check, value: unknown, at: string): string[] {
+export function collectErrors(check: Check, value: unknown, at: string): string[] {
   const faults: string[] = [];
   check(value, at, (message, place) => faults.push(`${message} [json-pointer:${place}]`));
   return faults;

@@ -2,7 +2,7 @@ import { SlackError, type Json } from '../model.ts';
 import { id, plain } from './block-elements.ts';
 import { blocksOn, validationError } from './block-limits.ts';
 import { asJson, asList } from './blocks.ts';
-import { all, anything, bool, errorsOf, record, str, type Check, type Shape } from './check.ts';
+import { all, anything, bool, collectErrors, record, str, type Check, type Shape } from './check.ts';
 
 const base: Shape = {
   type: anything,
@@ -44,7 +44,7 @@ export function checkView(given: unknown, type: 'modal' | 'home'): Json {
   const view = asJson(given);
   if (!view) throw new SlackError('invalid_arguments');
   const wrongType = view.type === type ? [] : [`unsupported type: ${String(view.type)} [json-pointer:/view/type]`];
-  const faults = [...wrongType, ...errorsOf(VIEWS[type], view, '/view')];
+  const faults = [...wrongType, ...collectErrors(VIEWS[type], view, '/view')];
   if (faults.length > 0) throw validationError('invalid_arguments', faults);
   return view;
 }

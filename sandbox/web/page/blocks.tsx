@@ -3,7 +3,7 @@ import { Message, type Block as LibraryBlock } from 'slack-blocks-to-jsx';
 import type { Block } from '../../slack/model.ts';
 import { Confirm, type ConfirmSpec } from './dialog.tsx';
 import type { InteractiveElement } from './elements.ts';
-import { Field, initialOf, type InputBlock } from './field.tsx';
+import { Field, readInitialValue, type InputBlock } from './field.tsx';
 import { useWorkspace } from './workspace.ts';
 
 /** Called when somebody uses an element. `choice`: the value of the chosen option, for menus. */
@@ -19,7 +19,7 @@ export interface BlocksProps {
   errors?: Readonly<Record<string, string>>;
 }
 
-function confirmOf({ confirm }: InteractiveElement): ConfirmSpec | undefined {
+function readConfirm({ confirm }: InteractiveElement): ConfirmSpec | undefined {
   if (confirm === undefined) return undefined;
   const { title, text, confirm: yes, deny } = confirm;
   return { title: title.text, text: text.text, yes: yes.text, no: deny.text, isDanger: confirm.style === 'danger' };
@@ -27,7 +27,7 @@ function confirmOf({ confirm }: InteractiveElement): ConfirmSpec | undefined {
 
 function ButtonElement({ element, onClick }: { element: InteractiveElement; onClick: () => void }) {
   const [isAsking, setAsking] = useState(false);
-  const confirm = confirmOf(element);
+  const confirm = readConfirm(element);
   if (element.url !== undefined) {
     return (
       <a className={`button ${element.style ?? ''}`} data-action={element.action_id} href={element.url}>
@@ -97,7 +97,7 @@ function InputOf({ block, props }: { block: InputBlock; props: BlocksProps }) {
   return (
     <Field
       block={block}
-      value={values[action] ?? initialOf(block.element)}
+      value={values[action] ?? readInitialValue(block.element)}
       onValue={(value) => onValue(action, value)}
       error={errors[block.block_id]}
     />

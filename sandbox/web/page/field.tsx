@@ -10,7 +10,7 @@ export interface InputBlock extends Block {
 }
 
 /** A field's initial value, in the format in which it is submitted: text, an option's value, or epoch seconds. */
-export function initialOf(element: InteractiveElement): string {
+export function readInitialValue(element: InteractiveElement): string {
   const { initial_value: text, initial_option: option, initial_date_time: seconds } = element;
   return text ?? option?.value ?? (seconds === undefined ? '' : String(seconds));
 }
@@ -23,7 +23,7 @@ function localTime(seconds: string): string {
 }
 
 /** The chosen time in epoch seconds; empty for none. */
-function secondsOf(local: string): string {
+function toEpochSeconds(local: string): string {
   const ms = new Date(local).getTime();
   return Number.isNaN(ms) ? '' : String(Math.floor(ms / 1000));
 }
@@ -87,7 +87,7 @@ function ControlOf({ block, value, onValue, error }: FieldProps): ReactNode {
           {...shared}
           type="datetime-local"
           defaultValue={localTime(value)}
-          onChange={({ target }) => onValue(secondsOf(target.value))}
+          onChange={({ target }) => onValue(toEpochSeconds(target.value))}
         />
       );
     case 'plain_text_input':

@@ -1,6 +1,6 @@
 import type { SeenFile, SeenMessage, SeenUser } from '../protocol.ts';
 import { Blocks, Text, type OnAction } from './blocks.tsx';
-import { timeOf, userOf, useWorkspace } from './workspace.ts';
+import { formatTime, findUser, useWorkspace } from './workspace.ts';
 
 export function Avatar({ user }: { user: SeenUser }) {
   const letters = user.realName
@@ -38,7 +38,7 @@ export interface MessageProps {
 export function MessageItem({ message, replies = [], root, onThread }: MessageProps) {
   const { seen, act, notify } = useWorkspace();
   const { channel, ts } = message;
-  const user = userOf(seen, message.user);
+  const user = findUser(seen, message.user);
   const click = async (clicked: Parameters<OnAction>[0]) => {
     const { error } = await act({ do: 'click', channel, ts, ...clicked });
     if (error !== undefined) notify(error);
@@ -50,7 +50,7 @@ export function MessageItem({ message, replies = [], root, onThread }: MessagePr
         {message.isEphemeral && <p className="muted">Only visible to you</p>}
         <header>
           <strong>{user.realName}</strong> {user.isBot && <span className="tag">APP</span>}{' '}
-          <time className="muted">{timeOf(ts)}</time> {message.isEdited && <span className="muted">(edited)</span>}
+          <time className="muted">{formatTime(ts)}</time> {message.isEdited && <span className="muted">(edited)</span>}
         </header>
         {root !== undefined && <p className="muted thread-root">replied to a thread: {root.text}</p>}
         {message.blocks.length > 0 ? (
@@ -64,7 +64,7 @@ export function MessageItem({ message, replies = [], root, onThread }: MessagePr
         {onThread !== undefined && replies.length > 0 && (
           <button type="button" className="thread-link" onClick={onThread}>
             {replies.length === 1 ? '1 reply' : `${replies.length} replies`}
-            <span className="muted"> last reply {timeOf(replies.at(-1)?.ts ?? ts)}</span>
+            <span className="muted"> last reply {formatTime(replies.at(-1)?.ts ?? ts)}</span>
           </button>
         )}
       </div>

@@ -2,7 +2,7 @@ import { useState } from 'react';
 import type { SeenView } from '../protocol.ts';
 import { Blocks } from './blocks.tsx';
 import { Dialog } from './dialog.tsx';
-import { initialOf, type InputBlock } from './field.tsx';
+import { readInitialValue, type InputBlock } from './field.tsx';
 import { useWorkspace } from './workspace.ts';
 
 /** Errors for empty required fields, worded like Slack's own client, which checks them before it submits. */
@@ -10,7 +10,7 @@ function missing(view: SeenView, values: Record<string, string>): Record<string,
   const empty = view.blocks.filter((block) => {
     if (block.type !== 'input' || block.optional === true) return false;
     const { element } = block as InputBlock;
-    return (values[element.action_id] ?? initialOf(element)) === '';
+    return (values[element.action_id] ?? readInitialValue(element)) === '';
   });
   return Object.fromEntries(empty.map((block) => [block.block_id, 'Please complete this required field.']));
 }

@@ -1,6 +1,6 @@
 import { Avatar } from './message.tsx';
 import { Tour } from './tour.tsx';
-import { userOf, useWorkspace } from './workspace.ts';
+import { findUser, useWorkspace } from './workspace.ts';
 
 export interface TopProps {
   title: string;
@@ -17,7 +17,7 @@ export function Top({ title, onMenu, hasFaults, onFaults, onTheme }: TopProps) {
   return (
     <header className="top">
       <button type="button" className="plain menu" aria-label="Channels and people" onClick={onMenu}>
-        ☰ <Avatar user={userOf(seen, seen.me)} />
+        ☰ <Avatar user={findUser(seen, seen.me)} />
       </button>
       <h2>{title}</h2>
       <span className="label">{seen.label}</span>

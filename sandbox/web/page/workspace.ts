@@ -21,11 +21,11 @@ export function useWorkspace(): Workspace {
 }
 
 /** Finds a user; an unknown one is shown by ID. */
-export function userOf(seen: Seen, id: string): SeenUser {
+export function findUser(seen: Seen, id: string): SeenUser {
   return seen.users.find((user) => user.id === id) ?? { id, name: id, realName: id, isBot: false };
 }
 
 /** `14:05` in the reader's time zone, from a message's ts (seconds). */
-export function timeOf(ts: string): string {
+export function formatTime(ts: string): string {
   return new Date(Number(ts) * 1000).toLocaleTimeString([], { timeStyle: 'short' });
 }

@@ -17,12 +17,12 @@ export interface AckParts {
 }
 
 /** The envelope's body, which can be anything. */
-function bodyOf({ body }: ReceiverEvent): Record<string, unknown> {
+function readBody({ body }: ReceiverEvent): Record<string, unknown> {
   return typeof body === 'object' && (body as unknown) !== null ? body : {};
 }
 
 function fallbackFor(event: ReceiverEvent): unknown {
-  const { command } = bodyOf(event);
+  const { command } = readBody(event);
   if (typeof command !== 'string') return undefined;
   return {
     response_type: 'ephemeral',
@@ -58,7 +58,7 @@ export function guardAcks(app: App, { logger, nowMs, onAck }: AckParts): void {
       }
     };
 
-    const { type, command } = bodyOf(event);
+    const { type, command } = readBody(event);
     const isEvent = type === 'event_callback';
     try {
       await processEvent({ ...event, ack: isEvent ? () => Promise.resolve() : ack });

@@ -47,7 +47,7 @@ const SECRET_URLS = [
 
 const redactTokens = createRedact();
 
-function sentenceOf(parts: readonly unknown[]): string {
+function joinLogParts(parts: readonly unknown[]): string {
   const text = parts.map((part) => (typeof part === 'string' ? part : inspect(part, { depth: 3, breakLength: 200 })));
   const clean = redactTokens(text.join(' '));
   return SECRET_URLS.reduce((sentence, pattern) => sentence.replace(pattern, '$1[REDACTED]'), clean);
@@ -58,9 +58,9 @@ export function boltLogger(logger: Pino): Logger {
   const child = logger.child({ part: 'slack' });
   return {
     debug: () => undefined,
-    info: (...parts: unknown[]) => child.debug(sentenceOf(parts)),
-    warn: (...parts: unknown[]) => child.warn(sentenceOf(parts)),
-    error: (...parts: unknown[]) => child.error(sentenceOf(parts)),
+    info: (...parts: unknown[]) => child.debug(joinLogParts(parts)),
+    warn: (...parts: unknown[]) => child.warn(joinLogParts(parts)),
+    error: (...parts: unknown[]) => child.error(joinLogParts(parts)),
     setLevel: () => undefined,
     getLevel: () => LogLevel.INFO,
     setName: () => undefined,

@@ -97,14 +97,14 @@ interface Burst {
  */
 function createBursts(nowMs: () => number) {
   const calls = new Map<string, { underWay: number; answeredAt: number[] }>();
-  const callsOf = ({ key, spanMs }: Burst) => {
+  const countRecentCalls = ({ key, spanMs }: Burst) => {
     const { underWay = 0, answeredAt = [] } = calls.get(key) ?? {};
     return { underWay, answeredAt: answeredAt.filter((at) => at + spanMs > nowMs()) };
   };
   return {
     /** 0, or the milliseconds until one more call may be allowed. */
     waitMs(burst: Burst): number {
-      const { underWay, answeredAt } = callsOf(burst);
+      const { underWay, answeredAt } = countRecentCalls(burst);
       const excess = underWay + answeredAt.length - burst.max;
       if (excess < 0) return 0;
       const frees = answeredAt[excess];
@@ -112,15 +112,15 @@ function createBursts(nowMs: () => number) {
     },
     /** Counts a call; the returned function undoes that, for a call that was not made. */
     take(burst: Burst): () => void {
-      const { underWay, answeredAt } = callsOf(burst);
+      const { underWay, answeredAt } = countRecentCalls(burst);
       calls.set(burst.key, { underWay: underWay + 1, answeredAt });
       return () => {
-        const now = callsOf(burst);
+        const now = countRecentCalls(burst);
         calls.set(burst.key, { ...now, underWay: now.underWay - 1 });
       };
     },
     answered(burst: Burst): void {
-      const { underWay, answeredAt } = callsOf(burst);
+      const { underWay, answeredAt } = countRecentCalls(burst);
       calls.set(burst.key, { underWay: Math.max(0, underWay - 1), answeredAt: [...answeredAt, nowMs()] });
     },
   };

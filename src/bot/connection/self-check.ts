@@ -3,7 +3,7 @@ import { pino } from 'pino';
 import type { BotConfig } from '../../config/index.ts';
 import { ConfigError } from '../../core/errors.ts';
 import { boltLogger, createClients } from './clients.ts';
-import { slackErrorKindOf, slackError } from './slack-errors.ts';
+import { classifySlackError, slackError } from './slack-errors.ts';
 import { connectionError } from './socket-mode.ts';
 
 /**
@@ -33,7 +33,7 @@ export interface Workspace {
 }
 
 /** A person's workspace. On Enterprise Grid, Slack names our organization in some payloads and our workspace in others. */
-export function teamOf({ team, enterprise }: Workspace, teamId: string): string {
+export function resolveTeam({ team, enterprise }: Workspace, teamId: string): string {
   return teamId === enterprise ? team : teamId;
 }
 
@@ -53,7 +53,7 @@ async function checkToken(client: WebClient): Promise<TokenCheck> {
     const { team_id: team = '', enterprise_id: enterprise, url = '' } = answer;
     return { problems: missing.length === 0 ? [] : [problem], team, enterprise, url };
   } catch (error) {
-    const failure = slackErrorKindOf(error);
+    const failure = classifySlackError(error);
     if (failure.kind !== 'refused') throw slackError('respond to auth.test', error);
     return { problems: [`Slack refuses SLACK_BOT_TOKEN (${failure.code}). ${TOKEN_FIX}`], team: '', url: '' };
   }
@@ -68,7 +68,7 @@ async function checkChannel(client: WebClient, opsChannel: string | undefined): 
     if (channel?.is_member === true) return [];
     return [`The bot is not in the ops channel ${opsChannel}: invite it there.`];
   } catch (error) {
-    const failure = slackErrorKindOf(error);
+    const failure = classifySlackError(error);
     if (failure.kind !== 'refused') throw slackError('respond to conversations.info', error);
     if (failure.code === 'missing_scope') return [];
     const fix = 'Set KEYBUZZ_OPS_CHANNEL to the ID (C...) of a channel the bot was invited to.';

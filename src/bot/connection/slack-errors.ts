@@ -9,7 +9,7 @@ export type SlackErrorKind =
   { kind: 'refused'; code: string } | { kind: 'limited'; retryAfterMs: number } | { kind: 'unknown' };
 
 /** Classifies an error. After `internal_error` and the like the call may still have worked. */
-export function slackErrorKindOf(error: unknown): SlackErrorKind {
+export function classifySlackError(error: unknown): SlackErrorKind {
   if (error instanceof WebAPIRateLimitedError) return { kind: 'limited', retryAfterMs: error.retryAfter * 1000 };
   if (error instanceof WebAPIPlatformError) {
     const { error: code } = error.data;

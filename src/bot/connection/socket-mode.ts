@@ -4,7 +4,7 @@ import { ConfigError, ExternalError, KeybuzzError } from '../../core/errors.ts';
 import type { Closer } from '../../jobs/index.ts';
 import type { Metric } from '../../process/health.ts';
 import { boltLogger } from './clients.ts';
-import { slackErrorKindOf } from './slack-errors.ts';
+import { classifySlackError } from './slack-errors.ts';
 import { openSocket, TOO_MANY_SOCKETS, type Socket, type SocketOptions } from './socket.ts';
 
 /** The state of the connections to Slack, for /readyz, /metrics and the log. */
@@ -59,7 +59,7 @@ function pauseAfter(failures: number): number {
 /** The same error as a KeybuzzError: what Slack refuses for good is a ConfigError. */
 export function connectionError(error: unknown): KeybuzzError {
   if (error instanceof KeybuzzError) return error;
-  const failure = slackErrorKindOf(error);
+  const failure = classifySlackError(error);
   if (failure.kind === 'refused') {
     return new ConfigError(`Slack refuses SLACK_APP_TOKEN (${failure.code}).`, {
       code: 'KEYBUZZ_SLACK_SETUP',
@@ -142,7 +142,7 @@ async function keep(sockets: Sockets, first: Socket | undefined): Promise<void> 
   const retryAfter = (error: unknown): number => {
     if (!(error instanceof KeybuzzError)) return 0;
     if (error.code === TOO_MANY_SOCKETS) return TOO_MANY_PAUSE_MS;
-    const failure = slackErrorKindOf(error.cause);
+    const failure = classifySlackError(error.cause);
     return failure.kind === 'limited' ? failure.retryAfterMs : 0;
   };
   let socket = first;

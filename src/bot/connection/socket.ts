@@ -38,7 +38,7 @@ const Frame = z.object({
   num_connections: z.number().optional(),
 });
 
-function frameOf(data: unknown): z.infer<typeof Frame> {
+function parseFrame(data: unknown): z.infer<typeof Frame> {
   try {
     return Frame.parse(JSON.parse(String(data)));
   } catch {
@@ -51,7 +51,7 @@ function frameOf(data: unknown): z.infer<typeof Frame> {
  * SDK shares and modifies them, and may then send the bot token in place of the app token (seen in Bolt 5.1). It
  * doesn't reconnect by itself: the SDK would wait 5 s first, and end the process during a long outage of Slack.
  */
-function receiverOf({ appToken, apiUrl, logger }: SocketOptions): SocketModeReceiver {
+function createReceiver({ appToken, apiUrl, logger }: SocketOptions): SocketModeReceiver {
   return new SocketModeReceiver({
     appToken: appToken.reveal(),
     logger,
@@ -100,7 +100,7 @@ function refusedBy(reason: string): ExternalError {
  */
 export async function openSocket(parts: SocketOptions, app: App): Promise<Socket> {
   const { clock } = parts;
-  const receiver = receiverOf(parts);
+  const receiver = createReceiver(parts);
   receiver.init(app);
   const { client } = receiver;
   /** Envelopes that wait for their ack. */
@@ -115,7 +115,7 @@ export async function openSocket(parts: SocketOptions, app: App): Promise<Socket
   let refusal = '';
   let isOpen = false;
   client.on('ws_message', (data: unknown, isBinary: boolean) => {
-    const { type, reason = 'unknown', envelope_id, num_connections } = frameOf(data);
+    const { type, reason = 'unknown', envelope_id, num_connections } = parseFrame(data);
     // The next frame may be read before start() resolves.
     if (type === 'hello') isOpen = true;
     if (num_connections !== undefined) connections = num_connections;

@@ -1,20 +1,20 @@
 import type { AllMiddlewareArgs, App, BlockAction, SlackActionMiddlewareArgs } from '@slack/bolt';
 import { findModule } from '../../modules/index.ts';
-import { ACTION_IDS, commandOf, type ActionId } from '../../presenters/message/actions.ts';
+import { ACTION_IDS, toCommand, type ActionId } from '../../presenters/message/actions.ts';
 import { planMessage, type Approvers } from '../../presenters/run/plan.ts';
 import { capitalise } from '../../presenters/run/words.ts';
 import { quoted, say } from '../../presenters/message/rich-text.ts';
 import { checksMessage } from '../../presenters/status-message.ts';
 import type { Engine, RunState } from '../../jobs/index.ts';
 import { confirmModal, messageModal, rejectModal, silenceModal } from '../views/modals.ts';
-import { clickOf, replyToClick, type Click } from './clicks.ts';
+import { readClick, replyToClick, type Click } from './clicks.ts';
 import type { Modals } from './modals.ts';
 import { persistInteraction, type ListenerContext } from './persist-interaction.ts';
 
 export interface ActionContext extends ListenerContext {
   engine: Pick<Engine, 'persistInteraction' | 'run'>;
   modals: Modals;
-  approversOf: (state: RunState) => Approvers;
+  findApprovers: (state: RunState) => Approvers;
   /** Whether the run waits for this Slack user's approval. */
   mayDecide: (userId: string, run: RunState) => boolean;
 }
@@ -26,7 +26,7 @@ async function recordCommand(context: ActionContext, id: ActionId, click: Click)
   const { triggerId: key, userId, teamId, channel, value } = click;
   if (click.responseUrl) context.responseUrls.remember(key, click.responseUrl);
   // The approval's id goes with it: the click must not approve a plan that the person has not seen.
-  const text = id === 'approve' ? `approve ${value}` : commandOf({ id, value });
+  const text = id === 'approve' ? `approve ${value}` : toCommand({ id, value });
   const failure = await persistInteraction(context, {
     key,
     userId,
@@ -53,7 +53,7 @@ function planModal(run: RunState) {
 
 /** The form for an approval; it tells requesters when nobody else has reviewed their run. */
 function approvalModal(context: ActionContext, run: RunState, { value, userId }: Click) {
-  const { isAlone, isSelfAllowed, needsCode, mention } = context.approversOf(run);
+  const { isAlone, isSelfAllowed, needsCode, mention } = context.findApprovers(run);
   const isOwn = isSelfAllowed && run.person.slack === userId;
   if (!isOwn && !context.mayDecide(userId, run)) {
     return messageModal('Approve', { mark: 'failed', title: say`Only ${mention} can approve this` });
@@ -85,7 +85,7 @@ async function modalFor(context: ActionContext, id: ActionId, click: Click) {
 async function act(context: ActionContext, id: ActionId, click: Click): Promise<void> {
   try {
     if (id === 'who') {
-      const { mention } = context.approversOf(await context.engine.run(click.value));
+      const { mention } = context.findApprovers(await context.engine.run(click.value));
       await replyToClick(context, click, { title: say`${mention} can approve this` });
       return;
     }
@@ -94,7 +94,7 @@ async function act(context: ActionContext, id: ActionId, click: Click): Promise<
     else await context.modals.open(click.triggerId, modal, click);
   } catch (error) {
     context.logger.warn({ err: error, action: id }, 'a click could not be handled');
-    const text = `Slack didn't open the form. Type \`/keybuzz ${commandOf({ id, value: click.value })}\` instead.`;
+    const text = `Slack didn't open the form. Type \`/keybuzz ${toCommand({ id, value: click.value })}\` instead.`;
     await replyToClick(context, click, { mark: 'failed', title: quoted(text) });
   }
 }
@@ -104,7 +104,7 @@ export function listenToActions(app: App, context: ActionContext): void {
   for (const id of ACTION_IDS) {
     app.action(`keybuzz_${id}`, async ({ body, ack }: Arguments) => {
       // A form must open within 3 s of the click, a command must be stored before the ack.
-      await act(context, id, clickOf(body, context));
+      await act(context, id, readClick(body, context));
       await ack();
     });
   }
@@ -113,7 +113,7 @@ export function listenToActions(app: App, context: ActionContext): void {
     const chosen = action?.type === 'overflow' ? action.selected_option.value : '';
     const [id = '', ...value] = chosen.split(' ');
     const known = ACTION_IDS.find((one) => one === id);
-    if (known !== undefined) await act(context, known, { ...clickOf(body, context), value: value.join(' ') });
+    if (known !== undefined) await act(context, known, { ...readClick(body, context), value: value.join(' ') });
     await ack();
   });
 }

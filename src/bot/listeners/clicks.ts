@@ -18,7 +18,7 @@ export interface Click {
 }
 
 /** Reads a click, which anybody could have forged. */
-export function clickOf(body: BlockAction, { clients }: ListenerContext): Click {
+export function readClick(body: BlockAction, { clients }: ListenerContext): Click {
   const [action] = body.actions;
   const value = action?.type === 'button' ? (action.value ?? '') : '';
   return {

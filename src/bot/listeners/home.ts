@@ -3,7 +3,7 @@ import { MODULES } from '../../modules/index.ts';
 import type { Homes } from '../reporters/home.ts';
 import { HOME_ACTION_IDS } from '../views/home.ts';
 import { RUN_MODAL, runCommand, runModal, type RunKind } from '../views/modals.ts';
-import { clickOf } from './clicks.ts';
+import { readClick } from './clicks.ts';
 import { chosenIn, listenToModal, type Modal, type Modals } from './modals.ts';
 import type { ListenerContext } from './persist-interaction.ts';
 
@@ -17,7 +17,7 @@ function modulesWith(kind: RunKind): string[] {
 /** The trigger expires after 3 s, so the form is opened before anything else. */
 function listenToButton(app: App, parts: ListenerContext, modals: Modals, name: RunKind): void {
   app.action(HOME_ACTION_IDS[name], async ({ body, ack }: Arguments) => {
-    const click = clickOf(body, parts);
+    const click = readClick(body, parts);
     await ack();
     try {
       await modals.open(click.triggerId, runModal(name, modulesWith(name)), click);
@@ -48,7 +48,7 @@ export function listenToHome(app: App, parts: ListenerContext, modals: Modals, h
   app.action(HOME_ACTION_IDS.review, ({ ack }: Arguments) => ack());
   app.action(HOME_ACTION_IDS.refresh, async ({ body, ack }: Arguments) => {
     await ack();
-    const click = clickOf(body, parts);
+    const click = readClick(body, parts);
     await homes.opened(click.userId, click.teamId);
   });
   for (const name of ['deploy', 'failover'] as const) listenToButton(app, parts, modals, name);

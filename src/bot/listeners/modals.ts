@@ -3,7 +3,7 @@ import type { ModalView } from '@slack/types';
 import { LRUCache } from 'lru-cache';
 import { quoted } from '../../presenters/message/rich-text.ts';
 import type { SlackClients } from '../connection/clients.ts';
-import { slackErrorKindOf } from '../connection/slack-errors.ts';
+import { classifySlackError } from '../connection/slack-errors.ts';
 import { messageModal } from '../views/modals.ts';
 import { type ListenerContext, persistInteraction } from './persist-interaction.ts';
 
@@ -33,7 +33,7 @@ export function createModals(clients: SlackClients): Modals {
         opened.set(shown?.id ?? '', from);
       } catch (error) {
         // A trigger opens only one form: the same envelope came before, here or to another bot, and its form is open.
-        const failure = slackErrorKindOf(error);
+        const failure = classifySlackError(error);
         if (failure.kind !== 'refused' || failure.code !== 'exchanged_trigger_id') throw error;
       }
     },

@@ -1,7 +1,7 @@
 import type { Logger } from 'pino';
 import * as z from 'zod';
 import type { Clock } from '../../core/clock.ts';
-import { RedisReplyError, sentenceOf } from '../../core/errors.ts';
+import { RedisReplyError, explainError } from '../../core/errors.ts';
 import { wellFormedText } from '../../core/text.ts';
 import type { Engine, Interaction } from '../../jobs/index.ts';
 import type { SlackClients } from '../connection/clients.ts';
@@ -57,7 +57,7 @@ export async function persistInteraction(
     (): PersistFailure => undefined,
     (error: unknown): PersistFailure => {
       logger.error({ err: error, user: interaction.userId }, 'interaction not recorded');
-      if (error instanceof RedisReplyError) return { text: sentenceOf(error), isRedisReply: true };
+      if (error instanceof RedisReplyError) return { text: explainError(error), isRedisReply: true };
       return { text: "Nothing was done: KeyBuzz can't reach its database. Try again in a minute." };
     },
   );

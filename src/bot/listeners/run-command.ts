@@ -8,8 +8,8 @@ import type { Reply } from '../../presenters/reply.ts';
 import type { SlackClients } from '../connection/clients.ts';
 import type { RateLimits } from '../connection/rate-limits.ts';
 import { postToResponseUrl, type ResponseUrls } from '../connection/response-urls.ts';
-import { teamOf, type Workspace } from '../connection/self-check.ts';
-import { slackErrorKindOf, slackError, INVALID_BLOCKS } from '../connection/slack-errors.ts';
+import { resolveTeam, type Workspace } from '../connection/self-check.ts';
+import { classifySlackError, slackError, INVALID_BLOCKS } from '../connection/slack-errors.ts';
 import { putExport } from '../reporters/audit-export.ts';
 import { textOnly } from '../reporters/messages.ts';
 import type { MayUse } from '../reporters/private-reply.ts';
@@ -75,7 +75,10 @@ async function readClick(
 }
 
 /** The channel where a run is reported; empty: nowhere yet. */
-async function channelOf({ messageRefs }: InteractionParts['engine'], { runId, origin }: RunState): Promise<string> {
+async function findRunChannel(
+  { messageRefs }: InteractionParts['engine'],
+  { runId, origin }: RunState,
+): Promise<string> {
   return [(await messageRefs.load(runId)).channel, origin.channel].find(Boolean) ?? '';
 }
 
@@ -84,7 +87,7 @@ async function assertOwnButton(engine: InteractionParts['engine'], { isClick, ch
   // `logs <host> <service>` names no run.
   const [, runId] = /^(?:approve|cancel|resume|abandon|logs(?= \S+$)) (\S+)/.exec(text) ?? [];
   if (isClick !== true || channel === '' || runId === undefined) return;
-  const reported = await channelOf(engine, await engine.run(runId));
+  const reported = await findRunChannel(engine, await engine.run(runId));
   if (reported === '' || reported === channel) return;
   throw new RefusedError(`Run ${runId} isn't reported in this channel.`, {
     code: 'KEYBUZZ_CLICK_FOREIGN',
@@ -106,7 +109,7 @@ async function isShown(
       return reply.warnings === undefined && reply.state.breakGlass === undefined;
     case 'decided':
       if (reply.decision === 'reviewed') return false;
-      return channel === '' || channel === (await channelOf(engine, reply.state));
+      return channel === '' || channel === (await findRunChannel(engine, reply.state));
     default:
       return false;
   }
@@ -126,7 +129,7 @@ async function answerOnce(parts: InteractionParts, interaction: Interaction): Pr
     const identity: SlackIdentity = {
       via: 'slack',
       userId,
-      teamId: teamOf(workspace, teamId),
+      teamId: resolveTeam(workspace, teamId),
       homeTeam: workspace.team,
     };
     const reply = await execute(text, { identity, ...where, interaction: key, ...approval });
@@ -178,7 +181,7 @@ async function sendDirectMessage(
   try {
     await parts.clients.posting.chat.postMessage({ channel: userId, ...message });
   } catch (error) {
-    const failure = slackErrorKindOf(error);
+    const failure = classifySlackError(error);
     if (failure.kind !== 'refused') throw slackError('deliver the reply', error);
     parts.logger.warn({ code: failure.code, user: userId }, "can't reply to the person");
   }
@@ -198,7 +201,7 @@ async function respond(parts: InteractionParts, interaction: Interaction, messag
     }
     await clients.interactive.chat.postEphemeral({ channel, user: interaction.userId, ...message, ...thread });
   } catch (error) {
-    const failure = slackErrorKindOf(error);
+    const failure = classifySlackError(error);
     if (failure.kind !== 'refused') throw slackError('deliver the reply', error);
     if (INVALID_BLOCKS.has(failure.code) && message.blocks.length > 1)
       return respond(parts, interaction, textOnly(message));

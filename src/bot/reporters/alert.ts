@@ -1,6 +1,6 @@
 import { ExternalError } from '../../core/errors.ts';
 import type { Alert, Engine, SubjectState } from '../../jobs/index.ts';
-import { stagesOf } from '../../modules/contract/plan.ts';
+import { listStages } from '../../modules/contract/plan.ts';
 import { findModule } from '../../modules/index.ts';
 import { hostServices } from '../../modules/services/index.ts';
 import { GONE, slackRefusal } from '../connection/slack-errors.ts';
@@ -64,7 +64,7 @@ interface Report {
 }
 
 /** The notes of an alert's thread, oldest first; of several missed ones of a kind only the newest. */
-function notesOf(alert: Alert, onCall: string, isSilenced: boolean): Note[] {
+function listNotes(alert: Alert, onCall: string, isSilenced: boolean): Note[] {
   const { voided, escalatedAt, resolvedAt, acknowledged, joined } = alert;
   if (resolvedAt !== undefined) return [];
   const note = (key: string, message: Message): Note => ({ key, message, isBroadcast: false });
@@ -138,7 +138,7 @@ async function editRoot(report: Report): Promise<Next> {
 
 async function putNextNote(report: Report): Promise<Next> {
   const { parts, alert, messageRefs, save, channel } = report;
-  const note = notesOf(alert, parts.onCall(), report.subject.silence !== undefined).find((one) =>
+  const note = listNotes(alert, parts.onCall(), report.subject.silence !== undefined).find((one) =>
     isDue(messageRefs, one),
   );
   if (note === undefined) return { kind: 'done' };
@@ -163,7 +163,7 @@ async function proceed(report: Report): Promise<Next> {
 }
 
 /** Finds a module's last change in a list of runs that is at most `maxAgeMs` old. */
-function createLastChangeOf({ engine, workspaceUrl, clock }: AlertReporterParts) {
+function createLastChangeFinder({ engine, workspaceUrl, clock }: AlertReporterParts) {
   let read: { atMs: number; runs: Awaited<ReturnType<Engine['runs']>> } | undefined;
   return async (module: string, maxAgeMs: number): Promise<LastChange | undefined> => {
     if (read === undefined || clock.nowMs() - read.atMs > maxAgeMs) {
@@ -171,7 +171,7 @@ function createLastChangeOf({ engine, workspaceUrl, clock }: AlertReporterParts)
     }
     const run = read.runs.find(
       ({ plan, previewOnly, steps }) =>
-        stagesOf(plan).some((stage) => stage.module === module) &&
+        listStages(plan).some((stage) => stage.module === module) &&
         !previewOnly &&
         steps.some(({ risk, startedAt }) => risk !== 'none' && startedAt !== undefined),
     );
@@ -187,7 +187,7 @@ function createLastChangeOf({ engine, workspaceUrl, clock }: AlertReporterParts)
  */
 export function createAlertReporter(parts: AlertReporterParts): (id: string) => Promise<void> {
   const { engine, clock, signal, opsChannel: channel } = parts;
-  const lastChangeOf = createLastChangeOf(parts);
+  const findLastChange = createLastChangeFinder(parts);
   return async (id) => {
     if (channel === undefined) return;
     const messageRefs: MessageRefFields = await engine.alerts.messageRefs.load(id);
@@ -206,7 +206,7 @@ export function createAlertReporter(parts: AlertReporterParts): (id: string) => 
       const subject = await engine.alerts.subject(alert.subject);
       const isFirstOrLast = alert.resolvedAt !== undefined || postedTs(messageRefs.root) === undefined;
       const maxAgeMs = isFirstOrLast ? FRESH_RUNS_CACHE_MS : RUNS_CACHE_MS;
-      const lastChange = await lastChangeOf(alert.subject, maxAgeMs);
+      const lastChange = await findLastChange(alert.subject, maxAgeMs);
       const isAdopted = (await engine.adopted()).includes(alert.subject);
       const next = await proceed({ parts, channel, alert, subject, messageRefs, save, lastChange, isAdopted });
       if (next.kind === 'done') return;

@@ -3,7 +3,7 @@ import { createRedact } from '../../core/secret.ts';
 import type { Engine, RunState } from '../../jobs/index.ts';
 import { plainText } from '../../presenters/message/rich-text.ts';
 import { readableOutput } from '../../presenters/run/output.ts';
-import { approvedBy, diffOf } from '../../presenters/run/plan.ts';
+import { approvedBy, joinDiffs } from '../../presenters/run/plan.ts';
 import { STATUS_WORDS } from '../../presenters/run/progress.ts';
 
 /** As much as people scroll through and Slack's clients show inline. */
@@ -44,7 +44,7 @@ const fileName = ({ plan, runId }: RunState, ending: string): string =>
 export function planFile(state: RunState, suffix: string): TextFile {
   return {
     name: fileName(state, `${suffix}.diff`),
-    read: () => Promise.resolve(cutMiddle(clean(diffOf(state)), FILE_BYTES_MAX)),
+    read: () => Promise.resolve(cutMiddle(clean(joinDiffs(state)), FILE_BYTES_MAX)),
   };
 }
 

@@ -1,14 +1,14 @@
 import { LRUCache } from 'lru-cache';
 import type { Logger } from 'pino';
 import type { Clock } from '../../core/clock.ts';
-import { hashOf } from '../../core/hash.ts';
+import { hashJson } from '../../core/hash.ts';
 import type { Closer, Engine, RunState } from '../../jobs/index.ts';
 import { isChange } from '../../modules/contract/plan.ts';
 import { MODULES } from '../../modules/index.ts';
-import { platformOf } from '../../presenters/platform.ts';
+import { summarizePlatform } from '../../presenters/platform.ts';
 import type { SlackClients } from '../connection/clients.ts';
-import { teamOf, type Workspace } from '../connection/self-check.ts';
-import { slackErrorKindOf } from '../connection/slack-errors.ts';
+import { resolveTeam, type Workspace } from '../connection/self-check.ts';
+import { classifySlackError } from '../connection/slack-errors.ts';
 import { homeView, type Home, type LinkedRun } from '../views/home.ts';
 import { linkTo } from './messages.ts';
 
@@ -77,8 +77,12 @@ async function readShared({ engine, clock, workspace }: HomeParts) {
   const now = new Date(clock.nowMs()).toISOString();
   const isWaiting = ({ status }: RunState) => status === 'waiting-approval' || status === 'paused';
   return {
-    services: platformOf({ now, latestResults, monitored, modules: MODULES.map((one) => ({ ...one, hosts: [] })) })
-      .modules,
+    services: summarizePlatform({
+      now,
+      latestResults,
+      monitored,
+      modules: MODULES.map((one) => ({ ...one, hosts: [] })),
+    }).modules,
     alerts: alerts.filter(({ alert, silence }) => alert !== undefined && !alert.acknowledged && !silence),
     waiting: await Promise.all(open.filter(isWaiting).map(linked)),
     lastChange: change === undefined ? undefined : await linked(change),
@@ -99,7 +103,7 @@ function homeFor(
   viewer: { userId: string; teamId: string },
   { services, alerts, waiting, lastChange }: Awaited<ReturnType<typeof readShared>>,
 ): Home {
-  const who = { ...viewer, teamId: teamOf(workspace, viewer.teamId), homeTeam: workspace.team };
+  const who = { ...viewer, teamId: resolveTeam(workspace, viewer.teamId), homeTeam: workspace.team };
   const may = rights?.mayRead(who) ?? NOTHING;
   const mayUse = (command: string) => rights?.mayUse(who, command) === true;
   return {
@@ -121,13 +125,13 @@ export function createHomes(parts: HomeParts): Homes {
   async function publish(userId: string, viewer: Viewer, shared: Awaited<ReturnType<typeof readShared>>) {
     const home = homeFor(parts, { userId, teamId: viewer.teamId }, shared);
     const view = homeView(home);
-    const shown = hashOf(view);
+    const shown = hashJson(view);
     if (shown === viewer.shown || (await engine.throttle('home', PUBLISH_LIMIT)) > 0) return;
     try {
       await clients.background.views.publish({ user_id: userId, view });
       viewer.shown = shown;
     } catch (error) {
-      const failure = slackErrorKindOf(error);
+      const failure = classifySlackError(error);
       logger.warn({ err: error, user: userId }, 'home tab not drawn');
       if (failure.kind === 'refused') viewers.delete(userId);
     }

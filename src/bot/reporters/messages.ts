@@ -1,12 +1,12 @@
 import type { Logger } from 'pino';
 import type { Clock } from '../../core/clock.ts';
 import { ExternalError } from '../../core/errors.ts';
-import { hashOf } from '../../core/hash.ts';
+import { hashJson } from '../../core/hash.ts';
 import type { Engine, RunState } from '../../jobs/index.ts';
 import type { Digest } from '../../presenters/digest.ts';
 import { TIMEOUT_MS, type SlackClients } from '../connection/clients.ts';
 import type { RateLimits } from '../connection/rate-limits.ts';
-import { isPlaceRefused, slackErrorKindOf, slackError, INVALID_BLOCKS } from '../connection/slack-errors.ts';
+import { isPlaceRefused, classifySlackError, slackError, INVALID_BLOCKS } from '../connection/slack-errors.ts';
 import { section } from '../views/mrkdwn.ts';
 import type { SlackMessage } from '../views/slack-message.ts';
 
@@ -60,7 +60,7 @@ const CLOCK_SKEW_MS = 2 * 3_600_000;
 
 /** A hash of the message: an edit that doesn't change it isn't needed. */
 export function fingerprint(message: SlackMessage): string {
-  return hashOf(message).slice(0, 16);
+  return hashJson(message).slice(0, 16);
 }
 
 /** The message as text alone, for when Slack rejects its blocks. */
@@ -143,7 +143,7 @@ export async function find(
     return undefined;
   } catch (error) {
     // The bot can't read this channel: a second message is better than none.
-    if (slackErrorKindOf(error).kind === 'refused') return undefined;
+    if (classifySlackError(error).kind === 'refused') return undefined;
     throw slackError('return the messages of the channel', error);
   }
 }
@@ -172,7 +172,7 @@ async function sendOrSendText(parts: PostingParts, request: PostRequest): Promis
   try {
     return await send(parts, request, request.message);
   } catch (error) {
-    const failure = slackErrorKindOf(error);
+    const failure = classifySlackError(error);
     if (failure.kind !== 'refused' || !INVALID_BLOCKS.has(failure.code)) throw error;
     return send(parts, request, textOnly(request.message));
   }
@@ -199,7 +199,7 @@ async function sendToThreadOrChannel(parts: PostingParts, delivery: Delivery): P
   try {
     return await delivery.send(delivery.threadTs);
   } catch (error) {
-    const failure = slackErrorKindOf(error);
+    const failure = classifySlackError(error);
     if (failure.kind !== 'refused' || !isPlaceRefused(failure.code) || !mayLeaveThread(parts, delivery)) throw error;
     return delivery.send(undefined);
   }
@@ -235,7 +235,7 @@ export async function deliverOnce(
     try {
       return { kind: 'posted', ...(await sendToThreadOrChannel(parts, delivery)), isFound: false };
     } catch (error) {
-      const failure = slackErrorKindOf(error);
+      const failure = classifySlackError(error);
       await claim(parts, messageRefs, {
         runId,
         slot,
@@ -294,7 +294,7 @@ async function update({ clients, logger }: EditingParts, { channel, ts, message,
   try {
     await clients.background.chat.update({ channel, ts, ...message });
   } catch (error) {
-    const failure = slackErrorKindOf(error);
+    const failure = classifySlackError(error);
     if (failure.kind !== 'refused' || !INVALID_BLOCKS.has(failure.code)) throw error;
     logger.error({ about, err: error }, 'Slack rejects the blocks');
     await clients.background.chat.update({ channel, ts, ...textOnly(message) });
@@ -309,7 +309,7 @@ export async function editMessage(parts: EditingParts, edit: Edit): Promise<Edit
     await update(parts, edit);
     return { kind: 'edited' };
   } catch (error) {
-    const failure = slackErrorKindOf(error);
+    const failure = classifySlackError(error);
     if (failure.kind === 'unknown') throw slackError('edit a message', error);
     if (failure.kind === 'refused') return { kind: 'refused', code: failure.code };
     parts.rateLimits.pause('edit', failure.retryAfterMs);

@@ -37,7 +37,7 @@ export interface NotePlace {
 }
 
 /** The fields of one note in the message refs. */
-const fieldsOf = ({ key }: Pick<Note, 'key'>) => ({
+const nameFields = ({ key }: Pick<Note, 'key'>) => ({
   slot: `note-${key}`,
   shown: `shown-${key}`,
   tries: `tries-${key}`,
@@ -45,7 +45,7 @@ const fieldsOf = ({ key }: Pick<Note, 'key'>) => ({
 
 /** True when the thread lacks this note, or shows an older version. */
 export function isDue(messageRefs: MessageRefFields, note: Note): boolean {
-  const { slot, shown } = fieldsOf(note);
+  const { slot, shown } = nameFields(note);
   return postedTs(messageRefs[slot]) === undefined || messageRefs[shown] !== fingerprint(slackMessage(note.message));
 }
 
@@ -71,11 +71,11 @@ async function awaitFile({ parts }: NotePlace, { channel, threadTs }: Sent, file
 /** Uploads the file with the message as its comment. The SDK must not retry this: its last call makes the file appear. */
 async function upload(place: NotePlace, note: Note, file: TextFile): Promise<PostResult> {
   const { parts, about, messageRefs, save, channel, threadTs } = place;
-  const { tries } = fieldsOf(note);
+  const { tries } = nameFields(note);
   const { blocks } = slackMessage(note.message);
   return deliverOnce(parts, messageRefs, {
     runId: about,
-    slot: fieldsOf(note).slot,
+    slot: nameFields(note).slot,
     channel,
     threadTs,
     isUrgent: true,
@@ -99,7 +99,7 @@ async function upload(place: NotePlace, note: Note, file: TextFile): Promise<Pos
 /** The same, but undefined when the message should go without its file: Slack refuses it, or it never gets through. */
 async function uploadOrGiveUp(place: NotePlace, note: Note, file: TextFile): Promise<PostResult | undefined> {
   const { messageRefs, save } = place;
-  const { slot, tries } = fieldsOf(note);
+  const { slot, tries } = nameFields(note);
   const isGivenUp = () => Number(messageRefs[tries] ?? '0') >= TRIES_MAX;
   if (isGivenUp()) return undefined;
   try {
@@ -115,7 +115,7 @@ async function uploadOrGiveUp(place: NotePlace, note: Note, file: TextFile): Pro
 /** Posts a note exactly once, or brings it up to date. One that was deleted is posted again when it has changed. */
 export async function putNote(place: NotePlace, note: Note): Promise<PostResult> {
   const { parts, about, messageRefs, save, channel, threadTs } = place;
-  const { slot, shown } = fieldsOf(note);
+  const { slot, shown } = nameFields(note);
   const message = slackMessage(note.message);
   const ts = postedTs(messageRefs[slot]);
   if (ts !== undefined) {

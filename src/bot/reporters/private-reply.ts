@@ -1,7 +1,7 @@
 import type { RunState } from '../../jobs/index.ts';
 import { answerMessage } from '../../presenters/answer-message.ts';
 import { messageFor } from '../../presenters/message/message.ts';
-import { slackErrorKindOf, slackError } from '../connection/slack-errors.ts';
+import { classifySlackError, slackError } from '../connection/slack-errors.ts';
 import { slackMessage } from '../views/slack-message.ts';
 import { claim, type MessageRefFields, type PostingParts } from './messages.ts';
 
@@ -25,7 +25,7 @@ export async function replyPrivately(
   try {
     await clients.interactive.chat.postEphemeral({ channel: origin.channel, user, ...message });
   } catch (error) {
-    if (slackErrorKindOf(error).kind !== 'refused') throw slackError('deliver the reply', error);
+    if (classifySlackError(error).kind !== 'refused') throw slackError('deliver the reply', error);
     // The bot isn't in that channel.
     await clients.posting.chat.postMessage({ channel: user, ...message });
   }

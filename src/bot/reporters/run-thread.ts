@@ -24,7 +24,7 @@ export interface Note {
 }
 
 type Notes = Map<string, Note>;
-type ApproversOf = (state: RunState) => Approvers;
+type FindApprovers = (state: RunState) => Approvers;
 
 /** True when the run reports a result of its own: it showed a plan, so people wait for the end. */
 const hasPlan = (notes: Notes): boolean => [...notes.keys()].some((key) => key.startsWith('plan-'));
@@ -39,13 +39,13 @@ function addPlan(notes: Notes, state: RunState, seq: number): void {
 const reminderKey = (approval: string): string => `reminder-${approval}`;
 
 /** Updates the request for an approval: a question while it is pending, one line afterwards. */
-function updateApproval(notes: Notes, state: RunState, at: string, approversOf: ApproversOf): void {
+function updateApproval(notes: Notes, state: RunState, at: string, findApprovers: FindApprovers): void {
   const { approval, cancel } = state;
   if (approval === undefined) return;
   const key = `approval-${approval.id}`;
   const isOpen = approval.decision === 'pending' && state.status === 'waiting-approval' && cancel === undefined;
   const message = isOpen
-    ? approvalMessage(state, approversOf(state))
+    ? approvalMessage(state, findApprovers(state))
     : cancel !== undefined && approval.decision === 'pending'
       ? answeredLine('Cancelled', cancel.person, cancel.at)
       : answeredMessage(state, at);
@@ -55,7 +55,7 @@ function updateApproval(notes: Notes, state: RunState, at: string, approversOf: 
 }
 
 /** What an event adds to the thread, or changes in it. `state`: right after it. */
-function applyToThread(notes: Notes, state: RunState, { seq, at, body }: RunEvent, approversOf: ApproversOf): void {
+function applyToThread(notes: Notes, state: RunState, { seq, at, body }: RunEvent, findApprovers: FindApprovers): void {
   const paused = `paused-${state.attempt}`;
   switch (body.type) {
     case 'preview.taken': {
@@ -65,11 +65,11 @@ function applyToThread(notes: Notes, state: RunState, { seq, at, body }: RunEven
     }
     case 'approval.requested':
       addPlan(notes, state, seq);
-      updateApproval(notes, state, at, approversOf);
+      updateApproval(notes, state, at, findApprovers);
       return;
     case 'approval.reminded': {
       const key = reminderKey(body.approval);
-      notes.set(key, { key, message: reminderMessage(state, approversOf(state)), isBroadcast: false });
+      notes.set(key, { key, message: reminderMessage(state, findApprovers(state)), isBroadcast: false });
       return;
     }
     case 'approval.given':
@@ -77,7 +77,7 @@ function applyToThread(notes: Notes, state: RunState, { seq, at, body }: RunEven
     case 'approval.expired':
     case 'approval.voided':
     case 'cancel.requested':
-      updateApproval(notes, state, at, approversOf);
+      updateApproval(notes, state, at, findApprovers);
       return;
     case 'run.paused':
       notes.set(paused, { key: paused, message: pausedMessage(state), isBroadcast: true });
@@ -103,12 +103,12 @@ function applyToThread(notes: Notes, state: RunState, { seq, at, body }: RunEven
  * The whole thread of a run, in order: its plan, the request for an approval, and the result. It follows from the log
  * alone, so it includes what happened while no bot was running.
  */
-export function threadOf(runId: string, events: readonly RunEvent[], approversOf: ApproversOf): Note[] {
+export function buildThread(runId: string, events: readonly RunEvent[], findApprovers: FindApprovers): Note[] {
   const notes: Notes = new Map();
   let state: RunState | undefined;
   for (const event of events) {
     state = applyEvent(runId, state, event);
-    applyToThread(notes, state, event, approversOf);
+    applyToThread(notes, state, event, findApprovers);
   }
   return [...notes.values()];
 }

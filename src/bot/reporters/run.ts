@@ -20,14 +20,14 @@ import {
 } from './messages.ts';
 import { isDue, putNote } from './note.ts';
 import { replyPrivately, type MayUse } from './private-reply.ts';
-import { threadOf, type Note } from './run-thread.ts';
+import { buildThread, type Note } from './run-thread.ts';
 
 export interface ReporterParts extends PostingParts {
   engine: Pick<Engine, 'run' | 'events' | 'output' | 'messageRefs'>;
   /** Where runs are reported that were not started in Slack; undefined: those are not reported. */
   opsChannel: string | undefined;
   /** Who is asked to approve a run. */
-  approversOf: (state: RunState) => Approvers;
+  findApprovers: (state: RunState) => Approvers;
   mayUse: MayUse;
   logger: Logger;
   signal: AbortSignal;
@@ -70,7 +70,7 @@ interface Report {
 /** Why the report isn't where the command was typed; nothing when it is. */
 function movedNote({ parts, state, messageRefs: { moved = '', place } }: Report): Part[] {
   if (moved === '') return [];
-  const [id = ''] = placesOf(state, parts.opsChannel);
+  const [id = ''] = chooseChannels(state, parts.opsChannel);
   const channel = { kind: 'channel', id } as const;
   const why = ['not_in_channel', 'channel_not_found'].includes(moved)
     ? say`KeyBuzz can't post in ${channel}. Type ${code('/invite @KeyBuzz')} there.`
@@ -94,7 +94,7 @@ function rootMessage(report: Report): SlackMessage {
  * Where a run can be reported, best first: its own channel, the ops channel, a direct message to the requester.
  * Break-glass runs start in the ops channel, where everybody sees them.
  */
-function placesOf({ breakGlass, origin, person }: RunState, opsChannel = ''): string[] {
+function chooseChannels({ breakGlass, origin, person }: RunState, opsChannel = ''): string[] {
   const channels = breakGlass === undefined ? [origin.channel, opsChannel] : [opsChannel, origin.channel];
   return channels.some(Boolean) ? [...new Set([...channels, person.slack ?? ''])].filter(Boolean) : [];
 }
@@ -119,7 +119,7 @@ async function moveOn(report: Report, what: string, code: string): Promise<Next>
   const { parts, state, messageRefs, save, channel } = report;
   if (!isPlaceRefused(code)) throw slackRefusal(what, code);
   const { place = '', moved = '', ts = '' } = messageRefs;
-  const places = placesOf(state, parts.opsChannel);
+  const places = chooseChannels(state, parts.opsChannel);
   const next = places[places.indexOf(place || channel) + 1];
   if (next === undefined) {
     // The next try starts over, since people may fix any of the places.
@@ -228,7 +228,7 @@ function botStopping(runId: string): ExternalError {
  * RefusedError for a refusal; the engine then calls it again, after refusals only a limited number of times.
  */
 export function createReporter(parts: ReporterParts): (runId: string) => Promise<void> {
-  const { engine, clock, signal, approversOf } = parts;
+  const { engine, clock, signal, findApprovers } = parts;
   return async (runId) => {
     const messageRefs: MessageRefFields = await engine.messageRefs.load(runId);
     const save = async (fields: MessageRefFields) => {
@@ -238,7 +238,8 @@ export function createReporter(parts: ReporterParts): (runId: string) => Promise
     // Cached: a waiting report needs the thread again and again, and a log is long.
     let cached: { seq: number; thread: Note[] } | undefined;
     const threadAt = async (seq: number) => {
-      cached = cached?.seq === seq ? cached : { seq, thread: threadOf(runId, await engine.events(runId), approversOf) };
+      cached =
+        cached?.seq === seq ? cached : { seq, thread: buildThread(runId, await engine.events(runId), findApprovers) };
       return cached.thread;
     };
     for (;;) {
@@ -247,7 +248,7 @@ export function createReporter(parts: ReporterParts): (runId: string) => Promise
       if (state.origin.isPrivate === true) return replyPrivately(parts, state, messageRefs);
       // Not everyone in the ops channel may read a service's log.
       if (state.origin.via === 'terminal' && state.plan.verb === 'logs') return;
-      const channel = [messageRefs.channel, ...placesOf(state, parts.opsChannel)].find(Boolean);
+      const channel = [messageRefs.channel, ...chooseChannels(state, parts.opsChannel)].find(Boolean);
       if (channel === undefined) return;
       const thread = () => threadAt(state.seq);
       const next = await proceed({ parts, state, messageRefs, save, channel, thread });

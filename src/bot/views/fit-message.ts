@@ -5,7 +5,7 @@ import { context, fitLines, section } from './mrkdwn.ts';
 const MESSAGE_CHARS_MAX = 12_500;
 const BLOCKS_MAX = 50;
 
-function charsOf(blocks: readonly KnownBlock[]): number {
+function countChars(blocks: readonly KnownBlock[]): number {
   let chars = 0;
   JSON.stringify(blocks, (key, value: unknown) => {
     if (key === 'text' && typeof value === 'string') chars += value.length;
@@ -15,7 +15,7 @@ function charsOf(blocks: readonly KnownBlock[]): number {
 }
 
 /** The lines of a list; a code block is none, as it would lose its end. */
-function linesOf(block: KnownBlock | undefined): string[] {
+function splitList(block: KnownBlock | undefined): string[] {
   const text = block?.type === 'section' ? (block.text?.text ?? '') : '';
   return text === '' || text.includes('```') ? [] : text.split('\n');
 }
@@ -29,9 +29,9 @@ function shortened(lines: readonly string[], excess: number): SectionBlock {
 function withShortLists(blocks: readonly KnownBlock[]): KnownBlock[] {
   const fitting = [...blocks];
   for (let index = blocks.length - 1; index >= 0; index -= 1) {
-    const excess = charsOf(fitting) - MESSAGE_CHARS_MAX;
+    const excess = countChars(fitting) - MESSAGE_CHARS_MAX;
     if (excess <= 0) break;
-    const lines = linesOf(blocks[index]);
+    const lines = splitList(blocks[index]);
     if (lines.length > 1) fitting[index] = shortened(lines, excess);
   }
   return fitting;
@@ -44,7 +44,7 @@ function withShortLists(blocks: readonly KnownBlock[]): KnownBlock[] {
 export function fitMessage(blocks: readonly KnownBlock[]): KnownBlock[] {
   const all = withShortLists(blocks);
   let fitting = all;
-  for (let cut = 2; fitting.length > BLOCKS_MAX || charsOf(fitting) > MESSAGE_CHARS_MAX; cut += 1) {
+  for (let cut = 2; fitting.length > BLOCKS_MAX || countChars(fitting) > MESSAGE_CHARS_MAX; cut += 1) {
     if (cut > all.length - 2) break;
     fitting = [...all.slice(0, -cut - 1), context(`… ${cut} more`), ...all.slice(-1)];
   }

@@ -3,7 +3,7 @@ import type { RunState, SubjectState } from '../../jobs/index.ts';
 import { causeOfAlert } from '../../presenters/alert-messages.ts';
 import type { ModuleStatus } from '../../presenters/platform.ts';
 import { bold, link, say, time } from '../../presenters/message/rich-text.ts';
-import { wordsOf } from '../../presenters/run/words.ts';
+import { chooseWords } from '../../presenters/run/words.ts';
 import { context, line, lineSections, plain, section } from './mrkdwn.ts';
 import { EMOJI, mrkdwn } from './slack-message.ts';
 
@@ -39,7 +39,7 @@ const header = (text: string): KnownBlock => ({ type: 'header', text: plain(text
 /** Rows that wait for the person; the button leads to the question in its thread. */
 function waitingRow({ run, link: url }: LinkedRun): SectionBlock {
   const isPaused = run.status === 'paused';
-  const question = isPaused ? `${wordsOf(run).noun} is paused` : `Approve ${wordsOf(run).noun}?`;
+  const question = isPaused ? `${chooseWords(run).noun} is paused` : `Approve ${chooseWords(run).noun}?`;
   const until = run.approval === undefined || isPaused ? [] : say`, expires ${time(run.approval.expiresAt)}`;
   const text = section(
     `${isPaused ? ':warning:' : ':raised_hand:'} ${mrkdwn([bold(question)])}\n${mrkdwn(say`${run.person.name}${until}`)}`,

@@ -2,7 +2,7 @@ import type { InputBlock, ModalView, PlainTextOption } from '@slack/types';
 import type { RunState } from '../../jobs/index.ts';
 import type { Message } from '../../presenters/message/message.ts';
 import { confirmMessage } from '../../presenters/run/plan.ts';
-import { subjectOf, wordsOf } from '../../presenters/run/words.ts';
+import { nameSubject, chooseWords } from '../../presenters/run/words.ts';
 import { plain } from './mrkdwn.ts';
 import { slackMessage } from './slack-message.ts';
 
@@ -177,10 +177,10 @@ export function confirmModal(
   state: RunState,
   { isUnreviewed, needsCode }: { isUnreviewed: boolean; needsCode: boolean },
 ): ModalView {
-  const { start } = wordsOf(state);
+  const { start } = chooseWords(state);
   const { approval, gate } = state;
   const isLast = (approval?.given.length ?? 0) + 1 >= (approval?.needed ?? 1);
-  const name = gate.risk === 'destructive' ? subjectOf(state) : '';
+  const name = gate.risk === 'destructive' ? nameSubject(state) : '';
   const input = (id: string, label: string, maxLength: number): InputBlock => ({
     type: 'input',
     block_id: id,

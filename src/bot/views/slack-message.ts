@@ -87,7 +87,7 @@ function partBlocks(part: Part): KnownBlock[] {
     case 'lines':
       return lineSections(part.lines.map(mrkdwn), PARAGRAPH_BLOCKS_MAX);
     case 'row':
-      return [{ ...section(mrkdwn(part.text)), accessory: buttonOf(part.action) }];
+      return [{ ...section(mrkdwn(part.text)), accessory: renderButton(part.action) }];
     case 'facts': {
       const fields = part.facts.slice(0, FIELDS_MAX).map(({ label, value }) => ({
         type: 'mrkdwn' as const,
@@ -115,7 +115,7 @@ function partBlocks(part: Part): KnownBlock[] {
   }
 }
 
-function buttonOf({ id, value, label, style, confirm }: Action): Button {
+function renderButton({ id, value, label, style, confirm }: Action): Button {
   return {
     type: 'button',
     action_id: `keybuzz_${id}`,
@@ -136,7 +136,7 @@ function buttonOf({ id, value, label, style, confirm }: Action): Button {
 }
 
 /** The menu behind the buttons; each choice carries the id of its action. */
-function menuOf(actions: readonly Action[]): Overflow {
+function renderMenu(actions: readonly Action[]): Overflow {
   return {
     type: 'overflow',
     action_id: 'keybuzz_more',
@@ -145,9 +145,9 @@ function menuOf(actions: readonly Action[]): Overflow {
 }
 
 function actionBlocks(actions: readonly Action[]): ActionsBlock[] {
-  const buttons = actions.filter(({ isMinor }) => isMinor !== true).map(buttonOf);
+  const buttons = actions.filter(({ isMinor }) => isMinor !== true).map(renderButton);
   const minor = actions.filter(({ isMinor }) => isMinor === true);
-  const elements = [...buttons, ...(minor.length === 0 ? [] : [menuOf(minor)])];
+  const elements = [...buttons, ...(minor.length === 0 ? [] : [renderMenu(minor)])];
   return elements.length === 0 ? [] : [{ type: 'actions', elements }];
 }
 

@@ -60,7 +60,7 @@ function readManagedHost(word: string, names: KnownNames, spec: Spec): string {
   throw usageError(`KeyBuzz doesn't manage ${name}: it belongs to ${other.env}.`, spec, fix);
 }
 
-/** One filter in the form that `selectorOf` reads: `role=db`, or a host's name. */
+/** One filter in the form that `parseFilter` reads: `role=db`, or a host's name. */
 function readFilter(text: string, names: KnownNames, spec: Spec): string {
   const [, typed = '', value = ''] = /^([^=]*)=(.*)$/.exec(text) ?? [];
   if (typed === '' || ['host', 'name'].includes(typed.toLowerCase())) {
@@ -72,7 +72,7 @@ function readFilter(text: string, names: KnownNames, spec: Spec): string {
 }
 
 /** The selector for a filter's value, such as `role=db db-master-01`. */
-export function selectorOf(filter: string): Selector {
+export function parseFilter(filter: string): Selector {
   const pairs = splitWords(filter).map(({ text }) => /^([^=]+)=(.*)$/.exec(text)?.slice(1) ?? ['name', text]);
   return Object.fromEntries(pairs) as Selector;
 }

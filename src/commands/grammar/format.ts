@@ -2,7 +2,7 @@ import type { Spec, Values } from './spec.ts';
 import { joinWords } from './tokenizer.ts';
 
 /** A flag's reason, quoted if it would be parsed differently without quotes. */
-const reasonOf = (reason: string): string => (/^["']|(?:^|\s)--/.test(reason) ? joinWords([reason]) : reason);
+const quoteReason = (reason: string): string => (/^["']|(?:^|\s)--/.test(reason) ? joinWords([reason]) : reason);
 
 /**
  * The command in its normal form, as the run log keeps it. Secret flags are replaced by their placeholder in `secrets`,
@@ -14,7 +14,7 @@ export function format(spec: Spec, values: Values, secrets: Readonly<Record<stri
     const value = isSecret === true ? secrets[name] : values[name];
     if (value === undefined) return [];
     if (kind === 'switch') return [`--${name}`];
-    return [`--${name} ${kind === 'text' ? reasonOf(String(value)) : value}`];
+    return [`--${name} ${kind === 'text' ? quoteReason(String(value)) : value}`];
   });
   return [spec.name, ...words.filter((word) => word !== ''), ...flags].join(' ');
 }

@@ -1,6 +1,6 @@
 import { CommandError } from '../../core/errors.ts';
 import { isUntil } from './durations.ts';
-import { ALL, usageOf, type Flag, type Parameter, type Spec } from './spec.ts';
+import { ALL, formatUsage, type Flag, type Parameter, type Spec } from './spec.ts';
 
 /** Makes a parameter optional. */
 export const optional = (parameter: Parameter): Parameter => ({ ...parameter, isOptional: true });
@@ -31,7 +31,7 @@ export const REASON: Parameter = { name: 'reason...', kind: 'text', summary: 'a 
 export const CODE = {
   kind: 'word',
   isSecret: true,
-  summary: 'a one-time code, if policy.yaml requires one; `totp enrol` sets them up',
+  summary: 'a one-time code, if policy.yaml requires one; `totp enroll` sets them up',
 } as const satisfies Flag;
 
 const BREAK_GLASS = {
@@ -40,10 +40,10 @@ const BREAK_GLASS = {
 } as const satisfies Flag;
 
 /** Flags of commands that change hosts and may be needed alone at night. */
-export const ALONE = { code: CODE, 'break-glass': BREAK_GLASS } as const;
+export const BREAK_GLASS_FLAGS = { code: CODE, 'break-glass': BREAK_GLASS } as const;
 
 /** An error about a command's use: what is wrong, and a fix or else the correct usage. */
-export function usageError(message: string, spec: Spec, fix = `Usage: ${usageOf(spec)}`): CommandError {
+export function usageError(message: string, spec: Spec, fix = `Usage: ${formatUsage(spec)}`): CommandError {
   return new CommandError(message, { code: 'KEYBUZZ_COMMAND_INVALID', fix });
 }
 

@@ -31,7 +31,7 @@ function commandIn(text: string): string {
   return inner === text ? text : commandIn(inner);
 }
 
-const wordsOf = (command: string): Word[] => withoutFormatting(splitWords(command));
+const tokenize = (command: string): Word[] => withoutFormatting(splitWords(command));
 
 function readVerb<V extends Spec>(word: Word, { verbs, help }: Grammar<V>): V {
   const typed = word.text.toLowerCase();
@@ -74,7 +74,7 @@ function meantBy(words: readonly Word[], text: string, grammar: Grammar): string
     if (near === undefined || near === word.text) continue;
     const corrected = text.slice(0, word.at) + text.slice(word.at).replace(word.text, near);
     try {
-      const { verb, values } = parseWords(wordsOf(corrected), corrected, grammar);
+      const { verb, values } = parseWords(tokenize(corrected), corrected, grammar);
       return format(verb, values);
     } catch {
       // Something else is wrong.
@@ -95,7 +95,7 @@ export function parse<V extends Spec>(text: string, grammar: Grammar<V>): Parsed
     });
   }
   const plain = commandIn(normalise(text));
-  const words = wordsOf(plain);
+  const words = tokenize(plain);
   try {
     return parseWords(words, plain, grammar);
   } catch (error) {

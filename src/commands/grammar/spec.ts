@@ -55,7 +55,7 @@ export type Args<P extends Spec['parameters'], F extends Spec['flags']> = { read
 };
 
 /** How to type it: `logs <run> [<step> [<host>]]`, `runs [<run>] [--open] [--limit <n>]`. */
-export function usageOf({ name, parameters, flags }: Spec): string {
+export function formatUsage({ name, parameters, flags }: Spec): string {
   const words = Object.values(parameters).map((parameter) => {
     const shown = ['filter', 'choice'].includes(parameter.kind) ? parameter.name : `<${parameter.name}>`;
     return `${parameter.isOptional === true ? '[' : ''}${shown}`;

@@ -2,7 +2,7 @@ import type { Inventory } from '../../inventory/index.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import type { AccessRequest } from '../policy/rules.ts';
 
-/** Serialises enrolments: all of them write the one known_hosts file. */
+/** Serialises enrollments: all of them write the one known_hosts file. */
 export const KNOWN_HOSTS_LOCK = 'known-hosts';
 
 /** Every lock that a run can take, sorted. */

@@ -1,5 +1,5 @@
 import { CommandError, RefusedError, type KeybuzzError } from '../../core/errors.ts';
-import { hashOf as hashOfValue } from '../../core/hash.ts';
+import { hashJson as hashOfValue } from '../../core/hash.ts';
 import { listVerbs, type Module } from '../../modules/contract/module.ts';
 import { isChange, type Plan, type Step } from '../../modules/contract/plan.ts';
 import { whatWorksOn } from '../../modules/contract/adopted.ts';
@@ -8,7 +8,7 @@ import { ALL } from '../grammar/spec.ts';
 import type { AccessRequest } from '../policy/rules.ts';
 import { planEmergency } from './emergency-failover.ts';
 import { KNOWN_HOSTS_LOCK, requestOnLock } from './lock-names.ts';
-import { planAll, planChecklist, requirementSteps, targetsOf, type PlanSources } from './stages.ts';
+import { planAll, planChecklist, requirementSteps, listTargets, type PlanSources } from './stages.ts';
 
 /** A plan, and what it would touch. */
 export interface PlannedRun {
@@ -87,7 +87,7 @@ function stepsFor(verb: string, request: ModuleRequest, module: Module, sources:
  * exactly the plan of `deploy redis`. Throws CommandError when the module lacks the verb, ConfigError when the
  * inventory lacks hosts.
  */
-export function planOf(request: ModuleRequest, sources: PlanSources): PlannedRun {
+export function planRequest(request: ModuleRequest, sources: PlanSources): PlannedRun {
   const { verb: requested, override, emergency } = request;
   const preview = requested === 'plan' ? { previewOnly: true as const } : {};
   if (request.module === ALL) {
@@ -114,7 +114,7 @@ export function planOf(request: ModuleRequest, sources: PlanSources): PlannedRun
   return {
     plan: override === undefined ? plan : { ...plan, override: { reason: override } },
     ...preview,
-    requests: [{ verb: requested, ...isRead, module: module.name, targets: targetsOf(module, steps, inventory) }],
+    requests: [{ verb: requested, ...isRead, module: module.name, targets: listTargets(module, steps, inventory) }],
   };
 }
 

@@ -2,7 +2,7 @@ import { CommandError } from '../../core/errors.ts';
 import { hostNamed, select, type Host } from '../../inventory/index.ts';
 import { type Module, type Restarted, hostsOfModule } from '../../modules/contract/module.ts';
 import type { HetznerStep, Plan, Step } from '../../modules/contract/plan.ts';
-import { probeHostOf } from '../../modules/shared/roles.ts';
+import { findOrchestrator } from '../../modules/shared/roles.ts';
 import { BOOT_SCRIPT, checksStep } from '../../modules/shared/steps.ts';
 import type { AccessRequest } from '../policy/rules.ts';
 import type { PlanSources } from './stages.ts';
@@ -67,7 +67,7 @@ export function planPower(
 ): { plan: Plan; requests: AccessRequest[] } {
   const { inventory } = sources;
   const host = hostNamed(inventory, name);
-  if (host === undefined || probeHostOf(inventory)?.name === name) {
+  if (host === undefined || findOrchestrator(inventory)?.name === name) {
     throw new CommandError(`Can't reboot ${name}: KeyBuzz runs on it.`, {
       code: 'KEYBUZZ_POWER_OWN_HOST',
       fix: "Reboot it in Hetzner's console. Runs continue afterwards.",

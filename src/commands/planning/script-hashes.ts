@@ -2,8 +2,8 @@ import type { CloudWork } from '../../modules/contract/cloud.ts';
 import type { Plan, Step } from '../../modules/contract/plan.ts';
 
 /** The plan with the hash of every script in it, so that an approval covers exactly what will run. */
-export function withScriptHashes(plan: Plan, hashOf: (script: string) => string): Plan {
-  const hashed = <Part extends { script: string }>(part: Part) => ({ ...part, scriptHash: hashOf(part.script) });
+export function withScriptHashes(plan: Plan, hashScript: (script: string) => string): Plan {
+  const hashed = <Part extends { script: string }>(part: Part) => ({ ...part, scriptHash: hashScript(part.script) });
   const hashWork = (work: CloudWork) =>
     'bootScript' in work ? { ...work, bootScript: hashed(work.bootScript) } : work;
   const hashStep = (step: Step): Step => {

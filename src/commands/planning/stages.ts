@@ -1,7 +1,7 @@
 import { RefusedError } from '../../core/errors.ts';
 import type { Inventory } from '../../inventory/index.ts';
-import { type Module, requiredChecksOf } from '../../modules/contract/module.ts';
-import { orderOf } from '../../modules/contract/order.ts';
+import { type Module, listRequiredChecks } from '../../modules/contract/module.ts';
+import { sortByRequirements } from '../../modules/contract/order.ts';
 import {
   isChange,
   type ChecksStep,
@@ -26,7 +26,7 @@ const SETTLING_SECONDS = 60;
 const FAILOVER_HISTORY = 'failover-history';
 
 /** Sorted names of all hosts that a module's plan checks or changes. */
-export function targetsOf(module: Module, steps: readonly Step[], inventory: Inventory): string[] {
+export function listTargets(module: Module, steps: readonly Step[], inventory: Inventory): string[] {
   const hosts = [...module.hosts(inventory).map(({ name }) => name), ...steps.flatMap(targetsOfStep)];
   return [...new Set(hosts)].sort();
 }
@@ -36,7 +36,7 @@ function requirement(required: Module, steps: readonly Step[], override: string 
   const { name } = required;
   const hosts = required.isPerHost === true ? [...new Set(steps.flatMap(targetsOfStep))].sort() : undefined;
   const where = hosts === undefined ? '' : ` on ${hosts.length === 1 ? (hosts[0] ?? '') : `${hosts.length} hosts`}`;
-  const must = override === undefined ? requiredChecksOf(required) : [];
+  const must = override === undefined ? listRequiredChecks(required) : [];
   const title = `Check ${name}${where}${override === undefined ? '' : ', ignoring failures'}`;
   return {
     ...checksStep(`requires-${name}`, title, must, 0),
@@ -70,15 +70,15 @@ export function requirementSteps(
 }
 
 /** A module's steps as one stage of a longer plan; their ids and titles start with the module's name. */
-function stageOf(module: Module, steps: readonly Step[]): { stage: Stage; steps: Step[] } {
+function buildStage(module: Module, steps: readonly Step[]): { stage: Stage; steps: Step[] } {
   const { name, title, requires } = module;
   const named = steps.map((step) => ({ ...step, id: `${name}-${step.id}`, title: `${name}: ${step.title}` }));
   const locks = steps.some(isChange) ? [...new Set(module.locks)].sort() : [];
-  const required = { requires: [...requires], requiredChecks: [...requiredChecksOf(module)] };
+  const required = { requires: [...requires], requiredChecks: [...listRequiredChecks(module)] };
   return { stage: { module: name, title, ...required, steps: named.map(({ id }) => id), locks }, steps: named };
 }
 
-type Staged = ReturnType<typeof stageOf>;
+type Staged = ReturnType<typeof buildStage>;
 
 function planOfStages(title: string, verb: string, staged: readonly Staged[]): Plan {
   return {
@@ -97,8 +97,8 @@ const canDeploy = ({ operations, isAdopted }: Module): boolean => 'deploy' in op
 
 /** The stage of a module that can't be deployed, only checked. Others require it. */
 function checkStage(module: Module, override: string | undefined): Staged {
-  const must = override === undefined ? requiredChecksOf(module) : [];
-  return stageOf(module, [{ ...checksStep('checks', 'Check health', must, 0), isRequirement: true }]);
+  const must = override === undefined ? listRequiredChecks(module) : [];
+  return buildStage(module, [{ ...checksStep('checks', 'Check health', must, 0), isRequirement: true }]);
 }
 
 /**
@@ -110,7 +110,7 @@ function deployStage(module: Module, sources: PlanSources, override: string | un
   const requirements = requirementSteps(module, steps, sources.modules, override);
   const isDeployed = ({ of }: ChecksStep) => sources.modules.some((one) => one.name === of && canDeploy(one));
   const checks = requirements.filter(isDeployed).map((step) => ({ ...step, deadlineSeconds: SETTLING_SECONDS }));
-  return stageOf(module, [...checks, ...steps]);
+  return buildStage(module, [...checks, ...steps]);
 }
 
 /**
@@ -121,13 +121,13 @@ export function planAll(
   sources: PlanSources,
   override: string | undefined,
 ): { plan: Plan; requests: AccessRequest[] } {
-  const ordered = orderOf(sources.modules.filter(hasStage));
+  const ordered = sortByRequirements(sources.modules.filter(hasStage));
   const staged = ordered.map((module) =>
     canDeploy(module) ? deployStage(module, sources, override) : checkStage(module, override),
   );
   const requests = ordered.map((module, index) => {
     const needed = canDeploy(module) ? verb : 'status';
-    const targets = targetsOf(module, staged[index]?.steps ?? [], sources.inventory);
+    const targets = listTargets(module, staged[index]?.steps ?? [], sources.inventory);
     return { verb: needed, ...(needed === 'deploy' ? {} : { isRead: true as const }), module: module.name, targets };
   });
   const plan = planOfStages('deploy all', 'deploy', staged);
@@ -136,8 +136,8 @@ export function planAll(
 
 /** `validate`: every module's checks, and what only the worker knows. */
 export function planChecklist({ modules, inventory }: PlanSources): { plan: Plan; requests: AccessRequest[] } {
-  const staged = orderOf(modules.filter(hasStage)).map((module) =>
-    stageOf(module, [checksStep('checks', 'Check health', [], 0)]),
+  const staged = sortByRequirements(modules.filter(hasStage)).map((module) =>
+    buildStage(module, [checksStep('checks', 'Check health', [], 0)]),
   );
   const failoverHistory: Staged = {
     stage: {

@@ -1,8 +1,8 @@
 import { RefusedError } from '../../core/errors.ts';
-import { changeFreezeOf, type ChangeFreeze } from '../../jobs/approvals/change-freeze.ts';
+import { toChangeFreeze, type ChangeFreeze } from '../../jobs/approvals/change-freeze.ts';
 import type { Engine } from '../../jobs/engine.ts';
 import { windowAt } from './freeze-windows.ts';
-import { anyOf, shownNames } from './rules.ts';
+import { joinWithOr, shownNames } from './rules.ts';
 import type { Policy } from './schema.ts';
 
 /** The freeze window of the policy that is open at this moment (epoch ms). */
@@ -19,7 +19,7 @@ export function windowFreeze({ freeze }: Policy, nowMs: number): ChangeFreeze | 
 /** The freeze in force now, by command or by window; undefined: none. */
 export async function freezeNow(engine: Pick<Engine, 'frozen' | 'nowMs'>, policy: Policy) {
   const freeze = await engine.frozen();
-  return freeze === undefined ? windowFreeze(policy, engine.nowMs()) : changeFreezeOf(freeze);
+  return freeze === undefined ? windowFreeze(policy, engine.nowMs()) : toChangeFreeze(freeze);
 }
 
 /** Throws RefusedError while changes are frozen. `hasBreakGlass`: whether the command accepts `--break-glass`. */
@@ -31,7 +31,7 @@ export async function refuseWhileFrozen(
   const changeFreeze = await freezeNow(engine, policy);
   if (changeFreeze === undefined) return;
   const { by } = policy.breakGlass;
-  const emergency = `In an emergency, ${anyOf(shownNames(policy, by))} can type: ${command} --break-glass <reason>`;
+  const emergency = `In an emergency, ${joinWithOr(shownNames(policy, by))} can type: ${command} --break-glass <reason>`;
   const fix = `${changeFreeze.fix} Then try again.`;
   throw new RefusedError(`Can't ${command}. ${changeFreeze.reason}`, {
     code: 'KEYBUZZ_FROZEN',

@@ -21,7 +21,7 @@ function unreadable(file: string, cause: unknown): ConfigError {
 }
 
 /** Differs between versions of a file. Size and inode too: two edits can share one mtime, and editors replace files. */
-function stampOf(file: string): string {
+function readStamp(file: string): string {
   const { mtimeMs, size, ino } = statSync(file);
   return `${mtimeMs} ${size} ${ino}`;
 }
@@ -37,7 +37,7 @@ export function openPolicy(file: string, known: KnownNames): PolicyFile {
 
   function read(): Policy | undefined {
     try {
-      const stamp = stampOf(file);
+      const stamp = readStamp(file);
       if (stamp === seen) return undefined;
       const text = visibleText(readFileSync(file));
       seen = stamp;

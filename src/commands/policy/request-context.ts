@@ -8,14 +8,14 @@ import {
   isChange,
   type Plan,
   type Step,
-  stagesOf,
+  listStages,
   stepsOfStage,
   BOT_ITSELF,
   targetsOfStep,
 } from '../../modules/contract/plan.ts';
 import {
-  approvalsOf,
-  grantOf,
+  listApprovalSubjects,
+  explainGrant,
   mayApproveAll,
   mayBreakGlass,
   mayResetTotp,
@@ -58,7 +58,7 @@ export interface ExecuteDeps {
   policy: () => Policy;
   modules: readonly Module[];
   /** The SHA-256 (hex) of an assembled script. */
-  hashOf: (script: string) => string;
+  hashScript: (script: string) => string;
 }
 
 /** What one command is authorised and executed with. */
@@ -84,21 +84,21 @@ function refuseUnless(permission: Permission, { actor, policy }: RequestContext,
 export function authorise(context: RequestContext, requests: readonly AccessRequest[], what: string): Granted {
   const { policy, actor } = context;
   refuseUnless(mayRunAll(policy, actor, requests), context, what);
-  return { what, because: [...new Set(requests.map((request) => grantOf(policy, actor, request)))].join('; ') };
+  return { what, because: [...new Set(requests.map((request) => explainGrant(policy, actor, request)))].join('; ') };
 }
 
 /** What the policy must allow for a run: work on each module it changes, or what a read-only run reads. */
-function requestsOf({ plan }: RunState): AccessRequest[] {
+function listAccessRequests({ plan }: RunState): AccessRequest[] {
   const { verb, module: about } = plan;
-  const stages = stagesOf(plan).map((stage) => ({ module: stage.module, steps: stepsOfStage(plan, stage) }));
+  const stages = listStages(plan).map((stage) => ({ module: stage.module, steps: stepsOfStage(plan, stage) }));
   const changing = stages.filter(({ steps }) => steps.some(isChange));
-  if (changing.length > 0) return changing.map(({ module, steps }) => ({ verb, module, targets: targetsOf(steps) }));
-  const subject = { module: about, targets: targetsOf(plan.steps) };
+  if (changing.length > 0) return changing.map(({ module, steps }) => ({ verb, module, targets: listTargets(steps) }));
+  const subject = { module: about, targets: listTargets(plan.steps) };
   // The checklist belongs to no module; it is started with the right to `status`, too.
   return [verb === 'status' || about === '' ? { verb: 'status', isRead: true, ...subject } : { verb, ...subject }];
 }
 
-function targetsOf(steps: readonly Step[]): string[] {
+function listTargets(steps: readonly Step[]): string[] {
   return [...new Set(steps.flatMap(targetsOfStep))].filter((host) => host !== BOT_ITSELF);
 }
 
@@ -110,14 +110,14 @@ const decisionOn = ({ runId, plan }: RunState, verb: string): string => `${verb}
  */
 export function authoriseVote(context: RequestContext, run: RunState, verb: string): Granted {
   const what = decisionOn(run, verb);
-  refuseUnless(mayApproveAll(context.policy, context.actor, approvalsOf(run.plan)), context, what);
+  refuseUnless(mayApproveAll(context.policy, context.actor, listApprovalSubjects(run.plan)), context, what);
   return { what, because: `they can approve runs with the risk ${run.gate.risk}` };
 }
 
 /** Throws RefusedError unless the actor may start such a run, or a rule grants them this verb on it. */
 export function authoriseSteering(context: RequestContext, run: RunState, verb: string): Granted {
   const what = decisionOn(run, verb);
-  const requests = requestsOf(run);
+  const requests = listAccessRequests(run);
   const steering = requests.map((request) => ({ ...request, verb }));
   if (mayRunAll(context.policy, context.actor, steering).isAllowed) return { what, because: 'a rule allows it' };
   authorise(context, requests, what);
@@ -146,6 +146,6 @@ export function authoriseTotpReset(context: RequestContext, whose: Actor): Grant
   if (context.actor.person.id !== whose.person.id) return { what, because: 'policy.yaml lists them in totp.resetBy' };
   throw new RefusedError("You can't reset your own one-time codes.", {
     code: 'KEYBUZZ_NOT_ALLOWED',
-    fix: 'If you still have a code, type `totp enrol --code <code>`. If not, ask someone else to reset them.',
+    fix: 'If you still have a code, type `totp enroll --code <code>`. If not, ask someone else to reset them.',
   });
 }

@@ -1,6 +1,6 @@
 import { RefusedError } from '../../core/errors.ts';
 import type { Gate, Person } from '../../jobs/run/events.ts';
-import { highestRisk, type Risk, type Plan, stagesOf, stepsOfStage } from '../../modules/contract/plan.ts';
+import { highestRisk, type Risk, type Plan, listStages, stepsOfStage } from '../../modules/contract/plan.ts';
 import { EVERYONE, peopleAmong, type Override, type Policy, type Requirement } from './schema.ts';
 
 /** Somebody in Slack or at the terminal, as the policy sees them. */
@@ -86,7 +86,7 @@ export function shownNames(policy: Policy, who: readonly string[]): string[] {
 }
 
 /** `operator, admin or Rob Noir`. */
-export function anyOf(names: readonly string[]): string {
+export function joinWithOr(names: readonly string[]): string {
   return new Intl.ListFormat('en-GB', { type: 'disjunction' }).format(names);
 }
 
@@ -114,17 +114,17 @@ export function mayRun(policy: Policy, actor: Actor, request: AccessRequest): Pe
 }
 
 /** The first refusal, if there is one. */
-function allOf(permissions: readonly Permission[]): Permission {
+function requireAll(permissions: readonly Permission[]): Permission {
   return permissions.find(({ isAllowed }) => !isAllowed) ?? { isAllowed: true };
 }
 
 /** Like `mayRun`, for several requests: each must be allowed. */
 export function mayRunAll(policy: Policy, actor: Actor, requests: readonly AccessRequest[]): Permission {
-  return allOf(requests.map((request) => mayRun(policy, actor, request)));
+  return requireAll(requests.map((request) => mayRun(policy, actor, request)));
 }
 
 /** Why they may do what `mayRun` allows: "rule 2 allows it for operator". Empty when it does not. */
-export function grantOf(policy: Policy, actor: Actor, request: AccessRequest): string {
+export function explainGrant(policy: Policy, actor: Actor, request: AccessRequest): string {
   for (const [index, rule] of policy.rules.entries()) {
     if (allowedBy({ ...policy, rules: [rule] }, request).length === 0) continue;
     const name = rule.who.find((one) => isAmong(actor, [one]));
@@ -144,14 +144,14 @@ function requirementFor(policy: Policy, subject: ApprovalSubject): Requirement {
 }
 
 /** Everybody who may approve it: names of people and roles, or `everyone`. */
-export function approversOf(policy: Policy, subject: ApprovalSubject): string[] {
+export function listApprovers(policy: Policy, subject: ApprovalSubject): string[] {
   return requirementFor(policy, subject).by;
 }
 
 /** Ids of the people whose approval of a plan counts. */
 export function approversOfPlan(policy: Policy, plan: Plan): string[] {
-  return approvalsOf(plan)
-    .map((subject) => peopleAmong(policy, approversOf(policy, subject)))
+  return listApprovalSubjects(plan)
+    .map((subject) => peopleAmong(policy, listApprovers(policy, subject)))
     .reduce((all, some) => all.filter((id) => some.includes(id)));
 }
 
@@ -167,13 +167,13 @@ export function isAlone(policy: Policy, plan: Plan, requester: Person): boolean 
 
 /** Whether they may approve or reject it. jobs/approvals decides whether they may approve their own run. */
 export function mayApprove(policy: Policy, actor: Actor, subject: ApprovalSubject): Permission {
-  const by = approversOf(policy, subject);
+  const by = listApprovers(policy, subject);
   return isAmong(actor, by) ? { isAllowed: true } : { isAllowed: false, insteadOf: shownNames(policy, by) };
 }
 
 /** Like `mayApprove`, for several subjects: each must be allowed. */
 export function mayApproveAll(policy: Policy, actor: Actor, subjects: readonly ApprovalSubject[]): Permission {
-  return allOf(subjects.map((subject) => mayApprove(policy, actor, subject)));
+  return requireAll(subjects.map((subject) => mayApprove(policy, actor, subject)));
 }
 
 /** Whether they may use `--break-glass`. */
@@ -189,14 +189,14 @@ export function mayResetTotp(policy: Policy, actor: Actor): Permission {
 }
 
 /** What an approval of a plan covers: each module that it changes. */
-export function approvalsOf(plan: Plan): ApprovalSubject[] {
+export function listApprovalSubjects(plan: Plan): ApprovalSubject[] {
   const { verb } = plan;
   if (verb === 'restart') {
     // The service may be a node of any module on its host.
     const modules = new Set(plan.steps.flatMap((step) => (step.kind === 'checks' ? (step.of ?? []) : [])));
     return [...modules].map((module) => ({ risk: highestRisk(plan.steps), module, verb }));
   }
-  const subjects = stagesOf(plan).map((stage) => ({
+  const subjects = listStages(plan).map((stage) => ({
     risk: highestRisk(stepsOfStage(plan, stage)),
     module: stage.module,
     verb,
@@ -210,7 +210,7 @@ export function approvalsOf(plan: Plan): ApprovalSubject[] {
  * modules the strictest requirement applies. Ignoring failed requirements or taking a lock by force always needs one.
  */
 export function gateFor(policy: Policy, plan: Plan): Gate {
-  const needs = approvalsOf(plan).map((subject) => requirementFor(policy, subject));
+  const needs = listApprovalSubjects(plan).map((subject) => requirementFor(policy, subject));
   const isNeverAlone = plan.override !== undefined || plan.steps.some(({ kind }) => kind === 'force-unlock');
   const atLeast = isNeverAlone ? 1 : 0;
   const { self } = policy.approvals;
@@ -247,7 +247,7 @@ export function refusal(
   group?: string,
 ): RefusedError {
   const { insteadOf } = permission;
-  const ask = insteadOf.length === 0 ? 'policy.yaml allows this to nobody.' : `Ask ${anyOf(insteadOf)}.`;
+  const ask = insteadOf.length === 0 ? 'policy.yaml allows this to nobody.' : `Ask ${joinWithOr(insteadOf)}.`;
   return new RefusedError(`You can't ${what}.`, {
     code: 'KEYBUZZ_NOT_ALLOWED',
     fix: actor.isMapped ? ask : howToBeMapped(actor),

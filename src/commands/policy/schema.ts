@@ -148,7 +148,7 @@ export interface KnownNames {
   verbs: readonly PolicyVerb[];
 }
 
-const namesOf = (named: readonly { name: string }[]): string[] => named.map(({ name }) => name);
+const listNames = (named: readonly { name: string }[]): string[] => named.map(({ name }) => name);
 
 function hint(word: string, candidates: readonly string[]): string {
   const near = nearest(word, candidates);
@@ -189,7 +189,7 @@ function sharedIdentities(policy: Policy, field: 'slack' | 'logins'): Validation
 }
 
 /** Everything `who` and `by` may name. */
-function whoOf(policy: Policy): string[] {
+function listPrincipals(policy: Policy): string[] {
   return [...Object.keys(policy.people), ...Object.keys(policy.roles), EVERYONE];
 }
 
@@ -201,7 +201,7 @@ export function peopleAmong(policy: Policy, names: readonly string[]): string[] 
 }
 
 function requirementErrors(policy: Policy, where: string, risk: Risk, needs: Requirement): ValidationError[] {
-  const errors = unknownNames(`${where}/by`, needs.by, whoOf(policy), 'person or role');
+  const errors = unknownNames(`${where}/by`, needs.by, listPrincipals(policy), 'person or role');
   const able = peopleAmong(policy, needs.by).length;
   if (needs.approvals === 0 && risk === 'destructive') {
     const what = 'should be at least 1 for destructive runs';
@@ -246,7 +246,7 @@ function missingApproverErrors(
 function referenceErrors(policy: Policy, known: KnownNames): ValidationError[] {
   const people = Object.keys(policy.people);
   const roles = Object.keys(policy.roles);
-  const who = whoOf(policy);
+  const who = listPrincipals(policy);
   const errors: ValidationError[] = [...sharedIdentities(policy, 'slack'), ...sharedIdentities(policy, 'logins')];
   for (const name of roles.filter((role) => people.includes(role))) {
     errors.push({ where: `roles/${name}`, what: `"${name}" is a person and a role`, fix: 'Rename one of them.' });
@@ -260,7 +260,7 @@ function referenceErrors(policy: Policy, known: KnownNames): ValidationError[] {
   }
   for (const [index, rule] of policy.rules.entries()) {
     errors.push(...unknownNames(`rules/${index}/who`, rule.who, who, 'person or role'));
-    errors.push(...unknownNames(`rules/${index}/verbs`, rule.verbs, namesOf(known.verbs), 'command'));
+    errors.push(...unknownNames(`rules/${index}/verbs`, rule.verbs, listNames(known.verbs), 'command'));
     errors.push(...ruleVerbErrors(`rules/${index}/verbs`, rule.verbs, known));
     errors.push(...unknownNames(`rules/${index}/modules`, rule.modules, known.modules, 'module'));
     errors.push(...unknownNames(`rules/${index}/hosts`, rule.hosts, known.hosts, 'host'));
@@ -272,7 +272,7 @@ function referenceErrors(policy: Policy, known: KnownNames): ValidationError[] {
   }
   for (const [index, override] of policy.approvals.overrides.entries()) {
     const where = `approvals/overrides/${index}`;
-    const waiting = namesOf(known.verbs.filter(({ approval }) => approval !== 'never'));
+    const waiting = listNames(known.verbs.filter(({ approval }) => approval !== 'never'));
     errors.push(...unknownNames(`${where}/verbs`, override.verbs, waiting, 'command that needs approval'));
     errors.push(...unknownNames(`${where}/modules`, override.modules, known.modules, 'module'));
     errors.push(...requirementErrors(policy, where, override.risk, override));

@@ -17,7 +17,7 @@ function usageError(message: string, fix: string): CommandError {
   return new CommandError(message, { code: 'KEYBUZZ_COMMAND_INVALID', fix });
 }
 
-function momentOf(word: string, nowMs: number): number {
+function parseMoment(word: string, nowMs: number): number {
   const moment = momentBefore(word, nowMs);
   if (moment !== undefined) return moment;
   throw usageError(`\`${word}\` is not a valid time.`, 'Use 12h, 7d or a time such as 2026-11-28T18:00Z.');
@@ -51,16 +51,16 @@ const FLAGS = {
 
 type AuditArgs = Args<{ what: Parameter }, typeof FLAGS>;
 
-function queryOf({ engine, modules, grammar }: CommandContext, flags: AuditArgs): AuditQuery {
+function buildQuery({ engine, modules, grammar }: CommandContext, flags: AuditArgs): AuditQuery {
   const nowMs = engine.nowMs();
   const { person = '', module = '', verb: about = '', since = DAYS_DEFAULT, until } = flags;
-  const namesOf = (known: readonly { name: string }[]) => known.map(({ name }) => name);
+  const listNames = (known: readonly { name: string }[]) => known.map(({ name }) => name);
   return {
     isMeant: personFilter(person),
-    module: knownName(module, namesOf(modules), 'module'),
-    verb: knownName(about, namesOf(grammar.verbs), 'command'),
-    sinceMs: momentOf(since, nowMs),
-    untilMs: until === undefined ? nowMs + 60_000 : momentOf(until, nowMs),
+    module: knownName(module, listNames(modules), 'module'),
+    verb: knownName(about, listNames(grammar.verbs), 'command'),
+    sinceMs: parseMoment(since, nowMs),
+    untilMs: until === undefined ? nowMs + 60_000 : parseMoment(until, nowMs),
   };
 }
 
@@ -85,7 +85,7 @@ export const audit = verb({
       ...authorise(context, [readRequest('audit')], 'read the audit log'),
       async run() {
         if (args.what === 'verify') return { kind: 'audit-verified', verified: await store.verify() };
-        const query = queryOf(context, args);
+        const query = buildQuery(context, args);
         const since = new Date(query.sinceMs).toISOString();
         if (args.what === '') {
           return { kind: 'audit', since, ...(await store.entries(query, args.limit ?? ENTRIES_SHOWN)) };

@@ -14,13 +14,13 @@ import { refuseWhileFrozen } from '../policy/change-freeze.ts';
 import { approvalNeedsCode, requireCode, takeCode } from '../policy/one-time-codes.ts';
 import { authorise, authoriseSteering, authoriseVote, type RequestContext } from '../policy/request-context.ts';
 import { isSelfAllowed } from '../policy/rules.ts';
-import { codeOf } from './planned-verb.ts';
+import { readCode } from './planned-verb.ts';
 import { findRun, readRequest } from './runs.ts';
 import { verb, type Permitted, type Verb } from './verb.ts';
 
 const BY_APPROVALS = (name: string) => [{ name, grantedBy: 'approvals' as const, approval: 'never' as const }];
 
-function decisionOf({ actor, caller, policy }: RequestContext, { runId, gate }: RunState): Decision {
+function buildDecision({ actor, caller, policy }: RequestContext, { runId, gate }: RunState): Decision {
   return {
     isSelfAllowed: isSelfAllowed(policy, gate),
     runId,
@@ -57,15 +57,15 @@ export const approve: Verb = verb({
     const run = await findRun(engine, args.run);
     const granted = authoriseVote(context, run, 'approve');
     await refuseChangesWhileFrozen(context, run, text);
-    const decision = decisionOf(context, run);
+    const decision = buildDecision(context, run);
     return {
       ...granted,
       dryRun() {
         approvalEvent(run, decision, engine.nowMs());
-        if (approvalNeedsCode(context, run, decision)) requireCode(codeOf(approve, args));
+        if (approvalNeedsCode(context, run, decision)) requireCode(readCode(approve, args));
       },
       async run() {
-        if (approvalNeedsCode(context, run, decision)) await takeCode(context, codeOf(approve, args));
+        if (approvalNeedsCode(context, run, decision)) await takeCode(context, readCode(approve, args));
         return decisionReply('approved', engine.approve(decision));
       },
     };
@@ -82,7 +82,7 @@ export const reject = verb({
   async prepare(context, { run: id, reason }) {
     const { engine } = context;
     const run = await findRun(engine, id);
-    const decision = { ...decisionOf(context, run), reason };
+    const decision = { ...buildDecision(context, run), reason };
     return {
       ...authoriseVote(context, run, 'reject'),
       dryRun: () => void rejectionEvent(run, decision, engine.nowMs()),
@@ -100,7 +100,7 @@ export const cancel = verb({
   examples: ['cancel lusab-babad'],
   async prepare(context, { run: id }) {
     const run = await findRun(context.engine, id);
-    const decision = decisionOf(context, run);
+    const decision = buildDecision(context, run);
     return {
       ...authoriseSteering(context, run, 'cancel'),
       dryRun: () => void cancelEvent(run, decision),
@@ -120,7 +120,7 @@ export const resume = verb({
     const run = await findRun(context.engine, id);
     const granted = authoriseSteering(context, run, 'resume');
     await refuseChangesWhileFrozen(context, run, text);
-    const decision = decisionOf(context, run);
+    const decision = buildDecision(context, run);
     return {
       ...granted,
       dryRun: () => void resumeEvent(run, decision),
@@ -138,7 +138,7 @@ export const abandon = verb({
   examples: ['abandon lusab-babad'],
   async prepare(context, { run: id }) {
     const run = await findRun(context.engine, id);
-    const decision = decisionOf(context, run);
+    const decision = buildDecision(context, run);
     return {
       ...authoriseSteering(context, run, 'abandon'),
       dryRun: () => void abandonEvent(run, decision),
@@ -165,7 +165,7 @@ export const review = verb({
       return { ...granted, run: async () => ({ kind: 'reviews', runs: await engine.unreviewed() }) };
     }
     const run = await findRun(engine, id);
-    const decision = { ...decisionOf(context, run), note };
+    const decision = { ...buildDecision(context, run), note };
     return {
       ...authoriseVote(context, run, 'review'),
       dryRun: () => void reviewEvent(run, decision),

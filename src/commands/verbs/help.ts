@@ -1,7 +1,7 @@
 import { listVerbs, type Module } from '../../modules/contract/module.ts';
 import type { Risk } from '../../modules/contract/plan.ts';
 import type { Reply, UsageLine } from '../../presenters/reply.ts';
-import { ALL, usageOf } from '../grammar/spec.ts';
+import { ALL, formatUsage } from '../grammar/spec.ts';
 import { howToBeMapped, mayEverApprove, mayRun } from '../policy/rules.ts';
 import { verb, type CommandContext, type Verb } from './verb.ts';
 
@@ -52,7 +52,7 @@ function mayUseOrRead(context: CommandContext, spec: Verb): boolean {
 export function usable(context: CommandContext): UsageLine[] {
   return context.grammar.verbs
     .filter((spec) => isOffered(spec, context.modules) && mayUseOrRead(context, spec))
-    .map((spec) => ({ usage: usageOf({ ...spec, flags: {} }), summary: spec.summary }));
+    .map((spec) => ({ usage: formatUsage({ ...spec, flags: {} }), summary: spec.summary }));
 }
 
 function helpOnVerb(context: CommandContext, spec: Verb): HelpReply {
@@ -60,7 +60,7 @@ function helpOnVerb(context: CommandContext, spec: Verb): HelpReply {
   return {
     kind: 'help',
     title: spec.name,
-    lines: [{ usage: usageOf(spec), summary: spec.summary }],
+    lines: [{ usage: formatUsage(spec), summary: spec.summary }],
     notes: [
       ...Object.values(spec.parameters).map(({ name, summary }) => `\`${name}\`: ${summary}.`),
       ...Object.entries(spec.flags).map(([name, { summary }]) => `\`--${name}\`: ${summary}.`),
@@ -103,11 +103,13 @@ function overview(context: CommandContext, isWhole: boolean): HelpReply {
   const { actor, modules } = context;
   const commands = usable(context);
   const names = modules.map(({ name, title }) => `\`${name}\` (${title})`).join(', ');
-  const wordOf = ({ usage }: UsageLine) => usage.split(' ', 1)[0];
+  const getFirstWord = ({ usage }: UsageLine) => usage.split(' ', 1)[0];
   return {
     kind: 'help',
     title: 'Commands',
-    lines: isWhole ? commands : TASKS.filter((task) => commands.some((one) => wordOf(one) === wordOf(task))),
+    lines: isWhole
+      ? commands
+      : TASKS.filter((task) => commands.some((one) => getFirstWord(one) === getFirstWord(task))),
     notes: [...(actor.isMapped ? [] : [howToBeMapped(actor)]), isWhole ? `Modules: ${names}.` : MORE],
   };
 }

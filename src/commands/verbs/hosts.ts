@@ -1,6 +1,6 @@
 import { listedHosts, select } from '../../inventory/index.ts';
-import { selectorOf } from '../grammar/arguments.ts';
-import { ALONE, HOST } from '../grammar/parameters.ts';
+import { parseFilter } from '../grammar/arguments.ts';
+import { BREAK_GLASS_FLAGS, HOST } from '../grammar/parameters.ts';
 import type { Flag } from '../grammar/spec.ts';
 import { planEnroll } from '../planning/plan.ts';
 import { planPower } from '../planning/power.ts';
@@ -28,7 +28,7 @@ export const inventory = verb({
   examples: ['inventory', 'inventory role=db', 'inventory stack=haproxy', 'inventory redis-01'],
   prepare(context, { filter }, text) {
     const request = { verb: 'inventory', isRead: true as const, module: undefined, targets: [] };
-    const hosts = select({ hosts: listedHosts(context.inventory) }, selectorOf(filter));
+    const hosts = select({ hosts: listedHosts(context.inventory) }, parseFilter(filter));
     const unmanaged = hosts.filter((host) => !context.inventory.hosts.includes(host)).map(({ name }) => name);
     return {
       ...authorise(context, [request], 'list hosts'),
@@ -42,7 +42,7 @@ export const enroll = plannedVerb({
   summary: 'Trust the SSH key of a new host, or of all',
   risk: 'disruptive',
   parameters: { host: { ...HOST, name: 'host|all', takesAll: true, summary: 'the name of a host, or all' } },
-  flags: ALONE,
+  flags: BREAK_GLASS_FLAGS,
   examples: ['enroll redis-03', 'enroll all'],
   plan: ({ host }, sources) => planEnroll(host, sources),
 });
@@ -56,7 +56,7 @@ export const reboot = plannedVerb({
     { name: 'reboot --hard', grantedBy: 'rules', approval: 'by risk' },
   ],
   parameters: { host: HOST },
-  flags: { hard: HARD, ...ALONE },
+  flags: { hard: HARD, ...BREAK_GLASS_FLAGS },
   examples: ['reboot redis-02', 'reboot redis-02 --hard'],
   plan: ({ host, hard }, sources) => planPower({ host, isHard: hard === true }, sources),
 });

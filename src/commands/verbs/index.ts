@@ -59,7 +59,7 @@ export const VERBS: readonly Verb[] = [
 export const POLICY_VERBS = VERBS.flatMap(({ policy }) => policy);
 
 /** All commands, with these hosts and modules as the known names. */
-export function grammarOf(
+export function buildGrammar(
   hosts: readonly Host[],
   modules: readonly Pick<Module, 'name' | 'locks'>[],
   otherHosts: readonly Host[] = [],

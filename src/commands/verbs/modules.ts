@@ -1,6 +1,6 @@
-import { ALONE, MODULE, MODULE_OR_ALL, optional } from '../grammar/parameters.ts';
+import { BREAK_GLASS_FLAGS, MODULE, MODULE_OR_ALL, optional } from '../grammar/parameters.ts';
 import type { Flag } from '../grammar/spec.ts';
-import { planOf } from '../planning/plan.ts';
+import { planRequest } from '../planning/plan.ts';
 import { plannedVerb } from './planned-verb.ts';
 
 const PRUNE = { kind: 'switch', summary: "also remove what KeyBuzz didn't set up (lb)" } as const satisfies Flag;
@@ -23,7 +23,7 @@ export const plan = plannedVerb({
   parameters: { module: MODULE_OR_ALL },
   flags: { prune: PRUNE },
   examples: ['plan redis', 'plan all'],
-  plan: ({ module, prune }, sources) => planOf({ verb: 'plan', module, prune }, sources),
+  plan: ({ module, prune }, sources) => planRequest({ verb: 'plan', module, prune }, sources),
 });
 
 export const deploy = plannedVerb({
@@ -31,9 +31,9 @@ export const deploy = plannedVerb({
   summary: 'Install or update a module',
   risk: 'disruptive',
   parameters: { module: MODULE_OR_ALL },
-  flags: { prune: PRUNE, override: OVERRIDE, ...ALONE },
+  flags: { prune: PRUNE, override: OVERRIDE, ...BREAK_GLASS_FLAGS },
   examples: ['deploy redis', 'deploy all', 'deploy redis --override NTP is being moved'],
-  plan: ({ module, prune, override }, sources) => planOf({ verb: 'deploy', module, prune, override }, sources),
+  plan: ({ module, prune, override }, sources) => planRequest({ verb: 'deploy', module, prune, override }, sources),
 });
 
 export const failover = plannedVerb({
@@ -41,13 +41,13 @@ export const failover = plannedVerb({
   summary: 'Fail over to a replica',
   risk: 'destructive',
   parameters: { module: MODULE },
-  flags: { emergency: EMERGENCY, ...ALONE },
+  flags: { emergency: EMERGENCY, ...BREAK_GLASS_FLAGS },
   examples: [
     'failover redis',
     'failover redis --break-glass redis-01 is dying and nobody else is awake',
     'failover postgresql --emergency db-master-01',
   ],
-  plan: ({ module, emergency }, sources) => planOf({ verb: 'failover', module, emergency }, sources),
+  plan: ({ module, emergency }, sources) => planRequest({ verb: 'failover', module, emergency }, sources),
 });
 
 export const drill = plannedVerb({
@@ -56,7 +56,7 @@ export const drill = plannedVerb({
   risk: 'disruptive',
   parameters: { module: MODULE },
   examples: ['drill redis'],
-  plan: ({ module }, sources) => planOf({ verb: 'drill', module }, sources),
+  plan: ({ module }, sources) => planRequest({ verb: 'drill', module }, sources),
 });
 
 export const validate = plannedVerb({
@@ -66,7 +66,7 @@ export const validate = plannedVerb({
   readsAs: 'status',
   parameters: { module: optional(MODULE) },
   examples: ['validate', 'validate redis'],
-  plan: ({ module }, sources) => planOf({ verb: 'validate', module }, sources),
+  plan: ({ module }, sources) => planRequest({ verb: 'validate', module }, sources),
 });
 
 export const adopt = plannedVerb({
@@ -76,7 +76,7 @@ export const adopt = plannedVerb({
   parameters: { module: MODULE },
   flags: { undo: { kind: 'switch', summary: 'forget the adoption; the service keeps running' } },
   examples: ['adopt redis', 'adopt redis --undo'],
-  plan: ({ module, undo }, sources) => planOf({ verb: 'adopt', module, undo }, sources),
+  plan: ({ module, undo }, sources) => planRequest({ verb: 'adopt', module, undo }, sources),
 });
 
 export const migrate = plannedVerb({
@@ -84,9 +84,9 @@ export const migrate = plannedVerb({
   summary: 'Move PostgreSQL from RAFT to etcd',
   risk: 'disruptive',
   parameters: { module: MODULE },
-  flags: ALONE,
+  flags: BREAK_GLASS_FLAGS,
   examples: ['migrate postgresql'],
-  plan: ({ module }, sources) => planOf({ verb: 'migrate', module }, sources),
+  plan: ({ module }, sources) => planRequest({ verb: 'migrate', module }, sources),
 });
 
 export const remove = plannedVerb({
@@ -94,7 +94,7 @@ export const remove = plannedVerb({
   summary: 'Uninstall a module',
   risk: 'destructive',
   parameters: { module: MODULE },
-  flags: ALONE,
+  flags: BREAK_GLASS_FLAGS,
   examples: ['remove redis'],
-  plan: ({ module }, sources) => planOf({ verb: 'remove', module }, sources),
+  plan: ({ module }, sources) => planRequest({ verb: 'remove', module }, sources),
 });

@@ -11,7 +11,15 @@ import { withScriptHashes } from '../planning/script-hashes.ts';
 import { refuseWhileFrozen } from '../policy/change-freeze.ts';
 import { requireCode, takeCode, type GivenCode } from '../policy/one-time-codes.ts';
 import { authorise, authoriseBreakGlass, type RequestContext } from '../policy/request-context.ts';
-import { anyOf, approvalsOf, approversOf, approversOfPlan, gateFor, isAlone, shownNames } from '../policy/rules.ts';
+import {
+  joinWithOr,
+  listApprovalSubjects,
+  listApprovers,
+  approversOfPlan,
+  gateFor,
+  isAlone,
+  shownNames,
+} from '../policy/rules.ts';
 import { verb, type Definition, type Permitted, type Verb } from './verb.ts';
 
 type PlannedDefinition<P extends Readonly<Record<string, Parameter>>, F extends Readonly<Record<string, Flag>>> = Omit<
@@ -33,7 +41,7 @@ export function plannedVerb<P extends Readonly<Record<string, Parameter>>, F ext
     ...rest,
     async prepare(context, args, text) {
       const modules = withAdopted(context.modules, await context.engine.adopted());
-      const breakGlass = 'break-glass' in flags ? { breakGlass: breakGlassOf(descriptor, args) } : {};
+      const breakGlass = 'break-glass' in flags ? { breakGlass: readBreakGlass(descriptor, args) } : {};
       return preparePlanned(context, { planned: plan(args, { ...context, modules }), text, ...breakGlass });
     },
   });
@@ -47,13 +55,13 @@ interface BreakGlass {
   code: GivenCode;
 }
 
-function breakGlassOf(spec: Verb, args: Values): BreakGlass {
+function readBreakGlass(spec: Verb, args: Values): BreakGlass {
   const reason = args['break-glass'];
-  return { reason: reason === undefined ? undefined : String(reason), code: codeOf(spec, args) };
+  return { reason: reason === undefined ? undefined : String(reason), code: readCode(spec, args) };
 }
 
 /** The one-time code that came with a command, and how to type the command with one. */
-export function codeOf(spec: Verb, args: Values): GivenCode {
+export function readCode(spec: Verb, args: Values): GivenCode {
   const code = args.code === undefined ? undefined : String(args.code);
   return { code, usage: format(spec, args, { code: '<code>' }) };
 }
@@ -100,8 +108,8 @@ function shownTime(seconds: number): string {
 function approvalsNeeded({ policy }: RequestContext, plan: Plan): NonNullable<Permitted['needs']> {
   const { approvals, expiresAfterSeconds, isSelfAllowed } = gateFor(policy, plan);
   if (approvals === 0) return { approvals, sentence: 'No approval needed.' };
-  const by = approvalsOf(plan).flatMap((subject) => approversOf(policy, subject));
-  const needed = `${count(approvals, 'approval')} from ${anyOf(shownNames(policy, by))}`;
+  const by = listApprovalSubjects(plan).flatMap((subject) => listApprovers(policy, subject));
+  const needed = `${count(approvals, 'approval')} from ${joinWithOr(shownNames(policy, by))}`;
   const sentence = `If it changes anything, it needs ${needed} within ${shownTime(expiresAfterSeconds)}.`;
   return { approvals, sentence: isSelfAllowed === true ? sentence : `${sentence} Nobody can approve their own run.` };
 }
@@ -109,7 +117,7 @@ function approvalsNeeded({ policy }: RequestContext, plan: Plan): NonNullable<Pe
 async function startRun(context: RequestContext, request: RunRequest, breakGlass: string | undefined): Promise<Reply> {
   const { caller, actor, policy } = context;
   const { previewOnly = false } = request.planned;
-  const plan = withScriptHashes(request.planned.plan, context.hashOf);
+  const plan = withScriptHashes(request.planned.plan, context.hashScript);
   const { thread } = caller;
   // In a thread the answer is for everyone.
   const isPrivate = caller.identity.via === 'slack' && thread === undefined && !plan.steps.some(isChange);

@@ -2,7 +2,7 @@ import { CommandError } from '../../core/errors.ts';
 import { hostNamed } from '../../inventory/index.ts';
 import type { Engine } from '../../jobs/engine.ts';
 import type { HostState, RunState, StepState } from '../../jobs/run/state.ts';
-import { modulesOf, targetsOfStep } from '../../modules/contract/plan.ts';
+import { listModules, targetsOfStep } from '../../modules/contract/plan.ts';
 import { HOST, optional, RUN } from '../grammar/parameters.ts';
 import type { Flag } from '../grammar/spec.ts';
 import { nearest, suggestion } from '../grammar/suggest.ts';
@@ -86,7 +86,7 @@ export function readRequest(name: string): AccessRequest {
 
 /** Throws RefusedError unless they may read the runs of each module that this one is about. */
 function authoriseReading(context: RequestContext, run: RunState, name: string, what: string): Granted {
-  const modules = modulesOf(run.plan);
+  const modules = listModules(run.plan);
   const requests = (modules.length === 0 ? [''] : modules).map((module) => ({ ...readRequest(name), module }));
   // Such a run contains the log of a service, which is only for those who may read it on that host.
   const { verb, module, steps } = run.plan;

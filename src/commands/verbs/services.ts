@@ -1,4 +1,4 @@
-import { ALONE, HOST, optional } from '../grammar/parameters.ts';
+import { BREAK_GLASS_FLAGS, HOST, optional } from '../grammar/parameters.ts';
 import { planRestart, planServices } from '../planning/services.ts';
 import { plannedVerb, preparePlanned } from './planned-verb.ts';
 import { verb } from './verb.ts';
@@ -20,7 +20,7 @@ export const restart = plannedVerb({
   summary: 'Restart a service, or start a stopped one',
   risk: 'disruptive',
   parameters: { host: HOST, service: { name: 'service', kind: 'word', summary: 'the name of a container or unit' } },
-  flags: ALONE,
+  flags: BREAK_GLASS_FLAGS,
   examples: ['restart redis-02 redis-sentinel'],
   plan: planRestart,
 });

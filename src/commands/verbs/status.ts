@@ -1,7 +1,7 @@
-import { checkedHostsOf, hostsOfModule, type Module } from '../../modules/contract/module.ts';
-import { platformOf } from '../../presenters/platform.ts';
+import { listCheckedHosts, hostsOfModule, type Module } from '../../modules/contract/module.ts';
+import { summarizePlatform } from '../../presenters/platform.ts';
 import { MODULE, optional } from '../grammar/parameters.ts';
-import { planOf } from '../planning/plan.ts';
+import { planRequest } from '../planning/plan.ts';
 import { authorise, type RequestContext } from '../policy/request-context.ts';
 import { mayRun, type AccessRequest, type Actor } from '../policy/rules.ts';
 import type { Policy } from '../policy/schema.ts';
@@ -35,9 +35,9 @@ function preparePlatform(context: RequestContext): Permitted {
       const [latestResults, monitored] = await Promise.all([engine.alerts.latestResults(), engine.alerts.monitored()]);
       const modules = context.modules
         .filter(({ name }) => visible.some(({ module }) => module === name))
-        .map((module) => ({ ...module, hosts: checkedHostsOf(module, inventory) }));
+        .map((module) => ({ ...module, hosts: listCheckedHosts(module, inventory) }));
       const now = new Date(engine.nowMs()).toISOString();
-      return { kind: 'platform', platform: platformOf({ now, modules, latestResults, monitored }) };
+      return { kind: 'platform', platform: summarizePlatform({ now, modules, latestResults, monitored }) };
     },
   };
 }
@@ -50,7 +50,7 @@ export const status = verb({
   examples: ['status', 'status redis'],
   prepare(context, { module }, text) {
     if (module === '') return preparePlatform(context);
-    const planned = planOf({ verb: 'status', module }, context);
+    const planned = planRequest({ verb: 'status', module }, context);
     return preparePlanned(context, { planned, text, what: `check ${module}` });
   },
 });

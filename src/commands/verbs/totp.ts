@@ -9,10 +9,10 @@ export const totp = verb({
   risk: 'safe',
   parameters: {
     what: {
-      name: 'enrol|confirm|forget',
+      name: 'enroll|confirm|forget',
       kind: 'choice',
-      choices: ['enrol', 'confirm', 'forget'],
-      summary: '`enrol` (set up your app), `confirm` (with its first code) or `forget` (reset lost codes)',
+      choices: ['enroll', 'confirm', 'forget'],
+      summary: '`enroll` (set up your app), `confirm` (with its first code) or `forget` (reset lost codes)',
     },
     word: {
       name: 'code|person',
@@ -22,7 +22,7 @@ export const totp = verb({
     },
   },
   flags: { code: CODE },
-  examples: ['totp enrol', 'totp confirm 123456', 'totp enrol --code 123456', 'totp forget tom'],
+  examples: ['totp enroll', 'totp confirm 123456', 'totp enroll --code 123456', 'totp forget tom'],
   prepare(context, { what, word, code = '' }) {
     const { engine, actor, caller } = context;
     const { person } = actor;
@@ -41,8 +41,8 @@ export const totp = verb({
     return {
       ...granted,
       async run() {
-        if (what === 'enrol') {
-          return { kind: 'totp-enrol', person, ...(await engine.totp.enrol({ person, interaction, code })) };
+        if (what === 'enroll') {
+          return { kind: 'totp-enroll', person, ...(await engine.totp.enroll({ person, interaction, code })) };
         }
         await engine.totp.confirm({ person, interaction, code: word });
         return { kind: 'totp', did: 'confirm', person };

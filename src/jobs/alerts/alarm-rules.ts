@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import { explanationOf, type Answer, type StoppedService } from '../../modules/contract/checks.ts';
+import { pickExplanation, type Answer, type StoppedService } from '../../modules/contract/checks.ts';
 import type { Severity, Watch } from './state.ts';
 
 /** The result of one check. */
@@ -57,7 +57,7 @@ function shortened(observation: Observation) {
   const { answer, severity } = observation;
   const value = observation.value.slice(0, VALUE_CHARS_MAX);
   const text = observation.text.slice(0, TEXT_CHARS_MAX);
-  return { answer, severity, value, text, ...explanationOf(observation) };
+  return { answer, severity, value, text, ...pickExplanation(observation) };
 }
 
 /** True when the same answer was counted just before. */

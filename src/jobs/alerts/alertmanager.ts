@@ -43,7 +43,7 @@ const SUBJECT_FALLBACK = 'alertmanager';
 /** Alerts are grouped by what they are about: the first of these labels that is there. */
 const GROUP_LABELS = ['module', 'service', 'job'];
 
-function subjectOf(given: Record<string, string>): string {
+function chooseSubject(given: Record<string, string>): string {
   const word = GROUP_LABELS.map((label) => given[label] ?? '').find((value) => value !== '') ?? '';
   const name = word
     .toLowerCase()
@@ -56,7 +56,7 @@ function subjectOf(given: Record<string, string>): string {
   return `am-${name}`;
 }
 
-function observationOf(alert: z.infer<typeof Payload>['alerts'][number]): Observation {
+function toObservation(alert: z.infer<typeof Payload>['alerts'][number]): Observation {
   const { alertname = 'alert', instance = '', severity = '' } = alert.labels;
   const { summary, description, message } = alert.annotations;
   const isFiring = alert.status === 'firing';
@@ -84,8 +84,8 @@ export function readAlertmanager(body: unknown): ReportedAlerts[] {
   }
   const bySubject = new Map<string, Observation[]>();
   for (const alert of parsed.data.alerts) {
-    const subject = subjectOf(alert.labels);
-    bySubject.set(subject, [...(bySubject.get(subject) ?? []), observationOf(alert)]);
+    const subject = chooseSubject(alert.labels);
+    bySubject.set(subject, [...(bySubject.get(subject) ?? []), toObservation(alert)]);
   }
   return [...bySubject].map(([subject, observations]) => ({ subject, observations }));
 }

@@ -104,7 +104,7 @@ export function alertReporter(store: LogStore, alerts: AlertStore): Pick<Alerts,
   return { subject: (name) => alerts.subject(name), report, forget };
 }
 
-export function alertsOf(store: LogStore, alerts: AlertStore, consume: Alerts['consume']): Alerts {
+export function assembleAlerts(store: LogStore, alerts: AlertStore, consume: Alerts['consume']): Alerts {
   return {
     async open() {
       const all = await alerts.subjects();

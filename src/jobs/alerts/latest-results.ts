@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { CheckResult } from '../../modules/contract/checks.ts';
 import { HostProblem } from '../run/events.ts';
-import { keysOf } from '../store/keys.ts';
-import { answered } from '../store/redis.ts';
+import { createKeys } from '../store/keys.ts';
+import { withRedisErrors } from '../store/redis.ts';
 import type { LogStore } from '../store/run-log.ts';
 import { parseJson } from '../store/verify-chain.ts';
 
@@ -28,13 +28,13 @@ export interface Monitored {
 }
 
 export async function saveLatestResults({ redis, prefix }: LogStore, latest: LatestResults): Promise<void> {
-  await answered(redis.hset(keysOf(prefix).latestResults, latest.module, JSON.stringify(latest)));
+  await withRedisErrors(redis.hset(createKeys(prefix).latestResults, latest.module, JSON.stringify(latest)));
 }
 
 /** The latest results of every module that has ever been checked. */
 export async function readLatestResults({ redis, prefix }: LogStore): Promise<LatestResults[]> {
-  const keys = keysOf(prefix);
-  const kept = await answered(redis.hgetall(keys.latestResults));
+  const keys = createKeys(prefix);
+  const kept = await withRedisErrors(redis.hgetall(keys.latestResults));
   return Object.values(kept).flatMap((text) => {
     const parsed = LatestResults.safeParse(parseJson(text));
     return parsed.success ? [parsed.data] : [];
@@ -42,14 +42,14 @@ export async function readLatestResults({ redis, prefix }: LogStore): Promise<La
 }
 
 export async function readMonitored({ redis, prefix }: LogStore): Promise<Monitored[]> {
-  const all = await answered(redis.hgetall(keysOf(prefix).monitored));
+  const all = await withRedisErrors(redis.hgetall(createKeys(prefix).monitored));
   return Object.entries(all).map(([module, everyMs]) => ({ module, everyMs: Number(everyMs) }));
 }
 
 /** Replaces the list of monitored modules. */
 export async function writeMonitored({ redis, prefix }: LogStore, monitored: readonly Monitored[]): Promise<void> {
-  const { monitored: key } = keysOf(prefix);
+  const { monitored: key } = createKeys(prefix);
   const transaction = redis.multi().del(key);
   for (const { module, everyMs } of monitored) transaction.hset(key, module, everyMs);
-  await answered(transaction.exec());
+  await withRedisErrors(transaction.exec());
 }

@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import { sentenceOf } from '../../core/errors.ts';
+import { explainError } from '../../core/errors.ts';
 import { isRedisUnreachable } from '../store/redis.ts';
 import type { Closer } from '../store/types.ts';
 import type { Alerts } from './alerts.ts';
@@ -115,7 +115,7 @@ export function watchMonitor({ engine, logger, rules, everyMs = EVERY_MS }: Moni
       .catch((error: unknown) => {
         if (isRedisUnreachable(error)) restartLimits();
         // Log an error once, not every few seconds as long as it lasts.
-        const sentence = sentenceOf(error);
+        const sentence = explainError(error);
         if (sentence !== logged) logger.warn({ err: error }, 'alerts could not be updated');
         logged = sentence;
       })

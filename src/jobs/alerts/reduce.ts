@@ -1,4 +1,4 @@
-import { explanationOf } from '../../modules/contract/checks.ts';
+import { pickExplanation } from '../../modules/contract/checks.ts';
 import type { Person } from '../run/events.ts';
 import { counted, isBad, noted, type AlarmRule, type Observation } from './alarm-rules.ts';
 import { silenceAt, type Alert, type AlertEvent, type SubjectState, type Watch } from './state.ts';
@@ -71,7 +71,7 @@ function joinAlert(draft: Draft, key: string, watch: Watch): void {
     since,
     isFlapping,
     turns: state.alert?.checks[key]?.turns ?? 0,
-    ...explanationOf(watch),
+    ...pickExplanation(watch),
   };
   if (state.alert === undefined) {
     const opened = state.opened + 1;
@@ -115,7 +115,7 @@ function updateCheck(draft: Draft, key: string, previous: Watch, watch: Watch): 
   const { answer, value, text, severity, since, isFlapping } = watch;
   const turned = isBad(previous) !== isBad(watch) ? 1 : 0;
   const left = watch.isAlarming ? {} : { resolvedAt: at };
-  const evidence = { answer, value, text, severity, ...explanationOf(watch) };
+  const evidence = { answer, value, text, severity, ...pickExplanation(watch) };
   const check = {
     // A check that passes keeps what was wrong: the resolved alert still names it.
     ...(isBad(watch) ? evidence : known),

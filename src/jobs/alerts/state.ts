@@ -147,7 +147,7 @@ export function alarming(alert: Alert): [name: string, check: AlertCheck][] {
 }
 
 /** The highest severity of the checks that still alarm, or of all once the alert is resolved. */
-export function severityOf(alert: Alert): Severity {
+export function findSeverity(alert: Alert): Severity {
   const open = alarming(alert);
   const of = open.length > 0 ? open : Object.entries(alert.checks);
   return of.some(([, { severity }]) => severity === 'critical') ? 'critical' : 'warning';

@@ -1,8 +1,8 @@
 import { CommandError, DefectError } from '../../core/errors.ts';
 import { IDEMPOTENCY_SECONDS, openIdempotencyKeys } from '../store/idempotency-keys.ts';
-import { keysOf } from '../store/keys.ts';
+import { createKeys } from '../store/keys.ts';
 import { openMessageRefs, type MessageRefs } from '../store/message-refs.ts';
-import { answered, requireReplicas } from '../store/redis.ts';
+import { withRedisErrors, requireReplicas } from '../store/redis.ts';
 import type { LogStore } from '../store/run-log.ts';
 import { parseJson } from '../store/verify-chain.ts';
 import { reduceAlerts, type AlertInput, type Reduced } from './reduce.ts';
@@ -88,9 +88,9 @@ async function write(
   { version, before, interaction }: Writing,
   { state, events, changed }: Reduced,
 ): Promise<boolean> {
-  const keys = keysOf(prefix);
+  const keys = createKeys(prefix);
   const id = changed?.id ?? '';
-  const taken = await answered(
+  const taken = await withRedisErrors(
     redis.eval(
       WRITE,
       6,
@@ -118,16 +118,16 @@ async function write(
 /** `enqueue` is called with the id of each alert that has changed; it is not awaited. */
 export function openAlertStore(store: LogStore, enqueue: (id: string) => void): AlertStore {
   const { redis, prefix, replicated } = store;
-  const keys = keysOf(prefix);
+  const keys = createKeys(prefix);
   const idempotency = openIdempotencyKeys({ redis, prefix });
   const inTurn = createTurns();
 
   async function change(name: string, input: AlertInput, interaction?: string): Promise<Reduced> {
     for (;;) {
       // Read the version first: the state is then at least as new, and a write with an outdated version is refused.
-      const version = (await answered(redis.hget(keys.alertVersions, name))) ?? '0';
+      const version = (await withRedisErrors(redis.hget(keys.alertVersions, name))) ?? '0';
       const isRepeated = interaction !== undefined && (await idempotency.isKnown(interaction));
-      const before = parseSubject(name, await answered(redis.hget(keys.alertSubjects, name)));
+      const before = parseSubject(name, await withRedisErrors(redis.hget(keys.alertSubjects, name)));
       if (isRepeated) return { state: before, events: [], changed: undefined };
       const reduced = reduceAlerts(before, input);
       const isSame = reduced.events.length === 0 && reduced.changed === undefined && input.type !== 'observed';
@@ -141,14 +141,14 @@ export function openAlertStore(store: LogStore, enqueue: (id: string) => void): 
 
   return {
     async subjects() {
-      const all = await answered(redis.hgetall(keys.alertSubjects));
+      const all = await withRedisErrors(redis.hgetall(keys.alertSubjects));
       return Object.entries(all).map(([name, text]) => parseSubject(name, text));
     },
-    subject: async (name) => parseSubject(name, await answered(redis.hget(keys.alertSubjects, name))),
-    alert: async (id) => parseAlert(id, await answered(redis.get(keys.alert(id)))),
+    subject: async (name) => parseSubject(name, await withRedisErrors(redis.hget(keys.alertSubjects, name))),
+    alert: async (id) => parseAlert(id, await withRedisErrors(redis.get(keys.alert(id)))),
     apply: (name, input, interaction) => inTurn(name, () => change(name, input, interaction)),
     async events(limit) {
-      const entries = await answered(redis.xrevrange(keys.alertLog, '+', '-', 'COUNT', limit));
+      const entries = await withRedisErrors(redis.xrevrange(keys.alertLog, '+', '-', 'COUNT', limit));
       return entries.reverse().flatMap(([, fields]) => {
         const parsed = AlertEvent.safeParse(parseJson(fields[1]));
         return parsed.success ? [parsed.data] : [];
@@ -157,7 +157,7 @@ export function openAlertStore(store: LogStore, enqueue: (id: string) => void): 
     messageRefs: openMessageRefs({
       redis,
       replicated,
-      keyOf: (id) => keys.alertMessageRefs(id),
+      toKey: (id) => keys.alertMessageRefs(id),
       // As long as the alert: the message of one that was silenced for a month is still edited afterwards.
       expiry: { with: (id) => keys.alert(id) },
     }),

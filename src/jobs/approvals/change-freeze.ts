@@ -4,8 +4,8 @@ import { openAuditLog } from '../audit/audit-log.ts';
 import { Person } from '../run/events.ts';
 import type { LogStore } from '../store/append.ts';
 import { staleInteraction } from '../store/idempotency-keys.ts';
-import { keysOf } from '../store/keys.ts';
-import { answered } from '../store/redis.ts';
+import { createKeys } from '../store/keys.ts';
+import { withRedisErrors } from '../store/redis.ts';
 import { parseJson } from '../store/verify-chain.ts';
 
 /** A change freeze that a person has started. */
@@ -25,7 +25,7 @@ export function freezeSentence({ person, reason }: Freeze): string {
   return `${person.name} started a change freeze${reason === '' ? '' : `: ${reason}`}.`;
 }
 
-export function changeFreezeOf(freeze: Freeze): ChangeFreeze {
+export function toChangeFreeze(freeze: Freeze): ChangeFreeze {
   return { by: 'switch', reason: freezeSentence(freeze), fix: 'Wait until it ends, or type `unfreeze`.' };
 }
 
@@ -48,7 +48,7 @@ export function notFrozen(): RefusedError {
 
 /** Reads the active freeze. Throws DefectError when it can't be parsed: then nothing may be changed either. */
 export async function readFreeze({ redis, prefix }: Pick<LogStore, 'redis' | 'prefix'>): Promise<Freeze | undefined> {
-  const text = await answered(redis.get(keysOf(prefix).freeze));
+  const text = await withRedisErrors(redis.get(createKeys(prefix).freeze));
   if (text === null) return undefined;
   const parsed = Freeze.safeParse(parseJson(text));
   if (parsed.success) return parsed.data;
@@ -61,7 +61,7 @@ export async function readFreeze({ redis, prefix }: Pick<LogStore, 'redis' | 'pr
 
 /** Every use of the kill switch is recorded in the audit log. */
 export function openFreeze(store: LogStore): FreezeSwitch {
-  const { freeze: key } = keysOf(store.prefix);
+  const { freeze: key } = createKeys(store.prefix);
   const auditLog = openAuditLog(store);
   return {
     frozen: () => readFreeze(store),

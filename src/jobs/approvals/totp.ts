@@ -6,8 +6,8 @@ import { openAuditLog } from '../audit/audit-log.ts';
 import type { Person } from '../run/events.ts';
 import type { LogStore } from '../store/append.ts';
 import { staleInteraction } from '../store/idempotency-keys.ts';
-import { keysOf } from '../store/keys.ts';
-import { answered, requireReplicas } from '../store/redis.ts';
+import { createKeys } from '../store/keys.ts';
+import { withRedisErrors, requireReplicas } from '../store/redis.ts';
 
 /** RFC 6238 with the parameters that every authenticator app supports. */
 const PARAMETERS = { issuer: 'KeyBuzz', algorithm: 'SHA1', digits: 6, period: 30 } as const;
@@ -17,7 +17,7 @@ const SKEW_STEPS = 1;
 /** After this many wrong codes in TRIES_SECONDS, all codes of the person are refused until the time is over. */
 const TRIES_MAX = 5;
 const TRIES_SECONDS = 15 * 60;
-/** An enrolment must be confirmed within this time. */
+/** An enrollment must be confirmed within this time. */
 const PENDING_SECONDS = 10 * 60;
 /** Longer than any code is valid. */
 const USED_SECONDS = 10 * 60;
@@ -60,8 +60,8 @@ export interface Totp {
    * Creates a new secret, which is valid once `confirm` was given a code of it. To replace a secret, a code of the old
    * one is needed. `uri` and `secret` are for that person's eyes only. Throws RefusedError.
    */
-  enrol(typed: TypedCode): Promise<{ uri: string; secret: string }>;
-  /** Throws RefusedError when the code is wrong or no enrolment is pending. */
+  enroll(typed: TypedCode): Promise<{ uri: string; secret: string }>;
+  /** Throws RefusedError when the code is wrong or no enrollment is pending. */
   confirm(typed: TypedCode): Promise<void>;
   /** Deletes a lost secret; a repeated interaction deletes no newer one. Throws RefusedError when there is none. */
   forget(whose: Person, by: Person, interaction: string): Promise<void>;
@@ -76,7 +76,7 @@ const notEnrolled = () =>
   refuse(
     'You have not set up one-time codes yet.',
     'KEYBUZZ_TOTP_NOT_ENROLLED',
-    'Type `totp enrol` to set them up, then try again.',
+    'Type `totp enroll` to set them up, then try again.',
   );
 
 /** The refusal of a command that needs a code but has none. */
@@ -84,11 +84,11 @@ export function codeMissing(how: string): RefusedError {
   return refuse('This needs a one-time code.', 'KEYBUZZ_TOTP_REQUIRED', `Type \`${how}\`.`);
 }
 
-const generatorOf = (base32: string, label: string) =>
+const createGenerator = (base32: string, label: string) =>
   new TOTP({ ...PARAMETERS, label, secret: Shared.fromBase32(base32) });
 
 /** Created on first use: a process without a key can still do everything else. */
-function encryptionOf(key: Secret | undefined): () => Encryption {
+function deferEncryption(key: Secret | undefined): () => Encryption {
   let opened: Encryption | undefined;
   return () => {
     if (key !== undefined) return (opened ??= createEncryption(key));
@@ -102,20 +102,20 @@ function encryptionOf(key: Secret | undefined): () => Encryption {
 /** Checks a code and marks it as used. Throws RefusedError when it is wrong or was used, or after too many tries. */
 async function useCode(store: LogStore, base32: string, { person, code, interaction }: TypedCode): Promise<void> {
   const { redis, clock, replicated } = store;
-  const keys = keysOf(store.prefix);
+  const keys = createKeys(store.prefix);
   const [used, counter] = [keys.totpUsed(person.id), keys.totpTries(person.id)];
   if (!/^\d{6}$/.test(code)) throw refuse('A one-time code has 6 digits.', 'KEYBUZZ_TOTP_WRONG', AGAIN);
-  const tries = await answered(redis.eval(TRY, 1, counter, TRIES_SECONDS));
+  const tries = await withRedisErrors(redis.eval(TRY, 1, counter, TRIES_SECONDS));
   if (Number(tries) > TRIES_MAX) {
     const fix = `Try again in ${TRIES_SECONDS / 60} min. If someone else tried to use your codes, tell an admin.`;
     throw refuse('Too many wrong one-time codes.', 'KEYBUZZ_TOTP_LOCKED', fix);
   }
   await clock.sync();
   const nowMs = clock.nowMs();
-  const delta = generatorOf(base32, '').validate({ token: code, timestamp: nowMs, window: SKEW_STEPS });
+  const delta = createGenerator(base32, '').validate({ token: code, timestamp: nowMs, window: SKEW_STEPS });
   if (delta === null) throw refuse('Wrong one-time code.', 'KEYBUZZ_TOTP_WRONG', AGAIN);
   const step = Math.floor(nowMs / 1000 / PARAMETERS.period) + delta;
-  const accepted = await answered(redis.eval(USE, 2, used, counter, step, interaction, USED_SECONDS));
+  const accepted = await withRedisErrors(redis.eval(USE, 2, used, counter, step, interaction, USED_SECONDS));
   if (replicated) await requireReplicas(redis);
   if (accepted === 0) throw refuse('This one-time code was already used.', 'KEYBUZZ_TOTP_USED', AGAIN);
 }
@@ -123,46 +123,46 @@ async function useCode(store: LogStore, base32: string, { person, code, interact
 /** `key` encrypts the secrets; undefined where this process has none. */
 export function openTotp(store: LogStore, key: Secret | undefined): Totp {
   const { redis } = store;
-  const keys = keysOf(store.prefix);
+  const keys = createKeys(store.prefix);
   const auditLog = openAuditLog(store);
-  const encryption = encryptionOf(key);
-  const secretOf = async (person: Person): Promise<string | undefined> => {
-    const encrypted = await answered(redis.hget(keys.totp, person.id));
+  const encryption = deferEncryption(key);
+  const readSecret = async (person: Person): Promise<string | undefined> => {
+    const encrypted = await withRedisErrors(redis.hget(keys.totp, person.id));
     return encrypted === null ? undefined : encryption().decrypt(encrypted, person.id);
   };
 
   return {
     async check(typed) {
-      const secret = await secretOf(typed.person);
+      const secret = await readSecret(typed.person);
       encryption();
       if (secret === undefined) throw notEnrolled();
       await useCode(store, secret, typed);
     },
-    async enrol(typed) {
+    async enroll(typed) {
       const { person } = typed;
-      const current = await secretOf(person);
-      if (current !== undefined && typed.code === '') throw codeMissing('totp enrol --code <current code>');
+      const current = await readSecret(person);
+      if (current !== undefined && typed.code === '') throw codeMissing('totp enroll --code <current code>');
       if (current !== undefined) await useCode(store, current, typed);
       const secret = new Shared({ size: SECRET_BYTES }).base32;
       const encrypted = encryption().encrypt(secret, person.id);
-      await answered(redis.set(keys.totpPending(person.id), encrypted, 'EX', PENDING_SECONDS));
-      return { uri: generatorOf(secret, person.id).toString(), secret };
+      await withRedisErrors(redis.set(keys.totpPending(person.id), encrypted, 'EX', PENDING_SECONDS));
+      return { uri: createGenerator(secret, person.id).toString(), secret };
     },
     async confirm(typed) {
       const { person } = typed;
-      const encrypted = await answered(redis.get(keys.totpPending(person.id)));
+      const encrypted = await withRedisErrors(redis.get(keys.totpPending(person.id)));
       if (encrypted === null) {
-        const fix = `Type \`totp enrol\` first, and confirm within ${PENDING_SECONDS / 60} min.`;
+        const fix = `Type \`totp enroll\` first, and confirm within ${PENDING_SECONDS / 60} min.`;
         throw refuse('There is nothing to confirm.', 'KEYBUZZ_TOTP_NOT_PENDING', fix);
       }
       await useCode(store, encryption().decrypt(encrypted, person.id), typed);
       const effect = { key: keys.totp, command: 'HSET' as const, args: [person.id, encrypted] };
       await auditLog.enter(() => Promise.resolve({ body: { type: 'totp.enrolled', person }, effect }));
-      await answered(redis.del(keys.totpPending(person.id)));
+      await withRedisErrors(redis.del(keys.totpPending(person.id)));
     },
     async forget(whose, by, interaction) {
       const effect = { key: keys.totp, command: 'HDEL' as const, args: [whose.id] };
-      const isThere = async () => (await answered(redis.hexists(keys.totp, whose.id))) === 1;
+      const isThere = async () => (await withRedisErrors(redis.hexists(keys.totp, whose.id))) === 1;
       const outcome = await auditLog.enter(async () => {
         if (await isThere()) return { body: { type: 'totp.forgotten', person: by, whose }, effect };
         throw refuse(`${whose.name} has no one-time codes.`, 'KEYBUZZ_TOTP_NOT_ENROLLED', 'There is nothing to reset.');

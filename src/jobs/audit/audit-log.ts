@@ -1,12 +1,12 @@
 import * as z from 'zod';
 import { DefectError } from '../../core/errors.ts';
-import { hashOf } from '../../core/hash.ts';
+import { hashJson } from '../../core/hash.ts';
 import { wellFormed } from '../../core/text.ts';
 import { Person } from '../run/events.ts';
 import type { LogStore } from '../store/append.ts';
 import { IDEMPOTENCY_SECONDS, openIdempotencyKeys } from '../store/idempotency-keys.ts';
-import { keysOf } from '../store/keys.ts';
-import { answered, requireReplicas } from '../store/redis.ts';
+import { createKeys } from '../store/keys.ts';
+import { withRedisErrors, requireReplicas } from '../store/redis.ts';
 import { parseJson, type WrittenEvent } from '../store/verify-chain.ts';
 
 /** The last event of each run that has ended: shows if its log is cut later. */
@@ -90,9 +90,9 @@ function parseEntry(text: string | undefined): AuditLogEvent {
 
 /** Opens the audit log of a prefix. Every method throws ExternalError when Redis does not answer. */
 export function openAuditLog({ redis, prefix, clock, replicated }: LogStore): AuditLog {
-  const { auditLog: key } = keysOf(prefix);
+  const { auditLog: key } = createKeys(prefix);
   const idempotency = openIdempotencyKeys({ redis, prefix });
-  const all = () => answered(redis.xrange(key, '-', '+'));
+  const all = () => withRedisErrors(redis.xrange(key, '-', '+'));
 
   /** Returns the result of ENTER. */
   async function write(last: { seq: number; hash: string }, { body, effect }: Proposed, interaction?: string) {
@@ -102,9 +102,9 @@ export function openAuditLog({ redis, prefix, clock, replicated }: LogStore): Au
       previous: last.hash,
       body: wellFormed(body),
     };
-    const hash = hashOf(open);
+    const hash = hashJson(open);
     AuditLogEvent.parse({ ...open, hash });
-    return answered(
+    return withRedisErrors(
       redis.eval(
         ENTER,
         3,
@@ -125,7 +125,7 @@ export function openAuditLog({ redis, prefix, clock, replicated }: LogStore): Au
   async function enter(propose: () => Promise<Proposed | undefined>, interaction?: string) {
     await clock.sync();
     for (;;) {
-      const [newest] = await answered(redis.xrevrange(key, '+', '-', 'COUNT', 1));
+      const [newest] = await withRedisErrors(redis.xrevrange(key, '+', '-', 'COUNT', 1));
       const last = { seq: Number.parseInt(newest?.[0] ?? '0', 10), hash: newest?.[1][3] ?? '' };
       // After reading the head: if another bot handles the interaction now, the head changes and ENTER refuses.
       if (interaction !== undefined && (await idempotency.isKnown(interaction))) return 'repeated';
@@ -159,9 +159,9 @@ const ENDS_AT_ONCE = 200;
 
 /** Enters the runs that have ended since the last sweep. Several workers may do so: each run is entered once. */
 export async function enterEnds(store: LogStore): Promise<void> {
-  const { ends: key } = keysOf(store.prefix);
+  const { ends: key } = createKeys(store.prefix);
   await openAuditLog(store).enter(async () => {
-    const notes = await answered(store.redis.srandmember(key, ENDS_AT_ONCE));
+    const notes = await withRedisErrors(store.redis.srandmember(key, ENDS_AT_ONCE));
     if (notes.length === 0) return undefined;
     // Malformed notes are removed, too: they would come up in every sweep.
     const runs = notes.flatMap((note) => {

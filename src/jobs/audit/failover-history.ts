@@ -3,8 +3,8 @@ import { count } from '../../core/text.ts';
 import type { CheckResult } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import type { RunState } from '../run/state.ts';
-import { keysOf } from '../store/keys.ts';
-import { answered } from '../store/redis.ts';
+import { createKeys } from '../store/keys.ts';
+import { withRedisErrors } from '../store/redis.ts';
 import { openLog, type LogStore } from '../store/run-log.ts';
 
 /** Verbs that move a module's primary. */
@@ -21,12 +21,12 @@ function skipUnreadable(error: unknown): undefined {
 
 /** The newest run of this verb that proves a failover; undefined: there is none. */
 async function newestProof(store: LogStore, verb: string, module: string): Promise<Proof | undefined> {
-  const key = keysOf(store.prefix).runsOf(verb, module);
+  const key = createKeys(store.prefix).runsByCommand(verb, module);
   for (let from = 0; ; from += PAGE) {
-    const ids = await answered(store.redis.zrange(key, `${from}`, `${from + PAGE - 1}`, 'REV'));
+    const ids = await withRedisErrors(store.redis.zrange(key, `${from}`, `${from + PAGE - 1}`, 'REV'));
     for (const id of ids) {
       const state = await openLog(store, id).refresh().catch(skipUnreadable);
-      const proof = state === undefined ? undefined : proofOf(state);
+      const proof = state === undefined ? undefined : extractProof(state);
       if (proof !== undefined) return proof;
     }
     if (ids.length < PAGE) return undefined;
@@ -64,7 +64,7 @@ interface Proof {
 }
 
 /** The proof that a run gives; undefined: it failed, or one of its measurements was bad or unknown. */
-export function proofOf(state: RunState): Proof | undefined {
+export function extractProof(state: RunState): Proof | undefined {
   const found = state.steps.flatMap(({ hosts }) => hosts.flatMap(({ checks }) => checks));
   const isGood = found.every(({ answer }) => answer === 'pass' || answer === 'warn');
   if (state.ending?.ending !== 'ok' || state.endedAt === undefined || !isGood) return undefined;

@@ -1,19 +1,19 @@
 import { ExternalError } from '../../core/errors.ts';
-import { isChange, stagesOf, stepsOfStage } from '../../modules/contract/plan.ts';
+import { isChange, listStages, stepsOfStage } from '../../modules/contract/plan.ts';
 import { SubjectState } from '../alerts/state.ts';
 import type { Management } from '../run/events.ts';
 import { hasTouched } from '../run/next-action.ts';
 import type { RunState } from '../run/state.ts';
 import { readAdopted } from '../store/adopted.ts';
-import { keysOf } from '../store/keys.ts';
-import { answered } from '../store/redis.ts';
+import { createKeys } from '../store/keys.ts';
+import { withRedisErrors } from '../store/redis.ts';
 import { openLog, type LogStore } from '../store/run-log.ts';
 import { parseJson } from '../store/verify-chain.ts';
 
 /** The modules that a deploy has changed, or found up to date. */
 function deployedBy(state: RunState): string[] {
   const { plan, previewOnly, ending } = state;
-  return stagesOf(plan)
+  return listStages(plan)
     .filter((stage) => !previewOnly && stepsOfStage(plan, stage).some(isChange))
     .filter((stage) => ending?.ending === 'ok' || hasTouched(state, stage))
     .map(({ module }) => module);
@@ -42,12 +42,14 @@ async function readDeployedBy(store: LogStore, runId: string): Promise<string[]>
 /** Looks for a deploy, or for checks that an earlier version watched. What a former adoption left behind is no sign. */
 async function wasDeployed(store: LogStore, module: string): Promise<boolean> {
   const { redis } = store;
-  const keys = keysOf(store.prefix);
-  const releasedMs = await answered(redis.hget(keys.released, module));
-  const subject = parseJson((await answered(redis.hget(keys.alertSubjects, module))) ?? undefined);
+  const keys = createKeys(store.prefix);
+  const releasedMs = await withRedisErrors(redis.hget(keys.released, module));
+  const subject = parseJson((await withRedisErrors(redis.hget(keys.alertSubjects, module))) ?? undefined);
   if (releasedMs === null && Object.keys(SubjectState.safeParse(subject).data?.watches ?? {}).length > 0) return true;
   for (const about of [module, '']) {
-    const runs = await answered(redis.zrangebyscore(keys.runsOf('deploy', about), releasedMs ?? '-inf', '+inf'));
+    const runs = await withRedisErrors(
+      redis.zrangebyscore(keys.runsByCommand('deploy', about), releasedMs ?? '-inf', '+inf'),
+    );
     for (const runId of runs) if ((await readDeployedBy(store, runId)).includes(module)) return true;
   }
   return false;
@@ -58,13 +60,14 @@ export async function markDeployed(
   { redis, prefix }: Pick<LogStore, 'redis' | 'prefix'>,
   ...modules: string[]
 ): Promise<void> {
-  await answered(redis.sadd(keysOf(prefix).deployed, ...modules));
+  await withRedisErrors(redis.sadd(createKeys(prefix).deployed, ...modules));
 }
 
 /** Whether KeyBuzz has adopted the module, deployed it, or neither. */
-export async function managementOf(store: LogStore, module: string): Promise<Management> {
+export async function readManagement(store: LogStore, module: string): Promise<Management> {
   if ((await readAdopted(store)).includes(module)) return 'adopted';
-  if ((await answered(store.redis.sismember(keysOf(store.prefix).deployed, module))) === 1) return 'deployed';
+  if ((await withRedisErrors(store.redis.sismember(createKeys(store.prefix).deployed, module))) === 1)
+    return 'deployed';
   if (!(await wasDeployed(store, module))) return 'unmanaged';
   await markDeployed(store, module);
   return 'deployed';

@@ -1,4 +1,4 @@
-import { modulesOf } from '../../modules/contract/plan.ts';
+import { listModules } from '../../modules/contract/plan.ts';
 import type { Person, RunEvent } from '../run/events.ts';
 import type { LogStore } from '../store/append.ts';
 import { readEvents } from '../store/run-log.ts';
@@ -53,7 +53,7 @@ const AUDIT_VERBS: Record<AuditLogBody['type'], string> = {
 };
 
 /** The audit entry for an event of a run; undefined unless a person caused it or it is the run's end. */
-function entryOf(run: string, command: string, { seq, at, body }: RunEvent): AuditEntry | undefined {
+function toAuditEntry(run: string, command: string, { seq, at, body }: RunEvent): AuditEntry | undefined {
   const base = { at, run, seq, what: body.type, about: command };
   if (body.type === 'run.ended') return { ...base, person: undefined, text: `${body.ending} ${body.reason}`.trim() };
   if (!('person' in body)) return undefined;
@@ -85,7 +85,7 @@ function isMatchingRun({ verb, module }: AuditQuery, first: RunEvent | undefined
   if (first?.body.type !== 'run.requested') return false;
   const { plan, command } = first.body;
   const isVerb = verb === undefined || plan.verb === verb || command.split(' ')[0] === verb;
-  return isVerb && (module === undefined || modulesOf(plan).includes(module));
+  return isVerb && (module === undefined || listModules(plan).includes(module));
 }
 
 export function openAudit(store: LogStore): Audit {
@@ -111,7 +111,7 @@ export function openAudit(store: LogStore): Audit {
       const ofRuns = runs.flatMap(({ run, events }) => {
         const [first] = events;
         const command = first?.body.type === 'run.requested' ? first.body.command : '';
-        return events.flatMap((event) => entryOf(run, command, event) ?? []);
+        return events.flatMap((event) => toAuditEntry(run, command, event) ?? []);
       });
       const fromRuns = ofRuns.filter(
         ({ at, person }) =>
@@ -139,13 +139,14 @@ export function openAudit(store: LogStore): Audit {
         const own = events.filter(({ at }) => isInTime(query, at));
         const isMatching =
           matchesPerson === undefined || own.some(({ body }) => 'person' in body && matchesPerson(body.person));
-        if (own.length > 0 && isMatching) add((await readWritten(store, run)).map((event) => lineOf(run, event)));
+        if (own.length > 0 && isMatching)
+          add((await readWritten(store, run)).map((event) => formatExportLine(run, event)));
       }
       const matchingEntries = new Set(
         (await auditLog.events()).filter((e) => isMatchingEntry(query, e)).map(({ seq }) => seq),
       );
       const written = (await auditLog.written()).filter(({ seq }) => matchingEntries.has(Number(seq)));
-      add(written.map((event) => lineOf('', event)));
+      add(written.map((event) => formatExportLine('', event)));
       return { lines, isCut: isCut || isFull };
     },
     verify: () => verify(store),
@@ -159,6 +160,6 @@ function emptyIfBroken(error: unknown): RunEvent[] {
 }
 
 /** Entries of the audit log have `auditLog: true` instead of a run. */
-function lineOf(run: string, event: WrittenEvent): string {
+function formatExportLine(run: string, event: WrittenEvent): string {
   return JSON.stringify(run === '' ? { auditLog: true, ...event } : { run, ...event });
 }

@@ -1,6 +1,6 @@
 import type { LogStore } from '../store/append.ts';
-import { keysOf } from '../store/keys.ts';
-import { answered } from '../store/redis.ts';
+import { createKeys } from '../store/keys.ts';
+import { withRedisErrors } from '../store/redis.ts';
 import { readEnd } from '../store/run-log.ts';
 import { firstBrokenEvent, readWritten, type WrittenEvent } from '../store/verify-chain.ts';
 import { openAuditLog, RunsEnded } from './audit-log.ts';
@@ -41,18 +41,18 @@ export async function inBatches<T, R>(items: readonly T[], work: (item: T) => Pr
 
 /** Ids of runs, the newest first. */
 export async function newestRuns({ redis, prefix }: LogStore): Promise<{ ids: string[]; isCut: boolean }> {
-  const ids = await answered(redis.zrange(keysOf(prefix).runs, 0, `${RUNS_READ_MAX}`, 'REV'));
+  const ids = await withRedisErrors(redis.zrange(createKeys(prefix).runs, 0, `${RUNS_READ_MAX}`, 'REV'));
   return { ids: ids.slice(0, RUNS_READ_MAX), isCut: ids.length > RUNS_READ_MAX };
 }
 
 /** Ids of the runs that have a log, listed or not. */
 async function loggedRuns({ redis, prefix }: LogStore): Promise<Set<string>> {
-  const [before, after] = keysOf(prefix).log('*').split('*');
+  const [before, after] = createKeys(prefix).log('*').split('*');
   const found = new Set<string>();
   let cursor = '0';
   do {
     const pattern = `${(before ?? '').replace(/[[\]?*\\]/g, '\\$&')}*${after ?? ''}`;
-    const [next, names] = await answered(redis.scan(cursor, 'MATCH', pattern, 'COUNT', 1000));
+    const [next, names] = await withRedisErrors(redis.scan(cursor, 'MATCH', pattern, 'COUNT', 1000));
     for (const name of names) found.add(name.slice((before ?? '').length, name.length - (after ?? '').length));
     cursor = next;
   } while (cursor !== '0');
@@ -94,7 +94,8 @@ async function hiddenRuns(store: LogStore, ids: readonly string[]): Promise<Audi
   const faults: AuditFault[] = [];
   for (const run of await loggedRuns(store)) {
     // It may be a new run: its first event and its place in the list are one write.
-    const isKnown = listed.has(run) || (await answered(store.redis.zscore(keysOf(store.prefix).runs, run))) !== null;
+    const isKnown =
+      listed.has(run) || (await withRedisErrors(store.redis.zscore(createKeys(store.prefix).runs, run))) !== null;
     if (!isKnown && (await readEnd(store, run)).seq > 0) {
       faults.push({ run, kind: 'not-listed', text: 'it has a log, but is missing from the list of runs' });
     }

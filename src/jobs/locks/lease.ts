@@ -1,6 +1,6 @@
 import type { Redis } from 'ioredis';
-import { keysOf } from '../store/keys.ts';
-import { answered } from '../store/redis.ts';
+import { createKeys } from '../store/keys.ts';
+import { withRedisErrors } from '../store/redis.ts';
 
 /**
  * KEYS: lease. ARGV: worker, ms. Returns 1 while the lease is ours. One that expired without being taken is renewed: on
@@ -31,7 +31,7 @@ export function acquireLease(
   where: { prefix: string; runId: string; worker: string },
   leaseMs: number,
 ): Promise<Lease | undefined> {
-  return acquireLeaseOn(redis, keysOf(where.prefix).lease(where.runId), where.worker, leaseMs);
+  return acquireLeaseOn(redis, createKeys(where.prefix).lease(where.runId), where.worker, leaseMs);
 }
 
 /** The same for anything else that only one worker should do at a time. */
@@ -41,7 +41,7 @@ export async function acquireLeaseOn(
   worker: string,
   leaseMs: number,
 ): Promise<Lease | undefined> {
-  if ((await answered(redis.set(key, worker, 'PX', leaseMs, 'NX'))) !== 'OK') return undefined;
+  if ((await withRedisErrors(redis.set(key, worker, 'PX', leaseMs, 'NX'))) !== 'OK') return undefined;
   const lost = new AbortController();
   const renewal = setInterval(() => {
     redis.eval(EXTEND, 1, key, worker, leaseMs).then(

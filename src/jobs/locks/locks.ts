@@ -3,8 +3,8 @@ import * as z from 'zod';
 import { BusyError } from '../../core/errors.ts';
 import type { Fence } from '../run/events.ts';
 import { IDEMPOTENCY_SECONDS } from '../store/idempotency-keys.ts';
-import { keysOf } from '../store/keys.ts';
-import { answered } from '../store/redis.ts';
+import { createKeys } from '../store/keys.ts';
+import { withRedisErrors } from '../store/redis.ts';
 
 /** A lock as people see it. */
 export interface LockInfo {
@@ -173,12 +173,12 @@ function parseHolder(lock: string, text: string): Holder {
 
 /** `redis` is used for short commands only. Every method throws ExternalError when it does not answer. */
 export function openLocks(redis: Redis, prefix: string): Locks {
-  const keys = keysOf(prefix);
+  const keys = createKeys(prefix);
   return {
     async acquire(run, names, { owner, reason }) {
       const queues = names.map((name) => keys.lockQueue(name));
       const all = [keys.locks, keys.fences, ...queues];
-      const answer = (await answered(redis.eval(ACQUIRE, all.length, ...all, run, owner, reason, ...names))) as [
+      const answer = (await withRedisErrors(redis.eval(ACQUIRE, all.length, ...all, run, owner, reason, ...names))) as [
         number,
         ...unknown[],
       ];
@@ -192,13 +192,13 @@ export function openLocks(redis: Redis, prefix: string): Locks {
     },
     async release(run, names, fences) {
       const all = [keys.locks, ...names.map((name) => keys.lockQueue(name))];
-      const fenceOf = (lock: string) => fences.find((fence) => fence.lock === lock)?.number ?? 0;
-      const held = names.flatMap((name) => [name, fenceOf(name)]);
-      return (await answered(redis.eval(RELEASE, all.length, ...all, run, ...held))) as string[];
+      const findFence = (lock: string) => fences.find((fence) => fence.lock === lock)?.number ?? 0;
+      const held = names.flatMap((name) => [name, findFence(name)]);
+      return (await withRedisErrors(redis.eval(RELEASE, all.length, ...all, run, ...held))) as string[];
     },
     async acquireForPerson(lock, { ownerId, owner, reason, interaction }) {
       const all = [keys.locks, keys.fences, keys.idempotency(interaction)];
-      const holder = await answered(
+      const holder = await withRedisErrors(
         redis.eval(ACQUIRE_FOR_PERSON, all.length, ...all, lock, ownerId, owner, reason, IDEMPOTENCY_SECONDS),
       );
       return typeof holder === 'string' ? parseHolder(lock, holder) : undefined;
@@ -206,13 +206,15 @@ export function openLocks(redis: Redis, prefix: string): Locks {
     async releaseHolder({ lock, fence }, interaction) {
       const idempotencyKeys = interaction === undefined ? [] : [keys.idempotency(interaction)];
       const all = [keys.locks, keys.lockQueue(lock), ...idempotencyKeys];
-      const first = await answered(redis.eval(RELEASE_HOLDER, all.length, ...all, lock, fence, IDEMPOTENCY_SECONDS));
+      const first = await withRedisErrors(
+        redis.eval(RELEASE_HOLDER, all.length, ...all, lock, fence, IDEMPOTENCY_SECONDS),
+      );
       if (typeof first !== 'string') return undefined;
       return first === '' ? [] : [first];
     },
-    queue: (lock) => answered(redis.zrange(keys.lockQueue(lock), 0, '-1')),
+    queue: (lock) => withRedisErrors(redis.zrange(keys.lockQueue(lock), 0, '-1')),
     async list() {
-      const all = await answered(redis.hgetall(keys.locks));
+      const all = await withRedisErrors(redis.hgetall(keys.locks));
       return Object.entries(all).map(([lock, text]) => parseHolder(lock, text));
     },
   };

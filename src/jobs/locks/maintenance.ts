@@ -30,7 +30,7 @@ export function openMaintenanceLocks(
   const auditLog = openAuditLog(store);
   const idempotency = openIdempotencyKeys(store);
   const enter = (body: AuditLogBody) => auditLog.enter(() => Promise.resolve({ body }));
-  const holderOf = async (lock: string) => (await locks.list()).find((holder) => holder.lock === lock);
+  const findHolder = async (lock: string) => (await locks.list()).find((holder) => holder.lock === lock);
   const withQueue = async ({ lock, run, ownerId, owner, reason, since, fence }: Holder): Promise<LockInfo> => {
     return { lock, run, ownerId, owner, reason, since, fence, queue: await locks.queue(lock) };
   };
@@ -40,7 +40,7 @@ export function openMaintenanceLocks(
       return held.sort((a, b) => (a.lock < b.lock ? -1 : 1));
     },
     async lock(lock, { person, reason, interaction }) {
-      const isHeld = (await holderOf(lock)) !== undefined;
+      const isHeld = (await findHolder(lock)) !== undefined;
       const holder = await locks.acquireForPerson(lock, {
         ownerId: person.id,
         owner: person.name,
@@ -53,7 +53,7 @@ export function openMaintenanceLocks(
       return withQueue(holder);
     },
     async unlock(lock, person, interaction) {
-      const holder = await holderOf(lock);
+      const holder = await findHolder(lock);
       if (holder === undefined) return idempotency.note(interaction);
       if (holder.run !== '' || holder.ownerId !== person.id) {
         await idempotency.note(interaction);
@@ -61,7 +61,7 @@ export function openMaintenanceLocks(
       }
       const waiting = await locks.releaseHolder(holder, interaction);
       if (waiting === undefined) {
-        if ((await holderOf(lock)) !== undefined) throw staleInteraction();
+        if ((await findHolder(lock)) !== undefined) throw staleInteraction();
         return;
       }
       await enter({ type: 'lock.dropped', person, lock });

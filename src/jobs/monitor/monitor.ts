@@ -1,7 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { Queue } from 'bullmq';
 import type { RedisEndpoint } from '../../config/index.ts';
-import { ConfigError, sentenceOf } from '../../core/errors.ts';
+import { ConfigError, explainError } from '../../core/errors.ts';
 import type { Inventory } from '../../inventory/index.ts';
 import type { CheckResult } from '../../modules/contract/checks.ts';
 import { HETZNER } from '../../modules/contract/cloud.ts';
@@ -14,14 +14,14 @@ import type { AlertStore } from '../alerts/store.ts';
 import { acquireLeaseOn } from '../locks/lease.ts';
 import { askProbes, isAbsent, type ProbeAnswers } from '../steps/checks.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
-import { keysOf } from '../store/keys.ts';
-import { managementOf } from '../audit/management.ts';
+import { createKeys } from '../store/keys.ts';
+import { readManagement } from '../audit/management.ts';
 import { consume } from '../store/queues.ts';
-import { answered, isRedisUnreachable, openRedis } from '../store/redis.ts';
+import { withRedisErrors, isRedisUnreachable, openRedis } from '../store/redis.ts';
 import type { Closer } from '../store/types.ts';
 import { closeStaleAlerts } from './close-stale-alerts.ts';
 import { observeServices } from './service-alerts.ts';
-import { excusesOf, suppressionsOf } from './suppressions.ts';
+import { listExcusedHosts, readSuppressions } from './suppressions.ts';
 
 interface MonitorOptions {
   endpoint: RedisEndpoint;
@@ -42,7 +42,7 @@ const HOST_PACE = 0.75;
 /** A worker that is killed during a check blocks the module for this long. */
 const LEASE_MS = 5_000;
 
-const observationOf = ({ check, answer, value, text, stopped, cause }: CheckResult): Observation => ({
+const toObservation = ({ check, answer, value, text, stopped, cause }: CheckResult): Observation => ({
   key: check,
   answer,
   value,
@@ -66,9 +66,13 @@ function hostObservations({ answers, unreachable }: ProbeAnswers, excused: Reado
 }
 
 /** The results that may alert: none of a module that is not in our care, and no settings that someone else chose. */
-async function alertingOf({ store }: WorkerContext, module: Module, results: CheckResult[]): Promise<CheckResult[]> {
+async function filterAlerting(
+  { store }: WorkerContext,
+  module: Module,
+  results: CheckResult[],
+): Promise<CheckResult[]> {
   // The inventory can't be deployed: it counts from when the hosts are.
-  const management = await managementOf(store, module.name === 'inventory' ? 'base' : module.name);
+  const management = await readManagement(store, module.name === 'inventory' ? 'base' : module.name);
   if (management !== 'adopted') return management === 'deployed' ? results : [];
   return results.filter(({ check }) => !module.checks.some(({ id, isSetting }) => id === check && isSetting));
 }
@@ -81,7 +85,7 @@ async function checkModule(
   signal: AbortSignal,
 ): Promise<void> {
   const { store } = context;
-  const suppressions = await suppressionsOf(context);
+  const suppressions = await readSuppressions(context);
   const probeAnswers = await askProbes(context, { module }, signal);
   // What KeyBuzz never removes, such as a load balancer, has vanished if it was there before.
   const isKept =
@@ -105,13 +109,17 @@ async function checkModule(
   });
   if (module.name === SERVICES_MODULE)
     return observeServices(context, alerts, probeAnswers, { at, busy: suppressions.hosts });
-  const results = outcome.isAbsent ? [] : await alertingOf(context, module, answers.results);
+  const results = outcome.isAbsent ? [] : await filterAlerting(context, module, answers.results);
   await alerts.apply(module.name, {
     ...observed,
     rule: CHECK_RULE,
-    observations: results.map(observationOf),
+    observations: results.map(toObservation),
     isWhole: true,
-    unreachable: excusesOf(module.name, { unreachable: unreachable.map(({ host }) => host), suppressions, hosts }),
+    unreachable: listExcusedHosts(module.name, {
+      unreachable: unreachable.map(({ host }) => host),
+      suppressions,
+      hosts,
+    }),
     suppressedBy: suppressions.modules.get(module.name) ?? '',
   });
 }
@@ -127,7 +135,7 @@ export async function askOnce(
   const module = context.modules.find(({ name }) => name === monitored.module);
   if (module === undefined) return;
   await delay(Math.random() * JITTER * monitored.everyMs, undefined, { signal: stop });
-  const lease = await acquireLeaseOn(store.redis, keysOf(store.prefix).asking(module.name), worker, LEASE_MS);
+  const lease = await acquireLeaseOn(store.redis, createKeys(store.prefix).asking(module.name), worker, LEASE_MS);
   if (lease === undefined) return;
   const signal = AbortSignal.any([stop, lease.signal]);
   try {
@@ -142,7 +150,7 @@ export async function askOnce(
       at,
       results: [],
       unreachable: [],
-      problem: sentenceOf(error),
+      problem: explainError(error),
     });
     throw error;
   } finally {
@@ -168,7 +176,7 @@ function isSlow(module: Module, inventory: Inventory): boolean {
 }
 
 /** The modules to monitor, with their intervals. Throws ConfigError when one of `only` does not exist. */
-export function monitoredOf({ modules, inventory, everyMs, only }: Choice): Monitored[] {
+export function listMonitored({ modules, inventory, everyMs, only }: Choice): Monitored[] {
   const unknown = (only ?? []).filter((wanted) => !modules.some(({ name }) => name === wanted));
   if (unknown.length > 0) {
     throw new ConfigError(`KEYBUZZ_MONITOR has an unknown module: ${unknown.join(', ')}.`, {
@@ -193,13 +201,13 @@ async function schedule(endpoint: RedisEndpoint, prefix: string, monitored: read
     const template = { name: 'ask', opts: { attempts: 1, removeOnComplete: true, removeOnFail: { count: 50 } } };
     for (const data of monitored) {
       const { module, everyMs: every } = data;
-      const known = await answered(queue.getJobScheduler(module));
+      const known = await withRedisErrors(queue.getJobScheduler(module));
       // An unchanged schedule is left alone: restarting workers must not postpone its next job.
       if (known?.every === every) continue;
-      await answered(queue.upsertJobScheduler(module, { every }, { ...template, data }));
+      await withRedisErrors(queue.upsertJobScheduler(module, { every }, { ...template, data }));
     }
-    for (const { key } of await answered(queue.getJobSchedulers())) {
-      if (!monitored.some(({ module }) => module === key)) await answered(queue.removeJobScheduler(key));
+    for (const { key } of await withRedisErrors(queue.getJobSchedulers())) {
+      if (!monitored.some(({ module }) => module === key)) await withRedisErrors(queue.removeJobScheduler(key));
     }
   } finally {
     await queue.close();
@@ -219,7 +227,7 @@ export async function startMonitor(
 ): Promise<Closer> {
   const { endpoint } = options;
   const { store } = context;
-  const monitored = monitoredOf({ ...context, ...options });
+  const monitored = listMonitored({ ...context, ...options });
   await schedule(endpoint, store.prefix, monitored);
   await writeMonitored(store, monitored);
   // Unreadable alerts must not stop the monitor.

@@ -8,8 +8,8 @@ import type { WorkerContext } from '../steps/worker-context.ts';
 
 type Platform = Pick<WorkerContext, 'modules' | 'inventory'>;
 
-const keyOf = ({ host, name }: HostService): string => `${host}/${name}`;
-const hostOf = (key: string): string => key.split('/', 1).join('');
+const formatKey = ({ host, name }: HostService): string => `${host}/${name}`;
+const parseHost = (key: string): string => key.split('/', 1).join('');
 
 /** True when a module alerts about it. A stopped unit has no ports, unless it was adopted: then its host has to do. */
 function isCovered({ modules, inventory }: Platform, subjects: readonly SubjectState[], service: HostService): boolean {
@@ -22,10 +22,17 @@ function isCovered({ modules, inventory }: Platform, subjects: readonly SubjectS
   });
 }
 
-function failureOf(service: HostService): Observation {
+function describeFailure(service: HostService): Observation {
   const { host, name, state: value } = service;
   const stopped = [{ service: name, host }];
-  return { key: keyOf(service), answer: 'fail', value, text: describeService(service), stopped, severity: 'critical' };
+  return {
+    key: formatKey(service),
+    answer: 'fail',
+    value,
+    text: describeService(service),
+    stopped,
+    severity: 'critical',
+  };
 }
 
 /**
@@ -41,7 +48,7 @@ export async function observeServices(
   const subjects = await alerts.subjects();
   const watches = subjects.find(({ subject }) => subject === SERVICES_MODULE)?.watches ?? {};
   const needsAlert = (service: HostService) =>
-    watches[keyOf(service)]?.isAlarming === true || (!service.isStale && !isCovered(platform, subjects, service));
+    watches[formatKey(service)]?.isAlarming === true || (!service.isStale && !isCovered(platform, subjects, service));
   const observations = answers.hosts.flatMap(({ host, reason }): Observation[] => {
     if (busy.has(host) || unreachable.some((one) => one.host === host)) return [];
     const services = answers.results[0]?.services?.[host];
@@ -49,9 +56,9 @@ export async function observeServices(
       const text = reason.replace(/\.$/, '') || `${host} did not report its services`;
       return [{ key: host, answer: 'unknown', value: '', text, severity: 'warning' }];
     }
-    const failures = services.filter(isDown).filter(needsAlert).map(failureOf);
+    const failures = services.filter(isDown).filter(needsAlert).map(describeFailure);
     const recovered = Object.keys(watches)
-      .filter((key) => hostOf(key) === host && !failures.some((one) => one.key === key))
+      .filter((key) => parseHost(key) === host && !failures.some((one) => one.key === key))
       .map((key): Observation => ({ key, answer: 'pass', value: '', text: '', severity: 'critical' }));
     return [...failures, ...recovered];
   });
@@ -64,6 +71,6 @@ export async function observeServices(
     unreachable: [],
     suppressedBy: '',
   });
-  const keys = Object.keys(watches).filter((key) => !answers.hosts.some(({ host }) => host === hostOf(key)));
+  const keys = Object.keys(watches).filter((key) => !answers.hosts.some(({ host }) => host === parseHost(key)));
   if (keys.length > 0) await alerts.apply(SERVICES_MODULE, { type: 'forget', at, keys, why: '' });
 }

@@ -1,6 +1,6 @@
 import { CommandError } from '../../core/errors.ts';
 import { type Module, hostsOfModule } from '../../modules/contract/module.ts';
-import { type Plan, type Step, stagesOf, stepsOfStage, targetsOfStep } from '../../modules/contract/plan.ts';
+import { type Plan, type Step, listStages, stepsOfStage, targetsOfStep } from '../../modules/contract/plan.ts';
 import type { SubjectState } from '../alerts/state.ts';
 import { describeHolder, type Holder } from '../locks/locks.ts';
 import { isRequirement } from '../run/next-action.ts';
@@ -26,7 +26,7 @@ interface Suppression {
 }
 
 /** The modules that a person's lock suppresses: the one of that name, or else all that take the lock. */
-function modulesOf(lock: string, modules: readonly Module[]): Module[] {
+function findSuppressedModules(lock: string, modules: readonly Module[]): Module[] {
   const named = modules.filter(({ name }) => name === lock);
   return named.length > 0 ? named : modules.filter(({ locks }) => locks.includes(lock));
 }
@@ -35,7 +35,7 @@ function modulesOf(lock: string, modules: readonly Module[]): Module[] {
  * The plan that a run is carrying out. Undefined for a paused run, though it keeps its locks, and for one that has
  * ended or lost its log: the sweep will release its locks.
  */
-async function runningPlanOf(context: WorkerContext, run: string): Promise<Plan | undefined> {
+async function readRunningPlan(context: WorkerContext, run: string): Promise<Plan | undefined> {
   try {
     const { plan, status } = await openLog(context.store, run).refresh();
     return status === 'paused' || status === 'ended' ? undefined : plan;
@@ -58,7 +58,7 @@ function checkedBy(steps: readonly Step[]): string[] {
 
 function suppressionOfPlan(context: WorkerContext, plan: Plan, lock: string): Omit<Suppression, 'why'> {
   // A run over several modules suppresses only the one that holds this lock now.
-  const held = stagesOf(plan).filter(({ locks }) => locks.includes(lock));
+  const held = listStages(plan).filter(({ locks }) => locks.includes(lock));
   const steps = held.flatMap((stage) => stepsOfStage(plan, stage));
   const names = new Set([...held.map(({ module }) => module), ...checkedBy(steps)]);
   const modules = context.modules.filter(({ name }) => names.has(name));
@@ -69,21 +69,21 @@ function suppressionOfPlan(context: WorkerContext, plan: Plan, lock: string): Om
   return { modules, hosts, turnedOff };
 }
 
-async function suppressionOf(context: WorkerContext, holder: Holder): Promise<Suppression> {
+async function readSuppression(context: WorkerContext, holder: Holder): Promise<Suppression> {
   const { lock, run, owner, reason } = holder;
   if (run === '') {
-    const modules = modulesOf(lock, context.modules);
+    const modules = findSuppressedModules(lock, context.modules);
     const hosts = modules.flatMap((module) => hostsOfModule(module, context.inventory));
     return { modules, hosts, turnedOff: [], why: `${owner} has locked ${lock} (${reason})` };
   }
-  const plan = await runningPlanOf(context, run);
+  const plan = await readRunningPlan(context, run);
   if (plan === undefined) return { modules: [], hosts: [], turnedOff: [], why: '' };
   return { ...suppressionOfPlan(context, plan, lock), why: `${describeHolder(holder)} is running` };
 }
 
 /** Suppressions by maintenance locks and running changes: each covers its module, not others with the same lock. */
-export async function suppressionsOf(context: WorkerContext): Promise<Suppressions> {
-  const found = await Promise.all((await context.locks.list()).map((holder) => suppressionOf(context, holder)));
+export async function readSuppressions(context: WorkerContext): Promise<Suppressions> {
+  const found = await Promise.all((await context.locks.list()).map((holder) => readSuppression(context, holder)));
   return {
     modules: new Map(found.flatMap(({ modules, why }) => modules.map(({ name }) => [name, why] as const))),
     hosts: new Set(found.flatMap(({ hosts }) => hosts)),
@@ -103,7 +103,7 @@ interface HostStates {
  * that are suppressed themselves: otherwise nobody would be alerted at all. A host that an approved run turns off
  * excuses every module.
  */
-export function excusesOf(module: string, { unreachable, suppressions, hosts }: HostStates): string[] {
+export function listExcusedHosts(module: string, { unreachable, suppressions, hosts }: HostStates): string[] {
   if (suppressions.modules.has(module)) return [...unreachable];
   const isExcuse = (host: string) => !suppressions.hosts.has(host) || suppressions.turnedOff.has(host);
   return unreachable.filter((host) => isExcuse(host) || hosts.watches[host]?.isAlarming === true);

@@ -4,10 +4,10 @@ import { localTime } from '../../core/clock.ts';
 import type { CheckResult } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import { readProofs } from '../audit/failover-history.ts';
-import { keysOf } from '../store/keys.ts';
+import { createKeys } from '../store/keys.ts';
 import { openMessageRefs, type MessageRefs } from '../store/message-refs.ts';
 import { consume } from '../store/queues.ts';
-import { answered, openRedis } from '../store/redis.ts';
+import { withRedisErrors, openRedis } from '../store/redis.ts';
 import type { LogStore } from '../store/run-log.ts';
 import type { Closer } from '../store/types.ts';
 
@@ -36,16 +36,16 @@ async function schedule(endpoint: RedisEndpoint, prefix: string, time: DigestTim
   queue.on('error', () => undefined);
   try {
     if (time === undefined) {
-      await answered(queue.removeJobScheduler(SCHEDULER));
+      await withRedisErrors(queue.removeJobScheduler(SCHEDULER));
       return;
     }
     const [hour, minute] = time.at.split(':').map(Number);
     const pattern = `${minute} ${hour} * * *`;
-    const known = await answered(queue.getJobScheduler(SCHEDULER));
+    const known = await withRedisErrors(queue.getJobScheduler(SCHEDULER));
     // An unchanged schedule is left alone: a restarting bot must not postpone a digest that is overdue.
     if (known?.pattern === pattern && known.tz === time.zone) return;
     const opts = { attempts: ATTEMPTS, backoff: { type: 'exponential', delay: 1000 }, removeOnFail: { count: 50 } };
-    await answered(queue.upsertJobScheduler(SCHEDULER, { pattern, tz: time.zone }, { name: 'digest', opts }));
+    await withRedisErrors(queue.upsertJobScheduler(SCHEDULER, { pattern, tz: time.zone }, { name: 'digest', opts }));
   } finally {
     await queue.close();
     connection.disconnect();
@@ -59,7 +59,7 @@ export function openDigests(
   warn: (what: string, error: unknown) => void,
 ): Digests {
   const { redis, prefix, replicated, clock } = store;
-  const keys = keysOf(prefix);
+  const keys = createKeys(prefix);
 
   /** Retries until it succeeds: Redis may be unreachable when the bot starts. */
   async function scheduleWithRetries(time: DigestTime | undefined, stop: AbortSignal): Promise<void> {
@@ -99,7 +99,7 @@ export function openDigests(
     messageRefs: openMessageRefs({
       redis,
       replicated,
-      keyOf: (day) => keys.digestMessageRefs(day),
+      toKey: (day) => keys.digestMessageRefs(day),
       expiry: { seconds: KEPT_SECONDS },
     }),
   };

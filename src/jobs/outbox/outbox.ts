@@ -1,7 +1,7 @@
 import type { RedisEndpoint } from '../../config/index.ts';
-import { keysOf } from '../store/keys.ts';
+import { createKeys } from '../store/keys.ts';
 import { consume, type Queues } from '../store/queues.ts';
-import { answered } from '../store/redis.ts';
+import { withRedisErrors } from '../store/redis.ts';
 import type { LogStore } from '../store/run-log.ts';
 import type { Closer } from '../store/types.ts';
 import { createReportRetries } from './retries.ts';
@@ -29,11 +29,11 @@ interface ReportKind {
 }
 
 export function runReports(prefix: string, queues: Queues): ReportKind {
-  return { name: 'report', outbox: keysOf(prefix).outbox, enqueue: (id) => queues.report(id) };
+  return { name: 'report', outbox: createKeys(prefix).outbox, enqueue: (id) => queues.report(id) };
 }
 
 export function alertReports(prefix: string, queues: Queues): ReportKind {
-  return { name: 'alert', outbox: keysOf(prefix).alertOutbox, enqueue: (id) => queues.reportAlert(id) };
+  return { name: 'alert', outbox: createKeys(prefix).alertOutbox, enqueue: (id) => queues.reportAlert(id) };
 }
 
 /**
@@ -57,15 +57,15 @@ export function consumeReports(reporting: Reporting, handle: (runId: string) => 
 
   async function report({ id: runId }: { id: string }): Promise<void> {
     for (;;) {
-      const seq = await answered(store.redis.hget(kind.outbox, runId));
+      const seq = await withRedisErrors(store.redis.hget(kind.outbox, runId));
       if (seq === null || !retries.isDue(runId, seq)) return;
       await handleOnce(runId, seq);
-      if ((await answered(store.redis.eval(REPORTED, 1, kind.outbox, runId, seq))) === 1) return;
+      if ((await withRedisErrors(store.redis.eval(REPORTED, 1, kind.outbox, runId, seq))) === 1) return;
     }
   }
 
   async function sweep(): Promise<void> {
-    const outbox = Object.entries(await answered(store.redis.hgetall(kind.outbox)));
+    const outbox = Object.entries(await withRedisErrors(store.redis.hgetall(kind.outbox)));
     for (const [runId, seq] of outbox) if (retries.isDue(runId, seq)) await kind.enqueue(runId);
   }
 

@@ -1,6 +1,6 @@
 import { isChange, type Stage, stageOfStep, stepsOfStage, isAlways, type Step } from '../../modules/contract/plan.ts';
-import { changesOfStage, currentStage, decidePreconditions, holdsLocksOf } from './preconditions.ts';
-import { fixOf, reasonOf } from './preview.ts';
+import { changesOfStage, currentStage, decidePreconditions, holdsStageLocks } from './preconditions.ts';
+import { joinFixes, joinReasons } from './preview.ts';
 import {
   end,
   hasTouched,
@@ -79,7 +79,7 @@ function decideStage(state: RunState, stage: Stage, nowMs: number): NextAction |
   const hasChanges = stepsOfStage(state.plan, stage).some(isChange);
   const preconditions = hasChanges ? decidePreconditions(state, stage, nowMs) : undefined;
   if (preconditions !== undefined) return preconditions;
-  const isNoop = hasChanges && !holdsLocksOf(state, stage) && changesOfStage(state, stage).length === 0;
+  const isNoop = hasChanges && !holdsStageLocks(state, stage) && changesOfStage(state, stage).length === 0;
   for (const { step, progress } of open) {
     if (!isNoop || !isChange(step)) return decideStep(state, step, progress);
     // Mark it as done, so that a resume does not return to it when a later stage is half done.
@@ -111,7 +111,7 @@ export function decide(state: RunState, nowMs: number): NextAction {
   const stage = currentStage(state);
   if (stage !== undefined) {
     // These belong to a finished stage: other runs may use them before this stage gets its own.
-    if (state.plan.stages !== undefined && state.fences.length > 0 && !holdsLocksOf(state, stage))
+    if (state.plan.stages !== undefined && state.fences.length > 0 && !holdsStageLocks(state, stage))
       return { do: 'release-locks' };
     const next = decideStage(state, stage, nowMs);
     if (next !== undefined) return next;
@@ -130,12 +130,12 @@ function isDue(host: HostState, attempt: number): boolean {
   );
 }
 
-const nameOf = ({ host }: HostState) => host;
+const getName = ({ host }: HostState) => host;
 
 /** Which hosts of a script step to work on now; empty: the step is over. */
 function nextHosts(state: RunState, step: Step, progress: StepState): { hosts: string[]; gate: boolean } {
   const { attempt } = state;
-  const running = progress.hosts.filter((host) => host.status === 'running').map(nameOf);
+  const running = progress.hosts.filter((host) => host.status === 'running').map(getName);
   const onlyChanged = step.kind === 'enroll' || (step.kind === 'script' && step.onlyChanged === true);
   const shown = onlyChanged ? (state.preview?.changes ?? []) : undefined;
   const isSelected = ({ host }: HostState) =>
@@ -143,7 +143,7 @@ function nextHosts(state: RunState, step: Step, progress: StepState): { hosts: s
   const hasFailed = progress.hosts.some(
     (host) => host.attempt === attempt && (host.status === 'failed' || host.status === 'unknown'),
   );
-  const due = hasFailed ? [] : progress.hosts.filter((host) => isSelected(host) && isDue(host, attempt)).map(nameOf);
+  const due = hasFailed ? [] : progress.hosts.filter((host) => isSelected(host) && isDue(host, attempt)).map(getName);
   const isFirst = progress.hosts.every((host) => host.status !== 'ok');
   const order = step.kind === 'script' ? step.order : 'together';
   const isOneAtATime = order === 'one-by-one' || (order === 'first-then-rest' && isFirst);
@@ -163,8 +163,8 @@ function finishStep(progress: StepState): NextAction {
       type: 'step.finished',
       step: progress.id,
       outcome: worst?.status === 'unknown' ? 'unknown' : worst === undefined ? 'ok' : 'failed',
-      reason: reasonOf(worstFirst),
-      fix: fixOf(worstFirst),
+      reason: joinReasons(worstFirst),
+      fix: joinFixes(worstFirst),
     },
   };
 }
@@ -182,7 +182,7 @@ function decideStep(state: RunState, step: Step, progress: StepState): NextActio
   const { hosts, gate } = nextHosts(state, step, progress);
   if (hosts.length === 0) return finishStep(progress);
   if (state.cancel !== undefined && !isAlways(step)) {
-    const running = progress.hosts.filter((host) => host.status === 'running').map(nameOf);
+    const running = progress.hosts.filter((host) => host.status === 'running').map(getName);
     return { do: 'work', step: step.id, hosts: running, gate: false };
   }
   return { do: 'work', step: step.id, hosts, gate };

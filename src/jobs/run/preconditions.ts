@@ -1,7 +1,7 @@
 import { andMore } from '../../core/text.ts';
-import { type Stage, stagesOf, stepsOfStage } from '../../modules/contract/plan.ts';
+import { type Stage, listStages, stepsOfStage } from '../../modules/contract/plan.ts';
 import type { Change, Gate } from './events.ts';
-import { fixOf, unapprovedChanges, reasonOf } from './preview.ts';
+import { joinFixes, unapprovedChanges, joinReasons } from './preview.ts';
 import { end, holdsOrAwaitsLocks, hasTouched, pauseRun, isPassed, type NextAction } from './next-action.ts';
 import type { ApprovalState, RunState } from './state.ts';
 
@@ -12,11 +12,11 @@ export function currentStage(state: RunState): Stage | undefined {
       const progress = state.steps.find(({ id }) => id === step.id);
       return progress !== undefined && !isPassed(state, step, progress);
     });
-  return stagesOf(state.plan).find(isOpen);
+  return listStages(state.plan).find(isOpen);
 }
 
 /** True while the run holds this stage's locks, not those of an earlier one. */
-export function holdsLocksOf({ fences, plan }: RunState, { locks }: Stage): boolean {
+export function holdsStageLocks({ fences, plan }: RunState, { locks }: Stage): boolean {
   if (fences.length === 0 || plan.stages === undefined) return fences.length > 0;
   return fences.length === locks.length && fences.every(({ lock }) => locks.includes(lock));
 }
@@ -103,10 +103,10 @@ function previewStage(state: RunState, stage: Stage, locked: boolean): NextActio
  */
 export function decidePreconditions(state: RunState, stage: Stage, nowMs: number): NextAction | undefined {
   const { preview } = state;
-  const hasLocks = holdsLocksOf(state, stage);
+  const hasLocks = holdsStageLocks(state, stage);
   if (preview?.attempt !== state.attempt) return { do: 'preview', locked: hasLocks };
   if (preview.problems.length > 0) {
-    const [reason, fix] = [reasonOf(preview.problems), fixOf(preview.problems)];
+    const [reason, fix] = [joinReasons(preview.problems), joinFixes(preview.problems)];
     // No resume helps against a mistyped or forbidden service.
     if (state.plan.verb === 'restart' && !hasTouched(state)) return end(state, 'refused', reason, fix);
     return state.previewOnly ? end(state, 'failed', reason, fix) : pauseRun(state, reason, fix, stage);

@@ -1,5 +1,5 @@
-import { ConfigError, KeybuzzError, sentenceOf } from '../../core/errors.ts';
-import { hashOf } from '../../core/hash.ts';
+import { ConfigError, KeybuzzError, explainError } from '../../core/errors.ts';
+import { hashJson } from '../../core/hash.ts';
 import { BOT_ITSELF } from '../../modules/contract/plan.ts';
 import type { Change, Diff, Problem } from './events.ts';
 
@@ -29,7 +29,7 @@ function sortChanges(changes: readonly Change[]): Change[] {
 
 /** The hash an approval is bound to: over the changes alone, since diffs are only for people. */
 export function hashPreview(changes: readonly Change[]): string {
-  return hashOf(sortChanges(changes));
+  return hashJson(sortChanges(changes));
 }
 
 /** True for a change that the script can't know exactly until an earlier step is done. */
@@ -70,8 +70,8 @@ export function nameHost(host: string, sentence: string): string {
 }
 
 /** An error as a problem of a host. The reason names the host, unless a setting of ours is wrong. */
-export function problemOf(step: string, host: string, error: unknown): Problem {
-  if (!(error instanceof KeybuzzError)) return { host, step, reason: sentenceOf(error), fix: '' };
+export function toProblem(step: string, host: string, error: unknown): Problem {
+  if (!(error instanceof KeybuzzError)) return { host, step, reason: explainError(error), fix: '' };
   const { message, fix } = error;
   return { host, step, reason: error instanceof ConfigError ? message : nameHost(host, message), fix };
 }
@@ -80,7 +80,7 @@ export function problemOf(step: string, host: string, error: unknown): Problem {
 const REASONS_MAX = 3;
 
 /** Each reason once: "redis-02 is unreachable (timeout); redis-03 is unreachable (timeout)." Empty without any. */
-export function reasonOf(problems: readonly Pick<Problem, 'reason'>[]): string {
+export function joinReasons(problems: readonly Pick<Problem, 'reason'>[]): string {
   const reasons = new Set(problems.map(({ reason }) => reason.replace(/\.$/, '')).filter((reason) => reason !== ''));
   if (reasons.size === 0) return '';
   const more = reasons.size > REASONS_MAX ? [`${reasons.size - REASONS_MAX} more`] : [];
@@ -88,7 +88,7 @@ export function reasonOf(problems: readonly Pick<Problem, 'reason'>[]): string {
 }
 
 /** What to do about it: once when it is the same everywhere, else host by host. */
-export function fixOf(problems: readonly Pick<Problem, 'host' | 'fix'>[]): string {
+export function joinFixes(problems: readonly Pick<Problem, 'host' | 'fix'>[]): string {
   const fixes = problems.slice(0, REASONS_MAX).filter(({ fix }) => fix !== '');
   const [first] = fixes;
   if (first === undefined || fixes.every(({ fix }) => fix === first.fix)) return first?.fix ?? '';

@@ -129,7 +129,7 @@ function reopened(step: StepState): StepState {
 }
 
 /** Ids of the clean-up steps in a step's stage. */
-function cleanUpStepsOf({ plan }: RunState, stepId: string): string[] {
+function listCleanUpSteps({ plan }: RunState, stepId: string): string[] {
   const stage = stageOfStep(plan, stepId);
   const steps = stage === undefined ? [] : stepsOfStage(plan, stage);
   return steps.filter(isAlways).map((step) => step.id);
@@ -143,7 +143,7 @@ function resumed(state: RunState): Partial<RunState> {
   if (state.status !== 'paused') return {};
   const always = state.plan.steps.filter(isAlways).map((step) => step.id);
   const isOver = (step: StepState) => {
-    const cleanUpSteps = cleanUpStepsOf(state, step.id);
+    const cleanUpSteps = listCleanUpSteps(state, step.id);
     return (
       step.status === 'ok' ||
       (cleanUpSteps.length > 0 && step.startedAt !== undefined && !cleanUpSteps.includes(step.id))

@@ -33,7 +33,7 @@ function quint(bits: number): string {
  * The run id of an interaction, 32 bits of its hash: the same click always means the same run. `round` (from 0) gives
  * another one when an unrelated run already has it.
  */
-export function runIdOf(interaction: string, round: number): string {
+export function deriveRunId(interaction: string, round: number): string {
   const digest = createHash('sha256').update(`${round}:${interaction}`).digest();
   return `${quint(digest.readUInt16BE(0))}-${quint(digest.readUInt16BE(2))}`;
 }

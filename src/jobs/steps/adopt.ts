@@ -3,14 +3,14 @@ import { listNames } from '../../core/text.ts';
 import { findOutages } from '../../modules/contract/checks.ts';
 import { BOT_ITSELF, type AdoptStep } from '../../modules/contract/plan.ts';
 import type { Change } from '../run/events.ts';
-import { problemOf, type Preview } from '../run/preview.ts';
+import { toProblem, type Preview } from '../run/preview.ts';
 import { readAdopted, setAdopted } from '../store/adopted.ts';
 import { askProbes, sentenceOfChecks } from './checks.ts';
-import { moduleOf, type WorkerContext } from './worker-context.ts';
+import { getModule, type WorkerContext } from './worker-context.ts';
 
 /** What is left to do; credentials appear by name. Throws ConfigError when one that is needed can't be found. */
 async function findChanges(context: WorkerContext, step: AdoptStep): Promise<Change[]> {
-  const { name, credentials } = moduleOf(context, step.module);
+  const { name, credentials } = getModule(context, step.module);
   const at = { host: BOT_ITSELF, step: step.id };
   const isAdopted = (await readAdopted(context.store)).includes(name);
   const adoption = { ...at, kind: 'module', target: name, detail: step.isUndo ? 'released' : 'adopted' };
@@ -24,7 +24,7 @@ async function findChanges(context: WorkerContext, step: AdoptStep): Promise<Cha
 
 /** Throws ConfigError when a service rejects the credentials, or can't be checked with them. */
 async function tryCredentials(context: WorkerContext, step: AdoptStep, signal: AbortSignal): Promise<void> {
-  const module = moduleOf(context, step.module);
+  const module = getModule(context, step.module);
   const { wrongPassword, answers } = await askProbes(context, { module }, signal);
   const code = 'KEYBUZZ_CREDENTIALS_INVALID';
   if (wrongPassword.length === 0) {
@@ -48,14 +48,14 @@ export async function previewAdopt(context: WorkerContext, step: AdoptStep, sign
     return { changes, diffs: [], problems: [], isUnreachable: false };
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    return { changes: [], diffs: [], problems: [problemOf(step.id, BOT_ITSELF, error)], isUnreachable: false };
+    return { changes: [], diffs: [], problems: [toProblem(step.id, BOT_ITSELF, error)], isUnreachable: false };
   }
 }
 
 /** Imports the credentials and marks the module as adopted, or removes that mark. Safe to repeat. */
 export async function recordAdoption(context: WorkerContext, step: AdoptStep): Promise<Change[]> {
   const changes = await findChanges(context, step);
-  const { name, credentials } = moduleOf(context, step.module);
+  const { name, credentials } = getModule(context, step.module);
   if (!step.isUndo) await context.credentials.save(name, credentials, 'imported');
   await setAdopted(context.store, name, !step.isUndo);
   return changes;

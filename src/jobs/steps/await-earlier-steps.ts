@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { followDetached, inspectDetached, type RunKey } from '../../ssh/index.ts';
 import type { RunState } from '../run/state.ts';
 import type { HostTask } from './host-task.ts';
-import { OUTPUT_BYTES_MAX, targetOf, type WorkerContext } from './worker-context.ts';
+import { OUTPUT_BYTES_MAX, getSshTarget, type WorkerContext } from './worker-context.ts';
 
 /** Pause before asking an unreachable host again, ms. */
 const ASK_AGAIN_MS = 500;
@@ -28,7 +28,7 @@ export async function awaitEarlierWork(
   task: HostTask,
   state: RunState,
 ): Promise<string | undefined> {
-  const target = targetOf(context, task.host);
+  const target = getSshTarget(context, task.host);
   for (const key of openWork(state, task)) {
     let lastContactMs = performance.now();
     for (;;) {

@@ -1,12 +1,12 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import PQueue from 'p-queue';
-import { sentenceOf } from '../../core/errors.ts';
+import { explainError } from '../../core/errors.ts';
 import { findOutages, type CheckResult, type HostAnswer } from '../../modules/contract/checks.ts';
 import { HETZNER } from '../../modules/contract/cloud.ts';
-import { type Module, type Probe, checkedHostsOf } from '../../modules/contract/module.ts';
+import { type Module, type Probe, listCheckedHosts } from '../../modules/contract/module.ts';
 import { runRead, type ProtocolLine, type ScriptResult } from '../../ssh/index.ts';
 import type { HostProblem } from '../run/events.ts';
-import { nameHost, reasonOf } from '../run/preview.ts';
+import { nameHost, joinReasons } from '../run/preview.ts';
 import { readAdopted } from '../store/adopted.ts';
 import { isRedisUnreachable } from '../store/redis.ts';
 import { lockoutFacts } from './sshd-trial.ts';
@@ -14,8 +14,8 @@ import {
   HOSTS_AT_ONCE,
   loadScriptCall,
   OUTPUT_BYTES_MAX,
-  projectOf,
-  targetOf,
+  requireProject,
+  getSshTarget,
   type WorkerContext,
 } from './worker-context.ts';
 
@@ -31,7 +31,7 @@ export interface Answers {
 }
 
 /** `::fact` lines by key; of a repeated key the last one counts. */
-export function factsOf(lines: readonly ProtocolLine[]): Record<string, string> {
+export function collectFacts(lines: readonly ProtocolLine[]): Record<string, string> {
   return Object.fromEntries(lines.flatMap((line) => (line.kind === 'fact' ? [[line.key, line.value]] : [])));
 }
 
@@ -43,12 +43,12 @@ function reasonOfCheck({ host, timeoutSeconds }: Probe, { code, reason, malforme
 }
 
 /** A malformed line makes the whole answer untrustworthy. */
-function answerOf(probe: Probe, result: ScriptResult): HostAnswer {
+function toHostAnswer(probe: Probe, result: ScriptResult): HostAnswer {
   const { host } = probe;
   return {
     host,
     outcome: result.malformed.length === 0 ? result.outcome : 'failed',
-    facts: factsOf(result.lines),
+    facts: collectFacts(result.lines),
     checks: result.lines.flatMap((line) =>
       line.kind === 'check' ? [{ id: line.id, answer: line.answer, value: line.value, text: line.text }] : [],
     ),
@@ -67,7 +67,7 @@ async function askHost(context: WorkerContext, module: Module, probe: Probe, sig
   try {
     const scriptHash = context.assemble(probe.script).hash;
     const call = await loadScriptCall(context, module.name, { ...probe, scriptHash }, 'imported');
-    const result = await runRead(context.pool, targetOf(context, probe.host), {
+    const result = await runRead(context.pool, getSshTarget(context, probe.host), {
       ...call,
       mode: 'read',
       timeoutSeconds: probe.timeoutSeconds,
@@ -77,7 +77,7 @@ async function askHost(context: WorkerContext, module: Module, probe: Probe, sig
     const { code, fix } = result;
     const isUnreachable = code.startsWith('KEYBUZZ_HOST_') || code === 'KEYBUZZ_SCRIPT_NOT_STARTED';
     const refusal = isUnreachable && !SILENCE.includes(code) ? { fix } : {};
-    const answer = answerOf(probe, result);
+    const answer = toHostAnswer(probe, result);
     const tried = await lockoutFacts(context, { ...probe, facts: answer.facts }, signal);
     return {
       answer: { ...answer, facts: { ...answer.facts, ...tried }, ...refusal },
@@ -87,7 +87,7 @@ async function askHost(context: WorkerContext, module: Module, probe: Probe, sig
   } catch (error) {
     signal.throwIfAborted();
     if (isRedisUnreachable(error)) throw error;
-    const answer = { host: probe.host, outcome: 'failed' as const, facts: {}, checks: [], reason: sentenceOf(error) };
+    const answer = { host: probe.host, outcome: 'failed' as const, facts: {}, checks: [], reason: explainError(error) };
     return { answer, isUnreachable: false };
   }
 }
@@ -96,11 +96,11 @@ async function askHost(context: WorkerContext, module: Module, probe: Probe, sig
 async function askCloud(context: WorkerContext, module: Module, signal: AbortSignal): Promise<HostAnswer[]> {
   if (module.cloud === undefined) return [];
   try {
-    const checks = await projectOf(context).ask(module.cloud(context.inventory), signal);
+    const checks = await requireProject(context).ask(module.cloud(context.inventory), signal);
     return [{ host: HETZNER, outcome: 'ok', facts: {}, checks, reason: '' }];
   } catch (error) {
     signal.throwIfAborted();
-    return [{ host: HETZNER, outcome: 'failed', facts: {}, checks: [], reason: sentenceOf(error) }];
+    return [{ host: HETZNER, outcome: 'failed', facts: {}, checks: [], reason: explainError(error) }];
   }
 }
 
@@ -171,7 +171,7 @@ export async function isAbsent(
   if (traces === undefined || unreachable.length > 0 || findOutages(checks, results).length === 0) return false;
   if ((await readAdopted(context.store)).includes(module.name)) return false;
   const probe = { script: 'base/status-service.sh', inputs: { TRACES: traces }, timeoutSeconds: 20 };
-  const hosts = checkedHostsOf(module, context.inventory);
+  const hosts = listCheckedHosts(module, context.inventory);
   const replies = await Promise.all(hosts.map((host) => askHost(context, module, { ...probe, host }, signal)));
   return replies.every(({ answer }) => answer.facts.installed === 'no');
 }
@@ -182,7 +182,7 @@ export async function askChecks(context: WorkerContext, request: CheckRequest, s
 }
 
 /** Ids of the checks that passed, without a warning: what must pass again afterwards. */
-export function passingOf(results: readonly CheckResult[]): string[] {
+export function listPassing(results: readonly CheckResult[]): string[] {
   return results.filter(({ answer }) => answer === 'pass').map(({ check }) => check);
 }
 
@@ -199,7 +199,7 @@ export function notPassing(results: readonly CheckResult[], must: readonly strin
 
 /** Why checks failed, each reason once: "redis-02 is 12 MB behind; redis-03 is unreachable (timeout)." */
 export function sentenceOfChecks(failing: readonly CheckResult[]): string {
-  return reasonOf(failing.map(({ check, text }) => ({ reason: text === '' ? `${check} failed` : text })));
+  return joinReasons(failing.map(({ check, text }) => ({ reason: text === '' ? `${check} failed` : text })));
 }
 
 /** Repeats the checks until all of `must` pass or the deadline (seconds from now) is over. Returns the last answers. */

@@ -2,7 +2,7 @@ import { type ScriptStep, moduleOfStep } from '../../modules/contract/plan.ts';
 import { followDetached, type RunKey, type ScriptResult } from '../../ssh/index.ts';
 import type { HostState, RunState } from '../run/state.ts';
 import { startUntilAnswered, type HostTask } from './host-task.ts';
-import { loadScriptCall, OUTPUT_BYTES_MAX, targetOf, type WorkerContext } from './worker-context.ts';
+import { loadScriptCall, OUTPUT_BYTES_MAX, getSshTarget, type WorkerContext } from './worker-context.ts';
 
 /** A script that has succeeded on a host, and what confirms it. */
 interface Confirming {
@@ -41,7 +41,7 @@ function unconfirmed(host: string, problem: ScriptResult): ScriptResult {
  */
 export async function confirmOnHost(context: WorkerContext, task: HostTask, at: Confirming): Promise<ScriptResult> {
   const { confirm, host, state, result } = at;
-  const target = targetOf(context, task.host);
+  const target = getSshTarget(context, task.host);
   const module = moduleOfStep(state.plan, task.step.id);
   const call = await loadScriptCall(context, module, { ...confirm, inputs: {} });
   const key: RunKey = { run: state.runId, step: `${task.step.id}-confirm`, attempt: host.work };

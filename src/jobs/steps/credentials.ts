@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { link, mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { ConfigError, sentenceOf } from '../../core/errors.ts';
+import { ConfigError, explainError } from '../../core/errors.ts';
 import { visibleText, unquote } from '../../core/visible-text.ts';
 import { Secret } from '../../core/secret.ts';
 import { listNames } from '../../core/text.ts';
@@ -50,7 +50,7 @@ interface CredentialsSurvey {
   }[];
 }
 
-async function modeOf(path: string): Promise<number | undefined> {
+async function readMode(path: string): Promise<number | undefined> {
   try {
     return (await stat(path)).mode & 0o777;
   } catch (error) {
@@ -141,7 +141,7 @@ async function write(file: string, text: string, isNew: boolean): Promise<boolea
 }
 
 /** The file and variable that a credential is imported from; undefined when it isn't. */
-function sourceOf(directory: string | undefined, { importedFrom }: CredentialSpec) {
+function findSource(directory: string | undefined, { importedFrom }: CredentialSpec) {
   const [file, variable] = importedFrom?.split(':') ?? [];
   if (directory === undefined || file === undefined || variable === undefined) return undefined;
   return { file: join(directory, file), variable };
@@ -149,7 +149,7 @@ function sourceOf(directory: string | undefined, { importedFrom }: CredentialSpe
 
 /** Reads a variable of a shell script: the last assignment that has nothing to expand. Other lines don't matter. */
 async function readImported(directory: string | undefined, spec: CredentialSpec): Promise<Secret | undefined> {
-  const source = sourceOf(directory, spec);
+  const source = findSource(directory, spec);
   if (source === undefined) return undefined;
   const text = await readFile(source.file).then(visibleText, (error: unknown) => {
     const { code = 'unknown error' } = error as NodeJS.ErrnoException;
@@ -189,11 +189,11 @@ async function loadAll(directories: (string | undefined)[], specs: readonly Cred
 
 async function surveyFile(directory: string, module: string, names: readonly string[]) {
   const file = join(directory, `${module}.env`);
-  const known = await read(file).catch((error: unknown) => sentenceOf(error));
+  const known = await read(file).catch((error: unknown) => explainError(error));
   const secrets = typeof known === 'string' ? undefined : known?.secrets;
   return {
     module,
-    mode: await modeOf(file),
+    mode: await readMode(file),
     missing: names.filter((name) => secrets?.has(name) !== true),
     fault: typeof known === 'string' ? known : '',
   };
@@ -206,7 +206,7 @@ async function survey(directory: string, modules: Parameters<Credentials['survey
     const needed = specs.filter(({ of, bytes, importedFrom }) => of === name && (isAdopted ? importedFrom : bytes));
     return needed.length === 0 ? [] : [surveyFile(directory, name, [...new Set(needed.map((spec) => spec.name))])];
   });
-  return { directory, files: await Promise.all(files), directoryMode: await modeOf(directory) };
+  return { directory, files: await Promise.all(files), directoryMode: await readMode(directory) };
 }
 
 /**
@@ -214,7 +214,7 @@ async function survey(directory: string, modules: Parameters<Credentials['survey
  * the running fleet, and is only read.
  */
 export function openCredentials(directory: string, importDirectory?: string): Credentials {
-  const fileOf = (module: string) => join(directory, `${module}.env`);
+  const locateFile = (module: string) => join(directory, `${module}.env`);
   // Kept, so that a deploy saves the values that it previewed.
   const generated = new Map<string, Secret>();
 
@@ -226,7 +226,7 @@ export function openCredentials(directory: string, importDirectory?: string): Cr
   }
 
   async function complete(module: string, specs: readonly CredentialSpec[], fallback: Fallback | undefined) {
-    const file = await read(fileOf(module));
+    const file = await read(locateFile(module));
     const missing = specs.filter(({ name }) => file?.secrets.has(name) !== true);
     const found = missing.map(async (spec) => {
       // Another module's service may already run, and a generated password would hide the real one.
@@ -256,7 +256,7 @@ export function openCredentials(directory: string, importDirectory?: string): Cr
       await mkdir(directory, { recursive: true, mode: 0o700 });
       const kept = file === undefined || file.text === '' ? '' : `${file.text.replace(/\n*$/, '')}\n`;
       const text = kept + added.map((secret) => `${secret.name}=${secret.reveal()}\n`).join('');
-      if (!(await write(fileOf(owner), text, file === undefined))) return save(module, specs, fallback);
+      if (!(await write(locateFile(owner), text, file === undefined))) return save(module, specs, fallback);
       for (const { name } of added) generated.delete(`${owner} ${name}`);
     }
     return load(module, specs);
@@ -266,8 +266,8 @@ export function openCredentials(directory: string, importDirectory?: string): Cr
     const found = await load(module, specs, 'imported');
     const imports = [];
     for (const spec of specs) {
-      const [source, own] = [sourceOf(importDirectory, spec), fileOf(spec.of ?? module)];
-      if (source === undefined || (await modeOf(own)) !== undefined) continue;
+      const [source, own] = [findSource(importDirectory, spec), locateFile(spec.of ?? module)];
+      if (source === undefined || (await readMode(own)) !== undefined) continue;
       const fix = `Set KEYBUZZ_IMPORT to the directory of your credentials, or write ${own} yourself.`;
       if (!found.has(spec.name)) throw fault(source.file, `is missing or has no ${source.variable}`, fix);
       imports.push({ name: spec.name, from: source.file });

@@ -2,7 +2,7 @@ import { HostError, RefusedError } from '../../core/errors.ts';
 import type { EnrollStep } from '../../modules/contract/plan.ts';
 import {
   compareKey,
-  fingerprintOf,
+  formatFingerprint,
   findKnownKeys,
   keyMismatch,
   loadKnownHosts,
@@ -12,9 +12,9 @@ import {
   type HostKey,
 } from '../../ssh/index.ts';
 import type { Change } from '../run/events.ts';
-import { problemOf, type Preview } from '../run/preview.ts';
+import { toProblem, type Preview } from '../run/preview.ts';
 import type { RunState } from '../run/state.ts';
-import { targetOf, type WorkerContext } from './worker-context.ts';
+import { getSshTarget, type WorkerContext } from './worker-context.ts';
 
 /** How long a host may take to show its key, ms. */
 const SCAN_MS = 10_000;
@@ -27,7 +27,7 @@ async function scan(
   step: EnrollStep,
   host: string,
 ): Promise<{ key: HostKey; change: Change } | undefined> {
-  const target = targetOf(context, host);
+  const target = getSshTarget(context, host);
   const { accepted, revoked } = findKnownKeys(loadKnownHosts(context.knownHostsFile), target);
   const [old] = accepted;
   if (step.onlyNew && old !== undefined) return undefined;
@@ -40,7 +40,7 @@ async function scan(
   const isScanned = ({ keyBase64 }: HostKey) => keyBase64 === key.keyBase64;
   if (revoked.some(isScanned)) throw keyMismatch(target, { fingerprint: key.fingerprint, isRevoked: true });
   if (accepted.some(isScanned)) return undefined;
-  const replaces = old === undefined ? '' : `, replaces ${fingerprintOf(Buffer.from(old.keyBase64, 'base64'))}`;
+  const replaces = old === undefined ? '' : `, replaces ${formatFingerprint(Buffer.from(old.keyBase64, 'base64'))}`;
   const detail = `${key.type} ${key.fingerprint}${replaces}`;
   const kind = `${compareKey(key, userKeys)}-host-key`;
   return { key, change: { host, step: step.id, kind, target: target.address, detail } };
@@ -60,7 +60,7 @@ export async function previewEnroll(
     const found = await scan(context, step, host);
     return found === undefined ? NOTHING : { ...NOTHING, changes: [found.change] };
   } catch (error) {
-    const problem = problemOf(step.id, host, error);
+    const problem = toProblem(step.id, host, error);
     if (step.onlyNew && error instanceof HostError) return { ...NOTHING, leftOut: problem };
     return { ...NOTHING, problems: [problem], isUnreachable: true };
   }
@@ -83,6 +83,6 @@ export async function writeApprovedKey(
       fix: 'Find out why before you enroll it again: someone may be intercepting the connection.',
     });
   }
-  await writeHostKey(context.knownHostsFile, targetOf(context, host), key);
+  await writeHostKey(context.knownHostsFile, getSshTarget(context, host), key);
   return [change];
 }

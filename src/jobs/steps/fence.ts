@@ -2,8 +2,8 @@ import { connect } from 'node:net';
 import { watchProcessPause } from '../../core/process-pause.ts';
 import type { CloudChange, CloudPreview } from '../../hetzner/index.ts';
 import type { FenceWork } from '../../modules/contract/cloud.ts';
-import { bootOf } from './power.ts';
-import { projectOf, targetOf, type WorkerContext } from './worker-context.ts';
+import { readBoot } from './power.ts';
+import { requireProject, getSshTarget, type WorkerContext } from './worker-context.ts';
 
 /** Connect timeout, ms: ample within the private network. */
 const CONNECT_MS = 3_000;
@@ -34,8 +34,8 @@ export async function previewFence(
   work: FenceWork,
   signal: AbortSignal,
 ): Promise<CloudPreview> {
-  const project = projectOf(context);
-  return project.previewFence(work, await bootOf(context, work, signal), signal);
+  const project = requireProject(context);
+  return project.previewFence(work, await readBoot(context, work, signal), signal);
 }
 
 /** Turns off the host, or confirms that it is off. Throws like `Hetzner`. */
@@ -45,12 +45,12 @@ export async function performFence(
   preconditions: { isApproved: (change: CloudChange) => Promise<boolean>; timeoutMs: number },
   signal: AbortSignal,
 ): Promise<CloudChange[]> {
-  const { address, port: sshPort } = targetOf(context, work.host);
+  const { address, port: sshPort } = getSshTarget(context, work.host);
   async function openPorts(): Promise<number[]> {
     const ports = [sshPort, ...work.ports];
     const open = await Promise.all(ports.map((port) => acceptsConnections(address, port, signal)));
     signal.throwIfAborted();
     return ports.filter((_, at) => open[at]);
   }
-  return projectOf(context).fence(work, { ...preconditions, openPorts }, signal);
+  return requireProject(context).fence(work, { ...preconditions, openPorts }, signal);
 }

@@ -4,26 +4,26 @@ import { describeHolder, type Holder } from '../locks/locks.ts';
 import type { Change } from '../run/events.ts';
 import type { Preview } from '../run/preview.ts';
 import type { RunState } from '../run/state.ts';
-import { keysOf } from '../store/keys.ts';
-import { answered } from '../store/redis.ts';
+import { createKeys } from '../store/keys.ts';
+import { withRedisErrors } from '../store/redis.ts';
 import { openLog } from '../store/run-log.ts';
 import type { WorkerContext } from './worker-context.ts';
 
 /** Names the exact holder: the approval covers taking the lock from this one only. */
-function changeOf(step: ForceUnlockStep, holder: Holder): Change {
+function describeChange(step: ForceUnlockStep, holder: Holder): Change {
   const since = holder.since.slice(0, 16).replace('T', ' ');
   const detail = `taken from ${describeHolder(holder)}, locked since ${since} UTC (fence ${holder.fence})`;
   return { host: BOT_ITSELF, step: step.id, kind: 'lock', target: step.lock, detail };
 }
 
-async function holderOf(context: WorkerContext, lock: string): Promise<Holder | undefined> {
+async function findHolder(context: WorkerContext, lock: string): Promise<Holder | undefined> {
   return (await context.locks.list()).find((holder) => holder.lock === lock);
 }
 
 /** Who would lose the lock; no change when nobody holds it. */
 export async function previewForceUnlock(context: WorkerContext, step: ForceUnlockStep): Promise<Preview> {
-  const holder = await holderOf(context, step.lock);
-  const changes = holder === undefined ? [] : [changeOf(step, holder)];
+  const holder = await findHolder(context, step.lock);
+  const changes = holder === undefined ? [] : [describeChange(step, holder)];
   return { changes, diffs: [], problems: [], isUnreachable: false };
 }
 
@@ -47,14 +47,14 @@ async function readRun({ store, warn }: WorkerContext, runId: string): Promise<R
 async function notifyPreviousHolders(context: WorkerContext, lock: string): Promise<void> {
   const { store, queues } = context;
   const fenceIn = (state: RunState | undefined) => state?.fences.find((fence) => fence.lock === lock)?.number;
-  const ids = await answered(store.redis.zrange(keysOf(store.prefix).open, 0, '-1'));
+  const ids = await withRedisErrors(store.redis.zrange(createKeys(store.prefix).open, 0, '-1'));
   // Read the logs first: a fence in a log that no longer holds the lock afterwards is lost.
   const claims: { runId: string; number: number }[] = [];
   for (const runId of ids) {
     const number = fenceIn(await readRun(context, runId));
     if (number !== undefined) claims.push({ runId, number });
   }
-  const holder = await holderOf(context, lock);
+  const holder = await findHolder(context, lock);
   for (const { runId, number } of claims) {
     if (holder?.run === runId && holder.fence === number) continue;
     await openLog(store, runId).append((state) =>
@@ -74,9 +74,9 @@ export async function forceUnlockApproved(
   step: ForceUnlockStep,
 ): Promise<Change[]> {
   await notifyPreviousHolders(context, step.lock);
-  const holder = await holderOf(context, step.lock);
+  const holder = await findHolder(context, step.lock);
   if (holder === undefined) return [];
-  const change = changeOf(step, holder);
+  const change = describeChange(step, holder);
   const isApproved = state.approval?.changes.some((shown) => shown.detail === change.detail) ?? true;
   const waiting = isApproved ? await context.locks.releaseHolder(holder) : undefined;
   if (waiting === undefined) {

@@ -1,29 +1,29 @@
 import { RefusedError } from '../../core/errors.ts';
 import type { CloudChange, CloudPreview } from '../../hetzner/index.ts';
-import { placeOf, type CloudWork } from '../../modules/contract/cloud.ts';
+import { getPlace, type CloudWork } from '../../modules/contract/cloud.ts';
 import type { HetznerStep } from '../../modules/contract/plan.ts';
 import type { Change } from '../run/events.ts';
-import { nameHost, problemOf, type Preview } from '../run/preview.ts';
+import { nameHost, toProblem, type Preview } from '../run/preview.ts';
 import type { HostState, RunState } from '../run/state.ts';
 import { isRedisUnreachable } from '../store/redis.ts';
 import { performFence, previewFence } from './fence.ts';
 import { doLocally, type LocalTask } from './local-action.ts';
 import { performPower, previewPower } from './power.ts';
-import { projectOf, type WorkerContext } from './worker-context.ts';
+import { requireProject, type WorkerContext } from './worker-context.ts';
 
-function workOf(step: HetznerStep, place: string): CloudWork {
-  const work = step.work.find((candidate) => placeOf(candidate) === place);
+function findWork(step: HetznerStep, place: string): CloudWork {
+  const work = step.work.find((candidate) => getPlace(candidate) === place);
   if (work === undefined) throw new Error(`Step ${step.id} has no work for ${place}`);
   return work;
 }
 
-const changeOf = (step: HetznerStep, host: string, change: CloudChange): Change => ({ host, step: step.id, ...change });
+const toChange = (step: HetznerStep, host: string, change: CloudChange): Change => ({ host, step: step.id, ...change });
 
 /** Without a Hetzner project, DNS records are managed elsewhere. */
 const isManagedElsewhere = ({ hetzner }: WorkerContext, work: CloudWork): boolean =>
   work.do === 'records' && hetzner === undefined;
 
-async function previewOf(
+async function previewWork(
   context: WorkerContext,
   work: CloudWork,
   note: HostState['note'],
@@ -32,7 +32,7 @@ async function previewOf(
   if (work.do === 'power') return previewPower(context, work, note, signal);
   if (work.do === 'fence') return previewFence(context, work, signal);
   if (isManagedElsewhere(context, work)) return { changes: [], notes: [], obstacles: [] };
-  return projectOf(context).preview(work, signal);
+  return requireProject(context).preview(work, signal);
 }
 
 /**
@@ -46,10 +46,10 @@ export async function previewAtHetzner(
   signal: AbortSignal,
 ): Promise<Preview> {
   try {
-    const work = workOf(step, host);
-    const { changes, notes, obstacles } = await previewOf(context, work, hostIn(state, step, host)?.note, signal);
+    const work = findWork(step, host);
+    const { changes, notes, obstacles } = await previewWork(context, work, hostIn(state, step, host)?.note, signal);
     return {
-      changes: changes.map((change) => changeOf(step, host, change)),
+      changes: changes.map((change) => toChange(step, host, change)),
       diffs: notes.length === 0 ? [] : [{ host, target: host, text: notes.join('\n') }],
       problems: obstacles.map(({ reason, fix }) => ({ host, step: step.id, reason: nameHost(host, reason), fix })),
       isUnreachable: false,
@@ -57,7 +57,7 @@ export async function previewAtHetzner(
   } catch (error) {
     signal.throwIfAborted();
     if (isRedisUnreachable(error)) throw error;
-    return { changes: [], diffs: [], problems: [problemOf(step.id, host, error)], isUnreachable: true };
+    return { changes: [], diffs: [], problems: [toProblem(step.id, host, error)], isUnreachable: true };
   }
 }
 
@@ -95,15 +95,15 @@ export async function workAtHetzner(
     const isApproved = async (change: CloudChange) => {
       const now = await log.refresh();
       requireLocks(host, now, state);
-      return wasShown(now, changeOf(step, host, change));
+      return wasShown(now, toChange(step, host, change));
     };
     const preconditions = { isApproved, timeoutMs: step.timeoutSeconds * 1000 };
-    const work = workOf(step, host);
+    const work = findWork(step, host);
     const writeNote = async (note: Record<string, string>, change: CloudChange) => {
       const after = await log.append((now) => {
         const found = hostIn(now, step, host);
         if (found?.status !== 'running' || found.note !== undefined) return undefined;
-        if (!wasShown(now, changeOf(step, host, change))) return undefined;
+        if (!wasShown(now, toChange(step, host, change))) return undefined;
         return { type: 'host.noted', step: step.id, host, attempt: found.attempt, note };
       });
       return hostIn(after, step, host)?.note;
@@ -111,7 +111,7 @@ export async function workAtHetzner(
     const perform = async (): Promise<CloudChange[]> => {
       if (work.do === 'fence') return performFence(context, work, preconditions, signal);
       if (isManagedElsewhere(context, work)) return [];
-      if (work.do !== 'power') return projectOf(context).apply(work, preconditions, signal);
+      if (work.do !== 'power') return requireProject(context).apply(work, preconditions, signal);
       return performPower(
         context,
         work,
@@ -120,6 +120,6 @@ export async function workAtHetzner(
       );
     };
     const changes = await perform();
-    return changes.map((change) => changeOf(step, host, change));
+    return changes.map((change) => toChange(step, host, change));
   });
 }

@@ -5,7 +5,7 @@ import type { EventBody, Change, Diff } from '../run/events.ts';
 import { nameHost } from '../run/preview.ts';
 import type { HostState, RunState } from '../run/state.ts';
 import type { RunLog } from '../store/run-log.ts';
-import { type WorkerContext, targetOf } from './worker-context.ts';
+import { type WorkerContext, getSshTarget } from './worker-context.ts';
 
 const TEXT_CHARACTERS_MAX = 300;
 
@@ -91,7 +91,7 @@ export async function startUntilAnswered(
   const deadlineMs = context.store.clock.nowMs() + withinMs;
   for (let isFirst = task.isOurs; ; isFirst = false) {
     const isLast = context.store.clock.nowMs() >= deadlineMs;
-    const started = await startDetached(context.pool, targetOf(context, task.host), request);
+    const started = await startDetached(context.pool, getSshTarget(context, task.host), request);
     task.signal.throwIfAborted();
     if (started.kind === 'started' || started.kind === 'attached') return undefined;
     if (started.kind === 'fenced') {
@@ -109,7 +109,7 @@ export async function startUntilAnswered(
   }
 }
 
-export function changesOf(step: string, host: string, result: ScriptResult): { changes: Change[]; diffs: Diff[] } {
+export function collectChanges(step: string, host: string, result: ScriptResult): { changes: Change[]; diffs: Diff[] } {
   const lines = result.lines.flatMap((line) => (line.kind === 'change' ? [line] : []));
   return {
     changes: lines.map((line) => ({ host, step, kind: line.changeKind, target: line.target, detail: line.detail })),

@@ -3,7 +3,7 @@ import { sha256 } from '../../core/hash.ts';
 import { HetznerError, isLost } from '../../hetzner/index.ts';
 import type { AdoptStep, EnrollStep, ForceUnlockStep } from '../../modules/contract/plan.ts';
 import type { Change } from '../run/events.ts';
-import { problemOf, type Preview } from '../run/preview.ts';
+import { toProblem, type Preview } from '../run/preview.ts';
 import type { RunState } from '../run/state.ts';
 import { isRedisUnreachable } from '../store/redis.ts';
 import type { RunLog } from '../store/run-log.ts';
@@ -68,7 +68,7 @@ export async function doLocally(
     (error: unknown) => {
       signal.throwIfAborted();
       if (isRedisUnreachable(error)) throw error;
-      const { reason, fix } = problemOf(step, host, error);
+      const { reason, fix } = toProblem(step, host, error);
       return { outcome: isUnknown(error) ? ('unknown' as const) : ('failed' as const), changes: [], reason, fix };
     },
   );

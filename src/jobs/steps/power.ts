@@ -4,9 +4,9 @@ import { createRedact } from '../../core/secret.ts';
 import type { Boot, CloudChange, CloudPreview, PowerNote } from '../../hetzner/index.ts';
 import type { PowerWork } from '../../modules/contract/cloud.ts';
 import { runRead } from '../../ssh/index.ts';
-import { factsOf } from './checks.ts';
+import { collectFacts } from './checks.ts';
 import { refuseLockout } from './sshd-trial.ts';
-import { OUTPUT_BYTES_MAX, plannedScript, projectOf, targetOf, type WorkerContext } from './worker-context.ts';
+import { OUTPUT_BYTES_MAX, plannedScript, requireProject, getSshTarget, type WorkerContext } from './worker-context.ts';
 
 /** Timeout for asking a host, s: one that is shutting down may keep connections open without answering. */
 const ASK_SECONDS = 10;
@@ -38,7 +38,7 @@ type Booting = Pick<PowerWork, 'host' | 'bootScript'>;
 
 /** The facts about a host's boot; none if it doesn't respond. Uses a new connection: an old one may outlive the host. */
 async function askBoot(context: WorkerContext, work: Booting, signal: AbortSignal): Promise<Record<string, string>> {
-  const target = targetOf(context, work.host);
+  const target = getSshTarget(context, work.host);
   context.pool.renew(target);
   const { outcome, lines } = await runRead(context.pool, target, {
     script: await plannedScript(context, work.bootScript),
@@ -51,7 +51,7 @@ async function askBoot(context: WorkerContext, work: Booting, signal: AbortSigna
     outputBytesMax: OUTPUT_BYTES_MAX,
   });
   signal.throwIfAborted();
-  return outcome === 'ok' ? factsOf(lines) : {};
+  return outcome === 'ok' ? collectFacts(lines) : {};
 }
 
 function parseBoot(facts: Record<string, string>): Boot | undefined {
@@ -60,7 +60,7 @@ function parseBoot(facts: Record<string, string>): Boot | undefined {
 }
 
 /** The current boot of a host, if it responds. */
-export async function bootOf(context: WorkerContext, work: Booting, signal: AbortSignal): Promise<Boot | undefined> {
+export async function readBoot(context: WorkerContext, work: Booting, signal: AbortSignal): Promise<Boot | undefined> {
   return parseBoot(await askBoot(context, work, signal));
 }
 
@@ -96,7 +96,7 @@ export async function previewPower(
   const boot = parseBoot(facts);
   const note = readNote(written);
   const seen = { ...(boot === undefined ? {} : { boot }), ...(note === undefined ? {} : { note }) };
-  return projectOf(context).previewPower(work, seen, signal);
+  return requireProject(context).previewPower(work, seen, signal);
 }
 
 /** Starts or continues the power action. Throws like `Hetzner`. */
@@ -114,7 +114,7 @@ export async function performPower(
     const kept = readNote(await writeNote(written, change));
     return kept === undefined ? undefined : { note: kept, isOurs: kept.by === by && kept.atMs === atMs };
   }
-  const boot = () => bootOf(context, work, signal);
+  const boot = () => readBoot(context, work, signal);
   const preconditions = { ...rest, boot, note, noted: readNote(written), nowMs, silentMs };
-  return projectOf(context).power(work, preconditions, signal);
+  return requireProject(context).power(work, preconditions, signal);
 }

@@ -11,13 +11,13 @@ import {
 import type { EventBody } from '../run/events.ts';
 import { removedPackages } from '../run/preview.ts';
 import type { HostState, RunState } from '../run/state.ts';
-import { keysOf } from '../store/keys.ts';
-import { answered } from '../store/redis.ts';
+import { createKeys } from '../store/keys.ts';
+import { withRedisErrors } from '../store/redis.ts';
 import { awaitEarlierWork } from './await-earlier-steps.ts';
-import { factsOf } from './checks.ts';
+import { collectFacts } from './checks.ts';
 import { confirmOnHost } from './confirm-new-connection.ts';
 import {
-  changesOf,
+  collectChanges,
   hostState,
   problemOfResult,
   progressWriter,
@@ -25,7 +25,13 @@ import {
   unknownResult,
   type HostTask,
 } from './host-task.ts';
-import { loadScriptCall, OUTPUT_BYTES_MAX, targetOf, type ScriptCall, type WorkerContext } from './worker-context.ts';
+import {
+  loadScriptCall,
+  OUTPUT_BYTES_MAX,
+  getSshTarget,
+  type ScriptCall,
+  type WorkerContext,
+} from './worker-context.ts';
 
 const TAIL_LINES = 40;
 const TAIL_CHARACTERS_MAX = 300;
@@ -35,7 +41,7 @@ const OUTPUT_MEMORY_SECONDS = 90 * 24 * 3600;
 
 const EARLIER_WORK_FIX = 'An earlier step may still be running there. Resume the run when the host is reachable.';
 
-function keyOf(runId: string, step: string, attempt: number): RunKey {
+function toRunKey(runId: string, step: string, attempt: number): RunKey {
   return { run: runId, step, attempt };
 }
 
@@ -50,8 +56,8 @@ const OVER: readonly WorkState[] = ['absent', 'prepared', 'lost', 'rebooted', 'r
 async function chooseAttempt(context: WorkerContext, task: HostTask, state: RunState): Promise<number> {
   const before = hostState(state, task);
   if (before === undefined || before.work === 0 || task.step.mode === 'read') return state.attempt;
-  const key = keyOf(state.runId, task.step.id, before.work);
-  const found = await inspectDetached(context.pool, targetOf(context, task.host), { key, how: 'forbid' });
+  const key = toRunKey(state.runId, task.step.id, before.work);
+  const found = await inspectDetached(context.pool, getSshTarget(context, task.host), { key, how: 'forbid' });
   if (before.status === 'unknown') return OVER.includes(found.state) ? state.attempt : before.work;
   return found.state === 'running' ? before.work : state.attempt;
 }
@@ -96,13 +102,13 @@ async function runChange(
   task: HostTask,
   at: { state: RunState; started: StartedHost; call: ScriptCall },
 ): Promise<ScriptResult> {
-  const target = targetOf(context, task.host);
+  const target = getSshTarget(context, task.host);
   const { host, isOurs } = at.started;
   if (task.step.always === true) {
     const reason = await awaitEarlierWork(context, task, at.state);
     if (reason !== undefined) return unknownResult(reason, EARLIER_WORK_FIX, 'KEYBUZZ_EARLIER_WORK_UNKNOWN');
   }
-  const key = keyOf(at.state.runId, task.step.id, host.work);
+  const key = toRunKey(at.state.runId, task.step.id, host.work);
   if (host.work === host.attempt) {
     const problem = await startUntilAnswered(
       context,
@@ -131,7 +137,7 @@ async function runChange(
 }
 
 function runOnce(context: WorkerContext, task: HostTask, call: ScriptCall): Promise<ScriptResult> {
-  return runRead(context.pool, targetOf(context, task.host), {
+  return runRead(context.pool, getSshTarget(context, task.host), {
     ...call,
     mode: 'read',
     timeoutSeconds: task.step.timeoutSeconds,
@@ -143,11 +149,11 @@ function runOnce(context: WorkerContext, task: HostTask, call: ScriptCall): Prom
 async function finish(context: WorkerContext, task: HostTask, attempt: number, result: ScriptResult): Promise<void> {
   const { store } = context;
   const field = `${task.step.id}.${task.host}`;
-  const key = keysOf(store.prefix).output(task.log.runId);
+  const key = createKeys(store.prefix).output(task.log.runId);
   // Sent before the event with its hash, on the same connection, and awaited together with it.
   const kept = [
-    answered(store.redis.hset(key, field, result.output)),
-    answered(store.redis.expire(key, OUTPUT_MEMORY_SECONDS)),
+    withRedisErrors(store.redis.hset(key, field, result.output)),
+    withRedisErrors(store.redis.expire(key, OUTPUT_MEMORY_SECONDS)),
   ];
   const isDefect = result.outcome === 'ok' && result.malformed.length > 0;
   const body: EventBody = {
@@ -157,11 +163,11 @@ async function finish(context: WorkerContext, task: HostTask, attempt: number, r
     attempt,
     outcome: isDefect ? 'failed' : result.outcome,
     exitCode: result.exitCode,
-    changes: changesOf(task.step.id, task.host, result).changes,
+    changes: collectChanges(task.step.id, task.host, result).changes,
     checks: result.lines.flatMap((line) =>
       line.kind === 'check' ? [{ check: line.id, answer: line.answer, value: line.value, text: line.text }] : [],
     ),
-    facts: factsOf(result.lines),
+    facts: collectFacts(result.lines),
     tail: result.output
       .split('\n')
       .filter((line) => line !== '')

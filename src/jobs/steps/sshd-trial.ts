@@ -1,6 +1,6 @@
 import { HostError, RefusedError } from '../../core/errors.ts';
 import { tryLogin, type Inputs } from '../../ssh/index.ts';
-import { targetOf, type WorkerContext } from './worker-context.ts';
+import { getSshTarget, type WorkerContext } from './worker-context.ts';
 
 const SCRIPT = 'base/try-sshd.sh';
 
@@ -20,7 +20,7 @@ async function findLockout(context: WorkerContext, { host, inputs, facts }: Aski
   const asked = facts['sshd.try']?.split(' ') ?? [];
   for (const settings of SETTINGS.filter((one) => asked.includes(one))) {
     const request = { script: context.assemble(SCRIPT), inputs: { ...inputs, TRIAL: settings }, signal };
-    const { result, refusal } = await tryLogin(context.pool, targetOf(context, host), request);
+    const { result, refusal } = await tryLogin(context.pool, getSshTarget(context, host), request);
     if (refusal === undefined) continue;
     if (result.outcome !== 'ok') {
       const code = 'KEYBUZZ_SSHD_UNTRIED';

@@ -9,9 +9,9 @@ import { listSecrets } from '../../modules/contract/secrets.ts';
 import type { AssembledScript, Inputs, SshPool, SshTarget } from '../../ssh/index.ts';
 import type { ChangeFreeze } from '../approvals/change-freeze.ts';
 import type { Locks } from '../locks/locks.ts';
-import { keysOf } from '../store/keys.ts';
+import { createKeys } from '../store/keys.ts';
 import type { Queues } from '../store/queues.ts';
-import { answered } from '../store/redis.ts';
+import { withRedisErrors } from '../store/redis.ts';
 import type { LogStore } from '../store/run-log.ts';
 import type { Credentials, Fallback } from './credentials.ts';
 
@@ -41,7 +41,7 @@ export interface WorkerContext {
 }
 
 /** The Hetzner project of the worker. Throws ConfigError when it has no token. */
-export function projectOf({ hetzner }: Pick<WorkerContext, 'hetzner'>): Hetzner {
+export function requireProject({ hetzner }: Pick<WorkerContext, 'hetzner'>): Hetzner {
   if (hetzner !== undefined) return hetzner;
   throw new ConfigError("Can't use Hetzner Cloud: HCLOUD_TOKEN is not set.", {
     code: 'KEYBUZZ_HETZNER_TOKEN_MISSING',
@@ -56,7 +56,7 @@ export const HOSTS_AT_ONCE = 52;
 export const OUTPUT_BYTES_MAX = 256 * 1024;
 
 /** Where to reach a host of the inventory. */
-export function targetOf(context: Pick<WorkerContext, 'inventory' | 'sshPort'>, name: string): SshTarget {
+export function getSshTarget(context: Pick<WorkerContext, 'inventory' | 'sshPort'>, name: string): SshTarget {
   const host = hostNamed(context.inventory, name);
   if (host === undefined) {
     throw new ConfigError(`${name} is not in ${context.inventory.file}.`, {
@@ -69,7 +69,7 @@ export function targetOf(context: Pick<WorkerContext, 'inventory' | 'sshPort'>, 
 }
 
 /** The module of a plan; its name was checked when the plan was made. */
-export function moduleOf(context: WorkerContext, name: string): Module {
+export function getModule(context: WorkerContext, name: string): Module {
   const module = context.modules.find((candidate) => candidate.name === name);
   if (module !== undefined) return module;
   throw new DefectError(`The worker doesn't know the module ${name}.`, {
@@ -100,7 +100,9 @@ async function storeScript(store: LogStore, script: AssembledScript): Promise<vo
   storedMs.set(store, known);
   const now = store.clock.nowMs();
   if (now - (known.get(script.hash) ?? -Infinity) < STORE_AGAIN_MS) return;
-  await answered(store.redis.set(keysOf(store.prefix).script(script.hash), script.text, 'EX', SCRIPT_MEMORY_SECONDS));
+  await withRedisErrors(
+    store.redis.set(createKeys(store.prefix).script(script.hash), script.text, 'EX', SCRIPT_MEMORY_SECONDS),
+  );
   known.set(script.hash, now);
 }
 
@@ -117,7 +119,7 @@ export async function plannedScript(
     await storeScript(store, ours);
     return ours;
   }
-  const kept = await answered(store.redis.get(keysOf(store.prefix).script(step.scriptHash)));
+  const kept = await withRedisErrors(store.redis.get(createKeys(store.prefix).script(step.scriptHash)));
   if (kept !== null && sha256(kept) === step.scriptHash) return { text: kept, hash: step.scriptHash };
   throw new ConfigError(`The script ${step.script} has changed since the plan.`, {
     code: 'KEYBUZZ_PLAN_OUTDATED',
@@ -131,9 +133,9 @@ function missingCredential(
   missing: string,
   known: ReadonlyMap<string, Secret>,
 ) {
-  const ownerOf = (credential: string) => credentials.find((spec) => spec.name === credential)?.of ?? name;
-  const owner = ownerOf(missing);
-  const isDeployed = [...known.keys()].some((credential) => ownerOf(credential) === owner);
+  const findOwner = (credential: string) => credentials.find((spec) => spec.name === credential)?.of ?? name;
+  const owner = findOwner(missing);
+  const isDeployed = [...known.keys()].some((credential) => findOwner(credential) === owner);
   const done = adoption === undefined ? 'deployed' : 'deployed or adopted';
   return new ConfigError(isDeployed ? `${missing} is missing in ${owner}.env.` : `${owner} is not ${done} yet.`, {
     code: 'KEYBUZZ_CREDENTIAL_MISSING',
@@ -153,7 +155,7 @@ export async function loadScriptCall(
   step: Pick<ScriptStep, 'script' | 'scriptHash' | 'of' | 'redactsAll'> & { inputs: Inputs },
   fallback?: Fallback,
 ): Promise<ScriptCall> {
-  const module = moduleOf(context, step.of ?? moduleName);
+  const module = getModule(context, step.of ?? moduleName);
   const script = await plannedScript(context, step);
   const known = await context.credentials.load(module.name, module.credentials, fallback);
   const secrets = listSecrets(script.text).map(({ name, isOptional }) => {

@@ -1,10 +1,10 @@
-import { keysOf } from './keys.ts';
-import { answered } from './redis.ts';
+import { createKeys } from './keys.ts';
+import { withRedisErrors } from './redis.ts';
 import type { LogStore } from './run-log.ts';
 
 /** Names of the adopted modules. */
 export function readAdopted({ redis, prefix }: LogStore): Promise<string[]> {
-  return answered(redis.smembers(keysOf(prefix).adopted));
+  return withRedisErrors(redis.smembers(createKeys(prefix).adopted));
 }
 
 export async function setAdopted(
@@ -12,7 +12,7 @@ export async function setAdopted(
   module: string,
   isAdopted: boolean,
 ): Promise<void> {
-  const { adopted, released } = keysOf(prefix);
-  if (!isAdopted) await answered(redis.hset(released, module, clock.nowMs()));
-  await answered(isAdopted ? redis.sadd(adopted, module) : redis.srem(adopted, module));
+  const { adopted, released } = createKeys(prefix);
+  if (!isAdopted) await withRedisErrors(redis.hset(released, module, clock.nowMs()));
+  await withRedisErrors(isAdopted ? redis.sadd(adopted, module) : redis.srem(adopted, module));
 }

@@ -2,9 +2,9 @@ import type { Redis } from 'ioredis';
 import type { RunEvent } from '../run/events.ts';
 import { remindAtMs } from '../run/preconditions.ts';
 import type { RunState } from '../run/state.ts';
-import { keysOf } from './keys.ts';
+import { createKeys } from './keys.ts';
 import type { SharedClock } from './redis-clock.ts';
-import { answered, requireReplicas } from './redis.ts';
+import { withRedisErrors, requireReplicas } from './redis.ts';
 
 /** Where the logs are stored, and what else an append does. */
 export interface LogStore {
@@ -74,8 +74,8 @@ export async function tryAppend(
   events: readonly RunEvent[],
   after: RunState,
 ): Promise<boolean> {
-  const keys = keysOf(store.prefix);
-  const taken = await answered(
+  const keys = createKeys(store.prefix);
+  const taken = await withRedisErrors(
     store.redis.eval(
       APPEND,
       7,
@@ -83,7 +83,7 @@ export async function tryAppend(
       keys.runs,
       keys.open,
       keys.outbox,
-      keys.runsOf(after.plan.verb, after.plan.module),
+      keys.runsByCommand(after.plan.verb, after.plan.module),
       keys.unreviewed,
       keys.ends,
       events[0]?.previous ?? '',

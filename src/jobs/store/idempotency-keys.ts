@@ -1,7 +1,7 @@
 import { CommandError, RefusedError } from '../../core/errors.ts';
 import type { LogStore } from './append.ts';
-import { keysOf } from './keys.ts';
-import { answered } from './redis.ts';
+import { createKeys } from './keys.ts';
+import { withRedisErrors } from './redis.ts';
 
 /** Longer than an outage of all bots could delay an interaction. */
 export const IDEMPOTENCY_SECONDS = 30 * 24 * 3600;
@@ -23,14 +23,14 @@ interface IdempotencyKeys {
 
 /** Every method throws ExternalError when Redis does not answer. */
 export function openIdempotencyKeys({ redis, prefix }: Pick<LogStore, 'redis' | 'prefix'>): IdempotencyKeys {
-  const key = (interaction: string) => keysOf(prefix).idempotency(interaction);
+  const key = (interaction: string) => createKeys(prefix).idempotency(interaction);
   const note = async (interaction: string) => {
-    await answered(redis.set(key(interaction), '1', 'EX', IDEMPOTENCY_SECONDS));
+    await withRedisErrors(redis.set(key(interaction), '1', 'EX', IDEMPOTENCY_SECONDS));
   };
   return {
     key,
     note,
-    isKnown: async (interaction) => (await answered(redis.exists(key(interaction)))) === 1,
+    isKnown: async (interaction) => (await withRedisErrors(redis.exists(key(interaction)))) === 1,
     async rememberRefusal(interaction, work) {
       try {
         return await work();

@@ -5,7 +5,7 @@ export interface Keys {
   /** Sorted set of run ids by request time (epoch ms). */
   runs: string;
   /** Sorted set of the ids of one verb's runs on one module, by request time (epoch ms). */
-  runsOf(verb: string, module: string): string;
+  runsByCommand(verb: string, module: string): string;
   /** Sorted set of unfinished run ids by the time (epoch ms) from which the sweep looks after them. */
   open: string;
   /** Hash: run id -> newest unreported sequence number. */
@@ -77,12 +77,12 @@ export interface Keys {
 }
 
 /** Keys under a prefix; `{}` keeps them in one cluster slot, so that a script can use several. */
-export function keysOf(prefix: string): Keys {
+export function createKeys(prefix: string): Keys {
   const at = (...parts: string[]) => [`{${prefix}}`, ...parts].join(':');
   return {
     log: (runId) => at('run', runId, 'log'),
     runs: at('runs'),
-    runsOf: (verb, module) => at('runs', verb, module),
+    runsByCommand: (verb, module) => at('runs', verb, module),
     open: at('open'),
     outbox: at('outbox'),
     lease: (runId) => at('run', runId, 'lease'),

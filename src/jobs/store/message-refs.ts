@@ -1,5 +1,5 @@
 import type { Redis } from 'ioredis';
-import { answered, requireReplicas } from './redis.ts';
+import { withRedisErrors, requireReplicas } from './redis.ts';
 
 /** Small strings by field: the ts of a message, the newest reported event, a post in progress. */
 type Fields = Record<string, string>;
@@ -25,28 +25,28 @@ interface MessageRefsOptions {
   redis: Redis;
   replicated: boolean;
   /** The Redis key for an id. Throws for an invalid id. */
-  keyOf: (id: string) => string;
+  toKey: (id: string) => string;
   /** Expires this long after the last write, or together with another key. Left out: never. */
   expiry?: { seconds: number } | { with: (id: string) => string };
 }
 
-export function openMessageRefs({ redis, replicated, keyOf, expiry }: MessageRefsOptions): MessageRefs {
+export function openMessageRefs({ redis, replicated, toKey, expiry }: MessageRefsOptions): MessageRefs {
   const finishWrite = async (id: string): Promise<void> => {
     if (expiry !== undefined) {
-      const seconds = 'seconds' in expiry ? expiry.seconds : await answered(redis.ttl(expiry.with(id)));
-      await answered(seconds > 0 ? redis.expire(keyOf(id), seconds) : redis.persist(keyOf(id)));
+      const seconds = 'seconds' in expiry ? expiry.seconds : await withRedisErrors(redis.ttl(expiry.with(id)));
+      await withRedisErrors(seconds > 0 ? redis.expire(toKey(id), seconds) : redis.persist(toKey(id)));
     }
     // If a failover of Redis lost this, the message would be posted twice.
     if (replicated) await requireReplicas(redis);
   };
   return {
-    load: (id) => answered(redis.hgetall(keyOf(id))),
+    load: (id) => withRedisErrors(redis.hgetall(toKey(id))),
     async save(id, fields) {
-      await answered(redis.hset(keyOf(id), fields));
+      await withRedisErrors(redis.hset(toKey(id), fields));
       await finishWrite(id);
     },
     async claim(id, field, { seen, value }) {
-      const isClaimed = (await answered(redis.eval(CLAIM, 1, keyOf(id), field, seen, value))) === 1;
+      const isClaimed = (await withRedisErrors(redis.eval(CLAIM, 1, toKey(id), field, seen, value))) === 1;
       if (isClaimed) await finishWrite(id);
       return isClaimed;
     },

@@ -2,8 +2,8 @@ import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Queue, QueueOptions, WorkerOptions } from 'bullmq';
 import type { RedisEndpoint } from '../../config/index.ts';
-import { keysOf } from './keys.ts';
-import { answered, openBlockingRedis, openRedis, requireReplicas } from './redis.ts';
+import { createKeys } from './keys.ts';
+import { withRedisErrors, openBlockingRedis, openRedis, requireReplicas } from './redis.ts';
 import type { Closer, Interaction } from './types.ts';
 
 /**
@@ -63,7 +63,7 @@ export interface Queues {
 /** The producing side. Jobs have 1 attempt by default: the sweeps decide what is retried, and when, not the queue. */
 export function openQueues(endpoint: RedisEndpoint, prefix: string): Queues {
   const connection = openRedis(endpoint);
-  const { enqueued } = keysOf(prefix);
+  const { enqueued } = createKeys(prefix);
   const opened = new Map<QueueName, Promise<Queue>>();
   async function open(name: QueueName): Promise<Queue> {
     const { Queue } = await import('./bullmq.ts');
@@ -76,46 +76,48 @@ export function openQueues(endpoint: RedisEndpoint, prefix: string): Queues {
     queue.on('error', () => undefined);
     return queue;
   }
-  function queueOf(name: QueueName): Promise<Queue> {
+  function getQueue(name: QueueName): Promise<Queue> {
     const queue = opened.get(name) ?? open(name);
     opened.set(name, queue);
     return queue;
   }
   return {
     async enqueue(runId, lastEnqueued) {
-      const advance = await queueOf('advance');
+      const advance = await getQueue('advance');
       // Recorded first, so that a sweep in between does not enqueue the run a second time.
       const timestamp = Date.now();
       const expected = lastEnqueued === undefined ? [] : [lastEnqueued];
-      if ((await answered(connection.eval(NOTE, 1, enqueued, runId, timestamp, ...expected))) === 0) return;
-      await answered(advance.add('advance', { runId }, { timestamp }));
+      if ((await withRedisErrors(connection.eval(NOTE, 1, enqueued, runId, timestamp, ...expected))) === 0) return;
+      await withRedisErrors(advance.add('advance', { runId }, { timestamp }));
     },
-    hasWorker: async () => (await answered((await queueOf('advance')).getWorkersCount())) > 0,
+    hasWorker: async () => (await withRedisErrors((await getQueue('advance')).getWorkersCount())) > 0,
     async notQueued(runIds) {
-      const advance = await queueOf('advance');
-      const newest = await answered(connection.hgetall(enqueued));
-      const [oldest] = await answered(advance.getJobs(['waiting'], 0, 0, true));
+      const advance = await getQueue('advance');
+      const newest = await withRedisErrors(connection.hgetall(enqueued));
+      const [oldest] = await withRedisErrors(advance.getJobs(['waiting'], 0, 0, true));
       const known = new Set(runIds);
       const others = Object.keys(newest).filter((runId) => !known.has(runId));
-      if (others.length > 0) await answered(connection.hdel(enqueued, ...others));
+      if (others.length > 0) await withRedisErrors(connection.hdel(enqueued, ...others));
       const times = runIds.map((runId): [string, string] => [runId, newest[runId] ?? '']);
       return new Map(times.filter(([, time]) => oldest === undefined || Number(time) < oldest.timestamp));
     },
     async report(runId) {
-      const reports = await queueOf('report');
-      await answered(reports.add('report', { id: runId }, { deduplication: { id: runId, keepLastIfActive: true } }));
+      const reports = await getQueue('report');
+      await withRedisErrors(
+        reports.add('report', { id: runId }, { deduplication: { id: runId, keepLastIfActive: true } }),
+      );
     },
     async reportAlert(id) {
-      const alerts = await queueOf('alert');
-      await answered(alerts.add('alert', { id }, { deduplication: { id, keepLastIfActive: true } }));
+      const alerts = await getQueue('alert');
+      await withRedisErrors(alerts.add('alert', { id }, { deduplication: { id, keepLastIfActive: true } }));
     },
     async prepareInteractions() {
-      await queueOf('interaction');
+      await getQueue('interaction');
     },
     async persistInteraction(interaction) {
-      const interactions = await queueOf('interaction');
+      const interactions = await getQueue('interaction');
       const jobId = createHash('sha256').update(interaction.key).digest('hex');
-      await answered(
+      await withRedisErrors(
         interactions.add('interaction', interaction, {
           jobId,
           attempts: 5,

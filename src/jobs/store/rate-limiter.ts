@@ -1,5 +1,5 @@
-import { keysOf } from './keys.ts';
-import { answered } from './redis.ts';
+import { createKeys } from './keys.ts';
+import { withRedisErrors } from './redis.ts';
 import type { LogStore } from './run-log.ts';
 
 /**
@@ -29,12 +29,12 @@ export interface SharedRateLimits {
 /** `processName` must be unique: it tells the calls of different processes apart. */
 export function sharedRateLimits(store: LogStore, processName: string): SharedRateLimits {
   const { redis } = store;
-  const keys = keysOf(store.prefix);
+  const keys = createKeys(store.prefix);
   let calls = 0;
   return {
     async throttle(name, { max, perMs }) {
       calls += 1;
-      return (await answered(
+      return (await withRedisErrors(
         redis.eval(THROTTLE, 1, keys.rateLimit(name), max, perMs, `${processName} ${calls}`),
       )) as number;
     },

@@ -1,5 +1,5 @@
 import type { Redis } from 'ioredis';
-import { answered } from './redis.ts';
+import { withRedisErrors } from './redis.ts';
 
 /**
  * The clock of the bot's Redis, which all processes share, whatever their machines' clocks say. Between syncs it
@@ -22,7 +22,7 @@ export function openSharedClock(redis: Redis): SharedClock {
     nowMs: () => (synced === undefined ? Date.now() : Math.round(synced.redisMs + performance.now() - synced.atMs)),
     async sync() {
       if (synced !== undefined && performance.now() - synced.atMs < SYNC_EVERY_MS) return;
-      const [seconds, microseconds] = await answered(redis.time());
+      const [seconds, microseconds] = await withRedisErrors(redis.time());
       synced = { redisMs: Number(seconds) * 1000 + Number(microseconds) / 1000, atMs: performance.now() };
     },
   };

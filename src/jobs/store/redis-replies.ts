@@ -1,4 +1,4 @@
-import { fieldOf, RedisAccessError, RedisReplyError } from '../../core/errors.ts';
+import { readField, RedisAccessError, RedisReplyError } from '../../core/errors.ts';
 
 /** What Redis' error prefixes mean. With each of them it refuses a command before running it. */
 const REFUSALS = [
@@ -55,12 +55,12 @@ const REFUSALS = [
 ];
 
 /** Explains an error reply of Redis. Undefined for any other failure, such as a timeout. */
-export function replyErrorOf(cause: unknown): RedisReplyError | undefined {
+export function explainReplyError(cause: unknown): RedisReplyError | undefined {
   if (cause instanceof RedisReplyError) return cause;
-  if (fieldOf(cause, 'name') !== 'ReplyError') return undefined;
+  if (readField(cause, 'name') !== 'ReplyError') return undefined;
   // A discarded transaction has its reason in the reply to one of its commands.
-  const [first = cause] = (fieldOf(cause, 'previousErrors') ?? []) as unknown[];
-  const reply = String(fieldOf(first, 'message'));
+  const [first = cause] = (readField(cause, 'previousErrors') ?? []) as unknown[];
+  const reply = String(readField(first, 'message'));
   const refusal = REFUSALS.find(({ prefixes }) => prefixes.some((prefix) => reply.startsWith(`${prefix} `)));
   if (refusal !== undefined) {
     const { type = RedisReplyError, message, code, fix } = refusal;
@@ -76,9 +76,9 @@ export function replyErrorOf(cause: unknown): RedisReplyError | undefined {
 }
 
 /** Explains an error reply to SELECT. Undefined for any other failure. */
-export function selectErrorOf(cause: unknown, db: number): RedisReplyError | undefined {
-  if (fieldOf(fieldOf(cause, 'command'), 'name') !== 'select') return undefined;
-  const error = replyErrorOf(cause);
+export function explainSelectError(cause: unknown, db: number): RedisReplyError | undefined {
+  if (readField(readField(cause, 'command'), 'name') !== 'select') return undefined;
+  const error = explainReplyError(cause);
   if (error?.code !== 'KEYBUZZ_REDIS_ERROR') return error;
   return new RedisAccessError(`Redis has no database ${db}.`, {
     code: 'KEYBUZZ_REDIS_NO_DATABASE',

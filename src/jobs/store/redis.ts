@@ -1,7 +1,7 @@
 import { Redis, type CommonRedisOptions } from 'ioredis';
 import type { RedisEndpoint } from '../../config/index.ts';
 import { ConfigError, ExternalError, RedisReplyError } from '../../core/errors.ts';
-import { replyErrorOf, selectErrorOf } from './redis-replies.ts';
+import { explainReplyError, explainSelectError } from './redis-replies.ts';
 
 /** Longer than any of our commands takes: an unreachable Redis must cause an error, not a hanging promise. */
 const COMMAND_TIMEOUT_MS = 10_000;
@@ -31,7 +31,7 @@ function connect(endpoint: RedisEndpoint, retry: RetryOptions): Redis {
   // Each command reports its own failure; without a listener a lost connection would end the process.
   redis.on('error', (error) => {
     // After a refused SELECT ioredis would go on in database 0. Make it fail as it does for a wrong password.
-    const refusal = selectErrorOf(error, endpoint.db);
+    const refusal = explainSelectError(error, endpoint.db);
     if (refusal !== undefined) redis.recoverFromFatalError(error, refusal, {});
   });
   return redis;
@@ -51,11 +51,11 @@ const UNAVAILABLE = 'KEYBUZZ_REDIS_UNAVAILABLE';
 const NOT_REPLICATED = 'KEYBUZZ_REDIS_NOT_REPLICATED';
 
 /** The result of a Redis command. Throws ExternalError when it fails: RedisReplyError if Redis gave a reason. */
-export async function answered<T>(command: Promise<T>): Promise<T> {
+export async function withRedisErrors<T>(command: Promise<T>): Promise<T> {
   try {
     return await command;
   } catch (cause) {
-    const replyError = replyErrorOf(cause);
+    const replyError = explainReplyError(cause);
     if (replyError !== undefined) throw replyError;
     throw new ExternalError("KeyBuzz can't reach its database.", {
       code: UNAVAILABLE,
@@ -89,8 +89,8 @@ export function followersIn(info: string): number {
 export async function requireReplicas(redis: Redis): Promise<void> {
   let cause: RedisReplyError | undefined;
   try {
-    const needed = Math.max(1, followersIn(await answered(redis.info('replication'))));
-    if ((await answered(redis.wait(needed, REPLICA_WAIT_MS))) >= needed) return;
+    const needed = Math.max(1, followersIn(await withRedisErrors(redis.info('replication'))));
+    if ((await withRedisErrors(redis.wait(needed, REPLICA_WAIT_MS))) >= needed) return;
   } catch (error) {
     if (!(error instanceof RedisReplyError)) throw error;
     // Its "Nothing was saved" would be wrong after the write.
@@ -117,7 +117,7 @@ const NEEDED_SETTINGS = [
 export async function checkDurability(redis: Redis): Promise<void> {
   const faults: string[] = [];
   for (const { name, value } of NEEDED_SETTINGS) {
-    const [, actual] = await answered(redis.config('GET', name));
+    const [, actual] = await withRedisErrors(redis.config('GET', name));
     if (actual !== value) faults.push(`${name} is ${actual ?? 'unknown'}, must be ${value}`);
   }
   if (faults.length === 0) return;

@@ -1,13 +1,13 @@
 import { LRUCache } from 'lru-cache';
 import { CommandError, DefectError } from '../../core/errors.ts';
-import { hashOf } from '../../core/hash.ts';
+import { hashJson } from '../../core/hash.ts';
 import { wellFormed } from '../../core/text.ts';
 import { EventBody, RunEvent } from '../run/events.ts';
 import { applyEvent } from '../run/reduce.ts';
 import type { RunState } from '../run/state.ts';
 import { tryAppend, type LogStore } from './append.ts';
-import { keysOf } from './keys.ts';
-import { answered } from './redis.ts';
+import { createKeys } from './keys.ts';
+import { withRedisErrors } from './redis.ts';
 import { parseJson } from './verify-chain.ts';
 
 export type { LogStore } from './append.ts';
@@ -60,7 +60,7 @@ function assertReadable(body: EventBody): EventBody {
 type Entry = [id: string, fields: string[]];
 
 async function readEntries(store: LogStore, runId: string, from: number): Promise<Entry[]> {
-  return answered(store.redis.xrange(keysOf(store.prefix).log(runId), `${from}-0`, '+'));
+  return withRedisErrors(store.redis.xrange(createKeys(store.prefix).log(runId), `${from}-0`, '+'));
 }
 
 /** All events, oldest first. */
@@ -77,7 +77,9 @@ interface LogEnd {
 
 /** Reads only the newest entry, without validating it. */
 export async function readEnd(store: LogStore, runId: string): Promise<LogEnd> {
-  const [newest] = await answered(store.redis.xrevrange(keysOf(store.prefix).log(runId), '+', '-', 'COUNT', 1));
+  const [newest] = await withRedisErrors(
+    store.redis.xrevrange(createKeys(store.prefix).log(runId), '+', '-', 'COUNT', 1),
+  );
   if (newest === undefined) return { seq: 0, isEnded: false };
   const event = parseJson(newest[1][1]) as { body?: { type?: string } } | null | undefined;
   return { seq: Number.parseInt(newest[0], 10), isEnded: event?.body?.type === 'run.ended' };
@@ -95,7 +97,7 @@ export function nextEvent(state: RunState | undefined, body: EventBody, nowMs: n
     previous: state?.head ?? '',
     body: assertReadable(wellFormed(body)),
   };
-  return { ...open, hash: hashOf(open) };
+  return { ...open, hash: hashJson(open) };
 }
 
 function unknownRun(runId: string): CommandError {

@@ -1,8 +1,8 @@
 import { DefectError } from '../../core/errors.ts';
-import { hashOf } from '../../core/hash.ts';
+import { hashJson } from '../../core/hash.ts';
 import type { LogStore } from './append.ts';
-import { keysOf } from './keys.ts';
-import { answered } from './redis.ts';
+import { createKeys } from './keys.ts';
+import { withRedisErrors } from './redis.ts';
 
 /** Parses JSON from Redis; undefined when it is invalid. */
 export function parseJson(text: string | undefined): unknown {
@@ -18,7 +18,7 @@ export type WrittenEvent = Record<string, unknown>;
 
 /** All events of a log as written, not validated: their hashes also cover fields that this version does not know. */
 export async function readWritten(store: LogStore, runId: string): Promise<WrittenEvent[]> {
-  const entries = await answered(store.redis.xrange(keysOf(store.prefix).log(runId), '-', '+'));
+  const entries = await withRedisErrors(store.redis.xrange(createKeys(store.prefix).log(runId), '-', '+'));
   return entries.map(([, fields]) => {
     const event = parseJson(fields[1]);
     return typeof event === 'object' && event !== null ? (event as WrittenEvent) : {};
@@ -28,7 +28,7 @@ export async function readWritten(store: LogStore, runId: string): Promise<Writt
 /** The hash an event should have; undefined for what can't have been written by us. */
 function hashOfWritten(open: WrittenEvent): string | undefined {
   try {
-    return hashOf(open);
+    return hashJson(open);
   } catch (error) {
     if (error instanceof DefectError) return undefined;
     throw error;

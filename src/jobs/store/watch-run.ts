@@ -1,6 +1,6 @@
 import type { RunState } from '../run/state.ts';
-import { keysOf } from './keys.ts';
-import { answered } from './redis.ts';
+import { createKeys } from './keys.ts';
+import { withRedisErrors } from './redis.ts';
 import { openLog, type LogStore } from './run-log.ts';
 
 /** How long one blocking read waits before it looks at the abort signal again, ms. */
@@ -27,7 +27,9 @@ export async function* watchRun(
     let state = await log.refresh();
     yield state;
     while (!isOver(state, untilWaiting) && !signal.aborted) {
-      await answered(reader.xread('BLOCK', BLOCK_MS, 'STREAMS', keysOf(store.prefix).log(runId), `${state.seq}-0`));
+      await withRedisErrors(
+        reader.xread('BLOCK', BLOCK_MS, 'STREAMS', createKeys(store.prefix).log(runId), `${state.seq}-0`),
+      );
       const newer = await log.refresh();
       if (newer.seq === state.seq) continue;
       state = newer;

@@ -1,7 +1,7 @@
 import { hostname } from 'node:os';
 import { isDeepStrictEqual } from 'node:util';
 import PQueue from 'p-queue';
-import { ConfigError, ExternalError, KeybuzzError, sentenceOf } from '../../core/errors.ts';
+import { ConfigError, ExternalError, KeybuzzError, explainError } from '../../core/errors.ts';
 import type { CheckResult } from '../../modules/contract/checks.ts';
 import { isChange, type Step, moduleOfStep } from '../../modules/contract/plan.ts';
 import { readProofs } from '../audit/failover-history.ts';
@@ -11,12 +11,12 @@ import { decide, type NextAction } from '../run/decide.ts';
 import type { EventBody } from '../run/events.ts';
 import { currentStage } from '../run/preconditions.ts';
 import type { RunState } from '../run/state.ts';
-import { askChecks, askUntilPassing, notPassing, passingOf, sentenceOfChecks } from '../steps/checks.ts';
+import { askChecks, askUntilPassing, notPassing, listPassing, sentenceOfChecks } from '../steps/checks.ts';
 import { assessCredentials } from '../steps/credentials.ts';
 import { workAtHetzner } from '../steps/hetzner.ts';
 import { workLocally } from '../steps/local-action.ts';
 import { workOnHost } from '../steps/script.ts';
-import { HOSTS_AT_ONCE, moduleOf, type WorkerContext } from '../steps/worker-context.ts';
+import { HOSTS_AT_ONCE, getModule, type WorkerContext } from '../steps/worker-context.ts';
 import { openLog, type RunLog } from '../store/run-log.ts';
 import { guardChange } from './freeze-guard.ts';
 import { performRead, type ReadAction } from './preview.ts';
@@ -29,7 +29,7 @@ interface RunJob {
   signal: AbortSignal;
 }
 
-function stepOf(state: RunState, id: string): Step {
+function getStep(state: RunState, id: string): Step {
   const step = state.plan.steps.find((candidate) => candidate.id === id);
   if (step === undefined) throw new Error(`The plan of run ${state.runId} has no step ${id}`);
   return step;
@@ -41,7 +41,7 @@ function appendIf(job: RunJob, action: NextAction['do'], ...bodies: EventBody[])
 }
 
 /** The event that follows from a state alone. It is written together with the events that led to that state. */
-function followUpOf({ store }: WorkerContext, state: RunState): EventBody | undefined {
+function findFollowUp({ store }: WorkerContext, state: RunState): EventBody | undefined {
   const next = decide(state, store.clock.nowMs());
   return next.do === 'append' ? next.body : undefined;
 }
@@ -93,16 +93,16 @@ async function checkFailoverHistory(job: RunJob, next: ActionOf<'read-failover-h
 }
 
 async function takeBaseline(job: RunJob, state: RunState, step: string): Promise<void> {
-  const module = moduleOf(job.context, moduleOfStep(state.plan, step));
+  const module = getModule(job.context, moduleOfStep(state.plan, step));
   const { results } = await askChecks(job.context, { module }, job.signal);
-  await appendIf(job, 'baseline', { type: 'step.baseline', step, passing: passingOf(results) });
+  await appendIf(job, 'baseline', { type: 'step.baseline', step, passing: listPassing(results) });
 }
 
 /** True when everything that passed before the step passes again. */
 async function passGate(job: RunJob, state: RunState, step: Step): Promise<boolean> {
   if (step.kind !== 'script') return true;
   const must = state.steps.find(({ id }) => id === step.id)?.baseline ?? [];
-  const module = moduleOf(job.context, moduleOfStep(state.plan, step.id));
+  const module = getModule(job.context, moduleOfStep(state.plan, step.id));
   const request = { module, must, deadlineSeconds: step.gateSeconds };
   const { answers } = await askUntilPassing(job.context, request, job.signal);
   const failing = notPassing(answers.results, must);
@@ -113,7 +113,7 @@ async function passGate(job: RunJob, state: RunState, step: Step): Promise<boole
 }
 
 async function work(job: RunJob, state: RunState, next: ActionOf<'work'>): Promise<void> {
-  const step = stepOf(state, next.step);
+  const step = getStep(state, next.step);
   if (next.gate && !(await passGate(job, state, step))) return;
   const queue = new PQueue({ concurrency: HOSTS_AT_ONCE });
   const { context, log, signal } = job;
@@ -155,7 +155,7 @@ async function doNext(job: RunJob, state: RunState, next: NextAction): Promise<b
     case 'wait':
       return false;
     case 'append':
-      await job.log.append((newest) => followUpOf(job.context, newest));
+      await job.log.append((newest) => findFollowUp(job.context, newest));
       return true;
     case 'preview':
     case 'ask-checks':
@@ -189,7 +189,7 @@ async function stopOnDefect(job: RunJob, error: unknown): Promise<void> {
   const { message: reason, fix } =
     error instanceof KeybuzzError
       ? error
-      : { message: sentenceOf(error), fix: "Check the worker's log, then try again." };
+      : { message: explainError(error), fix: "Check the worker's log, then try again." };
   await job.log.append((state) => {
     if (state.status === 'ended' || state.status === 'paused') return undefined;
     return state.plan.steps.some(isChange)
@@ -203,7 +203,7 @@ async function stopOnDefect(job: RunJob, error: unknown): Promise<void> {
  * Redis does not answer and the signal's reason when it must stop; either way the run can be continued.
  */
 export async function advance(context: WorkerContext, runId: string, signal: AbortSignal): Promise<number> {
-  const log = openLog(context.store, runId, (after) => followUpOf(context, after));
+  const log = openLog(context.store, runId, (after) => findFollowUp(context, after));
   const job: RunJob = { context, log, signal };
   let state = await log.refresh();
   try {

@@ -4,7 +4,7 @@ import type { Module } from '../../modules/contract/module.ts';
 import {
   BOT_ITSELF,
   isChange,
-  modulesOf,
+  listModules,
   type HetznerStep,
   type Inputs,
   type ScriptStep,
@@ -17,25 +17,25 @@ import { portsIn } from '../../modules/contract/services.ts';
 import { runRead, type ScriptResult } from '../../ssh/index.ts';
 import type { Change, EventBody, Problem } from '../run/events.ts';
 import { currentStage } from '../run/preconditions.ts';
-import { hashPreview, sortProblems, problemOf } from '../run/preview.ts';
+import { hashPreview, sortProblems, toProblem } from '../run/preview.ts';
 import { chooseHosts, type Candidate } from '../run/choose-hosts.ts';
 import type { NextAction } from '../run/next-action.ts';
 import type { RunState } from '../run/state.ts';
-import { askUntilPassing, factsOf, isAbsent, notPassing, passingOf, sentenceOfChecks } from '../steps/checks.ts';
+import { askUntilPassing, collectFacts, isAbsent, notPassing, listPassing, sentenceOfChecks } from '../steps/checks.ts';
 import { previewAtHetzner } from '../steps/hetzner.ts';
-import { changesOf, problemOfResult } from '../steps/host-task.ts';
+import { collectChanges, problemOfResult } from '../steps/host-task.ts';
 import { previewLocal, type LocalStep } from '../steps/local-action.ts';
 import { refuseLockout } from '../steps/sshd-trial.ts';
 import {
   HOSTS_AT_ONCE,
   loadScriptCall,
   OUTPUT_BYTES_MAX,
-  targetOf,
+  getSshTarget,
   type WorkerContext,
-  moduleOf,
+  getModule,
 } from '../steps/worker-context.ts';
 import { readAdopted } from '../store/adopted.ts';
-import { managementOf } from '../audit/management.ts';
+import { readManagement } from '../audit/management.ts';
 import { isRedisUnreachable } from '../store/redis.ts';
 import { guardRestart } from './restart-guard.ts';
 
@@ -44,7 +44,7 @@ const CHECK_MODE_SECONDS_MAX = 120;
 const DIFFS_MAX = 60;
 
 /** Why a host's preview can't be trusted; empty when it can. */
-function problemsOf(step: string, host: string, result: ScriptResult): Problem[] {
+function findProblems(step: string, host: string, result: ScriptResult): Problem[] {
   if (result.outcome === 'ok' && result.malformed.length === 0) return [];
   return [{ host, step, ...problemOfResult(host, result) }];
 }
@@ -63,27 +63,27 @@ async function previewScript(
       { ...step, inputs },
       isNew ? 'generated' : undefined,
     );
-    const result = await runRead(context.pool, targetOf(context, host), {
+    const result = await runRead(context.pool, getSshTarget(context, host), {
       ...call,
       mode: 'check',
       timeoutSeconds: CHECK_MODE_SECONDS_MAX,
       outputBytesMax: OUTPUT_BYTES_MAX,
       signal,
     });
-    const facts = factsOf(result.lines);
+    const facts = collectFacts(result.lines);
     await refuseLockout(context, { host, inputs, facts }, signal);
     const { interrupts } = facts;
     if (interrupts !== undefined) await guardRestart(context, { host, ports: portsIn(interrupts) }, signal);
     return {
-      ...changesOf(step.id, host, result),
-      problems: problemsOf(step.id, host, result),
+      ...collectChanges(step.id, host, result),
+      problems: findProblems(step.id, host, result),
       isUnreachable: result.outcome === 'unknown',
       ...(step.onlyChanged === true ? { step: step.id, rank: facts.rank } : {}),
     };
   } catch (error) {
     signal.throwIfAborted();
     if (isRedisUnreachable(error)) throw error;
-    return { changes: [], diffs: [], problems: [problemOf(step.id, host, error)], isUnreachable: false };
+    return { changes: [], diffs: [], problems: [toProblem(step.id, host, error)], isUnreachable: false };
   }
 }
 
@@ -113,15 +113,15 @@ function previousChanges(state: RunState, stage: string | undefined): Change[] {
 async function installedBy({ store }: WorkerContext, { plan }: RunState): Promise<string[]> {
   if (plan.verb !== 'deploy' && plan.verb !== 'migrate') return [];
   const adopted = await readAdopted(store);
-  return modulesOf(plan).filter((name) => !adopted.includes(name));
+  return listModules(plan).filter((name) => !adopted.includes(name));
 }
 
 async function saveCredentials(context: WorkerContext, modules: readonly string[]): Promise<Problem[]> {
   try {
-    for (const name of modules) await context.credentials.save(name, moduleOf(context, name).credentials, 'generated');
+    for (const name of modules) await context.credentials.save(name, getModule(context, name).credentials, 'generated');
     return [];
   } catch (error) {
-    return [problemOf('', BOT_ITSELF, error)];
+    return [toProblem('', BOT_ITSELF, error)];
   }
 }
 
@@ -183,7 +183,7 @@ export async function takePreview(
 export type ReadAction = Extract<NextAction, { do: 'preview' | 'ask-checks' }>;
 
 /** What to do about failed checks. */
-function fixOf(step: ChecksStep, module: Module, failing: readonly CheckResult[]): string {
+function suggestFix(step: ChecksStep, module: Module, failing: readonly CheckResult[]): string {
   const { name, operations, checks, adoption, isAdopted } = module;
   if (isAdopted === true) {
     const needsRepair = failing.some(({ check, answer }) => check === adoption?.repair?.check && answer === 'fail');
@@ -212,9 +212,9 @@ async function runChecks(
   step: ChecksStep,
   signal: AbortSignal,
 ): Promise<EventBody[]> {
-  const module = moduleOf(context, step.of ?? moduleOfStep(state.plan, step.id));
+  const module = getModule(context, step.of ?? moduleOfStep(state.plan, step.id));
   const before = state.steps.find(({ id }) => id === step.asBefore)?.checks ?? [];
-  const must = [...new Set([...step.must, ...passingOf(before)])];
+  const must = [...new Set([...step.must, ...listPassing(before)])];
   const current = await asItIsNow(context, module);
   // The settings of an adopted module must not stop a change or spoil its result, unless a step asks for them.
   const isStrict = !state.plan.steps.some(isChange) || (step.isRequirement === true && state.plan.verb !== 'deploy');
@@ -224,7 +224,7 @@ async function runChecks(
   const isUnreachable = failing.every(({ answer }) => answer === 'unknown');
   const loginFix = found.unreachable.find(({ fix }) => fix !== undefined)?.fix;
   const isMissing = !state.plan.steps.some(isChange) && (await isAbsent(context, module, found, signal));
-  const care = module.adoption === undefined ? {} : { management: await managementOf(context.store, module.name) };
+  const care = module.adoption === undefined ? {} : { management: await readManagement(context.store, module.name) };
   return [
     { type: 'checks.answered', step: step.id, ...answers, ...care, ...(isMissing ? { isAbsent: true } : {}) },
     {
@@ -232,7 +232,7 @@ async function runChecks(
       step: step.id,
       outcome: failing.length === 0 ? 'ok' : isUnreachable ? 'unknown' : 'failed',
       reason: sentenceOfChecks(withCauses(failing, answers.results)),
-      fix: failing.length === 0 ? '' : (loginFix ?? fixOf(step, current, failing)),
+      fix: failing.length === 0 ? '' : (loginFix ?? suggestFix(step, current, failing)),
     },
   ];
 }

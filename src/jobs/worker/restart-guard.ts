@@ -5,7 +5,7 @@ import type { Module } from '../../modules/contract/module.ts';
 import { roleServing } from '../../modules/contract/services.ts';
 import { askChecks, notPassing, sentenceOfChecks, type Answers } from '../steps/checks.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
-import { managementOf } from '../audit/management.ts';
+import { readManagement } from '../audit/management.ts';
 
 const code = 'KEYBUZZ_RESTART_UNSAFE';
 
@@ -31,7 +31,7 @@ function requirePeers(module: Module, host: string, peers: readonly string[], { 
 }
 
 /** A node that hangs makes the checks fail that would keep it from being restarted. */
-function isCauseOf(failing: readonly CheckResult[], host: string): boolean {
+function areCausedBy(failing: readonly CheckResult[], host: string): boolean {
   return failing.some(({ stopped = [] }) => stopped.some((one) => one.host === host));
 }
 
@@ -44,8 +44,8 @@ async function requireRepaired(
   // The defect is there before the adoption, too.
   const must = requireRepair({ ...module, isAdopted: true }).flatMap((step) => step.must);
   const failing = notPassing(results, must);
-  if (failing.length === 0 || isCauseOf(failing, host)) return;
-  const adopt = (await managementOf(store, module.name)) === 'unmanaged' ? `\`adopt ${module.name}\`, then ` : '';
+  if (failing.length === 0 || areCausedBy(failing, host)) return;
+  const adopt = (await readManagement(store, module.name)) === 'unmanaged' ? `\`adopt ${module.name}\`, then ` : '';
   const fix = `Type ${adopt}\`deploy ${module.name}\` to repair this first.`;
   throw new RefusedError(sentenceOfChecks(failing), { code, fix });
 }
@@ -59,7 +59,7 @@ function refusePrimary({ name, title, adoption }: Module, { host, ports }: Servi
 
 function requireRedundancy({ restartChecks = [] }: Module, { host }: Service, { results }: Answers): void {
   const failing = notPassing(results, restartChecks);
-  if (failing.length === 0 || isCauseOf(failing, host)) return;
+  if (failing.length === 0 || areCausedBy(failing, host)) return;
   const fix = 'The cluster may need this node. If you are sure that it does not, restart it on the host.';
   throw new RefusedError(sentenceOfChecks(failing), { code, fix });
 }

@@ -3,9 +3,9 @@ import type { RedisEndpoint } from '../../config/index.ts';
 import { enterEnds } from '../audit/audit-log.ts';
 import { acquireLease } from '../locks/lease.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
-import { keysOf } from '../store/keys.ts';
+import { createKeys } from '../store/keys.ts';
 import { openConsumer } from '../store/queues.ts';
-import { answered } from '../store/redis.ts';
+import { withRedisErrors } from '../store/redis.ts';
 import { readEnd } from '../store/run-log.ts';
 import type { Closer } from '../store/types.ts';
 import { advance } from './advance.ts';
@@ -38,13 +38,13 @@ const SWEEP_SHARE = 0.8;
  * the queue are skipped: otherwise each sweep would add all of them again.
  */
 async function sweepRuns({ store, queues }: WorkerContext): Promise<void> {
-  const keys = keysOf(store.prefix);
+  const keys = createKeys(store.prefix);
   await store.clock.sync();
-  const due = await answered(store.redis.zrangebyscore(keys.open, '-inf', store.clock.nowMs()));
+  const due = await withRedisErrors(store.redis.zrangebyscore(keys.open, '-inf', store.clock.nowMs()));
   if (due.length === 0) return;
   const idle = [...(await queues.notQueued(due))];
   if (idle.length === 0) return;
-  const leases = await answered(store.redis.mget(idle.map(([runId]) => keys.lease(runId))));
+  const leases = await withRedisErrors(store.redis.mget(idle.map(([runId]) => keys.lease(runId))));
   for (const [index, [runId, lastEnqueued]] of idle.entries())
     if (leases[index] === null) await queues.enqueue(runId, lastEnqueued);
 }
@@ -61,7 +61,7 @@ async function sweepLocks(context: WorkerContext): Promise<void> {
 async function sweep(context: WorkerContext, sweepMs: number): Promise<void> {
   const { store, worker } = context;
   const shareMs = Math.max(1, Math.floor(sweepMs * SWEEP_SHARE));
-  const claimed = await answered(store.redis.set(keysOf(store.prefix).sweep, worker, 'PX', shareMs, 'NX'));
+  const claimed = await withRedisErrors(store.redis.set(createKeys(store.prefix).sweep, worker, 'PX', shareMs, 'NX'));
   if (claimed !== 'OK') return;
   await sweepRuns(context);
   await sweepLocks(context);

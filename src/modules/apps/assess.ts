@@ -2,10 +2,10 @@ import type { Platform } from '../../inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import {
   assessChecks,
-  errorsOf,
-  groupsOf,
-  programsOf,
-  statusOf,
+  listErrors,
+  parseGroups,
+  definePrograms,
+  readStatus,
   type Findings,
   type HostStatus,
   type Assessment,
@@ -33,15 +33,15 @@ interface Problem {
 const fault = (text: string): Problem => ({ kind: 'faults', text });
 const warning = (text: string): Problem => ({ kind: 'warnings', text });
 
-const { assessEach } = programsOf({ api: 'Kubernetes' });
+const { assessEach } = definePrograms({ api: 'Kubernetes' });
 
-const fieldOf = (group: Group | undefined, field: string): string => group?.get(field) ?? '';
+const readField = (group: Group | undefined, field: string): string => group?.get(field) ?? '';
 
 /** The groups of a fact; undefined when it is missing. */
 function factGroups({ facts }: HostStatus, key: string): Group[] | undefined {
   const text = facts[key];
   if (text === undefined) return undefined;
-  return text === 'none' ? [] : groupsOf(text);
+  return text === 'none' ? [] : parseGroups(text);
 }
 
 /** Masters often report the same, as they read the same etcd: each finding is shown only once. */
@@ -55,13 +55,13 @@ const distinct = (findings: Findings): Findings => ({
 /** Assesses each app by one fact from each master; `value` counts the apps without problems. */
 function assessFact(
   { platform, masters }: Cluster,
-  keyOf: (app: App) => string,
+  toKey: (app: App) => string,
   assess: (app: App, groups: readonly Group[]) => Problem[],
 ): Findings & { value: string } {
   const isGood = new Map<string, boolean>();
   const findings = assessEach(masters, 'api', (status, found) => {
     for (const app of platform.apps) {
-      const groups = factGroups(status, keyOf(app));
+      const groups = factGroups(status, toKey(app));
       if (groups === undefined) {
         found.unknowns.push(`${status.host.name} did not report the state of ${app.name}`);
         continue;
@@ -78,12 +78,12 @@ function assessFact(
 const deploymentKey = ({ name }: App): string => `deployment.${name}`;
 
 /** NaN when the field is missing or not a number. */
-const numberIn = (group: Group | undefined, field: string): number => Number.parseInt(fieldOf(group, field), 10);
+const numberIn = (group: Group | undefined, field: string): number => Number.parseInt(readField(group, field), 10);
 
 function assessRollouts(cluster: Cluster): Assessment {
   const findings = assessFact(cluster, deploymentKey, ({ name }, [deployment]) => {
     if (deployment === undefined) return [fault(`${name} is not deployed`)];
-    if (fieldOf(deployment, 'whole') === 'yes') return [];
+    if (readField(deployment, 'whole') === 'yes') return [];
     const [ready, wanted] = [numberIn(deployment, 'ready'), numberIn(deployment, 'wanted')];
     if (ready < wanted) return [fault(`${ready} of ${wanted} pods of ${name} are ready`)];
     return [fault(`${name} still has pods of an old revision`)];
@@ -92,7 +92,7 @@ function assessRollouts(cluster: Cluster): Assessment {
 }
 
 function problemsOfPod(pod: Group): Problem[] {
-  const [name, reason] = [fieldOf(pod, 'name'), fieldOf(pod, 'reason')];
+  const [name, reason] = [readField(pod, 'name'), readField(pod, 'reason')];
   const [restarts, unreadyMinutes] = [numberIn(pod, 'restarts'), Math.floor(numberIn(pod, 'unready') / 60)];
   if (reason !== 'none') return [fault(`${name} is not running: ${reason || 'cause unknown'}`)];
   if (unreadyMinutes >= UNREADY_MINUTES_MAX) return [fault(`${name} has not been ready for ${unreadyMinutes} min`)];
@@ -109,8 +109,8 @@ function assessPods(cluster: Cluster): Assessment {
   const master = cluster.masters.find(({ facts }) => facts.api === 'answers');
   const deployments =
     master === undefined ? [] : cluster.platform.apps.flatMap((app) => factGroups(master, deploymentKey(app)) ?? []);
-  const sumOf = (field: string) => deployments.reduce((sum, group) => sum + (numberIn(group, field) || 0), 0);
-  return { ...findings, value: `${sumOf('ready')}/${sumOf('pods')}`, passText: 'No pod has a problem' };
+  const sumField = (field: string) => deployments.reduce((sum, group) => sum + (numberIn(group, field) || 0), 0);
+  return { ...findings, value: `${sumField('ready')}/${sumField('pods')}`, passText: 'No pod has a problem' };
 }
 
 function assessEndpoints(cluster: Cluster): Assessment {
@@ -124,7 +124,7 @@ function assessEndpoints(cluster: Cluster): Assessment {
 
 function assessImages(cluster: Cluster): Assessment {
   const findings = assessFact(cluster, deploymentKey, (app, [deployment]) => {
-    const image = fieldOf(deployment, 'image');
+    const image = readField(deployment, 'image');
     if (!app.image.includes('@sha256:')) return [warning(`apps.${app.name}.image in platform.yaml is not pinned`)];
     return image === app.image ? [] : [warning(`${app.name} runs ${image || 'no image'}, not ${app.image}`)];
   });
@@ -167,7 +167,7 @@ function assessConfiguration(cluster: Cluster): Assessment {
 
 /** Assesses each master's HTTPS requests to every app, through these workers or load balancers (ways). */
 function assessWays(cluster: Cluster, ways: readonly string[], absent: 'faults' | 'warnings'): Assessment {
-  const findings: Findings = { faults: [], unknowns: errorsOf(cluster.masters), warnings: [] };
+  const findings: Findings = { faults: [], unknowns: listErrors(cluster.masters), warnings: [] };
   const reachable = cluster.masters.filter(({ error }) => error === '');
   let good = 0;
   for (const way of ways) {
@@ -212,6 +212,6 @@ const ASSESSMENTS: Record<string, (cluster: Cluster) => Assessment> = {
 
 /** One result per check, in the order of CHECKS. */
 export function assessApps(site: Site<'masters' | 'workers'>, answers: readonly HostAnswer[]): CheckResult[] {
-  const masters = site.masters.map((host) => statusOf(host, answers));
+  const masters = site.masters.map((host) => readStatus(host, answers));
   return assessChecks(CHECKS, ASSESSMENTS, { platform: site.platform, members: site, masters });
 }

@@ -7,7 +7,7 @@ import { checksStep, TEST, type Task } from '../shared/steps.ts';
 import { assessApps } from './assess.ts';
 import { CHECKS } from './checks.ts';
 import { CONFIGURATION, NAMESPACE, ROLLOUT_SECONDS } from './constants.ts';
-import { manifestsOf, sharedManifest } from './manifests.ts';
+import { buildManifests, sharedManifest } from './manifests.ts';
 
 type Cluster = Site<'masters' | 'workers'>;
 
@@ -32,7 +32,7 @@ function deploy({ masters: [master], platform }: Cluster): Task[] {
       on: [master],
       inputs: {
         IMAGES: platform.apps.map(({ image }) => image),
-        MANIFESTS: manifestsOf(platform).map(formatManifest),
+        MANIFESTS: buildManifests(platform).map(formatManifest),
         SHARED_MANIFEST: formatManifest(sharedManifest(platform)),
         ROLLOUT_SECONDS: String(ROLLOUT_SECONDS),
       },

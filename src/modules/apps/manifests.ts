@@ -1,7 +1,7 @@
-import { hashOf } from '../../core/hash.ts';
+import { hashJson } from '../../core/hash.ts';
 import type { Platform } from '../../inventory/index.ts';
 import { s3Host } from '../shared/dns-records.ts';
-import { namespaceOf, type KubernetesObject, type Manifest } from '../shared/kubernetes.ts';
+import { buildNamespace, type KubernetesObject, type Manifest } from '../shared/kubernetes.ts';
 import {
   CERTIFICATE,
   CONFIGURATION,
@@ -33,13 +33,13 @@ export function backEnds(platform: Platform): Record<string, string> {
   };
 }
 
-const labelsOf = ({ name }: App): Record<string, string> => ({
+const buildLabels = ({ name }: App): Record<string, string> => ({
   'app.kubernetes.io/name': name,
   'app.kubernetes.io/part-of': 'keybuzz',
 });
 
-function deploymentOf(app: App, platform: Platform): KubernetesObject {
-  const labels = labelsOf(app);
+function buildDeployment(app: App, platform: Platform): KubernetesObject {
+  const labels = buildLabels(app);
   const { name, image, port, replicas, health } = app;
   return {
     apiVersion: 'apps/v1',
@@ -55,7 +55,7 @@ function deploymentOf(app: App, platform: Platform): KubernetesObject {
       strategy: { type: 'RollingUpdate', rollingUpdate: { maxUnavailable: 0, maxSurge: '25%' } },
       template: {
         // A new configuration changes the template, so that the pods are replaced.
-        metadata: { labels, annotations: { 'keybuzz.io/back-ends': hashOf(backEnds(platform)) } },
+        metadata: { labels, annotations: { 'keybuzz.io/back-ends': hashJson(backEnds(platform)) } },
         spec: {
           automountServiceAccountToken: false,
           topologySpreadConstraints: [
@@ -97,11 +97,11 @@ function deploymentOf(app: App, platform: Platform): KubernetesObject {
   };
 }
 
-function serviceOf(app: App): KubernetesObject {
+function buildService(app: App): KubernetesObject {
   return {
     apiVersion: 'v1',
     kind: 'Service',
-    metadata: { name: app.name, namespace: NAMESPACE, labels: labelsOf(app) },
+    metadata: { name: app.name, namespace: NAMESPACE, labels: buildLabels(app) },
     spec: {
       selector: { 'app.kubernetes.io/name': app.name },
       ports: [{ name: 'http', port: 80, targetPort: 'http', protocol: 'TCP' }],
@@ -110,21 +110,21 @@ function serviceOf(app: App): KubernetesObject {
 }
 
 /** At least one pod keeps running while a node is drained, unless it is the only one: that would block every drain. */
-function budgetOf(app: App): KubernetesObject {
+function buildBudget(app: App): KubernetesObject {
   return {
     apiVersion: 'policy/v1',
     kind: 'PodDisruptionBudget',
-    metadata: { name: app.name, namespace: NAMESPACE, labels: labelsOf(app) },
+    metadata: { name: app.name, namespace: NAMESPACE, labels: buildLabels(app) },
     spec: { minAvailable: app.replicas > 1 ? 1 : 0, selector: { matchLabels: { 'app.kubernetes.io/name': app.name } } },
   };
 }
 
-function ingressOf(app: App): KubernetesObject {
+function buildIngress(app: App): KubernetesObject {
   const backend = { service: { name: app.name, port: { number: 80 } } };
   return {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'Ingress',
-    metadata: { name: app.name, namespace: NAMESPACE, labels: labelsOf(app) },
+    metadata: { name: app.name, namespace: NAMESPACE, labels: buildLabels(app) },
     spec: {
       ingressClassName: 'nginx',
       tls: [{ hosts: [app.host], secretName: CERTIFICATE }],
@@ -139,7 +139,7 @@ export function sharedManifest(platform: Platform): Manifest {
     name: CONFIGURATION,
     namespace: NAMESPACE,
     objects: [
-      namespaceOf(NAMESPACE),
+      buildNamespace(NAMESPACE),
       {
         apiVersion: 'v1',
         kind: 'ConfigMap',
@@ -151,10 +151,10 @@ export function sharedManifest(platform: Platform): Manifest {
 }
 
 /** The manifest of each application, in the order in which they are rolled out. */
-export function manifestsOf(platform: Platform): Manifest[] {
+export function buildManifests(platform: Platform): Manifest[] {
   return platform.apps.map((app) => ({
     name: app.name,
     namespace: NAMESPACE,
-    objects: [deploymentOf(app, platform), serviceOf(app), budgetOf(app), ingressOf(app)],
+    objects: [buildDeployment(app, platform), buildService(app), buildBudget(app), buildIngress(app)],
   }));
 }

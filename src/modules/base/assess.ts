@@ -1,6 +1,6 @@
 import type { Host, Inventory, Platform } from '../../inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../contract/checks.ts';
-import { statusOf } from '../shared/assess.ts';
+import { readStatus } from '../shared/assess.ts';
 import { expectFact, assessHosts, type Finding, type HostCheck } from '../shared/assess-hosts.ts';
 import { CLOCK_OFFSET_MAX, DISK_MAX, DISK_WARN, UPDATES_DAYS_MAX } from './checks.ts';
 
@@ -11,7 +11,7 @@ const warn = (text: string): Finding => ({ answer: 'warn', text });
 const unknown = (text: string): Finding => ({ answer: 'unknown', text });
 
 /** A fact as a whole number; undefined when it is missing or anything else. */
-function numberOf(facts: Facts, key: string): number | undefined {
+function readNumber(facts: Facts, key: string): number | undefined {
   const text = facts[key];
   return text !== undefined && /^-?\d{1,15}$/.test(text) ? Number(text) : undefined;
 }
@@ -100,7 +100,7 @@ function assessClock({ hosts: { timeZone } }: Platform): HostCheck['assess'] {
     if (facts.clock === 'container') return [...findings, warn('Not checked: a container has no clock of its own')];
     const broken = 'The clock is not synchronised';
     findings.push(...expectFact(facts, { key: 'clock', wanted: 'yes', what: 'NTP', broken }));
-    const offset = numberOf(facts, 'clock.offset');
+    const offset = readNumber(facts, 'clock.offset');
     if (offset !== undefined && offset > CLOCK_OFFSET_MAX) findings.push(fail(`The clock is ${offset} ms off`));
     if (offset === undefined && facts.clock === 'yes') findings.push(unknown('Clock offset not reported'));
     return findings;
@@ -133,7 +133,7 @@ function assessDisk(facts: Facts, { name }: Host): Finding[] {
 
 function assessUpdates(facts: Facts): Finding[] {
   const [waiting, lists, lastRun] = ['updates.security', 'updates.lists', 'updates.turn'].map((key) =>
-    numberOf(facts, key),
+    readNumber(facts, key),
   );
   if (waiting === undefined || lists === undefined || lastRun === undefined) return [unknown('Updates not reported')];
   const held = facts['updates.held'] ?? '';
@@ -149,7 +149,7 @@ function assessUpdates(facts: Facts): Finding[] {
 /** One result per check, in the order of CHECKS, each for all hosts of the inventory. */
 export function assessBase(inventory: Inventory, answers: readonly HostAnswer[]): CheckResult[] {
   const { platform } = inventory;
-  const hosts = inventory.hosts.map((host) => statusOf(host, answers));
+  const hosts = inventory.hosts.map((host) => readStatus(host, answers));
   const checks: HostCheck[] = [
     { check: 'services', passText: (on) => `Docker, fail2ban and auditd are running on ${on}`, assess: assessServices },
     { check: 'swap', passText: (on) => `Swap is off on ${on}`, assess: assessSwap },

@@ -19,14 +19,14 @@ type Kind = 'canary' | 'standalone' | 'member';
  * Puts every host of the inventory into exactly one batch: at most ten hosts, only some of each role, reserve servers first,
  * and the orchestrator, where the bot runs, last and alone.
  */
-export function batchesOf(inventory: Inventory, roles: readonly Role[]): Host[][] {
+export function splitIntoBatches(inventory: Inventory, roles: readonly Role[]): Host[][] {
   const groups = [...roles.map(({ hosts }) => hosts), ...OTHERS].map((selector) => select(inventory, selector));
-  const groupsOf = (host: Host) => groups.filter((group) => group.includes(host));
+  const findGroups = (host: Host) => groups.filter((group) => group.includes(host));
   const canaries = CANARIES.flatMap((selector) => select(inventory, selector));
-  const kindOf = (host: Host): Kind =>
-    canaries.includes(host) ? 'canary' : groupsOf(host).length > 0 ? 'member' : 'standalone';
+  const classify = (host: Host): Kind =>
+    canaries.includes(host) ? 'canary' : findGroups(host).length > 0 ? 'member' : 'standalone';
   const sorted = (hosts: readonly Host[], kinds: readonly Kind[]) =>
-    kinds.flatMap((kind) => hosts.filter((host) => kindOf(host) === kind));
+    kinds.flatMap((kind) => hosts.filter((host) => classify(host) === kind));
 
   const last = select(inventory, { role: 'orchestrator' });
   const others = inventory.hosts.filter((host) => !last.includes(host));
@@ -35,7 +35,7 @@ export function batchesOf(inventory: Inventory, roles: readonly Role[]): Host[][
   for (const host of sorted(others, ['canary', 'member', 'standalone'])) {
     const hasRoom = (batch: Host[]): boolean =>
       batch.length < BATCH_HOSTS_MAX &&
-      groupsOf(host).every((group) => batch.filter((member) => group.includes(member)).length < maxTogether(group));
+      findGroups(host).every((group) => batch.filter((member) => group.includes(member)).length < maxTogether(group));
     const batch = batches.find(hasRoom);
     if (batch === undefined) batches.push([host]);
     else batch.push(host);

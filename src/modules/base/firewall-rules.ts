@@ -1,4 +1,4 @@
-import { select, sshPortOf, type Host, type Inventory, type Platform } from '../../inventory/index.ts';
+import { select, getSshPort, type Host, type Inventory, type Platform } from '../../inventory/index.ts';
 import type { Role } from '../contract/module.ts';
 
 /** Incoming traffic to allow. */
@@ -31,7 +31,7 @@ function resolveSource(source: string, { k3s }: Platform): string {
 }
 
 /** Parses a port of a role: `8472/udp`, `80 from any`, `any from pods`. */
-function ruleOf(name: string, text: string, platform: Platform): FirewallRule {
+function parseRule(name: string, text: string, platform: Platform): FirewallRule {
   const [opened = '', source = platform.network] = text.split(' from ');
   const [port = '', protocol] = opened.split('/');
   const from = resolveSource(source, platform);
@@ -48,11 +48,13 @@ export function listSshSources(inventory: Inventory): string[] {
 }
 
 /** A host's rules, with those for SSH first. */
-export function firewallRulesOf(host: Host, inventory: Inventory, roles: readonly Role[]): FirewallRule[] {
+export function listFirewallRules(host: Host, inventory: Inventory, roles: readonly Role[]): FirewallRule[] {
   const { platform } = inventory;
-  const ssh = listSshSources(inventory).map((from) => ruleOf('ssh', `${sshPortOf(inventory)} from ${from}`, platform));
+  const ssh = listSshSources(inventory).map((from) =>
+    parseRule('ssh', `${getSshPort(inventory)} from ${from}`, platform),
+  );
   const services = [...roles, ...OTHERS]
     .filter(({ hosts }) => select({ hosts: [host] }, hosts).length > 0)
     .flatMap(({ ports = {} }) => Object.entries(ports));
-  return [...ssh, ...services.flatMap(([name, ports]) => ports.map((port) => ruleOf(name, port, platform)))];
+  return [...ssh, ...services.flatMap(([name, ports]) => ports.map((port) => parseRule(name, port, platform)))];
 }

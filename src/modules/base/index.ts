@@ -3,7 +3,7 @@ import type { Module, Role } from '../contract/module.ts';
 import { defineModule } from '../shared/define-module.ts';
 import { checksStep, type ScriptTask } from '../shared/steps.ts';
 import { assessBase } from './assess.ts';
-import { batchesOf } from './batches.ts';
+import { splitIntoBatches } from './batches.ts';
 import { CHECKS } from './checks.ts';
 import { hostInputs } from './inputs.ts';
 
@@ -21,7 +21,7 @@ const CONFIRM_GRACE_SECONDS = 60;
  * its changes are in effect. There is no gate of checks: one that fails on a broken host would keep Resume from repairing it.
  */
 function deployBatches(inventory: Inventory, roles: readonly Role[], rollbackSeconds: number): ScriptTask[] {
-  return batchesOf(inventory, roles).map((hosts, index, { length }) => ({
+  return splitIntoBatches(inventory, roles).map((hosts, index, { length }) => ({
     id: `host-${index + 1}`,
     title: `Set up ${hosts.length === 1 ? (hosts[0]?.name ?? '') : `${hosts.length} hosts`} (batch ${index + 1} of ${length})`,
     effect: 'The firewall blocks ports that no rule allows',

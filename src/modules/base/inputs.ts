@@ -1,7 +1,7 @@
-import { listLoadBalancers, select, sshPortOf, type Host, type Inventory } from '../../inventory/index.ts';
+import { listLoadBalancers, select, getSshPort, type Host, type Inventory } from '../../inventory/index.ts';
 import type { Role } from '../contract/module.ts';
 import type { Inputs } from '../contract/plan.ts';
-import { firewallRulesOf, listSshSources } from './firewall-rules.ts';
+import { listFirewallRules, listSshSources } from './firewall-rules.ts';
 
 /** The inputs of deploy-host.sh and status-host.sh. `roles` are those of the modules that run on the hosts. */
 export function hostInputs(host: Host, inventory: Inventory, roles: readonly Role[]): Inputs {
@@ -15,14 +15,14 @@ export function hostInputs(host: Host, inventory: Inventory, roles: readonly Rol
     RESOLVERS: platform.hosts.resolvers,
     SYSCTL: pairs(platform.hosts.sysctl),
     SSHD: pairs(platform.hosts.sshd),
-    SSH_PORT: String(sshPortOf(inventory)),
+    SSH_PORT: String(getSshPort(inventory)),
     SSH_SOURCES: listSshSources(inventory),
     ORCHESTRATOR_ADDRESS: orchestrator.privateIp,
     PLATFORM_ADDRESSES: [
       ...inventory.hosts.map(({ privateIp }) => privateIp),
       ...listLoadBalancers(platform).map(({ address }) => address),
     ],
-    RULES: firewallRulesOf(host, inventory, roles).map(
+    RULES: listFirewallRules(host, inventory, roles).map(
       ({ name, protocol, port, from }) => `${name} ${protocol} ${port} ${from}`,
     ),
   };

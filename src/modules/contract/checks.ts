@@ -68,7 +68,7 @@ export type CheckResult = z.infer<typeof CheckResult>;
 type Explanation = Pick<CheckResult, 'stopped' | 'cause'>;
 
 /** What explains a bad answer, without the keys that have no value. */
-export function explanationOf({ stopped, cause }: Explanation): Explanation {
+export function pickExplanation({ stopped, cause }: Explanation): Explanation {
   return { ...(stopped === undefined ? {} : { stopped }), ...(cause === undefined ? {} : { cause }) };
 }
 

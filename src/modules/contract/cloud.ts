@@ -113,7 +113,7 @@ export type ProjectWork = Exclude<CloudWork, PowerWork | FenceWork>;
 export const HETZNER = 'hetzner';
 
 /** The name of the load balancer, zone or server that this work is for. */
-export function placeOf(work: CloudWork): string {
+export function getPlace(work: CloudWork): string {
   if (work.do === 'power' || work.do === 'fence') return work.host;
   return work.do === 'records' ? work.zone : work.balancer.name;
 }

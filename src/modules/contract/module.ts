@@ -164,7 +164,7 @@ export function listVerbs({ operations }: Pick<Module, 'operations'>): string[] 
 }
 
 /** IDs of the checks that must pass for modules that require this one. */
-export function requiredChecksOf({
+export function listRequiredChecks({
   requiredChecks,
   checks,
 }: Pick<Module, 'requiredChecks' | 'checks'>): readonly string[] {
@@ -187,6 +187,6 @@ export function hostsOfModule(module: Pick<Module, 'hosts'>, inventory: Inventor
 }
 
 /** Names of the hosts that a module's checks ask; none when the inventory lacks its roles. */
-export function checkedHostsOf(module: Pick<Module, 'probes'>, inventory: Inventory): string[] {
+export function listCheckedHosts(module: Pick<Module, 'probes'>, inventory: Inventory): string[] {
   return orEmpty(() => [...new Set(module.probes(inventory).map(({ host }) => host))]);
 }

@@ -33,7 +33,7 @@ function findCycle(waiting: readonly Ordered[]): string[] {
  * Sorts modules so that each comes after all that it requires, and otherwise by number. Throws DefectError for a cycle or an
  * unknown module.
  */
-export function orderOf<T extends Ordered>(modules: readonly T[]): T[] {
+export function sortByRequirements<T extends Ordered>(modules: readonly T[]): T[] {
   assertKnown(modules);
   const ordered: T[] = [];
   let waiting = [...modules].sort((a, b) => a.number - b.number || (a.name < b.name ? -1 : 1));
@@ -49,7 +49,7 @@ export function orderOf<T extends Ordered>(modules: readonly T[]): T[] {
 }
 
 /** Names of all modules that require this one, directly or indirectly, in the order of `modules`. */
-export function dependentsOf(modules: readonly Pick<Module, 'name' | 'requires'>[], name: string): string[] {
+export function listDependents(modules: readonly Pick<Module, 'name' | 'requires'>[], name: string): string[] {
   const found = new Set([name]);
   for (;;) {
     const more = modules.filter(

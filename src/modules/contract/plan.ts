@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { CloudWork, placeOf } from './cloud.ts';
+import { CloudWork, getPlace } from './cloud.ts';
 
 /** What a step may break, from nothing to data. Order matters, see `riskAtLeast`. */
 export const RISKS = ['none', 'safe', 'disruptive', 'destructive'] as const;
@@ -181,13 +181,13 @@ export type Plan = z.infer<typeof Plan>;
 export const BOT_ITSELF = 'keybuzz';
 
 /** The stages of a plan in order; a plan for one module has one stage. */
-export function stagesOf(plan: Plan): readonly Stage[] {
+export function listStages(plan: Plan): readonly Stage[] {
   const { title, module, locks, steps } = plan;
   return plan.stages ?? [{ module, title, requires: [], requiredChecks: [], steps: steps.map(({ id }) => id), locks }];
 }
 
 export function stageOfStep(plan: Plan, stepId: string): Stage | undefined {
-  return stagesOf(plan).find(({ steps }) => steps.includes(stepId));
+  return listStages(plan).find(({ steps }) => steps.includes(stepId));
 }
 
 /** The module whose scripts and credentials a step uses; empty for steps that belong to none. */
@@ -196,8 +196,8 @@ export function moduleOfStep(plan: Plan, stepId: string): string {
 }
 
 /** Names of the plan's modules, in order. */
-export function modulesOf(plan: Plan): string[] {
-  const names = stagesOf(plan).map(({ module }) => module);
+export function listModules(plan: Plan): string[] {
+  const names = listStages(plan).map(({ module }) => module);
   return [...new Set(names)].filter((name) => name !== '');
 }
 
@@ -230,7 +230,7 @@ export function hostsOfStep(step: Step): string[] {
     case 'script':
       return step.work.map((work) => work.host);
     case 'hetzner':
-      return step.work.map(placeOf);
+      return step.work.map(getPlace);
     case 'enroll':
       return step.hosts;
     case 'force-unlock':
@@ -246,5 +246,5 @@ export function hostsOfStep(step: Step): string[] {
 export function targetsOfStep(step: Step): string[] {
   if (step.kind === 'adopt') return [];
   if (step.kind !== 'hetzner') return hostsOfStep(step);
-  return step.work.filter((work) => work.do !== 'records').map(placeOf);
+  return step.work.filter((work) => work.do !== 'records').map(getPlace);
 }

@@ -1,8 +1,8 @@
 import { count, listNames } from '../../core/text.ts';
-import { isNameOf, listLoadBalancers, type Inventory } from '../../inventory/index.ts';
+import { matchesHost, listLoadBalancers, type Inventory } from '../../inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import type { Module } from '../contract/module.ts';
-import { statusOf } from '../shared/assess.ts';
+import { readStatus } from '../shared/assess.ts';
 import { expectFact, assessHosts, type HostCheck } from '../shared/assess-hosts.ts';
 import { missingHosts } from '../shared/roles.ts';
 import { SERVERS } from './checks.ts';
@@ -66,7 +66,7 @@ const IDENTITY: HostCheck = {
       what: 'Private address',
       broken: 'The private address is missing',
     }),
-    ...(isNameOf(host, facts.name ?? '')
+    ...(matchesHost(host, facts.name ?? '')
       ? []
       : expectFact(facts, { key: 'name', wanted: host.name, what: 'Host name' })),
   ],
@@ -83,7 +83,7 @@ const PRIVATE_ROUTE: HostCheck = {
 
 /** The fact has the addresses of unreachable peers; findings name their hosts. */
 function assessPeers({ hosts }: Inventory): HostCheck {
-  const nameOf = (address: string) => hosts.find(({ privateIp }) => privateIp === address)?.name ?? address;
+  const findName = (address: string) => hosts.find(({ privateIp }) => privateIp === address)?.name ?? address;
   return {
     check: 'peers',
     passText: (on) => `All connections work on ${on}`,
@@ -94,7 +94,7 @@ function assessPeers({ hosts }: Inventory): HostCheck {
       const names = unreachable
         .split(',')
         .filter((address) => address !== '')
-        .map(nameOf);
+        .map(findName);
       return names.map((name) => ({ answer: 'fail', text: `Can't reach ${name}` }));
     },
   };
@@ -106,7 +106,7 @@ export function assessInventory(
   answers: readonly HostAnswer[],
   modules: readonly ModuleRoles[],
 ): CheckResult[] {
-  const hosts = inventory.hosts.map((host) => statusOf(host, answers));
+  const hosts = inventory.hosts.map((host) => readStatus(host, answers));
   return [
     assessUnique(inventory),
     assessServers(inventory),

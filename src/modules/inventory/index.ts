@@ -1,11 +1,11 @@
-import { select, sshPortOf, type Host, type Inventory } from '../../inventory/index.ts';
+import { select, getSshPort, type Host, type Inventory } from '../../inventory/index.ts';
 import type { Module } from '../contract/module.ts';
 import { defineModule } from '../shared/define-module.ts';
 import { assessInventory, type ModuleRoles } from './assess.ts';
 import { CHECKS } from './checks.ts';
 
 /** The other hosts that share a role with this one, which it must reach. */
-function peersOf(host: Host, inventory: Inventory, modules: readonly ModuleRoles[]): Host[] {
+function findPeers(host: Host, inventory: Inventory, modules: readonly ModuleRoles[]): Host[] {
   const groups = modules
     .flatMap(({ roles = {} }) => Object.values(roles))
     .map(({ hosts }) => select(inventory, hosts))
@@ -34,8 +34,8 @@ export function createInventory(modules: readonly ModuleRoles[]): Module {
         on: site.hosts,
         inputs: (host) => ({
           NEXT_ADDRESS: (site.hosts[site.hosts.indexOf(host) + 1] ?? site.hosts[0] ?? host).privateIp,
-          SSH_PORT: String(sshPortOf(site)),
-          PEER_ADDRESSES: peersOf(host, site, modules).map(({ privateIp }) => privateIp),
+          SSH_PORT: String(getSshPort(site)),
+          PEER_ADDRESSES: findPeers(host, site, modules).map(({ privateIp }) => privateIp),
         }),
         timeoutSeconds: 20,
       },

@@ -2,18 +2,18 @@ import { count } from '../../core/text.ts';
 import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import {
   assessChecks,
-  groupsOf,
+  parseGroups,
   listOutsiders,
   matchNodes,
-  numberOf,
-  errorsOf,
+  readNumber,
+  listErrors,
   type Findings,
   type ServiceFindings,
   type HostStatus,
   type Assessment,
   assessDisk,
-  programsOf,
-  statusOf,
+  definePrograms,
+  readStatus,
 } from '../shared/assess.ts';
 import { SERVER_COUNT, type Site } from '../shared/roles.ts';
 import {
@@ -27,9 +27,9 @@ import {
 } from './checks.ts';
 import { INGRESS_NAMESPACE, PROBE_NAMESPACE, PROGRAM, SYSTEM_NAMESPACE } from './constants.ts';
 
-const ratioOf = ({ clean }: { clean: number }): string => `${clean}/${SERVER_COUNT}`;
+const formatRatio = ({ clean }: { clean: number }): string => `${clean}/${SERVER_COUNT}`;
 
-const namesOf = ({ masters, workers }: Cluster): string[] =>
+const listNames = ({ masters, workers }: Cluster): string[] =>
   [...masters, ...workers].map(({ host }) => host.name).sort();
 
 /** Masters often report the same, as they read the same etcd: each finding is shown only once. */
@@ -40,7 +40,7 @@ const distinct = (findings: Findings): Findings => ({
 });
 
 /** Assesses the node list of each master. */
-function assessNodesOf(
+function assessNodeLists(
   { masters }: Cluster,
   assess: (nodes: readonly NodeStatus[], found: Findings) => void,
 ): Findings {
@@ -60,14 +60,14 @@ function assessApi({ masters }: Cluster): Assessment {
     if (facts['api.ready'] === undefined) found.unknowns.push(`${host.name} did not report whether its API is ready`);
     else if (facts['api.ready'] !== 'yes') found.faults.push(`The API of ${host.name} is not ready`);
   });
-  return { ...findings, value: ratioOf(findings), passText: `The API is ready on all ${SERVER_COUNT} masters` };
+  return { ...findings, value: formatRatio(findings), passText: `The API is ready on all ${SERVER_COUNT} masters` };
 }
 
 function assessNodes(cluster: Cluster): Assessment {
-  const expected = namesOf(cluster);
+  const expected = listNames(cluster);
   const ready = new Map<string, boolean>();
   const kubectl = cluster.isKubeadm ? 'kubectl' : 'k3s kubectl';
-  const findings = assessNodesOf(cluster, (nodes, found) => {
+  const findings = assessNodeLists(cluster, (nodes, found) => {
     const { ours, outsiders, missing } = matchHosts(cluster, nodes);
     if (missing.length > 0) found.faults.push(`Missing from the cluster: ${missing.join(', ')}`);
     listOutsiders(outsiders, found);
@@ -86,8 +86,8 @@ function assessEtcd(cluster: Cluster): Assessment {
   const leaders: string[] = [];
   const findings = assessEach(cluster.masters, 'etcd', (status, found) => {
     const { name } = status.host;
-    const hasLeader = numberOf(status, 'etcd.has-leader');
-    const [isLeader, isLearner] = [numberOf(status, 'etcd.is-leader'), numberOf(status, 'etcd.is-learner')];
+    const hasLeader = readNumber(status, 'etcd.has-leader');
+    const [isLeader, isLearner] = [readNumber(status, 'etcd.is-leader'), readNumber(status, 'etcd.is-learner')];
     if (hasLeader === undefined || isLeader === undefined || isLearner === undefined) {
       found.unknowns.push(`${name} did not report the state of etcd`);
       return;
@@ -97,7 +97,7 @@ function assessEtcd(cluster: Cluster): Assessment {
     if (isLeader === 1) leaders.push(name);
   });
   const masters = cluster.masters.map(({ host }) => host.name);
-  const votes = assessNodesOf(cluster, (nodes, found) => {
+  const votes = assessNodeLists(cluster, (nodes, found) => {
     const namesWhere = (matches: (node: NodeStatus) => boolean) => nodes.filter(matches).map(({ name }) => name);
     const voters = namesWhere(({ voter }) => voter === 'True');
     const nonVoters = masters.filter((name) => !voters.includes(name));
@@ -124,10 +124,10 @@ interface Workload {
   ready: number;
 }
 
-function workloadsOf(status: HostStatus, namespaces: readonly string[]): Workload[] | undefined {
+function readWorkloads(status: HostStatus, namespaces: readonly string[]): Workload[] | undefined {
   const text = status.facts['api.workloads'];
   if (text === undefined) return undefined;
-  return groupsOf(text)
+  return parseGroups(text)
     .filter((fields) => namespaces.includes(fields.get('space') ?? ''))
     .map((fields) => ({
       name: `${fields.get('space') ?? ''}/${fields.get('name') ?? ''}`,
@@ -146,7 +146,7 @@ function assessWorkloads(
 ): Assessment {
   let [ready, wanted] = [0, 0];
   const findings = assessEach(masters, 'api', (status, found) => {
-    const workloads = workloadsOf(status, namespaces);
+    const workloads = readWorkloads(status, namespaces);
     if (workloads === undefined) {
       found.unknowns.push(`${status.host.name} did not report its pods`);
       return;
@@ -168,7 +168,7 @@ function assessWorkloads(
 }
 
 function assessIngress({ workers, isKubeadm }: Cluster): Assessment {
-  const findings: ServiceFindings = { faults: [], unknowns: errorsOf(workers), warnings: [], stopped: [] };
+  const findings: ServiceFindings = { faults: [], unknowns: listErrors(workers), warnings: [], stopped: [] };
   let clean = 0;
   for (const { host, facts } of workers.filter(({ error }) => error === '')) {
     const kubelet = [facts.kubelet, 'the kubelet', '200'] as const;
@@ -198,7 +198,7 @@ function assessIngress({ workers, isKubeadm }: Cluster): Assessment {
 
 function assessVersions(cluster: Cluster): Assessment {
   const versions = new Set<string>();
-  const findings = assessNodesOf(cluster, (nodes) => {
+  const findings = assessNodeLists(cluster, (nodes) => {
     for (const { version } of matchHosts(cluster, nodes).ours) versions.add(version);
   });
   const value = [...versions].sort().join(',') || 'unknown';
@@ -241,14 +241,14 @@ const ASSESSMENTS: Record<string, (cluster: Cluster) => Assessment> = {
 
 /** Compares the hosts' answers. One result per check, in the order of CHECKS. */
 export function assessK3s(site: Site<'servers' | 'workers'>, answers: readonly HostAnswer[]): CheckResult[] {
-  const cluster = clusterOf(site, answers);
+  const cluster = readCluster(site, answers);
   return assessChecks(CHECKS, ASSESSMENTS, cluster);
 }
 
 /** Days until the first certificate of any master expires. */
 function assessCertificates({ masters, isKubeadm }: Cluster): Assessment {
   const fix = isKubeadm ? 'run kubeadm certs renew all there' : 'restart K3s there to renew it';
-  const findings: Findings = { faults: [], unknowns: errorsOf(masters), warnings: [] };
+  const findings: Findings = { faults: [], unknowns: listErrors(masters), warnings: [] };
   let fewest = Number.POSITIVE_INFINITY;
   for (const status of masters.filter(({ error }) => error === '')) {
     const text = status.facts['cert.days'];
@@ -267,7 +267,7 @@ function assessCertificates({ masters, isKubeadm }: Cluster): Assessment {
 
 /** Age of the newest etcd snapshot on any master. */
 function assessSnapshots({ masters }: Cluster): Assessment {
-  const findings: Findings = { faults: [], unknowns: errorsOf(masters), warnings: [] };
+  const findings: Findings = { faults: [], unknowns: listErrors(masters), warnings: [] };
   const answering = masters.filter(({ error }) => error === '');
   const ages = answering.flatMap(({ facts }) => facts['snapshot.hours'] ?? []);
   if (ages.length < answering.length) findings.unknowns.push('Not every master reported its snapshots');
@@ -285,7 +285,7 @@ function assessSnapshots({ masters }: Cluster): Assessment {
 function assessRoom({ masters, workers }: Cluster): Assessment {
   const disks = assessDisk([...masters, ...workers], { warn: DISK_PERCENT_WARN, most: DISK_PERCENT_MAX });
   const databases = assessEach(masters, 'etcd', (status, found) => {
-    const [size, quota] = [numberOf(status, 'etcd.size'), numberOf(status, 'etcd.quota')];
+    const [size, quota] = [readNumber(status, 'etcd.size'), readNumber(status, 'etcd.quota')];
     if (size === undefined || quota === undefined || quota === 0) {
       found.unknowns.push(`${status.host.name} did not report the size of etcd`);
       return;
@@ -335,9 +335,9 @@ interface Cluster {
   pinnedVersion: string;
 }
 
-function nodesOf(text: string | undefined): NodeStatus[] | undefined {
+function parseNodes(text: string | undefined): NodeStatus[] | undefined {
   if (text === undefined) return undefined;
-  const nodes = groupsOf(text).map((fields): NodeStatus => {
+  const nodes = parseGroups(text).map((fields): NodeStatus => {
     const of = (name: string): string => fields.get(name) ?? '';
     return {
       name: of('name').replace(/\..*/, ''),
@@ -353,15 +353,15 @@ function nodesOf(text: string | undefined): NodeStatus[] | undefined {
   return nodes.some(({ name, version }) => name === '' || version === '') ? undefined : nodes;
 }
 
-function clusterOf(site: Site<'servers' | 'workers'>, answers: readonly HostAnswer[]): Cluster {
+function readCluster(site: Site<'servers' | 'workers'>, answers: readonly HostAnswer[]): Cluster {
   const { servers: masters, workers } = site;
-  const distributions = masters.map((host) => statusOf(host, answers).facts.distribution);
+  const distributions = masters.map((host) => readStatus(host, answers).facts.distribution);
   return {
     masters: masters.map((host): MasterStatus => {
-      const status = statusOf(host, answers);
-      return { ...status, nodes: nodesOf(status.facts['api.nodes']) };
+      const status = readStatus(host, answers);
+      return { ...status, nodes: parseNodes(status.facts['api.nodes']) };
     }),
-    workers: workers.map((host) => statusOf(host, answers)),
+    workers: workers.map((host) => readStatus(host, answers)),
     isKubeadm: distributions.includes('kubeadm') && !distributions.includes('k3s'),
     pinnedVersion: (site.platform.downloads.pins[PROGRAM.name] ?? PROGRAM).version,
   };
@@ -370,4 +370,4 @@ function clusterOf(site: Site<'servers' | 'workers'>, answers: readonly HostAnsw
 /** The services that a status script reports on. */
 const SERVICES = { api: 'Kubernetes', etcd: 'etcd' };
 
-const { assessEach } = programsOf(SERVICES);
+const { assessEach } = definePrograms(SERVICES);

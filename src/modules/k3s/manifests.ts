@@ -1,4 +1,4 @@
-import { namespaceOf, type KubernetesObject, type Manifest } from '../shared/kubernetes.ts';
+import { buildNamespace, type KubernetesObject, type Manifest } from '../shared/kubernetes.ts';
 import { INGRESS_IMAGE, INGRESS_LABEL, INGRESS_NAMESPACE, PROBE_IMAGE, PROBE_NAMESPACE } from './constants.ts';
 
 const INGRESS = 'ingress-nginx';
@@ -105,7 +105,7 @@ const INGRESS_MANIFEST: Manifest = {
   name: 'ingress',
   namespace: INGRESS_NAMESPACE,
   objects: [
-    namespaceOf(INGRESS_NAMESPACE),
+    buildNamespace(INGRESS_NAMESPACE),
     {
       apiVersion: 'v1',
       kind: 'ServiceAccount',
@@ -167,7 +167,7 @@ const PROBE_MANIFEST: Manifest = {
   name: 'probe',
   namespace: PROBE_NAMESPACE,
   objects: [
-    namespaceOf(PROBE_NAMESPACE),
+    buildNamespace(PROBE_NAMESPACE),
     {
       apiVersion: 'v1',
       kind: 'Service',

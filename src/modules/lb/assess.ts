@@ -1,8 +1,8 @@
 import type { Inventory } from '../../inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import { HETZNER, type DesiredRecord } from '../contract/cloud.ts';
-import { resultOf, errorsOf, statusOf, type HostStatus } from '../shared/assess.ts';
-import { recordsOf } from '../shared/dns-records.ts';
+import { toCheckResult, listErrors, readStatus, type HostStatus } from '../shared/assess.ts';
+import { listDnsRecords } from '../shared/dns-records.ts';
 import { findProbeHost } from '../shared/roles.ts';
 import { hostsInDns, listBalancers } from './balancers.ts';
 import { CHECKS } from './checks.ts';
@@ -15,7 +15,7 @@ const PROBLEMS: Readonly<Record<string, string>> = {
 
 function assessRequests({ platform }: Inventory, status: HostStatus): CheckResult {
   const faults: string[] = [];
-  const unknowns = errorsOf([status]);
+  const unknowns = listErrors([status]);
   const ports = listBalancers(platform).flatMap(({ name, services }) => services.map(({ port }) => ({ name, port })));
   let answered = 0;
   for (const { name, port } of status.error === '' ? ports : []) {
@@ -25,7 +25,7 @@ function assessRequests({ platform }: Inventory, status: HostStatus): CheckResul
     else faults.push(`${name} ${PROBLEMS[outcome] ?? outcome} on port ${port}`);
   }
   const value = `${answered}/${ports.length}`;
-  return resultOf('requests', {
+  return toCheckResult('requests', {
     faults,
     unknowns,
     warnings: [],
@@ -45,7 +45,7 @@ function describeWrongRecord({ name, zone, addresses }: DesiredRecord, status: H
 
 /** Assesses the zone at Hetzner, and what the orchestrator resolves: that must be right wherever the zone is hosted. */
 function assessDnsRecords(inventory: Inventory, zone: CheckResult | undefined, status: HostStatus): CheckResult {
-  const records = recordsOf(hostsInDns(inventory), inventory.platform);
+  const records = listDnsRecords(hostsInDns(inventory), inventory.platform);
   const isElsewhere = zone?.value === 'elsewhere';
   const wrong =
     status.error === ''
@@ -53,13 +53,13 @@ function assessDnsRecords(inventory: Inventory, zone: CheckResult | undefined, s
       : [];
   const entry = ({ name, addresses }: DesiredRecord) => `${name} A ${addresses.join(' ')}`;
   const advice = `Create these records at the DNS host of ${records[0]?.zone ?? ''}: ${records.map(entry).join(', ')}`;
-  return resultOf('dns', {
+  return toCheckResult('dns', {
     faults: [
       ...(zone?.answer === 'fail' ? [zone.text] : []),
       ...wrong,
       ...(isElsewhere && wrong.length > 0 ? [advice] : []),
     ],
-    unknowns: [...errorsOf([status]), ...(zone === undefined ? ['The zone at Hetzner was not checked'] : [])],
+    unknowns: [...listErrors([status]), ...(zone === undefined ? ['The zone at Hetzner was not checked'] : [])],
     warnings: [],
     value: isElsewhere ? 'elsewhere' : 'hetzner',
     passText: isElsewhere ? 'All names are correct; the zone is not at Hetzner' : 'All names are correct',
@@ -69,7 +69,7 @@ function assessDnsRecords(inventory: Inventory, zone: CheckResult | undefined, s
 /** One result per check, in the order of CHECKS, from the responses of Hetzner's API and of the orchestrator. */
 export function assessLb(inventory: Inventory, answers: readonly HostAnswer[]): CheckResult[] {
   const cloud = answers.findLast(({ host }) => host === HETZNER);
-  const status = statusOf(findProbeHost('lb', inventory), answers);
+  const status = readStatus(findProbeHost('lb', inventory), answers);
   const reported = (id: string): CheckResult | undefined => {
     const found = cloud?.checks.find((check) => check.id === id);
     return found && { check: id, answer: found.answer, value: found.value, text: found.text };

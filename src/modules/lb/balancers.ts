@@ -8,7 +8,7 @@ import {
   type Selector,
 } from '../../inventory/index.ts';
 import type { BalancerService, DesiredCloud, DesiredBalancer, HealthCheck } from '../contract/cloud.ts';
-import { recordsOf } from '../shared/dns-records.ts';
+import { listDnsRecords } from '../shared/dns-records.ts';
 
 /** The protocol of the request that proves that a service works through the load balancer. */
 type Protocol = 'postgresql' | 'redis' | 'amqp' | 'mysql' | 'http' | 'tls';
@@ -77,15 +77,15 @@ export function listBalancers({ loadBalancers }: Platform): (LoadBalancer & Purp
 
 const MINIO: Selector = { role: 'storage', subrole: 'minio' };
 
-function healthOf({ port, protocol, path }: Service): HealthCheck {
+function buildHealthCheck({ port, protocol, path }: Service): HealthCheck {
   const common = { port, interval: 3, timeout: 2, retries: 3 };
   if (path === undefined) return { protocol: 'tcp', ...common };
   return { protocol: 'http', ...common, http: { path, tls: protocol === 'tls', statusCodes: ['2??'] } };
 }
 
-function serviceOf(service: Service): BalancerService {
+function buildService(service: Service): BalancerService {
   const { port } = service;
-  const health = healthOf(service);
+  const health = buildHealthCheck(service);
   return { listenPort: port, destinationPort: port, protocol: 'tcp', proxyProtocol: false, health };
 }
 
@@ -101,7 +101,7 @@ function requireHosts(inventory: Inventory, selector: Selector, what: string): H
 }
 
 /** Every load balancer with its targets. Throws ConfigError when one has none. */
-export function balancersOf(inventory: Inventory): DesiredBalancer[] {
+export function listDesiredBalancers(inventory: Inventory): DesiredBalancer[] {
   return listBalancers(inventory.platform).map(
     ({ name, address, summaryCheck, algorithm, isPublic, services, targets }) => ({
       name,
@@ -110,7 +110,7 @@ export function balancersOf(inventory: Inventory): DesiredBalancer[] {
       type: TYPE,
       algorithm,
       isPublic,
-      services: services.map(serviceOf),
+      services: services.map(buildService),
       targets: requireHosts(inventory, targets, `behind ${name}`).map((host) => ({
         host: host.name,
         address: host.privateIp,
@@ -122,12 +122,12 @@ export function balancersOf(inventory: Inventory): DesiredBalancer[] {
 /** The hosts with DNS records: MinIO's. Throws ConfigError when there are none. */
 export const hostsInDns = (inventory: Inventory): Host[] => requireHosts(inventory, MINIO, 'for DNS records');
 
-export function desiredCloudOf(inventory: Inventory): DesiredCloud {
+export function describeCloud(inventory: Inventory): DesiredCloud {
   const servers = inventory.hosts.map(({ name, privateIp }) => ({ host: name, address: privateIp }));
   const otherServers = (inventory.otherHosts ?? []).map(({ name }) => name);
   return {
-    balancers: balancersOf(inventory),
-    records: recordsOf(hostsInDns(inventory), inventory.platform),
+    balancers: listDesiredBalancers(inventory),
+    records: listDnsRecords(hostsInDns(inventory), inventory.platform),
     servers,
     otherServers,
   };

@@ -1,9 +1,9 @@
 import { defineModule } from '../shared/define-module.ts';
-import { recordsOf } from '../shared/dns-records.ts';
+import { listDnsRecords } from '../shared/dns-records.ts';
 import { findProbeHost } from '../shared/roles.ts';
 import { checksStep } from '../shared/steps.ts';
 import { assessLb } from './assess.ts';
-import { balancersOf, desiredCloudOf, hostsInDns, listBalancers } from './balancers.ts';
+import { listDesiredBalancers, describeCloud, hostsInDns, listBalancers } from './balancers.ts';
 import { CHECKS } from './checks.ts';
 import { deploySteps, failoverSteps } from './operations.ts';
 
@@ -14,19 +14,19 @@ export const lb = defineModule({
   title: 'Load balancers',
   isPlural: true,
   hosts(site) {
-    const names = new Set(balancersOf(site).flatMap(({ targets }) => targets.map(({ host }) => host)));
+    const names = new Set(listDesiredBalancers(site).flatMap(({ targets }) => targets.map(({ host }) => host)));
     return [...site.hosts.filter(({ name }) => names.has(name)), findProbeHost('lb', site)];
   },
   inputs: (site) => ({
     ENDPOINTS: listBalancers(site.platform).flatMap(({ name, address, services }) =>
       services.map(({ port, protocol }) => `${name} ${address} ${port} ${protocol}`),
     ),
-    DNS_NAMES: recordsOf(hostsInDns(site), site.platform).map(({ name, zone }) => `${name}.${zone}`),
+    DNS_NAMES: listDnsRecords(hostsInDns(site), site.platform).map(({ name, zone }) => `${name}.${zone}`),
   }),
 
   // The orchestrator sends a request to every port of every load balancer, and resolves MinIO's names.
   status: (site) => [{ script: 'status-host.sh', on: [findProbeHost('lb', site)], timeoutSeconds: 30 }],
-  cloud: desiredCloudOf,
+  cloud: describeCloud,
   checks: CHECKS,
   assess: assessLb,
   service: {

@@ -3,7 +3,7 @@ import type { CloudWork, DesiredBalancer } from '../contract/cloud.ts';
 import type { HetznerStep, Step } from '../contract/plan.ts';
 import { dnsRecordsStep } from '../shared/dns-records.ts';
 import { checksStep } from '../shared/steps.ts';
-import { balancersOf, hostsInDns } from './balancers.ts';
+import { listDesiredBalancers, hostsInDns } from './balancers.ts';
 import { DEPLOYED, SERVING } from './checks.ts';
 
 /** A new target is healthy after three checks, 3 s apart, but first Hetzner has to apply the change. */
@@ -18,7 +18,7 @@ function hetznerStep(step: Pick<HetznerStep, 'id' | 'title' | 'risk' | 'work'> &
 
 /** Brings the load balancers and DNS records to their desired state. With `prune` it also removes what isn't ours. */
 export function deploySteps(inventory: Inventory, prune: boolean): Step[] {
-  const work = balancersOf(inventory).map((balancer): CloudWork => ({ do: 'reconcile', balancer, prune }));
+  const work = listDesiredBalancers(inventory).map((balancer): CloudWork => ({ do: 'reconcile', balancer, prune }));
   return [
     hetznerStep({
       id: prune ? 'balancers-prune' : 'balancers',
@@ -36,7 +36,7 @@ export function deploySteps(inventory: Inventory, prune: boolean): Step[] {
 
 /** Takes the first of two targets out of each private load balancer, and puts it back. */
 export function failoverSteps(inventory: Inventory): Step[] {
-  const balancers = balancersOf(inventory).filter(({ isPublic }) => !isPublic);
+  const balancers = listDesiredBalancers(inventory).filter(({ isPublic }) => !isPublic);
   const work = (kind: 'drain' | 'restore') =>
     balancers.map((balancer: DesiredBalancer): CloudWork => ({
       do: kind,

@@ -1,4 +1,4 @@
-import { isNameOf } from '../../inventory/index.ts';
+import { matchesHost } from '../../inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import {
   assessChecks,
@@ -6,13 +6,13 @@ import {
   assessDisk,
   listOutsiders,
   matchNodes,
-  numberOf,
+  readNumber,
   type Findings,
   type HostStatus,
   type Assessment,
-  errorsOf,
-  programsOf,
-  statusOf,
+  listErrors,
+  definePrograms,
+  readStatus,
 } from '../shared/assess.ts';
 import { SERVER_COUNT, type Site } from '../shared/roles.ts';
 import {
@@ -63,13 +63,13 @@ function expectEqual(members: readonly HostStatus[], key: string, findings: Find
  * Parses wsrep_incoming_addresses. An arbitrator (garbd) is an empty item. A node adds all of its bind_address, as in
  * `10.0.0.170,127.0.0.1:3306`, so there can be more items than nodes.
  */
-function peersOf(addresses: string): { name: string }[] {
+function parsePeers(addresses: string): { name: string }[] {
   const names = addresses.split(',').map((item) => item.replace(/:\d+$/, '') || 'an arbitrator');
   return names.filter((name) => name !== '127.0.0.1').map((name) => ({ name }));
 }
 
 /** Identifies the group of connected nodes that this one is in. Without quorum, Galera gives it no ID. */
-function viewOf({ host, facts }: HostStatus): string {
+function identifyComponent({ host, facts }: HostStatus): string {
   if (facts['mariadb.wsrep_cluster_status'] !== 'Primary') return host.name;
   return [facts['mariadb.wsrep_cluster_state_uuid'], facts['mariadb.wsrep_cluster_conf_id']].join();
 }
@@ -78,18 +78,18 @@ function assessConnected(members: readonly HostStatus[]): Assessment {
   const findings = assessMembers(members, (status, found) => {
     const addresses = status.facts['mariadb.wsrep_incoming_addresses'];
     if (addresses === undefined) {
-      found.unknowns.push(`${nameOf(status)} did not report wsrep_incoming_addresses`);
+      found.unknowns.push(`${getName(status)} did not report wsrep_incoming_addresses`);
       return;
     }
-    const peers = matchNodes(members, peersOf(addresses), ({ host }, { name }) => isNameOf(host, name));
+    const peers = matchNodes(members, parsePeers(addresses), ({ host }, { name }) => matchesHost(host, name));
     // A cluster that we didn't install may list `AUTO`, or the addresses of another network.
     const hasOurAddresses = peers.ours.length > 0;
     const isAway = (node: HostStatus) =>
       node.facts.mariadb === 'answers'
-        ? peers.outsiders.length === 0 || viewOf(node) !== viewOf(status)
+        ? peers.outsiders.length === 0 || identifyComponent(node) !== identifyComponent(status)
         : hasOurAddresses;
-    const missing = members.filter((node) => peers.missing.includes(nameOf(node)) && isAway(node)).map(nameOf);
-    if (missing.length > 0) found.faults.push(`${nameOf(status)} is not connected to ${missing.join(', ')}`);
+    const missing = members.filter((node) => peers.missing.includes(getName(node)) && isAway(node)).map(getName);
+    if (missing.length > 0) found.faults.push(`${getName(status)} is not connected to ${missing.join(', ')}`);
     if (hasOurAddresses) listOutsiders(peers.outsiders, found);
   });
   return {
@@ -159,8 +159,8 @@ function assessLimits(numberFor: (status: HostStatus) => number | undefined, lim
 const round = (value: number): number => Math.round(value * 100) / 100;
 
 function conflictPercent(status: HostStatus): number | undefined {
-  const failed = numberOf(status, 'mariadb.wsrep_local_cert_failures');
-  const replicated = numberOf(status, 'mariadb.wsrep_replicated');
+  const failed = readNumber(status, 'mariadb.wsrep_local_cert_failures');
+  const replicated = readNumber(status, 'mariadb.wsrep_replicated');
   return failed === undefined || replicated === undefined ? undefined : (failed * 100) / Math.max(1, replicated);
 }
 
@@ -178,7 +178,7 @@ function assessIstCover(members: readonly HostStatus[]): Assessment {
   let shortest = Number.POSITIVE_INFINITY;
   const findings = assessMembers(members, (status, found) => {
     const keys = ['gcache-bytes', 'uptime', 'wsrep_replicated_bytes', 'wsrep_received_bytes'];
-    const [cache, uptime, sent, received] = keys.map((key) => numberOf(status, `mariadb.${key}`));
+    const [cache, uptime, sent, received] = keys.map((key) => readNumber(status, `mariadb.${key}`));
     if (cache === undefined || uptime === undefined || sent === undefined || received === undefined) {
       found.unknowns.push(`${status.host.name} did not report the size of gcache or the rate of writes`);
       return;
@@ -195,7 +195,7 @@ function assessIstCover(members: readonly HostStatus[]): Assessment {
 
 /** Includes stopped nodes: they are the ones that somebody is about to start. */
 function assessRestart(members: readonly HostStatus[]): Assessment {
-  const findings: Findings = { faults: [], unknowns: errorsOf(members), warnings: [] };
+  const findings: Findings = { faults: [], unknowns: listErrors(members), warnings: [] };
   let safe = 0;
   for (const { host, facts } of members.filter(({ error }) => error === '')) {
     const setting = facts['mariadb.bootstrap-setting'];
@@ -225,7 +225,7 @@ const ASSESSMENTS: Record<string, Assess> = {
     'All nodes have the latest writes',
     (host) => `${host} does not have the latest writes`,
   ),
-  'flow-control': assessLimits((status) => numberOf(status, 'mariadb.paused-percent'), {
+  'flow-control': assessLimits((status) => readNumber(status, 'mariadb.paused-percent'), {
     what: 'its pauses for flow control',
     describe: (host, value) => `Flow control paused ${host} for ${value}% of the time`,
     passText: (highest) => `Flow control paused nodes for at most ${highest}% of the time`,
@@ -233,7 +233,7 @@ const ASSESSMENTS: Record<string, Assess> = {
     warn: PAUSED_PERCENT_WARN,
     max: PAUSED_PERCENT_MAX,
   }),
-  queues: assessLimits((status) => numberOf(status, 'mariadb.queue'), {
+  queues: assessLimits((status) => readNumber(status, 'mariadb.queue'), {
     what: 'its replication queues',
     describe: (host, value) => `${value} writes are queued on ${host}`,
     passText: (highest) => `Longest replication queue: ${highest}`,
@@ -263,11 +263,11 @@ const ASSESSMENTS: Record<string, Assess> = {
 
 /** Compares the nodes' answers. One result per check, in the order of CHECKS. */
 export function assessMariadb(site: Site<'servers'>, answers: readonly HostAnswer[]): CheckResult[] {
-  const members = site.servers.map((host) => statusOf(host, answers));
+  const members = site.servers.map((host) => readStatus(host, answers));
   return assessChecks(CHECKS, ASSESSMENTS, members);
 }
 
-const nameOf = ({ host }: HostStatus): string => host.name;
+const getName = ({ host }: HostStatus): string => host.name;
 
 /** A stopped node and its last known position. */
 interface Stopped {
@@ -276,7 +276,7 @@ interface Stopped {
 }
 
 function positionText({ status, position }: Stopped): string {
-  return `${nameOf(status)} ${position === 'none' ? 'has no data' : `${position.uuid}:${position.seqno}`}`;
+  return `${getName(status)} ${position === 'none' ? 'has no data' : `${position.uuid}:${position.seqno}`}`;
 }
 
 /** Advice for a cluster that no node can safely bootstrap by itself. */
@@ -288,7 +288,7 @@ function adviceFor(seed: HostStatus, newest: readonly HostStatus[], stopped: rea
     ? 'run galera_new_cluster there'
     : 'set safe_to_bootstrap: 1 in its grastate.dat, and 0 on the others';
   return [
-    `${nameOf(chosen)} has the newest data: ${bootstrap}, then deploy again`,
+    `${getName(chosen)} has the newest data: ${bootstrap}, then deploy again`,
     'see "All nodes are down" in the README of mariadb',
   ].join('; ');
 }
@@ -296,7 +296,7 @@ function adviceFor(seed: HostStatus, newest: readonly HostStatus[], stopped: rea
 /** Name of the only node that can bootstrap without losing writes. Without one, adds a fault and returns `none`. */
 function assessStopped(seed: HostStatus, stopped: readonly Stopped[], findings: Findings): string {
   const withData = stopped.flatMap(({ status, position }) => (position === 'none' ? [] : [{ status, position }]));
-  if (withData.length === 0) return nameOf(seed);
+  if (withData.length === 0) return getName(seed);
   const positions = stopped.map(positionText).join(', ');
   if (new Set(withData.map(({ position }) => position.uuid)).size > 1) {
     findings.faults.push(
@@ -310,8 +310,8 @@ function assessStopped(seed: HostStatus, stopped: readonly Stopped[], findings: 
     position === 'none' ? status === seed : status.facts['mariadb.safe-to-bootstrap'] === '1',
   );
   const [only] = mayBootstrap;
-  if (only !== undefined && mayBootstrap.length === 1 && newest.includes(only.status)) return nameOf(only.status);
-  const names = mayBootstrap.map(({ status }) => nameOf(status)).join(' and ');
+  if (only !== undefined && mayBootstrap.length === 1 && newest.includes(only.status)) return getName(only.status);
+  const names = mayBootstrap.map(({ status }) => getName(status)).join(' and ');
   const reason =
     only === undefined
       ? 'none can bootstrap the cluster'
@@ -326,32 +326,32 @@ function assessStopped(seed: HostStatus, stopped: readonly Stopped[], findings: 
 /** Why a stopped node's position is unknown. */
 function whyUnknown(status: HostStatus): string {
   if (status.facts['disk.unmounted'] !== undefined)
-    return `${nameOf(status)} may have newer data on its missing volume`;
+    return `${getName(status)} may have newer data on its missing volume`;
   if (status.facts['mariadb.position'] === 'adopted') {
-    return `MariaDB on ${nameOf(status)} is stopped; see "Adopted" in the README of mariadb`;
+    return `MariaDB on ${getName(status)} is stopped; see "Adopted" in the README of mariadb`;
   }
   return status.facts['mariadb.position'] === 'starting'
-    ? `MariaDB on ${nameOf(status)} is starting or stopping; check again when that is done`
-    : `MariaDB on ${nameOf(status)} was not shut down cleanly; deploy finds its last write`;
+    ? `MariaDB on ${getName(status)} is starting or stopping; check again when that is done`
+    : `MariaDB on ${getName(status)} was not shut down cleanly; deploy finds its last write`;
 }
 
 /** Whether the cluster runs, or can be bootstrapped without losing writes. */
 function assessBootstrap(members: readonly HostStatus[]): Assessment {
   const findings: Findings = { faults: [], unknowns: [], warnings: [] };
   const isPrimary = (status: HostStatus) => status.facts['mariadb.wsrep_cluster_status'] === 'Primary';
-  const running = members.filter(isPrimary).map(nameOf);
+  const running = members.filter(isPrimary).map(getName);
   if (running.length > 0) return { ...findings, value: 'running', passText: `Running on ${running.join(', ')}` };
   const listening = members.filter(({ error, facts }) => error === '' && facts.mariadb !== 'stopped');
   if (listening.length > 0) {
-    const names = listening.map(nameOf).join(', ');
+    const names = listening.map(getName).join(', ');
     const isCertain = listening.every(({ facts }) => facts['mariadb.wsrep_cluster_status'] !== undefined);
     const text = `MariaDB runs on ${names}, but no node has quorum; see "No quorum" in the README of mariadb`;
     (isCertain ? findings.faults : findings.unknowns).push(text);
   }
-  findings.unknowns.push(...errorsOf(members));
+  findings.unknowns.push(...listErrors(members));
   const stopped = members.flatMap((status): Stopped[] => {
     if (status.error !== '' || listening.includes(status)) return [];
-    const position = positionOf(status);
+    const position = readPosition(status);
     if (position !== undefined) return [{ status, position }];
     findings.unknowns.push(whyUnknown(status));
     return [];
@@ -370,7 +370,7 @@ interface Position {
   seqno: number;
 }
 
-const programs = programsOf({ mariadb: 'MariaDB' });
+const programs = definePrograms({ mariadb: 'MariaDB' });
 
 /** Assesses the nodes whose MariaDB responds, and adds a finding for each of the others. */
 function assessMembers(
@@ -381,7 +381,7 @@ function assessMembers(
 }
 
 /** `none` when the node never was in a cluster, undefined when its position is unknown. */
-function positionOf(status: HostStatus): Position | 'none' | undefined {
+function readPosition(status: HostStatus): Position | 'none' | undefined {
   if (status.facts['disk.unmounted'] !== undefined) return undefined;
   const text = status.facts['mariadb.position'] ?? '';
   if (text === 'none') return 'none';

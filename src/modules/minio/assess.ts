@@ -1,25 +1,25 @@
 import { count } from '../../core/text.ts';
-import { isNameOf, type Platform } from '../../inventory/index.ts';
+import { matchesHost, type Platform } from '../../inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import {
   assessChecks,
   assessDisk,
-  countOf,
-  numberOf,
-  errorsOf,
-  statusOf,
+  countFindings,
+  readNumber,
+  listErrors,
+  readStatus,
   type Findings,
   type ServiceFindings,
   type Assessment,
-  groupsOf,
-  programsOf,
+  parseGroups,
+  definePrograms,
   type HostStatus,
 } from '../shared/assess.ts';
 import { s3Host } from '../shared/dns-records.ts';
 import { SERVER_COUNT, type Site } from '../shared/roles.ts';
 import { CHECKS, DISK_PERCENT_MAX, DISK_PERCENT_WARN } from './checks.ts';
 
-const ratioOf = ({ clean }: { clean: number }): string => `${clean}/${SERVER_COUNT}`;
+const formatRatio = ({ clean }: { clean: number }): string => `${clean}/${SERVER_COUNT}`;
 
 /** Expects HTTP 200 from these health endpoints of every node. `problems` says what another status means. */
 function assessHealth(servers: Servers, problems: Readonly<Record<string, string>>): Findings & { clean: number } {
@@ -34,11 +34,11 @@ function assessHealth(servers: Servers, problems: Readonly<Record<string, string
 
 /** Needs no login, so a node that rejects our password can still be live. */
 function assessLive(servers: Servers): Assessment {
-  const findings: ServiceFindings = { faults: [], unknowns: errorsOf(servers), warnings: [], stopped: [] };
+  const findings: ServiceFindings = { faults: [], unknowns: listErrors(servers), warnings: [], stopped: [] };
   let clean = 0;
   for (const status of servers.filter(({ error }) => error === '')) {
     const { host, facts } = status;
-    const problem = problemOf(status, 'minio');
+    const problem = findProblem(status, 'minio');
     const code = facts['minio.live'];
     if (code === '200') clean += 1;
     else if (problem?.isStopped === true) {
@@ -47,12 +47,12 @@ function assessLive(servers: Servers): Assessment {
     } else if (code !== undefined) findings.faults.push(`MinIO on ${host.name} is unhealthy (HTTP ${code})`);
     else findings.unknowns.push(`MinIO on ${host.name} did not report its health`);
   }
-  return { ...findings, value: ratioOf({ clean }), passText: `All ${SERVER_COUNT} nodes are running` };
+  return { ...findings, value: formatRatio({ clean }), passText: `All ${SERVER_COUNT} nodes are running` };
 }
 
 function assessQuorum(servers: Servers): Assessment {
   const findings = assessHealth(servers, { write: 'No write quorum on', read: 'No read quorum on' });
-  return { ...findings, value: ratioOf(findings), passText: `All ${SERVER_COUNT} nodes accept reads and writes` };
+  return { ...findings, value: formatRatio(findings), passText: `All ${SERVER_COUNT} nodes accept reads and writes` };
 }
 
 const NOT_HEALED =
@@ -65,22 +65,22 @@ const isHealed = (servers: Servers): boolean => servers.some(({ facts }) => fact
 function assessMaintenance(servers: Servers): Assessment {
   const findings = assessHealth(servers, { maintenance: 'Writes would stop without' });
   const passText = 'Any one node can fail safely';
-  if (countOf(findings) > 0 || isHealed(servers)) return { ...findings, value: ratioOf(findings), passText };
-  return { ...findings, faults: [NOT_HEALED], value: ratioOf({ clean: 0 }), passText };
+  if (countFindings(findings) > 0 || isHealed(servers)) return { ...findings, value: formatRatio(findings), passText };
+  return { ...findings, faults: [NOT_HEALED], value: formatRatio({ clean: 0 }), passText };
 }
 
 function assessDrives(servers: Servers, platform: Platform): Assessment {
-  const isOurs = (node: PeerNode) => servers.some(({ host }) => isNameOf(host, node.name));
+  const isOurs = (node: PeerNode) => servers.some(({ host }) => matchesHost(host, node.name));
   let drives = 0;
   let perNode = 0;
   const parities = new Set<number>();
   const findings = assessPeers(servers, (status, nodes, found) => {
     const { name } = status.host;
-    const parity = numberOf(status, 'minio.parity');
+    const parity = readNumber(status, 'minio.parity');
     if (parity === undefined) found.unknowns.push(`${name} did not report its parity`);
     else parities.add(parity);
     const missing = servers
-      .filter(({ host }) => !nodes.some((node) => isNameOf(host, node.name) && node.isOnline))
+      .filter(({ host }) => !nodes.some((node) => matchesHost(host, node.name) && node.isOnline))
       .map(({ host }) => host.fqdn);
     const unexpected = nodes.filter((node) => !isOurs(node)).map((node) => node.name);
     if (missing.length > 0) found.faults.push(`${name} can't reach ${missing.join(', ')}`);
@@ -116,7 +116,7 @@ function assessDrives(servers: Servers, platform: Platform): Assessment {
 function assessHealing(servers: Servers, platform: Platform): Assessment {
   const passText = 'Every node has its part of every object';
   const { faults, unknowns, stopped = [] } = assessDrives(servers, platform);
-  const healing = servers.flatMap((status) => peersOf(status) ?? []).filter((node) => node.healing > 0);
+  const healing = servers.flatMap((status) => readPeers(status) ?? []).filter((node) => node.healing > 0);
   const warnings = [...new Set(healing.map(({ name }) => `MinIO is filling a new drive on ${name}`))];
   const obstacles = [...faults, ...unknowns];
   if (obstacles.length > 0) return { faults: [], unknowns: obstacles, warnings, stopped, value: 'unknown', passText };
@@ -131,7 +131,7 @@ function assessCluster(servers: Servers): Assessment {
     if (id === undefined) found.unknowns.push(`${status.host.name} did not report its deployment ID`);
     else ids.add(id);
   });
-  const versions = [...versionsOf(servers)].sort();
+  const versions = [...listVersions(servers)].sort();
   if (ids.size > 1) findings.faults.push(`Nodes belong to different clusters: ${[...ids].sort().join(', ')}`);
   if (versions.length > 1) findings.faults.push(`Nodes run different versions: ${versions.join(', ')}`);
   const value = versions.join(',') || 'unknown';
@@ -149,12 +149,12 @@ const ENTRY_FAULTS: Readonly<Record<string, string>> = {
 /** All nodes share the endpoint, so it isn't a service that has stopped on one of them. */
 function assessEntry(servers: Servers, platform: Platform): Assessment {
   const entry = s3Host(platform);
-  const findings: Findings = { faults: [], unknowns: errorsOf(servers), warnings: [] };
+  const findings: Findings = { faults: [], unknowns: listErrors(servers), warnings: [] };
   let clean = 0;
   for (const status of servers.filter(({ error }) => error === '')) {
     const { host, facts } = status;
     const fault = ENTRY_FAULTS[facts.entry ?? ''];
-    const problem = programsOf({ entry }).problemOf(status, 'entry');
+    const problem = definePrograms({ entry }).findProblem(status, 'entry');
     const code = facts['entry.unsigned'];
     if (fault !== undefined) findings.faults.push(`${entry} ${fault} ${host.name}`);
     else if (problem !== undefined) findings[problem.kind].push(problem.text);
@@ -163,21 +163,21 @@ function assessEntry(servers: Servers, platform: Platform): Assessment {
       findings.faults.push(`${entry} returned HTTP ${code}, not 403, to an unsigned request from ${host.name}`);
     } else clean += 1;
   }
-  return { ...findings, value: ratioOf({ clean }), passText: `${entry} accepts signed requests only` };
+  return { ...findings, value: formatRatio({ clean }), passText: `${entry} accepts signed requests only` };
 }
 
 function assessDnsRecords(servers: Servers, platform: Platform): Assessment {
   // A node that the cluster knows by its address needs no name.
-  const peers = servers.flatMap((status) => peersOf(status) ?? []);
+  const peers = servers.flatMap((status) => readPeers(status) ?? []);
   const named = servers.filter(({ host }) => peers.every(({ name }) => name !== host.privateIp));
   const expected = [
     ...named.map(({ host }) => ({ name: host.fqdn, addresses: [host.privateIp] })),
     { name: s3Host(platform), addresses: servers.map(({ host }) => host.privateIp) },
   ];
-  const findings: Findings = { faults: [], unknowns: errorsOf(servers), warnings: [] };
+  const findings: Findings = { faults: [], unknowns: listErrors(servers), warnings: [] };
   let clean = 0;
   for (const { host, facts } of servers.filter(({ error }) => error === '')) {
-    const before = countOf(findings);
+    const before = countFindings(findings);
     for (const { name, addresses } of expected) {
       const found = facts[`dns.${name}`]?.split(',').sort().join(', ');
       if (found === undefined) findings.unknowns.push(`${host.name} did not report the address of ${name}`);
@@ -185,13 +185,13 @@ function assessDnsRecords(servers: Servers, platform: Platform): Assessment {
         findings.faults.push(`${name} ${found === '' ? 'does not resolve' : `resolves to ${found}`} on ${host.name}`);
       }
     }
-    if (countOf(findings) === before) clean += 1;
+    if (countFindings(findings) === before) clean += 1;
   }
   if (findings.faults.length > 0) {
     const records = expected.map(({ name, addresses }) => `${name} A ${addresses.join(' ')}`).join(', ');
     findings.faults.push(`Deploy lb if the zone is at Hetzner, or create these records at its DNS host: ${records}`);
   }
-  return { ...findings, value: ratioOf({ clean }), passText: 'All names resolve to the nodes' };
+  return { ...findings, value: formatRatio({ clean }), passText: 'All names resolve to the nodes' };
 }
 
 function assessDrivesSpace(servers: Servers): Assessment {
@@ -212,7 +212,7 @@ const END_OF_LIFE_ADVICE =
 
 function assessEndOfLife(servers: Servers): Assessment {
   const findings = assessPeers(servers, () => undefined);
-  const value = [...versionsOf(servers)].sort().join(',') || 'unknown';
+  const value = [...listVersions(servers)].sort().join(',') || 'unknown';
   // One node's version is enough to warn, even if the others are unreachable.
   return value === 'unknown'
     ? { ...findings, value, passText: '' }
@@ -234,14 +234,14 @@ const ASSESSMENTS: Record<string, (servers: Servers, platform: Platform) => Asse
 
 /** Compares the nodes' answers. One result per check, in the order of CHECKS. */
 export function assessMinio(site: Site<'servers'>, answers: readonly HostAnswer[]): CheckResult[] {
-  const servers = site.servers.map((host) => statusOf(host, answers));
+  const servers = site.servers.map((host) => readStatus(host, answers));
   return assessChecks(CHECKS, ASSESSMENTS, servers, site.platform);
 }
 
 /** The programs that a status script reports on. */
 const PROGRAMS = { minio: 'MinIO', 'minio.info': 'MinIO' };
 
-const { assessEach, problemOf } = programsOf(PROGRAMS);
+const { assessEach, findProblem } = definePrograms(PROGRAMS);
 
 /** In the order of their names. */
 type Servers = readonly HostStatus[];
@@ -260,10 +260,10 @@ interface PeerNode {
 }
 
 /** The cluster as this node sees it; undefined when it did not report it. */
-function peersOf(status: HostStatus): PeerNode[] | undefined {
+function readPeers(status: HostStatus): PeerNode[] | undefined {
   const text = status.facts['minio.servers'];
   if (text === undefined) return undefined;
-  const nodes = groupsOf(text).map((fields): PeerNode => {
+  const nodes = parseGroups(text).map((fields): PeerNode => {
     const count = (key: string): number => Number(fields.get(key) ?? Number.NaN);
     return {
       name: fields.get('host') ?? '',
@@ -297,8 +297,8 @@ function assessPeers(
   assess: (status: HostStatus, nodes: PeerNode[], found: Findings) => void,
 ): Findings & { clean: number } {
   return assessNodes(servers, (status, found) => {
-    const nodes = peersOf(status);
-    const problem = problemOf(status, 'minio.info');
+    const nodes = readPeers(status);
+    const problem = findProblem(status, 'minio.info');
     if (problem?.kind === 'unknowns') found.unknowns.push(problem.text);
     else if (nodes === undefined) found.unknowns.push(`${status.host.name} did not report its nodes and drives`);
     else assess(status, nodes, found);
@@ -306,7 +306,9 @@ function assessPeers(
 }
 
 /** All versions that run, according to any node. */
-const versionsOf = (servers: Servers): Set<string> =>
+const listVersions = (servers: Servers): Set<string> =>
   new Set(
-    servers.flatMap((status) => peersOf(status) ?? []).flatMap(({ isOnline, version }) => (isOnline ? [version] : [])),
+    servers
+      .flatMap((status) => readPeers(status) ?? [])
+      .flatMap(({ isOnline, version }) => (isOnline ? [version] : [])),
   );

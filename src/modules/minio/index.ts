@@ -7,7 +7,7 @@ import { checksStep, removalTask, TEST, type Installation, type ScriptTask } fro
 import { assessMinio } from './assess.ts';
 import { CHECKS } from './checks.ts';
 import { SERVER_PIN } from './pin.ts';
-import { API_PORT, DATA, volumesOf } from './volumes.ts';
+import { API_PORT, DATA, formatVolumes } from './volumes.ts';
 
 const MINIO: Installation = {
   program: 'MinIO',
@@ -58,7 +58,7 @@ export const minio = defineCluster({
     SERVER_FQDNS: servers.map(({ fqdn }) => fqdn),
     S3_HOST: s3Host(platform),
     DRIVES_PER_NODE: String(platform.minio.drivesPerNode),
-    VOLUMES: volumesOf(servers, platform.minio.drivesPerNode),
+    VOLUMES: formatVolumes(servers, platform.minio.drivesPerNode),
   }),
 
   status: ({ servers }) => [{ script: 'status-server.sh', on: servers, timeoutSeconds: 40 }],

@@ -22,7 +22,7 @@ function shorten(names: readonly string[]): string | undefined {
 }
 
 /** MINIO_VOLUMES: every drive of every node, by the nodes' DNS names. */
-export function volumesOf(servers: readonly Host[], drives: number): string {
+export function formatVolumes(servers: readonly Host[], drives: number): string {
   const url = (name: string, drive: number | string) => `http://${name}:${API_PORT}${DATA}/drive${drive}`;
   const names = servers.map(({ fqdn }) => fqdn);
   const range = shorten(names);

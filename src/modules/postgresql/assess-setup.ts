@@ -1,5 +1,5 @@
 import { listNames } from '../../core/text.ts';
-import { errorsOf, type Assessment, type HostStatus } from '../shared/assess.ts';
+import { listErrors, type Assessment, type HostStatus } from '../shared/assess.ts';
 import type { Cluster } from './cluster.ts';
 
 /** Assesses a fact that lists a node's defects, or is `none`. Each defect is described once, with all its hosts. */
@@ -8,16 +8,16 @@ function assessDefects(
   fact: { key: string; subject: string },
   describe: (defect: string, hosts: string) => string,
 ): Omit<Assessment, 'passText'> {
-  const unknowns = errorsOf(servers);
-  const hostsOf = new Map<string, string[]>();
+  const unknowns = listErrors(servers);
+  const hostsByFinding = new Map<string, string[]>();
   for (const { host, facts } of servers.filter(({ error }) => error === '')) {
     const defects = facts[fact.key]?.split(' ');
     if (defects === undefined) unknowns.push(`${host.name} did not report ${fact.subject}`);
-    for (const defect of defects ?? []) hostsOf.set(defect, [...(hostsOf.get(defect) ?? []), host.name]);
+    for (const defect of defects ?? []) hostsByFinding.set(defect, [...(hostsByFinding.get(defect) ?? []), host.name]);
   }
-  const value = `${hostsOf.get('none')?.length ?? 0}/${servers.length}`;
-  hostsOf.delete('none');
-  const faults = [...hostsOf].map(([defect, hosts]) => describe(defect, listNames(hosts)));
+  const value = `${hostsByFinding.get('none')?.length ?? 0}/${servers.length}`;
+  hostsByFinding.delete('none');
+  const faults = [...hostsByFinding].map(([defect, hosts]) => describe(defect, listNames(hosts)));
   return { faults, unknowns, warnings: [], value };
 }
 

@@ -1,7 +1,7 @@
-import { isNameOf, type Platform } from '../../inventory/index.ts';
+import { matchesHost, type Platform } from '../../inventory/index.ts';
 import {
-  errorsOf,
-  groupsOf,
+  listErrors,
+  parseGroups,
   listOutsiders,
   matchNodes,
   type Assessment,
@@ -17,13 +17,13 @@ type Store = Platform['postgresql']['store'];
 const NO_STORE = 'No node reported whether Patroni uses RAFT or etcd';
 
 /** The store a node uses, by the file that we wrote or that its Patroni runs with. Ports prove nothing: etcd may be unused. */
-function storeOf({ facts }: HostStatus): string | undefined {
+function readStore({ facts }: HostStatus): string | undefined {
   return facts.store ?? facts['patroni.store'];
 }
 
 /** The stores in use, RAFT first. */
-function storesOf(cluster: Cluster): Store[] {
-  const used = cluster.servers.map(storeOf);
+function listStores(cluster: Cluster): Store[] {
+  const used = cluster.servers.map(readStore);
   return (['raft', 'etcd3'] as const).filter((store) => used.includes(store));
 }
 
@@ -35,9 +35,9 @@ function assessRaft({ servers }: Cluster, status: HostStatus, leaders: Set<strin
     return;
   }
   leaders.add(leader);
-  const partners = groupsOf(nodes).map((fields) => {
+  const partners = parseGroups(nodes).map((fields) => {
     const address = fields.get('address') ?? '';
-    const node = servers.find(({ host }) => isNameOf(host, address));
+    const node = servers.find(({ host }) => matchesHost(host, address));
     return { name: node?.host.name ?? address, isConnected: fields.get('connected') === 'yes' };
   });
   const others = servers.filter((node) => node !== status);
@@ -57,7 +57,7 @@ function assessEtcd({ servers }: Cluster, status: HostStatus, leaders: Set<strin
     return;
   }
   leaders.add(leader);
-  const listed = groupsOf(nodes).map((fields) => ({
+  const listed = parseGroups(nodes).map((fields) => ({
     name: fields.get('name') ?? '',
     address: fields.get('address') ?? '',
     isVoter: fields.get('voter') === 'yes',
@@ -65,7 +65,7 @@ function assessEtcd({ servers }: Cluster, status: HostStatus, leaders: Set<strin
   const { missing, outsiders } = matchNodes(
     servers,
     listed,
-    ({ host }, node) => node.isVoter && (node.name === host.name || isNameOf(host, node.address)),
+    ({ host }, node) => node.isVoter && (node.name === host.name || matchesHost(host, node.address)),
   );
   listOutsiders(outsiders, found);
   if (missing.length > 0) found.faults.push(`etcd on ${name} does not list as voters: ${missing.join(', ')}`);
@@ -78,7 +78,7 @@ function assessEtcd({ servers }: Cluster, status: HostStatus, leaders: Set<strin
 
 /** Whether Patroni's store has all its nodes and one leader. */
 export function assessQuorum(cluster: Cluster): Assessment {
-  const stores = storesOf(cluster);
+  const stores = listStores(cluster);
   if (stores.length === 0 && cluster.servers.some(({ facts }) => facts.patroni === 'answers')) {
     return { faults: [], unknowns: [NO_STORE], warnings: [], value: '-', passText: '' };
   }
@@ -91,7 +91,7 @@ export function assessQuorum(cluster: Cluster): Assessment {
   });
   if (leaders.size > 1) findings.faults.push(`${title} has more than one leader: ${[...leaders].join(', ')}`);
   if (stores.length > 1) {
-    const moved = cluster.servers.filter((status) => storeOf(status) === 'etcd3').map(({ host }) => host.name);
+    const moved = cluster.servers.filter((status) => readStore(status) === 'etcd3').map(({ host }) => host.name);
     findings.faults.push(`The migration to etcd is only done on ${moved.join(', ')} (migrate postgresql)`);
   }
   const value = `${findings.clean}/${SERVER_COUNT}`;
@@ -102,10 +102,10 @@ export function assessQuorum(cluster: Cluster): Assessment {
 /** Warns for as long as RAFT is used: it works, but Patroni has deprecated it. */
 export function assessDcs(cluster: Cluster): Assessment {
   const findings: Findings = { faults: [], unknowns: [], warnings: [] };
-  const [store] = storesOf(cluster);
+  const [store] = listStores(cluster);
   const known = cluster.servers.filter((status) => status.error === '' && status.facts.raft !== undefined);
   if (known.length === 0) {
-    const unreachable = errorsOf(cluster.servers);
+    const unreachable = listErrors(cluster.servers);
     findings.unknowns.push(...(unreachable.length > 0 ? unreachable : [NO_STORE]));
   } else if (store === 'raft') {
     const canMigrate = known.some(({ facts }) => facts.store !== undefined);

@@ -3,21 +3,21 @@ import type { Platform } from '../../inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import {
   assessChecks,
-  groupsOf,
+  parseGroups,
   assessDisk,
-  errorsOf,
+  listErrors,
   type Findings,
   type Assessment,
   listOutsiders,
   matchNodes,
-  numberOf,
+  readNumber,
   type HostStatus,
 } from '../shared/assess.ts';
 import { SERVER_COUNT, type Site } from '../shared/roles.ts';
 import { assessPassword, assessUnit } from './assess-setup.ts';
 import { assessDcs, assessQuorum } from './assess-store.ts';
 import { CHECKS, DISK_PERCENT_MAX, DISK_PERCENT_WARN, LAG_BYTES_MAX, ARCHIVED_HOURS_MAX } from './checks.ts';
-import { assessEach, patroniName, reportMissingPrimary, unknownRoles, clusterOf, type Cluster } from './cluster.ts';
+import { assessEach, patroniName, reportMissingPrimary, unknownRoles, readCluster, type Cluster } from './cluster.ts';
 import { ENTRY_PORTS } from './ports.ts';
 
 const REPLICA_COUNT = SERVER_COUNT - 1;
@@ -25,7 +25,7 @@ const REPLICA_COUNT = SERVER_COUNT - 1;
 const primaryName = ({ primary }: Cluster): string => primary?.host.name ?? 'none';
 
 function assessOnePrimary(cluster: Cluster): Assessment {
-  const unknowns = [...errorsOf(cluster.servers), ...unknownRoles(cluster)];
+  const unknowns = [...listErrors(cluster.servers), ...unknownRoles(cluster)];
   const findings: Findings = { faults: [], unknowns, warnings: [] };
   if (cluster.primary === undefined) reportMissingPrimary(cluster, findings);
   const value = cluster.primaries.length > 1 ? `${cluster.primaries.length}-primaries` : primaryName(cluster);
@@ -72,8 +72,8 @@ interface Stream {
 }
 
 /** The primary's streams: `name=db-slave-01,state=streaming,sync=sync,lag=0`, separated by spaces. */
-function streamsOf({ primary }: Cluster): Stream[] {
-  return groupsOf(primary?.facts['postgresql.replicas'] ?? '').map((fields) => ({
+function readStreams({ primary }: Cluster): Stream[] {
+  return parseGroups(primary?.facts['postgresql.replicas'] ?? '').map((fields) => ({
     name: unescape(fields.get('name') ?? '') || 'an unnamed stream',
     isStreaming: fields.get('state') === 'streaming',
     isSynchronous: ['sync', 'quorum'].includes(fields.get('sync') ?? ''),
@@ -96,7 +96,7 @@ function checkServers(cluster: Cluster): Findings & { clean: number } {
 
 function assessReplicas(cluster: Cluster): Assessment {
   const findings = checkServers(cluster);
-  const streams = streamsOf(cluster).filter(({ isStreaming }) => isStreaming);
+  const streams = readStreams(cluster).filter(({ isStreaming }) => isStreaming);
   const { ours, outsiders, missing } = matchReplicas(cluster, streams);
   listOutsiders(outsiders, findings);
   const streaming = new Set(ours.map(({ name }) => name));
@@ -121,7 +121,7 @@ function assessReplicas(cluster: Cluster): Assessment {
 
 function assessLag(cluster: Cluster): Assessment {
   const findings = checkServers(cluster);
-  const { ours, missing } = matchReplicas(cluster, streamsOf(cluster));
+  const { ours, missing } = matchReplicas(cluster, readStreams(cluster));
   const lags = ours.map(({ name, lag }) => {
     if (Number.isNaN(lag)) findings.unknowns.push(`${primaryName(cluster)} did not report the lag of ${name}`);
     else if (lag >= LAG_BYTES_MAX) findings.faults.push(`${name} is ${Math.round(lag / 1024 / 1024)} MB behind`);
@@ -140,7 +140,7 @@ function assessSynchronous(cluster: Cluster, { postgresql }: Platform): Assessme
     return { faults: [], unknowns: [], warnings: [], value: 'off', passText };
   }
   const findings: Findings = { faults: [], unknowns: [], warnings: [] };
-  const streams = streamsOf(cluster).filter(({ isSynchronous, isStreaming }) => isSynchronous && isStreaming);
+  const streams = readStreams(cluster).filter(({ isSynchronous, isStreaming }) => isSynchronous && isStreaming);
   const { ours, outsiders } = matchReplicas(cluster, streams);
   const names = ours.map(({ name }) => name);
   const setting = cluster.primary?.facts['postgresql.synchronous'];
@@ -201,7 +201,7 @@ const ASSESSMENTS: Record<string, (cluster: Cluster, platform: Platform) => Asse
 
 /** One result per check, in the order of CHECKS. */
 export function assessPostgresql(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): CheckResult[] {
-  const cluster = clusterOf(site, answers);
+  const cluster = readCluster(site, answers);
   return assessChecks(CHECKS, ASSESSMENTS, cluster, site.platform);
 }
 
@@ -215,7 +215,7 @@ function assessAbsent({ proxies }: Cluster, endpoint: 'read' | 'pooler'): Assess
   const reachable = proxies.filter(({ error }) => error === '');
   if (reachable.length === 0 || reachable.some(({ facts }) => facts[endpoint] !== 'absent')) return undefined;
   const passText = `This cluster has no ${endpoint === 'read' ? 'separate port for reads' : 'PgBouncer'}`;
-  return { faults: [], unknowns: errorsOf(proxies), warnings: [], value: 'unused', passText };
+  return { faults: [], unknowns: listErrors(proxies), warnings: [], value: 'unused', passText };
 }
 
 /**
@@ -303,7 +303,7 @@ function assessBackup(cluster: Cluster): Assessment {
   const { primary } = cluster;
   const name = primaryName(cluster);
   const archive = primary?.facts['postgresql.archive'];
-  const seconds = primary && numberOf(primary, 'postgresql.archived-seconds-ago');
+  const seconds = primary && readNumber(primary, 'postgresql.archived-seconds-ago');
   const age = seconds === undefined ? 'none' : formatAge(seconds);
   const passText = `The last WAL was archived ${age} ago`;
   if (primary === undefined) reportMissingPrimary(cluster, findings);

@@ -1,7 +1,14 @@
 import * as z from 'zod';
-import { isNameOf } from '../../inventory/index.ts';
+import { matchesHost } from '../../inventory/index.ts';
 import type { HostAnswer } from '../contract/checks.ts';
-import { jsonOf, programsOf, errorsOf, statusOf, type Findings, type HostStatus } from '../shared/assess.ts';
+import {
+  parseJsonFact,
+  definePrograms,
+  listErrors,
+  readStatus,
+  type Findings,
+  type HostStatus,
+} from '../shared/assess.ts';
 import type { Site } from '../shared/roles.ts';
 
 /** What we read of Patroni's GET /cluster. */
@@ -34,16 +41,20 @@ export interface Cluster {
 }
 
 /** Combines the hosts' answers. */
-export function clusterOf(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): Cluster {
+export function readCluster(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): Cluster {
   const servers = site.servers.map((host): ServerStatus => {
-    const status = statusOf(host, answers);
+    const status = readStatus(host, answers);
     const { 'patroni.cluster': cluster, 'patroni.patroni': patroni } = status.facts;
-    return { ...status, cluster: jsonOf(cluster, ClusterAnswer), patroni: jsonOf(patroni, PatroniAnswer) };
+    return {
+      ...status,
+      cluster: parseJsonFact(cluster, ClusterAnswer),
+      patroni: parseJsonFact(patroni, PatroniAnswer),
+    };
   });
   const primaries = servers.filter((status) => status.facts['postgresql.recovery'] === 'f');
   return {
     servers,
-    proxies: site.proxies.map((host) => statusOf(host, answers)),
+    proxies: site.proxies.map((host) => readStatus(host, answers)),
     primaries,
     primary: primaries.length === 1 ? primaries[0] : undefined,
   };
@@ -52,12 +63,12 @@ export function clusterOf(site: Site<'servers' | 'proxies'>, answers: readonly H
 /** A node's name in Patroni and in pg_stat_replication; a cluster that we didn't install may not use host names. */
 export function patroniName({ servers }: Cluster, { host, patroni }: ServerStatus): string {
   const listed = servers.flatMap(({ cluster }) => cluster?.members ?? []);
-  const atHost = listed.find((member) => member.host !== undefined && isNameOf(host, member.host));
+  const atHost = listed.find((member) => member.host !== undefined && matchesHost(host, member.host));
   return patroni?.patroni?.name ?? atHost?.name ?? host.name;
 }
 
 /** The programs that a status script reports about. */
-export const { problemOf, assessEach } = programsOf({
+export const { findProblem, assessEach } = definePrograms({
   patroni: 'Patroni',
   postgresql: 'PostgreSQL',
   raft: 'RAFT',
@@ -70,7 +81,7 @@ export const { problemOf, assessEach } = programsOf({
 /** Adds why there is no single primary: a fault when every node responded, else unknown. */
 export function reportMissingPrimary(cluster: Cluster, findings: Findings): void {
   const names = cluster.primaries.map((status) => status.host.name).join(', ');
-  const unknowns = [...errorsOf(cluster.servers), ...unknownRoles(cluster)];
+  const unknowns = [...listErrors(cluster.servers), ...unknownRoles(cluster)];
   if (cluster.primaries.length > 1) findings.faults.push(`There is more than one primary: ${names}`);
   else if (unknowns.length > 0) {
     // Without this condition, the same cause would be reported twice.
@@ -82,7 +93,7 @@ export function reportMissingPrimary(cluster: Cluster, findings: Findings): void
 export function unknownRoles(cluster: Cluster): string[] {
   const reachable = cluster.servers.filter(({ error }) => error === '');
   return reachable.flatMap((status) => {
-    const problem = problemOf(status, 'postgresql');
+    const problem = findProblem(status, 'postgresql');
     if (problem !== undefined) return status.facts.postgresql === 'stopped' ? [] : [problem.text];
     const recovery = status.facts['postgresql.recovery'];
     return recovery === 't' || recovery === 'f' ? [] : [`${status.host.name} did not report whether it is in recovery`];

@@ -2,16 +2,16 @@ import { count } from '../../core/text.ts';
 import type { CheckResult, HostAnswer, StoppedService } from '../contract/checks.ts';
 import {
   assessChecks,
-  countOf,
+  countFindings,
   expectMounted,
-  groupsOf,
+  parseGroups,
   listOutsiders,
-  numberOf,
-  errorsOf,
+  readNumber,
+  listErrors,
   type Findings,
   type Assessment,
-  programsOf,
-  statusOf,
+  definePrograms,
+  readStatus,
   type HostStatus,
 } from '../shared/assess.ts';
 import { SERVER_COUNT, type Site } from '../shared/roles.ts';
@@ -29,13 +29,13 @@ function assessProxies(
       const proxy = cluster.proxies.find((one) => one.host === status.host);
       if (proxy !== undefined) assess(proxy, found, cluster);
     });
-    const stopped = (findings.stopped ?? []).map((one) => ({ ...one, service: stoppedPartOf(cluster, one) }));
+    const stopped = (findings.stopped ?? []).map((one) => ({ ...one, service: nameStoppedPart(cluster, one) }));
     return { ...findings, stopped, value: `${findings.clean}/${cluster.proxies.length}`, passText };
   };
 }
 
 /** ProxySQL as a whole if applications can't connect to that host either, otherwise only its admin interface. */
-function stoppedPartOf({ proxies }: Cluster, { service, host }: StoppedService): string {
+function nameStoppedPart({ proxies }: Cluster, { service, host }: StoppedService): string {
   return proxies.some((proxy) => proxy.host.name === host && proxy.facts.entry === 'stopped') ? PROXYSQL : service;
 }
 
@@ -49,7 +49,7 @@ const assessAdmin = assessProxies((proxy, found) => {
 
 /** Each proxy tests the other's port, so an unreachable one leaves the other unknown. */
 function assessAdminClosed({ proxies }: Cluster): Assessment {
-  const findings: Findings = { faults: [], unknowns: errorsOf(proxies), warnings: [] };
+  const findings: Findings = { faults: [], unknowns: listErrors(proxies), warnings: [] };
   for (const { host, facts } of proxies.filter(({ error }) => error === '')) {
     const peer = proxies.find((proxy) => proxy.host !== host)?.host.name ?? 'the other proxy';
     const state = facts['peer-admin'];
@@ -97,31 +97,31 @@ function assessWriter(cluster: Cluster): Assessment {
         found.unknowns.push(`${host.name} did not report its writer`);
       } else if (writers.length === 0) found.faults.push(`${host.name} has no writer`);
       else if (writers.length > 1) {
-        const names = writers.map((address) => nameOf(cluster, address));
+        const names = writers.map((address) => findName(cluster, address));
         found.faults.push(`${host.name} has ${writers.length} writers: ${names.join(', ')}`);
       }
     },
-    `Both proxies write to ${writerOf(cluster)}`,
+    `Both proxies write to ${nameWriters(cluster)}`,
   )(cluster);
   const choices = cluster.proxies.flatMap(({ host, writers }) =>
-    writers.map((writer) => `${host.name} writes to ${nameOf(cluster, writer)}`),
+    writers.map((writer) => `${host.name} writes to ${findName(cluster, writer)}`),
   );
   const isSplit = cluster.proxies.every(({ writers }) => writers.length === 1) && cluster.targets.length !== 1;
   if (isSplit) assessment.faults.push(choices.join(', '));
-  return { ...assessment, value: writerOf(cluster) };
+  return { ...assessment, value: nameWriters(cluster) };
 }
 
 function assessAgreement(cluster: Cluster): Assessment {
   const checksums = new Map<string, Map<string, string>>();
   const assessment = assessProxies(({ host, facts }, found) => {
-    const rows = groupsOf(facts['admin.checksums'] ?? '');
+    const rows = parseGroups(facts['admin.checksums'] ?? '');
     if (rows.length < 3) found.unknowns.push(`${host.name} did not report its checksums`);
     for (const row of rows) {
       const name = row.get('name') ?? '';
       checksums.set(name, new Map([...(checksums.get(name) ?? []), [host.name, row.get('checksum') ?? '']]));
     }
   }, 'Servers, users and query rules are the same on both proxies')(cluster);
-  const areKnown = countOf(assessment) === 0;
+  const areKnown = countFindings(assessment) === 0;
   const different = [...checksums].filter(([, byProxy]) => new Set(byProxy.values()).size > 1);
   for (const [name, byProxy] of different) {
     assessment.faults.push(`${name} differ between ${[...byProxy.keys()].join(' and ')}`);
@@ -130,7 +130,7 @@ function assessAgreement(cluster: Cluster): Assessment {
 }
 
 const assessUnsaved = assessProxies((proxy, found) => {
-  const unsaved = numberOf(proxy, 'admin.unsaved');
+  const unsaved = readNumber(proxy, 'admin.unsaved');
   if (unsaved === undefined) found.unknowns.push(`${proxy.host.name} did not report unsaved changes`);
   else if (unsaved > 0) found.faults.push(`${proxy.host.name} has unsaved changes in ${count(unsaved, 'row')}`);
 }, 'The configuration is saved to disk on both proxies');
@@ -142,13 +142,13 @@ function assessSaved(cluster: Cluster): Assessment {
 }
 
 const assessStale = assessProxies(({ host, facts, groups }, found) => {
-  const users = groupsOf(facts['admin.users'] ?? '');
+  const users = parseGroups(facts['admin.users'] ?? '');
   if (groups === undefined || facts['admin.users'] === undefined || facts['admin.rules'] === undefined) {
     found.unknowns.push(`${host.name} did not report its users and query rules`);
     return;
   }
   if (users.length === 0) found.faults.push(`The application user is missing on ${host.name}`);
-  const targets = [...users, ...groupsOf(facts['admin.rules'])].map((row) => row.get('group') ?? '');
+  const targets = [...users, ...parseGroups(facts['admin.rules'])].map((row) => row.get('group') ?? '');
   const others = [...new Set(targets)].filter((group) => group !== groups.writers);
   if (others.length > 0) {
     found.faults.push(`${host.name} sends some queries to hostgroup ${others.join(', ')}, not to the writer`);
@@ -160,12 +160,12 @@ function assessEntry(cluster: Cluster): Assessment {
     const node = facts['entry.node'];
     if (node === undefined) found.unknowns.push(`${host.name} did not report which node it routes to`);
     else if (cluster.targets.length > 0 && !cluster.targets.includes(node)) {
-      found.faults.push(`${host.name} routes to ${nameOf(cluster, node)}, not to the writer ${writerOf(cluster)}`);
+      found.faults.push(`${host.name} routes to ${findName(cluster, node)}, not to the writer ${nameWriters(cluster)}`);
     }
   });
   if (cluster.targets.length === 0) findings.unknowns.push('The proxies do not agree on a writer');
   const value = `${findings.clean}/${cluster.proxies.length}`;
-  return { ...findings, value, passText: `Both proxies route to ${writerOf(cluster)}` };
+  return { ...findings, value, passText: `Both proxies route to ${nameWriters(cluster)}` };
 }
 
 /** Why nobody can log in through the load balancer, by the fact `balancer`. */
@@ -178,10 +178,10 @@ const LOGIN_PROBLEMS: Readonly<Record<string, string>> = {
 
 function assessBalancer(cluster: Cluster): Assessment {
   const address = cluster.balancerAddress;
-  const findings: Findings = { faults: [], unknowns: errorsOf(cluster.proxies), warnings: [] };
+  const findings: Findings = { faults: [], unknowns: listErrors(cluster.proxies), warnings: [] };
   const reachable = cluster.proxies.filter(({ error }) => error === '');
   const absent = reachable.filter(({ facts }) => facts.balancer === 'absent');
-  const expected = cluster.targets.length === 0 ? 'but there is no common writer' : `not to ${writerOf(cluster)}`;
+  const expected = cluster.targets.length === 0 ? 'but there is no common writer' : `not to ${nameWriters(cluster)}`;
   for (const { host, facts } of reachable.filter((proxy) => !absent.includes(proxy))) {
     const { balancer, 'balancer.node': node } = facts;
     if (balancer === undefined) findings.unknowns.push(`${host.name} did not report the state of ${address}`);
@@ -190,7 +190,7 @@ function assessBalancer(cluster: Cluster): Assessment {
         `Applications can't log in through ${address}:3306 (${LOGIN_PROBLEMS[balancer] ?? balancer})`,
       );
     } else if (!cluster.targets.includes(node ?? '')) {
-      findings.faults.push(`${address} routes to ${nameOf(cluster, node ?? 'no node')}, ${expected}`);
+      findings.faults.push(`${address} routes to ${findName(cluster, node ?? 'no node')}, ${expected}`);
     }
   }
   if (absent.length > 0) findings.warnings.push(`Port 3306 of the load balancer ${address} is closed; see status lb`);
@@ -198,7 +198,7 @@ function assessBalancer(cluster: Cluster): Assessment {
     ...findings,
     faults: [...new Set(findings.faults)],
     value: balancerState(findings),
-    passText: `${address} routes to ${writerOf(cluster)}`,
+    passText: `${address} routes to ${nameWriters(cluster)}`,
   };
 }
 
@@ -209,7 +209,7 @@ function balancerState({ faults, unknowns, warnings }: Findings): string {
 }
 
 const assessMonitor = assessProxies((proxy, found) => {
-  const errors = numberOf(proxy, 'admin.errors');
+  const errors = readNumber(proxy, 'admin.errors');
   if (errors === undefined) found.unknowns.push(`${proxy.host.name} did not report failed health checks`);
   else if (errors > 0) {
     found.warnings.push(`${count(errors, 'health check')} failed on ${proxy.host.name} in the last minute`);
@@ -232,7 +232,7 @@ const ASSESSMENTS: Record<string, Assess> = {
 
 /** Compares the proxies' answers. One result per check, in the order of CHECKS. */
 export function assessProxysql(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): CheckResult[] {
-  const cluster = clusterOf(site, answers);
+  const cluster = readCluster(site, answers);
   return assessChecks(CHECKS, ASSESSMENTS, cluster);
 }
 
@@ -261,24 +261,24 @@ interface Cluster {
 }
 
 /** The name of the host with this address, or the address if it isn't a node of ours. */
-function nameOf({ members }: Cluster, address: string): string {
+function findName({ members }: Cluster, address: string): string {
   return members.get(address) ?? address;
 }
 
 /** The names of the writers, or `none`. */
-function writerOf(cluster: Cluster): string {
-  return cluster.targets.map((address) => nameOf(cluster, address)).join(', ') || 'none';
+function nameWriters(cluster: Cluster): string {
+  return cluster.targets.map((address) => findName(cluster, address)).join(', ') || 'none';
 }
 
-function proxyStatusOf(status: HostStatus): ProxyStatus {
-  const active = groupsOf(status.facts['admin.galera'] ?? '').filter((row) => row.get('active') === '1');
+function readProxyStatus(status: HostStatus): ProxyStatus {
+  const active = parseGroups(status.facts['admin.galera'] ?? '').filter((row) => row.get('active') === '1');
   const [row] = active;
   const [writers, backups, max] = ['writers', 'backups', 'max'].map((key) => row?.get(key));
   const isKnown = active.length === 1 && writers !== undefined && backups !== undefined && max !== undefined;
   const hasNone = status.facts['admin.galera'] !== undefined && active.length === 0;
-  const own = groupsOf(status.facts['admin.users'] ?? '')[0]?.get('group');
+  const own = parseGroups(status.facts['admin.users'] ?? '')[0]?.get('group');
   const groups = isKnown ? { writers, backups, max } : hasNone && own !== undefined ? { writers: own } : undefined;
-  const backends = groupsOf(status.facts['admin.servers'] ?? '').map((fields) => ({
+  const backends = parseGroups(status.facts['admin.servers'] ?? '').map((fields) => ({
     group: fields.get('group') ?? '',
     host: fields.get('host') ?? '',
     status: fields.get('status') ?? '',
@@ -293,9 +293,9 @@ function proxyStatusOf(status: HostStatus): ProxyStatus {
   };
 }
 
-function clusterOf(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): Cluster {
+function readCluster(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): Cluster {
   const { proxies, servers } = site;
-  const statuses = proxies.map((host) => proxyStatusOf(statusOf(host, answers)));
+  const statuses = proxies.map((host) => readProxyStatus(readStatus(host, answers)));
   const writers = [...new Set(statuses.flatMap((status) => status.writers))];
   const isSpread = statuses.every(({ groups }) => groups?.max === undefined);
   const isAgreed = writers.length === 1 && statuses.every((status) => status.writers.length === 1);
@@ -309,4 +309,4 @@ function clusterOf(site: Site<'servers' | 'proxies'>, answers: readonly HostAnsw
 
 const PROXYSQL = 'ProxySQL';
 
-const { assessEach } = programsOf({ admin: 'ProxySQL admin', entry: PROXYSQL });
+const { assessEach } = definePrograms({ admin: 'ProxySQL admin', entry: PROXYSQL });

@@ -3,17 +3,17 @@ import { count } from '../../core/text.ts';
 import type { CheckResult, HostAnswer } from '../contract/checks.ts';
 import {
   assessChecks,
-  groupsOf,
+  parseGroups,
   assessDisk,
   listOutsiders,
   matchNodes,
-  numberOf,
+  readNumber,
   type Findings,
   type Assessment,
   type Problem,
-  jsonOf,
-  programsOf,
-  statusOf,
+  parseJsonFact,
+  definePrograms,
+  readStatus,
   type HostStatus,
 } from '../shared/assess.ts';
 import { SERVER_COUNT, type Site } from '../shared/roles.ts';
@@ -40,7 +40,7 @@ function assessNodes(
   });
 }
 
-const ratioOf = ({ clean }: { clean: number }): string => `${clean}/${SERVER_COUNT}`;
+const formatRatio = ({ clean }: { clean: number }): string => `${clean}/${SERVER_COUNT}`;
 
 function assessAgreement(cluster: Cluster): Assessment {
   const findings = assessNodes(cluster, ({ host }, nodes, found) => {
@@ -51,7 +51,7 @@ function assessAgreement(cluster: Cluster): Assessment {
     if (stopped.length > 0) found.faults.push(`${host.name} reports ${stopped.join(', ')} as down`);
     listOutsiders(outsiders, found);
   });
-  return { ...findings, value: ratioOf(findings), passText: `All ${SERVER_COUNT} nodes see each other` };
+  return { ...findings, value: formatRatio(findings), passText: `All ${SERVER_COUNT} nodes see each other` };
 }
 
 function assessPartitions(cluster: Cluster): Assessment {
@@ -59,7 +59,7 @@ function assessPartitions(cluster: Cluster): Assessment {
     const partitioned = nodes.filter(({ partitions = [] }) => partitions.length > 0).map(({ name }) => name);
     if (partitioned.length > 0) found.faults.push(`Network partition on ${partitioned.join(', ')}`);
   });
-  return { ...findings, value: ratioOf(findings), passText: 'No node has lost contact with another' };
+  return { ...findings, value: formatRatio(findings), passText: 'No node has lost contact with another' };
 }
 
 function assessService(cluster: Cluster): Assessment {
@@ -80,27 +80,27 @@ function assessService(cluster: Cluster): Assessment {
   return { ...findings, value: `${serving.length}/${SERVER_COUNT}`, passText };
 }
 
-/** Assesses one of the nodes' own health checks; `problemOf` says what its failure on a host means. */
+/** Assesses one of the nodes' own health checks; `describeProblem` says what its failure on a host means. */
 function assessHealth(
   cluster: Cluster,
   fact: string,
-  problemOf: (name: string) => string,
+  describeProblem: (name: string) => string,
   passText: string,
 ): Assessment {
   const findings = assessServers(cluster, ({ host: { name }, facts }, found) => {
     const answer = facts[`broker.${fact}`];
     if (answer === undefined) found.unknowns.push(`${name} did not report the result of its own health check`);
-    else if (answer !== 'holds') found.faults.push(problemOf(name));
+    else if (answer !== 'holds') found.faults.push(describeProblem(name));
   });
-  return { ...findings, value: ratioOf(findings), passText };
+  return { ...findings, value: formatRatio(findings), passText };
 }
 
 function assessReplicas(cluster: Cluster): Assessment {
   let [highest, incomplete] = [0, 0];
   const findings = assessServers(cluster, (status, found) => {
-    const [all, short] = [numberOf(status, 'queues.count'), numberOf(status, 'queues.short')];
-    const [few, names] = [numberOf(status, 'queues.few'), status.facts['queues.named'] ?? ''];
-    const classic = numberOf(status, 'queues.classic');
+    const [all, short] = [readNumber(status, 'queues.count'), readNumber(status, 'queues.short')];
+    const [few, names] = [readNumber(status, 'queues.few'), status.facts['queues.named'] ?? ''];
+    const classic = readNumber(status, 'queues.classic');
     if (all === undefined || short === undefined || few === undefined || classic === undefined) {
       found.unknowns.push(`${status.host.name} did not report its queues`);
       return;
@@ -119,12 +119,12 @@ function assessSpread(cluster: Cluster): Assessment {
   const ledQueues = new Map<string, number>(cluster.servers.map(({ host }) => [host.name, 0]));
   let all = 0;
   const findings = assessServers(cluster, (status, found) => {
-    const queues = numberOf(status, 'queues.count');
+    const queues = readNumber(status, 'queues.count');
     if (queues === undefined) found.unknowns.push(`${status.host.name} did not report its queue leaders`);
     // All nodes read the same store; one that knows fewer queues fails other checks.
     else if (queues >= all) {
       all = queues;
-      const groups = groupsOf(status.facts['queues.leaders'] ?? '');
+      const groups = parseGroups(status.facts['queues.leaders'] ?? '');
       for (const name of ledQueues.keys()) {
         ledQueues.set(name, Number(groups.find((group) => group.get('host') === name)?.get('leads') ?? 0));
       }
@@ -149,7 +149,7 @@ function assessType(cluster: Cluster): Assessment {
     } else if (type === 'missing') found.faults.push(`The virtual host ${name} is missing`);
     else if (type !== 'quorum') found.faults.push(`New queues in the virtual host ${name} are ${type} queues`);
   });
-  return { ...findings, value: ratioOf(findings), passText: 'Applications get quorum queues by default' };
+  return { ...findings, value: formatRatio(findings), passText: 'Applications get quorum queues by default' };
 }
 
 function assessFlags(cluster: Cluster): Assessment {
@@ -255,7 +255,7 @@ const ASSESSMENTS: Record<string, (cluster: Cluster) => Assessment> = {
 
 /** One result per check, in the order of CHECKS. */
 export function assessRabbitmq(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): CheckResult[] {
-  const cluster = clusterOf(site, answers);
+  const cluster = readCluster(site, answers);
   return assessChecks(CHECKS, ASSESSMENTS, cluster);
 }
 
@@ -284,24 +284,24 @@ interface Cluster {
 }
 
 /** `rabbit@queue-01` and `rabbit@queue-01.example.org` run on `queue-01`. */
-function hostOf(node: string): string {
+function parseHost(node: string): string {
   return node.slice(node.indexOf('@') + 1).replace(/\..*/, '');
 }
 
 /** Combines the hosts' answers. */
-function clusterOf(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): Cluster {
+function readCluster(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): Cluster {
   return {
     servers: site.servers.map((host): ServerStatus => {
-      const status = statusOf(host, answers);
-      const nodes = jsonOf(status.facts['broker.nodes'], NodesAnswer);
+      const status = readStatus(host, answers);
+      const nodes = parseJsonFact(status.facts['broker.nodes'], NodesAnswer);
       // A node that accepts clients is running, even when its management API is closed.
       const isRunning = status.facts.broker === 'stopped' && status.facts.amqp === 'listens';
       const facts = isRunning ? { ...status.facts, broker: 'refuses' } : status.facts;
-      return { ...status, facts, nodes: nodes?.map((node) => ({ ...node, name: hostOf(node.name) })) };
+      return { ...status, facts, nodes: nodes?.map((node) => ({ ...node, name: parseHost(node.name) })) };
     }),
-    proxies: site.proxies.map((host) => statusOf(host, answers)),
+    proxies: site.proxies.map((host) => readStatus(host, answers)),
   };
 }
 
 /** The programs that a status script reports about. */
-const { assessEach } = programsOf({ broker: 'RabbitMQ', entry: 'HAProxy' });
+const { assessEach } = definePrograms({ broker: 'RabbitMQ', entry: 'HAProxy' });

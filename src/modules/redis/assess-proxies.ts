@@ -1,7 +1,7 @@
 import {
-  countOf,
-  errorsOf,
-  numberOf,
+  countFindings,
+  listErrors,
+  readNumber,
   type Assessment,
   type Findings,
   type HostStatus,
@@ -53,7 +53,7 @@ const ENTRY_FAULTS = new Map([
 ]);
 
 /** A stopped HAProxy is unknown, not a fault: the repair would not help. */
-function assessEntryOf({ host: { name }, facts }: HostStatus, found: Findings): void {
+function assessEndpoint({ host: { name }, facts }: HostStatus, found: Findings): void {
   const { proxy, 'proxy.entry': entry = '' } = facts;
   const fault = ENTRY_FAULTS.get(entry);
   if (fault !== undefined) found.faults.push(`HAProxy on ${name} ${fault}`);
@@ -64,8 +64,8 @@ function assessEntryOf({ host: { name }, facts }: HostStatus, found: Findings): 
 
 /** Whether both HAProxy would route to another primary, wherever they route now. */
 export function assessEntry({ proxies }: Cluster): Assessment {
-  const findings: Findings = { faults: [], unknowns: errorsOf(proxies), warnings: [] };
-  for (const status of proxies.filter(({ error }) => error === '')) assessEntryOf(status, findings);
+  const findings: Findings = { faults: [], unknowns: listErrors(proxies), warnings: [] };
+  for (const status of proxies.filter(({ error }) => error === '')) assessEndpoint(status, findings);
   const following = proxies.filter(({ facts }) => facts['proxy.entry'] === 'follows').length;
   return {
     ...findings,
@@ -76,12 +76,12 @@ export function assessEntry({ proxies }: Cluster): Assessment {
 
 function assessResult(status: HostStatus, cluster: Cluster, found: Findings): void {
   const updater = `redis-update-master on ${status.host.name}`;
-  const age = numberOf(status, 'updater.age');
+  const age = readNumber(status, 'updater.age');
   const { 'updater.master': address, 'updater.reason': reason = 'unknown reason' } = status.facts;
   if (age === undefined) found.faults.push(`${updater} has no result yet`);
   else if (age > UPDATE_STALE_SECONDS) found.faults.push(`${updater} has had no result for ${age} s`);
   else if (status.facts['updater.state'] !== 'ok') {
-    const since = numberOf(status, 'updater.since') ?? 0;
+    const since = readNumber(status, 'updater.since') ?? 0;
     const text = `${updater} has not found the primary for ${since} s: ${reason}`;
     (since > UPDATE_UNKNOWN_SECONDS_MAX ? found.faults : found.warnings).push(text);
   } else if (cluster.primary !== undefined && address !== cluster.primary.host.privateIp) {
@@ -92,18 +92,18 @@ function assessResult(status: HostStatus, cluster: Cluster, found: Findings): vo
 
 /** Whether both HAProxy know the primary. One that we did not deploy has no timer, only its health check. */
 export function assessUpdater(cluster: Cluster): Assessment {
-  const unknowns = errorsOf([...cluster.proxies, ...cluster.servers]);
+  const unknowns = listErrors([...cluster.proxies, ...cluster.servers]);
   const findings: Findings & { clean: number } = { faults: [], unknowns, warnings: [], clean: 0 };
   for (const status of cluster.proxies.filter(({ error }) => error === '')) {
-    const countBefore = countOf(findings);
+    const countBefore = countFindings(findings);
     const { name } = status.host;
     const timer = status.facts['updater.timer'];
     if (timer === undefined) findings.unknowns.push(`${name} did not report the state of redis-update-master`);
     else if (timer === 'active') assessResult(status, cluster, findings);
     else if (timer === 'absent' && status.facts['proxy.ours'] === 'no') {
-      assessEntryOf(status, findings);
+      assessEndpoint(status, findings);
     } else findings.faults.push(`The timer of redis-update-master on ${name} is ${timer}`);
-    if (countOf(findings) === countBefore) findings.clean += 1;
+    if (countFindings(findings) === countBefore) findings.clean += 1;
   }
   findings.unknowns.push(...unknownRoles(cluster));
   if (cluster.primary === undefined) reportMissingPrimary(cluster, findings);

@@ -5,8 +5,8 @@ import {
   expectBetween,
   expectMounted,
   listOutsiders,
-  numberOf,
-  errorsOf,
+  readNumber,
+  listErrors,
   type Findings,
   type HostStatus,
   type Assessment,
@@ -24,10 +24,10 @@ import {
 } from './checks.ts';
 import {
   assessEach,
-  clusterOf,
+  readCluster,
   matchPeers,
   nameAt,
-  peersOf,
+  parsePeers,
   primaryName,
   reportMissingPrimary,
   unknownRoles,
@@ -51,7 +51,7 @@ function expectFacts(status: HostStatus, expected: Expected, found: Findings): v
 }
 
 function assessOnePrimary(cluster: Cluster): Assessment {
-  const unknowns = [...errorsOf(cluster.servers), ...unknownRoles(cluster)];
+  const unknowns = [...listErrors(cluster.servers), ...unknownRoles(cluster)];
   const findings: Findings = { faults: [], unknowns, warnings: [] };
   if (cluster.primary === undefined) reportMissingPrimary(cluster, findings);
   const names = cluster.primaries.map(({ host }) => host.name).join(',');
@@ -93,14 +93,14 @@ function assessQuorum(cluster: Cluster): Assessment {
 }
 
 /** Compares the Sentinels and replicas that one Sentinel knows with our nodes. */
-function assessPeersOf(status: HostStatus, { servers }: Cluster, found: Findings): void {
+function assessKnownPeers(status: HostStatus, { servers }: Cluster, found: Findings): void {
   const sentinel = `Sentinel on ${status.host.name}`;
   const { 'sentinel.peers': listed, 'sentinel.ip': primary } = status.facts;
   if (listed === undefined || primary === undefined) {
     found.unknowns.push(`${sentinel} did not report the nodes it sees`);
     return;
   }
-  const withRole = (role: string) => peersOf(listed).filter(({ fields }) => fields.get('role') === role);
+  const withRole = (role: string) => parsePeers(listed).filter(({ fields }) => fields.get('role') === role);
   const others = servers.filter((node) => node !== status);
   const followers = servers.filter(({ host }) => host.privateIp !== primary);
   const sentinels = matchPeers(others, withRole('sentinel'), 'sentinel');
@@ -122,7 +122,7 @@ function assessPeersOf(status: HostStatus, { servers }: Cluster, found: Findings
 function assessPeers(cluster: Cluster): Assessment {
   const expected: Expected = { 'sentinel.flags': ['master', (flags) => `has these flags for the primary: ${flags}`] };
   const findings = assessEach(cluster.servers, 'sentinel', (status, found) => {
-    assessPeersOf(status, cluster, found);
+    assessKnownPeers(status, cluster, found);
     expectFacts(status, expected, found);
   });
   const passText = `Each Sentinel sees ${SERVER_COUNT - 1} others and ${REPLICA_COUNT} replicas`;
@@ -147,7 +147,7 @@ function assessLinks(cluster: Cluster): Assessment {
   const findings = assessEach(others, 'redis', (status, found) => {
     const { name } = status.host;
     const { 'redis.master_host': followed, 'redis.master_link_status': link } = status.facts;
-    const idleSeconds = numberOf(status, 'redis.master_last_io_seconds_ago');
+    const idleSeconds = readNumber(status, 'redis.master_last_io_seconds_ago');
     if (followed === undefined || link === undefined) {
       found.unknowns.push(`${name} did not report which node it follows`);
     } else if (primary !== undefined && followed !== primary.host.privateIp) {
@@ -166,7 +166,7 @@ function assessLinks(cluster: Cluster): Assessment {
 
 /** Compares the replicas that are online according to the primary with our other nodes. */
 function onlineReplicas({ servers, primary }: Cluster) {
-  const online = peersOf(primary?.facts['redis.replicas'] ?? '').filter(
+  const online = parsePeers(primary?.facts['redis.replicas'] ?? '').filter(
     ({ fields }) => fields.get('state') === 'online',
   );
   const others = servers.filter((node) => node !== primary);
@@ -180,7 +180,7 @@ function assessLag(cluster: Cluster): Assessment {
   let value = 'unknown';
   if (primary === undefined) reportMissingPrimary(cluster, findings);
   else {
-    const offset = numberOf(primary, 'redis.master_repl_offset') ?? Number.NaN;
+    const offset = readNumber(primary, 'redis.master_repl_offset') ?? Number.NaN;
     const { ours, outsiders, missing } = onlineReplicas(cluster);
     listOutsiders(outsiders, findings);
     if (missing.length > 0) findings.faults.push(`Not replicating from ${primaryName(cluster)}: ${missing.join(', ')}`);
@@ -205,10 +205,10 @@ function assessMinReplicas(cluster: Cluster): Assessment {
   });
   // Redis only counts good replicas when it needs some.
   if (cluster.primary?.facts['redis.min-replicas-to-write'] === '0') return { ...findings, value: 'off', passText: '' };
-  const good = cluster.primary && numberOf(cluster.primary, 'redis.min_slaves_good_slaves');
+  const good = cluster.primary && readNumber(cluster.primary, 'redis.min_slaves_good_slaves');
   // Redis counts any replica as good, also one that can't take over.
   const maxLag =
-    (cluster.primary && numberOf(cluster.primary, 'redis.min-replicas-max-lag')) ?? MIN_REPLICAS_MAX_LAG_MAX;
+    (cluster.primary && readNumber(cluster.primary, 'redis.min-replicas-max-lag')) ?? MIN_REPLICAS_MAX_LAG_MAX;
   const ours = onlineReplicas(cluster).ours.filter(({ fields }) => Number(fields.get('lag')) <= maxLag).length;
   if (cluster.primary === undefined) reportMissingPrimary(cluster, findings);
   else if (good === undefined) findings.unknowns.push(`${primaryName(cluster)} did not report its replicas`);
@@ -245,9 +245,9 @@ function assessPersistence(cluster: Cluster): Assessment {
 function assessMemory(cluster: Cluster): Assessment {
   let highest = 0;
   const findings = assessEach(cluster.servers, 'redis', (status, found) => {
-    const used = numberOf(status, 'redis.used_memory');
-    const maxMemory = numberOf(status, 'redis.maxmemory');
-    const limit = maxMemory === 0 ? numberOf(status, 'redis.total_system_memory') : maxMemory;
+    const used = readNumber(status, 'redis.used_memory');
+    const maxMemory = readNumber(status, 'redis.maxmemory');
+    const limit = maxMemory === 0 ? readNumber(status, 'redis.total_system_memory') : maxMemory;
     if (used === undefined || limit === undefined || limit === 0) {
       found.unknowns.push(`${status.host.name} did not report its memory usage`);
       return;
@@ -354,7 +354,7 @@ const ASSESSMENTS: Record<string, Assess> = {
 
 /** One result per check, in the order of CHECKS. */
 export function assessRedis(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): CheckResult[] {
-  const cluster = clusterOf(site, answers);
+  const cluster = readCluster(site, answers);
   return assessChecks(CHECKS, ASSESSMENTS, cluster);
 }
 
@@ -363,7 +363,7 @@ function assessSettled(cluster: Cluster): Assessment {
   let youngest = Number.POSITIVE_INFINITY;
   const findings = assessEach(cluster.servers, 'sentinel', (status, found) => {
     const { name } = status.host;
-    const sinceMs = numberOf(status, 'sentinel.role-reported-time');
+    const sinceMs = readNumber(status, 'sentinel.role-reported-time');
     if (sinceMs === undefined) {
       found.unknowns.push(`Sentinel on ${name} did not report when it last saw a failover`);
       return;

@@ -1,6 +1,13 @@
-import { isNameOf } from '../../inventory/index.ts';
+import { matchesHost } from '../../inventory/index.ts';
 import type { HostAnswer } from '../contract/checks.ts';
-import { groupsOf, matchNodes, programsOf, statusOf, type Findings, type HostStatus } from '../shared/assess.ts';
+import {
+  parseGroups,
+  matchNodes,
+  definePrograms,
+  readStatus,
+  type Findings,
+  type HostStatus,
+} from '../shared/assess.ts';
 import type { Site } from '../shared/roles.ts';
 
 const PORTS = { redis: '6379', sentinel: '26379' };
@@ -16,24 +23,24 @@ export interface Cluster {
 }
 
 /** Combines the hosts' answers. */
-export function clusterOf(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): Cluster {
-  const servers = site.servers.map((host) => statusOf(host, answers));
+export function readCluster(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): Cluster {
+  const servers = site.servers.map((host) => readStatus(host, answers));
   const primaries = servers.filter((status) => status.facts['redis.role'] === 'master');
   return {
     servers,
-    proxies: site.proxies.map((host) => statusOf(host, answers)),
+    proxies: site.proxies.map((host) => readStatus(host, answers)),
     primaries,
     primary: primaries.length === 1 ? primaries[0] : undefined,
   };
 }
 
 /** The programs that a status script reports about. */
-export const { problemOf, assessEach } = programsOf({ redis: 'Redis', sentinel: 'Sentinel', proxy: 'HAProxy' });
+export const { findProblem, assessEach } = definePrograms({ redis: 'Redis', sentinel: 'Sentinel', proxy: 'HAProxy' });
 
 /** Adds why there is no single primary: a fault when every node responded, else unknown. */
 export function reportMissingPrimary(cluster: Cluster, findings: Findings): void {
   const problems = cluster.servers
-    .map((status) => problemOf(status, 'redis'))
+    .map((status) => findProblem(status, 'redis'))
     .filter((problem) => problem !== undefined);
   const names = cluster.primaries.map((status) => status.host.name).join(', ');
   if (cluster.primaries.length > 1) findings.faults.push(`Redis has several primaries: ${names}`);
@@ -47,7 +54,7 @@ export function reportMissingPrimary(cluster: Cluster, findings: Findings): void
 export function unknownRoles(cluster: Cluster): string[] {
   const reachable = cluster.servers.filter(({ error }) => error === '');
   return reachable.flatMap((status) => {
-    const problem = problemOf(status, 'redis');
+    const problem = findProblem(status, 'redis');
     if (problem !== undefined) return status.facts.redis === 'stopped' ? [] : [problem.text];
     const role = status.facts['redis.role'];
     return role === 'master' || role === 'slave' ? [] : [`${status.host.name} did not report its role`];
@@ -63,8 +70,8 @@ export interface Peer {
 }
 
 /** Parses `ip=10.0.0.124,port=6379,...`, separated by spaces. */
-export function peersOf(text: string): Peer[] {
-  return groupsOf(text).map((fields) => {
+export function parsePeers(text: string): Peer[] {
+  return parseGroups(text).map((fields) => {
     const address = fields.get('ip') ?? '';
     return { name: `${address}:${fields.get('port') ?? ''}`, address, fields };
   });
@@ -75,7 +82,7 @@ export function matchPeers(nodes: readonly HostStatus[], peers: readonly Peer[],
   return matchNodes(
     nodes,
     peers,
-    ({ host }, { address, fields }) => isNameOf(host, address) && fields.get('port') === PORTS[program],
+    ({ host }, { address, fields }) => matchesHost(host, address) && fields.get('port') === PORTS[program],
   );
 }
 

@@ -66,7 +66,7 @@ export function assessHosts(hosts: readonly HostStatus[], { check, passText, ass
     (a, b) => rank(a.finding) - rank(b.finding) || b.names.length - a.names.length,
   );
   const [worst] = sorted;
-  if (worst === undefined) return { check, answer: 'pass', value, text: passText(allOf(hosts)) };
+  if (worst === undefined) return { check, answer: 'pass', value, text: passText(nameAllHosts(hosts)) };
   const parts = sorted.slice(0, SHOWN_FINDINGS).map(({ finding: { text }, names }) => {
     // Such as the reason why a host is unreachable.
     const isComplete = names.every((name) => text.includes(name));
@@ -77,7 +77,7 @@ export function assessHosts(hosts: readonly HostStatus[], { check, passText, ass
 }
 
 /** "redis-01" or "all 52 hosts". */
-function allOf(hosts: readonly HostStatus[]): string {
+function nameAllHosts(hosts: readonly HostStatus[]): string {
   const [only] = hosts;
   return hosts.length === 1 && only !== undefined ? only.host.name : `all ${hosts.length} hosts`;
 }

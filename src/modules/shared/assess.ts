@@ -33,7 +33,7 @@ export interface Assessment extends Findings {
 }
 
 /** The host's latest answer. */
-export function statusOf(host: Host, answers: readonly HostAnswer[]): HostStatus {
+export function readStatus(host: Host, answers: readonly HostAnswer[]): HostStatus {
   const answer = answers.findLast((candidate) => candidate.host === host.name);
   if (answer === undefined) return { host, error: `${host.name} was not checked`, facts: {} };
   if (answer.outcome === 'ok') return { host, error: '', facts: answer.facts };
@@ -41,7 +41,7 @@ export function statusOf(host: Host, answers: readonly HostAnswer[]): HostStatus
 }
 
 /** Why hosts could not be checked, each reason once. */
-export function errorsOf(hosts: readonly HostStatus[]): string[] {
+export function listErrors(hosts: readonly HostStatus[]): string[] {
   return [...new Set(hosts.map(({ error }) => error).filter((error) => error !== ''))];
 }
 
@@ -56,7 +56,7 @@ export interface Problem {
 /** How to assess the programs that a status script queries; the fact with a program's key says whether it responds. */
 export interface Programs<Key extends string> {
   /** Why there are no facts about the program on this host; undefined when it responds. */
-  problemOf: (status: HostStatus, program: Key) => Problem | undefined;
+  findProblem: (status: HostStatus, program: Key) => Problem | undefined;
   /**
    * Assesses each host whose program responds: `assess` adds what it finds. For the other hosts it adds why the program
    * doesn't. `clean` counts the hosts without findings. `others` are hosts that must be reachable, too.
@@ -71,7 +71,7 @@ export interface Programs<Key extends string> {
 
 function problemOfProgram(status: HostStatus, key: string, what: string): Problem | undefined {
   const { name } = status.host;
-  if (status.error !== '') return { kind: 'unknowns', text: errorsOf([status]).join('') };
+  if (status.error !== '') return { kind: 'unknowns', text: listErrors([status]).join('') };
   switch (status.facts[key]) {
     case 'answers':
       return undefined;
@@ -91,12 +91,13 @@ function problemOfProgram(status: HostStatus, key: string, what: string): Proble
 }
 
 /** The functions for these programs; `names` has the name to show for each. */
-export function programsOf<Key extends string>(names: Readonly<Record<Key, string>>): Programs<Key> {
-  const problemOf: Programs<Key>['problemOf'] = (status, program) => problemOfProgram(status, program, names[program]);
+export function definePrograms<Key extends string>(names: Readonly<Record<Key, string>>): Programs<Key> {
+  const findProblem: Programs<Key>['findProblem'] = (status, program) =>
+    problemOfProgram(status, program, names[program]);
   return {
-    problemOf,
+    findProblem,
     assessEach(hosts, program, assess, others = []) {
-      const unknowns = errorsOf([...hosts, ...others]);
+      const unknowns = listErrors([...hosts, ...others]);
       const findings: ServiceFindings & { clean: number } = {
         faults: [],
         unknowns,
@@ -105,12 +106,12 @@ export function programsOf<Key extends string>(names: Readonly<Record<Key, strin
         clean: 0,
       };
       for (const status of hosts.filter(({ error }) => error === '')) {
-        const before = countOf(findings);
-        const problem = problemOf(status, program);
+        const before = countFindings(findings);
+        const problem = findProblem(status, program);
         if (problem === undefined) assess(status, findings);
         else findings[problem.kind].push(problem.text);
         if (problem?.isStopped === true) findings.stopped.push({ service: names[program], host: status.host.name });
-        if (countOf(findings) === before) findings.clean += 1;
+        if (countFindings(findings) === before) findings.clean += 1;
       }
       return findings;
     },
@@ -118,24 +119,25 @@ export function programsOf<Key extends string>(names: Readonly<Record<Key, strin
 }
 
 /** The number of findings of all kinds. */
-export function countOf({ faults, unknowns, warnings }: Findings): number {
+export function countFindings({ faults, unknowns, warnings }: Findings): number {
   return faults.length + unknowns.length + warnings.length;
 }
 
 /** A fact as a whole number; undefined when it is missing or anything else. */
-export function numberOf(status: HostStatus, key: string): number | undefined {
+export function readNumber(status: HostStatus, key: string): number | undefined {
   const text = status.facts[key];
   return text !== undefined && /^\d{1,15}$/.test(text) ? Number(text) : undefined;
 }
 
 /** A fact's key without its program: `role` for `redis.role`. */
-const nameOf = (key: string): string => key.slice(key.indexOf('.') + 1);
+const stripProgram = (key: string): string => key.slice(key.indexOf('.') + 1);
 
 /** Expects a fact to have this value; a missing one is unknown. */
 export function expectValue(status: HostStatus, key: string, wanted: string, findings: Findings): void {
   const value = status.facts[key];
-  if (value === undefined) findings.unknowns.push(`${status.host.name} did not report ${nameOf(key)}`);
-  else if (value !== wanted) findings.faults.push(`${status.host.name} has ${nameOf(key)} ${value}, not ${wanted}`);
+  if (value === undefined) findings.unknowns.push(`${status.host.name} did not report ${stripProgram(key)}`);
+  else if (value !== wanted)
+    findings.faults.push(`${status.host.name} has ${stripProgram(key)} ${value}, not ${wanted}`);
 }
 
 /** Expects a number within bounds (both included); a missing one is unknown. */
@@ -145,16 +147,16 @@ export function expectBetween(
   bounds: { least: number; most: number },
   findings: Findings,
 ): void {
-  const value = numberOf(status, key);
+  const value = readNumber(status, key);
   const { name } = status.host;
-  const fact = nameOf(key);
+  const fact = stripProgram(key);
   if (value === undefined) findings.unknowns.push(`${name} did not report ${fact}`);
   else if (value < bounds.least) findings.faults.push(`${name} has ${fact} ${value}, below ${bounds.least}`);
   else if (value > bounds.most) findings.faults.push(`${name} has ${fact} ${value}, above ${bounds.most}`);
 }
 
 /** Parses a fact made of `name=value,...` groups separated by spaces, such as a primary's list of replicas. */
-export function groupsOf(text: string): Map<string, string>[] {
+export function parseGroups(text: string): Map<string, string>[] {
   return text
     .split(' ')
     .filter((part) => part !== '')
@@ -184,7 +186,7 @@ export function listOutsiders(outsiders: readonly { name: string }[], findings: 
 }
 
 /** Parses a fact as JSON; undefined when it doesn't have this shape. */
-export function jsonOf<Shape>(text: string | undefined, shape: z.ZodType<Shape>): Shape | undefined {
+export function parseJsonFact<Shape>(text: string | undefined, shape: z.ZodType<Shape>): Shape | undefined {
   try {
     return shape.safeParse(JSON.parse(text ?? '')).data;
   } catch {
@@ -214,10 +216,10 @@ export function expectMounted(hosts: readonly HostStatus[], findings: Findings):
 
 /** Assesses whether the data's file systems are mounted and writable, and how full; `percent` is where it warns and fails. */
 export function assessDisk(servers: readonly HostStatus[], percent: { warn: number; most: number }): Assessment {
-  const findings: Findings = { faults: [], unknowns: errorsOf(servers), warnings: [] };
+  const findings: Findings = { faults: [], unknowns: listErrors(servers), warnings: [] };
   let highest = 0;
   for (const status of servers.filter(({ error }) => error === '')) {
-    const used = numberOf(status, 'disk.used');
+    const used = readNumber(status, 'disk.used');
     const { name } = status.host;
     if (status.facts['disk.read-only'] !== undefined) findings.faults.push(`The disk of ${name} is read-only`);
     else if (used === undefined) findings.unknowns.push(`${name} did not report its disk usage`);
@@ -234,7 +236,7 @@ export function assessDisk(servers: readonly HostStatus[], percent: { warn: numb
 }
 
 /** A fault counts even when another host doesn't answer. A missing answer is unknown and never passes. */
-export function resultOf(check: string, assessment: Assessment): CheckResult {
+export function toCheckResult(check: string, assessment: Assessment): CheckResult {
   const { faults, unknowns, warnings, stopped = [], outsiders = [], cause, value, passText } = assessment;
   const found = [...faults, ...unknowns, ...warnings];
   const answer = faults.length > 0 ? 'fail' : unknowns.length > 0 ? 'unknown' : warnings.length > 0 ? 'warn' : 'pass';
@@ -260,6 +262,6 @@ export function assessChecks<Args extends unknown[]>(
     const assess = assessments[id];
     if (assess === undefined)
       return { check: id, answer: 'unknown', value: '-', text: 'This check is not implemented' };
-    return resultOf(id, assess(...args));
+    return toCheckResult(id, assess(...args));
   });
 }

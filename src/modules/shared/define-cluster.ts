@@ -2,7 +2,7 @@ import type { Host } from '../../inventory/index.ts';
 import type { Module, Role } from '../contract/module.ts';
 import { defineModule, type Definition, type Tasks } from './define-module.ts';
 import { clusterInputs } from './inputs.ts';
-import { findProbeHost, listMembers, probeHostOf, type Site } from './roles.ts';
+import { findProbeHost, listMembers, findOrchestrator, type Site } from './roles.ts';
 import { checksStep, type ScriptTask, type Task } from './steps.ts';
 
 /** How a cluster loses a node and gets it back: in a planned failover, or killed in a drill. */
@@ -111,7 +111,7 @@ export function defineCluster<R extends string>(cluster: ClusterDefinition<R | '
     requires: ['base'],
     ...definition,
     hosts(site) {
-      const probeHost = node && (node.probeHost?.(site) ?? probeHostOf(site));
+      const probeHost = node && (node.probeHost?.(site) ?? findOrchestrator(site));
       const members = listMembers(cluster.roles, site);
       return probeHost === undefined ? members : [...members, probeHost];
     },

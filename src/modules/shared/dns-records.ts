@@ -14,7 +14,7 @@ export function s3Host({ domain }: Platform): string {
 }
 
 /** The DNS records of MinIO: one for each node, and `s3` for all of them. */
-export function recordsOf(nodes: readonly Host[], { domain }: Platform): DesiredRecord[] {
+export function listDnsRecords(nodes: readonly Host[], { domain }: Platform): DesiredRecord[] {
   const record = (name: string, hosts: readonly Host[]): DesiredRecord => {
     return { zone: domain, name, addresses: hosts.map(({ privateIp }) => privateIp).sort(), ttlSeconds: TTL_SECONDS };
   };
@@ -30,6 +30,6 @@ export function dnsRecordsStep(nodes: readonly Host[], platform: Platform): Hetz
     risk: 'safe',
     timeoutSeconds: NO_PROGRESS_SECONDS,
     title: 'Create the DNS records of MinIO',
-    work: [{ do: 'records', zone: platform.domain, records: recordsOf(nodes, platform) }],
+    work: [{ do: 'records', zone: platform.domain, records: listDnsRecords(nodes, platform) }],
   };
 }

@@ -8,7 +8,7 @@ export interface Manifest {
   objects: readonly KubernetesObject[];
 }
 
-export const namespaceOf = (name: string): KubernetesObject => ({
+export const buildNamespace = (name: string): KubernetesObject => ({
   apiVersion: 'v1',
   kind: 'Namespace',
   metadata: { name },

@@ -62,13 +62,13 @@ export function listMembers<R extends string>(roles: Readonly<Record<R, Role>>, 
 }
 
 /** The orchestrator, which runs write probes during a failover; undefined when the inventory has none. */
-export function probeHostOf(inventory: Inventory): Host | undefined {
+export function findOrchestrator(inventory: Inventory): Host | undefined {
   return select(inventory, { role: 'orchestrator' })[0];
 }
 
 /** The orchestrator. Throws ConfigError when the inventory has none. */
 export function findProbeHost(module: string, inventory: Inventory): Host {
-  const probeHost = probeHostOf(inventory);
+  const probeHost = findOrchestrator(inventory);
   if (probeHost !== undefined) return probeHost;
   throw new ConfigError(`The module ${module} needs 1 host with role orchestrator to run write probes (it has 0).`, {
     code: 'KEYBUZZ_ROLES_MISSING',

@@ -58,6 +58,6 @@ export interface Action {
 }
 
 /** The command that a button stands for. */
-export function commandOf({ id, value }: Pick<Action, 'id' | 'value'>): string {
+export function toCommand({ id, value }: Pick<Action, 'id' | 'value'>): string {
   return COMMANDS[id](value);
 }

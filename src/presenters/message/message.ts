@@ -1,4 +1,4 @@
-import { commandOf, type Action } from './actions.ts';
+import { toCommand, type Action } from './actions.ts';
 import type { Mark, Text } from './rich-text.ts';
 
 /** A fact with its label: "Primary" and "redis-02". */
@@ -54,9 +54,9 @@ export function messageFor(message: Message, mayUse: (command: string) => boolea
   const { actions = [], parts = [] } = message;
   return {
     ...message,
-    actions: actions.filter((action) => mayUse(commandOf(action))),
+    actions: actions.filter((action) => mayUse(toCommand(action))),
     parts: parts.map((part) =>
-      part.kind === 'row' && !mayUse(commandOf(part.action)) ? { kind: 'lines', lines: [part.text] } : part,
+      part.kind === 'row' && !mayUse(toCommand(part.action)) ? { kind: 'lines', lines: [part.text] } : part,
     ),
   };
 }

@@ -5,15 +5,15 @@ import { findModule } from '../../modules/index.ts';
 import { paragraph, type Message, type Part } from '../message/message.ts';
 import { bold, code, say, type Text } from '../message/rich-text.ts';
 import { newestOfRun } from './results.ts';
-import { wordsOf } from './words.ts';
+import { chooseWords } from './words.ts';
 
-function problemsOf(state: RunState) {
+function listProblems(state: RunState) {
   return groupChecks(newestOfRun(state).results).filter(({ answer }) => answer === 'fail' || answer === 'unknown');
 }
 
 /** What is wrong with the services that a run adopts; nothing for other runs. */
 export function adoptionFindings(state: RunState): Part[] {
-  const problems = state.plan.verb === 'adopt' ? problemsOf(state) : [];
+  const problems = state.plan.verb === 'adopt' ? listProblems(state) : [];
   if (problems.length === 0) return [];
   // A check lists its findings host by host: the first host's stand for the others.
   const lines = problems.flatMap(({ text }) => {
@@ -30,8 +30,8 @@ export function adoptionFindings(state: RunState): Part[] {
 /** How a successful `adopt` ended, and what to do next. */
 export function adoptionResult(state: RunState): Message {
   const { module } = state.plan;
-  const title = say`${bold(wordsOf(state).done)}: no service was changed`;
-  const problems = problemsOf(state);
+  const title = say`${bold(chooseWords(state).done)}: no service was changed`;
+  const problems = listProblems(state);
   if (problems.length === 0) return { mark: 'healthy', title };
   const repair = findModule(module)?.adoption?.repair;
   const next =

@@ -4,10 +4,10 @@ import { BOT_ITSELF } from '../../modules/contract/plan.ts';
 import { code, join, say, type Text } from '../message/rich-text.ts';
 
 /** Values by key; keys in the order of their first value. */
-function groupBy<T>(values: Iterable<T>, keyOf: (value: T) => string): Map<string, T[]> {
+function groupBy<T>(values: Iterable<T>, toKey: (value: T) => string): Map<string, T[]> {
   const groups = new Map<string, T[]>();
   for (const value of values) {
-    const key = keyOf(value);
+    const key = toKey(value);
     const group = groups.get(key);
     if (group === undefined) groups.set(key, [value]);
     else group.push(value);
@@ -46,7 +46,7 @@ const VERBS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   extension: { '': 'Create the extension' },
 };
 
-function verbOf({ kind, detail }: Change): string | undefined {
+function chooseVerb({ kind, detail }: Change): string | undefined {
   const verbs = VERBS[kind];
   const [first = ''] = detail.split(/[\s;,]/);
   // A directory that is kept or emptied isn't created.
@@ -74,11 +74,11 @@ function fileLines(verb: string, paths: readonly string[]): Text[] {
 
 /** One host's changes, a line for each verb, in the order in which they are made. */
 function linesOfHost(changes: readonly Change[]): Text[] {
-  const byVerb = groupBy(changes, (change) => verbOf(change) ?? `${change.kind} ${change.target}`);
+  const byVerb = groupBy(changes, (change) => chooseVerb(change) ?? `${change.kind} ${change.target}`);
   return [...byVerb].flatMap(([verb, those]): Text[] => {
     const [first] = those;
     if (first === undefined) return [];
-    if (verbOf(first) === undefined) return those.map(({ target, detail }) => say`${code(target)}: ${detail}`);
+    if (chooseVerb(first) === undefined) return those.map(({ target, detail }) => say`${code(target)}: ${detail}`);
     const targets = [...new Set(those.map(({ target }) => target))];
     return first.kind === 'file' ? fileLines(verb, targets) : [say`${verb} ${listed(targets)}`];
   });
@@ -97,7 +97,7 @@ export function groupChanges(changes: readonly Change[]): ChangeGroup[] {
   const byHost = groupBy(changes, ({ host }) => host);
   const alike = groupBy(byHost, ([, those]) =>
     // Without the details of what has a verb: the content of a file differs with the host's address.
-    JSON.stringify(those.map((change) => [change.kind, change.target, verbOf(change) ?? change.detail])),
+    JSON.stringify(those.map((change) => [change.kind, change.target, chooseVerb(change) ?? change.detail])),
   );
   return [...alike.values()].map((hosts) => {
     const [, those] = hosts[0] ?? ['', []];

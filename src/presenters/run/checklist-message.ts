@@ -1,6 +1,6 @@
 import type { Answer } from '../../modules/contract/checks.ts';
 import type { RunState } from '../../jobs/run/state.ts';
-import { blockedSentence, checklistOf, NOT_DEPLOYED } from './checklist.ts';
+import { blockedSentence, buildChecklist, NOT_DEPLOYED } from './checklist.ts';
 import { paragraph, type Message } from '../message/message.ts';
 import { bold, mark, say, type Mark, type Text } from '../message/rich-text.ts';
 
@@ -14,7 +14,7 @@ export const ANSWER_MARKS: Readonly<Record<Answer, Mark>> = {
 
 /** The platform's checklist of a `validate` run, section by section; undefined for other runs. */
 export function checklistMessage(state: RunState): Message | undefined {
-  const checklist = checklistOf(state);
+  const checklist = buildChecklist(state);
   if (checklist === undefined) return undefined;
   const { lines, passing, isComplete } = checklist;
   const sections = [...new Set(lines.map(({ section }) => section))].map((name): Text[] => {

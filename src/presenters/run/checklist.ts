@@ -3,9 +3,9 @@ import type { RunState, StepState } from '../../jobs/run/state.ts';
 import { isPassing, type Answer, type CheckResult } from '../../modules/contract/checks.ts';
 import { CHECKLIST_SECTIONS, type ChecklistLine as ModuleLine, type Module } from '../../modules/contract/module.ts';
 import { count, listNames } from '../../core/text.ts';
-import { dependentsOf } from '../../modules/contract/order.ts';
+import { listDependents } from '../../modules/contract/order.ts';
 import { MODULES } from '../../modules/index.ts';
-import { healthOf } from './health.ts';
+import { assessHealth } from './health.ts';
 
 /** One line of the platform's checklist, with its result. */
 export interface ChecklistLine {
@@ -44,7 +44,7 @@ interface Finding {
   at?: string | undefined;
 }
 
-function stepOf({ plan, steps }: RunState, module: string): StepState | undefined {
+function findStep({ plan, steps }: RunState, module: string): StepState | undefined {
   const stage = plan.stages?.find((one) => one.module === module);
   return steps.find(({ id }) => stage?.steps.includes(id));
 }
@@ -53,7 +53,7 @@ function stepOf({ plan, steps }: RunState, module: string): StepState | undefine
 function sumUp(module: Pick<Module, 'title' | 'checks'>, results: readonly CheckResult[], isNamed: boolean): string {
   const passed = results.filter(({ answer }) => isPassing(answer));
   const [bad, ...more] = results.filter(({ answer }) => !isPassing(answer));
-  const cause = more.length === 0 ? (bad?.text ?? '') : healthOf(module, { results, unreachable: [] }).cause;
+  const cause = more.length === 0 ? (bad?.text ?? '') : assessHealth(module, { results, unreachable: [] }).cause;
   const shown = passed.filter(({ answer }) => isNamed || answer === 'warn').map(({ text }) => text);
   const summary = isNamed ? [] : [`${passed.length} of ${count(results.length, 'check')} passed`];
   return [...summary, ...(cause === '' ? shown : [cause])].join('; ');
@@ -77,7 +77,7 @@ function findChecks(
 
 /** The result of a check that only the worker can do. */
 function findEvidence(state: RunState, check: string): Finding {
-  const step = stepOf(state, '');
+  const step = findStep(state, '');
   const result = step?.checks.find((one) => one.check === check);
   if (result === undefined) return { answer: 'unknown', evidence: 'not checked yet' };
   return { answer: result.answer, evidence: result.text, at: step?.endedAt };
@@ -85,21 +85,21 @@ function findEvidence(state: RunState, check: string): Finding {
 
 /** What one module contributes to a line; `unknown` when the run didn't check that module. */
 function findInModule(state: RunState, module: Module, { section, checks }: ModuleLine): Finding {
-  const step = stepOf(state, module.name);
+  const step = findStep(state, module.name);
   if (step === undefined) return { answer: 'unknown', evidence: 'not part of this version' };
   return section === 'failovers' ? findEvidence(state, `failover-${module.name}`) : findChecks(step, module, checks);
 }
 
 /** Modules with failed checks that others require. */
-function blockingOf(state: RunState): Blocking[] {
+function listBlocking(state: RunState): Blocking[] {
   const stages = (state.plan.stages ?? []).filter(({ module }) => module !== '');
   const graph = stages.map(({ module, requires }) => ({ name: module, requires }));
   return stages.flatMap(({ module, requiredChecks }) => {
-    const step = stepOf(state, module);
+    const step = findStep(state, module);
     if (step?.endedAt === undefined || step.isAbsent === true) return [];
     const answers = new Map(step.checks.map(({ check, answer }) => [check, answer]));
     const checks = requiredChecks.filter((check) => !isPassing(answers.get(check) ?? 'unknown'));
-    const blocks = dependentsOf(graph, module);
+    const blocks = listDependents(graph, module);
     return checks.length === 0 ? [] : [{ module, checks, blocks }];
   });
 }
@@ -127,7 +127,7 @@ function findLines(state: RunState, modules: readonly Module[]): FoundLine[] {
 }
 
 /** The checklist of a `validate` run so far; undefined for any other run. */
-export function checklistOf(state: RunState, modules: readonly Module[] = MODULES): Checklist | undefined {
+export function buildChecklist(state: RunState, modules: readonly Module[] = MODULES): Checklist | undefined {
   if (state.plan.verb !== 'validate' || state.plan.module !== '') return undefined;
   const lines = findLines(state, modules).map(({ section, title, found }): ChecklistLine => {
     const at = found.flatMap((one) => one.at ?? []).sort()[0];
@@ -140,7 +140,7 @@ export function checklistOf(state: RunState, modules: readonly Module[] = MODULE
     };
   });
   const passing = lines.filter(({ answer }) => isPassing(answer)).length;
-  return { lines, passing, isComplete: passing === lines.length, blocking: blockingOf(state) };
+  return { lines, passing, isComplete: passing === lines.length, blocking: listBlocking(state) };
 }
 
 /** "Can't deploy apps yet: k3s and postgresql are unhealthy."; empty when nothing is blocked. */

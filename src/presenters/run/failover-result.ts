@@ -4,7 +4,7 @@ import type { RunState } from '../../jobs/run/state.ts';
 import { formatDuration, listNames } from '../../core/text.ts';
 import type { Fact, Message } from '../message/message.ts';
 import { bold, say } from '../message/rich-text.ts';
-import { wordsOf } from './words.ts';
+import { chooseWords } from './words.ts';
 import { describePassed, newestOfRun } from './results.ts';
 
 /** What a module's write probe measures, and how people call it. */
@@ -15,16 +15,16 @@ const MEASURES: Readonly<Record<string, string>> = {
 };
 
 /** "1.1 s" of `1.08s`; a count as it is. */
-function valueOf({ check, answer, value }: CheckResult): string {
+function formatValue({ check, answer, value }: CheckResult): string {
   if (answer === 'unknown') return 'Unknown';
   if (check === 'two-primaries' && answer === 'pass') return 'Never';
   return value.endsWith('s') ? formatDuration(Number.parseFloat(value) * 1000) : value;
 }
 
 /** With the longest acceptable outage, which the write probe puts at the end of its text. */
-function factOf(result: CheckResult): Fact {
+function toFact(result: CheckResult): Fact {
   const [, target] = /target (\S+ s)$/.exec(result.text) ?? [];
-  const value = `${valueOf(result)}${target === undefined ? '' : ` (target ${target})`}`;
+  const value = `${formatValue(result)}${target === undefined ? '' : ` (target ${target})`}`;
   return { label: MEASURES[result.check] ?? result.check, value: [value] };
 }
 
@@ -35,7 +35,7 @@ function hostOfSwitch(state: RunState): string {
 }
 
 /** Where the test writes went through, by the facts of the write probe. */
-function endpointsOf({ steps }: RunState): string[] {
+function listEndpoints({ steps }: RunState): string[] {
   const facts = steps.flatMap(({ hosts }) => hosts.flatMap((host) => Object.keys(host.facts)));
   const names = facts.filter((fact) => fact.startsWith('outage-') && fact !== 'outage-seconds');
   return [...new Set(names)].map((fact) => fact.slice('outage-'.length));
@@ -49,22 +49,22 @@ export function measuredResult(state: RunState): Message | undefined {
   const outage = found.find(({ check }) => check === 'outage');
   if (outage === undefined) return undefined;
   const { results } = newestOfRun(state);
-  const facts = found.map(factOf);
+  const facts = found.map(toFact);
   if (results.length > 0) {
     facts.push({ label: 'Health now', value: [describePassed(results)] });
   }
-  const { done } = wordsOf(state);
+  const { done } = chooseWords(state);
   const { module, verb } = state.plan;
   const lost = found.find(({ check }) => check === 'lost-writes');
   const [from, to] = [hostOfSwitch(state), results.find(({ check }) => check === 'one-primary')?.value];
-  const endpoints = endpointsOf(state);
+  const endpoints = listEndpoints(state);
   const isDrill = verb === 'drill';
   const isSlow = outage.answer !== 'pass';
-  const without = `${valueOf(outage)} without writes`;
+  const without = `${formatValue(outage)} without writes`;
   const passedTitle = isDrill
     ? `Drill passed: ${module} survived the loss of ${from || 'a node'}`
     : `${done}${from === '' || to === undefined ? '' : `: ${from} → ${to}`}`;
-  const losses = lost?.answer === 'pass' ? 'none lost' : `${lost === undefined ? 'unknown' : valueOf(lost)} lost`;
+  const losses = lost?.answer === 'pass' ? 'none lost' : `${lost === undefined ? 'unknown' : formatValue(lost)} lost`;
   return {
     mark: isSlow || lost?.answer !== 'pass' ? 'degraded' : 'healthy',
     title: isSlow ? say`${bold(`${done}, but slowly`)}: ${without}` : [bold(passedTitle)],

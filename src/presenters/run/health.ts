@@ -46,16 +46,16 @@ function silentHosts(unreachable: readonly HostProblem[]): string[] {
 }
 
 /** The most likely cause of bad results: what explains others comes first. */
-function causeOf({ checks, title }: Checked, { results, unreachable }: Findings): string {
+function findCause({ checks, title }: Checked, { results, unreachable }: Findings): string {
   const silent = silentHosts(unreachable);
   if (silent.length > 0) return `${listNames(silent)} ${silent.length === 1 ? 'is' : 'are'} unreachable`;
   if (unreachable.length > 0) return `SSH login failed on ${listNames(unreachable.map(({ host }) => host))}`;
-  const specOf = (result: CheckResult): CheckSpec | undefined => checks.find(({ id }) => id === result.check);
+  const findSpec = (result: CheckResult): CheckSpec | undefined => checks.find(({ id }) => id === result.check);
   const problems = results.filter(({ answer }) => answer === 'fail' || answer === 'unknown');
   const known = problems.find(({ cause }) => cause !== undefined)?.cause;
   if (known !== undefined) return known;
   // The settings of an adopted module may always fail: they must not hide what is new.
-  const acute = problems.filter((result) => specOf(result)?.isSetting !== true);
+  const acute = problems.filter((result) => findSpec(result)?.isSetting !== true);
   const causes = acute.length > 0 ? acute : problems;
   const failed = causes.filter(({ answer }) => answer === 'fail');
   if (acute.length === 0 && failed.length > 1) return `${failed.length} settings are unsafe`;
@@ -63,7 +63,7 @@ function causeOf({ checks, title }: Checked, { results, unreachable }: Findings)
   const stopped = bad.flatMap((result) => result.stopped ?? []);
   if (stopped.length > 0) return stoppedSentence(title, stopped);
   const [first] = bad;
-  const shortage = bad.find((result) => specOf(result)?.isCause === true);
+  const shortage = bad.find((result) => findSpec(result)?.isCause === true);
   if (shortage !== undefined) return firstProblem(shortage.text);
   if (first === undefined) return '';
   // One reason that several checks give is the cause of them all.
@@ -72,11 +72,11 @@ function causeOf({ checks, title }: Checked, { results, unreachable }: Findings)
   const outage = findOutages(checks, bad)[0];
   if (outage !== undefined) return outage.text;
   if (bad.length > 1) return `${count(bad.length, 'check')} ${failed.length > 0 ? 'failed' : 'unknown'}`;
-  return first.answer === 'fail' ? (specOf(first)?.failure ?? first.text) : first.text;
+  return first.answer === 'fail' ? (findSpec(first)?.failure ?? first.text) : first.text;
 }
 
 /** A module's state by the results of its checks, and why. */
-export function healthOf(module: Checked, findings: Findings): Health {
+export function assessHealth(module: Checked, findings: Findings): Health {
   const { results, unreachable } = findings;
   const outages = findOutages(module.checks, results);
   const isDown = outages.some(({ answer }) => answer === 'fail');
@@ -84,5 +84,5 @@ export function healthOf(module: Checked, findings: Findings): Health {
   if (!isDown && (worst === 'pass' || worst === 'warn')) return { state: 'healthy', cause: '', isNodeDown: false };
   const isNodeDown = silentHosts(unreachable).length > 0 || results.some(({ stopped = [] }) => stopped.length > 0);
   const state = isDown ? 'down' : worst === 'fail' ? 'degraded' : 'unknown';
-  return { state, cause: causeOf(module, findings), isNodeDown };
+  return { state, cause: findCause(module, findings), isNodeDown };
 }

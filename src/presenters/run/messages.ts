@@ -16,7 +16,7 @@ import { enrolledMessage } from './host-keys.ts';
 import { paragraph, type Message, type Part } from '../message/message.ts';
 import { bold, code, join, person, say, time, type Text } from '../message/rich-text.ts';
 import { cleanupLines, hostProgress, stepDetail, whatIsDone, workMs } from './progress.ts';
-import { capitalise, subjectOf, tooFewApprovals, wordsOf } from './words.ts';
+import { capitalise, nameSubject, tooFewApprovals, chooseWords } from './words.ts';
 import { newestOfRun, worstOfRun } from './results.ts';
 
 /** "Requested by Olga · approved by Marc · `gomaz-zihos`". */
@@ -44,13 +44,13 @@ function cancelAction(state: RunState): Action[] {
     'Nothing new starts.',
     ...(cleanup.length === 0 || busy.length === 0 ? [] : [`Clean-up follows: ${cleanup.join(', ')}.`]),
   ].join(' ');
-  const confirm = { question: `Cancel ${wordsOf(state).noun}?`, text, yes: 'Cancel run' };
+  const confirm = { question: `Cancel ${chooseWords(state).noun}?`, text, yes: 'Cancel run' };
   return [{ id: 'cancel', value: state.runId, label: 'Cancel run', confirm }];
 }
 
 /** The run's message while it works or waits. */
 function workingMessage(state: RunState): Message {
-  const words = wordsOf(state);
+  const words = chooseWords(state);
   const common = { parts: [footer(state)], actions: cancelAction(state) };
   switch (state.status) {
     case 'waiting-approval':
@@ -114,7 +114,7 @@ const CHECKS_SHOWN = 3;
 
 /** What came of a run that did all of its steps. */
 function doneTitle(state: RunState): Pick<Message, 'mark' | 'title'> {
-  const words = wordsOf(state);
+  const words = chooseWords(state);
   const changes = state.steps.flatMap((step) => step.hosts.flatMap((host) => host.changes));
   const worst = worstOfRun(state);
   const isHealthy = worst === 'pass' || worst === 'warn';
@@ -127,7 +127,7 @@ function doneTitle(state: RunState): Pick<Message, 'mark' | 'title'> {
     const verdict = worst === 'fail' ? 'it is unhealthy' : 'its health is unknown';
     return { mark: 'degraded', title: withReason([bold(`${words.done}, but ${verdict}`)], unhealthyBecause(state)) };
   }
-  if (changes.length === 0) return { mark: 'healthy', title: [bold(`${subjectOf(state)} is up to date`)] };
+  if (changes.length === 0) return { mark: 'healthy', title: [bold(`${nameSubject(state)} is up to date`)] };
   return {
     mark: 'healthy',
     title: say`${bold(words.done)} in ${formatDuration(workMs(state))} · ${changeCount(changes)}`,
@@ -137,7 +137,7 @@ function doneTitle(state: RunState): Pick<Message, 'mark' | 'title'> {
 /** How a run ended, in one line, with what people must know about its hosts below it. */
 function endedMessage(state: RunState): Message {
   const { ending, approval, cancel, previewOnly, preview } = state;
-  const words = wordsOf(state);
+  const words = chooseWords(state);
   const noun = capitalise(words.noun);
   const { reason = '', fix = '' } = ending ?? {};
   const cleanup = cleanupLines(state);
@@ -184,7 +184,7 @@ function endedMessage(state: RunState): Message {
       if (state.plan.steps.some((step) => step.kind === 'enroll' && step.onlyNew)) return enrolledMessage(state);
       if (!previewOnly) return doneTitle(state);
       const changes = preview?.changes ?? [];
-      const title = changes.length === 0 ? `${subjectOf(state)} is up to date` : `Planned ${words.noun}`;
+      const title = changes.length === 0 ? `${nameSubject(state)} is up to date` : `Planned ${words.noun}`;
       return {
         mark: 'healthy',
         title: changes.length === 0 ? [bold(title)] : say`${bold(title)}: ${changeCount(changes)}`,
@@ -220,7 +220,7 @@ function afterRefusal(state: RunState): Action[] {
 /** The run's own message: where it stands, edited as it goes on. When it has ended it is one line without buttons. */
 export function runMessage(state: RunState): Message {
   if (state.status === 'paused') {
-    const title = [bold(`${capitalise(wordsOf(state).noun)} is paused`)];
+    const title = [bold(`${capitalise(chooseWords(state).noun)} is paused`)];
     return { mark: 'degraded', title: withReason(title, state.pause?.reason ?? ''), parts: [footer(state)] };
   }
   return state.status === 'ended' ? endedMessage(state) : workingMessage(state);
@@ -239,7 +239,7 @@ function hasBegun({ steps }: RunState, name: string): boolean {
 
 /** What becomes of the hosts' work, for people to decide: resume or abandon. */
 export function pausedMessage(state: RunState): Message {
-  const words = wordsOf(state);
+  const words = chooseWords(state);
   const { reason = '', fix = '' } = state.pause ?? {};
   const running = state.steps.find(({ status }) => status === 'running' || status === 'unknown' || status === 'failed');
   const during = running === undefined ? '' : ` during “${running.title}”`;

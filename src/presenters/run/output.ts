@@ -1,6 +1,6 @@
 import { parseLine, type ProtocolLine } from '../../ssh/protocol/lines.ts';
 
-function wordsOf(line: ProtocolLine): string {
+function describeLine(line: ProtocolLine): string {
   switch (line.kind) {
     case 'check':
       return `Check ${line.id}: ${line.answer}, ${line.text || line.value}`;
@@ -21,6 +21,6 @@ function wordsOf(line: ProtocolLine): string {
 export function readableOutput(output: string): string {
   return output
     .split('\n')
-    .map((line) => wordsOf(parseLine(line)))
+    .map((line) => describeLine(parseLine(line)))
     .join('\n');
 }

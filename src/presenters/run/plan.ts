@@ -10,23 +10,23 @@ import { conflictLines, hostKeyParts } from './host-keys.ts';
 import { paragraph, type Fact, type Message, type Part } from '../message/message.ts';
 import { bold, join, person, say, time, type Text } from '../message/rich-text.ts';
 import { describePassed } from './results.ts';
-import { capitalise, tooFewApprovals, wordsOf } from './words.ts';
+import { capitalise, tooFewApprovals, chooseWords } from './words.ts';
 
 /** A diff of at most this many lines is shown in the message; a longer one is attached as a file. */
 const INLINE_LINES_MAX = 20;
 
 /** The diffs of a plan as one text; empty without any. */
-export function diffOf({ preview }: Pick<RunState, 'preview'>): string {
+export function joinDiffs({ preview }: Pick<RunState, 'preview'>): string {
   return (preview?.diffs ?? []).map(({ host, text }) => `# ${host}\n${text.trimEnd()}\n`).join('\n');
 }
 
 /** Whether the diffs are so long that they belong in a file. */
 export function isDiffLong(state: Pick<RunState, 'preview'>): boolean {
-  return diffOf(state).split('\n').length > INLINE_LINES_MAX;
+  return joinDiffs(state).split('\n').length > INLINE_LINES_MAX;
 }
 
 /** "Disruptive: HAProxy reloads": the risk of what really changes, and what people notice. */
-export function riskOf({ plan, preview, gate }: RunState): string {
+export function describeRisk({ plan, preview, gate }: RunState): string {
   const changed = new Set(preview?.changes.map(({ step }) => step));
   const worst = plan.steps.filter(({ id, risk }) => changed.has(id) && riskAtLeast(risk, gate.risk));
   const effects = [...new Set(worst.flatMap(({ effect }) => effect ?? []))];
@@ -49,7 +49,7 @@ function changeParts(state: RunState): Part[] {
 /** What the run would change. A long diff is left out unless `withDiff`: whoever posts the message attaches it. */
 export function planMessage(state: RunState, withDiff = false): Message {
   const changes = state.preview?.changes ?? [];
-  const diff = diffOf(state);
+  const diff = joinDiffs(state);
   return {
     title: [bold(`Plan: ${changeCount(changes)}`)],
     notification: [`Plan for ${state.plan.title}: ${changeCount(changes)}`],
@@ -89,7 +89,7 @@ function answerActions(state: RunState, { isAlone, isSelfAllowed, needsCode }: A
   const value = `${runId} ${approval?.id ?? ''}`.trim();
   const yes = isAlone ? 'Apply' : 'Approve';
   const answer = { value, label: yes, style: 'primary' } as const;
-  const question = `${wordsOf(state).start} now?`;
+  const question = `${chooseWords(state).start} now?`;
   // Only a form can have fields, or say something else to the requester.
   const approve: Action =
     gate.risk === 'destructive' || needsCode || (isSelfAllowed && !isAlone)
@@ -110,7 +110,7 @@ function answerActions(state: RunState, { isAlone, isSelfAllowed, needsCode }: A
 /** Asks for an approval: a new message, since an edit notifies nobody. */
 export function approvalMessage(state: RunState, approvers: Approvers): Message {
   const { approval, person: requester, plan } = state;
-  const words = wordsOf(state);
+  const words = chooseWords(state);
   const changes = changeCount(approval?.changes ?? []);
   const given = approval?.given.map(({ person: who }): Text => [person(who)]) ?? [];
   const missing = (approval?.needed ?? 1) - given.length;
@@ -134,7 +134,7 @@ export function approvalMessage(state: RunState, approvers: Approvers): Message 
         kind: 'facts',
         facts: [
           { label: 'Changes', value: [changes.replace(/ changes?( on|$)/, '$1')] },
-          { label: 'Risk', value: [riskOf(state)] },
+          { label: 'Risk', value: [describeRisk(state)] },
           ...preflight(state),
           { label: 'Expires', value: [time(approval?.expiresAt ?? '')] },
         ],
@@ -182,7 +182,7 @@ export function reminderMessage(state: RunState, { mention }: Approvers): Messag
   const { expiresAt = '' } = state.approval ?? {};
   return {
     mark: 'needs-answer',
-    title: say`Reminder: ${wordsOf(state).noun} needs an answer by ${time(expiresAt)}`,
+    title: say`Reminder: ${chooseWords(state).noun} needs an answer by ${time(expiresAt)}`,
     to: mention,
   };
 }
@@ -190,7 +190,7 @@ export function reminderMessage(state: RunState, { mention }: Approvers): Messag
 /** What people confirm in the form behind Approve. `isUnreviewed`: it is the requester, and nobody else has approved. */
 export function confirmMessage(state: RunState, isUnreviewed: boolean): Message {
   const { plan, approval, gate } = state;
-  const question = `Nobody else has reviewed this. ${wordsOf(state).start} anyway?`;
+  const question = `Nobody else has reviewed this. ${chooseWords(state).start} anyway?`;
   const steps = gate.risk === 'destructive' ? plan.steps.filter(({ risk }) => risk === 'destructive') : [];
   const effects = [...new Set(steps.flatMap(({ effect }) => effect ?? []))];
   const lines = [

@@ -28,10 +28,10 @@ export function hostProgress(state: RunState): Map<string, HostProgress> {
       byHost.set(host, [...(byHost.get(host) ?? []), isOver && status === 'pending' ? 'ok' : status]);
     }
   }
-  return new Map([...byHost].map(([host, statuses]) => [host, progressOf(statuses)]));
+  return new Map([...byHost].map(([host, statuses]) => [host, summarizeProgress(statuses)]));
 }
 
-function progressOf(statuses: readonly HostState['status'][]): HostProgress {
+function summarizeProgress(statuses: readonly HostState['status'][]): HostProgress {
   for (const bad of ['unknown', 'failed', 'running'] as const) if (statuses.includes(bad)) return bad;
   if (statuses.every((status) => status === 'ok')) return 'done';
   return statuses.includes('ok') ? 'unfinished' : 'not started';

@@ -2,7 +2,7 @@ import { count } from '../../core/text.ts';
 import { gravestAnswer, measured, newestChecks, worstAnswer } from '../../jobs/run/results.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import { isPassing, type Answer, type CheckResult } from '../../modules/contract/checks.ts';
-import { checklistOf } from './checklist.ts';
+import { buildChecklist } from './checklist.ts';
 
 type RunSteps = Pick<RunState, 'plan' | 'steps'>;
 
@@ -20,7 +20,7 @@ export function describePassed(results: readonly CheckResult[]): string {
 /** The overall result: the worst of each module's newest answers, or of the checklist for `validate`. */
 export function worstOfRun(state: RunState): Answer {
   if (state.plan.verb === 'restart') return gravestAnswer(newestOfRun(state).results.map(({ answer }) => answer));
-  const checklist = checklistOf(state);
+  const checklist = buildChecklist(state);
   if (checklist !== undefined) return gravestAnswer(checklist.lines.map(({ answer }) => answer));
   return gravestAnswer(stepsByStage(state).map(worstAnswer));
 }

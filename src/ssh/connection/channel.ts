@@ -1,6 +1,6 @@
 import type { Readable } from 'node:stream';
 import type { Client, ClientChannel } from 'ssh2';
-import { fieldOf } from '../../core/errors.ts';
+import { readField } from '../../core/errors.ts';
 import { watchProcessPause } from '../../core/process-pause.ts';
 
 /**
@@ -73,7 +73,7 @@ export function runOnChannel(client: Client, request: ExecRequest): Promise<Exec
     openChannel(client, request, (error, channel) => {
       if (!channel) {
         // A refused channel has a numeric reason (RFC 4254 section 5.1), a broken connection does not.
-        const isRefused = typeof fieldOf(error, 'reason') === 'number';
+        const isRefused = typeof readField(error, 'reason') === 'number';
         finish(isRefused ? { kind: 'refused', cause: error } : { kind: 'cut' });
         return;
       }

@@ -4,9 +4,9 @@ import type { Client, ConnectConfig, ServerHostKeyAlgorithm } from 'ssh2';
 import { HostError } from '../../core/errors.ts';
 import { watchProcessPause } from '../../core/process-pause.ts';
 import {
-  fingerprintOf,
+  formatFingerprint,
   findKnownKeys,
-  keyTypeOf,
+  readKeyType,
   type HostKey,
   type KnownHosts,
   type KnownKeys,
@@ -76,7 +76,7 @@ function isPinned(key: Buffer, pinned: KnownKeys, attempt: Attempt): boolean {
   const shown = key.toString('base64');
   const isRevoked = pinned.revoked.some(({ keyBase64 }) => keyBase64 === shown);
   if (!isRevoked && pinned.accepted.some(({ keyBase64 }) => keyBase64 === shown)) return true;
-  attempt.refusedKey = { fingerprint: fingerprintOf(key), isRevoked };
+  attempt.refusedKey = { fingerprint: formatFingerprint(key), isRevoked };
   return false;
 }
 
@@ -105,9 +105,9 @@ export async function scanHostKey(
   } catch (error) {
     if (shown === undefined) throw error;
   }
-  const type = shown === undefined ? undefined : keyTypeOf(shown);
+  const type = shown === undefined ? undefined : readKeyType(shown);
   if (shown === undefined || type === undefined) throw timedOut(target);
-  return { type, keyBase64: shown.toString('base64'), fingerprint: fingerprintOf(shown) };
+  return { type, keyBase64: shown.toString('base64'), fingerprint: formatFingerprint(shown) };
 }
 
 async function open(target: SshTarget, config: Omit<ConnectConfig, 'privateKey'>, attempt: Attempt): Promise<Client> {

@@ -49,7 +49,7 @@ export async function execScript(pool: SshPool, target: SshTarget, request: Scri
   if (login.isOver || (end.kind !== 'exited' && end.kind !== 'signalled')) return end;
   // sshd decides on shell, forced command and password once per connection, so this one would never see the repair.
   pool.renew(target);
-  const lastLine = lastLineOf(login.stderr, redact) || lastLineOf(login.stdout, redact);
+  const lastLine = getLastLine(login.stderr, redact) || getLastLine(login.stdout, redact);
   return { kind: 'not-started', error: notStarted(target, lastLine) };
 }
 
@@ -62,7 +62,7 @@ export function isWorthRetrying(end: ScriptEnd, hasOutput: boolean): boolean {
   return end.wasPaused === true || (end.kind === 'cut' && !hasOutput);
 }
 
-function lastLineOf(output: Buffer, redact: Redact): string {
+function getLastLine(output: Buffer, redact: Redact): string {
   const text = redact(output.toString()).trim();
   return safeText(text.slice(text.lastIndexOf('\n') + 1).slice(-SHOWN_CHARACTERS_MAX));
 }

@@ -1,4 +1,4 @@
-import { ConfigError, HostError, type KeybuzzError, fieldOf, osCodeOf } from '../../core/errors.ts';
+import { ConfigError, HostError, type KeybuzzError, readField, getOsCode } from '../../core/errors.ts';
 import type { SshTarget } from '../protocol/target.ts';
 
 /** State of an attempt to connect, to explain ssh2's error. */
@@ -13,12 +13,12 @@ export interface Attempt {
 
 /** Turns the error of a failed attempt into a HostError, or a ConfigError if our SSH agent is at fault. */
 export function toHostError(target: SshTarget, attempt: Attempt, cause: unknown): KeybuzzError {
-  const level = fieldOf(cause, 'level');
+  const level = readField(cause, 'level');
   if (attempt.refusedKey) return keyMismatch(target, attempt.refusedKey);
   if (level === 'agent') return agentFailed(cause);
   if (level === 'client-authentication') return authRefused(target, cause);
   // A numeric code comes from an SSH disconnect message: sshd disconnected during authentication.
-  if (attempt.isHandshaken && typeof fieldOf(cause, 'code') === 'number') return authRefused(target, cause);
+  if (attempt.isHandshaken && typeof readField(cause, 'code') === 'number') return authRefused(target, cause);
   if (level === 'client-timeout') return timedOut(target, cause);
   return (level === 'handshake' ? noCommonAlgorithm(target, cause) : undefined) ?? unreachable(target, cause);
 }
@@ -95,7 +95,7 @@ const CAUSES = new Map([
 ]);
 
 function unreachable({ host, address, port }: SshTarget, cause?: unknown): HostError {
-  const why = osCodeOf(cause);
+  const why = getOsCode(cause);
   return new HostError(`${host} is unreachable${why === undefined ? '' : ` (${CAUSES.get(why) ?? why})`}.`, {
     code: 'KEYBUZZ_HOST_UNREACHABLE',
     fix: `Check that ${host} is on, and that sshd and the firewall accept connections to ${address}:${port}.`,

@@ -48,7 +48,7 @@ export interface SshPool {
   close(): Promise<void>;
 }
 
-function settingsOf(options: SshPoolOptions) {
+function withDefaults(options: SshPoolOptions) {
   return {
     connectTimeoutMs: options.connectTimeoutMs ?? 10_000,
     keepAliveMs: options.keepAliveMs ?? 5_000,
@@ -63,7 +63,7 @@ function settingsOf(options: SshPoolOptions) {
 }
 
 export function createSshPool(options: SshPoolOptions): SshPool {
-  const settings = settingsOf(options);
+  const settings = withDefaults(options);
   const connectionsByName = new Map<string, HostConnection>();
   // Includes retired ones that still have channels in use.
   const openConnections = new Set<HostConnection>();
@@ -72,7 +72,7 @@ export function createSshPool(options: SshPoolOptions): SshPool {
 
   const connectionTo = (target: SshTarget): HostConnection => {
     if (isClosed) throw poolClosed();
-    const name = nameOf(target);
+    const name = formatTarget(target);
     const current = connectionsByName.get(name);
     if (haveKeysChanged(target)) current?.retire();
     if (current && !current.isClosed) return current;
@@ -117,10 +117,10 @@ export function createSshPool(options: SshPoolOptions): SshPool {
       return openConnections.size;
     },
     drop(target) {
-      connectionsByName.get(nameOf(target))?.close();
+      connectionsByName.get(formatTarget(target))?.close();
     },
     renew(target) {
-      connectionsByName.get(nameOf(target))?.retire();
+      connectionsByName.get(formatTarget(target))?.retire();
     },
     async close() {
       isClosed = true;
@@ -136,13 +136,13 @@ function trackKeys(knownHosts: () => KnownHosts): (target: SshTarget) => boolean
   const seen = new Map<string, KnownHosts>();
   return (target) => {
     const now = knownHosts();
-    const before = seen.get(nameOf(target)) ?? now;
-    seen.set(nameOf(target), now);
+    const before = seen.get(formatTarget(target)) ?? now;
+    seen.set(formatTarget(target), now);
     return before !== now && !isDeepStrictEqual(findKnownKeys(before, target), findKnownKeys(now, target));
   };
 }
 
-function nameOf({ user, address, port, host }: SshTarget): string {
+function formatTarget({ user, address, port, host }: SshTarget): string {
   return `${user}@${address}:${port} ${host}`;
 }
 

@@ -73,7 +73,7 @@ export async function startDetached(pool: SshPool, target: SshTarget, request: S
   };
   const reply = await runWithRetry(pool, target, controlRequest);
   if (reply instanceof KeybuzzError) return problem('unknown', reply);
-  const result = startResultOf(reply, { target, redact: request.redact });
+  const result = parseStartReply(reply, { target, redact: request.redact });
   // The first try, whose answer was lost, may have started it.
   return result.kind === 'failed' && reply.isRetry ? { ...result, kind: 'unknown' } : result;
 }
@@ -83,7 +83,7 @@ interface StartContext {
   redact: Redact;
 }
 
-function startResultOf(reply: ControlReply, context: StartContext): StartResult {
+function parseStartReply(reply: ControlReply, context: StartContext): StartResult {
   const [word, ...rest] = reply.words ?? [];
   switch (word) {
     case 'started':
@@ -92,13 +92,13 @@ function startResultOf(reply: ControlReply, context: StartContext): StartResult 
     case 'fenced':
       return { kind: 'fenced', lock: rest[0] ?? '', newest: Number(rest[1]) };
     case 'refused':
-      return refusalOf(rest, context);
+      return parseRefusal(rest, context);
     default:
       return problem(reply.end.kind === 'not-started' ? 'failed' : 'unknown', errorOfEnd(reply.end, context.target));
   }
 }
 
-function refusalOf([code = '', ...words]: string[], { target, redact }: StartContext): StartResult {
+function parseRefusal([code = '', ...words]: string[], { target, redact }: StartContext): StartResult {
   const text = safeText(redact(words.join(' ')));
   if (code !== 'KEYBUZZ_HOST_DISK') {
     const reason = `${target.host} can't start the step: ${text}`;

@@ -4,7 +4,7 @@ import type { Redact } from '../../core/secret.ts';
 import type { SshPool } from '../connection/pool.ts';
 import type { ProtocolLine } from '../protocol/lines.ts';
 import { createOutputReader, OUTPUT_BYTES_MAX, type OutputReader } from '../protocol/output.ts';
-import { ABORTED, endingUnknown, resultOf, type Ending, type ScriptResult } from '../protocol/result.ts';
+import { ABORTED, endingUnknown, toScriptResult, type Ending, type ScriptResult } from '../protocol/result.ts';
 import type { RunKey, SshTarget } from '../protocol/target.ts';
 import { runControlScript } from './control-script.ts';
 import { errorOfEnd, endingOfAnswer, parseFollowAnswer, type FollowAnswer } from './exit-status.ts';
@@ -47,9 +47,9 @@ export async function followDetached(pool: SshPool, target: SshTarget, request: 
   const reader = createOutputReader(request);
   const readOffset = createReadOffset(reader, request.outputBytesMax ?? OUTPUT_BYTES_MAX);
   try {
-    return resultOf(await followToEnd(pool, target, { request, readOffset }), reader.end());
+    return toScriptResult(await followToEnd(pool, target, { request, readOffset }), reader.end());
   } catch (error) {
-    if (request.signal?.aborted) return resultOf(ABORTED, reader.end());
+    if (request.signal?.aborted) return toScriptResult(ABORTED, reader.end());
     throw error;
   }
 }

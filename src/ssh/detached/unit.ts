@@ -1,5 +1,5 @@
 import { quote } from '../protocol/quote.ts';
-import { directoryNameOf, unitNameOf, type Fence, type Inputs, type RunKey } from '../protocol/target.ts';
+import { formatDirectoryName, formatUnitName, type Fence, type Inputs, type RunKey } from '../protocol/target.ts';
 import { buildAssignments } from '../protocol/transport.ts';
 
 /** On the host, accessible only to root; one directory per piece of detached work. */
@@ -10,8 +10,8 @@ const HANDOVER_DIRECTORY = '/run/keybuzz';
 
 /** Shell variables for the control scripts. */
 export function buildKeyVariables(key: RunKey): string {
-  const directory = `${RUNS_DIRECTORY}/${directoryNameOf(key)}`;
-  return `DIR=${quote(directory)}\nUNIT=${quote(unitNameOf(key))}\n`;
+  const directory = `${RUNS_DIRECTORY}/${formatDirectoryName(key)}`;
+  return `DIR=${quote(directory)}\nUNIT=${quote(formatUnitName(key))}\n`;
 }
 
 /** Arguments for start.sh: `lock number lock number ...`. */
@@ -25,7 +25,7 @@ export function buildFenceArguments(fences: readonly Fence[]): string[] {
  * the result.
  */
 export function buildWork(key: RunKey, inputs: Inputs, hasSecrets: boolean, removals: readonly string[] = []): string {
-  const name = directoryNameOf(key);
+  const name = formatDirectoryName(key);
   const directory = `${RUNS_DIRECTORY}/${name}`;
   const secrets = `${HANDOVER_DIRECTORY}/${name}`;
   const takeSecrets = `

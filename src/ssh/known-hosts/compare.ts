@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import type { SshTarget } from '../protocol/target.ts';
-import { findKnownKeys, knownHostsOf, parseEntry, type HostKey, type KnownKeys } from './read.ts';
+import { findKnownKeys, indexKnownHosts, parseEntry, type HostKey, type KnownKeys } from './read.ts';
 
 /**
  * What a user's own known_hosts has for each name and address of a host. Nothing is trusted because of it, so damaged
@@ -9,7 +9,7 @@ import { findKnownKeys, knownHostsOf, parseEntry, type HostKey, type KnownKeys }
 export async function readUserKeys(file: string | undefined, target: SshTarget): Promise<KnownKeys[]> {
   const text = file === undefined ? '' : await readFile(file, 'utf8').catch(() => '');
   const entries = text.split('\n').map(parseEntry);
-  const known = knownHostsOf(entries.filter((entry) => typeof entry === 'object'));
+  const known = indexKnownHosts(entries.filter((entry) => typeof entry === 'object'));
   const { host, address, aliases = [], ...rest } = target;
   return [host, address, ...aliases].map((name) => findKnownKeys(known, { ...rest, host: name, address: name }));
 }

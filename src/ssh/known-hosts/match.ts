@@ -2,7 +2,7 @@ import { createHmac } from 'node:crypto';
 import type { SshTarget } from '../protocol/target.ts';
 
 /** The names under which OpenSSH records a host: `[name]:port` for ports other than 22. */
-export function ownNamesOf({ host, address, port }: SshTarget): string[] {
+export function listOwnNames({ host, address, port }: SshTarget): string[] {
   return [host, address].map((name) => (port === 22 ? name : `[${name}]:${port}`).toLowerCase());
 }
 
@@ -10,8 +10,8 @@ export function ownNamesOf({ host, address, port }: SshTarget): string[] {
  * The names under which a host is looked up, best first. The inventory name comes before the address, which may have
  * belonged to another host before; `[name]:port` comes before the plain name, as in OpenSSH.
  */
-export function namesOf(target: SshTarget): string[] {
-  return [...new Set([...ownNamesOf(target), ...ownNamesOf({ ...target, port: 22 })])];
+export function listNames(target: SshTarget): string[] {
+  return [...new Set([...listOwnNames(target), ...listOwnNames({ ...target, port: 22 })])];
 }
 
 /** True for `|1|salt|hash`. */

@@ -1,9 +1,9 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
-import { ConfigError, isMissing, osCodeOf } from '../../core/errors.ts';
+import { ConfigError, isMissing, getOsCode } from '../../core/errors.ts';
 import { visibleText } from '../../core/visible-text.ts';
 import type { SshTarget } from '../protocol/target.ts';
-import { hasWildcard, isHashed, matchingNames, namesOf } from './match.ts';
+import { hasWildcard, isHashed, matchingNames, listNames } from './match.ts';
 
 export interface HostKey {
   /** `ssh-ed25519`, `ssh-rsa`, `ecdsa-sha2-nistp256` ... */
@@ -39,14 +39,14 @@ export function loadKnownHosts(file: string): KnownHosts {
   try {
     return parseKnownHosts(readFileSync(file, 'utf8'), file);
   } catch (error) {
-    if (isMissing(error)) return knownHostsOf([]);
+    if (isMissing(error)) return indexKnownHosts([]);
     throw toConfigError(file, error);
   }
 }
 
 function toConfigError(file: string, cause: unknown): ConfigError {
   if (cause instanceof ConfigError) return cause;
-  return new ConfigError(`${file} can't be read (${osCodeOf(cause) ?? String(cause)}).`, {
+  return new ConfigError(`${file} can't be read (${getOsCode(cause) ?? String(cause)}).`, {
     code: 'KEYBUZZ_KNOWN_HOSTS_UNREADABLE',
     fix: 'Make it a file that the worker can read.',
     cause,
@@ -66,7 +66,7 @@ export interface KnownHostsFile {
  * stays in force, so that a typo doesn't cut off all hosts; the caller must alert people.
  */
 export function openKnownHosts(file: string): KnownHostsFile {
-  let known = knownHostsOf([]);
+  let known = indexKnownHosts([]);
   let loaded: string | undefined;
   function reload(): ConfigError | undefined {
     try {
@@ -91,7 +91,7 @@ export function openKnownHosts(file: string): KnownHostsFile {
 }
 
 /** Indexes the entries. */
-export function knownHostsOf(entries: readonly KnownHostEntry[]): KnownHosts {
+export function indexKnownHosts(entries: readonly KnownHostEntry[]): KnownHosts {
   const byName = new Map<string, KnownHostEntry[]>();
   for (const entry of entries) {
     for (const name of new Set(entry.names.map((each) => each.toLowerCase()))) {
@@ -117,7 +117,7 @@ export function parseKnownHosts(text: string, file = 'known_hosts'): KnownHosts 
     }
     if (entry) entries.push(entry);
   });
-  return knownHostsOf(entries);
+  return indexKnownHosts(entries);
 }
 
 /** The key types that we negotiate, and how many fields such a key has. */
@@ -149,7 +149,7 @@ export function parseEntry(written: string): KnownHostEntry | 'malformed' | unde
 
 function parseKey(type: string, keyBase64: string): HostKey | 'malformed' | undefined {
   const key = Buffer.from(keyBase64, 'base64');
-  if (keyTypeOf(key) !== type) return 'malformed';
+  if (readKeyType(key) !== type) return 'malformed';
   if (!KEY_FIELDS.has(type)) return undefined;
   // Keys are compared as text: with characters missing or added, a revoked one would never match.
   const isIntact = countFields(key) === KEY_FIELDS.get(type) && key.toString('base64') === keyBase64;
@@ -165,7 +165,7 @@ function countFields(key: Buffer): number | undefined {
 }
 
 /** Reads the type from the key itself (RFC 4253 section 6.6); undefined if it is not a key. */
-export function keyTypeOf(key: Buffer): string | undefined {
+export function readKeyType(key: Buffer): string | undefined {
   if (key.length < 4) return undefined;
   const length = key.readUInt32BE(0);
   if (length === 0 || length > 64 || key.length < 4 + length) return undefined;
@@ -186,12 +186,12 @@ function entriesFor(known: KnownHosts, names: readonly string[]): (KnownHostEntr
  * its worse names, unless it has a wildcard.
  */
 export function findKnownKeys(known: KnownHosts, target: SshTarget): KnownKeys {
-  const names = namesOf(target);
+  const names = listNames(target);
   const found = entriesFor(known, names);
   const pins = found.filter(({ isRevoked }) => !isRevoked);
   const exact = pins.filter((pin) => !pin.names.some(hasWildcard));
   const best = Math.min(...exact.map(({ name }) => names.indexOf(name)));
-  const aliases = (target.aliases ?? []).flatMap((alias) => namesOf({ ...target, host: alias, address: alias }));
+  const aliases = (target.aliases ?? []).flatMap((alias) => listNames({ ...target, host: alias, address: alias }));
   return {
     accepted: pins.filter(({ name }) => names.indexOf(name) <= best).map(({ key }) => key),
     revoked: [...found, ...entriesFor(known, aliases)].filter(({ isRevoked }) => isRevoked).map(({ key }) => key),
@@ -199,6 +199,6 @@ export function findKnownKeys(known: KnownHosts, target: SshTarget): KnownKeys {
 }
 
 /** In the format of `ssh-keygen -l`: `SHA256:` and unpadded base64. */
-export function fingerprintOf(key: Buffer): string {
+export function formatFingerprint(key: Buffer): string {
   return `SHA256:${createHash('sha256').update(key).digest('base64').replace(/=+$/, '')}`;
 }

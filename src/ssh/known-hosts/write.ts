@@ -3,9 +3,9 @@ import { mkdir, open, readFile, rename, rmdir, stat, unlink } from 'node:fs/prom
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import PQueue from 'p-queue';
-import { BusyError, isMissing, osCodeOf } from '../../core/errors.ts';
+import { BusyError, isMissing, getOsCode } from '../../core/errors.ts';
 import type { SshTarget } from '../protocol/target.ts';
-import { hasWildcard, isNegated, matches, matchingNames, namesOf, ownNamesOf } from './match.ts';
+import { hasWildcard, isNegated, matches, matchingNames, listNames, listOwnNames } from './match.ts';
 import { parseEntry, type HostKey } from './read.ts';
 
 const LOCK_WAIT_MS = 5_000;
@@ -37,8 +37,8 @@ async function writeLocked(file: string, target: SshTarget, key: HostKey): Promi
 }
 
 function withOnlyKey(text: string, target: SshTarget, key: HostKey): string {
-  const names = namesOf(target);
-  const missing = new Set(ownNamesOf(target));
+  const names = listNames(target);
+  const missing = new Set(listOwnNames(target));
   const lines = text.split('\n').flatMap((line) => {
     const entry = parseEntry(line);
     if (typeof entry !== 'object' || entry.isRevoked) return [line];
@@ -88,7 +88,7 @@ async function lock(path: string): Promise<() => Promise<void>> {
       await mkdir(path);
       return () => rmdir(path);
     } catch (error) {
-      if (osCodeOf(error) !== 'EEXIST') throw error;
+      if (getOsCode(error) !== 'EEXIST') throw error;
     }
     const age = await stat(path).then(
       (found) => Date.now() - found.mtimeMs,

@@ -119,7 +119,7 @@ export function createLineReader(): LineReader {
       return undefined;
     }
     const quota = text.startsWith('::') ? quotas.other : quotas.log;
-    const line = parseLine(quota.isFull ? text : copyOf(text));
+    const line = parseLine(quota.isFull ? text : copyString(text));
     // A change's diff ends at the next `::` line; other log text in between does not end it.
     if (line.kind === 'change') change = line;
     else if (line.kind !== 'log') change = undefined;
@@ -152,7 +152,7 @@ function createQuota(linesMax: number): Quota {
 }
 
 /** A substring keeps its whole parent string in memory; a copy does not. */
-function copyOf(text: string): string {
+function copyString(text: string): string {
   return Buffer.from(text).toString();
 }
 
@@ -160,5 +160,5 @@ const DIFF_CUT = '[more lines omitted]';
 
 function addDiff(diff: string[], line: string, quota: Quota): void {
   if (diff.at(-1) === DIFF_CUT) return;
-  diff.push(diff.length < DIFF_LINES_MAX && quota.add(line) ? copyOf(line) : DIFF_CUT);
+  diff.push(diff.length < DIFF_LINES_MAX && quota.add(line) ? copyString(line) : DIFF_CUT);
 }

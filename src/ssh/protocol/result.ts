@@ -92,7 +92,7 @@ export const ABORTED: Ending = endingUnknown({
 });
 
 /** Combines ending and output. The facts `reason` and `fix` of a failed script override those of its exit code. */
-export function resultOf(ending: Ending, output: ReadOutput): ScriptResult {
+export function toScriptResult(ending: Ending, output: ReadOutput): ScriptResult {
   const result: ScriptResult = {
     outcome: ending.outcome,
     exitCode: ending.exitCode,
@@ -103,6 +103,6 @@ export function resultOf(ending: Ending, output: ReadOutput): ScriptResult {
   };
   if (ending.outcome !== 'failed') return result;
   const facts = output.lines.filter((line) => line.kind === 'fact');
-  const factOf = (key: string): string => facts.findLast((fact) => fact.key === key)?.value ?? '';
-  return { ...result, reason: factOf('reason') || result.reason, fix: factOf('fix') || result.fix };
+  const findFact = (key: string): string => facts.findLast((fact) => fact.key === key)?.value ?? '';
+  return { ...result, reason: findFact('reason') || result.reason, fix: findFact('fix') || result.fix };
 }

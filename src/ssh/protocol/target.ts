@@ -40,15 +40,15 @@ export const Fence = z.object({
 export type Fence = z.infer<typeof Fence>;
 
 /** Name of the work's directory on the host. Dots separate the parts: none can contain one, so the name is unique. */
-export function directoryNameOf(key: RunKey): string {
+export function formatDirectoryName(key: RunKey): string {
   const parsed = RunKey.safeParse(key);
   if (!parsed.success) throw defect(`The run key ${JSON.stringify(key)} is invalid.`);
   return `${key.run}.${key.step}.${key.attempt}`;
 }
 
 /** Name of the work's systemd unit. */
-export function unitNameOf(key: RunKey): string {
-  return `keybuzz-${directoryNameOf(key)}.service`;
+export function formatUnitName(key: RunKey): string {
+  return `keybuzz-${formatDirectoryName(key)}.service`;
 }
 
 /** Throws DefectError unless the script ends with {@link LAST_LINE} and its hash is correct. */

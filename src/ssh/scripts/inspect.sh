@@ -3,7 +3,7 @@
 # Arguments: `look` changes nothing; `forbid` makes sure that work which has not started never will (state `refused`).
 
 # The state of work with a result. If it was killed by a shutdown of the host, that is `rebooted`, as without a result.
-state_of_result() {
+read_result_state() {
   local service code system
   read -r service code _ system _ <"$DIR/result"
   if [ "$service" = refused ]; then
@@ -19,7 +19,7 @@ main() {
   local state problem=''
   [ "$1" != forbid ] || forbid_unless_started || { answer "$problem"; return; }
   state=$(look)
-  [ "$state" != "done" ] || state=$(state_of_result)
+  [ "$state" != "done" ] || state=$(read_result_state)
   answer "$state"
 }
 

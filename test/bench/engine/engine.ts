@@ -1,7 +1,7 @@
 import { Redis } from 'ioredis';
 import { startRedis } from '../../helpers/redis.ts';
 import type { Bench } from '../bench.ts';
-import { measureInTurn, ratiosOf, samplesOf, spreadOf, type Figure } from '../stats.ts';
+import { measureInTurn, computeRatios, getSamples, computeSpread, type Figure } from '../stats.ts';
 import { openBareQueue } from './bare.ts';
 import { openNoopEngine } from './noop.ts';
 
@@ -12,7 +12,7 @@ const STEPS = 100;
 const RATIO_MAX = 3;
 
 /** Commands that Redis carried out so far, those inside scripts included. */
-async function commandsOf(redis: Redis): Promise<number> {
+async function countCommands(redis: Redis): Promise<number> {
   const [, count] = /total_commands_processed:(\d+)/.exec(await redis.info('stats')) ?? [];
   return Number(count);
 }
@@ -32,9 +32,9 @@ export const bench: Bench = {
     const asking = new Redis({ host: '127.0.0.1', port: redis.port });
     const counts = new Map<string, number[]>();
     const perStep = async (name: string, work: () => Promise<number>) => {
-      const before = await commandsOf(asking);
+      const before = await countCommands(asking);
       const tookMs = await work();
-      counts.set(name, [...(counts.get(name) ?? []), ((await commandsOf(asking)) - before) / STEPS]);
+      counts.set(name, [...(counts.get(name) ?? []), ((await countCommands(asking)) - before) / STEPS]);
       return tookMs / STEPS;
     };
     try {
@@ -47,17 +47,17 @@ export const bench: Bench = {
         ],
         rounds,
       );
-      const [job, checks, script] = (['bare', 'checks', 'script'] as const).map((name) => samplesOf(measured, name));
-      const ratio = (taken: readonly number[] = []) => spreadOf(ratiosOf(taken, job ?? []));
+      const [job, checks, script] = (['bare', 'checks', 'script'] as const).map((name) => getSamples(measured, name));
+      const ratio = (taken: readonly number[] = []) => computeSpread(computeRatios(taken, job ?? []));
       const figures: Figure[] = [
-        { what: 'a BullMQ job', unit: 'ms', ...spreadOf(job ?? []) },
-        { what: 'a step without hosts', unit: 'ms', ...spreadOf(checks ?? []) },
-        { what: 'a step with an instant script', unit: 'ms', ...spreadOf(script ?? []) },
+        { what: 'a BullMQ job', unit: 'ms', ...computeSpread(job ?? []) },
+        { what: 'a step without hosts', unit: 'ms', ...computeSpread(checks ?? []) },
+        { what: 'a step with an instant script', unit: 'ms', ...computeSpread(script ?? []) },
         { what: 'a step without hosts / a job', unit: 'x', target: RATIO_MAX, ...ratio(checks) },
         { what: 'a step with a script / a job', unit: 'x', target: RATIO_MAX, ...ratio(script) },
-        { what: 'Redis commands: a job', unit: '', ...spreadOf(counts.get('bare') ?? []) },
-        { what: 'Redis commands: a step without hosts', unit: '', ...spreadOf(counts.get('checks') ?? []) },
-        { what: 'Redis commands: a step with a script', unit: '', ...spreadOf(counts.get('script') ?? []) },
+        { what: 'Redis commands: a job', unit: '', ...computeSpread(counts.get('bare') ?? []) },
+        { what: 'Redis commands: a step without hosts', unit: '', ...computeSpread(counts.get('checks') ?? []) },
+        { what: 'Redis commands: a step with a script', unit: '', ...computeSpread(counts.get('script') ?? []) },
       ];
       return figures;
     } finally {

@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
-import { markerOf } from '../../../sandbox/fleet/ssh/shell.ts';
+import { findMarker } from '../../../sandbox/fleet/ssh/shell.ts';
 import { parseRedisUrl } from '../../../src/config/redis-url.ts';
-import { hashOf, sha256 } from '../../../src/core/hash.ts';
+import { hashJson, sha256 } from '../../../src/core/hash.ts';
 import { DEFAULT_PLATFORM } from '../../../src/inventory/index.ts';
 import { openBase, openEngine } from '../../../src/jobs/engine.ts';
 import type { Engine } from '../../../src/jobs/index.ts';
@@ -25,7 +25,7 @@ function emptyPool(answerMs: number): SshPool {
   return {
     async exec(_target, { stdin, onData }) {
       if (answerMs > 0) await delay(answerMs);
-      onData(Buffer.from(markerOf(stdin)));
+      onData(Buffer.from(findMarker(stdin)));
       return { kind: 'exited', code: 0 };
     },
     execThrough: () => Promise.resolve({ kind: 'cut' }),
@@ -50,7 +50,7 @@ const noop: Module = {
   assess: () => [],
 };
 
-function stepOf(kind: NoopKind, index: number): Step {
+function buildStep(kind: NoopKind, index: number): Step {
   const shared = { id: `step-${index}`, title: `Do nothing ${index}`, risk: 'none' as const };
   if (kind === 'checks') return { ...shared, kind, must: [], deadlineSeconds: 0 };
   return {
@@ -66,8 +66,8 @@ function stepOf(kind: NoopKind, index: number): Step {
   };
 }
 
-function planOf(kind: NoopKind, steps: number): Plan {
-  const all = Array.from({ length: steps }, (_, index) => stepOf(kind, index));
+function buildPlan(kind: NoopKind, steps: number): Plan {
+  const all = Array.from({ length: steps }, (_, index) => buildStep(kind, index));
   return { title: 'status noop', verb: 'status', module: 'noop', steps: all, locks: [] };
 }
 
@@ -146,11 +146,11 @@ export function openNoopEngine(
   const stops = Array.from({ length: workers }, (_, index) => openWorker(index));
 
   async function start(kind: NoopKind, steps: number): Promise<string> {
-    const plan = planOf(kind, steps);
+    const plan = buildPlan(kind, steps);
     const { state } = await engine.startRun({
       command: plan.title,
       plan,
-      planHash: hashOf(plan),
+      planHash: hashJson(plan),
       gate: { approvals: 0, risk: 'none', expiresAfterSeconds: 60 },
       person: { id: 'bench', name: 'Bench' },
       origin: { via: 'terminal', channel: '' },

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Movable } from '../../fleet/operator.ts';
 import type { Bench, BenchContext } from '../bench.ts';
-import { spreadOf, type Figure } from '../stats.ts';
+import { computeSpread, type Figure } from '../stats.ts';
 import { DRILL_ENGINES, type DrillEngine, type TunedEngine } from './engines.ts';
 import { drill, killByHand, setUp, untilReady, type Cost } from './kill.ts';
 import { readJournals, splitOutage } from './phases.ts';
@@ -20,9 +20,9 @@ const SLOWER_SECONDS_MAX = 1;
 const MAY_LOSE = ['redis'];
 
 const total = (costs: readonly Cost[], key: 'acknowledged' | 'lost' | 'lostByAll') =>
-  spreadOf([costs.reduce((sum, cost) => sum + cost[key], 0)]);
+  computeSpread([costs.reduce((sum, cost) => sum + cost[key], 0)]);
 
-function figuresOf(who: string, costs: readonly Cost[], canLose: boolean): Figure[] {
+function computeFigures(who: string, costs: readonly Cost[], canLose: boolean): Figure[] {
   const isAway = costs.filter(({ isBack }) => !isBack).length;
   return [
     { what: `${who}: acknowledged writes`, unit: '', ...total(costs, 'acknowledged') },
@@ -33,7 +33,7 @@ function figuresOf(who: string, costs: readonly Cost[], canLose: boolean): Figur
       target: 0,
       ...total(costs, 'lostByAll'),
     },
-    { what: `${who}: nodes that did not rejoin`, unit: '', target: 0, ...spreadOf([isAway]) },
+    { what: `${who}: nodes that did not rejoin`, unit: '', target: 0, ...computeSpread([isAway]) },
   ];
 }
 
@@ -41,7 +41,7 @@ function phaseFigures(samples: readonly Sample[]): Figure[] {
   return Object.keys(samples[0]?.phases ?? {}).map((phase) => ({
     what: `drill: ${phase}`,
     unit: 's',
-    ...spreadOf(samples.flatMap(({ phases }) => phases?.[phase] ?? [])),
+    ...computeSpread(samples.flatMap(({ phases }) => phases?.[phase] ?? [])),
   }));
 }
 
@@ -76,8 +76,8 @@ async function measure(engine: Engine, context: BenchContext): Promise<{ ours: S
         const cost = await sample(real, engine, kill, round / rounds);
         found[name].push(cost);
         const { host, outageSeconds, lost, acknowledged } = cost;
-        const lostOf = `${lost} of ${acknowledged} lost`;
-        context.progress(`round ${round + 1} of ${rounds}, ${name}: ${host}, ${outageSeconds} s, ${lostOf}`);
+        const loss = `${lost} of ${acknowledged} lost`;
+        context.progress(`round ${round + 1} of ${rounds}, ${name}: ${host}, ${outageSeconds} s, ${loss}`);
       }
     }
     return found;
@@ -87,12 +87,12 @@ async function measure(engine: Engine, context: BenchContext): Promise<{ ours: S
 }
 
 /** `drill` by the bot beside the same node killed by hand, on real hosts: what both cost those who write. */
-const benchOf = (engine: Engine): Bench => ({
+const defineBench = (engine: Engine): Bench => ({
   name: `drills-${engine.name}`,
   hosts: engine.hosts,
   async run(context) {
     const { ours, bare } = await measure(engine, context);
-    const [byBot, byHand] = [ours, bare].map((costs) => spreadOf(costs.map((cost) => cost.outageSeconds)));
+    const [byBot, byHand] = [ours, bare].map((costs) => computeSpread(costs.map((cost) => cost.outageSeconds)));
     if (byBot === undefined || byHand === undefined) throw new Error('Nothing was measured.');
     const target = 'targetSeconds' in engine ? engine.targetSeconds : byHand.max + SLOWER_SECONDS_MAX;
     const canLose = MAY_LOSE.includes(engine.name);
@@ -100,11 +100,11 @@ const benchOf = (engine: Engine): Bench => ({
       { what: 'drill: outage', unit: 's', ...byBot, target },
       ...phaseFigures(ours),
       { what: 'by hand: outage', unit: 's', ...byHand },
-      ...figuresOf('drill', ours, canLose),
-      ...figuresOf('by hand', bare, canLose),
+      ...computeFigures('drill', ours, canLose),
+      ...computeFigures('by hand', bare, canLose),
     ];
   },
 });
 
 /** One bench for each service that has a drill: `drills-redis` and so on. */
-export const DRILL_BENCHES: readonly Bench[] = DRILL_ENGINES.map(benchOf);
+export const DRILL_BENCHES: readonly Bench[] = DRILL_ENGINES.map(defineBench);

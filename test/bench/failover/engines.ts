@@ -55,8 +55,8 @@ const REDIS: TunedEngine = {
   secrets: REDIS_SECRETS,
   unit: 'redis-server.service',
   open: () => openMovable(redis.HOSTS),
-  nextHost: (real) => redis.masterOf(real),
-  servesWithout: async (real, without) => ![without, 'none'].includes(await redis.masterOf(real)),
+  nextHost: (real) => redis.findRedisPrimary(real),
+  servesWithout: async (real, without) => ![without, 'none'].includes(await redis.findRedisPrimary(real)),
   async isMember(real, host) {
     const info = await real.askRedis(host, '127.0.0.1', 'info replication');
     return info.includes('role:slave') && info.includes('master_link_status:up');
@@ -84,10 +84,10 @@ const POSTGRESQL_RAFT: TunedEngine = {
   secrets: postgresql.CANARIES,
   unit: 'patroni.service',
   open: () => postgresql.openPostgresql(),
-  nextHost: (real) => postgresql.leaderOf(real),
-  servesWithout: async (real, without) => (await postgresql.leaderOf(real)) !== without,
+  nextHost: (real) => postgresql.findPrimary(real),
+  servesWithout: async (real, without) => (await postgresql.findPrimary(real)) !== without,
   async isMember(real, host) {
-    return (await postgresql.streamingFrom(real, await postgresql.leaderOf(real))).split(',').includes(host);
+    return (await postgresql.streamingFrom(real, await postgresql.findPrimary(real))).split(',').includes(host);
   },
   servers: Object.keys(postgresql.SERVERS),
   targetSeconds: 19,
@@ -99,7 +99,7 @@ const POSTGRESQL_RAFT: TunedEngine = {
   },
   // The timeline. It also rises when a primary demotes itself and is elected again.
   async epoch(real) {
-    const leader = await postgresql.leaderOf(real);
+    const leader = await postgresql.findPrimary(real);
     const file = await postgresql.askServer(real, leader, 'select pg_walfile_name(pg_current_wal_lsn())');
     return parseInt(file.slice(0, 8), 16);
   },
@@ -113,7 +113,7 @@ const POSTGRESQL_ETCD: TunedEngine = {
 
 /** The leader of a queue that always exists. A failover takes this node. */
 async function queueLeader(real: Movable, from: string): Promise<string> {
-  return (await rabbitmq.leadersOf(real, from)).get('keybuzz.dead-letters') ?? 'none';
+  return (await rabbitmq.readLeaders(real, from)).get('keybuzz.dead-letters') ?? 'none';
 }
 
 const RABBITMQ: DrillEngine = {
@@ -127,24 +127,24 @@ const RABBITMQ: DrillEngine = {
   nextHost: (real) => queueLeader(real, 'queue-01'),
   async servesWithout(real, without) {
     const other = rabbitmq.servers.find((host) => host !== without) ?? '';
-    if ((await rabbitmq.runningOf(real, other)).includes(without)) return false;
+    if ((await rabbitmq.listRunning(real, other)).includes(without)) return false;
     return ![without, 'none'].includes(await queueLeader(real, other));
   },
   async isMember(real, host) {
-    return (await rabbitmq.runningOf(real, host)).length === rabbitmq.servers.length;
+    return (await rabbitmq.listRunning(real, host)).length === rabbitmq.servers.length;
   },
 };
 
 /** The other members have formed a cluster without it, so writes continue. */
 async function goesOnWithout(real: Movable, without: string): Promise<boolean> {
-  const sizes = await mariadb.statusOf(real, 'wsrep_cluster_size');
+  const sizes = await mariadb.readStatus(real, 'wsrep_cluster_size');
   return mariadb.servers.every((host, at) => host === without || sizes[at] === '2');
 }
 
 /** Every member sees all others and is synced. */
 async function isGaleraWhole(real: Movable): Promise<boolean> {
   const [sizes, states] = await Promise.all(
-    ['wsrep_cluster_size', 'wsrep_local_state'].map((name) => mariadb.statusOf(real, name)),
+    ['wsrep_cluster_size', 'wsrep_local_state'].map((name) => mariadb.readStatus(real, name)),
   );
   return sizes?.every((size) => size === '3') === true && states?.every((state) => state === '4') === true;
 }
@@ -157,7 +157,7 @@ const MARIADB: TunedEngine = {
   hosts: [...mariadb.servers, mariadb.PROBE_HOST],
   secrets: mariadb.CANARIES,
   open: () => mariadb.openMariadb(),
-  nextHost: (real) => mariadb.chosenOf(real),
+  nextHost: (real) => mariadb.findChosen(real),
   servesWithout: goesOnWithout,
   isMember: (real) => isGaleraWhole(real),
   servers: mariadb.servers,
@@ -166,14 +166,14 @@ const MARIADB: TunedEngine = {
   // Every node accepts writes, so none is promoted.
   phaseEnds: { detection: /suspecting node/, election: /New COMPONENT: primary = yes/ },
   // Rises when a node is dropped, and again when it rejoins.
-  epoch: async (real) => Math.max(...(await mariadb.statusOf(real, 'wsrep_cluster_conf_id')).map(Number)),
+  epoch: async (real) => Math.max(...(await mariadb.readStatus(real, 'wsrep_cluster_conf_id')).map(Number)),
 };
 
 const writerBehind = (real: Movable, proxy: proxysql.Proxy): Promise<string> =>
   proxysql.ask(real, proxy, 'select @@wsrep_node_address');
 
 /** The member that both proxies route to. Throws if they differ. */
-async function writerOf(real: Movable): Promise<string> {
+async function findWriter(real: Movable): Promise<string> {
   const [one, other] = await Promise.all(proxysql.proxies.map((proxy) => writerBehind(real, proxy)));
   if (one !== other) throw new Error(`The proxies lead to ${one ?? 'nobody'} and ${other ?? 'nobody'}.`);
   return mariadb.servers.find((host) => mariadb.SERVERS[host] === one) ?? 'none';
@@ -187,9 +187,9 @@ const PROXYSQL: DrillEngine = {
   hosts: proxysql.HOSTS,
   secrets: { ...proxysql.CANARIES, ...mariadb.CANARIES },
   open: () => proxysql.openProxysql(),
-  nextHost: (real) => writerOf(real),
+  nextHost: (real) => findWriter(real),
   async servesWithout(real, without) {
-    return (await goesOnWithout(real, without)) && ![without, 'none'].includes(await writerOf(real));
+    return (await goesOnWithout(real, without)) && ![without, 'none'].includes(await findWriter(real));
   },
   isMember: (real) => isGaleraWhole(real),
   async drillExtras(real) {
@@ -203,7 +203,7 @@ const PROXYSQL: DrillEngine = {
 };
 
 /** By node: whether all of its drives are healthy, according to the first node. */
-async function drivesOf(real: Movable): Promise<Map<string, boolean>> {
+async function readDrives(real: Movable): Promise<Map<string, boolean>> {
   const code = await minio.s3(real, 'minio-01', '/minio/admin/v3/info');
   if (code !== '200') throw new Error(`minio-01 answers ${code}.`);
   const info = JSON.parse(await minio.on(real, 'minio-01', 'cat /tmp/s3-answer')) as {
@@ -228,12 +228,12 @@ const MINIO: DrillEngine = {
   repair: 'deploy minio',
   nextHost: () => Promise.resolve(minio.servers.at(-1) ?? 'none'),
   async servesWithout(real, without) {
-    if ((await drivesOf(real)).get(without) !== false) return false;
+    if ((await readDrives(real)).get(without) !== false) return false;
     const others = minio.servers.filter((host) => host !== without);
     const codes = await Promise.all(others.map((host) => minio.s3(real, host, '/minio/health/cluster')));
     return codes.every((code) => code === '200');
   },
-  isMember: async (real, host) => (await drivesOf(real)).get(host) === true,
+  isMember: async (real, host) => (await readDrives(real)).get(host) === true,
 };
 
 export const TUNED_ENGINES: readonly TunedEngine[] = [REDIS, POSTGRESQL_RAFT, POSTGRESQL_ETCD, MARIADB];

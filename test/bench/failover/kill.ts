@@ -3,17 +3,17 @@ import { loadInventory } from '../../../src/inventory/index.ts';
 import { notPassing } from '../../../src/jobs/steps/checks.ts';
 import type { ChecksStep, ScriptStep, Step } from '../../../src/modules/contract/plan.ts';
 import { findModule } from '../../../src/modules/index.ts';
-import { outcomeOf } from '../../helpers/slack/runs.ts';
+import { describeOutcome } from '../../helpers/slack/runs.ts';
 import type { DrillEngine } from './engines.ts';
 import { until } from '../../fleet/host/process.ts';
-import { answersOf, command, measureMove, type Movable } from '../../fleet/operator.ts';
+import { runStatus, command, measureMove, type Movable } from '../../fleet/operator.ts';
 import { runScript, type Ran } from '../../fleet/run-script.ts';
 import { planSteps } from '../../modules/operations.ts';
 
 const INVENTORY = join(import.meta.dirname, '../../../inventory/servers.tsv');
 
 /** Limit for each phase: until the others serve, until the killed node is back, until the next drill can start, ms. */
-const PATIENCE_MS = 600_000;
+const TIMEOUT_MS = 600_000;
 
 /** What the write probe of `drill` measured. */
 interface Writes {
@@ -32,7 +32,7 @@ export interface Cost extends Writes {
   isBack: boolean;
 }
 
-function stepOf(engine: DrillEngine, id: string): Step {
+function findStep(engine: DrillEngine, id: string): Step {
   const module = findModule(engine.module);
   const steps = module && planSteps(module, 'drill', loadInventory(INVENTORY));
   const step = steps?.find((one) => one.id === id);
@@ -42,7 +42,7 @@ function stepOf(engine: DrillEngine, id: string): Step {
 
 /** Runs a step of the drill's write probe directly, without a worker. */
 async function runProbe(real: Movable, engine: DrillEngine, id: 'probe-start' | 'probe-stop'): Promise<Ran> {
-  const { script, work } = stepOf(engine, id) as ScriptStep;
+  const { script, work } = findStep(engine, id) as ScriptStep;
   const { host = '', inputs = {} } = work[0] ?? {};
   const address = real.fleet.hosts.find(({ name }) => name === host)?.address ?? '';
   const ran = await runScript(real.fleet, { address, script, inputs, secrets: engine.secrets }, 'apply');
@@ -50,17 +50,17 @@ async function runProbe(real: Movable, engine: DrillEngine, id: 'probe-start' | 
   return ran;
 }
 
-function writesOf(facts: Record<string, string>): Writes {
-  const numberOf = (key: string): number => {
+function readWrites(facts: Record<string, string>): Writes {
+  const readNumber = (key: string): number => {
     const value = Number(facts[key]);
     if (!Number.isFinite(value)) throw new Error(`The write probe reported no ${key}: ${JSON.stringify(facts)}`);
     return value;
   };
   return {
-    outageSeconds: numberOf('outage-seconds'),
-    acknowledged: numberOf('acknowledged'),
-    lost: numberOf('lost'),
-    lostByAll: numberOf('lost-by-all'),
+    outageSeconds: readNumber('outage-seconds'),
+    acknowledged: readNumber('acknowledged'),
+    lost: readNumber('lost'),
+    lostByAll: readNumber('lost-by-all'),
   };
 }
 
@@ -68,16 +68,16 @@ function writesOf(facts: Record<string, string>): Writes {
 export async function measureWrites(real: Movable, engine: DrillEngine, action: () => Promise<void>): Promise<Writes> {
   await runProbe(real, engine, 'probe-start');
   await action();
-  return writesOf((await runProbe(real, engine, 'probe-stop')).facts);
+  return readWrites((await runProbe(real, engine, 'probe-stop')).facts);
 }
 
 /** Polls a service until the condition is true. During a failover it may not answer at all. */
 async function untilTrue(what: string, ask: () => Promise<boolean>): Promise<void> {
-  await until(what, PATIENCE_MS, async () => (await ask().catch(() => false)) || undefined, 100);
+  await until(what, TIMEOUT_MS, async () => (await ask().catch(() => false)) || undefined, 100);
 }
 
 async function succeed(real: Movable, text: string): Promise<void> {
-  const outcome = outcomeOf(await command(real, text));
+  const outcome = describeOutcome(await command(real, text));
   if (!outcome.startsWith('ok')) throw new Error(`${text}: ${outcome}`);
 }
 
@@ -88,9 +88,9 @@ export async function setUp(real: Movable, engine: DrillEngine): Promise<void> {
 
 /** Waits until all preflight checks of a drill pass. */
 export async function untilReady(real: Movable, engine: DrillEngine): Promise<void> {
-  const { must } = stepOf(engine, 'before') as ChecksStep;
-  const passes = async () => notPassing(await answersOf(real, engine.module), must).length === 0;
-  await until(`${engine.name} ready for a drill`, PATIENCE_MS, async () => (await passes()) || undefined, 1_000);
+  const { must } = findStep(engine, 'before') as ChecksStep;
+  const passes = async () => notPassing(await runStatus(real, engine.module), must).length === 0;
+  await until(`${engine.name} ready for a drill`, TIMEOUT_MS, async () => (await passes()) || undefined, 1_000);
 }
 
 /** Runs `drill` from Slack, with approval. Throws if it fails or kills another node than expected. */
@@ -102,7 +102,7 @@ export async function drill(real: Movable, engine: DrillEngine): Promise<Cost> {
   if (!outcome.startsWith('ok')) throw new Error(`drill ${engine.module}: ${outcome}`);
   const [after] = await real.starts([host], engine.unit);
   if (before === after) throw new Error(`The drill did not kill ${engine.unit} on ${host}.`);
-  return { ...writesOf(facts), host, isBack };
+  return { ...readWrites(facts), host, isBack };
 }
 
 /**

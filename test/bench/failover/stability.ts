@@ -1,6 +1,6 @@
 import type { Movable } from '../../fleet/operator.ts';
 import type { Bench } from '../bench.ts';
-import { spreadOf, type Figure } from '../stats.ts';
+import { computeSpread, type Figure } from '../stats.ts';
 import { attachVolumes, DISTURBANCES, pause } from './disturbances.ts';
 import { TUNED_ENGINES, type TunedEngine } from './engines.ts';
 import { measureWrites, setUp, untilReady } from './kill.ts';
@@ -24,13 +24,13 @@ async function stallPrimary(real: Movable, engine: TunedEngine): Promise<Figure[
   const seen = await observe(real, engine, () => pause(real.fleet, primary, seconds * 1000));
   const what = `stall of ${seconds} s`;
   return [
-    { what: `${what}: missed failovers`, unit: '', target: 0, ...spreadOf([seen.failovers > 0 ? 0 : 1]) },
-    { what: `${what}: outage`, unit: 's', ...spreadOf([seen.outageSeconds]) },
-    { what: `${what}: lost although replicated`, unit: '', target: 0, ...spreadOf([seen.lostByAll]) },
+    { what: `${what}: missed failovers`, unit: '', target: 0, ...computeSpread([seen.failovers > 0 ? 0 : 1]) },
+    { what: `${what}: outage`, unit: 's', ...computeSpread([seen.outageSeconds]) },
+    { what: `${what}: lost although replicated`, unit: '', target: 0, ...computeSpread([seen.lostByAll]) },
   ];
 }
 
-const benchOf = (engine: TunedEngine): Bench => ({
+const defineBench = (engine: TunedEngine): Bench => ({
   name: `stability-${engine.name}`,
   hosts: engine.hosts,
   async run({ isFull, rounds, directory, progress }) {
@@ -46,16 +46,16 @@ const benchOf = (engine: TunedEngine): Bench => ({
         const seen = await observe(real, engine, () => disturb(real.fleet, engine.servers, ms));
         progress(JSON.stringify(seen));
         figures.push(
-          { what: `${name}: false failovers`, unit: '', target: 0, ...spreadOf([seen.failovers]) },
-          { what: `${name}: longest wait for a write`, unit: 's', ...spreadOf([seen.outageSeconds]) },
+          { what: `${name}: false failovers`, unit: '', target: 0, ...computeSpread([seen.failovers]) },
+          { what: `${name}: longest wait for a write`, unit: 's', ...computeSpread([seen.outageSeconds]) },
         );
         acknowledged += seen.acknowledged;
         lost += seen.lost;
       }
       return [
         ...figures,
-        { what: 'acknowledged writes', unit: '', ...spreadOf([acknowledged]) },
-        { what: 'lost writes', unit: '', target: 0, ...spreadOf([lost]) },
+        { what: 'acknowledged writes', unit: '', ...computeSpread([acknowledged]) },
+        { what: 'lost writes', unit: '', target: 0, ...computeSpread([lost]) },
         ...(await stallPrimary(real, engine)),
       ];
     } finally {
@@ -65,4 +65,4 @@ const benchOf = (engine: TunedEngine): Bench => ({
 });
 
 /** Each disturbs a healthy cluster for an hour and counts false failovers: `stability-redis` and so on. */
-export const STABILITY_BENCHES: readonly Bench[] = TUNED_ENGINES.map(benchOf);
+export const STABILITY_BENCHES: readonly Bench[] = TUNED_ENGINES.map(defineBench);

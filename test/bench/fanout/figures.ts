@@ -1,8 +1,8 @@
-import { ratiosOf, samplesOf, spreadOf, type Figure } from '../stats.ts';
+import { computeRatios, getSamples, computeSpread, type Figure } from '../stats.ts';
 
 /** A line for each tool: what it took, ms. */
 export function timeFigures(phase: string, samples: ReadonlyMap<string, number[]>): Figure[] {
-  return [...samples].map(([name, took]) => ({ what: `${phase}: ${name}`, unit: 'ms', ...spreadOf(took) }));
+  return [...samples].map(([name, took]) => ({ what: `${phase}: ${name}`, unit: 'ms', ...computeSpread(took) }));
 }
 
 /** A line for the first of the two in relation to the second, paired by rounds. */
@@ -12,7 +12,7 @@ export function ratioFigure(
   [ours, theirs]: readonly [string, string],
   target?: number,
 ): Figure {
-  const ratios = ratiosOf(samplesOf(samples, ours), samplesOf(samples, theirs));
+  const ratios = computeRatios(getSamples(samples, ours), getSamples(samples, theirs));
   const aim = target === undefined ? {} : { target };
-  return { what: `${phase}: ${ours} / ${theirs}`, unit: 'x', ...spreadOf(ratios), ...aim };
+  return { what: `${phase}: ${ours} / ${theirs}`, unit: 'x', ...computeSpread(ratios), ...aim };
 }

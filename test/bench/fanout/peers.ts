@@ -27,7 +27,7 @@ export async function installPeers(): Promise<void> {
 export interface Peer {
   name: string;
   /** argv for a job; `control`: the path of open master connections, `%h` in it. */
-  argvOf: (job: Job, control: string | undefined) => string[];
+  buildArgv: (job: Job, control: string | undefined) => string[];
 }
 
 /** How a peer reaches hosts over open master connections at `control`, or without any. */
@@ -75,7 +75,7 @@ export async function openPeers(
   return [
     {
       name: 'ansible',
-      argvOf: (job, control) => [
+      buildArgv: (job, control) => [
         ...ansible(control),
         'ansible',
         'all',
@@ -91,7 +91,7 @@ export async function openPeers(
     },
     {
       name: 'parallel-ssh',
-      argvOf: (job, control) => [
+      buildArgv: (job, control) => [
         'parallel-ssh',
         '-h',
         list,
@@ -110,7 +110,7 @@ export async function openPeers(
     },
     {
       name: 'clush',
-      argvOf: (job, control) => [
+      buildArgv: (job, control) => [
         'env',
         `HOME=${home}`,
         'clush',
@@ -150,7 +150,7 @@ function sshOptions(settings: FleetSettings, sharing: readonly string[]): string
 
 /** Runs a peer once over all hosts. Throws when not every host answered. */
 export async function runPeer(peer: Peer, job: Job, at: { count: number; control: string | undefined }): Promise<void> {
-  const { exitCode, stdout, stderr } = await run(peer.argvOf(job, at.control), {
+  const { exitCode, stdout, stderr } = await run(peer.buildArgv(job, at.control), {
     input: job.stdin,
     timeoutMs: 180_000,
   });

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { until } from '../../fleet/host/process.ts';
 import type { Bench } from '../bench.ts';
-import { percentileOf, spreadOf, type Figure } from '../stats.ts';
+import { computePercentile, computeSpread, type Figure } from '../stats.ts';
 import type { Seen } from './books.ts';
 import { planOfWork } from './module.ts';
 import { openStage, type Stage } from './stage.ts';
@@ -83,7 +83,7 @@ async function drain(stage: Stage, ended: readonly Ended[]): Promise<number> {
 }
 
 /** From each run's end in its log to the first message that says so, ms. */
-function lagsOf(ended: readonly Ended[], seen: Partial<Record<string, Seen>>): number[] {
+function computeLags(ended: readonly Ended[], seen: Partial<Record<string, Seen>>): number[] {
   return ended.map(({ runId, endedAtMs }) => (seen[runId]?.endAtMs ?? Infinity) - endedAtMs);
 }
 
@@ -106,25 +106,25 @@ export const bench: Bench = {
       const together = await endTogether(stage, isFull ? 120 : 15);
       const lackingTogether = await drain(stage, together);
       const { runs, calls, refused, editsPerMinuteMax } = await books(stage);
-      const [lags, lagsTogether] = [lagsOf(spread, runs), lagsOf(together, runs)];
+      const [lags, lagsTogether] = [computeLags(spread, runs), computeLags(together, runs)];
       const notOk = [...spread, ...together].filter(({ ending }) => ending !== 'ok').length;
       const tooMuch = Object.values(refused).reduce((sum, count) => sum + count, 0);
       const figures: Figure[] = [
-        { what: 'runs, one after the other', unit: '', ...spreadOf([spread.length]) },
-        { what: 'failed runs', unit: '', target: 0, ...spreadOf([notOk]) },
-        { what: 'runs with missing messages', unit: '', target: 0, ...spreadOf([lacking + lackingTogether]) },
-        { what: 'calls over the rate limit', unit: '', target: 0, ...spreadOf([tooMuch]) },
-        { what: 'most edits in a minute', unit: '', target: 50, ...spreadOf([editsPerMinuteMax]) },
-        { what: 'edits in total', unit: '', ...spreadOf([calls['chat.update'] ?? 0]) },
-        { what: 'posts in total', unit: '', ...spreadOf([calls['chat.postMessage'] ?? 0]) },
-        { what: 'from the end of a run to its message', unit: 'ms', ...spreadOf(lags) },
+        { what: 'runs, one after the other', unit: '', ...computeSpread([spread.length]) },
+        { what: 'failed runs', unit: '', target: 0, ...computeSpread([notOk]) },
+        { what: 'runs with missing messages', unit: '', target: 0, ...computeSpread([lacking + lackingTogether]) },
+        { what: 'calls over the rate limit', unit: '', target: 0, ...computeSpread([tooMuch]) },
+        { what: 'most edits in a minute', unit: '', target: 50, ...computeSpread([editsPerMinuteMax]) },
+        { what: 'edits in total', unit: '', ...computeSpread([calls['chat.update'] ?? 0]) },
+        { what: 'posts in total', unit: '', ...computeSpread([calls['chat.postMessage'] ?? 0]) },
+        { what: 'from the end of a run to its message', unit: 'ms', ...computeSpread(lags) },
         {
           what: 'the slowest',
           unit: 'ms',
           target: SHOWN_TARGET_MS,
-          ...spreadOf([percentileOf(lags, 1)]),
+          ...computeSpread([computePercentile(lags, 1)]),
         },
-        { what: 'the same if all runs end at once', unit: 'ms', ...spreadOf(lagsTogether) },
+        { what: 'the same if all runs end at once', unit: 'ms', ...computeSpread(lagsTogether) },
       ];
       return figures;
     } finally {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { generateSshKey } from '../../../sandbox/ssh-key.ts';
 import { parseRedisUrl } from '../../../src/config/redis-url.ts';
-import { hashOf } from '../../../src/core/hash.ts';
+import { hashJson } from '../../../src/core/hash.ts';
 import { openEngine, type Engine } from '../../../src/jobs/index.ts';
 import type { Plan } from '../../../src/modules/contract/plan.ts';
 import { POLICY } from '../../helpers/deployment.ts';
@@ -37,13 +37,13 @@ export interface StageOptions {
   directory: string;
 }
 
-function addressOf(index: number): string {
+function computeAddress(index: number): string {
   return `127.90.${Math.floor(index / 250)}.${(index % 250) + 1}`;
 }
 
 function writeInventory(directory: string, count: number): { hosts: string[]; addresses: string[] } {
   const hosts = Array.from({ length: count }, (_, index) => `load-${String(index + 1).padStart(4, '0')}`);
-  const addresses = hosts.map((_, index) => addressOf(index));
+  const addresses = hosts.map((_, index) => computeAddress(index));
   const rows = hosts.map((name, index) =>
     ['load', '', name, addresses[index], `${name}.keybuzz.test`, 'root', 'load', 'load', 'load', '', 'oui', ''].join(
       '\t',
@@ -145,7 +145,7 @@ export async function openStage({ hosts: count, workers, bot, directory }: Stage
       const { state } = await engine.startRun({
         command: plan.title,
         plan,
-        planHash: hashOf(plan),
+        planHash: hashJson(plan),
         gate: { approvals: 0, risk: 'disruptive', expiresAfterSeconds: 3600 },
         person: { id: 'olga', name: 'Olga Operator', slack: 'U0OPERATOR' },
         origin: { via: 'slack', channel: 'C0OPS' },

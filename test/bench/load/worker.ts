@@ -1,6 +1,6 @@
 import { loadWorkerConfig } from '../../../src/config/index.ts';
 import { createRedact } from '../../../src/core/secret.ts';
-import { sshPortOf } from '../../../src/inventory/index.ts';
+import { getSshPort } from '../../../src/inventory/index.ts';
 import { startWorker } from '../../../src/jobs/start-worker.ts';
 import { openLog, runProcess, secretsIn } from '../../../src/process/lifecycle.ts';
 import { assembleLoad, load } from './module.ts';
@@ -26,7 +26,7 @@ const code = await runProcess({
       ssh: {
         keyFile: ssh.key.kind === 'file' ? ssh.key.file : undefined,
         agentSocket: undefined,
-        port: sshPortOf(inventory),
+        port: getSshPort(inventory),
       },
       knownHostsFile: ssh.knownHostsFile,
       unreachableMs: 120_000,

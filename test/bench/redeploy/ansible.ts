@@ -21,14 +21,15 @@ export interface Playbook {
   close(): Promise<void>;
 }
 
-const groupOf = ({ name }: FleetHost): 'servers' | 'proxies' => (name.startsWith('haproxy') ? 'proxies' : 'servers');
+const chooseGroup = ({ name }: FleetHost): 'servers' | 'proxies' =>
+  name.startsWith('haproxy') ? 'proxies' : 'servers';
 
 /** Fetches the content of every file that the playbook lists from the host that has it. */
 async function fetchSources(real: RealDeployment, hosts: readonly FleetHost[], directory: string): Promise<void> {
   const [play] = z.tuple([Play]).parse(parse(await readFile(PLAYBOOK, 'utf8')));
   await Promise.all(
     hosts.flatMap((host) =>
-      (play.vars.wanted[groupOf(host)]?.files ?? []).map(async ({ path }) => {
+      (play.vars.wanted[chooseGroup(host)]?.files ?? []).map(async ({ path }) => {
         const { stdout, stderr, exitCode } = await real.fleet.exec(host.name, `cat ${path}`);
         if (exitCode !== 0) throw new Error(`${path} on ${host.name}: ${stderr}`);
         await mkdir(dirname(join(directory, host.name, path)), { recursive: true });
@@ -61,7 +62,7 @@ export async function openPlaybook(
     join(directory, 'inventory'),
     join(directory, '%h'),
   ];
-  const inGroup = (group: string) => hosts.filter((host) => groupOf(host) === group).map(inventoryLine);
+  const inGroup = (group: string) => hosts.filter((host) => chooseGroup(host) === group).map(inventoryLine);
   const groups = ['servers', 'proxies'].map((group) => `[${group}]\n${inGroup(group).join('')}`);
   await writeFile(inventory, groups.join('\n'));
   await fetchSources(real, hosts, sources);

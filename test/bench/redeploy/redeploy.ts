@@ -1,10 +1,10 @@
 import { openRealDeployment, type RealDeployment } from '../../fleet/deployment.ts';
 import { defaultHosts } from '../../fleet/host/inventory.ts';
 import { command } from '../../fleet/operator.ts';
-import { outcomeOf } from '../../helpers/slack/runs.ts';
+import { describeOutcome } from '../../helpers/slack/runs.ts';
 import type { Bench } from '../bench.ts';
 import { untilQuiet } from '../fanout/quiet.ts';
-import { measureInTurn, ratiosOf, samplesOf, spreadOf, type Figure } from '../stats.ts';
+import { measureInTurn, computeRatios, getSamples, computeSpread, type Figure } from '../stats.ts';
 import { openPlaybook } from './ansible.ts';
 
 /** A deploy that changes nothing may take this share of the playbook's time. */
@@ -15,8 +15,8 @@ async function redeploy(real: RealDeployment): Promise<void> {
   const run = await command(real, 'deploy redis');
   const events = await real.events(run);
   const started = events.filter(({ type }) => type === 'host.started').length;
-  if (outcomeOf(run) === 'ok: Nothing to change.' && started === 0) return;
-  throw new Error(`deploy redis changed something: ${outcomeOf(run)}`);
+  if (describeOutcome(run) === 'ok: Nothing to change.' && started === 0) return;
+  throw new Error(`deploy redis changed something: ${describeOutcome(run)}`);
 }
 
 /** What `work` took, ms, once the machine has come to rest. */
@@ -37,7 +37,7 @@ export const bench: Bench = {
       await real.start('worker');
       await real.start('bot');
       progress('deploys redis on empty hosts');
-      const first = outcomeOf(await command(real, 'deploy redis'));
+      const first = describeOutcome(await command(real, 'deploy redis'));
       if (!first.startsWith('ok')) throw new Error(`deploy redis: ${first}`);
       progress("python for ansible's modules");
       const playbook = await openPlaybook(real, hosts, directory);
@@ -50,11 +50,16 @@ export const bench: Bench = {
         rounds,
       );
       await playbook.close();
-      const [ours, theirs] = [samplesOf(samples, 'ours'), samplesOf(samples, 'ansible')];
+      const [ours, theirs] = [getSamples(samples, 'ours'), getSamples(samples, 'ansible')];
       return [
-        { what: 'keybuzz: deploy redis, from the command to its result in Slack', unit: 'ms', ...spreadOf(ours) },
-        { what: 'ansible-playbook, warm', unit: 'ms', ...spreadOf(theirs) },
-        { what: 'keybuzz / ansible-playbook', unit: 'x', target: SHARE_MAX, ...spreadOf(ratiosOf(ours, theirs)) },
+        { what: 'keybuzz: deploy redis, from the command to its result in Slack', unit: 'ms', ...computeSpread(ours) },
+        { what: 'ansible-playbook, warm', unit: 'ms', ...computeSpread(theirs) },
+        {
+          what: 'keybuzz / ansible-playbook',
+          unit: 'x',
+          target: SHARE_MAX,
+          ...computeSpread(computeRatios(ours, theirs)),
+        },
       ];
     } finally {
       await real.close();

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { rootsOf } from '../../helpers/slack/messages.ts';
+import { findRootMessages } from '../../helpers/slack/messages.ts';
 import { openBot } from '../bench.ts';
 import * as runs from '../runs.ts';
 
@@ -22,17 +22,17 @@ describe('when Slack fails', () => {
     ['500, again and again', { kind: '500', times: Infinity }],
     ['that the trigger has expired', { kind: 'error', error: 'expired_trigger_id' }],
   ] as const)('and answers a form with %s, the person is told what to type instead', async (_what, fault) => {
-    const { slack, root, approver, told, engine } = await waiting();
+    const { slack, root, approver, waitForReply, engine } = await waiting();
     slack.fault({ method: 'views.open', ...fault });
     await approver.click(root, 'keybuzz_reject');
-    await told('approver', `/keybuzz reject ${RUN}`);
+    await waitForReply('approver', `/keybuzz reject ${RUN}`);
     expect(engine.recorded).toEqual([]);
   });
 
   it('and a click is too old when it arrives, the person is told what to type instead', async () => {
-    const { root, approver, told } = await waiting();
+    const { root, approver, waitForReply } = await waiting();
     await approver.click(root, 'keybuzz_reject', { triggerAgeMs: 4000 });
-    await told('approver', `/keybuzz reject ${RUN}`);
+    await waitForReply('approver', `/keybuzz reject ${RUN}`);
   });
 
   it('and answers a form with 500 once, the form still opens', async () => {
@@ -63,7 +63,7 @@ describe('when Slack fails', () => {
     await slack.waitFor(() => slack.calls('chat.update').some(({ status }) => status === 500));
     heal();
     await messageWith('Deployed redis');
-    expect(rootsOf(slack, RUN)).toHaveLength(1);
+    expect(findRootMessages(slack, RUN)).toHaveLength(1);
   });
 
   it('and answers a post with 500, there is one message in the end', async () => {
@@ -71,6 +71,6 @@ describe('when Slack fails', () => {
     slack.fault({ method: 'chat.postMessage', kind: '500' });
     engine.append(RUN, ...runs.WAITING);
     await messageWith('keybuzz_approve');
-    expect(rootsOf(slack, RUN)).toHaveLength(1);
+    expect(findRootMessages(slack, RUN)).toHaveLength(1);
   });
 });

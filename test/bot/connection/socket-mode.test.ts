@@ -15,7 +15,7 @@ describe('two connections to Slack', () => {
   });
 
   it('lose no command when one is refreshed in the middle of it', async () => {
-    const { slack, engine, executed, told, operator } = await openBot();
+    const { slack, engine, executed, waitForReply, operator } = await openBot();
     // The same for either: the first command comes over one, the second over the other.
     for (const which of [0, 1]) {
       const release = engine.holdRecording();
@@ -24,7 +24,7 @@ describe('two connections to Slack', () => {
       slack.refresh({ which: 0 });
       release();
       await typed;
-      await told('operator', 'What you can ask');
+      await waitForReply('operator', 'What you can ask');
       await slack.waitFor(() => slack.connections() === 2);
     }
     await engine.idle();

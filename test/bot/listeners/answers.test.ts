@@ -6,10 +6,10 @@ import * as runs from '../runs.ts';
 
 describe('an answer by another bot than the one that received the command', () => {
   it('is shown only to the person in the channel', async () => {
-    const { slack, told, operator } = await openBot();
+    const { slack, waitForReply, operator } = await openBot();
     slack.fault({ method: 'response_url', kind: 'reset' });
     await operator.command('#ops', '/keybuzz', 'help');
-    await told('operator', 'What you can ask');
+    await waitForReply('operator', 'What you can ask');
     expect(slack.calls('chat.postMessage')).toHaveLength(0);
   });
 
@@ -43,19 +43,19 @@ describe('a decision about a run', () => {
   }
 
   it('is answered only where people do not see the run', async () => {
-    const { slack, engine, told, operator } = await open();
+    const { slack, engine, waitForReply, operator } = await open();
     await operator.command('#ops', '/keybuzz', 'cancel');
     await engine.idle();
     expect(slack.ephemerals('operator')).toEqual([]);
     await operator.command('#ops-alerts', '/keybuzz', 'cancel');
-    await told('operator', 'Cancelled deploy redis');
+    await waitForReply('operator', 'Cancelled deploy redis');
   });
 
   it('can be made with the button of a private answer in any channel', async () => {
-    const { executed, told, operator } = await open();
+    const { executed, waitForReply, operator } = await open();
     await operator.command('#ops-alerts', '/keybuzz', 'runs');
-    await operator.click(await told('operator', 'keybuzz_cancel'), 'keybuzz_cancel');
-    await told('operator', 'Cancelled deploy redis');
+    await operator.click(await waitForReply('operator', 'keybuzz_cancel'), 'keybuzz_cancel');
+    await waitForReply('operator', 'Cancelled deploy redis');
     expect(executed.at(-1)?.text).toBe(`cancel ${runs.RUN}`);
   });
 });

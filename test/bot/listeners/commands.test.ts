@@ -9,10 +9,10 @@ const { RUN } = runs;
 
 describe('a slash command', () => {
   it('is recorded once, acked, executed, and answered only to the person', async () => {
-    const { slack, engine, executed, told, operator } = await openBot();
+    const { slack, engine, executed, waitForReply, operator } = await openBot();
     const delivery = await operator.command('#ops', '/keybuzz', 'deploy redis');
     expect(delivery.shown).toBeUndefined();
-    await told('operator', 'What you can ask');
+    await waitForReply('operator', 'What you can ask');
     expect(engine.recorded.map(({ key }) => key)).toEqual([delivery.triggerId]);
     expect(executed).toEqual([
       {
@@ -27,10 +27,10 @@ describe('a slash command', () => {
   });
 
   it('is executed once when its envelope comes twice', async () => {
-    const { engine, executed, told, operator } = await openBot();
+    const { engine, executed, waitForReply, operator } = await openBot();
     const delivery = await operator.command('#ops', '/keybuzz', 'deploy redis', { duplicate: true });
     expect(delivery.acks).toHaveLength(2);
-    await told('operator', 'What you can ask');
+    await waitForReply('operator', 'What you can ask');
     await engine.idle();
     expect(executed).toHaveLength(1);
   });
@@ -70,17 +70,17 @@ describe('a slash command', () => {
   it('shows a refusal with what to do', async () => {
     const execute: Execute = () =>
       Promise.reject(new RefusedError("You can't deploy <redis>.", { code: 'KEYBUZZ_NOT_ALLOWED', fix: 'Ask Anne.' }));
-    const { told, operator } = await openBot({ execute });
+    const { waitForReply, operator } = await openBot({ execute });
     await operator.command('#ops', '/keybuzz', 'deploy redis');
-    const answer = JSON.stringify((await told('operator', 'Ask Anne.')).blocks);
+    const answer = JSON.stringify((await waitForReply('operator', 'Ask Anne.')).blocks);
     expect(answer).toContain("You can't deploy &lt;redis&gt;");
   });
 
   it('is answered by an ephemeral message when its response_url does not work', async () => {
-    const { slack, told, operator } = await openBot();
+    const { slack, waitForReply, operator } = await openBot();
     slack.fault({ method: 'response_url', kind: 'reset' });
     await operator.command('#ops', '/keybuzz', 'help');
-    await told('operator', 'What you can ask');
+    await waitForReply('operator', 'What you can ask');
     expect(slack.calls('chat.postEphemeral')).toHaveLength(1);
   });
 
@@ -88,8 +88,8 @@ describe('a slash command', () => {
     const engine = createFakeEngine();
     const who = { userId: 'U0OPERATOR', teamId: 'T0KEYBUZZ', channel: 'C0OPS' };
     await engine.persistInteraction({ key: 'trigger-of-the-dead', ...who, text: 'deploy redis' });
-    const { executed, told } = await openBot({ engine });
-    await told('operator', 'What you can ask');
+    const { executed, waitForReply } = await openBot({ engine });
+    await waitForReply('operator', 'What you can ask');
     expect(executed.map(({ interaction }) => interaction)).toEqual(['trigger-of-the-dead']);
   });
 
@@ -120,24 +120,24 @@ describe('the buttons', () => {
   });
 
   it('refuse a click on an outdated prompt', async () => {
-    const { engine, executed, messageWith, slack, told } = await openBot();
+    const { engine, executed, messageWith, slack, waitForReply } = await openBot();
     engine.append(RUN, ...runs.WAITING);
     const old = await messageWith('keybuzz_approve');
     engine.append(RUN, { type: 'approval.voided', approval: `${RUN}-2`, reason: 'something else' });
     engine.append(RUN, runs.previewed, { ...runs.prompted, approval: `${RUN}-5` } as never);
     await messageWith(`${RUN}-5`);
     await slack.person('approver').click(old, 'keybuzz_approve', { stale: true });
-    await told('approver', 'The plan has changed');
+    await waitForReply('approver', 'The plan has changed');
     expect(executed).toEqual([]);
   });
 
   it('tell the person when a click could not be recorded', async () => {
-    const { engine, messageWith, slack, told } = await openBot();
+    const { engine, messageWith, slack, waitForReply } = await openBot();
     engine.append(RUN, runs.asked());
     const root = await messageWith('keybuzz_cancel');
     engine.breakRecording('fails');
     await slack.person('approver').click(root, 'keybuzz_cancel');
-    await told('approver', 'Nothing was done');
+    await waitForReply('approver', 'Nothing was done');
   });
 
   it('show the checks that the answer is about, also without monitoring', async () => {
@@ -191,9 +191,9 @@ describe('reject', () => {
   });
 
   it('is recorded by view and hash, once, and answered where the click was', async () => {
-    const { engine, approver, view, executed, told } = await openForm();
+    const { engine, approver, view, executed, waitForReply } = await openForm();
     await approver.submitView(view, { reason: 'wait for\nthe backup' }, { duplicate: true });
-    await told('approver', 'What you can ask');
+    await waitForReply('approver', 'What you can ask');
     await engine.idle();
     expect(engine.recorded.map(({ key }) => key)).toEqual([`${view.id}:${view.hash}`]);
     expect(executed.map(({ text, channel }) => [text, channel])).toEqual([
@@ -209,11 +209,11 @@ describe('reject', () => {
   });
 
   it('says what to type when the form does not open', async () => {
-    const { engine, messageWith, slack, told } = await openBot();
+    const { engine, messageWith, slack, waitForReply } = await openBot();
     engine.append(RUN, ...runs.WAITING);
     const root = await messageWith('keybuzz_reject');
     slack.fault({ method: 'views.open', kind: 'error', error: 'expired_trigger_id' });
     await slack.person('approver').click(root, 'keybuzz_reject');
-    await told('approver', `/keybuzz reject ${RUN}`);
+    await waitForReply('approver', `/keybuzz reject ${RUN}`);
   });
 });

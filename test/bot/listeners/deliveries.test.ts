@@ -6,9 +6,9 @@ const { RUN } = runs;
 
 describe('a bot connected to Slack', () => {
   it('records, acks, executes and answers a command', async () => {
-    const { executed, told, operator } = await openBot();
+    const { executed, waitForReply, operator } = await openBot();
     const delivery = await operator.command('#ops', '/keybuzz', 'deploy redis');
-    await told('operator', 'What you can ask');
+    await waitForReply('operator', 'What you can ask');
     expect(executed.map(({ text, interaction }) => [text, interaction])).toEqual([
       ['deploy redis', delivery.triggerId],
     ]);

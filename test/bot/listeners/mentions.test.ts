@@ -5,9 +5,9 @@ import { openBot } from '../bench.ts';
 
 describe('a mention', () => {
   it('is recorded by its event id, executed as its author, and answered only to them', async () => {
-    const { slack, engine, executed, told, operator } = await openBot();
+    const { slack, engine, executed, waitForReply, operator } = await openBot();
     const { message: asked } = await operator.mention('#ops', 'deploy redis');
-    await told('operator', 'What you can ask');
+    await waitForReply('operator', 'What you can ask');
     const [event] = slack.calls('events_api').map(({ params }) => params.payload as { event_id: string });
     expect(executed).toEqual([
       {
@@ -25,10 +25,10 @@ describe('a mention', () => {
   it.each([undefined, 'thread_broadcast', 'file_share', 'me_message'])(
     'of subtype %s is answered in its thread',
     async (subtype) => {
-      const { executed, told, operator } = await openBot();
+      const { executed, waitForReply, operator } = await openBot();
       const talk = operator.say('#ops', 'Redis is slow again');
       await operator.mention('#ops', 'status redis', talk.ts, { change: { subtype } });
-      const answer = await told('operator', 'What you can ask');
+      const answer = await waitForReply('operator', 'What you can ask');
       expect(answer.thread_ts).toBe(talk.ts);
       expect(executed[0]).toMatchObject({ text: 'status redis', channel: 'C0OPS', thread: talk.ts });
     },
@@ -47,12 +47,12 @@ describe('a mention', () => {
   });
 
   it('that could not be recorded is not acked, and is executed when it comes again', async () => {
-    const { slack, engine, executed, told, operator } = await openBot({
+    const { slack, engine, executed, waitForReply, operator } = await openBot({
       slack: await startSlackSandbox({ ackTimeoutMs: 300 }),
     });
     engine.breakRecording('fails');
     const mentioned = operator.mention('#ops', 'deploy redis');
-    await told('operator', "can't reach its database");
+    await waitForReply('operator', "can't reach its database");
     engine.breakRecording('works');
     await mentioned;
     await engine.idle();
@@ -77,12 +77,12 @@ describe('a mention', () => {
   });
 
   it('says why Redis refused to record it', async () => {
-    const { engine, operator, told } = await openBot({ slack: await startSlackSandbox({ ackTimeoutMs: 300 }) });
+    const { engine, operator, waitForReply } = await openBot({ slack: await startSlackSandbox({ ackTimeoutMs: 300 }) });
     engine.breakRecording(
       new RedisReplyError("KeyBuzz's Redis is full.", { code: 'KEYBUZZ_REDIS_FULL', fix: 'Raise maxmemory.' }),
     );
     const mentioned = operator.mention('#ops', 'deploy redis');
-    await told('operator', 'Redis is full. Raise maxmemory. Your message is delivered again');
+    await waitForReply('operator', 'Redis is full. Raise maxmemory. Your message is delivered again');
     engine.breakRecording('works');
     await mentioned;
   });
@@ -101,9 +101,9 @@ describe('a mention', () => {
     ['in a new topic', { subtype: 'channel_topic', text: 'set the channel topic: <@U0KEYBUZZ> deploy redis' }],
     ['after somebody else was addressed', { text: '<@U0VIEWER> <@U0KEYBUZZ> deploy redis' }],
   ])('%s is no command, and its author learns how to give one', async (_where, change) => {
-    const { engine, told, operator } = await openBot();
+    const { engine, waitForReply, operator } = await openBot();
     await operator.mention('#ops', 'deploy redis', undefined, { change });
-    await told('operator', 'Start with my name');
+    await waitForReply('operator', 'Start with my name');
     expect(engine.recorded).toEqual([]);
   });
 

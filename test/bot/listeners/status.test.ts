@@ -30,14 +30,14 @@ async function answerTo(person: string) {
   return bench.slack.waitFor(() => bench.slack.ephemerals(person)[0]);
 }
 
-const textsOf = (blocks: unknown): string[] =>
+const listTexts = (blocks: unknown): string[] =>
   [...JSON.stringify(blocks).matchAll(/"type":"mrkdwn","text":"(.*?)"/g)].map(([, text = '']) => text);
 
 describe('/keybuzz status', () => {
   it('shows the state of every module, and a button for the one that needs attention', async () => {
     const answer = await answerTo('operator');
     expect(answer.text).toMatch(/^9 of 11 services need attention: RabbitMQ, /);
-    expect(textsOf(answer.blocks)).toEqual([
+    expect(listTexts(answer.blocks)).toEqual([
       '*9 of 11 services need attention*',
       ':warning: *RabbitMQ is degraded*: RabbitMQ is down on queue-02',
       expect.stringMatching(/^:grey_question: \*Inventory, .*: status unknown\*: monitoring is off$/),
@@ -50,7 +50,7 @@ describe('/keybuzz status', () => {
   });
 
   it('shows only what somebody may see, and refuses people who may see nothing', async () => {
-    expect(textsOf((await answerTo('approver2')).blocks)[1]).toBe(':white_check_mark: *Healthy*: Redis');
+    expect(listTexts((await answerTo('approver2')).blocks)[1]).toBe(':white_check_mark: *Healthy*: Redis');
     expect((await answerTo('stranger')).text).toContain("can't see the status of the platform");
   });
 });

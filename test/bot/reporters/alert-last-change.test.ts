@@ -2,8 +2,8 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { systemClock } from '../../../src/core/clock.ts';
 import { tryAppend } from '../../../src/jobs/store/append.ts';
 import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
-import { Rehearsal } from '../../helpers/rehearsal.ts';
-import { changeStep, planOf, requested } from '../../helpers/runs.ts';
+import { RunSimulator } from '../../helpers/run-simulator.ts';
+import { changeStep, buildPlan, requested } from '../../helpers/runs.ts';
 import { readable } from '../../helpers/slack/messages.ts';
 import { openAlertBench, until } from '../alert-bench.ts';
 
@@ -31,7 +31,7 @@ describe("An alert's message", () => {
   it('names a change that was made just after it was posted', async () => {
     await bench.repeatedly(3, 'redis', { 'one-primary': 'fail' });
     expect(readable(await shown('redis-1'))).not.toContain('Last change');
-    const run = new Rehearsal(requested(planOf([changeStep('servers', ['redis-01'])])));
+    const run = new RunSimulator(requested(buildPlan([changeStep('servers', ['redis-01'])])));
     run.clear();
     await tryAppend(bench.logs, 'lusab-babad', run.events, run.state);
     // The bot reads the runs again after 10 s.

@@ -2,7 +2,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/glob
 import { Queue } from 'bullmq';
 import { Redis } from 'ioredis';
 import { saveLatestResults, writeMonitored } from '../../../src/jobs/alerts/latest-results.ts';
-import { keysOf } from '../../../src/jobs/store/keys.ts';
+import { createKeys } from '../../../src/jobs/store/keys.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { keyIn, readable } from '../../helpers/slack/messages.ts';
@@ -58,7 +58,7 @@ describe('The daily digest', () => {
     await turn.come();
     await bench.slack.waitFor(() => digests().length > 0);
     const posted = async () => {
-      const [key] = await turn.redis.keys(keysOf(bench.prefix).digestMessageRefs('*').replace('{', '\\{'));
+      const [key] = await turn.redis.keys(createKeys(bench.prefix).digestMessageRefs('*').replace('{', '\\{'));
       const root = key === undefined ? null : await turn.redis.hget(key, 'root');
       return root === digests()[0]?.ts;
     };

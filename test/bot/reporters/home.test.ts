@@ -17,7 +17,7 @@ beforeEach(async () => {
 afterEach(() => bench.close());
 
 /** A person's home tab as text, once it shows this. */
-const homeOf = (person: string, holds: (text: string) => boolean) =>
+const waitForHome = (person: string, holds: (text: string) => boolean) =>
   bench.slack.waitFor(() => {
     const view = bench.slack.home(person);
     return view !== undefined && holds(JSON.stringify(view)) ? view : undefined;
@@ -26,7 +26,7 @@ const homeOf = (person: string, holds: (text: string) => boolean) =>
 async function openForm(action: keyof typeof HOME_ACTION_IDS, callback: string) {
   const operator = bench.slack.person('operator');
   await operator.openHome();
-  const home = await homeOf('operator', () => true);
+  const home = await waitForHome('operator', () => true);
   await operator.clickInView(home, HOME_ACTION_IDS[action]);
   const form = await bench.slack.waitFor(() =>
     bench.slack.modals('operator').find(({ callback_id }) => callback_id === callback),
@@ -49,7 +49,7 @@ describe('The home tab', () => {
     await bench.repeatedly(3, 'redis', { 'one-primary': 'fail' });
 
     await bench.slack.person('viewer').openHome();
-    const home = JSON.stringify(await homeOf('viewer', (text) => text.includes('Needs you')));
+    const home = JSON.stringify(await waitForHome('viewer', (text) => text.includes('Needs you')));
     for (const shown of ['Redis: last checked 10 min ago', 'Hosts: not checked yet', 'PostgreSQL: monitoring is off']) {
       expect(home).toContain(shown);
     }
@@ -63,13 +63,13 @@ describe('The home tab', () => {
     await until(async () => (await bench.engine.runs({ limit: 5, openOnly: true })).length > 0, 'a run');
 
     await bench.slack.person('stranger').openHome();
-    const nothing = JSON.stringify(await homeOf('stranger', (text) => text.includes('not in policy.yaml')));
+    const nothing = JSON.stringify(await waitForHome('stranger', (text) => text.includes('not in policy.yaml')));
     expect(nothing).toContain('`slack: [U0STRANGER]`');
-    for (const told of ['redis', 'Redis', 'Needs you']) expect(nothing).not.toContain(told);
+    for (const text of ['redis', 'Redis', 'Needs you']) expect(nothing).not.toContain(text);
 
     await bench.slack.person('approver2').openHome();
-    const some = JSON.stringify(await homeOf('approver2', (text) => text.includes('Redis')));
-    for (const told of ['PostgreSQL', 'Needs you', 'deploy redis']) expect(some).not.toContain(told);
+    const some = JSON.stringify(await waitForHome('approver2', (text) => text.includes('Redis')));
+    for (const text of ['PostgreSQL', 'Needs you', 'deploy redis']) expect(some).not.toContain(text);
   });
 
   it('starts the run that a form describes, as the person who submitted it', async () => {

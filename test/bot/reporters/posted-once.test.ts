@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { readable, rootsOf } from '../../helpers/slack/messages.ts';
+import { readable, findRootMessages } from '../../helpers/slack/messages.ts';
 import { openBench } from '../report-bench.ts';
 import * as runs from '../runs.ts';
 
@@ -11,7 +11,7 @@ describe('a bot, whatever happens while it posts,', () => {
     slack.fault({ method: 'chat.postMessage', kind: 'reset-after-store' });
     engine.append(RUN, ...runs.WAITING);
     expect(await settle()).toBeGreaterThan(0);
-    expect(rootsOf(slack, RUN)).toHaveLength(1);
+    expect(findRootMessages(slack, RUN)).toHaveLength(1);
   });
 
   it("posts one run message when it is killed during the call and can't store the outcome", async () => {
@@ -26,29 +26,29 @@ describe('a bot, whatever happens while it posts,', () => {
           : messageRefs.save(runId, fields),
     };
     await expect(report(RUN)).rejects.toThrow('killed');
-    expect(rootsOf(slack, RUN)).toHaveLength(1);
+    expect(findRootMessages(slack, RUN)).toHaveLength(1);
     engine.messageRefs = messageRefs;
     await settle();
-    expect(rootsOf(slack, RUN)).toHaveLength(1);
+    expect(findRootMessages(slack, RUN)).toHaveLength(1);
   });
 
   it.each([
     ['the run message', 0],
     ['the notes', 1],
-  ])('posts %s once when it was paused while another bot posted', async (_, told) => {
+  ])('posts %s once when it was paused while another bot posted', async (_, posted) => {
     const { slack, engine, report, settle, thread } = await openBench();
-    engine.append(RUN, ...runs.WELL.slice(0, told));
-    if (told > 0) await settle();
+    engine.append(RUN, ...runs.WELL.slice(0, posted));
+    if (posted > 0) await settle();
     const { messageRefs } = engine;
     const old = await messageRefs.load(RUN);
-    engine.append(RUN, ...runs.WELL.slice(told));
+    engine.append(RUN, ...runs.WELL.slice(posted));
     await settle();
     const notes = thread().length;
     engine.messageRefs = { ...messageRefs, load: () => Promise.resolve(old) };
     await expect(report(RUN)).rejects.toMatchObject({ code: 'KEYBUZZ_POST_TAKEN_OVER' });
     engine.messageRefs = messageRefs;
     await settle();
-    expect(rootsOf(slack, RUN)).toHaveLength(1);
+    expect(findRootMessages(slack, RUN)).toHaveLength(1);
     expect(notes).toBeGreaterThan(0);
     expect(thread()).toHaveLength(notes);
   });
@@ -58,7 +58,7 @@ describe('a bot, whatever happens while it posts,', () => {
     engine.append(RUN, ...runs.WAITING);
     await engine.messageRefs.save(RUN, { root: `posting:${clock.nowMs()}` });
     await settle();
-    expect(rootsOf(slack, RUN)).toHaveLength(1);
+    expect(findRootMessages(slack, RUN)).toHaveLength(1);
     expect(clock.sleptMs.reduce((sum, ms) => sum + ms, 0)).toBeGreaterThanOrEqual(18_000);
   });
 
@@ -77,7 +77,7 @@ describe('a bot, whatever happens while it posts,', () => {
     slack.fault({ method: 'chat.postMessage', kind: 'reset' });
     engine.append(RUN, ...runs.WAITING);
     await settle();
-    expect(rootsOf(slack, RUN)).toHaveLength(1);
+    expect(findRootMessages(slack, RUN)).toHaveLength(1);
     expect(clock.sleptMs.reduce((sum, ms) => sum + ms, 0)).toBeGreaterThanOrEqual(3000);
   });
 
@@ -95,7 +95,7 @@ describe('a bot, whatever happens while it posts,', () => {
     await expect(report(RUN)).rejects.toMatchObject({ code: 'KEYBUZZ_POST_TAKEN_OVER' });
     engine.messageRefs = messageRefs;
     await settle();
-    expect(rootsOf(slack, RUN)).toHaveLength(1);
+    expect(findRootMessages(slack, RUN)).toHaveLength(1);
     expect(readable(root())).toContain('Deployed redis');
   });
 });

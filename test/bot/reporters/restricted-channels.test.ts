@@ -106,10 +106,10 @@ describe('an export of the audit log in a restricted channel', () => {
     engine.alerts = { ...engine.alerts, messageRefs: engine.messageRefs };
     const exported = { title: 'Audit log', since: '2026-03-01T13:00:00.000Z', lines: ['{}'], isCut: false };
     const execute = () => Promise.resolve({ kind: 'audit-export' as const, ...exported });
-    const { slack, operator, told } = await openBot({ engine, execute });
+    const { slack, operator, waitForReply } = await openBot({ engine, execute });
     restrict(slack, 'C0OPS', THREAD_ONLY);
     await operator.command('#ops', '/keybuzz', 'audit export');
-    await told('operator', 'Exported 1 event');
+    await waitForReply('operator', 'Exported 1 event');
     expect(slack.files()).toMatchObject([{ channel: directMessages(slack)[0]?.channel }]);
   });
 });

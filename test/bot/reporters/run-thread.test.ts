@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import type { RunEvent } from '../../../src/jobs/index.ts';
-import { rootsOf } from '../../helpers/slack/messages.ts';
+import { findRootMessages } from '../../helpers/slack/messages.ts';
 import { openBot } from '../bench.ts';
 import * as runs from '../runs.ts';
 
@@ -28,7 +28,7 @@ describe('a run requested in a thread', () => {
     const talk = operator.say('#ops', 'Redis is slow again');
     slack.admin.deleteMessage(talk);
     engine.append(RUN, ...askedIn(talk.ts, runs.WELL));
-    const root = await slack.waitFor(() => rootsOf(slack, RUN)[0]);
+    const root = await slack.waitFor(() => findRootMessages(slack, RUN)[0]);
     await slack.waitFor(() => slack.thread('#ops', root.ts).length === MESSAGES);
     expect(slack.messages('#ops')).toHaveLength(1);
   });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { isCollapsed, readable, rootsOf } from '../../helpers/slack/messages.ts';
+import { isCollapsed, readable, findRootMessages } from '../../helpers/slack/messages.ts';
 import { openBench } from '../report-bench.ts';
 import * as runs from '../runs.ts';
 
@@ -141,7 +141,7 @@ describe('reporter', () => {
     engine.append(RUN, ...runs.WELL.slice(1));
     expect(await settle()).toBe(0);
     expect(clock.sleptMs.reduce((sum, ms) => sum + ms, 0)).toBeGreaterThanOrEqual(80_000);
-    expect(rootsOf(slack, RUN)).toHaveLength(1);
+    expect(findRootMessages(slack, RUN)).toHaveLength(1);
     expect(await notes()).toEqual(DONE);
     expect(isCollapsed(root())).toBe(true);
   });
@@ -153,7 +153,7 @@ describe('reporter', () => {
     slack.fault({ method: 'chat.update', kind: 'error', error: 'message_not_found' });
     engine.append(RUN, ...runs.WELL.slice(3));
     await settle();
-    expect(rootsOf(slack, RUN)).toHaveLength(2);
+    expect(findRootMessages(slack, RUN)).toHaveLength(2);
     expect(isCollapsed(root())).toBe(true);
     expect(await notes()).toEqual(DONE);
   });
@@ -166,7 +166,7 @@ describe('reporter', () => {
     if (request !== undefined) slack.admin.deleteMessage(request);
     engine.append(RUN, ...runs.WELL.slice(runs.WAITING.length));
     await settle();
-    expect(rootsOf(slack, RUN)).toHaveLength(1);
+    expect(findRootMessages(slack, RUN)).toHaveLength(1);
     expect(await notes()).toEqual(DONE);
   });
 

@@ -1,10 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { until } from '../../fleet/host/process.ts';
-import { isCollapsed, keyIn, rootsOf } from '../../helpers/slack/messages.ts';
-import type { Lane } from '../lane.ts';
+import { isCollapsed, keyIn, findRootMessages } from '../../helpers/slack/messages.ts';
+import type { Shard } from '../shard.ts';
 import { duplicates } from '../verdict/evidence.ts';
 
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 /**
  * Slack accepts one post a second, and alerts take precedence over runs' thread messages. Each alert needs two posts,
  * so leave room for the rest.
@@ -41,7 +41,7 @@ async function sendAlert(webhooks: Webhooks, service: string, status: 'firing' |
       next += 1;
       return (await isAccepted(webhooks, webhooks.ports[next % webhooks.ports.length] ?? 0, body)) || undefined;
     };
-    return until(`${service} is ${status}`, PATIENCE_MS, attempt);
+    return until(`${service} is ${status}`, TIMEOUT_MS, attempt);
   };
   await Promise.all([sendRepeatedly(0), sendRepeatedly(1)]);
 }
@@ -60,9 +60,9 @@ export async function fireAlerts(webhooks: Webhooks, signal: AbortSignal): Promi
   return services;
 }
 
-function checkAlert({ deployment }: Lane, service: string): string[] {
+function checkAlert({ deployment }: Shard, service: string): string[] {
   const id = `am-${service}-1`;
-  const roots = rootsOf(deployment.slack, id);
+  const roots = findRootMessages(deployment.slack, id);
   const [root] = roots;
   if (root === undefined) return [`${id} was never posted`];
   const violations = roots.length === 1 ? [] : [`${id} was posted ${roots.length} times`];
@@ -76,10 +76,10 @@ function checkAlert({ deployment }: Lane, service: string): string[] {
 }
 
 /** Waits until Slack shows all alerts, then returns what is wrong with them. */
-export async function checkAlerts(lane: Lane, services: readonly string[]): Promise<string[]> {
-  const violations = () => services.flatMap((service) => checkAlert(lane, service));
-  await until('every alert is shown', PATIENCE_MS, () => violations().length === 0 || undefined).catch(() => undefined);
-  const events = await lane.engine.alerts.events(50_000);
+export async function checkAlerts(shard: Shard, services: readonly string[]): Promise<string[]> {
+  const violations = () => services.flatMap((service) => checkAlert(shard, service));
+  await until('every alert is shown', TIMEOUT_MS, () => violations().length === 0 || undefined).catch(() => undefined);
+  const events = await shard.engine.alerts.events(50_000);
   const opened = events.filter(({ type }) => type === 'opened').map(({ alert }) => alert);
   const wanted = services.map((service) => `am-${service}-1`);
   const odd = opened.filter((id) => !wanted.includes(id)).map((id) => `${id} was opened, which nobody told of`);

@@ -8,7 +8,7 @@ import { startRedis } from '../../helpers/redis.ts';
 import { startGuardedRedis, type GuardedRedis } from '../../helpers/sentinel.ts';
 import { keyIn } from '../../helpers/slack/messages.ts';
 import { openLoopbackHosts } from '../hosts/loopback-hosts.ts';
-import { openLane, type Lane } from '../lane.ts';
+import { openShard, type Shard } from '../shard.ts';
 import { play, type ScenarioResult } from '../play.ts';
 import type { Approving, Scenario } from '../scenario.ts';
 import { duplicates } from '../verdict/evidence.ts';
@@ -41,7 +41,7 @@ export interface ConcurrencyResult {
 }
 
 /** A short run without faults of its own. */
-function scenarioOf(seed: number): Scenario {
+function drawCalmScenario(seed: number): Scenario {
   return {
     seed,
     shape: seed % 2 === 0 ? 'rolling' : 'stopping',
@@ -55,15 +55,15 @@ function scenarioOf(seed: number): Scenario {
 }
 
 /** A worker that has a run, or any worker if there is none for a while. */
-async function busyWorker(lane: Lane): Promise<Started> {
-  const { redis, keys } = lane;
+async function busyWorker(shard: Shard): Promise<Started> {
+  const { redis, keys } = shard;
   const busy = async () => {
     const open = await redis.zrange(keys.open, 0, '-1');
     const leases = open.length === 0 ? [] : await redis.mget(open.map((run) => keys.lease(run)));
     const pids = leases.map((holder) => Number(holder?.split('-')[0]));
-    return lane.workers.find(({ pid }) => pids.includes(pid));
+    return shard.workers.find(({ pid }) => pids.includes(pid));
   };
-  const worker = await until('a worker that has a run', EVERY_MS / 2, busy).catch(() => lane.workers[0]);
+  const worker = await until('a worker that has a run', EVERY_MS / 2, busy).catch(() => shard.workers[0]);
   if (worker === undefined) throw new Error('no worker lives');
   return worker;
 }
@@ -72,16 +72,16 @@ async function busyWorker(lane: Lane): Promise<Started> {
  * Kills one process of each kind per round, and waits for the replacements before the next round. Returns the counts.
  */
 async function killInTurn(
-  lane: Lane,
+  shard: Shard,
   guardedRedis: GuardedRedis | undefined,
   forMs: number,
 ): Promise<ConcurrencyResult['killed']> {
   const killed = { bot: 0, worker: 0, master: 0, sentinel: 0 };
   const round = async (number: number) => {
-    await lane.endWorker(await busyWorker(lane), 'SIGKILL');
+    await shard.endWorker(await busyWorker(shard), 'SIGKILL');
     killed.worker += 1;
     killed.bot += 1;
-    await Promise.all([lane.startWorker(), lane.replaceBot(number % BOTS)]);
+    await Promise.all([shard.startWorker(), shard.replaceBot(number % BOTS)]);
     if (guardedRedis !== undefined) {
       await guardedRedis.kill();
       killed.master += 1;
@@ -100,7 +100,7 @@ async function killInTurn(
 }
 
 /** Every message in the channel belongs to a run or alert, and exists only once. */
-function checkChannel({ deployment }: Lane, played: readonly ScenarioResult[], services: readonly string[]): string[] {
+function checkChannel({ deployment }: Shard, played: readonly ScenarioResult[], services: readonly string[]): string[] {
   const known = new Set([...played.map(({ runId }) => runId), ...services.map((service) => `am-${service}-1`)]);
   const { slack } = deployment;
   // Questions are shown in the channel, too, but belong to a thread.
@@ -118,7 +118,7 @@ function checkChannel({ deployment }: Lane, played: readonly ScenarioResult[], s
   return [...odd, ...duplicates(keys.map(({ run, key }) => `${run} ${key}`)).map((key) => `Slack shows ${key} twice`)];
 }
 
-async function checkStore({ engine, redis, keys }: Lane, played: readonly ScenarioResult[]): Promise<string[]> {
+async function checkStore({ engine, redis, keys }: Shard, played: readonly ScenarioResult[]): Promise<string[]> {
   const logged = (await engine.runs({ limit: 10_000, openOnly: false })).map(({ runId }) => runId);
   const wanted = played.map(({ runId }) => runId);
   const violations = (await engine.audit.verify()).faults.map(({ run, text }) => `${run}: ${text}`);
@@ -130,12 +130,12 @@ async function checkStore({ engine, redis, keys }: Lane, played: readonly Scenar
 
 /** Plays one run after another until the signal. */
 async function playRuns(
-  parts: { lane: Lane; hosts: Parameters<typeof play>[0]; seed: number },
+  parts: { shard: Shard; hosts: Parameters<typeof play>[0]; seed: number },
   signal: AbortSignal,
 ): Promise<ScenarioResult[]> {
   const all: ScenarioResult[] = [];
   for (let seed = parts.seed; !signal.aborted; seed += STREAMS) {
-    const { played } = await play(parts.hosts, parts.lane, scenarioOf(seed));
+    const { played } = await play(parts.hosts, parts.shard, drawCalmScenario(seed));
     all.push(played);
   }
   return all;
@@ -149,15 +149,15 @@ async function openSetup(kind: Kind, workerFile: string) {
   };
   let guardedRedis: GuardedRedis | undefined;
   const openGuarded = async () => (guardedRedis = await startGuardedRedis());
-  const lane = await openLane(hosts, {
+  const shard = await openShard(hosts, {
     name: 'crowd',
     workerFile,
     bots: webhooks.ports.map((port) => ({ KEYBUZZ_HTTP: `127.0.0.1:${port}` })),
     openRedis: kind === 'one Redis' ? startRedis : openGuarded,
     environment: { KEYBUZZ_WEBHOOK_TOKEN: webhooks.token, KEYBUZZ_MONITOR: 'chaos', KEYBUZZ_MONITOR_MS: MONITOR_MS },
   });
-  await lane.prepare(scenarioOf(0));
-  return { hosts, lane, webhooks, guardedRedis };
+  await shard.prepare(drawCalmScenario(0));
+  return { hosts, shard, webhooks, guardedRedis };
 }
 
 /**
@@ -167,27 +167,27 @@ async function openSetup(kind: Kind, workerFile: string) {
 export async function playConcurrency(kind: Kind, forMs: number): Promise<ConcurrencyResult> {
   const startMs = performance.now();
   const worker = await bundle(join(import.meta.dirname, '../worker.ts'));
-  const { hosts, lane, webhooks, guardedRedis } = await openSetup(kind, worker.file);
+  const { hosts, shard, webhooks, guardedRedis } = await openSetup(kind, worker.file);
   try {
     const over = new AbortController();
     const { signal } = over;
-    const views = Array.from({ length: STREAMS }, (_, at): Lane => {
-      return { ...lane, name: `crowd-${at}`, lock: `chaos-crowd-${at}`, prepare: () => Promise.resolve() };
+    const views = Array.from({ length: STREAMS }, (_, at): Shard => {
+      return { ...shard, name: `crowd-${at}`, lock: `chaos-crowd-${at}`, prepare: () => Promise.resolve() };
     });
     for (const { lock } of views) await hosts.prepare(`keybuzz-${lock}`);
     const [killed, services, ...streams] = await Promise.all([
-      killInTurn(lane, guardedRedis, forMs).finally(() => over.abort()),
+      killInTurn(shard, guardedRedis, forMs).finally(() => over.abort()),
       fireAlerts(webhooks, signal),
-      ...views.map((view, at) => playRuns({ lane: view, hosts, seed: at }, signal)),
+      ...views.map((view, at) => playRuns({ shard: view, hosts, seed: at }, signal)),
     ]);
     const played = streams.flat();
-    const latestResults = await lane.engine.alerts.latestResults();
-    const ageMs = lane.engine.nowMs() - Date.parse(latestResults[0]?.at ?? '');
+    const latestResults = await shard.engine.alerts.latestResults();
+    const ageMs = shard.engine.nowMs() - Date.parse(latestResults[0]?.at ?? '');
     const violations = [
       ...played.flatMap(({ runId, violations: own }) => own.map((fault) => `run ${runId}: ${fault}`)),
-      ...(await checkAlerts(lane, services)),
-      ...checkChannel(lane, played, services),
-      ...(await checkStore(lane, played)),
+      ...(await checkAlerts(shard, services)),
+      ...checkChannel(shard, played, services),
+      ...(await checkStore(shard, played)),
       ...(ageMs < 30_000 ? [] : [`the monitor asked last ${ageMs} ms ago`]),
     ];
     return {
@@ -198,7 +198,7 @@ export async function playConcurrency(kind: Kind, forMs: number): Promise<Concur
       tookMs: performance.now() - startMs,
     };
   } finally {
-    await lane.close();
+    await shard.close();
     await hosts.close();
     await worker.remove();
   }

@@ -12,7 +12,7 @@ import type { ChaosHosts, CutMoment } from './hosts.ts';
 import { newLoopbackHost, performWork, type LoopbackHost } from './loopback-work.ts';
 import { assembleChaos, SPREAD_HOSTS } from './module.ts';
 
-/** Moments at which to break a connection, on all hosts of a lane. Emits each one when it occurs. */
+/** Moments at which to break a connection, on all hosts of a shard. Emits each one when it occurs. */
 interface Trap {
   moments: Set<CutMoment>;
   events: EventEmitter;
@@ -29,7 +29,7 @@ function triggers(trap: Trap, moment: CutMoment): boolean {
 const UPLOADED_LENGTH = 400;
 
 /** Which moment an answer belongs to, if any. */
-function momentOf(answer: string): CutMoment | undefined {
+function findMoment(answer: string): CutMoment | undefined {
   const [, word, , , length, service] = answer.split('\n', 1)[0]?.split(' ') ?? [];
   if (word === 'started') return 'start';
   if (word === 'done' && service !== undefined) return 'result';
@@ -81,7 +81,7 @@ async function startHost(host: LoopbackHost, trap: Trap, at: { port: number; key
         ...execution,
         write(data) {
           const text = data.toString('latin1');
-          const moment = text.startsWith('::answer ') ? momentOf(text) : undefined;
+          const moment = text.startsWith('::answer ') ? findMoment(text) : undefined;
           if (moment === undefined || !triggers(trap, moment)) {
             execution.write(data);
             return;

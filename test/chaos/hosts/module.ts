@@ -97,20 +97,20 @@ export interface Pieces {
 }
 
 /** How often hosts start work in a plan of this shape, over all steps. */
-export function startsOf(shape: Shape): number {
+export function countStarts(shape: Shape): number {
   const rolling = ROLL_HOSTS.length;
   return SPREAD_HOSTS.length + (shape === 'rolling' ? rolling : 2 * rolling);
 }
 
 /**
  * A plan of short work. `token` is unique to the run and names its mark files on the hosts. `lock` must not be shared
- * with other lanes, because hosts remember the newest fencing token of each lock; the service to stop is named after
+ * with other shards, because hosts remember the newest fencing token of each lock; the service to stop is named after
  * it.
  */
 export function planOfChaos(token: string, lock: string, { shape, pieces }: { shape: Shape; pieces: Pieces }): Plan {
   const lasting = (count: number) => ({ PIECES: String(count), PIECE_SECONDS });
   const marking = (id: string, count: number) => ({ ...lasting(count), MARK: `${token}.${id}` });
-  const acting = (action: string, count: number) => ({ ...lasting(count), SERVICE: serviceOf(lock), ACTION: action });
+  const acting = (action: string, count: number) => ({ ...lasting(count), SERVICE: nameService(lock), ACTION: action });
   const spread = step('spread', SPREAD_HOSTS, { inputs: marking('spread', pieces.spread) });
   const roll = step('roll', ROLL_HOSTS, { inputs: marking('roll', pieces.roll), order: 'one-by-one', gateSeconds: 20 });
   const stop = step('stop', ROLL_HOSTS, { inputs: acting('stop', Math.min(pieces.stop, STOP_PIECES_MAX)) });
@@ -123,7 +123,7 @@ export function planOfChaos(token: string, lock: string, { shape, pieces }: { sh
   return { title: 'deploy chaos', verb: 'deploy', module: 'chaos', steps, locks: [lock] };
 }
 
-/** The service that a lane's runs stop and start. */
-export function serviceOf(lock: string): string {
+/** The service that a shard's runs stop and start. */
+export function nameService(lock: string): string {
   return `keybuzz-${lock}`;
 }

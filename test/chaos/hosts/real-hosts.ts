@@ -58,7 +58,7 @@ function createQueue(): <T>(work: () => Promise<T>) => Promise<T> {
   };
 }
 
-/** Retries commands, because another lane may be rebooting the host. */
+/** Retries commands, because another shard may be rebooting the host. */
 function withRetries(fleet: Fleet): Fleet {
   const exec: Fleet['exec'] = async (host, command) => {
     let problem: unknown;
@@ -78,7 +78,7 @@ ExecStart=/bin/sleep infinity
 WantedBy=multi-user.target
 `;
 
-/** Booted Debian hosts in a network namespace, shared by all lanes. */
+/** Booted Debian hosts in a network namespace, shared by all shards. */
 export async function openRealHosts(): Promise<ChaosHosts> {
   const fleet = withRetries(await openFleet({ hosts: SPREAD_HOSTS }));
   const { knownHostsFile, sshKeyFile } = fleet;
@@ -104,7 +104,7 @@ export async function openRealHosts(): Promise<ChaosHosts> {
       return lines.flat();
     },
     async stopped(service) {
-      // A rebooting host starts its services last, so wait for other lanes' reboots.
+      // A rebooting host starts its services last, so wait for other shards' reboots.
       const states = await inTurn(() =>
         onAllHosts(async (host) => {
           const { stdout } = await fleet.exec(host, `systemctl is-active ${service}.service`);

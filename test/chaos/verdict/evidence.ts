@@ -33,7 +33,7 @@ export interface Evidence {
 type Body<T extends EventBody['type']> = Extract<EventBody, { type: T }>;
 
 /** The bodies of all events of one type, in order. */
-export function bodiesOf<T extends EventBody['type']>(events: readonly RunEvent[], type: T): Body<T>[] {
+export function listBodies<T extends EventBody['type']>(events: readonly RunEvent[], type: T): Body<T>[] {
   return events.flatMap(({ body }) => (body.type === type ? [body as Body<T>] : []));
 }
 

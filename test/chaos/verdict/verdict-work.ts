@@ -1,5 +1,5 @@
 import type { LedgerLine } from '../hosts/ledger.ts';
-import { bodiesOf, type Evidence } from './evidence.ts';
+import { listBodies, type Evidence } from './evidence.ts';
 
 /** One unit, as recorded by its host. */
 interface Piece {
@@ -12,7 +12,7 @@ interface Piece {
   ended: number;
 }
 
-function piecesOf(ledger: readonly LedgerLine[]): Piece[] {
+function collectPieces(ledger: readonly LedgerLine[]): Piece[] {
   const pieces = new Map<string, Piece>();
   for (const { host, unit, kind, boot } of ledger) {
     const key = `${host} ${unit}`;
@@ -30,7 +30,7 @@ const isRebooted = ({ boots }: HostState, { host, boot }: Piece) => (boots.get(h
 
 /** Units that are still running. */
 export function openWork(state: HostState): string[] {
-  const open = piecesOf(state.ledger).filter((piece) => piece.ended < piece.begun && !isRebooted(state, piece));
+  const open = collectPieces(state.ledger).filter((piece) => piece.ended < piece.begun && !isRebooted(state, piece));
   return open.map(({ host, unit }) => `${unit} on ${host}`);
 }
 
@@ -40,8 +40,8 @@ function isCutShort(evidence: Evidence, piece: Piece): boolean {
   const isOwn = ({ step, host }: { step: string; host: string }) => step === piece.step && host === piece.host;
   const number = Number(piece.unit.split('.')[2]);
   // A later attempt may have attached to this unit and learned how it ended.
-  const attempts = bodiesOf(evidence.events, 'host.started').filter((one) => isOwn(one) && one.work === number);
-  const known = bodiesOf(evidence.events, 'host.finished').filter(
+  const attempts = listBodies(evidence.events, 'host.started').filter((one) => isOwn(one) && one.work === number);
+  const known = listBodies(evidence.events, 'host.finished').filter(
     (one) => isOwn(one) && attempts.some(({ attempt }) => attempt === one.attempt),
   );
   if (known.length === 0) return piece.ended === 0;
@@ -63,14 +63,14 @@ function checkAttempts({ events }: Evidence): string[] {
 /** Each step ran at most once on each host, and exactly once where the log says that it is done. */
 export function checkWork(evidence: Evidence): string[] {
   const { runId, events, ledger } = evidence;
-  const started = bodiesOf(events, 'host.started').map(({ step, host, work }) => `${host} ${runId}.${step}.${work}`);
-  const pieces = piecesOf(ledger);
+  const started = listBodies(events, 'host.started').map(({ step, host, work }) => `${host} ${runId}.${step}.${work}`);
+  const pieces = collectPieces(ledger);
   const violations = pieces
     .filter(({ host, unit }) => !started.includes(`${host} ${unit}`))
     .map(({ host, unit }) => `${unit} ran on ${host}, and the log does not know it`);
   const isOk = events.some(({ body }) => body.type === 'run.ended' && body.ending === 'ok');
-  const done = bodiesOf(events, 'host.finished').filter(({ outcome }) => outcome === 'ok');
-  const steps = bodiesOf(events, 'run.requested').flatMap(({ plan }) => plan.steps);
+  const done = listBodies(events, 'host.finished').filter(({ outcome }) => outcome === 'ok');
+  const steps = listBodies(events, 'run.requested').flatMap(({ plan }) => plan.steps);
   for (const step of steps) {
     if (step.kind !== 'script') continue;
     for (const { host } of step.work) {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import type { EventBody } from '../../../src/jobs/run/events.ts';
-import { ADA, ANDRE, logOf, requested } from '../../helpers/runs.ts';
+import { ADA, ANDRE, buildLog, requested } from '../../helpers/runs.ts';
 import { parseLedger, type LedgerLine } from '../hosts/ledger.ts';
 import { planOfChaos, ROLL_HOSTS, SPREAD_HOSTS } from '../hosts/module.ts';
 import type { Evidence } from './evidence.ts';
@@ -49,7 +49,7 @@ const LEDGER: LedgerLine[] = WORK.flatMap(({ step, host }, index) =>
 );
 
 function evidence(change: Partial<Evidence> = {}, bodies: EventBody[] = GOOD): Evidence {
-  const events = logOf(bodies, START_MS);
+  const events = buildLog(bodies, START_MS);
   const wantedNotes = ['plan', 'result'];
   const slack = { roots: ['deployed'], wantedRoot: 'deployed', notes: wantedNotes, wantedNotes };
   const state = { boots: new Map(SPREAD_HOSTS.map((host) => [host, 'b'])), disturbedHosts: [], stopped: [], locks: [] };
@@ -106,12 +106,13 @@ describe('the verdict on a disturbed run', () => {
   it('sees a lock that is still held, a second message, an outdated state, and missing or duplicate notes', () => {
     expect(checkRun(evidence({ locks: ['lock chaos is held'] }))).toEqual(['after the end lock chaos is held']);
     const { slack } = evidence();
-    const told = (change: Partial<Evidence['slack']>) => checkRun(evidence({ slack: { ...slack, ...change } })).join();
-    expect(told({ roots: [...slack.roots, ...slack.roots] })).toContain('2 messages');
-    expect(told({ roots: ['running'] })).toContain('does not show the last state');
-    expect(told({ notes: ['plan'] })).toContain('lacks notes: result');
-    expect(told({ notes: ['plan', 'result', 'result'] })).toContain('the note result twice');
-    expect(told({ notes: ['plan', 'result', 'odd'] })).toContain('no event: odd');
+    const checkSlack = (change: Partial<Evidence['slack']>) =>
+      checkRun(evidence({ slack: { ...slack, ...change } })).join();
+    expect(checkSlack({ roots: [...slack.roots, ...slack.roots] })).toContain('2 messages');
+    expect(checkSlack({ roots: ['running'] })).toContain('does not show the last state');
+    expect(checkSlack({ notes: ['plan'] })).toContain('lacks notes: result');
+    expect(checkSlack({ notes: ['plan', 'result', 'result'] })).toContain('the note result twice');
+    expect(checkSlack({ notes: ['plan', 'result', 'odd'] })).toContain('no event: odd');
   });
 
   it('refuses a ledger with two lines mixed up', () => {

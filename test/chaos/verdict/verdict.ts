@@ -1,9 +1,9 @@
-import { bodiesOf, duplicates, type Evidence } from './evidence.ts';
+import { listBodies, duplicates, type Evidence } from './evidence.ts';
 import { checkOrder, checkWork } from './verdict-work.ts';
 
 /** True if the plan has a clean-up step. Such a run may fail, but must not leave the service stopped. */
 function hasCleanUp({ events }: Evidence): boolean {
-  const steps = bodiesOf(events, 'run.requested').flatMap(({ plan }) => plan.steps);
+  const steps = listBodies(events, 'run.requested').flatMap(({ plan }) => plan.steps);
   return steps.some((step) => step.kind === 'script' && step.always === true);
 }
 
@@ -12,12 +12,12 @@ function checkEnding(evidence: Evidence): string[] {
   const { runId, events, disturbedHosts } = evidence;
   const last = events.at(-1)?.body;
   if (last?.type !== 'run.ended') return [`run ${runId} is stuck: its last event is ${last?.type ?? 'none'}`];
-  const pauses = bodiesOf(events, 'run.paused').map(({ reason }) => reason);
+  const pauses = listBodies(events, 'run.paused').map(({ reason }) => reason);
   const violations: string[] = [];
   if (disturbedHosts.length === 0 && pauses.length > 0)
     violations.push(`it was paused though every host answered: ${pauses.join('; ')}`);
   if (last.ending === 'ok') return violations;
-  const bad = bodiesOf(events, 'host.finished').filter(({ outcome }) => outcome !== 'ok');
+  const bad = listBodies(events, 'host.finished').filter(({ outcome }) => outcome !== 'ok');
   const isExpected = last.ending === 'failed' && hasCleanUp(evidence) && bad.length > 0 && disturbedHosts.length > 0;
   return isExpected ? violations : [...violations, `run ${runId} ended ${last.ending}: ${last.reason}`];
 }
@@ -27,16 +27,16 @@ function checkLog(evidence: Evidence): string[] {
   const violations: string[] = [];
   if (firstBrokenEvent !== undefined) violations.push(`the chain of the log breaks at event ${firstBrokenEvent}`);
   violations.push(...checkEnding(evidence));
-  const keysOf = (type: 'host.started' | 'host.finished') =>
-    bodiesOf(events, type).map(({ step, host, attempt }) => `${type} of ${step} on ${host}, attempt ${attempt}`);
-  const twice = [...duplicates(keysOf('host.started')), ...duplicates(keysOf('host.finished'))];
+  const listKeys = (type: 'host.started' | 'host.finished') =>
+    listBodies(events, type).map(({ step, host, attempt }) => `${type} of ${step} on ${host}, attempt ${attempt}`);
+  const twice = [...duplicates(listKeys('host.started')), ...duplicates(listKeys('host.finished'))];
   return [...violations, ...twice.map((key) => `the log has ${key} twice`)];
 }
 
 /** Approval was requested once and given once, by somebody who clicked. */
 function checkApproval({ events, approvers }: Evidence): string[] {
-  const asked = bodiesOf(events, 'approval.requested').length;
-  const given = bodiesOf(events, 'approval.given').map(({ person }) => person.slack ?? person.id);
+  const asked = listBodies(events, 'approval.requested').length;
+  const given = listBodies(events, 'approval.given').map(({ person }) => person.slack ?? person.id);
   const violations: string[] = [];
   if (asked !== 1) violations.push(`approval was asked for ${asked} times`);
   if (given.length !== 1) violations.push(`approval was given ${given.length} times: ${given.join(', ')}`);

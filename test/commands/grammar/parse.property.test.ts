@@ -2,11 +2,11 @@ import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { format } from '../../../src/commands/grammar/format.ts';
 import { parse } from '../../../src/commands/grammar/parse.ts';
-import { grammarOf, VERBS } from '../../../src/commands/verbs/index.ts';
+import { buildGrammar, VERBS } from '../../../src/commands/verbs/index.ts';
 import { CommandError } from '../../../src/core/errors.ts';
 import { inventory, modules } from '../fakes.ts';
 
-const grammar = grammarOf(inventory.hosts, modules);
+const grammar = buildGrammar(inventory.hosts, modules);
 const NAMES = VERBS.map(({ name }) => name);
 const read = (text: string) => parse(text, grammar);
 

@@ -1,11 +1,11 @@
 import { describe, expect, it } from '@jest/globals';
 import { parse } from '../../../src/commands/grammar/parse.ts';
-import { usageOf } from '../../../src/commands/grammar/spec.ts';
-import { grammarOf, VERBS } from '../../../src/commands/verbs/index.ts';
+import { formatUsage } from '../../../src/commands/grammar/spec.ts';
+import { buildGrammar, VERBS } from '../../../src/commands/verbs/index.ts';
 import { CommandError } from '../../../src/core/errors.ts';
 import { inventory, modules } from '../fakes.ts';
 
-const grammar = grammarOf(inventory.hosts, modules);
+const grammar = buildGrammar(inventory.hosts, modules);
 const NAMES = VERBS.map(({ name }) => name);
 
 /** The command's name, and what was given with it. */
@@ -15,7 +15,7 @@ function read(text: string): Record<string, unknown> {
   return { verb: verb.name, ...Object.fromEntries(given) };
 }
 
-function errorOf(text: string): CommandError {
+function catchError(text: string): CommandError {
   try {
     read(text);
   } catch (error) {
@@ -44,7 +44,7 @@ describe('the descriptors', () => {
     ['reject', 'reject <run> <reason...>'],
     ['inventory', 'inventory [role=..|subrole=..|stack=..|host]'],
   ])('show how to type %s', (name, usage) => {
-    expect(VERBS.filter((verb) => verb.name === name).map(usageOf)).toEqual([usage]);
+    expect(VERBS.filter((verb) => verb.name === name).map(formatUsage)).toEqual([usage]);
   });
 });
 
@@ -139,7 +139,7 @@ describe('parse', () => {
     // A one-time code is not repeated.
     ['aprove lusab-babad --code 123456', 'Did you mean `approve lusab-babad`?'],
   ])('guesses what was meant by %j', (text, fix) => {
-    expect(errorOf(text).fix).toContain(fix);
+    expect(catchError(text).fix).toContain(fix);
   });
 
   it.each([
@@ -177,13 +177,13 @@ describe('parse', () => {
     ['frobnicate', 'Unknown command `frobnicate`', '`help all`'],
     ['x'.repeat(5000), 'too long: 5000 characters', 'at most 4000'],
   ])('refuses %.40j and says how to type it', (text, message, fix) => {
-    const error = errorOf(text);
+    const error = catchError(text);
     expect(error.message).toContain(message);
     expect(error.fix).toContain(fix);
   });
 
   it('does not treat a quoted word as a flag', () => {
-    expect(errorOf('alerts "--open"').message).toContain('Unexpected argument `--open`');
+    expect(catchError('alerts "--open"').message).toContain('Unexpected argument `--open`');
   });
 });
 
@@ -225,12 +225,12 @@ describe('pasted formatting', () => {
   );
 
   it('neither revives a struck-out command or flag nor hides a one-time code in a reason', () => {
-    expect(errorOf('~approve lusab-babad~').message).toContain('Unknown command');
-    expect(errorOf('deploy redis ~--prune~').message).toContain('Unexpected argument');
-    expect(errorOf('deploy redis --override urgent `--code 123456`').message).toContain('is inside the reason');
+    expect(catchError('~approve lusab-babad~').message).toContain('Unknown command');
+    expect(catchError('deploy redis ~--prune~').message).toContain('Unexpected argument');
+    expect(catchError('deploy redis --override urgent `--code 123456`').message).toContain('is inside the reason');
   });
 
   it('still gets a suggestion for a typo', () => {
-    expect(errorOf('status `rediss`').meant).toBe('status redis');
+    expect(catchError('status `rediss`').meant).toBe('status redis');
   });
 });

@@ -1,12 +1,12 @@
 import { describe, expect, it } from '@jest/globals';
-import { hashPlan, planEnroll, planForceUnlock, planOf } from '../../../src/commands/planning/plan.ts';
+import { hashPlan, planEnroll, planForceUnlock, planRequest } from '../../../src/commands/planning/plan.ts';
 import { planPower } from '../../../src/commands/planning/power.ts';
 import { withScriptHashes } from '../../../src/commands/planning/script-hashes.ts';
 import { CommandError } from '../../../src/core/errors.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
 import { isChange, Plan, type ScriptStep } from '../../../src/modules/contract/plan.ts';
 import { postgresql as realPostgresql } from '../../../src/modules/postgresql/index.ts';
-import { hashOf, inventory, modules, redis } from '../fakes.ts';
+import { hashScript, inventory, modules, redis } from '../fakes.ts';
 
 /** Deployed on every host, and locks all clusters, though each host belongs to few of them. */
 const base: Module = {
@@ -19,9 +19,9 @@ const base: Module = {
 };
 
 const sources = { inventory, modules };
-const deploy = planOf({ verb: 'deploy', module: 'redis' }, sources);
+const deploy = planRequest({ verb: 'deploy', module: 'redis' }, sources);
 
-describe('planOf', () => {
+describe('planRequest', () => {
   it("has the module's steps, its locks sorted and without duplicates, and every host it changes", () => {
     expect(deploy.plan).toMatchObject({
       title: 'deploy redis',
@@ -37,24 +37,24 @@ describe('planOf', () => {
 
   it('gives plans that the run log can store', () => {
     const verbs = ['status', 'deploy', 'failover', 'drill', 'validate', 'remove'] as const;
-    const plans = verbs.map((verb) => planOf({ verb, module: 'redis' }, sources).plan);
+    const plans = verbs.map((verb) => planRequest({ verb, module: 'redis' }, sources).plan);
     plans.push(planForceUnlock('unlock --force', 'redis', sources).plan, planEnroll('redis-01', sources).plan);
     for (const plan of plans) expect(Plan.parse(plan)).toEqual(plan);
   });
 
   it('previews exactly the plan that deploy would execute', () => {
-    const planned = planOf({ verb: 'plan', module: 'redis' }, sources);
+    const planned = planRequest({ verb: 'plan', module: 'redis' }, sources);
     expect(planned.previewOnly).toBe(true);
     expect(hashPlan(planned.plan)).toBe(hashPlan(deploy.plan));
   });
 
   it('refuses `--prune` for a module without it', () => {
-    const pruned = () => planOf({ verb: 'deploy', module: 'redis', prune: true }, sources);
+    const pruned = () => planRequest({ verb: 'deploy', module: 'redis', prune: true }, sources);
     expect(pruned).toThrow("`deploy redis` doesn't support `--prune`.");
   });
 
   it('plans status as checks that change and lock nothing', () => {
-    const { plan, previewOnly } = planOf({ verb: 'status', module: 'redis' }, sources);
+    const { plan, previewOnly } = planRequest({ verb: 'status', module: 'redis' }, sources);
     expect(plan.steps.some(isChange)).toBe(false);
     expect(plan.steps).toEqual([
       {
@@ -115,7 +115,7 @@ describe('planOf', () => {
   describe('of failover --emergency', () => {
     const real = { ...sources, modules: [base, realPostgresql, redis] };
     const emergency = (module: string, host: string) =>
-      planOf({ verb: 'failover', module, emergency: host }, module === 'redis' ? sources : real);
+      planRequest({ verb: 'failover', module, emergency: host }, module === 'redis' ? sources : real);
 
     it('turns the lost host off before anything is promoted, and checks the proxies afterwards', () => {
       const { plan, requests, previewOnly } = emergency('postgresql', 'db-slave-01');
@@ -164,7 +164,7 @@ describe('planOf', () => {
   });
 
   it('refuses a verb that the module does not offer, and lists those it does', () => {
-    expect(() => planOf({ verb: 'failover', module: 'postgresql' }, sources)).toThrow(
+    expect(() => planRequest({ verb: 'failover', module: 'postgresql' }, sources)).toThrow(
       expect.objectContaining({ constructor: CommandError, fix: 'Choose from status, plan, deploy.' }),
     );
   });
@@ -173,7 +173,7 @@ describe('planOf', () => {
 describe('hashPlan', () => {
   it('changes with a script, but not with the order of keys', () => {
     const other = withScriptHashes(deploy.plan, (script) => `new ${script}`);
-    expect(hashPlan(other)).not.toBe(hashPlan(withScriptHashes(deploy.plan, hashOf)));
+    expect(hashPlan(other)).not.toBe(hashPlan(withScriptHashes(deploy.plan, hashScript)));
     const { title, verb, module, steps, locks } = deploy.plan;
     expect(hashPlan({ locks, steps, module, verb, title })).toBe(hashPlan(deploy.plan));
   });

@@ -1,9 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
-import { hashPlan, planOf } from '../../../src/commands/planning/plan.ts';
-import { approvalsOf, gateFor, mayApproveAll, personOfSlack } from '../../../src/commands/policy/rules.ts';
+import { hashPlan, planRequest } from '../../../src/commands/planning/plan.ts';
+import { listApprovalSubjects, gateFor, mayApproveAll, personOfSlack } from '../../../src/commands/policy/rules.ts';
 import { createBase } from '../../../src/modules/base/index.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
-import { isChange, Plan, moduleOfStep, stagesOf } from '../../../src/modules/contract/plan.ts';
+import { isChange, Plan, moduleOfStep, listStages } from '../../../src/modules/contract/plan.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 import { inventory, policy, postgresql, redis } from '../fakes.ts';
 
@@ -32,13 +32,13 @@ const modules = [
   checkOnly,
 ];
 const sources = { inventory, modules };
-const all = planOf({ verb: 'deploy', module: 'all' }, sources);
+const all = planRequest({ verb: 'deploy', module: 'all' }, sources);
 
 describe('the plan of every module', () => {
   it('has a stage for each module after those it requires, with prefixed steps and its own locks', () => {
     expect(all.plan).toMatchObject({ title: 'deploy all', verb: 'deploy', module: '' });
     expect(all.plan.locks).toEqual(['base', 'haproxy', 'postgresql', 'redis']);
-    expect(stagesOf(all.plan).map(({ module, steps, locks }) => ({ module, steps, locks }))).toEqual([
+    expect(listStages(all.plan).map(({ module, steps, locks }) => ({ module, steps, locks }))).toEqual([
       { module: 'inventory', steps: ['inventory-checks'], locks: [] },
       { module: 'base', steps: ['base-install'], locks: ['base', 'redis'] },
       {
@@ -77,7 +77,7 @@ describe('the plan of every module', () => {
 
   it('needs the approvals of the strictest of its modules, by somebody who may approve each of them', () => {
     expect(gateFor(policy, all.plan)).toEqual({ approvals: 2, risk: 'disruptive', expiresAfterSeconds: 1800 });
-    const subjects = approvalsOf(all.plan);
+    const subjects = listApprovalSubjects(all.plan);
     expect(subjects.map(({ module }) => module)).toEqual(['base', 'postgresql', 'redis']);
     expect(mayApproveAll(policy, personOfSlack(policy, 'U0ADA'), subjects).isAllowed).toBe(true);
     // Olga may approve what is disruptive, but not for postgresql.
@@ -88,7 +88,7 @@ describe('the plan of every module', () => {
   });
 
   it('is previewed as exactly the plan that is deployed', () => {
-    const planned = planOf({ verb: 'plan', module: 'all' }, sources);
+    const planned = planRequest({ verb: 'plan', module: 'all' }, sources);
     expect([planned.previewOnly, hashPlan(planned.plan)]).toEqual([true, hashPlan(all.plan)]);
   });
 
@@ -99,21 +99,23 @@ describe('the plan of every module', () => {
       { verb: 'validate', module: '' },
     ] as const;
     for (const command of commands) {
-      const { plan } = planOf(command, real);
+      const { plan } = planRequest(command, real);
       expect(Plan.parse(plan)).toEqual(plan);
       expect(new Set(plan.steps.map(({ id }) => id)).size).toBe(plan.steps.length);
-      expect(stagesOf(plan).flatMap(({ steps }) => steps)).toEqual(plan.steps.map(({ id }) => id));
+      expect(listStages(plan).flatMap(({ steps }) => steps)).toEqual(plan.steps.map(({ id }) => id));
     }
   });
 });
 
 describe('what a deploy requires', () => {
   const deploy = (override?: string) =>
-    planOf({ verb: 'deploy', module: 'redis', ...(override === undefined ? {} : { override }) }, sources).plan;
+    planRequest({ verb: 'deploy', module: 'redis', ...(override === undefined ? {} : { override }) }, sources).plan;
 
   it('is checked first, and only by deploy', () => {
     expect(deploy().steps.map(({ id }) => id)).toEqual(['requires-postgresql', 'requires-base', 'install']);
-    expect(planOf({ verb: 'failover', module: 'redis' }, sources).plan.steps.map(({ id }) => id)).toEqual(['install']);
+    expect(planRequest({ verb: 'failover', module: 'redis' }, sources).plan.steps.map(({ id }) => id)).toEqual([
+      'install',
+    ]);
   });
 
   it('is checked but need not pass with an override, whose reason is in the plan', () => {
@@ -131,7 +133,7 @@ describe('what a deploy requires', () => {
   });
 
   it('names the real hosts that redis is deployed on', () => {
-    const real = planOf(
+    const real = planRequest(
       { verb: 'deploy', module: 'redis' },
       { inventory, modules: [...MODULES.filter(({ name }) => name === 'redis'), createBase([])] },
     );
@@ -143,7 +145,7 @@ describe('what a deploy requires', () => {
 });
 
 describe('the plan of validate', () => {
-  const { plan, requests } = planOf({ verb: 'validate', module: '' }, sources);
+  const { plan, requests } = planRequest({ verb: 'validate', module: '' }, sources);
 
   it('checks every module and then what only the worker knows; it changes and locks nothing', () => {
     expect(plan.steps.map(({ id }) => id)).toEqual([

@@ -4,7 +4,7 @@ import { FreezePolicy, windowAt } from '../../../src/commands/policy/freeze-wind
 
 const at = (freeze: object, iso: string) => windowAt(FreezePolicy.parse(freeze), Date.parse(iso));
 const open = (freeze: object, iso: string) => at(freeze, iso) !== undefined;
-const faultsOf = (freeze: object) =>
+const listErrors = (freeze: object) =>
   FreezePolicy.safeParse(freeze).error?.issues.map(({ path, message }) => `${path.join('/')}: ${message}`);
 
 describe('a weekly window', () => {
@@ -57,6 +57,6 @@ describe('a dated window', () => {
     [{ weekly: [{ name: 'x', days: [] }] }, 'weekly/0/days: should name at least one day'],
     [{ weekly: [{ name: 'x', days: ['sunday'] }] }, 'weekly/0/days/0'],
   ])('is refused when it is invalid: %j', (freeze, fault) => {
-    expect(faultsOf(freeze)?.join()).toContain(fault);
+    expect(listErrors(freeze)?.join()).toContain(fault);
   });
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { parse } from '../../../src/commands/grammar/parse.ts';
-import { grammarOf } from '../../../src/commands/index.ts';
+import { buildGrammar } from '../../../src/commands/index.ts';
 import { personOfLogin } from '../../../src/commands/policy/rules.ts';
 import { parsePolicy } from '../../../src/commands/policy/schema.ts';
 import { known, POLICY } from '../fakes.ts';
@@ -11,20 +11,20 @@ const policyWith = (login: string) =>
     'policy.yaml',
     known,
   );
-const valuesOf = (command: string) => Object.values(parse(command, grammarOf([], [])).values);
+const parseValues = (command: string) => Object.values(parse(command, buildGrammar([], [])).values);
 
 describe('a login name', () => {
   it.each(['first.last', 'CORP\\user', 'user@corp.example', 'CORP+User', '10234', 'andré', 'deploy$'])(
     'may be %s, in policy.yaml and in commands',
     (login) => {
       expect(personOfLogin(policyWith(login), login).person.id).toBe('olga');
-      expect(valuesOf(`access login:${login} help`)).toContain(`login:${login}`);
-      expect(valuesOf(`audit --person login:${login}`)).toContain(`login:${login}`);
+      expect(parseValues(`access login:${login} help`)).toContain(`login:${login}`);
+      expect(parseValues(`audit --person login:${login}`)).toContain(`login:${login}`);
     },
   );
 
   it('may be one that Slack has turned into a link', () => {
-    expect(valuesOf('access login:<mailto:user@corp.example|user@corp.example> help')).toContain(
+    expect(parseValues('access login:<mailto:user@corp.example|user@corp.example> help')).toContain(
       'login:user@corp.example',
     );
   });

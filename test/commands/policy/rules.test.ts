@@ -163,7 +163,7 @@ describe('gateFor', () => {
     must: [],
     deadlineSeconds: 0,
   });
-  const planOf = (module: string, ...risks: Risk[]) => ({
+  const buildPlan = (module: string, ...risks: Risk[]) => ({
     title: '',
     verb: 'deploy',
     module,
@@ -172,12 +172,12 @@ describe('gateFor', () => {
   });
 
   it('follows from the step with the highest risk, wherever it is', () => {
-    expect(gateFor(policy, planOf('redis', 'none', 'destructive', 'safe'))).toEqual({
+    expect(gateFor(policy, buildPlan('redis', 'none', 'destructive', 'safe'))).toEqual({
       approvals: 2,
       risk: 'destructive',
       expiresAfterSeconds: 3600,
     });
-    expect(gateFor(policy, planOf('redis', 'safe', 'disruptive'))).toEqual({
+    expect(gateFor(policy, buildPlan('redis', 'safe', 'disruptive'))).toEqual({
       approvals: 1,
       risk: 'disruptive',
       expiresAfterSeconds: 1800,
@@ -185,19 +185,19 @@ describe('gateFor', () => {
   });
 
   it('needs no approval when nothing can break', () => {
-    expect(gateFor(policy, planOf('redis', 'none', 'safe')).approvals).toBe(0);
-    expect(gateFor(policy, planOf('redis')).approvals).toBe(0);
+    expect(gateFor(policy, buildPlan('redis', 'none', 'safe')).approvals).toBe(0);
+    expect(gateFor(policy, buildPlan('redis')).approvals).toBe(0);
   });
 
   it('always needs an approval to take a lock by force', () => {
     const approvals = { ...policy.approvals, disruptive: { ...policy.approvals.disruptive, approvals: 0 } };
     const lax = { ...policy, approvals };
-    expect(gateFor(lax, planOf('redis', 'disruptive')).approvals).toBe(0);
+    expect(gateFor(lax, buildPlan('redis', 'disruptive')).approvals).toBe(0);
     expect(gateFor(lax, planForceUnlock('unlock --force', 'redis', { inventory, modules }).plan).approvals).toBe(1);
   });
 
   it('applies overrides for a module', () => {
-    expect(gateFor(policy, planOf('postgresql', 'disruptive')).approvals).toBe(2);
+    expect(gateFor(policy, buildPlan('postgresql', 'disruptive')).approvals).toBe(2);
   });
 });
 

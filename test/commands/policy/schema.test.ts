@@ -10,13 +10,13 @@ const PEOPLE = 'people: { olga: { name: Olga, slack: [U0OLGA] }, ada: { name: Ad
 const APPROVALS =
   'approvals: { disruptive: { approvals: 1, by: [olga] }, destructive: { approvals: 2, by: [everyone] } }';
 
-function policyOf(...parts: string[]) {
+function parseParts(...parts: string[]) {
   return parsePolicy(parts.join('\n'), 'policy.yaml', known);
 }
 
-function faultsOf(...parts: string[]): string[] {
+function listErrors(...parts: string[]): string[] {
   try {
-    policyOf(...parts);
+    parseParts(...parts);
   } catch (error) {
     if (error instanceof ConfigError) return error.message.split('\n').slice(1);
     throw error;
@@ -31,7 +31,7 @@ describe('parsePolicy', () => {
   });
 
   it('fills in what was left out', () => {
-    const { rules, approvals, people, roles } = policyOf(
+    const { rules, approvals, people, roles } = parseParts(
       PEOPLE,
       APPROVALS,
       'rules: [{ who: [olga], verbs: [status] }]',
@@ -43,7 +43,7 @@ describe('parsePolicy', () => {
   });
 
   it('needs 1 approval for disruptive and 2 for destructive work by default', () => {
-    const faults = faultsOf(PEOPLE, 'rules: []');
+    const faults = listErrors(PEOPLE, 'rules: []');
     expect(faults).toHaveLength(2);
     expect(faults[0]).toContain('approvals/disruptive/by: should list who can approve');
   });
@@ -51,7 +51,7 @@ describe('parsePolicy', () => {
   it('reads durations in minutes, hours and days', () => {
     expect(policy.approvals.disruptive.expiresAfter).toBe(1800);
     const days = APPROVALS.replace('by: [olga]', 'by: [olga], expiresAfter: 2d');
-    expect(policyOf(PEOPLE, days, 'rules: []').approvals.disruptive.expiresAfter).toBe(172_800);
+    expect(parseParts(PEOPLE, days, 'rules: []').approvals.disruptive.expiresAfter).toBe(172_800);
   });
 
   it.each([
@@ -73,7 +73,7 @@ describe('parsePolicy', () => {
     ['people: {\nrules: [', 'line 2'],
     ['people: {}\npeople: {}', 'line 2'],
   ])('refuses %j with its path', (text, expected) => {
-    expect(faultsOf(text).join('\n')).toContain(expected);
+    expect(listErrors(text).join('\n')).toContain(expected);
   });
 
   it.each([
@@ -83,13 +83,13 @@ describe('parsePolicy', () => {
     ['rules: []\nroles: { olga: {} }', 'roles/olga: "olga" is a person and a role'],
     ['rules: []\nroles: { everyone: {} }', 'roles/everyone: "everyone" is reserved for all people'],
   ])('refuses %j, which would silently grant nothing', (rest, expected) => {
-    expect(faultsOf(PEOPLE, APPROVALS, rest).join('\n')).toContain(expected);
+    expect(listErrors(PEOPLE, APPROVALS, rest).join('\n')).toContain(expected);
   });
 
   it('refuses one Slack user or login for two people', () => {
     const people =
       'people: { olga: { name: O, slack: [U0A], logins: [x] }, ada: { name: A, slack: [U0A], logins: [x] } }';
-    const faults = faultsOf(people, APPROVALS, 'rules: []');
+    const faults = listErrors(people, APPROVALS, 'rules: []');
     expect(faults[0]).toContain('people/ada/slack: "U0A" already belongs to olga');
     expect(faults[1]).toContain('people/ada/logins: "x" already belongs to olga');
   });
@@ -97,14 +97,14 @@ describe('parsePolicy', () => {
   it('refuses more approvals than there are approvers', () => {
     const approvals =
       'approvals: { disruptive: { approvals: 2, by: [olga] }, destructive: { approvals: 2, by: [everyone] } }';
-    expect(faultsOf(PEOPLE, approvals, 'rules: []')).toEqual([
+    expect(listErrors(PEOPLE, approvals, 'rules: []')).toEqual([
       expect.stringContaining('approvals/disruptive: needs 2 approvals, but only 1 person can approve'),
     ]);
   });
 
   it("doesn't allow destructive work without approval", () => {
     const approvals = 'approvals: { disruptive: { approvals: 0 }, destructive: { approvals: 0 } }';
-    expect(faultsOf(PEOPLE, approvals, 'rules: []')).toEqual([
+    expect(listErrors(PEOPLE, approvals, 'rules: []')).toEqual([
       expect.stringContaining('approvals/destructive/approvals: should be at least 1'),
     ]);
   });
@@ -117,12 +117,12 @@ describe('parsePolicy', () => {
     ['constructor', 'rules/0/verbs/0: there is no command "constructor". Use one of:'],
     ["'deploy*'", 'rules/0/verbs/0: should be a command, or * for all of them'],
   ])('refuses a rule about %s, which would do nothing', (verb, expected) => {
-    expect(faultsOf(PEOPLE, APPROVALS, `rules: [{ who: [olga], verbs: [${verb}] }]`).join()).toContain(expected);
+    expect(listErrors(PEOPLE, APPROVALS, `rules: [{ who: [olga], verbs: [${verb}] }]`).join()).toContain(expected);
   });
 
   it('accepts rules about cancel, resume and abandon', () => {
     const rules = 'rules: [{ who: [olga], verbs: [cancel, resume, abandon] }]';
-    expect(policyOf(PEOPLE, APPROVALS, rules).rules).toHaveLength(1);
+    expect(parseParts(PEOPLE, APPROVALS, rules).rules).toHaveLength(1);
   });
 
   it.each(['cancel', 'lock', 'plan', 'approve', 'deplyo'])(
@@ -131,7 +131,7 @@ describe('parsePolicy', () => {
       const override = `  overrides: [{ risk: disruptive, verbs: [${verb}], approvals: 1, by: [olga] }]`;
       const block =
         'approvals:\n  disruptive: { approvals: 1, by: [olga] }\n  destructive: { approvals: 2, by: [everyone] }';
-      expect(faultsOf(PEOPLE, 'rules: []', block, override).join()).toContain(
+      expect(listErrors(PEOPLE, 'rules: []', block, override).join()).toContain(
         'approvals/overrides/0/verbs/0: there is no command that needs approval "',
       );
     },
@@ -150,8 +150,8 @@ describe('parsePolicy', () => {
       'approvals/overrides/0/by',
     ],
   ])('needs approvers for `unlock --force` when a rule grants it', (approvals, where) => {
-    expect(faultsOf(PEOPLE, approvals, 'rules: []')).toEqual([]);
-    const faults = faultsOf(PEOPLE, approvals, 'rules: [{ who: [olga], verbs: [unlock --force] }]');
+    expect(listErrors(PEOPLE, approvals, 'rules: []')).toEqual([]);
+    const faults = listErrors(PEOPLE, approvals, 'rules: [{ who: [olga], verbs: [unlock --force] }]');
     expect(faults).toEqual([expect.stringContaining(`${where}: should list who can approve \`unlock --force\``)]);
   });
 

@@ -2,13 +2,22 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { explain } from '../../../src/commands/verbs/access.ts';
-import { grammarOf } from '../../../src/commands/verbs/index.ts';
+import { buildGrammar } from '../../../src/commands/verbs/index.ts';
 import { createExecute } from '../../../src/commands/index.ts';
 import { personOfLogin, personOfSlack } from '../../../src/commands/policy/rules.ts';
 import { BusyError, CommandError, RefusedError } from '../../../src/core/errors.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 import type { Explanation } from '../../../src/presenters/reply.ts';
-import { inventory, policy, policyIn, RUN, VISITORS, worldOf, type Circumstances, type Visitor } from './world.ts';
+import {
+  inventory,
+  policy,
+  policyIn,
+  RUN,
+  VISITORS,
+  buildDependencies,
+  type Circumstances,
+  type Visitor,
+} from './world.ts';
 
 /** `KEYBUZZ_WRITE_TABLE=1 npm test -- test/commands/policy/table.test.ts` rewrites it; review the diff. */
 const FILE = join(import.meta.dirname, 'table.tsv');
@@ -47,7 +56,7 @@ const CALM = [
   'audit',
   'freeze',
   'unfreeze',
-  'totp enrol',
+  'totp enroll',
   'totp confirm 123456',
   'totp forget tom',
   'totp forget olga',
@@ -125,14 +134,14 @@ async function explainTo(visitor: Visitor, circumstances: Circumstances, text: s
       ? personOfSlack(policy, identity.userId, identity.teamId, identity.homeTeam)
       : personOfLogin(policy, identity.login);
   const given = { policy: policyIn(circumstances), actor, caller: caller(visitor) };
-  const grammar = grammarOf(inventory.hosts, MODULES);
-  return explain({ ...worldOf(visitor, circumstances), ...given, grammar }, text);
+  const grammar = buildGrammar(inventory.hosts, MODULES);
+  return explain({ ...buildDependencies(visitor, circumstances), ...given, grammar }, text);
 }
 
 /** The refusal when somebody really gives the command; undefined: it is executed. */
-async function refusalOf(visitor: Visitor, circumstances: Circumstances, text: string): Promise<string | undefined> {
+async function findRefusal(visitor: Visitor, circumstances: Circumstances, text: string): Promise<string | undefined> {
   try {
-    await createExecute(worldOf(visitor, circumstances))(text, caller(visitor));
+    await createExecute(buildDependencies(visitor, circumstances))(text, caller(visitor));
     return undefined;
   } catch (error) {
     if (error instanceof RefusedError || error instanceof BusyError) return error.message;
@@ -152,7 +161,7 @@ const ROWS: Row[] = SCENES.flatMap(({ circumstances, commands }) =>
 );
 
 /** `allowed`, `approval`, or why not: `NOT_ALLOWED`. */
-async function cellOf(visitor: Visitor, { circumstances, command }: Row): Promise<string> {
+async function computeCell(visitor: Visitor, { circumstances, command }: Row): Promise<string> {
   const { decision, code } = await explainTo(visitor, circumstances, command);
   return decision === 'refused' ? code.replace('KEYBUZZ_', '') : decision;
 }
@@ -161,7 +170,7 @@ describe('the policy that ships', () => {
   it('allows and refuses what the committed table says', async () => {
     const lines = await Promise.all(
       ROWS.map(async (row) => {
-        const cells = await Promise.all(VISITORS.map((visitor) => cellOf(visitor, row)));
+        const cells = await Promise.all(VISITORS.map((visitor) => computeCell(visitor, row)));
         return [row.circumstances.name, row.command, ...cells].join('\t');
       }),
     );
@@ -178,9 +187,10 @@ describe('the policy that ships', () => {
       ROWS.map((row) => ({ visitor: one, ...row })),
     )) {
       const { decision, sentence } = await explainTo(visitor, circumstances, command);
-      const refused = await refusalOf(visitor, circumstances, command);
-      const told = decision === 'refused' ? sentence : undefined;
-      if (told !== refused) different.push(`${visitor.name}, ${circumstances.name}, ${command}: ${told} / ${refused}`);
+      const refused = await findRefusal(visitor, circumstances, command);
+      const explained = decision === 'refused' ? sentence : undefined;
+      if (explained !== refused)
+        different.push(`${visitor.name}, ${circumstances.name}, ${command}: ${explained} / ${refused}`);
     }
     expect(different).toEqual([]);
   }, 180_000);

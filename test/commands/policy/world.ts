@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecuteDeps, Identity } from '../../../src/commands/index.ts';
-import { hashPlan, planOf, type ModuleRequest } from '../../../src/commands/planning/plan.ts';
+import { hashPlan, planRequest, type ModuleRequest } from '../../../src/commands/planning/plan.ts';
 import { gateFor } from '../../../src/commands/policy/rules.ts';
 import { parsePolicy, type Policy } from '../../../src/commands/policy/schema.ts';
 import { POLICY_VERBS } from '../../../src/commands/verbs/index.ts';
@@ -23,8 +23,8 @@ import type { EventBody, Person } from '../../../src/jobs/run/events.ts';
 import { reduce } from '../../../src/jobs/run/reduce.ts';
 import type { RunState } from '../../../src/jobs/run/state.ts';
 import { MODULES } from '../../../src/modules/index.ts';
-import { logOf } from '../../helpers/runs.ts';
-import { fakeEngine, hashOf } from '../fakes.ts';
+import { buildLog } from '../../helpers/runs.ts';
+import { fakeEngine, hashScript } from '../fakes.ts';
 
 const ROOT = join(import.meta.dirname, '../..', '..', 'inventory');
 const HOME = 'T0KEYBUZZ';
@@ -90,13 +90,13 @@ const states = new Map<string, RunState>();
 /** Cached: a run's state is needed often, and planning takes time. */
 function stateFor(standing: Standing, visitor: Visitor): RunState {
   const key = JSON.stringify([standing, standing.isOwn === true ? visitor : '']);
-  const state = states.get(key) ?? stateOf(standing, visitor);
+  const state = states.get(key) ?? buildState(standing, visitor);
   states.set(key, state);
   return state;
 }
 
-function stateOf({ command, is, isOwn, isBroken }: Standing, visitor: Visitor): RunState {
-  const { plan } = planOf(command, { inventory, modules: MODULES });
+function buildState({ command, is, isOwn, isBroken }: Standing, visitor: Visitor): RunState {
+  const { plan } = planRequest(command, { inventory, modules: MODULES });
   const person = isOwn === true ? visitor.person : MARC;
   const gate = gateFor(policy, plan);
   const approval = { approval: `${RUN}-2`, previewHash: 'p', expiresAt: new Date(START + 3_600_000).toISOString() };
@@ -120,7 +120,7 @@ function stateOf({ command, is, isOwn, isBroken }: Standing, visitor: Visitor): 
     ...(is === 'paused' ? [{ type: 'run.paused' as const, reason: 'a host is away', fix: '' }] : []),
     ...(is === 'ended' ? [{ type: 'run.ended' as const, ending: 'ok' as const, reason: '', fix: '' }] : []),
   ];
-  const state = reduce(RUN, logOf(bodies, START));
+  const state = reduce(RUN, buildLog(bodies, START));
   if (state === undefined) throw new Error('no state');
   return state;
 }
@@ -143,7 +143,7 @@ export function policyIn({ still }: Pick<Circumstances, 'still'>): Policy {
 const SINCE = new Date(START).toISOString();
 
 /** The dependencies of a command, for one visitor in these circumstances. */
-export function worldOf(visitor: Visitor, { lock, run, still }: Circumstances): ExecuteDeps {
+export function buildDependencies(visitor: Visitor, { lock, run, still }: Circumstances): ExecuteDeps {
   const base = fakeEngine();
   const held: LockInfo[] =
     lock === undefined ? [] : [{ ...lock, lock: 'redis', reason: 'disk', since: SINCE, fence: 1, queue: [] }];
@@ -196,6 +196,6 @@ export function worldOf(visitor: Visitor, { lock, run, still }: Circumstances): 
     inventory,
     policy: () => policyIn(still === undefined ? {} : { still }),
     modules: MODULES,
-    hashOf,
+    hashScript,
   };
 }

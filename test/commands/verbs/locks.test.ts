@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { modules, redis } from '../fakes.ts';
-import { errorOf, open } from '../slack-and-terminal.ts';
+import { catchError, open } from '../slack-and-terminal.ts';
 
 describe('a lock', () => {
   it('is taken, listed with its reason, and released', async () => {
@@ -17,20 +17,20 @@ describe('a lock', () => {
     const base = { ...redis, name: 'base', locks: ['base', ...modules.flatMap(({ locks }) => locks)] };
     const { slack } = open([base, ...modules]);
     expect(await slack('U0OLGA', 'lock redis disk of redis-02')).toMatchObject({ kind: 'locked' });
-    expect((await errorOf(slack('U0OLGA', 'lock haproxy x'))).message).toContain("can't lock haproxy");
+    expect((await catchError(slack('U0OLGA', 'lock haproxy x'))).message).toContain("can't lock haproxy");
   });
 
   it('of several modules needs permission for all of them', async () => {
     const { slack, engine } = open();
-    expect((await errorOf(slack('U0OLGA', 'lock haproxy new certificate'))).message).toContain("can't lock haproxy");
-    await errorOf(slack('U0RITA', 'lock redis x'));
+    expect((await catchError(slack('U0OLGA', 'lock haproxy new certificate'))).message).toContain("can't lock haproxy");
+    await catchError(slack('U0RITA', 'lock redis x'));
     expect(await engine.locks()).toEqual([]);
     expect(await slack('U0ADA', 'lock haproxy new certificate')).toMatchObject({ kind: 'locked' });
   });
 
   it('is taken by force only through a run that needs an approval', async () => {
     const { slack, engine } = open();
-    await errorOf(slack('U0OLGA', 'unlock redis --force it burnt'));
+    await catchError(slack('U0OLGA', 'unlock redis --force it burnt'));
     expect(await slack('U0ANDRE', 'unlock redis --force it burnt')).toMatchObject({ kind: 'started' });
     expect(engine.started).toMatchObject([
       {

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { planOf } from '../../../src/commands/planning/plan.ts';
+import { planRequest } from '../../../src/commands/planning/plan.ts';
 import { chooseLog } from '../../../src/commands/verbs/runs.ts';
 import { CommandError } from '../../../src/core/errors.ts';
 import type { EventBody, RunEvent } from '../../../src/jobs/run/events.ts';
@@ -7,7 +7,7 @@ import { reduce } from '../../../src/jobs/run/reduce.ts';
 import type { RunState } from '../../../src/jobs/run/state.ts';
 import { inventory, modules } from '../fakes.ts';
 
-const { plan } = planOf({ verb: 'deploy', module: 'redis' }, { inventory, modules });
+const { plan } = planRequest({ verb: 'deploy', module: 'redis' }, { inventory, modules });
 
 /** A run of `deploy redis` after these events. */
 function stateAfter(...bodies: EventBody[]): RunState {
@@ -68,7 +68,7 @@ describe('chooseLog', () => {
 
   it('guesses misspelt steps and hosts', () => {
     const state = stateAfter(started('redis-01'));
-    const fixOf = (step: string, host: string) => {
+    const catchFix = (step: string, host: string) => {
       try {
         chooseLog(state, step, host);
       } catch (error) {
@@ -76,9 +76,9 @@ describe('chooseLog', () => {
       }
       return '';
     };
-    expect(fixOf('instal', '')).toContain('`install`');
-    expect(fixOf('install', 'redis-1')).toContain('`redis-01`');
-    expect(fixOf('install', 'redis-02')).toContain('runs lusab-babad');
+    expect(catchFix('instal', '')).toContain('`install`');
+    expect(catchFix('install', 'redis-1')).toContain('`redis-01`');
+    expect(catchFix('install', 'redis-02')).toContain('runs lusab-babad');
   });
 
   it('says so when nothing was started yet', () => {

@@ -4,7 +4,7 @@ import { CHECK_RULE } from '../../../src/jobs/alerts/alarm-rules.ts';
 import { openEngine, type Alert, type AlertEvent, type Engine } from '../../../src/jobs/index.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
 import type { Started } from '../../helpers/deployment.ts';
-import { keyIn, readable, rootsOf } from '../../helpers/slack/messages.ts';
+import { keyIn, readable, findRootMessages } from '../../helpers/slack/messages.ts';
 import { CREDENTIALS as REDIS_CREDENTIALS } from '../deployment.ts';
 import { openMovable, type Movable } from '../operator.ts';
 import { CREDENTIALS as POSTGRESQL_CREDENTIALS, HOSTS as POSTGRESQL_HOSTS } from '../postgresql/cluster.ts';
@@ -18,7 +18,7 @@ const MONITOR = { KEYBUZZ_MONITOR: 'postgresql,redis', KEYBUZZ_MONITOR_MS: Strin
 const REPORT_MS = 3_000;
 
 /** Until something shows for which no time is promised: services recover, a run ends. */
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
 /** An alert as it was opened. */
 export interface Opened {
@@ -71,15 +71,15 @@ function watchMonitor(
   const { slack } = real;
   const ofAlerts = () => slack.messages('#ops').filter((message) => keyIn(message).key.startsWith('alert-'));
 
-  async function roundOf(module: Module): Promise<number> {
+  async function timeRound(module: Module): Promise<number> {
     const start = performance.now();
     await real.ask(module);
     return performance.now() - start;
   }
   const says: Watched['says'] = ({ id }, what) => {
     const holds = (text: string) => (typeof what === 'string' ? text.includes(what) : what.test(text));
-    const find = () => rootsOf(slack, id).find((one) => holds(readable(one)));
-    return slack.waitFor(find, PATIENCE_MS, `${id}: ${what.toString()}`);
+    const find = () => findRootMessages(slack, id).find((one) => holds(readable(one)));
+    return slack.waitFor(find, TIMEOUT_MS, `${id}: ${what.toString()}`);
   };
   return {
     async problem(subject, module, make) {
@@ -89,8 +89,8 @@ function watchMonitor(
       await make();
       const atMs = Date.now();
       const [message, roundMs] = await Promise.all([
-        slack.waitFor(() => ofAlerts().find((one) => keyIn(one).run === id), PATIENCE_MS, `the alert ${id}`),
-        roundOf(module),
+        slack.waitFor(() => ofAlerts().find((one) => keyIn(one).run === id), TIMEOUT_MS, `the alert ${id}`),
+        timeRound(module),
       ]);
       return { id, message, tookMs: Number(message.ts) * 1000 - atMs, roundMs };
     },

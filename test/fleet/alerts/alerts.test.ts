@@ -1,29 +1,29 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { Delivery } from '../../../sandbox/slack/index.ts';
 import { CHECK_RULE } from '../../../src/jobs/alerts/alarm-rules.ts';
-import { HOSTS_SUBJECT, severityOf, type RunState } from '../../../src/jobs/index.ts';
+import { HOSTS_SUBJECT, findSeverity, type RunState } from '../../../src/jobs/index.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
-import { messagesOf, readable, rootsOf } from '../../helpers/slack/messages.ts';
-import { hasStopped, outcomeOf } from '../../helpers/slack/runs.ts';
+import { findMessages, readable, findRootMessages } from '../../helpers/slack/messages.ts';
+import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
 import type { InjectedFault } from '../injected.ts';
 import { command, deployModule, moveModule } from '../operator.ts';
-import { hostOf, leadersOf, leaderOf } from '../postgresql/cluster.ts';
+import { resolveHost, listPrimaries, findPrimary } from '../postgresql/cluster.ts';
 import { DATA, FAULTS as POSTGRESQL_FAULTS } from '../postgresql/faults.ts';
 import { FAULTS as REDIS_FAULTS } from '../redis/faults.ts';
-import { masterOf, SERVERS as REDIS_SERVERS } from '../redis/moves.ts';
+import { findRedisPrimary, SERVERS as REDIS_SERVERS } from '../redis/moves.ts';
 import { dueMs, openWatched, recoveredMs, type Opened, type Watched } from './alert-troubles.ts';
 
 /** A fault of a module's table that is shell. */
-function faultOf(faults: readonly InjectedFault[], title: string): { make: string; undo: string } {
+function findFault(faults: readonly InjectedFault[], title: string): { make: string; undo: string } {
   const fault = faults.find((one) => one.title === title);
   if (typeof fault?.make !== 'string' || typeof fault.undo !== 'string') throw new Error(`no shell for: ${title}`);
   return { make: fault.make, undo: fault.undo };
 }
 
-const SENTINEL = faultOf(REDIS_FAULTS, 'a Sentinel stopped');
-const LAG = faultOf(POSTGRESQL_FAULTS, 'a replica that applies nothing, 2 MiB behind');
+const SENTINEL = findFault(REDIS_FAULTS, 'a Sentinel stopped');
+const LAG = findFault(POSTGRESQL_FAULTS, 'a replica that applies nothing, 2 MiB behind');
 
 const PATRONI = 'patroni.service';
 
@@ -69,12 +69,12 @@ describe('the monitor over real hosts of two modules, of whose troubles Slack is
   /** What every alert must be: in time, critical, with evidence in its thread and the last change of its module. */
   async function expectWhole(opened: Opened, evidence: RegExp, module?: string): Promise<void> {
     expect(opened.tookMs).toBeLessThan(dueMs(opened));
-    expect(severityOf(await real.engine.alerts.alert(opened.id))).toBe('critical');
-    const isShown = () => messagesOf(real.slack, opened.id).some((one) => evidence.test(readable(one)));
+    expect(findSeverity(await real.engine.alerts.alert(opened.id))).toBe('critical');
+    const isShown = () => findMessages(real.slack, opened.id).some((one) => evidence.test(readable(one)));
     await real.slack.waitFor(isShown, EVIDENCE_MS, `${opened.id}: ${evidence.source}`);
     const change = deployed[module ?? ''];
     if (change === undefined) return;
-    const [root] = rootsOf(real.slack, change.runId);
+    const [root] = findRootMessages(real.slack, change.runId);
     expect(readable(opened.message)).toContain(`/p${root?.ts.replace('.', '')}`);
   }
 
@@ -96,15 +96,15 @@ describe('the monitor over real hosts of two modules, of whose troubles Slack is
 
   /** What came of the run that a button started. */
   const outcomeAfter = async (pressed: Promise<Delivery>) =>
-    outcomeOf(await real.when(await real.startedBy(await pressed), hasStopped));
+    describeOutcome(await real.when(await real.startedBy(await pressed), hasStopped));
 
   it('a killed primary is one alert; Show status tells more, Plan a fix names what is in the way, and a deploy repairs it with a note', async () => {
-    const lost = await leaderOf(real);
+    const lost = await findPrimary(real);
     const opened = await real.problem('postgresql', postgresql, () => real.fleet.killUnit(lost, PATRONI));
     await expectWhole(opened, new RegExp(`is down on ${lost}`), 'postgresql');
     expect(await outcomeAfter(choose(opened, 'status postgresql'))).toMatch(/\d fail/);
     await until('another leader', 600_000, async () => {
-      const [leader, ...others] = await leadersOf(real);
+      const [leader, ...others] = await listPrimaries(real);
       return (leader !== undefined && leader !== lost && others.length === 0) || undefined;
     });
     // These hosts have no base, which is in the way of every deploy without a reason.
@@ -113,14 +113,14 @@ describe('the monitor over real hosts of two modules, of whose troubles Slack is
       command(real, 'deploy postgresql'),
       real.says(opened, "No new alerts: Olga Operator's"),
     ]);
-    expect(outcomeOf(fixed)).toMatch(/^ok/);
+    expect(describeOutcome(fixed)).toMatch(/^ok/);
     deployed.postgresql = fixed;
     await expectOver(opened);
     await real.fleet.reviveUnit(lost, PATRONI);
   });
 
   it('a full disk and a stopped Sentinel are an alert each, which can be acknowledged and silenced, also when bot and worker are killed meanwhile', async () => {
-    const [replica, master] = await Promise.all([hostOf(real, 'replica'), masterOf(real)]);
+    const [replica, master] = await Promise.all([resolveHost(real, 'replica'), findRedisPrimary(real)]);
     const other = Object.keys(REDIS_SERVERS).find((host) => host !== master) ?? master;
     const [disk, sentinel] = await Promise.all([
       real.problem('postgresql', postgresql, () => real.fleet.fillDisk(replica, DATA)),
@@ -158,7 +158,7 @@ describe('the monitor over real hosts of two modules, of whose troubles Slack is
   });
 
   it('a replica that lags is one alert, while a drill of the other module mutes its own', async () => {
-    const replica = await hostOf(real, 'replica');
+    const replica = await resolveHost(real, 'replica');
     const [opened, drill] = await Promise.all([
       real.problem('postgresql', postgresql, () => real.on(replica, LAG.make)),
       moveModule(real, 'drill', 'redis'),

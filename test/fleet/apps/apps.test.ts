@@ -5,7 +5,7 @@ import { describeWithConda } from '../../helpers/tools.ts';
 import { filesWithCanary, hasCanary, watchedWhile } from '../canary.ts';
 import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
-import { answersOf, moveModule } from '../operator.ts';
+import { runStatus, moveModule } from '../operator.ts';
 import { runScript } from '../run-script.ts';
 import {
   APP_NAMES,
@@ -18,7 +18,7 @@ import {
   WAYS,
   type AppsDeployment,
 } from './cluster.ts';
-import { faultsOf } from './faults.ts';
+import { listFaults } from './faults.ts';
 import { request, requestsWhile } from './requests.ts';
 import { describeRollouts } from './rollouts.ts';
 import { describeSharedCluster, describeTakeovers } from './shared-cluster.ts';
@@ -96,23 +96,23 @@ describeWithConda(KUBERNETES)('apps on a real Kubernetes cluster, driven by Slac
 
   it('drops no request in a drill, and ends with the pods spread over both workers', async () => {
     const requests = await requestsWhile(async () => {
-      const { outcome, told } = await moveModule(real, 'drill', 'apps');
+      const { outcome, checks } = await moveModule(real, 'drill', 'apps');
       expect(outcome).toMatch(/^ok/);
-      expect(told).toMatchObject({ replaced: 'pass', drained: 'pass', outage: 'pass' });
+      expect(checks).toMatchObject({ replaced: 'pass', drained: 'pass', outage: 'pass' });
     });
     expect(requests.failed).toEqual([]);
     expect(requests.count).toBeGreaterThan(50);
-    expect(await real.podsOf('platform')).toEqual(onEachWorker('1.0.0'));
-    expect(await real.podsOf('platform-api')).toEqual(onEachWorker('1.1.0'));
+    expect(await real.listPods('platform')).toEqual(onEachWorker('1.0.0'));
+    expect(await real.listPods('platform-api')).toEqual(onEachWorker('1.1.0'));
   });
 
   describeFaults({
     module: createApps([]),
-    faults: faultsOf(() => real.balancers['lb-keybuzz-1']),
+    faults: listFaults(() => real.balancers['lb-keybuzz-1']),
     inCi: ['a key of the ConfigMap lost', 'a public load balancer with closed ports'],
     fixtures: [],
     note: 'Tested on a kubeadm cluster, with Traefik in place of Ingress NGINX (docs/testing.md).',
-    open: () => ({ fleet: real.fleet, ask: () => answersOf(real, 'apps') }),
+    open: () => ({ fleet: real.fleet, ask: () => runStatus(real, 'apps') }),
   });
 
   describeSharedCluster(() => real);

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DEFAULT_PLATFORM } from '../../../src/inventory/index.ts';
 import type { RunState } from '../../../src/jobs/index.ts';
-import { isOver, outcomeOf } from '../../helpers/slack/runs.ts';
+import { isOver, describeOutcome } from '../../helpers/slack/runs.ts';
 import { startBalancer, type Balancer } from '../balancers.ts';
 import { MASTERS } from '../k3s/cluster.ts';
 import { REGISTRY, startCluster, type Cluster } from '../kubernetes/cluster.ts';
@@ -40,7 +40,7 @@ export interface AppsDeployment extends Movable, Cluster {
   /** Runs a command, abandons the run if it pauses, and resolves to its state before that. */
   attempt(text: string): Promise<RunState & { outcome: string }>;
   /** `<version> <node>` of each of an app's pods that isn't stopping. */
-  podsOf(app: string): Promise<string[]>;
+  listPods(app: string): Promise<string[]>;
 }
 
 export const APPS = DEFAULT_PLATFORM.apps;
@@ -100,9 +100,9 @@ export async function openApps(): Promise<AppsDeployment> {
     async attempt(text) {
       const run = await command(real, text);
       if (run.status === 'paused') await real.when(await real.decide('operator', run, 'abandon'), isOver);
-      return { ...run, outcome: outcomeOf(run) };
+      return { ...run, outcome: describeOutcome(run) };
     },
-    async podsOf(app) {
+    async listPods(app) {
       const columns = 'custom-columns=:spec.containers[0].image,:spec.nodeName,:metadata.deletionTimestamp';
       const table = await cluster.kubectl(`-n keybuzz get pods -l app.kubernetes.io/name=${app} -o '${columns}'`);
       return [...table.matchAll(/:([^:@]+)@\S+ +(\S+) +<none>$/gm)].map((row) => `${row[1]} ${row[2]}`).sort();
@@ -114,5 +114,5 @@ export async function openApps(): Promise<AppsDeployment> {
   };
 }
 
-/** What `podsOf` returns when a pod of this version runs on each worker. */
+/** What `listPods` returns when a pod of this version runs on each worker. */
 export const onEachWorker = (version: string): string[] => Object.keys(WORKERS).map((node) => `${version} ${node}`);

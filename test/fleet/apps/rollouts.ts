@@ -19,7 +19,7 @@ function deployWithin(
   edit = (manifest: string) => manifest,
   mode: 'apply' | 'check' = 'apply',
 ) {
-  const inventory = loadInventory(real.environmentOf('worker').KEYBUZZ_INVENTORY ?? '');
+  const inventory = loadInventory(real.buildEnvironment('worker').KEYBUZZ_INVENTORY ?? '');
   const [step] = planSteps(createApps([]), 'deploy', inventory);
   if (step?.kind !== 'script') throw new Error('A deploy of the apps no longer starts with a script.');
   const planned = step.work[0]?.inputs ?? {};
@@ -57,7 +57,7 @@ export function describeRollouts(open: () => AppsDeployment): void {
       });
       expect(requests).toMatchObject({ failed: [], versions: ['platform 1.0.0', `${API} 1.0.0`, `${API} 1.1.0`] });
       expect(requests.count).toBeGreaterThan(100);
-      expect(await real.podsOf(API)).toEqual(onEachWorker('1.1.0'));
+      expect(await real.listPods(API)).toEqual(onEachWorker('1.1.0'));
     });
 
     it('goes back to what ran before when the new version exits at once, and shows its log without secrets', async () => {
@@ -73,7 +73,7 @@ export function describeRollouts(open: () => AppsDeployment): void {
         expect(events).not.toMatch(/hunter2|canarySession/);
       });
       expect(requests).toMatchObject({ failed: [], versions: ['platform 1.0.0', `${API} 1.1.0`] });
-      expect(await real.podsOf(API)).toEqual(onEachWorker('1.1.0'));
+      expect(await real.listPods(API)).toEqual(onEachWorker('1.1.0'));
     });
 
     it('names the quota that blocks a pod, and does not "roll back" to the version that failed earlier', async () => {
@@ -153,7 +153,7 @@ export function describeRollouts(open: () => AppsDeployment): void {
       expect((await real.attempt('deploy apps')).outcome).toBe('ok: Nothing to change.');
       await real.kubectl('-n keybuzz delete hpa --all');
       expect((await real.attempt('deploy apps')).outcome).toBe('ok: 8 pass');
-      expect(await real.podsOf(API)).toEqual(onEachWorker('1.1.0'));
+      expect(await real.listPods(API)).toEqual(onEachWorker('1.1.0'));
     });
   });
 }

@@ -1,7 +1,7 @@
 import { afterEach, beforeAll, describe, expect, it } from '@jest/globals';
 import { REGISTRY } from '../kubernetes/cluster.ts';
 import { itLong } from '../long.ts';
-import { answersOf } from '../operator.ts';
+import { runStatus } from '../operator.ts';
 import { APP_NAMES, serving, type AppsDeployment } from './cluster.ts';
 
 // What KeyBuzz does to the objects that other people and tools have in the cluster.
@@ -9,14 +9,14 @@ import { APP_NAMES, serving, type AppsDeployment } from './cluster.ts';
 const IMAGE = `${REGISTRY}/pause:3.10.1`;
 const CONTAINER = { name: 'main', image: IMAGE };
 
-const metadataOf = (name: string) => ({ name, namespace: 'keybuzz' });
+const buildMetadata = (name: string) => ({ name, namespace: 'keybuzz' });
 
-function deploymentOf(name: string, replicas: number, pod: object) {
+function buildDeployment(name: string, replicas: number, pod: object) {
   const labels = { 'app.kubernetes.io/name': name };
   return {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
-    metadata: metadataOf(name),
+    metadata: buildMetadata(name),
     spec: { replicas, selector: { matchLabels: labels }, template: { metadata: { labels }, spec: pod } },
   };
 }
@@ -30,7 +30,7 @@ export function describeTakeovers(open: () => AppsDeployment): void {
     ];
     const ports = [{ name: 'http', containerPort: 8080 }];
     const theirs = (container: string) =>
-      deploymentOf('platform-api', 0, { containers: [{ name: container, image: IMAGE, env, ports }] });
+      buildDeployment('platform-api', 0, { containers: [{ name: container, image: IMAGE, env, ports }] });
 
     beforeAll(async () => {
       await open().pin(APP_NAMES, '1.0.0', serving('1.0.0'));
@@ -59,7 +59,7 @@ export function describeTakeovers(open: () => AppsDeployment): void {
       await real.apply({
         apiVersion: 'v1',
         kind: 'Secret',
-        metadata: metadataOf('credentials'),
+        metadata: buildMetadata('credentials'),
         stringData: { THEIR_KEY: 'their-third-value' },
       });
       const events = JSON.stringify(await real.events(await real.attempt('plan apps')));
@@ -82,7 +82,7 @@ export function describeSharedCluster(open: () => AppsDeployment): void {
     });
 
     async function startShop(pod: object): Promise<void> {
-      await open().apply(deploymentOf('shop', 1, pod));
+      await open().apply(buildDeployment('shop', 1, pod));
       await open().kubectl('-n keybuzz rollout status deployment/shop --timeout=120s');
     }
 
@@ -117,24 +117,24 @@ export function describeSharedCluster(open: () => AppsDeployment): void {
     itLong('refuses a drill that would delete a pod without a controller', async () => {
       const real = open();
       const before = await real.kubectl('-n keybuzz get pods -l app.kubernetes.io/part-of=keybuzz -o name');
-      await real.apply({ apiVersion: 'v1', kind: 'Pod', metadata: metadataOf('debug'), spec: onLastWorker });
+      await real.apply({ apiVersion: 'v1', kind: 'Pod', metadata: buildMetadata('debug'), spec: onLastWorker });
       expect((await real.attempt('drill apps')).outcome).toContain('nothing would replace the pod keybuzz/debug');
       expect(await real.kubectl('-n keybuzz get pods -l app.kubernetes.io/part-of=keybuzz -o name')).toBe(before);
     });
 
     itLong('checks the apps alone, however many other pods the namespace has', async () => {
       const real = open();
-      await real.apply(deploymentOf('shop', 175, { containers: [CONTAINER], nodeSelector: { no: 'where' } }));
+      await real.apply(buildDeployment('shop', 175, { containers: [CONTAINER], nodeSelector: { no: 'where' } }));
       await real.kubectl('-n keybuzz wait deployment/shop --for=jsonpath={.status.replicas}=175 --timeout=120s');
-      expect((await answersOf(real, 'apps')).filter(({ answer }) => answer !== 'pass')).toEqual([]);
+      expect((await runStatus(real, 'apps')).filter(({ answer }) => answer !== 'pass')).toEqual([]);
       await real.kubectl('-n keybuzz delete deployment/shop');
     });
 
     it('removes only its own objects and keys, and names each', async () => {
       const real = open();
       const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
-      const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: metadataOf('uploads'), spec };
-      await real.apply(claim, deploymentOf('shop', 0, { containers: [CONTAINER] }));
+      const claim = { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata: buildMetadata('uploads'), spec };
+      await real.apply(claim, buildDeployment('shop', 0, { containers: [CONTAINER] }));
       const { outcome, preview } = await real.attempt('remove apps');
       expect(outcome).toMatch(/^ok/);
       const left = await real.kubectl('-n keybuzz get deployments,services,ingresses,pdb,pvc,secrets -o name');

@@ -39,14 +39,14 @@ describe('deploy base on real hosts', () => {
   }
 
   const onAll = (command: string) => Promise.all(HOSTS.map((host) => ask(host, command)));
-  const factsOf = (state: RunState, host: string) =>
+  const readFacts = (state: RunState, host: string) =>
     state.steps
       .filter(({ id }) => id.startsWith('host-'))
       .flatMap(({ hosts }) => hosts)
       .find((one) => one.host === host)?.facts;
 
   /** The attempt in which each host was last worked on; 0: not yet. */
-  const attemptsOf = (state: RunState) =>
+  const listAttempts = (state: RunState) =>
     Object.fromEntries(
       state.steps.flatMap(({ id, hosts }) =>
         id.startsWith('host-') ? hosts.map(({ host, attempt }) => [host, attempt] as const) : [],
@@ -85,7 +85,7 @@ describe('deploy base on real hosts', () => {
     expect(await ask('redis-01', 'ufw show added')).toContain(
       "ufw allow 9100/tcp comment 'monitoring'\nufw allow 9999/tcp",
     );
-    for (const host of HOSTS) expect(factsOf(state, host)).toMatchObject({ access: 'confirmed' });
+    for (const host of HOSTS) expect(readFacts(state, host)).toMatchObject({ access: 'confirmed' });
   });
 
   it('set up every host, as the hosts themselves say', async () => {
@@ -184,11 +184,11 @@ describe('deploy base on real hosts', () => {
     await ask('db-master-01', `mkdir -p ${broken} && ${dropIn} && systemctl daemon-reload`);
     const stopped = await real.deploy();
     expect(stopped.pause?.reason).toContain('db-master-01: fail2ban.service did not restart');
-    expect(attemptsOf(stopped)).toEqual({ 'haproxy-01': 1, 'redis-01': 1, 'db-master-01': 1, 'install-01': 0 });
+    expect(listAttempts(stopped)).toEqual({ 'haproxy-01': 1, 'redis-01': 1, 'db-master-01': 1, 'install-01': 0 });
     await ask('db-master-01', `rm -r ${broken} && systemctl daemon-reload`);
     const resumed = await real.resume(stopped.runId);
     expect([resumed.ending?.ending, resumed.pause]).toEqual(['ok', undefined]);
-    expect(attemptsOf(resumed)).toEqual({ 'haproxy-01': 1, 'redis-01': 1, 'db-master-01': 2, 'install-01': 2 });
+    expect(listAttempts(resumed)).toEqual({ 'haproxy-01': 1, 'redis-01': 1, 'db-master-01': 2, 'install-01': 2 });
     expect(await notPassing()).toEqual([]);
   });
 
@@ -277,7 +277,7 @@ describe('deploy base on real hosts', () => {
     it('deploys, with our rules ahead of those that block them but behind a ban', async () => {
       const state = await worker.run('deploy', base);
       expect([state.ending?.ending, state.pause]).toEqual(['ok', undefined]);
-      for (const host of HARDENED) expect(factsOf(state, host)).toMatchObject({ access: 'confirmed' });
+      for (const host of HARDENED) expect(readFacts(state, host)).toMatchObject({ access: 'confirmed' });
       expect(await ask('db-master-01', 'iptables -S ufw-user-input')).toMatch(/5432 -j ACCEPT\n.*5432 -j DROP/);
       const rules = await ask('redis-01', 'ufw show added');
       expect(rules).toMatch(/deny from 10\.0\.9\.9\nufw allow .* port 6379 .*\nufw limit 6379/);

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
-import { planOf } from '../../../src/commands/planning/plan.ts';
+import { planRequest } from '../../../src/commands/planning/plan.ts';
 import { loadInventory } from '../../../src/inventory/index.ts';
 import { listSecrets } from '../../../src/modules/contract/secrets.ts';
 import { assembleScript, MODULES } from '../../../src/modules/index.ts';
@@ -15,7 +15,7 @@ const ADDRESS = '10.0.0.123';
 function plannedScript(script: string) {
   const inventory = loadInventory(join(import.meta.dirname, '../../../inventory/servers.tsv'));
   const context = { inventory, modules: MODULES };
-  const { plan } = planOf({ verb: 'deploy', module: script.replace(/\/.*/, '') }, context);
+  const { plan } = planRequest({ verb: 'deploy', module: script.replace(/\/.*/, '') }, context);
   const step = plan.steps.filter((one) => one.kind === 'script').find((one) => one.script === script);
   const [work] = step?.work ?? [];
   const host = inventory.hosts.find(({ name }) => name === work?.host);

@@ -21,7 +21,7 @@ export function describePackages(
   open: () => BaseDeployment,
   ask: (host: string, command: string) => Promise<string>,
 ): void {
-  const stateOf = (name: string) => ask(HOST, `dpkg-query -W -f '\${db:Status-Status}' ${name}`);
+  const readPackageState = (name: string) => ask(HOST, `dpkg-query -W -f '\${db:Status-Status}' ${name}`);
 
   describeLong('a host with iptables-persistent in place of ufw', () => {
     let paused: RunState;
@@ -32,12 +32,12 @@ export function describePackages(
       paused = await open().deploy();
       expect(approvedPackages(paused)).toEqual(['ufw newest, predicted']);
       expect(paused.pause?.reason).toContain('would remove iptables-persistent netfilter-persistent');
-      expect(await stateOf('iptables-persistent')).toBe('installed');
+      expect(await readPackageState('iptables-persistent')).toBe('installed');
     });
 
     it('removes it after a new approval, once another apt has finished', async () => {
       await ask(HOST, BUSY_APT);
-      expect(await stateOf('slow')).toBe('half-configured');
+      expect(await readPackageState('slow')).toBe('half-configured');
       const state = await open().resume(paused.runId);
       expect([state.ending?.ending, state.pause]).toEqual(['ok', undefined]);
       expect(approvedPackages(state)).toEqual([
@@ -45,7 +45,7 @@ export function describePackages(
         'iptables-persistent removed',
         'netfilter-persistent removed',
       ]);
-      const states = await Promise.all(['slow', 'ufw', 'iptables-persistent'].map(stateOf));
+      const states = await Promise.all(['slow', 'ufw', 'iptables-persistent'].map(readPackageState));
       expect(states).toEqual(['installed', 'installed', 'config-files']);
     });
   });

@@ -27,9 +27,9 @@ function parseQuestion(query: Buffer): { name: string; end: number } {
 }
 
 /** Answers A queries with the name's addresses, and all others with no records. */
-function buildAnswer(query: Buffer, addressesOf: Lookup): Buffer {
+function buildAnswer(query: Buffer, lookUp: Lookup): Buffer {
   const { name, end } = parseQuestion(query);
-  const addresses = query.readUInt16BE(end - 4) === 1 ? addressesOf(name) : [];
+  const addresses = query.readUInt16BE(end - 4) === 1 ? lookUp(name) : [];
   const header = Buffer.from(query.subarray(0, HEADER_BYTES));
   header.writeUInt16BE(0x8180, 2); // an answer, recursion available
   header.writeUInt16BE(addresses.length, 6);
@@ -42,9 +42,9 @@ function buildAnswer(query: Buffer, addressesOf: Lookup): Buffer {
 }
 
 /** Starts the server on port 53 of a local address. */
-export async function startDns(on: string, addressesOf = defaultLookup): Promise<Dns> {
+export async function startDns(on: string, lookUp = defaultLookup): Promise<Dns> {
   const socket = createSocket('udp4');
-  socket.on('message', (query, from) => socket.send(buildAnswer(query, addressesOf), from.port, from.address));
+  socket.on('message', (query, from) => socket.send(buildAnswer(query, lookUp), from.port, from.address));
   socket.bind(53, on);
   await once(socket, 'listening');
   return {

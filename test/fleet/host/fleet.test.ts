@@ -27,10 +27,10 @@ describe('the fleet', () => {
   // Several tries: the kernel only asks for a missing neighbour once a second.
   const pings = async (from: string, address: string) =>
     (await fleet.exec(from, `ping -c 1 -w 4 ${address}`)).exitCode === 0;
-  const outputOf = async (host: string, command: string) => (await fleet.exec(host, command)).stdout.trim();
+  const readOutput = async (host: string, command: string) => (await fleet.exec(host, command)).stdout.trim();
 
   it('has five hosts whose systemd runs without a failed unit', async () => {
-    const states = await Promise.all(fleet.hosts.map(({ name }) => outputOf(name, 'systemctl is-system-running')));
+    const states = await Promise.all(fleet.hosts.map(({ name }) => readOutput(name, 'systemctl is-system-running')));
     expect(states).toEqual(Array(5).fill('running'));
   });
 
@@ -42,7 +42,7 @@ describe('the fleet', () => {
   it('lets nothing out, from a host or from where the tests run', async () => {
     const [program = '', ...args] = fleet.enterNetns(['ip', 'route', 'show', 'default']);
     expect(execFileSync(program, args, { encoding: 'utf8' })).toBe('');
-    expect(await outputOf(redis1, 'ip route show default; ip -6 route show default')).toBe('');
+    expect(await readOutput(redis1, 'ip route show default; ip -6 route show default')).toBe('');
     expect((await fleet.exec(redis1, 'ping -c 1 -W 1 192.0.2.1')).stderr).toContain('unreachable');
   });
 
@@ -53,11 +53,11 @@ describe('the fleet', () => {
   });
 
   it('keeps a kernel setting of one host from the others', async () => {
-    const other = await outputOf(redis2, 'sysctl -n vm.overcommit_memory');
+    const other = await readOutput(redis2, 'sysctl -n vm.overcommit_memory');
     const wanted = other === '1' ? '2' : '1';
     await fleet.exec(redis1, `sysctl -w vm.overcommit_memory=${wanted}`);
-    expect(await outputOf(redis1, 'sysctl -n vm.overcommit_memory')).toBe(wanted);
-    expect(await outputOf(redis2, 'sysctl -n vm.overcommit_memory')).toBe(other);
+    expect(await readOutput(redis1, 'sysctl -n vm.overcommit_memory')).toBe(wanted);
+    expect(await readOutput(redis2, 'sysctl -n vm.overcommit_memory')).toBe(other);
     await fleet.exec(redis1, `sysctl -w vm.overcommit_memory=${other}`);
   });
 
@@ -93,11 +93,11 @@ describe('the fleet', () => {
 
   it('freezes a host: its port takes the connection but nobody answers, until it thaws', async () => {
     const banner = 'timeout 1 bash -c "exec 3<>/dev/tcp/10.0.0.12/22; head -c 4 <&3"';
-    expect(await outputOf(proxy1, banner)).toBe('SSH-');
+    expect(await readOutput(proxy1, banner)).toBe('SSH-');
     await fleet.freeze(proxy2);
-    expect(await outputOf(proxy1, banner)).toBe('');
+    expect(await readOutput(proxy1, banner)).toBe('');
     await fleet.thaw(proxy2);
-    expect(await outputOf(proxy1, banner)).toBe('SSH-');
+    expect(await readOutput(proxy1, banner)).toBe('SSH-');
   });
 
   it('kills a frozen host as fast as a running one', async () => {
@@ -110,21 +110,21 @@ describe('the fleet', () => {
   });
 
   it('boots a killed host again on the disk it had', async () => {
-    const before = await outputOf(redis3, bootIdCommand);
+    const before = await readOutput(redis3, bootIdCommand);
     await fleet.exec(redis3, 'echo still here >/var/lib/marker');
     await fleet.kill(redis3);
     await expect(fleet.exec(redis3, 'true')).rejects.toThrow('redis-03 is off');
     await fleet.boot(redis3);
-    expect(await outputOf(redis3, 'cat /var/lib/marker')).toBe('still here');
-    expect(await outputOf(redis3, bootIdCommand)).not.toBe(before);
+    expect(await readOutput(redis3, 'cat /var/lib/marker')).toBe('still here');
+    expect(await readOutput(redis3, bootIdCommand)).not.toBe(before);
     expect((await fleet.ssh(redis3, 'true')).exitCode).toBe(0);
   });
 
   it('reboots in order, and a cut cable stays cut', async () => {
-    const before = await outputOf(redis3, bootIdCommand);
+    const before = await readOutput(redis3, bootIdCommand);
     await fleet.linkDown(redis3);
     await fleet.reboot(redis3);
-    expect(await outputOf(redis3, bootIdCommand)).not.toBe(before);
+    expect(await readOutput(redis3, bootIdCommand)).not.toBe(before);
     expect(await pings(redis1, redis3)).toBe(false);
     await fleet.linkUp(redis3);
     expect(await pings(redis1, redis3)).toBe(true);
@@ -135,7 +135,7 @@ describe('the fleet', () => {
     await fleet.exec(redis2, `systemd-run --quiet --unit=fleet-stop ${stopper} sleep infinity`);
     await fleet.stop(redis2);
     await fleet.boot(redis2);
-    expect(await outputOf(redis2, 'cat /var/lib/stopped; rm -f /var/lib/stopped')).toBe('orderly');
+    expect(await readOutput(redis2, 'cat /var/lib/stopped; rm -f /var/lib/stopped')).toBe('orderly');
   });
 
   it('undoes on closing the faults made through the handle', async () => {
@@ -157,16 +157,16 @@ describe('the fleet', () => {
     await fleet.exec(proxy1, 'mkdir -p /var/lib/fill && echo kept >/var/lib/fill/old');
     await fleet.fillDisk(proxy1, '/var/lib/fill');
     expect((await fleet.exec(proxy1, 'echo x >/var/lib/fill/new')).stderr).toContain('No space left on device');
-    expect(await outputOf(proxy1, 'cat /var/lib/fill/old')).toBe('kept');
+    expect(await readOutput(proxy1, 'cat /var/lib/fill/old')).toBe('kept');
     await fleet.freeDisk(proxy1, '/var/lib/fill');
     expect((await fleet.exec(proxy1, 'echo x >/var/lib/fill/new')).exitCode).toBe(0);
     await fleet.dropDisk(proxy1, '/var/lib/fill');
-    expect(await outputOf(proxy1, 'ls /var/lib/fill')).toBe('old');
+    expect(await readOutput(proxy1, 'ls /var/lib/fill')).toBe('old');
     await fleet.reset(proxy1);
   });
 
   it('kills a unit that stays down until it is revived', async () => {
-    const state = () => outputOf(redis1, 'systemctl is-active ssh.service || true');
+    const state = () => readOutput(redis1, 'systemctl is-active ssh.service || true');
     await fleet.killUnit(redis1, 'ssh.service');
     expect(await state()).toBe('failed');
     await fleet.reviveUnit(redis1, 'ssh.service');
@@ -182,7 +182,7 @@ describe('the fleet', () => {
 
   it('finds the packages of the redis module without a network', async () => {
     await fleet.exec(proxy2, 'apt-get -q update');
-    const versions = await outputOf(proxy2, "apt-cache policy redis-server haproxy | grep -c 'Candidate: .*[0-9]'");
+    const versions = await readOutput(proxy2, "apt-cache policy redis-server haproxy | grep -c 'Candidate: .*[0-9]'");
     expect(versions).toBe('2');
   });
 });

@@ -11,17 +11,17 @@ export interface Image {
   readonly repo: string;
 }
 
-function contentOf(dir: string): string[] {
+function readContents(dir: string): string[] {
   return readdirSync(dir, { withFileTypes: true })
     .sort((a, b) => a.name.localeCompare(b.name, 'en'))
     .flatMap((entry) => {
       const path = join(dir, entry.name);
-      if (entry.isDirectory()) return contentOf(path);
+      if (entry.isDirectory()) return readContents(path);
       return [path.slice(codeDir.length), entry.isSymbolicLink() ? readlinkSync(path) : readFileSync(path, 'utf8')];
     });
 }
 
-function hashOf(parts: readonly string[]): string {
+function hashParts(parts: readonly string[]): string {
   return createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 12);
 }
 
@@ -43,9 +43,12 @@ export async function ensureImage(settings: FleetSettings, progress: (text: stri
   const inImage = sets.filter((line) => /^(?:base|libraries):/.test(line));
   const packages = inImage.map((line) => line.slice(line.indexOf(':') + 1).trim()).join(' ');
   const recipe = readFileSync(script, 'utf8');
-  const baseKey = hashOf([recipe, packages, settings.mirror, ...contentOf(join(codeDir, 'root'))]);
+  const baseKey = hashParts([recipe, packages, settings.mirror, ...readContents(join(codeDir, 'root'))]);
   const base = join(settings.cacheDir, `base-${baseKey}`);
-  const repo = join(settings.cacheDir, `repo-${baseKey}-${hashOf([...sets, ...contentOf(join(codeDir, 'fakes'))])}`);
+  const repo = join(
+    settings.cacheDir,
+    `repo-${baseKey}-${hashParts([...sets, ...readContents(join(codeDir, 'fakes'))])}`,
+  );
   mkdirSync(settings.cacheDir, { recursive: true });
   await withLock(join(settings.cacheDir, 'lock'), async () => {
     if (!existsSync(base)) {

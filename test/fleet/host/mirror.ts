@@ -24,7 +24,7 @@ export interface Mirror {
 const REAL = process.env.KEYBUZZ_REAL_ARTIFACTS;
 
 /** The file to serve for a pin: MinIO from conda-forge, for the others a fake. */
-async function fileOf({ name, path }: Pin): Promise<string> {
+async function findFile({ name, path }: Pin): Promise<string> {
   if (REAL !== undefined && existsSync(join(REAL, path))) return join(REAL, path);
   return name === MINIO.name ? join(await install(MINIO), 'bin/minio') : join(codeDir, 'artifacts', `fake-${name}`);
 }
@@ -32,7 +32,7 @@ async function fileOf({ name, path }: Pin): Promise<string> {
 /** Serves the programs, and pins the files that it serves. */
 export async function startMirror(pins: readonly Pin[]): Promise<Mirror> {
   const files = new Map<string, Buffer>();
-  for (const pin of pins) files.set(`/${pin.path}`, await readFile(await fileOf(pin)));
+  for (const pin of pins) files.set(`/${pin.path}`, await readFile(await findFile(pin)));
   const server = createServer((request, response) => {
     const file = files.get(normalize(request.url ?? ''));
     if (file === undefined) response.writeHead(404).end();

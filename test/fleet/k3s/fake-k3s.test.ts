@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { loadInventory } from '../../../src/inventory/index.ts';
 import { k3s } from '../../../src/modules/k3s/index.ts';
-import { hasStopped, isOver, outcomeOf } from '../../helpers/slack/runs.ts';
+import { hasStopped, isOver, describeOutcome } from '../../helpers/slack/runs.ts';
 import { filesWithCanary, watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
-import { answersOf, command, moveModule, resume, type Moved } from '../operator.ts';
+import { runStatus, command, moveModule, resume, type Moved } from '../operator.ts';
 import { runScript } from '../run-script.ts';
 import { planSteps } from '../../modules/operations.ts';
 import { CANARIES, kubectl, MASTERS, NODES, on, openK3s, UNITS, WORKERS, type K3sDeployment } from './cluster.ts';
@@ -29,13 +29,13 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
 
   const whole = () =>
     until('a whole cluster', 600_000, async () => {
-      return outcomeOf(await command(real, 'status k3s')) === HEALTHY || undefined;
+      return describeOutcome(await command(real, 'status k3s')) === HEALTHY || undefined;
     });
 
   itLong("refuses a host that reaches the pods' network another way, says which, and changes nothing", async () => {
     await on(real, 'k8s-worker-02', 'ip address add 10.42.7.1/24 dev lo && ip route add 10.43.9.0/24 via 10.0.0.1');
     const refused = await real.when(await real.run('operator', 'deploy k3s'), hasStopped);
-    expect(outcomeOf(refused)).toMatch(
+    expect(describeOutcome(refused)).toMatch(
       /k8s-worker-02: This host reaches 10\.43\.9\.0\/24 over \S+, which overlaps with 10\.43\.0\.0\/16/,
     );
     for (const host of NODES)
@@ -46,7 +46,7 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
   itLong('stops at a node that never becomes Ready, and says what it says of itself', async () => {
     await on(real, 'k8s-worker-02', 'mkdir -p /etc/fake-k3s && touch /etc/fake-k3s/not-ready');
     const run = await command(real, 'deploy k3s');
-    expect(outcomeOf(run)).toMatch(
+    expect(describeOutcome(run)).toMatch(
       /k8s-worker-02: The node is not ready 60 s after k3s-agent\.service started: KubeletNotReady \(.*cni/s,
     );
     await on(real, 'k8s-worker-02', 'rm /etc/fake-k3s/not-ready');
@@ -56,7 +56,7 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
 
   it('is deployed, and shows no credential meanwhile', async () => {
     const seen = await watchedWhile(real.fleet, NODES, async () => {
-      expect(outcomeOf(await command(real, 'deploy k3s'))).toBe(HEALTHY);
+      expect(describeOutcome(await command(real, 'deploy k3s'))).toBe(HEALTHY);
     });
     expect(seen).toEqual([]);
   });
@@ -64,7 +64,7 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
   it('changes nothing and restarts nothing when it is deployed again, and asks nobody', async () => {
     const before = await real.starts(NODES, UNITS);
     const again = await command(real, 'deploy k3s');
-    expect(outcomeOf(again)).toBe('ok: Nothing to change.');
+    expect(describeOutcome(again)).toBe('ok: Nothing to change.');
     // That packets come through is asked all the same.
     const worked = (await real.events(again)).filter(
       (event) => event.type === 'host.started' && event.step !== 'ports',
@@ -77,7 +77,7 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
     ['pods', '10.42.0.0/16'],
     ['services', '10.43.0.0/16'],
   ])('refuses another network for its %s', async (key, current) => {
-    const inventory = loadInventory(real.environmentOf('worker').KEYBUZZ_INVENTORY ?? '');
+    const inventory = loadInventory(real.buildEnvironment('worker').KEYBUZZ_INVENTORY ?? '');
     const platform = { ...inventory.platform, k3s: { ...inventory.platform.k3s, [key]: '10.50.0.0/16' } };
     const step = planSteps(k3s, 'deploy', { ...inventory, platform })[1];
     if (step?.kind !== 'script') throw new Error('The second step of a deploy is no longer a script.');
@@ -105,13 +105,13 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
   });
 
   it('answers test, and leaves nothing behind', async () => {
-    expect(outcomeOf(await command(real, 'validate k3s'))).toBe(HEALTHY);
+    expect(describeOutcome(await command(real, 'validate k3s'))).toBe(HEALTHY);
     expect(await kubectl(real, 'get --raw /api/v1/namespaces/default/configmaps')).not.toContain('keybuzz-probe');
   });
 
   async function expectMoved(moved: Moved, master: string): Promise<void> {
     expect(moved.outcome).toMatch(/^ok/);
-    expect(moved.told).toMatchObject({ outage: 'pass', 'lost-writes': 'pass' });
+    expect(moved.checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass' });
     expect(moved.facts).toMatchObject({ lost: '0', 'lost-by-all': '0', master });
     expect(Number(moved.facts.acknowledged)).toBeGreaterThan(50);
     for (const host of MASTERS) expect(await on(real, host, 'ls -A /run/systemd/system')).toBe('');
@@ -123,7 +123,7 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
     const before = await real.starts(others, UNITS);
     const moved = await moveModule(real, 'drill', 'k3s');
     await expectMoved(moved, 'k8s-master-02');
-    expect(moved.told).toMatchObject({ takeover: 'pass', noticed: 'pass', rejoin: 'pass' });
+    expect(moved.checks).toMatchObject({ takeover: 'pass', noticed: 'pass', rejoin: 'pass' });
     expect(await real.starts(others, UNITS)).toEqual(before);
     process.stdout.write(`drill: ${moved.facts['outage-seconds']} s without a write, ${moved.facts.lost} lost\n`);
   });
@@ -132,7 +132,7 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
     await whole();
     const moved = await moveModule(real, 'failover', 'k3s');
     await expectMoved(moved, 'k8s-master-03');
-    expect(moved.told).toMatchObject({ switch: 'pass' });
+    expect(moved.checks).toMatchObject({ switch: 'pass' });
     process.stdout.write(`failover: ${moved.facts['outage-seconds']} s without a write, ${moved.facts.lost} lost\n`);
   });
 
@@ -143,15 +143,15 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
       const broken = '/etc/systemd/system/k3s.service.d/broken.conf';
       const drill = command(real, 'drill k3s');
       const killed = await until('a killed master', 600_000, async () => {
-        const told = await Promise.all(MASTERS.map((host) => real.fleet.exec(host, 'systemctl is-failed k3s')));
-        return MASTERS.find((_, at) => told[at]?.stdout.trim() === 'failed');
+        const states = await Promise.all(MASTERS.map((host) => real.fleet.exec(host, 'systemctl is-failed k3s')));
+        return MASTERS.find((_, at) => states[at]?.stdout.trim() === 'failed');
       });
       const unit = '[Service]\\nExecStartPre=/bin/false\\n';
       await on(real, killed, `mkdir -p $(dirname ${broken}) && printf '${unit}' >${broken}`);
       const stopped = await drill;
-      expect(outcomeOf(stopped)).toContain(`${killed}: k3s.service did not start`);
+      expect(describeOutcome(stopped)).toContain(`${killed}: k3s.service did not start`);
       await on(real, killed, `rm -r $(dirname ${broken}) && systemctl daemon-reload`);
-      expect(outcomeOf(await resume(real, stopped))).toMatch(/^ok/);
+      expect(describeOutcome(await resume(real, stopped))).toMatch(/^ok/);
       await whole();
     },
   );
@@ -162,17 +162,17 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
     inCi: ['a master stopped', "the pods' network broken on a worker"],
     fixtures: FIXTURES,
     note: 'Tested with fake-k3s in place of K3s (docs/testing.md).',
-    open: () => ({ fleet: real.fleet, ask: () => answersOf(real, 'k3s') }),
+    open: () => ({ fleet: real.fleet, ask: () => runStatus(real, 'k3s') }),
   });
 
   itLong('removes K3s after two approvals, with every token on the hosts', async () => {
     await whole();
-    expect(outcomeOf(await command(real, 'remove k3s'))).toMatch(/^ok/);
+    expect(describeOutcome(await command(real, 'remove k3s'))).toMatch(/^ok/);
     for (const host of NODES) {
       expect(await on(real, host, 'systemctl is-enabled k3s k3s-agent 2>&1 || true; ss -Hltn')).not.toMatch(
         /^enabled|:6443/m,
       );
     }
-    expect(outcomeOf(await command(real, 'remove k3s'))).toBe('ok: Nothing to change.');
+    expect(describeOutcome(await command(real, 'remove k3s'))).toBe('ok: Nothing to change.');
   });
 });

@@ -7,12 +7,12 @@ set -euo pipefail
 programs=/srv/repo/kubernetes
 api=http://127.0.0.1:5000/v2
 
-digest_of() { printf 'sha256:%s' "$(sha256sum <"$1" | cut -d ' ' -f 1)"; }
+format_digest() { printf 'sha256:%s' "$(sha256sum <"$1" | cut -d ' ' -f 1)"; }
 
 # push_blob NAME FILE MEDIA_TYPE: prints its descriptor.
 push_blob() {
   local digest upload
-  digest=$(digest_of "$2")
+  digest=$(format_digest "$2")
   upload=$(curl -fsS -X POST -w '%header{location}' "$api/$1/blobs/uploads/")
   curl -fsS -T "$2" "$upload&digest=$digest"
   printf '{"mediaType": "application/vnd.oci.image.%s", "digest": "%s", "size": %s}' "$3" "$digest" "$(stat -c %s "$2")"
@@ -33,12 +33,12 @@ push() {
   # The same content must have the same digest, or pinning a version again would be a new release.
   tar -C "$work/root" --sort=name --mtime=@0 -cf "$work/layer" .
   printf '{"architecture": "amd64", "os": "linux", "config": {"Env": ["PATH=/usr/local/bin"], "Entrypoint": %s},
-    "rootfs": {"type": "layers", "diff_ids": ["%s"]}}' "$entrypoint" "$(digest_of "$work/layer")" >"$work/config"
+    "rootfs": {"type": "layers", "diff_ids": ["%s"]}}' "$entrypoint" "$(format_digest "$work/layer")" >"$work/config"
   layer=$(push_blob "$name" "$work/layer" layer.v1.tar)
   config=$(push_blob "$name" "$work/config" config.v1+json)
   printf '{"schemaVersion": 2, "config": %s, "layers": [%s]}' "$config" "$layer" >"$work/manifest"
   curl -fsS -T "$work/manifest" -H 'Content-Type: application/vnd.oci.image.manifest.v1+json' "$api/$name/manifests/$tag"
-  digest_of "$work/manifest"
+  format_digest "$work/manifest"
   rm -r "$work"
 }
 

@@ -1,11 +1,11 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { DEFAULT_PLATFORM } from '../../../src/inventory/index.ts';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
-import { outcomeOf } from '../../helpers/slack/runs.ts';
+import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
 import { command, moveModule, type Movable } from '../operator.ts';
 import { onHost } from './by-hand.ts';
-import { HEALTHY, openMariadb, PROBE_HOST, SERVERS, statusOf, untilWhole } from './cluster.ts';
+import { HEALTHY, openMariadb, PROBE_HOST, SERVERS, readStatus, untilWhole } from './cluster.ts';
 
 /** Galera orders nodes by their UUID, which it takes from gvwstate.dat. This one gets index 0. */
 const LOWEST_UUID = '00000001-0000-1000-8000-000000000001';
@@ -23,10 +23,10 @@ describe('mariadb with an arbitrator that has index 0, on real hosts', () => {
 
   beforeAll(async () => {
     real = await openMariadb();
-    expect(outcomeOf(await command(real, 'deploy mariadb'))).toBe(HEALTHY);
+    expect(describeOutcome(await command(real, 'deploy mariadb'))).toBe(HEALTHY);
     await onHost(real, PROBE_HOST, START_GARBD);
     await until('an arbitrator with index 0', 120_000, async () => {
-      return (await statusOf(real, 'wsrep_local_index')).sort().join() === '1,2,3' || undefined;
+      return (await readStatus(real, 'wsrep_local_index')).sort().join() === '1,2,3' || undefined;
     });
     await untilWhole(real);
   });
@@ -47,7 +47,7 @@ describe('mariadb with an arbitrator that has index 0, on real hosts', () => {
   it('restarts a node for a changed setting', async () => {
     await onHost(real, 'maria-02', 'echo max_connections = 400 >>/etc/mysql/mariadb.conf.d/90-keybuzz.cnf');
     const before = await real.starts(['maria-02'], 'mariadb.service');
-    expect(outcomeOf(await command(real, 'deploy mariadb'))).toBe(HEALTHY);
+    expect(describeOutcome(await command(real, 'deploy mariadb'))).toBe(HEALTHY);
     expect(await real.starts(['maria-02'], 'mariadb.service')).not.toEqual(before);
   });
 
@@ -57,13 +57,13 @@ describe('mariadb with an arbitrator that has index 0, on real hosts', () => {
   ] as const)('takes a node out in a %s, and loses no write', async (verb, check) => {
     const moved = await moveModule(real, verb, 'mariadb');
     expect(moved.outcome).toMatch(/^ok/);
-    expect(moved.told).toMatchObject({ [check]: 'pass', 'lost-writes': 'pass', rejoin: 'pass' });
+    expect(moved.checks).toMatchObject({ [check]: 'pass', 'lost-writes': 'pass', rejoin: 'pass' });
   });
 
   it('misses a lost node, though the arbitrator makes the size 3', async () => {
     await real.fleet.kill('maria-03');
     await until('a cluster of 3', 120_000, async () => {
-      return (await statusOf(real, 'wsrep_cluster_size')).join() === '3,3,silent' || undefined;
+      return (await readStatus(real, 'wsrep_cluster_size')).join() === '3,3,silent' || undefined;
     });
     const result = await clusterSize();
     expect(result?.answer).toBe('fail');

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
-import { hasStopped, outcomeOf } from '../../helpers/slack/runs.ts';
+import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
 import { command, moveModule, type Movable } from '../operator.ts';
 import { installGaleraByHand, onHost } from './by-hand.ts';
-import { askRoot, chosenOf, HEALTHY, openMariadb, servers, statusOf } from './cluster.ts';
+import { askRoot, findChosen, HEALTHY, openMariadb, servers, readStatus } from './cluster.ts';
 
 describe('mariadb that somebody else installed, its credentials imported', () => {
   let real: Movable;
@@ -20,36 +20,36 @@ describe('mariadb that somebody else installed, its credentials imported', () =>
   });
 
   it('gets status and test', async () => {
-    expect(outcomeOf(await command(real, 'status mariadb'))).toBe(HEALTHY);
-    expect(outcomeOf(await command(real, 'validate mariadb'))).toBe(HEALTHY);
+    expect(describeOutcome(await command(real, 'status mariadb'))).toBe(HEALTHY);
+    expect(describeOutcome(await command(real, 'validate mariadb'))).toBe(HEALTHY);
   });
 
   it('refuses to let a member leave while a transaction has run there for long, and moves nothing', async () => {
-    const chosen = await chosenOf(real);
+    const chosen = await findChosen(real);
     const hold = '(echo "start transaction with consistent snapshot;"; sleep 600) | mariadb';
     await on(chosen, `systemd-run -q --unit=hold bash -c '${hold}'`);
     const old = 'select count(*) from information_schema.innodb_trx where trx_started < now() - interval 15 second';
     await until('an old transaction', 600_000, async () => (await askRoot(real, chosen, old)) === '1' || undefined);
     const refused = await real.when(await real.run('operator', 'failover mariadb'), hasStopped);
-    expect(outcomeOf(refused)).toContain(`Transactions older than 15 s on ${chosen}: 1`);
+    expect(describeOutcome(refused)).toContain(`Transactions older than 15 s on ${chosen}: 1`);
     await on(chosen, 'systemctl stop hold');
-    expect(await chosenOf(real)).toBe(chosen);
-    expect(await statusOf(real, 'wsrep_cluster_size')).toEqual(['3', '3', '3']);
+    expect(await findChosen(real)).toBe(chosen);
+    expect(await readStatus(real, 'wsrep_cluster_size')).toEqual(['3', '3', '3']);
   });
 
   it.each(['failover', 'drill'] as const)('gets a %s, and nothing is lost', async (verb) => {
-    const chosen = await chosenOf(real);
+    const chosen = await findChosen(real);
     const moved = await moveModule(real, verb, 'mariadb');
     expect(moved.outcome).toMatch(/^ok/);
-    expect(moved.told).toMatchObject({ outage: 'pass', 'lost-writes': 'pass', rejoin: 'pass' });
-    expect(await statusOf(real, 'wsrep_cluster_size')).toEqual(['3', '3', '3']);
+    expect(moved.checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass', rejoin: 'pass' });
+    expect(await readStatus(real, 'wsrep_cluster_size')).toEqual(['3', '3', '3']);
     process.stdout.write(`${verb} of ${chosen}: ${moved.facts['outage-seconds']} s without a write\n`);
   });
 
   it('comes back by a copy of everything when the others have forgotten what it missed, and says so', async () => {
     const small = `sed -i 's/gcache.size=64M/gcache.size=8M/' /etc/mysql/mariadb.conf.d/70-own.cnf && systemctl restart mariadb`;
     for (const host of servers) await on(host, small);
-    const chosen = await chosenOf(real);
+    const chosen = await findChosen(real);
     const stays = servers.find((host) => host !== chosen) ?? 'none';
     await on(stays, `mariadb -e "create table erpnext.flood (id int primary key, text longtext)"`);
     // More than they keep, as soon as it is gone; then many small ones, as a donor must still have the newest when it comes back.
@@ -66,21 +66,21 @@ describe('mariadb that somebody else installed, its credentials imported', () =>
     await on(stays, 'systemctl stop flood && mariadb -e "drop table erpnext.flood"');
     const isDone = moved.outcome.startsWith('ok');
     expect(isDone ? '' : await on(chosen, 'journalctl --no-pager -q -n 150 -u mariadb')).toBe('');
-    expect(moved.told).toMatchObject({ 'lost-writes': 'pass', rejoin: 'warn' });
+    expect(moved.checks).toMatchObject({ 'lost-writes': 'pass', rejoin: 'warn' });
     expect(JSON.stringify(await real.events(moved.run))).toContain('needed a full copy to rejoin (SST)');
-    expect(await statusOf(real, 'wsrep_cluster_size')).toEqual(['3', '3', '3']);
+    expect(await readStatus(real, 'wsrep_cluster_size')).toEqual(['3', '3', '3']);
   });
 
   it('is not taken over by a deploy, which says why and changes nothing', async () => {
     const refused = await real.when(await real.run('operator', 'deploy mariadb'), hasStopped);
-    expect(outcomeOf(refused)).toMatch(/maria-01: MariaDB on this host was not installed by KeyBuzz/);
+    expect(describeOutcome(refused)).toMatch(/maria-01: MariaDB on this host was not installed by KeyBuzz/);
   });
 
   it('is adopted without a restart, and stays healthy', async () => {
     const before = await real.starts(servers, 'mariadb.service');
-    expect(outcomeOf(await command(real, 'adopt mariadb'))).toMatch(/^ok/);
+    expect(describeOutcome(await command(real, 'adopt mariadb'))).toMatch(/^ok/);
     expect(await on('maria-01', 'cat /var/lib/keybuzz/services')).toBe('3306 systemd mariadb.service\n');
-    expect(outcomeOf(await command(real, 'status mariadb'))).toMatch(/^ok/);
+    expect(describeOutcome(await command(real, 'status mariadb'))).toMatch(/^ok/);
     expect(await real.starts(servers, 'mariadb.service')).toEqual(before);
   });
 });

@@ -28,22 +28,22 @@ export async function openMariadb(): Promise<Movable> {
 /** Asks a server as the applications do, over the network; throws what the client says. */
 export async function ask(real: Movable, host: Server, statement: string, address = SERVERS[host]): Promise<string> {
   const client = `env MYSQL_PWD=${CANARIES.APP_PASSWORD} mariadb --connect-timeout=3 --ssl-verify-server-cert=0`;
-  return told(real, host, `${client} -u erpnext -h ${address} erpnext`, statement);
+  return runStatement(real, host, `${client} -u erpnext -h ${address} erpnext`, statement);
 }
 
 /** Asks a server's own MariaDB as root. */
 export async function askRoot(real: Movable, host: Server, statement: string): Promise<string> {
-  return told(real, host, 'mariadb', statement);
+  return runStatement(real, host, 'mariadb', statement);
 }
 
-async function told(real: Movable, host: Server, client: string, statement: string): Promise<string> {
+async function runStatement(real: Movable, host: Server, client: string, statement: string): Promise<string> {
   const { stdout, stderr, exitCode } = await real.fleet.exec(host, `timeout 10 ${client} -N -B -e "${statement}"`);
   if (exitCode !== 0) throw new Error(`${statement} on ${host}: exit ${exitCode}: ${stdout}${stderr}`);
   return stdout.trim();
 }
 
 /** What each member says of one of Galera's variables. */
-export function statusOf(real: Movable, name: string): Promise<string[]> {
+export function readStatus(real: Movable, name: string): Promise<string[]> {
   return Promise.all(
     servers.map(async (host) => {
       const row = await askRoot(real, host, `show global status like '${name}'`).catch(() => 'silent');
@@ -53,15 +53,15 @@ export function statusOf(real: Movable, name: string): Promise<string[]> {
 }
 
 /** The member whose turn it is to leave: the one with the lowest index in the present view. */
-export async function chosenOf(real: Movable): Promise<Server> {
-  const indexes = (await statusOf(real, 'wsrep_local_index')).map(Number);
+export async function findChosen(real: Movable): Promise<Server> {
+  const indexes = (await readStatus(real, 'wsrep_local_index')).map(Number);
   const chosen = servers[indexes.indexOf(Math.min(...indexes))];
   if (chosen === undefined) throw new Error('Not every member reports its index.');
   return chosen;
 }
 
 /** What a run's questions to the checks answered, by check; the last counts. */
-export async function answersOf(real: Movable, run: RunState): Promise<Record<string, string>> {
+export async function readAnswers(real: Movable, run: RunState): Promise<Record<string, string>> {
   const results = (await real.events(run)).flatMap((event) =>
     event.type === 'checks.answered' ? event.results.map(({ check, answer }) => [check, answer] as const) : [],
   );

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
-import { hasStopped, outcomeOf } from '../../helpers/slack/runs.ts';
+import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
 import { filesWithCanary, watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
@@ -9,7 +9,17 @@ import { command, moveModule, resume, type Movable } from '../operator.ts';
 import { previewWith } from '../preview-with.ts';
 import { openProxysql } from '../proxysql/cluster.ts';
 import { describeProxysql } from '../proxysql/suite.ts';
-import { answersOf, ask, askRoot, chosenOf, HEALTHY, OWN_TABLES, servers, statusOf, untilWhole } from './cluster.ts';
+import {
+  readAnswers,
+  ask,
+  askRoot,
+  findChosen,
+  HEALTHY,
+  OWN_TABLES,
+  servers,
+  readStatus,
+  untilWhole,
+} from './cluster.ts';
 import { FAULTS, FIXTURES, LAGGING } from './faults.ts';
 import { expectMoved } from './moved.ts';
 
@@ -41,12 +51,12 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
       if (isLong) {
         await on('maria-02', 'mv /etc/apt/sources.list /etc/apt/sources.list.aside');
         const run = await command(real, 'deploy mariadb');
-        expect(outcomeOf(run)).toMatch(/maria-02: Could not install mariadb-server/);
+        expect(describeOutcome(run)).toMatch(/maria-02: Could not install mariadb-server/);
         expect(await on('maria-01', 'systemctl is-active mariadb')).toBe('inactive\n');
         await on('maria-02', 'mv /etc/apt/sources.list.aside /etc/apt/sources.list');
-        expect(outcomeOf(await resume(real, run))).toBe(HEALTHY);
+        expect(describeOutcome(await resume(real, run))).toBe(HEALTHY);
       } else {
-        expect(outcomeOf(await command(real, 'deploy mariadb'))).toBe(HEALTHY);
+        expect(describeOutcome(await command(real, 'deploy mariadb'))).toBe(HEALTHY);
       }
     });
     expect(seen).toEqual([]);
@@ -60,7 +70,7 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
   });
 
   it('leaves three members that take what the applications write, and give it back anywhere', async () => {
-    expect(await statusOf(real, 'wsrep_cluster_size')).toEqual(['3', '3', '3']);
+    expect(await readStatus(real, 'wsrep_cluster_size')).toEqual(['3', '3', '3']);
     await ask(real, 'maria-01', 'create table kept (id int primary key auto_increment, host varchar(20))');
     for (const host of servers) await ask(real, host, `insert into kept (host) values ('${host}')`);
     for (const host of servers) {
@@ -72,7 +82,7 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
   it('changes nothing and restarts nothing when it is deployed again, and asks nobody', async () => {
     const before = await real.starts(servers, UNITS);
     const again = await command(real, 'deploy mariadb');
-    expect(outcomeOf(again)).toBe('ok: Nothing to change.');
+    expect(describeOutcome(again)).toBe('ok: Nothing to change.');
     expect((await real.events(again)).filter(({ type }) => type === 'host.started')).toEqual([]);
     expect(await real.starts(servers, UNITS)).toEqual(before);
   });
@@ -91,18 +101,18 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
 
   it("replaces Galera's default timeouts with ours without a restart", async () => {
     const file = '/etc/mysql/mariadb.conf.d/90-keybuzz.cnf';
-    const stateOf = async () => ({
+    const readState = async () => ({
       file: await on('maria-02', `cat ${file}`),
       options: await askRoot(real, 'maria-02', 'select @@wsrep_provider_options'),
       starts: await real.starts(servers, UNITS),
     });
-    const before = await stateOf();
+    const before = await readState();
     await on('maria-02', `sed -i 's/;evs[^"]*//' ${file}`);
     for (const setting of ['suspect_timeout = 5', 'keepalive_period = 1', 'join_retrans_period = 1']) {
       await askRoot(real, 'maria-02', `set global wsrep_provider_evs_${setting}`);
     }
-    expect(outcomeOf(await command(real, 'deploy mariadb'))).toBe(HEALTHY);
-    expect(await stateOf()).toEqual(before);
+    expect(describeOutcome(await command(real, 'deploy mariadb'))).toBe(HEALTHY);
+    expect(await readState()).toEqual(before);
   });
 
   itLong('has left no credential in a file', async () => {
@@ -110,8 +120,8 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
   });
 
   it('answers status and test, and leaves no rows behind', async () => {
-    expect(outcomeOf(await command(real, 'status mariadb'))).toBe(HEALTHY);
-    expect(outcomeOf(await command(real, 'validate mariadb'))).toBe(HEALTHY);
+    expect(describeOutcome(await command(real, 'status mariadb'))).toBe(HEALTHY);
+    expect(describeOutcome(await command(real, 'validate mariadb'))).toBe(HEALTHY);
     expect(await ask(real, 'maria-01', OWN_TABLES)).toBe('0');
   });
 
@@ -120,7 +130,7 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
     await askRoot(real, 'maria-01', `alter user erpnext@'10.0.0.0/255.255.0.0' identified by 'another'`);
     const before = await real.starts(servers, UNITS);
     const done = await command(real, 'deploy mariadb');
-    expect(outcomeOf(done)).toBe(HEALTHY);
+    expect(describeOutcome(done)).toBe(HEALTHY);
     const changes = (await real.events(done)).flatMap((event) => (event.type === 'host.finished' ? event.changes : []));
     expect(changes.map(({ host, kind, target }) => `${host} ${kind} ${target}`)).toEqual([
       'maria-02 file /etc/mysql/mariadb.conf.d/90-keybuzz.cnf',
@@ -140,16 +150,16 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
   });
 
   itLong('lets one member leave and come back by IST, while the others go on, without losing a write', async () => {
-    const chosen = await chosenOf(real);
+    const chosen = await findChosen(real);
     const moved = await moveModule(real, 'failover', 'mariadb');
     await expectMoved(real, moved, chosen);
-    expect(moved.told).toMatchObject({ leave: 'pass' });
+    expect(moved.checks).toMatchObject({ leave: 'pass' });
     const { 'outage-seconds': outage, lost, [`outage-${chosen}`]: away } = moved.facts;
     process.stdout.write(`failover: ${outage} s without a write, ${away} s on ${chosen}, ${lost} lost\n`);
   });
 
   it('brings a killed member back by IST without losing a write, though the worker dies while it is down', async () => {
-    const chosen = await chosenOf(real);
+    const chosen = await findChosen(real);
     const moving = moveModule(real, 'drill', 'mariadb');
     await until('a killed member', 600_000, async () => {
       return (await on(chosen, 'systemctl is-failed mariadb')).trim() === 'failed' || undefined;
@@ -158,7 +168,7 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
     await real.start('worker');
     const moved = await moving;
     await expectMoved(real, moved, chosen);
-    expect(moved.told).toMatchObject({ takeover: 'pass' });
+    expect(moved.checks).toMatchObject({ takeover: 'pass' });
     const { 'outage-seconds': outage, lost, [`outage-${chosen}`]: away } = moved.facts;
     process.stdout.write(`drill: ${outage} s without a write, ${away} s on ${chosen}, ${lost} lost\n`);
   });
@@ -180,8 +190,8 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
     const starts = await real.starts(['maria-01', 'maria-02'], UNITS);
     const refused = await command(real, 'drill mariadb');
     await on('maria-03', end);
-    expect(outcomeOf(refused)).toMatch(/^refused/);
-    expect((await answersOf(real, refused))[check]).toBe('fail');
+    expect(describeOutcome(refused)).toMatch(/^refused/);
+    expect((await readAnswers(real, refused))[check]).toBe('fail');
     expect(await real.starts(['maria-01', 'maria-02'], UNITS)).toEqual(starts);
   });
 
@@ -195,7 +205,7 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
       const bootstrap = (await real.ask(mariadb)).find(({ check }) => check === 'bootstrap');
       expect(bootstrap).toMatchObject({ answer: 'unknown' });
       const refused = await command(real, 'deploy mariadb');
-      const text = outcomeOf(refused);
+      const text = describeOutcome(refused);
       expect(text).toMatch(/none can bootstrap the cluster: maria-01 [0-9a-f-]{36}:\d+, maria-02 [0-9a-f-]{36}:\d+/);
       const [, newest = 'nobody'] = /(maria-0\d) has the newest data/.exec(text) ?? [];
       for (const host of servers)
@@ -206,13 +216,13 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
         await real.decide('approver', run, 'approve');
         run = await real.when(run, hasStopped);
       }
-      expect(outcomeOf(run)).toBe(HEALTHY);
+      expect(describeOutcome(run)).toBe(HEALTHY);
       for (const host of servers) expect(await ask(real, host, 'select count(*) from kept')).toBe(rows);
     },
   );
 
   itLong('removes the module after two approvals, keeps the data, and has nothing to do a second time', async () => {
-    expect(outcomeOf(await command(real, 'remove mariadb'))).toMatch(/^ok/);
+    expect(describeOutcome(await command(real, 'remove mariadb'))).toMatch(/^ok/);
     for (const host of servers) {
       const left = await on(
         host,
@@ -222,6 +232,6 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
       expect(left).toMatch(/^disabled$/m);
       expect(left).not.toMatch(/90-keybuzz|:3306|:4567/m);
     }
-    expect(outcomeOf(await command(real, 'remove mariadb'))).toBe('ok: Nothing to change.');
+    expect(describeOutcome(await command(real, 'remove mariadb'))).toBe('ok: Nothing to change.');
   });
 });

@@ -1,14 +1,14 @@
 import { expect } from '@jest/globals';
 import type { Movable, Moved } from '../operator.ts';
-import { ask, OWN_TABLES, statusOf, PROBE_HOST, type Server } from './cluster.ts';
+import { ask, OWN_TABLES, readStatus, PROBE_HOST, type Server } from './cluster.ts';
 
 /** What must hold after every move: nothing lost, the others went on, everybody back, nothing left over. */
 export async function expectMoved(real: Movable, moved: Moved, host: Server): Promise<void> {
   expect(moved.outcome).toMatch(/^ok/);
-  expect(moved.told).toMatchObject({ outage: 'pass', 'lost-writes': 'pass', rejoin: 'pass' });
+  expect(moved.checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass', rejoin: 'pass' });
   expect(moved.facts).toMatchObject({ lost: '0', 'lost-by-all': '0' });
   expect(Number(moved.facts.acknowledged)).toBeGreaterThan(100);
-  expect(await statusOf(real, 'wsrep_cluster_size')).toEqual(['3', '3', '3']);
+  expect(await readStatus(real, 'wsrep_cluster_size')).toEqual(['3', '3', '3']);
   const restart = await real.fleet.exec(host, 'ls -A /run/systemd/system; systemctl show -p Restart --value mariadb');
   expect(restart.stdout).toBe('on-abnormal\n');
   const left = await real.fleet.exec(PROBE_HOST, 'ls -d /run/keybuzz-probe-mariadb; pgrep perl');

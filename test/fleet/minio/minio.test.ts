@@ -1,15 +1,15 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { minio } from '../../../src/modules/minio/index.ts';
 import { MINIO } from '../../helpers/conda.ts';
-import { hasStopped, isOver, outcomeOf } from '../../helpers/slack/runs.ts';
+import { hasStopped, isOver, describeOutcome } from '../../helpers/slack/runs.ts';
 import { describeWithConda } from '../../helpers/tools.ts';
 import { dumpRedis, filesWithCanary, watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
-import { answersOf, command, measureMove, moveModule, resume, type Moved } from '../operator.ts';
+import { runStatus, command, measureMove, moveModule, resume, type Moved } from '../operator.ts';
 import { previewWith } from '../preview-with.ts';
-import { applicationOf } from '../witness/application.ts';
+import { describeApplication } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
 import { CANARIES, on, openMinio, s3, servers, UNIT, PROBE_HOST, type MinioDeployment } from './cluster.ts';
 import { DRIVE, FAULTS, FIXTURES } from './faults.ts';
@@ -43,7 +43,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
     await real.close();
   });
 
-  const deploy = async () => expect(outcomeOf(await command(real, 'deploy minio'))).toMatch(/^ok/);
+  const deploy = async () => expect(describeOutcome(await command(real, 'deploy minio'))).toMatch(/^ok/);
 
   /** The result of each check, as `answer: text`. */
   async function findings(): Promise<Record<string, string>> {
@@ -63,7 +63,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
    * belongs to root. Every object must be on the other two nodes.
    */
   async function expectToSurviveWipe(work: () => Promise<void>): Promise<void> {
-    await witnessed(await applicationOf(real, 'minio'), async () => {
+    await witnessed(await describeApplication(real, 'minio'), async () => {
       await work();
       const wipe = `find ${DRIVE} -mindepth 1 -delete; chown root: ${DRIVE}; chmod 755 ${DRIVE}`;
       await on(real, 'minio-02', `systemctl stop minio; ${wipe}; systemctl start minio`);
@@ -72,17 +72,17 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
         /^fail: minio-02\S* has 0 of 1 drives online; A drive of minio-02 does not belong to the user minio/,
       );
     });
-    expect(outcomeOf(await command(real, 'deploy minio'))).toBe(HEALTHY);
+    expect(describeOutcome(await command(real, 'deploy minio'))).toBe(HEALTHY);
   }
 
   it('stops at the host that is broken, says which and why, and completes when it is resumed', async () => {
     const seen = await watchedWhile(real.fleet, [...servers, PROBE_HOST], async () => {
       await on(real, 'minio-02', 'mv /etc/apt/sources.list /etc/apt/sources.list.aside; rm -rf /var/lib/apt/lists/*');
       const run = await command(real, 'deploy minio');
-      expect(outcomeOf(run)).toMatch(/minio-02: Could not install curl/);
+      expect(describeOutcome(run)).toMatch(/minio-02: Could not install curl/);
       for (const host of servers) expect(await on(real, host, 'ss -Hltn sport = :9000')).toBe('');
       await on(real, 'minio-02', 'mv /etc/apt/sources.list.aside /etc/apt/sources.list');
-      expect(outcomeOf(await resume(real, run))).toBe(HEALTHY);
+      expect(describeOutcome(await resume(real, run))).toBe(HEALTHY);
     });
     expect(seen).toEqual([]);
   });
@@ -90,7 +90,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
   it('changes nothing and restarts nothing when it is deployed again, and asks nobody', async () => {
     const before = await real.starts(servers, UNIT);
     const again = await command(real, 'deploy minio');
-    expect(outcomeOf(again)).toBe('ok: Nothing to change.');
+    expect(describeOutcome(again)).toBe('ok: Nothing to change.');
     expect((await real.events(again)).filter(({ type }) => type === 'host.started')).toEqual([]);
     expect(await real.starts(servers, UNIT)).toEqual(before);
   });
@@ -105,7 +105,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
   });
 
   it('has a root user with a random name, which it tells nobody', async () => {
-    const { user } = await applicationOf(real, 'minio');
+    const { user } = await describeApplication(real, 'minio');
     expect(user).toMatch(/^[0-9a-f]{32}$/);
     for (const text of [real.logs(), real.slack.wire(), dumpRedis(real.redis.port)])
       expect(text.includes(user)).toBe(false);
@@ -132,13 +132,13 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
 
   it('takes objects through each node and the endpoint, as validate minio shows, and leaves none behind', async () => {
     const tested = await command(real, 'validate minio');
-    expect(outcomeOf(tested)).toBe(HEALTHY);
+    expect(describeOutcome(tested)).toBe(HEALTHY);
     for (const host of servers) expect(await s3(real, 'minio-01', `/keybuzz-probe-${host}`)).toBe('404');
   });
 
   async function expectMoved(moved: Moved): Promise<void> {
     expect(moved.outcome).toMatch(/^ok/);
-    expect(moved.told).toMatchObject({ outage: 'pass', 'lost-writes': 'pass', rejoin: 'pass', heal: 'pass' });
+    expect(moved.checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass', rejoin: 'pass', heal: 'pass' });
     expect(moved.facts).toMatchObject({ lost: '0', 'lost-by-all': '0', node: 'minio-03' });
     expect(Number(moved.facts.acknowledged)).toBeGreaterThan(WRITES_MIN);
     for (const host of [...servers, PROBE_HOST]) expect(await on(real, host, 'ls -A /run/systemd/system')).toBe('');
@@ -151,7 +151,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
         const before = await real.starts(['minio-01', 'minio-02'], UNIT);
         const moved = await measureMove(real, 'drill', 'minio');
         await expectMoved(moved);
-        expect(moved.told).toMatchObject({ takeover: 'pass' });
+        expect(moved.checks).toMatchObject({ takeover: 'pass' });
         expect(await real.starts(['minio-01', 'minio-02'], UNIT)).toEqual(before);
       });
     });
@@ -159,7 +159,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
     it('takes a node out for maintenance and back, within the outage that it reports', async () => {
       const moved = await moveModule(real, 'failover', 'minio');
       await expectMoved(moved);
-      expect(moved.told).toMatchObject({ leave: 'pass' });
+      expect(moved.checks).toMatchObject({ leave: 'pass' });
     });
 
     itLong('goes on without a killed node, within the outage that it reports', async () => {
@@ -170,7 +170,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
       await expectToSurviveWipe(async () => {
         await on(real, 'minio-03', 'systemctl stop minio');
         await findingsOnce('live', /^fail/);
-        expect(outcomeOf(await command(real, 'restart minio-03 minio'))).toMatch(/^ok/);
+        expect(describeOutcome(await command(real, 'restart minio-03 minio'))).toMatch(/^ok/);
         expect((await findings()).maintenance).toMatch(/^pass/);
       });
     });
@@ -185,7 +185,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
         await until('minio-03 to be back', 120_000, async () => (await isBack()) || undefined, 500);
         await findingsOnce('healing', /^fail: KeyBuzz has not healed MinIO/);
         for (const text of ['drill minio', 'restart minio-02 minio']) {
-          expect(outcomeOf(await command(real, text))).toMatch(/has not healed MinIO/);
+          expect(describeOutcome(await command(real, text))).toMatch(/has not healed MinIO/);
         }
         await deploy();
       });
@@ -218,15 +218,15 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
       faults: FAULTS,
       inCi: ['a node restarted by hand', 'one address of the S3 endpoint missing'],
       fixtures: FIXTURES,
-      open: () => ({ fleet: real.fleet, ask: () => answersOf(real, 'minio'), repair: deploy }),
+      open: () => ({ fleet: real.fleet, ask: () => runStatus(real, 'minio'), repair: deploy }),
     });
 
     itLong('refuses a move while a node is down, and restarts all together for what changed', async () => {
       await on(real, 'minio-01', 'systemctl stop minio');
-      expect(outcomeOf(await command(real, 'drill minio'))).toMatch(/^refused/);
+      expect(describeOutcome(await command(real, 'drill minio'))).toMatch(/^refused/);
       await on(real, 'minio-02', "sed -i 's/MINIO_UPDATE=off/MINIO_UPDATE=on/' /etc/default/minio");
       const [before] = await real.starts(['minio-03'], UNIT);
-      expect(outcomeOf(await command(real, 'deploy minio'))).toBe(HEALTHY);
+      expect(describeOutcome(await command(real, 'deploy minio'))).toBe(HEALTHY);
       expect(await real.starts(['minio-03'], UNIT)).toEqual([before]);
       expect(await on(real, 'minio-02', 'grep -c UPDATE=off /etc/default/minio')).toBe('1');
     });
@@ -238,8 +238,8 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
     await Promise.all([real.bot.end('SIGTERM'), real.worker.end('SIGTERM')]);
     const [bot, worker] = [await real.start('bot', other), await real.start('worker', other)];
     const run = await real.when(await real.run('operator', 'deploy minio'), hasStopped);
-    expect(outcomeOf(run)).toMatch(/can't be changed from http:\/\/minio-0\{1\.\.\.3\}/);
-    expect(outcomeOf(run)).toMatch(/Restore the inventory.*Other nodes/);
+    expect(describeOutcome(run)).toMatch(/can't be changed from http:\/\/minio-0\{1\.\.\.3\}/);
+    expect(describeOutcome(run)).toMatch(/Restore the inventory.*Other nodes/);
     await real.decide('operator', run, 'abandon');
     await real.when(run, isOver);
     expect(await real.starts(servers, UNIT)).toEqual(before);
@@ -249,7 +249,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
   });
 
   it('is removed after two approvals: the data is kept, also on volumes, and no password is left', async () => {
-    expect(outcomeOf(await command(real, 'remove minio'))).toMatch(/^ok/);
+    expect(describeOutcome(await command(real, 'remove minio'))).toMatch(/^ok/);
     const kept = (host: string) =>
       on(real, host, "cd /opt/keybuzz/minio; find . -name format.json -not -path '*/config/*'");
     expect(await kept('minio-01')).toMatch(/^\.\/data\/removed-\w+\/drive1\/\.minio\.sys\/format\.json$/);
@@ -260,6 +260,6 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
       expect(await on(real, host, 'ss -Hltn sport = :9000')).toBe('');
       expect(await filesWithCanary(real.fleet, host)).toEqual([]);
     }
-    expect(outcomeOf(await command(real, 'remove minio'))).toBe('ok: Nothing to change.');
+    expect(describeOutcome(await command(real, 'remove minio'))).toBe('ok: Nothing to change.');
   });
 });

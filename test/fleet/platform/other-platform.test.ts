@@ -5,14 +5,14 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { projectFile } from '../../../src/core/project-file.ts';
 import { loadInventory, parsePlatform } from '../../../src/inventory/index.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
-import { outcomeOf } from '../../helpers/slack/runs.ts';
+import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { CANARIES, CREDENTIALS } from '../deployment.ts';
 import { must } from '../host/process.ts';
 import { isLong, itLong } from '../long.ts';
-import { answersOf, command, openMovable, type Movable } from '../operator.ts';
+import { runStatus, command, openMovable, type Movable } from '../operator.ts';
 import * as postgresql from '../postgresql/cluster.ts';
 import { runScript } from '../run-script.ts';
-import { applicationOf, type WitnessedModule } from '../witness/application.ts';
+import { describeApplication, type WitnessedModule } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
 
 const PLATFORM = `
@@ -55,9 +55,9 @@ describe('a platform with its own domain, network and cluster names', () => {
 
   /** Deploys a module, and returns the checks that don't pass while an application writes to it. */
   async function deploy(module: WitnessedModule, login = {}): Promise<string[]> {
-    expect(outcomeOf(await command(real, `deploy ${module}`))).toMatch(/^ok: \d+ pass/);
-    const application = { ...(await applicationOf(real, module)), ...login };
-    const results = await witnessed(application, () => answersOf(real, module));
+    expect(describeOutcome(await command(real, `deploy ${module}`))).toMatch(/^ok: \d+ pass/);
+    const application = { ...(await describeApplication(real, module)), ...login };
+    const results = await witnessed(application, () => runStatus(real, module));
     return results.filter(({ answer }) => answer !== 'pass').map(({ check, answer }) => `${check} ${answer}`);
   }
 

@@ -1,6 +1,6 @@
 import { expect } from '@jest/globals';
 import { until } from '../host/process.ts';
-import { CANARIES, leaderOf, SERVERS, streamingFrom, type WithFleet } from './cluster.ts';
+import { CANARIES, findPrimary, SERVERS, streamingFrom, type WithFleet } from './cluster.ts';
 
 /** A node, because it has pg_receivewal and pg_hba.conf lets it replicate. */
 const HOST = 'db-slave-02';
@@ -30,7 +30,7 @@ keep --unit=stream-other -E 'PGAPPNAME=${STREAMS[1]}' pg_receivewal --no-loop -D
 export async function startStreams(real: WithFleet): Promise<void> {
   expect(await real.fleet.exec(HOST, START)).toMatchObject({ exitCode: 0 });
   await until('Barman and pg_receivewal streaming', 120_000, async () => {
-    const names = await streamingFrom(real, await leaderOf(real));
+    const names = await streamingFrom(real, await findPrimary(real));
     return STREAMS.every((name) => names.includes(name)) || undefined;
   });
 }
@@ -39,7 +39,7 @@ export async function startStreams(real: WithFleet): Promise<void> {
 export async function stopStreams(real: WithFleet): Promise<void> {
   await real.fleet.exec(HOST, 'systemctl stop stream-barman stream-other; rm /etc/barman.d/main.conf');
   await until('only replicas streaming', 120_000, async () => {
-    const names = await streamingFrom(real, await leaderOf(real));
+    const names = await streamingFrom(real, await findPrimary(real));
     return !STREAMS.some((name) => names.includes(name)) || undefined;
   });
 }

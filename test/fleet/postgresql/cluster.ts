@@ -53,7 +53,7 @@ async function psql(real: WithFleet, host: string, client: string, statement: st
 }
 
 /** What PostgreSQL itself says: the servers that are not in recovery. */
-export async function leadersOf(real: WithFleet): Promise<string[]> {
+export async function listPrimaries(real: WithFleet): Promise<string[]> {
   const hosts = Object.keys(SERVERS) as (keyof typeof SERVERS)[];
   const answers = hosts.map(async (host) => {
     const recovery = await askServer(real, host, 'select pg_is_in_recovery()').catch(() => 'silent');
@@ -63,8 +63,8 @@ export async function leadersOf(real: WithFleet): Promise<string[]> {
 }
 
 /** The only server that leads. */
-export async function leaderOf(real: WithFleet): Promise<keyof typeof SERVERS> {
-  const [leader, ...others] = (await leadersOf(real)) as (keyof typeof SERVERS)[];
+export async function findPrimary(real: WithFleet): Promise<keyof typeof SERVERS> {
+  const [leader, ...others] = (await listPrimaries(real)) as (keyof typeof SERVERS)[];
   if (leader === undefined || others.length > 0) throw new Error(`Leaders: ${[leader, ...others].join(', ')}.`);
   return leader;
 }
@@ -77,9 +77,9 @@ export async function streamingFrom(real: WithFleet, leader: keyof typeof SERVER
 }
 
 /** The host that a fault means: `primary`, `replica` (one that no commit waits for), or a host's name. */
-export async function hostOf(real: WithFleet, on: string): Promise<string> {
+export async function resolveHost(real: WithFleet, on: string): Promise<string> {
   if (on !== 'primary' && on !== 'replica') return on;
-  const leader = await leaderOf(real);
+  const leader = await findPrimary(real);
   if (on === 'primary') return leader;
   return askServer(
     real,

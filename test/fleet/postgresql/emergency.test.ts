@@ -2,10 +2,10 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { startHetznerSandbox, type HetznerSandbox, type Power } from '../../../sandbox/hetzner/index.ts';
 import { loadInventory } from '../../../src/inventory/index.ts';
-import { hasStopped, isOver, outcomeOf } from '../../helpers/slack/runs.ts';
+import { hasStopped, isOver, describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
 import { command, deployModule, type Movable } from '../operator.ts';
-import { ask, askServer, leaderOf, openPostgresql, PROXIES, SERVERS, streamingFrom } from './cluster.ts';
+import { ask, askServer, findPrimary, openPostgresql, PROXIES, SERVERS, streamingFrom } from './cluster.ts';
 
 const INVENTORY = join(import.meta.dirname, '../../../inventory/servers.tsv');
 const HEALTHY = 'ok: 14 pass, 2 warn';
@@ -37,8 +37,8 @@ describe('a primary whose host is lost, on real hosts whose power is the fake fo
     const project = loadInventory(INVENTORY).hosts.map(({ name, privateIp }) => ({ name, privateIp }));
     hetzner = await startHetznerSandbox({ servers: project, onPower: press });
     real = await openPostgresql({ HCLOUD_TOKEN: hetzner.token, HCLOUD_ENDPOINT: hetzner.endpoint });
-    expect(outcomeOf(await deployModule(real, 'postgresql'))).toBe(HEALTHY);
-    lost = await leaderOf(real);
+    expect(describeOutcome(await deployModule(real, 'postgresql'))).toBe(HEALTHY);
+    lost = await findPrimary(real);
   });
 
   afterAll(async () => {
@@ -55,7 +55,7 @@ describe('a primary whose host is lost, on real hosts whose power is the fake fo
   it('is not turned off while it answers', async () => {
     const root = await real.run('operator', `failover postgresql --emergency ${lost}`);
     const stopped = await real.when(root, hasStopped);
-    expect(outcomeOf(stopped)).toMatch(
+    expect(describeOutcome(stopped)).toMatch(
       /reachable over SSH, so it is not lost.*\S+ is not lost: its Patroni responds to \S+/s,
     );
     await real.decide('operator', stopped, 'abandon');
@@ -68,12 +68,12 @@ describe('a primary whose host is lost, on real hosts whose power is the fake fo
     await patroni(lost, 'pause --wait');
     await real.fleet.linkDown(lost);
     const run = await emergency();
-    const told = (await real.events(run)).flatMap((event) => (event.type === 'preview.taken' ? event.changes : []));
-    const [shown] = told.filter(({ step }) => step === 'promote');
+    const changes = (await real.events(run)).flatMap((event) => (event.type === 'preview.taken' ? event.changes : []));
+    const [shown] = changes.filter(({ step }) => step === 'promote');
     expect(shown?.detail).toMatch(
       /^promoted at [0-9A-F]+\/[0-9A-F]+, \d+ bytes behind: no acknowledged write is lost$/,
     );
-    expect(outcomeOf(run)).toMatch(/^ok/);
+    expect(describeOutcome(run)).toMatch(/^ok/);
     expect([hetzner.server(lost).status, pressed]).toEqual(['off', [`off ${lost}`]]);
     expect(asked()).toEqual([`/servers/${hetzner.server(lost).id}/actions/poweroff`]);
     await power;
@@ -95,12 +95,12 @@ describe('a primary whose host is lost, on real hosts whose power is the fake fo
   it('comes back by a hard reboot, and follows the new primary', async () => {
     const [other = 'db-slave-01'] = servers.filter((host) => host !== lost);
     await patroni(other, 'resume --wait');
-    expect(outcomeOf(await command(real, `reboot ${lost} --hard`))).toMatch(/^ok/);
+    expect(describeOutcome(await command(real, `reboot ${lost} --hard`))).toMatch(/^ok/);
     await power;
     await until('a whole cluster', 600_000, async () => {
-      return outcomeOf(await command(real, 'status postgresql')) === HEALTHY || undefined;
+      return describeOutcome(await command(real, 'status postgresql')) === HEALTHY || undefined;
     });
-    const leader = await leaderOf(real);
+    const leader = await findPrimary(real);
     expect(leader).not.toBe(lost);
     expect(await streamingFrom(real, leader)).toBe(servers.filter((host) => host !== leader).join(','));
     expect(await askServer(real, leader, 'select count(*) from pg_stat_replication')).toBe('2');

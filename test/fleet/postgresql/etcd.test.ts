@@ -2,18 +2,18 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { RunState } from '../../../src/jobs/index.ts';
 import type { InProcess } from '../in-process.ts';
 import { describeFaults } from '../injected.ts';
-import { ask, hostOf, leaderOf, PROXIES, SERVERS, streamingFrom } from './cluster.ts';
+import { ask, resolveHost, findPrimary, PROXIES, SERVERS, streamingFrom } from './cluster.ts';
 import { ETCD_FAULTS, ETCD_FIXTURES } from './faults.ts';
 import {
-  endingOf,
-  factsOf,
+  describeEnding,
+  collectFacts,
   notPassing,
   ON_ETCD,
   ON_RAFT,
   openStores,
   SERVER_NAMES,
-  startsOf,
-  toldBy,
+  readStarts,
+  collectChecks,
 } from './stores.ts';
 
 const UNITS = 'systemctl show -p Id,MainPID,ActiveEnterTimestampMonotonic,ReloadResult etcd patroni';
@@ -26,7 +26,7 @@ describe('postgresql leaves RAFT for etcd3, and lives there, on real hosts', () 
 
   beforeAll(async () => {
     real = await openStores();
-    expect(endingOf(await real.run('deploy', ON_RAFT))).toBe('ok: ');
+    expect(describeEnding(await real.run('deploy', ON_RAFT))).toBe('ok: ');
   });
 
   afterAll(async () => {
@@ -38,24 +38,24 @@ describe('postgresql leaves RAFT for etcd3, and lives there, on real hosts', () 
 
   /** What must hold of a migration, whole or not: nothing lost, nobody restarted, the same primary, Patroni not paused. */
   async function expectUnharmed(run: RunState, before: { leader: string; starts: string[] }): Promise<void> {
-    expect(toldBy(run)).toMatchObject({ 'lost-writes': 'pass', 'two-primaries': 'pass' });
-    const facts = factsOf(run);
+    expect(collectChecks(run)).toMatchObject({ 'lost-writes': 'pass', 'two-primaries': 'pass' });
+    const facts = collectFacts(run);
     expect(facts).toMatchObject({ lost: '0', 'lost-by-all': '0' });
     expect(Number(facts.acknowledged)).toBeGreaterThan(100);
-    expect(await leaderOf(real)).toBe(before.leader);
-    expect(await startsOf(real)).toEqual(before.starts);
+    expect(await findPrimary(real)).toBe(before.leader);
+    expect(await readStarts(real)).toEqual(before.starts);
     const others = SERVER_NAMES.filter((host) => host !== before.leader);
-    expect(await streamingFrom(real, await leaderOf(real))).toBe(others.join(','));
+    expect(await streamingFrom(real, await findPrimary(real))).toBe(others.join(','));
     process.stdout.write(
       `migrate, ${run.ending?.ending ?? 'paused'}: ${facts['outage-seconds']} s without a write, ${facts.lost} of ${facts.acknowledged} lost\n`,
     );
   }
 
   it('refuses while somebody has paused Patroni, before anybody is asked', async () => {
-    const leader = await leaderOf(real);
+    const leader = await findPrimary(real);
     await on(leader, PAUSE);
     const refused = await real.run('migrate', ON_RAFT);
-    expect(endingOf(refused)).toMatch(/Patroni was paused by hand/);
+    expect(describeEnding(refused)).toMatch(/Patroni was paused by hand/);
     expect(refused.approval).toBeUndefined();
     await real.abandon(refused.runId);
     await on(leader, RESUME);
@@ -64,13 +64,13 @@ describe('postgresql leaves RAFT for etcd3, and lives there, on real hosts', () 
 
   it('is not done by a deploy', async () => {
     const refused = await real.run('deploy', ON_ETCD);
-    expect(endingOf(refused)).toMatch(/Patroni on this host uses RAFT/);
+    expect(describeEnding(refused)).toMatch(/Patroni on this host uses RAFT/);
     expect(refused.pause?.fix).toContain('migrate postgresql');
     await real.abandon(refused.runId);
   });
 
   it('lets Patroni act again when it fails in the middle, and loses nothing', async () => {
-    const before = { leader: await leaderOf(real), starts: await startsOf(real) };
+    const before = { leader: await findPrimary(real), starts: await readStarts(real) };
     const stranded = SERVER_NAMES.findLast((host) => host !== before.leader) ?? 'none';
     await on(
       stranded,
@@ -78,19 +78,19 @@ describe('postgresql leaves RAFT for etcd3, and lives there, on real hosts', () 
     );
     const failed = await real.run('migrate', ON_RAFT);
     await on(stranded, 'rm /etc/apt/preferences.d/no-etcd');
-    expect(endingOf(failed)).toMatch(/^failed: .*Could not install .*python3-etcd/);
+    expect(describeEnding(failed)).toMatch(/^failed: .*Could not install .*python3-etcd/);
     await expectUnharmed(failed, before);
     expect(await onServers(STORE)).toEqual(SERVER_NAMES.map((host) => (host === stranded ? 'raft\n' : 'etcd3\n')));
     // Only the node that was left behind is still paused, or it would elect itself.
     expect(await on(before.leader, 'patronictl -c /etc/patroni/config.yml show-config')).not.toContain('pause');
-    const told = (await real.status(ON_RAFT)).find(({ check }) => check === 'dcs-quorum');
-    expect(told).toMatchObject({ answer: 'fail', text: expect.stringContaining('is only done on') as unknown });
+    const quorum = (await real.status(ON_RAFT)).find(({ check }) => check === 'dcs-quorum');
+    expect(quorum).toMatchObject({ answer: 'fail', text: expect.stringContaining('is only done on') as unknown });
   });
 
   it('completes when it is typed again, with the same primary, timeline and processes', async () => {
-    const before = { leader: await leaderOf(real), starts: await startsOf(real) };
+    const before = { leader: await findPrimary(real), starts: await readStarts(real) };
     const done = await real.run('migrate', ON_RAFT);
-    expect(endingOf(done)).toBe('ok: ');
+    expect(describeEnding(done)).toBe('ok: ');
     await expectUnharmed(done, before);
     expect(await onServers(STORE)).toEqual(['etcd3\n', 'etcd3\n', 'etcd3\n']);
     expect(await onServers('ls -d /opt/keybuzz/postgresql/raft; ss -Hltn sport = :7000')).toEqual(['', '', '']);
@@ -99,26 +99,26 @@ describe('postgresql leaves RAFT for etcd3, and lives there, on real hosts', () 
 
   it('has nothing to do a third time, nor has a deploy that knows of etcd3', async () => {
     const again = await real.run('migrate', ON_RAFT);
-    expect(endingOf(again)).toBe('ok: ');
+    expect(describeEnding(again)).toBe('ok: ');
     expect([...new Set(again.preview?.changes.map(({ step }) => step))]).toEqual(['probe-start']);
-    expect(endingOf(await real.run('deploy', ON_ETCD))).toBe('ok: Nothing to change.');
+    expect(describeEnding(await real.run('deploy', ON_ETCD))).toBe('ok: Nothing to change.');
   });
 
   it('is not taken back to RAFT by a deploy', async () => {
     const refused = await real.run('deploy', ON_RAFT);
-    expect(endingOf(refused)).toMatch(/uses etcd, but postgresql\.store is raft in platform\.yaml/);
+    expect(describeEnding(refused)).toMatch(/uses etcd, but postgresql\.store is raft in platform\.yaml/);
     await real.abandon(refused.runId);
   });
 
   it.each(['failover', 'drill'] as const)('bears a %s without losing a write', async (verb) => {
-    const before = await leaderOf(real);
+    const before = await findPrimary(real);
     const moved = await real.run(verb, ON_ETCD);
-    expect(endingOf(moved)).toBe('ok: ');
-    expect(toldBy(moved)).toMatchObject({ outage: 'pass', 'lost-writes': 'pass', 'two-primaries': 'pass' });
-    const facts = factsOf(moved);
+    expect(describeEnding(moved)).toBe('ok: ');
+    expect(collectChecks(moved)).toMatchObject({ outage: 'pass', 'lost-writes': 'pass', 'two-primaries': 'pass' });
+    const facts = collectFacts(moved);
     expect(facts).toMatchObject({ lost: '0', 'lost-by-all': '0' });
     expect(Number(facts.acknowledged)).toBeGreaterThan(100);
-    const leader = await leaderOf(real);
+    const leader = await findPrimary(real);
     expect(leader).not.toBe(before);
     expect(await streamingFrom(real, leader)).toBe(SERVER_NAMES.filter((host) => host !== leader).join(','));
     process.stdout.write(
@@ -131,11 +131,15 @@ describe('postgresql leaves RAFT for etcd3, and lives there, on real hosts', () 
     variant: 'etcd3',
     faults: ETCD_FAULTS,
     fixtures: ETCD_FIXTURES,
-    open: () => ({ fleet: real.fleet, ask: () => real.status(ON_ETCD), hostOf: (host) => hostOf(real, host) }),
+    open: () => ({
+      fleet: real.fleet,
+      ask: () => real.status(ON_ETCD),
+      resolveHost: (host) => resolveHost(real, host),
+    }),
   });
 
   it('is removed with its etcd, whose data is kept, and has nothing to do a second time', async () => {
-    expect(endingOf(await real.run('remove', ON_ETCD))).toBe('ok: ');
+    expect(describeEnding(await real.run('remove', ON_ETCD))).toBe('ok: ');
     for (const left of await onServers(
       'ls /opt/keybuzz/postgresql /etc/default; systemctl is-enabled etcd patroni; ss -Hltn',
     )) {
@@ -143,14 +147,14 @@ describe('postgresql leaves RAFT for etcd3, and lives there, on real hosts', () 
       expect(left).toMatch(/^disabled\ndisabled$/m);
       expect(left).not.toMatch(/^etcd$|:2379|:2380|:5432/m);
     }
-    expect(endingOf(await real.run('remove', ON_ETCD))).toBe('ok: Nothing to change.');
+    expect(describeEnding(await real.run('remove', ON_ETCD))).toBe('ok: Nothing to change.');
   });
 
   it('is deployed anew with an etcd beside each server, and every check passes, that of a deprecated store too', async () => {
-    expect(endingOf(await real.run('deploy', ON_ETCD))).toBe('ok: ');
+    expect(describeEnding(await real.run('deploy', ON_ETCD))).toBe('ok: ');
     expect(await notPassing(real)).toEqual([]);
     expect(await onServers('ss -Hltn sport = :7000')).toEqual(['', '', '']);
-    const leader = await leaderOf(real);
+    const leader = await findPrimary(real);
     expect(await ask(real, PROXIES['haproxy-01'], 6432, 'select host(inet_server_addr())')).toBe(SERVERS[leader]);
   });
 
@@ -164,7 +168,7 @@ describe('postgresql leaves RAFT for etcd3, and lives there, on real hosts', () 
 
   it('changes nothing and restarts nothing when it is deployed again', async () => {
     const before = await onServers(UNITS);
-    expect(endingOf(await real.run('deploy', ON_ETCD))).toBe('ok: Nothing to change.');
+    expect(describeEnding(await real.run('deploy', ON_ETCD))).toBe('ok: Nothing to change.');
     expect(await onServers(UNITS)).toEqual(before);
   });
 });

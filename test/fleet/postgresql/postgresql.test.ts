@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { RunState } from '../../../src/jobs/index.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
-import { hasStopped, outcomeOf } from '../../helpers/slack/runs.ts';
+import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
 import { filesWithCanary, watchedWhile } from '../canary.ts';
 import { expectNoHangingConnection } from '../cut-off.ts';
 import { until } from '../host/process.ts';
@@ -16,8 +16,8 @@ import {
   ask,
   askServer,
   CANARIES,
-  hostOf,
-  leaderOf,
+  resolveHost,
+  findPrimary,
   openPostgresql,
   PROXIES,
   SERVERS,
@@ -67,7 +67,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
   /** Every check that can pass does. */
   async function whole(): Promise<void> {
     await until('a whole cluster', 600_000, async () => {
-      return outcomeOf(await command(real, 'status postgresql')) === HEALTHY || undefined;
+      return describeOutcome(await command(real, 'status postgresql')) === HEALTHY || undefined;
     });
   }
 
@@ -76,19 +76,19 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
       if (isLong) {
         await on('db-slave-01', 'mv /etc/apt/sources.list /etc/apt/sources.list.aside');
         const run = await command(real, 'deploy postgresql');
-        expect(outcomeOf(run)).toMatch(/db-slave-01: Could not install postgresql-17\./);
+        expect(describeOutcome(run)).toMatch(/db-slave-01: Could not install postgresql-17\./);
         expect(await on('db-slave-02', 'command -v patroni')).toBe('');
         await on('db-slave-01', 'mv /etc/apt/sources.list.aside /etc/apt/sources.list');
-        expect(outcomeOf(await resume(real, run))).toBe(HEALTHY);
+        expect(describeOutcome(await resume(real, run))).toBe(HEALTHY);
       } else {
-        expect(outcomeOf(await command(real, 'deploy postgresql'))).toBe(HEALTHY);
+        expect(describeOutcome(await command(real, 'deploy postgresql'))).toBe(HEALTHY);
       }
     });
     expect(seen).toEqual([]);
   });
 
   it('leaves one primary with two replicas, which every endpoint routes to, and vectors that can be compared', async () => {
-    const leader = await leaderOf(real);
+    const leader = await findPrimary(real);
     expect(await streamingFrom(real, leader)).toBe(servers.filter((host) => host !== leader).join(','));
     for (const [, address] of proxies) {
       for (const port of [5432, 6432]) {
@@ -102,7 +102,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
   it('changes nothing and restarts nothing when it is deployed again, and asks nobody', async () => {
     const before = await real.starts(deployed, UNITS);
     const again = await command(real, 'deploy postgresql');
-    expect(outcomeOf(again)).toBe('ok: Nothing to change.');
+    expect(describeOutcome(again)).toBe('ok: Nothing to change.');
     expect((await real.events(again)).filter(({ type }) => type === 'host.started')).toEqual([]);
     expect(await real.starts(deployed, UNITS)).toEqual(before);
   });
@@ -134,21 +134,21 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
   });
 
   it('answers status and test', async () => {
-    expect(outcomeOf(await command(real, 'status postgresql'))).toBe(HEALTHY);
-    expect(outcomeOf(await command(real, 'validate postgresql'))).toBe(HEALTHY);
+    expect(describeOutcome(await command(real, 'status postgresql'))).toBe(HEALTHY);
+    expect(describeOutcome(await command(real, 'validate postgresql'))).toBe(HEALTHY);
     expect(await ask(real, PROXIES['haproxy-01'], 5432, OWN_TABLES)).toBe('0');
   });
 
   itLong("replaces Patroni's default timeouts and repairs a role, without a restart", async () => {
     const before = await real.starts(servers, UNITS);
-    const leader = await leaderOf(real);
+    const leader = await findPrimary(real);
     await on(leader, "runuser -u postgres -- psql -c 'alter role keybuzz nologin'");
     await on(
       leader,
       'patronictl -c /etc/patroni/config.yml edit-config --force -s ttl=30 -s retry_timeout=10 </dev/null',
     );
     const done = await command(real, 'deploy postgresql');
-    expect(outcomeOf(done)).toBe(HEALTHY);
+    expect(describeOutcome(done)).toBe(HEALTHY);
     const changes = (await real.events(done)).flatMap((event) => (event.type === 'host.finished' ? event.changes : []));
     expect(changes.map(({ kind, target }) => `${kind} ${target}`)).toEqual([
       'setting patroni:ttl',
@@ -177,7 +177,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
       open: () => ({
         fleet: real.fleet,
         ask: () => real.ask(postgresql),
-        hostOf: (host) => hostOf(real, host),
+        resolveHost: (host) => resolveHost(real, host),
       }),
     });
 
@@ -187,19 +187,19 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
   itLong("keeps another module's broken fragment from taking HAProxy down, and names it", async () => {
     await on('haproxy-01', 'printf "frontend x\\n  no-such-word\\n" >/etc/haproxy/conf.d/50-x.cfg');
     await on('haproxy-01', 'echo >>/etc/haproxy/conf.d/30-postgresql.cfg');
-    expect(outcomeOf(await stopped('deploy postgresql'))).toMatch(/haproxy-01: .*50-x\.cfg/s);
+    expect(describeOutcome(await stopped('deploy postgresql'))).toMatch(/haproxy-01: .*50-x\.cfg/s);
     expect(await ask(real, PROXIES['haproxy-01'], 5432, 'select 1')).toBe('1');
     await on('haproxy-01', 'rm /etc/haproxy/conf.d/50-x.cfg');
-    expect(outcomeOf(await command(real, 'deploy postgresql'))).toBe(HEALTHY);
+    expect(describeOutcome(await command(real, 'deploy postgresql'))).toBe(HEALTHY);
   });
 
   /** What must hold after every move: nothing lost, one new primary, the old one a replica, nothing left over. */
   async function expectMoved(moved: Moved, before: keyof typeof SERVERS): Promise<void> {
     expect(moved.outcome).toMatch(/^ok/);
-    expect(moved.told).toMatchObject({ outage: 'pass', 'lost-writes': 'pass', 'two-primaries': 'pass' });
+    expect(moved.checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass', 'two-primaries': 'pass' });
     expect(moved.facts).toMatchObject({ lost: '0', 'lost-by-all': '0' });
     expect(Number(moved.facts.acknowledged)).toBeGreaterThan(100);
-    const leader = await leaderOf(real);
+    const leader = await findPrimary(real);
     expect(leader).not.toBe(before);
     expect(await streamingFrom(real, leader)).toBe(servers.filter((host) => host !== leader).join(','));
     const restart = await on(before, 'ls -A /run/systemd/system; systemctl show -p Restart --value patroni');
@@ -210,7 +210,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
   }
 
   it('is healthy and fails over without losing a write while Barman streams from the primary', async () => {
-    const before = await leaderOf(real);
+    const before = await findPrimary(real);
     await startStreams(real);
     const results = await real.ask(postgresql);
     const moved = await moveModule(real, 'failover', 'postgresql');
@@ -218,19 +218,19 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
     const text = `2 replicas are streaming from ${before}; not checked: ${STREAMS.join(', ')}`;
     expect(results).toContainEqual({ check: 'replicas', answer: 'pass', value: '2/2', text });
     expect(results.find(({ check }) => check === 'replication-lag')?.answer).toBe('pass');
-    expect(moved.told).toMatchObject({ switch: 'pass' });
+    expect(moved.checks).toMatchObject({ switch: 'pass' });
     await expectMoved(moved, before);
     process.stdout.write(`failover: ${moved.facts['outage-seconds']} s without a write, ${moved.facts.lost} lost\n`);
   });
 
   it('loses no write in a failover and a restart of the old primary', async () => {
-    const before = await leaderOf(real);
+    const before = await findPrimary(real);
     const afterwards = () => restartService(real, before, 'patroni');
     await expectMoved(await moveModule(real, 'failover', 'postgresql', { afterwards }), before);
   });
 
   it('brings a killed primary back without losing a write, though the worker dies while it is down', async () => {
-    const before = await leaderOf(real);
+    const before = await findPrimary(real);
     const moving = moveModule(real, 'drill', 'postgresql');
     await until('a killed primary', 600_000, async () => {
       return (await on(before, 'systemctl is-failed patroni')).trim() === 'failed' || undefined;
@@ -239,27 +239,27 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
     await real.start('worker');
     const moved = await moving;
     await expectMoved(moved, before);
-    expect(moved.told).toMatchObject({ takeover: 'pass' });
+    expect(moved.checks).toMatchObject({ takeover: 'pass' });
     process.stdout.write(`drill: ${moved.facts['outage-seconds']} s without a write, ${moved.facts.lost} lost\n`);
   });
 
   itLong('refuses a switchover while a transaction has run for long, before anybody is asked', async () => {
     await whole();
-    const leader = await leaderOf(real);
+    const leader = await findPrimary(real);
     const hold = "psql -c 'begin' -c 'select pg_sleep(120)'";
     await on(leader, `systemd-run -q --unit=long runuser -u postgres -- ${hold}`);
     const old =
       "select count(*) from pg_stat_activity where xact_start < now() - interval '16 s' and query like '%sleep(120)%' and pid <> pg_backend_pid()";
     await until('an old transaction', 600_000, async () => (await askServer(real, leader, old)) === '1' || undefined);
     const refused = await stopped('failover postgresql');
-    expect(outcomeOf(refused)).toMatch(/for more than 15 s/);
+    expect(describeOutcome(refused)).toMatch(/for more than 15 s/);
     expect((await real.events(refused)).map(({ type }) => type)).not.toContain('approval.requested');
     await on(leader, 'systemctl stop long');
-    expect(await leaderOf(real)).toBe(leader);
+    expect(await findPrimary(real)).toBe(leader);
   });
 
   itLong('leaves no client hanging that connects while HAProxy loses the primary', async () => {
-    await expectNoHangingConnection(real.fleet, await leaderOf(real), 5432);
+    await expectNoHangingConnection(real.fleet, await findPrimary(real), 5432);
   });
 
   itLong('removes the module after two approvals, keeps the data, and has nothing to do a second time', async () => {
@@ -267,7 +267,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
       'haproxy-01',
       'printf "frontend other from keybuzz-tcp\\n  bind 127.0.0.1:6380\\n" >/etc/haproxy/conf.d/50-other.cfg',
     );
-    expect(outcomeOf(await command(real, 'remove postgresql'))).toMatch(/^ok/);
+    expect(describeOutcome(await command(real, 'remove postgresql'))).toMatch(/^ok/);
     for (const host of servers) {
       const left = await on(host, 'ls /opt/keybuzz/postgresql /etc/patroni; systemctl is-enabled patroni; ss -Hltn');
       expect(left).toMatch(/data\.removed-\d{8}T\d{6}Z\nraft\.removed/);
@@ -280,6 +280,6 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
       expect(left).toMatch(/^active$/m);
     }
     expect(await on('haproxy-01', 'ss -Hltn sport = :6380')).toContain('6380');
-    expect(outcomeOf(await command(real, 'remove postgresql'))).toBe('ok: Nothing to change.');
+    expect(describeOutcome(await command(real, 'remove postgresql'))).toBe('ok: Nothing to change.');
   });
 });

@@ -1,8 +1,8 @@
 import { expect } from '@jest/globals';
-import { outcomeOf } from '../../helpers/slack/runs.ts';
+import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { itLong } from '../long.ts';
 import { command, type Movable } from '../operator.ts';
-import { hostOf, leaderOf, leadersOf } from './cluster.ts';
+import { resolveHost, findPrimary, listPrimaries } from './cluster.ts';
 import { FAULTS } from './faults.ts';
 
 /** What keeps a leader from being moved: the check that refuses, and the fault of postgresql-faults.ts that is made. */
@@ -20,18 +20,18 @@ export function describeRefusals(open: () => Movable, whole: () => Promise<void>
     const fault = FAULTS.find((one) => one.title === title);
     if (typeof fault?.make !== 'string' || typeof fault.undo !== 'string') throw new Error(`${title} is no fault.`);
     await whole();
-    const before = await leaderOf(real);
-    const host = await hostOf(real, fault.on);
+    const before = await findPrimary(real);
+    const host = await resolveHost(real, fault.on);
     expect((await real.fleet.exec(host, fault.make)).exitCode).toBe(0);
     const refused = await command(real, 'drill postgresql');
     expect((await real.fleet.exec(host, fault.undo)).exitCode).toBe(0);
-    expect(outcomeOf(refused)).toMatch(/^refused/);
+    expect(describeOutcome(refused)).toMatch(/^refused/);
     const events = await real.events(refused);
     const answers = events.flatMap((event) =>
       event.type === 'checks.answered' && event.step === 'before' ? event.results : [],
     );
     expect(answers.find((result) => result.check === check)?.answer).toBe('fail');
     expect(events.filter(({ type }) => type === 'host.started')).toEqual([]);
-    expect(await leadersOf(real)).toEqual([before]);
+    expect(await listPrimaries(real)).toEqual([before]);
   });
 }

@@ -31,15 +31,15 @@ export const openStores = (): Promise<InProcess> =>
   openInProcess({ hosts: HOSTS, modules: [ON_RAFT], credentials: CREDENTIALS });
 
 /** How a run ended; `paused` and why otherwise. */
-export const endingOf = ({ ending, pause }: RunState): string =>
+export const describeEnding = ({ ending, pause }: RunState): string =>
   ending === undefined ? `paused: ${pause?.reason ?? ''}` : `${ending.ending}: ${ending.reason}`;
 
 /** Every fact that the run's scripts told. */
-export const factsOf = (state: RunState): Record<string, string> =>
+export const collectFacts = (state: RunState): Record<string, string> =>
   Object.fromEntries(state.steps.flatMap(({ hosts }) => hosts).flatMap(({ facts }) => Object.entries(facts)));
 
 /** What the run's scripts themselves judged, by check. */
-export const toldBy = (state: RunState): Record<string, string> =>
+export const collectChecks = (state: RunState): Record<string, string> =>
   Object.fromEntries(
     state.steps
       .flatMap(({ hosts }) => hosts)
@@ -48,7 +48,7 @@ export const toldBy = (state: RunState): Record<string, string> =>
   );
 
 /** When each PostgreSQL was started, and on which timeline it is. */
-export const startsOf = (real: Pick<InProcess, 'fleet'>): Promise<string[]> =>
+export const readStarts = (real: Pick<InProcess, 'fleet'>): Promise<string[]> =>
   Promise.all(
     SERVER_NAMES.map((host) =>
       askServer(real, host, 'select pg_postmaster_start_time(), timeline_id from pg_control_checkpoint()'),

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { proxysql } from '../../../src/modules/proxysql/index.ts';
-import { hasStopped, outcomeOf } from '../../helpers/slack/runs.ts';
+import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
 import { installGaleraByHand, onHost } from '../mariadb/by-hand.ts';
-import { CANARIES as MARIADB, SERVERS, statusOf } from '../mariadb/cluster.ts';
+import { CANARIES as MARIADB, SERVERS, readStatus } from '../mariadb/cluster.ts';
 import { command, moveModule, type Movable } from '../operator.ts';
 import { ADMIN, ask, CANARIES, openProxysql, proxies } from './cluster.ts';
 
@@ -81,8 +81,8 @@ describe('proxysql that somebody else installed, played by fake-proxysql, its cr
   const writers = () => Promise.all(proxies.map((proxy) => ask(real, proxy, 'select @@wsrep_node_address')));
 
   it('gets status and test', async () => {
-    expect(outcomeOf(await command(real, 'status proxysql'))).toBe(HEALTHY);
-    expect(outcomeOf(await command(real, 'validate proxysql'))).toBe(HEALTHY);
+    expect(describeOutcome(await command(real, 'status proxysql'))).toBe(HEALTHY);
+    expect(describeOutcome(await command(real, 'validate proxysql'))).toBe(HEALTHY);
   });
 
   it.each(['failover', 'drill'] as const)('gets a %s, and nothing is lost', async (verb) => {
@@ -90,11 +90,11 @@ describe('proxysql that somebody else installed, played by fake-proxysql, its cr
     const [before] = await writers();
     const moved = await moveModule(real, verb, 'proxysql');
     expect(moved.outcome).toMatch(/^ok/);
-    expect(moved.told).toMatchObject({ outage: 'pass', 'lost-writes': 'pass' });
+    expect(moved.checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass' });
     expect(moved.facts).toMatchObject({ lost: '0', 'lost-by-all': '0' });
     expect(Number(moved.facts.acknowledged)).toBeGreaterThan(100);
     expect(new Set(await writers()).size).toBe(1);
-    expect(await statusOf(real, 'wsrep_cluster_size')).toEqual(['3', '3', '3']);
+    expect(await readStatus(real, 'wsrep_cluster_size')).toEqual(['3', '3', '3']);
     process.stdout.write(`${verb} from ${before}: ${moved.facts['outage-seconds']} s without a write\n`);
   });
 
@@ -102,7 +102,7 @@ describe('proxysql that somebody else installed, played by fake-proxysql, its cr
     const rules = async () => onHost(real, 'proxysql-01', `${ADMIN} -e 'select * from mysql_query_rules'`);
     const before = await rules();
     const refused = await real.when(await real.run('operator', 'deploy proxysql'), hasStopped);
-    expect(outcomeOf(refused)).toMatch(/ProxySQL on this host was not installed by KeyBuzz/);
+    expect(describeOutcome(refused)).toMatch(/ProxySQL on this host was not installed by KeyBuzz/);
     expect(await rules()).toBe(before);
   });
 });

@@ -1,11 +1,11 @@
 import { beforeAll, describe, expect, it } from '@jest/globals';
 import { proxysql } from '../../../src/modules/proxysql/index.ts';
-import { hasStopped, outcomeOf } from '../../helpers/slack/runs.ts';
+import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
 import { filesWithCanary } from '../canary.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
-import { OWN_TABLES, servers, statusOf } from '../mariadb/cluster.ts';
+import { OWN_TABLES, servers, readStatus } from '../mariadb/cluster.ts';
 import { command, moveModule, type Movable, type Moved } from '../operator.ts';
 import { previewWith } from '../preview-with.ts';
 import { ask as askThrough, CANARIES, client, proxies, type Proxy } from './cluster.ts';
@@ -43,7 +43,7 @@ export function describeProxysql(open: () => Movable): void {
     const whole = () => until('whole proxies', 600_000, async () => (await notPassing()).length === 0 || undefined);
 
     it('leads both proxies to one writer, as applications see it, and keeps admin to itself', async () => {
-      expect(outcomeOf(await command(real, 'deploy proxysql'))).toBe(HEALTHY);
+      expect(describeOutcome(await command(real, 'deploy proxysql'))).toBe(HEALTHY);
       const writers = await Promise.all(proxies.map((proxy) => ask(proxy, 'select @@wsrep_node_address')));
       expect(new Set(writers).size).toBe(1);
       await expect(client(real, 'proxysql-01', '-h 127.0.0.1 -P 6032 -u admin -padmin', 'select 1')).rejects.toThrow(
@@ -56,7 +56,7 @@ export function describeProxysql(open: () => Movable): void {
       'changes nothing and restarts nothing when it is deployed again, and left credentials in the listed files alone',
       async () => {
         const before = await real.starts(proxies, UNITS);
-        expect(outcomeOf(await command(real, 'deploy proxysql'))).toBe('ok: Nothing to change.');
+        expect(describeOutcome(await command(real, 'deploy proxysql'))).toBe('ok: Nothing to change.');
         expect(await real.starts(proxies, UNITS)).toEqual(before);
         const listed = proxysql.credentials.flatMap(({ files }) => files);
         for (const host of proxies) {
@@ -82,7 +82,7 @@ export function describeProxysql(open: () => Movable): void {
     });
 
     it('answers test, and leaves no rows behind', async () => {
-      expect(outcomeOf(await command(real, 'validate proxysql'))).toBe(HEALTHY);
+      expect(describeOutcome(await command(real, 'validate proxysql'))).toBe(HEALTHY);
       expect(await ask('proxysql-01', OWN_TABLES)).toBe('0');
     });
 
@@ -104,7 +104,7 @@ export function describeProxysql(open: () => Movable): void {
         "update global_variables set variable_value = '9000' where variable_name = 'mysql-monitor_galera_healthcheck_interval'",
       );
       const done = await command(real, 'deploy proxysql');
-      expect(outcomeOf(done)).toBe(HEALTHY);
+      expect(describeOutcome(done)).toBe(HEALTHY);
       const changes = (await real.events(done)).flatMap((event) =>
         event.type === 'host.finished' ? event.changes : [],
       );
@@ -117,11 +117,11 @@ export function describeProxysql(open: () => Movable): void {
 
     async function expectMoved(moved: Moved): Promise<void> {
       expect(moved.outcome).toMatch(/^ok/);
-      expect(moved.told).toMatchObject({ outage: 'pass', 'lost-writes': 'pass' });
+      expect(moved.checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass' });
       expect(moved.facts).toMatchObject({ lost: '0', 'lost-by-all': '0' });
       expect(Number(moved.facts.acknowledged)).toBeGreaterThan(100);
-      expect(await statusOf(real, 'wsrep_cluster_size')).toEqual(['3', '3', '3']);
-      expect(await statusOf(real, 'wsrep_local_state')).toEqual(['4', '4', '4']);
+      expect(await readStatus(real, 'wsrep_cluster_size')).toEqual(['3', '3', '3']);
+      expect(await readStatus(real, 'wsrep_local_state')).toEqual(['4', '4', '4']);
       for (const host of [...servers, ...proxies]) expect(await on(host, 'ls -A /run/systemd/system')).toBe('');
       expect(await ask('proxysql-01', OWN_TABLES)).toBe('0');
     }
@@ -130,7 +130,7 @@ export function describeProxysql(open: () => Movable): void {
       await whole();
       const moved = await moveModule(real, 'failover', 'proxysql');
       await expectMoved(moved);
-      expect(moved.told).toMatchObject({ switch: 'pass' });
+      expect(moved.checks).toMatchObject({ switch: 'pass' });
       process.stdout.write(`failover: ${moved.facts['outage-seconds']} s without a write, ${moved.facts.lost} lost\n`);
     });
 
@@ -138,7 +138,7 @@ export function describeProxysql(open: () => Movable): void {
       await whole();
       const moved = await moveModule(real, 'drill', 'proxysql');
       await expectMoved(moved);
-      expect(moved.told).toMatchObject({ others: 'pass', takeover: 'pass', rejoin: 'pass', 'other-serves': 'pass' });
+      expect(moved.checks).toMatchObject({ others: 'pass', takeover: 'pass', rejoin: 'pass', 'other-serves': 'pass' });
       process.stdout.write(`drill: ${moved.facts['outage-seconds']} s without a write, ${moved.facts.lost} lost\n`);
     });
 
@@ -147,7 +147,7 @@ export function describeProxysql(open: () => Movable): void {
       await on('maria-03', 'systemctl stop mariadb');
       await until('backends fails', 600_000, async () => (await notPassing()).includes('backends') || undefined);
       const refused = await command(real, 'drill proxysql');
-      expect(outcomeOf(refused)).toMatch(/^refused/);
+      expect(describeOutcome(refused)).toMatch(/^refused/);
       expect((await real.events(refused)).map(({ type }) => type)).not.toContain('host.started');
       await on('maria-03', 'systemctl start mariadb');
       await whole();
@@ -156,19 +156,19 @@ export function describeProxysql(open: () => Movable): void {
     itLong('refuses while the other proxy is down, before anybody is asked', async () => {
       await on('proxysql-02', 'systemctl stop proxysql');
       const refused = await real.when(await real.run('operator', 'drill proxysql'), hasStopped);
-      expect(outcomeOf(refused)).toMatch(/The proxy 10\.0\.0\.174 can't reach MariaDB/);
+      expect(describeOutcome(refused)).toMatch(/The proxy 10\.0\.0\.174 can't reach MariaDB/);
       expect((await real.events(refused)).map(({ type }) => type)).not.toContain('approval.requested');
       await on('proxysql-02', 'systemctl start proxysql');
       await whole();
     });
 
     itLong('removes the proxies after two approvals, with every password on them', async () => {
-      expect(outcomeOf(await command(real, 'remove proxysql'))).toMatch(/^ok/);
+      expect(describeOutcome(await command(real, 'remove proxysql'))).toMatch(/^ok/);
       for (const host of proxies) {
         expect(await on(host, 'systemctl is-enabled proxysql; ss -Hltn')).not.toMatch(/^enabled|:3306|:6032/m);
         expect(await filesWithCanary(real.fleet, host)).toEqual([]);
       }
-      expect(outcomeOf(await command(real, 'remove proxysql'))).toBe('ok: Nothing to change.');
+      expect(describeOutcome(await command(real, 'remove proxysql'))).toBe('ok: Nothing to change.');
     });
   });
 }

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
-import { hasStopped, outcomeOf } from '../../helpers/slack/runs.ts';
+import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
-import { answersOf, command, moveModule, type Movable } from '../operator.ts';
-import { CANARIES, on, openRabbitmq, PROXIES, runningOf, SERVERS, servers, UNITS } from './cluster.ts';
+import { runStatus, command, moveModule, type Movable } from '../operator.ts';
+import { CANARIES, on, openRabbitmq, PROXIES, listRunning, SERVERS, servers, UNITS } from './cluster.ts';
 
 const install = (packages: string) =>
   `set -e; export DEBIAN_FRONTEND=noninteractive; apt-get update -q; apt-get install -qy --no-install-recommends ${packages}`;
@@ -67,44 +67,44 @@ describe('rabbitmq in the later native layout, with its own user and virtual hos
     await real.close();
   });
 
-  /** Waits for a status in which so many checks answer so. */
-  const told = (answers: string) =>
+  /** Waits until the status has these counts of results, such as `11 pass, 1 warn`. */
+  const waitForStatus = (answers: string) =>
     until(answers, 90_000, async () => {
-      return outcomeOf(await command(real, 'status rabbitmq')) === `ok: ${answers}` || undefined;
+      return describeOutcome(await command(real, 'status rabbitmq')) === `ok: ${answers}` || undefined;
     });
 
   it('gets status, which warns of a feature that was left off, and test', async () => {
     // That of the management plugin, which was enabled after the first start.
-    await told('11 pass, 1 warn');
+    await waitForStatus('11 pass, 1 warn');
     await on(real, 'queue-01', 'rabbitmqctl -q enable_feature_flag all');
-    await told('12 pass');
-    expect(outcomeOf(await command(real, 'validate rabbitmq'))).toBe('ok: 12 pass');
+    await waitForStatus('12 pass');
+    expect(describeOutcome(await command(real, 'validate rabbitmq'))).toBe('ok: 12 pass');
   });
 
   it('is not taken over by a deploy, which says why and changes nothing', async () => {
     const refused = await real.when(await real.run('operator', 'deploy rabbitmq'), hasStopped);
-    expect(outcomeOf(refused)).toMatch(/queue-01: .*rabbitmq\.conf is not from KeyBuzz/);
+    expect(describeOutcome(refused)).toMatch(/queue-01: .*rabbitmq\.conf is not from KeyBuzz/);
   });
 
   it('is adopted without a restart', async () => {
     const starts = () => real.starts([...servers, ...Object.keys(PROXIES)], UNITS);
     const before = await starts();
-    expect(outcomeOf(await command(real, 'adopt rabbitmq'))).toMatch(/^ok/);
+    expect(describeOutcome(await command(real, 'adopt rabbitmq'))).toMatch(/^ok/);
     expect(await starts()).toEqual(before);
-    expect(outcomeOf(await command(real, 'status rabbitmq'))).toBe('ok: 12 pass');
+    expect(describeOutcome(await command(real, 'status rabbitmq'))).toBe('ok: 12 pass');
   });
 
   it('gets a failover, and nothing is lost', async () => {
     const moved = await moveModule(real, 'failover', 'rabbitmq');
     expect(moved.outcome).toMatch(/^ok/);
-    expect(moved.told).toMatchObject({ switch: 'pass', 'lost-writes': 'pass' });
+    expect(moved.checks).toMatchObject({ switch: 'pass', 'lost-writes': 'pass' });
     expect(moved.facts).toMatchObject({ lost: '0' });
-    expect(await runningOf(real, 'queue-03')).toEqual(servers);
+    expect(await listRunning(real, 'queue-03')).toEqual(servers);
   });
 
   it('checks the disk of /data, also while the node is stopped', async () => {
     await on(real, 'queue-03', 'systemctl stop rabbitmq-server && mount -t tmpfs -o ro tmpfs /data/rabbitmq');
-    const disk = (await answersOf(real, 'rabbitmq')).find(({ check }) => check === 'disk');
+    const disk = (await runStatus(real, 'rabbitmq')).find(({ check }) => check === 'disk');
     expect(disk?.text).toBe('The disk of queue-03 is read-only');
   });
 });

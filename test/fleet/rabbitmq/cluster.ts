@@ -41,7 +41,7 @@ interface QueueRow {
 }
 
 /** The queues of the virtual host, by what a node itself says, as `name` to the host that leads it. */
-export async function leadersOf(real: Movable, from: string): Promise<Map<string, string>> {
+export async function readLeaders(real: Movable, from: string): Promise<Map<string, string>> {
   const list = 'rabbitmqctl -q list_queues -p keybuzz name leader --formatter json';
   const rows = JSON.parse(await on(real, from, list)) as QueueRow[];
   return new Map(rows.map(({ name, leader }) => [name, leader?.replace('rabbit@', '') ?? 'none']));
@@ -52,7 +52,7 @@ interface ClusterStatus {
 }
 
 /** Hosts whose nodes run, by what a node itself says, sorted. */
-export async function runningOf(real: Movable, from: string): Promise<string[]> {
+export async function listRunning(real: Movable, from: string): Promise<string[]> {
   const status = JSON.parse(await on(real, from, 'rabbitmqctl -q cluster_status --formatter json')) as ClusterStatus;
   return status.running_nodes.map((node) => node.replace('rabbit@', '')).sort();
 }

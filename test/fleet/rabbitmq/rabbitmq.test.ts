@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
-import { hasStopped, outcomeOf } from '../../helpers/slack/runs.ts';
+import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
 import { filesWithCanary, watchedWhile } from '../canary.ts';
 import { expectNoHangingConnection } from '../cut-off.ts';
 import { until } from '../host/process.ts';
@@ -9,7 +9,17 @@ import { describeFaults } from '../injected.ts';
 import { isLong, itLong } from '../long.ts';
 import { command, moveModule, resume, type Movable, type Moved } from '../operator.ts';
 import { previewWith } from '../preview-with.ts';
-import { CANARIES, leadersOf, on, openRabbitmq, PROXIES, runningOf, servers, UNITS, PROBE_HOST } from './cluster.ts';
+import {
+  CANARIES,
+  readLeaders,
+  on,
+  openRabbitmq,
+  PROXIES,
+  listRunning,
+  servers,
+  UNITS,
+  PROBE_HOST,
+} from './cluster.ts';
 import { FAULTS, FEW, FIXTURES } from './faults.ts';
 
 const deployed = [...servers, ...Object.keys(PROXIES)];
@@ -27,7 +37,7 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
     await real.close();
   });
 
-  async function changesOf(run: RunState): Promise<string[]> {
+  async function listChanges(run: RunState): Promise<string[]> {
     const events = await real.events(run);
     const finished = events.flatMap((event) => (event.type === 'host.finished' ? event.changes : []));
     return finished.map(({ kind, target }) => `${kind} ${target}`);
@@ -46,22 +56,22 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
       if (isLong) {
         await on(real, 'queue-02', 'mv /etc/apt/sources.list /etc/apt/sources.list.aside');
         const run = await command(real, 'deploy rabbitmq');
-        expect(outcomeOf(run)).toMatch(/queue-02: Could not install rabbitmq-server/);
+        expect(describeOutcome(run)).toMatch(/queue-02: Could not install rabbitmq-server/);
         expect((await real.fleet.exec('queue-03', 'command -v rabbitmqctl')).stdout).toBe('');
         await on(real, 'queue-02', 'mv /etc/apt/sources.list.aside /etc/apt/sources.list');
-        expect(outcomeOf(await resume(real, run))).toBe(HEALTHY);
+        expect(describeOutcome(await resume(real, run))).toBe(HEALTHY);
       } else {
-        expect(outcomeOf(await command(real, 'deploy rabbitmq'))).toBe(HEALTHY);
+        expect(describeOutcome(await command(real, 'deploy rabbitmq'))).toBe(HEALTHY);
       }
     });
     expect(seen).toEqual([]);
-    expect(await runningOf(real, 'queue-03')).toEqual(servers);
+    expect(await listRunning(real, 'queue-03')).toEqual(servers);
   });
 
   it('changes nothing and restarts nothing when it is deployed again, and asks nobody', async () => {
     const before = await real.starts(deployed, UNITS);
     const again = await command(real, 'deploy rabbitmq');
-    expect(outcomeOf(again)).toBe('ok: Nothing to change.');
+    expect(describeOutcome(again)).toBe('ok: Nothing to change.');
     expect((await real.events(again)).filter(({ type }) => type === 'host.started')).toEqual([]);
     expect(await real.starts(deployed, UNITS)).toEqual(before);
   });
@@ -91,9 +101,9 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
   });
 
   it('answers status and test, which leaves no queue behind', async () => {
-    expect(outcomeOf(await status())).toBe(HEALTHY);
-    expect(outcomeOf(await command(real, 'validate rabbitmq'))).toBe(HEALTHY);
-    expect([...(await leadersOf(real, 'queue-01')).keys()]).toEqual(['keybuzz.dead-letters']);
+    expect(describeOutcome(await status())).toBe(HEALTHY);
+    expect(describeOutcome(await command(real, 'validate rabbitmq'))).toBe(HEALTHY);
+    expect([...(await readLeaders(real, 'queue-01')).keys()]).toEqual(['keybuzz.dead-letters']);
   });
 
   describeFaults({
@@ -101,13 +111,13 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
     faults: FAULTS,
     fixtures: FIXTURES,
     inCi: ['a HAProxy stopped', 'new queues that are classic by default'],
-    open: () => ({ fleet: real.fleet, ask: () => real.ask(rabbitmq), hostOf }),
+    open: () => ({ fleet: real.fleet, ask: () => real.ask(rabbitmq), resolveHost }),
   });
 
   /** A node that leads no queue, whichever it is just now. */
-  async function hostOf(name: string): Promise<string> {
+  async function resolveHost(name: string): Promise<string> {
     if (name !== 'follower') return name;
-    const leaders = [...(await leadersOf(real, 'queue-01')).values()];
+    const leaders = [...(await readLeaders(real, 'queue-01')).values()];
     return servers.find((host) => !leaders.includes(host)) ?? name;
   }
 
@@ -121,36 +131,36 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
     ];
     await on(real, 'queue-03', drift.join(' && '));
     const done = await command(real, 'deploy rabbitmq');
-    expect(outcomeOf(done)).toBe(HEALTHY);
+    expect(describeOutcome(done)).toBe(HEALTHY);
     const changes = ['vhost keybuzz', 'user keybuzz', 'user guest', 'policy keybuzz:keybuzz'];
-    expect((await changesOf(done)).sort()).toEqual(changes.sort());
+    expect((await listChanges(done)).sort()).toEqual(changes.sort());
     expect(await real.starts(servers, UNITS)).toEqual(before);
   });
 
   /** What must hold after every move: nothing lost, the node back, nobody else restarted, nothing left over. */
   async function expectMoved(moved: Moved, chosen: string, before: string[]): Promise<void> {
     expect(moved.outcome).toMatch(/^ok/);
-    expect(moved.told).toMatchObject({ outage: 'pass', 'lost-writes': 'pass' });
+    expect(moved.checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass' });
     expect(moved.facts).toMatchObject({ node: chosen, lost: '0' });
     expect(Number(moved.facts.acknowledged)).toBeGreaterThan(100);
     const after = await real.starts(servers, UNITS);
     expect(servers.filter((_, index) => after[index] !== before[index])).toEqual([chosen]);
-    expect(await runningOf(real, chosen)).toEqual(servers);
+    expect(await listRunning(real, chosen)).toEqual(servers);
     const left = await on(real, chosen, 'ls -A /run/systemd/system; systemctl show -p Restart --value rabbitmq-server');
     expect(left).toBe('on-failure\n');
     const probe = 'keybuzz-probe-rabbitmq';
     const state = await real.fleet.exec(PROBE_HOST, `ls -d /run/${probe}; systemctl is-active ${probe}`);
     expect(state.stdout).toBe('inactive\n');
-    expect([...(await leadersOf(real, chosen)).keys()]).toEqual(['keybuzz.dead-letters']);
+    expect([...(await readLeaders(real, chosen)).keys()]).toEqual(['keybuzz.dead-letters']);
   }
 
-  const chosenNode = async () => (await leadersOf(real, 'queue-01')).get('keybuzz.dead-letters') ?? '';
+  const chosenNode = async () => (await readLeaders(real, 'queue-01')).get('keybuzz.dead-letters') ?? '';
 
   itLong('takes one node out and back in without losing a confirmed message', async () => {
     const [chosen, before] = [await chosenNode(), await real.starts(servers, UNITS)];
     const moved = await moveModule(real, 'failover', 'rabbitmq');
     await expectMoved(moved, chosen, before);
-    expect(moved.told).toMatchObject({ switch: 'pass' });
+    expect(moved.checks).toMatchObject({ switch: 'pass' });
     expect(await chosenNode()).not.toBe(chosen);
     process.stdout.write(
       `failover: ${moved.facts['outage-seconds']} s without a confirmation, ${moved.facts.lost} lost\n`,
@@ -166,7 +176,7 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
     await real.start('worker');
     const moved = await moving;
     await expectMoved(moved, chosen, before);
-    expect(moved.told).toMatchObject({ takeover: 'pass' });
+    expect(moved.checks).toMatchObject({ takeover: 'pass' });
     process.stdout.write(
       `drill: ${moved.facts['outage-seconds']} s without a confirmation, ${moved.facts.lost} lost\n`,
     );
@@ -179,7 +189,7 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
     await whole();
     await on(real, host, begin);
     const refused = await real.when(await real.run('operator', 'drill rabbitmq'), hasStopped);
-    expect(outcomeOf(refused)).toMatch(/would lose their majority/);
+    expect(describeOutcome(refused)).toMatch(/would lose their majority/);
     const types = (await real.events(refused)).map(({ type }) => type);
     expect(types).not.toContain('approval.requested');
     await on(real, host, end);
@@ -189,9 +199,9 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
   itLong('lets a node that lost its data join again, and its queues get their copies back', async () => {
     await on(real, 'queue-02', 'systemctl stop rabbitmq-server; rm -rf /opt/keybuzz/rabbitmq/data');
     const done = await command(real, 'deploy rabbitmq');
-    expect(outcomeOf(done)).toBe(HEALTHY);
-    expect((await changesOf(done)).filter((change) => change === 'member rabbit@queue-02')).toHaveLength(2);
-    expect(await runningOf(real, 'queue-02')).toEqual(servers);
+    expect(describeOutcome(done)).toBe(HEALTHY);
+    expect((await listChanges(done)).filter((change) => change === 'member rabbit@queue-02')).toHaveLength(2);
+    expect(await listRunning(real, 'queue-02')).toEqual(servers);
   });
 
   itLong('leaves no client hanging that connects while HAProxy loses a node', async () => {
@@ -201,7 +211,7 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
   itLong('removes the module after two approvals, keeps the data, and has nothing to do a second time', async () => {
     const other = 'frontend other from keybuzz-tcp\\n  bind 127.0.0.1:6380\\n';
     await on(real, 'haproxy-01', `printf "${other}" >/etc/haproxy/conf.d/60-other.cfg`);
-    expect(outcomeOf(await command(real, 'remove rabbitmq'))).toMatch(/^ok/);
+    expect(describeOutcome(await command(real, 'remove rabbitmq'))).toMatch(/^ok/);
     for (const host of servers) {
       const look = 'ls /opt/keybuzz/rabbitmq /etc/rabbitmq; systemctl is-enabled rabbitmq-server; ss -Hltn';
       const left = (await real.fleet.exec(host, look)).stdout;
@@ -212,6 +222,6 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
     const left = await on(real, 'haproxy-01', 'ls /etc/haproxy/conf.d; systemctl is-active haproxy; ss -Hltn');
     expect(left).not.toMatch(/rabbitmq|:5672/);
     expect(left).toMatch(/^active$[^]*:6380/m);
-    expect(outcomeOf(await command(real, 'remove rabbitmq'))).toBe('ok: Nothing to change.');
+    expect(describeOutcome(await command(real, 'remove rabbitmq'))).toBe('ok: Nothing to change.');
   });
 });

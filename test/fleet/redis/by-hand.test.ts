@@ -1,13 +1,13 @@
 import { connect } from 'node:net';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { redis } from '../../../src/modules/redis/index.ts';
-import { messagesOf, readable } from '../../helpers/slack/messages.ts';
-import { isOver, outcomeOf } from '../../helpers/slack/runs.ts';
+import { findMessages, readable } from '../../helpers/slack/messages.ts';
+import { isOver, describeOutcome } from '../../helpers/slack/runs.ts';
 import { CANARIES } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import { answersOf, command, openMovable, restartService, type Movable } from '../operator.ts';
+import { runStatus, command, openMovable, restartService, type Movable } from '../operator.ts';
 import { expectVolumeWatched } from '../volumes/volume.ts';
-import { facts, HOSTS, masterOf, move, PROXIES, REDIS, SERVERS } from './moves.ts';
+import { facts, HOSTS, findRedisPrimary, move, PROXIES, REDIS, SERVERS } from './moves.ts';
 
 const servers = Object.entries(SERVERS);
 const [, seed] = servers[0] ?? ['', ''];
@@ -66,7 +66,7 @@ describe('a redis cluster that somebody else installed, its credentials imported
     // Its Sentinels have found each other, and have known the primary for long enough.
     await until('a settled cluster', 600_000, async () => {
       const status = await real.when(await real.run('viewer', 'status redis'), isOver);
-      return outcomeOf(status).includes('13 pass') || undefined;
+      return describeOutcome(status).includes('13 pass') || undefined;
     });
   });
 
@@ -80,19 +80,21 @@ describe('a redis cluster that somebody else installed, its credentials imported
   }
 
   it('is adopted, and does not fail over while HAProxy would send writes to the old primary', async () => {
-    expect(outcomeOf(await command(real, 'adopt redis'))).toMatch(/^ok/);
-    expect(outcomeOf(await command(real, 'failover redis'))).toMatch(/^refused: .*connected replica.*`deploy redis`/);
+    expect(describeOutcome(await command(real, 'adopt redis'))).toMatch(/^ok/);
+    expect(describeOutcome(await command(real, 'failover redis'))).toMatch(
+      /^refused: .*connected replica.*`deploy redis`/,
+    );
   });
 
   it('has its native HAProxy repaired by a reload', async () => {
     const before = await real.starts(Object.keys(PROXIES));
-    expect(outcomeOf(await command(real, 'deploy redis'))).toMatch(/^ok: 15 pass/);
+    expect(describeOutcome(await command(real, 'deploy redis'))).toMatch(/^ok: 15 pass/);
     expect(await real.starts(Object.keys(PROXIES))).toEqual(before);
     expect((await command(real, 'plan redis')).preview).toMatchObject({ changes: [], problems: [] });
   });
 
   it('has only true findings, and passes the write test', async () => {
-    const answers = await answersOf(real, 'redis');
+    const answers = await runStatus(real, 'redis');
     const failing = answers.filter(({ answer }) => answer !== 'pass').map(({ check }) => check);
     // True findings: it has no append-only file, and acknowledges writes that no replica has.
     expect(failing.sort()).toEqual(['keeps-state', 'min-replicas']);
@@ -104,26 +106,26 @@ describe('a redis cluster that somebody else installed, its credentials imported
   });
 
   it.each(['failover', 'drill'] as const)('loses no write in a %s and a restart of the old primary', async (verb) => {
-    const before = await masterOf(real, REDIS, 'keybuzz-master');
+    const before = await findRedisPrimary(real, REDIS, 'keybuzz-master');
     // A client that found the primary through Sentinel only looks again when its connection is closed.
     const direct = connect(6379, SERVERS[before as keyof typeof SERVERS]).on('error', () => undefined);
     direct.resume().write(`AUTH ${CANARIES.REDIS_PASSWORD}\r\n`);
     const afterwards = async () => {
       expect(direct.closed).toBe(true);
       const saved = await real.fleet.exec(before, 'grep ^replicaof /data/redis/redis.conf');
-      const master = await masterOf(real, REDIS, 'keybuzz-master');
+      const master = await findRedisPrimary(real, REDIS, 'keybuzz-master');
       expect(saved.stdout).toBe(`replicaof ${SERVERS[master as keyof typeof SERVERS]} 6379\n`);
       await restartService(real, before, 'own-redis');
     };
     const moved = await move(real, verb, { afterwards }).finally(() => direct.destroy());
-    const shown = () => messagesOf(real.slack, moved.run.runId).map(readable).join('\n');
+    const shown = () => findMessages(real.slack, moved.run.runId).map(readable).join('\n');
     await until('the result', 60_000, () => shown().includes('Health now') || undefined);
     expect(shown()).toMatch(/Health now\S+15 of 17 checks passed/);
     // The two findings stay, and a move does not need what they ask for.
     expect(moved.outcome).toMatch(/^ok/);
-    expect(moved.told.outage).toMatch(/^(?:pass|warn)$/);
-    expect(moved.told['lost-writes']).toMatch(/^(?:pass|warn)$/);
-    const master = await masterOf(real, REDIS, 'keybuzz-master');
+    expect(moved.checks.outage).toMatch(/^(?:pass|warn)$/);
+    expect(moved.checks['lost-writes']).toMatch(/^(?:pass|warn)$/);
+    const master = await findRedisPrimary(real, REDIS, 'keybuzz-master');
     expect(master).not.toBe(before);
     const { roles, behind } = await facts(real);
     expect(Object.values(roles).sort()).toEqual(['master', 'slave', 'slave']);
@@ -145,10 +147,10 @@ describe('a redis cluster that somebody else installed, its credentials imported
     }));
 
   it('notices a role that is not saved', async () => {
-    const master = await masterOf(real, REDIS, 'keybuzz-master');
+    const master = await findRedisPrimary(real, REDIS, 'keybuzz-master');
     const replica = servers.find(([host]) => host !== master)?.[0] ?? '';
     await inside(replica, 'sed -i /^replicaof/d /data/redis/redis.conf');
-    const result = (await answersOf(real, 'redis')).find(({ check }) => check === 'keeps-state');
+    const result = (await runStatus(real, 'redis')).find(({ check }) => check === 'keeps-state');
     expect(result?.text).toContain(`Redis on ${replica} is a replica of ${master}, but would restart as a primary`);
   });
 });

@@ -11,7 +11,7 @@ const [when, number] = order.split(':');
 let first = Number.POSITIVE_INFINITY;
 
 /** The first and last number of what a command appends; undefined: nothing that is numbered. */
-function numbersOf({ name, args }) {
+function listEventNumbers({ name, args }) {
   if (name !== 'eval') return undefined;
   const texts = args.filter((value) => typeof value === 'string' && value.startsWith('{"seq":'));
   const events = texts.map((text) => JSON.parse(text));
@@ -24,7 +24,7 @@ const dieNow = () => process.kill(process.pid, 'SIGKILL');
 
 const send = Redis.prototype.sendCommand;
 Redis.prototype.sendCommand = function (command, stream) {
-  const numbers = numbersOf(command);
+  const numbers = listEventNumbers(command);
   const isIt = numbers !== undefined && numbers.from <= Number(number) && Number(number) <= numbers.to;
   if (isIt && when === 'before') dieNow();
   const sending = send.call(this, command, stream);

@@ -1,9 +1,9 @@
 import type { Engine, RunEvent } from '../../../src/jobs/index.ts';
 import type { Movable } from '../operator.ts';
-import { masterOf, type Cluster } from './moves.ts';
+import { findRedisPrimary, type Cluster } from './moves.ts';
 
 /** A cluster with its own bot, workspace and Redis; it has no worker but while a point is walked. */
-export interface Lane {
+export interface Shard {
   cluster: Cluster;
   real: Movable;
   engine: Engine;
@@ -17,7 +17,7 @@ export function numbered(events: readonly RunEvent[]): RunEvent[] {
 }
 
 /** An event in a few words. */
-export function labelOf({ body }: RunEvent): string {
+export function describeEvent({ body }: RunEvent): string {
   const step = 'step' in body ? ` of ${body.step}` : '';
   return `${body.type}${step}`;
 }
@@ -32,7 +32,7 @@ export const UNITS = `
 const WHOLE = 'redis-server active\nredis-sentinel active\nRestart=always';
 
 /** When each Redis was started: a number that only grows. */
-export async function startsOf({ real, cluster }: Lane): Promise<Map<string, string>> {
+export async function readStarts({ real, cluster }: Shard): Promise<Map<string, string>> {
   const show = 'systemctl show -p ExecMainStartTimestampMonotonic --value redis-server';
   const starts = Object.keys(cluster.servers).map(
     async (host) => [host, (await real.fleet.exec(host, show)).stdout.trim()] as const,
@@ -41,7 +41,7 @@ export async function startsOf({ real, cluster }: Lane): Promise<Map<string, str
 }
 
 /** What is not as it should be on one server: `master` names the only one that may be it. */
-async function faultsOfServer({ real }: Lane, host: string, master: string): Promise<string[]> {
+async function faultsOfServer({ real }: Shard, host: string, master: string): Promise<string[]> {
   const units = (await real.fleet.exec(host, UNITS)).stdout.trim();
   const faults = units === WHOLE ? [] : [`${host}: ${units}`];
   const info = await real.askRedis(host, '127.0.0.1', 'info replication').catch(String);
@@ -50,10 +50,10 @@ async function faultsOfServer({ real }: Lane, host: string, master: string): Pro
 }
 
 /** What is not as it should be on the hosts after a move away from `before`. */
-export async function faultsOfHosts(lane: Lane, before: string): Promise<string[]> {
-  const { real, cluster } = lane;
-  const master = await masterOf(real, cluster);
-  const servers = Object.keys(cluster.servers).map((host) => faultsOfServer(lane, host, master));
+export async function faultsOfHosts(shard: Shard, before: string): Promise<string[]> {
+  const { real, cluster } = shard;
+  const master = await findRedisPrimary(real, cluster);
+  const servers = Object.keys(cluster.servers).map((host) => faultsOfServer(shard, host, master));
   const faults = (await Promise.all(servers)).flat();
   if (master === before) faults.push(`${before} is still master`);
   const probe = 'ls -d /run/keybuzz-probe-redis 2>/dev/null; systemctl is-active keybuzz-probe-redis';
@@ -81,14 +81,14 @@ export function faultsOfStarts(
 /** Sorted, since hosts answer in any order. Checks are asked anew by whoever takes over before they were judged. */
 const onceEach = (events: readonly RunEvent[]) => [
   ...numbered(events)
-    .map(labelOf)
+    .map(describeEvent)
     .filter((label) => !label.startsWith('checks.answered'))
     .sort(),
 ];
 
 /** What is wrong with the log of a run beside one of the same verb that nobody disturbed. */
 export async function faultsOfLog(
-  { engine }: Lane,
+  { engine }: Shard,
   runId: string,
   undisturbed: readonly RunEvent[],
 ): Promise<string[]> {
@@ -109,7 +109,7 @@ export async function faultsOfLog(
 }
 
 /** What the write probe reported: nothing lost that all replicas had, never two primaries. */
-export function costOf(events: readonly RunEvent[]): { faults: string[]; outageSeconds: number } {
+export function readCost(events: readonly RunEvent[]): { faults: string[]; outageSeconds: number } {
   const finished = events.flatMap(({ body }) => (body.type === 'host.finished' ? [body] : []));
   const facts = Object.assign({}, ...finished.map((body) => body.facts ?? {})) as Record<string, string>;
   const checks = finished.flatMap((body) => body.checks ?? []);

@@ -18,13 +18,13 @@ export interface Cluster {
 export const REDIS: Cluster = { servers: SERVERS, proxies: PROXIES, probeHost: PROBE_HOST };
 
 /** Every host of a cluster. */
-export const hostsOf = ({ servers, proxies, probeHost }: Cluster): string[] => [
+export const listHosts = ({ servers, proxies, probeHost }: Cluster): string[] => [
   ...Object.keys(servers),
   ...Object.keys(proxies),
   probeHost,
 ];
 
-export const HOSTS = hostsOf(REDIS);
+export const HOSTS = listHosts(REDIS);
 
 export const deploy = (real: RealDeployment): Promise<RunState> => deployModule(real, 'redis');
 
@@ -32,7 +32,7 @@ export const move = (real: RealDeployment, verb: 'failover' | 'drill', options?:
   moveModule(real, verb, 'redis', options);
 
 /** The server that two of three Sentinels name, by name. */
-export async function masterOf(
+export async function findRedisPrimary(
   real: RealDeployment,
   { servers } = REDIS,
   masterName = 'kb-redis-master',

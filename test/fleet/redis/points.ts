@@ -4,30 +4,30 @@ import { join } from 'node:path';
 import { projectFile } from '../../../src/core/project-file.ts';
 import { openEngine, type RunEvent, type RunState } from '../../../src/jobs/index.ts';
 import type { Started } from '../../helpers/deployment.ts';
-import { isOver, outcomeOf } from '../../helpers/slack/runs.ts';
+import { isOver, describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
 import { command, openMovable, resume } from '../operator.ts';
-import { applicationOf } from '../witness/application.ts';
+import { describeApplication } from '../witness/application.ts';
 import { objectionsTo } from '../witness/record.ts';
 import { startWitness } from '../witness/witness.ts';
 import { writeInventory } from './clusters.ts';
 import {
-  costOf,
+  readCost,
   faultsOfHosts,
   faultsOfLog,
   faultsOfStarts,
   numbered,
-  startsOf,
+  readStarts,
   UNITS,
-  type Lane,
+  type Shard,
 } from './evidence.ts';
-import { hostsOf, masterOf, type Cluster } from './moves.ts';
+import { listHosts, findRedisPrimary, type Cluster } from './moves.ts';
 
 /** A run that takes longer is stuck. */
 const RUN_MS = 240_000;
 const RESUMES_MAX = 3;
 
-/** Where a worker dies: at the append with the so many-th event from the taken locks on, before or after Redis has it. */
+/** Where a worker dies: at the nth event after the locks are taken, before or after Redis has stored it. */
 export interface Point {
   verb: 'drill' | 'failover';
   number: number;
@@ -46,14 +46,14 @@ export interface Walked {
   tookMs: number;
 }
 
-/** Opens a lane: deploys the cluster and ends the worker that did it. */
-export async function openLane(cluster: Cluster): Promise<Lane> {
+/** Opens a shard: deploys the cluster and ends the worker that did it. */
+export async function openShard(cluster: Cluster): Promise<Shard> {
   const directory = await mkdtemp(join(tmpdir(), 'keybuzz-points-'));
   const inventoryFile = join(directory, 'servers.tsv');
   await writeInventory(inventoryFile, cluster);
   // From its source: die-at-point.js can't reach into the bundled program.
   const workerCommand = [process.execPath, '--import', 'tsx', projectFile('src/cli/main.ts'), 'worker'];
-  const real = await openMovable(hostsOf(cluster), { inventoryFile, workerCommand });
+  const real = await openMovable(listHosts(cluster), { inventoryFile, workerCommand });
   const { port } = real.redis;
   const engine = openEngine({
     endpoint: { kind: 'single', host: '127.0.0.1', port, db: 0, tls: false, username: undefined, password: undefined },
@@ -83,8 +83,8 @@ const isGone = (pid: number) => {
 };
 
 /** Presses Resume until the run is over, and looks before each press whether what was stopped runs. */
-async function attend(lane: Lane, run: RunState, before: string): Promise<{ faults: string[]; why: string[] }> {
-  const { real } = lane;
+async function attend(shard: Shard, run: RunState, before: string): Promise<{ faults: string[]; why: string[] }> {
+  const { real } = shard;
   const faults: string[] = [];
   const why: string[] = [];
   let now = run;
@@ -111,7 +111,7 @@ const watched = (more: Record<string, string>) => ({
 });
 
 /** Moves the primary without trouble. */
-export async function playUndisturbed({ real, engine }: Lane, verb: Point['verb']): Promise<Undisturbed> {
+export async function playUndisturbed({ real, engine }: Shard, verb: Point['verb']): Promise<Undisturbed> {
   const file = join(real.directory, `points-${verb}`);
   const worker = await real.start('worker', watched({ KEYBUZZ_TEST_POINTS: file }));
   const run = await command(real, `${verb} redis`);
@@ -119,47 +119,47 @@ export async function playUndisturbed({ real, engine }: Lane, verb: Point['verb'
   const events = await engine.events(run.runId);
   const last = events.at(-1)?.body;
   if (last?.type !== 'run.ended' || last.ending !== 'ok') {
-    throw new Error(`The undisturbed ${verb} did not end well: ${outcomeOf(run)}`);
+    throw new Error(`The undisturbed ${verb} did not end well: ${describeOutcome(run)}`);
   }
   const appends = (await readFile(file, 'utf8')).trim().split('\n').map(Number);
   return { events: numbered(events), appends };
 }
 
 /** Starts a new worker once the doomed one is dead; it must have died at its point. */
-async function replace(lane: Lane, doomed: Started, point: Point): Promise<{ faults: string[]; worker: Started }> {
+async function replace(shard: Shard, doomed: Started, point: Point): Promise<{ faults: string[]; worker: Started }> {
   await until(`the worker's death ${point.when} ${point.number}`, RUN_MS, () => isGone(doomed.pid) || undefined);
-  const [newest] = await lane.engine.runs({ limit: 1, openOnly: false });
-  const count = numbered(await lane.engine.events(newest?.runId ?? '')).length;
+  const [newest] = await shard.engine.runs({ limit: 1, openOnly: false });
+  const count = numbered(await shard.engine.events(newest?.runId ?? '')).length;
   const isThere = point.when === 'before' ? count < point.number : count >= point.number;
   const faults = isThere ? [] : [`the worker died after ${count} events, not ${point.when} ${point.number}`];
-  return { faults, worker: await lane.real.start('worker') };
+  return { faults, worker: await shard.real.start('worker') };
 }
 
 /** Moves the primary with a worker that dies at the point, lets another go on, and judges what is left. */
-export async function walk(lane: Lane, point: Point, undisturbed: Undisturbed): Promise<Walked> {
-  const { real, engine, cluster } = lane;
+export async function walk(shard: Shard, point: Point, undisturbed: Undisturbed): Promise<Walked> {
+  const { real, engine, cluster } = shard;
   const startMs = Date.now();
-  const before = await masterOf(real, cluster);
-  const starts = await startsOf(lane);
+  const before = await findRedisPrimary(real, cluster);
+  const starts = await readStarts(shard);
   const doomed = await real.start('worker', watched({ KEYBUZZ_TEST_DIE: `${point.when}:${point.number}` }));
   const addresses = Object.values(cluster.proxies).map((host) => ({ host, port: 6379 }));
-  const witness = await startWitness({ ...(await applicationOf(real, 'redis')), addresses });
-  const [run, replaced] = await Promise.all([command(real, `${point.verb} redis`), replace(lane, doomed, point)]);
-  const attended = await attend(lane, run, before);
+  const witness = await startWitness({ ...(await describeApplication(real, 'redis')), addresses });
+  const [run, replaced] = await Promise.all([command(real, `${point.verb} redis`), replace(shard, doomed, point)]);
+  const attended = await attend(shard, run, before);
   const record = await witness.stop();
   await until('no lock held', 600_000, async () => (await engine.locks()).length === 0 || undefined).catch(
     () => undefined,
   );
   await replaced.worker.end('SIGTERM');
   const { runId } = run;
-  const cost = costOf(await engine.events(runId));
+  const cost = readCost(await engine.events(runId));
   const { outageSeconds } = cost;
   const faults = [
     ...replaced.faults,
     ...attended.faults,
-    ...(await faultsOfLog(lane, runId, undisturbed.events)),
-    ...(await faultsOfHosts(lane, before)),
-    ...faultsOfStarts(starts, await startsOf(lane), point.verb === 'drill' ? before : undefined),
+    ...(await faultsOfLog(shard, runId, undisturbed.events)),
+    ...(await faultsOfHosts(shard, before)),
+    ...faultsOfStarts(starts, await readStarts(shard), point.verb === 'drill' ? before : undefined),
     ...(await engine.locks()).map(({ lock, run }) => `lock ${lock} is held by ${run}`),
     ...cost.faults,
     ...objectionsTo({ outageSeconds, mayLoseLastWrites: point.verb === 'drill' }, record),

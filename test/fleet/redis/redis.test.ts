@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
-import { messagesOf, readable } from '../../helpers/slack/messages.ts';
-import { hasStopped, isOver, outcomeOf } from '../../helpers/slack/runs.ts';
+import { findMessages, readable } from '../../helpers/slack/messages.ts';
+import { hasStopped, isOver, describeOutcome } from '../../helpers/slack/runs.ts';
 import { dumpRedis, filesWithCanary, hasCanary, localFilesWithCanary, watchedWhile } from '../canary.ts';
 import { expectNoHangingConnection } from '../cut-off.ts';
 import { CANARIES } from '../deployment.ts';
@@ -10,7 +10,7 @@ import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
 import { command, openMovable, restartService, type Movable, type Moved } from '../operator.ts';
 import { FAULTS, FIXTURES } from './faults.ts';
-import { facts, HOSTS, masterOf, move, PROXIES, SERVERS, PROBE_HOST } from './moves.ts';
+import { facts, HOSTS, findRedisPrimary, move, PROXIES, SERVERS, PROBE_HOST } from './moves.ts';
 
 const servers = Object.keys(SERVERS);
 const deployed = [...servers, ...Object.keys(PROXIES)];
@@ -31,7 +31,7 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
 
   it('shows what would change on every host before anything is done', async () => {
     first = await real.when(await real.run('operator', 'deploy redis'), hasStopped);
-    const shown = messagesOf(real.slack, first.runId).map(readable).join('\n');
+    const shown = findMessages(real.slack, first.runId).map(readable).join('\n');
     for (const one of [...deployed, 'keybuzz.conf']) expect(shown).toContain(one);
     for (const host of servers) expect((await real.fleet.exec(host, 'command -v redis-server')).exitCode).not.toBe(0);
   });
@@ -52,7 +52,7 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
       first = await real.when(first, hasStopped);
     });
     expect(seen).toEqual([]);
-    expect(outcomeOf(first)).toBe(HEALTHY);
+    expect(describeOutcome(first)).toBe(HEALTHY);
     expect(first.approval?.given.map(({ person }) => person.slack)).toEqual(['U0APPROVER']);
   });
 
@@ -76,7 +76,7 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
   it('changes nothing and restarts nothing when it is deployed again, and asks nobody', async () => {
     const before = await real.starts(deployed);
     const done = await real.when(await real.run('operator', 'deploy redis'), hasStopped);
-    expect(outcomeOf(done)).toBe('ok: Nothing to change.');
+    expect(describeOutcome(done)).toBe('ok: Nothing to change.');
     expect(
       (await real.events(done)).filter(({ type }) => type === 'approval.requested' || type === 'host.started'),
     ).toEqual([]);
@@ -87,7 +87,7 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     for (const host of servers)
       await real.askSentinel(host, 'sentinel set kb-redis-master down-after-milliseconds 5000');
     const before = await real.starts(deployed);
-    expect(outcomeOf(await command(real, 'deploy redis'))).toBe(HEALTHY);
+    expect(describeOutcome(await command(real, 'deploy redis'))).toBe(HEALTHY);
     for (const host of servers) {
       expect(await real.askSentinel(host, 'sentinel master kb-redis-master')).toContain(
         'down-after-milliseconds\n2000\n',
@@ -97,8 +97,8 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
   });
 
   it('answers status and test', async () => {
-    expect(outcomeOf(await real.when(await real.run('viewer', 'status redis'), isOver))).toBe(HEALTHY);
-    expect(outcomeOf(await real.when(await real.run('operator', 'validate redis'), isOver))).toBe(HEALTHY);
+    expect(describeOutcome(await real.when(await real.run('viewer', 'status redis'), isOver))).toBe(HEALTHY);
+    expect(describeOutcome(await real.when(await real.run('operator', 'validate redis'), isOver))).toBe(HEALTHY);
   });
 
   describeFaults({
@@ -106,12 +106,12 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     faults: FAULTS,
     fixtures: FIXTURES,
     inCi: ['a replica without its append-only file', 'a HAProxy host without network'],
-    open: () => ({ fleet: real.fleet, ask: () => real.ask(redis), hostOf }),
+    open: () => ({ fleet: real.fleet, ask: () => real.ask(redis), resolveHost }),
   });
 
   /** A replica, whichever it is just now. */
-  async function hostOf(on: string): Promise<string> {
-    const master = await masterOf(real);
+  async function resolveHost(on: string): Promise<string> {
+    const master = await findRedisPrimary(real);
     return on === 'replica' ? (servers.find((host) => host !== master) ?? on) : on;
   }
 
@@ -135,7 +135,7 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
 
   /** What must hold after every move: one new primary behind both HAProxy, the old one back, nothing left over. */
   async function expectWhole(before: string): Promise<void> {
-    const master = await masterOf(real);
+    const master = await findRedisPrimary(real);
     expect(master).not.toBe(before);
     const { roles, behind } = await facts(real);
     expect(roles).toEqual(Object.fromEntries(servers.map((host) => [host, host === master ? 'master' : 'slave'])));
@@ -155,54 +155,54 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     expect(await real.askRedis('redis-01', PROXIES['haproxy-01'], 'keys keybuzz:probe:*')).toBe('');
   }
 
-  const expectNoLoss = ({ told, facts }: Moved) => {
-    expect(told['two-primaries']).toBe('pass');
-    expect(told['lost-writes']).toMatch(/^(?:pass|warn)$/);
+  const expectNoLoss = ({ checks, facts }: Moved) => {
+    expect(checks['two-primaries']).toBe('pass');
+    expect(checks['lost-writes']).toMatch(/^(?:pass|warn)$/);
     expect(facts['lost-by-all']).toBe('0');
   };
 
   it('hands over within 2 s, and shows no credential meanwhile', async () => {
-    const before = await masterOf(real);
+    const before = await findRedisPrimary(real);
     // Our own questions below carry a password in their argv, so nobody watches then.
     const moving = move(real, 'failover');
     expect(await watchedWhile(real.fleet, HOSTS, () => moving)).toEqual([]);
     const moved = await moving;
     expect(moved.outcome).toMatch(/^ok: 17 pass/);
-    expect(moved.told).toMatchObject({ switch: 'pass', outage: 'pass' });
+    expect(moved.checks).toMatchObject({ switch: 'pass', outage: 'pass' });
     expectNoLoss(moved);
     await expectWhole(before);
   });
 
   it('loses no write in a failover and a restart of the old primary', async () => {
-    const before = await masterOf(real);
+    const before = await findRedisPrimary(real);
     await move(real, 'failover', { afterwards: () => restartService(real, before, 'redis-server') });
     await expectWhole(before);
   });
 
   it("saves a replica's role that is only in memory, without a restart", async () => {
-    const replica = await hostOf('replica');
+    const replica = await resolveHost('replica');
     const before = await real.starts(servers);
     await real.fleet.exec(replica, 'sed -i /^replicaof/d /etc/redis/redis.conf');
-    expect(outcomeOf(await command(real, 'status redis'))).toContain('1 fail');
-    expect(outcomeOf(await command(real, 'deploy redis'))).toBe(HEALTHY);
+    expect(describeOutcome(await command(real, 'status redis'))).toContain('1 fail');
+    expect(describeOutcome(await command(real, 'deploy redis'))).toBe(HEALTHY);
     expect(await real.starts(servers)).toEqual(before);
   });
 
   it('survives a kill of the primary, which systemd does not start again meanwhile', async () => {
-    const before = await masterOf(real);
+    const before = await findRedisPrimary(real);
     const restarts = async () =>
       (await real.fleet.exec(before, 'systemctl show -p NRestarts --value redis-server')).stdout;
     const started = await restarts();
     const moved = await move(real, 'drill');
     expect(moved.outcome).toMatch(/^ok: 17 pass/);
-    expect(moved.told).toMatchObject({ takeover: 'pass', outage: 'pass' });
+    expect(moved.checks).toMatchObject({ takeover: 'pass', outage: 'pass' });
     expectNoLoss(moved);
     expect(await restarts()).toBe(started);
     await expectWhole(before);
   });
 
   it('leaves no client hanging that connects while HAProxy loses the primary', async () => {
-    await expectNoHangingConnection(real.fleet, await masterOf(real), 6379);
+    await expectNoHangingConnection(real.fleet, await findRedisPrimary(real), 6379);
   });
 
   itLong('removes the module after two approvals, keeps the data, and has nothing to do a second time', async () => {
@@ -210,7 +210,7 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
       'haproxy-01',
       'printf "frontend other from keybuzz-tcp\\n  bind 127.0.0.1:6380\\n" >/etc/haproxy/conf.d/50-other.cfg',
     );
-    expect(outcomeOf(await command(real, 'remove redis'))).toMatch(/^ok/);
+    expect(describeOutcome(await command(real, 'remove redis'))).toMatch(/^ok/);
     for (const host of servers) {
       const left = await real.fleet.exec(
         host,
@@ -229,6 +229,6 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
       expect(left.stdout).toMatch(/^active$/m);
     }
     expect((await real.fleet.exec('haproxy-01', 'ss -Hltn sport = :6380')).stdout).toContain('6380');
-    expect(outcomeOf(await command(real, 'remove redis'))).toBe('ok: Nothing to change.');
+    expect(describeOutcome(await command(real, 'remove redis'))).toBe('ok: Nothing to change.');
   });
 });

@@ -1,14 +1,14 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { readable } from '../../helpers/slack/messages.ts';
-import { hasStopped, isOver, outcomeOf } from '../../helpers/slack/runs.ts';
+import { hasStopped, isOver, describeOutcome } from '../../helpers/slack/runs.ts';
 import type { RealDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
 import { approved, command, openMovable } from '../operator.ts';
-import { applicationOf } from '../witness/application.ts';
+import { describeApplication } from '../witness/application.ts';
 import { objectionsTo } from '../witness/record.ts';
 import { startWitness, witnessed } from '../witness/witness.ts';
-import { deploy, HOSTS, masterOf, SERVERS } from './moves.ts';
+import { deploy, HOSTS, findRedisPrimary, SERVERS } from './moves.ts';
 
 const servers = Object.keys(SERVERS);
 
@@ -36,7 +36,11 @@ const TROUBLES: [title: string, problem: Problem][] = [
       check: 'replica-links',
       begin: (real, host) => real.askRedis(host, '127.0.0.1', 'replicaof 10.0.0.99 6379'),
       end: async (real, host) =>
-        real.askRedis(host, '127.0.0.1', `replicaof ${SERVERS[(await masterOf(real)) as keyof typeof SERVERS]} 6379`),
+        real.askRedis(
+          host,
+          '127.0.0.1',
+          `replicaof ${SERVERS[(await findRedisPrimary(real)) as keyof typeof SERVERS]} 6379`,
+        ),
     },
   ],
   [
@@ -44,14 +48,14 @@ const TROUBLES: [title: string, problem: Problem][] = [
     {
       check: 'replication-lag',
       begin: async (real, host) => {
-        const master = await masterOf(real);
+        const master = await findRedisPrimary(real);
         await real.fleet.splitBetween(master, host);
         const write = `eval "for i = 1, 3 do redis.call('set', 'lag-probe', string.rep('x', 1000000)) end" 0`;
         await real.askRedis(master, '127.0.0.1', write);
       },
       end: async (real) => {
         await real.fleet.heal();
-        await real.askRedis(await masterOf(real), '127.0.0.1', 'del lag-probe');
+        await real.askRedis(await findRedisPrimary(real), '127.0.0.1', 'del lag-probe');
       },
     },
   ],
@@ -85,12 +89,12 @@ const TROUBLES: [title: string, problem: Problem][] = [
     {
       check: 'settled',
       begin: async (real, host) => {
-        const before = await masterOf(real);
+        const before = await findRedisPrimary(real);
         await real.askSentinel(host, 'sentinel failover kb-redis-master');
         await until(
           'another master',
           600_000,
-          async () => ![before, 'none'].includes(await masterOf(real)) || undefined,
+          async () => ![before, 'none'].includes(await findRedisPrimary(real)) || undefined,
         );
       },
       end: nothing,
@@ -109,8 +113,8 @@ interface State {
   starts: string[];
 }
 
-async function stateOf(real: RealDeployment): Promise<State> {
-  const named = await masterOf(real);
+async function readState(real: RealDeployment): Promise<State> {
+  const named = await findRedisPrimary(real);
   const each = servers.map(async (host) => {
     const role = await real.askRedis(host, '127.0.0.1', 'role').catch(() => 'silent');
     const monitored = await real.askSentinel(host, 'sentinel master kb-redis-master').catch(() => '');
@@ -149,7 +153,7 @@ describe('a move of the primary is refused, by name, and moves nothing', () => {
 
   beforeAll(async () => {
     real = await openMovable(HOSTS);
-    expect(outcomeOf(await deploy(real))).toMatch(/^ok/);
+    expect(describeOutcome(await deploy(real))).toMatch(/^ok/);
   });
 
   afterAll(async () => {
@@ -160,20 +164,20 @@ describe('a move of the primary is refused, by name, and moves nothing', () => {
   async function whole(): Promise<void> {
     await until('a whole cluster', 600_000, async () => {
       const status = await command(real, 'status redis');
-      return outcomeOf(status) === 'ok: 17 pass' || undefined;
+      return describeOutcome(status) === 'ok: 17 pass' || undefined;
     });
   }
 
   it.each(TROUBLES)('when %s', async (_, { check, begin, end }) => {
     await whole();
-    const first = await masterOf(real);
+    const first = await findRedisPrimary(real);
     const [host = '', other = ''] = servers.filter((one) => one !== first);
     await begin(real, host, other);
-    const before = await stateOf(real);
+    const before = await readState(real);
     const refused = await command(real, 'drill redis');
-    const after = await stateOf(real);
+    const after = await readState(real);
     await end(real, host, other);
-    expect(outcomeOf(refused)).toMatch(/^refused/);
+    expect(describeOutcome(refused)).toMatch(/^refused/);
     const answers = (await real.events(refused)).flatMap((event) =>
       event.type === 'checks.answered' && event.step === 'before' ? event.results : [],
     );
@@ -193,38 +197,38 @@ describe('a move of the primary is refused, by name, and moves nothing', () => {
         text,
       );
     await said('operator', 'You have locked `redis`');
-    const before = await stateOf(real);
+    const before = await readState(real);
     const waiting = await real.when(await approved(real, 'failover redis'), isLocked);
     expect(waiting.waitingFor).toMatchObject({ lock: 'redis', holder: 'Olga Operator (disk of redis-02)' });
     await real.slack.person('viewer').command('#ops', '/keybuzz', 'lock');
     const listed = readable(await said('viewer', 'disk of redis-02'));
     for (const one of ['Olga Operator', waiting.runId]) expect(listed).toContain(one);
-    expectUnmoved(before, await stateOf(real));
+    expectUnmoved(before, await readState(real));
     expect(await begunIn(real, waiting)).toEqual([]);
-    const from = await masterOf(real);
-    await witnessed(await applicationOf(real, 'redis'), async () => {
+    const from = await findRedisPrimary(real);
+    await witnessed(await describeApplication(real, 'redis'), async () => {
       await operator.command('#ops', '/keybuzz', 'unlock redis');
-      expect(outcomeOf(await real.when(waiting, hasStopped))).toMatch(/^ok/);
+      expect(describeOutcome(await real.when(waiting, hasStopped))).toMatch(/^ok/);
     });
-    expect(await masterOf(real)).not.toBe(from);
+    expect(await findRedisPrimary(real)).not.toBe(from);
   });
 
   it('while another run holds the lock: it waits, and asks again before it moves another primary', async () => {
     await whole();
-    const witness = await startWitness(await applicationOf(real, 'redis'));
+    const witness = await startWitness(await describeApplication(real, 'redis'));
     const first = await approved(real, 'drill redis');
     await real.when(first, ({ status }) => status === 'running');
     const second = await real.when(await approved(real, 'failover redis'), isLocked);
     const holder = `Olga Operator's \`drill redis\` (${first.runId})`;
     expect(second.waitingFor).toMatchObject({ lock: 'haproxy', holder });
-    expect(outcomeOf(await real.when(first, hasStopped))).toMatch(/^ok/);
+    expect(describeOutcome(await real.when(first, hasStopped))).toMatch(/^ok/);
     expect(objectionsTo({ mayLoseLastWrites: true }, await witness.stop())).toEqual([]);
-    const before = await stateOf(real);
+    const before = await readState(real);
     await real.when(second, ({ status }) => status === 'waiting-approval');
-    expectUnmoved(before, await stateOf(real));
+    expectUnmoved(before, await readState(real));
     expect(await begunIn(real, second)).toEqual([]);
     await real.slack.person('operator').command('#ops', '/keybuzz', `cancel ${second.runId}`);
-    expect(outcomeOf(await real.when(second, isOver))).toMatch(/^cancelled/);
-    expectUnmoved(before, await stateOf(real));
+    expect(describeOutcome(await real.when(second, isOver))).toMatch(/^cancelled/);
+    expectUnmoved(before, await readState(real));
   });
 });

@@ -15,7 +15,7 @@ const INPUTS = {
 type Server = keyof typeof SERVERS;
 
 /** For what a test waits for but claims no time of. */
-const PATIENCE_MS = 60_000;
+const TIMEOUT_MS = 60_000;
 
 /** What the scripts meet on hosts that are not as a first deploy finds them; the way through Slack is tested elsewhere. */
 describe('the scripts of redis on real hosts', () => {
@@ -39,7 +39,7 @@ describe('the scripts of redis on real hosts', () => {
     const at = { address: '10.0.0.11', script: 'redis/deploy-proxy.sh', inputs, secrets: PASSWORDS };
     return runScript(fleet, at, 'apply');
   };
-  const startsOf = async (host: string): Promise<string> =>
+  const readStarts = async (host: string): Promise<string> =>
     (await fleet.exec(host, 'systemctl show -p Id,MainPID,ActiveEnterTimestampMonotonic redis-server redis-sentinel'))
       .stdout;
 
@@ -55,21 +55,21 @@ describe('the scripts of redis on real hosts', () => {
       expect((await deploy(host, 'check')).exitCode).toBe(0);
       expect((await fleet.exec(host, 'ls /etc/redis /opt/keybuzz /etc/sysctl.d/60-keybuzz.conf')).stdout).toBe('');
       expect((await deploy(host)).exitCode).toBe(0);
-      const before = await startsOf(host);
+      const before = await readStarts(host);
       expect(await deploy(host)).toMatchObject({ exitCode: 0, changes: [] });
-      expect(await startsOf(host)).toBe(before);
+      expect(await readStarts(host)).toBe(before);
     }
     expect((await deployProxy()).exitCode).toBe(0);
     expect(await deployProxy()).toMatchObject({ exitCode: 0, changes: [] });
   });
 
   it('puts right a setting that drifted, without a restart', async () => {
-    const before = await startsOf('redis-02');
+    const before = await readStarts('redis-02');
     const cli = `REDISCLI_AUTH=${PASSWORDS.REDIS_PASSWORD} redis-cli`;
     await fleet.exec('redis-02', `${cli} config set min-replicas-to-write 0; ${cli} config rewrite`);
     expect((await deploy('redis-02')).changes).toEqual(['setting redis:min-replicas-to-write']);
     expect((await deploy('redis-02')).changes).toEqual([]);
-    expect(await startsOf('redis-02')).toBe(before);
+    expect(await readStarts('redis-02')).toBe(before);
   });
 
   it('keeps a fragment that is not valid from taking the others down', async () => {
@@ -106,24 +106,24 @@ describe('the scripts of redis on real hosts', () => {
 
     it('makes all ready and raises an alarm when no majority knows the primary', async () => {
       await fleet.exec('redis-03', 'systemctl stop redis-server');
-      await until('redis-03 drained', PATIENCE_MS, async () => (await drained()) === 'redis-03' || undefined);
+      await until('redis-03 drained', TIMEOUT_MS, async () => (await drained()) === 'redis-03' || undefined);
       await sentinels('stop');
-      await until('nobody drained', PATIENCE_MS, async () => (await drained()) === '' || undefined);
+      await until('nobody drained', TIMEOUT_MS, async () => (await drained()) === '' || undefined);
       expect(await result()).toMatch(/^state unknown$[^]*^reason no majority/m);
       expect((await fleet.exec('haproxy-01', 'systemctl is-failed keybuzz-redis-update-master')).stdout.trim()).toBe(
         'failed',
       );
       await sentinels('start');
-      await until('redis-03 drained', PATIENCE_MS, async () => (await drained()) === 'redis-03' || undefined);
+      await until('redis-03 drained', TIMEOUT_MS, async () => (await drained()) === 'redis-03' || undefined);
       await fleet.exec('redis-03', 'systemctl start redis-server');
-      await until('redis-03 ready', PATIENCE_MS, async () => (await drained()) === '' || undefined);
+      await until('redis-03 ready', TIMEOUT_MS, async () => (await drained()) === '' || undefined);
     });
 
     it('leaves alone what an operator took into maintenance', async () => {
       const ask = `perl -MIO::Socket::UNIX -e '$s = IO::Socket::UNIX->new("/run/haproxy/admin.sock"); print $s "set server be_redis_master/redis-02 state STATE\\n"; print while <$s>'`;
       await fleet.exec('haproxy-01', ask.replace('STATE', 'maint'));
       const before = /^at (.*)$/m.exec(await result())?.[1];
-      await until('another result', PATIENCE_MS, async () => !(await result()).includes(`at ${before}\n`) || undefined);
+      await until('another result', TIMEOUT_MS, async () => !(await result()).includes(`at ${before}\n`) || undefined);
       expect(
         (
           await fleet.exec(

@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { RunState } from '../../../src/jobs/index.ts';
 import type { Started } from '../../helpers/deployment.ts';
-import { hasStopped, outcomeOf } from '../../helpers/slack/runs.ts';
+import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
 import { openRealDeployment, type RealDeployment } from '../deployment.ts';
 import { command, resume } from '../operator.ts';
 
@@ -28,20 +28,20 @@ describe('a deploy that meets trouble on real hosts', () => {
   /** Expects the run to be paused for this reason, with what to do about it. */
   function expectPaused(why: RegExp): void {
     expect(run.status).toBe('paused');
-    expect(outcomeOf(run)).toMatch(why);
+    expect(describeOutcome(run)).toMatch(why);
   }
 
   it('stops at a host whose key is not pinned, and goes on once it is enrolled with approval', async () => {
     const pinned = await readFile(real.knownHostsFile, 'utf8');
     const others = pinned.split('\n').filter((line) => !line.includes('10.0.0.12 '));
     await writeFile(real.knownHostsFile, others.join('\n'));
-    expect(outcomeOf(await command(real, 'plan redis'))).toMatch(/haproxy-02.*enroll haproxy-02/);
+    expect(describeOutcome(await command(real, 'plan redis'))).toMatch(/haproxy-02.*enroll haproxy-02/);
     run = await real.when(await real.run('operator', 'enroll haproxy-02'), hasStopped);
     const key = await real.fleet.exec('haproxy-02', 'ssh-keygen -lf /etc/ssh/ssh_host_ed25519_key.pub');
     const fingerprint = key.stdout.split(' ')[1] ?? 'none';
     expect(JSON.stringify(run.preview?.changes)).toContain(fingerprint);
     await real.decide('approver', run, 'approve');
-    expect(outcomeOf(await real.when(run, hasStopped))).toMatch(/^ok/);
+    expect(describeOutcome(await real.when(run, hasStopped))).toMatch(/^ok/);
     expect(await readFile(real.knownHostsFile, 'utf8')).toContain('10.0.0.12');
   });
 
@@ -89,7 +89,7 @@ describe('a deploy that meets trouble on real hosts', () => {
     expect(await worker.end('SIGTERM')).toBe(0);
     await real.start('worker');
     run = await real.when(run, hasStopped);
-    expect(outcomeOf(run)).toBe('ok: 17 pass');
+    expect(describeOutcome(run)).toBe('ok: 17 pass');
     expect(await real.starts(['redis-01'])).toEqual(before);
     const starts = (await real.events(run)).flatMap((event) => (event.type === 'host.started' ? [event] : []));
     expect(starts.map(({ host }) => host).sort()).toEqual([...HOSTS, 'redis-02'].sort());

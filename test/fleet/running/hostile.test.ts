@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
-import { answersOf } from '../operator.ts';
+import { runStatus } from '../operator.ts';
 import { IMPORTS } from './mariadb.ts';
 import { DOCKER_RUN, IMAGE, openRunningFleet, type RunningFleet } from './running-fleet.ts';
 
@@ -35,7 +35,7 @@ describe('an intruder in a container', () => {
 
   it("can't become root on the host by replacing MariaDB's client, and its check is unknown", async () => {
     await real.sh(MARIADB, HOSTILE_CLIENT + intrude(3306, 'mariadbd'));
-    const flow = (await answersOf(real, 'mariadb')).find(({ check }) => check === 'flow-control');
+    const flow = (await runStatus(real, 'mariadb')).find(({ check }) => check === 'flow-control');
     expect(await real.sh(MARIADB, 'ls /root')).not.toContain('marker');
     expect(flow?.answer).toBe('unknown');
     expect(flow?.text).toContain(`${MARIADB} did not report its pauses for flow control`);
@@ -43,7 +43,7 @@ describe('an intruder in a container', () => {
 
   it("can't become root from a pod by naming its own program as Patroni's interpreter", async () => {
     await real.sh(POSTGRESQL, HOSTILE_PYTHON + intrude(8008, '/srv/intruder/python', '--cgroup-parent kubepods.slice'));
-    const results = await answersOf(real, 'postgresql');
+    const results = await runStatus(real, 'postgresql');
     expect(await real.sh(POSTGRESQL, 'ls /root')).not.toContain('marker');
     expect(results.map(({ text }) => text).join()).toContain(`Patroni on ${POSTGRESQL} is not responding`);
   });

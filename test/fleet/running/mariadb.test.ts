@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
-import { outcomeOf } from '../../helpers/slack/runs.ts';
+import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { watchedWhile } from '../canary.ts';
 import { itLong } from '../long.ts';
 import { PROBE_HOST, servers } from '../mariadb/cluster.ts';
 import { command, moveModule } from '../operator.ts';
-import { askRoot, expectAdopted, expectRefused, IMPORTS, startGalera, startsOf } from './mariadb.ts';
+import { askRoot, expectAdopted, expectRefused, IMPORTS, startGalera, readStarts } from './mariadb.ts';
 import { openRunningFleet, type RunningFleet } from './running-fleet.ts';
 
 describe('MariaDB in the containers of the running fleet', () => {
@@ -27,30 +27,30 @@ describe('MariaDB in the containers of the running fleet', () => {
   it('passes the write test of validate, which fails only because of that node', async () => {
     const run = await command(real, 'validate mariadb');
     expect(run.steps.map(({ status }) => status)).toEqual(['ok', 'failed']);
-    expect(outcomeOf(run)).toContain('maria-01 starts with --wsrep-new-cluster');
+    expect(describeOutcome(run)).toContain('maria-01 starts with --wsrep-new-cluster');
   });
 
   it.each(['failover', 'drill'] as const)('gets a %s of one other node, and loses no write', async (verb) => {
-    const before = await startsOf(real, servers);
+    const before = await readStarts(real, servers);
     const seen = await watchedWhile(real.fleet, [...servers, PROBE_HOST], async () => {
-      const { outcome, told, facts } = await moveModule(real, verb, 'mariadb');
+      const { outcome, checks, facts } = await moveModule(real, verb, 'mariadb');
       process.stdout.write(`${verb}: ${facts['outage-seconds']} s without a write, ${facts.lost} lost\n`);
       expect(outcome).toMatch(/^ok/);
       // Nothing recovers the position of a killed container, so it needs a full copy.
       const rejoin = verb === 'drill' ? 'warn' : 'pass';
-      expect(told).toMatchObject({ outage: 'pass', 'lost-writes': 'pass', rejoin });
+      expect(checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass', rejoin });
     });
     expect(seen).toEqual([]);
-    const after = await startsOf(real, servers);
+    const after = await readStarts(real, servers);
     expect(servers.filter((_, at) => after[at] !== before[at]).join()).toMatch(/^maria-0[23]$/);
     expect(after.join()).not.toContain('keybuzz');
   });
 
   itLong('refuses a drill when every node would bootstrap', async () => {
-    const before = await startsOf(real, servers);
+    const before = await readStarts(real, servers);
     for (const host of servers) await real.sh(host, 'echo wsrep_new_cluster >>/opt/keybuzz/mariadb/conf/my.cnf');
-    expect(outcomeOf(await command(real, 'drill mariadb'))).toMatch(/^paused.*could split the Galera cluster/s);
-    expect(await startsOf(real, servers)).toEqual(before);
+    expect(describeOutcome(await command(real, 'drill mariadb'))).toMatch(/^paused.*could split the Galera cluster/s);
+    expect(await readStarts(real, servers)).toEqual(before);
   });
 
   it('is listed by services, and has a log', () => real.expectListedWithLog('maria-02', 'mariadb'));

@@ -1,8 +1,8 @@
 import { expect } from '@jest/globals';
 import { until } from '../host/process.ts';
 import { CANARIES, SERVERS, servers, type Server } from '../mariadb/cluster.ts';
-import { answersOf, command } from '../operator.ts';
-import { outcomeOf } from '../../helpers/slack/runs.ts';
+import { runStatus, command } from '../operator.ts';
+import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { DOCKER_RUN, IMAGE, type RunningFleet } from './running-fleet.ts';
 
 const ROOT_PASSWORD = 'canaryRootPassword0123456789abcdef';
@@ -68,13 +68,13 @@ export async function startGalera(real: RunningFleet): Promise<void> {
 }
 
 /** The checks of `status <module>` that don't pass, as `check: answer`. */
-export async function findingsOf(real: RunningFleet, module: string): Promise<string[]> {
-  const results = await answersOf(real, module);
+export async function listFindings(real: RunningFleet, module: string): Promise<string[]> {
+  const results = await runStatus(real, module);
   return results.filter(({ answer }) => answer !== 'pass').map(({ check, answer }) => `${check}: ${answer}`);
 }
 
 /** Name and start time of each container, by host. */
-export const startsOf = (real: RunningFleet, hosts: readonly string[]): Promise<string[]> =>
+export const readStarts = (real: RunningFleet, hosts: readonly string[]): Promise<string[]> =>
   Promise.all(
     hosts.map((host) => real.sh(host, "docker inspect -f '{{.Name}} {{.State.StartedAt}}' $(docker ps -aq)")),
   );
@@ -86,11 +86,11 @@ export async function expectAdopted(
   hosts: readonly string[],
   findings: string[],
 ): Promise<void> {
-  const before = await startsOf(real, hosts);
-  expect(await findingsOf(real, module)).toEqual(findings);
-  expect(outcomeOf(await command(real, `adopt ${module}`))).toMatch(/^ok/);
-  expect(await findingsOf(real, module)).toEqual(findings);
-  expect(await startsOf(real, hosts)).toEqual(before);
+  const before = await readStarts(real, hosts);
+  expect(await listFindings(real, module)).toEqual(findings);
+  expect(describeOutcome(await command(real, `adopt ${module}`))).toMatch(/^ok/);
+  expect(await listFindings(real, module)).toEqual(findings);
+  expect(await readStarts(real, hosts)).toEqual(before);
 }
 
 /** Sends a command, and waits until Slack shows this refusal. */

@@ -1,16 +1,16 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { SERVER_PIN } from '../../../src/modules/minio/pin.ts';
 import { MINIO } from '../../helpers/conda.ts';
-import { outcomeOf } from '../../helpers/slack/runs.ts';
+import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { describeWithConda } from '../../helpers/tools.ts';
 import { watchedWhile } from '../canary.ts';
 import { startMirror, type Mirror } from '../host/mirror.ts';
 import { describeLong } from '../long.ts';
 import { CANARIES, SERVERS, servers } from '../minio/cluster.ts';
 import { command, measureMove, moveModule } from '../operator.ts';
-import { applicationOf } from '../witness/application.ts';
+import { describeApplication } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
-import { expectAdopted, findingsOf, startsOf } from './mariadb.ts';
+import { expectAdopted, listFindings, readStarts } from './mariadb.ts';
 import { DOCKER_RUN, IMAGE, openRunningFleet, type RunningFleet } from './running-fleet.ts';
 
 // The user's name is a word of our facts and messages, so it must not be redacted.
@@ -86,11 +86,11 @@ describeWithConda(MINIO)('the real MinIO, started by someone else', () => {
         expect(await watchedWhile(real.fleet, servers, () => expectAdopted(real, 'minio', servers, findings))).toEqual(
           [],
         );
-        expect(outcomeOf(await command(real, 'drill minio'))).toMatch(/^refused.*has not healed MinIO/s);
-        const starts = () => Promise.all([startsOf(real, servers), real.starts(servers, 'storage.service')]);
+        expect(describeOutcome(await command(real, 'drill minio'))).toMatch(/^refused.*has not healed MinIO/s);
+        const starts = () => Promise.all([readStarts(real, servers), real.starts(servers, 'storage.service')]);
         const before = await starts();
-        expect(outcomeOf(await command(real, 'deploy minio'))).toMatch(/^ok/);
-        expect(await findingsOf(real, 'minio')).toEqual(findings.slice(2));
+        expect(describeOutcome(await command(real, 'deploy minio'))).toMatch(/^ok/);
+        expect(await listFindings(real, 'minio')).toEqual(findings.slice(2));
         expect(await starts()).toEqual(before);
       });
 
@@ -102,16 +102,16 @@ describeWithConda(MINIO)('the real MinIO, started by someone else', () => {
       it('fails over within the outage that it reports', async () => {
         const moved = await moveModule(real, 'failover', 'minio');
         expect(moved.outcome).toMatch(/^ok/);
-        expect(moved.told).toMatchObject({ leave: 'pass', 'lost-writes': 'pass', heal: 'pass' });
+        expect(moved.checks).toMatchObject({ leave: 'pass', 'lost-writes': 'pass', heal: 'pass' });
       });
 
       it('has every object on two more nodes after a drill and a restart', async () => {
-        await witnessed(await applicationOf(real, 'minio'), async () => {
+        await witnessed(await describeApplication(real, 'minio'), async () => {
           const moved = await measureMove(real, 'drill', 'minio');
           expect(moved.outcome).toMatch(/^ok/);
-          expect(moved.told).toMatchObject({ takeover: 'pass', 'lost-writes': 'pass', heal: 'pass' });
-          expect(outcomeOf(await command(real, 'restart minio-03 storage'))).toMatch(/^ok/);
-          expect(await findingsOf(real, 'minio')).toEqual([...settings, 'end-of-life: warn']);
+          expect(moved.checks).toMatchObject({ takeover: 'pass', 'lost-writes': 'pass', heal: 'pass' });
+          expect(describeOutcome(await command(real, 'restart minio-03 storage'))).toMatch(/^ok/);
+          expect(await listFindings(real, 'minio')).toEqual([...settings, 'end-of-life: warn']);
           await real.sh('minio-02', stop);
         });
         await real.expectNoHarm();

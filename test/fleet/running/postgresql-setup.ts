@@ -18,13 +18,13 @@ interface Layout {
   exec: string;
 }
 
-function raftOf(address: string, port: number, directory: string) {
+function buildRaftSettings(address: string, port: number, directory: string) {
   const partners = Object.values(SERVERS).flatMap((other) => (other === address ? [] : [`${other}:${port}`]));
   return { data_dir: directory, self_addr: `${address}:${port}`, partner_addrs: partners };
 }
 
 /** The settings that both layouts share. JSON is YAML. */
-function patroniOf(address: string, directory: string, method: string) {
+function buildPatroniSettings(address: string, directory: string, method: string) {
   return {
     restapi: { listen: '0.0.0.0:8008', connect_address: `${address}:8008` },
     bootstrap: {
@@ -102,11 +102,11 @@ export const CONTAINERS: Layout = {
       '/var/lib/postgresql/data',
       '/opt/keybuzz/patroni/config/patroni.yml',
     ];
-    const own = { scope: 'keybuzz-pg', name: host, raft: raftOf(address, 7000, `${home}/raft`) };
+    const own = { scope: 'keybuzz-pg', name: host, raft: buildRaftSettings(address, 7000, `${home}/raft`) };
     const mounts = `-v ${home}/data:${data} -v ${home}/raft:${home}/raft -v ${file}:/etc/patroni/patroni.yml:ro`;
     const run = `${DOCKER_RUN} --name patroni -u postgres ${mounts} ${IMAGE} patroni /etc/patroni/patroni.yml`;
     return [
-      write(file, JSON.stringify({ ...patroniOf(address, data, 'scram-sha-256'), ...own })),
+      write(file, JSON.stringify({ ...buildPatroniSettings(address, data, 'scram-sha-256'), ...own })),
       `install -d -m 700 -o "$(docker exec bystander id -u postgres)" ${home}/data ${home}/raft`,
       run,
       startDockerUnit('patroni', run),
@@ -129,7 +129,7 @@ export const CONTAINERS: Layout = {
 /** The later native layout: no PgBouncer, an unused etcd beside RAFT. Also md5, TLS, and names and passwords that only Patroni's file has. */
 export const NATIVE: Layout = {
   server(host, address) {
-    const shared = patroniOf(address, '/data/db_postgres/data', 'md5');
+    const shared = buildPatroniSettings(address, '/data/db_postgres/data', 'md5');
     const tls = {
       ssl: 'on',
       ssl_cert_file: '/etc/ssl/certs/ssl-cert-snakeoil.pem',
@@ -138,7 +138,7 @@ export const NATIVE: Layout = {
     const own = {
       scope: 'keybuzz-pg17',
       name: `node-${NODES.indexOf(host)}`,
-      raft: { ...raftOf(address, 5010, '/data/db_postgres/raft'), password: CANARIES.RAFT_PASSWORD },
+      raft: { ...buildRaftSettings(address, 5010, '/data/db_postgres/raft'), password: CANARIES.RAFT_PASSWORD },
       restapi: { ...shared.restapi, authentication: { username: 'theirs', password: CANARIES.PATRONI_PASSWORD } },
       postgresql: { ...shared.postgresql, parameters: { ...shared.postgresql.parameters, ...tls } },
     };

@@ -1,18 +1,18 @@
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
-import { outcomeOf } from '../../helpers/slack/runs.ts';
+import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
 import { describeLong, itLong } from '../long.ts';
-import { answersOf, command, moveModule, restartService } from '../operator.ts';
+import { runStatus, command, moveModule, restartService } from '../operator.ts';
 import { CONTAINERS, HOSTS, NATIVE, NODES, openRunningPostgresql, type RunningPostgresql } from './postgresql-setup.ts';
 
 let real: RunningPostgresql;
 
 /** The checks of `status` that don't pass. */
 async function findings(): Promise<string[]> {
-  const results = await answersOf(real, 'postgresql');
+  const results = await runStatus(real, 'postgresql');
   return results.flatMap(({ check, answer }) => (answer === 'pass' ? [] : [`${check}: ${answer}`]));
 }
 
@@ -40,10 +40,10 @@ async function expectMove(verb: 'failover' | 'drill', service?: string): Promise
   const before = await real.primary();
   const seen = await watchedWhile(real.fleet, [before, 'haproxy-01', 'install-01'], async () => {
     const restart = service === undefined ? {} : { afterwards: () => restartService(real, before, service) };
-    const { outcome, facts, told } = await moveModule(real, verb, 'postgresql', { isAsynchronous: true, ...restart });
+    const { outcome, facts, checks } = await moveModule(real, verb, 'postgresql', { isAsynchronous: true, ...restart });
     process.stdout.write(`${verb}: ${facts['outage-seconds']} s without a write, ${facts.lost} lost\n`);
     expect(outcome).toMatch(/^ok/);
-    expect(told['two-primaries']).toBe('pass');
+    expect(checks['two-primaries']).toBe('pass');
     expect(Number(facts['outage-seconds'])).toBeGreaterThan(0);
     // Replication is asynchronous, so a killed primary may take its last writes with it.
     expect(facts.lost).toMatch(verb === 'drill' ? /^\d+$/ : /^0$/);
@@ -67,12 +67,12 @@ describe('PostgreSQL in the containers of the running fleet', () => {
   });
 
   itLong('is not adopted with a wrong password', async () => {
-    const file = join(real.environmentOf('worker').KEYBUZZ_IMPORT ?? '', 'postgres.env');
+    const file = join(real.buildEnvironment('worker').KEYBUZZ_IMPORT ?? '', 'postgres.env');
     const text = await readFile(file, 'utf8');
     await writeFile(file, `${text}POSTGRES_SUPERPASS=another-password\n`);
     const run = await command(real, 'adopt postgresql');
     await writeFile(file, text);
-    expect(outcomeOf(run)).toMatch(/PostgreSQL rejects the password/);
+    expect(describeOutcome(run)).toMatch(/PostgreSQL rejects the password/);
   });
 
   it('is adopted without a restart, and shows the defect of its unit', async () => {
@@ -80,7 +80,7 @@ describe('PostgreSQL in the containers of the running fleet', () => {
       Promise.all(HOSTS.map((host) => real.sh(host, "docker inspect -f '{{.State.StartedAt}}' $(docker ps -q)")));
     const before = await starts();
     const run = await command(real, 'adopt postgresql');
-    expect(outcomeOf(run)).toMatch(/^ok/);
+    expect(describeOutcome(run)).toMatch(/^ok/);
     expect(JSON.stringify(await real.events(run))).toContain('systemctl disable patroni-docker.service');
     expect(await starts()).toEqual(before);
     const records = ['db-slave-01', 'haproxy-01'].map((host) => real.sh(host, 'cat /var/lib/keybuzz/services'));
@@ -141,7 +141,7 @@ describeLong('PostgreSQL in the later native layout', () => {
   afterAll(() => real.close());
 
   it('is adopted, and has a true status', async () => {
-    expect(outcomeOf(await command(real, 'adopt postgresql'))).toMatch(/^ok/);
+    expect(describeOutcome(await command(real, 'adopt postgresql'))).toMatch(/^ok/);
     expect(await settledFindings()).toEqual(['synchronous-replica: fail', 'dcs-supported: warn', 'backup: warn']);
   });
 

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { newestOfRun } from '../../../src/presenters/run/results.ts';
-import { outcomeOf } from '../../helpers/slack/runs.ts';
+import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
 import { command, moveModule } from '../operator.ts';
@@ -16,7 +16,7 @@ const SETTINGS = [
   'default-type fail: New queues in the virtual host / are classic queues',
 ];
 
-const findingsOf = (run: RunState) =>
+const listFindings = (run: RunState) =>
   newestOfRun(run).results.flatMap(({ check, answer, text }) =>
     answer === 'pass' ? [] : `${check} ${answer}: ${text}`,
   );
@@ -56,9 +56,9 @@ describe('RabbitMQ in the containers of the running fleet', () => {
   async function expectMove(verb: 'failover' | 'drill'): Promise<void> {
     const { leader } = (await api('GET', 'queues/%2f/orders?disable_stats=true')) as { leader: string };
     const restarted = await restartedBy(async () => {
-      const { outcome, facts, told } = await moveModule(real, verb, 'rabbitmq');
+      const { outcome, facts, checks } = await moveModule(real, verb, 'rabbitmq');
       expect(outcome).toMatch(/^ok/);
-      expect(told).toMatchObject({ outage: 'pass', 'lost-writes': 'pass' });
+      expect(checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass' });
       process.stdout.write(`${verb} of ${facts.node}: outage ${facts['outage-seconds']} s, ${facts.lost} lost\n`);
     });
     expect(restarted).toEqual([leader.replace('rabbit@', '')]);
@@ -67,8 +67,8 @@ describe('RabbitMQ in the containers of the running fleet', () => {
   it('shows what is wrong, and is adopted without a restart', async () => {
     const restarted = await restartedBy(async () => {
       const entry = expect.stringMatching(/^entry fail: HAProxy on haproxy-01 routes to no node/);
-      expect(findingsOf(await command(real, 'status rabbitmq'))).toEqual([...SETTINGS, entry]);
-      expect(outcomeOf(await command(real, 'adopt rabbitmq'))).toMatch(/^ok/);
+      expect(listFindings(await command(real, 'status rabbitmq'))).toEqual([...SETTINGS, entry]);
+      expect(describeOutcome(await command(real, 'adopt rabbitmq'))).toMatch(/^ok/);
     });
     expect(restarted).toEqual([]);
   });
@@ -89,7 +89,7 @@ describe('RabbitMQ in the containers of the running fleet', () => {
       event.type === 'host.finished' ? (event.checks ?? []) : [],
     );
     expect(probes.map(({ answer }) => answer)).toEqual(['pass', 'pass']);
-    expect(findingsOf(run)).toEqual(SETTINGS);
+    expect(listFindings(run)).toEqual(SETTINGS);
   });
 
   it('survives a drill of the node that has all clients, and warns of its classic queue', async () => {

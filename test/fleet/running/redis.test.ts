@@ -1,10 +1,10 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { redis } from '../../../src/modules/redis/index.ts';
-import { outcomeOf } from '../../helpers/slack/runs.ts';
+import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
 import { itLong } from '../long.ts';
-import { answersOf, command, restartService, type MoveOptions } from '../operator.ts';
+import { runStatus, command, restartService, type MoveOptions } from '../operator.ts';
 import { HOSTS, move, PROXIES, SERVERS } from '../redis/moves.ts';
 import { expectVolumeWatched } from '../volumes/volume.ts';
 import { ENTRY_FILE, IMPORTS, redisCli, startRedis } from './redis-setup.ts';
@@ -26,17 +26,17 @@ describe('Redis in containers, as the running fleet has it', () => {
     await real.close();
   });
 
-  const outcome = async (text: string) => outcomeOf(await command(real, text));
+  const outcome = async (text: string) => describeOutcome(await command(real, text));
   const onEach = (hosts: string[], script: string) => Promise.all(hosts.map((host) => real.sh(host, script)));
   const starts = (hosts: string[]) => onEach(hosts, "docker inspect -f '{{.State.StartedAt}}' $(docker ps -q)");
   const findings = async () =>
-    (await answersOf(real, 'redis')).flatMap(({ check, answer }) => (answer === 'pass' ? [] : `${check}: ${answer}`));
+    (await runStatus(real, 'redis')).flatMap(({ check, answer }) => (answer === 'pass' ? [] : `${check}: ${answer}`));
 
   /** A run pauses when a host refuses its plan. */
-  async function obstacleOf(text: string): Promise<string> {
+  async function findObstacle(text: string): Promise<string> {
     const run = await command(real, text);
     if (run.status === 'paused') await real.decide('operator', run, 'abandon');
-    return outcomeOf(run);
+    return describeOutcome(run);
   }
 
   async function watched(work: () => Promise<void>): Promise<void> {
@@ -57,16 +57,16 @@ describe('Redis in containers, as the running fleet has it', () => {
         event.type === 'host.finished' ? (event.checks ?? []) : [],
       );
       process.stderr.write(`${verb} redis: ${checks.map(({ check, value }) => `${check} ${value}`).join(', ')}\n`);
-      expect(moved.told).toMatchObject({ outage: expect.stringMatching(/pass|warn/), 'two-primaries': 'pass' });
+      expect(moved.checks).toMatchObject({ outage: expect.stringMatching(/pass|warn/), 'two-primaries': 'pass' });
       // A killed primary may have acknowledged a write that no replica got.
-      expect(moved.told['lost-writes']).toMatch(verb === 'drill' ? /pass|warn/ : /pass/);
+      expect(moved.checks['lost-writes']).toMatch(verb === 'drill' ? /pass|warn/ : /pass/);
       // Before a planned failover, Sentinel may not have seen the priorities.
       if (verb === 'drill') expect(moved.facts['new-master']).toBe(SERVERS[host]);
     });
   }
 
   it('shows its defects before it is adopted, and is not deployed over', async () => {
-    expect(await obstacleOf('deploy redis --override no base')).toMatch(/in use by the container/);
+    expect(await findObstacle('deploy redis --override no base')).toMatch(/in use by the container/);
     await until(
       'settled Sentinels',
       60_000,
@@ -75,7 +75,7 @@ describe('Redis in containers, as the running fleet has it', () => {
     // Round robin routes to the primary every third time.
     const steady = (await findings()).filter((finding) => !finding.startsWith('haproxy-points-to-primary'));
     expect(steady).toEqual([...SETTINGS, 'entry-follows: fail', 'update-primary: fail']);
-    const texts = (await answersOf(real, 'redis')).map(({ text }) => text).join();
+    const texts = (await runStatus(real, 'redis')).map(({ text }) => text).join();
     expect(texts).toMatch(/Sentinel on redis-01 has no password.*resets its role.*could not save its state/);
   });
 
@@ -95,7 +95,7 @@ describe('Redis in containers, as the running fleet has it', () => {
   itLong('changes nothing when HAProxy rejects the repaired file', async () => {
     const before = await starts(MEMBERS);
     await real.sh('haproxy-02', `echo nonsense >>${ENTRY_FILE}`);
-    expect(await obstacleOf('deploy redis')).toMatch(/HAProxy rejects/);
+    expect(await findObstacle('deploy redis')).toMatch(/HAProxy rejects/);
     await real.sh('haproxy-02', `truncate -s -9 ${ENTRY_FILE}`);
     expect(await starts(MEMBERS)).toEqual(before);
   });
@@ -107,7 +107,7 @@ describe('Redis in containers, as the running fleet has it', () => {
     await real.sh('redis-01', redisCli(PROXIES['haproxy-01'], '-r -1 -i 1 ping').replace('exec', 'exec -d'));
     await watched(async () => {
       const run = await command(real, 'deploy redis');
-      expect(outcomeOf(run)).toMatch(/^ok/);
+      expect(describeOutcome(run)).toMatch(/^ok/);
       const planned = run.preview?.changes.filter(({ host }) => host === 'haproxy-01').map(({ target }) => target);
       expect(new Set(planned)).toEqual(
         new Set(['redis-sentinel-watcher', `${ENTRY_FILE}.before-keybuzz`, ENTRY_FILE, 'haproxy-redis']),
@@ -128,7 +128,7 @@ describe('Redis in containers, as the running fleet has it', () => {
     const run = await command(real, 'validate redis');
     const tests = (await real.events(run)).flatMap((event) => (event.type === 'host.finished' ? event.outcome : []));
     expect(tests).toEqual(['ok', 'ok']);
-    expect(outcomeOf(run)).toContain('min-replicas-to-write 0');
+    expect(describeOutcome(run)).toContain('min-replicas-to-write 0');
   });
 
   it('fails over, restarts the old primary as a primary, then brings back a killed primary whose arguments name the wrong node', async () => {

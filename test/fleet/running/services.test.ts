@@ -1,13 +1,13 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { RunState } from '../../../src/jobs/index.ts';
-import { messagesOf, messageWith, readable } from '../../helpers/slack/messages.ts';
-import { isOver, outcomeOf } from '../../helpers/slack/runs.ts';
+import { findMessages, messageWith, readable } from '../../helpers/slack/messages.ts';
+import { isOver, describeOutcome } from '../../helpers/slack/runs.ts';
 import { command } from '../operator.ts';
 import { DOCKER_RUN, IMAGE, openRunningFleet, type RunningFleet } from './running-fleet.ts';
 
 const HOST = 'vault-01';
 const CANARY = 'canaryRedisPassword0123456789';
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 
 const SETUP = `
 mkdir /srv/app
@@ -26,10 +26,10 @@ until ss -Hltn | grep -q :7777; do sleep 0.1; done`;
 
 describe('services of a host without a module', () => {
   let real: RunningFleet;
-  const tailOf = (run: RunState) => run.steps[0]?.hosts[0]?.tail;
+  const getTail = (run: RunState) => run.steps[0]?.hosts[0]?.tail;
   const shown = (text: string) => {
-    const find = () => messagesOf(real.slack, 'services-1').find((one) => readable(one).includes(text));
-    return real.slack.waitFor(find, PATIENCE_MS, text);
+    const find = () => findMessages(real.slack, 'services-1').find((one) => readable(one).includes(text));
+    return real.slack.waitFor(find, TIMEOUT_MS, text);
   };
 
   beforeAll(async () => {
@@ -43,7 +43,7 @@ describe('services of a host without a module', () => {
     const alert = await shown(`Mailer keeps restarting on ${HOST}`);
     expect(messageWith(real.slack, 'services-1', 'restart')).toBeDefined();
     const run = await real.startedBy(await real.slack.person('viewer').click(alert, 'keybuzz_logs'));
-    expect(tailOf(await real.when(run, isOver))).toContain(' SMTP_PASSWORD=[REDACTED]');
+    expect(getTail(await real.when(run, isOver))).toContain(' SMTP_PASSWORD=[REDACTED]');
     expect(real.slack.wire()).toContain(encodeURIComponent('login with [REDACTED:REDIS_PASSWORD]'));
   });
 
@@ -60,24 +60,24 @@ describe('services of a host without a module', () => {
   });
 
   it('refuses to restart Docker, and what does not exist', async () => {
-    expect(outcomeOf(await command(real, `restart ${HOST} docker`))).toMatch(/^refused: .*never stops it/);
-    expect(outcomeOf(await command(real, `restart ${HOST} maler`))).toMatch(
+    expect(describeOutcome(await command(real, `restart ${HOST} docker`))).toMatch(/^refused: .*never stops it/);
+    expect(describeOutcome(await command(real, `restart ${HOST} maler`))).toMatch(
       /^refused: .*Choose from Mailer, bystander/,
     );
   });
 
   it('tells the channel about a second failure, and starts that unit', async () => {
     await real.sh(HOST, 'systemctl stop cache-docker');
-    const find = () => messagesOf(real.slack, 'services-1').find((one) => one.reply_broadcast);
-    const news = await real.slack.waitFor(find, PATIENCE_MS, 'the second failure');
+    const find = () => findMessages(real.slack, 'services-1').find((one) => one.reply_broadcast);
+    const news = await real.slack.waitFor(find, TIMEOUT_MS, 'the second failure');
     expect(news.text).toBe(`cache-docker.service is stopped on ${HOST}`);
-    expect(outcomeOf(await command(real, `restart ${HOST} cache-docker`))).toBe('ok: 1 pass');
+    expect(describeOutcome(await command(real, `restart ${HOST} cache-docker`))).toBe('ok: 1 pass');
   });
 
   it('reports whether a restart has helped, which resolves the alert', async () => {
-    expect(outcomeOf(await command(real, `restart ${HOST} mailer`))).toBe('ok: 1 fail');
+    expect(describeOutcome(await command(real, `restart ${HOST} mailer`))).toBe('ok: 1 fail');
     await real.sh(HOST, 'touch /srv/app/fixed');
-    expect(outcomeOf(await command(real, `restart ${HOST} mailer`))).toBe('ok: 1 pass');
+    expect(describeOutcome(await command(real, `restart ${HOST} mailer`))).toBe('ok: 1 pass');
     await shown('Resolved after');
   });
 
@@ -86,7 +86,7 @@ describe('services of a host without a module', () => {
     await real.sh(HOST, `sed s/--rm/-d/ ${units}/cache-docker.service >${units}/late.service; systemctl enable late`);
     const { steps } = await command(real, `services ${HOST}`);
     expect(steps[0]?.checks[0]?.text).toContain('late.service is stopped');
-    expect(outcomeOf(await command(real, `restart ${HOST} late`))).toMatch(/^refused: .*doesn't supervise/);
+    expect(describeOutcome(await command(real, `restart ${HOST} late`))).toMatch(/^refused: .*doesn't supervise/);
     await real.expectNoHarm();
   });
 });

@@ -159,7 +159,7 @@ describe('detached work when things break', () => {
     expect(await workOn(fleet, other, 'true', { pool }).start()).toEqual({ kind: 'started' });
   });
 
-  it('begins once for two that both saw that it had not begun, when nothing but its mkdir keeps it from beginning twice', async () => {
+  it('starts once when two workers race', async () => {
     // The host's lock, the launcher's look and the unit's name keep work from it, too; here they are out of the way.
     const key = freshKey();
     const mark = `/var/tmp/${key.run}`;

@@ -5,8 +5,8 @@ import { tryLogin, type SshPool } from '../../../src/ssh/index.ts';
 import { openBaseDeployment, TEST_PLATFORM, type BaseDeployment } from '../base/deployment.ts';
 import { describeLong, itLong } from '../long.ts';
 import { openMovable } from '../operator.ts';
-import { on, refusalOf } from '../volumes/volume.ts';
-import { poolFor, targetOf } from '../work.ts';
+import { on, readRefusal } from '../volumes/volume.ts';
+import { poolFor, getSshTarget } from '../work.ts';
 
 const HOST = 'redis-01';
 const HOSTS = [HOST, 'install-01'];
@@ -46,7 +46,7 @@ describe('settings of sshd that someone has written, but not loaded yet', () => 
   async function refusalWith(settings: string): Promise<string | undefined> {
     await on(real.fleet, HOST, pending(settings));
     const script = assembleScript('base/try-sshd.sh');
-    const { result, refusal } = await tryLogin(pool, targetOf(real.fleet, HOST), {
+    const { result, refusal } = await tryLogin(pool, getSshTarget(real.fleet, HOST), {
       script,
       inputs: { TRIAL: 'current' },
     });
@@ -129,12 +129,12 @@ describeLong('a reboot', () => {
     const real = await openMovable([HOST], { environment });
     try {
       await on(real.fleet, HOST, pending(NO_KEYS));
-      expect(await refusalOf(real, `reboot ${HOST}`)).toContain(LOCKED_OUT);
+      expect(await readRefusal(real, `reboot ${HOST}`)).toContain(LOCKED_OUT);
       await on(real.fleet, HOST, pending('Port 2222'));
-      expect(await refusalOf(real, `reboot ${HOST}`)).toContain('would no longer listen on 10.0.0.123:22');
+      expect(await readRefusal(real, `reboot ${HOST}`)).toContain('would no longer listen on 10.0.0.123:22');
       const adopted = "install -D /dev/stdin /var/lib/keybuzz/services <<<'6379 systemd own-redis.service'";
       await on(real.fleet, HOST, `rm ${FILE}; ${adopted}; echo '/dev/sdb /data ext4 nofail' >>/etc/fstab`);
-      expect(await refusalOf(real, `reboot ${HOST}`)).toContain(`/data is not mounted on ${HOST}`);
+      expect(await readRefusal(real, `reboot ${HOST}`)).toContain(`/data is not mounted on ${HOST}`);
     } finally {
       await real.close();
       await hetzner.close();

@@ -3,7 +3,7 @@ import { createRedact } from '../../../src/core/secret.ts';
 import { inspectDetached, runRead, stopDetached, type SshPool } from '../../../src/ssh/index.ts';
 import { assemble } from '../../ssh/assemble.ts';
 import { openFleet, type Fleet } from '../host/fleet.ts';
-import { poolFor, targetOf, workOn } from '../work.ts';
+import { poolFor, getSshTarget, workOn } from '../work.ts';
 
 const host = 'redis-01';
 const BODY = 'echo "::change file /etc/x new"\ncat / || :';
@@ -24,12 +24,12 @@ describe('a host', () => {
 
   async function prepare(command: string): Promise<void> {
     expect(await fleet.exec(host, `set -e; ${command}`)).toMatchObject({ exitCode: 0 });
-    pool.renew(targetOf(fleet, host));
+    pool.renew(getSshTarget(fleet, host));
   }
   const bashrc = (text: string) => `cat >/root/.bashrc <<'END'\n${text}\nEND`;
   const work = (body = BODY) => workOn(fleet, host, body, { pool });
   const plan = () =>
-    runRead(pool, targetOf(fleet, host), {
+    runRead(pool, getSshTarget(fleet, host), {
       script: assemble(BODY),
       inputs: {},
       mode: 'check',
@@ -50,7 +50,7 @@ describe('a host', () => {
     await prepare(`printf '%s\\n' ${variables} >/etc/default/locale; systemctl set-environment ${variables}`);
     const chunks: Buffer[] = [];
     const onData = (chunk: Buffer) => chunks.push(chunk);
-    await pool.exec(targetOf(fleet, host), { command: 'cat / 2>&1', stdin: '', onData, timeoutMs: 60_000 });
+    await pool.exec(getSshTarget(fleet, host), { command: 'cat / 2>&1', stdin: '', onData, timeoutMs: 60_000 });
     expect(Buffer.concat(chunks).toString()).toBe('cat: /: est un dossier\n');
     await expectPlanAndChange();
   });

@@ -7,7 +7,7 @@ import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { proxysql } from '../../../src/modules/proxysql/index.ts';
 import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
-import { outcomeOf } from '../../helpers/slack/runs.ts';
+import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { openK3s } from '../k3s/cluster.ts';
 import { describeLong } from '../long.ts';
 import { openMinio } from '../minio/cluster.ts';
@@ -16,7 +16,7 @@ import { openPostgresql } from '../postgresql/cluster.ts';
 import { openProxysql } from '../proxysql/cluster.ts';
 import { openRabbitmq } from '../rabbitmq/cluster.ts';
 import { HOSTS as REDIS_HOSTS } from '../redis/moves.ts';
-import { attach, detach, on, rebootWithoutVolume, refusalOf, untilCause } from './volume.ts';
+import { attach, detach, on, rebootWithoutVolume, readRefusal, untilCause } from './volume.ts';
 
 interface Cluster {
   name: string;
@@ -79,7 +79,7 @@ describeLong.each(CLUSTERS)('$name on a host that boots without its volume', ({ 
 
   beforeAll(async () => {
     real = await open();
-    for (const text of setup) expect(outcomeOf(await command(real, text))).toMatch(/^ok/);
+    for (const text of setup) expect(describeOutcome(await command(real, text))).toMatch(/^ok/);
   });
 
   afterAll(async () => {
@@ -92,8 +92,8 @@ describeLong.each(CLUSTERS)('$name on a host that boots without its volume', ({ 
     await rebootWithoutVolume(real.fleet, host);
     expect(await on(real.fleet, host, `journalctl --boot --unit ${unit}`)).toContain('Dependency failed');
     await untilCause(real, module, reason);
-    expect(await refusalOf(real, `restart ${host} ${unit}`)).toContain(reason);
-    expect(await refusalOf(real, setup.findLast((text) => text.endsWith(module.name)) ?? '')).toContain(reason);
+    expect(await readRefusal(real, `restart ${host} ${unit}`)).toContain(reason);
+    expect(await readRefusal(real, setup.findLast((text) => text.endsWith(module.name)) ?? '')).toContain(reason);
     expect(await on(real.fleet, host, `ls -A ${directory}`)).toBe('');
     await on(real.fleet, host, attach(directory));
     await restartService(real, host, unit);

@@ -2,14 +2,14 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { Redis } from 'ioredis';
 import { redis } from '../../../src/modules/redis/index.ts';
 import { readable } from '../../helpers/slack/messages.ts';
-import { outcomeOf } from '../../helpers/slack/runs.ts';
+import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { CANARIES } from '../deployment.ts';
 import { until } from '../host/process.ts';
 import { itLong } from '../long.ts';
 import { command, openMovable, restartService, type Movable } from '../operator.ts';
-import { HOSTS, masterOf, PROXIES, SERVERS } from '../redis/moves.ts';
+import { HOSTS, findRedisPrimary, PROXIES, SERVERS } from '../redis/moves.ts';
 import { runScript } from '../run-script.ts';
-import { attach, detach, on, refusalOf, untilCause } from './volume.ts';
+import { attach, detach, on, readRefusal, untilCause } from './volume.ts';
 
 const DATA = '/opt/keybuzz/redis/data';
 const KEYS = Array.from({ length: 1000 }, (_, index) => `order:${index}`);
@@ -27,12 +27,12 @@ describe('a Redis node without its data', () => {
 
   beforeAll(async () => {
     real = await openMovable(HOSTS);
-    expect(outcomeOf(await command(real, 'deploy redis'))).toMatch(/^ok/);
+    expect(describeOutcome(await command(real, 'deploy redis'))).toMatch(/^ok/);
     await withClient(PROXIES['haproxy-01'], async (client) => {
       await client.mset(KEYS.flatMap((key) => [key, key]));
       expect(await client.call('waitaof', 1, 2, 0)).toEqual([1, 2]);
     });
-    first = await masterOf(real);
+    first = await findRedisPrimary(real);
   });
 
   afterAll(async () => {
@@ -57,7 +57,7 @@ describe('a Redis node without its data', () => {
     const undo = `rm ${dropIns}/keybuzz-volumes.conf; sed -i /ExecCondition/d ${dropIns}/keybuzz.conf`;
     await on(real.fleet, first, `${undo}; systemctl daemon-reload`);
     const before = await real.starts(servers);
-    expect(outcomeOf(await command(real, 'deploy redis'))).toMatch(/^ok/);
+    expect(describeOutcome(await command(real, 'deploy redis'))).toMatch(/^ok/);
     expect(await real.starts(servers)).toEqual(before);
     expect(await on(real.fleet, first, 'systemctl show -p RequiresMountsFor redis-server')).toContain(DATA);
   });
@@ -81,8 +81,8 @@ describe('a Redis node without its data', () => {
 
   it('is not started by restart, deploy or the recovery after a drill', async () => {
     const reason = `${DATA} is not mounted on ${first}`;
-    expect(await refusalOf(real, `restart ${first} redis-server`)).toContain(reason);
-    expect(await refusalOf(real, 'deploy redis')).toContain(reason);
+    expect(await readRefusal(real, `restart ${first} redis-server`)).toContain(reason);
+    expect(await readRefusal(real, 'deploy redis')).toContain(reason);
     const address = real.fleet.hosts.find(({ name }) => name === first)?.address ?? '';
     const recovery = {
       address,
@@ -102,26 +102,26 @@ describe('a Redis node without its data', () => {
   });
 
   it('is not restarted by systemd as an empty primary, and deploy makes it a replica', async () => {
-    const primary = await masterOf(real);
+    const primary = await findRedisPrimary(real);
     await on(real.fleet, primary, `find ${DATA} -mindepth 1 -delete; systemctl kill --signal KILL redis-server`);
     await expectAllKeys(primary);
     await untilCause(real, redis, `${DATA} has lost its data on ${primary}`);
-    expect(outcomeOf(await command(real, 'deploy redis'))).toMatch(/^ok/);
+    expect(describeOutcome(await command(real, 'deploy redis'))).toMatch(/^ok/);
     await expectAllKeys();
   });
 
   itLong('is not promoted as an empty replica, nor deployed, while the nodes with data are down', async () => {
-    const primary = await masterOf(real);
+    const primary = await findRedisPrimary(real);
     const empty = servers.find((host) => host !== primary) ?? '';
     const others = servers.filter((host) => host !== empty);
     await Promise.all(servers.map((host) => on(real.fleet, host, 'systemctl stop redis-server')));
     await on(real.fleet, empty, `find ${DATA} -mindepth 1 -delete`);
     await real.fleet.reboot(empty);
     expect(await isRunning(empty)).toBe(false);
-    expect(await refusalOf(real, 'deploy redis')).toContain('there is no primary to copy it from');
+    expect(await readRefusal(real, 'deploy redis')).toContain('there is no primary to copy it from');
     await Promise.all(others.map((host) => on(real.fleet, host, 'systemctl start redis-server')));
     await expectAllKeys(empty);
-    expect(outcomeOf(await command(real, 'deploy redis'))).toMatch(/^ok/);
+    expect(describeOutcome(await command(real, 'deploy redis'))).toMatch(/^ok/);
     await expectAllKeys();
   });
 
@@ -130,10 +130,10 @@ describe('a Redis node without its data', () => {
     await Promise.all(servers.map((host) => on(real.fleet, host, 'systemctl stop redis-sentinel')));
     await Promise.all(servers.map((host) => on(real.fleet, host, 'systemctl stop redis-server')));
     await on(real.fleet, seed, `find ${DATA} -mindepth 1 -delete; rm /etc/redis/*.conf`);
-    expect(await refusalOf(real, 'deploy redis')).toContain('stopped on every node, and this one has data');
+    expect(await readRefusal(real, 'deploy redis')).toContain('stopped on every node, and this one has data');
     await Promise.all(others.map((host) => on(real.fleet, host, 'systemctl start redis-server redis-sentinel')));
     await expectAllKeys(seed);
-    expect(outcomeOf(await command(real, 'deploy redis'))).toMatch(/^ok/);
+    expect(describeOutcome(await command(real, 'deploy redis'))).toMatch(/^ok/);
     await expectAllKeys();
   });
 });

@@ -1,12 +1,12 @@
 import { expect } from '@jest/globals';
 import type { Module } from '../../../src/modules/contract/module.ts';
-import { healthOf } from '../../../src/presenters/run/health.ts';
-import { outcomeOf } from '../../helpers/slack/runs.ts';
+import { assessHealth } from '../../../src/presenters/run/health.ts';
+import { describeOutcome } from '../../helpers/slack/runs.ts';
 import type { Fleet } from '../host/fleet.ts';
 import { until } from '../host/process.ts';
 import { command, type Movable } from '../operator.ts';
 
-const PATIENCE_MS = 300_000;
+const TIMEOUT_MS = 300_000;
 
 /** Runs bash on a host, and returns its output. Throws when it fails. */
 export async function on(fleet: Fleet, host: string, script: string): Promise<string> {
@@ -38,19 +38,19 @@ export async function rebootWithoutVolume(fleet: Fleet, host: string): Promise<v
 export async function untilCause(real: Movable, module: Module, cause: string): Promise<void> {
   let last = '';
   const isThere = async () => {
-    last = healthOf(module, { results: await real.ask(module), unreachable: [] }).cause;
+    last = assessHealth(module, { results: await real.ask(module), unreachable: [] }).cause;
     return last === cause || undefined;
   };
-  await until(module.name, PATIENCE_MS, isThere, 500).catch(() => undefined);
+  await until(module.name, TIMEOUT_MS, isThere, 500).catch(() => undefined);
   expect(last).toBe(cause);
 }
 
 /** Why a command did not start. Its run is abandoned. */
-export async function refusalOf(real: Movable, text: string): Promise<string> {
+export async function readRefusal(real: Movable, text: string): Promise<string> {
   const run = await command(real, text);
   expect((await real.events(run)).filter(({ type }) => type === 'host.started')).toEqual([]);
   if (run.status === 'paused') await real.decide('operator', run, 'abandon');
-  return outcomeOf(run);
+  return describeOutcome(run);
 }
 
 /**
@@ -71,7 +71,7 @@ export async function expectVolumeWatched(
   const reason = `${directory} is not mounted on ${host}`;
   await on(real.fleet, host, `echo '${directory} ${directory} none bind,nofail' >>/etc/fstab; systemctl daemon-reload`);
   await untilCause(real, module, reason);
-  expect(await refusalOf(real, `restart ${host} ${service}`)).toContain(reason);
+  expect(await readRefusal(real, `restart ${host} ${service}`)).toContain(reason);
 
   await on(real.fleet, host, `mount --rbind ${directory} ${directory}`);
   const warning = `${unit} on ${host} would start without its volume: add RequiresMountsFor=${directory}`;

@@ -18,14 +18,14 @@ export interface Platform {
 
 const HAPROXY = ['haproxy-01', 'haproxy-02'];
 
-const addressesOf = (hosts: readonly string[], port: number): Address[] =>
+const listAddresses = (hosts: readonly string[], port: number): Address[] =>
   chooseHosts({ hosts }).map(({ address }) => ({ host: address, port }));
 
 /**
  * The settings that an operator would give an application of a deployed or adopted module. Test hosts have no load
  * balancer, so the addresses are those of its targets.
  */
-export async function applicationOf(platform: Platform, module: WitnessedModule): Promise<Application> {
+export async function describeApplication(platform: Platform, module: WitnessedModule): Promise<Application> {
   const file = join(platform.credentialsDirectory, `${module === 'proxysql' ? 'mariadb' : module}.env`);
   const values = parseEnv(await readFile(file, 'utf8')) as Record<string, string | undefined>;
   const login = (name: string) => ({
@@ -36,27 +36,31 @@ export async function applicationOf(platform: Platform, module: WitnessedModule)
   switch (module) {
     case 'redis': {
       const password = values.REDIS_PASSWORD ?? '';
-      return { service: 'redis', addresses: addressesOf(HAPROXY, 6379), user: '', password, database: '' };
+      return { service: 'redis', addresses: listAddresses(HAPROXY, 6379), user: '', password, database: '' };
     }
     case 'postgresql': {
       const hasPooler = (await platform.fleet.exec('haproxy-01', 'ss -Hltn sport = :6432')).stdout !== '';
-      const addresses = [...addressesOf(HAPROXY, 5432), ...(hasPooler ? addressesOf(HAPROXY, 6432) : [])];
+      const addresses = [...listAddresses(HAPROXY, 5432), ...(hasPooler ? listAddresses(HAPROXY, 6432) : [])];
       return { service: 'postgresql', addresses, ...login('keybuzz') };
     }
     case 'mariadb': {
-      const addresses = addressesOf(['maria-01', 'maria-02', 'maria-03'], 3306);
+      const addresses = listAddresses(['maria-01', 'maria-02', 'maria-03'], 3306);
       return { service: 'mariadb', addresses, ...login('erpnext') };
     }
     case 'proxysql':
-      return { service: 'mariadb', addresses: addressesOf(['proxysql-01', 'proxysql-02'], 3306), ...login('erpnext') };
+      return {
+        service: 'mariadb',
+        addresses: listAddresses(['proxysql-01', 'proxysql-02'], 3306),
+        ...login('erpnext'),
+      };
     case 'rabbitmq': {
       const { ADOPTED_USER: user, ADOPTED_VHOST: database = '/' } = values;
       const adopted = user === undefined ? {} : { user, database };
-      return { service: 'rabbitmq', addresses: addressesOf(HAPROXY, 5672), ...login('keybuzz'), ...adopted };
+      return { service: 'rabbitmq', addresses: listAddresses(HAPROXY, 5672), ...login('keybuzz'), ...adopted };
     }
     case 'minio': {
       const { ROOT_USER = '', ADOPTED_USER: user = ROOT_USER, ROOT_PASSWORD: password = '' } = values;
-      const addresses = addressesOf(['minio-01', 'minio-02', 'minio-03'], 9000);
+      const addresses = listAddresses(['minio-01', 'minio-02', 'minio-03'], 9000);
       return { service: 'minio', addresses, user, password, database: '' };
     }
   }

@@ -32,7 +32,7 @@ const sent: string[] = [];
 const stopping = new AbortController();
 
 const now = () => performance.now() / 1000;
-const messageOf = (error: unknown) => (error instanceof Error ? error.message || error.name : String(error));
+const describeError = (error: unknown) => (error instanceof Error ? error.message || error.name : String(error));
 const close = (connection: Connection | undefined) => void connection?.close().catch(() => undefined);
 
 /** Connects to the address whose turn it is. */
@@ -54,7 +54,7 @@ async function write(writes: Write[], open: () => Promise<Connection>): Promise<
     return undefined;
   } catch (error) {
     const result = connection === undefined || connection.isRefusal(error) ? 'refused' : 'unknown';
-    writes.push({ value, result, at: now(), error: messageOf(error) });
+    writes.push({ value, result, at: now(), error: describeError(error) });
     return error;
   }
 }

@@ -66,7 +66,7 @@ const TOLERANCE_SECONDS = 1;
 const REPLICATION_SECONDS = 1;
 
 /** Sums up a record, client by client. */
-export function experiencesOf({ clients, end, found }: WitnessRecord): Experience[] {
+export function summarizeRecord({ clients, end, found }: WitnessRecord): Experience[] {
   const kept = new Set(found);
   return Object.entries(clients).map(([client, writes]) => {
     const acknowledged = writes.filter(({ result }) => result === 'acknowledged');
@@ -88,7 +88,7 @@ export function experiencesOf({ clients, end, found }: WitnessRecord): Experienc
 /** Where the record contradicts the claim, one sentence each; empty if the claim is true. */
 export function objectionsTo(claim: Claim, record: WitnessRecord): string[] {
   const { outageSeconds = Number.POSITIVE_INFINITY, mayLoseLastWrites = false } = claim;
-  return experiencesOf(record).flatMap(({ client, pause, silentSeconds, lost }) => {
+  return summarizeRecord(record).flatMap(({ client, pause, silentSeconds, lost }) => {
     const isLast = ({ at }: Write) => at <= pause.from && at >= pause.from - REPLICATION_SECONDS;
     const missed = lost.filter((write) => !(mayLoseLastWrites && isLast(write)));
     const objections = [];
@@ -106,7 +106,7 @@ export function objectionsTo(claim: Claim, record: WitnessRecord): string[] {
 
 /** A line for each client. */
 export function describeRecord(record: WitnessRecord): string {
-  const lines = experiencesOf(record).map(({ client, acknowledged, pause, lost, errors }) => {
+  const lines = summarizeRecord(record).map(({ client, acknowledged, pause, lost, errors }) => {
     const paused = `longest pause ${pause.seconds.toFixed(2)} s at ${pause.from.toFixed(1)} s`;
     const failed = Object.entries(errors).map(([error, times]) => `; ${times} × ${error}`);
     return `  ${client}: ${acknowledged} acknowledged, ${lost.length} lost, ${paused}${failed.join('')}`;

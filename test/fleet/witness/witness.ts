@@ -81,17 +81,17 @@ export async function startWitness(application: Application): Promise<Witness> {
 
 /**
  * Does `work` while the witness writes, and prints what each client went through. Throws if a write was lost, a client
- * can't write in the end, or the record contradicts `claimOf`; that returns undefined if the work promised nothing.
+ * can't write in the end, or the record contradicts `readClaim`; that returns undefined if the work promised nothing.
  */
 export async function witnessed<T>(
   application: Application,
   work: () => Promise<T>,
-  claimOf: (result: T) => Claim | undefined = () => ({}),
+  readClaim: (result: T) => Claim | undefined = () => ({}),
 ): Promise<T> {
   const witness = await startWitness(application);
   try {
     const result = await work();
-    const claim = claimOf(result);
+    const claim = readClaim(result);
     if (claim === undefined) return result;
     const record = await witness.stop();
     const reported = claim.outageSeconds === undefined ? '' : ` (reported outage: ${claim.outageSeconds} s)`;

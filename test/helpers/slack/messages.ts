@@ -21,7 +21,7 @@ export function isCollapsed(message: Message | undefined): boolean {
 }
 
 /** The own messages of a run or alert in #ops, without their threads. There should be one. */
-export function rootsOf(slack: Channels, id: string): Message[] {
+export function findRootMessages(slack: Channels, id: string): Message[] {
   return slack.messages('#ops').filter((message) => {
     const { run, key } = keyIn(message);
     return run === id && !key.startsWith('note-');
@@ -29,18 +29,18 @@ export function rootsOf(slack: Channels, id: string): Message[] {
 }
 
 /** The own message of a run or alert in #ops, then its thread, as they are now. */
-export function messagesOf(slack: Channels, id: string): Message[] {
-  return rootsOf(slack, id).flatMap((root) => slack.thread('#ops', root.ts));
+export function findMessages(slack: Channels, id: string): Message[] {
+  return findRootMessages(slack, id).flatMap((root) => slack.thread('#ops', root.ts));
 }
 
 /** The newest message of a run with this button. */
 export function messageWith(slack: Channels, runId: string, action: ActionId): Message | undefined {
-  return messagesOf(slack, runId).findLast((message) => readable(message).includes(`"keybuzz_${action}"`));
+  return findMessages(slack, runId).findLast((message) => readable(message).includes(`"keybuzz_${action}"`));
 }
 
 /** The keys of the notes in a run's thread, in order. A file has no metadata: its name says which of `notes` it is. */
 export function noteKeys(slack: Channels, runId: string, notes: readonly Pick<Note, 'key' | 'file'>[]): string[] {
-  return messagesOf(slack, runId).flatMap((message) => {
+  return findMessages(slack, runId).flatMap((message) => {
     const [file] = message.files ?? [];
     if (file !== undefined) return [notes.find((note) => note.file?.name === file.name)?.key ?? file.name];
     const { key } = keyIn(message);

@@ -2,7 +2,7 @@ import type { Delivery, Message, SlackSandbox } from '../../../sandbox/slack/ind
 import { CONFIRM_MODAL } from '../../../src/bot/views/modals.ts';
 import type { Engine, RunState } from '../../../src/jobs/index.ts';
 import type { ActionId } from '../../../src/presenters/message/actions.ts';
-import { subjectOf } from '../../../src/presenters/run/words.ts';
+import { nameSubject } from '../../../src/presenters/run/words.ts';
 import { newestOfRun } from '../../../src/presenters/run/results.ts';
 import { until } from '../../fleet/host/process.ts';
 import { messageWith } from './messages.ts';
@@ -24,7 +24,7 @@ const ANSWERS = ['pass', 'warn', 'fail', 'unknown'] as const;
  * Where a run stands, in a line: `ok: 12 pass, 1 warn` by the newest results of its checks, or why and what to do about
  * it: `ok: Nothing to change.`, `paused: redis-02 is unreachable (timeout). Check its power.`
  */
-export function outcomeOf(state: RunState): string {
+export function describeOutcome(state: RunState): string {
   const { ending, pause, status } = state;
   const { reason, fix } = ending ?? pause ?? { reason: '', fix: '' };
   const { results } = newestOfRun(state);
@@ -53,7 +53,7 @@ export interface SlackRuns {
   run(person: string, text: string): Promise<RunState>;
   /** The run that a command or click has started. */
   startedBy(delivery: Pick<Delivery, 'triggerId'>): Promise<RunState>;
-  /** Waits until `holds` is true for the run, and Slack shows that if it has stopped; `patienceMs` unless told otherwise. */
+  /** Waits until `holds` is true for the run, and Slack shows that if it has stopped; `defaultTimeoutMs` by default. */
   when(run: Run, holds: (state: RunState) => boolean, timeoutMs?: number): Promise<RunState>;
   /** The run's message with this button, once there is one. */
   withButton(run: Run, action: ActionId): Promise<Message>;
@@ -64,12 +64,12 @@ export interface SlackRuns {
 interface Parts {
   slack: SlackSandbox;
   engine: Pick<Engine, 'run' | 'runs' | 'messageRefs'>;
-  patienceMs: number;
+  defaultTimeoutMs: number;
 }
 
 /** Follows runs through the workspace and their logs. */
-export function followRuns({ slack, engine, patienceMs }: Parts): SlackRuns {
-  const poll = <T>(what: string, look: () => Promise<T | undefined>, timeoutMs = patienceMs) =>
+export function followRuns({ slack, engine, defaultTimeoutMs }: Parts): SlackRuns {
+  const poll = <T>(what: string, look: () => Promise<T | undefined>, timeoutMs = defaultTimeoutMs) =>
     until(what, timeoutMs, look, POLL_MS);
 
   /** The id of the interaction that the decision is recorded with. */
@@ -81,7 +81,7 @@ export function followRuns({ slack, engine, patienceMs }: Parts): SlackRuns {
     const { view } = await who.openModal(await runs.withButton(run, 'confirm'), 'keybuzz_confirm');
     // Only the last approver types the name.
     const isAsked = view.blocks.some(({ block_id }) => block_id === CONFIRM_MODAL.name);
-    await who.submitView(view, isAsked ? { [CONFIRM_MODAL.name]: subjectOf(run) } : {});
+    await who.submitView(view, isAsked ? { [CONFIRM_MODAL.name]: nameSubject(run) } : {});
     return `${view.id}:${view.hash}`;
   }
 
@@ -98,14 +98,14 @@ export function followRuns({ slack, engine, patienceMs }: Parts): SlackRuns {
         return holds(state) ? state : undefined;
       };
       const found = await poll(`run ${runId}, ${holds.toString()}`, find, timeoutMs).catch(async (error: unknown) => {
-        throw new Error(`${String(error)} It is ${outcomeOf(await engine.run(runId))}`);
+        throw new Error(`${String(error)} It is ${describeOutcome(await engine.run(runId))}`);
       });
       const isShown = async () => (await isReported(engine, found)) || undefined;
       if (hasStopped(found)) await poll(`run ${runId} in Slack`, isShown);
       return found;
     },
     withButton: ({ runId }, action) =>
-      slack.waitFor(() => messageWith(slack, runId, action), patienceMs, `the button ${action} of run ${runId}`),
+      slack.waitFor(() => messageWith(slack, runId, action), defaultTimeoutMs, `the button ${action} of run ${runId}`),
     async decide(person, run, decision) {
       const state = await runs.when(run, ({ status }) => status === DECISIONS[decision]);
       const interaction = await press(person, state, decision);

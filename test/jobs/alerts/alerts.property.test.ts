@@ -30,7 +30,7 @@ const inputs = fc.array(
 );
 type Drawn = typeof inputs extends fc.Arbitrary<(infer One)[]> ? One : never;
 
-function inputOf(drawn: Drawn, minute: number): AlertInput {
+function toInput(drawn: Drawn, minute: number): AlertInput {
   switch (drawn.type) {
     case 'observed': {
       const observations = checks.map((key, index) => observation(key, drawn.answers[index] ?? 'pass'));
@@ -56,7 +56,7 @@ function inputOf(drawn: Drawn, minute: number): AlertInput {
   }
 }
 
-const drawn = inputs.map((all) => all.map(inputOf));
+const drawn = inputs.map((all) => all.map(toInput));
 
 describe('With any sequence of answers and decisions', () => {
   it('an alert is resolved before the next one opens, and each has its own id', () => {
@@ -101,7 +101,7 @@ describe('With any sequence of answers and decisions', () => {
   it('every change of an answer is in the events, in order', () => {
     fc.assert(
       fc.property(drawn, (all) => {
-        const told = play(all).events.filter(({ type, what }) => type === 'turned' && what === 'one');
+        const reported = play(all).events.filter(({ type, what }) => type === 'turned' && what === 'one');
         // A check that was removed starts anew.
         const answers = all.flatMap((input): (Answer | undefined)[] => {
           if (input.type === 'forget') return input.keys.includes('one') ? [undefined] : [];
@@ -113,7 +113,7 @@ describe('With any sequence of answers and decisions', () => {
           const before = answers[index - 1];
           return before === undefined || one === undefined || before === one ? [] : [`${before} ${one}`];
         });
-        expect(told.map(({ text }) => text)).toEqual(turns);
+        expect(reported.map(({ text }) => text)).toEqual(turns);
       }),
     );
   });

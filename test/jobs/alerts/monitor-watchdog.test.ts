@@ -2,7 +2,7 @@ import { afterEach, beforeEach, expect, it } from '@jest/globals';
 import { pino } from 'pino';
 import { watchMonitor } from '../../../src/jobs/alerts/monitor-watchdog.ts';
 import type { Closer, Engine, Monitored, Observation, LatestResults } from '../../../src/jobs/index.ts';
-import { answered } from '../../../src/jobs/store/redis.ts';
+import { withRedisErrors } from '../../../src/jobs/store/redis.ts';
 import { until } from '../../fleet/host/process.ts';
 
 const SECOND_MS = 1_000;
@@ -63,7 +63,7 @@ const check = (): void => {
   Object.assign(at, { monitored: [REDIS], latestResults: [latest] });
 };
 
-const redisIsAway = (): Promise<void> => answered(Promise.reject(new Error('Command timed out')));
+const redisIsAway = (): Promise<void> => withRedisErrors(Promise.reject(new Error('Command timed out')));
 
 it('a module that is added long after the bot started is overdue a minute later, not at once', async () => {
   await pass(10 * MINUTE_MS);

@@ -38,9 +38,9 @@ describe('An alert', () => {
 
   it('stays open while a check flaps, and is resolved once it is steady', () => {
     const flapping = Array.from({ length: 60 }, (_, index): Answer => (index % 2 === 0 ? 'fail' : 'pass'));
-    const told = types(observed([...flapping, ...times(20, 'pass')]));
-    expect(told.filter((type) => type === 'opened')).toHaveLength(1);
-    expect(told.slice(-3)).toEqual(['steady', 'left', 'resolved']);
+    const reported = types(observed([...flapping, ...times(20, 'pass')]));
+    expect(reported.filter((type) => type === 'opened')).toHaveLength(1);
+    expect(reported.slice(-3)).toEqual(['steady', 'left', 'resolved']);
   });
 
   it('does not open while an unreachable host explains the failure, but does for any other failure', () => {
@@ -99,13 +99,13 @@ describe('An alert', () => {
   it('is not escalated during a silence, whose end starts the time to acknowledge it', () => {
     const silence: AlertInput = { type: 'silence', at: at(0), person, until: at(60), reason: '' };
     const tick = (minute: number): AlertInput => ({ type: 'tick', at: at(minute), escalateAfterMs: 15 * 60_000 });
-    const told = types([silence, ...observed(times(3, 'fail')), tick(59), tick(61), tick(70), tick(77)]);
-    expect(told).toEqual(['silenced', 'opened', 'unsilenced', 'escalated']);
+    const reported = types([silence, ...observed(times(3, 'fail')), tick(59), tick(61), tick(70), tick(77)]);
+    expect(reported).toEqual(['silenced', 'opened', 'unsilenced', 'escalated']);
   });
 
   it('opens and ends at once for a source that only reports certain facts', () => {
-    const told = (answers: Answer[]) => types(observed(answers, { rule: REPORTED_RULE }));
-    expect(told(['fail'])).toEqual(['opened']);
-    expect(told(['fail', 'pass'])).toEqual(['opened', 'left', 'resolved']);
+    const reported = (answers: Answer[]) => types(observed(answers, { rule: REPORTED_RULE }));
+    expect(reported(['fail'])).toEqual(['opened']);
+    expect(reported(['fail', 'pass'])).toEqual(['opened', 'left', 'resolved']);
   });
 });

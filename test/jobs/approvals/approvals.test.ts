@@ -1,11 +1,11 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
-import { hashOf } from '../../../src/core/hash.ts';
+import { hashJson } from '../../../src/core/hash.ts';
 import { approvalEvent, rejectionEvent } from '../../../src/jobs/approvals/decisions.ts';
 import { type Engine, openBase, openEngine, type Base, type EngineOptions } from '../../../src/jobs/engine.ts';
 import { openLog } from '../../../src/jobs/store/run-log.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
-import { deploy } from '../../helpers/rehearsal.ts';
-import { ADA, ANDRE, changeStep, OLGA, planOf } from '../../helpers/runs.ts';
+import { deploy } from '../../helpers/run-simulator.ts';
+import { ADA, ANDRE, changeStep, OLGA, buildPlan } from '../../helpers/runs.ts';
 
 describe('two approvals that both read the pending prompt before either is written', () => {
   let server: PrivateRedis;
@@ -31,11 +31,11 @@ describe('two approvals that both read the pending prompt before either is writt
   });
 
   async function prompted(approvals: number): Promise<string> {
-    const plan = planOf([changeStep('servers', ['redis-01'])]);
+    const plan = buildPlan([changeStep('servers', ['redis-01'])]);
     const { state } = await engines[0].startRun({
       command: 'deploy redis',
       plan,
-      planHash: hashOf(plan),
+      planHash: hashJson(plan),
       gate: { approvals, risk: 'disruptive', expiresAfterSeconds: 3600 },
       person: OLGA,
       origin: { via: 'slack', channel: 'C1' },
@@ -70,13 +70,13 @@ describe('two approvals that both read the pending prompt before either is writt
     return both;
   }
 
-  const votesOf = async (runId: string) =>
+  const listVotes = async (runId: string) =>
     (await engines[0].events(runId)).filter(({ body }) => body.type === 'approval.given');
 
   it('count once: one is written, and the other person learns who was first', async () => {
     const runId = await prompted(1);
     const ended = await together(runId);
-    const [vote, ...more] = await votesOf(runId);
+    const [vote, ...more] = await listVotes(runId);
     expect(more).toEqual([]);
     const first = vote?.body.type === 'approval.given' ? vote.body.person.name : '';
     const refused = ended.flatMap((one) => (one.status === 'rejected' ? [one.reason as unknown] : []));
@@ -87,7 +87,7 @@ describe('two approvals that both read the pending prompt before either is writt
   it('both count when two are needed', async () => {
     const runId = await prompted(2);
     expect((await together(runId)).map(({ status }) => status)).toEqual(['fulfilled', 'fulfilled']);
-    expect(await votesOf(runId)).toHaveLength(2);
+    expect(await listVotes(runId)).toHaveLength(2);
     expect((await engines[0].run(runId)).approval).toMatchObject({ decision: 'approved' });
   });
 });

@@ -4,8 +4,8 @@ import { parsePolicy } from '../../../src/commands/policy/schema.ts';
 import { POLICY_VERBS } from '../../../src/commands/verbs/index.ts';
 import { openAuditLog } from '../../../src/jobs/audit/audit-log.ts';
 import type { Engine, Base } from '../../../src/jobs/engine.ts';
-import { keysOf } from '../../../src/jobs/store/keys.ts';
-import { hashOf, inventory, modules } from '../../commands/fakes.ts';
+import { createKeys } from '../../../src/jobs/store/keys.ts';
+import { hashScript, inventory, modules } from '../../commands/fakes.ts';
 import { until } from '../../fleet/host/process.ts';
 import { opened } from '../../helpers/engines.ts';
 import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
@@ -174,7 +174,7 @@ describe('a repeated command about a freeze, a lock, an alert or a code', () => 
   });
 
   it('is recognised by its interaction, whatever the command', async () => {
-    const execute = createExecute({ engine, inventory, policy: () => POLICY, modules, hashOf });
+    const execute = createExecute({ engine, inventory, policy: () => POLICY, modules, hashScript });
     const identity = { via: 'slack', userId: 'U0ADA', teamId: 'T0' } as const;
     const typed = (text: string, interaction: string) => execute(text, { identity, channel: 'C0OPS', interaction });
     const pairs = [
@@ -196,7 +196,7 @@ describe('a repeated command about a freeze, a lock, an alert or a code', () => 
   });
 
   it('deletes no secret that was enrolled later', async () => {
-    const key = keysOf(base.store.prefix).totp;
+    const key = createKeys(base.store.prefix).totp;
     await base.store.redis.hset(key, OLGA.id, 'sealed');
     await engine.totp.forget(OLGA, ANDRE, 'i1');
     await engine.totp.forget(OLGA, ANDRE, 'i1');

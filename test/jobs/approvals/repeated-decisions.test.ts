@@ -1,11 +1,11 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
-import { hashOf } from '../../../src/core/hash.ts';
+import { hashJson } from '../../../src/core/hash.ts';
 import type { Engine, Base } from '../../../src/jobs/engine.ts';
 import type { EventBody } from '../../../src/jobs/run/events.ts';
 import { openLog } from '../../../src/jobs/store/run-log.ts';
 import { opened } from '../../helpers/engines.ts';
 import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
-import { ADA, ANDRE, changeStep, OLGA, planOf } from '../../helpers/runs.ts';
+import { ADA, ANDRE, changeStep, OLGA, buildPlan } from '../../helpers/runs.ts';
 
 const OVERTAKEN = { code: 'KEYBUZZ_OVERTAKEN' };
 
@@ -34,11 +34,11 @@ describe('an interaction that is repeated after newer decisions', () => {
   }
 
   async function prompted(approvals: number): Promise<string> {
-    const plan = planOf([changeStep('servers', ['redis-01'])]);
+    const plan = buildPlan([changeStep('servers', ['redis-01'])]);
     const { state } = await engine.startRun({
       command: 'deploy redis',
       plan,
-      planHash: hashOf(plan),
+      planHash: hashJson(plan),
       person: OLGA,
       interaction: 'asked',
       gate: { approvals, risk: 'disruptive', expiresAfterSeconds: 3600 },

@@ -6,7 +6,7 @@ import { Secret } from '../../../src/core/secret.ts';
 import { openTotp, type Totp } from '../../../src/jobs/approvals/totp.ts';
 import { openAuditLog } from '../../../src/jobs/audit/audit-log.ts';
 import { openBase, type Base } from '../../../src/jobs/engine.ts';
-import { keysOf } from '../../../src/jobs/store/keys.ts';
+import { createKeys } from '../../../src/jobs/store/keys.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { ANDRE, OLGA } from '../../helpers/runs.ts';
 
@@ -47,14 +47,14 @@ describe('one-time codes, on a real Redis', () => {
 
   /** Olga's secret, enrolled and confirmed long before now. */
   async function enrolled(): Promise<string> {
-    const { secret } = await totp.enrol(typed(''));
+    const { secret } = await totp.enroll(typed(''));
     await totp.confirm(typed(codeAt(secret, nowMs)));
     nowMs += 10 * STEP_MS;
     return secret;
   }
 
-  it('are valid once the enrolment is confirmed, and not before', async () => {
-    const { secret, uri } = await totp.enrol(typed(''));
+  it('are valid once the enrollment is confirmed, and not before', async () => {
+    const { secret, uri } = await totp.enroll(typed(''));
     expect(uri).toMatch(/^otpauth:\/\/totp\/KeyBuzz:olga\?.*digits=6&period=30/);
     await expect(totp.check(typed(codeAt(secret, nowMs)))).rejects.toEqual(refusal('KEYBUZZ_TOTP_NOT_ENROLLED'));
     await totp.confirm(typed(codeAt(secret, nowMs)));
@@ -101,16 +101,16 @@ describe('one-time codes, on a real Redis', () => {
       await expect(totp.check(typed(wrong))).rejects.toEqual(refusal('KEYBUZZ_TOTP_WRONG'));
     }
     await expect(totp.check(typed(codeAt(secret, nowMs)))).rejects.toEqual(refusal('KEYBUZZ_TOTP_LOCKED'));
-    const ttl = await base.store.redis.ttl(keysOf(prefix).totpTries(OLGA.id));
+    const ttl = await base.store.redis.ttl(createKeys(prefix).totpTries(OLGA.id));
     expect([ttl > 800, ttl <= 900]).toEqual([true, true]);
-    await base.store.redis.del(keysOf(prefix).totpTries(OLGA.id));
+    await base.store.redis.del(createKeys(prefix).totpTries(OLGA.id));
     await expect(totp.check(typed(codeAt(secret, nowMs)))).resolves.toBeUndefined();
   });
 
   it('can be replaced with a valid code, or deleted by somebody else; the audit log has both', async () => {
     const old = await enrolled();
-    await expect(totp.enrol(typed(''))).rejects.toEqual(refusal('KEYBUZZ_TOTP_REQUIRED'));
-    const { secret } = await totp.enrol(typed(codeAt(old, nowMs)));
+    await expect(totp.enroll(typed(''))).rejects.toEqual(refusal('KEYBUZZ_TOTP_REQUIRED'));
+    const { secret } = await totp.enroll(typed(codeAt(old, nowMs)));
     nowMs += STEP_MS;
     await totp.confirm(typed(codeAt(secret, nowMs)));
     nowMs += STEP_MS;
@@ -124,7 +124,7 @@ describe('one-time codes, on a real Redis', () => {
 
   it('have secrets that are encrypted in Redis for one key and one person', async () => {
     const secret = await enrolled();
-    const kept = (await base.store.redis.hget(keysOf(prefix).totp, OLGA.id)) ?? '';
+    const kept = (await base.store.redis.hget(createKeys(prefix).totp, OLGA.id)) ?? '';
     const dump = [kept, Buffer.from(kept, 'base64').toString('latin1')].join('');
     expect(dump).not.toContain(secret);
     expect(createEncryption(KEY).decrypt(kept, OLGA.id)).toBe(secret);

@@ -6,12 +6,12 @@ import { openBase, type Base } from '../../../src/jobs/engine.ts';
 import { openEngine, type Engine } from '../../../src/jobs/index.ts';
 import { openLocks } from '../../../src/jobs/locks/locks.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
-import { keysOf } from '../../../src/jobs/store/keys.ts';
+import { createKeys } from '../../../src/jobs/store/keys.ts';
 import { openRedis } from '../../../src/jobs/store/redis.ts';
 import { openLog } from '../../../src/jobs/store/run-log.ts';
 import { startAdvancing } from '../../../src/jobs/worker/worker.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
-import { ANDRE, changeStep, OLGA, planOf, requested } from '../../helpers/runs.ts';
+import { ANDRE, changeStep, OLGA, buildPlan, requested } from '../../helpers/runs.ts';
 
 const EVER = { sinceMs: 0, untilMs: Number.MAX_SAFE_INTEGER };
 
@@ -37,7 +37,7 @@ describe('the audit, on a real Redis', () => {
 
   let asked = 0;
   async function start(module: string): Promise<string> {
-    const plan = planOf([changeStep('install', ['redis-01'])], { module, title: `deploy ${module}` });
+    const plan = buildPlan([changeStep('install', ['redis-01'])], { module, title: `deploy ${module}` });
     const { type, ...body } = requested(plan) as Extract<ReturnType<typeof requested>, { type: 'run.requested' }>;
     expect(type).toBe('run.requested');
     return (await engine.startRun({ ...body, interaction: `asked-${(asked += 1)}` })).state.runId;
@@ -78,7 +78,7 @@ describe('the audit, on a real Redis', () => {
   });
 
   it('verifies every chain, and finds events and logs that were changed, deleted or hidden', async () => {
-    const keys = keysOf(prefix);
+    const keys = createKeys(prefix);
     const [whole, cut, changed, gone, hidden] = await Promise.all(
       ['redis', 'redis', 'redis', 'redis', 'redis'].map(start),
     );
@@ -100,8 +100,8 @@ describe('the audit, on a real Redis', () => {
     await redis.xdel(keys.auditLog, '1-0');
     const { faults, auditLogHead } = await engine.audit.verify();
     expect(auditLogHead).toBe(newest[0]?.[1][3]);
-    const told = faults.map(({ run, kind, text }) => `${run} ${kind} ${text}`).sort();
-    expect(told).toEqual(
+    const reported = faults.map(({ run, kind, text }) => `${run} ${kind} ${text}`).sort();
+    expect(reported).toEqual(
       [
         `${cut} changed event 1 was changed, or the one before it is missing`,
         `${changed} changed event 2 was changed, or the one before it is missing`,
@@ -126,10 +126,10 @@ describe('the audit, on a real Redis', () => {
       await log.append(() => ({ type: 'run.ended', ending: 'ok', reason: '', fix: '' }));
       return run;
     }
-    const told = async () =>
+    const reported = async () =>
       (await engine.audit.verify()).faults.map(({ run, kind, text }) => `${run} ${kind}: ${text}`);
     const cutTail = async (run: string) => {
-      const key = keysOf(prefix).log(run);
+      const key = createKeys(prefix).log(run);
       await redis.xdel(key, '2-0');
       // A careful forger would do this, too.
       await redis.eval("return redis.call('XSETID', KEYS[1], '1-0')", 1, key);
@@ -141,9 +141,9 @@ describe('the audit, on a real Redis', () => {
       await enterEnds(base.store);
       expect(await engine.audit.verify()).toMatchObject({ runs: 4, entries: 0, faults: [] });
       await cutTail(cut);
-      await redis.del(keysOf(prefix).log(gone));
-      await redis.zrem(keysOf(prefix).runs, gone);
-      expect((await told()).sort()).toEqual(
+      await redis.del(createKeys(prefix).log(gone));
+      await redis.zrem(createKeys(prefix).runs, gone);
+      expect((await reported()).sort()).toEqual(
         [
           `${cut} cut: the end of its log is missing: 1 of 2 events are left`,
           `${gone} no-log: its log is missing, and so is its place in the list of runs`,
@@ -159,16 +159,16 @@ describe('the audit, on a real Redis', () => {
       expect(entries.map(({ body }) => body)).toEqual([
         { type: 'runs.ended', runs: [{ run, seq: 2, hash: last?.hash }] },
       ]);
-      expect(await redis.smembers(keysOf(prefix).ends)).toEqual([]);
+      expect(await redis.smembers(createKeys(prefix).ends)).toEqual([]);
     });
 
     it('enters the others when one note is malformed', async () => {
       const run = await ended();
-      await redis.sadd(keysOf(prefix).ends, 'whatever');
+      await redis.sadd(createKeys(prefix).ends, 'whatever');
       await enterEnds(base.store);
       const [entry] = await openAuditLog(base.store).events();
       expect(entry?.body).toMatchObject({ runs: [{ run }] });
-      expect(await redis.smembers(keysOf(prefix).ends)).toEqual([]);
+      expect(await redis.smembers(createKeys(prefix).ends)).toEqual([]);
     });
 
     it("are entered by a worker's sweep", async () => {
@@ -181,7 +181,7 @@ describe('the audit, on a real Redis', () => {
       for (let round = 0; round < 400 && !(await entered()); round += 1) await delay(50);
       await stop();
       await cutTail(run);
-      expect(await told()).toHaveLength(1);
+      expect(await reported()).toHaveLength(1);
     });
 
     it('compares with the newest end of a log that continued after the first one', async () => {
@@ -190,22 +190,22 @@ describe('the audit, on a real Redis', () => {
       await log.refresh();
       await log.append(() => ({ type: 'locks.released' }));
       await enterEnds(base.store);
-      const key = keysOf(prefix).log(run);
+      const key = createKeys(prefix).log(run);
       await redis.xdel(key, '3-0');
       await redis.eval("return redis.call('XSETID', KEYS[1], '2-0')", 1, key);
-      expect(await told()).toEqual([`${run} cut: the end of its log is missing: 2 of 3 events are left`]);
+      expect(await reported()).toEqual([`${run} cut: the end of its log is missing: 2 of 3 events are left`]);
     });
 
     it('finds an end in the audit log that was forged to match', async () => {
       const run = await ended();
       await enterEnds(base.store);
       await cutTail(run);
-      const { auditLog } = keysOf(prefix);
+      const { auditLog } = createKeys(prefix);
       const [entry] = await redis.xrange(auditLog, '1-0', '1-0');
       const forged = (entry?.[1][1] ?? '').replace('"seq":2', '"seq":1');
       await redis.del(auditLog);
       await redis.xadd(auditLog, '1-0', 'event', forged, 'hash', entry?.[1][3] ?? '');
-      expect(await told()).toContain(' changed: entry 1 was changed, or the one before it is missing');
+      expect(await reported()).toContain(' changed: entry 1 was changed, or the one before it is missing');
     });
 
     it('lists no ends from the audit log, but exports its whole chain', async () => {

@@ -1,8 +1,8 @@
 import { describe, expect, it } from '@jest/globals';
-import { assessProof, proofOf } from '../../../src/jobs/audit/failover-history.ts';
+import { assessProof, extractProof } from '../../../src/jobs/audit/failover-history.ts';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { assessCredentials } from '../../../src/jobs/steps/credentials.ts';
-import { deploy } from '../../helpers/rehearsal.ts';
+import { deploy } from '../../helpers/run-simulator.ts';
 
 const NOW = Date.parse('2026-11-28T12:00:00Z');
 const DAY_MS = 24 * 3_600_000;
@@ -38,11 +38,11 @@ describe('the proof of a failover', () => {
       }));
       return { ...state, steps, endedAt: '2026-11-28T10:00:00Z', ending: { ending, reason: '', fix: '' } };
     };
-    expect(proofOf(runWith('pass', 'ok'))).toMatchObject({ runId: 'lusab-babad', outage: '1.20s' });
-    expect(proofOf(runWith('fail', 'ok'))).toBeUndefined();
-    expect(proofOf(runWith('unknown', 'ok'))).toBeUndefined();
-    expect(proofOf(runWith('pass', 'failed'))).toBeUndefined();
-    expect(proofOf(deploy().state)).toBeUndefined();
+    expect(extractProof(runWith('pass', 'ok'))).toMatchObject({ runId: 'lusab-babad', outage: '1.20s' });
+    expect(extractProof(runWith('fail', 'ok'))).toBeUndefined();
+    expect(extractProof(runWith('unknown', 'ok'))).toBeUndefined();
+    expect(extractProof(runWith('pass', 'failed'))).toBeUndefined();
+    expect(extractProof(deploy().state)).toBeUndefined();
   });
 });
 

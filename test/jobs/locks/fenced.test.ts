@@ -1,7 +1,7 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/globals';
 import { createSite, type Site } from '../../../sandbox/demo/site.ts';
 import { startFleet, type Fleet } from '../../../sandbox/fleet/index.ts';
-import { hashOf } from '../../../src/core/hash.ts';
+import { hashJson } from '../../../src/core/hash.ts';
 import { createRedact } from '../../../src/core/secret.ts';
 import { loadInventory } from '../../../src/inventory/index.ts';
 import { openEngine, type Closer, type RunState } from '../../../src/jobs/index.ts';
@@ -9,7 +9,7 @@ import { startWorker } from '../../../src/jobs/start-worker.ts';
 import { assembleScript, MODULES } from '../../../src/modules/index.ts';
 import { createSshPool, loadKnownHosts, startDetached } from '../../../src/ssh/index.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
-import { ANDRE, changeStep, OLGA, planOf } from '../../helpers/runs.ts';
+import { ANDRE, changeStep, OLGA, buildPlan } from '../../helpers/runs.ts';
 
 const HOST = 'redis-01';
 const script = assembleScript('redis/deploy-server.sh');
@@ -86,11 +86,11 @@ describe('a worker, a Redis and hosts that answer over SSH', () => {
     const newest = 2 ** 50;
     await learn(newest);
     const step = changeStep('servers', [HOST], { script: 'redis/deploy-server.sh', scriptHash: script.hash });
-    const plan = planOf([step]);
+    const plan = buildPlan([step]);
     const { state } = await engine.startRun({
       command: 'deploy redis',
       plan,
-      planHash: hashOf(plan),
+      planHash: hashJson(plan),
       gate: { approvals: 1, risk: 'disruptive', expiresAfterSeconds: 3600 },
       person: OLGA,
       origin: { via: 'slack', channel: 'C1' },

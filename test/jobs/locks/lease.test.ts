@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import { Redis } from 'ioredis';
 import { acquireLease } from '../../../src/jobs/locks/lease.ts';
-import { keysOf } from '../../../src/jobs/store/keys.ts';
+import { createKeys } from '../../../src/jobs/store/keys.ts';
 import { until } from '../../fleet/host/process.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 
@@ -21,7 +21,7 @@ describe('the lease on a run', () => {
 
   beforeEach(() => {
     where = { prefix: freshPrefix(), runId: 'lusab-babad', worker: 'one' };
-    key = keysOf(where.prefix).lease(where.runId);
+    key = createKeys(where.prefix).lease(where.runId);
   });
 
   afterAll(async () => {

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import type { Redis } from 'ioredis';
 import { openLocks, type Locks } from '../../../src/jobs/locks/locks.ts';
-import { keysOf } from '../../../src/jobs/store/keys.ts';
+import { createKeys } from '../../../src/jobs/store/keys.ts';
 import { openRedis } from '../../../src/jobs/store/redis.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 
@@ -84,15 +84,15 @@ describe('locks', () => {
   });
 
   it('have a fence that rises with every acquisition, even after Redis has lost the last one', async () => {
-    const numberOf = async (run: string) => {
+    const acquireFence = async (run: string) => {
       const taking = await locks.acquire(run, ['redis'], why);
       return taking.taken ? (taking.fences[0]?.number ?? 0) : 0;
     };
-    const first = await numberOf('a');
+    const first = await acquireFence('a');
     await release('a', ['redis']);
-    const second = await numberOf('b');
+    const second = await acquireFence('b');
     await redis.flushall();
-    const third = await numberOf('c');
+    const third = await acquireFence('c');
     expect(second).toBeGreaterThan(first);
     expect(third).toBeGreaterThanOrEqual(second);
   });
@@ -101,7 +101,7 @@ describe('locks', () => {
     await locks.acquire('a', ['redis'], why);
     await release('a', ['redis']);
     const ahead = Date.now() + 86_400_000;
-    await redis.hset(keysOf(prefix).fences, 'redis', ahead);
+    await redis.hset(createKeys(prefix).fences, 'redis', ahead);
     const run = await locks.acquire('b', ['redis'], why);
     expect(run).toEqual({ taken: true, fences: [{ lock: 'redis', number: ahead + 1 }] });
     await release('b', ['redis']);

@@ -9,7 +9,7 @@ import { HOSTS_SUBJECT } from '../../../src/jobs/alerts/state.ts';
 import { openAlertStore } from '../../../src/jobs/alerts/store.ts';
 import { openBase } from '../../../src/jobs/engine.ts';
 import { openEngine, type Engine } from '../../../src/jobs/index.ts';
-import { askOnce, monitoredOf } from '../../../src/jobs/monitor/monitor.ts';
+import { askOnce, listMonitored } from '../../../src/jobs/monitor/monitor.ts';
 import { startWorker } from '../../../src/jobs/start-worker.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
 import { markDeployed } from '../../../src/jobs/audit/management.ts';
@@ -102,7 +102,7 @@ function untilGiven<T>(ask: () => Promise<T | undefined>, what: string, timeoutM
 }
 
 const latest = async () => (await engine.alerts.latestResults()).find(({ module }) => module === 'redis');
-const alertOf = async (name: string) => (await engine.alerts.subject(name)).alert;
+const readAlert = async (name: string) => (await engine.alerts.subject(name)).alert;
 
 /** Makes the host refuse connections until the end of the test. */
 async function cut(host: string): Promise<void> {
@@ -121,7 +121,7 @@ describe('The monitor', () => {
     expect(first.problem).toBe('');
     await untilGiven(async () => ((await latest())?.at ?? '') > first.at || undefined, 'a newer one');
     expect(await engine.alerts.monitored()).toEqual([{ module: 'redis', everyMs: EVERY_MS }]);
-    const all = monitoredOf({ modules: MODULES, inventory, everyMs: 1000, only: undefined });
+    const all = listMonitored({ modules: MODULES, inventory, everyMs: 1000, only: undefined });
     expect(all).toEqual(
       expect.arrayContaining([
         { module: 'base', everyMs: 4000 },
@@ -193,12 +193,12 @@ describe('A module that is not deployed yet', () => {
     const alerts = openAlertStore(store, () => undefined);
     const check = () => askOnce(context, alerts, { module: 'lb', everyMs: 1 }, new AbortController().signal);
     for (let times = 0; times < 3; times += 1) await check();
-    expect(await alertOf('lb')).toBeUndefined();
+    expect(await readAlert('lb')).toBeUndefined();
     count = 4;
     await check();
     count = 0;
     for (let times = 0; times < 3; times += 1) await check();
-    expect((await alertOf('lb'))?.checks).toMatchObject({ exists: { text } });
+    expect((await readAlert('lb'))?.checks).toMatchObject({ exists: { text } });
     expect(await engine.alerts.latestResults()).toMatchObject([{ module: 'lb', isAbsent: false }]);
   });
 });
@@ -208,7 +208,7 @@ describe('An alert about something that is no longer monitored', () => {
     const close = await openWorker();
     await untilGiven(latest, 'the latest results');
     for (const host of fleet.world.values()) if (host.name === 'redis-01') host.isKilled = true;
-    await untilGiven(() => alertOf('redis'), 'an alert');
+    await untilGiven(() => readAlert('redis'), 'an alert');
     await close();
     await engine.alerts.report('am-redis', {
       observations: [{ key: 'down', answer: 'fail', value: '', text: 'told by others', severity: 'critical' }],
@@ -216,12 +216,12 @@ describe('An alert about something that is no longer monitored', () => {
     });
     await openWorker([]);
     expect(await engine.alerts.subject('redis')).toMatchObject({ watches: {}, unreachable: {}, suppressedBy: '' });
-    expect(await alertOf('redis')).toBeUndefined();
+    expect(await readAlert('redis')).toBeUndefined();
     const { resolvedAt, checks } = await engine.alerts.alert('redis-1');
     expect(resolvedAt).toEqual(expect.any(String));
     const whys = Object.values(checks).map(({ text }) => text);
     expect(whys).toContain('This module is no longer monitored');
-    expect(await alertOf('am-redis')).toBeDefined();
+    expect(await readAlert('am-redis')).toBeDefined();
   });
 
   it('is only resolved for hosts that no monitored module probes', async () => {
@@ -240,7 +240,7 @@ describe('An alert about something that is no longer monitored', () => {
       text: 'This host is no longer monitored',
     });
     expect(checks['redis-02']?.text).not.toContain('no longer monitored');
-    await untilGiven(async () => (await alertOf(HOSTS_SUBJECT)) === undefined || undefined, 'the end of the other');
+    await untilGiven(async () => (await readAlert(HOSTS_SUBJECT)) === undefined || undefined, 'the end of the other');
   });
 });
 
@@ -251,10 +251,10 @@ describe('A monitored module', () => {
     const [victim] = [...fleet.world.values()].filter(({ name }) => name === 'redis-01');
     if (victim === undefined) throw new Error('no redis-01');
     victim.isKilled = true;
-    const alert = await untilGiven(() => alertOf('redis'), 'an alert');
+    const alert = await untilGiven(() => readAlert('redis'), 'an alert');
     expect(alert.id).toBe('redis-1');
     victim.isKilled = false;
-    await untilGiven(async () => (await alertOf('redis')) === undefined || undefined, 'its end');
+    await untilGiven(async () => (await readAlert('redis')) === undefined || undefined, 'its end');
     expect(await engine.alerts.alert('redis-1')).toMatchObject({ resolvedAt: expect.any(String) });
   });
 
@@ -272,9 +272,9 @@ describe('A monitored module', () => {
       async () => Date.parse((await latest())?.at ?? '') > Date.parse(at) + 5 * EVERY_MS || undefined,
       'more',
     );
-    expect(await alertOf('redis')).toBeUndefined();
+    expect(await readAlert('redis')).toBeUndefined();
     await engine.unlock('redis', OLGA, 'unlock-1');
-    await untilGiven(() => alertOf('redis'), 'the alert');
+    await untilGiven(() => readAlert('redis'), 'the alert');
   });
 
   it('has an alert while the unreachable host itself is suppressed by the lock of another module', async () => {
@@ -282,43 +282,43 @@ describe('A monitored module', () => {
     await openWorker();
     await untilGiven(latest, 'the latest results');
     await cut('redis-02');
-    const alert = await untilGiven(() => alertOf('redis'), 'an alert of the module', 60_000);
+    const alert = await untilGiven(() => readAlert('redis'), 'an alert of the module', 60_000);
     expect(Object.values(alert.checks).map(({ answer }) => answer)).toContain('unknown');
-    expect(await alertOf(HOSTS_SUBJECT)).toBeUndefined();
+    expect(await readAlert(HOSTS_SUBJECT)).toBeUndefined();
   }, 90_000);
 
   it('has no alert for a host whose own alert opened before somebody took the lock to repair it', async () => {
     await openWorker();
     await untilGiven(latest, 'the latest results');
     await cut('redis-02');
-    await untilGiven(() => alertOf(HOSTS_SUBJECT), 'the alert of the host', 60_000);
+    await untilGiven(() => readAlert(HOSTS_SUBJECT), 'the alert of the host', 60_000);
     await engine.lock('base', { person: OLGA, reason: 'a new disk', interaction: 'lock-base' });
     const { at } = await untilGiven(latest, 'the latest results');
     const isLater = async () => Date.parse((await latest())?.at ?? '') > Date.parse(at) + 8 * EVERY_MS || undefined;
     await untilGiven(isLater, 'more', 60_000);
-    expect(await alertOf('redis')).toBeUndefined();
-    expect(await alertOf(HOSTS_SUBJECT)).toBeDefined();
+    expect(await readAlert('redis')).toBeUndefined();
+    expect(await readAlert(HOSTS_SUBJECT)).toBeDefined();
   }, 150_000);
 
   it('leaves a host that refuses the login to its own alert, which has the reason and the fix', async () => {
     for (const host of fleet.world.values()) host.isShellBroken = host.name === 'redis-02';
     await openWorker();
-    const alert = await untilGiven(() => alertOf(HOSTS_SUBJECT), 'the alert of the host', 60_000);
+    const alert = await untilGiven(() => readAlert(HOSTS_SUBJECT), 'the alert of the host', 60_000);
     expect(causeOfAlert(alert)).toMatchObject({
       headline: 'SSH login failed on redis-02',
       consequence: expect.stringContaining("the login shell ended first. Check root's login shell"),
     });
-    expect(await alertOf('redis')).toBeUndefined();
+    expect(await readAlert('redis')).toBeUndefined();
   });
 
   it('has no alert of its own when a host is unreachable: the host has one', async () => {
     await openWorker();
     await untilGiven(latest, 'the latest results');
     const reachable = await fleet.lines.get('redis-02')?.refuse();
-    const alert = await untilGiven(() => alertOf(HOSTS_SUBJECT), 'the alert of the host', 60_000);
+    const alert = await untilGiven(() => readAlert(HOSTS_SUBJECT), 'the alert of the host', 60_000);
     expect(Object.keys(alert.checks)).toEqual(['redis-02']);
-    expect(await alertOf('redis')).toBeUndefined();
+    expect(await readAlert('redis')).toBeUndefined();
     await reachable?.();
-    await untilGiven(async () => (await alertOf(HOSTS_SUBJECT)) === undefined || undefined, 'its end', 60_000);
+    await untilGiven(async () => (await readAlert(HOSTS_SUBJECT)) === undefined || undefined, 'its end', 60_000);
   }, 150_000);
 });

@@ -1,19 +1,19 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
-import { planOf as planOfCommand, type ModuleRequest } from '../../../src/commands/planning/plan.ts';
+import { planRequest as planOfCommand, type ModuleRequest } from '../../../src/commands/planning/plan.ts';
 import { planPower } from '../../../src/commands/planning/power.ts';
-import { hashOf } from '../../../src/core/hash.ts';
+import { hashJson } from '../../../src/core/hash.ts';
 import { loadInventory } from '../../../src/inventory/index.ts';
 import { HOSTS_SUBJECT, newSubject } from '../../../src/jobs/alerts/state.ts';
 import { type Engine, openBase, openEngine, type Base, type EngineOptions } from '../../../src/jobs/engine.ts';
 import { openLocks, type Locks } from '../../../src/jobs/locks/locks.ts';
-import { excusesOf, suppressionsOf, type Suppressions } from '../../../src/jobs/monitor/suppressions.ts';
+import { listExcusedHosts, readSuppressions, type Suppressions } from '../../../src/jobs/monitor/suppressions.ts';
 import type { EventBody } from '../../../src/jobs/run/events.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
 import { openLog } from '../../../src/jobs/store/run-log.ts';
 import type { Plan } from '../../../src/modules/contract/plan.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
-import { changeStep, OLGA, planOf } from '../../helpers/runs.ts';
+import { changeStep, OLGA, buildPlan } from '../../helpers/runs.ts';
 
 const GATE = { approvals: 0, risk: 'disruptive', expiresAfterSeconds: 3600 } as const;
 const inventory = loadInventory('inventory/servers.tsv');
@@ -45,7 +45,7 @@ describe('Suppressions', () => {
     const asked = {
       command: plan.title,
       plan,
-      planHash: hashOf(plan),
+      planHash: hashJson(plan),
       gate: GATE,
       person: OLGA,
       interaction: plan.title,
@@ -59,7 +59,7 @@ describe('Suppressions', () => {
   }
 
   const suppressions = (): Promise<Suppressions> =>
-    suppressionsOf({
+    readSuppressions({
       store: base.store,
       locks,
       inventory,
@@ -71,7 +71,7 @@ describe('Suppressions', () => {
     return { modules: [...modules.keys()].sort(), hosts: [...hosts].sort() };
   }
 
-  const deploy = planOf([changeStep('servers', ['redis-01'])]);
+  const deploy = buildPlan([changeStep('servers', ['redis-01'])]);
   const touched: EventBody[] = [
     { type: 'step.started', step: 'servers', attempt: 1 },
     { type: 'host.started', step: 'servers', host: 'redis-01', attempt: 1, work: 1 },
@@ -115,7 +115,7 @@ describe('Suppressions', () => {
 
   it('excuse every module during a reboot of its host, but only suppressed ones during other work', async () => {
     const excuses = async (module: string) =>
-      excusesOf(module, {
+      listExcusedHosts(module, {
         unreachable: ['redis-02'],
         suppressions: await suppressions(),
         hosts: newSubject(HOSTS_SUBJECT),

@@ -1,9 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { RefusedError } from '../../../src/core/errors.ts';
-import { hashOf } from '../../../src/core/hash.ts';
+import { hashJson } from '../../../src/core/hash.ts';
 import { type Engine, openEngine } from '../../../src/jobs/engine.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
-import { changeStep, OLGA, planOf } from '../../helpers/runs.ts';
+import { changeStep, OLGA, buildPlan } from '../../helpers/runs.ts';
 
 describe('reports that are refused', () => {
   let server: PrivateRedis;
@@ -21,11 +21,11 @@ describe('reports that are refused', () => {
   });
 
   it('are given up with one call to `gaveUp`, and only retried after a new event', async () => {
-    const plan = planOf([changeStep('servers', ['redis-01'])]);
+    const plan = buildPlan([changeStep('servers', ['redis-01'])]);
     const { state } = await engine.startRun({
       command: 'deploy redis',
       plan,
-      planHash: hashOf(plan),
+      planHash: hashJson(plan),
       person: OLGA,
       interaction: 'i',
       previewOnly: false,

@@ -1,20 +1,20 @@
 import { describe, expect, it } from '@jest/globals';
-import { CHANGE, Rehearsal } from '../../helpers/rehearsal.ts';
-import { changeStep, OLGA, planOf, requested } from '../../helpers/runs.ts';
+import { CHANGE, RunSimulator } from '../../helpers/run-simulator.ts';
+import { changeStep, OLGA, buildPlan, requested } from '../../helpers/runs.ts';
 
 const HOSTS = ['redis-01', 'redis-02'];
 
 /** A small drill: kills only the host in the preview, and always starts whatever is stopped. */
-function drill(): Rehearsal {
+function drill(): RunSimulator {
   const kill = changeStep('kill', HOSTS, { onlyChanged: true });
   const heal = changeStep('heal', HOSTS, { always: true });
-  return new Rehearsal(requested(planOf([kill, heal])));
+  return new RunSimulator(requested(buildPlan([kill, heal])));
 }
 
 const killsFirst = [{ ...CHANGE, step: 'kill', kind: 'kill', target: 'redis-server' }];
 
 /** Approved, locked, and the kill running on its one host. */
-function killing(): Rehearsal {
+function killing(): RunSimulator {
   const run = drill();
   run.preview(killsFirst);
   run.settle();
@@ -28,7 +28,7 @@ function killing(): Rehearsal {
   return run;
 }
 
-function heal(run: Rehearsal, outcome: 'ok' | 'unknown'): void {
+function heal(run: RunSimulator, outcome: 'ok' | 'unknown'): void {
   expect(run.settle()).toMatchObject({ do: 'work', step: 'heal', hosts: HOSTS });
   for (const host of HOSTS) run.start('heal', host);
   for (const host of HOSTS) run.finish('heal', host, host === 'redis-01' ? outcome : 'ok');

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { reduce } from '../../../src/jobs/run/reduce.ts';
-import { deploy, type Rehearsal } from '../../helpers/rehearsal.ts';
+import { deploy, type RunSimulator } from '../../helpers/run-simulator.ts';
 import { ANDRE, OLGA } from '../../helpers/runs.ts';
 
 interface Chance {
@@ -10,7 +10,7 @@ interface Chance {
 }
 
 /** Plays one turn of whoever acts next; notes every start as host and attempt. */
-function play(run: Rehearsal, { outcome, person }: Chance, started: string[]): void {
+function play(run: RunSimulator, { outcome, person }: Chance, started: string[]): void {
   if (person === 0) run.append({ type: 'cancel.requested', person: OLGA, interaction: 'i' });
   const next = run.settle();
   if (next.do === 'preview') run.preview();

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import type { EventBody } from '../../../src/jobs/run/events.ts';
-import { CHANGE, deploy, HOSTS, Rehearsal, START_MS } from '../../helpers/rehearsal.ts';
-import { ADA, ANDRE, changeStep, OLGA, planOf, requested } from '../../helpers/runs.ts';
+import { CHANGE, deploy, HOSTS, RunSimulator, START_MS } from '../../helpers/run-simulator.ts';
+import { ADA, ANDRE, changeStep, OLGA, buildPlan, requested } from '../../helpers/runs.ts';
 
 describe('preconditions', () => {
   it('takes a preview before anything else', () => {
@@ -52,7 +52,7 @@ describe('preconditions', () => {
   });
 
   it("never counts the requester's approval, nor one person's twice", () => {
-    const run = new Rehearsal(requested(planOf([changeStep('servers', HOSTS)]), { approvals: 2 }));
+    const run = new RunSimulator(requested(buildPlan([changeStep('servers', HOSTS)]), { approvals: 2 }));
     run.preview();
     run.settle();
     run.approve(OLGA);
@@ -102,7 +102,10 @@ describe('preconditions', () => {
   });
 
   it('ends after the preview of a plan-only run', () => {
-    const run = new Rehearsal({ ...requested(planOf([changeStep('servers', HOSTS)])), previewOnly: true } as EventBody);
+    const run = new RunSimulator({
+      ...requested(buildPlan([changeStep('servers', HOSTS)])),
+      previewOnly: true,
+    } as EventBody);
     run.preview();
     run.settle();
     expect(run.state.ending?.ending).toBe('ok');
@@ -143,8 +146,8 @@ describe('order of hosts', () => {
   });
 
   it('checks the gate before each host but the first', () => {
-    const run = new Rehearsal(
-      requested(planOf([changeStep('servers', HOSTS, { order: 'one-by-one', gateSeconds: 60 })])),
+    const run = new RunSimulator(
+      requested(buildPlan([changeStep('servers', HOSTS, { order: 'one-by-one', gateSeconds: 60 })])),
     );
     expect(run.clear()).toEqual({ do: 'baseline', step: 'servers' });
     run.append({ type: 'step.baseline', step: 'servers', passing: ['one-primary'] });
@@ -156,7 +159,7 @@ describe('order of hosts', () => {
 });
 
 describe('resume, cancel and abandon', () => {
-  function broken(): Rehearsal {
+  function broken(): RunSimulator {
     const run = deploy('one-by-one');
     run.clear();
     run.start('servers', 'redis-01');

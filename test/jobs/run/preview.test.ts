@@ -2,10 +2,10 @@ import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import type { Change } from '../../../src/jobs/run/events.ts';
 import {
-  fixOf,
+  joinFixes,
   hashPreview,
   nameHost,
-  reasonOf,
+  joinReasons,
   sortProblems,
   removedPackages,
   unapprovedChanges,
@@ -83,13 +83,13 @@ describe('previews', () => {
   it('name three reasons, each once, and the same fix once', () => {
     const hosts = ['db-01', 'db-02', 'db-03', 'db-04'];
     const problems = hosts.map((host) => ({ host, reason: `${host} is down.`, fix: 'Start it.' }));
-    expect(reasonOf([...problems, ...problems])).toBe('db-01 is down; db-02 is down; db-03 is down; 1 more.');
-    expect(reasonOf([])).toBe('');
-    expect(fixOf(problems)).toBe('Start it.');
-    expect(fixOf([...problems.slice(0, 1), { host: 'db-02', fix: 'Stop nginx.' }])).toBe(
+    expect(joinReasons([...problems, ...problems])).toBe('db-01 is down; db-02 is down; db-03 is down; 1 more.');
+    expect(joinReasons([])).toBe('');
+    expect(joinFixes(problems)).toBe('Start it.');
+    expect(joinFixes([...problems.slice(0, 1), { host: 'db-02', fix: 'Stop nginx.' }])).toBe(
       'db-01: Start it. db-02: Stop nginx.',
     );
-    expect(fixOf([])).toBe('');
+    expect(joinFixes([])).toBe('');
   });
 
   it('name the host in sentences that do not', () => {

@@ -1,11 +1,11 @@
 import { expect, it } from '@jest/globals';
-import { Rehearsal } from '../../helpers/rehearsal.ts';
-import { changeStep, planOf, requested } from '../../helpers/runs.ts';
+import { RunSimulator } from '../../helpers/run-simulator.ts';
+import { changeStep, buildPlan, requested } from '../../helpers/runs.ts';
 
 it('ends as refused when the first checks under the locks fail, also after the locks are released', () => {
-  const plan = planOf([changeStep('switch', ['redis-01'])]);
+  const plan = buildPlan([changeStep('switch', ['redis-01'])]);
   plan.steps.reverse();
-  const run = new Rehearsal(requested(plan));
+  const run = new RunSimulator(requested(plan));
   run.preview([{ host: 'redis-01', step: 'switch', kind: 'primary', target: 'redis', detail: 'handed over' }]);
   run.settle();
   run.approve();

@@ -8,7 +8,7 @@ import {
   worstAnswer,
 } from '../../../src/jobs/run/results.ts';
 import type { CheckResult } from '../../../src/modules/contract/checks.ts';
-import { changeStep, planOf } from '../../helpers/runs.ts';
+import { changeStep, buildPlan } from '../../helpers/runs.ts';
 import { hostState, runState, stepState } from '../../terminal/fixtures.ts';
 
 const check = (id: string, answer: CheckResult['answer'], text = ''): CheckResult => ({
@@ -40,10 +40,10 @@ describe('the results of a run', () => {
   });
 
   it('are as good as the worst answer among measurements and newest checks', () => {
-    const told = stepState('stop', { hosts: [hostState('a', { checks: [check('lost-writes', 'fail')] })] });
+    const reported = stepState('stop', { hosts: [hostState('a', { checks: [check('lost-writes', 'fail')] })] });
     const before = asked(check('one-primary', 'unknown'));
     expect(worstAnswer([before, asked(check('one-primary', 'pass'))])).toBe('pass');
-    expect(worstAnswer([before, told, asked(check('one-primary', 'warn'))])).toBe('fail');
+    expect(worstAnswer([before, reported, asked(check('one-primary', 'warn'))])).toBe('fail');
     expect(worstAnswer([])).toBe('pass');
   });
 });
@@ -78,7 +78,7 @@ describe('a plan with clean-up steps', () => {
 });
 
 describe('clean-up', () => {
-  const plan = planOf([changeStep('stop', ['redis-01']), changeStep('start', ['redis-01'], { always: true })]);
+  const plan = buildPlan([changeStep('stop', ['redis-01']), changeStep('start', ['redis-01'], { always: true })]);
   const cleanUpAfter = (stop: 'ok' | 'failed') => {
     const steps = [stepState('stop', { ...begun, status: stop }), stepState('start', begun), stepState('checks')];
     return compensated({ plan, steps }).map(({ id }) => id);

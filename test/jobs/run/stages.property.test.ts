@@ -2,8 +2,8 @@ import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import type { Change } from '../../../src/jobs/run/events.ts';
 import { reduce } from '../../../src/jobs/run/reduce.ts';
-import { stageOfStep, stagesOf } from '../../../src/modules/contract/plan.ts';
-import { Rehearsal } from '../../helpers/rehearsal.ts';
+import { stageOfStep, listStages } from '../../../src/modules/contract/plan.ts';
+import { RunSimulator } from '../../helpers/run-simulator.ts';
 import { ANDRE, OLGA, requested } from '../../helpers/runs.ts';
 import { PLAN } from '../../helpers/staged.ts';
 
@@ -17,7 +17,7 @@ interface Chance {
 const SCRIPTS = PLAN.steps.filter((step) => step.kind === 'script');
 
 /** What a preview shows of the steps that are not over. */
-function shown(run: Rehearsal, changing: number): Change[] {
+function shown(run: RunSimulator, changing: number): Change[] {
   return SCRIPTS.flatMap(({ id, work }) => work.map(({ host }) => ({ id, host })))
     .filter((_, index) => (changing >> index) % 2 === 1)
     .filter(({ id }) => run.state.steps.some((step) => step.id === id && step.status !== 'ok'))
@@ -25,15 +25,15 @@ function shown(run: Rehearsal, changing: number): Change[] {
 }
 
 /** Every step of the modules before this step's is over. */
-function isTurn(run: Rehearsal, step: string): boolean {
-  const stages = stagesOf(run.state.plan);
+function isTurn(run: RunSimulator, step: string): boolean {
+  const stages = listStages(run.state.plan);
   const at = stages.findIndex(({ steps }) => steps.includes(step));
   const before = stages.slice(0, at).flatMap(({ steps }) => steps);
   return run.state.steps.every(({ id, status }) => !before.includes(id) || status === 'ok');
 }
 
 /** Plays one turn of whoever acts next; notes every start as step, host and attempt. */
-function play(run: Rehearsal, { outcome, person, changing }: Chance, started: string[]): void {
+function play(run: RunSimulator, { outcome, person, changing }: Chance, started: string[]): void {
   if (person === 0) run.append({ type: 'cancel.requested', person: OLGA, interaction: 'i' });
   const next = run.settle();
   if (next.do === 'preview') run.preview(shown(run, changing));
@@ -68,7 +68,7 @@ describe('any sequence of events over several modules', () => {
   it('works on one module at a time, approved and under its own locks, and ends without locks', () => {
     fc.assert(
       fc.property(fc.array(chance, { maxLength: 120 }), (chances) => {
-        const run = new Rehearsal(requested(PLAN));
+        const run = new RunSimulator(requested(PLAN));
         const started: string[] = [];
         for (const one of chances) play(run, one, started);
         for (let turn = 0; turn < 120 && run.state.status !== 'ended'; turn += 1) {

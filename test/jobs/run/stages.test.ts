@@ -1,6 +1,6 @@
 import { beforeEach, describe, expect, it } from '@jest/globals';
 import type { Change } from '../../../src/jobs/run/events.ts';
-import { Rehearsal } from '../../helpers/rehearsal.ts';
+import { RunSimulator } from '../../helpers/run-simulator.ts';
 import { ANDRE, OLGA, requested } from '../../helpers/runs.ts';
 import { PLAN } from '../../helpers/staged.ts';
 
@@ -12,10 +12,10 @@ const PG = change('pg-servers', 'db-01');
 const REDIS = change('redis-servers', 'redis-01');
 
 describe('a run over several modules', () => {
-  let run: Rehearsal;
+  let run: RunSimulator;
 
   beforeEach(() => {
-    run = new Rehearsal(requested(PLAN));
+    run = new RunSimulator(requested(PLAN));
   });
 
   /** Up to the prompt. */
@@ -207,7 +207,7 @@ describe('a run over several modules', () => {
   });
 
   it('shows all changes in a plan-only run, and what would stop the real one', () => {
-    run = new Rehearsal({ ...requested(PLAN), previewOnly: true } as Parameters<Rehearsal['append']>[0]);
+    run = new RunSimulator({ ...requested(PLAN), previewOnly: true } as Parameters<RunSimulator['append']>[0]);
     run.settle();
     run.answerChecks('fail');
     expect(run.settle()).toEqual({ do: 'preview', locked: false });

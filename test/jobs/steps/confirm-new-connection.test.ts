@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/globals';
 import { createSite, type Site } from '../../../sandbox/demo/site.ts';
 import { startFleet, type Fleet } from '../../../sandbox/fleet/index.ts';
-import { hashPlan, planOf } from '../../../src/commands/planning/plan.ts';
+import { hashPlan, planRequest } from '../../../src/commands/planning/plan.ts';
 import { loadInventory, type Inventory } from '../../../src/inventory/index.ts';
 import { openEngine, type Closer, type Engine, type RunState } from '../../../src/jobs/index.ts';
 import { startWorker, type StartedWorker } from '../../../src/jobs/start-worker.ts';
@@ -76,7 +76,7 @@ describe('a step whose work must be confirmed over a new connection', () => {
   }
 
   async function deploy(): Promise<string> {
-    const plan = withRealHashes(planOf({ verb: 'deploy', module: 'base' }, { inventory, modules: [base] }).plan);
+    const plan = withRealHashes(planRequest({ verb: 'deploy', module: 'base' }, { inventory, modules: [base] }).plan);
     const { state } = await engine.startRun({
       command: 'deploy base',
       plan,
@@ -92,7 +92,7 @@ describe('a step whose work must be confirmed over a new connection', () => {
     return state.runId;
   }
 
-  const hostOf = (state: RunState, name: string) =>
+  const findHostState = (state: RunState, name: string) =>
     state.steps.flatMap(({ hosts }) => hosts).find(({ host }) => host === name);
 
   it('succeeds on a host only with the confirmation, and returns the results of both scripts', async () => {
@@ -100,8 +100,8 @@ describe('a step whose work must be confirmed over a new connection', () => {
     await startOne();
     const state = await reached(await deploy(), 'ended');
     expect(state.ending?.ending).toBe('ok');
-    for (const host of HOSTS) expect(hostOf(state, host)?.facts).toMatchObject({ access: 'confirmed' });
-    expect(hostOf(state, 'redis-01')?.changes.map(({ target }) => target)).toContain('ssh.service');
+    for (const host of HOSTS) expect(findHostState(state, host)?.facts).toMatchObject({ access: 'confirmed' });
+    expect(findHostState(state, 'redis-01')?.changes.map(({ target }) => target)).toContain('ssh.service');
   });
 
   it('fails on a host that reverted its changes, pauses the run, and resumes with that host only', async () => {
@@ -118,7 +118,7 @@ describe('a step whose work must be confirmed over a new connection', () => {
     await engine.resume({ runId, person: OLGA, via: 'slack', interaction: 'again' });
     const state = await reached(runId, 'ended');
     expect(state.ending?.ending).toBe('ok');
-    expect(HOSTS.map((host) => hostOf(state, host)?.attempt)).toEqual([1, 2, 1]);
+    expect(HOSTS.map((host) => findHostState(state, host)?.attempt)).toEqual([1, 2, 1]);
   });
 
   it('is confirmed by the next worker when the first one stops right after the work', async () => {
@@ -131,6 +131,6 @@ describe('a step whose work must be confirmed over a new connection', () => {
     await startOne();
     const state = await reached(runId, 'ended');
     expect(state.ending?.ending).toBe('ok');
-    expect(hostOf(state, 'app-01')).toMatchObject({ attempt: 1, facts: { access: 'confirmed' } });
+    expect(findHostState(state, 'app-01')).toMatchObject({ attempt: 1, facts: { access: 'confirmed' } });
   });
 });

@@ -91,14 +91,14 @@ describe('credentials', () => {
       { name: 'reader', credentials: given },
     ];
     await credentials.save('apps', apps, 'generated');
-    const missingOf = async () =>
+    const listMissing = async () =>
       (await credentials.survey(modules)).files.map(({ module, missing }) => [module, missing]);
-    expect(await missingOf()).toEqual([
+    expect(await listMissing()).toEqual([
       ['redis', ['SENTINEL_PASSWORD']],
       ['apps', []],
     ]);
     await credentials.save('redis', SPECS, 'generated');
-    expect(await missingOf()).toEqual([
+    expect(await listMissing()).toEqual([
       ['redis', []],
       ['apps', []],
     ]);

@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
-import { hashOf } from '../../../src/core/hash.ts';
+import { hashJson } from '../../../src/core/hash.ts';
 import { type Engine, openBase, openEngine, type Base, type EngineOptions } from '../../../src/jobs/engine.ts';
 import { openLocks, type Locks } from '../../../src/jobs/locks/locks.ts';
 import type { RunState } from '../../../src/jobs/run/state.ts';
@@ -7,11 +7,11 @@ import { previewForceUnlock, forceUnlockApproved } from '../../../src/jobs/steps
 import { workLocally } from '../../../src/jobs/steps/local-action.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
 import type { LogStore } from '../../../src/jobs/store/append.ts';
-import { keysOf } from '../../../src/jobs/store/keys.ts';
+import { createKeys } from '../../../src/jobs/store/keys.ts';
 import { openLog } from '../../../src/jobs/store/run-log.ts';
 import { type Plan, type ForceUnlockStep, BOT_ITSELF } from '../../../src/modules/contract/plan.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
-import { ANDRE, changeStep, OLGA, planOf } from '../../helpers/runs.ts';
+import { ANDRE, changeStep, OLGA, buildPlan } from '../../helpers/runs.ts';
 
 const STEP: ForceUnlockStep = {
   kind: 'force-unlock',
@@ -46,8 +46,8 @@ describe('a run whose lock is taken away', () => {
   });
 
   async function started(interaction: string, extra: Partial<Plan> = {}): Promise<string> {
-    const plan = planOf([changeStep('servers', ['redis-01'])], extra);
-    const asked = { command: 'deploy redis', plan, planHash: hashOf(plan), gate: GATE, person: OLGA, interaction };
+    const plan = buildPlan([changeStep('servers', ['redis-01'])], extra);
+    const asked = { command: 'deploy redis', plan, planHash: hashJson(plan), gate: GATE, person: OLGA, interaction };
     const { state } = await engine.startRun({
       ...asked,
       origin: { via: 'slack', channel: 'C1' },
@@ -78,7 +78,7 @@ describe('a run whose lock is taken away', () => {
 
   /** A Redis that fails on the first append to this log. */
   function failingOnce(runId: string): LogStore {
-    const log = keysOf(base.store.prefix).log(runId);
+    const log = createKeys(base.store.prefix).log(runId);
     let failures = 0;
     const redis = new Proxy(base.store.redis, {
       get(target, name) {

@@ -9,7 +9,7 @@ import { MODULES } from '../../../src/modules/index.ts';
 const inventory = loadInventory('inventory/servers.tsv');
 
 /** A module's steps at Hetzner. */
-const stepsOf = (name: string): HetznerStep[] => {
+const listSteps = (name: string): HetznerStep[] => {
   const module = MODULES.find((one) => one.name === name);
   const steps = module?.operations.deploy?.(inventory) ?? [];
   return steps.flatMap((step) => (step.kind === 'hetzner' ? [step] : []));
@@ -29,12 +29,12 @@ const preview = (step: HetznerStep | undefined, host: string) => {
 
 describe('work at Hetzner for a worker without a project', () => {
   it('is empty for the DNS records of MinIO, which are then managed elsewhere', async () => {
-    const [names] = stepsOf('minio');
+    const [names] = listSteps('minio');
     expect(await preview(names, 'keybuzz.io')).toMatchObject({ changes: [], problems: [], isUnreachable: false });
   });
 
   it('fails for a load balancer, and says what is missing', async () => {
-    const [balancers] = stepsOf('lb');
+    const [balancers] = listSteps('lb');
     const { problems } = await preview(balancers, 'lb-haproxy');
     expect(problems[0]?.reason).toContain('HCLOUD_TOKEN is not set');
   });

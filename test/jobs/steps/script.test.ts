@@ -10,7 +10,7 @@ import { openRedis } from '../../../src/jobs/store/redis.ts';
 import { nextEvent, openLog, type LogStore } from '../../../src/jobs/store/run-log.ts';
 import type { ScriptRequest } from '../../../src/ssh/connection/exec-script.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
-import { changeStep, OLGA, planOf, requested } from '../../helpers/runs.ts';
+import { changeStep, OLGA, buildPlan, requested } from '../../helpers/runs.ts';
 
 const RUN = 'lusab-babad';
 const text = 'main() {\n  :\n}\nmain "$@" </dev/null\n';
@@ -40,7 +40,7 @@ describe('work on a host', () => {
       clock: openSharedClock(redis),
       appended: () => undefined,
     };
-    const first = nextEvent(undefined, requested(planOf([step])), Date.now());
+    const first = nextEvent(undefined, requested(buildPlan([step])), Date.now());
     await tryAppend(store, RUN, [first], applyEvent(RUN, undefined, first));
     const [ours, theirs] = [openLog(store, RUN), openLog(store, RUN)];
     await ours.append(() => [

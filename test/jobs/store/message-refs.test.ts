@@ -21,8 +21,8 @@ describe('message refs', () => {
     await server.stop();
   });
 
-  const keyOf = (id: string) => `${prefix}:${id}`;
-  const open = () => openMessageRefs({ redis, replicated: false, keyOf, expiry: { seconds: KEPT_SECONDS } });
+  const toKey = (id: string) => `${prefix}:${id}`;
+  const open = () => openMessageRefs({ redis, replicated: false, toKey, expiry: { seconds: KEPT_SECONDS } });
 
   it('can be claimed by only one of the bots that saw the same value', async () => {
     const bots = Array.from({ length: 20 }, (_, bot) => ({ memory: open(), value: `posting:${bot}` }));
@@ -44,19 +44,19 @@ describe('message refs', () => {
     const memory = open();
     await memory.claim('c', 'root', { seen: '', value: 'posting:1' });
     await memory.save('d', { root: '1.2' });
-    for (const id of ['c', 'd']) expect(await redis.ttl(keyOf(id))).toBeGreaterThan(KEPT_SECONDS - 10);
+    for (const id of ['c', 'd']) expect(await redis.ttl(toKey(id))).toBeGreaterThan(KEPT_SECONDS - 10);
   });
 
   it('expire no sooner than what they are about, which may stay open forever', async () => {
     const about = (id: string) => `${prefix}:about:${id}`;
-    const memory = openMessageRefs({ redis, replicated: false, keyOf, expiry: { with: about } });
+    const memory = openMessageRefs({ redis, replicated: false, toKey, expiry: { with: about } });
     await redis.set(about('e'), 'open');
-    await redis.hset(keyOf('e'), { root: '1.2' });
-    await redis.expire(keyOf('e'), 5);
+    await redis.hset(toKey('e'), { root: '1.2' });
+    await redis.expire(toKey('e'), 5);
     await memory.save('e', { shown: 'x' });
-    expect(await redis.ttl(keyOf('e'))).toBe(-1);
+    expect(await redis.ttl(toKey('e'))).toBe(-1);
     await redis.expire(about('e'), KEPT_SECONDS);
     await memory.save('e', { shown: 'y' });
-    expect(await redis.ttl(keyOf('e'))).toBeGreaterThan(KEPT_SECONDS - 10);
+    expect(await redis.ttl(toKey('e'))).toBeGreaterThan(KEPT_SECONDS - 10);
   });
 });

@@ -4,10 +4,10 @@ import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import type { Redis } from 'ioredis';
 import { end, findRedisServer, freePort, spawnServing } from '../../../sandbox/redis.ts';
 import { parseRedisUrl } from '../../../src/config/redis-url.ts';
-import { sentenceOf } from '../../../src/core/errors.ts';
+import { explainError } from '../../../src/core/errors.ts';
 import { openQueues } from '../../../src/jobs/store/queues.ts';
 import {
-  answered,
+  withRedisErrors,
   isRedisUnreachable,
   openBlockingRedis,
   openRedis,
@@ -25,7 +25,7 @@ function connect(url: string, open = openRedis): Redis {
   return redis;
 }
 
-const outcomeOf = (command: Promise<unknown>) => answered(command).catch(sentenceOf);
+const settle = (command: Promise<unknown>) => withRedisErrors(command).catch(explainError);
 
 beforeEach(async () => {
   server = await startRedis();
@@ -50,10 +50,10 @@ describe('an error reply of Redis', () => {
     await admin.call(command, ...args);
     const queues = openQueues(parseRedisUrl(server.url), 'test');
     const outcomes = [
-      await outcomeOf(admin.set('a', 1)),
-      await outcomeOf(admin.eval("redis.call('SET', KEYS[1], 1)", 1, 'a')),
-      await outcomeOf(admin.multi().set('a', 1).exec()),
-      await outcomeOf(queues.persistInteraction({ key: 'a', userId: 'U1', teamId: 'T1', channel: '', text: 'help' })),
+      await settle(admin.set('a', 1)),
+      await settle(admin.eval("redis.call('SET', KEYS[1], 1)", 1, 'a')),
+      await settle(admin.multi().set('a', 1).exec()),
+      await settle(queues.persistInteraction({ key: 'a', userId: 'U1', teamId: 'T1', channel: '', text: 'help' })),
     ];
     await queues.close();
     expect(outcomes).toEqual(Array(4).fill(`KeyBuzz's Redis ${expected}`));
@@ -62,7 +62,7 @@ describe('an error reply of Redis', () => {
 
   it('is explained for a wrong or missing password', async () => {
     await admin.config('SET', 'requirepass', 'p@ss');
-    const ping = (login: string) => outcomeOf(connect(`redis://${login}127.0.0.1:${server.port}/1`).ping());
+    const ping = (login: string) => settle(connect(`redis://${login}127.0.0.1:${server.port}/1`).ping());
     for (const login of ['', ':wrong@', 'nobody:p@ss@']) {
       expect(await ping(login)).toBe("Wrong password for KeyBuzz's Redis. Correct REDIS_URL.");
     }
@@ -71,20 +71,20 @@ describe('an error reply of Redis', () => {
 
   it('is explained for a missing permission, but never denies an earlier write', async () => {
     await admin.acl('SETUSER', 'default', '-set', '-wait');
-    expect(await outcomeOf(admin.set('a', 1))).toContain('lacks a permission');
+    expect(await settle(admin.set('a', 1))).toContain('lacks a permission');
     await expect(requireReplicas(admin)).rejects.toMatchObject({ code: 'KEYBUZZ_REDIS_NOT_REPLICATED' });
   });
 
   it('is explained for states that pass', async () => {
-    const reply = (prefix: string) => outcomeOf(admin.eval(`return redis.error_reply('${prefix} because')`, 0));
+    const reply = (prefix: string) => settle(admin.eval(`return redis.error_reply('${prefix} because')`, 0));
     expect(await reply('MISCONF')).toContain("can't write to its disk. Nothing was saved.");
     expect(await reply('LOADING')).toContain('still loading its data. Nothing was saved.');
     expect(await reply('BUSY')).toContain('busy with a script. Nothing was saved.');
   });
 
   it('is otherwise quoted without arguments, and is not blamed on a host', async () => {
-    const error = await answered(admin.call('nothing', 'hunter2')).catch((thrown: unknown) => thrown);
-    expect(sentenceOf(error)).toMatch(/^KeyBuzz's Redis reported an error: ERR unknown command .nothing.\. Fix that/);
+    const error = await withRedisErrors(admin.call('nothing', 'hunter2')).catch((thrown: unknown) => thrown);
+    expect(explainError(error)).toMatch(/^KeyBuzz's Redis reported an error: ERR unknown command .nothing.\. Fix that/);
     expect(isRedisUnreachable(error)).toBe(true);
   });
 });
@@ -93,8 +93,8 @@ describe('a connection', () => {
   it('never falls back to database 0, not even after it reconnects', async () => {
     for (const open of [openRedis, openBlockingRedis]) {
       const redis = connect(`${server.url}/99`, open);
-      expect(await outcomeOf(redis.set('a', 1))).toBe('Redis has no database 99. Correct REDIS_URL.');
-      expect(await outcomeOf(redis.set('b', 1))).toBe('Redis has no database 99. Correct REDIS_URL.');
+      expect(await settle(redis.set('a', 1))).toBe('Redis has no database 99. Correct REDIS_URL.');
+      expect(await settle(redis.set('b', 1))).toBe('Redis has no database 99. Correct REDIS_URL.');
     }
     expect(await admin.dbsize()).toBe(0);
   });
@@ -106,7 +106,7 @@ describe('a connection', () => {
     const port = await freePort();
     writeFileSync(file, `bind 127.0.0.1\nport ${port}\n${setting}\nsentinel monitor main 127.0.0.1 ${server.port} 1\n`);
     const sentinel = await spawnServing(findRedisServer(), [file, '--sentinel'], '+monitor master');
-    const outcome = await outcomeOf(connect(`redis+sentinel://:p@ss@127.0.0.1:${port}/main`).ping());
+    const outcome = await settle(connect(`redis+sentinel://:p@ss@127.0.0.1:${port}/main`).ping());
     if (sentinel !== undefined) await end(sentinel, 'SIGKILL');
     expect(outcome).toBe('PONG');
   });

@@ -83,7 +83,7 @@ describe('connected replicas', () => {
     ['two', info(replica(0, 'online', 0), replica(1, 'online', 1)), 2],
     ['one in its initial sync', info(replica(0, 'send_bulk', 0), replica(1, 'online', 1)), 1],
     ['one that hangs', info(replica(0, 'online', 6), replica(1, 'online', 5)), 1],
-  ])('are counted from INFO replication: %s', (_, told, count) => {
-    expect(followersIn(told)).toBe(count);
+  ])('are counted from INFO replication: %s', (_, info, count) => {
+    expect(followersIn(info)).toBe(count);
   });
 });

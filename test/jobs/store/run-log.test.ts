@@ -1,15 +1,15 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
-import { hashOf } from '../../../src/core/hash.ts';
+import { hashJson } from '../../../src/core/hash.ts';
 import { applyEvent } from '../../../src/jobs/run/reduce.ts';
 import type { RunState } from '../../../src/jobs/run/state.ts';
 import { tryAppend } from '../../../src/jobs/store/append.ts';
-import { keysOf } from '../../../src/jobs/store/keys.ts';
+import { createKeys } from '../../../src/jobs/store/keys.ts';
 import { openSharedClock } from '../../../src/jobs/store/redis-clock.ts';
 import { openRedis } from '../../../src/jobs/store/redis.ts';
 import { cacheLogs, nextEvent, openLog, readEvents, type LogStore } from '../../../src/jobs/store/run-log.ts';
 import { firstBrokenEvent, readWritten, type WrittenEvent } from '../../../src/jobs/store/verify-chain.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
-import { ANDRE, changeStep, OLGA, planOf, requested } from '../../helpers/runs.ts';
+import { ANDRE, changeStep, OLGA, buildPlan, requested } from '../../helpers/runs.ts';
 
 const RUN = 'lusab-babad';
 
@@ -44,7 +44,7 @@ describe('the run log', () => {
       clock: openSharedClock(redis),
       appended: () => undefined,
     };
-    const event = nextEvent(undefined, requested(planOf([changeStep('servers', ['redis-01'])])), Date.now());
+    const event = nextEvent(undefined, requested(buildPlan([changeStep('servers', ['redis-01'])])), Date.now());
     expect(await tryAppend(store, RUN, [event], applyEvent(RUN, undefined, event))).toBe(true);
   });
 
@@ -118,10 +118,10 @@ describe('the run log', () => {
 
   it('continues from the log of a Redis that was restored from an older backup', async () => {
     const log = openLog(store, RUN);
-    const [first] = await store.redis.xrange(keysOf(store.prefix).log(RUN), '-', '+');
+    const [first] = await store.redis.xrange(createKeys(store.prefix).log(RUN), '-', '+');
     await log.append(() => ({ type: 'cancel.requested', person: OLGA, interaction: 'a' }));
-    await store.redis.del(keysOf(store.prefix).log(RUN));
-    await store.redis.xadd(keysOf(store.prefix).log(RUN), '1-0', ...(first?.[1] ?? []));
+    await store.redis.del(createKeys(store.prefix).log(RUN));
+    await store.redis.xadd(createKeys(store.prefix).log(RUN), '1-0', ...(first?.[1] ?? []));
     expect((await log.refresh()).cancel).toBeUndefined();
     const state = await log.append(() => ({ type: 'cancel.requested', person: ANDRE, interaction: 'b' }));
     expect(state).toMatchObject({ seq: 2, cancel: { person: ANDRE } });
@@ -146,11 +146,11 @@ describe('the run log', () => {
     // The request from beforeEach is still unreported, so the reporter was already woken.
     await log.append(cancel);
     expect(enqueued).toEqual([]);
-    await store.redis.hdel(keysOf(store.prefix).outbox, RUN);
+    await store.redis.hdel(createKeys(store.prefix).outbox, RUN);
     await log.append(cancel);
     await log.append(cancel);
     expect(enqueued).toEqual([RUN]);
-    expect(await store.redis.hget(keysOf(store.prefix).outbox, RUN)).toBe('4');
+    expect(await store.redis.hget(createKeys(store.prefix).outbox, RUN)).toBe('4');
   });
 
   it('notices a changed, a missing and a swapped event', async () => {
@@ -173,7 +173,7 @@ describe('the run log', () => {
     if (first === undefined || second === undefined || third === undefined) throw new Error('three events expected');
     const rehashed = (event: WrittenEvent): WrittenEvent => {
       const open = Object.fromEntries(Object.entries(event).filter(([name]) => name !== 'hash'));
-      return { ...open, hash: hashOf(open) };
+      return { ...open, hash: hashJson(open) };
     };
     expect(firstBrokenEvent([first, rehashed({ ...second, at: '2000-01-01T00:00:00.000Z' }), third])).toBe(3);
     expect(firstBrokenEvent([first, rehashed({ ...third, previous: first.hash })])).toBe(2);

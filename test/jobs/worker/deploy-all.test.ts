@@ -5,7 +5,7 @@ import type { RunState } from '../../../src/jobs/index.ts';
 import { createBase } from '../../../src/modules/base/index.ts';
 import { createInventory } from '../../../src/modules/inventory/index.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
-import { checklistOf } from '../../../src/presenters/run/checklist.ts';
+import { buildChecklist } from '../../../src/presenters/run/checklist.ts';
 import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { OLGA } from '../../helpers/runs.ts';
 import { openWorkerBench, type WorkerBench } from '../../helpers/worker-bench.ts';
@@ -179,12 +179,12 @@ describe('deploy all and validate, on a real Redis and simulated hosts', () => {
     const { seq } = await bench.reached(moved, 0, 'waiting-approval');
     await bench.approve(moved);
     expect((await bench.reached(moved, seq, 'ended', 'paused')).ending?.ending).toBe('ok');
-    const lineOf = async (section: string, title: string) => {
+    const readLine = async (section: string, title: string) => {
       const state = await bench.reached(await bench.start({ verb: 'validate', module: '' }), 0, 'ended', 'paused');
-      const checklist = checklistOf(state);
+      const checklist = buildChecklist(state);
       return { checklist, line: checklist?.lines.find((one) => one.section === section && one.title === title) };
     };
-    const { checklist, line } = await lineOf('Failovers tested', 'Redis');
+    const { checklist, line } = await readLine('Failovers tested', 'Redis');
     expect(line).toMatchObject({
       answer: 'pass',
       evidence: expect.stringMatching(new RegExp(`failover today: outage [\\d.]+s \\(run ${moved}\\)`)) as unknown,
@@ -197,7 +197,7 @@ describe('deploy all and validate, on a real Redis and simulated hosts', () => {
     expect([checklist?.isComplete, checklist?.blocking]).toEqual([false, []]);
     await chmod(join(bench.credentialsDirectory, 'redis.env'), 0o644);
     hostNamed('redis-02').deployed.delete(BASE);
-    const broken = await lineOf('Base', 'Credentials');
+    const broken = await readLine('Base', 'Credentials');
     expect(broken.line).toMatchObject({ answer: 'fail', evidence: expect.stringContaining('redis.env') as unknown });
     // The worker refuses credentials that others may read, so it can no longer check redis.
     expect(broken.checklist?.blocking).toMatchObject([

@@ -12,10 +12,10 @@ import { openCredentials } from '../../../src/jobs/steps/credentials.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
 import { takePreview } from '../../../src/jobs/worker/preview.ts';
 import { createSshPool, type SshPool } from '../../../src/ssh/index.ts';
-import { knownHostsOf } from '../../../src/ssh/known-hosts/read.ts';
+import { indexKnownHosts } from '../../../src/ssh/known-hosts/read.ts';
 import { assembleChaos, chaos, planOfChaos } from '../../chaos/hosts/module.ts';
 import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
-import { logOf, requested } from '../../helpers/runs.ts';
+import { buildLog, requested } from '../../helpers/runs.ts';
 import { startTestServer, type TestServer } from '../../ssh/test-server.ts';
 
 describe('a worker that loses its lease while it waits for hosts', () => {
@@ -37,7 +37,7 @@ describe('a worker that loses its lease while it waits for hosts', () => {
     host = await startTestServer(() => asked());
     base = baseOn(redis);
     const entries = host.knownHosts.entries.map((entry) => ({ ...entry, names: ['redis-01'] }));
-    pool = createSshPool({ keyFile: host.keyFile, knownHosts: () => knownHostsOf(entries) });
+    pool = createSshPool({ keyFile: host.keyFile, knownHosts: () => indexKnownHosts(entries) });
   });
 
   afterAll(async () => {
@@ -80,7 +80,7 @@ describe('a worker that loses its lease while it waits for hosts', () => {
 
   function planned(): RunState {
     const plan = planOfChaos('t', 'chaos', { shape: 'rolling', pieces: { spread: 1, roll: 1, stop: 1 } });
-    const state = reduce('lusab-babad', logOf([requested({ ...plan, module: 'chaos' })], Date.now()));
+    const state = reduce('lusab-babad', buildLog([requested({ ...plan, module: 'chaos' })], Date.now()));
     if (state === undefined) throw new Error('no state');
     return state;
   }

@@ -8,14 +8,14 @@ import { doLocally } from '../../../src/jobs/steps/local-action.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
 import { tryAppend } from '../../../src/jobs/store/append.ts';
 import { openSharedClock } from '../../../src/jobs/store/redis-clock.ts';
-import { answered, openRedis } from '../../../src/jobs/store/redis.ts';
+import { withRedisErrors, openRedis } from '../../../src/jobs/store/redis.ts';
 import { openLog, type LogStore } from '../../../src/jobs/store/run-log.ts';
 import { advance } from '../../../src/jobs/worker/advance.ts';
 import type { HetznerStep } from '../../../src/modules/contract/plan.ts';
 import { chaos } from '../../chaos/hosts/module.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
-import { Rehearsal } from '../../helpers/rehearsal.ts';
-import { changeStep, planOf, requested } from '../../helpers/runs.ts';
+import { RunSimulator } from '../../helpers/run-simulator.ts';
+import { changeStep, buildPlan, requested } from '../../helpers/runs.ts';
 
 const RUN = 'lusab-babad';
 const SILENT = { code: 'KEYBUZZ_REDIS_UNAVAILABLE' };
@@ -45,21 +45,21 @@ describe('a worker', () => {
     await server.stop();
   });
 
-  const unanswered = () => answered(away.ping()).then(() => []);
+  const unanswered = () => withRedisErrors(away.ping()).then(() => []);
 
-  function storeOf(): LogStore {
+  function createStore(): LogStore {
     const clock = openSharedClock(redis);
     return { redis, prefix: freshPrefix(), replicated: false, clock, appended: () => undefined };
   }
 
-  /** Writes the events of a rehearsed run to a log. */
-  async function written(run: Rehearsal): Promise<LogStore> {
-    const store = storeOf();
+  /** Writes the events of a simulated run to a log. */
+  async function written(run: RunSimulator): Promise<LogStore> {
+    const store = createStore();
     await tryAppend(store, RUN, run.events, run.state);
     return store;
   }
 
-  const deploy = () => new Rehearsal(requested(planOf([changeStep('servers', ['redis-01'])])));
+  const deploy = () => new RunSimulator(requested(buildPlan([changeStep('servers', ['redis-01'])])));
 
   it('logs no result of a local action when Redis does not answer, so that it is repeated', async () => {
     const run = deploy();
@@ -80,7 +80,7 @@ describe('a worker', () => {
   });
 
   it('stores no results of a module when Redis does not answer the monitor', async () => {
-    const store = storeOf();
+    const store = createStore();
     const context = { store, worker: 'w', modules: [chaos], locks: { list: unanswered } } as unknown as WorkerContext;
     const asking = askOnce(context, {} as never, { module: chaos.name, everyMs: 1 }, signal);
     await expect(asking).rejects.toMatchObject(SILENT);
@@ -88,7 +88,7 @@ describe('a worker', () => {
   });
 
   it('ends a run that only reads after a defect: there is nothing to resume, and people wait for its answer', async () => {
-    const store = await written(new Rehearsal(requested(planOf([], { title: 'status redis', verb: 'status' }))));
+    const store = await written(new RunSimulator(requested(buildPlan([], { title: 'status redis', verb: 'status' }))));
     const context = { store, modules: [], warn: () => undefined } as unknown as WorkerContext;
     await advance(context, RUN, signal);
     const reason = "The worker doesn't know the module redis.";

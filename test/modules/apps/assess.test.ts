@@ -1,18 +1,18 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { inventoryOf as bareInventory, MASTERS } from '../k3s/cluster.ts';
+import { buildInventory as bareInventory, MASTERS } from '../k3s/cluster.ts';
 import {
   deploymentFact,
   everywhere,
   healthy,
   notPassing,
   podFact,
-  resultsOf,
+  assessAnswers,
   withFaults,
   withSilence,
 } from './cluster.ts';
 
-const ALL = resultsOf(healthy()).map(({ check }) => check);
+const ALL = assessAnswers(healthy()).map(({ check }) => check);
 
 /** Each fault, reported by all masters, and exactly the checks that must notice it. */
 const FAULTS: [title: string, facts: Record<string, string>, noticed: string[]][] = [
@@ -50,7 +50,7 @@ describe('assessing the applications', () => {
   it('notices what a single master reports, and shows only once what all of them report', () => {
     const waiting = podFact({ reason: 'CrashLoopBackOff' });
     expect(notPassing(withFaults(['k8s-master-02', waiting]))).toEqual(['pods: fail']);
-    const text = resultsOf(everywhere(waiting)).find(({ check }) => check === 'pods')?.text;
+    const text = assessAnswers(everywhere(waiting)).find(({ check }) => check === 'pods')?.text;
     expect(text).toBe('platform-api-0 is not running: CrashLoopBackOff');
   });
 
@@ -59,7 +59,7 @@ describe('assessing the applications', () => {
     [{ ready: '3' }, 'platform still has pods of an old revision'],
   ])('says how far a rollout is: %j', (own, text) => {
     const answers = everywhere(deploymentFact('platform', { whole: 'no', ...own }));
-    expect(resultsOf(answers)[0]).toMatchObject({ check: 'rollouts', value: '1/2', text });
+    expect(assessAnswers(answers)[0]).toMatchObject({ check: 'rollouts', value: '1/2', text });
   });
 
   it('warns when platform.yaml does not pin the images', () => {
@@ -88,7 +88,7 @@ describe('assessing the applications', () => {
   it('accepts any text as a fact, and passes none that it can not parse', () => {
     fc.assert(
       fc.property(fc.string(), (text) => {
-        const results = resultsOf(
+        const results = assessAnswers(
           withFaults(['k8s-master-01', { 'deployment.platform': text, 'endpoints.platform': text }]),
         );
         for (const check of ['rollouts', 'endpoints']) {

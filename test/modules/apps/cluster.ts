@@ -4,12 +4,12 @@ import { SECRET_KEYS } from '../../../src/modules/apps/constants.ts';
 import { backEnds } from '../../../src/modules/apps/manifests.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { faultyAnswers, silentAnswers, type Fault } from '../answers.ts';
-import { inventoryOf as clusterInventory, MASTERS, WORKERS } from '../k3s/cluster.ts';
+import { buildInventory as clusterInventory, MASTERS, WORKERS } from '../k3s/cluster.ts';
 
 const DIGEST = 'b'.repeat(64);
 
 /** The inventory of a K3s cluster whose platform.yaml pins the applications' images. */
-export function inventoryOf(): Inventory {
+export function buildInventory(): Inventory {
   const apps = DEFAULT_PLATFORM.apps.map((app) => ({ ...app, image: imageText(app.name) }));
   return { ...clusterInventory(), platform: { ...DEFAULT_PLATFORM, apps } };
 }
@@ -70,13 +70,13 @@ export function withSilence(...hosts: string[]): HostAnswer[] {
   return silentAnswers(healthy(), hosts);
 }
 
-export function resultsOf(answers: HostAnswer[], inventory = inventoryOf()): CheckResult[] {
+export function assessAnswers(answers: HostAnswer[], inventory = buildInventory()): CheckResult[] {
   return createApps([]).assess(inventory, answers);
 }
 
 /** What does not pass, as `check: answer`, in the order of the checks. */
-export function notPassing(answers: HostAnswer[], inventory = inventoryOf()): string[] {
-  return resultsOf(answers, inventory)
+export function notPassing(answers: HostAnswer[], inventory = buildInventory()): string[] {
+  return assessAnswers(answers, inventory)
     .filter((result) => result.answer !== 'pass')
     .map((result) => `${result.check}: ${result.answer}`);
 }

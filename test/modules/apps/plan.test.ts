@@ -2,15 +2,15 @@ import { describe, expect, it } from '@jest/globals';
 import { parsePlatform } from '../../../src/inventory/index.ts';
 import { NAMESPACE } from '../../../src/modules/apps/constants.ts';
 import { createApps } from '../../../src/modules/apps/index.ts';
-import { manifestsOf } from '../../../src/modules/apps/manifests.ts';
+import { buildManifests } from '../../../src/modules/apps/manifests.ts';
 import type { ScriptStep } from '../../../src/modules/contract/plan.ts';
 import { listSecrets } from '../../../src/modules/contract/secrets.ts';
 import { assembleScript, findModule, MODULES } from '../../../src/modules/index.ts';
 import { planSteps } from '../operations.ts';
-import { healthy, imageText, inventoryOf, notPassing, resultsOf } from './cluster.ts';
+import { healthy, imageText, buildInventory, notPassing, assessAnswers } from './cluster.ts';
 
 const apps = createApps([]);
-const plan = (verb: string, inventory = inventoryOf()): ScriptStep[] =>
+const plan = (verb: string, inventory = buildInventory()): ScriptStep[] =>
   planSteps(apps, verb, inventory).flatMap((step) => (step.kind === 'script' ? [step] : []));
 
 interface ManifestObject {
@@ -19,7 +19,9 @@ interface ManifestObject {
   spec?: Record<string, unknown>;
 }
 
-const objects = manifestsOf(inventoryOf().platform).flatMap(({ objects: own }) => own as unknown as ManifestObject[]);
+const objects = buildManifests(buildInventory().platform).flatMap(
+  ({ objects: own }) => own as unknown as ManifestObject[],
+);
 
 describe('the plan of apps', () => {
   it('is refused until every other module is valid', () => {
@@ -32,7 +34,7 @@ describe('the plan of apps', () => {
     expect(
       verbs.flatMap((verb) => plan(verb).flatMap(({ script }) => listSecrets(assembleScript(script).text))),
     ).toEqual([]);
-    expect(JSON.stringify(manifestsOf(inventoryOf().platform))).not.toContain('"Secret"');
+    expect(JSON.stringify(buildManifests(buildInventory().platform))).not.toContain('"Secret"');
   });
 
   it('uncordons the worker even if the drill fails', () => {
@@ -45,7 +47,7 @@ describe('the plan of apps', () => {
 
 describe('the manifests of the applications', () => {
   it('connect host name, Service and pods by matching names and labels', () => {
-    for (const { name, host, port } of inventoryOf().platform.apps) {
+    for (const { name, host, port } of buildInventory().platform.apps) {
       const find = (kind: string): ManifestObject | undefined =>
         objects.find((one) => one.kind === kind && one.metadata.name === name);
       const labels = { 'app.kubernetes.io/name': name };
@@ -78,7 +80,7 @@ apps:
   blog: { image: '${imageText('blog')}', port: 2368, replicas: 1, host: www.example.com }
   wiki: { image: 'registry.test/wiki:latest', port: 8000 }`;
   const platform = parsePlatform(yaml, 'platform.yaml');
-  const inventory = { ...inventoryOf(), platform };
+  const inventory = { ...buildInventory(), platform };
 
   it('are deployed with its addresses and names', () => {
     const inputs = plan('deploy', inventory)[0]?.work[0]?.inputs;
@@ -91,14 +93,14 @@ apps:
       SHARED_MANIFEST: expect.stringMatching(/"10\.9\.0\.10".*"10\.9\.0\.20".*s3\.example\.org:9000/),
     });
     expect(inputs?.SHARED_MANIFEST).not.toContain('10.0.');
-    expect(manifestsOf(platform)[0]?.objects[0]?.spec).toMatchObject({
+    expect(buildManifests(platform)[0]?.objects[0]?.spec).toMatchObject({
       replicas: 3,
       template: { spec: { containers: [{ readinessProbe: { httpGet: { path: '/up', port: 9000 } } }] } },
     });
   });
 
   it("don't block a drain with a single pod", () => {
-    const budgets = manifestsOf(platform)
+    const budgets = buildManifests(platform)
       .flatMap(({ objects: own }) => own)
       .filter(({ kind }) => kind === 'PodDisruptionBudget');
     expect(budgets.map(({ spec }) => spec)).toMatchObject([
@@ -110,7 +112,7 @@ apps:
 
   it('are checked through its load balancers, and an image without a digest is not pinned', () => {
     expect(notPassing(healthy(platform), inventory)).toEqual(['images: warn']);
-    expect(resultsOf(healthy(platform), inventory).map(({ text }) => text)).toEqual(
+    expect(assessAnswers(healthy(platform), inventory).map(({ text }) => text)).toEqual(
       expect.arrayContaining(['apps.wiki.image in platform.yaml is not pinned', 'All apps respond through edge']),
     );
   });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
-import { functionsOf, runShell } from '../shell.ts';
-import { everywhere, resultsOf } from './cluster.ts';
+import { loadFunctions, runShell } from '../shell.ts';
+import { everywhere, assessAnswers } from './cluster.ts';
 
 const needs = ['lib.sh', 'perl.sh', 'json.sh', 'kubectl.sh', 'k3s/k3s.sh', 'apps/workloads.sh', 'apps/rollout.sh'];
 
@@ -9,7 +9,7 @@ const ROLLING = { ...COMPLETE, replicas: 3, updatedReplicas: 1 };
 
 const revision = (number: string) => ({ annotations: { 'deployment.kubernetes.io/revision': number } });
 
-function podOf(name: string, status: object, replicaSet = 'new', metadata: object = {}) {
+function buildPod(name: string, status: object, replicaSet = 'new', metadata: object = {}) {
   return { metadata: { name, ownerReferences: [{ uid: replicaSet }], ...metadata }, spec: { nodeName: 'one' }, status };
 }
 
@@ -36,19 +36,19 @@ function runWith(status: object, pods: object[], body: string) {
     */replicasets*) echo '${JSON.stringify({ items: replicaSets })}' ;;
     *) echo '${JSON.stringify({ items: pods })}' ;;
   esac; }`;
-  return runShell(`${functionsOf('apps/status-apps.sh')}\n${api}\n${body}`, { needs, inputs: { ADDRESS: '' } });
+  return runShell(`${loadFunctions('apps/status-apps.sh')}\n${api}\n${body}`, { needs, inputs: { ADDRESS: '' } });
 }
 
 describe('the check of pods', () => {
-  async function checkOf(pods: object[]) {
+  async function assessPods(pods: object[]) {
     const { facts } = await runWith(COMPLETE, pods, 'report_app platform');
     expect(facts['pods.platform']?.length).toBeLessThan(4096);
-    return resultsOf(everywhere(facts)).find(({ check }) => check === 'pods');
+    return assessAnswers(everywhere(facts)).find(({ check }) => check === 'pods');
   }
 
   it('names the one pod of 175 that crashes, and no other', async () => {
-    const others = Array.from({ length: 174 }, (_, at) => podOf(`platform-7d9c5b6f4d-${at}`, unreadyFor(10)));
-    const check = await checkOf([...others, podOf('platform-last', waiting('CrashLoopBackOff', 4))]);
+    const others = Array.from({ length: 174 }, (_, at) => buildPod(`platform-7d9c5b6f4d-${at}`, unreadyFor(10)));
+    const check = await assessPods([...others, buildPod('platform-last', waiting('CrashLoopBackOff', 4))]);
     expect(check).toMatchObject({ answer: 'fail', text: 'platform-last is not running: CrashLoopBackOff' });
   });
 
@@ -57,17 +57,17 @@ describe('the check of pods', () => {
     ['has just crashed again', { containerStatuses: [{ restartCount: 3, state: { terminated: {} } }] }, 'Error'],
     ['finds no node', UNSCHEDULABLE, 'Unschedulable'],
   ])('fails for a pod that %s', async (_, status, text) => {
-    expect(await checkOf([podOf('one', status)])).toMatchObject({
+    expect(await assessPods([buildPod('one', status)])).toMatchObject({
       answer: 'fail',
       text: expect.stringContaining(text),
     });
   });
 
   it('passes pods that are starting, stopping or were evicted', async () => {
-    const check = await checkOf([
-      podOf('starting', { ...unreadyFor(10), ...waiting('ContainerCreating') }),
-      podOf('stopping', unreadyFor(400), 'old', { deletionTimestamp: 'now' }),
-      podOf('evicted', { ...unreadyFor(400), phase: 'Failed' }),
+    const check = await assessPods([
+      buildPod('starting', { ...unreadyFor(10), ...waiting('ContainerCreating') }),
+      buildPod('stopping', unreadyFor(400), 'old', { deletionTimestamp: 'now' }),
+      buildPod('evicted', { ...unreadyFor(400), phase: 'Failed' }),
     ]);
     expect(check?.answer).toBe('pass');
   });
@@ -83,17 +83,17 @@ describe('the log of a failed rollout', () => {
 });
 
 describe('the state of a rollout', () => {
-  const leaving = podOf('old', READY, 'old', { deletionTimestamp: 'now' });
+  const leaving = buildPod('old', READY, 'old', { deletionTimestamp: 'now' });
   const restarted = { ...READY, containerStatuses: [{ restartCount: 1 }] };
 
   it.each<[string, string, object, object[]]>([
     ['whole', 'when all pods are new and available', COMPLETE, []],
     ['waiting', 'until the controller has seen the change', { ...COMPLETE, observedGeneration: 2 }, []],
     ['waiting', 'while a pod has not been ready for long', { ...COMPLETE, availableReplicas: 1 }, []],
-    ['waiting', 'while only an old pod crashes', ROLLING, [podOf('old', waiting('CrashLoopBackOff', 9), 'old')]],
-    ['waiting', 'while a stopping pod takes up the room', ROLLING, [leaving, podOf('new', UNSCHEDULABLE)]],
-    ['stuck', 'when a new pod finds no node', ROLLING, [podOf('new', UNSCHEDULABLE)]],
-    ['crashed', 'when a pod that was ready has restarted meanwhile', ROLLING, [podOf('was-ready', restarted)]],
+    ['waiting', 'while only an old pod crashes', ROLLING, [buildPod('old', waiting('CrashLoopBackOff', 9), 'old')]],
+    ['waiting', 'while a stopping pod takes up the room', ROLLING, [leaving, buildPod('new', UNSCHEDULABLE)]],
+    ['stuck', 'when a new pod finds no node', ROLLING, [buildPod('new', UNSCHEDULABLE)]],
+    ['crashed', 'when a pod that was ready has restarted meanwhile', ROLLING, [buildPod('was-ready', restarted)]],
   ])('is %s %s', async (state, _, status, pods) => {
     const { output } = await runWith(status, pods, 'ask_app platform "$ROLLOUT_STATE" was-ready=0');
     expect(output.split('\n')[0]).toBe(state);

@@ -2,10 +2,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
-import { functionsOf, runShell } from '../shell.ts';
+import { loadFunctions, runShell } from '../shell.ts';
 
 /** The functions of the drill, without its last line: `main` is called by the test. */
-const FUNCTIONS = functionsOf('apps/drill-apps.sh');
+const FUNCTIONS = loadFunctions('apps/drill-apps.sh');
 
 describe('the shell of apps', () => {
   let directory: string;
@@ -19,7 +19,7 @@ describe('the shell of apps', () => {
   });
 
   /** What a drill reports for these answers by application, each `<seconds> <status>`. */
-  async function outageOf(answers: Record<string, string[]>) {
+  async function reportOutage(answers: Record<string, string[]>) {
     for (const [app, lines] of Object.entries(answers)) writeFileSync(join(directory, app), `${lines.join('\n')}\n`);
     const { exitCode, facts, lines } = await runShell(`${FUNCTIONS}\nSCRATCH_DIRECTORY=${directory}; report_outage 5`);
     const check = lines.find((line) => line.kind === 'check');
@@ -29,12 +29,15 @@ describe('the shell of apps', () => {
   it('reports the longest time without an answer 200, of all applications', async () => {
     const api = ['100.0 200', '100.2 503', '103.5 200', '103.6 200'];
     const platform = ['100.0 200', '110.0 none', '112.5 200'];
-    expect(await outageOf({ api, platform: api })).toEqual({ exitCode: 0, seconds: '3.50', answer: 'pass' });
-    expect(await outageOf({ api, platform })).toEqual({ exitCode: 0, seconds: '12.50', answer: 'warn' });
+    expect(await reportOutage({ api, platform: api })).toEqual({ exitCode: 0, seconds: '3.50', answer: 'pass' });
+    expect(await reportOutage({ api, platform })).toEqual({ exitCode: 0, seconds: '12.50', answer: 'warn' });
   });
 
   it('fails when the last answers were not 200, and when none was', async () => {
-    expect(await outageOf({ api: ['100.0 200', '170.0 none'] })).toMatchObject({ seconds: '70.00', answer: 'fail' });
-    expect(await outageOf({ api: ['100.0 none'] })).toMatchObject({ seconds: '9999', answer: 'fail' });
+    expect(await reportOutage({ api: ['100.0 200', '170.0 none'] })).toMatchObject({
+      seconds: '70.00',
+      answer: 'fail',
+    });
+    expect(await reportOutage({ api: ['100.0 none'] })).toMatchObject({ seconds: '9999', answer: 'fail' });
   });
 });

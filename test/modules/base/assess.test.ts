@@ -53,10 +53,10 @@ describe('assessing the base of 52 hosts', () => {
 
   it('stays short when many hosts have the same fault', () => {
     const all = answersWith().map(({ host }) => [host, { firewall: 'off' }] as const);
-    const textOf = (faulty: typeof all) =>
+    const describeFaults = (faulty: typeof all) =>
       assess(answersWith(Object.fromEntries(faulty))).find(({ check }) => check === 'firewall')?.text;
-    expect(textOf(all)).toBe('The firewall is off (all 52 hosts)');
-    expect(textOf(all.slice(0, -1))).toBe(
+    expect(describeFaults(all)).toBe('The firewall is off (all 52 hosts)');
+    expect(describeFaults(all.slice(0, -1))).toBe(
       'The firewall is off (haproxy-01, haproxy-02, k8s-master-01, k8s-master-02, k8s-master-03 and 46 more)',
     );
   });

@@ -3,10 +3,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { describeWith } from '../../helpers/tools.ts';
-import { functionsOf, runShell, type Ran } from '../shell.ts';
+import { loadFunctions, runShell, type Ran } from '../shell.ts';
 
 /** The status script's own functions, without running it. */
-const STATUS = functionsOf('base/status-host.sh');
+const STATUS = loadFunctions('base/status-host.sh');
 
 const NEEDS = [
   'lib.sh',

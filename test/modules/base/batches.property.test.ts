@@ -2,13 +2,13 @@ import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { loadInventory, select, type Inventory } from '../../../src/inventory/index.ts';
-import { BATCH_HOSTS_MAX, batchesOf } from '../../../src/modules/base/batches.ts';
+import { BATCH_HOSTS_MAX, splitIntoBatches } from '../../../src/modules/base/batches.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 
 const inventory = loadInventory(join(import.meta.dirname, '../../../inventory/servers.tsv'));
 
 const roles = MODULES.flatMap((module) => Object.values(module.roles ?? {}));
-const inBatches = (fleet: Inventory) => batchesOf(fleet, roles);
+const inBatches = (fleet: Inventory) => splitIntoBatches(fleet, roles);
 
 /** Any part of the fleet, in any order. */
 const anyFleet = fc

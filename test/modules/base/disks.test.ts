@@ -1,11 +1,11 @@
 import { describe, expect, it } from '@jest/globals';
-import { functionsOf, runShell } from '../shell.ts';
+import { loadFunctions, runShell } from '../shell.ts';
 
 /** Runs functions of the status script with this text in /etc/fstab. */
 function run(fstab: string, body: string) {
   const host = 'IN_CONTAINER=yes; scratch_directory; FSTAB=$SCRATCH_DIRECTORY/fstab; printf %s "$1" >"$FSTAB"';
   const needs = ['lib.sh', 'system.sh', 'preflight.sh', 'base/host.sh', 'base/docker.sh'];
-  return runShell(`${functionsOf('base/status-host.sh')}\n${host}\n${body}`, { mode: 'read', needs, args: [fstab] });
+  return runShell(`${loadFunctions('base/status-host.sh')}\n${host}\n${body}`, { mode: 'read', needs, args: [fstab] });
 }
 
 /** The facts about a host with its root at 20% and one more file system, which is full. */

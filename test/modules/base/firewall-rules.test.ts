@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { findHost, loadInventory } from '../../../src/inventory/index.ts';
-import { firewallRulesOf } from '../../../src/modules/base/firewall-rules.ts';
+import { listFirewallRules } from '../../../src/modules/base/firewall-rules.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 
 const inventory = loadInventory(join(import.meta.dirname, '../../../inventory/servers.tsv'));
@@ -9,10 +9,10 @@ const inventory = loadInventory(join(import.meta.dirname, '../../../inventory/se
 const roles = MODULES.flatMap((module) => Object.values(module.roles ?? {}));
 
 /** The ports of a host beside SSH, as `name port/protocol source`. */
-function portsOf(name: string): string[] {
+function listPorts(name: string): string[] {
   const host = findHost(inventory, name);
   if (host === undefined) throw new Error(`no ${name}`);
-  return firewallRulesOf(host, inventory, roles)
+  return listFirewallRules(host, inventory, roles)
     .filter((rule) => rule.name !== 'ssh')
     .map(({ name: of, protocol, port, from }) => {
       return `${of} ${port}/${protocol}${from === inventory.platform.network ? '' : ` from ${from}`}`;
@@ -69,12 +69,12 @@ const TABLE: [host: string, ports: string[]][] = [
 
 describe('the firewall rules', () => {
   it.each(TABLE)('of %s open what its role needs', (host, ports) => {
-    expect(portsOf(host)).toEqual(ports);
+    expect(listPorts(host)).toEqual(ports);
   });
 
   it("open SSH on every host to the private network and the orchestrator's public address", () => {
     for (const host of inventory.hosts) {
-      const ssh = firewallRulesOf(host, inventory, roles).filter(({ name }) => name === 'ssh');
+      const ssh = listFirewallRules(host, inventory, roles).filter(({ name }) => name === 'ssh');
       expect(ssh.map(({ port, from }) => [port, from])).toEqual([
         ['22', '10.0.0.0/16'],
         ['22', '203.0.113.250'],
@@ -84,7 +84,7 @@ describe('the firewall rules', () => {
 
   it('are unique on each host, so that no rule is both added and removed', () => {
     for (const host of inventory.hosts) {
-      const keys = firewallRulesOf(host, inventory, roles).map(
+      const keys = listFirewallRules(host, inventory, roles).map(
         ({ protocol, port, from }) => `${protocol} ${port} ${from}`,
       );
       expect(new Set(keys).size).toBe(keys.length);

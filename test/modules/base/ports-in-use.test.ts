@@ -19,7 +19,7 @@ function check(listeners: string[], { clients = [], rules = [], rules6 = [] }: R
   const tuples = (lines: string[]) => lines.map((rule) => `### tuple ### ${rule} in`).join('\n');
   const body = `
     ss() { if [[ $* == *-l ]]; then echo '${listeners.join('\n')}'; else echo '${clients.join('\n')}'; fi; }
-    firewall_is_on() { false; }; package_version() { echo 1; }; cgroup_of() { :; }
+    firewall_is_on() { false; }; package_version() { echo 1; }; read_cgroup() { :; }
     scratch_directory; USER_RULES=$SCRATCH_DIRECTORY/user.rules SSH_CONNECTION=
     echo '${tuples(rules)}' >$USER_RULES; echo '${tuples(rules6)}' >$SCRATCH_DIRECTORY/user6.rules
     read_connection

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
-import { functionsOf, runShell } from '../shell.ts';
+import { loadFunctions, runShell } from '../shell.ts';
 
-const FUNCTIONS = functionsOf('base/status-service.sh');
+const FUNCTIONS = loadFunctions('base/status-service.sh');
 
 /** Fake ports, units and Kubernetes: redis-server is enabled and stopped, and Kubernetes does not answer. */
 const FAKES = `

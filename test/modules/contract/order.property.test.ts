@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { dependentsOf, orderOf } from '../../../src/modules/contract/order.ts';
+import { listDependents, sortByRequirements } from '../../../src/modules/contract/order.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 
 interface Numbered {
@@ -25,12 +25,12 @@ describe('the order of modules', () => {
   it('has each module once, after all that it requires, whatever the order of the input', () => {
     fc.assert(
       fc.property(anyModules, (modules) => {
-        const names = orderOf(modules).map(({ name }) => name);
+        const names = sortByRequirements(modules).map(({ name }) => name);
         expect([...names].sort()).toEqual(modules.map(({ name }) => name).sort());
         for (const { name, requires } of modules) {
           for (const required of requires) expect(names.indexOf(required)).toBeLessThan(names.indexOf(name));
         }
-        expect(orderOf([...modules].reverse()).map(({ name }) => name)).toEqual(names);
+        expect(sortByRequirements([...modules].reverse()).map(({ name }) => name)).toEqual(names);
       }),
     );
   });
@@ -38,7 +38,7 @@ describe('the order of modules', () => {
   it('puts a higher number first only if a requirement forces it to', () => {
     fc.assert(
       fc.property(anyModules, (modules) => {
-        const ordered = orderOf(modules);
+        const ordered = sortByRequirements(modules);
         ordered.forEach((module, index) => {
           const next = ordered[index + 1];
           if (next === undefined || next.requires.includes(module.name)) return;
@@ -58,7 +58,7 @@ describe('the order of modules', () => {
             .find((one) => one.name === name)
             ?.requires.some((required) => required === chosen.name || needs(required)) ?? false;
         const expected = modules.map(({ name }) => name).filter(needs);
-        expect(dependentsOf(modules, chosen.name)).toEqual(expected);
+        expect(listDependents(modules, chosen.name)).toEqual(expected);
       }),
     );
   });
@@ -92,12 +92,12 @@ describe('the order of modules', () => {
       'two modules a',
     ],
   ])('refuses %s, and names it', (_, modules, message) => {
-    expect(() => orderOf(modules)).toThrow(message);
+    expect(() => sortByRequirements(modules)).toThrow(message);
   });
 
   it('exists for the real modules, and starts with inventory and base', () => {
-    const names = orderOf(MODULES).map(({ name }) => name);
+    const names = sortByRequirements(MODULES).map(({ name }) => name);
     expect(names.slice(0, 2)).toEqual(['inventory', 'base']);
-    expect(dependentsOf(MODULES, 'base')).toEqual(expect.arrayContaining(['postgresql', 'redis']));
+    expect(listDependents(MODULES, 'base')).toEqual(expect.arrayContaining(['postgresql', 'redis']));
   });
 });

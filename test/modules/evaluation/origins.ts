@@ -1,5 +1,5 @@
 import type { Command, ParameterExpansionPart, SyntaxNode, Word, WordPart } from 'unbash';
-import { wordsOf, type Place, type Script } from './scripts.ts';
+import { listWords, type Place, type Script } from './scripts.ts';
 
 /** `number`: only digits. `ours`: made of numbers and of text that stands in the script. */
 export type Proof = 'number' | 'ours';
@@ -17,8 +17,8 @@ const EMPTY: Word = { type: 'Word', text: '', value: '', pos: 0, end: 0 };
 const ALL_PARAMETERS: Word = { ...EMPTY, parts: [{ type: 'SimpleExpansion', text: '$@', pos: 0, end: 0 }] };
 
 /** The words of a command that name the variables to which it writes text from outside. */
-export function targetsOf(command: Command): Word[] {
-  const [name, ...words] = wordsOf(command);
+export function listTargets(command: Command): Word[] {
+  const [name, ...words] = listWords(command);
   if (name?.value === 'printf') return words[0]?.value === '-v' ? words.slice(1, 2) : [];
   if (!['read', 'mapfile', 'readarray', 'getopts'].includes(name?.value ?? '')) return [];
   const takesValue = name?.value === 'read' ? /^-\w*[dnNptu]$/ : /^-\w*[dnOsu]$/;
@@ -81,7 +81,7 @@ export class Origins {
       case 'ParameterExpansion':
         return this.expansionHolds(proof, part, place);
       case 'CommandExpansion':
-        return part.script?.commands.every(({ command }) => PRINTS[proof].includes(nameOf(command))) ?? false;
+        return part.script?.commands.every(({ command }) => PRINTS[proof].includes(getName(command))) ?? false;
       case 'Literal':
       case 'SingleQuoted':
       case 'AnsiCQuoted':
@@ -97,7 +97,7 @@ export class Origins {
     // A value that comes from itself, as in `most=${most:-0}`, depends on its other sources.
     if (this.asking.has(question)) return true;
     this.asking.add(question);
-    const sources = /^[\d@*]+$/.test(name) ? this.argumentsFor(name, place) : this.assignmentsOf(name, place);
+    const sources = /^[\d@*]+$/.test(name) ? this.argumentsFor(name, place) : this.findAssignments(name, place);
     const holds = sources.every((source) => source.word && this.holds(proof, source.word, source.place));
     this.asking.delete(question);
     return holds;
@@ -116,7 +116,7 @@ export class Origins {
   }
 
   /** A function sees the locals of its callers, and its own can be set by the functions that it calls. */
-  private assignmentsOf(name: string, place: Place): Source[] {
+  private findAssignments(name: string, place: Place): Source[] {
     const isLocalIn = (owner: string): boolean => this.locals.has(`${owner} ${name}`);
     return (this.sources.get(name) ?? [{ place }]).filter(
       ({ place: { owner } }) => owner === place.owner || !isLocalIn(place.owner) || !isLocalIn(owner),
@@ -127,12 +127,12 @@ export class Origins {
   private argumentsFor(parameter: string, use: Place): Source[] {
     if (use.owner === '') return [{ place: use }];
     const own = (name: string): Place<Command>[] =>
-      this.commandsWith(name).filter(({ node, owner }) => owner === use.owner && nameOf(node) === name);
+      this.commandsWith(name).filter(({ node, owner }) => owner === use.owner && getName(node) === name);
     if (own('set').length > 0) return [{ place: use }];
     const isList = /[@*]/.test(parameter) || own('shift').some((shift) => this.movesParameters(shift, use));
     const position = Number(parameter) || 1;
     return this.commandsWith(use.owner).flatMap((place) => {
-      const words = wordsOf(place.node);
+      const words = listWords(place.node);
       const at = words.findIndex((word) => word.text === use.owner);
       const given = words.slice(at + 1);
       const spread = given.findIndex(spreads);
@@ -171,9 +171,9 @@ export class Origins {
       if (node.operation.operator.endsWith('=')) assign(node.parameter, [node.operation.operand]);
     }
     if (node.type !== 'Command') return;
-    for (const { text } of wordsOf(node)) append(this.commands, text, [{ ...place, node }]);
-    for (const target of targetsOf(node)) assign(target.value, [undefined]);
-    if (!DECLARES.includes(nameOf(node))) return;
+    for (const { text } of listWords(node)) append(this.commands, text, [{ ...place, node }]);
+    for (const target of listTargets(node)) assign(target.value, [undefined]);
+    if (!DECLARES.includes(getName(node))) return;
     for (const declared of node.args) {
       const name = declared.type === 'Word' ? declared.value : declared.name;
       assign(name, [EMPTY]);
@@ -196,7 +196,7 @@ function append<Item>(lists: Map<string, Item[]>, key: string, items: Item[]): v
   else lists.set(key, items);
 }
 
-function nameOf(node: SyntaxNode): string {
+function getName(node: SyntaxNode): string {
   return node.type === 'Command' ? (node.name?.value ?? '') : '';
 }
 

@@ -11,7 +11,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
-import { functionsOf, runShell } from '../shell.ts';
+import { loadFunctions, runShell } from '../shell.ts';
 
 const SERVICES = ['lib.sh', 'preflight.sh', 'services.sh'];
 
@@ -29,12 +29,12 @@ describe('a hostile reply', () => {
   });
 
   it.each(['-Hevil.service', '*.service'])("can't make a unit of the control group %s", async (name) => {
-    const body = `listener_of() { echo a 1; }; cgroup_of() { echo '/user.slice/${name}'; }; find_listener 80`;
+    const body = `list_listeners() { echo a 1; }; read_cgroup() { echo '/user.slice/${name}'; }; find_listener 80`;
     expect((await runShell(body, { needs: SERVICES })).exitCode).toBe(1);
   });
 
   it("refuses MariaDB's failover when the open transactions are not a number", async () => {
-    const body = `${functionsOf('mariadb/failover-server.sh')}\nHOST=a; refuse_long_transactions ''`;
+    const body = `${loadFunctions('mariadb/failover-server.sh')}\nHOST=a; refuse_long_transactions ''`;
     expect((await runShell(body)).facts.reason).toBe('MariaDB on a did not report its open transactions as a number.');
   });
 });
@@ -61,7 +61,7 @@ describe('a container with a writable mount', () => {
 
   it("can't lead the repair of HAProxy's file, or its copy, to the host's files", async () => {
     symlinkSync(join(root, 'host'), join(root, 'mount/copy'));
-    const { exitCode } = await runShell(`${functionsOf('redis/repair-proxy.sh')}
+    const { exitCode } = await runShell(`${loadFunctions('redis/repair-proxy.sh')}
       FILE=${root}/mount/own BACKUP=${root}/mount/copy PROCESS_MAIN=$$
       open_file
       mv "$FILE" "$FILE.moved"; ln -s ${root}/host/file "$FILE"

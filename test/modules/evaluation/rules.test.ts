@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals';
 import { unprovenIn } from './rules.ts';
 import { parseFile } from './scripts.ts';
 
-function faultsOf(body: string): string[] {
+function checkBody(body: string): string[] {
   const text = `main() {\n${body}\n}\nmain "$@"`;
   return unprovenIn({ path: 'a.sh', files: [parseFile('a.sh', text)] });
 }
@@ -41,7 +41,7 @@ describe('the rule against evaluating', () => {
     'program="print($1)"; python3 -c "$program"',
     'perl -we 1 "$1"',
   ])('objects to %s', (body) => {
-    expect(faultsOf(body)).not.toEqual([]);
+    expect(checkBody(body)).not.toEqual([]);
   });
 
   it.each([
@@ -52,6 +52,6 @@ describe('the rule against evaluating', () => {
     'f() { echo "${!1}"; }; f PASSWORD',
     'awk -v name="$1" "{ print name }"; perl -e 1 -- "$1"',
   ])('allows %s', (body) => {
-    expect(faultsOf(body)).toEqual([]);
+    expect(checkBody(body)).toEqual([]);
   });
 });

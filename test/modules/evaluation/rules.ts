@@ -1,6 +1,6 @@
 import type { ArithmeticWord, Command, ParameterExpansionPart, Word, WordPart } from 'unbash';
-import { Origins, targetsOf } from './origins.ts';
-import { lineOf, wordsOf, type Place, type Script } from './scripts.ts';
+import { Origins, listTargets } from './origins.ts';
+import { formatPlace, listWords, type Place, type Script } from './scripts.ts';
 
 /** Where bash or an interpreter evaluates something: as arithmetic, as the name of a variable, or as a program. */
 export type Evaluation =
@@ -17,12 +17,12 @@ export function unprovenIn(script: Script): string[] {
   const origins = new Origins(script);
   return origins.places.flatMap((place) =>
     evaluationsAt(place, origins)
-      .flatMap((evaluation) => faultsOf(evaluation, place, origins))
-      .map((fault) => `${lineOf(place)}: ${fault}`),
+      .flatMap((evaluation) => checkEvaluation(evaluation, place, origins))
+      .map((fault) => `${formatPlace(place)}: ${fault}`),
   );
 }
 
-function faultsOf(evaluation: Evaluation, place: Place, origins: Origins): string[] {
+function checkEvaluation(evaluation: Evaluation, place: Place, origins: Origins): string[] {
   if (evaluation.as === 'forbidden') return [evaluation.what];
   if (evaluation.as !== 'arithmetic') {
     if (origins.holds('ours', evaluation.word, place)) return [];
@@ -58,7 +58,7 @@ export function evaluationsAt({ node }: Place, origins: Origins): Evaluation[] {
       if (node.name === 'PROBE_WRITER' && node.value.type === 'Word') return [{ as: 'program', word: node.value }];
       return origins.isAssociative(node.name) ? [] : arithmetic(node.index);
     case 'Command':
-      return [...evaluationsOfBuiltin(node), ...evaluationsOfInterpreter(wordsOf(node))];
+      return [...evaluationsOfBuiltin(node), ...evaluationsOfInterpreter(listWords(node))];
     default:
       return [];
   }
@@ -84,7 +84,7 @@ function evaluationsOfExpansion(part: ParameterExpansionPart, origins: Origins):
 }
 
 function evaluationsOfBuiltin(command: Command): Evaluation[] {
-  const [first, ...words] = wordsOf(command);
+  const [first, ...words] = listWords(command);
   const name = first?.value ?? '';
   const all = (as: 'name' | 'program', some: Word[]): Evaluation[] => some.map((word) => ({ as, word }));
   if (name === 'let' || (DECLARES.test(name) && words.some((word) => /^-\w*[in]/.test(word.value)))) {
@@ -94,7 +94,7 @@ function evaluationsOfBuiltin(command: Command): Evaluation[] {
   if (name === 'eval') return all('program', words);
   if (name === 'printf' && words[0]?.value !== '-v') return all('program', words.slice(0, 1));
   if (['trap', 'source', '.'].includes(name)) return all('program', words.slice(0, 1));
-  return all('name', targetsOf(command));
+  return all('name', listTargets(command));
 }
 
 /** The interpreter may follow another command, such as `timeout 3`. */

@@ -56,7 +56,7 @@ export function allScripts(): Script[] {
     parsed.set(path, file);
     return file;
   };
-  const librariesOf = (path: string): string[] => {
+  const listLibraries = (path: string): string[] => {
     const [folder, module = ''] = path.split('/');
     if (folder === 'ssh') return ['ssh/scripts/state.sh'];
     return neededBy(load(path).text).map((library) => `modules/${pathOfLibrary(library, module)}`);
@@ -64,15 +64,15 @@ export function allScripts(): Script[] {
   return readdirSync(SOURCE, { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.sh') && /^main "\$@"/m.test(load(path).text))
     .sort()
-    .map((path) => ({ path, files: [listOfSecrets(load(path)), ...[...librariesOf(path), path].map(load)] }));
+    .map((path) => ({ path, files: [listOfSecrets(load(path)), ...[...listLibraries(path), path].map(load)] }));
 }
 
 /** `path:line` */
-export function lineOf({ node, file }: Place): string {
+export function formatPlace({ node, file }: Place): string {
   return `${file.path}:${file.text.slice(0, node.pos).split('\n').length}`;
 }
 
 /** The name of a command and its arguments, without the assignments of `local` and the like. */
-export function wordsOf(command: Command): Word[] {
+export function listWords(command: Command): Word[] {
   return [...(command.name ? [command.name] : []), ...command.args.filter((word) => word.type === 'Word')];
 }

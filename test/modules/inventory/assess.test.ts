@@ -10,7 +10,7 @@ const whole = loadInventory(join(import.meta.dirname, '../../../inventory/server
 
 const module = createInventory(MODULES);
 
-const answersOf = (inventory: Inventory): HostAnswer[] =>
+const buildAnswers = (inventory: Inventory): HostAnswer[] =>
   inventory.hosts.map(({ name, privateIp }) => ({
     host: name,
     outcome: 'ok',
@@ -20,7 +20,7 @@ const answersOf = (inventory: Inventory): HostAnswer[] =>
   }));
 
 /** What does not pass, as `check: answer text`. */
-function notPassing(inventory: Inventory, answers = answersOf(inventory)): string[] {
+function notPassing(inventory: Inventory, answers = buildAnswers(inventory)): string[] {
   return module
     .assess(inventory, answers)
     .flatMap(({ check, answer, text }) => (answer === 'pass' ? [] : [`${check}: ${answer} ${text}`]));
@@ -34,7 +34,7 @@ function withHost(name: string, change: Partial<Host> | undefined): Inventory {
 
 /** The fleet's answers with one host's facts changed. */
 function withFacts(name: string, facts: Record<string, string>): HostAnswer[] {
-  return answersOf(whole).map((one) => (one.host === name ? { ...one, facts: { ...one.facts, ...facts } } : one));
+  return buildAnswers(whole).map((one) => (one.host === name ? { ...one, facts: { ...one.facts, ...facts } } : one));
 }
 
 describe('the checks of the inventory', () => {
@@ -107,7 +107,7 @@ describe('the checks of the inventory', () => {
   });
 
   it('say why a host can not be reached', () => {
-    const answers = answersOf(whole).map((one) =>
+    const answers = buildAnswers(whole).map((one) =>
       one.host === 'queue-01'
         ? { ...one, outcome: 'unknown' as const, facts: {}, reason: 'The SSH key of queue-01 has changed.' }
         : one,

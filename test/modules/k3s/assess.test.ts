@@ -6,7 +6,7 @@ import {
   MASTERS,
   nodesText,
   notPassing,
-  resultsOf,
+  assessAnswers,
   withFaults,
   withSilence,
   WORKERS,
@@ -113,7 +113,7 @@ describe('the checks of k3s', () => {
       }),
     );
     expect(notPassing(answers)).toEqual([]);
-    expect(resultsOf(answers).find(({ check }) => check === 'nodes')?.text).toContain('not checked: gpu');
+    expect(assessAnswers(answers).find(({ check }) => check === 'nodes')?.text).toContain('not checked: gpu');
   });
 
   it.each(FAULTS)('reports %s, and nothing else', (_, faults, reported) => {
@@ -122,7 +122,7 @@ describe('the checks of k3s', () => {
 
   it('has a fault for every check', () => {
     const reported = FAULTS.flatMap(([, , lines]) => lines.map((line) => line.split(':')[0]));
-    expect(resultsOf(healthy()).filter(({ check }) => !reported.includes(check))).toEqual([]);
+    expect(assessAnswers(healthy()).filter(({ check }) => !reported.includes(check))).toEqual([]);
   });
 
   it('accepts recent snapshots on one master, since all masters share one etcd', () => {
@@ -141,19 +141,19 @@ describe('the checks of k3s', () => {
     ]);
     const failing = ['api', 'nodes', 'etcd', 'workloads', 'pod-network', 'versions', 'room'].map((id) => `${id}: fail`);
     expect(notPassing(answers)).toEqual(failing);
-    expect(resultsOf(answers)[0]?.text).toContain('Kubernetes is not running on k8s-master-03');
-    const room = resultsOf(answers).find(({ check }) => check === 'room');
+    expect(assessAnswers(answers)[0]?.text).toContain('Kubernetes is not running on k8s-master-03');
+    const room = assessAnswers(answers).find(({ check }) => check === 'room');
     expect(room?.stopped).toEqual([{ service: 'etcd', host: 'k8s-master-03' }]);
   });
 
   it('names K3s as the stopped service when the kubelet of a worker does not respond', () => {
     const answers = withFaults(['k8s-worker-01', { kubelet: 'none' }]);
-    const ingress = resultsOf(answers).find(({ check }) => check === 'ingress');
+    const ingress = assessAnswers(answers).find(({ check }) => check === 'ingress');
     expect(ingress?.stopped).toEqual([{ service: 'Kubernetes', host: 'k8s-worker-01' }]);
   });
 
   it.each(masters)('is unknown for every check that needs %s while it is unreachable', (host) => {
-    const others = resultsOf(healthy()).filter(({ check }) => check !== 'ingress');
+    const others = assessAnswers(healthy()).filter(({ check }) => check !== 'ingress');
     expect(notPassing(withSilence(host))).toEqual(others.map(({ check }) => `${check}: unknown`));
   });
 
@@ -165,7 +165,7 @@ describe('the checks of k3s', () => {
     const answers = withSilence('k8s-master-02').map((answer) =>
       answer.host === 'k8s-master-03' ? { ...answer, facts: { ...answer.facts, 'api.ready': 'no' } } : answer,
     );
-    expect(resultsOf(answers).find(({ check }) => check === 'api')?.answer).toBe('fail');
+    expect(assessAnswers(answers).find(({ check }) => check === 'api')?.answer).toBe('fail');
   });
 
   it('never passes when a fact is missing', () => {
@@ -180,7 +180,7 @@ describe('the checks of k3s', () => {
   it('never passes or throws on malformed facts', () => {
     fc.assert(
       fc.property(fc.oneof(fc.json(), fc.string()), fc.string(), (nodeFact, workloadFact) => {
-        const results = resultsOf(
+        const results = assessAnswers(
           withFaults(['k8s-master-01', { 'api.nodes': nodeFact, 'api.workloads': workloadFact }]),
         );
         expect(results.find(({ check }) => check === 'nodes')?.answer).not.toBe('pass');

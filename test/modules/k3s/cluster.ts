@@ -12,7 +12,7 @@ export const WORKERS = { 'k8s-worker-01': '10.0.0.110', 'k8s-worker-02': '10.0.0
 export const NODES = { ...MASTERS, ...WORKERS };
 
 /** Three masters, two workers and an unrelated host; `change` can alter or drop hosts. */
-export function inventoryOf(change: (host: Host) => Host | undefined = (host) => host): Inventory {
+export function buildInventory(change: (host: Host) => Host | undefined = (host) => host): Inventory {
   const host = (
     name: string,
     privateIp: string,
@@ -126,13 +126,13 @@ export function withSilence(...hosts: string[]): HostAnswer[] {
   return silentAnswers(healthy(), hosts);
 }
 
-export function resultsOf(answers: HostAnswer[]): CheckResult[] {
-  return k3s.assess(inventoryOf(), answers);
+export function assessAnswers(answers: HostAnswer[]): CheckResult[] {
+  return k3s.assess(buildInventory(), answers);
 }
 
 /** The checks that don't pass, as `check: answer`. */
 export function notPassing(answers: HostAnswer[]): string[] {
-  return resultsOf(answers)
+  return assessAnswers(answers)
     .filter((result) => result.answer !== 'pass')
     .map((result) => `${result.check}: ${result.answer}`);
 }

@@ -7,18 +7,19 @@ import { assembleScript } from '../../../src/modules/index.ts';
 import { k3s } from '../../../src/modules/k3s/index.ts';
 import { MANIFESTS } from '../../../src/modules/k3s/manifests.ts';
 import { planSteps } from '../operations.ts';
-import { healthy, inventoryOf, WORKERS } from './cluster.ts';
+import { healthy, buildInventory, WORKERS } from './cluster.ts';
 
-const plan = (verb: string, inventory = inventoryOf()) => planSteps(k3s, verb, inventory);
-const scriptsOf = (verb: string): ScriptStep[] => plan(verb).flatMap((step) => (step.kind === 'script' ? [step] : []));
+const plan = (verb: string, inventory = buildInventory()) => planSteps(k3s, verb, inventory);
+const listScripts = (verb: string): ScriptStep[] =>
+  plan(verb).flatMap((step) => (step.kind === 'script' ? [step] : []));
 
-const withPlatform = (yaml: string) => ({ ...inventoryOf(), platform: parsePlatform(yaml, 'platform.yaml') });
+const withPlatform = (yaml: string) => ({ ...buildInventory(), platform: parsePlatform(yaml, 'platform.yaml') });
 const seedInputs = (yaml: string) => (plan('deploy', withPlatform(yaml))[1] as ScriptStep).work[0]?.inputs;
 
 describe('the plan of k3s', () => {
   it('tests the ports, bootstraps one master, then joins the other masters one by one and the workers', () => {
     expect(plan('deploy').map(({ id }) => id)).toEqual(['ports', 'seed', 'masters', 'workers', 'cluster', 'checks']);
-    const [ports, seed, masters, workers, cluster] = scriptsOf('deploy');
+    const [ports, seed, masters, workers, cluster] = listScripts('deploy');
     expect(ports).toMatchObject({ mode: 'read', risk: 'none', order: 'together' });
     expect(seed?.work.map(({ host }) => host)).toEqual(['k8s-master-01']);
     expect(masters).toMatchObject({ order: 'one-by-one', gateSeconds: 60 });
@@ -42,7 +43,7 @@ describe('the plan of k3s', () => {
   });
 
   it('tests every port that the nodes need of each other', () => {
-    const work = scriptsOf('deploy')[0]?.work ?? [];
+    const work = listScripts('deploy')[0]?.work ?? [];
     const peers = Object.fromEntries(work.map(({ host, inputs }) => [host, inputs.PEERS]));
     expect(peers['k8s-master-01']).toContain('k8s-master-02=10.0.0.101=6443,2379,2380,10250,8472/udp');
     expect(peers['k8s-worker-01']).toContain('k8s-master-02=10.0.0.101=6443,10250,8472/udp');
@@ -54,13 +55,13 @@ describe('the plan of k3s', () => {
     const secretsIn = ({ script }: { script: string }) =>
       listSecrets(assembleScript(script).text).map(({ name }) => `${script} ${name}`);
     const verbs = ['deploy', 'failover', 'drill', 'validate', 'remove'] as const;
-    const given = verbs.flatMap((verb) => scriptsOf(verb).flatMap(secretsIn));
+    const given = verbs.flatMap((verb) => listScripts(verb).flatMap(secretsIn));
     expect([...new Set(given)].sort()).toEqual([
       'k3s/deploy-server.sh AGENT_TOKEN',
       'k3s/deploy-server.sh SERVER_TOKEN',
       'k3s/deploy-worker.sh AGENT_TOKEN',
     ]);
-    expect(k3s.probes(inventoryOf()).flatMap(secretsIn)).toEqual([]);
+    expect(k3s.probes(buildInventory()).flatMap(secretsIn)).toEqual([]);
   });
 
   it.each(['failover', 'drill'] as const)('checks the cluster before and after a %s, and always recovers', (verb) => {
@@ -77,13 +78,13 @@ describe('the plan of k3s', () => {
     ]);
     const must = ['api', 'nodes', 'etcd', 'workloads', 'pod-network', 'ingress'];
     expect(steps[0]).toMatchObject({ must, deadlineSeconds: 0 });
-    const always = scriptsOf(verb).flatMap(({ id, always: is }) => (is === true ? [id] : []));
+    const always = listScripts(verb).flatMap(({ id, always: is }) => (is === true ? [id] : []));
     expect(always).toEqual(['recover', 'probe-stop']);
-    expect(scriptsOf(verb)[0]?.work).toEqual([expect.objectContaining({ host: 'k8s-master-01' })]);
+    expect(listScripts(verb)[0]?.work).toEqual([expect.objectContaining({ host: 'k8s-master-01' })]);
   });
 
   it('removes workers before masters, as a destructive change', () => {
-    expect(scriptsOf('remove').map(({ id, risk }) => [id, risk])).toEqual([
+    expect(listScripts('remove').map(({ id, risk }) => [id, risk])).toEqual([
       ['workers', 'destructive'],
       ['masters', 'destructive'],
     ]);
@@ -94,7 +95,7 @@ describe('the plan of k3s', () => {
     ['a worker is missing', 'k8s-worker-01', undefined, /at least 2 hosts with role k3s, subrole worker \(it has 1\)/],
     ['an extra host has the role', 'builder-01', { role: 'k3s', subrole: 'master' }, /\(it has 4\)/],
   ])('refuses an inventory in which %s', (_, name, roles, message) => {
-    const inventory = inventoryOf((host) => {
+    const inventory = buildInventory((host) => {
       if (host.name !== name) return host;
       return roles === undefined ? undefined : { ...host, ...roles };
     });
@@ -103,7 +104,9 @@ describe('the plan of k3s', () => {
   });
 
   it('refuses to deploy when a host is in the pod network, but still plans its removal', () => {
-    const inventory = inventoryOf((host) => (host.name === 'builder-01' ? { ...host, privateIp: '10.42.7.1' } : host));
+    const inventory = buildInventory((host) =>
+      host.name === 'builder-01' ? { ...host, privateIp: '10.42.7.1' } : host,
+    );
     expect(() => plan('deploy', inventory)).toThrow(/10\.42\.0\.0\/16 overlaps with 10\.42\.7\.1 of builder-01/);
     expect(plan('remove', inventory)).toHaveLength(2);
   });

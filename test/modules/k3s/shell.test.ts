@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { overlaps } from '../../../src/core/networks.ts';
-import { functionsOf, runShell, type Ran } from '../shell.ts';
+import { loadFunctions, runShell, type Ran } from '../shell.ts';
 
 const K3S = ['lib.sh', 'preflight.sh', 'perl.sh', 'json.sh', 'http.sh', 'kubectl.sh', 'k3s/k3s.sh'];
 
@@ -100,7 +100,7 @@ describe('the port test between nodes', () => {
 
   /** Runs the test on one host; it listens on some ports and tests others on its peers. */
   const testFrom = (own: string, listens = PORTS, tests = PORTS, seconds = 4): Promise<Ran> =>
-    runShell(`${functionsOf('k3s/test-ports.sh')}\nmain`, {
+    runShell(`${loadFunctions('k3s/test-ports.sh')}\nmain`, {
       needs: ['lib.sh', 'perl.sh'],
       inputs: {
         ADDRESS: own,

@@ -4,10 +4,10 @@ import { loadInventory, parsePlatform } from '../../../src/inventory/index.ts';
 import type { HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { HETZNER } from '../../../src/modules/contract/cloud.ts';
 import { assessLb } from '../../../src/modules/lb/assess.ts';
-import { balancersOf, hostsInDns } from '../../../src/modules/lb/balancers.ts';
+import { listDesiredBalancers, hostsInDns } from '../../../src/modules/lb/balancers.ts';
 import { CHECKS } from '../../../src/modules/lb/checks.ts';
 import { lb } from '../../../src/modules/lb/index.ts';
-import { recordsOf } from '../../../src/modules/shared/dns-records.ts';
+import { listDnsRecords } from '../../../src/modules/shared/dns-records.ts';
 
 const inventory = loadInventory(join(import.meta.dirname, '../../../inventory/servers.tsv'));
 
@@ -22,10 +22,10 @@ const cloud = (dns: Partial<HostAnswer['checks'][number]> = {}): HostAnswer => (
 });
 
 function orchestrator(changed: Record<string, string> = {}): HostAnswer {
-  const ports = balancersOf(inventory).flatMap(({ name, services }) =>
+  const ports = listDesiredBalancers(inventory).flatMap(({ name, services }) =>
     services.map(({ listenPort }) => [`request.${name}.${listenPort}`, 'answers']),
   );
-  const names = recordsOf(hostsInDns(inventory), inventory.platform).map(({ name, zone, addresses }) => [
+  const names = listDnsRecords(hostsInDns(inventory), inventory.platform).map(({ name, zone, addresses }) => [
     `dns.${name}.${zone}`,
     addresses.join(','),
   ]);
@@ -33,7 +33,7 @@ function orchestrator(changed: Record<string, string> = {}): HostAnswer {
   return { host: 'install-01', outcome: 'ok', facts, checks: [], reason: '' };
 }
 
-const answerOf = (id: string, ...answers: HostAnswer[]) => {
+const findResult = (id: string, ...answers: HostAnswer[]) => {
   const found = assessLb(inventory, answers).find(({ check }) => check === id);
   return `${found?.answer ?? ''}: ${found?.text ?? ''}`;
 };
@@ -47,28 +47,30 @@ describe('the checks of lb', () => {
   it('name each port that does not answer, and why', () => {
     const said = orchestrator({ 'request.lb-haproxy.5672': 'refused', 'request.lb-mariadb.3306': 'odd' });
     const text = 'lb-haproxy refuses connections on port 5672; lb-mariadb responds in another protocol on port 3306';
-    expect(answerOf('requests', said, cloud())).toBe(`fail: ${text}`);
+    expect(findResult('requests', said, cloud())).toBe(`fail: ${text}`);
   });
 
   it('are unknown when the orchestrator or Hetzner does not answer', () => {
     const silent: HostAnswer = { ...orchestrator(), outcome: 'unknown', facts: {}, reason: 'No route to install-01.' };
-    expect(answerOf('requests', silent, cloud())).toBe('unknown: No route to install-01');
+    expect(findResult('requests', silent, cloud())).toBe('unknown: No route to install-01');
     expect(
-      answerOf('healthy', orchestrator(), { ...cloud(), outcome: 'unknown', checks: [], reason: 'no token' }),
+      findResult('healthy', orchestrator(), { ...cloud(), outcome: 'unknown', checks: [], reason: 'no token' }),
     ).toBe('unknown: no token');
   });
 
   it('say which records to enter when the zone is hosted elsewhere and a name is wrong', () => {
     const elsewhere = cloud({ answer: 'warn', value: 'elsewhere' });
-    expect(answerOf('dns', orchestrator(), elsewhere)).toBe('pass: All names are correct; the zone is not at Hetzner');
+    expect(findResult('dns', orchestrator(), elsewhere)).toBe(
+      'pass: All names are correct; the zone is not at Hetzner',
+    );
     const wrong = orchestrator({ 'dns.s3.keybuzz.io': '10.0.0.134' });
-    const text = answerOf('dns', wrong, elsewhere);
+    const text = findResult('dns', wrong, elsewhere);
     expect(text).toContain('fail: s3.keybuzz.io resolves to 10.0.0.134, should be 10.0.0.131, 10.0.0.132, 10.0.0.134');
     expect(text).toContain('Create these records at the DNS host of keybuzz.io: minio-01 A 10.0.0.134, minio-02 A');
   });
 
   it('fail for a wrong record at Hetzner, even if the resolver still has the right answer', () => {
-    expect(answerOf('dns', orchestrator(), cloud({ answer: 'fail', text: 's3 A is missing' }))).toBe(
+    expect(findResult('dns', orchestrator(), cloud({ answer: 'fail', text: 's3 A is missing' }))).toBe(
       'fail: s3 A is missing',
     );
   });
@@ -76,7 +78,7 @@ describe('the checks of lb', () => {
 
 describe('the desired load balancers', () => {
   it('fit into lb11, have the addresses of the platform, and send nothing to the masters of K3s', () => {
-    const all = balancersOf(inventory);
+    const all = listDesiredBalancers(inventory);
     expect(all.map(({ name, address, isPublic }) => `${name} ${address} ${isPublic ? 'public' : 'private'}`)).toEqual([
       'lb-haproxy 10.0.0.10 private',
       'lb-mariadb 10.0.0.20 private',
@@ -100,11 +102,13 @@ describe('the desired load balancers', () => {
         internal: { name: inner, address: 10.0.9.1 }
         public: [{ name: front, address: 10.0.9.2 }]`;
     const other = { ...inventory, platform: parsePlatform(text, 'platform.yaml') };
-    expect(balancersOf(other).map(({ name, address, summaryCheck }) => [name, address, summaryCheck])).toEqual([
-      ['inner', '10.0.9.1', 'lb-internal'],
-      ['lb-mariadb', '10.0.0.20', 'lb-mariadb'],
-      ['front', '10.0.9.2', 'lb-public'],
-    ]);
+    expect(listDesiredBalancers(other).map(({ name, address, summaryCheck }) => [name, address, summaryCheck])).toEqual(
+      [
+        ['inner', '10.0.9.1', 'lb-internal'],
+        ['lb-mariadb', '10.0.0.20', 'lb-mariadb'],
+        ['front', '10.0.9.2', 'lb-public'],
+      ],
+    );
     const { ENDPOINTS, DNS_NAMES } = lb.probes(other)[0]?.inputs ?? {};
     expect(ENDPOINTS).toContain('front 10.0.9.2 443 tls');
     expect(DNS_NAMES).toContain('s3.example.org');

@@ -7,7 +7,7 @@ import { assessLb } from '../../../src/modules/lb/assess.ts';
 import { lb } from '../../../src/modules/lb/index.ts';
 import { describeFaults } from '../../fleet/injected.ts';
 import { desiredCloud, inventory, startProject, until, type TestProject } from '../../hetzner/project.ts';
-import { faultsOf, type Surroundings } from './faults.ts';
+import { listFaults, type Surroundings } from './faults.ts';
 
 const NOTE = `Tested against \`sandbox/hetzner\`, which simulates Hetzner's API, not on real hosts. Answers of load balancers and DNS are simulated
 from its state.`;
@@ -29,7 +29,7 @@ describe('which check notices which fault in the project', () => {
   });
 
   /** The outcome of a request: the load balancer at that address answers when one of its targets does. */
-  function outcomeOf({ name, address }: DesiredBalancer, port: number): string {
+  function simulateRequest({ name, address }: DesiredBalancer, port: number): string {
     const { world } = project.sandbox;
     const balancer = [...world.balancers.values()].find(({ network }) => network?.ip === address);
     if (balancer === undefined) return 'silent';
@@ -41,7 +41,10 @@ describe('which check notices which fault in the project', () => {
 
   function orchestrator(): HostAnswer {
     const ports = desiredCloud.balancers.flatMap((balancer) =>
-      balancer.services.map(({ listenPort: port }) => [`request.${balancer.name}.${port}`, outcomeOf(balancer, port)]),
+      balancer.services.map(({ listenPort: port }) => [
+        `request.${balancer.name}.${port}`,
+        simulateRequest(balancer, port),
+      ]),
     );
     const zones = [...project.sandbox.world.zones.values()];
     const names = zones.flatMap(({ name: zone, rrsets }) =>
@@ -64,10 +67,10 @@ describe('which check notices which fault in the project', () => {
 
   describeFaults({
     module: lb,
-    faults: faultsOf(() => at),
+    faults: listFaults(() => at),
     fixtures: [],
     note: NOTE,
-    patienceMs: 10_000,
+    timeoutMs: 10_000,
     askAgainMs: 20,
     open: () => ({ ask: async () => assessLb(inventory, [orchestrator(), await hetzner()]) }),
   });

@@ -4,7 +4,7 @@ import { createServer, type AddressInfo, type Server, type Socket } from 'node:n
 import { createServer as createTls } from 'node:tls';
 import { afterEach, describe, expect, it } from '@jest/globals';
 import { startRedis } from '../../helpers/redis.ts';
-import { functionsOf, runShell } from '../shell.ts';
+import { loadFunctions, runShell } from '../shell.ts';
 
 const servers: Server[] = [];
 
@@ -34,7 +34,7 @@ const listenerWith = (answer: Buffer | string, request?: Buffer) =>
 
 /** Runs the script as the worker does, and returns its facts. */
 async function run(inputs: { ENDPOINTS?: string[]; DNS_NAMES?: string[] }): Promise<Record<string, string>> {
-  const { exitCode, output, facts } = await runShell(`${functionsOf('lb/status-host.sh')}\nmain`, {
+  const { exitCode, output, facts } = await runShell(`${loadFunctions('lb/status-host.sh')}\nmain`, {
     mode: 'read',
     inputs: { ENDPOINTS: [], DNS_NAMES: [], ...inputs },
   });

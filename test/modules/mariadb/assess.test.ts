@@ -1,15 +1,15 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import type { Fault } from '../answers.ts';
-import { healthy, notPassing, resultsOf, stopped, UUID, withFaults, withSilence } from './cluster.ts';
+import { healthy, notPassing, assessAnswers, stopped, UUID, withFaults, withSilence } from './cluster.ts';
 import { FAULTS } from './faults.ts';
 
 /** Facts that no check uses. */
 const NOT_ASSESSED =
   /^mariadb\.(?:datadir|threads_connected|wsrep_cluster_size|wsrep_local_index|wsrep_last_committed)$/;
 
-const answerOf = (answers: ReturnType<typeof healthy>, check: string) =>
-  resultsOf(answers).find((result) => result.check === check);
+const findResult = (answers: ReturnType<typeof healthy>, check: string) =>
+  assessAnswers(answers).find((result) => result.check === check);
 
 describe('the checks of mariadb', () => {
   it('passes a healthy cluster', () => {
@@ -22,7 +22,7 @@ describe('the checks of mariadb', () => {
 
   it('has a fault for every check but `bootstrap`', () => {
     const reported = FAULTS.flatMap(([, , lines]) => lines.map((line) => line.split(':')[0]));
-    const checks = resultsOf(healthy()).map(({ check }) => check);
+    const checks = assessAnswers(healthy()).map(({ check }) => check);
     expect(checks.filter((check) => !reported.includes(check))).toEqual(['bootstrap']);
   });
 
@@ -38,7 +38,7 @@ describe('the checks of mariadb', () => {
     ['AUTO,AUTO,AUTO,', ''],
     ['10.0.0.170:3306,AUTO,AUTO', '; not checked: AUTO'],
   ])('finds all three nodes in %s', (addresses, rest) => {
-    const result = answerOf(withFaults(listing(addresses)), 'cluster-size');
+    const result = findResult(withFaults(listing(addresses)), 'cluster-size');
     expect(result).toMatchObject({ answer: 'pass', text: `All 3 nodes are connected${rest}` });
   });
 
@@ -46,7 +46,7 @@ describe('the checks of mariadb', () => {
     'misses a node in %s',
     (addresses) => {
       const answers = withFaults(listing(addresses), ['maria-03', { 'mariadb.wsrep_cluster_status': 'non-Primary' }]);
-      expect(answerOf(answers, 'cluster-size')).toMatchObject({
+      expect(findResult(answers, 'cluster-size')).toMatchObject({
         answer: 'fail',
         text: 'maria-01 is not connected to maria-03',
       });
@@ -54,14 +54,14 @@ describe('the checks of mariadb', () => {
   );
 
   it('says which node is the donor', () => {
-    const result = answerOf(withFaults(['maria-02', { 'mariadb.wsrep_local_state': '2' }]), 'synced');
+    const result = findResult(withFaults(['maria-02', { 'mariadb.wsrep_local_state': '2' }]), 'synced');
     expect(result?.text).toMatch(/maria-02 is sending a full copy to another node, or is desynced/);
   });
 
   it.each(['maria-01', 'maria-02', 'maria-03'])(
     'passes no check that needs every member while %s is unreachable',
     (host) => {
-      const passing = resultsOf(withSilence(host)).filter(({ answer }) => answer === 'pass');
+      const passing = assessAnswers(withSilence(host)).filter(({ answer }) => answer === 'pass');
       expect(passing.map(({ check }) => check)).toEqual(['bootstrap']);
     },
   );
@@ -72,7 +72,7 @@ describe('the checks of mariadb', () => {
         ? { ...answer, facts: { ...answer.facts, 'mariadb.wsrep_cluster_status': 'non-Primary' } }
         : answer,
     );
-    expect(answerOf(answers, 'primary')?.answer).toBe('fail');
+    expect(findResult(answers, 'primary')?.answer).toBe('fail');
   });
 
   it('never passes when a fact is missing', () => {
@@ -86,19 +86,19 @@ describe('the checks of mariadb', () => {
   });
 
   it('fails every check that needs MariaDB when all members are stopped', () => {
-    const others = resultsOf(stopped('none', 'none', 'none')).filter(({ answer }) => answer !== 'fail');
+    const others = assessAnswers(stopped('none', 'none', 'none')).filter(({ answer }) => answer !== 'fail');
     expect(others.map(({ check }) => check)).toEqual(['bootstrap', 'restart-safe', 'disk']);
   });
 
   it('knows that the cluster runs before the applications’ user exists', () => {
     const refused: Fault[] = ['maria-01', 'maria-02', 'maria-03'].map((host) => [host, { mariadb: 'wrong-password' }]);
-    expect(answerOf(withFaults(...refused), 'bootstrap')?.answer).toBe('pass');
-    expect(answerOf(withFaults(...refused), 'app-database')?.answer).toBe('unknown');
+    expect(findResult(withFaults(...refused), 'bootstrap')?.answer).toBe('pass');
+    expect(findResult(withFaults(...refused), 'app-database')?.answer).toBe('unknown');
   });
 });
 
 describe('bootstrapping a cluster that is down', () => {
-  const bootstrap = (...positions: string[]) => answerOf(stopped(...positions), 'bootstrap');
+  const bootstrap = (...positions: string[]) => findResult(stopped(...positions), 'bootstrap');
 
   it('is allowed on the seed of a new cluster', () => {
     expect(bootstrap('none', 'none', 'none')).toMatchObject({ answer: 'pass', value: 'maria-01' });
@@ -146,7 +146,7 @@ describe('bootstrapping a cluster that is down', () => {
       });
     }
     const unreachable = stopped('100', '110', '120*').filter(({ host }) => host !== 'maria-01');
-    expect(answerOf(unreachable, 'bootstrap')?.answer).toBe('unknown');
+    expect(findResult(unreachable, 'bootstrap')?.answer).toBe('unknown');
   });
 
   it('is refused while nodes run without quorum', () => {
@@ -155,7 +155,7 @@ describe('bootstrapping a cluster that is down', () => {
         return [host, { 'mariadb.wsrep_cluster_status': 'non-Primary' }];
       }),
     );
-    expect(answerOf(partitioned, 'bootstrap')?.text).toMatch(/no node has quorum/);
+    expect(findResult(partitioned, 'bootstrap')?.text).toMatch(/no node has quorum/);
   });
 
   it('is never allowed on a member that lacks writes', () => {

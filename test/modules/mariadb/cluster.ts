@@ -9,7 +9,7 @@ export const SERVERS = { 'maria-01': '10.0.0.170', 'maria-02': '10.0.0.171', 'ma
 export const UUID = '5f1a2b3c-cc47-11f0-9d3a-0a1b2c3d4e5f';
 
 /** Three members, a similar host, and the orchestrator; `change` can alter or drop hosts. */
-export function inventoryOf(change: (host: Host) => Host | undefined = (host) => host): Inventory {
+export function buildInventory(change: (host: Host) => Host | undefined = (host) => host): Inventory {
   const host = (
     name: string,
     privateIp: string,
@@ -118,13 +118,13 @@ export function stopped(...positions: string[]): HostAnswer[] {
   });
 }
 
-export function resultsOf(answers: HostAnswer[]): CheckResult[] {
-  return mariadb.assess(inventoryOf(), answers);
+export function assessAnswers(answers: HostAnswer[]): CheckResult[] {
+  return mariadb.assess(buildInventory(), answers);
 }
 
 /** The checks that don't pass, as `check: answer`. */
 export function notPassing(answers: HostAnswer[]): string[] {
-  return resultsOf(answers)
+  return assessAnswers(answers)
     .filter((result) => result.answer !== 'pass')
     .map((result) => `${result.check}: ${result.answer}`);
 }

@@ -4,10 +4,10 @@ import { parsePlatform } from '../../../src/inventory/index.ts';
 import type { ScriptStep } from '../../../src/modules/contract/plan.ts';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
 import { planSteps } from '../operations.ts';
-import { inventoryOf } from './cluster.ts';
+import { buildInventory } from './cluster.ts';
 
-const plan = (verb: string, inventory = inventoryOf()) => planSteps(mariadb, verb, inventory);
-const scriptOf = (verb: string, id: string) => plan(verb).find((step) => step.id === id) as ScriptStep;
+const plan = (verb: string, inventory = buildInventory()) => planSteps(mariadb, verb, inventory);
+const findScript = (verb: string, id: string) => plan(verb).find((step) => step.id === id) as ScriptStep;
 
 const HOSTS = ['maria-01', 'maria-02', 'maria-03'];
 
@@ -23,16 +23,16 @@ describe('the plan of mariadb', () => {
       'checks',
     ]);
     expect(steps[1]).toMatchObject({ kind: 'checks', must: ['bootstrap'], deadlineSeconds: 0 });
-    expect(scriptOf('deploy', 'servers')).toMatchObject({ order: 'one-by-one', risk: 'disruptive', gateSeconds: 60 });
+    expect(findScript('deploy', 'servers')).toMatchObject({ order: 'one-by-one', risk: 'disruptive', gateSeconds: 60 });
     for (const id of ['install', 'bootstrap', 'servers']) {
-      expect(scriptOf('deploy', id).work.map(({ host }) => host)).toEqual(HOSTS);
+      expect(findScript('deploy', id).work.map(({ host }) => host)).toEqual(HOSTS);
     }
     expect(steps.at(-1)).toMatchObject({ must: mariadb.checks.map(({ id }) => id), deadlineSeconds: 60 });
   });
 
   it("gives its scripts the platform's settings", () => {
     const text = 'network: 172.20.0.0/22\nmariadb: { cluster: shop-galera, database: shop, gcache: 512M }';
-    const inventory = { ...inventoryOf(), platform: parsePlatform(text, 'platform.yaml') };
+    const inventory = { ...buildInventory(), platform: parsePlatform(text, 'platform.yaml') };
     const steps = (['deploy', 'validate', 'drill'] as const).flatMap((verb) => plan(verb, inventory));
     const work = steps.flatMap((step) => (step.kind === 'script' ? step.work : []));
     for (const { inputs } of [...work, ...mariadb.probes(inventory)]) {
@@ -53,7 +53,7 @@ describe('the plan of mariadb', () => {
     ['a server is missing', 'maria-02', { subrole: 'other' }, /3 hosts with role db, subrole mariadb \(it has 2\)/],
     ['there is an extra server', 'temporal-db-01', { subrole: 'mariadb' }, /\(it has 4\)/],
   ])('refuses an inventory in which %s', (_, name, roles, message) => {
-    const inventory = inventoryOf((host) => (host.name === name ? { ...host, ...roles } : host));
+    const inventory = buildInventory((host) => (host.name === name ? { ...host, ...roles } : host));
     expect(() => plan('deploy', inventory)).toThrow(ConfigError);
     expect(() => plan('deploy', inventory)).toThrow(message);
   });
@@ -75,15 +75,15 @@ describe('the plan of mariadb', () => {
     for (const check of ['primary', 'cluster-size', 'one-cluster', 'synced', 'ready']) {
       expect(before?.kind === 'checks' ? before.must : []).toContain(check);
     }
-    expect(scriptOf(verb, verb === 'drill' ? 'kill' : 'switch')).toMatchObject({ onlyChanged: true });
+    expect(findScript(verb, verb === 'drill' ? 'kill' : 'switch')).toMatchObject({ onlyChanged: true });
   });
 
   it('runs the write probe on the orchestrator, and refuses without one', () => {
     const ENDPOINTS = ['maria-01=10.0.0.170:3306', 'maria-02=10.0.0.171:3306', 'maria-03=10.0.0.172:3306'];
-    expect(scriptOf('drill', 'probe-start').work).toMatchObject([
+    expect(findScript('drill', 'probe-start').work).toMatchObject([
       { host: 'install-01', inputs: { ENDPOINTS, OUTAGE_SECONDS: '10' } },
     ]);
-    const without = inventoryOf((host) => (host.role === 'orchestrator' ? undefined : host));
+    const without = buildInventory((host) => (host.role === 'orchestrator' ? undefined : host));
     expect(() => plan('drill', without)).toThrow(/mariadb needs 1 host with role orchestrator/);
     expect(plan('deploy', without)).toEqual(plan('deploy'));
   });

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { neededBy } from '../../../src/modules/shared/assemble-script.ts';
-import { functionsOf, runShell, type Ran } from '../shell.ts';
+import { loadFunctions, runShell, type Ran } from '../shell.ts';
 import { UUID } from './cluster.ts';
 
 const INPUTS = {
@@ -59,7 +59,7 @@ const writeState = (uuid: string, seqno: number, safe = 0) => {
 
 /** Runs a script of the module on the seed, with temporary data. The other members are down unless `body` changes that. */
 function run(script: string, mode: 'check' | 'apply' | 'read', body = '', inputs = {}): Promise<Ran> {
-  const text = functionsOf(`mariadb/${script}`);
+  const text = loadFunctions(`mariadb/${script}`);
   const own = text.replace(/^main\(\) \{$/m, 'script_main() {');
   const stubs = `
     MARIADB_HOME=${directory} MARIADB_DATA=${directory}/data POSITION_FILE=${directory}/position
@@ -168,7 +168,7 @@ describe('system tables whose creation was interrupted', () => {
 
 describe('a restart for a changed configuration', () => {
   /** The seed runs with an outdated configuration. `listening` members accept clients. */
-  function joinOf(
+  function runJoin(
     status: Record<string, string>,
     listening: string[],
     mode: 'check' | 'apply' = 'apply',
@@ -192,9 +192,9 @@ describe('a restart for a changed configuration', () => {
   const both = ['127.0.0.3', '127.0.0.4'];
 
   it('happens when every member is synced and serves, also beside an arbitrator', async () => {
-    expect((await joinOf({}, both, 'check')).changes).toEqual(['service mariadb.service restart']);
+    expect((await runJoin({}, both, 'check')).changes).toEqual(['service mariadb.service restart']);
     expect(calls(/^systemctl restart/)).toEqual([]);
-    expect((await joinOf({}, both)).exitCode).toBe(0);
+    expect((await runJoin({}, both)).exitCode).toBe(0);
     expect(calls(/^systemctl restart/)).toEqual(['systemctl restart mariadb.service']);
   });
 
@@ -210,7 +210,7 @@ describe('a restart for a changed configuration', () => {
     ],
   ])('is refused while %s', async (_, status, listening, reason) => {
     for (const mode of ['check', 'apply'] as const) {
-      const ran = await joinOf(status, listening, mode);
+      const ran = await runJoin(status, listening, mode);
       expect([ran.exitCode, ran.facts.reason, ran.changes]).toEqual([69, expect.stringMatching(reason), []]);
     }
     expect(calls(/^systemctl restart/)).toEqual([]);

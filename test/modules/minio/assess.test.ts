@@ -1,23 +1,24 @@
 import { describe, expect, it } from '@jest/globals';
 import type { HostAnswer } from '../../../src/modules/contract/checks.ts';
-import { healthy, notPassing, resultsOf, seen, withFaults, withSilence } from './cluster.ts';
+import { healthy, notPassing, assessAnswers, seen, withFaults, withSilence } from './cluster.ts';
 import { FAULTS } from './faults.ts';
 
 const HOSTS = ['minio-01', 'minio-02', 'minio-03'];
 
-const answerOf = (answers: HostAnswer[], check: string) => resultsOf(answers).find((result) => result.check === check);
+const findResult = (answers: HostAnswer[], check: string) =>
+  assessAnswers(answers).find((result) => result.check === check);
 
 describe('the checks of minio', () => {
   it('passes a healthy cluster, but warns that MinIO is no longer maintained', () => {
     expect(notPassing(healthy())).toEqual([]);
-    expect(answerOf(healthy(), 'end-of-life')).toMatchObject({ answer: 'warn', value: '2025-09-07T16:13:09Z' });
-    expect(answerOf(healthy(), 'end-of-life')?.text).toMatch(/no more security updates.*Garage, SeaweedFS or AIStor/);
+    expect(findResult(healthy(), 'end-of-life')).toMatchObject({ answer: 'warn', value: '2025-09-07T16:13:09Z' });
+    expect(findResult(healthy(), 'end-of-life')?.text).toMatch(/no more security updates.*Garage, SeaweedFS or AIStor/);
   });
 
   it('does not count the drives of another node in place of ours', () => {
     const facts = { 'minio.servers': seen().replace('minio-03', 'minio-09') };
     const answers = withFaults(['minio-01', facts], ['minio-02', facts], ['minio-03', facts]);
-    expect(answerOf(answers, 'drives')).toMatchObject({ answer: 'fail', value: '2/3' });
+    expect(findResult(answers, 'drives')).toMatchObject({ answer: 'fail', value: '2/3' });
   });
 
   it.each(FAULTS)('reports %s, and nothing else', (_, faults, reported) => {
@@ -26,12 +27,12 @@ describe('the checks of minio', () => {
 
   it('has a fault for every check', () => {
     const reported = FAULTS.flatMap(([, , lines]) => lines.map((line) => line.split(':')[0]));
-    const checks = resultsOf(healthy()).map(({ check }) => check);
+    const checks = assessAnswers(healthy()).map(({ check }) => check);
     expect(checks.filter((check) => !reported.includes(check))).toEqual(['end-of-life']);
   });
 
   it.each(HOSTS)('passes no check that needs every node while %s is unreachable', (host) => {
-    const passing = resultsOf(withSilence(host)).filter(({ answer }) => answer === 'pass');
+    const passing = assessAnswers(withSilence(host)).filter(({ answer }) => answer === 'pass');
     expect(passing).toEqual([]);
   });
 
@@ -39,7 +40,7 @@ describe('the checks of minio', () => {
     const answers = withSilence('minio-02').map((answer) =>
       answer.host === 'minio-03' ? { ...answer, facts: { ...answer.facts, 'minio.write': '503' } } : answer,
     );
-    expect(answerOf(answers, 'quorum')?.answer).toBe('fail');
+    expect(findResult(answers, 'quorum')?.answer).toBe('fail');
   });
 
   it('never passes when a fact is missing', () => {
@@ -52,7 +53,7 @@ describe('the checks of minio', () => {
 
   it('is unknown when the list of nodes is malformed', () => {
     for (const text of ['garbage', 'host=minio-01.keybuzz.io', seen({ 'minio-01': { ok: 'x' } })]) {
-      expect(answerOf(withFaults(['minio-01', { 'minio.servers': text }]), 'drives')?.answer).toBe('unknown');
+      expect(findResult(withFaults(['minio-01', { 'minio.servers': text }]), 'drives')?.answer).toBe('unknown');
     }
   });
 
@@ -65,23 +66,23 @@ describe('the checks of minio', () => {
     };
     const answers = withFaults(['minio-01', waiting]);
     for (const check of ['quorum', 'drives']) {
-      expect(answerOf(answers, check)?.text).toBe('MinIO on minio-01 is waiting for the other nodes');
+      expect(findResult(answers, check)?.text).toBe('MinIO on minio-01 is waiting for the other nodes');
     }
   });
 
   it('names the state of a drive that is not online, once', () => {
     const facts = { 'minio.servers': seen({ 'minio-03': { ok: '0', fault: 'permission-denied' } }) };
-    expect(answerOf(withFaults(['minio-01', facts], ['minio-02', facts]), 'drives')?.text).toBe(
+    expect(findResult(withFaults(['minio-01', facts], ['minio-02', facts]), 'drives')?.text).toBe(
       'minio-03.keybuzz.io has 0 of 1 drives online (permission denied)',
     );
   });
 
   it('explains the parity, and which DNS records are missing', () => {
-    expect(answerOf(healthy(), 'drives')).toMatchObject({
+    expect(findResult(healthy(), 'drives')).toMatchObject({
       value: '3/3',
       text: 'All drives are online, and objects survive the loss of 1 drive (EC:1)',
     });
-    const names = answerOf(withFaults(['minio-02', { 'dns.s3.keybuzz.io': ' ' }]), 'dns-records');
+    const names = findResult(withFaults(['minio-02', { 'dns.s3.keybuzz.io': ' ' }]), 'dns-records');
     expect(names?.text).toMatch(
       /create these records.*minio-01\.keybuzz\.io A 10\.0\.0\.134,.*s3\.keybuzz\.io A 10\.0\.0\.134 10\.0\.0\.131/,
     );
@@ -94,12 +95,12 @@ describe('the checks of minio', () => {
         { minio: 'stopped', 'minio.live': '', 'minio.servers': '', entry: 'stopped', 'entry.unsigned': '' },
       ]),
     );
-    const others = resultsOf(stopped).filter(({ answer }) => answer !== 'fail');
+    const others = assessAnswers(stopped).filter(({ answer }) => answer !== 'fail');
     expect(others.map(({ check, answer }) => `${check}: ${answer}`)).toEqual([
       'healing: unknown',
       'dns-records: pass',
       'disk: pass',
     ]);
-    expect(answerOf(stopped, 'live')?.stopped).toEqual(HOSTS.map((host) => ({ service: 'MinIO', host })));
+    expect(findResult(stopped, 'live')?.stopped).toEqual(HOSTS.map((host) => ({ service: 'MinIO', host })));
   });
 });

@@ -9,7 +9,7 @@ export const SERVERS = { 'minio-01': '10.0.0.134', 'minio-02': '10.0.0.131', 'mi
 export const VERSION = '2025-09-07T16:13:09Z';
 
 /** Three nodes, not sorted by name, a similar host and the orchestrator; `change` can alter or drop hosts. */
-export function inventoryOf(change: (host: Host) => Host | undefined = (host) => host): Inventory {
+export function buildInventory(change: (host: Host) => Host | undefined = (host) => host): Inventory {
   const host = (name: string, privateIp: string, roles: Pick<Host, 'role' | 'subrole'>, line: number): Host => ({
     name,
     privateIp,
@@ -95,13 +95,13 @@ export function withSilence(...hosts: string[]): HostAnswer[] {
   return silentAnswers(healthy(), hosts);
 }
 
-export function resultsOf(answers: HostAnswer[]): CheckResult[] {
-  return minio.assess(inventoryOf(), answers);
+export function assessAnswers(answers: HostAnswer[]): CheckResult[] {
+  return minio.assess(buildInventory(), answers);
 }
 
 /** The checks that don't pass, as `check: answer`, without the permanent end-of-life warning. */
 export function notPassing(answers: HostAnswer[]): string[] {
-  return resultsOf(answers)
+  return assessAnswers(answers)
     .map(({ check, answer }) => `${check}: ${answer}`)
     .filter((line) => !line.endsWith(': pass') && line !== 'end-of-life: warn');
 }

@@ -7,12 +7,12 @@ import { ConfigError } from '../../../src/core/errors.ts';
 import { loadInventory, parsePlatform, type Host, type Inventory } from '../../../src/inventory/index.ts';
 import type { ScriptStep } from '../../../src/modules/contract/plan.ts';
 import { minio } from '../../../src/modules/minio/index.ts';
-import { volumesOf } from '../../../src/modules/minio/volumes.ts';
+import { formatVolumes } from '../../../src/modules/minio/volumes.ts';
 import { planSteps } from '../operations.ts';
-import { healthy, inventoryOf } from './cluster.ts';
+import { healthy, buildInventory } from './cluster.ts';
 
-const plan = (verb: string, inventory = inventoryOf()) => planSteps(minio, verb, inventory);
-const scriptOf = (verb: string, id: string, inventory?: Inventory) =>
+const plan = (verb: string, inventory = buildInventory()) => planSteps(minio, verb, inventory);
+const findScript = (verb: string, id: string, inventory?: Inventory) =>
   plan(verb, inventory).find((step) => step.id === id) as ScriptStep;
 
 const VERBS = ['deploy', 'failover', 'drill', 'validate', 'remove'];
@@ -20,7 +20,7 @@ const HOSTS = ['minio-01', 'minio-02', 'minio-03'];
 const DATA = '/opt/keybuzz/minio/data';
 
 const withPlatform = (text: string): Inventory => ({
-  ...inventoryOf(),
+  ...buildInventory(),
   platform: parsePlatform(text, 'platform.yaml'),
 });
 
@@ -29,10 +29,10 @@ describe('the plan of minio', () => {
     const steps = plan('deploy');
     expect(steps.map(({ id }) => id)).toEqual(['dns-records', 'install', 'start', 'heal', 'checks']);
     expect(steps[0]).toMatchObject({ kind: 'hetzner', risk: 'safe', work: [{ do: 'records', zone: 'keybuzz.io' }] });
-    expect(scriptOf('deploy', 'install')).toMatchObject({ order: 'first-then-rest', risk: 'safe' });
-    expect(scriptOf('deploy', 'start')).toMatchObject({ order: 'together', risk: 'disruptive' });
+    expect(findScript('deploy', 'install')).toMatchObject({ order: 'first-then-rest', risk: 'safe' });
+    expect(findScript('deploy', 'start')).toMatchObject({ order: 'together', risk: 'disruptive' });
     for (const id of ['install', 'start']) {
-      const { work } = scriptOf('deploy', id);
+      const { work } = findScript('deploy', id);
       expect(work.map(({ host }) => host)).toEqual(HOSTS);
       expect(work[1]?.inputs.VOLUMES).toBe(`http://minio-0{1...3}.keybuzz.io:9000${DATA}/drive1`);
     }
@@ -42,8 +42,8 @@ describe('the plan of minio', () => {
   it("uses the platform's domain and drives in its scripts and checks", () => {
     const inventory = withPlatform('domain: example.org\nminio: { drivesPerNode: 2 }');
     expect(plan('deploy', inventory)[0]).toMatchObject({ work: [{ zone: 'example.org' }] });
-    expect(scriptOf('drill', 'probe-start', inventory).work[0]?.inputs.ENDPOINTS).toContain('s3=s3.example.org:9000');
-    for (const { inputs } of [...scriptOf('deploy', 'install', inventory).work, ...minio.probes(inventory)]) {
+    expect(findScript('drill', 'probe-start', inventory).work[0]?.inputs.ENDPOINTS).toContain('s3=s3.example.org:9000');
+    for (const { inputs } of [...findScript('deploy', 'install', inventory).work, ...minio.probes(inventory)]) {
       const VOLUMES = expect.stringMatching(/\/drive\{1\.\.\.2\}$/);
       expect(inputs).toMatchObject({ S3_HOST: 's3.example.org', DRIVES_PER_NODE: '2', VOLUMES });
     }
@@ -59,20 +59,20 @@ describe('the plan of minio', () => {
     const sha256 = 'b'.repeat(64);
     const pin = `{ version: own-build, sha256: ${sha256}, path: own/minio }`;
     const own = withPlatform(`downloads: { base: 'http://mirror.test', pins: { minio: ${pin} } }`);
-    expect(scriptOf('deploy', 'install', own).work[0]?.inputs).toMatchObject({
+    expect(findScript('deploy', 'install', own).work[0]?.inputs).toMatchObject({
       DOWNLOAD_URL: 'http://mirror.test/own/minio',
       DOWNLOAD_VERSION: 'own-build',
       DOWNLOAD_SHA256: sha256,
     });
     const version = 'RELEASE.2025-09-07T16-13-09Z';
     const shipped = loadInventory(join(import.meta.dirname, '../../../inventory/servers.tsv'));
-    expect(scriptOf('deploy', 'install', shipped).work[0]?.inputs.DOWNLOAD_URL).toBe(
+    expect(findScript('deploy', 'install', shipped).work[0]?.inputs.DOWNLOAD_URL).toBe(
       `https://github.com/minio/minio/releases/download/${version}/minio.linux-amd64.${version}`,
     );
   });
 
   it('does not depend on the order of the inventory, since MinIO needs a fixed order of nodes', () => {
-    const reversed = inventoryOf();
+    const reversed = buildInventory();
     reversed.hosts.reverse();
     for (const verb of VERBS) expect(plan(verb, reversed)).toEqual(plan(verb));
   });
@@ -85,7 +85,7 @@ describe('the plan of minio', () => {
     ['a node is missing', 'minio-02', { subrole: 'other' }, /3 hosts with role storage, subrole minio \(it has 2\)/],
     ['there is an extra node', 'backup-01', { subrole: 'minio' }, /\(it has 4\).*its nodes are fixed/],
   ])('refuses an inventory in which %s, for every verb', (_, name, roles, message) => {
-    const inventory = inventoryOf((host) => (host.name === name ? { ...host, ...roles } : host));
+    const inventory = buildInventory((host) => (host.name === name ? { ...host, ...roles } : host));
     for (const verb of VERBS) {
       expect(() => plan(verb, inventory)).toThrow(ConfigError);
       expect(() => plan(verb, inventory)).toThrow(message);
@@ -120,11 +120,11 @@ describe('the plan of minio', () => {
       ],
       OUTAGE_SECONDS: verb === 'drill' ? '10' : '5',
     };
-    expect(scriptOf(verb, 'probe-start').work).toMatchObject([{ host: 'install-01', inputs }]);
+    expect(findScript(verb, 'probe-start').work).toMatchObject([{ host: 'install-01', inputs }]);
   });
 
   it('heals through a node after its restart or reboot, before the checks must pass again', () => {
-    const sources = { inventory: inventoryOf(), modules: [minio] };
+    const sources = { inventory: buildInventory(), modules: [minio] };
     const restart = planRestart({ host: 'minio-02', service: 'minio' }, sources).plan;
     const reboot = planPower({ host: 'minio-02', isHard: true }, sources).plan;
     for (const [{ steps }, service] of [
@@ -154,10 +154,10 @@ function expand(text: string): string[] {
 }
 
 describe('MINIO_VOLUMES', () => {
-  const hostOf = (fqdn: string) => ({ fqdn }) as Host;
+  const buildHost = (fqdn: string) => ({ fqdn }) as Host;
 
   it('is a range if the names count up, and a list otherwise', () => {
-    const names = (list: string[]) => volumesOf(list.map(hostOf), 1);
+    const names = (list: string[]) => formatVolumes(list.map(buildHost), 1);
     expect(names(['m-01.x.io', 'm-02.x.io', 'm-03.x.io'])).toBe(`http://m-0{1...3}.x.io:9000${DATA}/drive1`);
     expect(names(['m-01.x.io', 'm-03.x.io'])).toBe(
       `http://m-01.x.io:9000${DATA}/drive1 http://m-03.x.io:9000${DATA}/drive1`,
@@ -165,11 +165,13 @@ describe('MINIO_VOLUMES', () => {
     expect(names(['m-09.x.io', 'm-10.x.io'])).toBe(
       `http://m-09.x.io:9000${DATA}/drive1 http://m-10.x.io:9000${DATA}/drive1`,
     );
-    expect(volumesOf(['m1.x.io', 'm2.x.io'].map(hostOf), 2)).toBe(`http://m{1...2}.x.io:9000${DATA}/drive{1...2}`);
+    expect(formatVolumes(['m1.x.io', 'm2.x.io'].map(buildHost), 2)).toBe(
+      `http://m{1...2}.x.io:9000${DATA}/drive{1...2}`,
+    );
   });
 
   it('is one pool, so it has no range unless one word names all drives', () => {
-    expect(volumesOf(['a.x.io', 'b.x.io', 'c.x.io'].map(hostOf), 2)).not.toContain('{');
+    expect(formatVolumes(['a.x.io', 'b.x.io', 'c.x.io'].map(buildHost), 2)).not.toContain('{');
   });
 
   it('has every drive of every node in order, whatever their names', () => {
@@ -182,7 +184,7 @@ describe('MINIO_VOLUMES', () => {
         fc.uniqueArray(name, { minLength: 1, maxLength: 5 }),
         fc.integer({ min: 1, max: 4 }),
         (names, drives) => {
-          const text = volumesOf(names.map(hostOf), drives);
+          const text = formatVolumes(names.map(buildHost), drives);
           const wanted = names.flatMap((one) =>
             Array.from({ length: drives }, (_, at) => `http://${one}:9000${DATA}/drive${at + 1}`),
           );

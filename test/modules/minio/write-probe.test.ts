@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import { install, MINIO, OLD_CURL } from '../../helpers/conda.ts';
 import { describeWithConda } from '../../helpers/tools.ts';
-import { functionsOf, runShell } from '../shell.ts';
+import { loadFunctions, runShell } from '../shell.ts';
 import { INPUTS, SECRETS, startServer, type Server } from './server.ts';
 
 const needs = [
@@ -31,7 +31,7 @@ describeWithConda(MINIO)('the write probe of minio, against the real MinIO, with
   /** Writes through a working and a dead endpoint, in a process group like a unit's, runs `tamper`, and returns the report. */
   async function report(tamper: string, addresses = '127.0.0.1') {
     const at = `127.0.0.1:${server.port}`;
-    const body = `${functionsOf('minio/write-probe.sh')}
+    const body = `${loadFunctions('minio/write-probe.sh')}
       API_PORT=${server.port} PROBE_DIRECTORY=${server.root}/probe PROBE_TOKEN=token
       rm -rf $PROBE_DIRECTORY; mkdir $PROBE_DIRECTORY
       prepare_writes
@@ -66,7 +66,7 @@ describeWithConda(MINIO)('the write probe of minio, against the real MinIO, with
     ['true', 'node=a:1 s3=b:1'],
     ['false', 'node=a:1'],
   ])('writes through the S3 endpoint only if its name resolves (%s)', async (resolves, endpoints) => {
-    const body = `${functionsOf('minio/write-probe.sh')}
+    const body = `${loadFunctions('minio/write-probe.sh')}
       getent() { ${resolves}; }; run_write_probe() { fact endpoints "\${PROBE_ENDPOINTS[*]}"; }; main`;
     const inputs = { ACTION: 'start', S3_HOST: 'b', ENDPOINTS: ['node=a:1', 's3=b:1'] };
     expect((await runShell(body, { needs, inputs })).facts).toEqual({ endpoints });

@@ -6,7 +6,7 @@ import {
   healthy,
   notPassing,
   patroniJson,
-  resultsOf,
+  assessAnswers,
   SERVERS,
   withFaults,
   withSilence,
@@ -22,7 +22,7 @@ const OF_PRIMARY = /^postgresql\.(?:archive|archived-seconds-ago|vector|distance
 describe('the checks of postgresql', () => {
   it('passes a healthy cluster, but warns about RAFT', () => {
     expect(notPassing(healthy())).toEqual([]);
-    const raft = resultsOf(healthy()).find(({ check }) => check === 'dcs-supported');
+    const raft = assessAnswers(healthy()).find(({ check }) => check === 'dcs-supported');
     expect(raft).toMatchObject({ answer: 'warn', text: expect.stringContaining('etcd') as unknown });
   });
 
@@ -42,7 +42,7 @@ describe('the checks of postgresql', () => {
 
   it('passes a healthy cluster with etcd3, without a warning', () => {
     expect(notPassing(onEtcd())).toEqual([]);
-    expect(resultsOf(onEtcd()).find(({ check }) => check === 'dcs-supported')?.answer).toBe('pass');
+    expect(assessAnswers(onEtcd()).find(({ check }) => check === 'dcs-supported')?.answer).toBe('pass');
   });
 
   it("detects the etcd of a cluster installed by hand by Patroni's file", () => {
@@ -74,7 +74,7 @@ describe('the checks of postgresql', () => {
   });
 
   it('names the nodes that have moved when a migration stopped half way', () => {
-    const results = resultsOf(onEtcd({ store: 'raft', raft: 'answers' }));
+    const results = assessAnswers(onEtcd({ store: 'raft', raft: 'answers' }));
     const quorum = results.find(({ check }) => check === 'dcs-quorum');
     expect(quorum).toMatchObject({
       answer: 'fail',
@@ -89,19 +89,21 @@ describe('the checks of postgresql', () => {
 
   it('has a fault for every check', () => {
     const noticed = FAULTS.flatMap(([, , lines]) => lines.map((line) => line.split(':')[0]));
-    const checks = resultsOf(healthy()).map(({ check }) => check);
+    const checks = assessAnswers(healthy()).map(({ check }) => check);
     expect(checks.filter((check) => check !== 'dcs-supported' && !noticed.includes(check))).toEqual([]);
   });
 
   it('names the host in the text', () => {
-    const results = resultsOf(withFaults(['db-slave-02', { 'raft.leader': 'None' }]));
+    const results = assessAnswers(withFaults(['db-slave-02', { 'raft.leader': 'None' }]));
     expect(results.find((result) => result.check === 'dcs-quorum')?.text).toContain('db-slave-02');
   });
 
   it.each(['db-master-01', 'db-slave-01', 'db-slave-02'])(
     'passes no check that needs every node when %s is unreachable',
     (host) => {
-      const answers = Object.fromEntries(resultsOf(withSilence(host)).map((result) => [result.check, result.answer]));
+      const answers = Object.fromEntries(
+        assessAnswers(withSilence(host)).map((result) => [result.check, result.answer]),
+      );
       const asked = ['one-primary', 'members-agree', 'replicas', 'replication-lag', 'not-paused', 'dcs-quorum', 'disk'];
       for (const check of [...asked, 'write-entry', 'pooler'])
         expect([check, answers[check]]).toEqual([check, 'unknown']);
@@ -110,14 +112,16 @@ describe('the checks of postgresql', () => {
 
   it('reports a reason shared by several unreachable hosts only once', () => {
     const text = 'no answer in 20 s';
-    const results = resultsOf(withSilence('db-master-01', 'db-slave-01'));
+    const results = assessAnswers(withSilence('db-master-01', 'db-slave-01'));
     for (const check of ['one-primary', 'not-paused', 'write-entry', 'pgvector', 'disk', 'backup']) {
       expect(results.find((result) => result.check === check)).toMatchObject({ answer: 'unknown', text });
     }
   });
 
   it('reports HAProxy as stopped only if it does not listen, not if it has no node to route to', () => {
-    const results = resultsOf(withFaults(['haproxy-01', { write: 'stopped' }], ['haproxy-02', { write: 'silent' }]));
+    const results = assessAnswers(
+      withFaults(['haproxy-01', { write: 'stopped' }], ['haproxy-02', { write: 'silent' }]),
+    );
     const entry = results.find(({ check }) => check === 'write-entry');
     expect(entry).toMatchObject({ value: '0/2', stopped: [{ service: 'HAProxy', host: 'haproxy-01' }] });
   });
@@ -131,7 +135,7 @@ describe('the checks of postgresql', () => {
     const answers = withSilence('db-slave-01').map((answer) =>
       answer.host === 'db-slave-02' ? { ...answer, facts: { ...answer.facts, 'postgresql.recovery': 'f' } } : answer,
     );
-    expect(resultsOf(answers).find((result) => result.check === 'one-primary')?.answer).toBe('fail');
+    expect(assessAnswers(answers).find((result) => result.check === 'one-primary')?.answer).toBe('fail');
   });
 
   it('never passes when a fact is missing', () => {
@@ -196,7 +200,7 @@ describe('the checks of postgresql', () => {
       fc.property(odd, odd, fc.string(), (cluster, patroni, replicas) => {
         const facts = { 'patroni.cluster': cluster, 'patroni.patroni': patroni, 'postgresql.replicas': replicas };
         const answers = Object.fromEntries(
-          resultsOf(withFaults(['db-master-01', facts])).map((one) => [one.check, one.answer]),
+          assessAnswers(withFaults(['db-master-01', facts])).map((one) => [one.check, one.answer]),
         );
         for (const check of ['members-agree', 'replicas', 'replication-lag']) expect(answers[check]).not.toBe('pass');
       }),
@@ -208,7 +212,7 @@ describe('the checks of postgresql', () => {
       host,
       { ...SILENT_POSTGRESQL, postgresql: 'stopped', patroni: 'stopped', raft: 'stopped' },
     ]);
-    const others = resultsOf(withFaults(...stopped)).filter(({ answer }) => answer !== 'fail');
+    const others = assessAnswers(withFaults(...stopped)).filter(({ answer }) => answer !== 'fail');
     expect(others.map(({ check }) => check)).toEqual(['dcs-supported', 'password', 'unit', 'read-entry', 'disk']);
   });
 });
@@ -229,7 +233,7 @@ describe('the checks of postgresql, with outsiders', () => {
     const answers = streaming(outsider, FIRST, SECOND);
     expect(notPassing(answers)).toEqual([]);
     const text = `2 replicas are streaming from db-master-01; not checked: ${name}`;
-    expect(resultsOf(answers)).toContainEqual({ check: 'replicas', answer: 'pass', value: '2/2', text });
+    expect(assessAnswers(answers)).toContainEqual({ check: 'replicas', answer: 'pass', value: '2/2', text });
     expect(notPassing(streaming(outsider, FIRST))).toEqual(['replicas: fail', 'replication-lag: fail']);
   });
 

@@ -7,7 +7,7 @@ export const SERVERS = { 'db-master-01': '10.0.0.120', 'db-slave-01': '10.0.0.12
 export const PROXIES = { 'haproxy-01': '10.0.0.11', 'haproxy-02': '10.0.0.12' };
 
 /** The module's hosts and two similar ones; `change` may drop or alter them. */
-export function inventoryOf(change: (host: Host) => Host | undefined = (host) => host): Inventory {
+export function buildInventory(change: (host: Host) => Host | undefined = (host) => host): Inventory {
   const host = (
     name: string,
     privateIp: string,
@@ -141,12 +141,12 @@ export function withSilence(...hosts: string[]): HostAnswer[] {
 
 /** Results that don't pass, as `check: answer` in the order of the checks, without the constant warning about RAFT. */
 export function notPassing(answers: HostAnswer[]): string[] {
-  return resultsOf(answers)
+  return assessAnswers(answers)
     .filter((result) => result.answer !== 'pass')
     .map((result) => `${result.check}: ${result.answer}`)
     .filter((line) => line !== 'dcs-supported: warn');
 }
 
-export function resultsOf(answers: HostAnswer[]): CheckResult[] {
-  return postgresql.assess(inventoryOf(), answers);
+export function assessAnswers(answers: HostAnswer[]): CheckResult[] {
+  return postgresql.assess(buildInventory(), answers);
 }

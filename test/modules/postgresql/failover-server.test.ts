@@ -1,11 +1,11 @@
 import { expect, it } from '@jest/globals';
 import { describeWith } from '../../helpers/tools.ts';
-import { functionsOf, runShell } from '../shell.ts';
+import { loadFunctions, runShell } from '../shell.ts';
 
 /** Fails over from `a`, which has these streams, the best first. Patroni calls the nodes node-1 to node-3. */
 function failOver(...streams: string[]) {
   return runShell(
-    `${functionsOf('postgresql/failover-server.sh')}
+    `${loadFunctions('postgresql/failover-server.sh')}
      exec 3>&1
      find_primary() { PRIMARY=$ADDRESS; }
      read_patroni_file() { true; }

@@ -4,10 +4,10 @@ import { parsePlatform } from '../../../src/inventory/index.ts';
 import type { ScriptStep, Step } from '../../../src/modules/contract/plan.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { planSteps } from '../operations.ts';
-import { inventoryOf } from './cluster.ts';
+import { buildInventory } from './cluster.ts';
 
-const plan = (verb: string, inventory = inventoryOf()): Step[] => planSteps(postgresql, verb, inventory);
-const withPlatform = (yaml: string) => ({ ...inventoryOf(), platform: parsePlatform(yaml, 'platform.yaml') });
+const plan = (verb: string, inventory = buildInventory()): Step[] => planSteps(postgresql, verb, inventory);
+const withPlatform = (yaml: string) => ({ ...buildInventory(), platform: parsePlatform(yaml, 'platform.yaml') });
 
 describe('the plan of postgresql', () => {
   it('deploys servers one by one, then shared settings, then proxies, and ends when every check passes', () => {
@@ -72,7 +72,7 @@ describe('the plan of postgresql', () => {
   });
 
   it('ignores PostgreSQL hosts that belong to no cluster', () => {
-    const hosts = postgresql.hosts(inventoryOf()).map((host) => host.name);
+    const hosts = postgresql.hosts(buildInventory()).map((host) => host.name);
     expect(hosts).not.toContain('temporal-db-01');
     expect(hosts).not.toContain('api-gateway-01');
   });
@@ -86,7 +86,7 @@ describe('the plan of postgresql', () => {
     ['a proxy is missing', { name: 'haproxy-02', stack: undefined }, /2 hosts with role lb/],
     ['another host has the stack', { name: 'temporal-db-01', stack: 'patroni-node' }, /\(it has 4\)/],
   ])('refuses an inventory in which %s', (_, { name, stack }, message) => {
-    const inventory = inventoryOf((host) => {
+    const inventory = buildInventory((host) => {
       if (host.name !== name) return host;
       return stack === undefined ? undefined : { ...host, stack };
     });
@@ -137,7 +137,7 @@ describe('the plan of postgresql', () => {
         },
       },
     ]);
-    const without = inventoryOf((host) => (host.role === 'orchestrator' ? undefined : host));
+    const without = buildInventory((host) => (host.role === 'orchestrator' ? undefined : host));
     expect(() => plan('drill', without)).toThrow(/postgresql needs 1 host with role orchestrator/);
     expect(plan('validate', without)).toHaveLength(2);
   });

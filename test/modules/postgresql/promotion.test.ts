@@ -24,7 +24,7 @@ interface Remaining {
   nofailover?: boolean | undefined;
 }
 
-const ownOf = ({ name, received, replayed, timeline = 1, state = 'running' }: Remaining): string =>
+const formatNode = ({ name, received, replayed, timeline = 1, state = 'running' }: Remaining): string =>
   JSON.stringify({
     state,
     role: 'replica',
@@ -33,7 +33,7 @@ const ownOf = ({ name, received, replayed, timeline = 1, state = 'running' }: Re
     xlog: { received_location: received, replayed_location: replayed },
   });
 
-const clusterOf = (remaining: readonly Remaining[]): string =>
+const formatCluster = (remaining: readonly Remaining[]): string =>
   JSON.stringify({
     members: remaining.map(({ name, lag = 0, role = 'replica', nofailover }) => {
       return { name, lag, role, ...(nofailover === undefined ? {} : { tags: { nofailover } }) };
@@ -68,7 +68,8 @@ async function printed(cases: readonly (readonly [cluster: string, answers: stri
 const chosen = (cases: readonly (readonly Remaining[])[]): Promise<string[]> =>
   printed(
     cases.map(
-      (remaining) => [clusterOf(remaining), remaining.map((one) => `at-${one.name} ${ownOf(one)}\n`).join('')] as const,
+      (remaining) =>
+        [formatCluster(remaining), remaining.map((one) => `at-${one.name} ${formatNode(one)}\n`).join('')] as const,
     ),
   );
 
@@ -142,10 +143,10 @@ describeWith('python3')('which replica is promoted', () => {
 
   it('is not safe when a node outside the inventory may have confirmed a commit alone', async () => {
     const ours = { name: 'b', received: 100, role: 'quorum_standby' };
-    const answers = `at-b ${ownOf(ours)}\n`;
+    const answers = `at-b ${formatNode(ours)}\n`;
     const choices = await printed([
-      [clusterOf([ours]), answers],
-      [clusterOf([ours, { ...ours, name: 'reports' }]), answers],
+      [formatCluster([ours]), answers],
+      [formatCluster([ours, { ...ours, name: 'reports' }]), answers],
     ]);
     expect(choices).toEqual(['at-b b 0/64 0 safe', 'at-b b 0/64 0 open']);
   });

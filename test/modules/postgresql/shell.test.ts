@@ -135,7 +135,7 @@ describeWith('python3')("the cluster's settings", () => {
 });
 
 /** As RFC 5803 and PostgreSQL write it. */
-function verifierOf(password: string, salt: Buffer, rounds: number): string {
+function computeVerifier(password: string, salt: Buffer, rounds: number): string {
   const salted = pbkdf2Sync(password, salt, rounds, 32, 'sha256');
   const key = (name: string) => createHmac('sha256', salted).update(name).digest();
   const client = createHash('sha256').update(key('Client Key')).digest('base64');
@@ -147,14 +147,14 @@ describeWith('python3')('the SCRAM verifier', () => {
   const salt = Buffer.from('0123456789abcdef');
 
   it('stays if it matches the password', async () => {
-    const ran = await run(`scram_verifier '${verifierOf(PASSWORD, salt, 4096)}' APP_PASSWORD`, secrets);
+    const ran = await run(`scram_verifier '${computeVerifier(PASSWORD, salt, 4096)}' APP_PASSWORD`, secrets);
     expect(ran.output).toBe('');
   });
 
-  it.each(['', 'md5abc', verifierOf('another', salt, 4096)])('is replaced if it is %j', async (stored) => {
+  it.each(['', 'md5abc', computeVerifier('another', salt, 4096)])('is replaced if it is %j', async (stored) => {
     const { output } = await run(`scram_verifier '${stored}' APP_PASSWORD`, secrets);
     const [, made = ''] = /^SCRAM-SHA-256\$4096:([^$]+)\$\S+\n$/.exec(output) ?? [];
-    expect(output.trim()).toBe(verifierOf(PASSWORD, Buffer.from(made, 'base64'), 4096));
+    expect(output.trim()).toBe(computeVerifier(PASSWORD, Buffer.from(made, 'base64'), 4096));
     expect(output).not.toContain(PASSWORD);
   });
 });

@@ -2,7 +2,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
-import { functionsOf, runShell } from '../shell.ts';
+import { loadFunctions, runShell } from '../shell.ts';
 
 /**
  * A line of the log: seconds since the answer, the answer, the node, and whether a synchronous replica had the write.
@@ -35,7 +35,7 @@ describe('the report of the write probe', () => {
     );
     writeFileSync(join(directory, 'rows'), kept.join(''));
     const ran = await runShell(
-      `${functionsOf('postgresql/write-probe.sh')}
+      `${loadFunctions('postgresql/write-probe.sh')}
        perl -e "$PROBE_COUNTER" -- ${directory} token 10 haproxy-01-5432 '${primary}' <${directory}/rows`,
       { needs, inputs: { DATABASE: 'shop' } },
     );

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import type { Fault } from '../answers.ts';
-import { healthy, notPassing, PROXIES, resultsOf, serversWith, withFaults } from './cluster.ts';
+import { healthy, notPassing, PROXIES, assessAnswers, serversWith, withFaults } from './cluster.ts';
 
 const both = (facts: Record<string, string>): Fault[] => Object.keys(PROXIES).map((host) => [host, facts]);
 
@@ -65,7 +65,7 @@ describe('the checks of proxysql', () => {
       ...both({ 'admin.servers': `${serversWith('10.0.0.170')} group=50,host=10.0.0.99,status=ONLINE` }),
     );
     expect(notPassing(answers)).toEqual([]);
-    expect(resultsOf(answers).find(({ check }) => check === 'backends')?.text).toContain('not checked: 10.0.0.99');
+    expect(assessAnswers(answers).find(({ check }) => check === 'backends')?.text).toContain('not checked: 10.0.0.99');
   });
 
   it.each(FAULTS)('reports %s, and nothing else', (_, faults, reported) => {
@@ -75,7 +75,7 @@ describe('the checks of proxysql', () => {
   it('has a fault for every check', () => {
     const reported = FAULTS.flatMap(([, , lines]) => lines.map((line) => line.split(':')[0]));
     expect(
-      resultsOf(healthy())
+      assessAnswers(healthy())
         .map(({ check }) => check)
         .filter((check) => !reported.includes(check)),
     ).toEqual([]);
@@ -92,12 +92,12 @@ describe('the checks of proxysql', () => {
 
   it.each(Object.keys(PROXIES))('passes nothing when %s is unreachable', (unreachable) => {
     const answers = healthy().filter(({ host }) => host !== unreachable);
-    expect(resultsOf(answers).filter(({ answer }) => answer === 'pass')).toEqual([]);
+    expect(assessAnswers(answers).filter(({ answer }) => answer === 'pass')).toEqual([]);
   });
 
   it('names the node and the proxy in its text', () => {
     const answers = withFaults(...both({ 'admin.servers': serversWith('10.0.0.170', ['10.0.0.172']) }));
-    const text = resultsOf(answers).find(({ check }) => check === 'backends')?.text;
+    const text = assessAnswers(answers).find(({ check }) => check === 'backends')?.text;
     expect(text).toContain('maria-03 is ONLINE in hostgroup 9999 on proxysql-01');
   });
 });

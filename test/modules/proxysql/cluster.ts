@@ -7,7 +7,7 @@ export const PROXIES = { 'proxysql-01': '10.0.0.173', 'proxysql-02': '10.0.0.174
 export const SERVERS = { 'maria-01': '10.0.0.170', 'maria-02': '10.0.0.171', 'maria-03': '10.0.0.172' };
 
 /** Two proxies, three members and the orchestrator; `change` can alter or drop hosts. */
-export function inventoryOf(change: (host: Host) => Host | undefined = (host) => host): Inventory {
+export function buildInventory(change: (host: Host) => Host | undefined = (host) => host): Inventory {
   const host = (
     name: string,
     privateIp: string,
@@ -79,13 +79,13 @@ export function withFaults(...faults: Fault[]): HostAnswer[] {
   return faultyAnswers(healthy(), faults);
 }
 
-export function resultsOf(answers: HostAnswer[]): CheckResult[] {
-  return proxysql.assess(inventoryOf(), answers);
+export function assessAnswers(answers: HostAnswer[]): CheckResult[] {
+  return proxysql.assess(buildInventory(), answers);
 }
 
 /** The checks that don't pass, as `check: answer`. */
 export function notPassing(answers: HostAnswer[]): string[] {
-  return resultsOf(answers)
+  return assessAnswers(answers)
     .filter((result) => result.answer !== 'pass')
     .map((result) => `${result.check}: ${result.answer}`);
 }

@@ -3,10 +3,10 @@ import { parsePlatform } from '../../../src/inventory/index.ts';
 import type { ScriptStep } from '../../../src/modules/contract/plan.ts';
 import { proxysql } from '../../../src/modules/proxysql/index.ts';
 import { planSteps } from '../operations.ts';
-import { healthy, inventoryOf, withFaults } from './cluster.ts';
+import { healthy, buildInventory, withFaults } from './cluster.ts';
 
-const plan = (verb: string, inventory = inventoryOf()) => planSteps(proxysql, verb, inventory);
-const scriptOf = (verb: string, id: string) => plan(verb).find((step) => step.id === id) as ScriptStep;
+const plan = (verb: string, inventory = buildInventory()) => planSteps(proxysql, verb, inventory);
+const findScript = (verb: string, id: string) => plan(verb).find((step) => step.id === id) as ScriptStep;
 
 describe('the plan of proxysql', () => {
   it('requires mariadb and locks it', () => {
@@ -16,13 +16,13 @@ describe('the plan of proxysql', () => {
 
   it('creates the monitoring user, deploys the proxies one by one, and ends when every check passes', () => {
     expect(plan('deploy').map(({ id }) => id)).toEqual(['account', 'proxies', 'checks']);
-    expect(scriptOf('deploy', 'account').work).toMatchObject([{ host: 'maria-01' }]);
-    expect(scriptOf('deploy', 'proxies')).toMatchObject({ order: 'one-by-one', gateSeconds: 60 });
+    expect(findScript('deploy', 'account').work).toMatchObject([{ host: 'maria-01' }]);
+    expect(findScript('deploy', 'proxies')).toMatchObject({ order: 'one-by-one', gateSeconds: 60 });
   });
 
   it("uses the platform's settings in its scripts and checks", () => {
     const text = 'network: 172.20.0.0/22\nmariadb: { database: shop }';
-    const inventory = { ...inventoryOf(), platform: parsePlatform(text, 'platform.yaml') };
+    const inventory = { ...buildInventory(), platform: parsePlatform(text, 'platform.yaml') };
     const steps = (['deploy', 'validate', 'drill'] as const).flatMap((verb) => plan(verb, inventory));
     const work = steps.flatMap((step) => (step.kind === 'script' ? step.work : []));
     for (const { inputs } of [...work, ...proxysql.probes(inventory)]) {
@@ -55,7 +55,7 @@ describe('the plan of proxysql', () => {
     expect(() =>
       plan(
         'deploy',
-        inventoryOf((host) => (host.name === name ? undefined : host)),
+        buildInventory((host) => (host.name === name ? undefined : host)),
       ),
     ).toThrow(message);
   });
@@ -70,7 +70,7 @@ describe('the plan of proxysql', () => {
       'probe-stop',
       'verdict',
     ]);
-    expect(scriptOf('failover', 'probe-start').work[0]?.inputs).toMatchObject({
+    expect(findScript('failover', 'probe-start').work[0]?.inputs).toMatchObject({
       ENDPOINTS: ['proxysql-01=10.0.0.173:3306', 'proxysql-02=10.0.0.174:3306'],
       OUTAGE_SECONDS: '5',
     });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
-import { functionsOf, runShell } from '../shell.ts';
+import { loadFunctions, runShell } from '../shell.ts';
 
-const FUNCTIONS = functionsOf('proxysql/deploy-account.sh');
+const FUNCTIONS = loadFunctions('proxysql/deploy-account.sh');
 
 describe('the monitoring user while MariaDB does not answer', () => {
   const run = (mode: 'check' | 'apply') =>

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import type { Fault } from '../answers.ts';
-import { healthy, nodesJson, notPassing, resultsOf, SERVERS, withFaults, withSilence } from './cluster.ts';
+import { healthy, nodesJson, notPassing, assessAnswers, SERVERS, withFaults, withSilence } from './cluster.ts';
 
 const servers = Object.keys(SERVERS);
 const everywhere = (facts: Record<string, string>): Fault[] => servers.map((host): Fault => [host, facts]);
@@ -94,7 +94,9 @@ describe('the checks of rabbitmq', () => {
   it('lists a running node that is not in the inventory', () => {
     const answers = withFaults(...everywhere({ 'broker.nodes': nodesJson({}, [...servers, 'queue-04']) }));
     expect(notPassing(answers)).toEqual([]);
-    expect(resultsOf(answers).find(({ check }) => check === 'nodes-agree')?.text).toContain('not checked: queue-04');
+    expect(assessAnswers(answers).find(({ check }) => check === 'nodes-agree')?.text).toContain(
+      'not checked: queue-04',
+    );
   });
 
   it.each(FAULTS)('detects %s and fails no other check', (_, faults, noticed) => {
@@ -103,13 +105,13 @@ describe('the checks of rabbitmq', () => {
 
   it('has a fault for every check', () => {
     const noticed = FAULTS.flatMap(([, , lines]) => lines.map((line) => line.split(':')[0]));
-    const checks = resultsOf(healthy()).map(({ check }) => check);
+    const checks = assessAnswers(healthy()).map(({ check }) => check);
     expect(checks.filter((check) => !noticed.includes(check))).toEqual([]);
   });
 
   it('names the queue, once for all nodes that report it', () => {
     const short = { 'queues.short': '1', 'queues.named': 'keybuzz/orders (2 of 3)' };
-    const results = resultsOf(withFaults(...everywhere(short)));
+    const results = assessAnswers(withFaults(...everywhere(short)));
     expect(results.find(({ check }) => check === 'queue-members')).toMatchObject({
       value: '3/4',
       text: '1 queue with replicas offline: keybuzz/orders (2 of 3)',
@@ -117,13 +119,13 @@ describe('the checks of rabbitmq', () => {
   });
 
   it('counts what works', () => {
-    const values = Object.fromEntries(resultsOf(healthy()).map(({ check, value }) => [check, value]));
+    const values = Object.fromEntries(assessAnswers(healthy()).map(({ check, value }) => [check, value]));
     expect(values).toMatchObject({ 'in-service': '3/3', 'queue-members': '4/4', alarms: '3/3', entry: '2/2' });
   });
 
   it('counts a drained node as out of service, whoever reports it', () => {
     const nodes = nodesJson({ 'queue-02': { being_drained: true } });
-    const results = resultsOf(withFaults(...everywhere({ 'broker.nodes': nodes })));
+    const results = assessAnswers(withFaults(...everywhere({ 'broker.nodes': nodes })));
     expect(results.find(({ check }) => check === 'in-service')).toMatchObject({
       value: '2/3',
       text: 'queue-02 is drained (run rabbitmq-upgrade revive there)',
@@ -137,19 +139,19 @@ describe('the checks of rabbitmq', () => {
     ['closed', 'HAProxy on haproxy-01 routes to no node (see its log for failed health checks)'],
     ['stopped', 'HAProxy is not running on haproxy-01'],
   ])('explains a login that is %s', (entry, text) => {
-    const results = resultsOf(withFaults(['haproxy-01', { entry }]));
+    const results = assessAnswers(withFaults(['haproxy-01', { entry }]));
     expect(results.find(({ check }) => check === 'entry')).toMatchObject({ value: '1/2', text });
   });
 
   it('reports a node as out of service when it is stopped', () => {
     const stopped = { ...SILENT_BROKER, broker: 'stopped', amqp: 'stopped' };
-    const results = resultsOf(withFaults(['queue-02', stopped]));
+    const results = assessAnswers(withFaults(['queue-02', stopped]));
     expect(results.find(({ check }) => check === 'in-service')?.text).toContain('RabbitMQ is not running on queue-02');
     expect(results.filter(({ answer }) => answer === 'pass').map(({ check }) => check)).toEqual(['entry', 'disk']);
   });
 
   it.each(servers)('passes no check when %s is unreachable', (host) => {
-    expect(notPassing(withSilence(host))).toEqual(resultsOf(healthy()).map(({ check }) => `${check}: unknown`));
+    expect(notPassing(withSilence(host))).toEqual(assessAnswers(healthy()).map(({ check }) => `${check}: unknown`));
   });
 
   it("still passes checks that don't depend on an unreachable proxy", () => {
@@ -160,7 +162,7 @@ describe('the checks of rabbitmq', () => {
     const answers = withSilence('queue-02').map((answer) =>
       answer.host === 'queue-03' ? { ...answer, facts: { ...answer.facts, 'broker.alarms': 'fails' } } : answer,
     );
-    expect(resultsOf(answers).find(({ check }) => check === 'alarms')?.answer).toBe('fail');
+    expect(assessAnswers(answers).find(({ check }) => check === 'alarms')?.answer).toBe('fail');
   });
 
   it.each(['', 'queue1,queue2,queue3'])('accepts an adopted HAProxy that reports the servers %j', (up) => {
@@ -181,7 +183,7 @@ describe('the checks of rabbitmq', () => {
     fc.assert(
       fc.property(odd, fc.string(), (nodes, leaders) => {
         const facts = { 'broker.nodes': nodes, 'queues.leaders': leaders };
-        const results = resultsOf(withFaults(['queue-01', facts]));
+        const results = assessAnswers(withFaults(['queue-01', facts]));
         expect(results.find(({ check }) => check === 'nodes-agree')?.answer).not.toBe('pass');
       }),
     );

@@ -7,7 +7,7 @@ export const SERVERS = { 'queue-01': '10.0.0.126', 'queue-02': '10.0.0.127', 'qu
 export const PROXIES = { 'haproxy-01': '10.0.0.11', 'haproxy-02': '10.0.0.12' };
 
 /** The module's hosts and a similar one; `change` may drop or alter them. */
-export function inventoryOf(change: (host: Host) => Host | undefined = (host) => host): Inventory {
+export function buildInventory(change: (host: Host) => Host | undefined = (host) => host): Inventory {
   const host = (
     name: string,
     privateIp: string,
@@ -98,11 +98,11 @@ export function withSilence(...hosts: string[]): HostAnswer[] {
 
 /** Results that don't pass, as `check: answer` in the order of the checks. */
 export function notPassing(answers: HostAnswer[]): string[] {
-  return resultsOf(answers)
+  return assessAnswers(answers)
     .filter((result) => result.answer !== 'pass')
     .map((result) => `${result.check}: ${result.answer}`);
 }
 
-export function resultsOf(answers: HostAnswer[]): CheckResult[] {
-  return rabbitmq.assess(inventoryOf(), answers);
+export function assessAnswers(answers: HostAnswer[]): CheckResult[] {
+  return rabbitmq.assess(buildInventory(), answers);
 }

@@ -2,7 +2,7 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, wr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
-import { functionsOf, runShell, type Ran } from '../shell.ts';
+import { loadFunctions, runShell, type Ran } from '../shell.ts';
 
 const NEEDS =
   'lib.sh system.sh preflight.sh services.sh perl.sh json.sh http.sh rabbitmq/rabbitmq.sh rabbitmq/cli.sh'.split(' ');
@@ -15,7 +15,7 @@ const INPUTS = {
 };
 
 /** The functions of the script, without running it. */
-const SCRIPT = functionsOf('rabbitmq/deploy-server.sh').replace(/^main\(\) \{$/m, 'deploy_main() {');
+const SCRIPT = loadFunctions('rabbitmq/deploy-server.sh').replace(/^main\(\) \{$/m, 'deploy_main() {');
 
 describe('an interrupted join', () => {
   let directory: string;
@@ -62,7 +62,7 @@ describe('an interrupted join', () => {
       echo $$ >${directory}/pid
       RABBITMQ_HOME=${directory} RABBITMQ_DATA=${directory}/data JOINING=${directory}/joining
       preflight() { preflight_cluster; }
-      state_of() { printf ours; }
+      read_file_state() { printf ours; }
       for name in ensure_package ensure_dir ensure_drop_in ensure_file ensure_service; do eval "$name() { :; }"; done
       unit_is() { true; }
       is_in_service() { true; }

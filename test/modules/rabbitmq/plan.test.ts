@@ -6,9 +6,9 @@ import { listSecrets } from '../../../src/modules/contract/secrets.ts';
 import { assembleScript } from '../../../src/modules/index.ts';
 import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
 import { planSteps } from '../operations.ts';
-import { inventoryOf } from './cluster.ts';
+import { buildInventory } from './cluster.ts';
 
-const plan = (verb: string, inventory = inventoryOf()) => planSteps(rabbitmq, verb, inventory);
+const plan = (verb: string, inventory = buildInventory()) => planSteps(rabbitmq, verb, inventory);
 
 describe('the plan of rabbitmq', () => {
   it('starts one node with the users, joins the others one by one, and ends when every check passes', () => {
@@ -27,7 +27,7 @@ describe('the plan of rabbitmq', () => {
 
   it("gives the platform's settings to its scripts", () => {
     const platform = parsePlatform('rabbitmq: { cluster: shop-queue, vhost: shop }', 'platform.yaml');
-    const inventory = { ...inventoryOf(), platform };
+    const inventory = { ...buildInventory(), platform };
     const steps = (['deploy', 'validate', 'failover'] as const).flatMap((verb) => plan(verb, inventory));
     const work = steps.flatMap((step) => (step.kind === 'script' ? step.work : []));
     for (const { inputs } of [...work, ...rabbitmq.probes(inventory)]) {
@@ -53,7 +53,7 @@ describe('the plan of rabbitmq', () => {
     ['a proxy is missing', 'haproxy-02', undefined, /2 hosts with role lb/],
     ['another host has the role', 'api-gateway-01', { role: 'queue', subrole: 'rabbitmq' }, /\(it has 4\)/],
   ])('refuses an inventory in which %s', (_, name, roles, message) => {
-    const inventory = inventoryOf((host) => {
+    const inventory = buildInventory((host) => {
       if (host.name !== name) return host;
       return roles === undefined ? undefined : { ...host, ...roles };
     });
@@ -80,7 +80,7 @@ describe('the plan of rabbitmq', () => {
     const start = plan('drill').find(({ id }) => id === 'probe-start') as ScriptStep;
     const inputs = { OUTAGE_SECONDS: '10', ENDPOINTS: ['haproxy-01=10.0.0.11', 'haproxy-02=10.0.0.12'] };
     expect(start.work).toMatchObject([{ host: 'install-01', inputs }]);
-    const without = inventoryOf((host) => (host.role === 'orchestrator' ? undefined : host));
+    const without = buildInventory((host) => (host.role === 'orchestrator' ? undefined : host));
     expect(() => plan('drill', without)).toThrow(/rabbitmq needs 1 host with role orchestrator/);
     expect(plan('validate', without)).toHaveLength(2);
   });

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeAll, describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { functionsOf, runShell } from '../shell.ts';
+import { loadFunctions, runShell } from '../shell.ts';
 
 const needs = ['lib.sh', 'perl.sh', 'json.sh', 'http.sh', 'rabbitmq/rabbitmq.sh'];
 const PASSWORD = 'password-of-the-test';
@@ -119,7 +119,7 @@ describe('asking the management API', () => {
     [{ ADOPTED_USER: 'theirs', ADOPTED_VHOST: 'shop' }, 'shop', 'quorum'],
   ])('reads the default queue type from RabbitMQ 3.12 with %j', async (names, name, type) => {
     const vhosts = '[{"name":"/","default_queue_type":"undefined"},{"name":"shop","default_queue_type":"quorum"}]';
-    const body = `${functionsOf('rabbitmq/status-server.sh')}\nread_json "$VHOST_REPORT" "$APP_VHOST" <<<'${vhosts}'`;
+    const body = `${loadFunctions('rabbitmq/status-server.sh')}\nread_json "$VHOST_REPORT" "$APP_VHOST" <<<'${vhosts}'`;
     expect((await run(body, names)).facts).toEqual({ 'vhost.name': name, 'vhost.type': type });
   });
 
@@ -182,7 +182,7 @@ describe('the report of the write probe', () => {
     const line = (number: number) => `${number} ${now - 1} ${(now - 1 + number / 50).toFixed(2)} ok - 1\n`;
     writeFileSync(join(directory, 'log-haproxy-01'), Array.from({ length: 30 }, (_, at) => line(at)).join(''));
     const ran = await runShell(
-      `${functionsOf('rabbitmq/write-probe.sh')}
+      `${loadFunctions('rabbitmq/write-probe.sh')}
        PROBE_COUNTER=\${PROBE_COUNTER/1 .. 10/1 .. 1} ENTER=\${ENTER/5672/1}
        run_client "$PROBE_COUNTER" ${directory} token 10 haproxy-01 127.0.0.2 127.0.0.3`,
       {
@@ -202,7 +202,7 @@ describe('the import of definitions', () => {
   let definitions = '';
 
   beforeAll(() => {
-    definitions = functionsOf('rabbitmq/deploy-cluster.sh').replace(/^main\(\) \{$/m, 'deploy_main() {');
+    definitions = loadFunctions('rabbitmq/deploy-cluster.sh').replace(/^main\(\) \{$/m, 'deploy_main() {');
   });
 
   const secrets = { APP_PASSWORD: PASSWORD, MONITOR_PASSWORD: 'another-password' };

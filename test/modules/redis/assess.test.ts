@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import type { Fault } from '../answers.ts';
-import { healthy, notPassing, peersSeenBy, resultsOf, withFaults, withSilence } from './cluster.ts';
+import { healthy, notPassing, peersSeenBy, assessAnswers, withFaults, withSilence } from './cluster.ts';
 import { FAULTS, SILENT_REDIS } from './faults.ts';
 
 const STOPPED = { redis: 'stopped', sentinel: 'stopped' };
@@ -37,7 +37,7 @@ describe('the checks of redis', () => {
       'HAProxy on haproxy-02 is not responding',
     ],
   ])('explains a failed %s', (check, fault, text) => {
-    expect(resultsOf(withFaults(fault)).find((result) => result.check === check)?.text).toBe(text);
+    expect(assessAnswers(withFaults(fault)).find((result) => result.check === check)?.text).toBe(text);
   });
 
   it.each([
@@ -52,7 +52,7 @@ describe('the checks of redis', () => {
     };
     const all = beside('10.0.0.124', '10.0.0.125');
     expect(notPassing(all)).toEqual([]);
-    expect(resultsOf(all).find(({ check }) => check === 'replication-lag')?.text).toContain(
+    expect(assessAnswers(all).find(({ check }) => check === 'replication-lag')?.text).toContain(
       `not checked: ${address}:${port}`,
     );
     expect(notPassing(beside('10.0.0.124'))).toEqual(['replication-lag: fail']);
@@ -71,18 +71,18 @@ describe('the checks of redis', () => {
   });
 
   it('counts what works', () => {
-    const values = Object.fromEntries(resultsOf(healthy()).map(({ check, value }) => [check, value]));
+    const values = Object.fromEntries(assessAnswers(healthy()).map(({ check, value }) => [check, value]));
     expect(values).toMatchObject({ 'one-primary': 'redis-01', 'sentinels-agree': '3/3', 'replica-links': '2/2' });
     expect(values['haproxy-points-to-primary']).toBe('2/2');
   });
 
   it('refers to the README when the last replica is gone and every write is refused', () => {
-    const results = resultsOf(withFaults(['redis-01', { 'redis.min_slaves_good_slaves': '0' }]));
+    const results = assessAnswers(withFaults(['redis-01', { 'redis.min_slaves_good_slaves': '0' }]));
     expect(results.find((result) => result.check === 'min-replicas')?.text).toContain('README');
   });
 
   it.each(['redis-01', 'redis-02', 'redis-03'])('passes no check that depends on %s when it is unreachable', (host) => {
-    const answers = Object.fromEntries(resultsOf(withSilence(host)).map((result) => [result.check, result.answer]));
+    const answers = Object.fromEntries(assessAnswers(withSilence(host)).map((result) => [result.check, result.answer]));
     expect(Object.keys(answers).filter((check) => answers[check] === 'pass')).toEqual(['entry-follows']);
     expect(answers['one-primary']).toBe('unknown');
   });
@@ -99,7 +99,7 @@ describe('the checks of redis', () => {
     const answers = withSilence('redis-02').map((answer) =>
       answer.host === 'redis-03' ? { ...answer, facts: { ...answer.facts, 'redis.role': 'master' } } : answer,
     );
-    expect(resultsOf(answers).find((result) => result.check === 'one-primary')?.answer).toBe('fail');
+    expect(assessAnswers(answers).find((result) => result.check === 'one-primary')?.answer).toBe('fail');
   });
 
   it('never passes when a fact is missing', () => {
@@ -161,7 +161,7 @@ describe('the checks of redis', () => {
   });
 
   it('treats a host without an answer as unreachable', () => {
-    const results = resultsOf(healthy().filter((answer) => answer.host !== 'redis-02'));
+    const results = assessAnswers(healthy().filter((answer) => answer.host !== 'redis-02'));
     expect(results[0]).toMatchObject({ answer: 'unknown' });
     expect(results[0]?.text).toContain('redis-02');
   });
@@ -176,7 +176,7 @@ describe('the checks of redis', () => {
       const reason = reasons[answer.host];
       return reason === undefined ? answer : { ...answer, outcome: 'unknown' as const, facts: {}, reason };
     });
-    const tilt = resultsOf(answers).find(({ check }) => check === 'tilt');
+    const tilt = assessAnswers(answers).find(({ check }) => check === 'tilt');
     expect(tilt).toMatchObject({
       answer: 'unknown',
       value: '0/3',
@@ -189,7 +189,7 @@ describe('the checks of redis', () => {
       host,
       { ...SILENT_REDIS, ...STOPPED, 'redis.replicas': '' },
     ]);
-    const others = resultsOf(withFaults(...stopped)).filter(({ answer }) => answer !== 'fail');
+    const others = assessAnswers(withFaults(...stopped)).filter(({ answer }) => answer !== 'fail');
     expect(others.map(({ check }) => check)).toEqual(['entry-follows']);
   });
 });

@@ -7,7 +7,7 @@ export const SERVERS = { 'redis-01': '10.0.0.123', 'redis-02': '10.0.0.124', 're
 export const PROXIES = { 'haproxy-01': '10.0.0.11', 'haproxy-02': '10.0.0.12' };
 
 /** The module's hosts and a similar one; `change` may drop or alter them. */
-export function inventoryOf(change: (host: Host) => Host | undefined = (host) => host): Inventory {
+export function buildInventory(change: (host: Host) => Host | undefined = (host) => host): Inventory {
   const host = (name: string, privateIp: string, roles: Pick<Host, 'role' | 'subrole'>, line: number): Host => ({
     name,
     privateIp,
@@ -136,11 +136,11 @@ export function withSilence(...hosts: string[]): HostAnswer[] {
 
 /** Results that don't pass, as `check: answer` in the order of the checks. */
 export function notPassing(answers: HostAnswer[]): string[] {
-  return resultsOf(answers)
+  return assessAnswers(answers)
     .filter((result) => result.answer !== 'pass')
     .map((result) => `${result.check}: ${result.answer}`);
 }
 
-export function resultsOf(answers: HostAnswer[]): CheckResult[] {
-  return redis.assess(inventoryOf(), answers);
+export function assessAnswers(answers: HostAnswer[]): CheckResult[] {
+  return redis.assess(buildInventory(), answers);
 }

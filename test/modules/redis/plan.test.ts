@@ -3,9 +3,9 @@ import { ConfigError } from '../../../src/core/errors.ts';
 import type { ScriptStep } from '../../../src/modules/contract/plan.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
 import { planSteps } from '../operations.ts';
-import { inventoryOf } from './cluster.ts';
+import { buildInventory } from './cluster.ts';
 
-const plan = (verb: string, inventory = inventoryOf()) => planSteps(redis, verb, inventory);
+const plan = (verb: string, inventory = buildInventory()) => planSteps(redis, verb, inventory);
 
 describe('the plan of redis', () => {
   it('deploys servers one by one, the seed first, then proxies, and ends when every check passes', () => {
@@ -17,7 +17,7 @@ describe('the plan of redis', () => {
   });
 
   it('takes the seed from SUBROLE, not from the order of the file', () => {
-    const inventory = inventoryOf((host) =>
+    const inventory = buildInventory((host) =>
       host.role === 'redis' ? { ...host, subrole: host.name === 'redis-03' ? 'master' : 'replica' } : host,
     );
     const [servers] = plan('deploy', inventory) as [ScriptStep];
@@ -27,7 +27,7 @@ describe('the plan of redis', () => {
 
   it('only reads for validate, and ignores the API gateway', () => {
     expect(plan('validate')[0]).toMatchObject({ mode: 'read', risk: 'safe', order: 'together' });
-    expect(redis.hosts(inventoryOf()).map((host) => host.name)).not.toContain('api-gateway-01');
+    expect(redis.hosts(buildInventory()).map((host) => host.name)).not.toContain('api-gateway-01');
   });
 
   it.each([
@@ -36,7 +36,7 @@ describe('the plan of redis', () => {
     ['no host is the seed', { name: 'redis-01', subrole: 'replica' }, /subrole master \(it has 0\)/],
     ['two hosts are the seed', { name: 'redis-02', subrole: 'master' }, /subrole master \(it has 2\)/],
   ])('refuses an inventory in which %s', (_, { name, subrole }, message) => {
-    const inventory = inventoryOf((host) => {
+    const inventory = buildInventory((host) => {
       if (host.name !== name) return host;
       return subrole === undefined ? undefined : { ...host, subrole };
     });
@@ -70,7 +70,7 @@ describe('the plan of redis', () => {
     expect(start.work).toMatchObject([
       { host: 'install-01', inputs: { ENDPOINTS: ['haproxy-01=10.0.0.11', 'haproxy-02=10.0.0.12'] } },
     ]);
-    const without = inventoryOf((host) => (host.role === 'orchestrator' ? undefined : host));
+    const without = buildInventory((host) => (host.role === 'orchestrator' ? undefined : host));
     expect(() => plan('drill', without)).toThrow(/1 host with role orchestrator/);
     expect(plan('validate', without)).toHaveLength(2);
   });

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/globals';
 import { findRedisServer, freePort } from '../../../sandbox/redis.ts';
-import { functionsOf, runShell, type Ran } from '../shell.ts';
+import { loadFunctions, runShell, type Ran } from '../shell.ts';
 
 /** Three members on loopback addresses, so that they can share ports like real ones. */
 const MEMBERS = ['127.0.0.2', '127.0.0.3', '127.0.0.4'];
@@ -119,7 +119,7 @@ describe('redis.sh, with real Redis and Sentinel', () => {
       startSentinel(THIRD, primary),
     ]);
     const ran = await runShell(
-      `${functionsOf('redis/recover-server.sh')}
+      `${loadFunctions('redis/recover-server.sh')}
        REDIS_PORT=${ports.redis} SENTINEL_PORT=${ports.sentinel} ADDRESS=${SECOND} SERVER_ADDRESSES=(${MEMBERS.join(' ')})
        follow_master; ask_redis "$ADDRESS" ROLE`,
       { needs: ['lib.sh', 'perl.sh', 'redis/redis.sh'], secrets },

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { findRedisServer, freePort } from '../../../sandbox/redis.ts';
-import { functionsOf, runShell } from '../shell.ts';
+import { loadFunctions, runShell } from '../shell.ts';
 
 const MASTER = '127.0.0.2';
 const secrets = { REDIS_PASSWORD: 'redis-password-of-the-test', SENTINEL_PASSWORD: 'sentinel-password-of-the-test' };
@@ -49,7 +49,7 @@ describe('the report of the write probe, with a real primary', () => {
     runShell(
       `REDIS_PORT=${ports.redis} SENTINEL_PORT=${ports.sentinel}
        RESP_LIBRARY=\${RESP_LIBRARY//26379/$SENTINEL_PORT}
-       ${functionsOf('redis/write-probe.sh')}
+       ${loadFunctions('redis/write-probe.sh')}
        PROBE_COUNTER=\${PROBE_COUNTER//6379/$REDIS_PORT}
        answers() { if [[ $1 == redis ]]; then ask_redis ${MASTER} PING; else ask_sentinel ${MASTER} PING; fi; }
        ${body}`,

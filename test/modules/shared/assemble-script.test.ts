@@ -13,14 +13,14 @@ const isLibrary = (path: string): boolean => path.includes('/scripts/lib/');
 const libraries = all.filter(isLibrary);
 /** As plans name them: `redis/deploy-server.sh`. */
 const scripts = all.filter((path) => !isLibrary(path)).map((path) => path.replace('/scripts', ''));
-const textOf = (path: string): string => readFileSync(join(MODULES, path), 'utf8');
-const ownTextOf = (script: string): string => textOf(script.replace('/', '/scripts/'));
+const readText = (path: string): string => readFileSync(join(MODULES, path), 'utf8');
+const readOwnText = (script: string): string => readText(script.replace('/', '/scripts/'));
 
 /** What a reader must find in the first comment of each script. */
 const HEADER = ['Purpose:', 'Changes:', 'Exit codes:', 'Safe to repeat:'];
 
 /** The header's faults, by what is missing. */
-function missingOf(text: string): string[] {
+function listMissingFields(text: string): string[] {
   const head = text.split('\n\n')[0] ?? '';
   return HEADER.filter((entry) => !head.includes(`# ${entry}`));
 }
@@ -34,7 +34,7 @@ function withinReach(module: string): string[] {
 /** The libraries whose functions a script calls, or those functions call in turn. */
 function reachedFrom(module: string, text: string): Set<string> {
   const bodies = withinReach(module).flatMap((file) =>
-    textOf(file)
+    readText(file)
       .split(/^(?=\w+\(\) [{(])/m)
       .slice(1)
       .map((body) => ({ file, body, called: new RegExp(`^[^#\\n]*\\b${/^\w+/.exec(body)?.[0] ?? ''}\\b`, 'm') })),
@@ -53,13 +53,13 @@ function reachedFrom(module: string, text: string): Set<string> {
 
 describe('every script', () => {
   it.each(all)('%s says in its header what it does to a host', (path) => {
-    expect(missingOf(textOf(path))).toEqual([]);
+    expect(listMissingFields(readText(path))).toEqual([]);
   });
 
   it('names its secrets in one line of its own header, and takes no arguments', () => {
-    expect(libraries.filter((path) => textOf(path).includes('# Secrets:'))).toEqual([]);
+    expect(libraries.filter((path) => readText(path).includes('# Secrets:'))).toEqual([]);
     const isOdd = (line: string) => /^# (Arguments:|Secrets:(?!( [A-Z][A-Z_]*\??)+$))/.test(line);
-    expect(scripts.filter((path) => ownTextOf(path).split('\n').some(isOdd))).toEqual([]);
+    expect(scripts.filter((path) => readOwnText(path).split('\n').some(isOdd))).toEqual([]);
   });
 
   it('defines no function twice, which would silently replace that of a library', () => {
@@ -71,15 +71,15 @@ describe('every script', () => {
   });
 
   it('reports a missing header field', () => {
-    expect(missingOf('#!/bin/bash\n# Purpose: x\n\ntrue\n')).toContain('Changes:');
+    expect(listMissingFields('#!/bin/bash\n# Purpose: x\n\ntrue\n')).toContain('Changes:');
   });
 
   it.each(scripts)(
     '%s names in `needs` all shell whose functions it can come to call, and only of modules that its own requires',
     (path) => {
       const [module = ''] = path.split('/');
-      const needed = neededBy(ownTextOf(path)).map((library) => pathOfLibrary(library, module));
-      expect([...reachedFrom(module, ownTextOf(path))].filter((library) => !needed.includes(library))).toEqual([]);
+      const needed = neededBy(readOwnText(path)).map((library) => pathOfLibrary(library, module));
+      expect([...reachedFrom(module, readOwnText(path))].filter((library) => !needed.includes(library))).toEqual([]);
       expect(needed.filter((library) => !withinReach(module).includes(library))).toEqual([]);
     },
   );
@@ -93,16 +93,16 @@ describe('every script', () => {
 describe('assembling a script', () => {
   it('puts the shared shell before the script and hashes what will run', () => {
     const { text, hash } = assembleScript('redis/status-server.sh');
-    expect(text.startsWith(`# KeyBuzz script redis/status-server.sh\n${textOf('shared/scripts/lib/lib.sh')}`)).toBe(
+    expect(text.startsWith(`# KeyBuzz script redis/status-server.sh\n${readText('shared/scripts/lib/lib.sh')}`)).toBe(
       true,
     );
-    expect(text.endsWith(ownTextOf('redis/status-server.sh'))).toBe(true);
+    expect(text.endsWith(readOwnText('redis/status-server.sh'))).toBe(true);
     expect(hash).toBe(sha256(text));
     expect(assembleScript('redis/status-server.sh')).toBe(assembleScript('redis/status-server.sh'));
   });
 
   it('takes a shared script where the module has none of that name', () => {
-    expect(assembleScript('redis/remove.sh').text.endsWith(textOf('shared/scripts/remove.sh'))).toBe(true);
+    expect(assembleScript('redis/remove.sh').text.endsWith(readText('shared/scripts/remove.sh'))).toBe(true);
   });
 
   it.each(['redis/no-such.sh', '../redis/x.sh', 'lib.sh', '/etc/passwd'])('refuses %s', (path) => {

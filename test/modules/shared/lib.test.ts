@@ -30,7 +30,7 @@ describe('the shared shell', () => {
   });
 
   const read = (name: string): string => readFileSync(join(root, name), 'utf8');
-  const modeOf = (name: string): string => (statSync(join(root, name)).mode & 0o7777).toString(8);
+  const readMode = (name: string): string => (statSync(join(root, name)).mode & 0o7777).toString(8);
 
   describe('number', () => {
     const each = 'for text; do number "$text" || printf none; printf " "; done';
@@ -73,7 +73,7 @@ describe('the shared shell', () => {
       const second = await runShell(body(`${root}/a.conf`), options);
       expect(first.changes).toEqual(check.changes);
       expect(read('a.conf')).toBe(`user a\npassword ${SECRET}\n`);
-      expect(modeOf('a.conf')).toBe('640');
+      expect(readMode('a.conf')).toBe('640');
       expect(second.changes).toEqual([]);
       expect(second.facts.changes).toBe('0');
       expect(readdirSync(root)).toEqual(['a.conf']);
@@ -107,7 +107,7 @@ describe('the shared shell', () => {
       expect(ran.changes.map((change) => change.split(' ').slice(0, 3).join(' '))).toEqual([
         `mode ${root}/a.conf 0640`,
       ]);
-      expect(modeOf('a.conf')).toBe('640');
+      expect(readMode('a.conf')).toBe('640');
     });
 
     it('leaves the file alone when the candidate is not valid', async () => {
@@ -155,7 +155,7 @@ describe('the shared shell', () => {
       expect((await runShell(body, { mode: 'check' })).changes).toHaveLength(1);
       expect(existsSync(join(root, 'x'))).toBe(false);
       expect((await runShell(body)).changes).toHaveLength(1);
-      expect(modeOf('x/y')).toBe('750');
+      expect(readMode('x/y')).toBe('750');
       expect((await runShell(body)).changes).toEqual([]);
       writeFileSync(join(root, 'z'), '');
       expect((await runShell(`ensure_dir ${root}/z 0750 ${OWNER}`)).exitCode).toBe(69);

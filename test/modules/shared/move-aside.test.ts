@@ -2,7 +2,7 @@ import { mkdirSync, mkdtempSync, readdirSync, realpathSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
-import { functionsOf, runShell } from '../shell.ts';
+import { loadFunctions, runShell } from '../shell.ts';
 
 describe('the data of a removed service', () => {
   let root: string;
@@ -49,7 +49,7 @@ describe('the data of a removed service', () => {
 
   it('is no sign of an installed service, and no new service gets its volume', async () => {
     await moveAside('data');
-    const traces = `${functionsOf('base/status-service.sh')}\nTRACES=(${root}/data); main`;
+    const traces = `${loadFunctions('base/status-service.sh')}\nTRACES=(${root}/data); main`;
     expect((await runShell(traces, { needs })).facts.installed).toBe('no');
     const { exitCode, facts } = await runShell(`require_mount ${root}/data`, { needs });
     expect([exitCode, facts.reason]).toEqual([69, expect.stringContaining('has the data of a removed service')]);

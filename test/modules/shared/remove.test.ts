@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import type { Inputs } from '../../../src/modules/contract/plan.ts';
 import { removalTask } from '../../../src/modules/shared/steps.ts';
-import { functionsOf, runShell } from '../shell.ts';
+import { loadFunctions, runShell } from '../shell.ts';
 
 describe('remove.sh', () => {
   let root: string;
@@ -30,7 +30,7 @@ describe('remove.sh', () => {
     };
     const { inputs } = removalTask({ id: 'servers', title: 'Uninstall', on: [], timeoutSeconds: 1, installation });
     const host = 'systemctl() { :; }; unit_is() { :; }; listens() { false; }';
-    return runShell(`${functionsOf('shared/remove.sh')}\n${host}\n${more}\nmain`, {
+    return runShell(`${loadFunctions('shared/remove.sh')}\n${host}\n${more}\nmain`, {
       mode,
       needs: ['lib.sh', 'system.sh', 'preflight.sh', 'haproxy.sh'],
       inputs: inputs as Inputs,

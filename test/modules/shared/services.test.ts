@@ -5,7 +5,7 @@ import { runShell } from '../shell.ts';
 function withListener(group: string, body: string) {
   const host = `
     ss() { echo 'LISTEN 0 4096 0.0.0.0:6379 0.0.0.0:* users:(("program",pid=4711,fd=4))'; }
-    cgroup_of() { echo ${group}; }
+    read_cgroup() { echo ${group}; }
     docker_runs() { false; }
     systemctl() { echo "systemctl $*"; }
     RUNTIME_UNITS=/dev/null`;

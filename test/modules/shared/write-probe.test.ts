@@ -7,7 +7,7 @@ import type { ScriptStep } from '../../../src/modules/contract/plan.ts';
 import { listSecrets } from '../../../src/modules/contract/secrets.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 import { neededBy } from '../../../src/modules/shared/assemble-script.ts';
-import { functionsOf, runShell, type Ran, type RunOptions } from '../shell.ts';
+import { loadFunctions, runShell, type Ran, type RunOptions } from '../shell.ts';
 import { planSteps } from '../operations.ts';
 
 const needs = ['lib.sh', 'system.sh', 'perl.sh', 'write-probe.sh'];
@@ -22,7 +22,7 @@ afterEach(() => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-const checksOf = (ran: Ran): string[] =>
+const listChecks = (ran: Ran): string[] =>
   ran.lines.flatMap((line) => (line.kind === 'check' ? [`${line.id} ${line.answer}`] : []));
 
 describe('the report of a write probe', () => {
@@ -42,7 +42,7 @@ describe('the report of a write probe', () => {
        perl -e "$COUNTER" -- ${directory} token 10 endpoint`,
       { needs },
     );
-    return { checks: checksOf(ran), verdict: ran.facts.verdict };
+    return { checks: listChecks(ran), verdict: ran.facts.verdict };
   }
 
   it('covers outage and lost writes, but not split brain, when every node accepts writes', async () => {
@@ -98,7 +98,7 @@ describe('a write probe from start to verdict', () => {
       ['probe keybuzz-probe-engine.service writes through one two, ends by itself after 900 s'],
     ]);
     const stopped = await run('stop');
-    expect(checksOf(stopped)).toEqual(['outage pass', 'lost-writes pass']);
+    expect(listChecks(stopped)).toEqual(['outage pass', 'lost-writes pass']);
     expect(Object.keys(stopped.facts)).toEqual(expect.arrayContaining(['outage-one', 'outage-two']));
     expect(readdirSync(directory)).toEqual(['probe-engine.verdict']);
     expect((await run('verdict')).exitCode).toBe(0);
@@ -143,7 +143,7 @@ describe.each(probed.map((module) => [module.name, module] as const))('the write
   /** Runs a step of the plan in a preview, with `more` shell before its `main`. */
   function preview(id: string, more = '') {
     const inputs = steps.find((step) => step.id === id)?.work[0]?.inputs ?? {};
-    const body = `${functionsOf(`${name}/write-probe.sh`)}\nPROBE_PREFIX=${directory}/probe\n${more}\nmain "$@"`;
+    const body = `${loadFunctions(`${name}/write-probe.sh`)}\nPROBE_PREFIX=${directory}/probe\n${more}\nmain "$@"`;
     return runShell(body, {
       mode: 'check',
       module: name,

@@ -1,13 +1,13 @@
 import { describe, expect, it } from '@jest/globals';
-import { planOf } from '../../../src/commands/planning/plan.ts';
+import { planRequest } from '../../../src/commands/planning/plan.ts';
 import type { RunState } from '../../../src/jobs/index.ts';
 import type { CheckResult } from '../../../src/modules/contract/checks.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
 import { MODULES as ALL_MODULES } from '../../../src/modules/index.ts';
-import { blockedSentence, checklistOf } from '../../../src/presenters/run/checklist.ts';
+import { blockedSentence, buildChecklist } from '../../../src/presenters/run/checklist.ts';
 import { worstOfRun } from '../../../src/presenters/run/results.ts';
 import { inventory, redis as fake } from '../../commands/fakes.ts';
-import { Rehearsal } from '../../helpers/rehearsal.ts';
+import { RunSimulator } from '../../helpers/run-simulator.ts';
 import { requested } from '../../helpers/runs.ts';
 
 const spec = (id: string) => ({ id, title: id, failure: `${id} failed`, criterion: 'it is so', source: 'the tests' });
@@ -29,8 +29,8 @@ type Answers = Record<string, Partial<CheckResult>>;
 
 /** A run of validate in which every check passes but those of `answers`, by `module/check`. */
 function validated(answers: Answers = {}, evidence: CheckResult[] = []): RunState {
-  const { plan } = planOf({ verb: 'validate', module: '' }, { inventory, modules: MODULES });
-  const run = new Rehearsal({
+  const { plan } = planRequest({ verb: 'validate', module: '' }, { inventory, modules: MODULES });
+  const run = new RunSimulator({
     ...requested(plan),
     gate: { approvals: 0, risk: 'none', expiresAfterSeconds: 60 },
   } as never);
@@ -40,8 +40,8 @@ function validated(answers: Answers = {}, evidence: CheckResult[] = []): RunStat
     const { step } = next;
     const module = MODULES.find(({ name }) => step === `${name}-checks`);
     const results = module?.checks.map(({ id }): CheckResult => {
-      const told = answers[`${module.name}/${id}`];
-      return { check: id, answer: 'pass', value: '', text: `${id} is well`, ...told };
+      const given = answers[`${module.name}/${id}`];
+      return { check: id, answer: 'pass', value: '', text: `${id} is well`, ...given };
     });
     run.append({ type: 'checks.answered', step, results: results ?? evidence, hosts: [] });
     run.append({ type: 'step.finished', step, outcome: 'ok', reason: '', fix: '' });
@@ -49,8 +49,8 @@ function validated(answers: Answers = {}, evidence: CheckResult[] = []): RunStat
   return run.state;
 }
 
-const lineOf = (state: RunState, section: string, title: string) =>
-  checklistOf(state)?.lines.find((line) => line.section === section && line.title === title);
+const findLine = (state: RunState, section: string, title: string) =>
+  buildChecklist(state)?.lines.find((line) => line.section === section && line.title === title);
 
 const moved = (module: string, answer: CheckResult['answer']): CheckResult => {
   return {
@@ -63,7 +63,7 @@ const moved = (module: string, answer: CheckResult['answer']): CheckResult => {
 
 describe('the checklist', () => {
   it('has the lines of every module, section by section', () => {
-    const lines = checklistOf(validated())?.lines ?? [];
+    const lines = buildChecklist(validated())?.lines ?? [];
     expect([...new Set(lines.map(({ section }) => section))]).toEqual([
       'Base',
       'Stateful',
@@ -77,41 +77,41 @@ describe('the checklist', () => {
 
   it("says what the bot doesn't have yet, and counts it as not passed", () => {
     const state = validated();
-    expect(lineOf(state, 'Stateful', 'MinIO')).toEqual({
+    expect(findLine(state, 'Stateful', 'MinIO')).toEqual({
       section: 'Stateful',
       title: 'MinIO',
       answer: 'unknown',
       evidence: 'not part of this version',
     });
-    expect(lineOf(state, 'Failovers tested', 'K3s master')?.evidence).toBe('not part of this version');
-    expect([checklistOf(state)?.isComplete, worstOfRun(state)]).toEqual([false, 'unknown']);
+    expect(findLine(state, 'Failovers tested', 'K3s master')?.evidence).toBe('not part of this version');
+    expect([buildChecklist(state)?.isComplete, worstOfRun(state)]).toEqual([false, 'unknown']);
   });
 
   it('shows for each line what was found and when', () => {
     const state = validated({ 'base/clock': { answer: 'warn', text: '40 ms off' } });
-    expect(lineOf(state, 'Base', 'Base system on all hosts')).toMatchObject({
+    expect(findLine(state, 'Base', 'Base system on all hosts')).toMatchObject({
       answer: 'warn',
       evidence: '3 of 3 checks passed; 40 ms off',
       at: expect.stringMatching(/^2026-01-01T/) as unknown,
     });
-    expect(lineOf(state, 'Base', 'Internal DNS')?.evidence).toBe('resolver is well');
+    expect(findLine(state, 'Base', 'Internal DNS')?.evidence).toBe('resolver is well');
   });
 
   it('takes the worst answer of all that a line depends on', () => {
     const state = validated({ 'inventory/peers': { answer: 'fail', text: 'redis-01 does not reach redis-02' } });
-    const line = lineOf(state, 'Base', 'Private network');
+    const line = findLine(state, 'Base', 'Private network');
     expect(line).toMatchObject({ answer: 'fail' });
     expect(line?.evidence).toContain('redis-01 does not reach redis-02');
-    expect(lineOf(state, 'Stateful', 'MariaDB and ProxySQL')?.answer).toBe('unknown');
+    expect(findLine(state, 'Stateful', 'MariaDB and ProxySQL')?.answer).toBe('unknown');
   });
 
   it('shows age, run and outage of each failover; a line without one does not pass', () => {
     const state = validated({}, [moved('redis', 'warn'), moved('rabbitmq', 'fail')]);
-    expect(lineOf(state, 'Failovers tested', 'Redis')).toMatchObject({
+    expect(findLine(state, 'Failovers tested', 'Redis')).toMatchObject({
       answer: 'warn',
       evidence: 'drill, run lusab-babad, outage 2.31s, 12 days ago',
     });
-    const rest = checklistOf(validated({}, []))?.lines.filter(({ section }) => section === 'Failovers tested');
+    const rest = buildChecklist(validated({}, []))?.lines.filter(({ section }) => section === 'Failovers tested');
     expect(rest?.map(({ answer }) => answer)).toEqual(['unknown', 'unknown', 'unknown', 'unknown']);
   });
 
@@ -121,7 +121,7 @@ describe('the checklist', () => {
       'inventory/roles': { answer: 'fail' },
       'redis/one-primary': { answer: 'fail' },
     });
-    const blocking = checklistOf(state)?.blocking ?? [];
+    const blocking = buildChecklist(state)?.blocking ?? [];
     expect(blocking).toEqual([
       { module: 'inventory', checks: ['reachable'], blocks: ['base', 'redis', 'rabbitmq'] },
       { module: 'redis', checks: ['one-primary'], blocks: [] },
@@ -130,10 +130,10 @@ describe('the checklist', () => {
   });
 
   it('exists from the start of the run, and only for `validate` without a module', () => {
-    const { plan } = planOf({ verb: 'validate', module: '' }, { inventory, modules: MODULES });
-    const begun = new Rehearsal(requested(plan)).state;
-    expect(lineOf(begun, 'Stateful', 'Redis')).toMatchObject({ answer: 'unknown', evidence: 'not checked yet' });
-    expect(checklistOf({ ...begun, plan: { ...plan, verb: 'status' } })).toBeUndefined();
-    expect(checklistOf({ ...begun, plan: { ...plan, module: 'redis' } })).toBeUndefined();
+    const { plan } = planRequest({ verb: 'validate', module: '' }, { inventory, modules: MODULES });
+    const begun = new RunSimulator(requested(plan)).state;
+    expect(findLine(begun, 'Stateful', 'Redis')).toMatchObject({ answer: 'unknown', evidence: 'not checked yet' });
+    expect(buildChecklist({ ...begun, plan: { ...plan, verb: 'status' } })).toBeUndefined();
+    expect(buildChecklist({ ...begun, plan: { ...plan, module: 'redis' } })).toBeUndefined();
   });
 });

@@ -1,8 +1,8 @@
 import { describe, expect, it } from '@jest/globals';
-import { threadOf } from '../../../src/bot/reporters/run-thread.ts';
+import { buildThread } from '../../../src/bot/reporters/run-thread.ts';
 import { confirmModal } from '../../../src/bot/views/modals.ts';
 import { slackMessage } from '../../../src/bot/views/slack-message.ts';
-import { planOf } from '../../../src/commands/planning/plan.ts';
+import { planRequest } from '../../../src/commands/planning/plan.ts';
 import { loadInventory } from '../../../src/inventory/index.ts';
 import type { EventBody } from '../../../src/jobs/run/events.ts';
 import type { RunState } from '../../../src/jobs/run/state.ts';
@@ -12,16 +12,16 @@ import { pausedMessage, resultMessage, runMessage } from '../../../src/presenter
 import {
   ASKED,
   DONE,
-  eventsOf,
+  buildEvents,
   finished,
   preview,
-  requestOf,
+  buildRequest,
   RUN,
   started,
   stateAfter,
   WORKING,
 } from '../deploy-redis.ts';
-import { LAYOUTS, layoutOf } from '../layouts.ts';
+import { LAYOUTS, toLayout } from '../layouts.ts';
 
 const approvers: Approvers = {
   mention: [{ kind: 'group', id: 'S0614TZR7' }],
@@ -32,11 +32,11 @@ const approvers: Approvers = {
 
 const inventory = loadInventory('inventory/servers.tsv');
 const planned = (verb: 'remove' | 'failover') =>
-  planOf({ verb, module: 'redis' }, { inventory, modules: MODULES }).plan;
+  planRequest({ verb, module: 'redis' }, { inventory, modules: MODULES }).plan;
 
 /** `remove redis` waits for its last approval. */
 const REMOVING = stateAfter([
-  requestOf({ plan: planned('remove'), gate: { approvals: 1, risk: 'destructive', expiresAfterSeconds: 3600 } }),
+  buildRequest({ plan: planned('remove'), gate: { approvals: 1, risk: 'destructive', expiresAfterSeconds: 3600 } }),
   ...ASKED.slice(-2),
 ]);
 
@@ -45,7 +45,7 @@ function failedOver(): RunState {
   const checks = findModule('redis')?.checks ?? [];
   const measured = (check: string, value: string, text = '') => ({ check, answer: 'pass' as const, value, text });
   return stateAfter([
-    requestOf({ plan: planned('failover') }),
+    buildRequest({ plan: planned('failover') }),
     started('switch', 'redis-01'),
     finished('switch', 'redis-01'),
     {
@@ -82,29 +82,29 @@ describe('the messages of a run', () => {
       },
     ],
   ])('%s looks as agreed', (name, message) => {
-    expect(layoutOf(slackMessage(message()))).toEqual(LAYOUTS[name]);
+    expect(toLayout(slackMessage(message()))).toEqual(LAYOUTS[name]);
   });
 
   it('The form for a destructive run looks as agreed', () => {
     const form = confirmModal(`${RUN} 1`, REMOVING, { isUnreviewed: false, needsCode: false });
-    expect(layoutOf(form)).toEqual(LAYOUTS['Approval request 2']);
+    expect(toLayout(form)).toEqual(LAYOUTS['Approval request 2']);
   });
 
   it('are four for a deploy, of which one asks in the channel', () => {
-    const thread = threadOf(RUN, eventsOf(DONE), () => approvers);
+    const thread = buildThread(RUN, buildEvents(DONE), () => approvers);
     expect(thread.map(({ key, file }) => `${key} ${file?.name ?? ''}`.trim())).toEqual([
       `plan-6 deploy-redis-${RUN}.diff`,
       'approval-1',
       `result deploy-redis-${RUN}.log`,
     ]);
-    const asking = threadOf(RUN, eventsOf(ASKED), () => approvers);
+    const asking = buildThread(RUN, buildEvents(ASKED), () => approvers);
     expect(asking.map(({ isBroadcast }) => isBroadcast)).toEqual([false, true]);
   });
 
   it('contain no reminder of a request that was answered before a bot could post it', () => {
     const reminded = [...ASKED, { type: 'approval.reminded', approval: '1' }] as const;
     const keys = (events: readonly EventBody[]) =>
-      threadOf(RUN, eventsOf(events), () => approvers).map(({ key }) => key);
+      buildThread(RUN, buildEvents(events), () => approvers).map(({ key }) => key);
     expect(keys(reminded)).toEqual(['plan-6', 'approval-1', 'reminder-1']);
     expect(keys([...reminded, ...WORKING.slice(ASKED.length)])).toEqual(['plan-6', 'approval-1']);
   });
@@ -112,7 +112,7 @@ describe('the messages of a run', () => {
   it('have a file of its own for each plan', () => {
     const voided: EventBody = { type: 'approval.voided', approval: '1', reason: 'The plan has changed' };
     const again = { ...ASKED.at(-1), approval: '2' } as EventBody;
-    const thread = threadOf(RUN, eventsOf([...ASKED, voided, preview, again]), () => approvers);
+    const thread = buildThread(RUN, buildEvents([...ASKED, voided, preview, again]), () => approvers);
     expect(thread.flatMap(({ file }) => file?.name ?? [])).toEqual([
       `deploy-redis-${RUN}.diff`,
       `deploy-redis-${RUN}-9.diff`,
@@ -121,11 +121,11 @@ describe('the messages of a run', () => {
 
   it('is one when there is nothing to change', () => {
     const events: EventBody[] = [
-      requestOf(),
+      buildRequest(),
       { ...preview, changes: [], diffs: [] } as EventBody,
       { type: 'run.ended', ending: 'ok', reason: 'Nothing to change.', fix: '' },
     ];
-    expect(threadOf(RUN, eventsOf(events), () => approvers)).toEqual([]);
+    expect(buildThread(RUN, buildEvents(events), () => approvers)).toEqual([]);
     expect(slackMessage(runMessage(stateAfter(events))).text).toBe('redis is up to date');
   });
 });

@@ -1,10 +1,10 @@
 import { describe, expect, it } from '@jest/globals';
 import { MINIO_SCRIPTS } from '../../../sandbox/fleet/minio.ts';
 import { minio } from '../../../src/modules/minio/index.ts';
-import { inventoryOf } from '../../modules/minio/cluster.ts';
+import { buildInventory } from '../../modules/minio/cluster.ts';
 import { createPlayer } from './play.ts';
 
-const { newWorld, playVerb, notPassing } = createPlayer(minio, MINIO_SCRIPTS, inventoryOf());
+const { newWorld, playVerb, notPassing } = createPlayer(minio, MINIO_SCRIPTS, buildInventory());
 
 describe("the demo's MinIO", () => {
   it('is whole after its deploy, which shows beforehand what it does and has nothing to do a second time', () => {

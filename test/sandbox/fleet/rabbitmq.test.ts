@@ -1,10 +1,10 @@
 import { describe, expect, it } from '@jest/globals';
 import { RABBITMQ_SCRIPTS } from '../../../sandbox/fleet/rabbitmq.ts';
 import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
-import { inventoryOf } from '../../modules/rabbitmq/cluster.ts';
+import { buildInventory } from '../../modules/rabbitmq/cluster.ts';
 import { createPlayer } from './play.ts';
 
-const { newWorld, playVerb, notPassing } = createPlayer(rabbitmq, RABBITMQ_SCRIPTS, inventoryOf());
+const { newWorld, playVerb, notPassing } = createPlayer(rabbitmq, RABBITMQ_SCRIPTS, buildInventory());
 
 describe("the demo's RabbitMQ", () => {
   it('is whole after its deploy, which shows beforehand what it does and has nothing to do a second time', () => {

@@ -43,7 +43,7 @@ async function ask(method: string, path: string, body?: unknown, token = sandbox
   };
 }
 
-const codeOf = ({ status, body }: Said) => `${status} ${body.error?.code ?? ''}`;
+const formatCode = ({ status, body }: Said) => `${status} ${body.error?.code ?? ''}`;
 
 async function over(said: Said): Promise<void> {
   const deadlineMs = Date.now() + 5_000;
@@ -72,14 +72,14 @@ async function made(): Promise<string> {
 describe("the fake for Hetzner's API", () => {
   it('refuses a wrong token, a write with a token that may only read, an unknown path and bad JSON', async () => {
     await open();
-    expect(codeOf(await ask('GET', '/servers', undefined, 'wrong'))).toBe('401 unauthorized');
-    expect(codeOf(await ask('POST', '/load_balancers', CREATE, sandbox.readOnlyToken))).toBe('401 token_readonly');
-    expect(codeOf(await ask('GET', '/nothing'))).toBe('404 not_found');
-    expect(codeOf(await ask('POST', '/load_balancers', '{'))).toBe('400 json_error');
+    expect(formatCode(await ask('GET', '/servers', undefined, 'wrong'))).toBe('401 unauthorized');
+    expect(formatCode(await ask('POST', '/load_balancers', CREATE, sandbox.readOnlyToken))).toBe('401 token_readonly');
+    expect(formatCode(await ask('GET', '/nothing'))).toBe('404 not_found');
+    expect(formatCode(await ask('POST', '/load_balancers', '{'))).toBe('400 json_error');
     const invalid = await ask('POST', '/load_balancers', { ...CREATE, name: 7 });
-    expect(codeOf(invalid)).toBe('422 invalid_input');
+    expect(formatCode(invalid)).toBe('422 invalid_input');
     expect(invalid.body.error?.details).toMatchObject({ fields: [{ name: 'name' }] });
-    expect(codeOf(await ask('GET', '/actions'))).toBe('410 deprecated_api_endpoint');
+    expect(formatCode(await ask('GET', '/actions'))).toBe('410 deprecated_api_endpoint');
   });
 
   it('does what was asked only when the action ends, and locks until then', async () => {
@@ -88,19 +88,21 @@ describe("the fake for Hetzner's API", () => {
     const said = await ask('POST', `${path}/actions/add_service`, SERVICE);
     expect(said).toMatchObject({ status: 201, body: { action: { status: 'running', finished: null } } });
     expect((await ask('GET', path)).body.load_balancer?.services).toEqual([]);
-    expect(codeOf(await ask('POST', `${path}/actions/change_algorithm`, { type: 'round_robin' }))).toBe('423 locked');
+    expect(formatCode(await ask('POST', `${path}/actions/change_algorithm`, { type: 'round_robin' }))).toBe(
+      '423 locked',
+    );
     await over(said);
     expect((await ask('GET', path)).body.load_balancer?.services).toHaveLength(1);
-    expect(codeOf(await ask('POST', `${path}/actions/add_service`, SERVICE))).toBe('412 source_port_already_used');
+    expect(formatCode(await ask('POST', `${path}/actions/add_service`, SERVICE))).toBe('412 source_port_already_used');
   });
 
   it('knows no name twice, and no address that somebody has or the network lacks', async () => {
     await open();
     const path = await made();
-    expect(codeOf(await ask('POST', '/load_balancers', CREATE))).toBe('409 uniqueness_error');
+    expect(formatCode(await ask('POST', '/load_balancers', CREATE))).toBe('409 uniqueness_error');
     for (const ip of ['10.0.0.50', '10.0.0.1', '192.168.0.9']) {
       const said = await ask('POST', `${path}/actions/attach_to_network`, { network: sandbox.networkId, ip });
-      expect(codeOf(said)).toBe('422 ip_not_available');
+      expect(formatCode(said)).toBe('422 ip_not_available');
     }
     await over(await ask('POST', `${path}/actions/attach_to_network`, { network: sandbox.networkId, ip: '10.0.0.9' }));
     expect((await ask('GET', path)).body.load_balancer?.private_net).toMatchObject([{ ip: '10.0.0.9' }]);
@@ -110,13 +112,13 @@ describe("the fake for Hetzner's API", () => {
     await open();
     const path = await made();
     const target = { type: 'server', server: { id: sandbox.server('a').id }, use_private_ip: true };
-    expect(codeOf(await ask('POST', `${path}/actions/add_target`, target))).toBe(
+    expect(formatCode(await ask('POST', `${path}/actions/add_target`, target))).toBe(
       '422 load_balancer_not_attached_to_network',
     );
     const network = { network: sandbox.networkId };
     await over(await ask('POST', `${path}/actions/attach_to_network`, network));
     await over(await ask('POST', `${path}/actions/add_target`, target));
-    expect(codeOf(await ask('POST', `${path}/actions/add_target`, target))).toBe('422 target_already_defined');
+    expect(formatCode(await ask('POST', `${path}/actions/add_target`, target))).toBe('422 target_already_defined');
     await over(await ask('POST', `${path}/actions/detach_from_network`, network));
     expect((await ask('GET', path)).body.load_balancer?.targets).toEqual([]);
   });
@@ -127,7 +129,7 @@ describe("the fake for Hetzner's API", () => {
     for (const port of [1, 2, 3, 4, 5]) {
       await over(await ask('POST', `${path}/actions/add_service`, { ...SERVICE, listen_port: port }));
     }
-    expect(codeOf(await ask('POST', `${path}/actions/add_service`, SERVICE))).toBe('403 resource_limit_exceeded');
+    expect(formatCode(await ask('POST', `${path}/actions/add_service`, SERVICE))).toBe('403 resource_limit_exceeded');
   });
 
   it('pages, filters by name and label, and counts requests', async () => {
@@ -143,7 +145,7 @@ describe("the fake for Hetzner's API", () => {
     expect(labelled.headers.get('ratelimit-remaining')).toBe('10');
     let said = labelled;
     for (let count = 0; count < 12; count += 1) said = await ask('GET', '/servers');
-    expect(codeOf(said)).toBe('429 rate_limit_exceeded');
+    expect(formatCode(said)).toBe('429 rate_limit_exceeded');
     expect(said.headers.get('x-correlation-id')).toMatch(/^\w{32}$/);
   });
 

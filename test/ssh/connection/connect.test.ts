@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import { freePort } from '../../../sandbox/redis.ts';
 import { createSshPool, scanHostKey, type SshPool, type SshPoolOptions } from '../../../src/ssh/index.ts';
-import { knownHostsOf } from '../../../src/ssh/known-hosts/read.ts';
+import { indexKnownHosts } from '../../../src/ssh/known-hosts/read.ts';
 import { describeWithSshd, startSshd } from '../sshd.ts';
 import { newKey, startTestServer, writeKey, type OnExec, type TestServer } from '../test-server.ts';
 
@@ -58,7 +58,7 @@ describe('connecting', () => {
 
   it('reports a host key that differs from the pinned one', async () => {
     const { server, pool } = await open(answerAtOnce, {
-      knownHosts: () => knownHostsOf([entryWith(newKey().publicKey)]),
+      knownHosts: () => indexKnownHosts([entryWith(newKey().publicKey)]),
     });
     await expect(pool.exec(server.target, request)).rejects.toMatchObject({
       code: 'KEYBUZZ_HOST_KEY_MISMATCH',
@@ -67,7 +67,7 @@ describe('connecting', () => {
   });
 
   it('does not connect to a host that is not enrolled', async () => {
-    const { server, pool } = await open(answerAtOnce, { knownHosts: () => knownHostsOf([]) });
+    const { server, pool } = await open(answerAtOnce, { knownHosts: () => indexKnownHosts([]) });
     await expect(pool.exec(server.target, request)).rejects.toMatchObject({
       code: 'KEYBUZZ_HOST_KEY_UNKNOWN',
       fix: expect.stringContaining('keybuzz enroll test-01') as unknown,
@@ -79,7 +79,7 @@ describe('connecting', () => {
     const { server } = await open(answerAtOnce);
     const entry = entryWith(server.hostKey);
     const entries = [entry, { ...entry, names: ['*'], isRevoked: true }];
-    const strictPool = createSshPool({ keyFile: server.keyFile, knownHosts: () => knownHostsOf(entries) });
+    const strictPool = createSshPool({ keyFile: server.keyFile, knownHosts: () => indexKnownHosts(entries) });
     await expect(strictPool.exec(server.target, request)).rejects.toMatchObject({
       code: 'KEYBUZZ_HOST_KEY_MISMATCH',
       message: expect.stringContaining('a revoked key') as unknown,
@@ -88,20 +88,20 @@ describe('connecting', () => {
   });
 
   it('stops using an open connection once its key is revoked, but not when another host is enrolled', async () => {
-    let known = knownHostsOf([]);
+    let known = indexKnownHosts([]);
     const { server, pool } = await open(answerAtOnce, { knownHosts: () => known });
     const entry = entryWith(server.hostKey);
     for (const entries of [[entry], [entry, { ...entry, names: ['test-02'] }]]) {
-      known = knownHostsOf(entries);
+      known = indexKnownHosts(entries);
       await pool.exec(server.target, request);
     }
     expect(server.seen.connections).toBe(1);
-    known = knownHostsOf([entry, { ...entry, names: ['test-*'], isRevoked: true }]);
+    known = indexKnownHosts([entry, { ...entry, names: ['test-*'], isRevoked: true }]);
     await expect(pool.exec(server.target, request)).rejects.toMatchObject({ code: 'KEYBUZZ_HOST_KEY_MISMATCH' });
   });
 
   it('reports a new host as not enrolled when some key is revoked for all hosts', async () => {
-    const known = knownHostsOf([{ names: ['*'], key: newKey().publicKey, isRevoked: true }]);
+    const known = indexKnownHosts([{ names: ['*'], key: newKey().publicKey, isRevoked: true }]);
     const { server, pool } = await open(answerAtOnce, { knownHosts: () => known });
     await expect(pool.exec(server.target, request)).rejects.toMatchObject({ code: 'KEYBUZZ_HOST_KEY_UNKNOWN' });
   });

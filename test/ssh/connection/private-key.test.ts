@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, describe, expect, it } from '@jest/globals';
 import ssh2 from 'ssh2';
 import { generateSshKey } from '../../../sandbox/ssh-key.ts';
-import { sentenceOf } from '../../../src/core/errors.ts';
+import { explainError } from '../../../src/core/errors.ts';
 import { readPrivateKey } from '../../../src/ssh/index.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'keybuzz-key-'));
@@ -21,7 +21,7 @@ function read(content: Buffer | string): string {
   try {
     return readPrivateKey(file);
   } catch (error) {
-    return sentenceOf(error);
+    return explainError(error);
   }
 }
 

@@ -4,7 +4,7 @@ import { Secret } from '../../../src/core/secret.ts';
 import { parseAnswer } from '../../../src/ssh/detached/control-script.ts';
 import { endingOfAnswer, parseFollowAnswer } from '../../../src/ssh/detached/exit-status.ts';
 import { buildKeyVariables, buildWork } from '../../../src/ssh/detached/unit.ts';
-import { directoryNameOf, unitNameOf } from '../../../src/ssh/index.ts';
+import { formatDirectoryName, formatUnitName } from '../../../src/ssh/index.ts';
 import { buildSecretAssignments } from '../../../src/ssh/protocol/transport.ts';
 import { bash } from '../bash.ts';
 
@@ -13,8 +13,8 @@ const target = { host: 'redis-01', address: '10.0.0.123', port: 22, user: 'root'
 
 describe('the names of detached work', () => {
   it('consist of run, step and attempt', () => {
-    expect(directoryNameOf(key)).toBe('brave-otter.deploy-server.2');
-    expect(unitNameOf(key)).toBe('keybuzz-brave-otter.deploy-server.2.service');
+    expect(formatDirectoryName(key)).toBe('brave-otter.deploy-server.2');
+    expect(formatUnitName(key)).toBe('keybuzz-brave-otter.deploy-server.2.service');
   });
 
   it('are unique for each key, even if hyphens are ambiguous', () => {
@@ -23,7 +23,7 @@ describe('the names of detached work', () => {
     fc.assert(
       fc.property(keys, keys, (one, other) => {
         const isSame = JSON.stringify(one) === JSON.stringify(other);
-        expect(unitNameOf(one) === unitNameOf(other)).toBe(isSame);
+        expect(formatUnitName(one) === formatUnitName(other)).toBe(isSame);
       }),
     );
   });
@@ -37,7 +37,7 @@ describe('the names of detached work', () => {
     { ...key, attempt: 0 },
     { ...key, attempt: 1.5 },
   ])('are refused for %j', (bad) => {
-    expect(() => directoryNameOf(bad)).toThrow(expect.objectContaining({ code: 'KEYBUZZ_SCRIPT_DEFECT' }));
+    expect(() => formatDirectoryName(bad)).toThrow(expect.objectContaining({ code: 'KEYBUZZ_SCRIPT_DEFECT' }));
   });
 });
 
@@ -103,7 +103,7 @@ describe('the end of detached work', () => {
     return endingOfAnswer(answer, target);
   };
 
-  const endingOf = (state: string, result: string, stop?: string) => {
+  const describeEnding = (state: string, result: string, stop?: string) => {
     const ending = end(state, result, stop);
     if (ending === 'running') throw new Error('it still runs');
     return ending;
@@ -129,7 +129,7 @@ describe('the end of detached work', () => {
     ['exit-code exited none running', 'none', 'failed', null, 'KEYBUZZ_SCRIPT_KILLED'],
     ['success exited 1e999 running', 'none', 'failed', null, 'KEYBUZZ_SCRIPT_KILLED'],
   ])('is for the result %j with stop %s: %s', (result, stop, ...expected) => {
-    const { outcome, exitCode, code } = endingOf('done', result, stop);
+    const { outcome, exitCode, code } = describeEnding('done', result, stop);
     expect([outcome, exitCode, code]).toEqual(expected);
   });
 
@@ -141,7 +141,7 @@ describe('the end of detached work', () => {
     ['unsafe', 'KEYBUZZ_HOST_ANSWER_MISSING'],
     ['unknown', 'KEYBUZZ_HOST_ANSWER_MISSING'],
   ])('is unknown in the state %s', (state, code) => {
-    expect(endingOf(state, 'none none none none')).toMatchObject({ outcome: 'unknown', exitCode: null, code });
+    expect(describeEnding(state, 'none none none none')).toMatchObject({ outcome: 'unknown', exitCode: null, code });
   });
 
   it('is unknown while it is running', () => {

@@ -10,7 +10,7 @@
 # describe_unit <port>: prints the package, the data directory and the configuration file, as far as the process shows them.
 describe_unit() {
   local pid package directory
-  read -r _ pid < <(listener_of "$1")
+  read -r _ pid < <(list_listeners "$1")
   printf 'systemd unit on port %s' "$1"
   if package=$(dpkg-query --search "*/system/$SERVICE" 2>/dev/null); then
     dpkg-query --show --showformat ', ${Package} ${Version}' "${package%%[:,]*}" 2>/dev/null || true

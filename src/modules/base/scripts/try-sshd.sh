@@ -48,7 +48,7 @@ main() {
     "$(command -v sshd)" -f "$directory/sshd_config" "${options[@]}" -i -E "$log" <&3 >&4 3<&- 4>&-; then
     fail "Could not start a second sshd." "Check that unshare --net and perl work on the host, then try again."
   fi
-  fact_of log "$(grep -sEv -m 1 "$ROUTINE" "$log" | tr -d '\r')"
+  fact_if_set log "$(grep -sEv -m 1 "$ROUTINE" "$log" | tr -d '\r')"
 }
 
 main "$@" </dev/null

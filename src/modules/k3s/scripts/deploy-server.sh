@@ -22,7 +22,7 @@ data-dir: $K3S_DATA
 node-name: $HOST
 node-ip: $ADDRESS
 advertise-address: $ADDRESS
-flannel-iface: $(interface_of "$ADDRESS")
+flannel-iface: $(find_interface "$ADDRESS")
 cluster-cidr: $POD_NETWORK
 service-cidr: $SERVICE_NETWORK
 cluster-dns: $CLUSTER_DNS
@@ -45,7 +45,7 @@ agent_token() { printf '%s' "$AGENT_TOKEN"; }
 # would not start again with another network.
 require_same_network() {
   local current
-  if [[ ! -d $K3S_DATA/server/db || $(state_of_config) != ours ]]; then return 0; fi
+  if [[ ! -d $K3S_DATA/server/db || $(read_config_state) != ours ]]; then return 0; fi
   current=$(sed -n "s/^$1: //p" "$K3S_FILE")
   if [[ -z $current || $current == "$2" ]]; then return 0; fi
   refuse "The cluster was created with the network $current, not $2, and K3s can't change its networks." \
@@ -57,7 +57,7 @@ require_same_network() {
 preflight_cluster() {
   local member status running='' unreachable=''
   JOIN_LINE=''
-  if [[ -d $K3S_DATA/server/db && $(state_of_config) == ours ]]; then
+  if [[ -d $K3S_DATA/server/db && $(read_config_state) == ours ]]; then
     JOIN_LINE=$(grep -E '^(cluster-init|server):' "$K3S_FILE" || true)
   fi
   if [[ -n $JOIN_LINE ]]; then return 0; fi
@@ -90,7 +90,7 @@ preflight_cluster() {
   fi
 }
 
-is_voter() { [[ $(node_field "$(nodes_of "$ADDRESS")" "$HOST" voter) == True ]]; }
+is_voter() { [[ $(node_field "$(list_nodes "$ADDRESS")" "$HOST" voter) == True ]]; }
 
 main() {
   require_plain SERVER_TOKEN AGENT_TOKEN

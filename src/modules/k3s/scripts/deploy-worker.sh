@@ -16,7 +16,7 @@ token-file: $K3S_AGENT_TOKEN
 data-dir: $K3S_DATA
 node-name: $HOST
 node-ip: $ADDRESS
-flannel-iface: $(interface_of "$ADDRESS")
+flannel-iface: $(find_interface "$ADDRESS")
 node-label:
   - keybuzz.io/ingress=true
 END

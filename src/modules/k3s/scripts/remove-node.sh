@@ -27,7 +27,7 @@ kill_containers() {
 
 main() {
   local file
-  if [[ $(state_of_config) == foreign || ($(state_of_config) == absent && -n $(listener_of "$API_PORT")) ]]; then
+  if [[ $(read_config_state) == foreign || ($(read_config_state) == absent && -n $(list_listeners "$API_PORT")) ]]; then
     refuse "K3s on this host was not deployed by KeyBuzz." "Uninstall it by hand."
   fi
   stop_for_good "$K3S_UNIT"

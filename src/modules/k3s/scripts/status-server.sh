@@ -43,7 +43,7 @@ report_api() {
   fi
   fact api answers
   if api_ready "$ADDRESS"; then fact api.ready yes; else fact api.ready no; fi
-  if groups=$(nodes_of "$ADDRESS"); then fact api.nodes "$groups"; fi
+  if groups=$(list_nodes "$ADDRESS"); then fact api.nodes "$groups"; fi
   if groups=$(workloads); then fact api.workloads "$groups"; fi
 }
 
@@ -55,11 +55,11 @@ report_etcd() {
     return 0
   fi
   fact etcd answers
-  fact_of etcd.has-leader "$(metric "$metrics" etcd_server_has_leader)"
-  fact_of etcd.is-leader "$(metric "$metrics" etcd_server_is_leader)"
-  fact_of etcd.is-learner "$(metric "$metrics" etcd_server_is_learner)"
-  fact_of etcd.size "$(metric "$metrics" etcd_mvcc_db_total_size_in_bytes)"
-  fact_of etcd.quota "$(metric "$metrics" etcd_server_quota_backend_bytes)"
+  fact_if_set etcd.has-leader "$(metric "$metrics" etcd_server_has_leader)"
+  fact_if_set etcd.is-leader "$(metric "$metrics" etcd_server_is_leader)"
+  fact_if_set etcd.is-learner "$(metric "$metrics" etcd_server_is_learner)"
+  fact_if_set etcd.size "$(metric "$metrics" etcd_mvcc_db_total_size_in_bytes)"
+  fact_if_set etcd.quota "$(metric "$metrics" etcd_server_quota_backend_bytes)"
 }
 
 # cert_days <file>...: days until the first of these certificates expires; nothing when there are none.
@@ -88,10 +88,10 @@ main() {
   report_etcd
   if [[ $DISTRIBUTION == kubeadm ]]; then
     report_data_disks /var/lib/etcd /var/lib/kubelet
-    fact_of cert.days "$(cert_days /etc/kubernetes/pki/{,etcd/}*.crt)"
+    fact_if_set cert.days "$(cert_days /etc/kubernetes/pki/{,etcd/}*.crt)"
   else
     report_data_disks "$K3S_DATA"
-    fact_of cert.days "$(cert_days "$K3S_DATA"/server/tls/*.crt)"
+    fact_if_set cert.days "$(cert_days "$K3S_DATA"/server/tls/*.crt)"
     fact snapshot.hours "$(snapshot_hours)"
   fi
 }

@@ -77,7 +77,7 @@ main() {
   if applying && [[ -z $RUNNING ]] && ! unit_is "$MARIADB_UNIT" active; then
     refuse "No other node is running, and this one can't bootstrap the cluster." "See bootstrap in status mariadb."
   fi
-  action=$(pending_of "$MARIADB_UNIT")
+  action=$(read_pending "$MARIADB_UNIT")
   if config_needs_restart; then action=restart; fi
   if [[ $action == restart ]]; then
     require_others

@@ -29,11 +29,11 @@ ask() { ask_mariadb "$ADDRESS" "$MARIADB_PORT" '' <<<"$1"; }
 
 report_rows() {
   local name value
-  while IFS=$'\t' read -r name value; do fact_of "mariadb.${name,,}" "$value"; done <<<"$1"
+  while IFS=$'\t' read -r name value; do fact_if_set "mariadb.${name,,}" "$value"; done <<<"$1"
 }
 
-# bytes_of <size as Galera prints it: 1G, 128M>
-bytes_of() { numfmt --from=iec -- "$1" 2>/dev/null || true; }
+# to_bytes <size as Galera prints it: 1G, 128M>
+to_bytes() { numfmt --from=iec -- "$1" 2>/dev/null || true; }
 
 # read_flow: sets PAUSED (ns since MariaDB's start) and QUEUE (length of the longer queue). Fails unless all are numbers.
 read_flow() {
@@ -69,7 +69,7 @@ report_running() {
   rows=$(ask "$VARIABLES_SQL") && report_rows "$rows"
   if [[ -z $CONTAINER ]]; then DIRECTORY=$(awk '$1 == "datadir" { print $2 }' <<<"$rows"); fi
   rows=$(ask "$PROVIDER_SQL") &&
-    fact_of mariadb.gcache-bytes "$(bytes_of "$(sed -nE 's/.*gcache\.size = ([^;]+);.*/\1/p' <<<"$rows")")"
+    fact_if_set mariadb.gcache-bytes "$(to_bytes "$(sed -nE 's/.*gcache\.size = ([^;]+);.*/\1/p' <<<"$rows")")"
   rows=$(ask "$DATABASES_SQL") && report_rows "$rows"
   if rows=$(ask "$CAUGHT_UP_SQL"); then report_rows "$rows"; else fact mariadb.caught-up no; fi
   if [[ -n $ROOT_PASSWORD ]]; then report_root; fi
@@ -89,12 +89,12 @@ report_stopped() {
   fi
   read_position "$DIRECTORY"
   fact mariadb.position "$POSITION"
-  fact_of mariadb.safe-to-bootstrap "$SAFE"
+  fact_if_set mariadb.safe-to-bootstrap "$SAFE"
 }
 
 main() {
   find_mariadb
-  fact_of mariadb.bootstrap-setting "$(bootstrap_setting)"
+  fact_if_set mariadb.bootstrap-setting "$(bootstrap_setting)"
   DIRECTORY=$(mariadb_directory)
   local rows status=0
   if ! listens "$MARIADB_PORT"; then

@@ -14,7 +14,7 @@ minio_serves() { [[ $(minio_health "$ADDRESS" live) == 200 && $(minio_health "$A
 main() {
   require_s3_user
   local action drive directories=()
-  action=$(pending_of "$MINIO_UNIT")
+  action=$(read_pending "$MINIO_UNIT")
   if minio_files_differ && unit_is "$MINIO_UNIT" active; then action=restart; fi
   for ((drive = 1; drive <= DRIVES; drive++)); do directories+=("$MINIO_DATA/drive$drive"); done
   ensure_mount_dependency "$MINIO_UNIT" "${directories[@]}"

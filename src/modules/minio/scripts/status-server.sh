@@ -12,13 +12,13 @@
 HTTP_SECONDS=15 S3_SECONDS=15
 
 # report_health <fact> <path below /minio/health>
-report_health() { fact_of "minio.$1" "$(minio_health "$ADDRESS" "$2")"; }
+report_health() { fact_if_set "minio.$1" "$(minio_health "$ADDRESS" "$2")"; }
 
 # Needs no other node and no login.
 report_live() {
   local code
   code=$(HTTP_SECONDS=5 minio_health "$ADDRESS" live)
-  fact_of minio.live "$code"
+  fact_if_set minio.live "$code"
   if [[ -n $code ]]; then fact minio answers; else fact minio silent; fi
 }
 
@@ -37,7 +37,7 @@ SEES_ABSENCE='exit !grep { $_->{state} ne "online" || $_->{ok} < $_->{all} || $_
 report_entry() {
   s3_ask "$1:$API_PORT" GET /
   fact entry "$WORD"
-  if [[ $WORD == answers ]]; then fact_of entry.unsigned "$(s3_unsigned "$1:$API_PORT")"; fi
+  if [[ $WORD == answers ]]; then fact_if_set entry.unsigned "$(s3_unsigned "$1:$API_PORT")"; fi
 }
 
 report_names() {

@@ -125,13 +125,13 @@ prepare_writes() {
     fail "Could not create the bucket for test writes: $(s3_error)." "See the checks live, quorum and entry of minio."
   fi
   head -c "$PROBE_BYTES" /dev/urandom >"$PROBE_DIRECTORY/body"
-  { s3_login && sha256_of "$PROBE_DIRECTORY/body"; } >"$PROBE_DIRECTORY/secret"
+  { s3_login && hash_file "$PROBE_DIRECTORY/body"; } >"$PROBE_DIRECTORY/secret"
   printf '%s\n' "${SERVERS[@]}" | sed -E 's/(.*)=(.*)/\2 \1/' >"$PROBE_DIRECTORY/nodes"
 }
 
 count_writes() {
   local hash
-  hash=$(sha256_of "$PROBE_DIRECTORY/body")
+  hash=$(hash_file "$PROBE_DIRECTORY/body")
   wait_for 30 find_serving "${SERVER_ADDRESSES[@]}" || true
   mkdir -p "$PROBE_DIRECTORY/got"
   # The counter takes its own start as the end of the writes, so it must not wait for the objects to be read.

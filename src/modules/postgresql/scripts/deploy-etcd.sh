@@ -44,7 +44,7 @@ preflight() {
   for port in "$ETCD_PORT" "$ETCD_PEER_PORT"; do require_port "$port" "$ETCD_UNIT"; done
   require_space "$ETCD_DATA" 1024
   require_mount "$ETCD_DATA"
-  if [[ $(state_of "$ETCD_FILE" etcd-server '^# Written by keybuzz') == foreign ]]; then
+  if [[ $(read_file_state "$ETCD_FILE" etcd-server '^# Written by keybuzz') == foreign ]]; then
     refuse "$ETCD_FILE was not written by KeyBuzz." \
       "A host can't run another etcd beside Patroni's: move that one to another host."
   fi

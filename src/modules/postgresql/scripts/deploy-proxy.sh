@@ -82,7 +82,7 @@ preflight_database() {
 preflight_pooler() {
   require_unit "$POOLER_UNIT"
   require_port "$POOLER_PORT" "$POOLER_UNIT"
-  if [[ $(state_of "$POOLER_FILE" pgbouncer '^; Written by keybuzz') == foreign ]]; then
+  if [[ $(read_file_state "$POOLER_FILE" pgbouncer '^; Written by keybuzz') == foreign ]]; then
     refuse "$POOLER_FILE was not written by KeyBuzz." "Move the file away, then try again."
   fi
   preflight_database
@@ -92,7 +92,7 @@ deploy_pooler() {
   local action before
   ensure_package pgbouncer '' "$POOLER_UNIT"
   ensure_drop_in "$POOLER_UNIT" LimitNOFILE=65536
-  action=$(pending_of "$POOLER_UNIT")
+  action=$(read_pending "$POOLER_UNIT")
   note_pending "$POOLER_UNIT" reload
   before=$CHANGES
   ensure_file "$POOLER_USERS" 0640 postgres:postgres pooler_users

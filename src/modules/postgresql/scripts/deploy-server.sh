@@ -18,7 +18,7 @@ no_cluster() { printf '# Written by keybuzz: clusters are made by Patroni.\ncrea
 # A member with a different store than the others would form a second cluster with the same data.
 preflight_store() {
   local present
-  present=$(store_of_member)
+  present=$(read_store)
   if [[ -z $present || $present == "$STORE" ]]; then return 0; fi
   if [[ $STORE == etcd3 ]]; then
     refuse "Patroni on this host uses RAFT, but postgresql.store is etcd3 in platform.yaml." "Run migrate postgresql first."
@@ -28,7 +28,7 @@ preflight_store() {
 }
 
 preflight_data() {
-  PATRONI_STATE=$(state_of "$PATRONI_FILE" patroni '^# Written by keybuzz')
+  PATRONI_STATE=$(read_file_state "$PATRONI_FILE" patroni '^# Written by keybuzz')
   if [[ $PATRONI_STATE == foreign ]]; then
     refuse "$PATRONI_FILE was not written by KeyBuzz." \
       "status, validate, failover and drill work with it as it is. To deploy it with KeyBuzz, move the file away."
@@ -72,7 +72,7 @@ deploy_patroni() {
   # Killed while it stops, Patroni would leave PostgreSQL running unsupervised.
   ensure_drop_in "$PATRONI_UNIT" TimeoutStopSec=300
   ensure_mount_dependency "$PATRONI_UNIT" "$POSTGRES_DATA" "$RAFT_DATA"
-  action=$(pending_of "$PATRONI_UNIT")
+  action=$(read_pending "$PATRONI_UNIT")
   note_pending "$PATRONI_UNIT" reload
   before=$CHANGES
   ensure_dir "${PATRONI_FILE%/*}" 0755 root:root

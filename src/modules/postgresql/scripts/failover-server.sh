@@ -23,7 +23,7 @@ sql() { ROWS=$(ask_own_sql postgres <<<"$1") || refuse "PostgreSQL on this host 
 patroni_name() {
   local reply
   reply=$(ask_patroni "$1" GET /patroni) || return 1
-  json_of "${reply#*$'\n'}" patroni name
+  json_get "${reply#*$'\n'}" patroni name
 }
 
 # first_replica <names of streams, one per line>: the first that is another node of ours. Backup tools and logical
@@ -55,7 +55,7 @@ end_stale_sessions() {
   log_in_as "$CLIENT_USER" APP_PASSWORD
   wait_for 30 proxies_follow || true
   log_in_as "$SUPERUSER" POSTGRES_PASSWORD
-  fact_of stale-sessions "$(ask_own_sql postgres <<<"select count(pg_terminate_backend(pid)) from pg_stat_activity
+  fact_if_set stale-sessions "$(ask_own_sql postgres <<<"select count(pg_terminate_backend(pid)) from pg_stat_activity
     where pg_is_in_recovery() and backend_type = 'client backend' and client_addr = any('{$proxies}')")"
 }
 
@@ -92,7 +92,7 @@ main() {
   fi
   fact new-leader "$PRIMARY"
   check switch pass "$(seconds_since "$start")s" "$HOST failed over to $candidate"
-  if [[ -z $(store_of_member) ]]; then end_stale_sessions; fi
+  if [[ -z $(read_store) ]]; then end_stale_sessions; fi
 }
 
 main "$@" </dev/null

@@ -7,7 +7,7 @@
 # Safe to repeat: yes.
 
 main() {
-  if applying && [[ $(store_of_member) != etcd3 ]]; then
+  if applying && [[ $(read_store) != etcd3 ]]; then
     refuse "Patroni on this host does not use etcd." "See the steps before this one."
   fi
   move_aside "$RAFT_DATA"

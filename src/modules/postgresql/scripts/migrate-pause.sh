@@ -16,8 +16,8 @@ all_paused() {
 
 main() {
   require_ours
-  if ! is_primary_here || [[ $(store_of_member) == etcd3 ]]; then return 0; fi
-  if [[ $(member_field "$ADDRESS" pause) == true && $(setting_of "$MIGRATION") != pausing ]]; then
+  if ! is_primary_here || [[ $(read_store) == etcd3 ]]; then return 0; fi
+  if [[ $(member_field "$ADDRESS" pause) == true && $(read_setting "$MIGRATION") != pausing ]]; then
     refuse "Patroni was paused by hand." \
       "When that work is done, run patronictl -c $PATRONI_FILE resume, then try again."
   fi

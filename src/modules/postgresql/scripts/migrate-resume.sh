@@ -13,16 +13,16 @@ patroni_answers() { [[ -n $(member_field "$ADDRESS" state) ]]; }
 # others_left_raft: then a node still in RAFT must stay paused; with a majority there it would elect a second primary.
 others_left_raft() {
   local address
-  if [[ $(setting_of "$MIGRATION") == moved ]]; then return 0; fi
+  if [[ $(read_setting "$MIGRATION") == moved ]]; then return 0; fi
   for address in "${SERVER_ADDRESSES[@]}"; do
     if [[ $address != "$ADDRESS" ]] && has_left_raft "$address"; then return 0; fi
   done
   return 1
 }
 # store_is_reachable: Patroni can read its settings from it.
-store_is_reachable() { [[ -n $(setting_of ttl) ]]; }
+store_is_reachable() { [[ -n $(read_setting ttl) ]]; }
 try_resume() {
-  if store_is_reachable && [[ $(setting_of pause) == true ]]; then
+  if store_is_reachable && [[ $(read_setting pause) == true ]]; then
     # Every node tries; the first one succeeds.
     patch_settings "{\"pause\": null, \"$MIGRATION\": null}" || true
   fi
@@ -30,9 +30,9 @@ try_resume() {
 }
 
 main() {
-  if [[ -z $(store_of_member) ]]; then return 0; fi
+  if [[ -z $(read_store) ]]; then return 0; fi
   if ! applying; then
-    if [[ $(store_of_member) == raft || $(setting_of pause) == true ]]; then
+    if [[ $(read_store) == raft || $(read_setting pause) == true ]]; then
       change setting patroni:pause "off again, even after a failure"
     fi
     return 0
@@ -45,7 +45,7 @@ main() {
     fail "Patroni on this host is not responding after 60 s." \
       "See journalctl -u $PATRONI_UNIT on the host, then resume the run."
   fi
-  if [[ $(store_of_member) == raft ]] && others_left_raft; then
+  if [[ $(read_store) == raft ]] && others_left_raft; then
     fact left-paused "$HOST, which still uses RAFT: run migrate postgresql again to move it"
     return 0
   fi

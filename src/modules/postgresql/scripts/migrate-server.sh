@@ -76,7 +76,7 @@ main() {
   if is_primary_here; then role=primary; fi
   if [[ $role != "$PART" ]]; then return 0; fi
   # A pending restart means that an earlier run was interrupted before it.
-  if [[ $(store_of_member) == etcd3 && $(pending_of "$PATRONI_UNIT") != restart ]]; then return 0; fi
+  if [[ $(read_store) == etcd3 && $(read_pending "$PATRONI_UNIT") != restart ]]; then return 0; fi
   require_same_settings
   ensure_store_packages etcd3
   if applying; then

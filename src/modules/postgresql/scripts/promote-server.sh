@@ -15,7 +15,7 @@ report_primary() {
   local text="${PRIMARY_NAME:-$PRIMARY} is the primary, $LOST is off. To bring it back as a replica: reboot $LOST --hard"
   fact new-leader "$PRIMARY"
   check promotion pass "$1" "$text"
-  if [[ $(json_of "$CLUSTER_STATE" pause) == true ]]; then
+  if [[ $(json_get "$CLUSTER_STATE" pause) == true ]]; then
     check patroni-may-act warn paused "Patroni is paused: run patronictl -c $PATRONI_FILE resume before you start $LOST again"
   fi
 }

@@ -67,7 +67,7 @@ report_postgresql() {
   if ((status != 0)); then return 0; fi
   while IFS='|' read -r name value; do
     if [[ $name == directory ]]; then DIRECTORY=$value; fi
-    fact_of "postgresql.$name" "$value"
+    fact_if_set "postgresql.$name" "$value"
   done <<<"$reply"
   report_vector
 }
@@ -105,7 +105,7 @@ report_etcd() {
     fact etcd stopped
   elif reply=$(etcd_ask "$ADDRESS" /v3/maintenance/status <<<'{}') && members=$(etcd_ask "$ADDRESS" /v3/cluster/member/list <<<'{}') &&
     etcd_facts "${reply#*$'\n'}" "${members#*$'\n'}"; then
-    fact etcd.health "$(json_of "$(http_ask "$ADDRESS" "$ETCD_PORT" GET /health </dev/null | tail -n 1)" health)"
+    fact etcd.health "$(json_get "$(http_ask "$ADDRESS" "$ETCD_PORT" GET /health </dev/null | tail -n 1)" health)"
     fact etcd answers
   else
     fact etcd silent
@@ -155,7 +155,7 @@ main() {
   report_postgresql
   report_raft
   report_etcd
-  fact_of store "$(store_of_member)"
+  fact_if_set store "$(read_store)"
   fact detached-unit "$(detached_unit || printf none)"
   report_disks
   report_service_volumes "${DIRECTORY:-$POSTGRES_DATA}" "$RAFT_DATA"

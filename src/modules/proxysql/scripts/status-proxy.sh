@@ -78,7 +78,7 @@ report_entry() {
   local reply status=0
   reply=$(writer_behind "$2" "$3") || status=$?
   fact "$1" "$(mariadb_word "$status")"
-  if ((status == 0)); then fact_of "$1.node" "$reply"; fi
+  if ((status == 0)); then fact_if_set "$1.node" "$reply"; fi
 }
 
 main() {

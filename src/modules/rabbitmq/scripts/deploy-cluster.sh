@@ -38,12 +38,12 @@ password_hash() {
 # hash_with <salt, hexadecimal> <name of the password variable>
 hash_with() {
   local hash
-  hash=$({ bytes_of "$1" && printf '%s' "${!2}"; } | sha256sum | cut -d ' ' -f 1)
-  bytes_of "$1$hash" | base64 -w 0
+  hash=$({ decode_hex "$1" && printf '%s' "${!2}"; } | sha256sum | cut -d ' ' -f 1)
+  decode_hex "$1$hash" | base64 -w 0
 }
 
-# bytes_of <hexadecimal>
-bytes_of() {
+# decode_hex <hexadecimal>
+decode_hex() {
   local at
   for ((at = 0; at < ${#1}; at += 2)); do printf '%b' "\\x${1:at:2}"; done
 }

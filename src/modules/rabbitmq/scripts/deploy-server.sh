@@ -74,7 +74,7 @@ preflight_vhost() {
 preflight_cluster() {
   local member silent='' nodes
   PARTNER='' FORMER_NODE=no UNFINISHED=no
-  RABBITMQ_STATE=$(state_of "$RABBITMQ_FILE" rabbitmq-server "$OURS")
+  RABBITMQ_STATE=$(read_file_state "$RABBITMQ_FILE" rabbitmq-server "$OURS")
   if [[ $RABBITMQ_STATE == foreign ]]; then
     refuse "$RABBITMQ_FILE is not from KeyBuzz." \
       "Adopt the module, instead of deploying it."

@@ -78,9 +78,9 @@ preflight_redis() {
   local dir
   local_state "$REDIS_PORT" REDIS_PASSWORD Redis CONFIG GET dir
   REDIS_RUNNING=$RUNNING
-  REDIS_STATE=$(state_of "$REDIS_SEEDED" redis-server "^$INCLUDE\$")
+  REDIS_STATE=$(read_file_state "$REDIS_SEEDED" redis-server "^$INCLUDE\$")
   if [[ $REDIS_RUNNING == yes ]]; then
-    pairs_of "$REPLY"
+    parse_pairs "$REPLY"
     dir=${PAIRS[dir]:-}
     if [[ $dir != "$DATA" ]]; then
       refuse "Redis on this host keeps its data in $dir, not in $DATA." \
@@ -102,7 +102,7 @@ preflight_sentinel() {
   local names
   local_state "$SENTINEL_PORT" SENTINEL_PASSWORD Sentinel SENTINEL MASTERS
   SENTINEL_RUNNING=$RUNNING
-  SENTINEL_STATE=$(state_of "$SENTINEL_SEEDED" redis-sentinel "^sentinel monitor \"?$CLUSTER\"? ")
+  SENTINEL_STATE=$(read_file_state "$SENTINEL_SEEDED" redis-sentinel "^sentinel monitor \"?$CLUSTER\"? ")
   if [[ $SENTINEL_RUNNING == yes ]]; then
     names=$(printf '%s\n' "$REPLY" | awk 'NR % 2 == 1 { hit = $0 == "name"; next } hit { printf " %s", $0 }')
     if [[ "$names " != *" $CLUSTER "* ]]; then
@@ -164,7 +164,7 @@ preflight() {
 # ensure_settings <program> <current names and values> <function that prints the wanted ones> <command word>...
 ensure_settings() {
   local program=$1 wanted=$3 name value reply
-  pairs_of "$2"
+  parse_pairs "$2"
   shift 3
   while read -r name value; do
     if [[ ${PAIRS[$name]:-} == "$value" ]]; then continue; fi

@@ -30,7 +30,7 @@ validate() {
     options+=(-f "$file")
   done
   if output=$(printf '%s\n' "$1" | service_run 30 sh -c 'cat | haproxy -c "$@"' sh "${options[@]}" 2>&1); then return 0; fi
-  show_reply "$(redact "$output" | hide_strangers)"
+  show_reply "$(redact "$output" | mask_secrets)"
   refuse "HAProxy rejects $FILE with the new backend." "Check the file with haproxy -c, then try again."
 }
 
@@ -69,7 +69,7 @@ write_in_place() {
   group=$(awk '$1 == "Gid:" { print $2 }' "/proc/$PROCESS_MAIN/status")
   redacted=$(redact "$1")
   change file "$BACKUP" "copy of the current file"
-  change file "$FILE" "sha256:$(printf '%s\n' "$redacted" | hide_strangers | sha256sum | cut -d ' ' -f 1)"
+  change file "$FILE" "sha256:$(printf '%s\n' "$redacted" | mask_secrets | sha256sum | cut -d ' ' -f 1)"
   show_diff "$FILE" "$redacted"
   change mode "$FILE" "0640, group $group (HAProxy's)"
   if ! applying; then return 0; fi

@@ -13,8 +13,8 @@ INFO_FIELDS=(
   rdb_last_bgsave_status used_memory maxmemory total_system_memory maxmemory_policy
 )
 
-# word_of <status of redis_ask>
-word_of() {
+# describe_status <status of redis_ask>
+describe_status() {
   case $1 in
     0) printf answers ;;
     3) printf stopped ;;
@@ -57,11 +57,11 @@ report_saved_role() {
 report_redis() {
   local info status=0 name config
   info=$(ask_redis "$ADDRESS" INFO) || status=$?
-  fact redis "$(word_of "$status")"
+  fact redis "$(describe_status "$status")"
   if ((status != 0)); then return 0; fi
   for name in "${INFO_FIELDS[@]}"; do
     info_field "$info" "$name"
-    fact_of "redis.$name" "$FOUND"
+    fact_if_set "redis.$name" "$FOUND"
   done
   info_field "$info" config_file
   if [[ -z $FOUND ]]; then
@@ -72,12 +72,12 @@ report_redis() {
   fi
   report_password redis "$REDIS_PORT"
   # slave0:ip=10.0.0.124,port=6379,state=online,offset=1234,lag=0
-  fact_of redis.replicas "$(printf '%s\n' "$info" | sed -nE 's/^slave[0-9]+:(.*)$/\1/p' | tr '\n' ' ')"
+  fact_if_set redis.replicas "$(printf '%s\n' "$info" | sed -nE 's/^slave[0-9]+:(.*)$/\1/p' | tr '\n' ' ')"
   status=0
   config=$(ask_redis "$ADDRESS" CONFIG GET min-replicas-to-write min-replicas-max-lag) || status=$?
   if ((status != 0)); then return 0; fi
-  pairs_of "$config"
-  for name in min-replicas-to-write min-replicas-max-lag; do fact_of "redis.$name" "${PAIRS[$name]:-}"; done
+  parse_pairs "$config"
+  for name in min-replicas-to-write min-replicas-max-lag; do fact_if_set "redis.$name" "${PAIRS[$name]:-}"; done
 }
 
 report_sentinel() {
@@ -86,21 +86,21 @@ report_sentinel() {
   if [[ $info == -DENIED* ]]; then fact sentinel.password protected; fi
   if ((status == 0)) && ! name_in "$info" "${SERVER_ADDRESSES[@]}"; then status=2; fi
   if ((status == 0)); then master=$(ask_sentinel "$ADDRESS" SENTINEL MASTER "$NAME") || status=$?; fi
-  fact sentinel "$(word_of "$status")"
+  fact sentinel "$(describe_status "$status")"
   if ((status != 0)); then return 0; fi
-  pairs_of "$master"
+  parse_pairs "$master"
   for name in ip flags quorum role-reported-time; do
-    fact_of "sentinel.$name" "${PAIRS[$name]:-}"
+    fact_if_set "sentinel.$name" "${PAIRS[$name]:-}"
   done
   info_field "$info" sentinel_tilt
-  fact_of sentinel.tilt "$FOUND"
+  fact_if_set sentinel.tilt "$FOUND"
   info_field "$info" config_file
   report_saved "$FOUND" "${PAIRS['config-epoch']:-0}"
   report_password sentinel "$SENTINEL_PORT"
   master=$(ask_sentinel "$ADDRESS" SENTINEL CKQUORUM "$NAME") || status=$?
-  if ((status == 0)); then fact sentinel.ckquorum ok; else fact_of sentinel.ckquorum "$master"; fi
+  if ((status == 0)); then fact sentinel.ckquorum ok; else fact_if_set sentinel.ckquorum "$master"; fi
   reply=$(ask_sentinel "$ADDRESS" SENTINEL SENTINELS "$NAME" ';' SENTINEL REPLICAS "$NAME") || return 0
-  peers_of "$reply"
+  format_peers "$reply"
   fact sentinel.peers "${PEERS[*]}"
 }
 

@@ -37,7 +37,7 @@ main() {
     refuse "$SERVICE starts a container that it doesn't supervise." "Restart the container by its own name."
   fi
   ports=${listed##* }
-  if service_is_down; then action=start; else fact_of interrupts "$ports"; fi
+  if service_is_down; then action=start; else fact_if_set interrupts "$ports"; fi
   change service "$SERVICE" "$action"
   if ! applying; then return 0; fi
   # A service that is still broken is a result: a failure would pause the run, which keeps its locks.

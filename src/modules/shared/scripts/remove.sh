@@ -24,7 +24,7 @@ uninstall() {
 
 main() {
   local state
-  state=$(state_of "$CONFIG" "$PACKAGE" "^$MARK")
+  state=$(read_file_state "$CONFIG" "$PACKAGE" "^$MARK")
   if [[ -n $PORT && $state != ours ]] && { [[ $state == foreign ]] || listens "$PORT"; }; then
     refuse "KeyBuzz did not deploy $PROGRAM on this host." "Uninstall it by hand."
   fi

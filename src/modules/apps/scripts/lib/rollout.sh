@@ -107,8 +107,8 @@ explain_failure() {
   CAUSE+=" Its log ends with: $(tail -n 1 <<<"$log" | shorten 200)"
 }
 
-# field_of <kind>/<name> <path>: in JSON; nothing when the object doesn't exist.
-field_of() { kube get -n "$APPS_NAMESPACE" --ignore-not-found --show-managed-fields -o "jsonpath={$2}" -- "$1"; }
+# read_field <kind>/<name> <path>: in JSON; nothing when the object doesn't exist.
+read_field() { kube get -n "$APPS_NAMESPACE" --ignore-not-found --show-managed-fields -o "jsonpath={$2}" -- "$1"; }
 
 # unfinished_rollout <application>: prints the oldest ReplicaSet that still serves, unless that is the newest.
 unfinished_rollout() {
@@ -121,8 +121,8 @@ unfinished_rollout() {
 # remember_version <application> <result of unfinished_rollout>: sets TEMPLATE to that of the pods that serve, and MANAGERS to
 # who set which field of the Deployment. Both are empty when it isn't deployed.
 remember_version() {
-  TEMPLATE=$(field_of "${2:-deployment/$1}" .spec.template | sed -E 's/,"pod-template-hash":"[a-z0-9]+"//') &&
-    MANAGERS=$(field_of "deployment/$1" .metadata.managedFields)
+  TEMPLATE=$(read_field "${2:-deployment/$1}" .spec.template | sed -E 's/,"pod-template-hash":"[a-z0-9]+"//') &&
+    MANAGERS=$(read_field "deployment/$1" .metadata.managedFields)
 }
 
 # replace_field <application> <JSON pointer> <value>
@@ -143,7 +143,7 @@ await_rollout() {
   cause=$CAUSE
   if [[ -z $TEMPLATE ]]; then
     outcome="failed, and there is no previous version to go back to"
-  elif [[ $(field_of "deployment/$1" .spec.template) == "$TEMPLATE" ]]; then
+  elif [[ $(read_field "deployment/$1" .spec.template) == "$TEMPLATE" ]]; then
     outcome="failed; its version did not change, so nothing was rolled back"
   else
     change rollout "$1" "rolled back"

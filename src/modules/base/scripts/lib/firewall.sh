@@ -323,5 +323,5 @@ report_firewall() {
   fact firewall.policy "$(input_policies)"
   fact firewall.missing "$(missing_rules)"
   blocked=$(blocked_ports)
-  fact_of firewall.blocked "$blocked"
+  fact_if_set firewall.blocked "$blocked"
 }

@@ -124,7 +124,7 @@ ensure_configured() {
   ensure_dir "${3%/*}" 0755 root:root
   if ! "$5" | cmp -s -- - "$3"; then note_pending "$unit" "$action"; fi
   ensure_file "$3" "$4" root:root "$5"
-  if ((CHANGES == before)) && [[ -z $(pending_of "$unit") ]]; then action=''; fi
+  if ((CHANGES == before)) && [[ -z $(read_pending "$unit") ]]; then action=''; fi
   ensure_service "$unit" "$action"
   clear_pending "$unit"
 }
@@ -136,7 +136,7 @@ ensure_journal() {
   ensure_dir "${path%/*}" 0755 root:root
   if ! journal_limits | cmp -s -- - "$path"; then note_pending systemd-journald.service restart; fi
   ensure_file "$path" 0644 root:root journal_limits
-  if ((CHANGES == before)) && [[ -z $(pending_of systemd-journald.service) ]]; then return 0; fi
+  if ((CHANGES == before)) && [[ -z $(read_pending systemd-journald.service) ]]; then return 0; fi
   change service systemd-journald.service restart
   if applying; then systemctl restart systemd-journald.service; fi
   clear_pending systemd-journald.service
@@ -158,7 +158,7 @@ RESOLV_CONF=/run/systemd/resolve/stub-resolv.conf
 
 ensure_resolver() {
   local action
-  action=$(pending_of systemd-resolved.service)
+  action=$(read_pending systemd-resolved.service)
   ensure_service systemd-resolved.service "$action"
   clear_pending systemd-resolved.service
   if [[ $(readlink /etc/resolv.conf) != *"${RESOLV_CONF#/}" ]]; then
@@ -170,7 +170,7 @@ ensure_resolver() {
 # The modules update these one node at a time: an unattended update would restart them whatever state the cluster is in.
 HELD_BACK=(postgresql patroni etcd pgbouncer redis rabbitmq-server erlang mariadb galera proxysql haproxy docker containerd)
 
-update_turns() {
+apt_periodic_config() {
   printf '// Written by keybuzz.\nAPT::Periodic::Update-Package-Lists "1";\nAPT::Periodic::Unattended-Upgrade "1";\n'
 }
 
@@ -185,7 +185,7 @@ update_choice() {
 needrestart_lists() { printf '# Written by keybuzz: an update restarts nothing by itself.\n$nrconf{restart} = "l";\n'; }
 
 ensure_updates() {
-  ensure_file /etc/apt/apt.conf.d/20auto-upgrades 0644 root:root update_turns
+  ensure_file /etc/apt/apt.conf.d/20auto-upgrades 0644 root:root apt_periodic_config
   ensure_file /etc/apt/apt.conf.d/52keybuzz 0644 root:root update_choice
   if [[ -d /etc/needrestart/conf.d ]]; then
     ensure_file /etc/needrestart/conf.d/keybuzz.conf 0644 root:root needrestart_lists

@@ -27,7 +27,7 @@ list_sockets() {
 # socket_owner <port> <pid> <program>: prints the container or unit, else the program.
 socket_owner() (
   local group
-  group=$(cgroup_of "$2")
+  group=$(read_cgroup "$2")
   RUNTIME='' SERVICE=$3
   if [[ $3 == docker-proxy ]]; then
     find_listener "$1" || true
@@ -109,8 +109,8 @@ rules_to_add() {
   done <<<"$found"
 }
 
-# column_of <lines> <number> <separator>: prints the distinct values of a column of rules_to_add on one line.
-column_of() { awk -F'|' -v at="$2" -v between="$3" '!seen[$at]++ { printf "%s%s", n++ ? between : "", $at }' <<<"$1"; }
+# join_column <lines> <number> <separator>: prints the distinct values of a column of rules_to_add on one line.
+join_column() { awk -F'|' -v at="$2" -v between="$3" '!seen[$at]++ { printf "%s%s", n++ ? between : "", $at }' <<<"$1"; }
 
 # require_ports_stay_open: refuses to switch on a firewall that would close a port that is in use.
 require_ports_stay_open() {
@@ -119,8 +119,8 @@ require_ports_stay_open() {
   missing=$(rules_to_add) || refuse "Can't list the ports that are in use." "Run apt-get install iproute2, then try again."
   if [[ -z $missing ]]; then return 0; fi
   if [[ -z $(package_version ufw) ]]; then install='apt-get install ufw; '; fi
-  refuse "The firewall would close ports that are in use: $(column_of "$missing" 1 ', ')." \
-    "Add these rules on the host, or stricter ones: \`$install$(column_of "$missing" 2 '; ')\`."
+  refuse "The firewall would close ports that are in use: $(join_column "$missing" 1 ', ')." \
+    "Add these rules on the host, or stricter ones: \`$install$(join_column "$missing" 2 '; ')\`."
 }
 
 # show_limited_ports: puts the ports in the plan that stay open, but no longer to everybody.

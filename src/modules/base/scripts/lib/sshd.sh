@@ -44,7 +44,7 @@ candidate_sshd() {
 # port_is_from_config: fails when a reload can't close our port: it is that of ssh.socket, an option or another sshd.
 port_is_from_config() {
   local pid
-  read -r _ pid _ < <(listener_of "$LOCAL_PORT") &&
+  read -r _ pid _ < <(list_listeners "$LOCAL_PORT") &&
     [[ $pid == "$(systemctl show -p MainPID --value ssh.service)" ]] &&
     ! unit_is ssh.socket active && ! grep -qaE ' -[pof]' "/proc/$pid/cmdline"
 }
@@ -105,7 +105,7 @@ require_sshd() {
       "Correct Port and ListenAddress in the files below /etc/ssh, then try again."
   fi
   if applying; then return 0; fi
-  fact_of sshd.changed "$(changed_sshd_file)"
+  fact_if_set sshd.changed "$(changed_sshd_file)"
   if has_own_settings; then fact sshd.try current; else fact sshd.try 'new current'; fi
 }
 
@@ -117,7 +117,7 @@ ensure_sshd() {
   if ! has_own_settings; then note_pending ssh.service reload; fi
   ensure_dir "${SSHD_OWN%/*}" 0755 root:root
   ensure_file "$SSHD_OWN" 0644 root:root sshd_lines
-  if ((CHANGES == before)) && [[ -z $(pending_of ssh.service) ]]; then return 0; fi
+  if ((CHANGES == before)) && [[ -z $(read_pending ssh.service) ]]; then return 0; fi
   change service ssh.service "$action"
   if ! applying; then return 0; fi
   # With socket activation it may not be running: then the next connection reads the new file.

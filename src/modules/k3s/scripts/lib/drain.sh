@@ -31,7 +31,7 @@ evict() {
 # plan_drain <node>: prints a change for each pod of others that a drain evicts; refuses when one can't be evicted.
 plan_drain() {
   local nodes pods namespace pod kind error
-  if ! nodes=$(nodes_of "$ADDRESS") || ! pods=$(api_get "/api/v1/pods?fieldSelector=spec.nodeName=$1" "$ADDRESS" | read_json "$EVICTED_PODS"); then
+  if ! nodes=$(list_nodes "$ADDRESS") || ! pods=$(api_get "/api/v1/pods?fieldSelector=spec.nodeName=$1" "$ADDRESS" | read_json "$EVICTED_PODS"); then
     refuse "Could not list the pods of $1." "Run status k3s to find the cause."
   fi
   if [[ $(node_field "$nodes" "$1" closed) == yes ]]; then

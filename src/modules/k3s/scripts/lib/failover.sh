@@ -14,7 +14,7 @@ choose_master() {
     refuse "This cluster was set up with kubeadm, and KeyBuzz can only fail over K3s." "Take the master out by hand."
   fi
   for member in "${SERVERS[@]}"; do
-    if groups=$(nodes_of "${member#*=}"); then break; fi
+    if groups=$(list_nodes "${member#*=}"); then break; fi
   done
   if [[ -z $groups ]]; then refuse "The K3s API is not responding on any master." "Run status k3s to find the cause."; fi
   for member in "${SERVERS[@]:1}"; do
@@ -27,7 +27,7 @@ choose_master() {
 # require_all_masters: refuses unless every master is Ready and an etcd voter, so that one can be lost.
 require_all_masters() {
   local member groups
-  groups=$(nodes_of "${SERVER_ADDRESSES[0]}") || refuse "The API of $SEED is not responding." "Run status k3s to find the cause."
+  groups=$(list_nodes "${SERVER_ADDRESSES[0]}") || refuse "The API of $SEED is not responding." "Run status k3s to find the cause."
   for member in "${SERVERS[@]}"; do
     if [[ $(node_field "$groups" "${member%%=*}" ready) == True && $(node_field "$groups" "${member%%=*}" voter) == True ]]; then continue; fi
     refuse "${member%%=*} is not ready or not an etcd voter, so the cluster would lose its majority without $HOST." \
@@ -46,7 +46,7 @@ others_ready() {
 # seen_not_ready: the first master reports this node as not Ready.
 seen_not_ready() {
   local groups
-  groups=$(nodes_of "${SERVER_ADDRESSES[0]}") || return 1
+  groups=$(list_nodes "${SERVER_ADDRESSES[0]}") || return 1
   [[ -n $groups && $(node_field "$groups" "$HOST" ready) != True ]]
 }
 
@@ -54,6 +54,6 @@ seen_not_ready() {
 master_recovered() {
   local groups
   if ! api_ready "$ADDRESS"; then return 1; fi
-  groups=$(nodes_of "$ADDRESS") || return 1
+  groups=$(list_nodes "$ADDRESS") || return 1
   [[ $(node_field "$groups" "$HOST" ready) == True && $(node_field "$groups" "$HOST" voter) == True ]]
 }

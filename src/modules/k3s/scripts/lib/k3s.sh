@@ -56,8 +56,8 @@ for my $node (@{ decode(join "", <STDIN>)->{items} // [] }) {
 print join(" ", @groups), "\n";
 '
 
-# nodes_of <address>: the nodes as that master's API reports them, see NODES_REPORT; fails when it does not respond.
-nodes_of() {
+# list_nodes <address>: the nodes as that master's API reports them, see NODES_REPORT; fails when it does not respond.
+list_nodes() {
   local json
   json=$(api_get /api/v1/nodes "$1") || return 1
   read_json "$NODES_REPORT" <<<"$json"
@@ -80,7 +80,7 @@ etcd_metrics() { http_ask 127.0.0.1 "$ETCD_METRICS_PORT" GET /metrics </dev/null
 # metric <metrics> <name>: prints a whole number; nothing when the metric is missing.
 metric() { awk -v name="$2" '$1 == name { printf "%.0f", $2; exit }' <<<"$1"; }
 
-# state_of_config: whether K3s' configuration file is absent, ours or foreign.
-state_of_config() {
+# read_config_state: whether K3s' configuration file is absent, ours or foreign.
+read_config_state() {
   if [[ ! -e $K3S_FILE ]]; then printf absent; elif grep -q '^# Written by keybuzz' "$K3S_FILE"; then printf ours; else printf foreign; fi
 }

@@ -43,7 +43,7 @@ preflight_networks() {
 preflight_node() {
   local port
   require_host "$ADDRESS"
-  if [[ $(state_of_config) == foreign ]]; then
+  if [[ $(read_config_state) == foreign ]]; then
     refuse "$K3S_FILE was not written by KeyBuzz." \
       "status, validate and drill work with this cluster as it is. To take it over, move the file away."
   fi
@@ -56,8 +56,8 @@ preflight_node() {
   require_mount "$K3S_DATA"
 }
 
-# interface_of <address>: the interface for flannel.
-interface_of() { ip -4 -o address show to "$1" | awk 'NR == 1 { print $2 }'; }
+# find_interface <address>: the interface for flannel.
+find_interface() { ip -4 -o address show to "$1" | awk 'NR == 1 { print $2 }'; }
 
 # k3s_unit <server|agent>: containers keep running while K3s restarts (KillMode=process).
 k3s_unit() {

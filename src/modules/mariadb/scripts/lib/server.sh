@@ -46,7 +46,7 @@ config_needs_restart() {
   unit_is "$MARIADB_UNIT" active && [[ $(mariadb_config | without_timeouts) != "$(without_timeouts <"$MARIADB_FILE")" ]]
 }
 
-is_our_mariadb() { [[ $(state_of "$MARIADB_FILE" mariadb-server '^# Written by keybuzz') == ours ]]; }
+is_our_mariadb() { [[ $(read_file_state "$MARIADB_FILE" mariadb-server '^# Written by keybuzz') == ours ]]; }
 
 has_mariadb_data() { [[ -n $(ls -A "$MARIADB_DATA" 2>/dev/null) ]]; }
 

@@ -13,7 +13,7 @@ HEAL_PATH=/minio/admin/v3/heal/
 minio_sockets() {
   local program pid owner
   local -a enter=()
-  read -r program pid < <(listener_of "$API_PORT") || return 0
+  read -r program pid < <(list_listeners "$API_PORT") || return 0
   owner="pid=$pid,"
   # Behind a published port, the connections are in the container's own network.
   if [[ $program == docker-proxy ]]; then

@@ -8,7 +8,7 @@
 S3_SECONDS=5
 EMPTY_HASH=e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855
 
-sha256_of() { sha256sum -- "$1" | cut -d ' ' -f 1; }
+hash_file() { sha256sum -- "$1" | cut -d ' ' -f 1; }
 
 # require_s3_user: an adopted MinIO has ADOPTED_USER, ours has ROOT_USER. That name is a secret too: it is all that MinIO's known
 # holes need to write.
@@ -36,7 +36,7 @@ s3_ask() {
   if ! command -v curl >/dev/null; then CODE=000 WORD=no-client && return 0; fi
   s3_prepare
   if (($# > 3)); then
-    hash=$(sha256_of "$4")
+    hash=$(hash_file "$4")
     send=(--data-binary "@$4" -H 'Content-Type: application/octet-stream')
   fi
   : >"$S3_DIRECTORY/answer"

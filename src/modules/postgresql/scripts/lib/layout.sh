@@ -24,7 +24,7 @@ patroni_python() { service_run 5 "${PATRONI_PYTHON[@]}" -c "$@" 2>/dev/null; }
 read_patroni_file() {
   local pid command values port
   find_service "$PATRONI_PORT" "$PATRONI_UNIT"
-  read -r _ pid < <(listener_of "$PATRONI_PORT") || return 1
+  read -r _ pid < <(list_listeners "$PATRONI_PORT") || return 1
   mapfile -d '' command <"/proc/$pid/cmdline" || return 1
   if [[ ${command[0]:-} != *python* ]]; then return 1; fi
   PATRONI_PYTHON=("${command[0]}")

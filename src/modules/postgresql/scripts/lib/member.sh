@@ -4,8 +4,8 @@
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
 
-# major_of_distribution: the PostgreSQL version with security support from the distribution.
-major_of_distribution() {
+# distribution_major: the PostgreSQL version with security support from the distribution.
+distribution_major() {
   # shellcheck source=/dev/null # the host's own file
   case $(. /etc/os-release && printf '%s-%s' "$ID" "${VERSION_ID:-}") in
     debian-12) printf 15 ;;
@@ -21,7 +21,7 @@ require_same_settings() {
   local present
   require_same_cluster "$PATRONI_FILE" 'scope: '
   MAJOR=$VERSION
-  if [[ $VERSION == distribution ]]; then MAJOR=$(major_of_distribution); fi
+  if [[ $VERSION == distribution ]]; then MAJOR=$(distribution_major); fi
   if [[ -z $MAJOR ]]; then
     refuse "KeyBuzz does not know which PostgreSQL version this distribution supports." \
       "Set postgresql.version in platform.yaml."

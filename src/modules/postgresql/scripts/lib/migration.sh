@@ -10,7 +10,7 @@
 MIGRATION=keybuzz_migration
 
 require_ours() {
-  if [[ -z $(store_of_member) ]]; then
+  if [[ -z $(read_store) ]]; then
     refuse "Patroni on this host was not configured by KeyBuzz." "Migrate it by hand, see README.md of the module."
   fi
 }
@@ -25,7 +25,7 @@ is_primary_here() {
 member_field() {
   local reply
   reply=$(ask_patroni "$1" GET /patroni) || return 0
-  json_of "${reply#*$'\n'}" "$2"
+  json_get "${reply#*$'\n'}" "$2"
 }
 
 # has_left_raft <address>: the member answers, but nothing listens on its RAFT port.
@@ -36,11 +36,11 @@ has_left_raft() {
   ((status == 3))
 }
 
-# setting_of <key>: the dynamic setting as seen by this host's member.
-setting_of() {
+# read_setting <key>: the dynamic setting as seen by this host's member.
+read_setting() {
   local reply
   reply=$(ask_patroni "$ADDRESS" GET /config) || return 0
-  json_of "${reply#*$'\n'}" "$1"
+  json_get "${reply#*$'\n'}" "$1"
 }
 
 # patch_settings <JSON>: sets REPLY; fails when Patroni rejects them, for example because another member is changing

@@ -25,8 +25,8 @@ PATRONI_USER=keybuzz
 CLIENT_USER=${APP_USER:-$DATABASE}
 CLIENT_DATABASE=${APP_DATABASE:-$DATABASE}
 
-# store_of_member: raft or etcd3, from this host's Patroni configuration; nothing when we didn't write it.
-store_of_member() {
+# read_store: raft or etcd3, from this host's Patroni configuration; nothing when we didn't write it.
+read_store() {
   if grep -qs '^# Written by keybuzz' "$PATRONI_FILE"; then sed -nE 's/^(raft|etcd3):$/\1/p' "$PATRONI_FILE"; fi
 }
 
@@ -174,8 +174,8 @@ sql_word() {
 # json_object <key> <value>...: a node chooses its own name, so that is encoded.
 json_object() { python3 -c 'import json, sys; print(json.dumps(dict(zip(sys.argv[1::2], sys.argv[2::2]))))' "$@"; }
 
-# json_of <text> <key>...: the value at this path of a JSON text; nothing when it is missing.
-json_of() {
+# json_get <text> <key>...: the value at this path of a JSON text; nothing when it is missing.
+json_get() {
   printf '%s' "$1" | python3 -c '
 import json, sys
 try:

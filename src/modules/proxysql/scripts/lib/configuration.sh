@@ -29,8 +29,8 @@ admin_variables() {
   printf '%s\n' "admin-admin_credentials $ADMIN:$ADMIN_PASSWORD" "admin-mysql_ifaces 127.0.0.1:$ADMIN_PORT"
 }
 
-# variable_names_of <function that prints variables>: as an SQL list.
-variable_names_of() { "$1" | sed "s/^\([^ ]*\) .*/'\1'/" | paste -s -d ,; }
+# list_variable_names <function that prints variables>: as an SQL list.
+list_variable_names() { "$1" | sed "s/^\([^ ]*\) .*/'\1'/" | paste -s -d ,; }
 
 # section_query <section> <table prefix: `main.`, `disk.` or `runtime_`>: selects what we manage, sorted.
 section_query() {
@@ -59,7 +59,7 @@ section_query() {
 
 variables_query() {
   printf 'select variable_name, variable_value from %sglobal_variables where variable_name in (%s) order by 1' \
-    "$2" "$(variable_names_of "$1")"
+    "$2" "$(list_variable_names "$1")"
 }
 
 # section_wanted <section> <table prefix>: the rows that section_query should return.

@@ -131,7 +131,7 @@ ensure_updater() {
   ensure_file "$UPDATER_UNITS/$UPDATER.service" 0644 root:root updater_service
   before=$CHANGES
   ensure_file "$UPDATER_UNITS/$UPDATER.timer" 0644 root:root updater_timer
-  if ((CHANGES > before)) || [[ -n $(pending_of "$UPDATER.timer") ]]; then
+  if ((CHANGES > before)) || [[ -n $(read_pending "$UPDATER.timer") ]]; then
     note_pending "$UPDATER.timer" restart
     action=restart
   fi

@@ -9,7 +9,7 @@
 # shellcheck disable=SC2034 # PROCESS_MAIN is used by other scripts
 find_process() {
   local program parent
-  read -r program PROCESS < <(listener_of "$1") || return 1
+  read -r program PROCESS < <(list_listeners "$1") || return 1
   if [[ $program == docker-proxy ]]; then
     find_listener "$1" || return 1
     parent=$(inspect_container "$CONTAINER" '{{.State.Pid}}') || return 1

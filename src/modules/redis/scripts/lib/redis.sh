@@ -96,10 +96,10 @@ info_field() {
   if [[ $'\n'$1 =~ $'\n'"$2":([^$'\n']*) ]]; then FOUND=${BASH_REMATCH[1]}; fi
 }
 
-# pairs_of <text>: fills the array PAIRS from a reply that alternates names and values.
+# parse_pairs <text>: fills the array PAIRS from a reply that alternates names and values.
 declare -A PAIRS=()
 # shellcheck disable=SC2034 # PAIRS is used by other scripts
-pairs_of() {
+parse_pairs() {
   local index
   local -a lines
   mapfile -t lines <<<"$1"
@@ -126,9 +126,9 @@ saved_primary() {
     END { print primary == "" || tolower(primary) == "no" ? "none" : primary }' <<<"$text"
 }
 
-# peers_of <replies to SENTINEL SENTINELS and SENTINEL REPLICAS>: fills the array PEERS with items such as
+# format_peers <replies to SENTINEL SENTINELS and SENTINEL REPLICAS>: fills the array PEERS with items such as
 # `ip=10.0.0.124,port=6379,role=replica,state=up`. The state is down, up, or candidate: Sentinel may promote it.
-peers_of() {
+format_peers() {
   local name value peer role state
   PEERS=()
   while read -r name && read -r value; do
@@ -151,7 +151,7 @@ peers_of() {
 refuse_outside_candidates() {
   local reply peer
   reply=$(ask_sentinel "$1" SENTINEL REPLICAS "$2") || refuse "Sentinel on this host is not responding." "See status redis."
-  peers_of "$reply"
+  format_peers "$reply"
   for peer in "${PEERS[@]}"; do
     if [[ ! $peer =~ ^ip=(.*),port=([0-9]+),.*=candidate$ ]]; then continue; fi
     if [[ " ${*:3} " == *" ${BASH_REMATCH[1]} "* && ${BASH_REMATCH[2]} == "$REDIS_PORT" ]]; then continue; fi

@@ -37,8 +37,8 @@ inspect_all() {
     {{- ""}} {{range .HostConfig.PortBindings}}{{range .}},{{.HostPort}}{{end}}{{end}}' $ids || (($? == 1))
 }
 
-# age_of <date>: in seconds. Fails for what is no date.
-age_of() {
+# seconds_since_date <date>: in seconds. Fails for what is no date.
+seconds_since_date() {
   local second
   second=$(number "$(date -d "$1" +%s)") || return 1
   printf '%s' "$((EPOCHSECONDS - second))"
@@ -49,7 +49,7 @@ is_looping() {
   local count seconds
   count=$(number "$1") || return 0
   if ((count < LOOP_RESTARTS)); then return 1; fi
-  seconds=$(number "$(age_of "$2")") || return 0
+  seconds=$(number "$(seconds_since_date "$2")") || return 0
   ((seconds < LOOP_SECONDS))
 }
 
@@ -72,7 +72,7 @@ print_containers() {
       restarting/* | paused/*) ;;
       */no:* | */:* | */on-failure:0) state=exited ;;
       created/*) state=stopped ;;
-      *) state=stopped age=$(age_of "$finished" || printf 0) ;;
+      *) state=stopped age=$(seconds_since_date "$finished" || printf 0) ;;
     esac
     printf '%s\n' "$name docker $state $restarts $age $image ${ports:--}"
   done <<<"$all"

@@ -61,7 +61,7 @@ haproxy_preflight() {
   for port in "$@" "$HAPROXY_STATS_PORT"; do require_port "$port" "$HAPROXY_UNIT"; done
   if [[ -f $HAPROXY_FRAGMENTS/$fragment ]]; then return 0; fi
   for port; do
-    if [[ -n $(listener_of "$port") ]]; then
+    if [[ -n $(list_listeners "$port") ]]; then
       refuse "HAProxy already uses port $port in a configuration that is not from KeyBuzz." \
         "Remove that frontend from $HAPROXY_MAIN, run systemctl reload haproxy, then try again."
     fi
@@ -92,7 +92,7 @@ haproxy_deploy() {
   ensure_package haproxy '' "$HAPROXY_UNIT"
   ensure_dir "$HAPROXY_FRAGMENTS" 0755 root:root
   ensure_drop_in "$HAPROXY_UNIT" "EnvironmentFile=-$HAPROXY_ENVIRONMENT"
-  action=$(pending_of "$HAPROXY_UNIT")
+  action=$(read_pending "$HAPROXY_UNIT")
   if [[ $action != restart ]]; then note_pending "$HAPROXY_UNIT" reload; fi
   before=$CHANGES
   ensure_file --validate haproxy_validate "$HAPROXY_FRAGMENTS/00-base.cfg" 0644 root:root haproxy_base "$address"
@@ -139,7 +139,7 @@ haproxy_without() {
 # haproxy_remove <fragment>: removes it and reloads HAProxy. Call haproxy_without first.
 haproxy_remove() {
   local action
-  action=$(pending_of "$HAPROXY_UNIT")
+  action=$(read_pending "$HAPROXY_UNIT")
   if [[ -e $HAPROXY_FRAGMENTS/$1 ]]; then
     note_pending "$HAPROXY_UNIT" reload
     action=reload

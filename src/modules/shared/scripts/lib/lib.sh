@@ -41,8 +41,8 @@ fact() { protocol_line "fact $1 $2"; }
 
 progress() { protocol_line "progress $1 $2"; }
 
-# fact_of <key> <value>: prints the fact unless its value is empty.
-fact_of() { if [[ -n $2 ]]; then fact "$1" "$2"; fi; }
+# fact_if_set <key> <value>: prints the fact unless its value is empty.
+fact_if_set() { if [[ -n $2 ]]; then fact "$1" "$2"; fi; }
 
 # check <id> <pass|warn|fail|unknown> <value> <text>
 check() {
@@ -106,7 +106,7 @@ change() {
 
 # Hides what may be secrets of others: the rest of each line that mentions a password or the like and has no placeholder.
 # Settings of sshd such as `PasswordAuthentication no` stay readable.
-hide_strangers() {
+mask_secrets() {
   sed -E '/<[A-Z][A-Z0-9_]*>|^[A-Za-z]+ (yes|no|[0-9]|prohibit-password)$/!{
     /pass|auth|secret|token|credential|root_user/I s/^([[:space:]]*[^[:space:]=:]+).*/\1 <hidden>/
   }'
@@ -117,8 +117,8 @@ show_diff() {
   local current='' lines
   if [[ -f $1 ]]; then current=$(redact "$(cat -- "$1")"); fi
   lines=$(diff -u --label "$1" --label "$1" \
-    <(if [[ -n $current ]]; then printf '%s\n' "$current"; fi | hide_strangers) \
-    <(printf '%s\n' "$2" | hide_strangers) || true)
+    <(if [[ -n $current ]]; then printf '%s\n' "$current"; fi | mask_secrets) \
+    <(printf '%s\n' "$2" | mask_secrets) || true)
   printf '%s\n' "$lines" | print_diff
 }
 

@@ -20,8 +20,8 @@ require_host() {
   fi
 }
 
-# listener_of <port>: prints `<program> <pid>` of each process that listens on the TCP port, one a line.
-listener_of() {
+# list_listeners <port>: prints `<program> <pid>` of each process that listens on the TCP port, one a line.
+list_listeners() {
   local line seen='' process='\("([^"]+)",pid=([0-9]+)'
   while read -r line; do
     while [[ $line =~ $process ]]; do
@@ -33,7 +33,7 @@ listener_of() {
 }
 
 # listens <port>: succeeds when a process listens on the TCP port.
-listens() { [[ -n $(listener_of "$1") ]]; }
+listens() { [[ -n $(list_listeners "$1") ]]; }
 
 # require_plain <name of a secret>...: the secret needs no quotes in any of the services' configuration files.
 require_plain() {
@@ -63,8 +63,8 @@ nearest() {
 # is_read_only <mount options>: ext4 shows emergency_ro when it has stopped writing after an error.
 is_read_only() { [[ ,$1, == *,ro,* || ,$1, == *,emergency_ro,* ]]; }
 
-# file_system_of <path that exists>: sets FS_TYPE and FS_OPTIONS. Of several mounts on one directory the last is in effect.
-file_system_of() {
+# read_file_system <path that exists>: sets FS_TYPE and FS_OPTIONS. Of several mounts on one directory the last is in effect.
+read_file_system() {
   local mounts
   mounts=$(findmnt -rn -o FSTYPE,OPTIONS -T "$1")
   read -r FS_TYPE FS_OPTIONS <<<"${mounts##*$'\n'}"
@@ -79,7 +79,7 @@ report_data_disks() {
     if [[ ! $(df -Pk -- "$path") =~ \ ([0-9]+)%\  ]]; then return 0; fi
     used=$(number "${BASH_REMATCH[1]}") || return 0
     if ((used >= ${most:-0})); then most=$used; fi
-    file_system_of "$path"
+    read_file_system "$path"
     if is_read_only "$FS_OPTIONS"; then fact disk.read-only "$path"; fi
   done
   fact disk.used "$most"
@@ -127,9 +127,9 @@ is_mounted() { [[ -d $1/. || -f $1 ]] && mountpoint -q "$1"; }
 
 is_remote() { [[ $1 == @(nfs*|cifs|smb*|ceph|*glusterfs|fuse.*) ]]; }
 
-# volumes_of <resolved path>: prints the mount points above and below it that /etc/fstab or a mount unit has, after those that
+# list_volumes <resolved path>: prints the mount points above and below it that /etc/fstab or a mount unit has, after those that
 # their bind mounts come from. `noauto` and `nofail` make no difference: the volume would hide the data when it is mounted later.
-volumes_of() {
+list_volumes() {
   local point type source options unit
   while read -r point type source options; do
     if [[ $type == swap || $point != /* ]]; then continue; fi
@@ -138,7 +138,7 @@ volumes_of() {
     if ! paths_overlap "$point" "$1"; then continue; fi
     if [[ ,$options, =~ ,r?bind, ]]; then
       source=$(resolve_path "$source")
-      if ! paths_overlap "$source" "$1"; then volumes_of "$source"; fi
+      if ! paths_overlap "$source" "$1"; then list_volumes "$source"; fi
     fi
     printf '%s\n' "$point"
   done < <(fstab_entries)
@@ -167,7 +167,7 @@ missing_volume() {
       if is_mounted "$point"; then continue; fi
       printf '%s' "$point"
       return 0
-    done < <(volumes_of "$(realpath -m -- "$path")")
+    done < <(list_volumes "$(realpath -m -- "$path")")
   done
 }
 
@@ -182,12 +182,12 @@ report_optional_volume() {
       if [[ $point == / || " $required" == *" $name.mount "* ]] || unit_is "$name.automount" active; then continue; fi
       fact disk.optional "$unit $point"
       return 0
-    done < <(volumes_of "$(realpath -m -- "$path")")
+    done < <(list_volumes "$(realpath -m -- "$path")")
   done
 }
 
 # report_volumes <path>...
-report_volumes() { fact_of disk.unmounted "$(missing_volume "$@")"; }
+report_volumes() { fact_if_set disk.unmounted "$(missing_volume "$@")"; }
 
 # require_volumes <path>...
 require_volumes() {
@@ -210,7 +210,7 @@ require_mount() {
     refuse "$removed has the data of a removed service, which a new one could delete." \
       "Move its contents back up to use them again, or move it off the volume. Then try again."
   fi
-  file_system_of "$(nearest "$path")"
+  read_file_system "$(nearest "$path")"
   if is_read_only "$FS_OPTIONS"; then refuse "The file system of $1 is read-only." "Remount it, or check its disk."; fi
   case $FS_TYPE in
     tmpfs | ramfs) refuse "$1 is in memory ($FS_TYPE), so a reboot would delete it." "Mount a disk there, then try again." ;;

@@ -27,8 +27,8 @@ ask_docker() { docker_runs && timeout 10 docker "$@" 2>/dev/null; }
 # inspect_container <container> <Go template>
 inspect_container() { ask_docker container inspect --format "$2" "$1"; }
 
-# cgroup_of <pid>: prints its control group; nothing when the process has ended.
-cgroup_of() { sed -n 's/^0:://p' "/proc/$1/cgroup" 2>/dev/null || true; }
+# read_cgroup <pid>: prints its control group; nothing when the process has ended.
+read_cgroup() { sed -n 's/^0:://p' "/proc/$1/cgroup" 2>/dev/null || true; }
 
 # use_container <ID or name>: makes it the service; or the unit that runs it, which would undo a `docker stop`.
 use_container() {
@@ -39,7 +39,7 @@ use_container() {
   # No `docker run` owns a detached container, though a failing unit may try one every few seconds.
   if [[ $(inspect_container "$1" '{{.Config.AttachStdout}}') != false ]]; then client+='|run .*--name[= ]'; fi
   for pid in $(pgrep -f "^[^ ]*docker ($client)$CONTAINER( |\$)"); do
-    if [[ $(cgroup_of "$pid") =~ $UNIT_CGROUP ]]; then RUNTIME=systemd SERVICE=${BASH_REMATCH[1]}; fi
+    if [[ $(read_cgroup "$pid") =~ $UNIT_CGROUP ]]; then RUNTIME=systemd SERVICE=${BASH_REMATCH[1]}; fi
   done
 }
 
@@ -57,8 +57,8 @@ list_containers() {
 find_listener() {
   local pid='' group name ports
   RUNTIME='' SERVICE='' CONTAINER=''
-  read -r _ pid < <(listener_of "$1") || return 1
-  group=$(cgroup_of "$pid")
+  read -r _ pid < <(list_listeners "$1") || return 1
+  group=$(read_cgroup "$pid")
   if [[ $group == *kubepods* ]]; then
     RUNTIME=kubernetes SERVICE='a Kubernetes pod'
   elif [[ $group =~ /docker[-/]([0-9a-f]{64}) ]]; then
@@ -194,7 +194,7 @@ require_stoppable() {
 require_service() {
   local program=''
   if ! find_listener "$1"; then
-    read -r program _ < <(listener_of "$1") || true
+    read -r program _ < <(list_listeners "$1") || true
     refuse "No systemd unit or Docker container is running on port $1 (found: ${program:-nothing})." "Run the service as one first."
   fi
   require_stoppable
@@ -231,12 +231,12 @@ require_port() {
     refuse "Port $1 belongs to an adopted service ($(adopted_service "$1"))." "Adopt the module, instead of deploying it."
   fi
   while read -r program pid; do
-    if [[ $(cgroup_of "$pid") == */"$2" ]]; then continue; fi
+    if [[ $(read_cgroup "$pid") == */"$2" ]]; then continue; fi
     if find_listener "$1" && [[ -n $CONTAINER ]]; then
       refuse "Port $1 is in use by the container $CONTAINER." "Adopt the module, instead of deploying it."
     fi
     refuse "Port $1 is in use by $program (PID $pid), not by $2." "Adopt the module if that is its service. Otherwise free the port."
-  done < <(listener_of "$1")
+  done < <(list_listeners "$1")
   if ! listens "$1"; then refuse_containers "$1" "${2%%[-.]*}"; fi
 }
 

@@ -48,8 +48,8 @@ when_apt_is_idle() {
   done
 }
 
-# state_of <file> <package> <regex of a line that only ours has>: prints absent, ours, untouched (as packaged) or foreign.
-state_of() {
+# read_file_state <file> <package> <regex of a line that only ours has>: prints absent, ours, untouched (as packaged) or foreign.
+read_file_state() {
   local packaged
   if [[ ! -f $1 ]]; then
     printf absent
@@ -272,13 +272,13 @@ move_aside() {
 # would never reload. So the action that a unit needs is noted before its files change, in /run: a reboot makes it obsolete.
 PENDING=/run/keybuzz-pending
 
-# note_pending <unit> <reload|restart>; pending_of <unit>: prints the action, if any; clear_pending <unit>
+# note_pending <unit> <reload|restart>; read_pending <unit>: prints the action, if any; clear_pending <unit>
 note_pending() {
   if ! applying; then return 0; fi
   mkdir -p "$PENDING"
   printf '%s' "$2" >"$PENDING/$1"
 }
-pending_of() { if [[ -f $PENDING/$1 ]]; then cat -- "$PENDING/$1"; fi; }
+read_pending() { if [[ -f $PENDING/$1 ]]; then cat -- "$PENDING/$1"; fi; }
 clear_pending() { if applying; then rm -f -- "$PENDING/$1"; fi; }
 
 # ensure_drop_in <unit> [<line for its [Service] section>...]: adds the lines, and lets systemd retry the start without limit.
@@ -313,7 +313,7 @@ mount_dependency() {
     printf 'RequiresMountsFor=%s\n' "$(unit_word "$path")"
     while IFS= read -r point; do
       if [[ $path/ != "${point%/}"/* ]]; then printf 'RequiresMountsFor=%s\n' "$(unit_word "$point")"; fi
-    done < <(volumes_of "$path")
+    done < <(list_volumes "$path")
   done
 }
 

@@ -2,19 +2,19 @@ import { join } from 'node:path';
 import type { Redis } from 'ioredis';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { openEngine, type Engine } from '../../src/jobs/index.ts';
-import { keysOf, type Keys } from '../../src/jobs/store/keys.ts';
+import { createKeys, type Keys } from '../../src/jobs/store/keys.ts';
 import { openBlockingRedis } from '../../src/jobs/store/redis.ts';
 import { openDeployment, type Deployment, type DeploymentOptions, type Started } from '../helpers/deployment.ts';
 import type { ChaosHosts } from './hosts/hosts.ts';
-import { serviceOf } from './hosts/module.ts';
+import { nameService } from './hosts/module.ts';
 import { BLOCKED_MS, type Scenario } from './scenario.ts';
 
 const PREFIX = 'keybuzz';
 
 /** A separate deployment (Slack, Redis, bots, workers) that plays one scenario after another. */
-export interface Lane {
+export interface Shard {
   name: string;
-  /** The lock of its runs. Must be unique among all lanes that ever used these hosts. */
+  /** The lock of its runs. Must be unique among all shards that ever used these hosts. */
   lock: string;
   deployment: Deployment;
   engine: Engine;
@@ -30,7 +30,7 @@ export interface Lane {
   /** Starts and stops processes until the number of workers, their leases and the clocks fit the scenario. */
   prepare(scenario: Pick<Scenario, 'workers' | 'isBlind' | 'areClocksApart'>): Promise<void>;
   /** The worker that holds the run's lease, or any worker if nobody does. */
-  workerOf(runId: string): Promise<Started>;
+  findWorker(runId: string): Promise<Started>;
   /** Ends a worker; returns its exit code (null: killed). */
   endWorker(worker: Started, signal: NodeJS.Signals): Promise<number | null>;
   close(): Promise<void>;
@@ -59,7 +59,7 @@ function createEnvironments() {
   return { kind, clock, worker: () => ({ ...clock(), ...(kind.isBlind ? { KEYBUZZ_LEASE_MS: BLIND_LEASE_MS } : {}) }) };
 }
 
-async function openLaneEngine(deployment: Deployment): Promise<{ engine: Engine; redis: Redis }> {
+async function openShardEngine(deployment: Deployment): Promise<{ engine: Engine; redis: Redis }> {
   const endpoint = parseRedisUrl(deployment.redis.url);
   const engine = openEngine({ endpoint, prefix: PREFIX, sweepMs: 300, warn: () => undefined });
   const redis = openBlockingRedis(endpoint);
@@ -67,7 +67,7 @@ async function openLaneEngine(deployment: Deployment): Promise<{ engine: Engine;
   return { engine, redis };
 }
 
-export interface LaneParts {
+export interface ShardParts {
   name: string;
   workerFile: string;
   /** Additional environment of each bot; its length is the number of bots. */
@@ -77,8 +77,8 @@ export interface LaneParts {
   environment?: Record<string, string>;
 }
 
-/** Opens a lane with its bots. Workers are started for the first scenario. */
-export async function openLane(hosts: ChaosHosts, parts: LaneParts): Promise<Lane> {
+/** Opens a shard with its bots. Workers are started for the first scenario. */
+export async function openShard(hosts: ChaosHosts, parts: ShardParts): Promise<Shard> {
   const { name, bots = [{}], openRedis } = parts;
   const deployment = await openDeployment({
     ...hosts.reach,
@@ -93,7 +93,7 @@ export async function openLane(hosts: ChaosHosts, parts: LaneParts): Promise<Lan
       ...parts.environment,
     },
   });
-  const { engine, redis } = await openLaneEngine(deployment);
+  const { engine, redis } = await openShardEngine(deployment);
   const close = async () => {
     redis.disconnect();
     await engine.close();
@@ -101,53 +101,53 @@ export async function openLane(hosts: ChaosHosts, parts: LaneParts): Promise<Lan
   };
   const environments = createEnvironments();
   const lock = `chaos-${name}`;
-  const lane: Lane = {
+  const shard: Shard = {
     name,
     lock,
     deployment,
     engine,
     redis,
-    keys: keysOf(PREFIX),
+    keys: createKeys(PREFIX),
     bots: [],
     workers: [],
     async replaceBot(which = 0) {
-      await lane.bots[which]?.end('SIGKILL');
-      lane.bots[which] = await deployment.start('bot', { ...environments.clock(), ...bots[which] });
+      await shard.bots[which]?.end('SIGKILL');
+      shard.bots[which] = await deployment.start('bot', { ...environments.clock(), ...bots[which] });
     },
     async startWorker() {
       const worker = await deployment.start('worker', environments.worker());
-      lane.workers.push(worker);
+      shard.workers.push(worker);
       return worker;
     },
     async prepare({ workers, isBlind, areClocksApart }) {
       const isDifferent = isBlind !== environments.kind.isBlind || areClocksApart !== environments.kind.areClocksApart;
-      const outdated = isDifferent ? lane.workers : lane.workers.slice(workers);
-      await Promise.all(outdated.map((worker) => lane.endWorker(worker, 'SIGTERM')));
+      const outdated = isDifferent ? shard.workers : shard.workers.slice(workers);
+      await Promise.all(outdated.map((worker) => shard.endWorker(worker, 'SIGTERM')));
       const areBotClocksRight = areClocksApart === environments.kind.areClocksApart;
       Object.assign(environments.kind, { isBlind, areClocksApart });
-      const missing = Array.from({ length: Math.max(0, workers - lane.workers.length) });
+      const missing = Array.from({ length: Math.max(0, workers - shard.workers.length) });
       await Promise.all([
-        ...(areBotClocksRight ? [] : bots.map((_, which) => lane.replaceBot(which))),
-        ...missing.map(() => lane.startWorker()),
+        ...(areBotClocksRight ? [] : bots.map((_, which) => shard.replaceBot(which))),
+        ...missing.map(() => shard.startWorker()),
       ]);
     },
-    async workerOf(runId) {
-      const holder = await redis.get(lane.keys.lease(runId));
+    async findWorker(runId) {
+      const holder = await redis.get(shard.keys.lease(runId));
       const pid = Number(holder?.split('-')[0]);
-      const worker = lane.workers.find((one) => one.pid === pid) ?? lane.workers[0];
-      if (worker === undefined) throw new Error(`Lane ${name} has no worker.`);
+      const worker = shard.workers.find((one) => one.pid === pid) ?? shard.workers[0];
+      if (worker === undefined) throw new Error(`Shard ${name} has no worker.`);
       return worker;
     },
     async endWorker(worker, signal) {
-      lane.workers = lane.workers.filter((one) => one !== worker);
+      shard.workers = shard.workers.filter((one) => one !== worker);
       return worker.end(signal);
     },
     close,
   };
   try {
-    await hosts.prepare(serviceOf(lock));
-    await Promise.all(bots.map((_, which) => lane.replaceBot(which)));
-    return lane;
+    await hosts.prepare(nameService(lock));
+    await Promise.all(bots.map((_, which) => shard.replaceBot(which)));
+    return shard;
   } catch (error) {
     await close();
     throw error;

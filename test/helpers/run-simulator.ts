@@ -5,7 +5,7 @@ import { hashPreview } from '../../src/jobs/run/preview.ts';
 import { applyEvent, reduce } from '../../src/jobs/run/reduce.ts';
 import type { RunState } from '../../src/jobs/run/state.ts';
 import { nextEvent } from '../../src/jobs/store/run-log.ts';
-import { ANDRE, changeStep, logOf, planOf, requested } from './runs.ts';
+import { ANDRE, changeStep, buildLog, buildPlan, requested } from './runs.ts';
 
 export const START_MS = Date.UTC(2026, 0, 1);
 export const HOSTS = ['redis-01', 'redis-02', 'redis-03'];
@@ -15,13 +15,13 @@ export const CHANGE = { host: 'redis-01', step: 'servers', kind: 'file', target:
 const ROUNDS_MAX = 100;
 
 /** Drives a run with made-up results, as a worker would. */
-export class Rehearsal {
+export class RunSimulator {
   events: RunEvent[];
   state: RunState;
   nowMs = START_MS;
 
   constructor(first: EventBody) {
-    this.events = logOf([first], START_MS);
+    this.events = buildLog([first], START_MS);
     const state = reduce('lusab-babad', this.events);
     if (state === undefined) throw new Error('no state');
     this.state = state;
@@ -119,4 +119,4 @@ export class Rehearsal {
 
 /** A new deploy on three hosts. */
 export const deploy = (order: 'together' | 'one-by-one' | 'first-then-rest' = 'one-by-one') =>
-  new Rehearsal(requested(planOf([changeStep('servers', HOSTS, { order })])));
+  new RunSimulator(requested(buildPlan([changeStep('servers', HOSTS, { order })])));
