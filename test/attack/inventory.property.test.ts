@@ -51,9 +51,12 @@ function assertError(error: unknown): void {
   assertTerminal(renderMessage(errorMessage(error), PLAIN));
 }
 
-/** The inputs of all scripts in the plans and probes of Redis, which gets every cell that any module gets but the FQDN. */
+/**
+ * The inputs of the scripts in the plans and probes of Redis, which gets every cell that any module gets but the FQDN.
+ * `remove` only adds constants, such as paths.
+ */
 function listInputs(inventory: Inventory): string[] {
-  const steps = (['deploy', 'failover', 'drill', 'validate', 'remove'] as const).flatMap(
+  const steps = (['deploy', 'failover', 'drill', 'validate'] as const).flatMap(
     (verb) => planRequest({ verb, module: 'redis' }, { inventory, modules: MODULES }).plan.steps,
   );
   const work = [...steps.flatMap((step) => (step.kind === 'script' ? step.work : [])), ...redis.probes(inventory)];

@@ -107,7 +107,7 @@ describe('the page of the demo', () => {
     const text = await checklist.innerText();
     expect(text).toMatch(/RabbitMQ: 12 of 12 checks passed/);
     expect(text).toMatch(/MinIO: 10 of 10 checks passed; MinIO gets no more security updates/);
-    expect(text).toMatch(/HAProxy \(10\.0\.0\.10\): Configured correctly/);
+    expect(text).toMatch(/HAProxy: lb-haproxy \(10\.0\.0\.10\): configured correctly/);
     expect(text).toMatch(/Redis: drill today: outage \d+\.\d+s/);
     expect(text).toMatch(/PostgreSQL: no successful failover or drill yet/);
     expect(await visitor.flaws()).toEqual([]);
