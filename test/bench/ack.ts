@@ -8,10 +8,10 @@ const RUNS = 20;
 const PER_SECOND = 100;
 const TARGET_MS = 50;
 
-/** Reads that people type while they watch a deployment. */
+/** Read commands that people type while they watch a deploy. */
 const TEXTS = ['help', 'runs', 'lock', 'inventory role=load', 'runs --open', 'help deploy'];
 
-/** Longer than all rounds: the runs are active while commands come. */
+/** Longer than all rounds, so that the runs are active while commands arrive. */
 const WORK_SECONDS = 3_600;
 
 async function untilActive(stage: Stage, runIds: readonly string[]): Promise<void> {

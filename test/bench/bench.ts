@@ -3,15 +3,15 @@ import type { Figure } from './stats.ts';
 
 /** What a bench is given. */
 export interface BenchContext {
-  /** Counted rounds; medians are of so many samples. 5 or more in a full run. */
+  /** Counted rounds, and so the samples of a median. At least 5 in a full run. */
   rounds: number;
   /** The booted hosts that the bench asked for. */
   hosts: readonly FleetHost[];
-  /** False for a smoke run (few hosts, few rounds, short loads), whose figures are printed and not written down. */
+  /** False for a smoke run (few hosts, few rounds, short loads), whose figures are printed but not saved. */
   isFull: boolean;
-  /** An empty directory of this bench's own, removed after it. */
+  /** An empty directory for this bench, removed afterwards. */
   directory: string;
-  /** Tells whoever waits what is being done; one short line. */
+  /** Prints one short line of progress. */
   progress: (text: string) => void;
 }
 
@@ -23,7 +23,7 @@ export interface BenchContext {
 export interface Bench {
   /** What `npm run bench -- <name>` takes, and the name of its table in docs/bench.md; `drills` also takes `drills-redis`. */
   name: string;
-  /** Which hosts of the inventory are booted for it, by name. */
+  /** The names of the hosts to boot for it. */
   hosts: 'none' | 'all' | readonly string[];
   run(context: BenchContext): Promise<Figure[]>;
 }

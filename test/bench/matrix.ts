@@ -14,13 +14,13 @@ import { computeDifferences, measureInTurn, getSamples, computeSpread, type Figu
 
 const INVENTORY = join(import.meta.dirname, '../../inventory/servers.tsv');
 
-/** What the way through Slack, the queue, the log and the report may add to the reads themselves, ms. */
+/** How much Slack, the queue, the log and the report may add to the scripts' own time, ms. */
 const ADDED_MS_MAX = 150;
 
-/** An answer that takes longer never comes, ms. */
+/** Timeout for a reply, ms. */
 const ANSWER_MS = 120_000;
 
-/** The module that asks most hosts, of those whose hosts are all booted. */
+/** The module with the most hosts, of those whose hosts are all booted. */
 function widestModule(context: BenchContext): { module: Module; probes: readonly Probe[] } {
   const inventory = loadInventory(INVENTORY);
   const booted = new Set(context.hosts.map(({ name }) => name));
@@ -32,7 +32,7 @@ function widestModule(context: BenchContext): { module: Module; probes: readonly
   return widest;
 }
 
-/** The probes' reads alone, on open connections, as the worker does them. */
+/** Runs the status scripts alone on open connections, as the worker does. */
 async function askProbes(
   pool: SshPool,
   asked: { probes: readonly Probe[]; secrets: readonly Secret[]; findAddress: (host: string) => string },
@@ -54,7 +54,7 @@ async function askProbes(
   );
 }
 
-/** From typing the command to its answer, which only the person sees, ms. */
+/** Time from typing the command to its private reply, ms. */
 async function askInSlack({ slack }: Deployment, module: Module): Promise<number> {
   await untilQuiet();
   const answers = slack.ephemerals('operator').length;
@@ -64,7 +64,7 @@ async function askInSlack({ slack }: Deployment, module: Module): Promise<number
   return performance.now() - start;
 }
 
-/** `/keybuzz status` typed in Slack, to its answer there, beside the same reads alone. */
+/** Compares `/keybuzz status` in Slack, from command to reply, with its scripts alone. */
 export const bench: Bench = {
   name: 'matrix',
   hosts: 'all',

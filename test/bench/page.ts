@@ -5,8 +5,8 @@ import { format } from 'prettier';
 const PAGE = join(import.meta.dirname, '../../docs/bench.md');
 
 /**
- * Replaces what stands between `<!-- figures of NAME -->` and `<!-- end of NAME -->`. Pure. Throws when the page has no
- * such place: a bench without one would be measured and forgotten.
+ * Replaces the text between `<!-- figures of NAME -->` and `<!-- end of NAME -->`. Throws when the page lacks these
+ * markers, or the figures would be lost.
  */
 export function withFigures(page: string, name: string, text: string): string {
   const [begin, end] = [`<!-- figures of ${name} -->`, `<!-- end of ${name} -->`];
@@ -16,7 +16,7 @@ export function withFigures(page: string, name: string, text: string): string {
   return `${page.slice(0, from + begin.length)}\n\n${text}\n\n${page.slice(to)}`;
 }
 
-/** Writes a bench's table into docs/bench.md, formatted as the linter wants it. */
+/** Writes a bench's table into docs/bench.md, formatted by Prettier. */
 export async function writeFigures(name: string, text: string): Promise<void> {
   const page = withFigures(await readFile(PAGE, 'utf8'), name, text);
   await writeFile(PAGE, await format(page, { parser: 'markdown', printWidth: 120, singleQuote: true }));

@@ -26,7 +26,7 @@ const [rounds, hostCount] = [
 const isFull = rounds >= ROUNDS_FULL && hostCount === allHosts().length;
 const say = (text: string): void => void process.stderr.write(`bench: ${text}\n`);
 
-/** So many hosts: those of the redis module first, so that a smoke run has a module to ask. */
+/** This many hosts. Those of the redis module come first, so that a smoke run has a module to check. */
 function firstHosts(count: number): FleetHost[] {
   const isDefault = ({ name }: FleetHost): boolean => (defaultHosts as readonly string[]).includes(name);
   const [first, rest] = [allHosts().filter(isDefault), allHosts().filter((host) => !isDefault(host))];
@@ -39,7 +39,7 @@ function selectHosts({ hosts }: Bench): readonly FleetHost[] {
   return hosts === 'all' ? firstHosts(hostCount) : chooseHosts({ hosts });
 }
 
-/** The child's half: runs one bench and leaves its figures in a file. */
+/** In the child process: runs one bench, and writes its figures to a file. */
 async function runOne(name: string, directory: string): Promise<void> {
   const bench = BENCHES.find((each) => each.name === name);
   if (bench === undefined) throw new Error(`There is no bench ${name}.`);
@@ -48,7 +48,7 @@ async function runOne(name: string, directory: string): Promise<void> {
   writeFileSync(join(directory, 'figures.json'), JSON.stringify(figures));
 }
 
-/** The parent's half: starts the child, inside the hosts' network if the bench needs them. */
+/** In the parent process: starts the child, inside the hosts' network if the bench needs them. */
 async function measure(bench: Bench, fleet: Fleet | undefined): Promise<Figure[]> {
   const directory = mkdtempSync(join(tmpdir(), 'kb-bench-'));
   try {
@@ -75,7 +75,7 @@ function circumstances(bench: Bench): string {
   return `${hosts}${availableParallelism()} processors, Node ${process.version}, load average before ${load.toFixed(1)}`;
 }
 
-/** Brings the hosts of one bench after the other up: those that the next one also needs, and no others, stay. */
+/** Boots the hosts of one bench after the other. Only those that the next one also needs stay up. */
 function createHosts() {
   let up: { names: string; fleet: Fleet } | undefined;
   const close = async (): Promise<void> => {
@@ -96,7 +96,7 @@ function createHosts() {
   };
 }
 
-/** The benches that a word means: the one of that name, or all whose names begin with it. */
+/** The bench with this name, or all whose names start with it. */
 const named = (word: string): Bench[] => BENCHES.filter(({ name }) => name === word || name.startsWith(`${word}-`));
 
 async function runAll(words: readonly string[]): Promise<number> {
@@ -132,7 +132,7 @@ async function main(): Promise<number> {
   if (first !== '--one') return runAll(process.argv.slice(2));
   await runOne(name, directory).catch((error: unknown) => {
     process.stderr.write(`${error instanceof Error ? (error.stack ?? error.message) : String(error)}\n`);
-    // A bench that failed in its middle may have left open what would keep this process alive.
+    // A bench that failed halfway may have left handles open, which would keep this process alive.
     process.exit(1);
   });
   return 0;

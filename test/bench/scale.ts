@@ -5,12 +5,12 @@ import { measureQueue } from '../scale/queue.ts';
 import type { Bench } from './bench.ts';
 import { computePercentile, computeSpread, type Figure } from './stats.ts';
 
-/** Each ten times the one before: linear is ten times as long. */
+/** Each is ten times the previous one, so linear growth takes ten times as long. */
 const FLEETS = { full: [52, 520, 5_200], smoke: [13, 130] };
 
 const MEMORY_MIB_MAX = 1024;
 
-/** Ten times the hosts may take so many times as long, and twice the cost of a host is no longer linear. */
+/** Ten times the hosts may take this many times as long: twice the time per host is no longer linear. */
 const GROWTH_MAX = 20;
 
 const QUEUE = { full: { runs: 1_000, workers: 20 }, smoke: { runs: 100, workers: 10 } };
@@ -38,7 +38,7 @@ function computeFigures(fleet: FleetFigures, before: FleetFigures | undefined): 
   ];
 }
 
-/** Fleets of growing size, asked by one worker; and more queued runs than workers. */
+/** Fleets of growing size, checked by one worker; and more queued runs than workers. */
 export const bench: Bench = {
   name: 'scale',
   hosts: 'none',

@@ -17,7 +17,7 @@ describe('a spread', () => {
     expect(computeSpread([4, 1, 2, 9]).median).toBe(3);
   });
 
-  it('is not made of nothing', () => {
+  it('throws without samples', () => {
     expect(() => computeSpread([])).toThrow('at least one sample');
   });
 });
@@ -41,7 +41,7 @@ describe('ratios', () => {
 });
 
 describe('measuring in turn', () => {
-  it('counts every round but the first, and begins each with another contender', async () => {
+  it('counts every round but the first, and starts each with another contender', async () => {
     const seen: string[] = [];
     const contender = (name: string) => ({ name, measure: () => Promise.resolve(seen.push(name)) });
     const samples = await measureInTurn([contender('a'), contender('b'), contender('c')], 3);
@@ -50,7 +50,7 @@ describe('measuring in turn', () => {
     expect(getSamples(samples, 'c')).toHaveLength(3);
   });
 
-  it('knows only what took part', () => {
+  it('throws for a contender that did not take part', () => {
     expect(() => getSamples(new Map(), 'clush')).toThrow('clush');
   });
 });
@@ -64,12 +64,12 @@ describe('a table', () => {
     expect(row(0.46)).toBe('| warm: a / b | 0.46 x | 0.40 to 0.45 x | ≤ 0.45 x: missed |');
   });
 
-  it('has no range of a single sample', () => {
+  it('shows no range for a single sample', () => {
     const once = { what: 'lost', unit: '' as const, ...computeSpread([0]) };
     expect(formatTable([once]).split('\n')[2]).toBe('| lost | 0      |       |        |');
   });
 
-  it('is judged by its median, and not at all without a target', () => {
+  it('compares the median with the target, if there is one', () => {
     expect(assessTarget({ ...figure, median: 0.46 })).toBe('missed');
     expect(assessTarget({ what: '', unit: 'ms', ...computeSpread([1]) })).toBe('');
   });
@@ -82,13 +82,13 @@ describe('a table', () => {
 describe('the page', () => {
   const page = 'before\n<!-- figures of a -->\nold\n<!-- end of a -->\nafter\n';
 
-  it('takes new figures in the place of the old ones', () => {
+  it('replaces the old figures', () => {
     const once = withFigures(page, 'a', 'new');
     expect(once).toBe('before\n<!-- figures of a -->\n\nnew\n\n<!-- end of a -->\nafter\n');
     expect(withFigures(once, 'a', 'new')).toBe(once);
   });
 
-  it('refuses figures that it has no place for', () => {
+  it('refuses figures for which it has no markers', () => {
     expect(() => withFigures(page, 'b', 'new')).toThrow('no place for b');
   });
 });

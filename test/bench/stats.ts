@@ -1,4 +1,4 @@
-/** The middle and the ends of some measurements; `samples` is how many there were. */
+/** The median, minimum and maximum of some measurements; `samples` is their number. */
 export interface Spread {
   median: number;
   min: number;
@@ -8,15 +8,15 @@ export interface Spread {
 
 /** One line of a bench's table. */
 export interface Figure extends Spread {
-  /** What was measured, to be read without the code: `warm: keybuzz / parallel-ssh`. */
+  /** What was measured, clear without the code: `warm: keybuzz / parallel-ssh`. */
   what: string;
   /** `x` is a ratio without unit, `` a plain count. */
   unit: 'ms' | 's' | 'x' | 'MiB' | '';
-  /** The median is to be at most this; a figure without it is only shown. */
+  /** The highest acceptable median; a figure without it is only shown. */
   target?: number;
 }
 
-/** Throws for no samples: a figure of nothing would look like a good one. */
+/** Throws without samples: a zero would look like a good result. */
 export function computeSpread(samples: readonly number[]): Spread {
   const sorted = [...samples].sort((a, b) => a - b);
   const last = sorted.length - 1;
@@ -50,7 +50,7 @@ export function computeDifferences(ours: readonly number[], theirs: readonly num
   return ours.map((value, round) => value - (theirs[round] ?? Number.NaN));
 }
 
-/** Something measured in every round: does its work once and gives what it took, in the figure's unit. */
+/** Something that is measured in every round: does its work once, and returns its time in the figure's unit. */
 export interface Contender {
   name: string;
   measure(): Promise<number>;

@@ -42,7 +42,7 @@ export type FaultKind = (typeof FAULT_KINDS)[number];
 
 export interface Fault {
   kind: FaultKind;
-  /** Injected after so many hosts have started work ... */
+  /** Injected after this many hosts have started work ... */
   afterStarts: number;
   /** ... plus this delay. */
   delayMs: number;

@@ -16,7 +16,7 @@ import { witnessed } from './witness/witness.ts';
 /** The result of a failover or drill: the run, its measurements and checks. */
 export interface Moved {
   run: RunState;
-  /** How it ended, as `describeOutcome` says it. */
+  /** How it ended, in the words of `describeOutcome`. */
   outcome: string;
   facts: Record<string, string>;
   /** Results of the scripts' own checks, by ID. */
@@ -110,7 +110,7 @@ export async function measureMove(real: RealDeployment, verb: 'failover' | 'dril
 export interface MoveOptions {
   /** A killed primary may lose its last writes. Default: only that of Redis. */
   isAsynchronous?: boolean;
-  /** What else to do while the witness writes, after a move that ended well. It must cost no more than the move. */
+  /** What else to do while the witness writes, after a run that ended well. It must not cause a longer outage. */
   afterwards?: () => Promise<void>;
 }
 

@@ -12,7 +12,7 @@ import { startRedis, type PrivateRedis } from './redis.ts';
 import { followRuns, type SlackRuns } from './slack/runs.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
-/** Whatever takes longer hangs, even on a busy machine. */
+/** Anything that takes longer is stuck, even on a busy machine. */
 const TIMEOUT_MS = 600_000;
 
 /** Permissions of the sandbox workspace's people: one operator, two approvers, one reader. */

@@ -4,7 +4,7 @@ import { newSubject, type AlertEvent, type SubjectState } from '../../src/jobs/a
 
 /** The person who handles the alerts. */
 export const person = { id: 'olga', name: 'Olga' };
-/** The time so many minutes after the start. */
+/** The time this many minutes after the start. */
 export const at = (minute: number) => new Date(Date.UTC(2026, 0, 1, 0, minute)).toISOString();
 
 export type Answer = Observation['answer'];

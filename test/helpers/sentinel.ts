@@ -104,7 +104,7 @@ export async function startGuardedRedis(): Promise<GuardedRedis> {
   let master = first;
   let dead: PrivateRedis | undefined;
 
-  /** Waits until all Sentinels agree on a running master with so many linked replicas. */
+  /** Waits until all Sentinels agree on a running master with this many linked replicas. */
   async function untilStable(replicas: number): Promise<PrivateRedis> {
     return until('one master that all Sentinels name', TIMEOUT_MS, async () => {
       const answers = await Promise.all(sentinels.map(readView)).catch(() => []);

@@ -41,7 +41,7 @@ function carryOut(built: Built, instruction: Instruction, stages: ReadonlyMap<st
   else if (!['CMD', 'ENTRYPOINT', 'HEALTHCHECK'].includes(keyword)) throw new Error(`${keyword} is not known here.`);
 }
 
-/** What came out starts as the user `node`, lists the faults of an empty configuration, and cannot write its own code. */
+/** The image must start as the user `node`, list the errors of an empty configuration, and be unable to write its code. */
 function tryOut(built: Built, instructions: readonly Instruction[]): void {
   const findArgument = (keyword: string) => instructions.find((each) => each.keyword === keyword)?.words[0] ?? '';
   const entry = execForm(findArgument('ENTRYPOINT'));

@@ -11,7 +11,7 @@ describe('the Dockerfile', () => {
   const last = stages.at(-1)?.instructions ?? [];
   const of = (keyword: string) => last.filter((each) => each.keyword === keyword);
 
-  it('has no fault that the linter knows', () => {
+  it('passes the linter', () => {
     expect(validate(read('Dockerfile'))).toEqual([]);
   });
 
@@ -34,7 +34,7 @@ describe('the Dockerfile', () => {
     }
   });
 
-  it('runs as a user that is not root, and says by itself whether it lives', () => {
+  it('runs as a user other than root, and has a health check', () => {
     expect(of('USER').map(({ words }) => words)).toEqual([['node']]);
     const check = execForm(of('HEALTHCHECK')[0]?.words[0] ?? '');
     expect(check.slice(0, 2)).toEqual(['node', '-e']);

@@ -16,7 +16,7 @@ const TYPED = '/keybuzz status';
 
 const DEMO_LIMIT_MS = 10 * 60_000;
 
-/** The end of its input is Ctrl-C for the demo. Then it names the processes that are left: itself alone, as grep. */
+/** Sends Ctrl-C to the demo when its input ends, then lists the remaining processes: only grep itself should be left. */
 const DEMO = `
 set -m
 npm run demo </dev/null &
@@ -31,7 +31,7 @@ function inClone(root: string, user: User, script: string): string[] {
   return [...apart, ...inRoot(root, user, CERTIFICATES, ['bash', '-c', `cd ~/keybuzz\n${script}`])];
 }
 
-/** Plays the demo until the bot has answered, and ends it. Throws when it was no answer, or when something is left. */
+/** Runs the demo until the bot has replied, and ends it. Throws without a reply, or if anything is left behind. */
 async function playDemo(root: string, user: User): Promise<void> {
   const [program = '', ...args] = inClone(root, user, DEMO);
   const demo = spawn(program, args, {

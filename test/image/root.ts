@@ -2,16 +2,16 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, cpSync, existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-/** Node brings certificates of its own; the registry of this machine may need those of its Debian. */
+/** Node has its own certificates, but a private registry may need the system's. */
 export const CERTIFICATES = { NODE_EXTRA_CA_CERTS: '/etc/ssl/certs/ca-certificates.crt' };
 
 const NODE_UID = 1000;
 
-/** Who is there, with their homes. */
+/** The users, with their home directories. */
 export const HOMES = { root: '/root', node: '/home/node' };
 export type User = keyof typeof HOMES;
 
-/** Runs a program to its end and gives what it said; throws with that when it ends otherwise than expected. */
+/** Runs a program and returns its output. Throws the output if the exit code is not the expected one. */
 export function must(argv: readonly string[], what: string, expected = 0): string {
   const [program = '', ...args] = argv;
   const ran = spawnSync(program, args, { encoding: 'utf8', maxBuffer: 64 * 1024 * 1024 });
@@ -34,7 +34,7 @@ export function makeRoot(root: string, packages: readonly string[] = []): void {
   must(['chroot', root, 'useradd', '-m', '-u', String(NODE_UID), 'node'], 'user node');
   // Open to everybody, as on a machine that has booted.
   chmodSync(join(root, 'dev/shm'), 0o1777);
-  // An image has its own; here it is how this machine finds the registry.
+  // An image has its own; here, the machine's settings are needed to reach the registry.
   cpSync('/etc/resolv.conf', join(root, 'etc/resolv.conf'));
   cpSync('/etc/hosts', join(root, 'etc/hosts'));
   cpSync('/etc/ssl/certs/ca-certificates.crt', join(root, 'etc/ssl/certs/ca-certificates.crt'));

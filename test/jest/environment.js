@@ -6,12 +6,12 @@ import { TestEnvironment } from 'jest-environment-node';
 /** What a test file must not leave behind, by the names of `process.getActiveResourcesInfo()`. */
 const LEAKS = new Set(['TCPSocketWrap', 'TCPServerWrap', 'ProcessWrap', 'PipeServerWrap', 'UDPWrap']);
 
-/** Sockets that were closed with the last test are gone by then, on a slow machine too. */
+/** Sockets that the last test closed are gone after this time, even on a slow machine. */
 const GRACE_MS = 3_000;
 
 const leaked = () => process.getActiveResourcesInfo().filter((name) => LEAKS.has(name));
 
-/** Command lines of a process's children, where Linux tells them. */
+/** Command lines of a process's children, on Linux. */
 function listChildren(pid) {
   try {
     const children = readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').trim().split(' ').filter(Boolean);
@@ -21,7 +21,7 @@ function listChildren(pid) {
   }
 }
 
-/** Fails the file that leaves a connection, a server or a child process open: in a worker of jest nothing else would. */
+/** Fails a file that leaves a connection, server or child process open. In a jest worker, nothing else would notice. */
 export default class LeakEnvironment extends TestEnvironment {
   #before = leaked().length;
 

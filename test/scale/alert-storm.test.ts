@@ -14,12 +14,12 @@ afterEach(() => bench.close());
 /** Until every alert is in the channel, which takes one post a second. */
 const TIMEOUT_MS = 60_000;
 
-/** What the budget lets through in so many ms, and what stands in Slack's own. */
+/** The calls that our rate limits allow in this many ms, plus Slack's own burst. */
 const postsMax = (ms: number) => Math.ceil(ms / SLACK_LIMITS.postSpacingMs) + 1;
 const editsMax = (ms: number) => SLACK_LIMITS.editsPerMinute * Math.ceil(ms / 60_000 + 1);
 
-describe('A storm of alerts', () => {
-  it('of 1,000 alerts of Alertmanager is grouped, loses none, and meets no 429', async () => {
+describe('a storm', () => {
+  it('of 1,000 alerts from Alertmanager is grouped, loses none, and causes no 429', async () => {
     bench = await openAlertBench(redis, { limits: 'slack' });
     const started = Date.now();
     const groups = Array.from({ length: 8 }, (_, index) => `am-service-${index}`);
@@ -41,7 +41,7 @@ describe('A storm of alerts', () => {
     expect(bench.slack.calls('chat.update').length).toBeLessThanOrEqual(editsMax(took));
   }, 120_000);
 
-  it('of 500 flapping checks makes no more calls than the budget allows, one alert a module, and loses no change', async () => {
+  it('of 500 flapping checks stays within the rate limits, opens one alert per module, and loses no change', async () => {
     bench = await openAlertBench(redis, { limits: 'slack' });
     const started = Date.now();
     const modules = ['base', 'postgresql', 'redis', 'rabbitmq', 'mariadb', 'proxysql', 'minio', 'k3s', 'lb', 'apps'];

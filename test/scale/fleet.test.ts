@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { measureFleet, type FleetFigures } from './fleet.ts';
 
-/** `npm run bench -- scale` measures fleets of 52, 520 and 5,200 hosts; this is the same in small. */
+/** `npm run bench -- scale` measures fleets of 52, 520 and 5,200 hosts; this is a smaller version. */
 const [SMALL, LARGE] = [26, 260];
 
 describe('a fleet ten times as large', () => {
@@ -19,7 +19,7 @@ describe('a fleet ten times as large', () => {
   }, 180_000);
   afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
-  it('answers to its last host', () => {
+  it('gets a response from every host', () => {
     expect(figures.map(({ hosts, silent }) => ({ hosts, silent }))).toEqual([
       { hosts: SMALL, silent: 0 },
       { hosts: LARGE, silent: 0 },

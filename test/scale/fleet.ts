@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { STATUS_PLAN } from '../bench/load/module.ts';
 import { openStage, type Stage } from '../bench/load/stage.ts';
 
-/** What it takes to ask a fleet, with one worker. */
+/** The cost of checking a fleet with one worker. */
 export interface FleetFigures {
   hosts: number;
   /** Hosts without an answer, in all rounds together. */
@@ -38,7 +38,7 @@ async function askOnce(stage: Stage): Promise<{ seconds: number; silent: number 
 }
 
 /**
- * Asks a simulated fleet of so many hosts, each an SSH server with an address of its own, once cold and `rounds` times warm.
+ * Checks a simulated fleet of this many hosts, each an SSH server with its own address, once cold and `rounds` times warm.
  * Engine, log, queue, pool and reads are the program's own, in a worker process of its own. `directory` is empty.
  */
 export async function measureFleet(hosts: number, rounds: number, directory: string): Promise<FleetFigures> {

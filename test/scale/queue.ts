@@ -12,30 +12,30 @@ export interface QueueSize {
   sweepMs?: number;
 }
 
-/** What came of many runs that were asked for at once. */
+/** The result of many runs that were requested at once. */
 export interface QueueFigures {
   runs: number;
   workers: number;
   /** Runs that did not end well in time. */
   lost: number;
-  /** From the request of a run to the first thing a worker wrote about it, ms. */
+  /** Time from each run's request to the first event that a worker wrote for it, ms. */
   waitsMs: number[];
-  /** By how many places the start of a run came later than its request: 0 in the order of requests. */
+  /** How many places later each run started than it was requested; 0 if the order was kept. */
   latenessMax: number;
-  /** Wake-ups that lay in the queue at most. */
+  /** The most wake-ups in the queue at any time. */
   wakeUpsMax: number;
   tookMs: number;
 }
 
 const DEADLINE_MS = 600_000;
 
-/** The places by which each run started later than it was asked for. */
+/** How many places later each run started than it was requested. */
 export function measureLateness(requested: readonly string[], started: readonly string[]): number[] {
   const place = new Map(started.map((runId, index) => [runId, index]));
   return requested.map((runId, index) => (place.get(runId) ?? started.length) - index);
 }
 
-/** Asks for all runs at once, each of one step that takes `answerMs`, and watches the workers work them off. */
+/** Requests all runs at once, each with one step that takes `answerMs`, and watches the workers complete them. */
 export async function measureQueue(size: QueueSize): Promise<QueueFigures> {
   const { runs, workers, ...pace } = size;
   const redis = await startRedis();

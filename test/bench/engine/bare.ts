@@ -1,14 +1,14 @@
 import { Queue, Worker } from 'bullmq';
 import { Redis } from 'ioredis';
 
-/** Jobs of BullMQ alone, one after the other, in the same Redis as the engine. */
+/** Plain BullMQ jobs, one after the other, in the same Redis as the engine. */
 export interface BareQueue {
-  /** Milliseconds of `count` jobs: each is added when the one before it is done, as a step waits for the step before. */
+  /** Times `count` jobs, ms. Each is added when the previous one is done, as with steps. */
   chain(count: number): Promise<number>;
   close(): Promise<void>;
 }
 
-/** A queue and a worker whose handler does nothing; nothing of a job is kept. */
+/** A queue, and a worker whose handler does nothing. Finished jobs are removed. */
 export async function openBareQueue(port: number): Promise<BareQueue> {
   const connect = () => new Redis({ host: '127.0.0.1', port, maxRetriesPerRequest: null });
   const connections = [connect(), connect()] as const;

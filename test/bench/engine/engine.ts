@@ -5,13 +5,13 @@ import { measureInTurn, computeRatios, getSamples, computeSpread, type Figure } 
 import { openBareQueue } from './bare.ts';
 import { openNoopEngine } from './noop.ts';
 
-/** Steps of one run, and jobs beside it. */
+/** Steps of one run, and jobs to compare it with. */
 const STEPS = 100;
 
-/** The engine may take so many times what a job of BullMQ alone takes. */
+/** A step may take this many times as long as a plain BullMQ job. */
 const RATIO_MAX = 3;
 
-/** Commands that Redis carried out so far, those inside scripts included. */
+/** Commands that Redis has executed so far, including those inside scripts. */
 async function countCommands(redis: Redis): Promise<number> {
   const [, count] = /total_commands_processed:(\d+)/.exec(await redis.info('stats')) ?? [];
   return Number(count);

@@ -13,14 +13,14 @@ import type { Module } from '../../../src/modules/contract/module.ts';
 import type { Plan, Step } from '../../../src/modules/contract/plan.ts';
 import type { SshPool } from '../../../src/ssh/index.ts';
 
-/** The two steps that do nothing: one asks no host, one has a script that its host answers at once. */
+/** The two steps that do nothing: one has no host, the other a script that returns at once. */
 export type NoopKind = 'checks' | 'script';
 
 const TEXT = 'main() {\n  :\n}\n\nmain "$@" </dev/null\n';
 const NOOP_SCRIPT = { text: TEXT, hash: sha256(TEXT) };
 const HOST = 'noop-01';
 
-/** A host that answers every script with nothing, at once unless told: what is left is the engine. */
+/** A host whose scripts print nothing and by default return at once, so that only the engine is measured. */
 function emptyPool(answerMs: number): SshPool {
   return {
     async exec(_target, { stdin, onData }) {
@@ -71,12 +71,12 @@ function buildPlan(kind: NoopKind, steps: number): Plan {
   return { title: 'status noop', verb: 'status', module: 'noop', steps: all, locks: [] };
 }
 
-/** Our engine in this process, on a Redis of the caller's. */
+/** Our engine in this process, on the caller's Redis. */
 export interface NoopEngine {
   engine: Engine;
-  /** Asks for a run of so many no-op steps; gives its id. */
+  /** Requests a run with this many no-op steps, and returns its ID. */
   start(kind: NoopKind, steps: number): Promise<string>;
-  /** Milliseconds from the request of a run of so many no-op steps to its end in the log. */
+  /** Times a run with this many no-op steps, from its request to its end in the log, ms. */
   run: (kind: NoopKind, steps: number) => Promise<number>;
   close(): Promise<void>;
 }
@@ -85,17 +85,17 @@ const LEASE_MS = 15_000;
 const SWEEP_MS = 5_000;
 
 export interface NoopOptions {
-  /** Workers, each with connections and a name of its own. */
+  /** Workers, each with its own connections and name. */
   workers: number;
-  /** Runs that one of them advances at the same time. */
+  /** Runs that each worker advances at the same time. */
   runsEach: number;
-  /** What a host takes to answer. */
+  /** How long a host takes to respond. */
   answerMs: number;
-  /** How often missed wake-ups are looked for; 5 s unless told. */
+  /** The interval of the sweep for missed wake-ups; default: 5 s. */
   sweepMs?: number;
 }
 
-/** A bot's engine and workers as they are, with hosts that answer with nothing. */
+/** The real engine and workers, with hosts whose scripts do nothing. */
 export function openNoopEngine(
   redisUrl: string,
   { workers, runsEach, answerMs, sweepMs = SWEEP_MS }: NoopOptions = { workers: 1, runsEach: 20, answerMs: 0 },
@@ -104,7 +104,7 @@ export function openNoopEngine(
   const warn = (what: string, error: unknown) => void process.stderr.write(`${what}: ${String(error)}\n`);
   const options = { endpoint, prefix: 'bench', sweepMs, warn };
   const engine = openEngine(options);
-  // A reporter that draws nothing is the busiest one: it is done, and to be woken again, with every event.
+  // A reporter that posts nothing is the worst case: it is idle again before each event, so each one wakes it.
   const silence = engine.consumeReports(() => Promise.resolve(), { concurrency: 10 });
   const openWorker = (index: number) => {
     const base = openBase(options);

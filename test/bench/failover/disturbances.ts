@@ -8,7 +8,7 @@ import { must } from '../../fleet/host/process.ts';
 /** Where all modules keep their data. */
 const DATA = '/opt/keybuzz';
 
-/** Troubles the servers for so many milliseconds, and leaves them as they were. */
+/** Disturbs the hosts for this many milliseconds, and leaves them as they were. */
 type Disturbance = (fleet: Fleet, servers: readonly string[], ms: number) => Promise<void>;
 
 async function runOnAll(fleet: Fleet, hosts: readonly string[], script: string): Promise<void> {

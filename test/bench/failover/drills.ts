@@ -13,7 +13,7 @@ type Sample = Cost & { phases?: Record<string, number> };
 
 const DRILLS = 10;
 
-/** Without a target of its own, the median drill may take so much longer than the slowest kill by hand, s. */
+/** Without a target of its own, the median drill may take this much longer than the slowest kill by hand, s. */
 const SLOWER_SECONDS_MAX = 1;
 
 /** Redis acknowledges a write before a replica has it; the others wait for a second node. */
@@ -86,7 +86,7 @@ async function measure(engine: Engine, context: BenchContext): Promise<{ ours: S
   }
 }
 
-/** `drill` by the bot beside the same node killed by hand, on real hosts: what both cost those who write. */
+/** Compares the outage of `drill` with that of killing the same node by hand, on real hosts. */
 const defineBench = (engine: Engine): Bench => ({
   name: `drills-${engine.name}`,
   hosts: engine.hosts,

@@ -1,13 +1,13 @@
 import ssh2, { type Client } from 'ssh2';
 import type { Job } from './job.ts';
 
-/** What a bare connection needs. The host's key is not compared: this is the floor, with nothing of ours on it. */
+/** What a bare connection needs. The host's key is not verified: this is the baseline, without any of our code. */
 export interface BareTarget {
   address: string;
   key: Buffer;
 }
 
-/** Connects with ssh2 alone, set up as ours is: without Nagle, which would cost it 40 ms for each exec. */
+/** Connects with ssh2 alone. As in ours, Nagle's algorithm is off: it would add 40 ms to each exec. */
 export function connectBare({ address, key }: BareTarget): Promise<Client> {
   const client = new ssh2.Client();
   return new Promise((resolve, reject) => {

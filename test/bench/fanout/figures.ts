@@ -1,11 +1,11 @@
 import { computeRatios, getSamples, computeSpread, type Figure } from '../stats.ts';
 
-/** A line for each tool: what it took, ms. */
+/** A line for each tool with its time, ms. */
 export function timeFigures(phase: string, samples: ReadonlyMap<string, number[]>): Figure[] {
   return [...samples].map(([name, took]) => ({ what: `${phase}: ${name}`, unit: 'ms', ...computeSpread(took) }));
 }
 
-/** A line for the first of the two in relation to the second, paired by rounds. */
+/** A line with the ratio of the first to the second, paired by round. */
 export function ratioFigure(
   phase: string,
   samples: ReadonlyMap<string, number[]>,

@@ -4,7 +4,7 @@ import { assembleScript } from '../../../src/modules/index.ts';
 import type { AssembledScript, Inputs } from '../../../src/ssh/index.ts';
 import { buildAssignments, buildSecretAssignments } from '../../../src/ssh/protocol/transport.ts';
 
-/** One question asked of every host: as our read, and as the command line and stdin that other tools are given. */
+/** One command for every host: as our script, and as the command line and stdin for other tools. */
 export interface Job {
   script: AssembledScript;
   inputs: Inputs;
@@ -12,11 +12,11 @@ export interface Job {
   /** What the others run: for `uptime` just that, for a script a bash that reads it from stdin. */
   command: string;
   stdin: string;
-  /** Stands once in the output of every host that answered. */
+  /** Occurs once in the output of every host that responded. */
   mark: string;
 }
 
-/** `uptime`; ours is a script that becomes it, as the login shell does for the others: a worker runs nothing but scripts. */
+/** `uptime`. A worker only runs scripts, so ours is one that execs it, as the login shell does for the others. */
 export function uptimeJob(): Job {
   const text = 'main() {\n  exec uptime\n}\n\nmain "$@" </dev/null\n';
   const script = { text, hash: createHash('sha256').update(text).digest('hex') };

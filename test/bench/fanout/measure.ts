@@ -13,7 +13,7 @@ import { openMasters, openPeers, runPeer, type Peer } from './peers.ts';
 import { untilQuiet } from './quiet.ts';
 import { readAll } from './reads.ts';
 
-/** Samples of a fan-out in ms by the tool's name, first with nothing open, then with open connections. */
+/** Samples of a fan-out in ms by tool: first without open connections, then with them. */
 export interface FanOut {
   cold: Map<string, number[]>;
   warm: Map<string, number[]>;
@@ -24,7 +24,7 @@ export const OURS_AS_PROCESS = 'keybuzz, as its own process';
 export const BARE = 'bare ssh2';
 export const PEERS = ['ansible', 'parallel-ssh', 'clush'] as const;
 
-/** What it took, ms, once the machine has come to rest. What `work` gives is closed when the clock has stopped. */
+/** Times `work` once the machine is idle, ms. What it returns is closed after the measurement. */
 async function timed(work: () => Promise<(() => Promise<unknown>) | undefined>): Promise<number> {
   await untilQuiet();
   const start = performance.now();
@@ -43,7 +43,7 @@ function contender(name: string, work: () => Promise<unknown>): Contender {
   return { name, measure: () => timed(open) };
 }
 
-/** One job on all hosts by every tool, cold and warm, in turn; see docs/bench.md for what each of them does. */
+/** Runs one job on all hosts with each tool in turn, cold and warm. docs/bench.md describes the tools. */
 export async function measureFanOut(context: BenchContext, job: Job): Promise<FanOut> {
   const { hosts, rounds, directory, progress } = context;
   const settings = fleetSettings();
@@ -57,7 +57,7 @@ export async function measureFanOut(context: BenchContext, job: Job): Promise<Fa
   const peerContenders = (how: string | undefined): Contender[] =>
     peers.map((peer) => contender(peer.name, () => runPeer(peer, job, { count: hosts.length, control: how })));
 
-  // From its sources it would be measured with what reads them.
+  // Bundled, or the time would include compiling its sources.
   const program = await bundle(join(import.meta.dirname, 'process.ts'));
   const cold: Contender[] = [
     {
@@ -100,7 +100,7 @@ export async function measureFanOut(context: BenchContext, job: Job): Promise<Fa
     closers.push(async () => {
       await Promise.all(clients.map(endBare));
     });
-    // Fewer would leave the ratio of two short times to chance.
+    // With fewer, the ratio of two short times would be mostly noise.
     const warmRounds = 2 * rounds + 1;
     progress(`warm, ${warmRounds} rounds`);
     const warm: Contender[] = [

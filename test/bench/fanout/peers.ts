@@ -14,7 +14,7 @@ const NEEDED: Readonly<Record<string, string>> = {
   '/usr/bin/ssh': 'openssh-client',
 };
 
-/** Installs what is missing of the peers; run.ts calls it outside of the hosts' network, which leads nowhere. */
+/** Installs the missing peers. run.ts calls it outside the hosts' network, which has no route out. */
 export async function installPeers(): Promise<void> {
   const missing = Object.entries(NEEDED).flatMap(([path, name]) => (existsSync(path) ? [] : [name]));
   if (missing.length === 0) return;
@@ -40,7 +40,7 @@ function peerOptions(settings: FleetSettings, control: string | undefined): stri
 export const inventoryLine = ({ name, address }: FleetHost): string =>
   `${name} ansible_host=${address} ansible_user=root ansible_python_interpreter=/usr/bin/python3\n`;
 
-/** The beginning of argv for every program of Ansible: its own settings, whatever the machine has, written into `directory`. */
+/** The start of argv for Ansible's programs. Writes settings to `directory` that override the machine's. */
 export async function ansibleSettings(
   settings: FleetSettings,
   directory: string,
@@ -58,7 +58,7 @@ export async function ansibleSettings(
   ];
 }
 
-/** The peers over these hosts, their host lists written into `directory`. */
+/** The peers for these hosts. Writes their host lists to `directory`. */
 export async function openPeers(
   hosts: readonly FleetHost[],
   settings: FleetSettings,
@@ -130,12 +130,12 @@ export async function openPeers(
   ];
 }
 
-/** Arguments of Ansible's `command`. Shell is full of what its templates would take for theirs. */
+/** Arguments of Ansible's `command`, escaped: shell has much that looks like a template. */
 function withStdin({ command, stdin }: Job): string {
   return JSON.stringify({ cmd: command, stdin: `{% raw %}${stdin}{% endraw %}` });
 }
 
-/** The same for all of them: the fleet's key, the pinned host keys and no question; and how they share connections. */
+/** SSH options for all peers: the fleet's key, the pinned host keys, no prompts, and connection sharing. */
 function sshOptions(settings: FleetSettings, sharing: readonly string[]): string[] {
   const said = [
     'BatchMode=yes',

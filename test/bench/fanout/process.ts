@@ -1,4 +1,4 @@
-// One fan-out as a program of its own, from its start to its end: what a command line tool would take with our code.
+// One fan-out as a whole process, to measure what a command line tool with our code would take.
 // Arguments: a file with the job and the targets as JSON.
 import { readFileSync } from 'node:fs';
 import { createRedact } from '../../../src/core/secret.ts';

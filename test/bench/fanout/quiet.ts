@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 
-/** A machine idle for so large a share of a look counts as quiet. */
+/** A machine counts as quiet if it is idle for this share of a sample. */
 const IDLE_SHARE = 0.9;
 const LOOK_MS = 100;
 const DEADLINE_MS = 2_000;
@@ -15,8 +15,8 @@ async function ticks(): Promise<{ idle: number; all: number }> {
 }
 
 /**
- * Waits until the machine has done what the measurement before left behind: a host goes on for a while after its last
- * connection closed (login sessions). A machine that never is quiet is waited for 2 s at most.
+ * Waits until the machine is idle after the previous measurement: hosts are still busy ending login sessions after
+ * their last connection has closed. Gives up after 2 s.
  */
 export async function untilQuiet(): Promise<void> {
   const deadline = performance.now() + DEADLINE_MS;

@@ -3,13 +3,13 @@ import { createRedact } from '../../../src/core/secret.ts';
 import { runRead, type SshPool, type SshTarget } from '../../../src/ssh/index.ts';
 import type { Job } from './job.ts';
 
-/** As many as a worker asks at once: HOSTS_AT_ONCE of src/jobs/steps/worker-context.ts. */
+/** As many as a worker checks at once: HOSTS_AT_ONCE of src/jobs/steps/worker-context.ts. */
 const HOSTS_AT_ONCE = 52;
 
 /** Longer than any answer here takes on a loaded machine. */
 const TIMEOUT_SECONDS = 60;
 
-/** Asks all targets by the read that the worker's checks use. Throws when one of them does not answer with ok. */
+/** Runs the script on all targets as the worker's checks do. Throws unless each result is ok. */
 export async function readAll(pool: SshPool, targets: readonly SshTarget[], job: Job): Promise<void> {
   const queue = new PQueue({ concurrency: HOSTS_AT_ONCE });
   const request = {

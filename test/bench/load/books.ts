@@ -3,13 +3,13 @@ import { isCollapsed, keyIn } from '../../helpers/slack/messages.ts';
 
 /** What the workspace saw of one run. */
 export interface Seen {
-  /** The first moment at which its own message said how it ended, epoch milliseconds; undefined: never. */
+  /** When its own message first showed its outcome, epoch ms; undefined if it never did. */
   endAtMs: number | undefined;
   /** Messages in its thread. */
   notes: number;
 }
 
-/** What crossed the wire, and what was too much of it. */
+/** The calls to Slack, and those that were rate-limited. */
 export interface Books {
   runs: Record<string, Seen>;
   /** Calls by method. */
@@ -31,7 +31,7 @@ function mostIn(timesMs: readonly number[], spanMs: number): number {
   }, 0);
 }
 
-/** Watches a workspace from now on; the function gives the books so far. */
+/** Starts to watch a workspace. The returned function gives the totals so far. */
 export function keepBooks(slack: SlackSandbox, nowMs: () => number): () => Books {
   const runs = new Map<string, Seen>();
   const of = (run: string): Seen => {

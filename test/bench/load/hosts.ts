@@ -5,9 +5,9 @@ import { startSshServer, type Execution, type SshServer } from '../../../sandbox
 import { generateSshKey } from '../../../sandbox/ssh-key.ts';
 import type { HostsOrder } from './processes.ts';
 
-// Hosts in a process of their own: an SSH server per address, all with one key. Started by load-processes.ts.
+// Hosts in their own process: an SSH server per address, all with one key. Started by processes.ts.
 
-/** So many servers begin to listen at the same time. */
+/** How many servers start at the same time. */
 const LISTEN_AT_ONCE = 200;
 
 async function work({ inputs, write, signal }: Work): Promise<number> {

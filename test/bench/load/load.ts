@@ -7,19 +7,19 @@ import type { Seen } from './books.ts';
 import { planOfWork } from './module.ts';
 import { openStage, type Stage } from './stage.ts';
 
-/** A run's end is to be seen so much later at most, ms. */
+/** The longest acceptable delay until Slack shows a run's end, ms. */
 const SHOWN_TARGET_MS = 5_000;
 
 /** Messages in the thread of one run: its plan, and its result. */
 const NOTES = 2;
 
-/** What is still to be posted when the load is over is waited for so long at most, ms. */
+/** How long to wait for outstanding posts after the load has ended, ms. */
 const DRAIN_MS = 600_000;
 
-/** How heavy, and for how long. */
+/** The size and duration of a load. */
 interface Size {
   runs: number;
-  /** Of one run, which is followed by another at once. */
+  /** The duration of one run; the next one starts at once. */
   runSeconds: number;
   minutes: number;
 }
@@ -44,7 +44,7 @@ async function follow(stage: Stage, runId: string): Promise<Ended> {
   return { runId, ending: state?.ending?.ending ?? state?.status ?? '?', endedAtMs: Date.parse(state?.endedAt ?? '') };
 }
 
-/** One host's runs, one after the other until the time is over; the first is longer or shorter, so that ends are spread. */
+/** Runs on one host, one after the other until the time is over. The first varies in length, to spread their ends. */
 async function occupy(stage: Stage, size: Size, index: number): Promise<Ended[]> {
   const host = stage.hosts[index] ?? '';
   const untilMs = performance.now() + size.minutes * 60_000;
@@ -72,7 +72,7 @@ async function books(stage: Stage) {
   return { runs: runs as Partial<Record<string, Seen>>, calls, refused, editsPerMinuteMax };
 }
 
-/** Waits until everything that is to stand in Slack stands there; gives how many runs lack something. */
+/** Waits until Slack has all expected messages. Returns how many runs lack one. */
 async function drain(stage: Stage, ended: readonly Ended[]): Promise<number> {
   const lacking = async () => {
     const seen = (await books(stage)).runs;
@@ -82,7 +82,7 @@ async function drain(stage: Stage, ended: readonly Ended[]): Promise<number> {
   return lacking();
 }
 
-/** From each run's end in its log to the first message that says so, ms. */
+/** Time from each run's end in its log to the first message that shows it, ms. */
 function computeLags(ended: readonly Ended[], seen: Partial<Record<string, Seen>>): number[] {
   return ended.map(({ runId, endedAtMs }) => (seen[runId]?.endAtMs ?? Infinity) - endedAtMs);
 }

@@ -43,7 +43,7 @@ export const load: Module = {
   },
 };
 
-/** Asks every host of the inventory once. */
+/** Checks every host of the inventory once. */
 export const STATUS_PLAN: Plan = {
   title: 'status load',
   verb: 'status',
@@ -52,7 +52,7 @@ export const STATUS_PLAN: Plan = {
   locks: [],
 };
 
-/** One change on one host, detached, in so many pieces of so many milliseconds; each piece is told as progress. */
+/** One detached change on one host, in pieces of equal length. Each piece reports progress. */
 export function planOfWork(host: string, pieces: number, pieceMs: number): Plan {
   return {
     title: 'deploy load',

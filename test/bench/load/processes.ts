@@ -3,17 +3,17 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import type { Books } from './books.ts';
 
-/** What the process of the hosts is told. */
+/** The settings for the hosts' process. */
 export interface HostsOrder {
   addresses: string[];
   /** As in authorized_keys. */
   authorizedKey: string;
 }
 
-/** What the process of the workspace is told, and its answer to each. */
+/** Requests to the workspace's process, and its reply to each. */
 export type SlackOrder =
   | { do: 'drive'; perSecond: number; seconds: number; texts: string[] }
-  /** Slack's own rate limits from now on. */
+  /** Applies Slack's real rate limits from now on. */
   | { do: 'limits' }
   | { do: 'connections' }
   | { do: 'books' };
@@ -49,7 +49,7 @@ function startHelper(file: string): Helper {
   };
 }
 
-/** Hosts that answer over SSH on loopback, in one process of their own. */
+/** Hosts with SSH servers on loopback, all in one separate process. */
 export interface LoadHosts {
   port: number;
   /** Of all of them, as in known_hosts: `ssh-ed25519 AAAA...`. */
@@ -65,7 +65,7 @@ export async function startHosts(order: HostsOrder): Promise<LoadHosts> {
   return { port, hostKey, close: () => helper.close() };
 }
 
-/** A sandbox workspace in a process of its own; one order at a time. */
+/** A sandbox workspace in its own process; one request at a time. */
 export interface LoadSlack {
   apiUrl: string;
   botToken: string;

@@ -2,16 +2,16 @@ import { startSlackSandbox } from '../../../sandbox/slack/index.ts';
 import { keepBooks } from './books.ts';
 import type { SlackAnswer, SlackOrder } from './processes.ts';
 
-// The workspace in a process of its own, so that neither it nor the bot waits for the other. Started by load-processes.ts.
+// The workspace in its own process, so that it and the bot don't slow each other down. Started by processes.ts.
 
-/** Milliseconds with a fraction: acks are faster than a clock of whole milliseconds can tell. */
+/** Milliseconds with a fraction: an ack takes less than one. */
 const nowMs = (): number => performance.timeOrigin + performance.now();
 
 const people = ['operator', 'approver', 'approver2', 'viewer'];
 const slack = await startSlackSandbox();
 const books = keepBooks(slack, nowMs);
 
-/** Types commands at an even pace, whatever comes back; gives the milliseconds from each envelope to its ack. */
+/** Types commands at an even pace without waiting. Returns the time from each envelope to its ack, ms. */
 async function drive({ perSecond, seconds, texts }: Extract<SlackOrder, { do: 'drive' }>): Promise<SlackAnswer> {
   const count = perSecond * seconds;
   const startedMs = performance.now();

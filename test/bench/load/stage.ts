@@ -21,9 +21,9 @@ export interface Stage {
   hosts: string[];
   engine: Engine;
   slack: LoadSlack;
-  /** Process ids, for looking at memory. */
+  /** Process IDs, to measure memory. */
   pids: { bot: number | undefined; workers: number[]; redis: number };
-  /** Starts a run as if it had been asked for in #ops; no approval is needed. */
+  /** Starts a run as if it had been requested in #ops; no approval is needed. */
   start(plan: Plan, interaction: string): Promise<string>;
   close(): Promise<void>;
 }
@@ -31,7 +31,7 @@ export interface Stage {
 export interface StageOptions {
   hosts: number;
   workers: number;
-  /** With a bot and Slack's own limits on, if asked. */
+  /** Adds a bot, and Slack's real rate limits. */
   bot: { hasLimits: boolean } | undefined;
   /** Empty; everything is written below it. */
   directory: string;
@@ -60,7 +60,7 @@ interface Program {
   logFile: string;
 }
 
-/** Starts a process of ours and waits until it says that it is ready. */
+/** Starts one of our processes, and waits until it is ready. */
 async function launch({ name, args, environment, logFile }: Program): Promise<ChildProcess> {
   const child = spawn(process.execPath, args, { env: environment, stdio: ['ignore', 'pipe', 'inherit'], cwd: ROOT });
   const lines = createInterface({ input: child.stdout });

@@ -14,9 +14,9 @@ const FORKS = '5';
 const Listed = z.array(z.object({ path: z.string() }));
 const Play = z.object({ vars: z.object({ wanted: z.record(z.string(), z.object({ files: Listed })) }) });
 
-/** The playbook over deployed hosts. */
+/** The playbook, for deployed hosts. */
 export interface Playbook {
-  /** Runs it once; throws unless every host says that nothing changed. */
+  /** Runs it once. Throws if it changes anything. */
   run(): Promise<void>;
   close(): Promise<void>;
 }
@@ -39,7 +39,7 @@ async function fetchSources(real: RealDeployment, hosts: readonly FleetHost[], d
   );
 }
 
-/** What Ansible's modules need of a host: Python, and its binding of apt. */
+/** What Ansible's modules need on a host: Python with its apt bindings. */
 async function installPython(real: RealDeployment, hosts: readonly FleetHost[]): Promise<void> {
   const install = 'DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends python3 python3-apt';
   await Promise.all(
@@ -50,7 +50,7 @@ async function installPython(real: RealDeployment, hosts: readonly FleetHost[]):
   );
 }
 
-/** Readies hosts that the bot has deployed for the playbook, with one OpenSSH master connection to each left open. */
+/** Prepares deployed hosts for the playbook, and leaves an OpenSSH master connection to each open. */
 export async function openPlaybook(
   real: RealDeployment,
   hosts: readonly FleetHost[],

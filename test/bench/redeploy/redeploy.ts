@@ -10,7 +10,7 @@ import { openPlaybook } from './ansible.ts';
 /** A deploy that changes nothing may take this share of the playbook's time. */
 const SHARE_MAX = 0.1;
 
-/** Types the command, and waits for the message that says how it ended. Throws unless there was nothing to change. */
+/** Types the command, and waits for the message with its outcome. Throws unless there was nothing to change. */
 async function redeploy(real: RealDeployment): Promise<void> {
   const run = await command(real, 'deploy redis');
   const events = await real.events(run);
@@ -19,7 +19,7 @@ async function redeploy(real: RealDeployment): Promise<void> {
   throw new Error(`deploy redis changed something: ${describeOutcome(run)}`);
 }
 
-/** What `work` took, ms, once the machine has come to rest. */
+/** Times `work` once the machine is idle, ms. */
 async function timed(work: () => Promise<void>): Promise<number> {
   await untilQuiet();
   const start = performance.now();
@@ -27,7 +27,7 @@ async function timed(work: () => Promise<void>): Promise<number> {
   return performance.now() - start;
 }
 
-/** `deploy redis` typed in Slack where all is as it should be, beside a playbook that looks at the same things. */
+/** Compares a `deploy redis` from Slack that changes nothing with a playbook that checks the same things. */
 export const bench: Bench = {
   name: 'redeploy',
   hosts: defaultHosts,

@@ -65,19 +65,19 @@ describe('the verdict on a disturbed run', () => {
     expect(checkRun(evidence())).toEqual([]);
   });
 
-  it('sees work that ran twice, under its own key or another attempt', () => {
+  it('detects work that ran twice, under its own key or another attempt', () => {
     const twice = checkRun(evidence({ ledger: [...LEDGER, ...again(`${RUN}.spread.1`)] }));
     expect(twice.join()).toContain('spread began 2 times on redis-01');
     const unknown = checkRun(evidence({ ledger: [...LEDGER, ...again(`${RUN}.spread.2`)] }));
     expect(unknown.join()).toContain('the log does not know it');
   });
 
-  it('sees missing work, and work that never ended', () => {
+  it('detects missing work, and work that never ended', () => {
     expect(checkRun(evidence({ ledger: LEDGER.slice(2) })).join()).toContain('spread began 0 times on redis-01');
     expect(checkRun(evidence({ ledger: LEDGER.slice(0, -1) })).join()).toContain('roll ended 0 times on redis-03');
   });
 
-  it('sees two hosts of the rolling step at the same time, and work before the approval', () => {
+  it('detects two hosts of the rolling step at the same time, and work before the approval', () => {
     const late = LEDGER.map((line) =>
       line.unit.includes('.roll.') && line.kind === 'end' ? { ...line, atMs: line.atMs + 1_000 } : line,
     );
@@ -86,7 +86,7 @@ describe('the verdict on a disturbed run', () => {
     expect(checkRun(evidence({ ledger: early })).join()).toContain('older than the approval');
   });
 
-  it('sees a run that is stuck or did not end well, and a log with a gap or with an event twice', () => {
+  it('detects a run that is stuck or did not end well, and a log with a gap or with an event twice', () => {
     expect(checkRun(evidence({}, GOOD.slice(0, -1))).join()).toContain('is stuck');
     expect(checkRun(evidence({}, [...GOOD.slice(0, -1), ended('failed')])).join()).toContain('ended failed');
     expect(checkRun(evidence({ firstBrokenEvent: 3 })).join()).toContain('breaks at event 3');
@@ -95,7 +95,7 @@ describe('the verdict on a disturbed run', () => {
     expect(checkRun(evidence({}, twice)).join()).toContain('attempt 1 twice');
   });
 
-  it('sees an approval that was lost, counted twice, or not clicked', () => {
+  it('detects an approval that was lost, counted twice, or not clicked', () => {
     const without = GOOD.filter(({ type }) => type !== 'approval.given');
     expect(checkRun(evidence({}, without)).join()).toContain('approval was given 0 times');
     const both = GOOD.flatMap((body) => (body.type === 'approval.given' ? [body, given(ADA)] : [body]));
@@ -103,7 +103,7 @@ describe('the verdict on a disturbed run', () => {
     expect(checkRun(evidence({ approvers: [] })).join()).toContain('UAPPROVER approved without a click');
   });
 
-  it('sees a lock that is still held, a second message, an outdated state, and missing or duplicate notes', () => {
+  it('detects a lock that is still held, a second message, an outdated state, and missing or duplicate notes', () => {
     expect(checkRun(evidence({ locks: ['lock chaos is held'] }))).toEqual(['after the end lock chaos is held']);
     const { slack } = evidence();
     const checkSlack = (change: Partial<Evidence['slack']>) =>
@@ -121,7 +121,7 @@ describe('the verdict on a disturbed run', () => {
     expect(() => parseLedger('redis-01', `begin ${line}\n`)).toThrow('The ledger of redis-01');
   });
 
-  it('sees a service that is still stopped, and a pause although all hosts were reachable', () => {
+  it('detects a service that is still stopped, and a pause although all hosts were reachable', () => {
     expect(checkRun(evidence({ stopped: ['redis-01'] })).join()).toContain('on redis-01 does not run again');
     const pause: EventBody = { type: 'run.paused', reason: 'nobody knows', fix: '' };
     const paused = [...GOOD.slice(0, -1), pause, ended()];

@@ -10,56 +10,56 @@ import { openMovable, type Movable } from '../operator.ts';
 import { CREDENTIALS as POSTGRESQL_CREDENTIALS, HOSTS as POSTGRESQL_HOSTS } from '../postgresql/cluster.ts';
 import { HOSTS as REDIS_HOSTS } from '../redis/moves.ts';
 
-/** Between two questions of the monitor to a module, ms. */
+/** The monitor's interval for each module, ms. */
 const EVERY_MS = 3_000;
 const MONITOR = { KEYBUZZ_MONITOR: 'postgresql,redis', KEYBUZZ_MONITOR_MS: String(EVERY_MS) };
 
-/** From the answer that alarms to the post: a wake-up, and Slack's one post a second. */
+/** Time from the failed check to the post: a wake-up, and Slack's limit of one post a second. */
 const REPORT_MS = 3_000;
 
-/** Until something shows for which no time is promised: services recover, a run ends. */
+/** Timeout for what has no promised time, such as a recovery or a run. */
 const TIMEOUT_MS = 120_000;
 
 /** An alert as it was opened. */
 export interface Opened {
   id: string;
   message: Message;
-  /** From the trouble to the post. */
+  /** Time from the fault to the post. */
   tookMs: number;
-  /** So long one round of the module's checks took while the trouble was there. */
+  /** Duration of one round of the module's checks during the fault. */
   roundMs: number;
 }
 
-/** Two modules, deployed by us, and a monitor that is told when to begin. */
+/** Two deployed modules, and a monitor that starts on demand. */
 export interface Watched extends Movable {
   engine: Engine;
-  /** Ends the process at once and starts another of its kind; the worker's monitor asks the modules. */
+  /** Kills the process and starts another of its kind; the new worker monitors the modules. */
   restart(kind: 'bot' | 'worker'): Promise<void>;
-  /** Runs shell on a host as root, past its network; throws what it says when it fails. */
+  /** Runs shell on a host as root, without its network. Throws its output when it fails. */
   on(host: string, shell: string): Promise<string>;
-  /** Makes a trouble and waits for the subject's next alert in the channel. `module` is asked how long a round takes. */
+  /** Injects a fault and waits for the subject's next alert in the channel. Also times a round of `module`'s checks. */
   problem(subject: string, module: Module, make: () => Promise<unknown>): Promise<Opened>;
-  /** The alert's message, once it says so or has this button. */
+  /** Waits until the alert's message has this text or button. */
   says(opened: Opened, what: string | RegExp): Promise<Message>;
-  /** Waits until its message says that it is resolved; gives the alert. */
+  /** Waits until its message shows it as resolved, and returns the alert. */
   over(opened: Opened): Promise<Alert>;
-  /** Ids of all alerts that the channel has a message of, in their order, as often as they stand there. */
+  /** IDs of the alerts in the channel, in order, once for each message. */
   posted(): string[];
   /** Changes of these kinds, of all alerts so far. */
   changes(...types: AlertEvent['type'][]): Promise<AlertEvent[]>;
 }
 
-/** Longest time that `turns` questions to a module take: one is begun in each interval, or when the last one is answered. */
+/** The longest time for `turns` rounds of checks: one starts each interval, or when the previous one ends. */
 function turnsMs(turns: number, roundMs: number): number {
   return turns * Math.max(EVERY_MS, roundMs);
 }
 
-/** Interval x N, and the time that one round of checks takes: by then it must be in the channel. */
+/** The deadline for an alert's post: N intervals, and one round of checks. */
 export function dueMs({ roundMs }: Opened): number {
   return turnsMs(CHECK_RULE.bad, roundMs) + roundMs + REPORT_MS;
 }
 
-/** Nothing is over before as many good answers in a row; so long after the last bad one it must be. */
+/** The deadline for an alert to resolve, which takes several passing rounds in a row. */
 export function recoveredMs({ roundMs }: Opened): number {
   return turnsMs(CHECK_RULE.bad, roundMs) + roundMs;
 }
@@ -84,7 +84,7 @@ function watchMonitor(
   return {
     async problem(subject, module, make) {
       const id = `${subject}-${(await engine.alerts.subject(subject)).opened + 1}`;
-      // A connection that is lost takes longer to be noticed than one that can't be had.
+      // A lost connection takes longer to notice than a refused one.
       await real.ask(module);
       await make();
       const atMs = Date.now();

@@ -15,7 +15,7 @@ import { FAULTS as REDIS_FAULTS } from '../redis/faults.ts';
 import { findRedisPrimary, SERVERS as REDIS_SERVERS } from '../redis/moves.ts';
 import { dueMs, openWatched, recoveredMs, type Opened, type Watched } from './alert-troubles.ts';
 
-/** A fault of a module's table that is shell. */
+/** A shell fault from a module's list. */
 function findFault(faults: readonly InjectedFault[], title: string): { make: string; undo: string } {
   const fault = faults.find((one) => one.title === title);
   if (typeof fault?.make !== 'string' || typeof fault.undo !== 'string') throw new Error(`no shell for: ${title}`);
@@ -33,11 +33,11 @@ const EVIDENCE_MS = 120_000;
 /** Longest time that both deploys of empty hosts may take on a busy machine, ms. */
 const SETUP_MS = 900_000;
 
-/** Their order counts: a check that turns four times in twenty answers flaps, and what flaps is over later. */
-describe('the monitor over real hosts of two modules, of whose troubles Slack is told', () => {
+/** The order matters: a check that changes four times in twenty rounds is flapping, and resolves later. */
+describe('the monitor, with two modules on real hosts and alerts in Slack', () => {
   let real: Watched;
   const deployed: Record<string, RunState> = {};
-  /** The alerts that there are to be. */
+  /** The expected alerts. */
   const wanted: string[] = [];
 
   beforeAll(async () => {
@@ -54,7 +54,7 @@ describe('the monitor over real hosts of two modules, of whose troubles Slack is
     await real.close();
   });
 
-  /** Waits until the monitor heard both modules so often again. */
+  /** Waits until the monitor has checked both modules this many more times. */
   async function heard(times: number): Promise<void> {
     const seen = new Map([redis, postgresql].map(({ name }) => [name, new Set<string>()]));
     const first = await real.engine.alerts.latestResults();
@@ -66,7 +66,7 @@ describe('the monitor over real hosts of two modules, of whose troubles Slack is
     });
   }
 
-  /** What every alert must be: in time, critical, with evidence in its thread and the last change of its module. */
+  /** Every alert must be on time and critical, with evidence in its thread and its module's last change. */
   async function expectWhole(opened: Opened, evidence: RegExp, module?: string): Promise<void> {
     expect(opened.tookMs).toBeLessThan(dueMs(opened));
     expect(findSeverity(await real.engine.alerts.alert(opened.id))).toBe('critical');
@@ -78,7 +78,7 @@ describe('the monitor over real hosts of two modules, of whose troubles Slack is
     expect(readable(opened.message)).toContain(`/p${root?.ts.replace('.', '')}`);
   }
 
-  /** Mended: the same message says so, no later than the rule wants, and there is still one for each trouble. */
+  /** After the repair, the same message shows it as resolved in time, and each fault still has one message. */
   async function expectOver(opened: Opened): Promise<void> {
     const { subject, resolvedAt = '' } = await real.over(opened);
     const turns = (await real.changes('turned')).filter((one) => one.subject === subject && one.at < resolvedAt);
@@ -94,11 +94,11 @@ describe('the monitor over real hosts of two modules, of whose troubles Slack is
   const choose = ({ message }: Opened, choice: string) =>
     real.slack.person('operator').click(message, 'keybuzz_more', { choice });
 
-  /** What came of the run that a button started. */
+  /** The outcome of the run that a button started. */
   const outcomeAfter = async (pressed: Promise<Delivery>) =>
     describeOutcome(await real.when(await real.startedBy(await pressed), hasStopped));
 
-  it('a killed primary is one alert; Show status tells more, Plan a fix names what is in the way, and a deploy repairs it with a note', async () => {
+  it('opens one alert for a killed primary; Show status has details, Plan a fix names the obstacle, and a deploy repairs it with a note', async () => {
     const lost = await findPrimary(real);
     const opened = await real.problem('postgresql', postgresql, () => real.fleet.killUnit(lost, PATRONI));
     await expectWhole(opened, new RegExp(`is down on ${lost}`), 'postgresql');
@@ -107,7 +107,7 @@ describe('the monitor over real hosts of two modules, of whose troubles Slack is
       const [leader, ...others] = await listPrimaries(real);
       return (leader !== undefined && leader !== lost && others.length === 0) || undefined;
     });
-    // These hosts have no base, which is in the way of every deploy without a reason.
+    // These hosts have no base, so a deploy needs an override.
     expect(await outcomeAfter(click(opened, 'keybuzz_alert_deploy'))).toMatch(/Deploy base first/);
     const [fixed] = await Promise.all([
       command(real, 'deploy postgresql'),
@@ -119,7 +119,7 @@ describe('the monitor over real hosts of two modules, of whose troubles Slack is
     await real.fleet.reviveUnit(lost, PATRONI);
   });
 
-  it('a full disk and a stopped Sentinel are an alert each, which can be acknowledged and silenced, also when bot and worker are killed meanwhile', async () => {
+  it('opens an alert each for a full disk and a stopped Sentinel; both can be acknowledged and silenced while bot and worker are killed', async () => {
     const [replica, master] = await Promise.all([resolveHost(real, 'replica'), findRedisPrimary(real)]);
     const other = Object.keys(REDIS_SERVERS).find((host) => host !== master) ?? master;
     const [disk, sentinel] = await Promise.all([
@@ -141,7 +141,7 @@ describe('the monitor over real hosts of two modules, of whose troubles Slack is
     await Promise.all([expectOver(disk), expectOver(sentinel)]);
   });
 
-  it('a host that is cut off is one alert of its own, though both modules ask it and the bot is killed before it can tell', async () => {
+  it('opens one alert for an unreachable host of both modules, even if the bot is killed before it posts', async () => {
     const cut = 'haproxy-02';
     let restarted: Promise<void> | undefined;
     const opened = await real.problem(HOSTS_SUBJECT, redis, async () => {
@@ -157,7 +157,7 @@ describe('the monitor over real hosts of two modules, of whose troubles Slack is
     await expectOver(opened);
   });
 
-  it('a replica that lags is one alert, while a drill of the other module mutes its own', async () => {
+  it('opens one alert for a lagging replica, and none for a drill of the other module', async () => {
     const replica = await resolveHost(real, 'replica');
     const [opened, drill] = await Promise.all([
       real.problem('postgresql', postgresql, () => real.on(replica, LAG.make)),
@@ -174,7 +174,7 @@ describe('the monitor over real hosts of two modules, of whose troubles Slack is
     await expectOver(opened);
   });
 
-  it('five troubles were five alerts, each with one message', async () => {
+  it('has posted one message for each of the five faults', async () => {
     expect(real.posted().toSorted()).toEqual(['hosts-1', 'postgresql-1', 'postgresql-2', 'postgresql-3', 'redis-1']);
     expect((await real.changes('opened')).map(({ alert }) => alert).toSorted()).toEqual(real.posted().toSorted());
     expect((await real.changes('flapping', 'escalated')).map(({ alert, type }) => `${type} ${alert}`)).toEqual([]);

@@ -19,7 +19,7 @@ const patchBackEnds = (value: string | null): string =>
 const retag = (tag: string): string =>
   `${OURS} set image deployment/platform platform=$(${OURS} get deployment/platform -o jsonpath={..image} | sed 's/:[^:]*@/:${tag}@/')`;
 
-/** Each fault of the apps as somebody makes it by hand, how it is undone, and the checks that must notice it. */
+/** Faults of the apps: how to inject and undo each, and the checks that must notice it. */
 export const listFaults = (balancer: () => Balancer): InjectedFault[] => [
   {
     title: 'a pod deleted, and no node that takes a new one',

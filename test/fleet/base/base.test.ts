@@ -15,10 +15,10 @@ import { describePackages } from './packages.ts';
 // Each host adds a round of package installations, and only the long tests need four.
 const HOSTS = ['redis-01', ...(isLong ? ['haproxy-01', 'db-master-01'] : []), 'install-01'];
 
-/** By hand, as somebody did it long before us. */
+/** Set up by hand, before KeyBuzz. */
 const install = (name: string): string => `{ apt-get -q update && apt-get -q -y install ${name}; } >/dev/null 2>&1`;
 
-/** Of a fleet of containers whose clock is the machine's. */
+/** Test hosts are containers, which share the machine's clock. */
 const CONTAINERS = ['clock'];
 
 describe('deploy base on real hosts', () => {
@@ -73,7 +73,7 @@ describe('deploy base on real hosts', () => {
       'systemctl show -p Id,MainPID,ActiveEnterTimestampMonotonic docker fail2ban systemd-resolved ssh systemd-journald',
     );
 
-  it('leaves alone what a stranger has set up, and closes no port that is in use', async () => {
+  it('keeps what others have set up, and closes no port that is in use', async () => {
     await ask('redis-01', `${install('ufw')}; ufw allow 9100/tcp comment monitoring`);
     const run = 'systemd-run --unit=by-hand python3 -m http.server 9999';
     await ask('redis-01', `${run}; until ss -Hltn | grep -q :9999; do :; done`);
@@ -88,7 +88,7 @@ describe('deploy base on real hosts', () => {
     for (const host of HOSTS) expect(readFacts(state, host)).toMatchObject({ access: 'confirmed' });
   });
 
-  it('set up every host, as the hosts themselves say', async () => {
+  it('has set up every host, as seen on the hosts', async () => {
     expect(await onAll('docker info --format "{{.LoggingDriver}}"')).toEqual(HOSTS.map(() => 'json-file'));
     expect(await onAll('systemctl is-active docker fail2ban systemd-resolved')).toEqual(
       HOSTS.map(() => 'active\nactive\nactive'),
@@ -144,7 +144,7 @@ describe('deploy base on real hosts', () => {
     });
   });
 
-  it('finds the hosts to be those of the inventory, which lacks most of the platform', async () => {
+  it('finds that the hosts match the inventory, which lacks most of the platform', async () => {
     expect(await notPassing('inventory')).toEqual(['servers: warn', 'roles: fail']);
   });
 
@@ -167,7 +167,7 @@ describe('deploy base on real hosts', () => {
   describeDisks(() => real, ask);
   describePackages(() => real, ask);
 
-  itLong('puts right what was changed by hand, and takes away a rule that is ours no more', async () => {
+  itLong('repairs changes made by hand, and removes a rule that we no longer need', async () => {
     const byHand = "ufw allow proto tcp from 10.0.0.0/16 to any port 7777 comment 'keybuzz:old'";
     await ask('redis-01', `${byHand}; sysctl -w net.ipv4.tcp_fin_timeout=60; rm /etc/fail2ban/jail.d/keybuzz.local`);
     const state = await real.deploy();
@@ -177,7 +177,7 @@ describe('deploy base on real hosts', () => {
     expect(await notPassing()).toEqual([]);
   });
 
-  itLong('stops at a host that is broken, says which and why, and resumes with what is left', async () => {
+  itLong('pauses at a broken host, names it and the cause, and resumes with the remaining hosts', async () => {
     await onAll('rm /etc/fail2ban/jail.d/keybuzz.local');
     const broken = '/etc/systemd/system/fail2ban.service.d';
     const dropIn = `printf '[Service]\\nExecStartPre=/bin/false\\n' >${broken}/broken.conf`;
@@ -231,7 +231,7 @@ describe('deploy base on real hosts', () => {
     },
   );
 
-  itLong('comes up as it was when it is restarted before anybody confirmed', async () => {
+  itLong('reverts sshd and firewall when the host reboots before the confirmation', async () => {
     // Without a connection the script assumes that we are install-01, so it does not notice that it locks us out.
     const hosts = { ...TEST_PLATFORM.hosts, sshFrom: ['10.0.0.250'] };
     const ran = await runDeployScript({ ...TEST_PLATFORM, network: '10.9.0.0/16', hosts }, 'apply');

@@ -45,16 +45,16 @@ export interface BaseDeployment {
   fleet: Fleet;
   inventory: Inventory;
   credentialsDirectory: string;
-  /** Deploys with these changes, approved where it asks; gives the state in which it ended or was paused. */
+  /** Deploys with these changes and approves if needed. Resolves to the state in which the run ended or paused. */
   deploy(changes?: Changes): Promise<RunState>;
-  /** Goes on with a paused run, with the settings of its plan. */
+  /** Resumes a paused run, with the settings of its plan. */
   resume(runId: string): Promise<RunState>;
   abandon(runId: string): Promise<RunState>;
   status(module: 'base' | 'inventory'): Promise<CheckResult[]>;
   close: Closer;
 }
 
-/** Opens it over freshly reset hosts. */
+/** Opens it on freshly reset hosts. */
 export async function openBaseDeployment(hosts: readonly string[]): Promise<BaseDeployment> {
   const base = baseWith();
   const real = await openInProcess({ hosts, modules: [inventoryModule, base], platform: TEST_PLATFORM });

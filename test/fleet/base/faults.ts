@@ -3,12 +3,12 @@ import type { InjectedFault } from '../injected.ts';
 
 const on = 'redis-01';
 
-/** A small file system of its own, full to so many of its 100 blocks. */
+/** A small file system of 100 blocks, of which this many are used. */
 const filled = (blocks: number): string =>
   `mkdir -p /srv/small && mount -t tmpfs -o size=400k tmpfs /srv/small && dd if=/dev/zero of=/srv/small/x bs=4k count=${blocks} status=none`;
 const emptied = 'umount /srv/small && rmdir /srv/small';
 
-/** Each fault of the base as root makes it by hand on a host, how it is taken back, and what must notice it. */
+/** Faults of the base: how to inject and undo each, and the checks that must notice it. */
 export const BASE_FAULTS: readonly InjectedFault[] = [
   {
     title: 'Docker stopped',
@@ -96,7 +96,7 @@ export const BASE_FIXTURES: readonly Fixture[] = [
   { check: 'swap', test: 'test/modules/base/assess.test.ts', because: "swap that is on is the machine's" },
 ];
 
-/** The base lets SSH in by this rule; without it a host that still runs says nothing. */
+/** This rule admits SSH; without it, a running host is unreachable. */
 const closed = 'INPUT -p tcp --dport 22 -j REJECT --reject-with tcp-reset';
 
 export const INVENTORY_FAULTS: readonly InjectedFault[] = [

@@ -91,7 +91,7 @@ describe('the fleet', () => {
     expect(await pings(redis1, redis2)).toBe(true);
   });
 
-  it('freezes a host: its port takes the connection but nobody answers, until it thaws', async () => {
+  it('freezes a host: its port accepts connections, but nothing responds until it is thawed', async () => {
     const banner = 'timeout 1 bash -c "exec 3<>/dev/tcp/10.0.0.12/22; head -c 4 <&3"';
     expect(await readOutput(proxy1, banner)).toBe('SSH-');
     await fleet.freeze(proxy2);
@@ -120,7 +120,7 @@ describe('the fleet', () => {
     expect((await fleet.ssh(redis3, 'true')).exitCode).toBe(0);
   });
 
-  it('reboots in order, and a cut cable stays cut', async () => {
+  it('reboots a host cleanly, and keeps a cut cable cut', async () => {
     const before = await readOutput(redis3, bootIdCommand);
     await fleet.linkDown(redis3);
     await fleet.reboot(redis3);
@@ -130,7 +130,7 @@ describe('the fleet', () => {
     expect(await pings(redis1, redis3)).toBe(true);
   });
 
-  it('stops a host in order, so that its services end by themselves', async () => {
+  it('shuts a host down cleanly, so that its services stop by themselves', async () => {
     const stopper = '-p ExecStop=\'/bin/sh -c "echo orderly >/var/lib/stopped"\'';
     await fleet.exec(redis2, `systemd-run --quiet --unit=fleet-stop ${stopper} sleep infinity`);
     await fleet.stop(redis2);
@@ -138,7 +138,7 @@ describe('the fleet', () => {
     expect(await readOutput(redis2, 'cat /var/lib/stopped; rm -f /var/lib/stopped')).toBe('orderly');
   });
 
-  it('undoes on closing the faults made through the handle', async () => {
+  it('undoes its faults when the handle is closed', async () => {
     const second = await openFleet({ hosts: [redis1] });
     await second.linkDown(redis1);
     expect(await pings(redis2, '10.0.0.123')).toBe(false);
@@ -153,7 +153,7 @@ describe('the fleet', () => {
     expect((await fleet.ssh(redis3, 'true')).exitCode).toBe(0);
   });
 
-  it('fills a disk to the last byte and gives it room again', async () => {
+  it('fills a disk to the last byte, and frees space again', async () => {
     await fleet.exec(proxy1, 'mkdir -p /var/lib/fill && echo kept >/var/lib/fill/old');
     await fleet.fillDisk(proxy1, '/var/lib/fill');
     expect((await fleet.exec(proxy1, 'echo x >/var/lib/fill/new')).stderr).toContain('No space left on device');

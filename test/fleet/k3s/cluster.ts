@@ -11,25 +11,25 @@ export const MASTERS = ['k8s-master-01', 'k8s-master-02', 'k8s-master-03'];
 /** The inventory of these tests has no others. */
 export const WORKERS = ['k8s-worker-01', 'k8s-worker-02'];
 export const NODES = [...MASTERS, ...WORKERS];
-/** The web server with the program stands beside it. */
+/** The web server with K3s' program is only reachable in a fleet with this host. */
 const ORCHESTRATOR = 'install-01';
 
 export const UNITS = 'k3s.service k3s-agent.service';
 
-/** Canaries: values that must be found nowhere but in the files that the modules list. */
+/** Canaries: values that may only be in the files that the modules list. */
 export const CANARIES = {
   SERVER_TOKEN: 'canaryServerPassword0123456789abcdef',
   AGENT_TOKEN: 'canaryAgentPassword0123456789abcdef',
 };
 
-/** A deployment over empty hosts whose inventory leads to a web server with the program. */
+/** A deployment on empty hosts, whose platform.yaml points to a web server with the program. */
 export type K3sDeployment = Movable;
 
-/** What is installed where the fake runs: what it is made of, without Debian's own etcd running. */
+/** Installs the fake's dependencies, without starting Debian's own etcd. */
 export const INSTALL_STAND_IN =
   'systemctl mask etcd.service && apt-get -q update && apt-get -q -y install --no-install-recommends fake-k3s curl';
 
-/** Opens it; where the fake runs, what it is made of is on the hosts. */
+/** Opens it, with the fake's dependencies on the hosts if the fake is used. */
 export async function openK3s(): Promise<K3sDeployment> {
   const mirror = await startMirror([PROGRAM]);
   const directory = await mkdtemp(join(tmpdir(), 'keybuzz-fleet-k3s-'));
@@ -61,13 +61,13 @@ export async function openK3s(): Promise<K3sDeployment> {
   };
 }
 
-/** Runs shell as root on a host, and gives what it printed; a failure throws what it said. */
+/** Runs shell as root on a host, and returns its output. Throws the output when it fails. */
 export async function on(real: Movable, host: string, shell: string): Promise<string> {
   const { stdout, stderr, exitCode } = await real.fleet.exec(host, shell);
   if (exitCode !== 0) throw new Error(`${shell} on ${host}: exit ${exitCode}: ${stdout}${stderr}`);
   return stdout.trim();
 }
 
-/** What the API says to kubectl on the first master. */
+/** Runs kubectl on the first master, and returns its output. */
 export const kubectl = (real: Movable, words: string): Promise<string> =>
   on(real, MASTERS[0] ?? '', `k3s kubectl ${words}`);

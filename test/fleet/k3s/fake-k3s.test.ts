@@ -32,7 +32,7 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
       return describeOutcome(await command(real, 'status k3s')) === HEALTHY || undefined;
     });
 
-  itLong("refuses a host that reaches the pods' network another way, says which, and changes nothing", async () => {
+  itLong('refuses a host that has another route to the pod network, names it, and changes nothing', async () => {
     await on(real, 'k8s-worker-02', 'ip address add 10.42.7.1/24 dev lo && ip route add 10.43.9.0/24 via 10.0.0.1');
     const refused = await real.when(await real.run('operator', 'deploy k3s'), hasStopped);
     expect(describeOutcome(refused)).toMatch(
@@ -43,7 +43,7 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
     await on(real, 'k8s-worker-02', 'ip address del 10.42.7.1/24 dev lo && ip route del 10.43.9.0/24');
   });
 
-  itLong('stops at a node that never becomes Ready, and says what it says of itself', async () => {
+  itLong('pauses at a node that never becomes Ready, and quotes its condition', async () => {
     await on(real, 'k8s-worker-02', 'mkdir -p /etc/fake-k3s && touch /etc/fake-k3s/not-ready');
     const run = await command(real, 'deploy k3s');
     expect(describeOutcome(run)).toMatch(
@@ -61,11 +61,11 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
     expect(seen).toEqual([]);
   });
 
-  it('changes nothing and restarts nothing when it is deployed again, and asks nobody', async () => {
+  it('changes and restarts nothing on a second deploy, and needs no approval', async () => {
     const before = await real.starts(NODES, UNITS);
     const again = await command(real, 'deploy k3s');
     expect(describeOutcome(again)).toBe('ok: Nothing to change.');
-    // That packets come through is asked all the same.
+    // The ports are tested all the same.
     const worked = (await real.events(again)).filter(
       (event) => event.type === 'host.started' && event.step !== 'ports',
     );
@@ -92,7 +92,7 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
     });
   });
 
-  it('left the tokens nowhere but in the files that the module lists, closed to others; workers have the agents’ alone', async () => {
+  it('has its tokens only in the files that the module lists, unreadable for others; workers have only the agent token', async () => {
     const [server = [], agent = []] = k3s.credentials.map(({ files }) => files);
     for (const host of NODES) {
       const found = (await filesWithCanary(real.fleet, host)).map((line) => line.split(' '));
@@ -104,7 +104,7 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
     for (const token of Object.values(CANARIES)) expect(real.logs()).not.toContain(token);
   });
 
-  it('answers test, and leaves nothing behind', async () => {
+  it('passes validate, and leaves nothing behind', async () => {
     expect(describeOutcome(await command(real, 'validate k3s'))).toBe(HEALTHY);
     expect(await kubectl(real, 'get --raw /api/v1/namespaces/default/configmaps')).not.toContain('keybuzz-probe');
   });
@@ -118,7 +118,7 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
     expect(await kubectl(real, 'get --raw /api/v1/namespaces/default/configmaps')).not.toContain('keybuzz-probe');
   }
 
-  it('goes on without a killed master, whose node is called not Ready, and Ready when it is back', async () => {
+  it('keeps serving without a killed master, whose node is NotReady until it is back', async () => {
     const others = NODES.filter((host) => host !== 'k8s-master-02');
     const before = await real.starts(others, UNITS);
     const moved = await moveModule(real, 'drill', 'k3s');
@@ -128,7 +128,7 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
     process.stdout.write(`drill: ${moved.facts['outage-seconds']} s without a write, ${moved.facts.lost} lost\n`);
   });
 
-  itLong('drains, restarts and opens another master in order, without losing a write', async () => {
+  itLong('drains, restarts and uncordons another master without losing a write', async () => {
     await whole();
     const moved = await moveModule(real, 'failover', 'k3s');
     await expectMoved(moved, 'k8s-master-03');
@@ -165,7 +165,7 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
     open: () => ({ fleet: real.fleet, ask: () => runStatus(real, 'k3s') }),
   });
 
-  itLong('removes K3s after two approvals, with every token on the hosts', async () => {
+  itLong('removes K3s and all its tokens after two approvals', async () => {
     await whole();
     expect(describeOutcome(await command(real, 'remove k3s'))).toMatch(/^ok/);
     for (const host of NODES) {

@@ -19,12 +19,12 @@ describe('mariadb that somebody else installed, its credentials imported', () =>
     await real.close();
   });
 
-  it('gets status and test', async () => {
+  it('passes status and validate', async () => {
     expect(describeOutcome(await command(real, 'status mariadb'))).toBe(HEALTHY);
     expect(describeOutcome(await command(real, 'validate mariadb'))).toBe(HEALTHY);
   });
 
-  it('refuses to let a member leave while a transaction has run there for long, and moves nothing', async () => {
+  it('refuses to stop a node with a long-running transaction, and changes nothing', async () => {
     const chosen = await findChosen(real);
     const hold = '(echo "start transaction with consistent snapshot;"; sleep 600) | mariadb';
     await on(chosen, `systemd-run -q --unit=hold bash -c '${hold}'`);
@@ -46,13 +46,13 @@ describe('mariadb that somebody else installed, its credentials imported', () =>
     process.stdout.write(`${verb} of ${chosen}: ${moved.facts['outage-seconds']} s without a write\n`);
   });
 
-  it('comes back by a copy of everything when the others have forgotten what it missed, and says so', async () => {
+  it('rejoins by a full copy when the others no longer have the writes that it missed, and reports that', async () => {
     const small = `sed -i 's/gcache.size=64M/gcache.size=8M/' /etc/mysql/mariadb.conf.d/70-own.cnf && systemctl restart mariadb`;
     for (const host of servers) await on(host, small);
     const chosen = await findChosen(real);
     const stays = servers.find((host) => host !== chosen) ?? 'none';
     await on(stays, `mariadb -e "create table erpnext.flood (id int primary key, text longtext)"`);
-    // More than they keep, as soon as it is gone; then many small ones, as a donor must still have the newest when it comes back.
+    // More than gcache holds, once the node is gone. Then many small writes: a donor must still have the newest.
     const size = `mariadb -NBe "select variable_value from information_schema.global_status where variable_name = 'wsrep_cluster_size'"`;
     const write = (id: number, times: number) =>
       `echo "replace into erpnext.flood values (${id}, repeat(uuid(), ${times}));"`;
@@ -71,7 +71,7 @@ describe('mariadb that somebody else installed, its credentials imported', () =>
     expect(await readStatus(real, 'wsrep_cluster_size')).toEqual(['3', '3', '3']);
   });
 
-  it('is not taken over by a deploy, which says why and changes nothing', async () => {
+  it('refuses a deploy with the reason, and changes nothing', async () => {
     const refused = await real.when(await real.run('operator', 'deploy mariadb'), hasStopped);
     expect(describeOutcome(refused)).toMatch(/maria-01: MariaDB on this host was not installed by KeyBuzz/);
   });

@@ -26,7 +26,7 @@ function serverByHand(host: Server): string {
   ].join('\n');
 }
 
-/** Runs a shell on a host; throws what it printed unless it ended with 0. */
+/** Runs shell on a host. Throws its output when it fails. */
 export async function onHost(real: RealDeployment, host: string, shell: string): Promise<string> {
   const { exitCode, stdout, stderr } = await real.fleet.exec(host, shell);
   if (exitCode !== 0) throw new Error(`${host}: exit ${exitCode}: ${stdout}${stderr}`);

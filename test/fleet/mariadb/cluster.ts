@@ -9,29 +9,29 @@ export const PROBE_HOST = 'install-01';
 
 export const servers = Object.keys(SERVERS) as Server[];
 
-/** What a test or a write probe leaves behind would be among these. */
+/** Includes whatever a test or a write probe leaves behind. */
 export const OWN_TABLES =
   "select count(*) from information_schema.tables where table_schema = 'erpnext' and table_name <> 'kept'";
 
 /** A run that ended well, with every check passing. */
 export const HEALTHY = 'ok: 16 pass';
 
-/** Canaries: values that must be found nowhere but in the service files that the module lists, which are none. */
+/** Canaries: values that may only be in the service files that the module lists, which are none. */
 export const CANARIES = { APP_PASSWORD: 'canaryErpnextPassword0123456789abcdef' };
 
-/** The module's hosts, empty, with both processes running and an operator who may move and remove. */
+/** The module's empty hosts, with bot, worker, and an operator who may fail over and remove. */
 export async function openMariadb(): Promise<Movable> {
   const lines = Object.entries(CANARIES).map(([name, value]) => `${name}=${value}\n`);
   return openMovable([...servers, PROBE_HOST], { credentials: { 'mariadb.env': lines.join('') } });
 }
 
-/** Asks a server as the applications do, over the network; throws what the client says. */
+/** Runs SQL over the network, as applications do. Throws the client's error. */
 export async function ask(real: Movable, host: Server, statement: string, address = SERVERS[host]): Promise<string> {
   const client = `env MYSQL_PWD=${CANARIES.APP_PASSWORD} mariadb --connect-timeout=3 --ssl-verify-server-cert=0`;
   return runStatement(real, host, `${client} -u erpnext -h ${address} erpnext`, statement);
 }
 
-/** Asks a server's own MariaDB as root. */
+/** Runs SQL as root on a host's own MariaDB. */
 export async function askRoot(real: Movable, host: Server, statement: string): Promise<string> {
   return runStatement(real, host, 'mariadb', statement);
 }
@@ -42,7 +42,7 @@ async function runStatement(real: Movable, host: Server, client: string, stateme
   return stdout.trim();
 }
 
-/** What each member says of one of Galera's variables. */
+/** One of Galera's status variables on each node. */
 export function readStatus(real: Movable, name: string): Promise<string[]> {
   return Promise.all(
     servers.map(async (host) => {
@@ -52,7 +52,7 @@ export function readStatus(real: Movable, name: string): Promise<string[]> {
   );
 }
 
-/** The member whose turn it is to leave: the one with the lowest index in the present view. */
+/** The node that leaves next: the one with the lowest index in the current view. */
 export async function findChosen(real: Movable): Promise<Server> {
   const indexes = (await readStatus(real, 'wsrep_local_index')).map(Number);
   const chosen = servers[indexes.indexOf(Math.min(...indexes))];
@@ -60,7 +60,7 @@ export async function findChosen(real: Movable): Promise<Server> {
   return chosen;
 }
 
-/** What a run's questions to the checks answered, by check; the last counts. */
+/** The latest result of each check in a run. */
 export async function readAnswers(real: Movable, run: RunState): Promise<Record<string, string>> {
   const results = (await real.events(run)).flatMap((event) =>
     event.type === 'checks.answered' ? event.results.map(({ check, answer }) => [check, answer] as const) : [],

@@ -10,7 +10,7 @@ const PASSWORD = `MYSQL_PWD=${CANARIES.APP_PASSWORD}`;
 const CLIENT = `mariadb --ssl-verify-server-cert=0 -u erpnext -h ${SERVERS['maria-01']} erpnext`;
 const ELSEWHERE = `env ${PASSWORD} ${CLIENT}`;
 
-/** Waits until the rows of a statement match; the test's own limit ends it. */
+/** Waits until the rows of a statement match, or the test times out. */
 const until = (statement: string, row: string): string =>
   `until mariadb -N -B -e "${statement}" | grep -qP '${row}'; do sleep 0.05; done`;
 
@@ -20,20 +20,20 @@ const SYNCED = untilIs('wsrep_local_state', '4');
 
 const RESTARTED = `systemctl restart mariadb && ${SYNCED}`;
 
-/** A session that does this and stays open, in a unit of its own. */
+/** A session that runs this and stays open, in its own unit. */
 const held = (statement: string, database = ''): string =>
   `systemd-run -q --unit=hold sh -c '(echo "${statement};"; exec sleep 600) | mariadb ${database}'`;
 
-/** Nothing that others write to this table is applied, so nothing at all is. */
+/** Blocks the writes of other nodes to this table, and with them all later ones. */
 const LOCKED = `${held('lock tables kept read', 'erpnext')} && ${until('show open tables from erpnext where in_use > 0', '\\tkept\\t')}`;
 
 const writes = (rows: number, client = ELSEWHERE): string =>
   `yes "insert into kept (host) values (1);" | head -n ${rows} | ${client}`;
 
-/** A node that does not apply what others wrote, though they don't have to wait for it yet. */
+/** A node that does not apply the others' writes, but does not slow them down yet. */
 export const LAGGING = { begin: `${LOCKED} && ${writes(3)}`, end: 'systemctl stop hold' };
 
-/** The others by routes that lead nowhere; the worker still gets in. */
+/** Blackhole routes to the other nodes; the worker can still connect. */
 const alone = (deed: 'add' | 'del'): string =>
   [SERVERS['maria-01'], SERVERS['maria-02']].map((address) => `ip route ${deed} blackhole ${address}`).join(' && ');
 
@@ -42,7 +42,7 @@ const MUCH = `create table erpnext.much (text longtext); ${"insert into erpnext.
 
 const on = 'maria-03';
 
-/** Each fault of a MariaDB as root makes it by hand on a node. */
+/** Faults of MariaDB, each injected as root on a node. */
 export const FAULTS: readonly InjectedFault[] = [
   {
     title: 'a node stopped',
@@ -116,7 +116,7 @@ export const FAULTS: readonly InjectedFault[] = [
     turns: { synced: 'fail', 'in-service': 'fail', 'caught-up': 'fail', queues: 'warn' },
   },
   {
-    // Counters begin anew with a start; FLUSH STATUS lets them be.
+    // Only a restart resets these counters, not FLUSH STATUS.
     title: 'more writes since the start than gcache can hold for 20 min',
     on,
     make: `${RESTARTED} && ${sql(MUCH)}`,
@@ -154,7 +154,7 @@ export const FAULTS: readonly InjectedFault[] = [
     undo: 'rm /etc/mysql/mariadb.conf.d/99-new.cnf',
   },
   {
-    // MariaDB itself goes on with the files that it has open.
+    // MariaDB keeps using the files that it has open.
     title: 'a full data disk',
     on,
     turns: { disk: 'fail' },

@@ -69,7 +69,7 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
     expect(users).toBe('0');
   });
 
-  it('leaves three members that take what the applications write, and give it back anywhere', async () => {
+  it("has three nodes that accept the applications' writes and return them on every node", async () => {
     expect(await readStatus(real, 'wsrep_cluster_size')).toEqual(['3', '3', '3']);
     await ask(real, 'maria-01', 'create table kept (id int primary key auto_increment, host varchar(20))');
     for (const host of servers) await ask(real, host, `insert into kept (host) values ('${host}')`);
@@ -79,7 +79,7 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
     }
   });
 
-  it('changes nothing and restarts nothing when it is deployed again, and asks nobody', async () => {
+  it('changes and restarts nothing on a second deploy, and needs no approval', async () => {
     const before = await real.starts(servers, UNITS);
     const again = await command(real, 'deploy mariadb');
     expect(describeOutcome(again)).toBe('ok: Nothing to change.');
@@ -119,13 +119,13 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
     for (const host of servers) expect(await filesWithCanary(real.fleet, host)).toEqual([]);
   });
 
-  it('answers status and test, and leaves no rows behind', async () => {
+  it('passes status and validate, and leaves no rows behind', async () => {
     expect(describeOutcome(await command(real, 'status mariadb'))).toBe(HEALTHY);
     expect(describeOutcome(await command(real, 'validate mariadb'))).toBe(HEALTHY);
     expect(await ask(real, 'maria-01', OWN_TABLES)).toBe('0');
   });
 
-  itLong('restarts one member after the other for a setting that changed, and puts right who may log in', async () => {
+  itLong('restarts one node at a time for a changed setting, and repairs the users', async () => {
     await on('maria-02', 'sed -i s/max_connections.*/max_connections=99/ /etc/mysql/mariadb.conf.d/90-keybuzz.cnf');
     await askRoot(real, 'maria-01', `alter user erpnext@'10.0.0.0/255.255.0.0' identified by 'another'`);
     const before = await real.starts(servers, UNITS);
@@ -149,7 +149,7 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
     open: () => ({ fleet: real.fleet, ask: () => real.ask(mariadb) }),
   });
 
-  itLong('lets one member leave and come back by IST, while the others go on, without losing a write', async () => {
+  itLong('stops one node and brings it back by IST without losing a write, while the others serve', async () => {
     const chosen = await findChosen(real);
     const moved = await moveModule(real, 'failover', 'mariadb');
     await expectMoved(real, moved, chosen);
@@ -158,7 +158,7 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
     process.stdout.write(`failover: ${outage} s without a write, ${away} s on ${chosen}, ${lost} lost\n`);
   });
 
-  it('brings a killed member back by IST without losing a write, though the worker dies while it is down', async () => {
+  it('brings a killed node back by IST without losing a write, though the worker dies while it is down', async () => {
     const chosen = await findChosen(real);
     const moving = moveModule(real, 'drill', 'mariadb');
     await until('a killed member', 600_000, async () => {
@@ -184,7 +184,7 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
       'mariadb -e "set global wsrep_desync = OFF"',
     ],
     ['caught-up', 'a member lags', LAGGING.begin, LAGGING.end],
-  ])('refuses by %s when %s, and moves nothing', async (check, _, begin, end) => {
+  ])('fails the preflight check %s when %s, and changes nothing', async (check, _, begin, end) => {
     await untilWhole(real);
     await on('maria-03', begin);
     const starts = await real.starts(['maria-01', 'maria-02'], UNITS);

@@ -2,7 +2,7 @@ import { expect } from '@jest/globals';
 import type { Movable, Moved } from '../operator.ts';
 import { ask, OWN_TABLES, readStatus, PROBE_HOST, type Server } from './cluster.ts';
 
-/** What must hold after every move: nothing lost, the others went on, everybody back, nothing left over. */
+/** After every failover or drill: no write is lost, the others served, all nodes are back, nothing is left over. */
 export async function expectMoved(real: Movable, moved: Moved, host: Server): Promise<void> {
   expect(moved.outcome).toMatch(/^ok/);
   expect(moved.checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass', rejoin: 'pass' });

@@ -12,19 +12,19 @@ export const servers = Object.keys(SERVERS) as (keyof typeof SERVERS)[];
 export const PROBE_HOST = 'install-01';
 export const UNIT = 'minio.service';
 
-/** Canaries: values that must be found nowhere but in the files that the module lists. */
+/** Canaries: values that may only be in the files that the module lists. */
 export const CANARIES = {
   ROOT_USER: 'canaryUserPassword0123456789abcdef',
   ROOT_PASSWORD: 'canaryRootPassword0123456789abcdef',
 };
 
-/** What DNS says on the platform: these hosts have no resolver. */
+/** The platform's DNS records: these hosts have no resolver. */
 const NAMES = [
   ...Object.entries(SERVERS).map(([name, address]) => `${address} ${name}.keybuzz.io`),
   ...Object.values(SERVERS).map((address) => `${address} s3.keybuzz.io`),
 ].join('\\n');
 
-/** A deployment over three empty hosts and the orchestrator, whose inventory leads to a mirror. */
+/** A deployment on three empty hosts and the orchestrator, whose platform.yaml points to a mirror. */
 export interface MinioDeployment extends Movable {
   /** The same inventory, with another name of minio-03 in DNS. */
   otherInventory: string;
@@ -57,14 +57,14 @@ export async function openMinio(credentials: Partial<typeof CANARIES> = CANARIES
   };
 }
 
-/** Runs shell as root on a host, and gives what it printed; a failure throws what it said. */
+/** Runs shell as root on a host, and returns its output. Throws the output when it fails. */
 export async function on(real: Movable, host: string, shell: string): Promise<string> {
   const { stdout, stderr, exitCode } = await real.fleet.exec(host, shell);
   if (exitCode !== 0) throw new Error(`${shell} on ${host}: exit ${exitCode}: ${stdout}${stderr}`);
   return stdout.trim();
 }
 
-/** Asks a node for a path, signed as MinIO's root, with curl options before it; gives the HTTP status. */
+/** Requests a path from a node as MinIO's root user, with these curl options. Returns the HTTP status. */
 export const s3 = (real: Movable, host: string, path: string, options = ''): Promise<string> =>
   on(
     real,

@@ -5,7 +5,7 @@ export const DRIVE = '/opt/keybuzz/minio/data/drive1';
 
 const ENTRY = 's3\\.keybuzz\\.io';
 
-/** Each fault of MinIO as root makes it by hand on a node, how it is taken back, and what must notice it. */
+/** Faults of MinIO: how to inject and undo each, and the checks that must notice it. */
 export const FAULTS: readonly InjectedFault[] = [
   {
     title: 'a node stopped',

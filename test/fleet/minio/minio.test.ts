@@ -14,10 +14,10 @@ import { witnessed } from '../witness/witness.ts';
 import { CANARIES, on, openMinio, s3, servers, UNIT, PROBE_HOST, type MinioDeployment } from './cluster.ts';
 import { DRIVE, FAULTS, FIXTURES } from './faults.ts';
 
-/** These hosts have one file system each: that MinIO shares it, and that it is at its end, warns. */
+/** These hosts have one file system each, so the checks warn that MinIO shares it and that it is nearly full. */
 const HEALTHY = 'ok: 8 pass, 2 warn';
 
-/** Four endpoints take five test writes a second each, and a move is over within seconds. */
+/** Four endpoints take five test writes a second each, and a failover takes seconds. */
 const WRITES_MIN = 20;
 
 const DATA = '/opt/keybuzz/minio/data';
@@ -75,7 +75,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
     expect(describeOutcome(await command(real, 'deploy minio'))).toBe(HEALTHY);
   }
 
-  it('stops at the host that is broken, says which and why, and completes when it is resumed', async () => {
+  it('pauses at a broken host, names it and the cause, and completes when it is resumed', async () => {
     const seen = await watchedWhile(real.fleet, [...servers, PROBE_HOST], async () => {
       await on(real, 'minio-02', 'mv /etc/apt/sources.list /etc/apt/sources.list.aside; rm -rf /var/lib/apt/lists/*');
       const run = await command(real, 'deploy minio');
@@ -87,7 +87,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
     expect(seen).toEqual([]);
   });
 
-  it('changes nothing and restarts nothing when it is deployed again, and asks nobody', async () => {
+  it('changes and restarts nothing on a second deploy, and needs no approval', async () => {
     const before = await real.starts(servers, UNIT);
     const again = await command(real, 'deploy minio');
     expect(describeOutcome(again)).toBe('ok: Nothing to change.');
@@ -95,7 +95,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
     expect(await real.starts(servers, UNIT)).toEqual(before);
   });
 
-  it('left its password nowhere but in the file that the module lists, closed to others', async () => {
+  it('has its password only in the file that the module lists, unreadable for others', async () => {
     const listed = [...new Set(minio.credentials.flatMap(({ files }) => files))];
     for (const host of [...servers, PROBE_HOST]) {
       const wanted = host === PROBE_HOST ? [] : listed.map((path) => `600 ${path}`);
@@ -104,7 +104,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
     expect(real.logs()).not.toContain(CANARIES.ROOT_PASSWORD);
   });
 
-  it('has a root user with a random name, which it tells nobody', async () => {
+  it('has a root user with a random name, and never shows it', async () => {
     const { user } = await describeApplication(real, 'minio');
     expect(user).toMatch(/^[0-9a-f]{32}$/);
     for (const text of [real.logs(), real.slack.wire(), dumpRedis(real.redis.port)])
@@ -145,7 +145,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
     expect(await s3(real, 'minio-01', '/keybuzz-probe')).toBe('404');
   }
 
-  describe('when a node goes, or something is broken', () => {
+  describe('when a node leaves or something is broken', () => {
     it('keeps every object when, after a drill, the drive of another node is wiped', async () => {
       await expectToSurviveWipe(async () => {
         const before = await real.starts(['minio-01', 'minio-02'], UNIT);
@@ -162,7 +162,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
       expect(moved.checks).toMatchObject({ leave: 'pass' });
     });
 
-    itLong('goes on without a killed node, within the outage that it reports', async () => {
+    itLong('keeps serving without a killed node, within the outage that it reports', async () => {
       await expectMoved(await moveModule(real, 'drill', 'minio'));
     });
 
@@ -191,7 +191,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
       });
     });
 
-    itLong('blames only the silent node while its cable is cut', async () => {
+    itLong('blames only the unreachable node while its cable is cut', async () => {
       await real.fleet.linkDown('minio-03');
       const seen = [await findings(), await findings(), await findings()];
       await real.fleet.linkUp('minio-03');
@@ -202,7 +202,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
       await deploy();
     });
 
-    it('tells a node without a quorum from one that waits for the others', async () => {
+    it('distinguishes a node without a quorum from one that waits for the others', async () => {
       for (const host of ['minio-02', 'minio-03']) await on(real, host, 'systemctl stop minio');
       const alone = await findings();
       expect(alone.quorum).toContain('No write quorum on minio-01');
@@ -221,7 +221,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
       open: () => ({ fleet: real.fleet, ask: () => runStatus(real, 'minio'), repair: deploy }),
     });
 
-    itLong('refuses a move while a node is down, and restarts all together for what changed', async () => {
+    itLong('refuses a failover while a node is down, and restarts all nodes together after a change', async () => {
       await on(real, 'minio-01', 'systemctl stop minio');
       expect(describeOutcome(await command(real, 'drill minio'))).toMatch(/^refused/);
       await on(real, 'minio-02', "sed -i 's/MINIO_UPDATE=off/MINIO_UPDATE=on/' /etc/default/minio");
@@ -232,7 +232,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
     });
   });
 
-  itLong('refuses other nodes for a MinIO that holds data, says why and what to do, and changes nothing', async () => {
+  itLong('refuses other nodes once MinIO has data, names the reason and the fix, and changes nothing', async () => {
     const before = await real.starts(servers, UNIT);
     const other = { KEYBUZZ_INVENTORY: real.otherInventory };
     await Promise.all([real.bot.end('SIGTERM'), real.worker.end('SIGTERM')]);

@@ -8,10 +8,10 @@ export const HOSTS = [...Object.keys(SERVERS), ...Object.keys(PROXIES), PROBE_HO
 /** Everything that a deploy must not restart. */
 export const UNITS = 'patroni.service haproxy.service pgbouncer.service';
 
-/** Whatever is opened over real hosts. */
+/** Anything that has real hosts. */
 export type WithFleet = Pick<Movable, 'fleet'>;
 
-/** Canaries: values that must be found nowhere but in the service files that the module lists. */
+/** Canaries: values that may only be in the service files that the module lists. */
 export const CANARIES = {
   POSTGRES_PASSWORD: 'canaryPostgresPassword0123456789abcdef',
   REPLICATION_PASSWORD: 'canaryReplicationPassword0123456789abcdef',
@@ -29,18 +29,18 @@ export const CREDENTIALS = {
     .join(''),
 };
 
-/** The module's hosts, empty, with both processes running and an operator who may move and remove. */
+/** The module's empty hosts, with bot, worker, and an operator who may fail over and remove. */
 export async function openPostgresql(environment: Record<string, string> = {}): Promise<Movable> {
   return openMovable(HOSTS, { credentials: CREDENTIALS, environment });
 }
 
-/** Asks over the network as applications do, from the first proxy, which has a client; throws what psql says. */
+/** Runs SQL over the network as applications do, from the first proxy, which has psql. Throws psql's error. */
 export async function ask(real: WithFleet, address: string, port: number, statement: string): Promise<string> {
   const user = `PGPASSWORD=${CANARIES.APP_PASSWORD} psql -U keybuzz -d keybuzz`;
   return psql(real, 'haproxy-01', `${user} -h ${address} -p ${port}`, statement);
 }
 
-/** Asks a server's own PostgreSQL as its superuser. */
+/** Runs SQL as superuser on a host's own PostgreSQL. */
 export async function askServer(real: WithFleet, host: keyof typeof SERVERS, statement: string): Promise<string> {
   return psql(real, host, `PGPASSWORD=${CANARIES.POSTGRES_PASSWORD} psql -U postgres -h ${SERVERS[host]}`, statement);
 }
@@ -52,7 +52,7 @@ async function psql(real: WithFleet, host: string, client: string, statement: st
   return stdout.trim();
 }
 
-/** What PostgreSQL itself says: the servers that are not in recovery. */
+/** The nodes that are not in recovery, according to PostgreSQL itself. */
 export async function listPrimaries(real: WithFleet): Promise<string[]> {
   const hosts = Object.keys(SERVERS) as (keyof typeof SERVERS)[];
   const answers = hosts.map(async (host) => {
@@ -62,14 +62,14 @@ export async function listPrimaries(real: WithFleet): Promise<string[]> {
   return (await Promise.all(answers)).flat();
 }
 
-/** The only server that leads. */
+/** The one primary. */
 export async function findPrimary(real: WithFleet): Promise<keyof typeof SERVERS> {
   const [leader, ...others] = (await listPrimaries(real)) as (keyof typeof SERVERS)[];
   if (leader === undefined || others.length > 0) throw new Error(`Leaders: ${[leader, ...others].join(', ')}.`);
   return leader;
 }
 
-/** Names of the replicas that stream from the leader, sorted. */
+/** Names of the replicas that stream from the primary, sorted. */
 export async function streamingFrom(real: WithFleet, leader: keyof typeof SERVERS): Promise<string> {
   const names =
     "select string_agg(application_name, ',' order by application_name) from pg_stat_replication where state = 'streaming'";

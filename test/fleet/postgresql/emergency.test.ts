@@ -14,7 +14,7 @@ type Server = keyof typeof SERVERS;
 const servers = Object.keys(SERVERS) as Server[];
 const ENTRY = PROXIES['haproxy-01'];
 
-describe('a primary whose host is lost, on real hosts whose power is the fake for Hetzner', () => {
+describe('a primary whose host is lost, on real hosts that the Hetzner fake powers on and off', () => {
   let real: Movable;
   let hetzner: HetznerSandbox;
   let lost: Server;
@@ -52,7 +52,7 @@ describe('a primary whose host is lost, on real hosts whose power is the fake fo
   const patroni = (host: Server, words: string) =>
     real.fleet.exec(host, `patronictl -c /etc/patroni/config.yml ${words} </dev/null`);
 
-  it('is not turned off while it answers', async () => {
+  it('is not powered off while it responds', async () => {
     const root = await real.run('operator', `failover postgresql --emergency ${lost}`);
     const stopped = await real.when(root, hasStopped);
     expect(describeOutcome(stopped)).toMatch(
@@ -63,7 +63,7 @@ describe('a primary whose host is lost, on real hosts whose power is the fake fo
     expect(asked()).toEqual([]);
   });
 
-  it('is turned off before another member is promoted, when Patroni may not act and the host is cut off', async () => {
+  it('is powered off before another node is promoted, when Patroni is paused and the host is unreachable', async () => {
     await ask(real, ENTRY, 6432, "create table kept as select 'before' as value");
     await patroni(lost, 'pause --wait');
     await real.fleet.linkDown(lost);
@@ -85,14 +85,14 @@ describe('a primary whose host is lost, on real hosts whose power is the fake fo
     );
   });
 
-  it('is replaced: the entries take writes, and what was acknowledged before is there', async () => {
+  it('is replaced: the endpoints accept writes, and no acknowledged write is lost', async () => {
     for (const port of [5432, 6432]) await ask(real, ENTRY, port, `insert into kept values ('${port}')`);
     expect(await ask(real, ENTRY, 6432, "select string_agg(value, ',' order by value) from kept")).toBe(
       '5432,6432,before',
     );
   });
 
-  it('comes back by a hard reboot, and follows the new primary', async () => {
+  it('comes back after a hard reboot, and follows the new primary', async () => {
     const [other = 'db-slave-01'] = servers.filter((host) => host !== lost);
     await patroni(other, 'resume --wait');
     expect(describeOutcome(await command(real, `reboot ${lost} --hard`))).toMatch(/^ok/);

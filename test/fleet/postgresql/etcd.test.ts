@@ -21,7 +21,7 @@ const STORE = `sed -nE 's/^(raft|etcd3):$/\\1/p' /etc/patroni/config.yml`;
 const PAUSE = 'patronictl -c /etc/patroni/config.yml pause --wait';
 const RESUME = 'patronictl -c /etc/patroni/config.yml resume --wait';
 
-describe('postgresql leaves RAFT for etcd3, and lives there, on real hosts', () => {
+describe('postgresql migrates from RAFT to etcd3 and runs on it, on real hosts', () => {
   let real: InProcess;
 
   beforeAll(async () => {
@@ -36,7 +36,7 @@ describe('postgresql leaves RAFT for etcd3, and lives there, on real hosts', () 
   const on = async (host: string, shell: string) => (await real.fleet.exec(host, shell)).stdout;
   const onServers = (shell: string) => Promise.all(SERVER_NAMES.map((host) => on(host, shell)));
 
-  /** What must hold of a migration, whole or not: nothing lost, nobody restarted, the same primary, Patroni not paused. */
+  /** After any migration, even an unfinished one: no write lost, no restart, the same primary, Patroni not paused. */
   async function expectUnharmed(run: RunState, before: { leader: string; starts: string[] }): Promise<void> {
     expect(collectChecks(run)).toMatchObject({ 'lost-writes': 'pass', 'two-primaries': 'pass' });
     const facts = collectFacts(run);
@@ -51,7 +51,7 @@ describe('postgresql leaves RAFT for etcd3, and lives there, on real hosts', () 
     );
   }
 
-  it('refuses while somebody has paused Patroni, before anybody is asked', async () => {
+  it('refuses in the plan while somebody has paused Patroni', async () => {
     const leader = await findPrimary(real);
     await on(leader, PAUSE);
     const refused = await real.run('migrate', ON_RAFT);
@@ -69,7 +69,7 @@ describe('postgresql leaves RAFT for etcd3, and lives there, on real hosts', () 
     await real.abandon(refused.runId);
   });
 
-  it('lets Patroni act again when it fails in the middle, and loses nothing', async () => {
+  it('resumes Patroni when it fails halfway, and loses nothing', async () => {
     const before = { leader: await findPrimary(real), starts: await readStarts(real) };
     const stranded = SERVER_NAMES.findLast((host) => host !== before.leader) ?? 'none';
     await on(
@@ -87,7 +87,7 @@ describe('postgresql leaves RAFT for etcd3, and lives there, on real hosts', () 
     expect(quorum).toMatchObject({ answer: 'fail', text: expect.stringContaining('is only done on') as unknown });
   });
 
-  it('completes when it is typed again, with the same primary, timeline and processes', async () => {
+  it('completes on a second run, with the same primary, timeline and processes', async () => {
     const before = { leader: await findPrimary(real), starts: await readStarts(real) };
     const done = await real.run('migrate', ON_RAFT);
     expect(describeEnding(done)).toBe('ok: ');
@@ -97,7 +97,7 @@ describe('postgresql leaves RAFT for etcd3, and lives there, on real hosts', () 
     expect(await notPassing(real)).toEqual([]);
   });
 
-  it('has nothing to do a third time, nor has a deploy that knows of etcd3', async () => {
+  it('has nothing to do on a third run, and neither has a deploy with etcd3', async () => {
     const again = await real.run('migrate', ON_RAFT);
     expect(describeEnding(again)).toBe('ok: ');
     expect([...new Set(again.preview?.changes.map(({ step }) => step))]).toEqual(['probe-start']);
@@ -150,7 +150,7 @@ describe('postgresql leaves RAFT for etcd3, and lives there, on real hosts', () 
     expect(describeEnding(await real.run('remove', ON_ETCD))).toBe('ok: Nothing to change.');
   });
 
-  it('is deployed anew with an etcd beside each server, and every check passes, that of a deprecated store too', async () => {
+  it('is deployed from scratch with etcd on each node, and passes every check, including the one for the store', async () => {
     expect(describeEnding(await real.run('deploy', ON_ETCD))).toBe('ok: ');
     expect(await notPassing(real)).toEqual([]);
     expect(await onServers('ss -Hltn sport = :7000')).toEqual(['', '', '']);
@@ -158,7 +158,7 @@ describe('postgresql leaves RAFT for etcd3, and lives there, on real hosts', () 
     expect(await ask(real, PROXIES['haproxy-01'], 6432, 'select host(inet_server_addr())')).toBe(SERVERS[leader]);
   });
 
-  it('lets nobody without a password read or write what Patroni keeps there', async () => {
+  it("requires a password to read or write Patroni's keys", async () => {
     const host = 'db-master-01';
     const read = `printf '{"key": "AA==", "range_end": "AA=="}'`;
     const post = `perl -MIO::Socket::INET -e 'local $/; my $b = <STDIN>; my $s = IO::Socket::INET->new("${SERVERS[host]}:2379");
@@ -166,7 +166,7 @@ describe('postgresql leaves RAFT for etcd3, and lives there, on real hosts', () 
     expect(await on(host, `${read} | ${post}`)).toMatch(/^HTTP\/1\.\d 4\d\d/);
   });
 
-  it('changes nothing and restarts nothing when it is deployed again', async () => {
+  it('changes and restarts nothing on a second deploy', async () => {
     const before = await onServers(UNITS);
     expect(describeEnding(await real.run('deploy', ON_ETCD))).toBe('ok: Nothing to change.');
     expect(await onServers(UNITS)).toEqual(before);

@@ -29,8 +29,8 @@ const FULLER_DISK = `mkdir /run/own /run/small && mount --bind ${DATA} /run/own 
 const OWN_DISK = `umount ${DATA} /run/small /run/own && rmdir /run/small /run/own`;
 
 /**
- * Each fault of a PostgreSQL cluster as root makes it by hand on a host: `primary`, or `replica`, one that no commit waits
- * for. What needs nothing but Patroni, whatever its store.
+ * Faults of PostgreSQL that don't depend on Patroni's store. Each is injected as root on the `primary`, or on a
+ * `replica` that no commit waits for.
  */
 export const FAULTS: readonly InjectedFault[] = [
   {
@@ -149,7 +149,7 @@ export const FIXTURES: readonly Fixture[] = [
   },
 ];
 
-/** With etcd3 as the store: what is different then. The other faults turn what they turn with RAFT. */
+/** The faults that have other effects with etcd3 than with RAFT. */
 export const ETCD_FAULTS: readonly InjectedFault[] = [
   {
     title: 'an etcd stopped',

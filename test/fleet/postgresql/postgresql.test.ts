@@ -32,7 +32,7 @@ const servers = Object.keys(SERVERS) as (keyof typeof SERVERS)[];
 const proxies = Object.entries(PROXIES);
 const deployed = [...servers, ...Object.keys(PROXIES)];
 
-/** What a test or a write probe leaves behind would be among these. */
+/** Includes whatever a test or a write probe leaves behind. */
 const OWN_TABLES = 'select count(*) from pg_tables where tableowner = current_user';
 
 /** RAFT is deprecated, and nothing is backed up yet: the two checks that only ever warn here. */
@@ -59,7 +59,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
 
   const on = async (host: string, shell: string) => (await real.fleet.exec(host, shell)).stdout;
 
-  /** Types a command that stops before anybody is asked to approve it. */
+  /** Runs a command that stops before it requests approval. */
   async function stopped(text: string): Promise<RunState> {
     return real.when(await real.run('operator', text), hasStopped);
   }
@@ -99,7 +99,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
     expect(await ask(real, PROXIES['haproxy-01'], 6432, "select '[3,4]'::vector <-> '[0,0]'::vector")).toBe('5');
   });
 
-  it('changes nothing and restarts nothing when it is deployed again, and asks nobody', async () => {
+  it('changes and restarts nothing on a second deploy, and needs no approval', async () => {
     const before = await real.starts(deployed, UNITS);
     const again = await command(real, 'deploy postgresql');
     expect(describeOutcome(again)).toBe('ok: Nothing to change.');
@@ -123,7 +123,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
     ]);
   });
 
-  it('left its credentials nowhere but in the files that the module lists, closed to others', async () => {
+  it('has its credentials only in the files that the module lists, unreadable for others', async () => {
     const listed = postgresql.credentials.flatMap((credential) => credential.files);
     for (const host of deployed) {
       const found = (await filesWithCanary(real.fleet, host)).map((line) => line.split(' '));
@@ -133,7 +133,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
     }
   });
 
-  it('answers status and test', async () => {
+  it('passes status and validate', async () => {
     expect(describeOutcome(await command(real, 'status postgresql'))).toBe(HEALTHY);
     expect(describeOutcome(await command(real, 'validate postgresql'))).toBe(HEALTHY);
     expect(await ask(real, PROXIES['haproxy-01'], 5432, OWN_TABLES)).toBe('0');
@@ -158,8 +158,8 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
     expect(await real.starts(servers, UNITS)).toEqual(before);
   });
 
-  describe('while Patroni looks every second', () => {
-    /** How often Patroni looks, s: every wait for it to notice something is as long. */
+  describe('with a loop_wait of one second', () => {
+    /** Patroni's loop_wait, s: how long it takes to notice anything. */
     const look = async (seconds: number) =>
       on(
         servers[0] ?? '',
@@ -193,7 +193,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
     expect(describeOutcome(await command(real, 'deploy postgresql'))).toBe(HEALTHY);
   });
 
-  /** What must hold after every move: nothing lost, one new primary, the old one a replica, nothing left over. */
+  /** After every failover or drill: no write lost, one new primary, the old one a replica, nothing left over. */
   async function expectMoved(moved: Moved, before: keyof typeof SERVERS): Promise<void> {
     expect(moved.outcome).toMatch(/^ok/);
     expect(moved.checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass', 'two-primaries': 'pass' });
@@ -243,7 +243,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
     process.stdout.write(`drill: ${moved.facts['outage-seconds']} s without a write, ${moved.facts.lost} lost\n`);
   });
 
-  itLong('refuses a switchover while a transaction has run for long, before anybody is asked', async () => {
+  itLong('refuses a failover in the plan while a transaction has been open for long', async () => {
     await whole();
     const leader = await findPrimary(real);
     const hold = "psql -c 'begin' -c 'select pg_sleep(120)'";

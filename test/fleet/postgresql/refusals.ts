@@ -5,7 +5,7 @@ import { command, type Movable } from '../operator.ts';
 import { resolveHost, findPrimary, listPrimaries } from './cluster.ts';
 import { FAULTS } from './faults.ts';
 
-/** What keeps a leader from being moved: the check that refuses, and the fault of postgresql-faults.ts that is made. */
+/** Reasons to refuse a failover: the check that fails, and the fault of faults.ts that causes it. */
 const REFUSED = [
   ['replicas', 'a replica stopped'],
   ['replication-lag', 'a replica that applies nothing, 2 MiB behind'],
@@ -13,7 +13,7 @@ const REFUSED = [
   ['dcs-quorum', "a replica's Patroni hangs, its PostgreSQL does not"],
 ] as const;
 
-/** One test for each reason for which a move is refused. `whole`: waits until every check that can pass does. */
+/** One test for each reason to refuse a failover. `whole` waits until every check that can pass does. */
 export function describeRefusals(open: () => Movable, whole: () => Promise<void>): void {
   itLong.each(REFUSED)('refuses by %s: %s, and moves nothing', async (check, title) => {
     const real = open();

@@ -30,15 +30,15 @@ export const SERVER_NAMES = Object.keys(SERVERS) as (keyof typeof SERVERS)[];
 export const openStores = (): Promise<InProcess> =>
   openInProcess({ hosts: HOSTS, modules: [ON_RAFT], credentials: CREDENTIALS });
 
-/** How a run ended; `paused` and why otherwise. */
+/** How a run ended, or `paused` and the reason. */
 export const describeEnding = ({ ending, pause }: RunState): string =>
   ending === undefined ? `paused: ${pause?.reason ?? ''}` : `${ending.ending}: ${ending.reason}`;
 
-/** Every fact that the run's scripts told. */
+/** All facts that the run's scripts reported. */
 export const collectFacts = (state: RunState): Record<string, string> =>
   Object.fromEntries(state.steps.flatMap(({ hosts }) => hosts).flatMap(({ facts }) => Object.entries(facts)));
 
-/** What the run's scripts themselves judged, by check. */
+/** The results of the scripts' own checks, by ID. */
 export const collectChecks = (state: RunState): Record<string, string> =>
   Object.fromEntries(
     state.steps

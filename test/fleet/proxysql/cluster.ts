@@ -8,7 +8,7 @@ export const proxies = Object.keys(PROXIES) as Proxy[];
 
 export const HOSTS = [...servers, ...proxies, PROBE_HOST];
 
-/** Canaries: values that must be found nowhere but in the service files that the module lists. */
+/** Canaries: values that may only be in the service files that the module lists. */
 export const CANARIES = {
   ADMIN_PASSWORD: 'canaryAdminPassword0123456789abcdef',
   MONITOR_PASSWORD: 'canaryMonitorPassword0123456789abcdef',
@@ -23,7 +23,7 @@ export async function openProxysql(): Promise<Movable> {
   return openMovable(HOSTS, { credentials: { 'mariadb.env': file(MARIADB), 'proxysql.env': file(CANARIES) } });
 }
 
-/** Runs a statement by MariaDB's client on a host; throws what the client says. */
+/** Runs a statement with MariaDB's client on a host. Throws the client's error. */
 export async function client(real: Movable, host: string, login: string, statement: string): Promise<string> {
   const call = `mariadb --connect-timeout=3 --ssl-verify-server-cert=0 -N -B ${login} -e "${statement}"`;
   const { stdout, stderr, exitCode } = await real.fleet.exec(host, call);
@@ -31,9 +31,9 @@ export async function client(real: Movable, host: string, login: string, stateme
   return stdout.trim();
 }
 
-/** Asks through a proxy, as applications do. */
+/** Runs a statement through a proxy, as applications do. */
 export const ask = (real: Movable, proxy: Proxy, statement: string): Promise<string> =>
   client(real, proxy, `-h ${PROXIES[proxy]} -u erpnext -p${MARIADB.APP_PASSWORD} erpnext`, statement);
 
-/** The admin of a proxy, for a shell on its host. */
+/** A shell command that connects to the admin interface of the host's ProxySQL. */
 export const ADMIN = `env MYSQL_PWD=${CANARIES.ADMIN_PASSWORD} mariadb --connect-timeout=3 --ssl-verify-server-cert=0 -N -B -h 127.0.0.1 -P 6032 -u admin`;

@@ -7,7 +7,7 @@ import { CANARIES as MARIADB, SERVERS, readStatus } from '../mariadb/cluster.ts'
 import { command, moveModule, type Movable } from '../operator.ts';
 import { ADMIN, ask, CANARIES, openProxysql, proxies } from './cluster.ts';
 
-/** As who their monitor asks the members. */
+/** The user with which their ProxySQL monitors the nodes. */
 const THEIRS = { user: 'watcher', password: 'theirsAlone' };
 
 const CONFIG = `datadir="/var/lib/proxysql"
@@ -25,7 +25,7 @@ mysql_variables=
 }
 `;
 
-/** Hostgroups, rules and a monitor of somebody who never heard of ours; only the names of admin and of erpnext are shared. */
+/** Somebody else's hostgroups, rules and monitor; only the users admin and erpnext have our names. */
 const CONFIGURATION = [
   'insert into mysql_galera_hostgroups (writer_hostgroup, backup_writer_hostgroup, reader_hostgroup, offline_hostgroup, active, max_writers, writer_is_also_reader, max_transactions_behind) values (100, 101, 102, 103, 1, 1, 0, 30)',
   ...Object.values(SERVERS).map(
@@ -51,7 +51,7 @@ const PROXY_BY_HAND = [
   `${ADMIN} <<'END'\n${CONFIGURATION.join(';\n')};\nEND`,
 ].join('\n');
 
-/** No load balancer stands before the proxies here. */
+/** These proxies have no load balancer. */
 const HEALTHY = 'ok: 10 pass, 1 warn';
 
 describe('proxysql that somebody else installed, played by fake-proxysql, its credentials imported', () => {
@@ -70,17 +70,17 @@ describe('proxysql that somebody else installed, played by fake-proxysql, its cr
     await real.close();
   });
 
-  /** Also the errors of the minute in which the members were not there yet are over. */
+  /** Also waits out the monitor's errors from the minute before the nodes were up. */
   const whole = () =>
     until('whole proxies', 600_000, async () => {
       const results = await real.ask(proxysql);
       return results.every(({ check, answer }) => answer === 'pass' || check === 'load-balancer') || undefined;
     });
 
-  /** The member that answers behind each proxy, as applications see it. */
+  /** The node behind each proxy, as applications see it. */
   const writers = () => Promise.all(proxies.map((proxy) => ask(real, proxy, 'select @@wsrep_node_address')));
 
-  it('gets status and test', async () => {
+  it('passes status and validate', async () => {
     expect(describeOutcome(await command(real, 'status proxysql'))).toBe(HEALTHY);
     expect(describeOutcome(await command(real, 'validate proxysql'))).toBe(HEALTHY);
   });
@@ -98,7 +98,7 @@ describe('proxysql that somebody else installed, played by fake-proxysql, its cr
     process.stdout.write(`${verb} from ${before}: ${moved.facts['outage-seconds']} s without a write\n`);
   });
 
-  it('is not taken over by a deploy, which says why and changes nothing', async () => {
+  it('refuses a deploy with the reason, and changes nothing', async () => {
     const rules = async () => onHost(real, 'proxysql-01', `${ADMIN} -e 'select * from mysql_query_rules'`);
     const before = await rules();
     const refused = await real.when(await real.run('operator', 'deploy proxysql'), hasStopped);

@@ -2,7 +2,7 @@ import type { InjectedFault } from '../injected.ts';
 import { SERVERS } from '../mariadb/cluster.ts';
 import { ADMIN, CANARIES, PROXIES } from './cluster.ts';
 
-/** Statements for a proxy's admin, one after the other. */
+/** Runs statements on a proxy's admin interface, in order. */
 const admin = (...statements: string[]): string => statements.map((one) => `${ADMIN} -e "${one}"`).join(' && ');
 
 const root = (statement: string): string => `mariadb -e "${statement}"`;
@@ -18,7 +18,7 @@ const credentials = (value: string): string =>
   );
 const OURS = `admin:${CANARIES.ADMIN_PASSWORD}`;
 
-/** Somebody who takes connections there and hangs up. */
+/** A listener that accepts connections and closes them. */
 const listener = (address: string, port: number): string => {
   const program = `$s = IO::Socket::INET->new(LocalAddr => "${address}", LocalPort => ${port}, Listen => 9) or die; close $c while $c = $s->accept`;
   const start = `systemd-run -q --expand-environment=no --unit=listener perl -MIO::Socket::INET -e '${program}'`;
@@ -32,7 +32,7 @@ const FORGET = admin('delete from monitor.mysql_server_galera_log where error is
 
 const on = 'proxysql-02';
 
-/** Each fault as root makes it by hand on a proxy, or on a node behind it. */
+/** Faults of ProxySQL, each injected as root on a proxy or on a node behind it. */
 export const FAULTS: readonly InjectedFault[] = [
   {
     title: 'a proxy stopped',

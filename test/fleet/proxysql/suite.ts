@@ -13,12 +13,12 @@ import { FAULTS } from './faults.ts';
 
 const UNITS = 'proxysql.service';
 
-/** No load balancer stands before the proxies here: that check only ever warns. */
+/** These proxies have no load balancer, so its check always warns. */
 const HEALTHY = 'ok: 10 pass, 1 warn';
 
-/** Its hosts are empty yet, and stand before a cluster of MariaDB that is deployed and healthy. */
+/** The proxies' hosts are still empty; MariaDB is deployed and healthy. */
 export function describeProxysql(open: () => Movable): void {
-  describe('proxysql, with fake-proxysql before a real Galera cluster', () => {
+  describe('proxysql, with fake-proxysql in front of a real Galera cluster', () => {
     let real: Movable;
 
     beforeAll(() => {
@@ -32,7 +32,7 @@ export function describeProxysql(open: () => Movable): void {
     const admin = (proxy: Proxy, statement: string) =>
       client(real, proxy, `-h 127.0.0.1 -P 6032 -u admin -p${CANARIES.ADMIN_PASSWORD}`, statement);
 
-    /** The checks that neither pass nor are let be: errors of the last minute, and who is not there at all. */
+    /** The checks that don't pass, apart from those for recent errors and for the missing load balancer. */
     const notPassing = async () => {
       const results = await real.ask(proxysql);
       return results
@@ -42,7 +42,7 @@ export function describeProxysql(open: () => Movable): void {
 
     const whole = () => until('whole proxies', 600_000, async () => (await notPassing()).length === 0 || undefined);
 
-    it('leads both proxies to one writer, as applications see it, and keeps admin to itself', async () => {
+    it('routes both proxies to one writer, and keeps the admin interface local', async () => {
       expect(describeOutcome(await command(real, 'deploy proxysql'))).toBe(HEALTHY);
       const writers = await Promise.all(proxies.map((proxy) => ask(proxy, 'select @@wsrep_node_address')));
       expect(new Set(writers).size).toBe(1);
@@ -81,7 +81,7 @@ export function describeProxysql(open: () => Movable): void {
       });
     });
 
-    it('answers test, and leaves no rows behind', async () => {
+    it('passes validate, and leaves no rows behind', async () => {
       expect(describeOutcome(await command(real, 'validate proxysql'))).toBe(HEALTHY);
       expect(await ask('proxysql-01', OWN_TABLES)).toBe('0');
     });
@@ -95,7 +95,7 @@ export function describeProxysql(open: () => Movable): void {
       open: () => ({ fleet: real.fleet, ask: () => real.ask(proxysql) }),
     });
 
-    itLong('puts right what drifted with LOAD and SAVE alone', async () => {
+    itLong('repairs drift with LOAD and SAVE alone', async () => {
       const before = await real.starts(proxies, UNITS);
       await admin('proxysql-01', 'update mysql_query_rules set destination_hostgroup = 30');
       await admin('proxysql-01', 'load mysql query rules to runtime');
@@ -126,7 +126,7 @@ export function describeProxysql(open: () => Movable): void {
       expect(await ask('proxysql-01', OWN_TABLES)).toBe('0');
     }
 
-    it('leads to another writer in order, without losing a write', async () => {
+    it('fails over to another writer without losing a write', async () => {
       await whole();
       const moved = await moveModule(real, 'failover', 'proxysql');
       await expectMoved(moved);
@@ -134,7 +134,7 @@ export function describeProxysql(open: () => Movable): void {
       process.stdout.write(`failover: ${moved.facts['outage-seconds']} s without a write, ${moved.facts.lost} lost\n`);
     });
 
-    itLong('goes on without the killed writer, and then without a killed proxy, without losing a write', async () => {
+    itLong('survives a killed writer and then a killed proxy without losing a write', async () => {
       await whole();
       const moved = await moveModule(real, 'drill', 'proxysql');
       await expectMoved(moved);
@@ -142,7 +142,7 @@ export function describeProxysql(open: () => Movable): void {
       process.stdout.write(`drill: ${moved.facts['outage-seconds']} s without a write, ${moved.facts.lost} lost\n`);
     });
 
-    itLong('refuses while a member is down, and moves nothing', async () => {
+    itLong('refuses while a node is down, and changes nothing', async () => {
       await whole();
       await on('maria-03', 'systemctl stop mariadb');
       await until('backends fails', 600_000, async () => (await notPassing()).includes('backends') || undefined);
@@ -153,7 +153,7 @@ export function describeProxysql(open: () => Movable): void {
       await whole();
     });
 
-    itLong('refuses while the other proxy is down, before anybody is asked', async () => {
+    itLong('refuses in the plan while the other proxy is down', async () => {
       await on('proxysql-02', 'systemctl stop proxysql');
       const refused = await real.when(await real.run('operator', 'drill proxysql'), hasStopped);
       expect(describeOutcome(refused)).toMatch(/The proxy 10\.0\.0\.174 can't reach MariaDB/);
@@ -162,7 +162,7 @@ export function describeProxysql(open: () => Movable): void {
       await whole();
     });
 
-    itLong('removes the proxies after two approvals, with every password on them', async () => {
+    itLong('removes the proxies and all their passwords after two approvals', async () => {
       expect(describeOutcome(await command(real, 'remove proxysql'))).toMatch(/^ok/);
       for (const host of proxies) {
         expect(await on(host, 'systemctl is-enabled proxysql; ss -Hltn')).not.toMatch(/^enabled|:3306|:6032/m);

@@ -73,7 +73,7 @@ describe('rabbitmq in the later native layout, with its own user and virtual hos
       return describeOutcome(await command(real, 'status rabbitmq')) === `ok: ${answers}` || undefined;
     });
 
-  it('gets status, which warns of a feature that was left off, and test', async () => {
+  it('passes validate, and status warns of a disabled feature flag', async () => {
     // That of the management plugin, which was enabled after the first start.
     await waitForStatus('11 pass, 1 warn');
     await on(real, 'queue-01', 'rabbitmqctl -q enable_feature_flag all');
@@ -81,7 +81,7 @@ describe('rabbitmq in the later native layout, with its own user and virtual hos
     expect(describeOutcome(await command(real, 'validate rabbitmq'))).toBe('ok: 12 pass');
   });
 
-  it('is not taken over by a deploy, which says why and changes nothing', async () => {
+  it('refuses a deploy with the reason, and changes nothing', async () => {
     const refused = await real.when(await real.run('operator', 'deploy rabbitmq'), hasStopped);
     expect(describeOutcome(refused)).toMatch(/queue-01: .*rabbitmq\.conf is not from KeyBuzz/);
   });
@@ -94,7 +94,7 @@ describe('rabbitmq in the later native layout, with its own user and virtual hos
     expect(describeOutcome(await command(real, 'status rabbitmq'))).toBe('ok: 12 pass');
   });
 
-  it('gets a failover, and nothing is lost', async () => {
+  it('fails over without losing a message', async () => {
     const moved = await moveModule(real, 'failover', 'rabbitmq');
     expect(moved.outcome).toMatch(/^ok/);
     expect(moved.checks).toMatchObject({ switch: 'pass', 'lost-writes': 'pass' });

@@ -10,7 +10,7 @@ export const servers = Object.keys(SERVERS);
 /** Everything that a deploy must not restart. */
 export const UNITS = 'rabbitmq-server.service haproxy.service';
 
-/** Canaries: values that must be found nowhere but in the service files that the module lists. */
+/** Canaries: values that may only be in the service files that the module lists. */
 export const CANARIES = {
   ERLANG_COOKIE: 'canaryErlangPassword0123456789abcdef',
   MONITOR_PASSWORD: 'canaryMonitorPassword0123456789abcdef',
@@ -20,7 +20,7 @@ export const CANARIES = {
 /** RabbitMQ binds its busiest scheduler to the first core, which all test hosts would then compete for. */
 export const SHARED_CORES = 'RABBITMQ_SCHEDULER_BIND_TYPE=u';
 
-/** The module's hosts, empty, with both processes running and an operator who may move and remove. */
+/** The module's empty hosts, with bot, worker, and an operator who may fail over and remove. */
 export async function openRabbitmq(credentials: Record<string, string> = CANARIES): Promise<Movable> {
   const lines = Object.entries(credentials).map(([name, value]) => `${name}=${value}\n`);
   const real = await openMovable(HOSTS, { credentials: { 'rabbitmq.env': lines.join('') } });
@@ -28,7 +28,7 @@ export async function openRabbitmq(credentials: Record<string, string> = CANARIE
   return real;
 }
 
-/** Runs a command as root on a host; throws what it said when it fails. */
+/** Runs a command as root on a host. Throws its output when it fails. */
 export async function on(real: Movable, host: string, shell: string): Promise<string> {
   const { exitCode, stdout, stderr } = await real.fleet.exec(host, shell);
   if (exitCode !== 0) throw new Error(`${host}: ${shell}: exit ${exitCode}: ${stdout}${stderr}`);
@@ -40,7 +40,7 @@ interface QueueRow {
   leader?: string;
 }
 
-/** The queues of the virtual host, by what a node itself says, as `name` to the host that leads it. */
+/** The host of each queue's leader by the queue's name, according to one node. */
 export async function readLeaders(real: Movable, from: string): Promise<Map<string, string>> {
   const list = 'rabbitmqctl -q list_queues -p keybuzz name leader --formatter json';
   const rows = JSON.parse(await on(real, from, list)) as QueueRow[];
@@ -51,7 +51,7 @@ interface ClusterStatus {
   running_nodes: string[];
 }
 
-/** Hosts whose nodes run, by what a node itself says, sorted. */
+/** Hosts whose nodes run according to one node, sorted. */
 export async function listRunning(real: Movable, from: string): Promise<string[]> {
   const status = JSON.parse(await on(real, from, 'rabbitmqctl -q cluster_status --formatter json')) as ClusterStatus;
   return status.running_nodes.map((node) => node.replace('rabbit@', '')).sort();

@@ -5,7 +5,7 @@ import { CANARIES } from './cluster.ts';
 const ctl = (command: string): string => `rabbitmqctl -q ${command}`;
 const evaluate = (erlang: string): string => ctl(`eval '${erlang}.' >/dev/null`);
 
-/** Erlang for a quorum queue that the node of the host leads, with so many copies. */
+/** Erlang that declares a quorum queue with this many copies, led by the host's node. */
 const declared = (name: string, copies: number): string =>
   `rabbit_amqqueue:declare(rabbit_misc:r(<<"keybuzz">>, queue, <<"${name}">>), true, false, [{<<"x-queue-type">>, longstr, <<"quorum">>}, {<<"x-quorum-initial-group-size">>, long, ${copies}}, {<<"x-queue-leader-locator">>, longstr, <<"client-local">>}], none, <<"keybuzz">>)`;
 
@@ -14,18 +14,18 @@ const deleted = (name: string): string =>
 
 const LED = ['fault-1', 'fault-2', 'fault-3'];
 
-/** The listener of AMQP alone, as Erlang's programs call it. */
+/** The AMQP listener, by its name in Erlang. */
 const listener = (deed: 'suspend' | 'resume'): string =>
   evaluate(`[ok] = [ranch:${deed}_listener(Ref) || {acceptor, _, 5672} = Ref <- maps:keys(ranch:info())]`);
 
-/** It is started again some times; gone is what stays so. */
+/** Its supervisor restarts it a few times, so this kills it until it stays down. */
 const KILLED = `(fun Kill(0) -> gone; Kill(Left) -> timer:sleep(100), case rabbit_vhost_sup_sup:get_vhost_sup(<<"spare">>) of {ok, Sup} -> exit(Sup, kill), Kill(5); _ -> Kill(Left - 1) end end)(5)`;
 
-/** Every node looks each half minute for virtual hosts that do not run, anywhere, and starts them. */
+/** Every 30 s, each node starts the virtual hosts that are down anywhere in the cluster. */
 const reconciles = (does: boolean): string =>
   `rpc:multicall(rabbit_nodes:list_running(), application, set_env, [rabbit, vhost_process_reconciliation_enabled, ${does}])`;
 
-/** All that a node itself must say, and what others see of it. */
+/** The checks that need a reply from the node, or see it through the others. */
 const NOBODY_SAYS: InjectedFault['turns'] = {
   'nodes-agree': 'fail',
   partitions: 'fail',
@@ -40,14 +40,14 @@ const NOBODY_SAYS: InjectedFault['turns'] = {
   entry: 'fail',
 };
 
-/** A small file system in the place of the data, full to so many of its 100 blocks. */
+/** A small file system of 100 blocks in place of the data, of which this many are used. */
 const filled = (blocks: number): string =>
   `mount -t tmpfs -o size=400k tmpfs /opt/keybuzz/rabbitmq/data && dd if=/dev/zero of=/opt/keybuzz/rabbitmq/data/x bs=4k count=${blocks} status=none`;
 
-/** A queue whose only copy the node of the host has. */
+/** A queue with a single copy, on the host's node. */
 export const FEW = { make: evaluate(declared('fault-1', 1)), undo: evaluate(deleted('fault-1')) };
 
-/** Each fault of a RabbitMQ as root makes it by hand on a host; `follower` leads no queue. */
+/** Faults of RabbitMQ, each injected as root on a host; `follower` leads no queue. */
 export const FAULTS: readonly InjectedFault[] = [
   {
     title: 'a node stopped',

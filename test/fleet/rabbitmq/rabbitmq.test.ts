@@ -68,7 +68,7 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
     expect(await listRunning(real, 'queue-03')).toEqual(servers);
   });
 
-  it('changes nothing and restarts nothing when it is deployed again, and asks nobody', async () => {
+  it('changes and restarts nothing on a second deploy, and needs no approval', async () => {
     const before = await real.starts(deployed, UNITS);
     const again = await command(real, 'deploy rabbitmq');
     expect(describeOutcome(again)).toBe('ok: Nothing to change.');
@@ -89,7 +89,7 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
     ]);
   });
 
-  it('left its credentials nowhere but in the files that the module lists, closed to others', async () => {
+  it('has its credentials only in the files that the module lists, unreadable for others', async () => {
     const listed = rabbitmq.credentials.flatMap((credential) => credential.files);
     for (const host of deployed) {
       const found = (await filesWithCanary(real.fleet, host)).map((line) => line.split(' '));
@@ -100,7 +100,7 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
     expect(modes).toBe('640 root:haproxy\n');
   });
 
-  it('answers status and test, which leaves no queue behind', async () => {
+  it('passes status and validate, and leaves no queue behind', async () => {
     expect(describeOutcome(await status())).toBe(HEALTHY);
     expect(describeOutcome(await command(real, 'validate rabbitmq'))).toBe(HEALTHY);
     expect([...(await readLeaders(real, 'queue-01')).keys()]).toEqual(['keybuzz.dead-letters']);
@@ -114,14 +114,14 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
     open: () => ({ fleet: real.fleet, ask: () => real.ask(rabbitmq), resolveHost }),
   });
 
-  /** A node that leads no queue, whichever it is just now. */
+  /** A node that currently leads no queue. */
   async function resolveHost(name: string): Promise<string> {
     if (name !== 'follower') return name;
     const leaders = [...(await readLeaders(real, 'queue-01')).values()];
     return servers.find((host) => !leaders.includes(host)) ?? name;
   }
 
-  itLong('puts right what drifted, without a restart', async () => {
+  itLong('repairs drift without a restart', async () => {
     const before = await real.starts(servers, UNITS);
     const drift = [
       'rabbitmqctl -q update_vhost_metadata keybuzz --default-queue-type classic',
@@ -137,7 +137,7 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
     expect(await real.starts(servers, UNITS)).toEqual(before);
   });
 
-  /** What must hold after every move: nothing lost, the node back, nobody else restarted, nothing left over. */
+  /** After every failover or drill: no message lost, the node back, no other restarted, nothing left over. */
   async function expectMoved(moved: Moved, chosen: string, before: string[]): Promise<void> {
     expect(moved.outcome).toMatch(/^ok/);
     expect(moved.checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass' });

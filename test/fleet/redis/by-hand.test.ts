@@ -121,7 +121,7 @@ describe('a redis cluster that somebody else installed, its credentials imported
     const shown = () => findMessages(real.slack, moved.run.runId).map(readable).join('\n');
     await until('the result', 60_000, () => shown().includes('Health now') || undefined);
     expect(shown()).toMatch(/Health now\S+15 of 17 checks passed/);
-    // The two findings stay, and a move does not need what they ask for.
+    // The two findings stay, and a failover needs neither check.
     expect(moved.outcome).toMatch(/^ok/);
     expect(moved.checks.outage).toMatch(/^(?:pass|warn)$/);
     expect(moved.checks['lost-writes']).toMatch(/^(?:pass|warn)$/);

@@ -17,7 +17,7 @@ function defineTestCluster(servers: readonly string[], proxies: readonly string[
   return { servers: mapAddresses(servers), proxies: mapAddresses(proxies), probeHost };
 }
 
-/** The module's own hosts, and three more sets of six: on each a cluster can be moved without the others noticing. */
+/** The module's own hosts, and three more sets of six, so that four clusters can fail over independently. */
 export const CLUSTERS: readonly Cluster[] = [
   REDIS,
   defineTestCluster(['queue-01', 'queue-02', 'queue-03'], ['proxysql-01', 'proxysql-02'], 'monitor-01'),

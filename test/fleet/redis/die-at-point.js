@@ -1,7 +1,7 @@
 import { appendFileSync } from 'node:fs';
 import { Redis } from 'ioredis';
 
-// For `node --import`, around every append to a run's log. Events are numbered from the run's taken locks on.
+// For `node --import`: wraps every append to a run's log. Events are numbered from `locks.taken` on.
 // KEYBUZZ_TEST_DIE, `before:7` or `after:7`: the process kills itself right before the append with the 7th event is sent to
 // Redis, or right after Redis took it. KEYBUZZ_TEST_POINTS, a file: the last number of each append that Redis took.
 
@@ -28,7 +28,7 @@ Redis.prototype.sendCommand = function (command, stream) {
   const isIt = numbers !== undefined && numbers.from <= Number(number) && Number(number) <= numbers.to;
   if (isIt && when === 'before') dieNow();
   const sending = send.call(this, command, stream);
-  // Ours is the first to hear of it: nothing follows from the events.
+  // This handler runs first, so the worker never acts on the events.
   const heard = (taken) => {
     if (taken === 0) return;
     if (isIt && when === 'after') dieNow();

@@ -7,7 +7,7 @@ const host = 'redis-02';
 const UNIT = 'keybuzz-drilled.service';
 const FILE = `/etc/systemd/system/${UNIT}`;
 
-/** What finds the primary and waits for the next one is played; units, systemd and SIGKILL are real. */
+/** The search for the primary and the wait for the next one are faked; units, systemd and SIGKILL are real. */
 const PLAYED = `
 find_name() { NAME=the-master; }
 find_master() { MASTER=10.0.0.124 MASTER_FROM=sentinels; }
@@ -17,7 +17,7 @@ ADDRESS=10.0.0.124 SERVER_ADDRESSES=(10.0.0.123 10.0.0.124)
 run_perl() { fact awaited yes; }
 `;
 
-describe('a drill keeps systemd from starting again what it kills', () => {
+describe('a drill keeps systemd from restarting what it kills', () => {
   let fleet: Fleet;
   beforeAll(async () => {
     fleet = await openFleet({ hosts: [host], isFresh: true });
@@ -39,7 +39,7 @@ describe('a drill keeps systemd from starting again what it kills', () => {
     await fleet.exec(host, `systemctl stop ${UNIT}; rm -rf ${left}; systemctl daemon-reload`);
   });
 
-  /** The drill's script with its own last line, after what is played. */
+  /** The drill's script, with the fakes before its last line. */
   async function drill(more = ''): Promise<{ exitCode: number | null; said: string }> {
     const script = assembleScript('redis/drill-server.sh').text.replace(
       LAST_LINE,
@@ -49,7 +49,7 @@ describe('a drill keeps systemd from starting again what it kills', () => {
     return { exitCode: ran.exitCode, said: ran.stdout };
   }
 
-  it('with a drop-in that lasts until the unit is let go', async () => {
+  it('with a drop-in that lasts until the unit is released', async () => {
     expect(await drill()).toMatchObject({
       exitCode: 0,
       said: expect.stringContaining('::fact awaited yes') as unknown,
@@ -73,7 +73,7 @@ describe('a drill keeps systemd from starting again what it kills', () => {
     expect(await show('MainPID')).toBe(pid);
   });
 
-  it('and fails, waiting for no takeover, when it was started again all the same', async () => {
+  it('and fails without waiting for a takeover if the unit is restarted all the same', async () => {
     const { exitCode, said } = await drill('keep_stopped() { :; }');
     expect({ exitCode, said }).toMatchObject({
       exitCode: 1,

@@ -2,7 +2,7 @@ import type { Engine, RunEvent } from '../../../src/jobs/index.ts';
 import type { Movable } from '../operator.ts';
 import { findRedisPrimary, type Cluster } from './moves.ts';
 
-/** A cluster with its own bot, workspace and Redis; it has no worker but while a point is walked. */
+/** A cluster with its own bot, workspace and Redis. It only has a worker while a point is tested. */
 export interface Shard {
   cluster: Cluster;
   real: Movable;
@@ -10,7 +10,7 @@ export interface Shard {
   close(): Promise<void>;
 }
 
-/** The events that are numbered: all from the taken locks on. */
+/** The numbered events: all from `locks.taken` on. */
 export function numbered(events: readonly RunEvent[]): RunEvent[] {
   const first = events.findIndex(({ body }) => body.type === 'locks.taken');
   return first < 0 ? [] : events.slice(first);
@@ -22,7 +22,7 @@ export function describeEvent({ body }: RunEvent): string {
   return `${body.type}${step}`;
 }
 
-/** Run on a server: how its units are, and what a drill or a worker left there. */
+/** Shell that prints the state of a node's units, and what a drill or a worker left there. */
 export const UNITS = `
   for unit in redis-server redis-sentinel; do echo "$unit $(systemctl is-active $unit)"; done
   echo "Restart=$(systemctl show -p Restart --value redis-server)"
@@ -40,7 +40,7 @@ export async function readStarts({ real, cluster }: Shard): Promise<Map<string, 
   return new Map(await Promise.all(starts));
 }
 
-/** What is not as it should be on one server: `master` names the only one that may be it. */
+/** The problems on one node; only `master` may be the primary. */
 async function faultsOfServer({ real }: Shard, host: string, master: string): Promise<string[]> {
   const units = (await real.fleet.exec(host, UNITS)).stdout.trim();
   const faults = units === WHOLE ? [] : [`${host}: ${units}`];
@@ -49,7 +49,7 @@ async function faultsOfServer({ real }: Shard, host: string, master: string): Pr
   return isGood ? faults : [...faults, `${host}, where ${master} is master: ${info}`];
 }
 
-/** What is not as it should be on the hosts after a move away from `before`. */
+/** The problems on the hosts after a failover away from `before`. */
 export async function faultsOfHosts(shard: Shard, before: string): Promise<string[]> {
   const { real, cluster } = shard;
   const master = await findRedisPrimary(real, cluster);
@@ -67,7 +67,7 @@ export async function faultsOfHosts(shard: Shard, before: string): Promise<strin
   return faults;
 }
 
-/** The one node that was killed was started once, and nobody else; a failover starts nothing. */
+/** The killed node was started once, and no other; a failover starts none. */
 export function faultsOfStarts(
   was: Map<string, string>,
   is: Map<string, string>,
@@ -78,7 +78,7 @@ export function faultsOfStarts(
     .map(([host]) => (host === killed ? `${host} was not killed` : `Redis on ${host} was started anew`));
 }
 
-/** Sorted, since hosts answer in any order. Checks are asked anew by whoever takes over before they were judged. */
+/** Sorted, as hosts respond in any order. A worker that takes over repeats checks whose step had not ended. */
 const onceEach = (events: readonly RunEvent[]) => [
   ...numbered(events)
     .map(describeEvent)
@@ -86,7 +86,7 @@ const onceEach = (events: readonly RunEvent[]) => [
     .sort(),
 ];
 
-/** What is wrong with the log of a run beside one of the same verb that nobody disturbed. */
+/** How a run's log differs from that of an undisturbed run of the same verb. */
 export async function faultsOfLog(
   { engine }: Shard,
   runId: string,

@@ -13,12 +13,12 @@ const NO_TILT = `until ${sentinel('info sentinel')} | grep -q tilt:0; do sleep 0
 
 const signal = (unit: string, name: string): string => `systemctl kill --signal=${name} ${unit}`;
 
-/** What asks the Redis of every server. */
+/** Shell that sends a command to the Redis of every node. */
 const ASKS_REDIS = { 'replica-links': 'fail', 'replication-lag': 'fail', 'min-replicas': 'fail' } as const;
 
 const ASKS_BOTH = { password: 'fail', 'keeps-state': 'fail' } as const;
 
-/** Each fault of a redis as root makes it by hand on a host; `replica` is one that follows, never the primary. */
+/** Faults of Redis, each injected as root on a host; `replica` is never the primary. */
 export const FAULTS: readonly InjectedFault[] = [
   {
     title: "a replica's Redis stopped",
@@ -46,7 +46,7 @@ export const FAULTS: readonly InjectedFault[] = [
   {
     title: 'a replica promoted by hand, so that there are two primaries',
     on: 'replica',
-    // Sentinel makes it a replica again after 8 s, in which a busy machine may not have asked twice.
+    // Sentinel makes it a replica again after 8 s, too soon for two rounds of checks on a busy machine.
     make: `setsid bash -c 'while ${redis('replicaof no one')}; do sleep 0.2; done' >/dev/null 2>&1 & echo $! >/run/second.pid`,
     undo: `kill "$(cat /run/second.pid)"; rm /run/second.pid; ${redis(`replicaof ${NAMED_MASTER}`)}`,
     turns: {

@@ -31,7 +31,7 @@ export const deploy = (real: RealDeployment): Promise<RunState> => deployModule(
 export const move = (real: RealDeployment, verb: 'failover' | 'drill', options?: MoveOptions): Promise<Moved> =>
   moveModule(real, verb, 'redis', options);
 
-/** The server that two of three Sentinels name, by name. */
+/** The name of the primary, according to two of three Sentinels. */
 export async function findRedisPrimary(
   real: RealDeployment,
   { servers } = REDIS,
@@ -47,7 +47,7 @@ export async function findRedisPrimary(
   return Object.entries(servers).find(([, own]) => own === address)?.[0] ?? 'none';
 }
 
-/** What Redis and HAProxy themselves say: the role of each server, and the server behind each proxy. */
+/** The role of each node and the node behind each proxy, according to Redis and HAProxy themselves. */
 export async function facts(
   real: RealDeployment,
   { servers, proxies } = REDIS,

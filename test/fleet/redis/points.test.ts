@@ -6,13 +6,13 @@ import { describeEvent, type Shard } from './evidence.ts';
 import { deploy } from './moves.ts';
 import { openShard, playUndisturbed, walk, type Point, type Undisturbed, type Walked } from './points.ts';
 
-/** Many half minutes, on a machine that may be five times as slow. */
+/** Each point takes half a minute, and a machine may be five times as slow. */
 const WALK_MS = isLong ? 10_000_000 : 2_400_000;
-/** What is kept of what the processes wrote. */
+/** How much of the processes' output is kept. */
 const LOGS_CHARACTERS_MAX = 3_000;
 const VERBS = ['drill', 'failover'] as const;
 
-/** Every point of a move: by turns before and after an append, or both. */
+/** Every point of a failover: alternately before and after an append, or both. */
 function listPoints(verb: Point['verb'], { appends }: Undisturbed): Point[] {
   return appends.flatMap((number, index) => {
     const both = [{ verb, number, when: 'before' } as const, { verb, number, when: 'after' } as const];
@@ -20,7 +20,7 @@ function listPoints(verb: Point['verb'], { appends }: Undisturbed): Point[] {
   });
 }
 
-describe('a worker that is killed at each numbered point of a move, on real hosts', () => {
+describe('a worker that is killed at each numbered point of a failover, on real hosts', () => {
   const shards: Shard[] = [];
   const undisturbed = new Map<Point['verb'], Undisturbed>();
 
@@ -44,7 +44,7 @@ describe('a worker that is killed at each numbered point of a move, on real host
     for (const shard of shards) await shard.close();
   });
 
-  /** Each cluster takes the next point until none is left; one whose move left a fault takes no more. */
+  /** Each cluster takes the next point until none is left, or until one has left it broken. */
   async function walkAll(points: Point[], one: Undisturbed): Promise<{ walked: Walked[]; left: Point[] }> {
     const walked: Walked[] = [];
     const left = [...points];

@@ -34,10 +34,10 @@ export interface Point {
   when: 'before' | 'after';
 }
 
-/** What came of a point. */
+/** The result of a point. */
 export interface Walked {
   point: Point;
-  /** What did not hold; empty: everything. */
+  /** The violations; empty if there are none. */
   faults: string[];
   /** Why people had to resume it. */
   pauses: string[];
@@ -82,7 +82,7 @@ const isGone = (pid: number) => {
   }
 };
 
-/** Presses Resume until the run is over, and looks before each press whether what was stopped runs. */
+/** Presses Resume until the run ends, and checks before each press that no service was left stopped. */
 async function attend(shard: Shard, run: RunState, before: string): Promise<{ faults: string[]; why: string[] }> {
   const { real } = shard;
   const faults: string[] = [];
@@ -98,19 +98,19 @@ async function attend(shard: Shard, run: RunState, before: string): Promise<{ fa
   return { faults, why };
 }
 
-/** A move that nobody disturbed: its numbered events, and the number of the last one in each of the worker's appends. */
+/** An undisturbed run: its numbered events, and the number of the last one in each of the worker's appends. */
 export interface Undisturbed {
   events: RunEvent[];
   appends: number[];
 }
 
-/** Environment of a worker that tells of its appends, or dies at one. */
+/** The environment of a worker that records its appends, or dies at one. */
 const watched = (more: Record<string, string>) => ({
   NODE_OPTIONS: `--import ${join(import.meta.dirname, 'die-at-point.js')}`,
   ...more,
 });
 
-/** Moves the primary without trouble. */
+/** Fails over without a fault. */
 export async function playUndisturbed({ real, engine }: Shard, verb: Point['verb']): Promise<Undisturbed> {
   const file = join(real.directory, `points-${verb}`);
   const worker = await real.start('worker', watched({ KEYBUZZ_TEST_POINTS: file }));
@@ -135,7 +135,7 @@ async function replace(shard: Shard, doomed: Started, point: Point): Promise<{ f
   return { faults, worker: await shard.real.start('worker') };
 }
 
-/** Moves the primary with a worker that dies at the point, lets another go on, and judges what is left. */
+/** Fails over with a worker that dies at the point, lets another take over, and checks the result. */
 export async function walk(shard: Shard, point: Point, undisturbed: Undisturbed): Promise<Walked> {
   const { real, engine, cluster } = shard;
   const startMs = Date.now();

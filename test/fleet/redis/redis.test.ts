@@ -56,7 +56,7 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     expect(first.approval?.given.map(({ person }) => person.slack)).toEqual(['U0APPROVER']);
   });
 
-  it('leaves one primary with two replicas, whom all Sentinels and both HAProxy know', async () => {
+  it('has one primary with two replicas, known to all Sentinels and both HAProxy', async () => {
     const roles = await Promise.all(servers.map((host) => real.askRedis(host, '127.0.0.1', 'role')));
     expect(roles.map((role) => role.split('\n')[0]).sort()).toEqual(['master', 'slave', 'slave']);
     const masters = await Promise.all(
@@ -73,7 +73,7 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     }
   });
 
-  it('changes nothing and restarts nothing when it is deployed again, and asks nobody', async () => {
+  it('changes and restarts nothing on a second deploy, and needs no approval', async () => {
     const before = await real.starts(deployed);
     const done = await real.when(await real.run('operator', 'deploy redis'), hasStopped);
     expect(describeOutcome(done)).toBe('ok: Nothing to change.');
@@ -96,7 +96,7 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     expect(await real.starts(deployed)).toEqual(before);
   });
 
-  it('answers status and test', async () => {
+  it('passes status and validate', async () => {
     expect(describeOutcome(await real.when(await real.run('viewer', 'status redis'), isOver))).toBe(HEALTHY);
     expect(describeOutcome(await real.when(await real.run('operator', 'validate redis'), isOver))).toBe(HEALTHY);
   });
@@ -109,13 +109,13 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     open: () => ({ fleet: real.fleet, ask: () => real.ask(redis), resolveHost }),
   });
 
-  /** A replica, whichever it is just now. */
+  /** A node that is currently a replica. */
   async function resolveHost(on: string): Promise<string> {
     const master = await findRedisPrimary(real);
     return on === 'replica' ? (servers.find((host) => host !== master) ?? on) : on;
   }
 
-  it('left its credentials nowhere but in the files that the module lists, closed to others', async () => {
+  it('has its credentials only in the files that the module lists, unreadable for others', async () => {
     const values = Object.values(CANARIES);
     const listed = redis.credentials.flatMap((credential) => credential.files);
     for (const host of deployed) {
@@ -133,7 +133,7 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     }
   });
 
-  /** What must hold after every move: one new primary behind both HAProxy, the old one back, nothing left over. */
+  /** After every failover or drill: one new primary behind both HAProxy, the old one back, nothing left over. */
   async function expectWhole(before: string): Promise<void> {
     const master = await findRedisPrimary(real);
     expect(master).not.toBe(before);
@@ -161,9 +161,9 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     expect(facts['lost-by-all']).toBe('0');
   };
 
-  it('hands over within 2 s, and shows no credential meanwhile', async () => {
+  it('fails over within 2 s, and shows no credential meanwhile', async () => {
     const before = await findRedisPrimary(real);
-    // Our own questions below carry a password in their argv, so nobody watches then.
+    // Our own queries below have a password in their argv, so the search stops before them.
     const moving = move(real, 'failover');
     expect(await watchedWhile(real.fleet, HOSTS, () => moving)).toEqual([]);
     const moved = await moving;
@@ -188,7 +188,7 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     expect(await real.starts(servers)).toEqual(before);
   });
 
-  it('survives a kill of the primary, which systemd does not start again meanwhile', async () => {
+  it('survives a killed primary, which systemd does not restart meanwhile', async () => {
     const before = await findRedisPrimary(real);
     const restarts = async () =>
       (await real.fleet.exec(before, 'systemctl show -p NRestarts --value redis-server')).stdout;

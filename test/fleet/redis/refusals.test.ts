@@ -12,7 +12,7 @@ import { deploy, HOSTS, findRedisPrimary, SERVERS } from './moves.ts';
 
 const servers = Object.keys(SERVERS);
 
-/** What an operator, or bad luck, does to a cluster; `host` is a replica, `other` the other one. */
+/** Faults and mistakes of operators; `host` and `other` are the two replicas. */
 interface Problem {
   check: string;
   begin: (real: RealDeployment, host: string, other: string) => Promise<unknown>;
@@ -73,7 +73,7 @@ const TROUBLES: [title: string, problem: Problem][] = [
     'a Sentinel is in TILT',
     {
       check: 'tilt',
-      // Its timer stands still for more than 2 s: that is what it takes for a clock that jumped.
+      // Sentinel takes a pause of its timer of more than 2 s for a clock jump.
       begin: async (real, host) => {
         await real.fleet.exec(host, 'systemctl kill -s STOP redis-sentinel; timeout 3 tail -f /dev/null');
         await real.fleet.exec(host, 'systemctl kill -s CONT redis-sentinel');
@@ -102,11 +102,11 @@ const TROUBLES: [title: string, problem: Problem][] = [
   ],
 ];
 
-/** What a move would change. */
+/** What a failover would change. */
 interface State {
-  /** Who says that it is primary. */
+  /** The nodes that report the role of primary. */
   masters: string[];
-  /** Who the Sentinels say that it is, two of three. */
+  /** The primary according to two of three Sentinels. */
   named: string;
   /** How many failovers the Sentinels have made, and when each Redis was started. */
   epoch: number;
@@ -131,7 +131,7 @@ async function readState(real: RealDeployment): Promise<State> {
   };
 }
 
-/** After a failover an old primary says for a while that it is one, and ceases to: that is no move of ours. */
+/** After a failover, the old primary reports its old role for a while. When that ends, it is not our doing. */
 function expectUnmoved(before: State, after: State): void {
   expect(before.epoch).toBeGreaterThanOrEqual(0);
   expect(after).toEqual({ ...before, masters: after.masters });
@@ -142,13 +142,13 @@ function expectUnmoved(before: State, after: State): void {
 /** Waits for a lock that somebody else holds. */
 const isLocked = ({ waitingFor }: RunState) => waitingFor !== undefined;
 
-/** Work that a run began on hosts. */
+/** Work that a run started on hosts. */
 async function begunIn(real: RealDeployment, run: RunState): Promise<string[]> {
   const events = await real.events(run);
   return events.flatMap((event) => (event.type === 'host.started' ? [`${event.step} on ${event.host}`] : []));
 }
 
-describe('a move of the primary is refused, by name, and moves nothing', () => {
+describe('a failover is refused with the reason, and changes nothing', () => {
   let real: RealDeployment;
 
   beforeAll(async () => {
@@ -160,7 +160,7 @@ describe('a move of the primary is refused, by name, and moves nothing', () => {
     await real.close();
   });
 
-  /** What the trouble before left behind is over when every check passes again. */
+  /** Waits until every check passes again after the previous fault. */
   async function whole(): Promise<void> {
     await until('a whole cluster', 600_000, async () => {
       const status = await command(real, 'status redis');
@@ -186,7 +186,7 @@ describe('a move of the primary is refused, by name, and moves nothing', () => {
     expect(await begunIn(real, refused)).toEqual([]);
   });
 
-  it('while a person holds the lock: it waits, says who holds it, since when and what for, and moves once it may', async () => {
+  it('while a person holds the lock: it waits, shows the holder, time and reason, and runs once the lock is free', async () => {
     await whole();
     const operator = real.slack.person('operator');
     await operator.command('#ops', '/keybuzz', 'lock redis disk of redis-02');
@@ -213,7 +213,7 @@ describe('a move of the primary is refused, by name, and moves nothing', () => {
     expect(await findRedisPrimary(real)).not.toBe(from);
   });
 
-  it('while another run holds the lock: it waits, and asks again before it moves another primary', async () => {
+  it('while another run holds the lock: it waits, and needs a new approval if the primary has changed', async () => {
     await whole();
     const witness = await startWitness(await describeApplication(real, 'redis'));
     const first = await approved(real, 'drill redis');

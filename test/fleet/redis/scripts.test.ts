@@ -14,10 +14,10 @@ const INPUTS = {
 
 type Server = keyof typeof SERVERS;
 
-/** For what a test waits for but claims no time of. */
+/** Timeout for what has no promised time. */
 const TIMEOUT_MS = 60_000;
 
-/** What the scripts meet on hosts that are not as a first deploy finds them; the way through Slack is tested elsewhere. */
+/** The scripts on hosts that are not fresh. Other files test them through Slack. */
 describe('the scripts of redis on real hosts', () => {
   let fleet: Fleet;
 
@@ -43,7 +43,7 @@ describe('the scripts of redis on real hosts', () => {
     (await fleet.exec(host, 'systemctl show -p Id,MainPID,ActiveEnterTimestampMonotonic redis-server redis-sentinel'))
       .stdout;
 
-  /** Asks a host's Sentinel until it names one of these; gives the address it names. */
+  /** Polls a host's Sentinel until it reports one of these as primary, and returns that address. */
   async function named(host: Server, wanted: readonly string[]): Promise<string> {
     const ask = `REDISCLI_AUTH=${PASSWORDS.SENTINEL_PASSWORD} redis-cli -p 26379 sentinel get-master-addr-by-name kb-redis-master`;
     const found = `until [[ "${wanted.join(' ')}" == *"$(${ask} | head -n 1)"* ]]; do sleep 0.2; done; ${ask} | head -n 1`;
@@ -63,7 +63,7 @@ describe('the scripts of redis on real hosts', () => {
     expect(await deployProxy()).toMatchObject({ exitCode: 0, changes: [] });
   });
 
-  it('puts right a setting that drifted, without a restart', async () => {
+  it('repairs a setting that drifted, without a restart', async () => {
     const before = await readStarts('redis-02');
     const cli = `REDISCLI_AUTH=${PASSWORDS.REDIS_PASSWORD} redis-cli`;
     await fleet.exec('redis-02', `${cli} config set min-replicas-to-write 0; ${cli} config rewrite`);
@@ -85,7 +85,7 @@ describe('the scripts of redis on real hosts', () => {
 
   describe('the timer on a HAProxy', () => {
     const result = async () => (await fleet.exec('haproxy-01', 'cat /run/keybuzz-redis-update-master/result')).stdout;
-    /** Servers that are drained, as HAProxy itself has it. */
+    /** The drained servers, according to HAProxy itself. */
     const drained = async (): Promise<string> => {
       const ask = `perl -MIO::Socket::UNIX -e '$s = IO::Socket::UNIX->new("/run/haproxy/admin.sock"); print $s "show servers state be_redis_master\\n"; print while <$s>'`;
       const { stdout } = await fleet.exec('haproxy-01', ask);
@@ -95,7 +95,7 @@ describe('the scripts of redis on real hosts', () => {
     const sentinels = (verb: 'stop' | 'start') =>
       Promise.all(['redis-02', 'redis-03'].map((host) => fleet.exec(host, `systemctl ${verb} redis-sentinel`)));
 
-    it('drains a server that does not follow the primary within 5 s, and lets it in again', async () => {
+    it('drains a server that does not follow the primary within 5 s, and enables it again', async () => {
       await until('nobody drained', 600_000, async () => (await drained()) === '' || undefined);
       await fleet.exec('redis-03', 'systemctl stop redis-server');
       await until('redis-03 drained', 600_000, async () => (await drained()) === 'redis-03' || undefined);
@@ -104,7 +104,7 @@ describe('the scripts of redis on real hosts', () => {
       await until('redis-03 ready', 600_000, async () => (await drained()) === '' || undefined);
     });
 
-    it('makes all ready and raises an alarm when no majority knows the primary', async () => {
+    it('enables all servers and raises an alarm when no majority knows the primary', async () => {
       await fleet.exec('redis-03', 'systemctl stop redis-server');
       await until('redis-03 drained', TIMEOUT_MS, async () => (await drained()) === 'redis-03' || undefined);
       await sentinels('stop');
@@ -119,7 +119,7 @@ describe('the scripts of redis on real hosts', () => {
       await until('redis-03 ready', TIMEOUT_MS, async () => (await drained()) === '' || undefined);
     });
 
-    it('leaves alone what an operator took into maintenance', async () => {
+    it('keeps a server in maintenance that an operator put there', async () => {
       const ask = `perl -MIO::Socket::UNIX -e '$s = IO::Socket::UNIX->new("/run/haproxy/admin.sock"); print $s "set server be_redis_master/redis-02 state STATE\\n"; print while <$s>'`;
       await fleet.exec('haproxy-01', ask.replace('STATE', 'maint'));
       const before = /^at (.*)$/m.exec(await result())?.[1];

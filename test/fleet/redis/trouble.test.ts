@@ -9,8 +9,8 @@ import { command, resume } from '../operator.ts';
 
 const HOSTS = ['redis-01', 'redis-02', 'redis-03', 'haproxy-01', 'haproxy-02'];
 
-/** One deploy that meets one trouble after the other; each is removed and the same run is resumed. */
-describe('a deploy that meets trouble on real hosts', () => {
+/** One deploy that hits one fault after another; each is undone, and the same run is resumed. */
+describe('a deploy that hits faults on real hosts', () => {
   let real: RealDeployment;
   let worker: Started;
   let run: RunState;
@@ -31,7 +31,7 @@ describe('a deploy that meets trouble on real hosts', () => {
     expect(describeOutcome(run)).toMatch(why);
   }
 
-  it('stops at a host whose key is not pinned, and goes on once it is enrolled with approval', async () => {
+  it('pauses at a host that is not enrolled, and continues once it is', async () => {
     const pinned = await readFile(real.knownHostsFile, 'utf8');
     const others = pinned.split('\n').filter((line) => !line.includes('10.0.0.12 '));
     await writeFile(real.knownHostsFile, others.join('\n'));
@@ -45,8 +45,8 @@ describe('a deploy that meets trouble on real hosts', () => {
     expect(await readFile(real.knownHostsFile, 'utf8')).toContain('10.0.0.12');
   });
 
-  it('stops before any change when a port is held by another program, and names host, program and fix', async () => {
-    // It answers, again and again: what a deploy asks beforehand connects to the port, too.
+  it('pauses before any change when another program holds a port, and names host, program and fix', async () => {
+    // It keeps accepting connections, as the preflight checks connect to the port, too.
     const squat = 'systemd-run --unit=squatter systemd-socket-activate --accept -l 6379 /bin/cat';
     await real.fleet.exec('redis-02', `${squat}; until ss -ltn | grep -q :6379; do :; done`);
     run = await command(real, 'deploy redis');
@@ -55,14 +55,14 @@ describe('a deploy that meets trouble on real hosts', () => {
     await real.fleet.exec('redis-02', 'systemctl stop squatter');
   });
 
-  it('stops again when a host is down', async () => {
+  it('pauses again when a host is down', async () => {
     await real.fleet.kill('redis-03');
     run = await resume(real, run);
     expectPaused(/redis-03 is unreachable/);
     await real.fleet.boot('redis-03');
   });
 
-  it('stops again when a disk is full', async () => {
+  it('pauses again when a disk is full', async () => {
     await real.fleet.exec('redis-01', 'mkdir -p /opt/keybuzz');
     await real.fleet.fillDisk('redis-01', '/opt/keybuzz');
     run = await resume(real, run);
@@ -79,10 +79,10 @@ describe('a deploy that meets trouble on real hosts', () => {
     expectPaused(/redis-02.*(?:rebooted|restarted)/);
   });
 
-  it('completes with the hosts that were left, though the worker is told to end in the middle', async () => {
+  it('completes on the remaining hosts, though the worker is stopped halfway', async () => {
     const before = await real.starts(['redis-01']);
     await real.decide('operator', run, 'resume');
-    // What is left may have become more than was approved; then it asks again.
+    // The remaining changes may exceed the approved ones; then it requests a new approval.
     run = await real.when(run, ({ status }) => status === 'waiting-approval' || status === 'running');
     if (run.status === 'waiting-approval') await real.decide('approver', run, 'approve');
     await real.fleet.exec('redis-03', 'until ls /var/lib/keybuzz/runs/*servers*/started >/dev/null 2>&1; do :; done');
@@ -96,7 +96,7 @@ describe('a deploy that meets trouble on real hosts', () => {
     expect(await real.askRedis('redis-01', '10.0.0.11', 'ping')).toBe('PONG');
   });
 
-  it('refuses credentials that are not those of the running cluster, and goes on with the right ones', async () => {
+  it("refuses credentials that differ from the running cluster's, and continues with the right ones", async () => {
     const file = join(real.credentialsDirectory, 'redis.env');
     await copyFile(file, `${file}.right`);
     await writeFile(file, (await readFile(file, 'utf8')).replaceAll('canary', 'wrong'), { mode: 0o600 });

@@ -5,7 +5,7 @@ import { openFleet, type Fleet } from '../host/fleet.ts';
 import { poolFor, workOn } from '../work.ts';
 
 const host = 'redis-01';
-/** Where the links lead: nothing of ours may ever stand there. */
+/** The target of the links: none of our files may ever be written there. */
 const TRAP = '/srv/trap';
 
 describe('a link planted in place of', () => {
@@ -28,7 +28,7 @@ describe('a link planted in place of', () => {
   const work = () => workOn(fleet, host, 'touch /run/trapped', { pool });
   const secret = new Secret('PROBE_TOKEN', 'canary-of-the-trap');
 
-  /** A host as it is after its first work, and a trap: a directory of root's, closed to others, as ours are. */
+  /** A host after its first work, and a trap: a directory that only root can read, like ours. */
   beforeEach(async () => {
     await run(`rm -rf /var/lib/keybuzz /run/keybuzz ${TRAP} /run/trapped && install -d -m 700 ${TRAP}`);
     const first = workOn(fleet, host, 'true', { pool });
@@ -36,7 +36,7 @@ describe('a link planted in place of', () => {
     expect(await first.follow()).toMatchObject({ outcome: 'ok' });
   });
 
-  /** Moves what is ours into the trap and puts a link in its place, which leads there. */
+  /** Moves our directory into the trap, and puts a link to it in its place. */
   const plant = (path: string) => run(`mv ${path} ${TRAP}/there && ln -s ${TRAP}/there ${path} && find ${TRAP} | sort`);
   const trapped = () => run(`find ${TRAP} | sort`);
 
@@ -68,7 +68,7 @@ describe('a link planted in place of', () => {
     },
   );
 
-  it("a piece of work's own directory is refused, also by whoever asks about it", async () => {
+  it('the directory of a piece of work is refused, also when its state is queried', async () => {
     const task = work();
     await run(`ln -s ${TRAP} ${task.directory}`);
     expect(await task.start()).toMatchObject({ kind: 'failed', code: 'KEYBUZZ_RUN_DIRECTORY_UNSAFE' });

@@ -7,7 +7,7 @@ import { freshKey, poolFor, workOn, type Work } from '../work.ts';
 const [host, other] = ['redis-02', 'redis-03'] as const;
 const WRAPPER = '/usr/local/bin/systemd-run';
 
-/** Says `begun` in a file, then goes on when the file `go` is there. */
+/** Writes `begun` to a file, then waits for the file `go`. */
 const waiting = (mark: string, then: string) =>
   `echo one\ntouch ${mark}.begun\nuntil [ -e ${mark}.go ]; do sleep 0.05; done\n${then}`;
 
@@ -38,7 +38,7 @@ describe('detached work when things break', () => {
     return task;
   };
 
-  it('goes on when its starter is gone, and whoever comes next reads all of it', async () => {
+  it('keeps running when its worker is gone, and the next worker reads all of its output', async () => {
     const mark = newMark();
     const task = await start(waiting(mark, 'echo two'), mark);
     await pool.close();
@@ -50,7 +50,7 @@ describe('detached work when things break', () => {
     await next.close();
   });
 
-  it('is followed through a cut cable without losing or doubling a line', async () => {
+  it('is followed through a cut cable without losing or repeating a line', async () => {
     const mark = newMark();
     const task = await start(waiting(mark, 'for n in {1..50}; do echo "line $n"; sleep 0.05; done'), mark);
     const following = task.follow();
@@ -73,7 +73,7 @@ describe('detached work when things break', () => {
     expect(await following).toMatchObject({ outcome: 'ok', output: `one\n${all}` });
   });
 
-  it('is unknown when the host stays out of reach, and known again when it is back', async () => {
+  it('is unknown while the host is unreachable, and known again when it is back', async () => {
     const mark = newMark();
     const task = await start(waiting(mark, 'echo two'), mark);
     await fleet.linkDown(host);
@@ -108,7 +108,7 @@ describe('detached work when things break', () => {
     const mark = newMark();
     const task = await start(waiting(mark, 'echo two'), mark);
     const following = task.follow();
-    // The unit's end runs in the same group: killing again until it is gone leaves no result behind.
+    // The unit's clean-up runs in the same control group: killing until it is empty leaves no result.
     await fleet.exec(
       host,
       `while systemctl is-active -q ${task.unit} || [ "$(systemctl show -P ActiveState ${task.unit})" = deactivating ]; do
@@ -121,7 +121,7 @@ describe('detached work when things break', () => {
     expect(await task.start()).toEqual({ kind: 'attached' });
   });
 
-  it('is unknown after an orderly restart of the host in the middle, and never starts again', async () => {
+  it('is unknown after a clean reboot halfway, and never starts again', async () => {
     const mark = newMark();
     const task = await start(waiting(mark, 'echo two'), mark);
     const following = task.follow({ deadlineMs: 60_000 });
@@ -134,7 +134,7 @@ describe('detached work when things break', () => {
     expect(found.state).toBe('rebooted');
   });
 
-  it('is unknown after the host was switched off hard in the middle', async () => {
+  it('is unknown after a power failure halfway', async () => {
     const mark = newMark();
     const task = await start(waiting(mark, 'echo two'), mark);
     const following = task.follow({ deadlineMs: 60_000 });
@@ -160,7 +160,7 @@ describe('detached work when things break', () => {
   });
 
   it('starts once when two workers race', async () => {
-    // The host's lock, the launcher's look and the unit's name keep work from it, too; here they are out of the way.
+    // The host's lock, the launcher's test and the unit's name prevent it, too. Without them, only mkdir is left.
     const key = freshKey();
     const mark = `/var/tmp/${key.run}`;
     const later = poolFor(fleet);
@@ -170,7 +170,7 @@ describe('detached work when things break', () => {
     const hold = `#!/bin/bash
       if mkdir ${mark}.held 2>/dev/null; then until [ -e ${mark}.go ]; do sleep 0.05; done; fi
       exec /usr/bin/systemd-run "$@"`;
-    // Once systemd has forgotten the unit, its name keeps nobody out any more.
+    // Once systemd has forgotten the unit, its name is free again.
     const forgotten = () =>
       said(`until [ "$(systemctl show -P LoadState ${first.unit})" = not-found ]; do sleep 0.05; done`);
     await fleet.exec(host, `cat >${WRAPPER} <<'END'\n${hold}\nEND\nchmod 755 ${WRAPPER}`);

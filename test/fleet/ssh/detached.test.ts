@@ -40,7 +40,7 @@ describe('detached work', () => {
     expect(await said(`stat -c '%a %U' ${task.directory} ${task.directory}/* | sort -u`)).toBe('600 root\n700 root');
   });
 
-  it('gives lines while it runs, not only at its end', async () => {
+  it('streams its lines while it runs', async () => {
     const mark = `/run/${freshKey().run}`;
     const task = work(`echo "::progress 1/2 half"\nuntil [ -e ${mark} ]; do sleep 0.05; done\necho end`);
     await task.start();
@@ -52,7 +52,7 @@ describe('detached work', () => {
     expect(result).toMatchObject({ outcome: 'ok', output: '::progress 1/2 half\nend\n' });
   });
 
-  it('starts once for twenty that start it at the same time', async () => {
+  it('starts once when twenty workers race', async () => {
     const key = freshKey();
     const count = `/var/tmp/${key.run}`;
     const body = `echo ran >>${count}\nsleep 0.3`;
@@ -63,7 +63,7 @@ describe('detached work', () => {
     expect(kinds.filter((kind) => kind === 'attached')).toHaveLength(19);
     const results = await Promise.all(tasks.map((task) => task.follow()));
     expect(results.map(({ outcome }) => outcome)).toEqual(Array(20).fill('ok'));
-    // Also once it is over: the unit's name is free again then, the directory is not.
+    // Also after it has ended: the unit's name is free again then, but the directory is not.
     expect(await tasks[0]?.start()).toEqual({ kind: 'attached' });
     expect(await said(`cat ${count}`)).toBe('ran');
     await Promise.all(pools.map((each) => each.close()));
@@ -79,13 +79,13 @@ describe('detached work', () => {
       { exitCode: null, code: 'KEYBUZZ_SCRIPT_KILLED', reason: 'The script on redis-01 was killed by SIGKILL.' },
     ],
     ['echo "::fact reason full"\necho "::fact fix empty"\nexit 1', { exitCode: 1, reason: 'full', fix: 'empty' }],
-  ])('calls %j failed', async (body, expected) => {
+  ])('reports %j as failed', async (body, expected) => {
     const task = work(body);
     await task.start();
     expect(await task.follow()).toMatchObject({ outcome: 'failed', ...expected });
   });
 
-  it('is ended by the host at its limit', async () => {
+  it('is ended by the host at its time limit', async () => {
     const task = work('echo begun\nsleep 60');
     await task.start({ timeoutSeconds: 1 });
     expect(await task.follow()).toMatchObject({ outcome: 'failed', exitCode: 124, code: 'KEYBUZZ_SCRIPT_TIMEOUT' });
@@ -111,7 +111,7 @@ describe('detached work', () => {
     expect(await said(`ls ${mark} 2>&1`)).toContain('No such file');
   });
 
-  it('never starts once it was forbidden, however late who wanted to start it wakes up', async () => {
+  it('never starts once it was forbidden, however late its worker wakes up', async () => {
     const forbid = ask('forbid');
     const task = work('touch /run/must-not-be-there');
     expect(await forbid(task)).toEqual({ state: 'refused', reason: '' });
@@ -150,7 +150,7 @@ describe('detached work', () => {
     expect(await said(`cat /var/lib/keybuzz/fences/${lock}`)).toBe('12');
   });
 
-  it('is refused when its key already stands for other work', async () => {
+  it('is refused when its key already belongs to other work', async () => {
     const task = work('true');
     await task.start();
     const other = work('false', task.key);
@@ -161,7 +161,7 @@ describe('detached work', () => {
     });
   });
 
-  it('is attached to by a worker of another version, which wraps the same work in another text', async () => {
+  it('can be followed by a worker of another version, which wraps the same work differently', async () => {
     const task = work('sleep 0.5\necho "$TEXT"');
     expect(await task.start({ inputs: { TEXT: 'once' } })).toEqual({ kind: 'started' });
     await fleet.exec(host, `sed -i '1s/$/ By an older version./' ${task.directory}/work`);
@@ -181,7 +181,7 @@ describe('detached work', () => {
     expect((await look(open)).state).toBe('unknown');
   });
 
-  it('shows its secret nowhere but to the script itself', async () => {
+  it('shows its secret to the script alone', async () => {
     const secret = new Secret('PROBE_TOKEN', `canary-'${freshKey().run}`);
     const task = work('[ "${#PROBE_TOKEN}" -gt 10 ] || exit 3\necho "$PROBE_TOKEN" | sha256sum\nexec sleep 300');
     await task.start({ secrets: [secret] });
@@ -202,7 +202,7 @@ describe('detached work', () => {
     expect(await task.follow({ redact: createRedact([secret]) })).toMatchObject({ code: 'KEYBUZZ_WORK_STOPPED' });
   });
 
-  it('has its output bounded here however much it prints there', async () => {
+  it('has its output bounded on the worker, however much it prints', async () => {
     const body = 'echo first\nhead -c 300000000 /dev/zero | tr "\\0" x | fold -w 1000\nprintf "\\nlast\\n"';
     const task = work(body);
     await task.start();
@@ -217,7 +217,7 @@ describe('detached work', () => {
     await fleet.exec(host, `rm -r ${task.directory}`);
   });
 
-  it('loses old directories, and never one whose unit lives', async () => {
+  it('has its old directories removed, but never one whose unit still runs', async () => {
     const [old, live] = [work('true'), work('sleep 300')];
     await old.start();
     await old.follow();

@@ -8,13 +8,13 @@ import { until } from '../../fleet/host/process.ts';
 import { messageWith } from './messages.ts';
 
 const POLL_MS = 20;
-/** A new run is among so many of the newest. */
+/** How many of the newest runs are searched for a new one. */
 const NEWEST = 20;
 
 /** True when the run has ended. */
 export const isOver = ({ status }: RunState): boolean => status === 'ended';
 
-/** True when the run has ended, or goes on only after people have decided. */
+/** True when the run has ended, or waits for people to decide. */
 export const hasStopped = ({ status }: RunState): boolean =>
   status === 'ended' || status === 'paused' || status === 'waiting-approval';
 
@@ -53,7 +53,7 @@ export interface SlackRuns {
   run(person: string, text: string): Promise<RunState>;
   /** The run that a command or click has started. */
   startedBy(delivery: Pick<Delivery, 'triggerId'>): Promise<RunState>;
-  /** Waits until `holds` is true for the run, and Slack shows that if it has stopped; `defaultTimeoutMs` by default. */
+  /** Waits until `holds` is true for the run and, if it has stopped, until Slack shows that. */
   when(run: Run, holds: (state: RunState) => boolean, timeoutMs?: number): Promise<RunState>;
   /** The run's message with this button, once there is one. */
   withButton(run: Run, action: ActionId): Promise<Message>;
