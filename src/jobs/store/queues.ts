@@ -81,6 +81,10 @@ export function openQueues(endpoint: RedisEndpoint, prefix: string): Queues {
     opened.set(name, queue);
     return queue;
   }
+  async function enqueueReport(name: 'report' | 'alert', id: string): Promise<void> {
+    const queue = await getQueue(name);
+    await withRedisErrors(queue.add(name, { id }, { deduplication: { id, keepLastIfActive: true } }));
+  }
   return {
     async enqueue(runId, lastEnqueued) {
       const advance = await getQueue('advance');
@@ -101,16 +105,8 @@ export function openQueues(endpoint: RedisEndpoint, prefix: string): Queues {
       const times = runIds.map((runId): [string, string] => [runId, newest[runId] ?? '']);
       return new Map(times.filter(([, time]) => oldest === undefined || Number(time) < oldest.timestamp));
     },
-    async report(runId) {
-      const reports = await getQueue('report');
-      await withRedisErrors(
-        reports.add('report', { id: runId }, { deduplication: { id: runId, keepLastIfActive: true } }),
-      );
-    },
-    async reportAlert(id) {
-      const alerts = await getQueue('alert');
-      await withRedisErrors(alerts.add('alert', { id }, { deduplication: { id, keepLastIfActive: true } }));
-    },
+    report: (runId) => enqueueReport('report', runId),
+    reportAlert: (id) => enqueueReport('alert', id),
     async prepareInteractions() {
       await getQueue('interaction');
     },
