@@ -62,6 +62,11 @@ describeWithConda(MINIO)('the write probe of minio, against the real MinIO, with
     expect(Number(facts.acknowledged)).toBeGreaterThanOrEqual(8);
   });
 
+  it('removes its bucket even with an object that it has no record of', async () => {
+    const { facts } = await report(`s3_ask 127.0.0.1:${server.port} PUT /keybuzz-probe/stray $PROBE_DIRECTORY/body`);
+    expect(facts).toMatchObject({ lost: '0', bucket: 'NoSuchBucket' });
+  });
+
   it.each([
     ['true', 'node=a:1 s3=b:1'],
     ['false', 'node=a:1'],

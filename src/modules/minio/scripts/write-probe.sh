@@ -70,29 +70,25 @@ find_serving() {
   ((${#SERVING[@]} > 0))
 }
 
-# attempted_objects <how many more>: `endpoint number` of every logged object, and of the next ones: the last may have been stored
-# without being logged.
+# attempted_objects: `endpoint number` of every logged object.
 attempted_objects() {
   local name
   for name in "${PROBE_ENDPOINTS[@]%%=*}"; do
     if [[ ! -e $PROBE_DIRECTORY/log-$name ]]; then continue; fi
-    awk -v name="$name" -v more="$1" 'NF > 5 { print name, $1; last = $1 } END { while (more-- > 0) print name, ++last }' \
-      "$PROBE_DIRECTORY/log-$name"
+    awk -v name="$name" 'NF > 5 { print name, $1 }' "$PROBE_DIRECTORY/log-$name"
   done
 }
 
-# request_objects <method> <address of a node>: sends a request for each `endpoint number` on stdin. GET saves each object as
-# got/<endpoint>.<number>.
-request_objects() {
-  local method=$1 name number output=/dev/null
+# fetch_objects <address of a node>: saves each `endpoint number` on stdin as got/<endpoint>.<number>.
+fetch_objects() {
+  local name number
   {
     s3_login
     while read -r name number; do
-      if [[ $method == GET ]]; then output=$PROBE_DIRECTORY/got/$name.$number; fi
-      printf 'url = "http://%s:%s/%s/%s/%s/%s"\noutput = "%s"\n' "$2" "$API_PORT" \
-        "$PROBE_BUCKET" "$PROBE_TOKEN" "$name" "$number" "$output"
+      printf 'url = "http://%s:%s/%s/%s/%s/%s"\noutput = "%s"\n' "$1" "$API_PORT" \
+        "$PROBE_BUCKET" "$PROBE_TOKEN" "$name" "$number" "$PROBE_DIRECTORY/got/$name.$number"
     done
-  } | curl -q -s -f -K - --noproxy '*' --parallel --parallel-max 10 --connect-timeout 2 --max-time 10 -X "$method" \
+  } | curl -q -s -f -K - --noproxy '*' --parallel --parallel-max 10 --connect-timeout 2 --max-time 10 \
     --aws-sigv4 aws:amz:us-east-1:s3 -H "x-amz-content-sha256: $EMPTY_HASH" || true
 }
 
@@ -108,13 +104,13 @@ read_back() {
   local address
   for address in "${SERVING[@]}"; do
     intact_objects "$1" | tr '\t' ' ' >"$PROBE_DIRECTORY/intact"
-    attempted_objects 0 | { grep -vxFf "$PROBE_DIRECTORY/intact" || true; } | request_objects GET "$address"
+    attempted_objects | { grep -vxFf "$PROBE_DIRECTORY/intact" || true; } | fetch_objects "$address"
   done
 }
 
-# delete_bucket: with its objects, including any that were still being written when the log ended.
+# delete_bucket: like `mc rb --force`. Deleting the logged objects does not always empty it after a node was killed.
 delete_bucket() {
-  attempted_objects 5 | request_objects DELETE "${SERVING[0]}"
+  local S3_OPTIONS=(-H 'x-minio-force-delete: true')
   s3_ask "${SERVING[0]}:$API_PORT" DELETE "/$PROBE_BUCKET"
   [[ $CODE == 2* || $CODE == 404 ]]
 }
