@@ -7,7 +7,9 @@ export type Answer = z.infer<typeof Answer>;
 /** A check passes with a warning, too. */
 export const isPassing = (answer: Answer): boolean => answer === 'pass' || answer === 'warn';
 
-/** A health check: what must be true, and where that criterion comes from. */
+type Gate = 'failover' | 'restart' | 'reboot';
+
+/** A health check: what must be true. */
 export interface CheckSpec {
   id: string;
   /** A statement that is true when it passes: "HAProxy routes to the primary". At most 45 characters, no full stop. */
@@ -16,9 +18,13 @@ export interface CheckSpec {
   failure: string;
   /** For example "all three Sentinels name the same address, and ROLE there is master". */
   criterion: string;
-  /** The fact's source: vendor documentation or our own measurement. */
-  source: string;
-  /** Its value counts what serves clients: at `0/3` the module is down, at `1/3` only degraded. */
+  source?: string;
+  /**
+   * What it must pass before. `failover`: a failover or drill, and again afterwards. `restart`: the restart or reboot of a
+   * node that still responds. `reboot`: the reboot of a node of an adopted cluster.
+   */
+  gates?: readonly Gate[];
+  /** It counts what serves clients: at 0 of 3 the module is down, at 1 of 3 only degraded. */
   isVital?: true;
   /** Something that makes other checks fail, such as a full disk: named first as their cause. */
   isCause?: true;
@@ -48,11 +54,17 @@ export const HostService = z.object({
 });
 export type HostService = z.infer<typeof HostService>;
 
+/** How many of all are fine. */
+export const Count = z.object({ ok: z.number(), of: z.number() });
+export type Count = z.infer<typeof Count>;
+
 /** The answer to one check, for the cluster as a whole; `text` names hosts where it matters. */
 export const CheckResult = z.object({
   check: z.string(),
   answer: Answer,
   value: z.string(),
+  /** For a value such as `2/3`. */
+  count: Count.optional(),
   text: z.string(),
   /** Services that are why it failed; left out without any. */
   stopped: z.array(StoppedService).optional(),
@@ -82,6 +94,11 @@ export interface HostAnswer {
   checks: { id: string; answer: Answer; value: string; text: string }[];
   /** Why the outcome is not ok, as a sentence that names the host; empty when it is. */
   reason: string;
+}
+
+/** IDs of the checks that must pass before this. */
+export function listGating(checks: readonly CheckSpec[], gate: Gate): string[] {
+  return checks.filter(({ gates }) => gates?.includes(gate)).map(({ id }) => id);
 }
 
 /** Whether a deploy would repair a failed check: it is no help against an unreachable host or a full disk. */

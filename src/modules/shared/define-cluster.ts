@@ -1,4 +1,5 @@
 import type { Host } from '../../inventory/index.ts';
+import { listGating } from '../contract/checks.ts';
 import type { Module, Role } from '../contract/module.ts';
 import { defineModule, type Definition, type Tasks } from './define-module.ts';
 import { clusterInputs } from './inputs.ts';
@@ -27,7 +28,7 @@ export interface NodeLifeCycle<R extends string> {
 }
 
 /** A replicated service on the hosts of the role `servers`, perhaps behind those of the role `proxies`. */
-export interface ClusterDefinition<R extends string> extends Definition<R> {
+export interface ClusterDefinition<R extends string, State> extends Definition<R, State> {
   roles: Readonly<Record<R, Role>>;
   /** Afterwards all checks must pass within `verifySeconds`. */
   deploy: Tasks<R>;
@@ -64,8 +65,10 @@ function failoverTasks<R extends string>(
   { name, checks }: Pick<Module, 'name' | 'checks'>,
   node: NodeLifeCycle<R | 'servers'>,
 ): Tasks<R | 'servers'> {
-  const { outageSeconds, titles, timeoutSeconds = { leave: 120, rejoin: 180 }, unrelatedChecks = [] } = node;
-  const must = checks.map(({ id }) => id).filter((id) => !unrelatedChecks.includes(id));
+  const { outageSeconds, titles, timeoutSeconds = { leave: 120, rejoin: 180 }, unrelatedChecks } = node;
+  const must = unrelatedChecks
+    ? checks.map(({ id }) => id).filter((id) => !unrelatedChecks.includes(id))
+    : listGating(checks, 'failover');
   const isDrill = verb === 'drill';
   return (site) => {
     const probeHost = node.probeHost?.(site) ?? findProbeHost(name, site);
@@ -103,11 +106,11 @@ function failoverTasks<R extends string>(
 }
 
 /** Makes a module of a cluster's definition. It requires `base`, and its scripts also get the inputs of `clusterInputs`. */
-export function defineCluster<R extends string>(cluster: ClusterDefinition<R | 'servers'>): Module {
+export function defineCluster<R extends string, State>(cluster: ClusterDefinition<R | 'servers', State>): Module {
   const { deploy, verifySeconds = 60, validate, node, remove, ...definition } = cluster;
   const allChecks = cluster.checks.map(({ id }) => id);
   const verify = (seconds: number) => checksStep('checks', 'Verify', allChecks, seconds);
-  return defineModule<R | 'servers'>({
+  return defineModule<State, R | 'servers'>({
     requires: ['base'],
     ...definition,
     hosts(site) {

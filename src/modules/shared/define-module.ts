@@ -1,27 +1,31 @@
 import { select, type Host, type Inventory } from '../../inventory/index.ts';
-import type { CheckResult, HostAnswer } from '../contract/checks.ts';
+import type { CheckResult, CheckSpec, HostAnswer } from '../contract/checks.ts';
 import type { Adoption, Module, Operation, Restarted, Role } from '../contract/module.ts';
 import type { Inputs, Step } from '../contract/plan.ts';
+import { runCheck, type Check } from './checks.ts';
 import { findSite, listMembers, type Site } from './roles.ts';
 import { checksStep, expandScript, expandTask, type HostScript, type Task } from './steps.ts';
 
 /** What a module does for a command, in order. `host` is the one that the command names, if any. */
 export type Tasks<R extends string> = (site: Site<R>, host?: string) => Task[];
 
-type Derived = 'roles' | 'hosts' | 'probes' | 'assess' | 'operations' | 'adoption' | 'catchUp';
+type Derived = 'roles' | 'hosts' | 'probes' | 'checks' | 'assess' | 'operations' | 'adoption' | 'catchUp';
 type Defaulted = 'requires' | 'locks' | 'credentials';
 
 /** A module as its author writes it. Its functions get the hosts of its roles, and the platform. */
-export interface Definition<R extends string>
+export interface Definition<R extends string, State>
   extends Omit<Module, Derived | Defaulted>, Partial<Pick<Module, Defaulted>> {
   roles?: Readonly<Record<R, Role>>;
   /** Every host that it touches; default: those of its roles. */
   hosts?: (site: Site<R>) => readonly Host[];
   /** What all of its scripts get, besides HOST and ADDRESS. */
   inputs?: (site: Site<R>) => Inputs;
-  /** The scripts that report to `assess`. */
+  /** The scripts that report to `read`. */
   status: (site: Site<R>) => HostScript[];
-  assess: (site: Site<NoInfer<R>>, answers: readonly HostAnswer[]) => CheckResult[];
+  assess?: (site: Site<NoInfer<R>>, answers: readonly HostAnswer[]) => CheckResult[];
+  /** Parses their facts for the checks. */
+  read?: (site: Site<NoInfer<R>>, answers: readonly HostAnswer[]) => State;
+  checks: readonly (Check<NoInfer<State>> | CheckSpec)[];
   /** By command: `deploy`, `deploy --prune`. */
   operations?: Readonly<Record<string, Tasks<R>>>;
   /** With it, the module also has the operations `adopt` and `adopt --undo`. */
@@ -67,8 +71,8 @@ function adoptionSteps(module: Pick<Module, 'name' | 'roles'>, ports: Adoption['
 }
 
 /** Makes a module of its definition. By default it requires no other, has no credentials, and takes the lock of its name. */
-export function defineModule<R extends string = never>(definition: Definition<R>): Module {
-  const { hosts, inputs, status, assess, operations = {}, adoption, catchUp, ...data } = definition;
+export function defineModule<State, R extends string = never>(definition: Definition<R, State>): Module {
+  const { hosts, inputs, status, assess, read, operations = {}, adoption, catchUp, ...data } = definition;
   const { name, roles = {} as Record<R, Role> } = definition;
   const siteIn = (inventory: Inventory) => findSite(name, roles, inventory);
   const ownerAt = (site: Site<R>) => ({ name, inputs: inputs?.(site) ?? {} });
@@ -96,7 +100,11 @@ export function defineModule<R extends string = never>(definition: Definition<R>
         return work.map((share) => ({ ...share, script, timeoutSeconds: call.timeoutSeconds }));
       });
     },
-    assess: (inventory, answers) => assess(siteIn(inventory), answers),
+    assess(inventory, answers) {
+      if (assess !== undefined) return assess(siteIn(inventory), answers);
+      const state = read?.(siteIn(inventory), answers) as State;
+      return definition.checks.map((check) => runCheck(check as Check<State>, state));
+    },
   };
   if (adoption === undefined) return module;
   const { repair, ...rest } = adoption;

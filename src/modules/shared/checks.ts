@@ -1,0 +1,63 @@
+import type { CheckResult, CheckSpec, Count } from '../contract/checks.ts';
+import type { Report } from './facts.ts';
+import { attempt, MissingFact, toCheckResult, type Assessment, type Finding, type Findings } from './findings.ts';
+
+/** A check with the function that answers it. `State` is what its module reads from the hosts' answers. */
+export interface Check<State> extends CheckSpec {
+  assess: (state: State) => Assessment;
+}
+
+/** Tests each report, or else notes why there is none. The value counts those without findings. */
+export function testEach<One extends Report<unknown>>(
+  reports: readonly One[],
+  test: (report: One) => Findings,
+): { findings: Finding[]; value: Count } {
+  const found = reports.map((report) => attempt(() => report.problem ?? test(report)));
+  return { findings: found.flat(), value: { ok: found.filter(({ length }) => length === 0).length, of: found.length } };
+}
+
+/** The fields of a state that are lists of reports. */
+type Lists<State> = { [Key in keyof State as State[Key] extends readonly Report<unknown>[] ? Key : never]: State[Key] };
+
+type ItemIn<List> = List extends readonly (infer One extends Report<unknown>)[] ? One : never;
+
+/** Makes a module's `eachNode('sentinels', { …, test })`: a check that tests each report in that list of its state. */
+export function eachNodeIn<State>() {
+  return <Key extends keyof Lists<State> & keyof State>(
+    list: Key,
+    check: CheckSpec & { test: (node: ItemIn<State[Key]>, state: State) => Findings; passText?: string },
+  ): Check<State> => {
+    const { test, passText, ...spec } = check;
+    return {
+      ...spec,
+      assess: (state) => ({ ...testEach(state[list] as ItemIn<State[Key]>[], (node) => test(node, state)), passText }),
+    };
+  };
+}
+
+/** Answers a check. It is unknown if it reads a missing fact outside of `testEach` and `attempt`. */
+export function runCheck<State>(check: Check<State>, state: State): CheckResult {
+  try {
+    return toCheckResult(check, check.assess(state));
+  } catch (error) {
+    if (error instanceof MissingFact) return toCheckResult(check, { findings: error.finding, value: 'unknown' });
+    throw error;
+  }
+}
+
+/**
+ * Compares what a service lists with the nodes that it should list. Counting is not enough: a backup stream or an
+ * arbitrator would look like one node too many, or hide a missing one. `missing` has host names.
+ */
+export function matchNodes<Node extends Pick<Report<unknown>, 'host'>, Entry>(
+  nodes: readonly Node[],
+  listed: readonly Entry[],
+  isSame: (node: Node, entry: Entry) => boolean,
+): { ours: Entry[]; outsiders: Entry[]; missing: string[] } {
+  const ours = listed.filter((entry) => nodes.some((node) => isSame(node, entry)));
+  return {
+    ours,
+    outsiders: listed.filter((entry) => !ours.includes(entry)),
+    missing: nodes.filter((node) => !ours.some((entry) => isSame(node, entry))).map(({ host }) => host.name),
+  };
+}

@@ -1,0 +1,122 @@
+import * as z from 'zod';
+import type { Host } from '../../inventory/index.ts';
+import type { HostAnswer } from '../contract/checks.ts';
+import { fail, MissingFact, unknown, type Finding } from './findings.ts';
+
+export const text = z.string();
+
+export const wholeNumber = text.regex(/^\d{1,15}$/).transform(Number);
+
+/** A fact that is one of two words: `flag('1', '0')`. */
+export const flag = (yes = 'yes', no = 'no') => z.enum([yes, no]).transform((word) => word === yes);
+
+/** A fact that is JSON of this shape. */
+export function json<Shape>(shape: z.ZodType<Shape>) {
+  return text
+    .transform((fact): unknown => {
+      try {
+        return JSON.parse(fact);
+      } catch {
+        return undefined;
+      }
+    })
+    .pipe(shape);
+}
+
+/** A fact made of `name=value,…` groups of this shape, separated by spaces, such as a primary's list of replicas. */
+export function groups<Shape>(shape: z.ZodType<Shape>) {
+  const parseGroup = (group: string): unknown => Object.fromEntries(group.split(',').map((pair) => pair.split('=', 2)));
+  return text.transform((fact) => fact.split(' ').filter(Boolean).map(parseGroup)).pipe(z.array(shape));
+}
+
+/** The facts that a status script reports about a program, or about the host itself. */
+export interface Subject<Shape extends z.ZodRawShape> {
+  /** The program's name for people. Its fact `<key>` says whether it responds. Left out: the facts are the host's. */
+  program?: string;
+  /** The facts are `<key>.<name>`. Left out: they have no prefix. */
+  key?: string;
+  /** By name. A fact that may be missing is `.optional()`. */
+  facts: Shape;
+}
+
+/** What one host reported about a subject. */
+export interface Report<Facts> {
+  host: Host;
+  /** "Sentinel on redis-02"; without a program only "redis-02". */
+  label: string;
+  /** Why the host could not be checked. */
+  hostProblem: Finding | undefined;
+  /** That, or why the program doesn't respond. */
+  problem: Finding | undefined;
+  /** Reading one that is missing or malformed makes the check unknown: it throws MissingFact. */
+  facts: Facts;
+  /** The same facts, for a check that can do without one: it is undefined then. */
+  known: Partial<Facts>;
+}
+
+/** The report about a subject: `ReportOn<typeof SENTINEL>`. */
+export type ReportOn<Of extends Subject<z.ZodRawShape>> = Report<z.output<z.ZodObject<Of['facts']>>>;
+
+function findHostProblem({ name }: Host, answer: HostAnswer | undefined): Finding | undefined {
+  if (answer === undefined) return unknown(`${name} was not checked`);
+  if (answer.outcome === 'ok') return undefined;
+  return unknown(answer.reason.replace(/\.$/, '') || `The check of ${name} failed`);
+}
+
+function findProgramProblem(program: string, { name }: Host, state: string | undefined): Finding | undefined {
+  const stopped = { service: program, host: name };
+  switch (state) {
+    case 'answers':
+      return undefined;
+    case 'stopped':
+      return { ...fail(`${program} is not running on ${name}`), stopped };
+    case 'silent':
+      return { ...fail(`${program} on ${name} is not responding`), stopped };
+    case 'refuses':
+      return fail(`${program} on ${name} refuses the health check`);
+    case 'wrong-password':
+      return unknown(`Wrong password for ${program} on ${name}`);
+    case 'no-client':
+      return unknown(`${name} has no client installed to check ${program}`);
+    default:
+      return unknown(`${name} did not report the state of ${program}`);
+  }
+}
+
+/** Parses what a host reported about a subject in its latest answer. */
+export function readReport<Shape extends z.ZodRawShape>(
+  subject: Subject<Shape>,
+  host: Host,
+  answers: readonly HostAnswer[],
+): ReportOn<Subject<Shape>> {
+  const { program, key } = subject;
+  const answer = answers.findLast((candidate) => candidate.host === host.name);
+  const lines = answer?.outcome === 'ok' ? answer.facts : {};
+  const label = program === undefined ? host.name : `${program} on ${host.name}`;
+  const hostProblem = findHostProblem(host, answer);
+  const problem =
+    hostProblem ?? (program === undefined ? undefined : findProgramProblem(program, host, lines[key ?? '']));
+
+  const facts = {};
+  const known: Record<string, unknown> = {};
+  for (const [name, schema] of Object.entries(subject.facts)) {
+    const { success, data } = z.safeParse(schema, lines[key === undefined ? name : `${key}.${name}`]);
+    known[name] = data;
+    Object.defineProperty(facts, name, {
+      get() {
+        if (success) return data;
+        throw new MissingFact(problem ?? unknown(`${label} did not report ${name}`));
+      },
+    });
+  }
+  return { host, label, hostProblem, problem, facts, known } as ReportOn<Subject<Shape>>;
+}
+
+/** The report of each host, in their order. */
+export function readReports<Shape extends z.ZodRawShape>(
+  subject: Subject<Shape>,
+  hosts: readonly Host[],
+  answers: readonly HostAnswer[],
+): ReportOn<Subject<Shape>>[] {
+  return hosts.map((host) => readReport(subject, host, answers));
+}

@@ -1,0 +1,75 @@
+import type { Answer, CheckResult, Count, StoppedService } from '../contract/checks.ts';
+
+/** Something that keeps a check from passing. */
+export interface Finding {
+  answer: Exclude<Answer, 'pass'>;
+  /** A sentence without a full stop. */
+  text: string;
+  /** The service that doesn't run or respond. */
+  stopped?: StoppedService;
+  /** It explains all other faults of the module, as a missing volume does: the headline. */
+  isCause?: true;
+}
+
+/** Any number of findings. `false` and `undefined` are none, so that a test can be `tilt && fail('…')`. */
+export type Findings = Finding | false | undefined | readonly Findings[];
+
+export const fail = (text: string): Finding => ({ answer: 'fail', text });
+export const warn = (text: string): Finding => ({ answer: 'warn', text });
+export const unknown = (text: string): Finding => ({ answer: 'unknown', text });
+
+/** Thrown on reading a fact that its host did not report. */
+export class MissingFact extends Error {
+  constructor(readonly finding: Finding) {
+    super(finding.text);
+  }
+}
+
+function flatten(findings: Findings): Finding[] {
+  if (findings === false || findings === undefined) return [];
+  return 'answer' in findings ? [findings] : findings.flatMap(flatten);
+}
+
+/** What a test finds. If it reads a missing fact, that is its only finding. */
+export function attempt(test: () => Findings): Finding[] {
+  try {
+    return flatten(test());
+  } catch (error) {
+    if (error instanceof MissingFact) return [error.finding];
+    throw error;
+  }
+}
+
+/** What one check has found. */
+export interface Assessment {
+  findings: Findings;
+  /** What it measured, without spaces: a name, `97%`, or how many of all are fine. */
+  value: string | Count;
+  /** The text when there are no findings; default: the check's title. */
+  passText?: string | undefined;
+  /** Names of what a service lists beside our nodes, such as a backup stream. Shown when the check passes. */
+  outsiders?: readonly string[];
+}
+
+/** Most severe first: a fault counts even when another host doesn't answer. */
+export const SEVERITY: readonly Finding['answer'][] = ['fail', 'unknown', 'warn'];
+
+const rank = ({ answer, isCause }: Finding): number => (isCause ? -1 : SEVERITY.indexOf(answer));
+
+/** The most severe finding decides the answer. What several hosts report is listed once. */
+export function toCheckResult({ id, title }: { id: string; title: string }, assessment: Assessment): CheckResult {
+  const { value, passText = title, outsiders = [] } = assessment;
+  const findings = flatten(assessment.findings).sort((a, b) => rank(a) - rank(b));
+  const once = [...new Map(findings.map((finding) => [finding.text, finding])).values()];
+  const stopped = once.flatMap((finding) => finding.stopped ?? []);
+  const [worst] = findings;
+  const unchecked = outsiders.length > 0 ? `; not checked: ${[...new Set(outsiders)].join(', ')}` : '';
+  return {
+    check: id,
+    answer: worst?.answer ?? 'pass',
+    ...(typeof value === 'string' ? { value } : { value: `${value.ok}/${value.of}`, count: value }),
+    text: worst === undefined ? passText + unchecked : once.map(({ text }) => text).join('; '),
+    ...(stopped.length > 0 && { stopped }),
+    ...(worst?.isCause && { cause: worst.text }),
+  };
+}
