@@ -1,4 +1,5 @@
 import { MODULES } from '../../src/modules/index.ts';
+import { listOpenPorts } from './services.ts';
 import { contentHash, deployment, listInput, textInput } from './world.ts';
 import type { Call, ChangeLine, ScriptResult } from './world.ts';
 
@@ -149,12 +150,25 @@ function bootHost({ host }: Call): ScriptResult {
   ]);
 }
 
+function rebootHost({ host, mode }: Call): ScriptResult {
+  const change = `::change host ${host.name} rebooted`;
+  if (mode === 'check') return { lines: [change, `::fact interrupts ${listOpenPorts(host).join()}`], exitCode: 0 };
+  return { lines: [change], exitCode: 0, then: () => host.reboot?.() };
+}
+
+function statusBoot({ host }: Call): ScriptResult {
+  if (host.isRebooting !== true) return { lines: [], exitCode: 0 };
+  return { lines: [`::fact reason ${host.name} has not rebooted.`], exitCode: 1 };
+}
+
 /** Simulates the scripts of base and inventory. */
 export const BASE_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>> = {
   [DEPLOY]: deployHost,
   'base/adopt-services.sh': adoptServices,
   'base/boot-id.sh': bootHost,
   'base/confirm-host.sh': confirmHost,
+  'base/reboot-host.sh': rebootHost,
+  'base/status-boot.sh': statusBoot,
   'base/status-host.sh': statusHost,
   'base/status-service.sh': statusService,
   'inventory/status-host.sh': statusInventory,

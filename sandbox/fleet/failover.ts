@@ -1,3 +1,4 @@
+import { findNamed } from './services.ts';
 import { listInput, textInput, type Call, type ScriptResult, type SimulatedHost, type World } from './world.ts';
 
 /**
@@ -63,7 +64,6 @@ export function simulateFailover(call: Call, how: Failover): ScriptResult {
     lines: [
       change,
       how.ms,
-      `::fact old-${how.primary} ${primary.address}`,
       `::fact new-${how.primary} ${next.address}`,
       `::check ${how.check} pass ${seconds} ${how.text} ${next.address} (simulated)`,
     ],
@@ -72,10 +72,26 @@ export function simulateFailover(call: Call, how: Failover): ScriptResult {
   };
 }
 
-/** Simulates the restart of a stopped primary. */
-export function simulateRecovery(call: Call, unit: string): ScriptResult {
-  const change = `::change service ${unit} started again if it is stopped`;
-  return { lines: isApplying(call) ? [300] : [change], exitCode: 0 };
+/** Simulates shared/scripts/recover-server.sh. */
+export function simulateRecovery(call: Call): ScriptResult {
+  return { lines: isApplying(call) ? [300] : [], exitCode: 0 };
+}
+
+/** Simulates shared/scripts/leave-server.sh for a node that listens on this port; `leave` is what a serving one does. */
+export function beforeRestart(port: number, leave: (call: Call) => ScriptResult): (call: Call) => ScriptResult {
+  return (call) => {
+    const service = textInput(call, 'RESTARTED_SERVICE');
+    const isRestarted = service === '' || findNamed(call.host, service)?.ports.includes(port) === true;
+    return isRestarted ? leave(call) : { lines: [], exitCode: 0 };
+  };
+}
+
+/** Simulates the drain of the node NODE, if `part` runs on this host. */
+export function simulateDrain(part: string, kind: string, detail: string): (call: Call) => ScriptResult {
+  return (call) => {
+    const isServing = listNodes(call, part).includes(call.host);
+    return { lines: isServing ? [`::change ${kind} ${textInput(call, 'NODE')} ${detail}`] : [], exitCode: 0 };
+  };
 }
 
 /** Simulates a module's write probe; `report` gives its checks for a target outage in seconds. */

@@ -1,4 +1,12 @@
-import { listNodes, simulateFailover, simulateRemoval, simulateRecovery, simulateWriteProbe } from './failover.ts';
+import {
+  listNodes,
+  simulateFailover,
+  simulateRemoval,
+  simulateRecovery,
+  beforeRestart,
+  simulateDrain,
+  simulateWriteProbe,
+} from './failover.ts';
 import { contentHash, deployment, facts, failDiskFull, listInput, textInput } from './world.ts';
 import type { Call, ChangeLine, ScriptResult, SimulatedHost } from './world.ts';
 
@@ -176,7 +184,7 @@ export const K3S_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>>
       ...MASTER,
       detail: 'cordoned, drained and restarted; its pods move',
       ms: 2_000,
-      check: 'switch',
+      check: 'leave',
       text: 'drained, restarted and uncordoned; the etcd leader is',
     }),
   'k3s/drill-server.sh': (call) =>
@@ -187,7 +195,8 @@ export const K3S_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>>
       check: 'takeover',
       text: 'the API of all other masters is ready; the etcd leader is',
     }),
-  'k3s/recover-server.sh': (call) => simulateRecovery(call, 'k3s.service'),
+  'k3s/leave-server.sh': beforeRestart(6443, simulateDrain(SERVER, 'pods', 'cordoned and drained, then uncordoned')),
+  'k3s/recover-server.sh': simulateRecovery,
   'k3s/write-probe.sh': probe,
   'k3s/remove-node.sh': removeNode,
 };

@@ -181,7 +181,8 @@ export const MARIADB_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResu
     ms: 5_600,
     check: 'takeover',
   }),
-  'mariadb/recover-server.sh': (call) => simulateRecovery(call, 'mariadb.service'),
+  'mariadb/leave-server.sh': () => ({ lines: [], exitCode: 0 }),
+  'mariadb/recover-server.sh': simulateRecovery,
   'mariadb/write-probe.sh': probe,
   'mariadb/remove.sh': simulateUninstall({ MariaDB: [JOIN] }),
 };

@@ -163,7 +163,8 @@ export const MINIO_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult
     check: 'leave',
   }),
   'minio/drill-server.sh': simulateLeave({ detail: 'killed (SIGKILL)', ms: 600, check: 'takeover' }),
-  'minio/recover-server.sh': (call) => simulateRecovery(call, 'minio.service'),
+  'minio/leave-server.sh': () => ({ lines: [], exitCode: 0 }),
+  'minio/recover-server.sh': simulateRecovery,
   'minio/write-probe.sh': probe,
   'minio/remove.sh': simulateUninstall({ MinIO: [START, INSTALL, HEAL] }),
 };

@@ -4,6 +4,7 @@ import {
   setPrimary,
   simulateUninstall,
   simulateRecovery,
+  beforeRestart,
   simulateWriteProbe,
 } from './failover.ts';
 import { newFile } from './scripts.ts';
@@ -15,7 +16,7 @@ const SERVER = 'postgresql/deploy-server.sh';
 const CLUSTER = 'postgresql/deploy-cluster.sh';
 const PROXY = 'postgresql/deploy-proxy.sh';
 
-/** The scripts' facts are called `old-leader` and `new-leader`. */
+/** The scripts' fact is called `new-leader`. */
 const PRIMARY = { part: SERVER, primary: 'leader', target: 'patroni.service' };
 
 /** Simulated hosts run Debian 13. */
@@ -233,6 +234,15 @@ const probe = simulateWriteProbe('postgresql', 'each HAProxy', (target) => {
   ];
 });
 
+const failOver = (call: Call) =>
+  simulateFailover(call, {
+    ...PRIMARY,
+    detail: 'fails over to the most recent replica, open connections end',
+    ms: 2_200,
+    check: 'switch',
+    text: 'failed over to',
+  });
+
 /** Simulates the scripts of the postgresql module. */
 export const POSTGRESQL_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>> = {
   [ETCD]: deployEtcd,
@@ -242,14 +252,7 @@ export const POSTGRESQL_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptR
   'postgresql/status-server.sh': statusServer,
   'postgresql/status-proxy.sh': statusProxy,
   'postgresql/test-proxy.sh': testProxy,
-  'postgresql/failover-server.sh': (call) =>
-    simulateFailover(call, {
-      ...PRIMARY,
-      detail: 'fails over to the most recent replica, open connections end',
-      ms: 2_200,
-      check: 'switch',
-      text: 'failed over to',
-    }),
+  'postgresql/failover-server.sh': failOver,
   'postgresql/drill-server.sh': (call) =>
     simulateFailover(call, {
       ...PRIMARY,
@@ -259,7 +262,8 @@ export const POSTGRESQL_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptR
       text: 'taken over by',
     }),
   'postgresql/promote-server.sh': promote,
-  'postgresql/recover-server.sh': (call) => simulateRecovery(call, 'patroni.service'),
+  'postgresql/leave-server.sh': beforeRestart(5432, failOver),
+  'postgresql/recover-server.sh': simulateRecovery,
   'postgresql/write-probe.sh': probe,
   'postgresql/remove.sh': simulateUninstall({ PgBouncer: [PROXY], PostgreSQL: [SERVER], etcd: [ETCD] }),
 };

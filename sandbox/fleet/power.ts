@@ -27,6 +27,9 @@ export interface Power {
 /** How long a host is down, ms. Hosts report their uptime in whole seconds, so a quicker reboot could go unnoticed. */
 const DOWN_MS = 1_500;
 
+/** As in base/reboot-host.sh. */
+const REBOOT_DELAY_MS = 2_000;
+
 export function createPower(machines: ReadonlyMap<string, Machine>): Power {
   const downs = new Map<string, number>();
   const off = new Map<string, () => Promise<void>>();
@@ -45,21 +48,33 @@ export function createPower(machines: ReadonlyMap<string, Machine>): Power {
     off.delete(host.name);
     host.bootId = randomUUID();
     host.bootedMs = Date.now();
+    host.isRebooting = false;
     await open();
+  }
+
+  function track(change: Promise<void>): void {
+    busy.add(change);
+    void change.finally(() => busy.delete(change));
+  }
+
+  async function change(machine: Machine, what: Parameters<Power['touch']>[1]): Promise<void> {
+    if (what !== 'on') await goDown(machine);
+    if (what === 'reboot' || what === 'reset') await delay(DOWN_MS);
+    if (what !== 'off' && (what === 'on' || !machine.host.isStuck)) await comeUp(machine);
+  }
+
+  for (const machine of machines.values()) {
+    machine.host.reboot = () => {
+      machine.host.isRebooting = true;
+      track(delay(REBOOT_DELAY_MS).then(() => change(machine, 'reboot')));
+    };
   }
 
   return {
     downs,
     touch(name, what) {
       const machine = machines.get(name);
-      if (machine === undefined) return;
-      const change = (async () => {
-        if (what !== 'on') await goDown(machine);
-        if (what === 'reboot' || what === 'reset') await delay(DOWN_MS);
-        if (what !== 'off' && (what === 'on' || !machine.host.isStuck)) await comeUp(machine);
-      })();
-      busy.add(change);
-      void change.finally(() => busy.delete(change));
+      if (machine !== undefined) track(change(machine, what));
     },
     async settled() {
       await Promise.all(busy);

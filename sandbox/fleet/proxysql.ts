@@ -139,9 +139,10 @@ export const PROXYSQL_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptRes
     ms: 6_400,
     check: 'takeover',
   }),
-  'proxysql/recover-server.sh': (call) => simulateRecovery(call, 'mariadb.service'),
+  'proxysql/leave-server.sh': () => ({ lines: [], exitCode: 0 }),
+  'proxysql/recover-server.sh': simulateRecovery,
   'proxysql/drill-proxy.sh': drillProxy,
-  'proxysql/recover-proxy.sh': (call) => simulateRecovery(call, 'proxysql.service'),
+  'proxysql/recover-proxy.sh': simulateRecovery,
   'proxysql/write-probe.sh': probe,
   'proxysql/remove.sh': simulateUninstall({ ProxySQL: [PROXY] }),
 };

@@ -1,4 +1,12 @@
-import { listNodes, simulateFailover, simulateUninstall, simulateRecovery, simulateWriteProbe } from './failover.ts';
+import {
+  listNodes,
+  simulateFailover,
+  simulateUninstall,
+  simulateRecovery,
+  beforeRestart,
+  simulateDrain,
+  simulateWriteProbe,
+} from './failover.ts';
 import { newFile } from './scripts.ts';
 import { deployment, facts, failDiskFull, textInput } from './world.ts';
 import type { Call, ChangeLine, ScriptResult, SimulatedHost } from './world.ts';
@@ -150,7 +158,7 @@ export const RABBITMQ_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptRes
       ...NODE,
       detail: 'drained and restarted, while clients use the other nodes',
       ms: 6_000,
-      check: 'switch',
+      check: 'leave',
       text: 'drained and restarted; the next node is',
     }),
   'rabbitmq/drill-server.sh': (call) =>
@@ -161,7 +169,11 @@ export const RABBITMQ_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptRes
       check: 'takeover',
       text: 'its queues moved to',
     }),
-  'rabbitmq/recover-server.sh': (call) => simulateRecovery(call, 'rabbitmq-server.service'),
+  'rabbitmq/leave-server.sh': beforeRestart(
+    5672,
+    simulateDrain(SERVER, 'queues', 'drained, while clients use the other nodes'),
+  ),
+  'rabbitmq/recover-server.sh': simulateRecovery,
   'rabbitmq/write-probe.sh': probe,
   'rabbitmq/remove.sh': simulateUninstall({
     '50-rabbitmq.cfg': [PROXY],

@@ -23,16 +23,18 @@ const probe = moves.simulateWriteProbe('redis', 'each HAProxy', (target) => {
   ];
 });
 
+const failOver = (call: Call) =>
+  moves.simulateFailover(call, {
+    ...MASTER,
+    detail: 'fails over to a replica, with writes paused meanwhile',
+    ms: 190,
+    check: 'switch',
+    text: 'failed over to',
+  });
+
 /** Simulates the redis module's scripts for failover, drill and removal. */
 export const MOVE_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>> = {
-  'redis/failover-server.sh': (call) =>
-    moves.simulateFailover(call, {
-      ...MASTER,
-      detail: 'fails over to a replica, with writes paused meanwhile',
-      ms: 190,
-      check: 'switch',
-      text: 'failed over to',
-    }),
+  'redis/failover-server.sh': failOver,
   'redis/drill-server.sh': (call) =>
     moves.simulateFailover(call, {
       ...MASTER,
@@ -41,7 +43,8 @@ export const MOVE_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>
       check: 'takeover',
       text: 'the Sentinels promoted',
     }),
-  'redis/recover-server.sh': (call) => moves.simulateRecovery(call, 'redis-server.service'),
+  'redis/leave-server.sh': moves.beforeRestart(6379, failOver),
+  'redis/recover-server.sh': moves.simulateRecovery,
   'redis/write-probe.sh': probe,
   'redis/remove.sh': moves.simulateUninstall({ 'redis-update-master': ['redis/deploy-proxy.sh'], Redis: [SERVER] }),
 };

@@ -51,10 +51,20 @@ const refuse = (reason: string, fix: string): ScriptResult => ({
   exitCode: 69,
 });
 
+/** The container or unit with the name that a person typed. */
+export function findNamed(host: SimulatedHost, wanted: string): Container | undefined {
+  return [...findServices(host), unit('docker', [])].find(({ name }) => [wanted, `${wanted}.service`].includes(name));
+}
+
+/** The ports of the services that are running. */
+export function listOpenPorts(host: SimulatedHost): number[] {
+  return findServices(host).flatMap((service) => (getState(host, service) === 'running' ? service.ports : []));
+}
+
 function withNamed(call: Call, play: (service: Container) => ScriptResult): ScriptResult {
   const wanted = textInput(call, 'SERVICE_NAME');
   const all = findServices(call.host);
-  const found = [...all, unit('docker', [])].find(({ name }) => [wanted, `${wanted}.service`].includes(name));
+  const found = findNamed(call.host, wanted);
   if (found !== undefined) return play(found);
   return refuse(`There is no service ${wanted}.`, `Choose from ${all.map(({ name }) => name).join(', ')}.`);
 }

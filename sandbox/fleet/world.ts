@@ -37,6 +37,9 @@ export interface SimulatedHost {
   bootId: string;
   /** Epoch ms. */
   bootedMs: number;
+  /** Reboots it in a moment, as its own `systemctl reboot` would. */
+  reboot?: () => void;
+  isRebooting?: boolean;
   /** It doesn't come up again after a reboot or reset. */
   isStuck: boolean;
 }

@@ -39,7 +39,6 @@ export interface PowerPreconditions extends Preconditions {
 
 /** `method` is that of hcloud-js, `command` the name in Hetzner's list of actions. */
 const ACTIONS = {
-  reboot: { method: 'reboot', command: 'reboot_server', request: 'reboot', effect: 'soft reboot' },
   reset: {
     method: 'reset',
     command: 'reset_server',
@@ -73,8 +72,7 @@ export async function findServer(
   throw refuse(`${fault}.`, fix);
 }
 
-function actionFor({ command }: PowerWork, { status }: ServerAnswer): PowerAction {
-  if (command === 'reboot') return 'reboot';
+function actionFor({ status }: ServerAnswer): PowerAction {
   return status === 'off' ? 'poweron' : 'reset';
 }
 
@@ -107,7 +105,7 @@ export async function previewPower(
   const notes = [`Server ${server.id} (${work.address}) is ${server.status}`, ...work.partOf];
   if (wasDone) return { changes: [], notes, obstacles: [] };
   const obstacles = [];
-  const { action } = note ?? { action: actionFor(work, server) };
+  const { action } = note ?? { action: actionFor(server) };
   if (action !== 'poweron' && server.status !== 'running') {
     const fix =
       server.status === 'off'
@@ -119,10 +117,6 @@ export async function previewPower(
     const fix = 'Find out which machine uses its address with `status lb`.';
     obstacles.push({ reason: `${work.host} is reachable over SSH, although its server is off`, fix });
   }
-  if (boot === undefined && note === undefined && action === 'reboot') {
-    const fix = `Reset it with \`reboot ${work.host} --hard\`.`;
-    obstacles.push({ reason: `${work.host} is unreachable over SSH, so a soft reboot may not work`, fix });
-  }
   const seen = note ?? { action, boot: boot?.id ?? '' };
   return { changes: [describePower(work, server, seen)], notes, obstacles };
 }
@@ -133,7 +127,7 @@ type PowerContext = PowerPreconditions & { work: PowerWork; server: ServerAnswer
 async function writeNote(api: ApiSession, { boot, note, nowMs, server, work }: PowerContext) {
   const [newest] = await fetchActions(api, server.id);
   const now = await boot();
-  const own = { action: actionFor(work, server), newestAction: newest?.id ?? 0, boot: now?.id ?? '', atMs: nowMs() };
+  const own = { action: actionFor(server), newestAction: newest?.id ?? 0, boot: now?.id ?? '', atMs: nowMs() };
   const change = describePower(work, server, own);
   const noted = await note(own, change);
   // No note was stored, so the next attempt starts over.

@@ -28,8 +28,9 @@ describe('hostile replies and arguments', () => {
     ['postgresql/scripts/test-proxy.sh', 'seconds > 0'],
   ])('would be evaluated by %s in `%s` without the check of numbers', async (name, calculation) => {
     const script = unchecked(`modules/${name}`);
-    const lines = script.files.at(-1)?.text.split('\n') ?? [];
+    const file = script.files.findLast(({ text }) => text.includes(calculation));
+    const lines = file?.text.split('\n') ?? [];
     const line = lines.findIndex((text) => text.includes(calculation)) + 1;
-    expect(await attack([script])).toContain(`evaluated ${script.path}:${line}`);
+    expect(await attack([script])).toContain(`evaluated ${file?.path}:${line}`);
   });
 });

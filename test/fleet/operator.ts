@@ -144,6 +144,26 @@ export async function restartService(real: RealDeployment, host: string, service
   if (!/^ok: \d+ pass$/.test(outcome)) throw new Error(`restart ${host} ${service}: ${outcome}`);
 }
 
+/**
+ * Runs a restart or reboot while the witness writes to the module. Throws unless it ends well, and if the witness lost a
+ * write or paused for longer than the run reports. Returns the answers of the scripts' own checks, by ID.
+ */
+export async function interrupt(
+  real: RealDeployment,
+  module: (typeof WITNESSED)[number],
+  text: string,
+): Promise<Record<string, string>> {
+  const run = async () => {
+    const state = await command(real, text);
+    if (state.ending?.ending !== 'ok') throw new Error(`${text}: ${describeOutcome(state)}`);
+    return state.steps.flatMap(({ hosts }) => hosts.flatMap(({ checks }) => checks));
+  };
+  const results = await witnessed(await describeApplication(real, module), run, (checks) => ({
+    outageSeconds: Number.parseFloat(checks.find(({ check }) => check === 'switch')?.value ?? '0'),
+  }));
+  return Object.fromEntries(results.map(({ check, answer }) => [check, answer]));
+}
+
 /** Resumes a run, and waits until it ends, pauses again or needs an approval. */
 export async function resume(real: RealDeployment, run: RunState, timeoutMs?: number): Promise<RunState> {
   await real.decide('operator', run, 'resume');

@@ -67,25 +67,22 @@ describe('a reboot of a host, from the slash command to its next boot', () => {
   const downs = () => platform.fleet.power.downs.get(HOST) ?? 0;
   const powerRequests = () => hetzner.exchanges.filter(({ method }) => method === 'POST').map(({ path }) => path);
 
-  it('shows server, boot and clusters, holds their locks, and ends when the same checks pass as before', async () => {
+  it('goes over SSH, holds the locks of the clusters, and ends when the same checks pass as before', async () => {
     const [before, downsBefore] = [host().bootId, downs()];
     const done = await play(`reboot ${HOST}`, 'approver');
     expect(describeOutcome(done)).toMatch(/^ok/);
     expect([host().bootId === before, downs() - downsBefore]).toEqual([false, 1]);
-    expect(powerRequests()).toEqual([`/servers/${hetzner.server(HOST).id}/actions/reboot`]);
+    expect(powerRequests()).toEqual([]);
     const events = await setup.engine.events(done.runId);
     const fences = events.flatMap(({ body }) => (body.type === 'locks.taken' ? body.fences : []));
     expect(fences.map(({ lock }) => lock)).toEqual(['base', ...redis.locks].sort());
-    const plan = JSON.stringify(done.preview);
-    expect(plan).toMatch(new RegExp(`server ${hetzner.server(HOST).id}.*boot ${before}`));
-    expect(plan).toContain('redis-02 is part of redis');
   });
 
-  it('reboots only once although the answer is lost, the server is locked and the worker is replaced', async () => {
+  it('resets only once although the answer is lost, the server is locked and the worker is replaced', async () => {
     const downsBefore = downs();
-    hetzner.fault({ kind: '423', method: 'POST', path: 'reboot', times: 2 });
-    hetzner.fault({ kind: 'lost', method: 'POST', path: 'reboot' });
-    const done = play(`reboot ${HOST}`, 'approver');
+    hetzner.fault({ kind: '423', method: 'POST', path: 'reset', times: 2 });
+    hetzner.fault({ kind: 'lost', method: 'POST', path: 'reset' });
+    const done = play(HARD, 'approver', 'approver2');
     await until('the third request', TIMEOUT_MS, () => powerRequests().length >= 3 || undefined);
     await setup.replaceWorker();
     expect(describeOutcome(await done)).toMatch(/^ok/);
@@ -96,23 +93,21 @@ describe('a reboot of a host, from the slash command to its next boot', () => {
     const downsBefore = downs();
     host().isStuck = true;
     const stopped = await play(`reboot ${HOST}`, 'approver');
-    expect(describeOutcome(stopped)).toMatch(
-      /still unreachable \d+ s after .*Its server is running.*If the host comes back, resume/,
-    );
+    expect(describeOutcome(stopped)).toMatch(/^paused: redis-02 .*If the host comes back, resume/);
     host().isStuck = false;
     platform.fleet.power.touch(HOST, 'on');
     await setup.decide('operator', stopped, 'resume');
     expect(describeOutcome(await setup.when(stopped, hasStopped))).toMatch(/^ok/);
-    expect([downs() - downsBefore, powerRequests().length]).toEqual([1, 1]);
+    expect([downs() - downsBefore, powerRequests().length]).toEqual([1, 0]);
   });
 
   it('refuses an orderly reboot of a host that hangs, and resets it after two approvals', async () => {
     const downsBefore = downs();
     await platform.fleet.lines.get(HOST)?.refuse();
-    expect(describeOutcome(await play(`reboot ${HOST}`))).toMatch(/unreachable over SSH.*reboot redis-02 --hard/);
+    expect(describeOutcome(await play(`reboot ${HOST}`))).toMatch(/^refused: .*reboot redis-02 --hard/);
     const done = await play(HARD, 'approver', 'approver2');
     expect(describeOutcome(done)).toMatch(/^ok/);
-    expect(JSON.stringify(done.preview)).toMatch(/hard reset.*unreachable over SSH/);
+    expect(JSON.stringify(done.preview)).toMatch(/hard reset.*unreachable over SSH.*redis-02 is part of redis/);
     expect([downs() - downsBefore, powerRequests()]).toEqual([
       1,
       [`/servers/${hetzner.server(HOST).id}/actions/reset`],

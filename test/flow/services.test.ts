@@ -23,6 +23,7 @@ import { hostServices } from '../../src/modules/services/index.ts';
 import { alertMessage } from '../../src/presenters/alert-messages.ts';
 import { answerMessage } from '../../src/presenters/answer-message.ts';
 import { toCommand } from '../../src/presenters/message/actions.ts';
+import { resultMessage } from '../../src/presenters/run/messages.ts';
 import { createSshPool, openKnownHosts } from '../../src/ssh/index.ts';
 import { startRedis, type PrivateRedis } from '../helpers/redis.ts';
 import { describeOutcome } from '../helpers/slack/runs.ts';
@@ -39,16 +40,15 @@ approvals: { disruptive: { approvals: 1, by: [everyone] }, destructive: { approv
 
 /** Checks of the module below that fail, besides those of Redis. */
 let failing: string[] = [];
-const extra = { title: '', failure: '', criterion: '', source: '' };
+const extra = { title: '', failure: '', criterion: '' };
 const cluster: Module = {
   ...redis,
   checks: [
     ...redis.checks,
     { ...extra, id: 'repaired' },
-    { ...extra, id: 'in-sync' },
+    { ...extra, id: 'in-sync', gates: ['restart'] },
     { ...extra, id: 'setting', isSetting: true },
   ],
-  restartChecks: ['in-sync'],
   adoption: { ports: {}, canFailOver: true, repair: { check: 'repaired', purpose: 'repair it', operation: () => [] } },
   assess: (inventory, answers) => [
     ...redis.assess(inventory, answers),
@@ -169,6 +169,16 @@ describe('restart', () => {
     const run = await type('restart redis-02 redis-server');
     expect(describeOutcome(run)).toMatch(/^refused: .*in-sync failed/);
     expect(listApprovalSubjects(run.plan).map(({ module }) => module)).toEqual(['redis', 'services']);
+  });
+
+  it('moves a primary first, but not for its Sentinel, and says what that cost', async () => {
+    const listKinds = ({ preview }: RunState) => preview?.changes.map(({ kind }) => kind);
+    expect(listKinds(await type('restart redis-01 redis-sentinel'))).toEqual(['service']);
+    const run = await type('restart redis-01 redis-server');
+    expect(listKinds(run)).toEqual(['primary', 'service']);
+    expect(await approve(run)).toMatch(/^ok/);
+    const { lines } = resultMessage(await bench.reached(run.runId, 0, 'ended'));
+    expect(lines).toEqual([['Moved the primary first: writes paused for 0.2 s']]);
   });
 
   it('suppresses alerts about the services of its own host only', async () => {

@@ -13,15 +13,13 @@ import type { PowerWork } from '../../src/modules/contract/cloud.ts';
 import { startProject, until, type TestProject } from './project.ts';
 
 const NEVER = new AbortController().signal;
-const REBOOT: PowerWork = {
+const HARD: PowerWork = {
   do: 'power',
   host: 'redis-02',
   address: '10.0.0.124',
-  command: 'reboot',
   partOf: ['redis-02 is part of redis'],
   bootScript: { script: 'base/boot-id.sh', scriptHash: '' },
 };
-const HARD: PowerWork = { ...REBOOT, command: 'hard-reboot' };
 
 /** Duration of a reboot. */
 const DOWN_MS = 30;
@@ -60,7 +58,7 @@ const sent = () =>
 
 /** One worker's attempt. */
 function attempt(
-  work: PowerWork = REBOOT,
+  work: PowerWork = HARD,
   more: { signal?: AbortSignal; isApproved?: () => Promise<boolean>; timeoutMs?: number; silentMs?: number } = {},
 ): Promise<CloudChange[]> {
   const { signal = NEVER, isApproved = () => Promise.resolve(true), timeoutMs = 20_000, silentMs = 20_000 } = more;
@@ -86,15 +84,15 @@ const preview = (work: PowerWork, boot = machine.boot) =>
 
 const server = () => project.sandbox.server('redis-02');
 
-describe('the preview of a reboot', () => {
+describe('the preview of a hard reboot', () => {
   it('shows server, address, status, boot and role, and changes nothing', async () => {
-    const { changes, notes, obstacles } = await preview(REBOOT);
+    const { changes, notes, obstacles } = await preview(HARD);
     const boot = machine.boot?.id ?? '';
     expect(changes).toEqual([
       {
-        kind: 'reboot',
+        kind: 'reset',
         target: `server ${server().id}`,
-        detail: `soft reboot (10.0.0.124, boot ${boot})`,
+        detail: `hard reset, data not yet on disk is lost (10.0.0.124, boot ${boot})`,
       },
     ]);
     expect(notes).toEqual([`Server ${server().id} (10.0.0.124) is running`, 'redis-02 is part of redis']);
@@ -103,60 +101,47 @@ describe('the preview of a reboot', () => {
 
   it('refuses an unknown server, and one with another name or address', async () => {
     server().privateNet = [];
-    await expect(preview(REBOOT)).rejects.toThrow('redis-02 has no private address at Hetzner');
+    await expect(preview(HARD)).rejects.toThrow('redis-02 has no private address at Hetzner');
     server().name = 'redis-old';
-    await expect(preview(REBOOT)).rejects.toThrow('redis-02 is not in the Hetzner project');
+    await expect(preview(HARD)).rejects.toThrow('redis-02 is not in the Hetzner project');
     await expect(attempt()).rejects.toThrow('redis-02 is not in the Hetzner project');
     expect(sent()).toEqual([]);
   });
-
-  it('suggests a hard reboot if the server is off or unreachable', async () => {
-    server().status = 'off';
-    expect((await preview(REBOOT)).obstacles).toMatchObject([
-      { reason: expect.stringContaining('is off'), fix: 'Start it with `reboot redis-02 --hard`.' },
-    ]);
-    server().status = 'running';
-    machine.boot = undefined;
-    expect((await preview(REBOOT)).obstacles).toMatchObject([
-      { fix: expect.stringContaining('reboot redis-02 --hard') },
-    ]);
-    expect((await preview(HARD)).obstacles).toEqual([]);
-  });
 });
 
-describe('a reboot', () => {
+describe('a hard reboot', () => {
   it('finishes when the host has rebooted, not already when the action succeeds', async () => {
     const before = machine.boot?.id;
-    expect(await attempt()).toMatchObject([{ kind: 'reboot' }]);
+    expect(await attempt()).toMatchObject([{ kind: 'reset' }]);
     expect(machine.boot?.id).not.toBe(before);
     expect([machine.downs, server().status]).toEqual([1, 'running']);
-    expect(sent().map(({ path }) => path)).toEqual([`/servers/${server().id}/actions/reboot`]);
+    expect(sent().map(({ path }) => path)).toEqual([`/servers/${server().id}/actions/reset`]);
   });
 
   it('is not requested again if only the response was lost', async () => {
-    project.sandbox.fault({ kind: 'lost', method: 'POST', path: 'reboot' });
+    project.sandbox.fault({ kind: 'lost', method: 'POST', path: 'reset' });
     await attempt();
     expect([machine.downs, sent().length]).toEqual([1, 1]);
   });
 
   it.each(['cut', '502', '504'] as const)('is requested again if the request failed (%s)', async (kind) => {
-    project.sandbox.fault({ kind, method: 'POST', path: 'reboot' });
+    project.sandbox.fault({ kind, method: 'POST', path: 'reset' });
     await attempt();
     expect([machine.downs, sent().length]).toEqual([1, 2]);
   });
 
   it('waits for a locked server, and fails if it stays locked', async () => {
-    project.sandbox.fault({ kind: '423', method: 'POST', path: 'reboot', times: 2 });
+    project.sandbox.fault({ kind: '423', method: 'POST', path: 'reset', times: 2 });
     await attempt();
     expect(machine.downs).toBe(1);
     memory.note = undefined;
-    project.sandbox.fault({ kind: '423', method: 'POST', path: 'reboot', times: Infinity });
-    await expect(attempt(REBOOT, { timeoutMs: 100 })).rejects.toThrow('423 locked');
+    project.sandbox.fault({ kind: '423', method: 'POST', path: 'reset', times: Infinity });
+    await expect(attempt(HARD, { timeoutMs: 100 })).rejects.toThrow('423 locked');
     expect(machine.downs).toBe(1);
   });
 
   it('is continued by the next worker, wherever the first one crashed, and happens once', async () => {
-    for (const path of ['/servers', 'actions?', 'actions/reboot', '/actions/']) {
+    for (const path of ['/servers', 'actions?', 'actions/reset', '/actions/']) {
       memory.note = undefined;
       const [downs, stop] = [machine.downs, new AbortController()];
       const endFault = project.sandbox.disturb((asked) => {
@@ -164,7 +149,7 @@ describe('a reboot', () => {
         if (isMeant) stop.abort(new Error('died'));
         return undefined;
       });
-      await expect(attempt(REBOOT, { signal: stop.signal })).rejects.toThrow('died');
+      await expect(attempt(HARD, { signal: stop.signal })).rejects.toThrow('died');
       endFault();
       await attempt();
       expect([path, machine.downs - downs]).toEqual([path, 1]);
@@ -179,13 +164,13 @@ describe('a reboot', () => {
   });
 
   it('sends no request if the host has rebooted by itself since the note', async () => {
-    memory.note = { action: 'reboot', newestAction: 0, boot: randomUUID(), atMs: Date.now() };
+    memory.note = { action: 'reset', newestAction: 0, boot: randomUUID(), atMs: Date.now() };
     expect(await attempt()).toEqual([]);
     expect(sent()).toEqual([]);
   });
 
   it('is refused if the host has changed since the approval', async () => {
-    await expect(attempt(REBOOT, { isApproved: () => Promise.resolve(false) })).rejects.toThrow(
+    await expect(attempt(HARD, { isApproved: () => Promise.resolve(false) })).rejects.toThrow(
       'has changed since the approval',
     );
     // No note, so the next attempt starts over.
@@ -194,23 +179,17 @@ describe('a reboot', () => {
 
   it('fails if the host does not come back, and only waits when it is resumed', async () => {
     machine.isStuck = true;
-    await expect(attempt(REBOOT, { silentMs: 100 })).rejects.toThrow(
-      /redis-02 is still unreachable \d+ s after the reboot\. Its server is running/,
+    await expect(attempt(HARD, { silentMs: 100 })).rejects.toThrow(
+      /redis-02 is still unreachable \d+ s after the reset\. Its server is running/,
     );
     machine.boot = { id: randomUUID(), uptimeSeconds: 1 };
-    expect(await attempt()).toMatchObject([{ kind: 'reboot' }]);
+    expect(await attempt()).toMatchObject([{ kind: 'reset' }]);
     expect(sent()).toHaveLength(1);
   });
 
-  it('fails if the system ignores the signal, although the action succeeds', async () => {
-    server().isDeaf = true;
-    await expect(attempt(REBOOT, { timeoutMs: 150 })).rejects.toThrow('redis-02 has not rebooted');
-    expect([machine.downs, sent().length]).toEqual([0, 1]);
-  });
-
   it('has an unknown outcome if no request gets through', async () => {
-    project.sandbox.fault({ kind: 'cut', method: 'POST', path: 'reboot', times: Infinity });
-    const error: unknown = await attempt(REBOOT, { timeoutMs: 150 }).catch((one: unknown) => one);
+    project.sandbox.fault({ kind: 'cut', method: 'POST', path: 'reset', times: Infinity });
+    const error: unknown = await attempt(HARD, { timeoutMs: 150 }).catch((one: unknown) => one);
     expect(error instanceof HetznerError && isLost(error)).toBe(true);
   });
 });

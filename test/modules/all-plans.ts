@@ -20,7 +20,7 @@ function planVerbs(module: Module, sources: PlanSources): Plan[] {
 
 function planOnHosts(sources: PlanSources): Plan[] {
   return [
-    ...['redis-01', 'minio-01', 'maria-01'].map((host) => planPower({ host, isHard: false }, sources)),
+    ...['redis-01', 'minio-01', 'maria-01', 'k8s-worker-01'].map((host) => planPower({ host, isHard: false }, sources)),
     planRestart({ host: 'minio-01', service: 'minio' }, sources),
   ].map(({ plan }) => plan);
 }

@@ -21,7 +21,9 @@ const calls: (HostWork & { script: string })[] = [
 const scripts = allScripts();
 
 describe.each([...new Set(calls.map(({ script }) => script))])('%s', (name) => {
-  const script = scripts.find(({ path }) => path === `modules/${pathOfScript(name)}`);
+  const script = scripts.find(({ path }) =>
+    [name.replace('/', '/scripts/'), pathOfScript(name)].includes(path.replace('modules/', '')),
+  );
   if (script === undefined) throw new Error(`There is no script ${name}.`);
   const origins = new Origins(script);
   const secrets = listSecrets(assembleScript(name).text).map((secret) => secret.name);

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { pathOfLibrary } from '../../src/modules/shared/assemble-script.ts';
+import { listLibraries, pathOfLibrary } from '../../src/modules/shared/assemble-script.ts';
 import { createLineReader, type ProtocolLine } from '../../src/ssh/protocol/lines.ts';
 import type { Inputs } from '../../src/ssh/protocol/target.ts';
 import { buildAssignments } from '../../src/ssh/protocol/transport.ts';
@@ -32,6 +32,11 @@ export interface RunOptions {
   /** For a body that passes texts from the test to a function. */
   args?: string[];
   path?: string;
+}
+
+/** The `needs` of a module's script, such as `redis/deploy-server.sh`. */
+export function listNeeds(script: string): string[] {
+  return listLibraries(script).map((path) => path.replace('/scripts/lib', ''));
 }
 
 /** The functions of a module's script, `redis/deploy-server.sh`, without its last line, which would run it. */

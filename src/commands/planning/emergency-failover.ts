@@ -41,6 +41,7 @@ export function planEmergency(
     verb: 'failover',
     module: module.name,
     locks,
+    host: { name: lost, goesDown: true },
     steps: steps.map(explained),
   };
   const targets = module.hosts(sources.inventory).map(({ name }) => name);

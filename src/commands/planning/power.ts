@@ -1,9 +1,10 @@
 import { CommandError } from '../../core/errors.ts';
 import { hostNamed, select, type Host } from '../../inventory/index.ts';
+import { listGating } from '../../modules/contract/checks.ts';
 import { type Module, type Restarted, hostsOfModule } from '../../modules/contract/module.ts';
 import type { HetznerStep, Plan, Step } from '../../modules/contract/plan.ts';
 import { findOrchestrator } from '../../modules/shared/roles.ts';
-import { BOOT_SCRIPT, checksStep } from '../../modules/shared/steps.ts';
+import { BOOT_SCRIPT, checksStep, expandTask, type ScriptTask } from '../../modules/shared/steps.ts';
 import type { AccessRequest } from '../policy/rules.ts';
 import type { PlanSources } from './stages.ts';
 
@@ -45,16 +46,78 @@ export function checksAround(module: Module, host: Pick<Host, 'name'>, work: str
 }
 
 /** What these modules must do after a restart or reboot, before their checks can pass again. */
-export function catchUpSteps(modules: readonly Module[], restarted: Restarted, sources: PlanSources): Step[] {
-  return modules.flatMap((module) => module.catchUp?.(sources.inventory, restarted) ?? []);
+function catchUpSteps(modules: readonly Module[], restarted: Restarted, { inventory }: PlanSources): Step[] {
+  return modules.flatMap((module) => module.catchUp?.(inventory, restarted) ?? []);
+}
+
+/** Puts the work of a restart or reboot into the life cycle of the host's nodes: leave, work, rejoin, catch up. */
+export function withLifeCycle(work: Step[], restarted: Restarted, sources: PlanSources): Step[] {
+  const modules = modulesOn({ name: restarted.host }, sources);
+  // ProxySQL moves its clients before MariaDB stops.
+  const dependentsFirst = modules.toReversed();
+  return [
+    ...dependentsFirst.flatMap((module) => module.leave?.(sources.inventory, restarted) ?? []),
+    ...work,
+    ...dependentsFirst.flatMap((module) => module.rejoin?.(sources.inventory, restarted) ?? []),
+    ...catchUpSteps(modules, restarted, sources),
+  ];
 }
 
 /** Refuses to reboot a node that an adopted cluster would not survive without, or would not get back. */
-function rebootRequirement({ name, roles, adoption, isAdopted }: Module, host: Host): Step[] {
+function rebootRequirement({ name, roles, checks, isAdopted }: Module, host: Host): Step[] {
   const isServer = roles?.servers !== undefined && select({ hosts: [host] }, roles.servers.hosts).length > 0;
-  if (isAdopted !== true || !isServer || adoption?.rebootCheck === undefined) return [];
-  const step = checksStep(`requires-${name}`, `Check that ${name} survives a reboot`, [adoption.rebootCheck], 0);
+  const must = listGating(checks, 'reboot');
+  if (isAdopted !== true || !isServer || must.length === 0) return [];
+  const step = checksStep(`requires-${name}`, `Check that ${name} survives a reboot`, must, 0);
   return [{ ...step, of: name, isRequirement: true }];
+}
+
+/** Reboots over SSH, once the host's nodes have left. Waiting for the boot is clean-up, so that a resume goes on waiting. */
+function rebootSteps(host: Host, sources: PlanSources): Step[] {
+  const { name } = host;
+  const base = { name: 'base', inputs: { REBOOT_FILE: '/run/keybuzz-reboot' } };
+  const task = { on: [host], of: base.name, timeoutSeconds: POWER_TIMEOUT_SECONDS };
+  const reset = `\`reboot ${name} --hard\``;
+  const work: ScriptTask[] = [
+    {
+      ...task,
+      id: 'reboot',
+      title: `Reboot ${name}`,
+      effect: 'All of its services stop',
+      script: 'reboot-host.sh',
+      unreachableFix: `If it hangs or is off, use ${reset}.`,
+    },
+    {
+      ...task,
+      id: 'boot',
+      title: `Wait until ${name} has booted`,
+      script: 'status-boot.sh',
+      mode: 'read',
+      risk: 'none',
+      isRepeated: true,
+      always: true,
+      unreachableFix: `If the host comes back, resume the run. If it hangs, abandon the run and use ${reset}.`,
+    },
+  ];
+  return withLifeCycle(
+    work.map((one) => expandTask(one, base)),
+    { host: name },
+    sources,
+  );
+}
+
+/** Resets the server at Hetzner, whatever runs on it. */
+function resetSteps({ name, privateIp }: Host, modules: readonly Module[], sources: PlanSources): Step[] {
+  const partOf = describeMembership(name, modules, locksOn(modules));
+  const reset: HetznerStep = {
+    kind: 'hetzner',
+    id: 'power',
+    title: `Hard-reset ${name}`,
+    risk: 'destructive',
+    work: [{ do: 'power', host: name, address: privateIp, partOf, bootScript: BOOT_SCRIPT }],
+    timeoutSeconds: POWER_TIMEOUT_SECONDS,
+  };
+  return [reset, ...catchUpSteps(modules, { host: name }, sources)];
 }
 
 /**
@@ -76,33 +139,23 @@ export function planPower(
   const modules = modulesOn(host, sources);
   const locks = locksOn(modules);
   const checks = modules.map((module) => checksAround(module, host, 'reboot'));
-  const power: HetznerStep = {
-    kind: 'hetzner',
-    id: 'power',
-    title: `${isHard ? 'Hard-reset' : 'Reboot'} ${name}`,
-    risk: isHard ? 'destructive' : 'disruptive',
-    work: [
-      {
-        do: 'power',
-        host: name,
-        address: host.privateIp,
-        command: isHard ? 'hard-reboot' : 'reboot',
-        partOf: describeMembership(name, modules, locks),
-        bootScript: BOOT_SCRIPT,
-      },
-    ],
-    timeoutSeconds: POWER_TIMEOUT_SECONDS,
-  };
   const required = isHard ? [] : modules.flatMap((module) => rebootRequirement(module, host));
   const steps = [
     ...required,
     ...checks.map(({ before }) => before),
-    power,
-    ...catchUpSteps(modules, { host: name }, sources),
+    ...(isHard ? resetSteps(host, modules, sources) : rebootSteps(host, sources)),
     ...checks.map(({ after }) => after),
   ];
   const flag = isHard ? ' --hard' : '';
   const verb = `reboot${flag}`;
-  const plan: Plan = { title: `reboot ${name}${flag}`, verb, module: '', steps, locks };
+  const plan: Plan = {
+    title: `reboot ${name}${flag}`,
+    verb,
+    module: '',
+    steps,
+    locks,
+    host: { name, goesDown: true },
+    isRefusable: !isHard,
+  };
   return { plan, requests: [{ verb, module: '', targets: [name] }] };
 }

@@ -3,7 +3,7 @@ import type { Plan, Step } from '../../modules/contract/plan.ts';
 import { hostServices } from '../../modules/services/index.ts';
 import { checksStep, expandTask, type ScriptTask } from '../../modules/shared/steps.ts';
 import type { PlannedRun, PlanSources } from './plan.ts';
-import { catchUpSteps, checksAround, locksOn, modulesOn } from './power.ts';
+import { checksAround, locksOn, modulesOn, withLifeCycle } from './power.ts';
 
 /** As many as a run's log keeps of a script's output. */
 const LOG_LINES = 40;
@@ -68,10 +68,17 @@ export function planRestart({ host, service }: Target, sources: PlanSources): Pl
   });
   const steps = [
     ...checks.map(({ before }) => before),
-    restart,
-    ...catchUpSteps(modules, { host, service }, sources),
+    ...withLifeCycle([restart], { host, service }, sources),
     ...checks.map(({ after }) => after),
   ];
-  const plan: Plan = { title: `restart ${host} ${service}`, verb: 'restart', module, steps, locks: locksOn(modules) };
+  const plan: Plan = {
+    title: `restart ${host} ${service}`,
+    verb: 'restart',
+    module,
+    steps,
+    locks: locksOn(modules),
+    host: { name: host, goesDown: false },
+    isRefusable: true,
+  };
   return { plan, requests: checked.map(({ name }) => ({ verb: 'restart', module: name, targets: [host] })) };
 }

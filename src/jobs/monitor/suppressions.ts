@@ -1,6 +1,6 @@
 import { CommandError } from '../../core/errors.ts';
 import { type Module, hostsOfModule } from '../../modules/contract/module.ts';
-import { type Plan, type Step, listStages, stepsOfStage, targetsOfStep } from '../../modules/contract/plan.ts';
+import { type Plan, type Step, listStages, stepsOfStage } from '../../modules/contract/plan.ts';
 import type { SubjectState } from '../alerts/state.ts';
 import { describeHolder, type Holder } from '../locks/locks.ts';
 import { isRequirement } from '../run/next-action.ts';
@@ -45,12 +45,6 @@ async function readRunningPlan(context: WorkerContext, run: string): Promise<Pla
   }
 }
 
-/** The hosts whose power these steps change. */
-function turnedOffBy(steps: readonly Step[]): string[] {
-  const work = steps.flatMap((step) => (step.kind === 'hetzner' ? step.work : []));
-  return work.flatMap((item) => (item.do === 'power' || item.do === 'fence' ? [item.host] : []));
-}
-
 /** Other modules that the steps check before and after their work. Preflight checks are no work on a module. */
 function checkedBy(steps: readonly Step[]): string[] {
   return steps.flatMap((step) => (step.kind === 'checks' && !isRequirement(step) ? (step.of ?? []) : []));
@@ -62,11 +56,9 @@ function suppressionOfPlan(context: WorkerContext, plan: Plan, lock: string): Om
   const steps = held.flatMap((stage) => stepsOfStage(plan, stage));
   const names = new Set([...held.map(({ module }) => module), ...checkedBy(steps)]);
   const modules = context.modules.filter(({ name }) => names.has(name));
-  const turnedOff = turnedOffBy(steps);
-  if (plan.verb === 'restart') return { modules, hosts: steps.flatMap(targetsOfStep), turnedOff };
   const hosts =
-    turnedOff.length > 0 ? turnedOff : modules.flatMap((module) => hostsOfModule(module, context.inventory));
-  return { modules, hosts, turnedOff };
+    plan.host === undefined ? modules.flatMap((module) => hostsOfModule(module, context.inventory)) : [plan.host.name];
+  return { modules, hosts, turnedOff: plan.host?.goesDown === true ? hosts : [] };
 }
 
 async function readSuppression(context: WorkerContext, holder: Holder): Promise<Suppression> {

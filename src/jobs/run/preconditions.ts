@@ -107,8 +107,7 @@ export function decidePreconditions(state: RunState, stage: Stage, nowMs: number
   if (preview?.attempt !== state.attempt) return { do: 'preview', locked: hasLocks };
   if (preview.problems.length > 0) {
     const [reason, fix] = [joinReasons(preview.problems), joinFixes(preview.problems)];
-    // No resume helps against a mistyped or forbidden service.
-    if (state.plan.verb === 'restart' && !hasTouched(state)) return end(state, 'refused', reason, fix);
+    if (state.plan.isRefusable === true && !hasTouched(state)) return end(state, 'refused', reason, fix);
     return state.previewOnly ? end(state, 'failed', reason, fix) : pauseRun(state, reason, fix, stage);
   }
   const refusal = preview.changes.length === 0 && !hasTouched(state) ? state.plan.ifUnchanged : undefined;

@@ -67,9 +67,11 @@ export function unknownResult(reason: string, fix: string, code: string): Script
 
 /** Why a step failed on a host, as a sentence that names the host, and what to do. Both are empty when it succeeded. */
 export function problemOfResult(
+  { unreachableFix }: ScriptStep,
   host: string,
   { outcome, reason, fix, malformed: [line] }: ScriptResult,
 ): { reason: string; fix: string } {
+  if (outcome === 'unknown') return { reason: nameHost(host, reason), fix: unreachableFix ?? fix };
   if (outcome !== 'ok' || line === undefined) return { reason: nameHost(host, reason), fix };
   return { reason: `The script on ${host} printed an invalid line: ${line}`, fix: 'Report this bug in the module.' };
 }

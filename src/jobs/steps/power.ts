@@ -1,11 +1,9 @@
 import * as z from 'zod';
-import { RefusedError } from '../../core/errors.ts';
 import { createRedact } from '../../core/secret.ts';
 import type { Boot, CloudChange, CloudPreview, PowerNote } from '../../hetzner/index.ts';
 import type { PowerWork } from '../../modules/contract/cloud.ts';
 import { runRead } from '../../ssh/index.ts';
 import { collectFacts } from './checks.ts';
-import { refuseLockout } from './sshd-trial.ts';
 import { OUTPUT_BYTES_MAX, plannedScript, requireProject, getSshTarget, type WorkerContext } from './worker-context.ts';
 
 /** Timeout for asking a host, s: one that is shutting down may keep connections open without answering. */
@@ -13,7 +11,7 @@ const ASK_SECONDS = 10;
 
 /** A note as stored in the log; `by` is the worker that wrote it. */
 const StoredNote = z.object({
-  action: z.enum(['reboot', 'reset', 'poweron']),
+  action: z.enum(['reset', 'poweron']),
   newestAction: z.coerce.number().int().nonnegative(),
   boot: z.string(),
   atMs: z.coerce.number().int().positive(),
@@ -36,8 +34,8 @@ interface PowerTask {
 
 type Booting = Pick<PowerWork, 'host' | 'bootScript'>;
 
-/** The facts about a host's boot; none if it doesn't respond. Uses a new connection: an old one may outlive the host. */
-async function askBoot(context: WorkerContext, work: Booting, signal: AbortSignal): Promise<Record<string, string>> {
+/** The current boot of a host, if it responds. Uses a new connection: an old one may outlive the host. */
+export async function readBoot(context: WorkerContext, work: Booting, signal: AbortSignal): Promise<Boot | undefined> {
   const target = getSshTarget(context, work.host);
   context.pool.renew(target);
   const { outcome, lines } = await runRead(context.pool, target, {
@@ -51,49 +49,22 @@ async function askBoot(context: WorkerContext, work: Booting, signal: AbortSigna
     outputBytesMax: OUTPUT_BYTES_MAX,
   });
   signal.throwIfAborted();
-  return outcome === 'ok' ? collectFacts(lines) : {};
-}
-
-function parseBoot(facts: Record<string, string>): Boot | undefined {
-  const { data } = BootFacts.safeParse(facts);
+  const { data } = BootFacts.safeParse(outcome === 'ok' ? collectFacts(lines) : {});
   return data === undefined ? undefined : { id: data.boot, uptimeSeconds: data.uptime };
-}
-
-/** The current boot of a host, if it responds. */
-export async function readBoot(context: WorkerContext, work: Booting, signal: AbortSignal): Promise<Boot | undefined> {
-  return parseBoot(await askBoot(context, work, signal));
 }
 
 function readNote(written: Readonly<Record<string, string>> | undefined) {
   return written === undefined ? undefined : StoredNote.parse(written);
 }
 
-/** An adopted service would take the empty mount point for a new installation. */
-function refuseMissingVolume(host: string, facts: Record<string, string>): void {
-  const point = facts['disk.unmounted'];
-  if (point === undefined) return;
-  throw new RefusedError(`${point} is not mounted on ${host}, so an adopted service could start without its data.`, {
-    code: 'KEYBUZZ_POWER_NO_VOLUME',
-    fix: 'Mount it, then try again. If it is no longer used, remove it from /etc/fstab.',
-  });
-}
-
-/**
- * Previews the power action. Throws like `Hetzner`, and RefusedError for a reboot that would lock us out or start a
- * service without its data. A hard reset is never refused.
- */
+/** Previews the power action. Throws like `Hetzner`. */
 export async function previewPower(
   context: WorkerContext,
   work: PowerWork,
   written: Readonly<Record<string, string>> | undefined,
   signal: AbortSignal,
 ): Promise<CloudPreview> {
-  const facts = await askBoot(context, work, signal);
-  if (work.command === 'reboot') {
-    refuseMissingVolume(work.host, facts);
-    await refuseLockout(context, { host: work.host, inputs: {}, facts }, signal);
-  }
-  const boot = parseBoot(facts);
+  const boot = await readBoot(context, work, signal);
   const note = readNote(written);
   const seen = { ...(boot === undefined ? {} : { boot }), ...(note === undefined ? {} : { note }) };
   return requireProject(context).previewPower(work, seen, signal);

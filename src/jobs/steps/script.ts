@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { sha256 } from '../../core/hash.ts';
 import { moduleOfStep } from '../../modules/contract/plan.ts';
 import {
@@ -38,6 +39,10 @@ const TAIL_CHARACTERS_MAX = 300;
 
 /** How long output is stored after a run's last work, seconds; the log itself stays. */
 const OUTPUT_MEMORY_SECONDS = 90 * 24 * 3600;
+
+/** Timeout of each try of a repeated read: a host that is shutting down may keep connections open without answering. */
+const REPEATED_SECONDS = 10;
+const REPEAT_MS = 500;
 
 const EARLIER_WORK_FIX = 'An earlier step may still be running there. Resume the run when the host is reachable.';
 
@@ -136,14 +141,37 @@ async function runChange(
   return confirmOnHost(context, task, { state: at.state, host, confirm: task.step.confirm, result });
 }
 
-function runOnce(context: WorkerContext, task: HostTask, call: ScriptCall): Promise<ScriptResult> {
+function runOnce(
+  context: WorkerContext,
+  task: HostTask,
+  call: ScriptCall,
+  timeoutSeconds: number,
+): Promise<ScriptResult> {
   return runRead(context.pool, getSshTarget(context, task.host), {
     ...call,
     mode: 'read',
-    timeoutSeconds: task.step.timeoutSeconds,
+    timeoutSeconds,
     outputBytesMax: OUTPUT_BYTES_MAX,
     signal: task.signal,
   });
+}
+
+/** Runs a read. One that is repeated also ends when its host has been unreachable for too long. */
+async function read(context: WorkerContext, task: HostTask, call: ScriptCall): Promise<ScriptResult> {
+  const { isRepeated, timeoutSeconds } = task.step;
+  if (isRepeated !== true) return runOnce(context, task, call, timeoutSeconds);
+  const deadlineMs = performance.now() + timeoutSeconds * 1000;
+  let contactMs = performance.now();
+  for (;;) {
+    // Decided before asking: if this process was paused, the host gets one more try.
+    const askedMs = performance.now();
+    context.pool.renew(getSshTarget(context, task.host));
+    const result = await runOnce(context, task, call, REPEATED_SECONDS);
+    if (result.exitCode !== null) contactMs = performance.now();
+    if (result.outcome === 'ok' || askedMs > deadlineMs) return result;
+    if (askedMs - contactMs > context.unreachableMs) return { ...result, outcome: 'unknown' };
+    await delay(REPEAT_MS, undefined, { signal: task.signal });
+  }
 }
 
 async function finish(context: WorkerContext, task: HostTask, attempt: number, result: ScriptResult): Promise<void> {
@@ -175,7 +203,7 @@ async function finish(context: WorkerContext, task: HostTask, attempt: number, r
       .map((line) => line.slice(0, TAIL_CHARACTERS_MAX)),
     outputBytes: result.outputBytes,
     outputHash: sha256(result.output),
-    ...problemOfResult(task.host, result),
+    ...problemOfResult(task.step, task.host, result),
   };
   const appended = task.log.append((state) => {
     const host = hostState(state, task);
@@ -196,7 +224,7 @@ export async function workOnHost(context: WorkerContext, task: HostTask): Promis
   if (started === undefined) return;
   const result =
     task.step.mode === 'read'
-      ? await runOnce(context, task, call)
+      ? await read(context, task, call)
       : await runChange(context, task, { state, started, call });
   task.signal.throwIfAborted();
   await finish(context, task, started.host.attempt, result);

@@ -157,7 +157,11 @@ export async function loadScriptCall(
 ): Promise<ScriptCall> {
   const module = getModule(context, step.of ?? moduleName);
   const script = await plannedScript(context, step);
-  const known = await context.credentials.load(module.name, module.credentials, fallback);
+  const known = await context.credentials.load(
+    module.name,
+    module.credentials,
+    step.of === undefined ? fallback : 'imported',
+  );
   const secrets = listSecrets(script.text).map(({ name, isOptional }) => {
     const secret = known.get(name);
     if (secret !== undefined) return secret;

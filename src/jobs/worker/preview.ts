@@ -44,9 +44,9 @@ const CHECK_MODE_SECONDS_MAX = 120;
 const DIFFS_MAX = 60;
 
 /** Why a host's preview can't be trusted; empty when it can. */
-function findProblems(step: string, host: string, result: ScriptResult): Problem[] {
+function findProblems(step: ScriptStep, host: string, result: ScriptResult): Problem[] {
   if (result.outcome === 'ok' && result.malformed.length === 0) return [];
-  return [{ host, step, ...problemOfResult(host, result) }];
+  return [{ host, step: step.id, ...problemOfResult(step, host, result) }];
 }
 
 async function previewScript(
@@ -76,7 +76,7 @@ async function previewScript(
     if (interrupts !== undefined) await guardRestart(context, { host, ports: portsIn(interrupts) }, signal);
     return {
       ...collectChanges(step.id, host, result),
-      problems: findProblems(step.id, host, result),
+      problems: findProblems(step, host, result),
       isUnreachable: result.outcome === 'unknown',
       ...(step.onlyChanged === true ? { step: step.id, rank: facts.rank } : {}),
     };

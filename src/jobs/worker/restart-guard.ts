@@ -1,6 +1,6 @@
 import { RefusedError } from '../../core/errors.ts';
 import { requireRepair } from '../../modules/contract/adopted.ts';
-import { findOutages, type CheckResult } from '../../modules/contract/checks.ts';
+import { findOutages, listGating, type CheckResult } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import { roleServing } from '../../modules/contract/services.ts';
 import { askChecks, notPassing, sentenceOfChecks, type Answers } from '../steps/checks.ts';
@@ -50,31 +50,22 @@ async function requireRepaired(
   throw new RefusedError(sentenceOfChecks(failing), { code, fix });
 }
 
-/** A container may come back in the role that its arguments give it, and leave the cluster without a primary. */
-function refusePrimary({ name, title, adoption }: Module, { host, ports }: Service, { results }: Answers): void {
-  const isDatabase = ports.includes(Number(adoption?.ports.servers?.[0]));
-  if (!isDatabase || !results.some(({ check, value }) => check === 'one-primary' && value === host)) return;
-  throw new RefusedError(`${host} is the primary of ${title}.`, { code, fix: `Type \`failover ${name}\` first.` });
-}
-
-function requireRedundancy({ restartChecks = [] }: Module, { host }: Service, { results }: Answers): void {
-  const failing = notPassing(results, restartChecks);
+function requireRedundancy({ checks }: Module, { host }: Service, { results }: Answers): void {
+  const failing = notPassing(results, listGating(checks, 'restart'));
   if (failing.length === 0 || areCausedBy(failing, host)) return;
-  const fix = 'The cluster may need this node. If you are sure that it does not, restart it on the host.';
+  const fix = 'The cluster may need this node. If you are sure that it does not, do it on the host.';
   throw new RefusedError(sentenceOfChecks(failing), { code, fix });
 }
 
-/** Throws RefusedError when the running service on these ports is a node that its cluster can't spare now. */
+/** Throws RefusedError when what a restart or reboot would stop on these ports is a node that its cluster can't spare now. */
 export async function guardRestart(context: WorkerContext, service: Service, signal: AbortSignal): Promise<void> {
   for (const module of context.modules) {
     const found = roleServing(module, context.inventory, service);
     if (found === undefined) continue;
     const answers = await askChecks(context, { module }, signal);
     requirePeers(module, service.host, found.peers, answers);
-    // Restarting a proxy causes no failover.
-    if (found.role === 'proxies') continue;
+    if (found.role.isProxy === true) continue;
     await requireRepaired(context, module, service, answers);
-    refusePrimary(module, service, answers);
     requireRedundancy(module, service, answers);
   }
 }

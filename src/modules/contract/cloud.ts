@@ -62,14 +62,12 @@ export const DesiredCloud = z.object({
 });
 export type DesiredCloud = z.infer<typeof DesiredCloud>;
 
-/** Reboot one host's server. It is done when the host answers over SSH with a new boot ID. */
+/** Reset one host's server, or turn it on if it is off. It is done when the host answers over SSH with a new boot ID. */
 export const PowerWork = z.object({
   do: z.literal('power'),
   host: z.string(),
   /** The private address that identifies it at Hetzner. */
   address: z.string(),
-  /** `reboot` is a soft reboot (ACPI); `hard-reboot` resets a running server and turns on one that is off. */
-  command: z.enum(['reboot', 'hard-reboot']),
   /** Shown to people: what the host is part of, one line each. */
   partOf: z.array(z.string()),
   /** Prints the host's boot ID and the seconds since that boot, as facts `boot` and `uptime`. */

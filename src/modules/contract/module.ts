@@ -33,10 +33,10 @@ export interface CredentialSpec {
  */
 export type Operation = (inventory: Inventory, host?: string) => Step[];
 
-/** A host that was rebooted, or one of whose services was restarted. */
+/** A host that is rebooted, or one of whose services is restarted. */
 export interface Restarted {
   host: string;
-  /** Left out after a reboot. */
+  /** Left out for a reboot. */
   service?: string;
 }
 
@@ -58,6 +58,8 @@ export interface Role {
   /** Exactly this many hosts, or at least this many with `isMinimum`. */
   count: number;
   isMinimum?: boolean;
+  /** Its hosts only pass requests on, so stopping one causes no failover. */
+  isProxy?: true;
   /** Added to the error when the inventory has another number. */
   advice?: string;
   /** Sorts the hosts; default: as in the inventory. A new cluster starts on the first. */
@@ -148,6 +150,10 @@ export interface Module {
   isAdopted?: true;
   /** Every host the module touches. Throws ConfigError when the inventory lacks roles it needs. */
   hosts(inventory: Inventory): Host[];
+  /** The steps that hand over the work of a host's node before `restart` and `reboot`; none if it has no node. */
+  leave?: (inventory: Inventory, restarted: Restarted) => Step[];
+  /** The steps that bring that node back, whatever happened. */
+  rejoin?: (inventory: Inventory, restarted: Restarted) => Step[];
   /** The steps that follow `restart` and `reboot`, for modules whose nodes don't catch up by themselves. */
   catchUp?: (inventory: Inventory, restarted: Restarted) => Step[];
   probes(inventory: Inventory): Probe[];

@@ -36,7 +36,7 @@ export const ScriptStep = z.object({
   /** `first-then-rest`: the first host as a trial, then the others together. `one-by-one`: for members of a quorum. */
   order: z.enum(['together', 'one-by-one', 'first-then-rest']),
   work: z.array(HostWork),
-  /** For a `read` step in the plan of another module: whose credentials it gets. They are empty if there are none yet. */
+  /** For a step in the plan of another module: whose credentials it gets, ours or imported. They are empty if there are none. */
   of: z.string().optional(),
   timeoutSeconds: z.number().int().positive(),
   /**
@@ -44,6 +44,10 @@ export const ScriptStep = z.object({
    * releases its locks. It must be harmless when there is nothing to clean up.
    */
   always: z.boolean().optional(),
+  /** A `read` that waits for something: it is repeated over new connections until it succeeds, for up to `timeoutSeconds`. */
+  isRepeated: z.boolean().optional(),
+  /** What to do when the host is unreachable, if there is better advice than the usual. */
+  unreachableFix: z.string().optional(),
   /** It prints text of other programs: all known credentials are redacted, and whatever looks like a password. */
   redactsAll: z.boolean().optional(),
   /**
@@ -170,6 +174,10 @@ export const Plan = z.object({
   locks: z.array(z.string()),
   /** One per module, in order, when the plan has several modules; every step then belongs to one. */
   stages: z.array(Stage).optional(),
+  /** The one host that it disturbs; left out: all hosts of its modules. */
+  host: z.object({ name: z.string(), goesDown: z.boolean() }).optional(),
+  /** A problem in its preview refuses the run instead of pausing it, as no resume would help. */
+  isRefusable: z.boolean().optional(),
   /** Refuse the run like this if it would change nothing. */
   ifUnchanged: z.object({ reason: z.string(), fix: z.string() }).optional(),
   /** Run even if required modules are not valid. They are still checked and shown, and it always needs approval. */

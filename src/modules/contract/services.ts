@@ -1,6 +1,6 @@
 import { select, type Inventory } from '../../inventory/index.ts';
 import type { HostService } from './checks.ts';
-import type { Module } from './module.ts';
+import type { Module, Role } from './module.ts';
 
 /** The name of the module that lists what runs on each host. */
 export const SERVICES_MODULE = 'services';
@@ -26,14 +26,14 @@ export function roleServing(
   { roles = {}, adoption }: Pick<Module, 'roles' | 'adoption'>,
   inventory: Inventory,
   service: { host: string; ports: readonly number[] },
-): { role: string; peers: string[] } | undefined {
+): { role: Role; peers: string[] } | undefined {
   const isServed = (range: string) => {
     const [, first, last = first] = /^(\d+)(?::(\d+))?(?:$|[? ])/.exec(range) ?? [];
     return service.ports.some((port) => port >= Number(first) && port <= Number(last));
   };
-  for (const [role, { hosts, ports = {} }] of Object.entries(roles)) {
-    const names = select(inventory, hosts).map(({ name }) => name);
-    const ranges = [...Object.values(ports).flat(), ...(adoption?.ports[role] ?? [])];
+  for (const [roleName, role] of Object.entries(roles)) {
+    const names = select(inventory, role.hosts).map(({ name }) => name);
+    const ranges = [...Object.values(role.ports ?? {}).flat(), ...(adoption?.ports[roleName] ?? [])];
     if (names.includes(service.host) && ranges.some(isServed)) {
       return { role, peers: names.filter((name) => name !== service.host) };
     }

@@ -141,12 +141,12 @@ export const k3s = defineCluster({
     outageSeconds: { failover: 10, drill: 10 },
     unrelatedChecks: ['certificates', 'snapshots', 'versions', 'room'],
     titles: {
-      failover: 'Drain, restart and uncordon a master',
+      failover: 'Drain and stop a master',
       drill: 'Kill a master and wait for failover',
       rejoin: 'Bring the master back',
     },
     timeoutSeconds: { leave: 420, rejoin: 300 },
-    failoverStops: true,
+    workers: ({ workers }) => workers,
   },
 
   // Workers first, so that the masters know of every pod as long as it runs.

@@ -117,7 +117,6 @@ export const mariadb = defineCluster({
       drill: 'Kill one node and wait for failover',
       rejoin: 'Start and sync the stopped node',
     },
-    failoverStops: true,
   },
 
   // One at a time, so that Galera marks the last one as having the newest data (`safe_to_bootstrap`).

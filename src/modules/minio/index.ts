@@ -135,7 +135,6 @@ export const minio = defineCluster({
       drill: 'Kill one node and check the others',
       rejoin: 'Bring the node back',
     },
-    failoverStops: true,
     catchUp: ({ servers }) => healTask(servers[0], 'failover'),
   },
 

@@ -29,7 +29,12 @@ export const proxysql = defineCluster({
   requires: ['base', 'mariadb'],
   locks: ['mariadb', 'proxysql'],
   roles: {
-    proxies: { hosts: { role: 'db_proxy', subrole: 'proxysql' }, count: 2, ports: { proxysql: ['3306'] } },
+    proxies: {
+      hosts: { role: 'db_proxy', subrole: 'proxysql' },
+      count: 2,
+      isProxy: true,
+      ports: { proxysql: ['3306'] },
+    },
     servers: { hosts: { role: 'db', subrole: 'mariadb' }, count: SERVER_COUNT },
   },
   credentials: [
@@ -104,7 +109,6 @@ export const proxysql = defineCluster({
       drill: 'Kill the writer and wait for failover',
       rejoin: 'Bring the old writer back in sync',
     },
-    failoverStops: true,
     moreDrills: ({ proxies }) => [
       {
         id: 'kill-proxy',

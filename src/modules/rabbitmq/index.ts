@@ -120,13 +120,12 @@ export const rabbitmq = defineCluster({
     outageSeconds: { failover: 10, drill: 10 },
     unrelatedChecks: ['default-type', 'leader-spread', 'feature-flags', 'disk'],
     titles: {
-      failover: 'Drain and restart one node',
+      failover: 'Drain and stop one node',
       drill: 'Kill one node and wait for new queue leaders',
       rejoin: 'Bring the node back into service',
     },
     // Draining, stopping and booting a busy node can each take minutes.
     timeoutSeconds: { leave: 540, rejoin: 240 },
-    failoverStops: true,
   },
 
   remove: ({ servers, proxies }) => [

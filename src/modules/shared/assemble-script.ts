@@ -12,7 +12,7 @@ export interface AssembledScript {
 const SCRIPT_NAME = /^[a-z0-9-]+\/[a-z0-9-]+\.sh$/;
 const LIBRARY_NAME = /^([a-z0-9-]+\/)?[a-z0-9-]+\.sh$/;
 
-/** The line in which a script names the libraries it needs, in order. */
+/** The line in which a script or library names the libraries it needs, in order. */
 const NEEDS_LINE = /^# needs: (.+)$/m;
 
 /** A truncated script does nothing without this line. Bash reads the script from stdin, so `main` must not. */
@@ -28,14 +28,9 @@ export function assembleScript(script: string): AssembledScript {
   const cached = cache.get(script);
   if (cached !== undefined) return cached;
   if (!SCRIPT_NAME.test(script)) throw defect(`${script} is not a script of a module.`);
-  const [module = ''] = script.split('/');
   const own = load(pathOfScript(script));
   if (!own.endsWith(`\n${LAST_LINE}\n`)) throw defect(`The script ${script} does not end with the line ${LAST_LINE}.`);
-  const text = [
-    `# KeyBuzz script ${script}`,
-    ...neededBy(own).map((library) => load(pathOfLibrary(library, module))),
-    own,
-  ].join('\n');
+  const text = [`# KeyBuzz script ${script}`, ...listLibraries(script).map(load), own].join('\n');
   const result = { text, hash: sha256(text) };
   cache.set(script, result);
   return result;
@@ -47,9 +42,14 @@ export function pathOfScript(script: string): string {
   return existsSync(projectFile(`src/modules/${own}`)) ? own : script.replace(/.*\//, 'shared/scripts/');
 }
 
-/** Names of the libraries in a script's `# needs:` line. */
-export function neededBy(text: string): string[] {
-  return NEEDS_LINE.exec(text)?.[1]?.trim().split(/\s+/) ?? [];
+/** Paths below src/modules of the libraries that a script needs, each once and after those that it needs itself. */
+export function listLibraries(script: string): string[] {
+  const [module = ''] = script.split('/');
+  const listNeeded = (path: string): string[] => {
+    const names = NEEDS_LINE.exec(load(path))?.[1]?.trim().split(/\s+/) ?? [];
+    return names.map((name) => pathOfLibrary(name, module)).flatMap((library) => [...listNeeded(library), library]);
+  };
+  return [...new Set(listNeeded(pathOfScript(script)))];
 }
 
 /**

@@ -1,12 +1,12 @@
 import type { Host } from '../../inventory/index.ts';
 import { listGating } from '../contract/checks.ts';
-import type { Module, Role } from '../contract/module.ts';
+import type { Module, Restarted, Role } from '../contract/module.ts';
 import { defineModule, type Definition, type Tasks } from './define-module.ts';
 import { clusterInputs } from './inputs.ts';
 import { findProbeHost, listMembers, findOrchestrator, type Site } from './roles.ts';
 import { checksStep, type ScriptTask, type Task } from './steps.ts';
 
-/** How a cluster loses a node and gets it back: in a planned failover, or killed in a drill. */
+/** How a cluster loses a node and gets it back: in a failover, drill, restart or reboot. See scripts/lib/life-cycle.sh. */
 export interface NodeLifeCycle<R extends string> {
   /** `name=address` of each endpoint that the test writes go through. */
   endpoints: (site: Site<R>) => string[];
@@ -19,8 +19,8 @@ export interface NodeLifeCycle<R extends string> {
   titles: { failover: string; drill: string; rejoin: string };
   /** Default: 120 s to leave, 180 s to rejoin. */
   timeoutSeconds?: { leave: number; rejoin: number };
-  /** A failover stops the node, too, so that it must be started again whatever happens. */
-  failoverStops?: true;
+  /** Hosts besides the servers that leave before a reboot. The first server runs the scripts, with their name as NODE. */
+  workers?: (site: Site<R>) => Host[];
   /** Lets the node catch up, if it doesn't by itself. That may take hours, so the test writes stop first. */
   catchUp?: (site: Site<R>) => Task;
   /** What else a drill kills once the node is back. */
@@ -36,10 +36,12 @@ export interface ClusterDefinition<R extends string, State> extends Definition<R
   verifySeconds?: number;
   /** Afterwards all checks must pass. */
   validate?: Tasks<R>;
-  /** With it, the module has the operations `failover` and `drill`. */
+  /** With it, the module has the operations `failover` and `drill`, and needs a scripts/lib/node.sh. */
   node?: NodeLifeCycle<R>;
   remove?: Tasks<R>;
 }
+
+const TIMEOUT_SECONDS = { leave: 120, rejoin: 180 };
 
 /** Tasks that start test writes, stop them (whatever happened) and report the outage, and fail when it was too long. */
 export function writeProbeTasks(host: Host, endpoints: string[], outageSeconds: number) {
@@ -65,7 +67,7 @@ function failoverTasks<R extends string>(
   { name, checks }: Pick<Module, 'name' | 'checks'>,
   node: NodeLifeCycle<R | 'servers'>,
 ): Tasks<R | 'servers'> {
-  const { outageSeconds, titles, timeoutSeconds = { leave: 120, rejoin: 180 }, unrelatedChecks } = node;
+  const { outageSeconds, titles, timeoutSeconds = TIMEOUT_SECONDS, unrelatedChecks } = node;
   const must = unrelatedChecks
     ? checks.map(({ id }) => id).filter((id) => !unrelatedChecks.includes(id))
     : listGating(checks, 'failover');
@@ -73,6 +75,7 @@ function failoverTasks<R extends string>(
   return (site) => {
     const probeHost = node.probeHost?.(site) ?? findProbeHost(name, site);
     const probe = writeProbeTasks(probeHost, node.endpoints(site), outageSeconds[verb]);
+    const inputs = (host: Host) => ({ MODULE: name, NODE: host.name });
     // Of all servers, only the one that the approved plan names is changed.
     const leave: ScriptTask = {
       id: isDrill ? 'kill' : 'switch',
@@ -80,15 +83,16 @@ function failoverTasks<R extends string>(
       effect: `Writes stop for up to ${outageSeconds[verb]} s`,
       script: `${verb}-server.sh`,
       on: site.servers,
+      inputs,
       timeoutSeconds: timeoutSeconds.leave,
       onlyChanged: true,
     };
     const rejoin: ScriptTask = {
       id: 'recover',
       title: titles.rejoin,
-      effect: 'The stopped node starts again',
       script: 'recover-server.sh',
       on: site.servers,
+      inputs,
       timeoutSeconds: timeoutSeconds.rejoin,
       always: true,
     };
@@ -97,11 +101,42 @@ function failoverTasks<R extends string>(
       checksStep('before', 'Preflight checks', must, 0),
       probe.start,
       leave,
-      ...(isDrill || node.failoverStops ? [rejoin] : []),
+      rejoin,
       ...(isDrill ? (node.moreDrills?.(site) ?? []) : []),
       ...(node.catchUp === undefined ? [after, probe.stop] : [probe.stop, node.catchUp(site), after]),
       probe.verdict,
     ];
+  };
+}
+
+/** The tasks around a restart or reboot. Only the host can tell whether that stops its node, and whether it is the primary. */
+function restartTasks<R extends string>(
+  { name, title }: Pick<Module, 'name' | 'title'>,
+  { workers, timeoutSeconds = TIMEOUT_SECONDS }: NodeLifeCycle<R | 'servers'>,
+) {
+  const task =
+    (own: Omit<ScriptTask, 'on'>) =>
+    (site: Site<R | 'servers'>, { host, service = '' }: Restarted): Task[] => {
+      const isNamed = (one: Host) => one.name === host;
+      const isWorker = service === '' && workers?.(site).some(isNamed) === true;
+      const on = isWorker ? [site.servers[0]] : site.servers.filter(isNamed);
+      const inputs = { MODULE: name, NODE: host, RESTARTED_SERVICE: service };
+      return on.length === 0 ? [] : [{ ...own, on, inputs, of: name }];
+    };
+  return {
+    leave: task({
+      id: `leave-${name}`,
+      title: `Hand the work of ${title} over`,
+      script: 'leave-server.sh',
+      timeoutSeconds: timeoutSeconds.leave,
+    }),
+    rejoin: task({
+      id: `rejoin-${name}`,
+      title: `Bring the node of ${title} back`,
+      script: 'recover-server.sh',
+      timeoutSeconds: timeoutSeconds.rejoin,
+      always: true,
+    }),
   };
 }
 
@@ -113,6 +148,7 @@ export function defineCluster<R extends string, State>(cluster: ClusterDefinitio
   return defineModule<State, R | 'servers'>({
     requires: ['base'],
     ...definition,
+    ...(node && restartTasks(cluster, node)),
     hosts(site) {
       const probeHost = node && (node.probeHost?.(site) ?? findOrchestrator(site));
       const members = listMembers(cluster.roles, site);

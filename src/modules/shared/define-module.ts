@@ -9,7 +9,8 @@ import { checksStep, expandScript, expandTask, type HostScript, type Task } from
 /** What a module does for a command, in order. `host` is the one that the command names, if any. */
 export type Tasks<R extends string> = (site: Site<R>, host?: string) => Task[];
 
-type Derived = 'roles' | 'hosts' | 'probes' | 'checks' | 'assess' | 'operations' | 'adoption' | 'catchUp';
+type Derived =
+  'roles' | 'hosts' | 'probes' | 'checks' | 'assess' | 'operations' | 'adoption' | 'leave' | 'rejoin' | 'catchUp';
 type Defaulted = 'requires' | 'locks' | 'credentials';
 
 /** A module as its author writes it. Its functions get the hosts of its roles, and the platform. */
@@ -30,6 +31,8 @@ export interface Definition<R extends string, State>
   operations?: Readonly<Record<string, Tasks<R>>>;
   /** With it, the module also has the operations `adopt` and `adopt --undo`. */
   adoption?: Omit<Adoption, 'repair'> & { repair?: { check: string; purpose: string; tasks: Tasks<R> } };
+  leave?: (site: Site<R>, restarted: Restarted) => Task[];
+  rejoin?: (site: Site<R>, restarted: Restarted) => Task[];
   catchUp?: (site: Site<R>, restarted: Restarted) => Task[];
 }
 
@@ -72,7 +75,19 @@ function adoptionSteps(module: Pick<Module, 'name' | 'roles'>, ports: Adoption['
 
 /** Makes a module of its definition. By default it requires no other, has no credentials, and takes the lock of its name. */
 export function defineModule<State, R extends string = never>(definition: Definition<R, State>): Module {
-  const { hosts, inputs, status, assess, read, operations = {}, adoption, catchUp, ...data } = definition;
+  const {
+    hosts,
+    inputs,
+    status,
+    assess,
+    read,
+    operations = {},
+    adoption,
+    leave,
+    rejoin,
+    catchUp,
+    ...data
+  } = definition;
   const { name, roles = {} as Record<R, Role> } = definition;
   const siteIn = (inventory: Inventory) => findSite(name, roles, inventory);
   const ownerAt = (site: Site<R>) => ({ name, inputs: inputs?.(site) ?? {} });
@@ -88,6 +103,8 @@ export function defineModule<State, R extends string = never>(definition: Defini
     credentials: [],
     ...data,
     operations: Object.fromEntries(Object.entries(operations).map(([command, tasks]) => [command, expand(tasks)])),
+    ...(leave && { leave: expand(leave) }),
+    ...(rejoin && { rejoin: expand(rejoin) }),
     ...(catchUp && { catchUp: expand(catchUp) }),
     hosts(inventory) {
       const site = siteIn(inventory);

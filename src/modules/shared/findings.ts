@@ -20,8 +20,11 @@ export const unknown = (text: string): Finding => ({ answer: 'unknown', text });
 
 /** Thrown on reading a fact that its host did not report. */
 export class MissingFact extends Error {
-  constructor(readonly finding: Finding) {
+  readonly finding: Finding;
+
+  constructor(finding: Finding) {
     super(finding.text);
+    this.finding = finding;
   }
 }
 

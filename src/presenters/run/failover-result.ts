@@ -41,6 +41,13 @@ function listEndpoints({ steps }: RunState): string[] {
   return [...new Set(names)].map((fact) => fact.slice('outage-'.length));
 }
 
+/** What it cost to move primaries out of the way of a restart or reboot; nothing if none was moved. */
+export function describeSwitches({ steps }: RunState): Pick<Message, 'lines'> {
+  const switches = measured(steps).filter(({ check }) => check === 'switch');
+  if (switches.length === 0) return {};
+  return { lines: switches.map((result) => [`Moved the primary first: writes paused for ${formatValue(result)}`]) };
+}
+
 /**
  * The result of a failover or drill: the claim, then its proof by test writes. Undefined for runs that measured nothing.
  */

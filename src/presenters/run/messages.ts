@@ -11,7 +11,7 @@ import type { Action } from '../message/actions.ts';
 import { adoptionResult } from './adoption.ts';
 import { adoptedActions } from './adopted-actions.ts';
 import { changeCount } from './changes.ts';
-import { measuredResult } from './failover-result.ts';
+import { describeSwitches, measuredResult } from './failover-result.ts';
 import { enrolledMessage } from './host-keys.ts';
 import { paragraph, type Message, type Part } from '../message/message.ts';
 import { bold, code, join, person, say, time, type Text } from '../message/rich-text.ts';
@@ -113,7 +113,7 @@ function withReason(title: Text, reason: string): Text {
 const CHECKS_SHOWN = 3;
 
 /** What came of a run that did all of its steps. */
-function doneTitle(state: RunState): Pick<Message, 'mark' | 'title'> {
+function doneTitle(state: RunState): Message {
   const words = chooseWords(state);
   const changes = state.steps.flatMap((step) => step.hosts.flatMap((host) => host.changes));
   const worst = worstOfRun(state);
@@ -131,6 +131,7 @@ function doneTitle(state: RunState): Pick<Message, 'mark' | 'title'> {
   return {
     mark: 'healthy',
     title: say`${bold(words.done)} in ${formatDuration(workMs(state))} · ${changeCount(changes)}`,
+    ...describeSwitches(state),
   };
 }
 

@@ -84,16 +84,15 @@ describe('planRequest', () => {
     expect(plan.steps.map(({ id, risk }) => `${id} ${risk}`)).toEqual([
       'before-base none',
       'before-redis none',
-      'power disruptive',
+      'reboot disruptive',
+      'boot none',
       'after-base none',
       'after-redis none',
     ]);
     expect(plan.steps[0]).toMatchObject({ of: 'base', hosts: ['redis-01'], must: [] });
-    expect(plan.steps[4]).toMatchObject({ of: 'redis', asBefore: 'before-redis', deadlineSeconds: 300 });
-    expect(plan.steps[4]).not.toHaveProperty('hosts');
-    expect(plan.steps[2]).toMatchObject({
-      work: [{ do: 'power', host: 'redis-01', address: '10.0.0.123', command: 'reboot' }],
-    });
+    expect(plan.steps[5]).toMatchObject({ of: 'redis', asBefore: 'before-redis', deadlineSeconds: 300 });
+    expect(plan.steps[5]).not.toHaveProperty('hosts');
+    expect(plan.steps[2]).toMatchObject({ script: 'base/reboot-host.sh', work: [{ host: 'redis-01' }] });
     expect([plan.module, plan.locks]).toEqual(['', ['base', 'haproxy', 'redis']]);
     expect(requests).toEqual([{ verb: 'reboot', module: '', targets: ['redis-01'] }]);
     expect(Plan.parse(plan)).toEqual(plan);
@@ -101,7 +100,7 @@ describe('planRequest', () => {
 
   it('plans a hard reboot as destructive, with its own name in the policy', () => {
     const { plan, requests } = planPower({ host: 'redis-01', isHard: true }, sources);
-    const work = [expect.objectContaining({ command: 'hard-reboot' })];
+    const work = [expect.objectContaining({ do: 'power', address: '10.0.0.123' })];
     expect(plan.steps.find(({ id }) => id === 'power')).toMatchObject({ risk: 'destructive', work });
     expect(plan).toMatchObject({ title: 'reboot redis-01 --hard', verb: 'reboot --hard' });
     expect(requests).toEqual([{ verb: 'reboot --hard', module: '', targets: ['redis-01'] }]);

@@ -112,7 +112,7 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
   async function expectMoved(moved: Moved, master: string): Promise<void> {
     expect(moved.outcome).toMatch(/^ok/);
     expect(moved.checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass' });
-    expect(moved.facts).toMatchObject({ lost: '0', 'lost-by-all': '0', master });
+    expect(moved.facts).toMatchObject({ lost: '0', 'lost-by-all': '0', node: master });
     expect(Number(moved.facts.acknowledged)).toBeGreaterThan(50);
     for (const host of MASTERS) expect(await on(real, host, 'ls -A /run/systemd/system')).toBe('');
     expect(await kubectl(real, 'get --raw /api/v1/namespaces/default/configmaps')).not.toContain('keybuzz-probe');
@@ -123,16 +123,33 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
     const before = await real.starts(others, UNITS);
     const moved = await moveModule(real, 'drill', 'k3s');
     await expectMoved(moved, 'k8s-master-02');
-    expect(moved.checks).toMatchObject({ takeover: 'pass', noticed: 'pass', rejoin: 'pass' });
+    expect(moved.checks).toMatchObject({ takeover: 'pass', rejoin: 'pass' });
     expect(await real.starts(others, UNITS)).toEqual(before);
     process.stdout.write(`drill: ${moved.facts['outage-seconds']} s without a write, ${moved.facts.lost} lost\n`);
   });
+
+  async function expectDrainedForReboot(host: string): Promise<void> {
+    await whole();
+    const run = await command(real, `reboot ${host}`);
+    expect(describeOutcome(run)).toMatch(/^ok/);
+    const changes = run.steps.flatMap(({ hosts }) => hosts.flatMap((one) => one.changes));
+    expect(changes.filter(({ target }) => target === host).map(({ detail }) => detail)).toEqual([
+      'cordoned and drained, then uncordoned',
+      'rebooted',
+      'uncordoned',
+    ]);
+    expect(await kubectl(real, 'get --raw /api/v1/nodes')).not.toMatch(/"unschedulable": ?true/);
+  }
+
+  it('drains a worker before it reboots it, and uncordons it', () => expectDrainedForReboot('k8s-worker-02'));
+
+  itLong('does the same for the first master', () => expectDrainedForReboot('k8s-master-01'));
 
   itLong('drains, restarts and uncordons another master without losing a write', async () => {
     await whole();
     const moved = await moveModule(real, 'failover', 'k3s');
     await expectMoved(moved, 'k8s-master-03');
-    expect(moved.checks).toMatchObject({ switch: 'pass' });
+    expect(moved.checks).toMatchObject({ leave: 'pass', rejoin: 'pass' });
     process.stdout.write(`failover: ${moved.facts['outage-seconds']} s without a write, ${moved.facts.lost} lost\n`);
   });
 

@@ -5,7 +5,7 @@ import { filesWithCanary, watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { isLong, itLong } from '../long.ts';
-import { command, moveModule, resume, type Movable } from '../operator.ts';
+import { command, interrupt, moveModule, resume, type Movable } from '../operator.ts';
 import { previewWith } from '../preview-with.ts';
 import { openProxysql } from '../proxysql/cluster.ts';
 import { describeProxysql } from '../proxysql/suite.ts';
@@ -156,6 +156,10 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
     expect(moved.checks).toMatchObject({ leave: 'pass' });
     const { 'outage-seconds': outage, lost, [`outage-${chosen}`]: away } = moved.facts;
     process.stdout.write(`failover: ${outage} s without a write, ${away} s on ${chosen}, ${lost} lost\n`);
+  });
+
+  itLong('reboots the host of a node without losing a write', async () => {
+    await interrupt(real, 'mariadb', 'reboot maria-03');
   });
 
   it('brings a killed node back by IST without losing a write, though the worker dies while it is down', async () => {

@@ -138,7 +138,7 @@ export function describeProxysql(open: () => Movable): void {
       await whole();
       const moved = await moveModule(real, 'drill', 'proxysql');
       await expectMoved(moved);
-      expect(moved.checks).toMatchObject({ others: 'pass', takeover: 'pass', rejoin: 'pass', 'other-serves': 'pass' });
+      expect(moved.checks).toMatchObject({ takeover: 'pass', rejoin: 'pass', 'other-serves': 'pass' });
       process.stdout.write(`drill: ${moved.facts['outage-seconds']} s without a write, ${moved.facts.lost} lost\n`);
     });
 

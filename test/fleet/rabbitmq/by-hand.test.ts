@@ -97,7 +97,7 @@ describe('rabbitmq in the later native layout, with its own user and virtual hos
   it('fails over without losing a message', async () => {
     const moved = await moveModule(real, 'failover', 'rabbitmq');
     expect(moved.outcome).toMatch(/^ok/);
-    expect(moved.checks).toMatchObject({ switch: 'pass', 'lost-writes': 'pass' });
+    expect(moved.checks).toMatchObject({ leave: 'pass', 'lost-writes': 'pass' });
     expect(moved.facts).toMatchObject({ lost: '0' });
     expect(await listRunning(real, 'queue-03')).toEqual(servers);
   });

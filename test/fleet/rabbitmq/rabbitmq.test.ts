@@ -7,7 +7,7 @@ import { expectNoHangingConnection } from '../cut-off.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { isLong, itLong } from '../long.ts';
-import { command, moveModule, resume, type Movable, type Moved } from '../operator.ts';
+import { command, interrupt, moveModule, resume, type Movable, type Moved } from '../operator.ts';
 import { previewWith } from '../preview-with.ts';
 import {
   CANARIES,
@@ -160,11 +160,17 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
     const [chosen, before] = [await chosenNode(), await real.starts(servers, UNITS)];
     const moved = await moveModule(real, 'failover', 'rabbitmq');
     await expectMoved(moved, chosen, before);
-    expect(moved.checks).toMatchObject({ switch: 'pass' });
+    expect(moved.checks).toMatchObject({ leave: 'pass' });
     expect(await chosenNode()).not.toBe(chosen);
     process.stdout.write(
       `failover: ${moved.facts['outage-seconds']} s without a confirmation, ${moved.facts.lost} lost\n`,
     );
+  });
+
+  itLong('drains a node before it reboots its host, and loses no confirmed message', async () => {
+    const chosen = await chosenNode();
+    await interrupt(real, 'rabbitmq', `reboot ${chosen}`);
+    expect(await chosenNode()).not.toBe(chosen);
   });
 
   it('starts a killed node again without losing a confirmed message, though the worker dies while it is down', async () => {

@@ -9,12 +9,12 @@ const FILE = `/etc/systemd/system/${UNIT}`;
 
 /** The search for the primary and the wait for the next one are faked; units, systemd and SIGKILL are real. */
 const PLAYED = `
-find_name() { NAME=the-master; }
-find_master() { MASTER=10.0.0.124 MASTER_FROM=sentinels; }
+node_rank() { RANK=0; }
+node_can_leave() { :; }
+node_before_stop() { :; }
+node_replaced() { fact awaited yes; }
 require_service() { RUNTIME=systemd SERVICE=${UNIT}; }
-refuse_outside_candidates() { :; }
-ADDRESS=10.0.0.124 SERVER_ADDRESSES=(10.0.0.123 10.0.0.124)
-run_perl() { fact awaited yes; }
+LEFT_FILE=/dev/null
 `;
 
 describe('a drill keeps systemd from restarting what it kills', () => {
@@ -45,7 +45,7 @@ describe('a drill keeps systemd from restarting what it kills', () => {
       LAST_LINE,
       () => `${PLAYED}${more}\n${LAST_LINE}`,
     );
-    const ran = await fleet.exec(host, `export KEYBUZZ_MODE=apply\n${script}`);
+    const ran = await fleet.exec(host, `export KEYBUZZ_MODE=apply HOST=${host} MODULE=redis\n${script}`);
     return { exitCode: ran.exitCode, said: ran.stdout };
   }
 
@@ -57,7 +57,7 @@ describe('a drill keeps systemd from restarting what it kills', () => {
     expect(await show('ActiveState')).toBe('failed');
     expect([await show('Restart'), await show('NRestarts')]).toEqual(['no', '0']);
     const letGo = assembleScript('redis/recover-server.sh').text.replace(LAST_LINE, `let_restart ${UNIT}`);
-    await fleet.exec(host, `export KEYBUZZ_MODE=apply\n${letGo}`);
+    await fleet.exec(host, `export KEYBUZZ_MODE=apply HOST=${host} MODULE=redis\n${letGo}`);
     expect(await show('Restart')).toBe('always');
   });
 

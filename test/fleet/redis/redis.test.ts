@@ -6,9 +6,10 @@ import { hasStopped, isOver, describeOutcome } from '../../helpers/slack/runs.ts
 import { dumpRedis, filesWithCanary, hasCanary, localFilesWithCanary, watchedWhile } from '../canary.ts';
 import { expectNoHangingConnection } from '../cut-off.ts';
 import { CANARIES } from '../deployment.ts';
+import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
-import { command, openMovable, restartService, type Movable, type Moved } from '../operator.ts';
+import { command, interrupt, openMovable, restartService, type Movable, type Moved } from '../operator.ts';
 import { FAULTS, FIXTURES } from './faults.ts';
 import { facts, HOSTS, findRedisPrimary, move, PROXIES, SERVERS, PROBE_HOST } from './moves.ts';
 
@@ -173,10 +174,27 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     await expectWhole(before);
   });
 
-  it('loses no write in a failover and a restart of the old primary', async () => {
+  it('moves the primary before it reboots its host, and loses no write', async () => {
     const before = await findRedisPrimary(real);
-    await move(real, 'failover', { afterwards: () => restartService(real, before, 'redis-server') });
+    const readBoot = async () => (await real.fleet.exec(before, 'cat /proc/sys/kernel/random/boot_id')).stdout;
+    const boot = await readBoot();
+    expect(await interrupt(real, 'redis', `reboot ${before}`)).toEqual({ switch: 'pass' });
+    expect(await readBoot()).not.toBe(boot);
     await expectWhole(before);
+  });
+
+  it('refuses to reboot a host while another node is down', async () => {
+    const [primary, replica] = [await findRedisPrimary(real), await resolveHost('replica')];
+    await real.fleet.exec(replica, 'systemctl stop redis-server');
+    expect(describeOutcome(await command(real, `reboot ${primary}`))).toContain(
+      `refused: ${primary}: Redis is down on ${replica}`,
+    );
+    await restartService(real, replica, 'redis-server');
+    await until(
+      'a healthy cluster',
+      60_000,
+      async () => describeOutcome(await command(real, 'status redis')) === HEALTHY || undefined,
+    );
   });
 
   it("saves a replica's role that is only in memory, without a restart", async () => {

@@ -1,5 +1,4 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/globals';
-import { startHetznerSandbox } from '../../../sandbox/hetzner/index.ts';
 import { assembleScript } from '../../../src/modules/index.ts';
 import { tryLogin, type SshPool } from '../../../src/ssh/index.ts';
 import { openBaseDeployment, TEST_PLATFORM, type BaseDeployment } from '../base/deployment.ts';
@@ -124,9 +123,7 @@ describe('settings of sshd that someone has written, but not loaded yet', () => 
 
 describeLong('a reboot', () => {
   it('is refused if sshd would lock us out, or an adopted service would start without its volume', async () => {
-    const hetzner = await startHetznerSandbox({ servers: [{ name: HOST, privateIp: '10.0.0.123' }] });
-    const environment = { HCLOUD_TOKEN: hetzner.token, HCLOUD_ENDPOINT: hetzner.endpoint };
-    const real = await openMovable([HOST], { environment });
+    const real = await openMovable([HOST]);
     try {
       await on(real.fleet, HOST, pending(NO_KEYS));
       expect(await readRefusal(real, `reboot ${HOST}`)).toContain(LOCKED_OUT);
@@ -137,7 +134,6 @@ describeLong('a reboot', () => {
       expect(await readRefusal(real, `reboot ${HOST}`)).toContain(`/data is not mounted on ${HOST}`);
     } finally {
       await real.close();
-      await hetzner.close();
     }
   });
 });

@@ -34,7 +34,7 @@ describe('a hostile reply', () => {
   });
 
   it("refuses MariaDB's failover when the open transactions are not a number", async () => {
-    const body = `${loadFunctions('mariadb/failover-server.sh')}\nHOST=a; refuse_long_transactions ''`;
+    const body = `MARIADB_PORT=3306\n${loadFunctions('mariadb/lib/node.sh')}\nHOST=a; refuse_long_transactions ''`;
     expect((await runShell(body)).facts.reason).toBe('MariaDB on a did not report its open transactions as a number.');
   });
 });

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { forEachChild, parse, type Command, type SyntaxNode, type Word } from 'unbash';
 import { listSecrets } from '../../../src/modules/contract/secrets.ts';
-import { neededBy, pathOfLibrary } from '../../../src/modules/shared/assemble-script.ts';
+import { listLibraries, pathOfScript } from '../../../src/modules/shared/assemble-script.ts';
 
 const SOURCE = join(import.meta.dirname, '../../../src');
 
@@ -43,9 +43,29 @@ export function parseFile(path: string, text: string): ShellFile {
 }
 
 /** The worker sets SECRET_NAMES from the script's own header, so it is no text from outside. */
-function listOfSecrets({ path, text }: ShellFile): ShellFile {
-  const names = listSecrets(text).map(({ name }) => name);
+function listOfSecrets(path: string, files: ShellFile[]): ShellFile {
+  const names = listSecrets(files.map(({ text }) => text).join('\n')).map(({ name }) => name);
   return parseFile(`${path}.secrets`, `SECRET_NAMES=(${names.join(' ')})\n`);
+}
+
+function listFiles(folder: string): string[] {
+  const names = readdirSync(join(SOURCE, folder), { recursive: true, encoding: 'utf8' });
+  return names
+    .filter((name) => name.endsWith('.sh'))
+    .sort()
+    .map((name) => `${folder}/${name}`);
+}
+
+/** The scripts of all modules as plans name them. Those of the life cycle are listed for each module that has a node.sh. */
+export function listScripts(): string[] {
+  const paths = listFiles('modules').map((path) => path.replace('modules/', ''));
+  const withNode = paths.filter((path) => path.endsWith('/lib/node.sh')).map((path) => path.replace(/\/.*/, ''));
+  return paths
+    .filter((path) => !path.includes('/lib/'))
+    .map((path) => path.replace('/scripts', ''))
+    .flatMap((name) =>
+      /^shared\/.*-server/.test(name) ? withNode.map((module) => name.replace('shared', module)) : name,
+    );
 }
 
 /** Every script that runs on a host: those of the modules, and those that start and follow them. */
@@ -56,15 +76,20 @@ export function allScripts(): Script[] {
     parsed.set(path, file);
     return file;
   };
-  const listLibraries = (path: string): string[] => {
-    const [folder, module = ''] = path.split('/');
-    if (folder === 'ssh') return ['ssh/scripts/state.sh'];
-    return neededBy(load(path).text).map((library) => `modules/${pathOfLibrary(library, module)}`);
+  const toScript = (path: string, paths: string[]): Script => {
+    const files = paths.map(load);
+    return { path, files: [listOfSecrets(path, files), ...files] };
   };
-  return readdirSync(SOURCE, { recursive: true, encoding: 'utf8' })
-    .filter((path) => path.endsWith('.sh') && /^main "\$@"/m.test(load(path).text))
-    .sort()
-    .map((path) => ({ path, files: [listOfSecrets(load(path)), ...[...listLibraries(path), path].map(load)] }));
+  const control = listFiles('ssh/scripts')
+    .filter((path) => /^main "\$@"/m.test(load(path).text))
+    .map((path) => toScript(path, ['ssh/scripts/state.sh', path]));
+  const ofModules = listScripts().map((name) =>
+    toScript(
+      `modules/${name.replace('/', '/scripts/')}`,
+      [...listLibraries(name), pathOfScript(name)].map((path) => `modules/${path}`),
+    ),
+  );
+  return [...ofModules, ...control];
 }
 
 /** `path:line` */

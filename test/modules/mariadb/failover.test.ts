@@ -9,7 +9,7 @@ const inputs = {
   SERVER_ADDRESSES: ['10.0.0.1', '10.0.0.2', '10.0.0.3'],
   DATABASE: 'erpnext',
 };
-const needs = ['lib.sh', 'mariadb/mariadb.sh', 'mariadb/failover.sh'];
+const needs = ['lib.sh', 'mariadb/mariadb.sh', 'mariadb/failover.sh', 'mariadb/node.sh'];
 
 describe('the node to stop', () => {
   it.each([
@@ -27,8 +27,8 @@ describe('the node to stop', () => {
   });
 
   it('is not stopped when another node does not respond', async () => {
-    const body = `require_service() { :; }; member_status() { [[ $1 != *.2 ]] && echo 1; }
-      offer_node`;
+    const body = `CONTAINER=''; member_status() { [[ $1 != *.2 ]] && echo 1; }
+      node_can_leave`;
     const facts = { reason: 'MariaDB on b is not responding.' };
     expect(await runShell(body, { needs, inputs })).toMatchObject({ exitCode: 69, facts });
   });

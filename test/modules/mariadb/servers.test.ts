@@ -2,8 +2,7 @@ import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, wr
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
-import { neededBy } from '../../../src/modules/shared/assemble-script.ts';
-import { loadFunctions, runShell, type Ran } from '../shell.ts';
+import { listNeeds, loadFunctions, runShell, type Ran } from '../shell.ts';
 import { UUID } from './cluster.ts';
 
 const INPUTS = {
@@ -73,7 +72,7 @@ function run(script: string, mode: 'check' | 'apply' | 'read', body = '', inputs
   const path = `${directory}:${process.env.PATH ?? ''}`;
   return runShell(`${own}\n${stubs}\nscript_main`, {
     mode,
-    needs: neededBy(text),
+    needs: listNeeds(`mariadb/${script}`),
     module: 'mariadb',
     path,
     inputs: { ...INPUTS, ...inputs },

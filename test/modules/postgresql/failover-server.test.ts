@@ -5,18 +5,18 @@ import { loadFunctions, runShell } from '../shell.ts';
 /** Fails over from `a`, which has these streams, the best first. Patroni calls the nodes node-1 to node-3. */
 function failOver(...streams: string[]) {
   return runShell(
-    `${loadFunctions('postgresql/failover-server.sh')}
+    `${loadFunctions('postgresql/lib/node.sh')}
      exec 3>&1
      find_primary() { PRIMARY=$ADDRESS; }
      read_patroni_file() { true; }
      proxies_follow() { true; }
-     is_replaced() { true; }
+     node_replaced() { true; }
      ask_own_sql() { if grep -q pg_stat_replication; then echo '${streams.join('\n')}'; else echo 0; fi; }
      ask_patroni() {
        if [[ $2 == POST ]]; then fact request "$(cat)" >&3; fi
        printf '200\\n{"patroni": {"name": "node-%s"}}' "\${1##*.}"
      }
-     main`,
+     node_leave`,
     {
       needs: ['lib.sh', 'perl.sh', 'http.sh', 'postgresql/postgresql.sh'],
       inputs: {
@@ -31,7 +31,7 @@ function failOver(...streams: string[]) {
   );
 }
 
-describeWith('python3')('failover-server.sh', () => {
+describeWith('python3')('a primary that leaves', () => {
   const OUTSIDERS = ['barman_receive_wal', 'Debezium Streaming', '', 'node-2|copy', 'node-2 copy', '*', 'node-1'];
 
   it('chooses the best replica, though other streams are ahead of it', async () => {

@@ -107,7 +107,7 @@ describe('the plan of postgresql', () => {
     ];
     expect(steps[0]).toMatchObject({ kind: 'checks', must: expect.arrayContaining(must), deadlineSeconds: 0 });
     const ids = steps.map((step) => step.id);
-    expect(ids.slice(-4)).toEqual([verb === 'drill' ? 'recover' : 'switch', 'after', 'probe-stop', 'verdict']);
+    expect(ids.slice(-4)).toEqual(['recover', 'after', 'probe-stop', 'verdict']);
     expect(steps.find((step) => step.id === 'after')).toMatchObject({ must: expect.arrayContaining(must) });
   });
 

@@ -49,7 +49,7 @@ describe('the plan of redis', () => {
     const ids = steps.map((step) => step.id);
     const must = ['one-primary', 'sentinels-agree', 'ckquorum', 'tilt', 'settled', 'replica-links', 'replication-lag'];
     expect(steps[0]).toMatchObject({ kind: 'checks', must: expect.arrayContaining(must), deadlineSeconds: 0 });
-    expect(ids.slice(-4)).toEqual([verb === 'drill' ? 'recover' : 'switch', 'after', 'probe-stop', 'verdict']);
+    expect(ids.slice(-4)).toEqual(['recover', 'after', 'probe-stop', 'verdict']);
     expect(steps.find((step) => step.id === 'after')).toMatchObject({ must: expect.arrayContaining(must) });
   });
 

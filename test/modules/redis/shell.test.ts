@@ -119,7 +119,7 @@ describe('redis.sh, with real Redis and Sentinel', () => {
       startSentinel(THIRD, primary),
     ]);
     const ran = await runShell(
-      `${loadFunctions('redis/recover-server.sh')}
+      `${loadFunctions('redis/lib/node.sh')}
        REDIS_PORT=${ports.redis} SENTINEL_PORT=${ports.sentinel} ADDRESS=${SECOND} SERVER_ADDRESSES=(${MEMBERS.join(' ')})
        follow_master; ask_redis "$ADDRESS" ROLE`,
       { needs: ['lib.sh', 'perl.sh', 'redis/redis.sh'], secrets },

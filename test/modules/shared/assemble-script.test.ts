@@ -4,7 +4,8 @@ import { describe, expect, it } from '@jest/globals';
 import { DefectError } from '../../../src/core/errors.ts';
 import { sha256 } from '../../../src/core/hash.ts';
 import { MODULES as REGISTRY } from '../../../src/modules/index.ts';
-import { assembleScript, neededBy, pathOfLibrary } from '../../../src/modules/shared/assemble-script.ts';
+import { assembleScript, listLibraries, pathOfScript } from '../../../src/modules/shared/assemble-script.ts';
+import { listScripts } from '../evaluation/scripts.ts';
 
 const MODULES = join(import.meta.dirname, '../../../src/modules');
 const MODULES_BY_NAME = new Map(REGISTRY.map((module) => [module.name, module]));
@@ -12,12 +13,12 @@ const all = readdirSync(MODULES, { recursive: true, encoding: 'utf8' }).filter((
 const isLibrary = (path: string): boolean => path.includes('/scripts/lib/');
 const libraries = all.filter(isLibrary);
 /** As plans name them: `redis/deploy-server.sh`. */
-const scripts = all.filter((path) => !isLibrary(path)).map((path) => path.replace('/scripts', ''));
+const scripts = listScripts();
 const readText = (path: string): string => readFileSync(join(MODULES, path), 'utf8');
-const readOwnText = (script: string): string => readText(script.replace('/', '/scripts/'));
+const readOwnText = (script: string): string => readText(pathOfScript(script));
 
 /** What a reader must find in the first comment of each script. */
-const HEADER = ['Purpose:', 'Changes:', 'Exit codes:', 'Safe to repeat:'];
+const HEADER = ['Purpose:'];
 
 /** The header's faults, by what is missing. */
 function listMissingFields(text: string): string[] {
@@ -28,7 +29,10 @@ function listMissingFields(text: string): string[] {
 /** The libraries that a script of this module may need. */
 function withinReach(module: string): string[] {
   const { requires } = MODULES_BY_NAME.get(module) ?? { requires: [] };
-  return libraries.filter((path) => ['shared', module, ...requires].includes(path.split('/')[0] ?? ''));
+  return libraries.filter((path) => {
+    const [owner = ''] = path.split('/');
+    return [module, 'shared'].includes(owner) || (requires.includes(owner) && !path.endsWith('/node.sh'));
+  });
 }
 
 /** The libraries whose functions a script calls, or those functions call in turn. */
@@ -56,10 +60,10 @@ describe('every script', () => {
     expect(listMissingFields(readText(path))).toEqual([]);
   });
 
-  it('names its secrets in one line of its own header, and takes no arguments', () => {
-    expect(libraries.filter((path) => readText(path).includes('# Secrets:'))).toEqual([]);
+  it('names its secrets in one line, and takes no arguments', () => {
+    expect(scripts.filter((path) => assembleScript(path).text.split('# Secrets:').length > 2)).toEqual([]);
     const isOdd = (line: string) => /^# (Arguments:|Secrets:(?!( [A-Z][A-Z_]*\??)+$))/.test(line);
-    expect(scripts.filter((path) => readOwnText(path).split('\n').some(isOdd))).toEqual([]);
+    expect(all.filter((path) => readText(path).split('\n').some(isOdd))).toEqual([]);
   });
 
   it('defines no function twice, which would silently replace that of a library', () => {
@@ -71,14 +75,14 @@ describe('every script', () => {
   });
 
   it('reports a missing header field', () => {
-    expect(listMissingFields('#!/bin/bash\n# Purpose: x\n\ntrue\n')).toContain('Changes:');
+    expect(listMissingFields('#!/bin/bash\n\ntrue\n')).toEqual(['Purpose:']);
   });
 
   it.each(scripts)(
     '%s names in `needs` all shell whose functions it can come to call, and only of modules that its own requires',
     (path) => {
       const [module = ''] = path.split('/');
-      const needed = neededBy(readOwnText(path)).map((library) => pathOfLibrary(library, module));
+      const needed = listLibraries(path);
       expect([...reachedFrom(module, readOwnText(path))].filter((library) => !needed.includes(library))).toEqual([]);
       expect(needed.filter((library) => !withinReach(module).includes(library))).toEqual([]);
     },

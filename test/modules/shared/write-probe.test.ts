@@ -6,8 +6,7 @@ import { loadInventory } from '../../../src/inventory/index.ts';
 import type { ScriptStep } from '../../../src/modules/contract/plan.ts';
 import { listSecrets } from '../../../src/modules/contract/secrets.ts';
 import { MODULES } from '../../../src/modules/index.ts';
-import { neededBy } from '../../../src/modules/shared/assemble-script.ts';
-import { loadFunctions, runShell, type Ran, type RunOptions } from '../shell.ts';
+import { listNeeds, loadFunctions, runShell, type Ran, type RunOptions } from '../shell.ts';
 import { planSteps } from '../operations.ts';
 
 const needs = ['lib.sh', 'system.sh', 'perl.sh', 'write-probe.sh'];
@@ -147,7 +146,7 @@ describe.each(probed.map((module) => [module.name, module] as const))('the write
     return runShell(body, {
       mode: 'check',
       module: name,
-      needs: neededBy(own),
+      needs: listNeeds(`${name}/write-probe.sh`),
       inputs,
       secrets: Object.fromEntries(listSecrets(own).map((secret) => [secret.name, 'of-the-test'])),
     });

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh mariadb/mariadb.sh services.sh mariadb/failover.sh proxysql.sh failover.sh
+# needs: lib.sh system.sh preflight.sh mariadb/mariadb.sh services.sh proxysql.sh
 #
 # Purpose: if this host is the last proxy, kill ProxySQL without warning and check that the other one serves.
 # Secrets: APP_PASSWORD APP_USER? APP_DATABASE?

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh mariadb/mariadb.sh services.sh mariadb/failover.sh proxysql.sh failover.sh
+# needs: lib.sh system.sh preflight.sh mariadb/mariadb.sh services.sh proxysql.sh
 #
 # Purpose: after a drill, start ProxySQL again and wait until it listens.
 # Changes: removes the drill's drop-in in /run; starts ProxySQL if it is enabled but stopped.

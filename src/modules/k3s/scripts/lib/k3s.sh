@@ -17,8 +17,6 @@ NODE_CONFIG=$K3S_DATA/agent/kubelet.kubeconfig
 API_PORT=6443
 ETCD_METRICS_PORT=2381
 KUBELET_HEALTH_PORT=10248
-# Exists while a master is drained by a failover.
-DRAINED_FILE=$K3S_HOME/drained
 
 # why_no_api: prints stopped or no-client; fails when this host has an API to query.
 why_no_api() {

@@ -1,13 +1,11 @@
 # shellcheck shell=bash
-# Purpose: take a node out for a failover or drill, and bring it back.
+# Purpose: take a node out and bring it back, for the life cycles of MariaDB and ProxySQL.
 # Changes: files in /run that mark the node's data and wsrep_desync; starts MariaDB, and a container for its client.
 # Exit codes: those of lib.sh.
 # Safe to repeat: yes.
 
 DATA_MARK_FILE=/run/keybuzz-mariadb.before
 DESYNCED_FILE=/run/keybuzz-mariadb.desynced
-# The others drop a node once it has been silent for evs.suspect_timeout.
-TAKEOVER_SECONDS=60
 NODES_BEFORE=''
 SPARE_CLIENT=keybuzz-mariadb-client
 
@@ -15,20 +13,6 @@ SPARE_CLIENT=keybuzz-mariadb-client
 member_status() { ask_mariadb "$1" "$MARIADB_PORT" '' <<<"show global status like '$2'" 2>/dev/null | cut -f 2; }
 
 member_is() { [[ $(member_status "$1" "$2") == "$3" ]]; }
-
-# offer_node: refuses unless this node may be stopped. Only its own host can tell, so the worker chooses among those that may: the
-# one with the lowest index in the cluster's view. Indexes change whenever a node joins, so failovers rotate.
-offer_node() {
-  local member index
-  require_service "$MARIADB_PORT"
-  for member in "${SERVERS[@]}"; do
-    # In a plan, leave the other nodes to the preflight checks, which name the cause.
-    if ! applying && [[ ${member%%=*} != "$HOST" ]]; then continue; fi
-    index=$(member_status "${member#*=}" wsrep_local_index) || true
-    if [[ -z $index ]]; then refuse "MariaDB on ${member%%=*} is not responding." "See status mariadb."; fi
-  done
-  if ! applying; then fact rank "$index"; fi
-}
 
 remove_spare_client() { ask_docker rm --force --volumes "$SPARE_CLIENT" >/dev/null || true; }
 
@@ -43,7 +27,7 @@ start_spare_client() {
   CLIENT_CONTAINER=$SPARE_CLIENT
 }
 
-# prepare_stop: keeps what await_others and report_rejoin need once this node is down.
+# prepare_stop: keeps what others_took_over and report_rejoin need once this node is down.
 prepare_stop() {
   if [[ -n $CONTAINER ]]; then start_spare_client; fi
   NODES_BEFORE=$(member_status "$ADDRESS" wsrep_incoming_addresses) || true
@@ -63,14 +47,6 @@ others_took_over() {
     if [[ $nodes == "$NODES_BEFORE" ]] || lists_node "$nodes" "$ADDRESS"; then return 1; fi
     if ! member_is "$address" wsrep_cluster_status Primary; then return 1; fi
   done
-}
-
-# await_others <uptime when this node stopped> <check>
-await_others() {
-  if ! wait_for "$TAKEOVER_SECONDS" others_took_over; then
-    fail "The other nodes did not take over within $TAKEOVER_SECONDS s." "See status mariadb."
-  fi
-  check "$2" pass "$(seconds_since "$1")s" "The other nodes took over from $HOST"
 }
 
 # report_rejoin <uptime when this node was started>
@@ -111,11 +87,10 @@ bring_back() {
   if [[ -e $DESYNCED_FILE ]]; then
     change member "$SERVICE" "accepts clients again"
     if ! desync OFF; then fail "Can't reset wsrep_desync." "As root in MariaDB, run: set global wsrep_desync = OFF."; fi
-  elif ((STARTED == 0)); then
-    return 0
   fi
   if ! wait_for 150 member_is_synced; then
     fail "MariaDB is running again, but not in sync after 150 s." "See logs $HOST $SERVICE."
   fi
-  if ((STARTED > 0)); then report_rejoin "$start"; fi
+  # After a failover of ProxySQL the node has not stopped, and a reboot has deleted the mark.
+  if [[ -e $DATA_MARK_FILE ]]; then report_rejoin "$start"; fi
 }

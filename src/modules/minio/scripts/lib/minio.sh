@@ -60,18 +60,6 @@ has_healing_drive() {
   [[ $WORD == answers ]] && read_minio_info 'exit !grep { $_->{healing} } @servers' 2>/dev/null
 }
 
-# other_nodes_serve: every other node accepts reads and writes.
-other_nodes_serve() {
-  local address
-  for address in "${SERVER_ADDRESSES[@]}"; do
-    if [[ $address == "$ADDRESS" ]]; then continue; fi
-    [[ $(minio_health "$address" cluster) == 200 && $(minio_health "$address" cluster/read) == 200 ]] || return 1
-  done
-}
-
-# is_chosen: failovers and drills use the last node by name, so the hosts need not agree first.
-is_chosen() { [[ $HOST == "${SERVERS[-1]%%=*}" ]]; }
-
 # test_object <host:port for PUT> <host:port for DELETE> <host:port for GET>...: puts 64 KiB, compares them through each, and deletes
 # object and bucket.
 test_object() {

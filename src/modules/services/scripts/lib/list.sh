@@ -1,4 +1,6 @@
 # shellcheck shell=bash
+# needs: named-service.sh
+#
 # Purpose: list the services of a host, and find one by its name.
 # Changes: nothing.
 # Exit codes: those of lib.sh.
@@ -116,16 +118,8 @@ list_services() {
 
 # use_named <name in lower case>: makes that container or unit the service, or refuses with those that exist.
 use_named() {
-  local name all
-  name=$(ask_docker ps --all --format '{{.Names}}' | grep -ixF -- "$1" | sort | tail -n 1) || true
-  if [[ -n $name ]] && use_container "$name"; then return 0; fi
-  name=$(systemctl list-units --all --plain --no-legend --type service | cut -d ' ' -f 1 | grep -ixF -- "${1%.service}.service") ||
-    name=${1%.service}.service
-  if [[ $(systemctl show -p LoadState --value -- "$name" 2>/dev/null) == loaded ]]; then
-    # The name may be an alias.
-    RUNTIME=systemd SERVICE=$(systemctl show -p Id --value -- "$name")
-    return 0
-  fi
+  local all
+  if find_named "$1"; then return 0; fi
   all=$(list_services | cut -d ' ' -f 1 | sort)
   refuse "There is no service $1." "Choose from ${all//$'\n'/, }."
 }

@@ -1,11 +1,15 @@
-#!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh perl.sh http.sh postgresql.sh layout.sh
+# shellcheck shell=bash
+# shellcheck disable=SC2034 # for life-cycle.sh
+# needs: perl.sh http.sh postgresql.sh layout.sh
 #
-# Purpose: if this host is the primary, fail over to a replica that has every write.
+# Purpose: the life cycle of a PostgreSQL node.
 # Secrets: POSTGRES_PASSWORD APP_PASSWORD APP_USER? APP_DATABASE?
-# Changes: this host's PostgreSQL ends its sessions and becomes a replica; another node becomes primary.
-# Exit codes: 0 another node is primary, or this one was not; 64 usage error, 69 refused, 1 the failover failed.
-# Safe to repeat: no: the current primary fails over each time.
+# Changes: a primary that leaves ends its sessions and becomes a replica.
+
+NODE_PORT=$PATRONI_PORT
+FAILOVER_STOPS=false
+# The primary's lock lasts for ttl after it was last renewed.
+TAKEOVER_SECONDS=60
 
 # A switchover would abort transactions this old, and their clients may not retry.
 TRANSACTION_SECONDS=15
@@ -36,8 +40,6 @@ first_replica() {
   ((${#names[@]} > 0)) && grep -m 1 -xF "${names[@]}" <<<"$1"
 }
 
-is_replaced() { has_primary && [[ $PRIMARY != "$ADDRESS" ]]; }
-
 # proxies_follow: twice each, as HAProxy may take turns between the old and the new primary.
 proxies_follow() {
   local address
@@ -52,17 +54,25 @@ proxies_follow() {
 end_stale_sessions() {
   local proxies
   proxies=$(IFS=, && printf '%s' "${PROXY_ADDRESSES[*]}")
-  log_in_as "$CLIENT_USER" APP_PASSWORD
-  wait_for 30 proxies_follow || true
   log_in_as "$SUPERUSER" POSTGRES_PASSWORD
   fact_if_set stale-sessions "$(ask_own_sql postgres <<<"select count(pg_terminate_backend(pid)) from pg_stat_activity
     where pg_is_in_recovery() and backend_type = 'client backend' and client_addr = any('{$proxies}')")"
 }
 
-main() {
-  local count old_primary reply candidate start
+node_rank() {
   find_primary
   if [[ -z $PRIMARY ]]; then refuse "There is no primary to fail over." "See status postgresql."; fi
+  if [[ $PRIMARY == "$ADDRESS" ]]; then RANK=0; fi
+}
+
+node_serves() { member_healthy; }
+
+# The preflight checks show whether the replicas can take over.
+node_can_leave() { :; }
+
+node_leave() {
+  local count old_primary reply candidate start
+  find_primary
   if [[ $PRIMARY != "$ADDRESS" ]]; then return 0; fi
   change primary postgresql "fails over to the most recent replica, open connections end"
   read_patroni_file || refuse "Can't read the configuration file of Patroni." "Use patronictl switchover on the host."
@@ -80,19 +90,29 @@ main() {
   # Flush now, so that the shutdown has less to write while clients wait.
   sql checkpoint
   old_primary=$(patroni_name "$ADDRESS") || refuse "Patroni on this host is not responding." "See status postgresql."
-  fact old-leader "$ADDRESS"
   read -r start _ </proc/uptime
   reply=$(HTTP_SECONDS=60 ask_patroni "$ADDRESS" POST /switchover <<<"$(json_object leader "$old_primary" candidate "$candidate")") ||
     reply=none
   if [[ ${reply%%$'\n'*} != 200 ]]; then
     fail "Patroni did not fail over to $candidate: ${reply//$'\n'/ }" "See status postgresql."
   fi
-  if ! wait_for 20 is_replaced; then
+  if ! wait_for 20 node_replaced; then
     fail "Patroni reported a failover, but there is no new primary after 20 s." "See status postgresql."
   fi
-  fact new-leader "$PRIMARY"
+  log_in_as "$CLIENT_USER" APP_PASSWORD
+  wait_for 30 proxies_follow || true
   check switch pass "$(seconds_since "$start")s" "$HOST failed over to $candidate"
   if [[ -z $(read_store) ]]; then end_stale_sessions; fi
 }
 
-main "$@" </dev/null
+node_before_stop() { :; }
+
+node_replaced() { has_primary && [[ $PRIMARY != "$ADDRESS" ]] && fact new-leader "$PRIMARY"; }
+
+node_rejoin() {
+  start_again "$PATRONI_PORT" "$PATRONI_UNIT"
+  # pg_rewind may first have to undo the old primary's last writes.
+  if ! wait_for 150 member_healthy; then
+    fail "Patroni is running, but PostgreSQL on this host does not follow the primary after 150 s." "See logs $HOST $SERVICE."
+  fi
+}

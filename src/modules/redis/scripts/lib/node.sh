@@ -1,11 +1,14 @@
-#!/usr/bin/env bash
-# needs: lib.sh perl.sh redis.sh client.sh
+# shellcheck shell=bash
+# shellcheck disable=SC2034 # for life-cycle.sh
+# needs: perl.sh redis.sh client.sh
 #
-# Purpose: if this host is the primary, fail over to a replica that has every write.
+# Purpose: the life cycle of a Redis node.
 # Secrets: REDIS_PASSWORD SENTINEL_PASSWORD?
-# Changes: writes wait for less than Sentinel's down-after; the primary becomes a replica of the new one, and saves that.
-# Exit codes: 0 another node is primary, or this one was not; 64 usage error, 69 refused, 1 the failover failed.
-# Safe to repeat: no: it fails over each time.
+# Changes: a primary that leaves pauses writes for less than Sentinel's down-after, becomes a replica, and saves that.
+
+NODE_PORT=$REDIS_PORT
+FAILOVER_STOPS=false
+TAKEOVER_SECONDS=60
 
 # The pause must end before down-after, or the Sentinels may consider the primary down, but it should outlast the
 # promotion: the old primary is made to follow the new one while its writes are still paused, so there are never two
@@ -69,7 +72,6 @@ once($own, 6379, $redis, 1, "CLIENT", "UNPAUSE");
 $paused = 0;
 # This fails without a file that Redis can write, which the check keeps-state shows.
 once($own, 6379, $redis, 5, "CONFIG", "REWRITE");
-fact("old-master", $own);
 fact("new-master", $new);
 until (majority($name, $sentinel, 0.3, @members) eq $new) {
   lose("$new is the primary, but the Sentinels do not agree after 20 s.", "See status redis.") if now() > $start + 20;
@@ -79,16 +81,91 @@ check("switch", "pass", sprintf("%.2fs", $moved),
   "failed over to $new with all replicas in sync; writes were paused for this time");
 '
 
-main() {
+# shellcheck disable=SC2016 # perl's own variables
+NEW_MASTER='
+my ($redis, $sentinel) = passwords();
+my ($old, $name, @members) = @ARGV;
+my $master = majority($name, $sentinel, 0.3, @members);
+exit 1 if $master eq "" || $master eq $old;
+my ($role) = once($master, 6379, $redis, 0.3, "ROLE");
+exit 1 unless defined $role && $role eq "master";
+fact("new-master", $master);
+'
+
+ask_for_master() {
   find_name "${SERVER_ADDRESSES[@]}"
   find_master "$ADDRESS" "$NAME" "${SERVER_ADDRESSES[@]}"
+}
+
+require_master() {
+  ask_for_master
   if [[ $MASTER_FROM != sentinels ]]; then
     refuse "No Sentinel knows the primary, so there can be no failover." "Start the Sentinels, then try again."
   fi
+}
+
+node_rank() {
+  require_master
+  if [[ $MASTER == "$ADDRESS" ]]; then RANK=0; fi
+}
+
+node_serves() { ask_redis "$ADDRESS" PING >/dev/null; }
+
+node_can_leave() {
+  require_master
+  if [[ $MASTER == "$ADDRESS" ]]; then refuse_outside_candidates "$ADDRESS" "$NAME" "${SERVER_ADDRESSES[@]}"; fi
+}
+
+node_leave() {
   if [[ $MASTER != "$ADDRESS" ]]; then return 0; fi
-  refuse_outside_candidates "$ADDRESS" "$NAME" "${SERVER_ADDRESSES[@]}"
   change primary redis "fails over to a replica, with writes paused meanwhile"
   if applying; then run_perl "$SWITCH" "$ADDRESS" "$NAME" "${SERVER_ADDRESSES[@]}"; fi
 }
 
-main "$@" </dev/null
+has_other_replica() { ask_redis "$MASTER" INFO replication | grep ',state=online,' | grep -vF ":ip=$ADDRESS," >/dev/null; }
+
+# Right after a failover this node may be the only replica, and without one the primary rejects writes.
+node_before_stop() {
+  require_master
+  if [[ $MASTER != "$ADDRESS" ]] && ! wait_for 60 has_other_replica; then
+    fail "The primary has no other replica, so $HOST was not stopped." "See replica-links in status redis."
+  fi
+}
+
+node_replaced() { run_perl "$NEW_MASTER" "$ADDRESS" "$NAME" "${SERVER_ADDRESSES[@]}"; }
+
+# set_role <arguments of REPLICAOF>: does what Sentinel does, which also saves the role and makes clients look for the primary.
+# Saving fails without a file that Redis can write, which the check keeps-state shows.
+set_role() {
+  ask_redis "$ADDRESS" REPLICAOF "$@" >/dev/null || return 1
+  ask_redis "$ADDRESS" CONFIG REWRITE ';' CLIENT KILL TYPE normal ';' CLIENT KILL TYPE pubsub >/dev/null || true
+}
+
+# Without a failover this node is still the primary, but its arguments may have made it a replica of its own replica.
+lead_again() {
+  local member
+  for member in "${SERVER_ADDRESSES[@]}"; do
+    if [[ $(ask_redis "$member" ROLE) != slave* ]]; then return 1; fi
+  done
+  set_role NO ONE
+}
+
+# An old primary returns as primary, or in a container with the role in its arguments. Sentinel takes 10 s to correct a second
+# primary, and a minute for a replica of the wrong node, so tell it at once.
+follow_master() {
+  local reply
+  ask_for_master
+  if [[ $MASTER_FROM != sentinels ]]; then return 0; fi
+  reply=$(ask_redis "$ADDRESS" ROLE) || return 1
+  if [[ $MASTER == "$ADDRESS" ]]; then
+    [[ $reply == master* ]] || lead_again
+  elif [[ $reply != slave$'\n'"$MASTER"$'\n'* ]]; then
+    # Only a node that confirms its role, or there would be no primary at all.
+    [[ $(ask_redis "$MASTER" ROLE) == master* ]] && set_role "$MASTER" "$REDIS_PORT"
+  fi
+}
+
+node_rejoin() {
+  start_again "$SENTINEL_PORT" redis-sentinel.service "$REDIS_PORT" redis-server.service
+  if ! wait_for 30 follow_master; then fail_service "follow the primary within 30 s"; fi
+}

@@ -1,0 +1,41 @@
+#!/usr/bin/env bash
+# shellcheck disable=SC2034 # sshd.sh reads our connection
+# needs: lib.sh system.sh preflight.sh services.sh sshd.sh
+#
+# Purpose: reboot this host. The plan reports what the worker must check first: new settings of sshd, and the ports whose
+#          clusters have to spare the host.
+# Inputs: REBOOT_FILE (in /run, so it exists until the host has rebooted).
+# Changes: every service stops.
+# Not safe to repeat: it reboots each time.
+
+# Time for the worker to read this script's result.
+DELAY_SECONDS=2
+
+# An adopted service would take the empty mount point for a new installation. Docker is not asked where its containers have
+# their data: it may hang, which is a reason to reboot.
+require_adopted_volumes() {
+  local -a paths
+  if [[ ! -s $ADOPTED_SERVICES ]]; then return 0; fi
+  mapfile -t paths < <(boot_volumes)
+  require_volumes "${paths[@]}"
+}
+
+report_sshd() {
+  read -r PEER _ LOCAL_ADDRESS LOCAL_PORT <<<"${SSH_CONNECTION:-}"
+  if read_sshd "$SSHD_DIRECTORY" 2>/dev/null; then report_closed_port; fi
+  report_changed_sshd
+}
+
+main() {
+  require_adopted_volumes
+  change host "$HOST" rebooted
+  if ! applying; then
+    report_sshd
+    fact interrupts "$(ss -Hltn | awk '{ sub(/.*:/, "", $4); printf ",%s", $4 }')"
+    return 0
+  fi
+  systemd-run --quiet --collect --on-active="$DELAY_SECONDS" --timer-property=AccuracySec=100ms systemctl reboot
+  : >"$REBOOT_FILE"
+}
+
+main "$@" </dev/null

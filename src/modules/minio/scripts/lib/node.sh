@@ -1,0 +1,53 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2034 # for life-cycle.sh
+# needs: perl.sh json.sh http.sh s3.sh minio.sh heal.sh
+#
+# Purpose: the life cycle of a MinIO node.
+# Secrets: ROOT_PASSWORD ROOT_USER? ADOPTED_USER?
+# Changes: starts MinIO.
+
+NODE_PORT=$API_PORT
+FAILOVER_STOPS=true
+TAKEOVER_SECONDS=60
+
+# The last node by name, so the hosts need not agree first.
+node_rank() { if [[ $HOST == "${SERVERS[-1]%%=*}" ]]; then RANK=0; fi; }
+
+node_serves() {
+  require_s3_user
+  sees_all_drives "$ADDRESS"
+}
+
+node_can_leave() {
+  local code
+  code=$(minio_health "$ADDRESS" 'cluster?maintenance=true')
+  if [[ $code != 200 ]]; then
+    refuse "MinIO can't spare $HOST: writes would stop (HTTP ${code:-none})." \
+      "Bring the other nodes and drives back first. See the check drives of minio."
+  fi
+}
+
+# Every node accepts every request.
+node_leave() { :; }
+
+node_before_stop() { :; }
+
+# Every other node accepts reads and writes.
+node_replaced() {
+  local address
+  for address in "${SERVER_ADDRESSES[@]}"; do
+    if [[ $address == "$ADDRESS" ]]; then continue; fi
+    [[ $(minio_health "$address" cluster) == 200 && $(minio_health "$address" cluster/read) == 200 ]] || return 1
+  done
+}
+
+node_rejoin() {
+  local start
+  require_s3_user
+  read -r start _ </proc/uptime
+  start_again "$API_PORT" "$MINIO_UNIT"
+  if ! wait_for_drives 150; then
+    fail "MinIO is running again, but some drives are still offline after 150 s." "See the check drives of minio."
+  fi
+  check rejoin pass "$(seconds_since "$start")s" "$HOST is back, and all drives are online"
+}

@@ -1,0 +1,64 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2034 # for life-cycle.sh
+# needs: perl.sh json.sh http.sh rabbitmq.sh cli.sh
+#
+# Purpose: the life cycle of a RabbitMQ node.
+# Secrets: MONITOR_PASSWORD ADOPTED_USER? ADOPTED_VHOST?
+# Changes: a node that leaves closes its clients' connections and hands over its queue leaders.
+
+NODE_PORT=$AMQP_PORT
+FAILOVER_STOPS=true
+# Requests of the other nodes to a killed one have to time out first.
+TAKEOVER_SECONDS=90
+
+node_rank() {
+  choose_node
+  if [[ $CHOSEN == "$HOST" ]]; then RANK=0; else RANK=1; fi
+}
+
+node_serves() { node_healthy; }
+
+node_can_leave() {
+  refuse_when_critical
+  CAVEAT=$(classic_warning)
+}
+
+node_leave() {
+  change queues "$SERVICE" "drained, while clients use the other nodes$CAVEAT"
+  if ! applying; then return 0; fi
+  # Waits while any queue would lose its majority without this node.
+  run_cli rabbitmq-upgrade --timeout 60 await_online_quorum_plus_one
+  run_cli rabbitmq-upgrade drain
+}
+
+node_before_stop() { :; }
+
+# Another node responds, sees this node down, and no queue is led from here.
+node_replaced() {
+  local address
+  for address in "${SERVER_ADDRESSES[@]}"; do
+    if [[ $address == "$ADDRESS" ]]; then continue; fi
+    ask_api "$address" "$QUEUES_PATH"
+    if [[ $WORD != answers ]]; then continue; fi
+    # shellcheck disable=SC2016 # perl's own variables
+    if ! read_json "$QUORUM_QUEUES"' exit scalar grep { host($_->{leader}) eq $ARGV[0] || ($_->{leader} // "") eq "" } @queues' "$HOST" <<<"$BODY"; then return 1; fi
+    if running_nodes "$address" | grep -qxF -- "$HOST"; then return 1; fi
+    return 0
+  done
+  return 1
+}
+
+has_booted() { HOME=/root service_run 30 rabbitmqctl await_startup &>/dev/null; }
+
+node_rejoin() {
+  start_again "$AMQP_PORT" "$RABBITMQ_UNIT"
+  # A start ends maintenance mode. Without its listeners the node is still drained, or booting: a container runs before that.
+  if ((STARTED == 0)) && ! listens "$AMQP_PORT" && wait_for 30 has_booted && ! listens "$AMQP_PORT"; then
+    change service "$SERVICE" revived
+    run_cli rabbitmq-upgrade revive
+  fi
+  if ! wait_for 120 node_healthy; then
+    fail "RabbitMQ is running again, but is not in service or does not see all other nodes after 120 s." \
+      "See logs $HOST ${SERVICE%.service}."
+  fi
+}

@@ -1,0 +1,47 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2034 # for the scripts of the life cycle
+# Purpose: take a cluster's node out and bring it back, for failover, drill, restart and reboot.
+# Inputs: MODULE (its name).
+# Changes: a file that tells recover-server.sh which node has left. It survives a reboot.
+#
+# A module's node.sh sets
+#   NODE_PORT         a port of the node's service
+#   FAILOVER_STOPS    true if the cluster has no primary to move, so that a failover stops a node
+#   TAKEOVER_SECONDS  how long the others may take to replace it
+# and defines
+#   node_rank         sets RANK to a number if it is a candidate for a failover or drill; the lowest is chosen
+#   node_serves       true if it responds and works in the cluster
+#   node_can_leave    refuses if the cluster can't spare it now; may set CAVEAT, which the approver of its stop must know
+#   node_leave        switches over or drains, and prints that as a change; nothing on a replica
+#   node_before_stop  whatever else has to happen before it stops
+#   node_replaced     true once the others serve without it
+#   node_rejoin       starts, revives or uncordons it, and waits until it is in sync
+
+LEFT_FILE=/var/lib/keybuzz/$MODULE.left
+RANK='' CAVEAT=''
+
+# report_rank: of the hosts that report one, the worker shows that with the lowest rank in the plan, and changes only that.
+report_rank() {
+  node_rank
+  fact_if_set rank "$RANK"
+}
+
+# expect_rejoin: call it before the node's first change.
+expect_rejoin() {
+  if ! applying; then return 0; fi
+  : >"$LEFT_FILE"
+  fact node "$HOST"
+}
+
+# take_down <check> <command...>: stops the node with that command, keeps it stopped, and waits until the others serve.
+take_down() {
+  local start
+  keep_stopped
+  node_before_stop
+  read -r start _ </proc/uptime
+  "${@:2}"
+  if ! wait_for "$TAKEOVER_SECONDS" node_replaced; then
+    fail "The other nodes did not take over from $HOST within $TAKEOVER_SECONDS s." "See status $MODULE."
+  fi
+  check "$1" pass "$(seconds_since "$start")s" "The other nodes took over from $HOST"
+}
