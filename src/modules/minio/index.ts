@@ -4,8 +4,8 @@ import { dnsRecordsStep, s3Host } from '../shared/dns-records.ts';
 import { downloadInputs, withAddresses } from '../shared/inputs.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import { checksStep, removalTask, TEST, type Installation, type ScriptTask } from '../shared/steps.ts';
-import { assessMinio } from './assess.ts';
 import { CHECKS } from './checks.ts';
+import { readCluster } from './cluster.ts';
 import { SERVER_PIN } from './pin.ts';
 import { API_PORT, DATA, formatVolumes } from './volumes.ts';
 
@@ -63,8 +63,7 @@ export const minio = defineCluster({
 
   status: ({ servers }) => [{ script: 'status-server.sh', on: servers, timeoutSeconds: 40 }],
   checks: CHECKS,
-  assess: assessMinio,
-  restartChecks: ['maintenance'],
+  read: readCluster,
   service: {
     facts: [
       { label: 'Nodes', check: 'live', counts: 'running' },
@@ -129,7 +128,6 @@ export const minio = defineCluster({
   node: {
     endpoints: ({ servers, platform }) => [...withAddresses(servers, API_PORT), `s3=${s3Host(platform)}:${API_PORT}`],
     outageSeconds: { failover: 5, drill: 10 },
-    unrelatedChecks: ['disk', 'end-of-life'],
     titles: {
       failover: 'Stop one node for maintenance',
       drill: 'Kill one node and check the others',

@@ -1,0 +1,101 @@
+import * as z from 'zod';
+import type { HostAnswer } from '../contract/checks.ts';
+import { DISK } from '../shared/disk.ts';
+import { s3Host } from '../shared/dns-records.ts';
+import { flag, groups, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
+import { fail } from '../shared/findings.ts';
+import type { Site } from '../shared/roles.ts';
+
+/** A node as another one reports it. */
+const Peer = z.object({
+  host: text,
+  state: text,
+  version: text,
+  /** Numbers of drives. */
+  all: wholeNumber,
+  ok: wholeNumber,
+  healing: wholeNumber,
+  /** The state of a drive that is not ok, such as `permission-denied`. */
+  fault: text.default('none'),
+});
+export type Peer = z.infer<typeof Peer>;
+
+const MINIO = {
+  program: 'MinIO',
+  key: 'minio',
+  facts: {
+    /** HTTP statuses of the health endpoints. */
+    live: text,
+    write: text,
+    read: text,
+    maintenance: text,
+    /** `waiting` until the node has joined the others. */
+    info: text,
+    deployment: text,
+    parity: wholeNumber,
+    servers: groups(Peer).refine((peers) => peers.length > 0),
+    healed: flag(),
+    unowned: flag().optional(),
+  },
+};
+type Server = ReportOn<typeof MINIO>;
+
+/** The admin API, which needs a login, unlike the health endpoints. */
+const ADMIN_API = { program: 'MinIO', key: 'minio.info', facts: {} };
+
+/** `own`: no drive is on the system's file system. */
+const DRIVES = { ...DISK, facts: { ...DISK.facts, own: flag() } };
+
+/** What a failed request to the S3 endpoint means, by the fact `entry`. */
+const ENTRY_FAULTS = new Map([
+  ['stopped', 'refuses connections from'],
+  ['silent', 'does not respond to'],
+  ['unavailable', 'is unavailable (HTTP 503) for'],
+  ['refuses', 'rejects signed requests from'],
+]);
+
+/** All nodes share the endpoint, so it isn't a service that has stopped on one of them. */
+function readEntries({ servers, platform }: Site<'servers'>, answers: readonly HostAnswer[]) {
+  const program = s3Host(platform);
+  return servers.map((host) => {
+    const report = readReport({ program, key: 'entry', facts: { unsigned: text } }, host, answers);
+    const fault = ENTRY_FAULTS.get(readReport({ facts: { entry: text } }, host, answers).known.entry ?? '');
+    return fault === undefined ? report : { ...report, problem: fail(`${program} ${fault} ${host.name}`) };
+  });
+}
+
+function requireJoined(server: Server): Server {
+  const waiting = server.known.info === 'waiting' ? fail(`${server.label} is waiting for the other nodes`) : undefined;
+  return { ...server, problem: server.problem ?? waiting };
+}
+
+/** A node that can't tell how it sees the cluster, as it waits for a silent one, is not at fault. */
+function requireLogin(server: Server, answers: readonly HostAnswer[]): Server {
+  const { problem } = readReport(ADMIN_API, server.host, answers);
+  return { ...server, problem: server.problem ?? (problem?.answer === 'unknown' ? problem : undefined) };
+}
+
+/** The cluster as its nodes report it. */
+export function readCluster(site: Site<'servers'>, answers: readonly HostAnswer[]) {
+  const servers = readReports(MINIO, site.servers, answers);
+  const members = servers.map(requireJoined);
+  const names = [...site.servers.map(({ fqdn }) => fqdn), s3Host(site.platform)];
+  const addresses = Object.fromEntries(names.map((name) => [`dns.${name}`, text]));
+  return {
+    platform: site.platform,
+    servers,
+    /** The same, for checks that need them to have joined the others. */
+    members,
+    /** The same, for checks that also need their view of the cluster. */
+    views: members.map((member) => requireLogin(member, answers)),
+    /** Every node in every view. */
+    peers: servers.flatMap(({ known }) => known.servers ?? []),
+    /** A heal covers all nodes, and is recorded on the one that ran it. */
+    isHealed: servers.some(({ known }) => known.healed),
+    entries: readEntries(site, answers),
+    resolvers: readReports({ facts: addresses }, site.servers, answers),
+    disks: readReports(DRIVES, site.servers, answers),
+  };
+}
+
+export type Cluster = ReturnType<typeof readCluster>;
