@@ -1,97 +1,321 @@
-import type { CheckSpec } from '../contract/checks.ts';
+import { count } from '../../core/text.ts';
+import { eachNodeIn, matchNodes, testEach, type Check } from '../shared/checks.ts';
+import { diskCheck } from '../shared/disk.ts';
+import { attempt, fail, warn, type Assessment, type Findings } from '../shared/findings.ts';
+import { SERVER_COUNT } from '../shared/roles.ts';
+import { API, type Cluster, type Node, type Workload } from './cluster.ts';
+import { INGRESS_NAMESPACE, PROBE_NAMESPACE, SYSTEM_NAMESPACE } from './constants.ts';
 
-/** Disk usage at which the check warns and fails, percent. */
-export const DISK_PERCENT_WARN = 85;
-export const DISK_PERCENT_MAX = 95;
+const eachNode = eachNodeIn<Cluster>();
 
-/** Database size at which the check warns and fails, percent of etcd's quota: at 100% etcd accepts no writes. */
-export const ETCD_PERCENT_WARN = 80;
-export const ETCD_PERCENT_MAX = 95;
+const matchHosts = ({ masters, workers }: Cluster, listed: readonly Node[]) =>
+  matchNodes([...masters, ...workers], listed, ({ host }, { name }) => host.name === name);
+
+/** What is known from the masters whose API responds. */
+const listViews = ({ apis }: Cluster) => apis.filter(({ problem }) => problem === undefined).map(({ known }) => known);
+
+/** Each node as each of those masters lists it. */
+const listNodes = (cluster: Cluster): Node[] => listViews(cluster).flatMap((view) => view.nodes ?? []);
+
+const notForKubeadm = (reason: string): Assessment => ({
+  findings: [],
+  value: '-',
+  passText: `Does not apply to a kubeadm cluster: ${reason}`,
+});
+
+// kubernetes.io/docs/reference/using-api/health-checks: /readyz, which includes etcd.
+const api = eachNode('apis', {
+  id: 'api',
+  title: 'The API is ready on all masters',
+  failure: 'The API of a K3s master is not ready',
+  criterion: '/readyz returns 200 on each of the three masters',
+  isVital: true,
+  gates: ['failover'],
+  test: ({ host, facts }) => !facts.ready && fail(`The API of ${host.name} is not ready`),
+  passText: `The API is ready on all ${SERVER_COUNT} masters`,
+});
+
+// kubernetes.io/docs/reference/node/node-status: Conditions.
+const nodes: Check<Cluster> = {
+  id: 'nodes',
+  title: 'All nodes are ready',
+  failure: 'Not all K3s nodes are ready',
+  criterion: 'every K3s host is a node with Ready=True and no pressure; a cordoned one is a warning',
+  gates: ['failover'],
+  assess(cluster) {
+    const kubectl = cluster.isKubeadm ? 'kubectl' : 'k3s kubectl';
+    const testNode = ({ name, ready, reason, pressure, closed }: Node): Findings => [
+      ready !== 'True' && fail(`${name} is not ready (${reason})`),
+      pressure !== 'none' && fail(`${name} reports ${pressure}`),
+      closed && warn(`${name} is cordoned (${kubectl} uncordon ${name})`),
+    ];
+    const { findings } = testEach(cluster.apis, ({ facts }) => {
+      const { ours, missing } = matchHosts(cluster, facts.nodes);
+      return [missing.length > 0 && fail(`Missing from the cluster: ${missing.join(', ')}`), ours.map(testNode)];
+    });
+    const { ours, outsiders } = matchHosts(cluster, listNodes(cluster));
+    const unready = ours.filter(({ ready }) => ready !== 'True').map(({ name }) => name);
+    const ready = new Set(ours.map(({ name }) => name).filter((name) => !unready.includes(name)));
+    const total = cluster.masters.length + cluster.workers.length;
+    return {
+      findings,
+      value: { ok: ready.size, of: total },
+      passText: `All ${total} nodes are ready`,
+      outsiders: outsiders.map(({ name }) => name),
+    };
+  },
+};
+
+function testVoters({ masters, isKubeadm }: Cluster, listed: readonly Node[]): Findings {
+  const names = masters.map(({ host }) => host.name);
+  const nonVoters = names.filter((name) => !listed.some((node) => node.name === name && node.voter === 'True'));
+  const extraMasters = listed.filter(({ name, master }) => master && !names.includes(name)).map(({ name }) => name);
+  return [
+    // Only K3s sets that condition. With kubeadm, etcd's metrics are enough.
+    nonVoters.length > 0 && !isKubeadm && fail(`Not voting in etcd: ${nonVoters.join(', ')}`),
+    extraMasters.length > 0 && fail(`Not a master in the inventory: ${extraMasters.join(', ')}`),
+  ];
+}
+
+// etcd.io/docs: the metrics has_leader, is_leader and is_learner. K3s sets the condition EtcdIsVoter.
+const etcd: Check<Cluster> = {
+  id: 'etcd',
+  title: 'etcd is healthy',
+  failure: 'etcd is unhealthy on the K3s masters',
+  criterion: 'etcd has one leader, and all three masters vote (EtcdIsVoter=True, none is a learner)',
+  gates: ['failover'],
+  assess(cluster) {
+    const leaders: string[] = [];
+    const members = testEach(cluster.etcds, ({ host, label, facts }) => {
+      const { 'has-leader': hasLeader, 'is-leader': isLeader, 'is-learner': isLearner } = facts;
+      if (isLeader) leaders.push(host.name);
+      return [
+        !hasLeader && fail(`${label} has no leader`),
+        isLearner && fail(`${label} is a learner, which has no vote`),
+      ];
+    });
+    const value = leaders.join(',') || 'no-leader';
+    return {
+      findings: [
+        members.findings,
+        leaders.length > 1 && fail(`etcd has several leaders: ${leaders.join(', ')}`),
+        leaders.length === 0 && members.findings.length === 0 && fail('etcd has no leader'),
+        testEach(cluster.apis, ({ facts }) => testVoters(cluster, facts.nodes)).findings,
+      ],
+      value,
+      passText: `All ${SERVER_COUNT} masters vote, and ${value} is the leader`,
+    };
+  },
+};
+
+/** Expects all wanted pods to be ready. `needed` workloads must exist and want at least that many pods. */
+function assessWorkloads(
+  cluster: Cluster,
+  namespaces: readonly string[],
+  needed: Readonly<Record<string, number>>,
+): Assessment {
+  const select = (all: readonly Workload[]) =>
+    all
+      .filter(({ space }) => namespaces.includes(space))
+      .map((each) => ({ ...each, id: `${each.space}/${each.name}` }));
+  const { findings } = testEach(cluster.apis, ({ facts }) => {
+    const listed = select(facts.workloads);
+    return [
+      listed.map(({ id, ready, wanted }) => ready < wanted && fail(`${ready} of ${wanted} pods of ${id} are ready`)),
+      Object.entries(needed).map(([id, least]) => {
+        const wanted = listed.find((each) => each.id === id)?.wanted;
+        if (wanted === undefined) return fail(`${id} is missing`);
+        return wanted < least && fail(`${id} is set to ${count(wanted, 'pod')}, but needs ${least}`);
+      }),
+    ];
+  });
+  const counted = select(listViews(cluster).findLast((view) => view.workloads !== undefined)?.workloads ?? []);
+  const sum = (field: 'ready' | 'wanted'): number => counted.reduce((total, each) => total + each[field], 0);
+  return { findings, value: { ok: sum('ready'), of: sum('wanted') } };
+}
+
+// kubernetes.io/docs/reference/kubernetes-api/workload-resources: the status of Deployment and DaemonSet.
+const workloads: Check<Cluster> = {
+  id: 'workloads',
+  title: 'All system pods are ready',
+  failure: 'Some K3s system pods are not ready',
+  criterion: 'every Deployment and DaemonSet of kube-system and the ingress has all of its pods, and they are ready',
+  gates: ['failover'],
+  assess: (cluster) =>
+    assessWorkloads(cluster, [SYSTEM_NAMESPACE, INGRESS_NAMESPACE], {
+      [`${SYSTEM_NAMESPACE}/coredns`]: 1,
+      ...(!cluster.isKubeadm && { [`${INGRESS_NAMESPACE}/ingress-nginx-controller`]: cluster.workers.length }),
+    }),
+};
+
+// The DaemonSet keybuzz-probe, see README.md.
+const podNetwork: Check<Cluster> = {
+  id: 'pod-network',
+  title: 'Pod network and DNS work',
+  failure: 'The pod network or DNS of K3s is failing',
+  criterion: 'a probe pod on each node finds all others by DNS and reaches each of them',
+  gates: ['failover'],
+  assess(cluster) {
+    if (cluster.isKubeadm) return notForKubeadm('it has no probe of ours');
+    const needed = { [`${PROBE_NAMESPACE}/probe`]: cluster.masters.length + cluster.workers.length };
+    return {
+      ...assessWorkloads(cluster, [PROBE_NAMESPACE], needed),
+      passText: 'Pods on all nodes find and reach each other',
+    };
+  },
+};
+
+const KUBELET_PROBE = { fact: 'kubelet', what: 'the kubelet', expected: '200' } as const;
+
+const INGRESS_PROBES = [
+  { fact: 'ingress.http', what: 'port 80', expected: '200' },
+  { fact: 'ingress.health', what: 'port 10254', expected: '200' },
+  { fact: 'ingress.tls', what: 'TLS on port 443', expected: 'yes' },
+] as const;
+
+// kubernetes.github.io/ingress-nginx: default server, health check port. The load balancers check the same.
+const ingress: Check<Cluster> = {
+  id: 'ingress',
+  title: 'The ingress is healthy on all workers',
+  failure: 'The ingress is unhealthy on a K3s worker',
+  criterion:
+    'on every worker /healthz returns 200 on ports 80 and 10254, port 443 accepts TLS, and the kubelet is healthy',
+  isVital: true,
+  gates: ['failover'],
+  assess({ workers, isKubeadm }) {
+    const probes = isKubeadm ? [KUBELET_PROBE] : [KUBELET_PROBE, ...INGRESS_PROBES];
+    const { findings, value } = testEach(workers, ({ host, facts }) =>
+      probes.map(({ fact, what, expected }) =>
+        attempt(() => {
+          const actual = facts[fact];
+          if (actual === expected) return [];
+          const problem = /^\d+$/.test(actual) ? `returns ${actual}, not ${expected}` : 'is not responding';
+          const fault = fail(`On ${host.name}, ${what} ${problem}`);
+          // The kubelet is a part of K3s.
+          const isStopped = fact === 'kubelet' && actual === 'none';
+          return isStopped ? { ...fault, stopped: { service: API.program, host: host.name } } : fault;
+        }),
+      ),
+    );
+    const passText = isKubeadm
+      ? `The kubelet is healthy on all ${workers.length} workers; not checked: the cluster's own ingress`
+      : `The ingress is healthy on all ${workers.length} workers`;
+    return { findings, value, passText };
+  },
+};
 
 /** Days for which every certificate must still be valid. */
-export const CERTIFICATE_DAYS_LEAST = 30;
+const CERTIFICATE_DAYS_LEAST = 30;
+
+// docs.k3s.io/cli/certificate: they are renewed when K3s starts within 120 days of their end.
+const certificates: Check<Cluster> = {
+  id: 'certificates',
+  title: 'No certificate expires soon',
+  failure: 'A K3s certificate expires soon',
+  criterion: `the certificates of each master are valid for at least ${CERTIFICATE_DAYS_LEAST} more days`,
+  upkeep: 'certificates',
+  assess({ masters, isKubeadm }) {
+    const fix = isKubeadm ? 'run kubeadm certs renew all there' : 'restart K3s there to renew it';
+    const { findings } = testEach(masters, ({ label, facts: { 'cert.days': days } }) => {
+      const expiry = days < 0 ? 'has expired' : `expires in ${count(days, 'day')}`;
+      return days < CERTIFICATE_DAYS_LEAST && fail(`A certificate of ${label} ${expiry}: ${fix}`);
+    });
+    const fewest = Math.min(...masters.flatMap(({ known }) => known['cert.days'] ?? []));
+    const value = Number.isFinite(fewest) ? `${fewest}d` : 'unknown';
+    return { findings, value, passText: `The next one expires in ${fewest} days` };
+  },
+};
 
 /** Age at which the newest snapshot is too old: two scheduled ones (every 6 h) are missing. */
-export const SNAPSHOT_HOURS_MAX = 13;
+const SNAPSHOT_HOURS_MAX = 13;
 
-const OWN_LIMIT = 'our own choice, see README.md of this module';
+// docs.k3s.io/cli/etcd-snapshot. The limit is our own choice, see README.md.
+const snapshots: Check<Cluster> = {
+  id: 'snapshots',
+  title: 'There is a recent etcd snapshot',
+  failure: 'K3s has no recent etcd snapshot',
+  criterion: `the newest snapshot on any master is at most ${SNAPSHOT_HOURS_MAX} h old; otherwise a warning`,
+  upkeep: 'backups',
+  assess({ masters, isKubeadm }) {
+    if (isKubeadm) return notForKubeadm('it takes no snapshots');
+    const ages: number[] = [];
+    const { findings } = testEach(masters, ({ facts }) => {
+      ages.push(facts['snapshot.hours']);
+      return [];
+    });
+    const hours = Math.min(...ages);
+    if (!Number.isFinite(hours)) {
+      const none = warn('No master has an etcd snapshot: run k3s etcd-snapshot save');
+      return { findings: findings.length > 0 ? findings : none, value: 'none' };
+    }
+    return {
+      findings: [findings, hours > SNAPSHOT_HOURS_MAX && warn(`The newest etcd snapshot is ${hours} h old`)],
+      value: `${hours}h`,
+      passText: `The newest one is ${hours} h old`,
+    };
+  },
+};
 
-/** In the order in which `assessK3s` returns the results. */
-export const CHECKS: readonly CheckSpec[] = [
-  {
-    id: 'api',
-    title: 'The API is ready on all masters',
-    failure: 'The API of a K3s master is not ready',
-    criterion: '/readyz returns 200 on each of the three masters',
-    source: 'kubernetes.io/docs/reference/using-api/health-checks: /readyz, which includes etcd',
-    isVital: true,
+// kubernetes.io/releases/version-skew-policy.
+const versions: Check<Cluster> = {
+  id: 'versions',
+  title: 'All nodes run the pinned version',
+  failure: 'Not all K3s nodes run the pinned version',
+  criterion: 'all nodes run the same version; if it is not the pinned one, a warning',
+  assess(cluster) {
+    const { pinnedVersion, isKubeadm } = cluster;
+    const running = new Set<string>();
+    const { findings } = testEach(cluster.apis, ({ facts }) => {
+      for (const { version } of matchHosts(cluster, facts.nodes).ours) running.add(version);
+      return [];
+    });
+    const value = [...running].sort().join(',') || 'unknown';
+    const isUnpinned = running.size === 1 && !running.has(pinnedVersion) && !isKubeadm;
+    return {
+      findings: [
+        findings,
+        running.size > 1 && fail(`Nodes run different versions: ${value}`),
+        isUnpinned && warn(`All nodes run ${value}, but ${pinnedVersion} is pinned`),
+      ],
+      value,
+      passText: `All nodes run ${value}`,
+    };
   },
-  {
-    id: 'nodes',
-    title: 'All nodes are ready',
-    failure: 'Not all K3s nodes are ready',
-    criterion: 'every K3s host is a node with Ready=True and no pressure; a cordoned one is a warning',
-    source: 'kubernetes.io/docs/reference/node/node-status: Conditions',
+};
+
+/** Disk usage at which the check warns and fails, percent. */
+const DISK_PERCENT = { warn: 85, fail: 95 };
+
+/** The same for the database, percent of etcd's quota: at 100% etcd accepts no writes. */
+const ETCD_PERCENT = { warn: 80, fail: 95 };
+
+// etcd.io/docs: Space quota. The limits are our own choice, see README.md.
+const room: Check<Cluster> = {
+  id: 'room',
+  title: 'Enough disk and etcd space',
+  failure: 'K3s is low on space, or a disk is read-only',
+  criterion: `data disks are mounted, writable and less than ${DISK_PERCENT.warn}% full (fails from ${DISK_PERCENT.fail}%), and etcd uses less than ${ETCD_PERCENT.warn}% of its quota (fails from ${ETCD_PERCENT.fail}%)`,
+  isCause: true,
+  assess(cluster) {
+    const disks = diskCheck('K3s', DISK_PERCENT).assess(cluster);
+    const databases = testEach(cluster.etcds, ({ label, facts }) => {
+      const percent = Math.round((facts.size / facts.quota) * 100);
+      const usage = `${label} uses ${percent}% of its quota`;
+      return percent >= ETCD_PERCENT.fail ? fail(usage) : percent >= ETCD_PERCENT.warn && warn(usage);
+    });
+    return { ...disks, findings: [disks.findings, databases.findings] };
   },
-  {
-    id: 'etcd',
-    title: 'etcd is healthy',
-    failure: 'etcd is unhealthy on the K3s masters',
-    criterion: 'etcd has one leader, and all three masters vote (EtcdIsVoter=True, none is a learner)',
-    source: 'etcd.io/docs: metrics has_leader, is_leader, is_learner; K3s sets the condition EtcdIsVoter',
-  },
-  {
-    id: 'workloads',
-    title: 'All system pods are ready',
-    failure: 'Some K3s system pods are not ready',
-    criterion: 'every Deployment and DaemonSet of kube-system and the ingress has all of its pods, and they are ready',
-    source: 'kubernetes.io/docs/reference/kubernetes-api/workload-resources: status of Deployment and DaemonSet',
-  },
-  {
-    id: 'pod-network',
-    title: 'Pod network and DNS work',
-    failure: 'The pod network or DNS of K3s is failing',
-    criterion: 'a probe pod on each node finds all others by DNS and reaches each of them',
-    source: 'the DaemonSet keybuzz-probe, README.md of this module',
-  },
-  {
-    id: 'ingress',
-    title: 'The ingress is healthy on all workers',
-    failure: 'The ingress is unhealthy on a K3s worker',
-    criterion:
-      'on every worker /healthz returns 200 on ports 80 and 10254, port 443 accepts TLS, and the kubelet is healthy',
-    source: 'kubernetes.github.io/ingress-nginx: default server, health check port; the load balancers check the same',
-    isVital: true,
-  },
-  {
-    id: 'certificates',
-    title: 'No certificate expires soon',
-    failure: 'A K3s certificate expires soon',
-    criterion: `the certificates of each master are valid for at least ${CERTIFICATE_DAYS_LEAST} more days`,
-    source: 'docs.k3s.io/cli/certificate: renewed when K3s starts within 120 days of their end',
-    upkeep: 'certificates',
-  },
-  {
-    id: 'snapshots',
-    title: 'There is a recent etcd snapshot',
-    failure: 'K3s has no recent etcd snapshot',
-    criterion: `the newest snapshot on any master is at most ${SNAPSHOT_HOURS_MAX} h old; otherwise a warning`,
-    source: `docs.k3s.io/cli/etcd-snapshot, scheduled every 6 h; the limit is ${OWN_LIMIT}`,
-    upkeep: 'backups',
-  },
-  {
-    id: 'versions',
-    title: 'All nodes run the pinned version',
-    failure: 'Not all K3s nodes run the pinned version',
-    criterion: 'all nodes run the same version; if it is not the pinned one, a warning',
-    source: 'kubernetes.io/releases/version-skew-policy',
-  },
-  {
-    id: 'room',
-    title: 'Enough disk and etcd space',
-    failure: 'K3s is low on space, or a disk is read-only',
-    criterion: `data disks are mounted, writable and less than ${DISK_PERCENT_WARN}% full (fails from ${DISK_PERCENT_MAX}%), and etcd uses less than ${ETCD_PERCENT_WARN}% of its quota (fails from ${ETCD_PERCENT_MAX}%)`,
-    source: `etcd.io/docs: Space quota; the limits are ${OWN_LIMIT}`,
-    isCause: true,
-  },
+};
+
+export const CHECKS: Check<Cluster>[] = [
+  api,
+  nodes,
+  etcd,
+  workloads,
+  podNetwork,
+  ingress,
+  certificates,
+  snapshots,
+  versions,
+  room,
 ];

@@ -4,8 +4,8 @@ import { downloadInputs, withAddresses } from '../shared/inputs.ts';
 import { formatManifest } from '../shared/kubernetes.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import { ROLLING, TEST } from '../shared/steps.ts';
-import { assessK3s } from './assess.ts';
 import { CHECKS } from './checks.ts';
+import { readCluster } from './cluster.ts';
 import { INGRESS_NAMESPACE, PORTS, PROBE_NAMESPACE, PROGRAM, SYSTEM_NAMESPACE } from './constants.ts';
 import { MANIFESTS } from './manifests.ts';
 import { assertUsableNetworks, testPorts } from './networks.ts';
@@ -70,7 +70,7 @@ export const k3s = defineCluster({
     { script: 'status-worker.sh', on: workers, timeoutSeconds: 20 },
   ],
   checks: CHECKS,
-  assess: assessK3s,
+  read: readCluster,
   service: {
     facts: [
       { label: 'Masters', check: 'api', counts: 'ready' },
@@ -139,7 +139,6 @@ export const k3s = defineCluster({
     probeHost: ({ servers }) => servers[0],
     // etcd elects a leader within a few seconds.
     outageSeconds: { failover: 10, drill: 10 },
-    unrelatedChecks: ['certificates', 'snapshots', 'versions', 'room'],
     titles: {
       failover: 'Drain and stop a master',
       drill: 'Kill a master and wait for failover',

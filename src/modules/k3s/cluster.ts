@@ -1,0 +1,78 @@
+import * as z from 'zod';
+import type { HostAnswer } from '../contract/checks.ts';
+import { DISK } from '../shared/disk.ts';
+import { flag, groups, readReports, text, wholeNumber } from '../shared/facts.ts';
+import type { Site } from '../shared/roles.ts';
+import { PROGRAM } from './constants.ts';
+
+/** A node as a master's API reports it. */
+const Node = z.object({
+  /** A node may be registered by its FQDN. */
+  name: text.transform((name) => name.replace(/\..*/, '')).pipe(text.min(1)),
+  /** Status of its Ready condition: True, False or Unknown. */
+  ready: text,
+  reason: text,
+  master: flag(),
+  /** It is cordoned. */
+  closed: flag(),
+  /** Its pressure conditions that are True, joined by `+`, or `none`. */
+  pressure: text,
+  /** Status of its EtcdIsVoter condition. */
+  voter: text,
+  version: text.min(1),
+});
+export type Node = z.infer<typeof Node>;
+
+/** The pods of a Deployment or DaemonSet. */
+const Workload = z.object({ space: text, name: text, wanted: wholeNumber, ready: wholeNumber });
+export type Workload = z.infer<typeof Workload>;
+
+export const API = {
+  program: 'Kubernetes',
+  key: 'api',
+  facts: { ready: flag(), nodes: groups(Node), workloads: groups(Workload) },
+};
+
+const ETCD = {
+  program: 'etcd',
+  key: 'etcd',
+  facts: {
+    'has-leader': flag('1', '0'),
+    'is-leader': flag('1', '0'),
+    'is-learner': flag('1', '0'),
+    /** Bytes. */
+    size: wholeNumber,
+    quota: wholeNumber.refine((bytes) => bytes > 0),
+  },
+};
+
+const MASTER = {
+  facts: {
+    distribution: text,
+    /** Until its first certificate expires; negative once it has. */
+    'cert.days': text.regex(/^-?\d{1,6}$/).transform(Number),
+    /** Age of its newest etcd snapshot: infinite without one. One that is dated in the future doesn't count. */
+    'snapshot.hours': wholeNumber.or(text.regex(/^(none|-\d+)$/).transform(() => Infinity)),
+  },
+};
+
+/** HTTP statuses, or `none` without a response. `ingress.tls` is `yes` or `no`. */
+const WORKER = { facts: { kubelet: text, 'ingress.http': text, 'ingress.health': text, 'ingress.tls': text } };
+
+/** The cluster as its hosts report it. */
+export function readCluster(site: Site<'servers' | 'workers'>, answers: readonly HostAnswer[]) {
+  const masters = readReports(MASTER, site.servers, answers);
+  const distributions = masters.map(({ known }) => known.distribution);
+  return {
+    masters,
+    workers: readReports(WORKER, site.workers, answers),
+    apis: readReports(API, site.servers, answers),
+    etcds: readReports(ETCD, site.servers, answers),
+    disks: readReports(DISK, [...site.servers, ...site.workers], answers),
+    /** It was set up with kubeadm, so it has none of what `deploy k3s` adds. */
+    isKubeadm: distributions.includes('kubeadm') && !distributions.includes('k3s'),
+    pinnedVersion: (site.platform.downloads.pins[PROGRAM.name] ?? PROGRAM).version,
+  };
+}
+
+export type Cluster = ReturnType<typeof readCluster>;
