@@ -1,20 +1,21 @@
+import { listGating } from '../contract/checks.ts';
 import type { Module } from '../contract/module.ts';
 import { defineModule } from '../shared/define-module.ts';
 import { withAddresses } from '../shared/inputs.ts';
 import { formatManifest } from '../shared/kubernetes.ts';
 import type { Site } from '../shared/roles.ts';
 import { checksStep, TEST, type Task } from '../shared/steps.ts';
-import { assessApps } from './assess.ts';
 import { CHECKS } from './checks.ts';
 import { CONFIGURATION, NAMESPACE, ROLLOUT_SECONDS } from './constants.ts';
 import { buildManifests, sharedManifest } from './manifests.ts';
+import { readState } from './state.ts';
 
 type Cluster = Site<'masters' | 'workers'>;
 
 const ALL_CHECKS = CHECKS.map(({ id }) => id);
 
 /** The checks that must pass before a drill, and again after it; it doesn't concern the load balancers. */
-const DRILL_CHECKS = ['rollouts', 'pods', 'endpoints', 'ingress'];
+const DRILL_CHECKS = listGating(CHECKS, 'failover');
 
 /** Longest acceptable time without a response through a worker that isn't drained. */
 const OUTAGE_SECONDS = 5;
@@ -128,7 +129,7 @@ export function createApps(requires: readonly string[]): Module {
       { script: 'status-apps.sh', on: masters, timeoutSeconds: 30 + platform.apps.length * 5 },
     ],
     checks: CHECKS,
-    assess: assessApps,
+    read: readState,
     service: {
       facts: [
         { label: 'Rollouts', check: 'rollouts', counts: 'complete' },
