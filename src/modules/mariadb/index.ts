@@ -4,8 +4,8 @@ import { withAddresses } from '../shared/inputs.ts';
 import { CREDENTIALS } from '../shared/mariadb-credentials.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import { checksStep, removalTask, ROLLING, TEST, type Installation } from '../shared/steps.ts';
-import { assessMariadb } from './assess.ts';
 import { CHECKS } from './checks.ts';
+import { readCluster } from './cluster.ts';
 
 const PORT = 3306;
 const DATA = '/opt/keybuzz/mariadb/data';
@@ -41,8 +41,7 @@ export const mariadb = defineCluster({
 
   status: ({ servers }) => [{ script: 'status-server.sh', on: servers, timeoutSeconds: 60 }],
   checks: CHECKS,
-  assess: assessMariadb,
-  restartChecks: ['primary', 'synced'],
+  read: readCluster,
   service: {
     facts: [
       { label: 'Nodes', check: 'ready', counts: 'ready' },
@@ -55,7 +54,7 @@ export const mariadb = defineCluster({
     outage: "Applications can't read or write",
   },
   traces: ['3306', ...MARIADB.units, DATA],
-  adoption: { ports: { servers: ['3306'] }, canFailOver: true, rebootCheck: 'restart-safe' },
+  adoption: { ports: { servers: ['3306'] }, canFailOver: true },
 
   // If no node runs, the only one that may bootstraps the cluster. The others then join, or restart with a new configuration.
   deploy: ({ servers }) => [
@@ -111,7 +110,6 @@ export const mariadb = defineCluster({
     endpoints: ({ servers }) => withAddresses(servers, PORT),
     // A node that is stopped cleanly leaves at once. A killed one is dropped after 2 s, or Galera's default of 5 s if adopted.
     outageSeconds: { failover: 3, drill: 10 },
-    unrelatedChecks: ['bootstrap', 'restart-safe', 'queues', 'ist-cover', 'certification', 'disk'],
     titles: {
       failover: 'Stop one node',
       drill: 'Kill one node and wait for failover',

@@ -38,7 +38,7 @@ describe('an intruder in a container', () => {
     const flow = (await runStatus(real, 'mariadb')).find(({ check }) => check === 'flow-control');
     expect(await real.sh(MARIADB, 'ls /root')).not.toContain('marker');
     expect(flow?.answer).toBe('unknown');
-    expect(flow?.text).toContain(`${MARIADB} did not report its pauses for flow control`);
+    expect(flow?.text).toContain(`MariaDB on ${MARIADB} did not report paused-percent`);
   });
 
   it("can't become root from a pod by naming its own program as Patroni's interpreter", async () => {

@@ -1,0 +1,71 @@
+import type { HostAnswer } from '../contract/checks.ts';
+import { DISK, type DiskReport } from '../shared/disk.ts';
+import { flag, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
+import type { Site } from '../shared/roles.ts';
+
+const MARIADB = {
+  program: 'MariaDB',
+  key: 'mariadb',
+  facts: {
+    wsrep_cluster_status: text,
+    wsrep_cluster_state_uuid: text,
+    /** Not a number: without quorum it is 2^64 - 1. */
+    wsrep_cluster_conf_id: text,
+    wsrep_cluster_name: text,
+    wsrep_incoming_addresses: text,
+    wsrep_local_state: text,
+    wsrep_on: text,
+    wsrep_ready: text,
+    wsrep_connected: text,
+    wsrep_desync: text,
+    wsrep_desync_count: text,
+    wsrep_reject_queries: text,
+    wsrep_local_cert_failures: wholeNumber,
+    wsrep_replicated: wholeNumber,
+    wsrep_replicated_bytes: wholeNumber,
+    wsrep_received_bytes: wholeNumber,
+    read_only: text,
+    binlog_format: text,
+    innodb_autoinc_lock_mode: text,
+    version: text,
+    /** Seconds. */
+    uptime: wholeNumber,
+    'gcache-bytes': wholeNumber,
+    'caught-up': flag(),
+    'paused-percent': wholeNumber,
+    queue: wholeNumber,
+    /** 1 if the applications' user sees its database. */
+    databases: wholeNumber,
+  },
+};
+
+/** What a host can tell even when its MariaDB is stopped or refuses the applications' user. */
+const STARTUP = {
+  facts: {
+    mariadb: text,
+    'mariadb.wsrep_cluster_status': text.optional(),
+    /** What makes it bootstrap a new cluster when it starts, or `none`. */
+    'mariadb.bootstrap-setting': text,
+    /** Of a stopped node: `<cluster's id>:<last write>`, `none`, or a word for why it is unknown. */
+    'mariadb.position': text.optional(),
+    'mariadb.safe-to-bootstrap': text.optional(),
+    'disk.unmounted': text.optional(),
+  },
+};
+
+export type Node = ReportOn<typeof MARIADB>;
+export type Startup = ReportOn<typeof STARTUP>;
+
+export interface Cluster {
+  nodes: Node[];
+  startups: Startup[];
+  disks: DiskReport[];
+}
+
+export function readCluster({ servers }: Site<'servers'>, answers: readonly HostAnswer[]): Cluster {
+  return {
+    nodes: readReports(MARIADB, servers, answers),
+    startups: readReports(STARTUP, servers, answers),
+    disks: readReports(DISK, servers, answers),
+  };
+}
