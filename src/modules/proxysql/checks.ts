@@ -1,93 +1,260 @@
-import type { CheckSpec } from '../contract/checks.ts';
+import { count } from '../../core/text.ts';
+import { eachNodeIn, testEach, type Check } from '../shared/checks.ts';
+import { testMounted } from '../shared/disk.ts';
+import { fail, SEVERITY, unknown, warn, type Finding } from '../shared/findings.ts';
+import { SERVER_COUNT } from '../shared/roles.ts';
+import { listOnline, type Cluster } from './cluster.ts';
 
-const PROXY_DOC = 'proxysql.com/documentation';
-const MONITOR = `${PROXY_DOC}, Galera Configuration: mysql_galera_hostgroups, max_writers`;
+// The titles in the comments are those of proxysql.com/documentation.
 
-/** In the order in which `assessProxysql` returns the results. */
-export const CHECKS: readonly CheckSpec[] = [
-  {
+const eachNode = eachNodeIn<Cluster>();
+
+/** The name of the host with this address, or the address if it isn't a node of ours. */
+function findName({ members }: Cluster, address: string): string {
+  return members.get(address) ?? address;
+}
+
+/** The names of the writers, or `none`. */
+function nameWriters(cluster: Cluster): string {
+  return cluster.targets.map((address) => findName(cluster, address)).join(', ') || 'none';
+}
+
+const unknownHostgroup = (proxy: string): Finding => unknown(`The writer hostgroup of ${proxy} is unknown`);
+
+/** Why nobody can log in through the load balancer, by the fact `balancer`. */
+const LOGIN_PROBLEMS: Readonly<Record<string, string>> = {
+  silent: 'no response',
+  refuses: 'rejected',
+  'wrong-password': 'wrong password',
+  'no-client': 'no client installed',
+};
+
+/** The state of the load balancer, by the check's answer. */
+const BALANCER_STATES = { fail: 'failing', unknown: 'unknown', warn: 'closed', pass: 'working' };
+
+export const CHECKS: Check<Cluster>[] = [
+  // Global variables: admin-admin_credentials.
+  eachNode('admins', {
     id: 'admin',
     title: 'The default admin password is disabled',
     failure: 'ProxySQL accepts the default admin password',
     criterion: 'both proxies accept ADMIN_PASSWORD for the admin interface, and refuse the default login admin:admin',
-    source: `${PROXY_DOC}, Global variables: admin-admin_credentials`,
     isSetting: true,
-  },
+    gates: ['failover'],
+    test: ({ host, facts }) => facts.factory && fail(`ProxySQL on ${host.name} accepts the default admin password`),
+    passText: 'The default admin password is disabled on both proxies',
+  }),
+  // The platform allows admin on loopback only. Each proxy tests the other's port.
   {
     id: 'admin-closed',
     title: 'The admin port is closed to other hosts',
     failure: 'The admin port of ProxySQL is open to other hosts',
     criterion: "the proxies can't connect to each other's port 6032",
-    source: 'the platform: admin on loopback only',
     isSetting: true,
+    assess({ connections }) {
+      const { findings } = testEach(connections, ({ host, facts }) => {
+        const peer = connections.find((other) => other.host !== host)?.host.name ?? 'the other proxy';
+        return facts['peer-admin'] === 'open' && fail(`${host.name} can connect to the admin port of ${peer}`);
+      });
+      return { findings, value: 'closed' };
+    },
   },
-  {
+  // Galera Configuration: mysql_galera_hostgroups, max_writers.
+  eachNode('admins', {
     id: 'galera-hostgroups',
     title: 'ProxySQL allows one writer',
     failure: 'ProxySQL does not limit writes to one node',
     criterion: 'both proxies have one active row in runtime_mysql_galera_hostgroups, with max_writers 1',
-    source: MONITOR,
     isSetting: true,
-  },
+    gates: ['failover'],
+    test({ host, facts }) {
+      const [row, ...others] = facts.galera;
+      if (row === undefined || others.length > 0)
+        return fail(`${host.name} needs one active row in mysql_galera_hostgroups`);
+      return row.max !== '1' && fail(`${host.name} allows ${row.max} writers, not 1`);
+    },
+    passText: 'Both proxies allow one writer',
+  }),
+  // runtime_mysql_servers.
   {
     id: 'backends',
     title: 'All MariaDB nodes are online in ProxySQL',
     failure: 'A MariaDB node is not online in ProxySQL',
     criterion: 'on both proxies, all MariaDB nodes are ONLINE as writer or backup writer, and no other host is one',
-    source: `${PROXY_DOC}, runtime_mysql_servers`,
+    gates: ['failover'],
+    assess({ admins, members }) {
+      const { findings, value } = testEach(admins, ({ host: { name: proxy }, facts: { servers }, hostgroups }) => {
+        if (hostgroups === undefined) return unknownHostgroup(proxy);
+        const serving = servers.filter(({ group }) => group === hostgroups.writers || group === hostgroups.backups);
+        const testMember = ([address, name]: [string, string]) => {
+          if (serving.some(({ host, status }) => host === address && status === 'ONLINE')) return false;
+          const states = servers
+            .filter(({ host }) => host === address)
+            .map(({ group, status }) => `${status} in hostgroup ${group}`);
+          return fail(`${name} is ${states.join(', ') || 'not listed'} on ${proxy}`);
+        };
+        const strangers = new Set(serving.map(({ host }) => host).filter((host) => !members.has(host)));
+        return [
+          [...members].map(testMember),
+          strangers.size > 0 && fail(`${proxy} may write to unknown hosts: ${[...strangers].join(', ')}`),
+        ];
+      });
+      const listed = admins.flatMap(({ known }) => known.servers ?? []).map(({ host }) => host);
+      return {
+        findings,
+        value,
+        outsiders: listed.filter((host) => !members.has(host)),
+        passText: `All ${SERVER_COUNT} MariaDB nodes are online on both proxies`,
+      };
+    },
   },
+  // Galera Configuration: max_writers.
   {
     id: 'one-writer',
     title: 'Both proxies use the same writer',
     failure: 'The proxies do not use the same writer',
     criterion: 'on both proxies, the same MariaDB node is the only one ONLINE in the writer hostgroup',
-    source: MONITOR,
     isSetting: true,
+    gates: ['failover'],
+    assess(cluster) {
+      const { admins, targets } = cluster;
+      const { findings } = testEach(admins, ({ host, facts, hostgroups }) => {
+        if (hostgroups === undefined) return unknownHostgroup(host.name);
+        const names = listOnline(facts.servers, hostgroups.writers).map((address) => findName(cluster, address));
+        if (names.length === 0) return fail(`${host.name} has no writer`);
+        return names.length > 1 && fail(`${host.name} has ${names.length} writers: ${names.join(', ')}`);
+      });
+      const isSplit = admins.every(({ writers }) => writers.length === 1) && targets.length !== 1;
+      const choices = admins.flatMap(({ host, writers }) =>
+        writers.map((writer) => `${host.name} writes to ${findName(cluster, writer)}`),
+      );
+      const value = nameWriters(cluster);
+      return {
+        findings: [findings, isSplit && fail(choices.join(', '))],
+        value,
+        passText: `Both proxies write to ${value}`,
+      };
+    },
   },
+  // runtime_checksums_values.
   {
     id: 'agree',
     title: 'Both proxies have the same configuration',
     failure: 'The proxies have different configurations',
     criterion: 'runtime_checksums_values of servers, users and query rules are the same on both proxies',
-    source: `${PROXY_DOC}, runtime_checksums_values`,
+    gates: ['failover'],
+    assess({ admins }) {
+      const rows: { name: string; checksum: string }[] = [];
+      const { findings } = testEach(admins, ({ facts }) => {
+        rows.push(...facts.checksums);
+        return [];
+      });
+      const different = rows.filter((row) =>
+        rows.some(({ name, checksum }) => name === row.name && checksum !== row.checksum),
+      );
+      const proxies = admins.map(({ host }) => host.name).join(' and ');
+      return {
+        findings: [findings, different.map(({ name }) => fail(`${name} differ between ${proxies}`))],
+        value: different.length > 0 ? 'no' : findings.length === 0 ? 'yes' : 'unknown',
+        passText: 'Servers, users and query rules are the same on both proxies',
+      };
+    },
   },
+  // Multi layer configuration system.
   {
     id: 'saved',
     title: 'The configuration is saved to disk',
     failure: 'ProxySQL has unsaved changes',
     criterion:
       'on both proxies, servers, users, query rules and hostgroups are the same in memory and on a mounted disk',
-    source: `${PROXY_DOC}, Multi layer configuration system`,
     isSetting: true,
+    gates: ['failover'],
+    assess({ admins, disks }) {
+      const { findings, value } = testEach(
+        admins,
+        ({ host, facts: { unsaved } }) =>
+          unsaved > 0 && fail(`${host.name} has unsaved changes in ${count(unsaved, 'row')}`),
+      );
+      return {
+        findings: [findings, disks.map(testMounted)],
+        value,
+        passText: 'The configuration is saved to disk on both proxies',
+      };
+    },
   },
-  {
+  // ERPNext must not read stale data.
+  eachNode('admins', {
     id: 'no-stale-reads',
     title: 'All queries go to the writer',
     failure: 'ProxySQL does not send all queries to the writer',
     criterion: 'on both proxies, the application user and all active query rules use the writer hostgroup',
-    source: 'the platform: ERPNext must not read stale data',
     isSetting: true,
-  },
+    gates: ['failover'],
+    test({ host, facts: { users, rules }, hostgroups }) {
+      if (hostgroups === undefined) return unknownHostgroup(host.name);
+      const used = new Set([...users, ...rules].map(({ group }) => group));
+      const others = [...used].filter((group) => group !== hostgroups.writers);
+      return [
+        users.length === 0 && fail(`The application user is missing on ${host.name}`),
+        others.length > 0 &&
+          fail(`${host.name} sends some queries to hostgroup ${others.join(', ')}, not to the writer`),
+      ];
+    },
+    passText: 'Both proxies send all queries to the writer',
+  }),
+  // ERPNext depends on it.
   {
     id: 'entry',
     title: 'Applications can log in through ProxySQL',
     failure: "Applications can't log in through ProxySQL",
     criterion: 'applications can log in through both proxies, and reach the writer',
-    source: 'the platform: ERPNext',
     isVital: true,
+    gates: ['failover'],
+    assess(cluster) {
+      const { entries, targets } = cluster;
+      const writers = nameWriters(cluster);
+      const { findings, value } = testEach(
+        entries,
+        ({ host, facts: { node } }) =>
+          targets.length > 0 &&
+          !targets.includes(node) &&
+          fail(`${host.name} routes to ${findName(cluster, node)}, not to the writer ${writers}`),
+      );
+      return {
+        findings: [findings, targets.length === 0 && unknown('The proxies do not agree on a writer')],
+        value,
+        passText: `Both proxies route to ${writers}`,
+      };
+    },
   },
+  // Its address is loadBalancers.mariadb in platform.yaml.
   {
     id: 'load-balancer',
     title: 'The load balancer routes to the writer',
     failure: 'The load balancer does not route to the writer',
     criterion: 'applications can log in through the load balancer, and reach the writer; a closed port is a warning',
-    source: 'the platform: loadBalancers.mariadb in platform.yaml',
+    assess(cluster) {
+      const { connections, targets, balancerAddress: address } = cluster;
+      const writers = nameWriters(cluster);
+      const expected = targets.length === 0 ? 'but there is no common writer' : `not to ${writers}`;
+      const { findings } = testEach(connections, ({ facts: { balancer, 'balancer.node': node = 'no node' } }) => {
+        if (balancer === 'absent') return warn(`Port 3306 of the load balancer ${address} is closed; see status lb`);
+        if (balancer !== 'answers')
+          return fail(`Applications can't log in through ${address}:3306 (${LOGIN_PROBLEMS[balancer] ?? balancer})`);
+        return !targets.includes(node) && fail(`${address} routes to ${findName(cluster, node)}, ${expected}`);
+      });
+      const worst = SEVERITY.find((severity) => findings.some(({ answer }) => answer === severity));
+      return { findings, value: BALANCER_STATES[worst ?? 'pass'], passText: `${address} routes to ${writers}` };
+    },
   },
-  {
+  // Monitor: mysql_server_galera_log.
+  eachNode('admins', {
     id: 'monitor',
     title: "ProxySQL's health checks pass",
     failure: "ProxySQL's health checks fail",
     criterion: 'both proxies logged no failed galera, connect or ping check in the last minute; otherwise a warning',
-    source: `${PROXY_DOC}, monitor: mysql_server_galera_log`,
-  },
+    test: ({ host, facts: { errors } }) =>
+      errors > 0 && warn(`${count(errors, 'health check')} failed on ${host.name} in the last minute`),
+    passText: 'No health check failed in the last minute',
+  }),
 ];

@@ -4,8 +4,8 @@ import { withAddresses } from '../shared/inputs.ts';
 import { CREDENTIALS } from '../shared/mariadb-credentials.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import { removalTask, ROLLING, TEST, type Installation } from '../shared/steps.ts';
-import { assessProxysql } from './assess.ts';
 import { CHECKS } from './checks.ts';
+import { readCluster } from './cluster.ts';
 
 const PORT = 3306;
 
@@ -52,7 +52,7 @@ export const proxysql = defineCluster({
 
   status: ({ proxies }) => [{ script: 'status-proxy.sh', on: proxies, timeoutSeconds: 60 }],
   checks: CHECKS,
-  assess: assessProxysql,
+  read: readCluster,
   service: {
     facts: [
       { label: 'Proxies', check: 'entry', counts: 'working' },
@@ -103,7 +103,6 @@ export const proxysql = defineCluster({
   node: {
     endpoints: ({ proxies }) => withAddresses(proxies, PORT),
     outageSeconds: { failover: 5, drill: 10 },
-    unrelatedChecks: ['admin-closed', 'load-balancer', 'monitor'],
     titles: {
       failover: 'Switch both proxies to another writer',
       drill: 'Kill the writer and wait for failover',

@@ -90,6 +90,14 @@ describe('the checks of proxysql', () => {
     }
   });
 
+  it('does not blame the load balancer when a proxy reports nothing about it', () => {
+    const results = assessAnswers(withFaults(['proxysql-01', { balancer: '' }]));
+    expect(results.find(({ check }) => check === 'load-balancer')).toMatchObject({
+      answer: 'unknown',
+      text: 'proxysql-01 did not report balancer',
+    });
+  });
+
   it.each(Object.keys(PROXIES))('passes nothing when %s is unreachable', (unreachable) => {
     const answers = healthy().filter(({ host }) => host !== unreachable);
     expect(assessAnswers(answers).filter(({ answer }) => answer === 'pass')).toEqual([]);

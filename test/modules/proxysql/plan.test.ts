@@ -32,12 +32,7 @@ describe('the plan of proxysql', () => {
         BALANCER_ADDRESS: '172.20.0.20',
       });
     }
-    const faults = [
-      { balancer: '' },
-      { balancer: 'absent' },
-      { balancer: 'silent' },
-      { 'balancer.node': '10.0.0.171' },
-    ];
+    const faults = [{ balancer: 'absent' }, { balancer: 'silent' }, { 'balancer.node': '10.0.0.171' }];
     for (const answers of [healthy(), ...faults.map((facts) => withFaults(['proxysql-01', facts]))]) {
       const result = proxysql.assess(inventory, answers).find(({ check }) => check === 'load-balancer');
       expect(result?.text).toContain('172.20.0.20');

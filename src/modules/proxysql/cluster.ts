@@ -1,0 +1,109 @@
+import * as z from 'zod';
+import type { Host } from '../../inventory/index.ts';
+import type { HostAnswer } from '../contract/checks.ts';
+import { DISK, type DiskReport } from '../shared/disk.ts';
+import { flag, groups, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
+import type { Site } from '../shared/roles.ts';
+
+/** A row of runtime_mysql_servers. */
+const Backend = z.object({ group: text, host: text, status: text });
+type Backend = z.infer<typeof Backend>;
+
+const ADMIN = {
+  program: 'ProxySQL admin',
+  key: 'admin',
+  facts: {
+    /** It accepts the default login. */
+    factory: flag(),
+    /** The active rows of runtime_mysql_galera_hostgroups. */
+    galera: groups(z.object({ writers: text, backups: text, max: text, active: text })).transform((rows) =>
+      rows.filter(({ active }) => active === '1'),
+    ),
+    servers: groups(Backend),
+    /** The application user, if it exists. */
+    users: groups(z.object({ group: text })),
+    rules: groups(z.object({ group: text })),
+    /** Of servers, users and query rules. */
+    checksums: groups(z.object({ name: text, checksum: text })).refine(({ length }) => length >= 3),
+    /** Rows that are only in memory or only on disk. */
+    unsaved: wholeNumber,
+    /** Failed health checks of the last minute. */
+    errors: wholeNumber,
+  },
+};
+
+/** The port for applications; `node` is the address that a login through it reached. */
+const ENTRY = { program: 'ProxySQL', key: 'entry', facts: { node: text } };
+
+/** What a proxy's host finds when it connects to each of these. */
+const CONNECTIONS = {
+  facts: {
+    entry: text,
+    'peer-admin': z.enum(['open', 'closed', 'silent']),
+    balancer: text,
+    'balancer.node': text.optional(),
+  },
+};
+
+/** Where a proxy sends writes: its only active Galera hostgroups, or without any the application user's hostgroup. */
+interface Hostgroups {
+  writers: string;
+  backups?: string;
+  max?: string;
+}
+
+interface Admin extends ReportOn<typeof ADMIN> {
+  hostgroups: Hostgroups | undefined;
+  /** Addresses that are ONLINE in the writer hostgroup. */
+  writers: string[];
+}
+
+export interface Cluster {
+  admins: Admin[];
+  entries: ReportOn<typeof ENTRY>[];
+  connections: ReportOn<typeof CONNECTIONS>[];
+  disks: DiskReport[];
+  /** Names of the Galera nodes behind the proxies, by address. */
+  members: ReadonlyMap<string, string>;
+  /** Addresses that queries should reach: the only writer of both proxies, or all writers without Galera hostgroups. */
+  targets: string[];
+  balancerAddress: string;
+}
+
+function findHostgroups({ known: { galera, users = [] } }: ReportOn<typeof ADMIN>): Hostgroups | undefined {
+  if (galera === undefined || galera.length > 1) return undefined;
+  const [user] = users;
+  return galera[0] ?? (user && { writers: user.group });
+}
+
+/** Addresses that are ONLINE in this hostgroup. */
+export function listOnline(backends: readonly Backend[], hostgroup: string | undefined): string[] {
+  return backends.filter(({ group, status }) => group === hostgroup && status === 'ONLINE').map(({ host }) => host);
+}
+
+function readAdmin(host: Host, answers: readonly HostAnswer[]): Admin {
+  const report = readReport(ADMIN, host, answers);
+  const hostgroups = findHostgroups(report);
+  const admin = { ...report, hostgroups, writers: listOnline(report.known.servers ?? [], hostgroups?.writers) };
+  const isEntryStopped = readReport(CONNECTIONS, host, answers).known.entry === 'stopped';
+  if (report.problem?.stopped === undefined || !isEntryStopped) return admin;
+  // Applications can't connect either, so ProxySQL as a whole is stopped.
+  return { ...admin, problem: { ...report.problem, stopped: { service: ENTRY.program, host: host.name } } };
+}
+
+export function readCluster(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): Cluster {
+  const { proxies, servers, platform } = site;
+  const admins = proxies.map((host) => readAdmin(host, answers));
+  const writers = [...new Set(admins.flatMap((admin) => admin.writers))];
+  const isSpread = admins.every(({ hostgroups }) => hostgroups?.max === undefined);
+  const isAgreed = writers.length === 1 && admins.every((admin) => admin.writers.length === 1);
+  return {
+    admins,
+    entries: readReports(ENTRY, proxies, answers),
+    connections: readReports(CONNECTIONS, proxies, answers),
+    disks: readReports(DISK, proxies, answers),
+    members: new Map(servers.map(({ name, privateIp }) => [privateIp, name])),
+    targets: isAgreed || isSpread ? writers : [],
+    balancerAddress: platform.loadBalancers.mariadb.address,
+  };
+}
