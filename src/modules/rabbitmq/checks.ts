@@ -1,105 +1,239 @@
-import type { CheckSpec } from '../contract/checks.ts';
+import { count } from '../../core/text.ts';
+import { eachNodeIn, matchNodes, testEach, type Check } from '../shared/checks.ts';
+import { diskCheck } from '../shared/disk.ts';
+import { attempt, fail, warn, type Findings } from '../shared/findings.ts';
+import { SERVER_COUNT } from '../shared/roles.ts';
+import type { Cluster, Haproxy, Server } from './cluster.ts';
 
-/** Used percent of the data's file system from which `disk` warns, and from which it fails. */
-export const DISK_PERCENT_WARN = 85;
-export const DISK_PERCENT_MAX = 95;
+const eachNode = eachNodeIn<Cluster>();
 
 /** The node that leads most queues may lead this share of all queues more than the one that leads fewest. */
-export const SPREAD_SHARE_MAX = 0.2;
+const SPREAD_SHARE_MAX = 0.2;
 
-const MONITORING = 'rabbitmq.com/docs/monitoring, Health Checks';
-const QUORUM = 'rabbitmq.com/docs/quorum-queues';
-const MEASURED = 'our own measurement (README.md of this module)';
-const OWN_LIMIT = 'judgement, see README.md of this module';
+/** Whether a HAProxy with statistics routes to all nodes. If it has its own names for them, they are only counted. */
+function testRoutes({ label, facts: { up = '' } }: Haproxy, servers: readonly Server[]): Findings {
+  if (up === '') return [];
+  const routes = up.split(',');
+  const down = servers.map(({ host }) => host.name).filter((name) => !routes.includes(name));
+  if (down.length < SERVER_COUNT) return down.length > 0 && fail(`${label} does not route to ${down.join(', ')}`);
+  return routes.length < SERVER_COUNT && fail(`${label} only routes to ${routes.join(', ')}`);
+}
 
-/** The module's checks, in the order of `assessRabbitmq`'s results. */
-export const CHECKS: readonly CheckSpec[] = [
+export const CHECKS: Check<Cluster>[] = [
+  // rabbitmq.com/docs/clustering: cluster status.
   {
     id: 'nodes-agree',
     title: 'All nodes see each other',
     failure: 'RabbitMQ nodes do not all see each other',
     criterion: 'each of the three nodes lists all three, and no node of the cluster is down',
-    source: 'rabbitmq.com/docs/clustering: cluster status; GET /api/nodes',
+    gates: ['failover'],
+    assess({ servers }) {
+      const outsiders: string[] = [];
+      const { findings, value } = testEach(servers, ({ label, facts: { 'broker.nodes': nodes } }) => {
+        const peers = matchNodes(servers, nodes, ({ host }, { name }) => host.name === name);
+        outsiders.push(...peers.outsiders.map(({ name }) => name));
+        // Also outsiders: they count for the majority.
+        const down = nodes.filter(({ running }) => !running).map(({ name }) => name);
+        return [
+          peers.missing.length > 0 && fail(`${label} is not in a cluster with ${peers.missing.join(', ')}`),
+          down.length > 0 && fail(`${label} reports ${down.join(', ')} as down`),
+        ];
+      });
+      return { findings, value, outsiders, passText: `All ${SERVER_COUNT} nodes see each other` };
+    },
   },
-  {
+  // rabbitmq.com/docs/partitions: Detecting Network Partitions.
+  eachNode('servers', {
     id: 'partitions',
     title: 'No network partition',
     failure: 'RabbitMQ has a network partition',
     criterion: 'no node has lost contact with another (partitions of GET /api/nodes)',
-    source: 'rabbitmq.com/docs/partitions: Detecting Network Partitions',
-  },
+    gates: ['failover'],
+    test({ facts }) {
+      const names = facts['broker.nodes']
+        .filter(({ partitions = [] }) => partitions.length > 0)
+        .map(({ name }) => name);
+      return names.length > 0 && fail(`Network partition on ${names.join(', ')}`);
+    },
+    passText: 'No node has lost contact with another',
+  }),
+  // rabbitmq.com/docs/monitoring: port-listener; rabbitmq.com/docs/upgrade: Maintenance Mode.
   {
     id: 'in-service',
     title: 'All nodes are in service',
     failure: 'A RabbitMQ node is out of service',
     criterion: 'each node accepts AMQP connections and is not drained for maintenance',
-    source: `${MONITORING}: port-listener; rabbitmq.com/docs/upgrade, Maintenance Mode`,
+    gates: ['failover', 'restart'],
+    assess({ servers }) {
+      const drained: string[] = [];
+      const { findings } = testEach(servers, ({ label, facts }) => {
+        const names = facts['broker.nodes'].filter((node) => node.being_drained === true).map(({ name }) => name);
+        drained.push(...names);
+        return [
+          names.map((name) => fail(`${name} is drained (run rabbitmq-upgrade revive there)`)),
+          attempt(() => !facts.amqp && fail(`${label} does not accept connections`)),
+        ];
+      });
+      const serving = servers.filter(
+        ({ host, problem, known }) => problem === undefined && known.amqp === true && !drained.includes(host.name),
+      );
+      return {
+        findings,
+        value: { ok: serving.length, of: servers.length },
+        passText: `All ${SERVER_COUNT} nodes accept connections`,
+      };
+    },
   },
-  {
+  // rabbitmq.com/docs/monitoring: local-alarms; rabbitmq.com/docs/alarms.
+  eachNode('servers', {
     id: 'alarms',
     title: 'No memory or disk alarm',
     failure: 'RabbitMQ is low on memory or disk space',
     criterion: 'no node is low on memory or disk space, which would block publishers on all nodes',
-    source: `${MONITORING}: local-alarms; rabbitmq.com/docs/alarms`,
     isCause: true,
-  },
-  {
+    gates: ['failover'],
+    test: ({ label, facts }) =>
+      !facts['broker.alarms'] && fail(`${label} is low on memory or disk space, so publishers are blocked`),
+    passText: 'No node is low on memory or disk space',
+  }),
+  // rabbitmq.com/docs/monitoring: virtual-hosts.
+  eachNode('servers', {
     id: 'virtual-hosts',
     title: 'All virtual hosts are running',
     failure: 'A RabbitMQ virtual host is not running',
     criterion: 'every virtual host is running on each node',
-    source: `${MONITORING}: virtual-hosts`,
     isVital: true,
-  },
-  {
+    gates: ['failover'],
+    test: ({ label, facts }) =>
+      !facts['broker.vhosts'] &&
+      fail(`A virtual host is not running on ${label} (run rabbitmqctl restart_vhost there)`),
+  }),
+  // rabbitmq.com/docs/monitoring: node-is-quorum-critical.
+  eachNode('servers', {
     id: 'quorum-critical',
     title: 'One node can fail safely',
     failure: 'If one more RabbitMQ node fails, queues stop',
     criterion: 'check_if_node_is_quorum_critical is negative on each node: no queue would lose its majority without it',
-    source: `${MONITORING}: node-is-quorum-critical`,
-  },
+    gates: ['failover', 'restart'],
+    test: ({ label, facts }) => !facts['broker.critical'] && fail(`Queues would lose their majority without ${label}`),
+    passText: 'Queues keep their majority if any one node fails',
+  }),
+  // rabbitmq.com/docs/quorum-queues: Managing Quorum Queue Members.
   {
     id: 'queue-members',
     title: 'Queues are fully replicated',
     failure: 'RabbitMQ queues are not fully replicated',
     criterion: 'every replica of each quorum queue is online; fewer than 3 replicas or a classic queue are a warning',
-    source: `${QUORUM}: Managing Quorum Queue Members`,
+    gates: ['failover'],
+    assess({ servers }) {
+      let [all, incomplete] = [0, 0];
+      const { findings } = testEach(servers, ({ facts }) => {
+        const { 'queues.short': short, 'queues.few': few, 'queues.classic': classic, 'queues.named': names } = facts;
+        all = Math.max(all, facts['queues.count'] + classic);
+        incomplete = Math.max(incomplete, short + few + classic);
+        return [
+          short > 0
+            ? fail(`${count(short, 'queue')} with replicas offline: ${names}`)
+            : few > 0 && warn(`${count(few, 'queue')} with fewer than ${SERVER_COUNT} replicas: ${names}`),
+          classic > 0 && warn(`${count(classic, 'classic queue')} may stop when one node fails`),
+        ];
+      });
+      return {
+        findings,
+        value: { ok: Math.max(0, all - incomplete), of: all },
+        passText: `All replicas of ${count(all, 'quorum queue')} are online`,
+      };
+    },
   },
+  // rabbitmq.com/docs/quorum-queues: Rebalancing Replicas. The limit is our own judgement: see README.md.
   {
     id: 'leader-spread',
     title: 'Queue leaders are balanced',
     failure: 'RabbitMQ queue leaders are not balanced',
     criterion: `leaders per node differ by at most ${SPREAD_SHARE_MAX * 100}% of all queues, or by 1; else a warning`,
-    source: `${QUORUM}: Rebalancing Replicas; the limit is ${OWN_LIMIT}`,
+    assess({ servers }) {
+      let all = 0;
+      let leaders: Server['facts']['queues.leaders'];
+      // All nodes read the same store; one that knows fewer queues fails other checks.
+      const { findings } = testEach(servers, ({ facts }) => {
+        if (facts['queues.count'] >= all) [all, leaders] = [facts['queues.count'], facts['queues.leaders']];
+        return [];
+      });
+      const countLed = ({ host }: Server) => leaders?.find((leader) => leader.host === host.name)?.leads ?? 0;
+      const counts = servers.map(countLed);
+      const listed = servers.map((server) => `${server.label} ${countLed(server)}`).join(', ');
+      const isUneven = Math.max(...counts) - Math.min(...counts) > Math.max(1, all * SPREAD_SHARE_MAX);
+      const advice = 'run rabbitmq-queues rebalance quorum on one node';
+      return {
+        findings: [findings, isUneven && warn(`Queue leaders are not balanced (${listed}): ${advice}`)],
+        value: counts.join(','),
+        passText: `Queue leaders: ${listed}`,
+      };
+    },
   },
-  {
+  // rabbitmq.com/docs/vhosts: Default Queue Type.
+  eachNode('servers', {
     id: 'default-type',
     title: 'New queues are quorum queues',
     failure: 'New RabbitMQ queues are not quorum queues',
     criterion: "the applications' virtual host exists, and its default queue type is quorum",
-    source: 'rabbitmq.com/docs/vhosts: Default Queue Type',
     isSetting: true,
-  },
+    test({ facts: { 'vhost.name': name, 'vhost.type': type } }) {
+      if (type === 'missing') return fail(`The virtual host ${name} is missing`);
+      return type !== 'quorum' && fail(`New queues in the virtual host ${name} are ${type} queues`);
+    },
+    passText: 'Applications get quorum queues by default',
+  }),
+  // rabbitmq.com/docs/feature-flags: enable all before an upgrade.
   {
     id: 'feature-flags',
     title: 'One version, all feature flags on',
     failure: 'RabbitMQ versions differ, or a feature flag is off',
     criterion: 'all nodes run the same version; a stable feature flag that is off is a warning, as it blocks upgrades',
-    source: 'rabbitmq.com/docs/feature-flags: enable all before an upgrade',
+    assess({ servers }) {
+      const versions = new Set<string>();
+      const { findings } = testEach(
+        servers,
+        ({ label, facts: { 'broker.flags-off': off, 'broker.rabbitmq_version': version } }) => {
+          versions.add(version);
+          return off !== 'none' && warn(`Feature flags off on ${label}: ${off}`);
+        },
+      );
+      const value = [...versions].join(',') || 'unknown';
+      return {
+        findings: [findings, versions.size > 1 && fail(`The nodes run different versions: ${value}`)],
+        value,
+        passText: `All nodes run ${value} with every stable feature flag on`,
+      };
+    },
   },
+  // AMQP 0-9-1: connection.open; and our own measurement: see README.md.
   {
     id: 'entry',
     title: 'HAProxy routes to all nodes',
     failure: 'HAProxy does not route to all RabbitMQ nodes',
     criterion: 'applications can log in to their virtual host through each HAProxy, which sees all 3 nodes up',
-    source: `AMQP 0-9-1, connection.open; ${MEASURED}`,
+    gates: ['failover'],
+    assess({ servers, proxies }) {
+      const names = [...new Set(servers.flatMap(({ known }) => known['broker.cluster_name'] ?? []))];
+      const testCluster = ({ label, facts: { cluster } }: Haproxy) =>
+        names.length > 0 &&
+        !names.includes(cluster) &&
+        fail(`${label} routes to ${cluster}, not to ${names.join(', ')}`);
+      const { findings } = testEach(proxies, (proxy) => [
+        attempt(() => testCluster(proxy)),
+        testRoutes(proxy, servers),
+      ]);
+      const hosts = proxies.map(({ host }) => host.name).join(' and ');
+      const hasStatistics = proxies.every(({ facts: { up = '' } }) => up !== '');
+      return {
+        findings: [servers.map(({ hostProblem }) => hostProblem), findings],
+        // A HAProxy that lacks a node still serves applications.
+        value: testEach(proxies, testCluster).value,
+        passText: `${hosts} route to ${hasStatistics ? 'all nodes' : 'the cluster; not checked: to which nodes'}`,
+      };
+    },
   },
-  {
-    id: 'disk',
-    title: 'Enough disk space',
-    failure: 'A RabbitMQ disk is almost full or read-only',
-    criterion: `the data's file system is mounted, writable and less than ${DISK_PERCENT_WARN}% full (fails at ${DISK_PERCENT_MAX}%)`,
-    source: `rabbitmq.com/docs/disk-alarms; the limit is ${OWN_LIMIT}`,
-    isCause: true,
-  },
+  // rabbitmq.com/docs/disk-alarms.
+  diskCheck('RabbitMQ'),
 ];

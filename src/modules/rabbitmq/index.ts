@@ -2,8 +2,8 @@ import { defineCluster } from '../shared/define-cluster.ts';
 import { withAddresses } from '../shared/inputs.ts';
 import { haproxyRole, SERVER_COUNT } from '../shared/roles.ts';
 import { removalTask, ROLLING, TEST, type Installation } from '../shared/steps.ts';
-import { assessRabbitmq } from './assess.ts';
 import { CHECKS } from './checks.ts';
+import { readCluster } from './cluster.ts';
 
 /** An adopted cluster has one user, for both applications and monitoring. */
 const PASSWORD = 'rabbitmq.env:RABBITMQ_PASSWORD';
@@ -55,8 +55,7 @@ export const rabbitmq = defineCluster({
     { script: 'status-proxy.sh', on: proxies, timeoutSeconds: 20 },
   ],
   checks: CHECKS,
-  assess: assessRabbitmq,
-  restartChecks: ['in-service', 'quorum-critical'],
+  read: readCluster,
   service: {
     facts: [
       { label: 'Nodes', check: 'in-service', counts: 'in service' },
@@ -118,7 +117,6 @@ export const rabbitmq = defineCluster({
   node: {
     endpoints: ({ proxies }) => withAddresses(proxies),
     outageSeconds: { failover: 10, drill: 10 },
-    unrelatedChecks: ['default-type', 'leader-spread', 'feature-flags', 'disk'],
     titles: {
       failover: 'Drain and stop one node',
       drill: 'Kill one node and wait for new queue leaders',

@@ -1,0 +1,118 @@
+import * as z from 'zod';
+import type { Host } from '../../inventory/index.ts';
+import type { HostAnswer } from '../contract/checks.ts';
+import { DISK, type DiskReport } from '../shared/disk.ts';
+import { flag, groups, json, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
+import { fail, unknown, type Finding } from '../shared/findings.ts';
+import type { Site } from '../shared/roles.ts';
+
+/** `rabbit@queue-01` and `rabbit@queue-01.example.org` run on `queue-01`. */
+function parseHost(node: string): string {
+  return node.slice(node.indexOf('@') + 1).replace(/\..*/, '');
+}
+
+/** A node in the answer to GET /api/nodes, with its host's name. A stopped one lacks the optional fields. */
+const Peer = z.object({
+  name: text.transform(parseHost),
+  running: z.boolean(),
+  partitions: z.array(text).optional(),
+  being_drained: z.boolean().optional(),
+});
+
+/** Whether one of the node's own health checks passes. */
+const health = flag('holds', 'fails');
+
+/** Only says whether the management API responds: the facts that it gives have several prefixes. */
+const BROKER = { program: 'RabbitMQ', key: 'broker', facts: {} };
+
+const SERVER = {
+  facts: {
+    amqp: flag('listens', 'stopped'),
+    broker: text,
+    'broker.nodes': json(z.array(Peer)),
+    'broker.cluster_name': text,
+    'broker.rabbitmq_version': text,
+    'broker.alarms': health,
+    'broker.vhosts': health,
+    'broker.critical': health,
+    /** The stable feature flags that are off, or `none`. */
+    'broker.flags-off': text,
+    'vhost.name': text,
+    /** Its default queue type, or `missing`. */
+    'vhost.type': text,
+    /** Quorum queues: all, those with replicas offline, and those with too few replicas. */
+    'queues.count': wholeNumber,
+    'queues.short': wholeNumber,
+    'queues.few': wholeNumber,
+    'queues.classic': wholeNumber,
+    /** The first of those that are short, or else of those with too few. */
+    'queues.named': text.default(''),
+    /** Missing without any queue. */
+    'queues.leaders': groups(z.object({ host: text, leads: wholeNumber })).optional(),
+  },
+};
+
+const HAPROXY = {
+  program: 'HAProxy',
+  key: 'entry',
+  facts: {
+    /** The name of the cluster that a login reached. */
+    cluster: text,
+    /** The nodes that it routes to. An adopted HAProxy may have no statistics, or its own names for them. */
+    up: text.optional(),
+  },
+};
+
+/** How a login through HAProxy ended. */
+const LOGIN = { facts: { entry: text } };
+
+export type Server = ReportOn<typeof SERVER>;
+export type Haproxy = ReportOn<typeof HAPROXY>;
+
+export interface Cluster {
+  servers: Server[];
+  proxies: Haproxy[];
+  disks: DiskReport[];
+}
+
+function readServer(host: Host, answers: readonly HostAnswer[]): Server {
+  const server = readReport(SERVER, host, answers);
+  const { label, problem } = readReport(BROKER, host, answers);
+  // A node that accepts clients is running, even when its management API is closed.
+  const isOnlyApiClosed = server.known.broker === 'stopped' && server.known.amqp === true;
+  return { ...server, problem: isOnlyApiClosed ? fail(`${label} refuses the health check`) : problem };
+}
+
+/** Why applications can't log in through a HAProxy that is running. */
+function findProblemBehind({ label, known }: Haproxy, login: string | undefined): Finding | undefined {
+  switch (login) {
+    case 'wrong-password':
+      return unknown(`Wrong password for RabbitMQ through ${label}`);
+    case 'refuses':
+      return fail(`RabbitMQ rejects connections through ${label}`);
+    case 'closed':
+      return fail(`${label} routes to no node (see its log for failed health checks)`);
+    case 'silent':
+      // Without statistics, HAProxy itself may be the problem.
+      return known.up === undefined ? undefined : fail(`RabbitMQ is not responding through ${label}`);
+    default:
+      return undefined;
+  }
+}
+
+function readProxy(host: Host, answers: readonly HostAnswer[]): Haproxy {
+  const proxy = readReport(HAPROXY, host, answers);
+  const login = readReport(LOGIN, host, answers).known.entry;
+  return { ...proxy, problem: findProblemBehind(proxy, login) ?? proxy.problem };
+}
+
+export function readCluster(
+  { servers, proxies }: Site<'servers' | 'proxies'>,
+  answers: readonly HostAnswer[],
+): Cluster {
+  return {
+    servers: servers.map((host) => readServer(host, answers)),
+    proxies: proxies.map((host) => readProxy(host, answers)),
+    disks: readReports(DISK, servers, answers),
+  };
+}
