@@ -6,8 +6,6 @@
 #         ROLLOUT_SECONDS (how long one rollout may take).
 # Secrets: SESSION_KEY APP_PASSWORD REDIS_PASSWORD
 # Changes: objects of the namespace keybuzz where they differ, with server-side apply. kubectl gets the Secret on stdin.
-# Exit codes: 0 done, 64 wrong use, 69 refused before any change, 1 a rollout failed.
-# Safe to repeat: yes; objects that don't differ are not touched.
 
 require_images() {
   local index

@@ -4,8 +4,7 @@
 # Purpose: delete a pod of each application, then drain a worker, and measure how long the applications don't respond.
 # Inputs: DRAINED_WORKER (requests go through the first other worker), OUTAGE_SECONDS (the longest acceptable outage).
 # Changes: pods are deleted and moved; the worker stays cordoned until uncordon-worker.sh runs.
-# Exit codes: 0 every application has all of its pods again, 64 wrong use, 69 refused, 1 failed.
-# Safe to repeat: no: it deletes pods each time.
+# Not safe to repeat: it deletes pods each time.
 
 READY_SECONDS=120
 

@@ -3,8 +3,6 @@
 #
 # Purpose: remove the applications from the cluster.
 # Changes: deletes the objects of the namespace keybuzz that KeyBuzz applied. The namespace and everything else in it stay.
-# Exit codes: 0 done, also when nothing was there; 64 wrong use, 69 refused, 1 failed.
-# Safe to repeat: yes.
 
 # In the order in which they are deleted.
 KINDS=ingresses,poddisruptionbudgets,deployments,services,configmaps,secrets

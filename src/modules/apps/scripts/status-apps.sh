@@ -2,9 +2,6 @@
 # needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s/k3s.sh workloads.sh
 #
 # Purpose: report the applications' state in this master's API, and their responses through each worker and load balancer.
-# Changes: nothing.
-# Exit codes: 0 done, also when nothing responds; 64 wrong use.
-# Safe to repeat: yes.
 
 # A fact is cut at 16 KiB, so only so many pods of an application are reported.
 PODS_MAX=20

@@ -2,9 +2,6 @@
 # needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s/k3s.sh workloads.sh
 #
 # Purpose: test that every application returns 200 for its host name, through every worker, several times in a row.
-# Changes: nothing.
-# Exit codes: 0 proven, 64 wrong use, 69 refused, 1 not proven.
-# Safe to repeat: yes.
 
 REQUESTS=5
 

@@ -3,8 +3,6 @@
 #
 # Purpose: uncordon the worker that a drill drained, and spread the applications over the nodes again.
 # Changes: the worker accepts pods again; a pod of each healthy application that is left on one node is evicted.
-# Exit codes: 0 done, also when there was nothing to do; 64 wrong use, 1 the API refused.
-# Safe to repeat: yes.
 
 # takes_pods <node>: its taint is removed a moment after the uncordon.
 takes_pods() {

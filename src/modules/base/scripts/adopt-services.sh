@@ -4,8 +4,6 @@
 # Purpose: show which service is behind each port, and record it, so that it is found when it is stopped.
 # Inputs: ACTION (adopt or undo), PORTS (each with ? after it if a cluster may lack that service)
 # Changes: /var/lib/keybuzz/services; no service.
-# Exit codes: 0 done, 64 usage error, 69 refused: a service is not running.
-# Safe to repeat: yes.
 
 # describe_unit <port>: prints the package, the data directory and the configuration file, as far as the process shows them.
 describe_unit() {

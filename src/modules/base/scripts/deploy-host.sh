@@ -3,8 +3,6 @@
 #
 # Purpose: set up what every host needs; sshd and firewall come last, and must be confirmed.
 # Changes: see README.md of the module. The host reverts sshd and firewall unless confirm-host.sh runs in time.
-# Exit codes: 0 done, 64 wrong use, 69 refused before any change, 1 failed.
-# Safe to repeat: yes; a host that is already set up does not change.
 
 preflight() {
   local unit

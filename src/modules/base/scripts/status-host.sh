@@ -3,8 +3,6 @@
 #
 # Purpose: report the settings in effect on this host, for the worker to assess.
 # Changes: a file in /run that caches apt's last answer.
-# Exit codes: 0 done, 64 wrong use.
-# Safe to repeat: yes.
 
 # ask_states <unit>...: sets STATES[unit] to systemd's word for its state, such as active, with a single call.
 declare -A STATES=()

@@ -3,9 +3,6 @@
 #
 # Purpose: report whether a service is installed on this host, running or not.
 # Inputs: TRACES (each a port in use, a unit that is enabled, a path, or <namespace>/<kind>/<name> in Kubernetes)
-# Changes: nothing.
-# Exit codes: 0 done, 64 wrong use.
-# Safe to repeat: yes.
 
 has_trace() {
   case $1 in

@@ -3,9 +3,6 @@
 #
 # Purpose: run a second sshd for one trial login of the worker, which reads from descriptor 4 and writes to descriptor 3.
 # Inputs: TRIAL (new: with our new drop-in; current: with the files as they are). Before a reboot it gets no others.
-# Changes: nothing.
-# Exit codes: 0 sshd has ended, whether or not it accepted the login; 64 wrong use, 1 failed.
-# Safe to repeat: yes.
 
 # Gives sshd a TCP connection with the addresses and port of the worker's own, so that Match, AllowUsers and from= apply as they
 # would after a reload. The connection is made in a network namespace of its own, where that port is free and no firewall is in

@@ -2,9 +2,6 @@
 # needs: lib.sh
 #
 # Purpose: report the host's name, address, private route and unreachable peers, to compare with the inventory.
-# Changes: nothing.
-# Exit codes: 0 done, 64 wrong use.
-# Safe to repeat: yes.
 
 # Timeout for a connection to a host in the same network, s.
 PEER_SECONDS=3

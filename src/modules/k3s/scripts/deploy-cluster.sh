@@ -4,8 +4,6 @@
 # Purpose: apply the cluster-wide parts: the ingress, the pod network probe, and a first etcd snapshot.
 # Inputs: MANIFESTS (each a List in JSON), MANIFEST_NAMES and NAMESPACES (of each manifest).
 # Changes: objects that differ, by server-side apply; a snapshot in the data directory when there is none.
-# Exit codes: 0 done, 64 usage error, 1 failed.
-# Safe to repeat: yes; changes only what differs.
 
 has_snapshot() { [[ -n $(ls -A "$K3S_DATA/server/db/snapshots" 2>/dev/null) ]]; }
 

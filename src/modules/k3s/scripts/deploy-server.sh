@@ -5,8 +5,6 @@
 #          master runs.
 # Secrets: SERVER_TOKEN AGENT_TOKEN
 # Changes: see the module's README.md. Starts K3s if it is stopped; never restarts it.
-# Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
-# Safe to repeat: yes; changes only what differs, and never uninstalls anything.
 
 # A new etcd member is a learner until it has caught up; K3s then promotes it to a voter.
 VOTER_SECONDS=60

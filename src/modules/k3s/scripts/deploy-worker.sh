@@ -4,8 +4,6 @@
 # Purpose: make this host a worker: a K3s agent that runs pods and the ingress.
 # Secrets: AGENT_TOKEN
 # Changes: see the module's README.md. Starts K3s if it is stopped; never restarts it.
-# Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
-# Safe to repeat: yes; changes only what differs, and never uninstalls anything.
 
 # One master is enough: the agent learns of the others from it.
 agent_configuration() {

@@ -4,8 +4,6 @@
 # Purpose: uninstall K3s and stop its pods on this host; its data is renamed, not deleted.
 # Changes: K3s stopped and disabled, its containers killed, our files and tokens removed, the data directory renamed. The
 #          program stays. Container networks and mounts disappear with the next reboot.
-# Exit codes: 0 done, or nothing to remove; 64 usage error, 69 refused: not installed by KeyBuzz; 1 failed.
-# Safe to repeat: yes.
 
 FILES=("$K3S_FILE" "$K3S_SERVER_TOKEN" "$K3S_AGENT_TOKEN" "$ADMIN_CONFIG" "/etc/systemd/system/$K3S_UNIT" "/etc/systemd/system/$AGENT_UNIT")
 

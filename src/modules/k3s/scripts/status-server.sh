@@ -3,9 +3,6 @@
 #
 # Purpose: report the cluster as this master's API and etcd member see it.
 # Inputs: NAMESPACES (whose workloads to report).
-# Changes: nothing.
-# Exit codes: 0 done, also when K3s is down (see the facts `api` and `etcd`); 64 usage error.
-# Safe to repeat: yes.
 
 # Wanted and ready pods of each Deployment or DaemonSet in the given namespaces.
 # shellcheck disable=SC2016 # perl's own variables

@@ -2,9 +2,6 @@
 # needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s.sh
 #
 # Purpose: report the health of this worker's kubelet and ingress, on the ports that the load balancers use.
-# Changes: nothing.
-# Exit codes: 0 done, also when nothing responds; 64 usage error.
-# Safe to repeat: yes.
 
 tls_answers() { timeout 3 openssl s_client -connect "$1:443" </dev/null >/dev/null 2>&1; }
 

@@ -4,8 +4,6 @@
 # Purpose: test before a deploy that this host reaches the cluster's ports on every other node.
 # Inputs: WAIT_SECONDS (the timeout), OWN_PORTS (such as 6443 or 8472/udp), PEERS (name=address=port,port of each other node).
 # Changes: nothing; listens on the cluster's free ports while it runs.
-# Exit codes: 0 every port is reachable, 64 usage error, 1 some are not.
-# Safe to repeat: yes. All nodes must run it at the same time: each answers the others' test packets.
 
 # Each node echoes the test packets it receives. Where K3s already holds the port, an accepted connection is enough (tcp), or the
 # test is skipped (udp): the pod network shows whether the overlay works. A node that has reached everything tells the others, and

@@ -3,8 +3,6 @@
 #
 # Purpose: write a ConfigMap through this master's API, read it through every master, delete it.
 # Changes: one ConfigMap `keybuzz-probe-<own name>-<random>` in the namespace default, deleted at the end.
-# Exit codes: 0 passed, 64 usage error, 1 failed.
-# Safe to repeat: yes.
 
 CONFIGMAPS=/api/v1/namespaces/default/configmaps
 

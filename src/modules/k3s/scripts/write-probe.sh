@@ -6,9 +6,6 @@
 #          uses K3s' own admin certificate.
 # Changes: a transient unit and a directory in /run on this host; ConfigMaps keybuzz-probe-<token>-<endpoint> in the namespace
 #          default. Stop removes them.
-# Exit codes: 0 every endpoint takes writes (start), the report is printed (stop), no write was lost (verdict); 64 usage error,
-#             69 refused, 1 an endpoint took no write within 10 s, or writes were lost or could not be counted.
-# Safe to repeat: yes; start replaces an earlier writer, and stop does nothing without one.
 
 PROBE_CHECK=api
 PROBE_MAPS=/api/v1/namespaces/default/configmaps

@@ -3,8 +3,6 @@
 #
 # Purpose: send a request to ports in their own protocol, and resolve names, as clients of the load balancers do.
 # Changes: nothing; a request is only the protocol's greeting.
-# Exit codes: 0 done, whatever answers; 64 wrong use.
-# Safe to repeat: yes.
 
 # Timeout for one answer, s.
 ANSWER_SECONDS=3

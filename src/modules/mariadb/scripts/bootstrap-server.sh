@@ -5,8 +5,6 @@
 #          (safe_to_bootstrap), or the seed for a new cluster. The check `bootstrap` has already compared all nodes' positions.
 # Changes: only where it bootstraps: our configuration, the system tables (created again if that was interrupted), the unit
 #          enabled and started. Never writes safe_to_bootstrap.
-# Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
-# Safe to repeat: yes.
 
 may_bootstrap() {
   # A node that is starting does not listen yet.

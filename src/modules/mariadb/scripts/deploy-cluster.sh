@@ -4,8 +4,6 @@
 # Purpose: create the applications' database and user; Galera replicates them.
 # Secrets: APP_PASSWORD
 # Changes: a database and a user, if they are missing or differ.
-# Exit codes: 0 done, 64 usage error, 69 refused, 1 failed.
-# Safe to repeat: yes; changes only what differs.
 
 main() {
   if ! root_answers; then

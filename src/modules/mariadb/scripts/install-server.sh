@@ -4,8 +4,6 @@
 # Purpose: install MariaDB and Galera without starting them, and find the position of a node that crashed.
 # Changes: packages; after a crash, InnoDB recovers the data (wsrep_recover), as every start does, and the position is kept in
 #          /run for status and the next steps. A MariaDB that is starting is left alone.
-# Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
-# Safe to repeat: yes; nothing is started or restarted.
 
 # recover_position: like the package's galera_recovery, which runs before every start.
 recover_position() {

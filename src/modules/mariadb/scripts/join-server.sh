@@ -4,8 +4,6 @@
 # Purpose: make this host a synced node with our configuration.
 # Changes: our configuration, the data directory, the unit enabled; MariaDB started if it is stopped, and restarted if its
 #          configuration changed in more than its timeouts. An empty or outdated node receives a copy of the data (SST).
-# Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
-# Safe to repeat: yes; changes only what differs.
 
 # For the first copy of a large database; must stay below the step's timeout.
 COPY_SECONDS=1500

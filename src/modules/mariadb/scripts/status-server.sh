@@ -3,9 +3,6 @@
 #
 # Purpose: report the state of this MariaDB and its view of the cluster, or its position if it is stopped.
 # Secrets: APP_PASSWORD APP_USER? APP_DATABASE? ROOT_PASSWORD?
-# Changes: nothing.
-# Exit codes: 0 done, also when MariaDB is down (see the fact `mariadb`); 64 usage error.
-# Safe to repeat: yes.
 
 # Seconds over which flow control and queues are measured.
 WINDOW=0.5

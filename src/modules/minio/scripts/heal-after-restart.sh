@@ -6,8 +6,6 @@
 # Inputs: RESTARTED_SERVICE (empty after a reboot).
 # Secrets: ROOT_PASSWORD ROOT_USER? ADOPTED_USER?
 # Changes: objects get their missing parts; a record in /run.
-# Exit codes: 0 also when the heal failed, since a paused run would keep others from starting the next node; 64 usage error.
-# Safe to repeat: yes.
 
 # is_minio <name of a unit or container, in any case>
 is_minio() {

@@ -5,8 +5,6 @@
 # Inputs: CAUSE (deploy, or failover: a node will have been away by then).
 # Secrets: ROOT_PASSWORD ROOT_USER? ADOPTED_USER?
 # Changes: objects get their missing parts; a record in /run.
-# Exit codes: 0 done, or nothing to do; 64 usage error, 1 failed.
-# Safe to repeat: yes.
 
 main() {
   require_s3_user

@@ -5,8 +5,6 @@
 # Inputs: DOWNLOAD_URL, DOWNLOAD_VERSION, DOWNLOAD_SHA256 (of the program).
 # Secrets: ROOT_PASSWORD ROOT_USER? ADOPTED_USER?
 # Changes: see the module's README.md. Nothing is started or restarted.
-# Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
-# Safe to repeat: yes; changes only what differs.
 
 main() {
   require_s3_user

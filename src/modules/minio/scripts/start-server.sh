@@ -6,8 +6,6 @@
 # Inputs: DOWNLOAD_URL, DOWNLOAD_VERSION, DOWNLOAD_SHA256 (of the program).
 # Secrets: ROOT_PASSWORD ROOT_USER? ADOPTED_USER?
 # Changes: the unit enabled and started, or restarted if its files changed.
-# Exit codes: 0 MinIO serves, 64 usage error, 69 refused, 1 it does not.
-# Safe to repeat: yes; changes only what differs.
 
 minio_serves() { [[ $(minio_health "$ADDRESS" live) == 200 && $(minio_health "$ADDRESS" cluster) == 200 ]]; }
 

@@ -4,8 +4,6 @@
 # Purpose: report this node's health, its view of the cluster, and how this host resolves the DNS names.
 # Secrets: ROOT_PASSWORD ROOT_USER? ADOPTED_USER?
 # Changes: only our record of the last heal, which it discards when it sees a node or drive away.
-# Exit codes: 0 done, also when MinIO is down (see the fact `minio`); 64 usage error.
-# Safe to repeat: yes.
 
 # MinIO waits 10 s for a node that doesn't respond before it answers us, so the requests run side by side.
 # shellcheck disable=SC2034 # for http.sh and s3.sh

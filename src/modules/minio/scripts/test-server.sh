@@ -4,8 +4,6 @@
 # Purpose: put an object through this node, compare it through every node and the entry, and delete it.
 # Secrets: ROOT_PASSWORD ROOT_USER? ADOPTED_USER?
 # Changes: a bucket keybuzz-probe-<own name> with one object; both are deleted at the end.
-# Exit codes: 0 passed, 64 usage error, 1 failed.
-# Safe to repeat: yes.
 
 main() {
   require_s3_user

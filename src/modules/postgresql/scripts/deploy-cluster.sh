@@ -4,8 +4,6 @@
 # Purpose: on the primary's host, set up the cluster's settings, the applications' user and database, and pgvector.
 # Secrets: POSTGRES_PASSWORD APP_PASSWORD PATRONI_PASSWORD
 # Changes: Patroni's dynamic settings, a role, a database, an extension; nothing on the other hosts.
-# Exit codes: 0 done, 64 usage error, 69 refused, 1 failed.
-# Safe to repeat: yes; only changes what differs.
 
 # sql <database> <statement>: sets ROWS to the result, or fails the script.
 sql() {

@@ -4,8 +4,6 @@
 # Purpose: make this host a node of the etcd cluster in which Patroni keeps its state, protected by passwords.
 # Secrets: ETCD_PASSWORD ETCD_ROOT_PASSWORD
 # Changes: see the module's README.md. Starts what is stopped, never restarts what runs.
-# Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
-# Safe to repeat: yes; changes nothing on an up-to-date member.
 
 etcd_configuration() {
   local peers=("${SERVERS[@]/=/=http://}")

@@ -5,8 +5,6 @@
 # Secrets: APP_PASSWORD
 # Changes: those of haproxy.sh, the fragment 30-postgresql.cfg, packages pgbouncer and postgresql-client, PgBouncer's
 #          configuration, user list and unit drop-in.
-# Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
-# Safe to repeat: yes; HAProxy and PgBouncer are reloaded only when their configuration changed.
 
 POOLER_FILE=/etc/pgbouncer/pgbouncer.ini
 POOLER_USERS=/etc/pgbouncer/userlist.txt

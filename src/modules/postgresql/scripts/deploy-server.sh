@@ -5,8 +5,6 @@
 #          bootstraps the cluster if there has never been one.
 # Secrets: POSTGRES_PASSWORD REPLICATION_PASSWORD PATRONI_PASSWORD RAFT_PASSWORD ETCD_PASSWORD
 # Changes: see the module's README.md. Starts what is stopped, never restarts what runs.
-# Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
-# Safe to repeat: yes; changes nothing on an up-to-date member.
 
 NO_CLUSTER=/etc/postgresql-common/createcluster.d/keybuzz.conf
 # Enough for the first copy of a large database, and less than the timeout of the step.

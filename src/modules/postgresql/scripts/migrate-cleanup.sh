@@ -3,8 +3,6 @@
 #
 # Purpose: move aside what RAFT left on this host, once it uses etcd.
 # Changes: RAFT's directory is moved aside. Packages stay.
-# Exit codes: 0 done, also when nothing was there; 64 usage error, 69 the host does not use etcd.
-# Safe to repeat: yes.
 
 main() {
   if applying && [[ $(read_store) != etcd3 ]]; then

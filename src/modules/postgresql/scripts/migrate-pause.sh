@@ -4,8 +4,6 @@
 # Purpose: pause Patroni on all nodes, if this host is the primary and still uses RAFT.
 # Secrets: POSTGRES_PASSWORD PATRONI_PASSWORD
 # Changes: Patroni's dynamic setting `pause`, which migrate-resume.sh resets.
-# Exit codes: 0 done, 64 usage error, 69 refused, 1 not every node is paused.
-# Safe to repeat: yes.
 
 all_paused() {
   local address

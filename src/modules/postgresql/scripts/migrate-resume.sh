@@ -5,8 +5,6 @@
 # Secrets: PATRONI_PASSWORD
 # Changes: Patroni's dynamic setting `pause`, in the store of this host's node; starts Patroni where it is enabled but
 #          stopped. A node left behind in RAFT stays paused.
-# Exit codes: 0 done, also when nothing was paused; 64 usage error, 69 refused, 1 Patroni is still paused.
-# Safe to repeat: yes.
 
 is_resumed() { [[ -n $(member_field "$ADDRESS" state) && $(member_field "$ADDRESS" pause) != true ]]; }
 patroni_answers() { [[ -n $(member_field "$ADDRESS" state) ]]; }

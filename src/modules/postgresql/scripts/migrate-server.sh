@@ -6,9 +6,6 @@
 # Secrets: POSTGRES_PASSWORD REPLICATION_PASSWORD PATRONI_PASSWORD RAFT_PASSWORD ETCD_PASSWORD
 # Changes: package python3-etcd, /etc/patroni/config.yml; Patroni is restarted. A primary that doesn't get etcd's lock
 #          returns to RAFT.
-# Exit codes: 0 done, also when this node has the other role or was already moved; 64 usage error, 69 refused, 1
-#             failed.
-# Safe to repeat: yes.
 
 SERVER_SQL="select pg_postmaster_start_time(), case when pg_is_in_recovery() then '-' else
   substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8) end"

@@ -5,8 +5,6 @@
 # Inputs: LOST (the name of the lost node, which is among SERVERS).
 # Secrets: PATRONI_PASSWORD
 # Changes: asks Patroni to fail over to this host's node, which becomes the primary.
-# Exit codes: 0 there is a primary, or another node is to be promoted; 64 usage error, 69 refused, 1 no primary.
-# Safe to repeat: yes: does nothing when there is a primary.
 
 # The lost primary's lock lasts for ttl after it was last renewed.
 TAKEOVER_SECONDS=90

@@ -3,9 +3,6 @@
 #
 # Purpose: report which PostgreSQL answers at each endpoint of this host: 5432 (writes), 5433 (reads), 6432 (PgBouncer).
 # Secrets: APP_PASSWORD APP_USER? APP_DATABASE?
-# Changes: nothing.
-# Exit codes: 0 done, also when nothing answers: the endpoint's fact says so; 64 usage error.
-# Safe to repeat: yes.
 
 # report_endpoint <fact> <port>: the node that answers, and whether it is in recovery.
 report_endpoint() {

@@ -3,9 +3,6 @@
 #
 # Purpose: report the state of this host's Patroni and PostgreSQL; the worker compares the hosts.
 # Secrets: POSTGRES_PASSWORD APP_DATABASE?
-# Changes: nothing.
-# Exit codes: 0 done, also when something is down: `patroni`, `postgresql`, `raft` and `etcd` say so; 64 usage error.
-# Safe to repeat: yes.
 
 # Each row is the name of a fact and its value. Clients choose their own application_name, so it is percent-encoded.
 # shellcheck disable=SC2016 # a dollar is SQL's

@@ -6,8 +6,6 @@
 # Inputs: WAIT_SECONDS (how long to wait until the endpoints route to the primary; 0: no wait).
 # Secrets: APP_PASSWORD APP_USER? APP_DATABASE?
 # Changes: a table keybuzz_probe_<host> in the applications' database, dropped at the end.
-# Exit codes: 0 passed, 64 usage error, 1 failed.
-# Safe to repeat: yes.
 
 # sql_through <port> <statement>: sets ROWS to the result, or fails the script.
 sql_through() {

@@ -4,8 +4,6 @@
 # Purpose: create the user with which ProxySQL monitors the nodes; it has no privileges.
 # Secrets: MONITOR_PASSWORD ROOT_PASSWORD? APP_DATABASE?
 # Changes: a user of the Galera cluster, if it is missing or has another password.
-# Exit codes: 0 done, 64 usage error, 69 refused, 1 failed.
-# Safe to repeat: yes.
 
 main() {
   # The proxies get the applications' user in the next step, but only a node knows its name.

@@ -5,8 +5,6 @@
 # Secrets: ADMIN_PASSWORD MONITOR_PASSWORD APP_PASSWORD APP_USER? APP_DATABASE?
 # Changes: packages proxysql and mariadb-client, /etc/proxysql.cnf (only read at the first start), a drop-in of
 #          proxysql.service; through the admin interface, servers, users, rules and variables that differ.
-# Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
-# Safe to repeat: yes; restarts ProxySQL only if it must listen elsewhere.
 
 proxysql_config() {
   cat <<END

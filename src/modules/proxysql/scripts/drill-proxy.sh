@@ -4,8 +4,6 @@
 # Purpose: if this host is the last proxy, kill ProxySQL without warning and check that the other one serves.
 # Secrets: APP_PASSWORD APP_USER? APP_DATABASE?
 # Changes: ProxySQL is killed; a drop-in in /run keeps systemd from restarting it until recover-proxy.sh removes it.
-# Exit codes: 0 the other serves, or another host was chosen; 64 usage error, 69 refused, 1 failed.
-# Safe to repeat: yes.
 
 other_serves() { writer_behind "$1" "$MARIADB_PORT" >/dev/null; }
 

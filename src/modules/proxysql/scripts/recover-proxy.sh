@@ -3,8 +3,6 @@
 #
 # Purpose: after a drill, start ProxySQL again and wait until it listens.
 # Changes: removes the drill's drop-in in /run; starts ProxySQL if it is enabled but stopped.
-# Exit codes: 0 done, or nothing to do; 64 usage error, 1 ProxySQL did not start.
-# Safe to repeat: yes.
 
 main() {
   if ! applying; then

@@ -3,9 +3,6 @@
 #
 # Purpose: report how this ProxySQL sees the nodes, and which one serves applications.
 # Secrets: APP_PASSWORD APP_USER? APP_DATABASE? ADMIN_PASSWORD?
-# Changes: nothing.
-# Exit codes: 0 done, also when ProxySQL is down (see the facts `admin` and `entry`); 64 usage error.
-# Safe to repeat: yes.
 
 # ProxySQL's own default for clients.
 DEFAULT_PORT=6033

@@ -4,8 +4,6 @@
 # Purpose: write a row through this host's ProxySQL, read it on every node, and clean up.
 # Secrets: APP_PASSWORD APP_USER? APP_DATABASE?
 # Changes: a table keybuzz_probe_<own name> in the applications' database, dropped at the end, also after a failure.
-# Exit codes: 0 passed, 64 usage error, 1 failed.
-# Safe to repeat: yes.
 
 # run_sql <address> <statement>: sets ROWS to the result, or fails.
 run_sql() {

@@ -7,8 +7,6 @@
 #         adds what is replicated to every node, so it needs them all: exchange, queue, policy).
 # Secrets: APP_PASSWORD MONITOR_PASSWORD
 # Changes: definitions are imported where they differ; the default user `guest` is deleted.
-# Exit codes: 0 done, 64 usage error, 69 refused, 1 failed.
-# Safe to repeat: yes; only changes what differs, and keeps definitions of others.
 
 # present_definitions: as exported by the node; `{}` when it is not running.
 present_definitions() {

@@ -4,8 +4,6 @@
 # Purpose: route port 5672 of this HAProxy to the RabbitMQ nodes that are in service.
 # Secrets: MONITOR_PASSWORD
 # Changes: those of haproxy.sh, and the fragment 50-rabbitmq.cfg.
-# Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
-# Safe to repeat: yes; HAProxy is reloaded only when its configuration changed.
 
 # The node's own health check fails while it is drained, paused or booting, and for a blank node, which doesn't know our
 # user. It still reports a suspended listener, though, so the check also connects to the AMQP port. A connection to a

@@ -4,8 +4,6 @@
 # Purpose: make this host a node of the RabbitMQ cluster. SEED bootstraps the cluster if no other node runs.
 # Secrets: ERLANG_COOKIE MONITOR_PASSWORD
 # Changes: see the module's README.md. Starts what is stopped, never restarts what runs.
-# Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
-# Safe to repeat: yes; changes nothing on an up-to-date node, and never resets one.
 
 PLUGINS_FILE=/etc/rabbitmq/enabled_plugins
 OURS='^# Written by keybuzz'

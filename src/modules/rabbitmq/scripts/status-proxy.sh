@@ -4,8 +4,6 @@
 # Purpose: report whether the applications' user can log in through port 5672 of this HAProxy, and to which cluster.
 # Secrets: APP_PASSWORD ADOPTED_USER? ADOPTED_VHOST?
 # Changes: nothing; no queue is created.
-# Exit codes: 0 done, also when nothing answers: `entry` says so; 64 usage error.
-# Safe to repeat: yes.
 
 # shellcheck disable=SC2016 # perl's own variables
 LOGIN='

@@ -3,9 +3,6 @@
 #
 # Purpose: report this host's node, and how it sees the cluster and its queues; the worker compares the hosts.
 # Secrets: MONITOR_PASSWORD ADOPTED_USER? ADOPTED_VHOST?
-# Changes: nothing.
-# Exit codes: 0 done, also when something is down: `broker` says so; 64 usage error.
-# Safe to repeat: yes.
 
 # Reports host names instead of node names: queue-01 for rabbit@queue-01.
 # shellcheck disable=SC2016 # perl's own variables

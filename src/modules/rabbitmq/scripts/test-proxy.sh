@@ -4,8 +4,6 @@
 # Purpose: test that a message published through this HAProxy is confirmed, and can be consumed through it.
 # Secrets: APP_PASSWORD ADOPTED_USER? ADOPTED_VHOST?
 # Changes: one quorum queue `keybuzz-probe-<host>-<random>`, deleted at the end; it expires after 60 s without use.
-# Exit codes: 0 passed, 64 usage error, 1 failed.
-# Safe to repeat: yes.
 
 # shellcheck disable=SC2016 # perl's own variables
 PROBE='

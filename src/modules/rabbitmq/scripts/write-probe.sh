@@ -6,9 +6,6 @@
 # Secrets: MONITOR_PASSWORD APP_PASSWORD ADOPTED_USER? ADOPTED_VHOST?
 # Changes: a transient unit and a directory in /run on this host, and quorum queues keybuzz-probe-<token>-<endpoint>,
 #          which stop removes. The node that the failover takes leads these queues, to measure the worst case.
-# Exit codes: 0 every endpoint takes writes, they were counted, or none was lost; 64 usage error, 69 refused, 1 an
-#             endpoint takes no writes within 10 s, or writes were lost or could not be counted.
-# Safe to repeat: yes; start replaces an earlier writer, and stop does nothing without one.
 
 PROBE_CHECK=entry
 

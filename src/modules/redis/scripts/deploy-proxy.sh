@@ -4,8 +4,6 @@
 # Purpose: route port 6379 of this HAProxy to the Redis primary, and only there.
 # Secrets: REDIS_PASSWORD SENTINEL_PASSWORD
 # Changes: those of haproxy.sh, the fragment 40-redis.cfg, and the timer of haproxy-master.sh.
-# Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
-# Safe to repeat: yes; HAProxy is reloaded only when its configuration changed.
 
 FRAGMENT=40-redis.cfg
 BACKEND=be_redis_master

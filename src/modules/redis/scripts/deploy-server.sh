@@ -5,8 +5,6 @@
 #          becomes the primary when no node of the cluster knows one.
 # Secrets: REDIS_PASSWORD SENTINEL_PASSWORD
 # Changes: see the module's README.md. Starts what is stopped, never restarts what runs.
-# Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
-# Safe to repeat: yes; changes nothing on an up-to-date node.
 
 REDIS_UNIT=redis-server.service
 SENTINEL_UNIT=redis-sentinel.service

@@ -4,8 +4,6 @@
 # Purpose: make an adopted HAProxy follow a failover of Redis.
 # Secrets: REDIS_PASSWORD
 # Changes: the backend in HAProxy's file, of which a copy is kept; stops the watcher; restarts or reloads HAProxy.
-# Exit codes: 0 done, 64 usage error, 69 refused before any change, 1 failed.
-# Safe to repeat: yes; a HAProxy that follows is left alone.
 
 # The watcher, a shell script, ignores its stop signal.
 # shellcheck disable=SC2034 # used by services.sh

@@ -3,9 +3,6 @@
 #
 # Purpose: report which Redis answers behind port 6379 of this HAProxy, whether it would follow a failover, and the state of its timer.
 # Secrets: REDIS_PASSWORD
-# Changes: nothing.
-# Exit codes: 0 done, also when nothing answers: `proxy` says so; 64 usage error.
-# Safe to repeat: yes.
 
 main() {
   local info status=0 statistics ours=no

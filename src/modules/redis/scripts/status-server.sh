@@ -3,9 +3,6 @@
 #
 # Purpose: report the state of this host's Redis and Sentinel; the worker compares the hosts.
 # Secrets: REDIS_PASSWORD SENTINEL_PASSWORD?
-# Changes: nothing.
-# Exit codes: 0 done, also when Redis or Sentinel is down: `redis` and `sentinel` say so; 64 usage error.
-# Safe to repeat: yes.
 
 INFO_FIELDS=(
   redis_version run_id role connected_slaves master_host master_link_status master_last_io_seconds_ago

@@ -4,8 +4,6 @@
 # Purpose: test that a write through this HAProxy reaches the primary that the Sentinels report.
 # Secrets: REDIS_PASSWORD SENTINEL_PASSWORD?
 # Changes: one key `keybuzz:probe:<own name>:<random>`, deleted at the end; it expires after 60 s.
-# Exit codes: 0 passed, 64 usage error, 69 no primary is known, 1 failed.
-# Safe to repeat: yes.
 
 # through_proxy <word>...: sets FIRST to the first line of the reply, and RUN_ID to that of the node that answered.
 through_proxy() {

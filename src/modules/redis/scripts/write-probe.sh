@@ -6,9 +6,6 @@
 # Secrets: REDIS_PASSWORD SENTINEL_PASSWORD?
 # Changes: a transient unit and a directory in /run on this host, and keys keybuzz:probe:<token>:<endpoint>, which stop
 #          removes.
-# Exit codes: 0 every endpoint takes writes, they were counted, or none was lost; 64 usage error, 69 refused, 1 an
-#             endpoint takes no writes within 10 s, or writes were lost or could not be counted.
-# Safe to repeat: yes; start replaces an earlier writer, and stop does nothing without one.
 
 PROBE_CHECK=haproxy-points-to-primary
 

@@ -4,8 +4,6 @@
 # Purpose: restart a service, or start it if it is stopped, and report whether it stays up.
 # Inputs: SERVICE_NAME (of a container or unit)
 # Changes: the service; no file.
-# Exit codes: 0 done, 64 wrong use, 69 refused: no such service, or it must not be stopped.
-# Safe to repeat: yes; it restarts the service again.
 
 # Most services that can't start crash within this time.
 WATCH_SECONDS=3

@@ -2,9 +2,6 @@
 # needs: lib.sh system.sh preflight.sh services.sh list.sh
 #
 # Purpose: list the containers of this host, and the units that listen or have failed.
-# Changes: nothing.
-# Exit codes: 0 done, 1 failed.
-# Safe to repeat: yes.
 
 main() {
   local all line count=0

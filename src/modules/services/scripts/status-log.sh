@@ -3,9 +3,6 @@
 #
 # Purpose: print the end of a service's log. The worker redacts the secrets in it.
 # Inputs: SERVICE_NAME (of a container or unit), LOG_LINES (how many)
-# Changes: nothing.
-# Exit codes: 0 done, 64 wrong use, 69 refused: no such service, 1 failed.
-# Safe to repeat: yes.
 
 main() {
   use_named "$SERVICE_NAME"

@@ -4,8 +4,6 @@
 # Purpose: uninstall a program that KeyBuzz has deployed on this host, and take its module out of HAProxy.
 # Inputs: FRAGMENT, and the fields of `Installation` in steps.ts. Those that don't apply are empty.
 # Changes: UNITS are stopped and disabled, DATA is renamed, CONFIG, FILES and FRAGMENT are deleted. Packages stay.
-# Exit codes: 0 done, also when nothing was there; 69 not ours: nothing was changed; 1 failed.
-# Safe to repeat: yes.
 
 # CONFIG goes last, so that a removal that was interrupted still finds the program to be ours.
 uninstall() {

@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # Purpose: watch an application's rollout, and go back to the previous version when it fails.
 # Changes: await_rollout restores the pod template.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 # After being stuck for this long, a pod is not expected to start any more.
 STUCK_SECONDS=20

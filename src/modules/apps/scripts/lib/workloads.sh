@@ -1,9 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # for the scripts that use this library
 # Purpose: ask the API about the applications' Deployments and pods.
-# Changes: nothing by itself.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 APPS_NAMESPACE=keybuzz
 # On the master that ran a drill: the name of the worker it drained.

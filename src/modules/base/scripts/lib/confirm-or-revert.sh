@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # Purpose: let the host revert a change of sshd and firewall by itself, unless it is confirmed in time.
 # Changes: /var/lib/keybuzz/access, a systemd unit and a timer, until the change is confirmed.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes; arming again keeps the first backup and restarts the timer.
 
 ACCESS=/var/lib/keybuzz/access
 ACCESS_LOCK=/var/lib/keybuzz/access.lock

@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # Purpose: Docker Engine for the apps, with limited logs; no module runs in it.
 # Changes: /etc/docker/daemon.json (merged with its present content), docker.service and a drop-in of it.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes; Docker is never restarted on a host with containers.
 
 DAEMON=/etc/docker/daemon.json
 LOG_OPTIONS='{"log-driver": "json-file", "log-opts": {"max-size": "20m", "max-file": "3"}}'

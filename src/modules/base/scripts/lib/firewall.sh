@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # Purpose: the firewall (UFW): only traffic that a rule allows comes in. Our rules are added and removed one by one.
 # Changes: UFW's rules with a comment `keybuzz:...`, its default for incoming traffic, and that it is enabled.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes; rules of others stay, unless they are for exactly the same traffic as one of ours.
 
 USER_RULES=/etc/ufw/user.rules
 # UFW keeps comments as hex: this is `keybuzz:`.

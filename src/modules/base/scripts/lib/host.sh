@@ -1,8 +1,5 @@
 # shellcheck shell=bash
 # Purpose: the base system without sshd and firewall: packages, clock, swap, kernel, journal, name resolution, updates.
-# Changes: those of the ensure_* functions, each printed as `::change`.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 # read_connection: sets PEER, LOCAL_ADDRESS and LOCAL_PORT to those of our SSH connection. A script that was not started
 # over SSH assumes one from the orchestrator.

@@ -1,8 +1,5 @@
 # shellcheck shell=bash
 # Purpose: find what switching on the firewall would cut off, and refuse until the operator has a rule for it.
-# Changes: nothing.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 # list_sockets <option of ss>...: prints `<protocol> <port> <address> <peer> <pid> <program>` of sockets that need a rule. The
 # address is `any`, `any6` for IPv6 only, or a single one. Sockets of the kernel (WireGuard, VXLAN) have pid 0.

@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # Purpose: our settings for sshd, in a drop-in that is read first; the whole configuration is validated with it.
 # Changes: the drop-in, and a reload of sshd.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 SSHD_DIRECTORY=/etc/ssh
 SSHD_PID_FILE=/run/sshd.pid

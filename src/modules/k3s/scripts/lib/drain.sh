@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # Purpose: plan the drain of a node, and drain it.
 # Changes: drain_node cordons a node and evicts its pods.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 DRAIN_SECONDS=120
 

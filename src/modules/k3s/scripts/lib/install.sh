@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # Purpose: what masters and workers share: preflight checks, program, unit, and waiting until the node is Ready.
 # Changes: see the module's README.md.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 # A node is Ready 10 to 20 s after K3s reports to systemd that it has started.
 READY_SECONDS=60

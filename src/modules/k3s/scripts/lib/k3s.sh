@@ -1,9 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this file
 # Purpose: K3s' paths and ports, and queries to its API and etcd.
-# Changes: nothing by itself.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 K3S_UNIT=k3s.service
 AGENT_UNIT=k3s-agent.service

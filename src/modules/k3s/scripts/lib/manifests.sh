@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # Purpose: bring Kubernetes objects to their desired state by server-side apply, and show what that changes.
 # Changes: the objects given to ensure_manifest, printed as `::change manifest`.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 FIELD_MANAGER=keybuzz
 # On an object with this annotation, kubectl deletes every field that its author set and we don't, and no dry run shows that.

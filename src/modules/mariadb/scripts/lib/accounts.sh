@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # Purpose: manage the cluster's users as root, over one node's socket; Galera replicates them.
 # Changes: the users given to ensure_mariadb_account.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 # root_answers: MariaDB accepts root over its socket. Fails when applying; in a preview, MariaDB may not be installed yet.
 root_answers() {

@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # Purpose: take a node out and bring it back, for the life cycles of MariaDB and ProxySQL.
 # Changes: files in /run that mark the node's data and wsrep_desync; starts MariaDB, and a container for its client.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 DATA_MARK_FILE=/run/keybuzz-mariadb.before
 DESYNCED_FILE=/run/keybuzz-mariadb.desynced

@@ -1,9 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this file
 # Purpose: query MariaDB, and find which Galera nodes run and a stopped node's position.
-# Changes: nothing.
-# Exit codes: those of lib.sh; ask_mariadb has its own.
-# Safe to repeat: yes.
 
 MARIADB_PORT=3306
 GALERA_PORT=4567

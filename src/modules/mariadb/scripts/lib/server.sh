@@ -2,8 +2,6 @@
 # shellcheck disable=SC2034 # used by the scripts that need this file
 # Purpose: a node's packages, configuration and data directory.
 # Changes: see each function.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 # A running node accepts these without a restart. In seconds, written as Galera prints them; README.md has the reasons.
 GALERA_TIMEOUTS=(evs.keepalive_period=PT0.5S evs.join_retrans_period=PT0.1S evs.suspect_timeout=PT2S)

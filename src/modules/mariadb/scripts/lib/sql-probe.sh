@@ -2,8 +2,6 @@
 # shellcheck disable=SC2034 # used by write-probe.sh
 # Purpose: the write probe for MariaDB, directly or through ProxySQL.
 # Changes: package mariadb-client; the table keybuzz_probe, which count_writes removes.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 PROBE_PACKAGES=(mariadb-client)
 PROBE_TABLE=keybuzz_probe

@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # Purpose: heal what a node missed while it was away, and tell whether a node has been away since. MinIO does neither.
 # Changes: heal_objects lets MinIO complete objects, and writes the record below.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 # Its file `begun` lists this node's connections at the start of a heal, and becomes `finished`. A heal covers all nodes, so
 # one node's record is enough. See docs/decisions/0060-minio-is-healed-after-every-absence.md.

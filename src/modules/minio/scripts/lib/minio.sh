@@ -2,8 +2,6 @@
 # shellcheck disable=SC2034 # used by the scripts that need this file
 # Purpose: MinIO's paths and ports, and queries to its nodes.
 # Changes: nothing by itself; test_object writes an object and deletes it.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 API_PORT=9000
 CONSOLE_PORT=9001

@@ -1,8 +1,5 @@
 # shellcheck shell=bash
 # Purpose: signed S3 requests (Signature Version 4) with curl.
-# Changes: nothing by itself.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 # Timeout of a request.
 S3_SECONDS=5

@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # Purpose: MinIO's preflight checks and files on a node.
 # Changes: see minio_files.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 DRIVES=$(number_input "$DRIVES_PER_NODE")
 

@@ -1,8 +1,5 @@
 # shellcheck shell=bash
 # Purpose: what all nodes of the PostgreSQL cluster share: Patroni's dynamic settings and password verifiers.
-# Changes: nothing.
-# Exit codes: none of its own.
-# Safe to repeat: yes.
 
 # cluster_settings: prints them as JSON, which is also YAML. Patroni requires loop_wait + 2 * retry_timeout <= ttl. The
 # superuser may connect from members only, applications from the private network.

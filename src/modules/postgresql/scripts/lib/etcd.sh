@@ -1,9 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this one
 # Purpose: talk to Patroni's etcd over its JSON gateway.
-# Changes: nothing by itself.
-# Exit codes: none of its own.
-# Safe to repeat: yes.
 
 ETCD_PORT=2379
 ETCD_PEER_PORT=2380

@@ -1,9 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this one
 # Purpose: find how this host's part of the cluster is set up, whoever installed it.
-# Changes: nothing.
-# Exit codes: none of its own.
-# Safe to repeat: yes.
 
 PATRONI_SETTINGS='
 import sys, yaml

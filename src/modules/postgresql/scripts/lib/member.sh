@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # Purpose: the configuration of a cluster node, for either store.
 # Changes: the packages of ensure_store_packages.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 # distribution_major: the PostgreSQL version with security support from the distribution.
 distribution_major() {

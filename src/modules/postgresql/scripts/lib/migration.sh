@@ -2,8 +2,6 @@
 # shellcheck disable=SC2034 # used by the scripts that need this one
 # Purpose: queries and state shared by the scripts that migrate from RAFT to etcd.
 # Changes: set_setting: Patroni's dynamic settings, in the store of this host's member.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 # Our own key in Patroni's dynamic settings, which Patroni ignores: `pausing`, then `moved` once the primary has left
 # RAFT. From then on, nodes still in RAFT must stay paused: they would elect a second primary.

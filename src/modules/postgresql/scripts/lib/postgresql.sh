@@ -1,9 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this one
 # Purpose: talk to PostgreSQL and Patroni, and find the primary of the cluster.
-# Changes: nothing.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 POSTGRES_PORT=5432
 REPLICA_PORT=5433

@@ -1,9 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this one
 # Purpose: find which remaining node has most of a lost primary's writes, and whether any may be lost.
-# Changes: nothing.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 # know_others: sets LOST_ADDRESS, and OTHERS to `name=address` of every member but the lost one.
 know_others() {

@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # Purpose: bring ProxySQL's configuration to its desired state, section by section.
 # Changes: the sections given to ensure_section, only where they differ.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 SECTIONS=('MYSQL SERVERS' 'MYSQL USERS' 'MYSQL QUERY RULES' 'MYSQL VARIABLES' 'ADMIN VARIABLES')
 WRITERS=10

@@ -1,9 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this file
 # Purpose: query this host's ProxySQL admin interface, and the Galera cluster through ProxySQL.
-# Changes: nothing.
-# Exit codes: those of lib.sh; ask_admin returns those of ask_mariadb.
-# Safe to repeat: yes.
 
 PROXYSQL_UNIT=proxysql.service
 PROXYSQL_FILE=/etc/proxysql.cnf

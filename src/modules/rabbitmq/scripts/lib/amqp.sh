@@ -1,9 +1,6 @@
 # shellcheck shell=bash
 # Purpose: a small AMQP 0-9-1 client for programs that measure milliseconds; it only needs perl-base, as hosts have no
 #          client library.
-# Changes: nothing by itself.
-# Exit codes: none of its own.
-# Safe to repeat: yes.
 
 # dial(address => ..., port => ..., user => ..., password => ..., vhost => ..., seconds => ...): a connection with
 # channel 1 open. Dies with a word and a line feed: `stopped` (nothing listens), `silent` (timeout), `wrong-password`, `refuses` (for example the virtual host),

@@ -1,8 +1,5 @@
 # shellcheck shell=bash
 # Purpose: run RabbitMQ's command-line tools on the host, or in the container that was found last.
-# Changes: those of the command.
-# Exit codes: those of lib.sh.
-# Safe to repeat: depends on the command.
 
 CLI_SECONDS=120
 

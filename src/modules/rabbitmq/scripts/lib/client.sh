@@ -1,9 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this one
 # Purpose: connect to RabbitMQ as the applications' user.
-# Changes: nothing by itself.
-# Exit codes: none of its own.
-# Safe to repeat: yes.
 
 # read_login(file): reads what print_login prints. enter(address, seconds): a connection with it, like dial of amqp.sh.
 # shellcheck disable=SC2016 # perl's own variables

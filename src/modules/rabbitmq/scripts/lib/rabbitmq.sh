@@ -1,9 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this one
 # Purpose: talk to RabbitMQ's management API, and choose the node for a failover or drill.
-# Changes: nothing.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 AMQP_PORT=5672
 API_PORT=15672

@@ -1,9 +1,6 @@
 # shellcheck shell=bash
 # Purpose: a small Redis client for programs that keep connections open and measure milliseconds; it only needs
 #          perl-base.
-# Changes: nothing.
-# Exit codes: none of its own.
-# Safe to repeat: yes.
 
 # dial(address, port, password, seconds): a connection, or undef.
 # put(connection, words...): sends a command. take(connection, seconds): the reply, as a list for an array; dies with

@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # Purpose: keep a node that has lost its data from starting by itself: as primary, or once promoted, it would wipe the others.
 # Changes: a file in /run, which the next start of Redis removes.
-# Exit codes: none of its own.
-# Safe to repeat: yes.
 
 DATA=/opt/keybuzz/redis/data
 # Lists the append-only files. Without it Redis starts empty, even if there is a snapshot.

@@ -1,8 +1,5 @@
 # shellcheck shell=bash
 # Purpose: the entry, port 6379 of a HAProxy: our backend, and whether a configuration follows a failover.
-# Changes: nothing.
-# Exit codes: none of its own.
-# Safe to repeat: yes.
 
 # redis_backend <name=address>...
 # `role:master` alone is not enough: a returning old primary reports it for about 10 s, and after a switchover two do.

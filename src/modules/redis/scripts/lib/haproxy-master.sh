@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # Purpose: the program, service and timer that tell HAProxy which Redis the Sentinels consider the primary.
 # Changes: those of ensure_updater.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 UPDATER=keybuzz-redis-update-master
 UPDATER_PROGRAM=/usr/local/lib/keybuzz/redis-update-master

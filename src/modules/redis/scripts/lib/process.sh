@@ -1,8 +1,5 @@
 # shellcheck shell=bash
 # Purpose: find the process behind a port, to read files as it sees them: a container may see others than its host.
-# Changes: nothing.
-# Exit codes: none of its own.
-# Safe to repeat: yes.
 
 # find_process <port>: sets PROCESS to the PID of the listener, and PROCESS_MAIN to that of its parent if it is a worker: those
 # of HAProxy may be in a chroot. Fails for a free port.

@@ -1,8 +1,5 @@
 # shellcheck shell=bash
 # Purpose: talk to Redis and Sentinel, and find the primary of the cluster.
-# Changes: nothing.
-# Exit codes: those of lib.sh; redis_ask has its own.
-# Safe to repeat: yes.
 
 REDIS_PORT=6379
 SENTINEL_PORT=26379

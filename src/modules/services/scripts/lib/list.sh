@@ -2,9 +2,6 @@
 # needs: named-service.sh
 #
 # Purpose: list the services of a host, and find one by its name.
-# Changes: nothing.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 # Between two crashes a service looks fine: after this many restarts it has to stay up for so long.
 LOOP_RESTARTS=3 LOOP_SECONDS=60

@@ -2,8 +2,6 @@
 # Purpose: download a program that no package repository has, and install it only if its hash matches.
 # Inputs: DOWNLOAD_URL, DOWNLOAD_VERSION, DOWNLOAD_SHA256.
 # Changes: the file, printed as `::change artifact`; packages curl and ca-certificates where they are missing.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes; a file with the right hash is not downloaded again.
 
 # Timeout for one file, including retries, s.
 ARTIFACT_SECONDS=600

@@ -1,8 +1,6 @@
 # shellcheck shell=bash
 # Purpose: HAProxy, which several modules share: common settings, statistics, and a configuration fragment for each module.
 # Changes: package haproxy, a drop-in of haproxy.service, /etc/haproxy/conf.d (a fragment 0640 root:haproxy).
-# Exit codes: those of lib.sh; 69 when the fragments would not be valid together.
-# Safe to repeat: yes; HAProxy is reloaded only when a fragment changed, restarted only when its command line did.
 
 HAPROXY_UNIT=haproxy.service
 HAPROXY_MAIN=/etc/haproxy/haproxy.cfg

@@ -1,8 +1,5 @@
 # shellcheck shell=bash
 # Purpose: HTTP requests without curl: perl-base is enough.
-# Changes: nothing by itself.
-# Exit codes: http_ask has its own.
-# Safe to repeat: yes.
 
 # Timeout for a whole request, s; callers that wait for a slow operation set more.
 HTTP_SECONDS=3

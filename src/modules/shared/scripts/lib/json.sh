@@ -1,8 +1,5 @@
 # shellcheck shell=bash
 # Purpose: parse JSON in small perl programs: perl-base has no module for it.
-# Changes: nothing.
-# Exit codes: none of its own.
-# Safe to repeat: yes.
 
 # decode(text): returns numbers and strings as they are, true and false as 1 and 0, null as undef, arrays and objects as
 # references; dies when the JSON is not valid. Strings are bytes.

@@ -1,9 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this file
 # Purpose: find the Kubernetes cluster of which this host is a master, and run kubectl on it.
-# Changes: nothing by itself.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 K3S=/usr/local/bin/k3s
 ADMIN_CONFIG=/etc/rancher/k3s/k3s.yaml

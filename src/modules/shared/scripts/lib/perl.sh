@@ -1,8 +1,5 @@
 # shellcheck shell=bash
 # Purpose: functions for small perl programs: a monotonic clock, and the output of lib.sh. They need only perl-base.
-# Changes: nothing.
-# Exit codes: none of its own.
-# Safe to repeat: yes.
 
 # now(): seconds since boot, with two decimals; setting the clock doesn't affect it. nap(seconds) sleeps. check, fact and lose
 # are check, fact and fail of lib.sh. Call clock() in a forked process: it opens a file handle of its own.

@@ -1,8 +1,5 @@
 # shellcheck shell=bash
 # Purpose: find what would make a deploy fail, and refuse before any change.
-# Changes: nothing.
-# Exit codes: 69 when refused.
-# Safe to repeat: yes.
 
 # require_host <private address>: we are root on Debian or Ubuntu with systemd, and the host has this address.
 require_host() {

@@ -2,8 +2,6 @@
 # Purpose: find the service behind a port, a systemd unit or a Docker container, whoever started it; stop it, start it, and
 #          run its clients. The service_* functions act on the one that was found last.
 # Changes: a drop-in in /run (no reboot survives it), which start_again removes.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 
 # Written by adopt, a line for each port: `6379 docker redis`.
 ADOPTED_SERVICES=/var/lib/keybuzz/services

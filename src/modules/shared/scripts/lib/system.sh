@@ -1,8 +1,5 @@
 # shellcheck shell=bash
 # Purpose: idempotent changes of a host's packages, services, users and kernel settings.
-# Changes: those of the ensure_* functions, each printed as `::change`.
-# Exit codes: those of lib.sh; 75 when another package installation does not end.
-# Safe to repeat: yes.
 
 APT_UPDATED=no
 APT_LOCKS=(/var/lib/dpkg/lock-frontend /var/lib/dpkg/lock /var/lib/apt/lists/lock /var/cache/apt/archives/lock)

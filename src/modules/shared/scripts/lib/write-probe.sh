@@ -2,8 +2,6 @@
 # Purpose: write through the real endpoints during a failover, then report the outage and lost writes.
 # Inputs: ACTION (start, stop or verdict), ENDPOINTS (name=address of each), OUTAGE_SECONDS (the longest acceptable outage).
 # Changes: a transient unit and a directory in /run; only the verdict, one word, stays there.
-# Exit codes: those of lib.sh.
-# Safe to repeat: yes.
 #
 # A module's write-probe.sh sets
 #   PROBE_CHECK      the module's check that explains why an endpoint accepts no writes
