@@ -13,7 +13,7 @@ export interface Work {
   text: string;
   inputs: Inputs;
   write: (text: string) => void;
-  /** Aborted when the unit is stopped or the host goes down. */
+  /** Aborted when the host goes down. */
   signal: AbortSignal;
 }
 
@@ -37,7 +37,6 @@ const SCRIPTS = {
   start: loadScripts('start.sh'),
   follow: loadScripts('follow.sh'),
   inspect: loadScripts('inspect.sh'),
-  stop: loadScripts('stop.sh'),
 };
 
 /** A host's /var/lib/keybuzz/runs and systemd, in memory. It outlives every connection. */
@@ -83,8 +82,7 @@ async function run(unit: Unit, asked: { name: string; inputs: Inputs }, runWork:
     return 1;
   });
   if (unit.isLost) return;
-  if (unit.stop.signal.aborted) unit.result = 'success killed TERM running';
-  else unit.result = status === 0 ? 'success exited 0 running' : `exit-code exited ${status} running`;
+  unit.result = status === 0 ? 'success exited 0 running' : `exit-code exited ${status} running`;
   unit.events.emit('news');
 }
 
@@ -105,8 +103,7 @@ async function follow(unit: Unit | undefined, args: string[], execution: Executi
   if (tailBytes > 0 && size - from > bytesMax) from = size - tailBytes;
   const text = unit?.output.subarray(from, Math.min(size, from + bytesMax)) ?? Buffer.alloc(0);
   const result = unit === undefined || unit.result === '' ? 'none none none none' : unit.result;
-  const stop = unit?.stop.signal.aborted === true && !unit.isLost ? 'stop' : 'none';
-  return `${describeState(unit)} ${size} ${from} ${text.length} ${result} ${stop}\n${text.toString('latin1')}`;
+  return `${describeState(unit)} ${size} ${from} ${text.length} ${result}\n${text.toString('latin1')}`;
 }
 
 /** The host went down while it ran. */
@@ -146,16 +143,6 @@ export function createRuns(runWork: RunWork): Runs {
     if (!units.has(directory)) units.set(directory, { ...newUnit(''), result: REFUSED });
   }
 
-  async function stop(directory: string): Promise<string> {
-    forbid(directory);
-    const unit = units.get(directory);
-    if (unit === undefined || unit.result === REFUSED) return 'not-running never-started';
-    if (describeState(unit) !== 'running') return `not-running ${describeState(unit)}`;
-    unit.stop.abort();
-    if (describeState(unit) === 'running') await once(unit.events, 'news');
-    return 'stopped';
-  }
-
   function inspect(directory: string, how: string | undefined): string {
     if (how === 'forbid') forbid(directory);
     const unit = units.get(directory);
@@ -166,7 +153,6 @@ export function createRuns(runWork: RunWork): Runs {
     const directory = variableIn(program.text, 'DIR');
     if (program.text.includes(SCRIPTS.start)) return `${start(directory, program, program.args.slice(2))}\n`;
     if (program.text.includes(SCRIPTS.follow)) return follow(units.get(directory), program.args, execution);
-    if (program.text.includes(SCRIPTS.stop)) return `${await stop(directory)}\n`;
     return `${inspect(directory, program.args[0])}\n`;
   }
 

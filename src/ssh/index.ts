@@ -19,7 +19,6 @@ export { runRead, type ReadRequest } from './read.ts';
 export {
   inspectDetached,
   startDetached,
-  stopDetached,
   type StartRequest,
   type StartResult,
   type WorkState,

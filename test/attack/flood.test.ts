@@ -125,7 +125,7 @@ describe('a compromised host that answers our control scripts with', () => {
 
   it.each([
     ['a line that never ends', 'running 0 0 0 '],
-    ['more output than requested', 'running 9 0 9 none none none none none\n'],
+    ['more output than requested', 'running 9 0 9 none none none none\n'],
   ])(
     '%s is disconnected, with an error that names it and what to do',
     async (_, answer) => {

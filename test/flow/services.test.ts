@@ -218,15 +218,12 @@ describe('alerts', () => {
     expect(await listAlarms('redis')).toEqual([]);
   });
 
-  it('start with a deploy, not with its plan, and continue for what an earlier version watched', async () => {
+  it('start with a deploy, not with its plan', async () => {
     await type('plan redis');
     expect(await readManagement(base.store, 'redis')).toBe('unmanaged');
     await type('deploy redis');
     failing = ['setting'];
     expect(await listAlarms('redis')).toEqual(['setting']);
-    const keys = createKeys(bench.prefix);
-    await base.store.redis.del(keys.deployed, keys.runsByCommand('deploy', 'redis'));
-    expect(await readManagement(base.store, 'redis')).toBe('deployed');
   });
 
   it('leave a node to its module, which offers no deploy, and skip what was stopped long ago', async () => {

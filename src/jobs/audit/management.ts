@@ -1,6 +1,5 @@
 import { ExternalError } from '../../core/errors.ts';
 import { isChange, listStages, stepsOfStage } from '../../modules/contract/plan.ts';
-import { SubjectState } from '../alerts/state.ts';
 import type { Management } from '../run/events.ts';
 import { hasTouched } from '../run/next-action.ts';
 import type { RunState } from '../run/state.ts';
@@ -8,7 +7,6 @@ import { readAdopted } from '../store/adopted.ts';
 import { createKeys } from '../store/keys.ts';
 import { withRedisErrors } from '../store/redis.ts';
 import { openLog, type LogStore } from '../store/run-log.ts';
-import { parseJson } from '../store/verify-chain.ts';
 
 /** The modules that a deploy has changed, or found up to date. */
 function deployedBy(state: RunState): string[] {
@@ -39,13 +37,11 @@ async function readDeployedBy(store: LogStore, runId: string): Promise<string[]>
   }
 }
 
-/** Looks for a deploy, or for checks that an earlier version watched. What a former adoption left behind is no sign. */
+/** Looks for a deploy. What a former adoption left behind is no sign. */
 async function wasDeployed(store: LogStore, module: string): Promise<boolean> {
   const { redis } = store;
   const keys = createKeys(store.prefix);
   const releasedMs = await withRedisErrors(redis.hget(keys.released, module));
-  const subject = parseJson((await withRedisErrors(redis.hget(keys.alertSubjects, module))) ?? undefined);
-  if (releasedMs === null && Object.keys(SubjectState.safeParse(subject).data?.watches ?? {}).length > 0) return true;
   for (const about of [module, '']) {
     const runs = await withRedisErrors(
       redis.zrangebyscore(keys.runsByCommand('deploy', about), releasedMs ?? '-inf', '+inf'),

@@ -103,12 +103,6 @@ export const EnrollStep = z.object({
 });
 export type EnrollStep = z.infer<typeof EnrollStep>;
 
-/** Older run logs, which must stay readable, have enroll steps with one `host`. */
-function upgradeStep(step: unknown): unknown {
-  const isOld = typeof step === 'object' && step !== null && 'host' in step;
-  return isOld ? { ...step, hosts: [step.host], onlyNew: false } : step;
-}
-
 /** Take a lock away from its holder, whom the preview names; a run must acquire its locks again before it continues. */
 export const ForceUnlockStep = z.object({ ...stepBase, kind: z.literal('force-unlock'), lock: z.string() });
 export type ForceUnlockStep = z.infer<typeof ForceUnlockStep>;
@@ -169,7 +163,7 @@ export const Plan = z.object({
   verb: z.string(),
   /** Module name; empty for commands that belong to none (enroll). */
   module: z.string(),
-  steps: z.array(z.preprocess(upgradeStep, Step)),
+  steps: z.array(Step),
   /** Names of the locks the run takes before its first change: the cluster and shared parts, sorted. */
   locks: z.array(z.string()),
   /** One per module, in order, when the plan has several modules; every step then belongs to one. */

@@ -10,7 +10,7 @@ import { createHostConnection, type HostConnection } from './host-connection.ts'
 /** MaxSessions is 4 on our hosts; one is left in reserve. */
 const CHANNELS_MAX = 3;
 
-/** Long polls leave one channel free, so that a stop or a check never waits for them. */
+/** Long polls leave one channel free, so that a start or a check never waits for them. */
 const POLLS_MAX = 2;
 
 /** After these, a process of ours may still occupy a session. */

@@ -44,9 +44,6 @@ export type StartResult =
 /** start.sh waits up to 20 s for another start on the host, then for systemd to start the unit. */
 const START_TIMEOUT_MS = 60_000;
 
-/** stop.sh waits up to 20 s for the lock, then for `systemctl stop`, which sends SIGKILL after 20 s. */
-const STOP_TIMEOUT_MS = 75_000;
-
 /** inspect.sh waits up to 20 s for another start on the host. */
 const INSPECT_TIMEOUT_MS = 40_000;
 
@@ -145,27 +142,6 @@ export async function inspectDetached(
   return {
     state: 'unknown',
     reason: state === '' ? errorOfEnd(reply.end, target).message : reasonOfState(state, target),
-  };
-}
-
-/** Stops the work with all its processes, or makes sure that it never starts. */
-export async function stopDetached(
-  pool: SshPool,
-  target: SshTarget,
-  key: RunKey,
-): Promise<{ state: 'stopped' | 'not-running' | 'unknown'; reason: string }> {
-  const reply = await runWithRetry(pool, target, {
-    key,
-    script: 'stop.sh',
-    args: [],
-    timeoutMs: STOP_TIMEOUT_MS,
-  });
-  if (reply instanceof KeybuzzError) return { state: 'unknown', reason: reply.message };
-  const [word, detail = ''] = reply.words ?? [];
-  if (word === 'stopped' || word === 'not-running') return { state: word, reason: detail };
-  return {
-    state: 'unknown',
-    reason: word === undefined ? errorOfEnd(reply.end, target).message : reasonOfState(detail, target),
   };
 }
 

@@ -26,15 +26,14 @@ export const FollowAnswer = z.object({
   status: Word,
   /** `systemctl is-system-running` when the unit ended; `stopping` means that the host was shutting down. */
   system: Word,
-  stop: z.enum(['stop', 'none']),
 });
 export type FollowAnswer = z.infer<typeof FollowAnswer>;
 
 /** Undefined if the words are not a valid answer. */
 export function parseFollowAnswer(words: readonly string[]): FollowAnswer | undefined {
-  const [state, size, offset, length, service, code, status, system, stop] = words;
-  const parsed = FollowAnswer.safeParse({ state, size, offset, length, service, code, status, system, stop });
-  return parsed.success && words.length === 9 ? parsed.data : undefined;
+  const [state, size, offset, length, service, code, status, system] = words;
+  const parsed = FollowAnswer.safeParse({ state, size, offset, length, service, code, status, system });
+  return parsed.success && words.length === 8 ? parsed.data : undefined;
 }
 
 /** How the work ended. Only a successful service with exit code 0 is `ok`. */
@@ -78,9 +77,6 @@ function endingOfResult(answer: FollowAnswer, target: SshTarget): Ending {
   const isExit = code === 'exited' && /^\d{1,3}$/.test(status);
   if (isExit && (service === 'success' || status !== '0')) return endingOfExit(Number(status), target.host);
   if (system === 'stopping') return rebooted(target);
-  if (answer.stop === 'stop') {
-    return failed('KEYBUZZ_WORK_STOPPED', `The step on ${target.host} was stopped.`, 'Resume to run it again.');
-  }
   if (code === 'killed' || code === 'dumped') return endingOfSignal(`SIG${status}`, target.host);
   return failed(
     'KEYBUZZ_SCRIPT_KILLED',

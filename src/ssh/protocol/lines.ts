@@ -55,26 +55,6 @@ function parseBody(word: string, rest: string): ProtocolLine | undefined {
   return found ? { kind: 'fact', key: found.key ?? '', value: found.value ?? '' } : undefined;
 }
 
-/** The inverse of {@link parseLine}; leaves out the diff of a change. */
-export function formatLine(line: ProtocolLine): string {
-  switch (line.kind) {
-    case 'check':
-      return join(`::check ${line.id} ${line.answer} ${line.value}`, line.text);
-    case 'change':
-      return join(`::change ${line.changeKind} ${line.target}`, line.detail);
-    case 'progress':
-      return join(`::progress ${line.done}/${line.total}`, line.text);
-    case 'fact':
-      return join(`::fact ${line.key}`, line.value);
-    default:
-      return line.text;
-  }
-}
-
-function join(head: string, tail: string): string {
-  return tail === '' ? head : `${head} ${tail}`;
-}
-
 const DIFF_PREFIX = '| ';
 
 /** Per change. */

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # Waits until detached work has printed more or has ended, then prints the new output.
 # Arguments: offset bytes_max wait_seconds tail_bytes
-# Output: one answer line `<state> <size> <offset> <length> <result> <stop>`, then exactly <length> bytes from <offset>.
+# Output: one answer line `<state> <size> <offset> <length> <result>`, then exactly <length> bytes from <offset>.
 # If more than bytes_max are available and tail_bytes is not 0, it skips to the last tail_bytes. Changes nothing.
 # Its stdin stays open and empty while the caller is connected.
 
@@ -48,15 +48,14 @@ wait_for_news() {
 }
 
 main() {
-  local offset bytes_max seconds tail_bytes state size length result='none none none none' stop=none
+  local offset bytes_max seconds tail_bytes state size length result='none none none none'
   offset=$(number "$1") && bytes_max=$(number "$2") && seconds=$(number "$3") && tail_bytes=$(number "$4") || exit 64
   wait_for_news "$offset" "$seconds" "$bytes_max"
   [ "$state" != "done" ] || read -r result <"$DIR/result"
-  [ ! -e "$DIR/stop" ] || stop=stop
   ((offset <= size)) || offset=$size
   if ((tail_bytes > 0 && size - offset > bytes_max)); then offset=$((size - tail_bytes)); fi
   length=$((size - offset < bytes_max ? size - offset : bytes_max))
-  answer "$state" "$size" "$offset" "$length" "$result" "$stop"
+  answer "$state" "$size" "$offset" "$length" "$result"
   ((length == 0)) || tail --bytes="+$((offset + 1))" -- "$DIR/out" | head --bytes="$length"
 }
 

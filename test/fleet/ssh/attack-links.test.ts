@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import { Secret } from '../../../src/core/secret.ts';
-import { inspectDetached, stopDetached, type SshPool } from '../../../src/ssh/index.ts';
+import { inspectDetached, type SshPool } from '../../../src/ssh/index.ts';
 import { openFleet, type Fleet } from '../host/fleet.ts';
 import { poolFor, workOn } from '../work.ts';
 
@@ -56,14 +56,13 @@ describe('a link planted in place of', () => {
   );
 
   it.each(['/var/lib/keybuzz', '/var/lib/keybuzz/runs'])(
-    '%s is written through by no question about the work and by no stop',
+    '%s is written through by no question about the work',
     async (path) => {
       const before = await plant(path);
       const { key, target } = work();
       const unsafe = { state: 'unknown', reason: expect.stringContaining('permissions') };
       expect(await inspectDetached(pool, target, { key, how: 'look' })).toEqual(unsafe);
       expect(await inspectDetached(pool, target, { key, how: 'forbid' })).toEqual(unsafe);
-      expect(await stopDetached(pool, target, key)).toEqual(unsafe);
       expect(await trapped()).toBe(before);
     },
   );
@@ -73,7 +72,6 @@ describe('a link planted in place of', () => {
     await run(`ln -s ${TRAP} ${task.directory}`);
     expect(await task.start()).toMatchObject({ kind: 'failed', code: 'KEYBUZZ_RUN_DIRECTORY_UNSAFE' });
     expect((await inspectDetached(pool, task.target, { key: task.key, how: 'forbid' })).state).toBe('unknown');
-    expect((await stopDetached(pool, task.target, task.key)).state).toBe('unknown');
     expect(await trapped()).toBe(TRAP);
   });
 

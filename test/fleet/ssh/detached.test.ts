@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { createRedact, Secret } from '../../../src/core/secret.ts';
-import { inspectDetached, stopDetached, type ProtocolLine, type SshPool } from '../../../src/ssh/index.ts';
+import { inspectDetached, type ProtocolLine, type SshPool } from '../../../src/ssh/index.ts';
 import { openFleet, type Fleet } from '../host/fleet.ts';
 import { freshKey, poolFor, workOn, type Work } from '../work.ts';
 
@@ -91,21 +91,20 @@ describe('detached work', () => {
     expect(await task.follow()).toMatchObject({ outcome: 'failed', exitCode: 124, code: 'KEYBUZZ_SCRIPT_TIMEOUT' });
   });
 
-  it('is stopped with every process it started, and says so', async () => {
+  it('fails when somebody stops its unit, and leaves no process behind', async () => {
     const task = work('(exec -a keybuzz-left-behind sleep 300) &\nexec -a keybuzz-in-front sleep 300');
     await task.start();
     const following = task.follow();
     expect(await said('pgrep -fc "keybuzz-(left-behind|in-front)"')).toBe('2');
-    expect(await stopDetached(pool, task.target, task.key)).toEqual({ state: 'stopped', reason: '' });
-    expect(await following).toMatchObject({ outcome: 'failed', exitCode: null, code: 'KEYBUZZ_WORK_STOPPED' });
+    await fleet.exec(host, `systemctl stop ${task.unit}`);
+    expect(await following).toMatchObject({ outcome: 'failed', exitCode: null, code: 'KEYBUZZ_SCRIPT_KILLED' });
     expect(await said('pgrep -fc "keybuzz-(left-behind|in-front)"')).toBe('0');
-    expect(await stopDetached(pool, task.target, task.key)).toEqual({ state: 'not-running', reason: 'done' });
   });
 
-  it('never starts after it was stopped before its start', async () => {
+  it('never starts once it is forbidden to', async () => {
     const mark = `/run/${freshKey().run}`;
     const task = work(`touch ${mark}`);
-    expect(await stopDetached(pool, task.target, task.key)).toEqual({ state: 'not-running', reason: 'never-started' });
+    expect((await inspectDetached(pool, task.target, { key: task.key, how: 'forbid' })).state).toBe('refused');
     expect(await task.start()).toEqual({ kind: 'attached' });
     expect(await task.follow()).toMatchObject({ outcome: 'failed', code: 'KEYBUZZ_WORK_NOT_STARTED' });
     expect(await said(`ls ${mark} 2>&1`)).toContain('No such file');
@@ -198,8 +197,8 @@ describe('detached work', () => {
       expect(text).not.toContain(secret.reveal().slice(-8));
     }
     expect(await said('ls -A /run/keybuzz')).toBe('');
-    await stopDetached(pool, task.target, task.key);
-    expect(await task.follow({ redact: createRedact([secret]) })).toMatchObject({ code: 'KEYBUZZ_WORK_STOPPED' });
+    await fleet.exec(host, `systemctl stop ${task.unit}`);
+    expect(await task.follow({ redact: createRedact([secret]) })).toMatchObject({ code: 'KEYBUZZ_SCRIPT_KILLED' });
   });
 
   it('has its output bounded on the worker, however much it prints', async () => {
@@ -225,6 +224,6 @@ describe('detached work', () => {
     await fleet.exec(host, `touch -d '40 days ago' ${old.directory} ${live.directory}`);
     await work('true').start();
     expect(await said(`ls -d ${old.directory} ${live.directory} 2>/dev/null`)).toBe(live.directory);
-    await stopDetached(pool, live.target, live.key);
+    await fleet.exec(host, `systemctl stop ${live.unit}`);
   });
 });

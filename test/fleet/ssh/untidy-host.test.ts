@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/globals';
 import { createRedact } from '../../../src/core/secret.ts';
-import { inspectDetached, runRead, stopDetached, type SshPool } from '../../../src/ssh/index.ts';
+import { inspectDetached, runRead, type SshPool } from '../../../src/ssh/index.ts';
 import { assemble } from '../../ssh/assemble.ts';
 import { openFleet, type Fleet } from '../host/fleet.ts';
 import { poolFor, getSshTarget, workOn } from '../work.ts';
@@ -92,7 +92,6 @@ describe('a host', () => {
       await prepare('mount --bind --read-only /var/lib/keybuzz /var/lib/keybuzz');
       const forbid = ({ key, target } = task) => inspectDetached(pool, target, { key, how: 'forbid' });
       expect(await task.start()).toMatchObject({ kind: 'failed', code: 'KEYBUZZ_HOST_DISK', reason });
-      expect(await stopDetached(pool, task.target, task.key)).toEqual({ state: 'unknown', reason });
       expect(await forbid(task)).toEqual({ state: 'unknown', reason });
       expect(await forbid(earlier)).toEqual({ state: 'done', reason: '' });
     });

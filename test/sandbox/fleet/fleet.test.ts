@@ -13,7 +13,6 @@ import {
   parseKnownHosts,
   runRead,
   startDetached,
-  stopDetached,
   type SshPool,
 } from '../../../src/ssh/index.ts';
 
@@ -138,13 +137,6 @@ describe('the simulated fleet', () => {
     });
     expect(cut).toBeGreaterThan(0);
     expect(done).toMatchObject({ outcome: 'ok', exitCode: 0 });
-  });
-
-  it('stops work that somebody ends, and says so', async () => {
-    await start('haproxy-01', 'ended');
-    const key = { run: 'ended', step: 'servers', attempt: 1 };
-    expect(await stopDetached(pool, target('haproxy-01'), key)).toMatchObject({ state: 'stopped' });
-    expect((await follow('haproxy-01', 'ended')).outcome).not.toBe('ok');
   });
 
   it('refuses a fence older than the newest', async () => {

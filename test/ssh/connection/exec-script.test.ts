@@ -13,7 +13,6 @@ import {
   inspectDetached,
   runRead,
   startDetached,
-  stopDetached,
   type SshPool,
 } from '../../../src/ssh/index.ts';
 import { wrap } from '../../../src/ssh/protocol/transport.ts';
@@ -105,7 +104,6 @@ describeWithBashrc('a script on a host whose login shell', () => {
     }
     const unknown = { state: 'unknown', reason: NOT_STARTED };
     expect(await inspectDetached(same, target, { key, how: 'forbid' })).toEqual(unknown);
-    expect(await stopDetached(same, target, key)).toEqual(unknown);
     const followed = await followDetached(same, target, { ...request, key, deadlineMs: 0 });
     expect(followed).toMatchObject({ outcome: 'unknown', reason: NOT_STARTED });
   });

@@ -97,39 +97,37 @@ describe('the answer line of a host', () => {
 });
 
 describe('the end of detached work', () => {
-  const end = (state: string, result: string, stop = 'none') => {
-    const answer = parseFollowAnswer([state, '10', '0', '10', ...result.split(' '), stop]);
+  const end = (state: string, result: string) => {
+    const answer = parseFollowAnswer([state, '10', '0', '10', ...result.split(' ')]);
     if (!answer) throw new Error(`the answer ${result} was not understood`);
     return endingOfAnswer(answer, target);
   };
 
-  const describeEnding = (state: string, result: string, stop?: string) => {
-    const ending = end(state, result, stop);
+  const describeEnding = (state: string, result: string) => {
+    const ending = end(state, result);
     if (ending === 'running') throw new Error('it still runs');
     return ending;
   };
 
   it.each([
-    ['success exited 0 running', 'none', 'ok', 0, ''],
-    ['success exited 0 stopping', 'none', 'ok', 0, ''],
-    ['success exited 0 running', 'stop', 'ok', 0, ''],
-    ['exit-code exited 7 running', 'none', 'failed', 7, 'KEYBUZZ_SCRIPT_FAILED'],
-    ['exit-code exited 75 degraded', 'none', 'failed', 75, 'KEYBUZZ_SCRIPT_BUSY'],
-    ['success killed TERM running', 'none', 'failed', null, 'KEYBUZZ_SCRIPT_KILLED'],
-    ['success killed TERM running', 'stop', 'failed', null, 'KEYBUZZ_WORK_STOPPED'],
-    ['success killed TERM stopping', 'none', 'unknown', null, 'KEYBUZZ_HOST_REBOOTED'],
-    ['signal killed KILL running', 'none', 'failed', null, 'KEYBUZZ_SCRIPT_KILLED'],
-    ['core-dump dumped SEGV running', 'none', 'failed', null, 'KEYBUZZ_SCRIPT_KILLED'],
-    ['oom-kill killed KILL running', 'none', 'failed', null, 'KEYBUZZ_SCRIPT_KILLED'],
-    ['timeout killed TERM running', 'none', 'failed', 124, 'KEYBUZZ_SCRIPT_TIMEOUT'],
-    ['timeout exited 0 running', 'none', 'failed', 124, 'KEYBUZZ_SCRIPT_TIMEOUT'],
-    ['oom-kill exited 0 running', 'none', 'failed', null, 'KEYBUZZ_SCRIPT_KILLED'],
-    ['resources none none running', 'none', 'failed', null, 'KEYBUZZ_SCRIPT_KILLED'],
-    ['refused none 0 none', 'none', 'failed', null, 'KEYBUZZ_WORK_NOT_STARTED'],
-    ['exit-code exited none running', 'none', 'failed', null, 'KEYBUZZ_SCRIPT_KILLED'],
-    ['success exited 1e999 running', 'none', 'failed', null, 'KEYBUZZ_SCRIPT_KILLED'],
-  ])('is for the result %j with stop %s: %s', (result, stop, ...expected) => {
-    const { outcome, exitCode, code } = describeEnding('done', result, stop);
+    ['success exited 0 running', 'ok', 0, ''],
+    ['success exited 0 stopping', 'ok', 0, ''],
+    ['exit-code exited 7 running', 'failed', 7, 'KEYBUZZ_SCRIPT_FAILED'],
+    ['exit-code exited 75 degraded', 'failed', 75, 'KEYBUZZ_SCRIPT_BUSY'],
+    ['success killed TERM running', 'failed', null, 'KEYBUZZ_SCRIPT_KILLED'],
+    ['success killed TERM stopping', 'unknown', null, 'KEYBUZZ_HOST_REBOOTED'],
+    ['signal killed KILL running', 'failed', null, 'KEYBUZZ_SCRIPT_KILLED'],
+    ['core-dump dumped SEGV running', 'failed', null, 'KEYBUZZ_SCRIPT_KILLED'],
+    ['oom-kill killed KILL running', 'failed', null, 'KEYBUZZ_SCRIPT_KILLED'],
+    ['timeout killed TERM running', 'failed', 124, 'KEYBUZZ_SCRIPT_TIMEOUT'],
+    ['timeout exited 0 running', 'failed', 124, 'KEYBUZZ_SCRIPT_TIMEOUT'],
+    ['oom-kill exited 0 running', 'failed', null, 'KEYBUZZ_SCRIPT_KILLED'],
+    ['resources none none running', 'failed', null, 'KEYBUZZ_SCRIPT_KILLED'],
+    ['refused none 0 none', 'failed', null, 'KEYBUZZ_WORK_NOT_STARTED'],
+    ['exit-code exited none running', 'failed', null, 'KEYBUZZ_SCRIPT_KILLED'],
+    ['success exited 1e999 running', 'failed', null, 'KEYBUZZ_SCRIPT_KILLED'],
+  ])('is for the result %j: %s', (result, ...expected) => {
+    const { outcome, exitCode, code } = describeEnding('done', result);
     expect([outcome, exitCode, code]).toEqual(expected);
   });
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { createLineReader, formatLine, parseLine, type ProtocolLine } from '../../../src/ssh/protocol/lines.ts';
+import { createLineReader, parseLine, type ProtocolLine } from '../../../src/ssh/protocol/lines.ts';
 
 const word = fc.stringMatching(/^[A-Za-z0-9][\w.-]{0,20}$/);
 const solid = fc.stringMatching(/^[^\s]{1,20}$/u);
@@ -28,6 +28,26 @@ const lines: fc.Arbitrary<ProtocolLine> = fc.oneof(
   fc.record({ kind: fc.constant('fact' as const), key: word, value: text }),
   text.filter((value) => !value.startsWith('::')).map((value) => ({ kind: 'log' as const, text: value })),
 );
+
+/** The inverse of `parseLine`; leaves out the diff of a change. */
+function formatLine(line: ProtocolLine): string {
+  switch (line.kind) {
+    case 'check':
+      return join(`::check ${line.id} ${line.answer} ${line.value}`, line.text);
+    case 'change':
+      return join(`::change ${line.changeKind} ${line.target}`, line.detail);
+    case 'progress':
+      return join(`::progress ${line.done}/${line.total}`, line.text);
+    case 'fact':
+      return join(`::fact ${line.key}`, line.value);
+    default:
+      return line.text;
+  }
+}
+
+function join(head: string, tail: string): string {
+  return tail === '' ? head : `${head} ${tail}`;
+}
 
 describe('parseLine', () => {
   it('is the inverse of formatLine', () => {
