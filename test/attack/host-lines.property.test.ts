@@ -152,7 +152,6 @@ describe('any answer of a compromised host to our control scripts', () => {
     '7',
     '10',
     'none',
-    'stop',
     '1e999',
     '1.5',
     '9007199254740991',

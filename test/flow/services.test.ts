@@ -178,7 +178,7 @@ describe('restart', () => {
     expect(listKinds(run)).toEqual(['primary', 'service']);
     expect(await approve(run)).toMatch(/^ok/);
     const { lines } = resultMessage(await bench.reached(run.runId, 0, 'ended'));
-    expect(lines).toEqual([['Moved the primary first: writes paused for 0.2 s']]);
+    expect(lines).toEqual([['Moved the primary first: writes paused for up to 0.2 s']]);
   });
 
   it('suppresses alerts about the services of its own host only', async () => {

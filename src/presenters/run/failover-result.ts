@@ -45,7 +45,7 @@ function listEndpoints({ steps }: RunState): string[] {
 export function describeSwitches({ steps }: RunState): Pick<Message, 'lines'> {
   const switches = measured(steps).filter(({ check }) => check === 'switch');
   if (switches.length === 0) return {};
-  return { lines: switches.map((result) => [`Moved the primary first: writes paused for ${formatValue(result)}`]) };
+  return { lines: switches.map((result) => [`Moved the primary first: writes paused for up to ${formatValue(result)}`]) };
 }
 
 /**

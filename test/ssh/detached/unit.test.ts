@@ -90,7 +90,7 @@ describe('the answer line of a host', () => {
     expect(parseAnswer(Buffer.from('::answer fenced redis 1')).words).toBeUndefined();
   });
 
-  it.each(['', 'done', 'done 1 0 1 a b c d', 'odd 1 0 1 a b c d none', 'done -1 0 1 a b c d none'])(
+  it.each(['', 'done', 'done 1 0 1 a b c', 'odd 1 0 1 a b c d', 'done -1 0 1 a b c d'])(
     'is refused if it is %j',
     (words) => expect(parseFollowAnswer(words.split(' '))).toBeUndefined(),
   );

@@ -20,7 +20,7 @@ require_adopted_volumes() {
   require_volumes "${paths[@]}"
 }
 
-report_sshd() {
+report_next_sshd() {
   read -r PEER _ LOCAL_ADDRESS LOCAL_PORT <<<"${SSH_CONNECTION:-}"
   if read_sshd "$SSHD_DIRECTORY" 2>/dev/null; then report_closed_port; fi
   report_changed_sshd
@@ -30,7 +30,7 @@ main() {
   require_adopted_volumes
   change host "$HOST" rebooted
   if ! applying; then
-    report_sshd
+    report_next_sshd
     fact interrupts "$(ss -Hltn | awk '{ sub(/.*:/, "", $4); printf ",%s", $4 }')"
     return 0
   fi

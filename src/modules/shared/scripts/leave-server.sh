@@ -2,17 +2,20 @@
 # needs: lib.sh system.sh preflight.sh services.sh life-cycle.sh node.sh named-service.sh
 #
 # Purpose: before a restart or reboot stops this host's node, hand its work over; recover-server.sh brings it back.
-# Inputs: RESTARTED_SERVICE (empty before a reboot).
+# Inputs: NODE (the name of this host, or of a worker that it acts for), RESTARTED_SERVICE (empty before a reboot).
 # Changes: those of node_leave.
 
+# is_restarted: the node's service is running, and is what the run will stop.
 is_restarted() {
+  find_listener "$NODE_PORT" || return 1
   local node=$SERVICE
   [[ -z $RESTARTED_SERVICE ]] || (find_named "$RESTARTED_SERVICE" && [[ $SERVICE == "$node" ]])
 }
 
 main() {
+  if [[ $NODE == "$HOST" ]] && ! is_restarted; then return 0; fi
   # A node that is stopped or hangs has nothing to hand over, and must not hold up its own repair.
-  if ! find_listener "$NODE_PORT" || ! is_restarted || ! node_serves; then return 0; fi
+  if ! node_serves; then return 0; fi
   node_can_leave
   expect_rejoin
   node_leave

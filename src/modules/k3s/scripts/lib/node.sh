@@ -43,10 +43,17 @@ node_rank() {
   if [[ $CHOSEN == "$HOST" ]]; then RANK=0; else RANK=1; fi
 }
 
-# The pods of a node that is not Ready would never end, so it can't be drained.
-node_serves() {
+node_is_ready() {
   local groups
   api_ready "$ADDRESS" && groups=$(list_nodes "$ADDRESS") && is_ready "$groups" "$NODE"
+}
+
+# The pods of a node that is not Ready would never end, so it can't be drained.
+node_serves() {
+  if [[ $NODE != "$HOST" && $DISTRIBUTION != none ]] && ! api_ready "$ADDRESS"; then
+    refuse "Can't drain $NODE: the API of $HOST is not ready." "Run status k3s to find the cause."
+  fi
+  node_is_ready
 }
 
 # Whether the pods can spare a worker shows when they are evicted.
@@ -87,7 +94,7 @@ node_rejoin() {
   local start
   read -r start _ </proc/uptime
   start_again "$API_PORT" "$K3S_UNIT"
-  if ! wait_for 150 node_serves; then fail "$NODE is not ready after 150 s." "Run status k3s to find the cause."; fi
+  if ! wait_for 150 node_is_ready; then fail "$NODE is not ready after 150 s." "Run status k3s to find the cause."; fi
   if [[ -e $DRAINED_FILE ]]; then
     change node "$NODE" uncordoned
     kube uncordon "$NODE"

@@ -20,8 +20,8 @@ STREAMS_SQL="select application_name from pg_stat_replication where state = 'str
 LONG_SQL="select count(*) from pg_stat_activity where backend_type = 'client backend'
   and xact_start < now() - interval '$TRANSACTION_SECONDS s' and pid <> pg_backend_pid()"
 
-# sql <statement>: sets ROWS to the result, or refuses.
-sql() { ROWS=$(ask_own_sql postgres <<<"$1") || refuse "PostgreSQL on this host is not responding." "See status postgresql."; }
+# require_rows <statement>: sets ROWS to the result, or refuses.
+require_rows() { ROWS=$(ask_own_sql postgres <<<"$1") || refuse "PostgreSQL on this host is not responding." "See status postgresql."; }
 
 # patroni_name <address>: that node's name in Patroni, which may not be its host name in a cluster that we didn't install.
 patroni_name() {
@@ -77,7 +77,7 @@ node_leave() {
   change primary postgresql "fails over to the most recent replica, open connections end"
   read_patroni_file || refuse "Can't read the configuration file of Patroni." "Use patronictl switchover on the host."
   log_in_as "$SUPERUSER" POSTGRES_PASSWORD
-  sql "$LONG_SQL"
+  require_rows "$LONG_SQL"
   count=$(number "$ROWS") ||
     refuse "PostgreSQL on $HOST did not report its open transactions as a number." "Check the server: it may be compromised."
   if ((count > 0)); then
@@ -85,10 +85,10 @@ node_leave() {
       "Wait for them or end them (see pg_stat_activity), then try again."
   fi
   if ! applying; then return 0; fi
-  sql "$STREAMS_SQL"
+  require_rows "$STREAMS_SQL"
   candidate=$(first_replica "$ROWS") || refuse "No replica is streaming from $HOST." "See replicas in status postgresql."
   # Flush now, so that the shutdown has less to write while clients wait.
-  sql checkpoint
+  require_rows checkpoint
   old_primary=$(patroni_name "$ADDRESS") || refuse "Patroni on this host is not responding." "See status postgresql."
   read -r start _ </proc/uptime
   reply=$(HTTP_SECONDS=60 ask_patroni "$ADDRESS" POST /switchover <<<"$(json_object leader "$old_primary" candidate "$candidate")") ||

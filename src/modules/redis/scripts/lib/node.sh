@@ -66,7 +66,6 @@ until ($new ne "") {
 $reply = ask($old, 1, "REPLICAOF", $new, 6379);
 lose("The old primary does not follow $new: $reply", "Wait: Sentinel corrects it after about 10 s.")
   if $reply ne "OK";
-my $moved = now() - $start;
 once($own, 6379, $redis, 1, "CLIENT", "KILL", "TYPE", $_) for qw(normal pubsub);
 once($own, 6379, $redis, 1, "CLIENT", "UNPAUSE");
 $paused = 0;
@@ -77,8 +76,6 @@ until (majority($name, $sentinel, 0.3, @members) eq $new) {
   lose("$new is the primary, but the Sentinels do not agree after 20 s.", "See status redis.") if now() > $start + 20;
   nap(0.1);
 }
-check("switch", "pass", sprintf("%.2fs", $moved),
-  "failed over to $new with all replicas in sync; writes were paused for this time");
 '
 
 # shellcheck disable=SC2016 # perl's own variables
@@ -116,10 +113,21 @@ node_can_leave() {
   if [[ $MASTER == "$ADDRESS" ]]; then refuse_outside_candidates "$ADDRESS" "$NAME" "${SERVER_ADDRESSES[@]}"; fi
 }
 
+proxies_follow() {
+  local address
+  for address in "${PROXY_ADDRESSES[@]}"; do [[ $(ask_redis "$address" ROLE) == master* ]] || return 1; done
+}
+
 node_leave() {
+  local start
   if [[ $MASTER != "$ADDRESS" ]]; then return 0; fi
   change primary redis "fails over to a replica, with writes paused meanwhile"
-  if applying; then run_perl "$SWITCH" "$ADDRESS" "$NAME" "${SERVER_ADDRESSES[@]}"; fi
+  if ! applying; then return 0; fi
+  read -r start _ </proc/uptime
+  run_perl "$SWITCH" "$ADDRESS" "$NAME" "${SERVER_ADDRESSES[@]}"
+  # The checks afterwards name a proxy that doesn't.
+  wait_for 10 proxies_follow || true
+  check switch pass "$(seconds_since "$start")s" "$HOST failed over with all replicas in sync"
 }
 
 has_other_replica() { ask_redis "$MASTER" INFO replication | grep ',state=online,' | grep -vF ":ip=$ADDRESS," >/dev/null; }
