@@ -44,6 +44,8 @@ export interface Report<Facts> {
   host: Host;
   /** "Sentinel on redis-02"; without a program only "redis-02". */
   label: string;
+  /** Whether the program responds, in the script's word: `answers`, `stopped`, `silent`, … */
+  state: string | undefined;
   /** Why the host could not be checked. */
   hostProblem: Finding | undefined;
   /** That, or why the program doesn't respond. */
@@ -94,8 +96,8 @@ export function readReport<Shape extends z.ZodRawShape>(
   const lines = answer?.outcome === 'ok' ? answer.facts : {};
   const label = program === undefined ? host.name : `${program} on ${host.name}`;
   const hostProblem = findHostProblem(host, answer);
-  const problem =
-    hostProblem ?? (program === undefined ? undefined : findProgramProblem(program, host, lines[key ?? '']));
+  const state = lines[key ?? ''];
+  const problem = hostProblem ?? (program === undefined ? undefined : findProgramProblem(program, host, state));
 
   const facts = {};
   const known: Record<string, unknown> = {};
@@ -109,7 +111,7 @@ export function readReport<Shape extends z.ZodRawShape>(
       },
     });
   }
-  return { host, label, hostProblem, problem, facts, known } as ReportOn<Subject<Shape>>;
+  return { host, label, state, hostProblem, problem, facts, known } as ReportOn<Subject<Shape>>;
 }
 
 /** The report of each host, in their order. */

@@ -63,7 +63,7 @@ const rank = ({ answer, isCause }: Finding): number => (isCause ? -1 : SEVERITY.
 export function toCheckResult({ id, title }: { id: string; title: string }, assessment: Assessment): CheckResult {
   const { value, passText = title, outsiders = [] } = assessment;
   const findings = flatten(assessment.findings).sort((a, b) => rank(a) - rank(b));
-  const once = [...new Map(findings.map((finding) => [finding.text, finding])).values()];
+  const once = findings.filter((finding, at) => findings.findIndex(({ text }) => text === finding.text) === at);
   const stopped = once.flatMap((finding) => finding.stopped ?? []);
   const [worst] = findings;
   const unchecked = outsiders.length > 0 ? `; not checked: ${[...new Set(outsiders)].join(', ')}` : '';
