@@ -1,95 +1,140 @@
+import * as z from 'zod';
 import { matchesHost } from '../../inventory/index.ts';
 import type { HostAnswer } from '../contract/checks.ts';
+import { matchNodes } from '../shared/checks.ts';
+import { DISK, type DiskReport } from '../shared/disk.ts';
 import {
-  parseGroups,
-  matchNodes,
-  definePrograms,
-  readStatus,
-  type Findings,
-  type HostStatus,
-} from '../shared/assess.ts';
+  flag,
+  groups,
+  readReport,
+  readReports,
+  text,
+  wholeNumber,
+  type Report,
+  type ReportOn,
+} from '../shared/facts.ts';
+import { findPrimary, type Replicated } from '../shared/primary.ts';
 import type { Site } from '../shared/roles.ts';
 
 const PORTS = { redis: '6379', sentinel: '26379' };
 
+/** A replica or Sentinel as another one lists it. */
+const Peer = z.object({ ip: text, port: text, state: text });
+type Peer = z.infer<typeof Peer>;
+
+/** A number that may be garbled without hiding the rest of its list. */
+const measure = wholeNumber.optional().catch(undefined);
+
+const REDIS = {
+  program: 'Redis',
+  key: 'redis',
+  facts: {
+    run_id: text,
+    role: z.enum(['master', 'slave']),
+    /** Only a replica has this and the next two. */
+    master_host: text,
+    master_link_status: text,
+    /** Redis reports -1 while the link is down. */
+    master_last_io_seconds_ago: wholeNumber,
+    master_repl_offset: wholeNumber,
+    replicas: groups(Peer.extend({ offset: measure, lag: measure })).default([]),
+    min_slaves_good_slaves: wholeNumber,
+    'min-replicas-to-write': wholeNumber,
+    'min-replicas-max-lag': wholeNumber,
+    loading: flag('1', '0'),
+    aof_enabled: flag('1', '0'),
+    aof_last_write_status: text,
+    rdb_last_bgsave_status: text,
+    used_memory: wholeNumber,
+    /** 0 is no limit. */
+    maxmemory: wholeNumber,
+    total_system_memory: wholeNumber.refine((bytes) => bytes > 0),
+    maxmemory_policy: text,
+    password: flag(),
+    'has-file': flag(),
+    /** The address that it would follow after a restart, or `none`. */
+    'saved-primary': text,
+    /** The data directory, if it has lost its data. */
+    empty: text.optional(),
+  },
+};
+
+const SENTINEL = {
+  program: 'Sentinel',
+  key: 'sentinel',
+  facts: {
+    /** This and the next two are about the primary. */
+    ip: text,
+    flags: text,
+    'role-reported-time': wholeNumber,
+    /** `ok`, or Sentinel's reply. */
+    ckquorum: text,
+    peers: groups(Peer.extend({ role: text })),
+    tilt: flag('1', '0'),
+    password: z.enum(['yes', 'no', 'protected']),
+    saved: flag(),
+  },
+};
+
+const PROXY = {
+  program: 'HAProxy',
+  key: 'proxy',
+  facts: {
+    run_id: text,
+    /** The nodes that pass its health check. Reported whenever HAProxy itself responds. */
+    up: text,
+    /** We deployed it. */
+    ours: flag(),
+    /** `follows`, or why it would not follow a failover. */
+    entry: text,
+  },
+};
+
+/** The timer redis-update-master, and its last result if it has one. */
+const UPDATER = {
+  key: 'updater',
+  facts: { timer: text, state: text, master: text, reason: text, age: wholeNumber, since: wholeNumber },
+};
+
+export type Server = ReportOn<typeof REDIS> & { disk: DiskReport };
+export type Sentinel = ReportOn<typeof SENTINEL>;
+export type Proxy = ReportOn<typeof PROXY>;
+export type Updater = ReportOn<typeof UPDATER> & { proxy: Proxy };
+
 /** The cluster as its nodes report it. */
-export interface Cluster {
-  servers: HostStatus[];
-  proxies: HostStatus[];
-  /** The servers whose Redis reports the role master. */
-  primaries: HostStatus[];
-  /** The primary, when there is exactly one. */
-  primary: HostStatus | undefined;
+export interface Cluster extends Replicated<Server> {
+  sentinels: Sentinel[];
+  proxies: Proxy[];
+  updaters: Updater[];
 }
 
 /** Combines the hosts' answers. */
 export function readCluster(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): Cluster {
-  const servers = site.servers.map((host) => readStatus(host, answers));
-  const primaries = servers.filter((status) => status.facts['redis.role'] === 'master');
+  const servers = site.servers.map((host) => ({
+    ...readReport(REDIS, host, answers),
+    disk: readReport(DISK, host, answers),
+  }));
+  const proxies = readReports(PROXY, site.proxies, answers);
   return {
-    servers,
-    proxies: site.proxies.map((host) => readStatus(host, answers)),
-    primaries,
-    primary: primaries.length === 1 ? primaries[0] : undefined,
+    ...findPrimary('Redis', servers, {
+      isPrimary: ({ known: { role } }) => role && role === 'master',
+      // A Redis that hangs serves no client, whatever its role.
+      mayHidePrimary: ({ problem }) => problem?.answer === 'unknown',
+    }),
+    sentinels: readReports(SENTINEL, site.servers, answers),
+    proxies,
+    updaters: proxies.map((proxy) => ({ ...readReport(UPDATER, proxy.host, answers), proxy })),
   };
 }
 
-/** The programs that a status script reports about. */
-export const { findProblem, assessEach } = definePrograms({ redis: 'Redis', sentinel: 'Sentinel', proxy: 'HAProxy' });
-
-/** Adds why there is no single primary: a fault when every node responded, else unknown. */
-export function reportMissingPrimary(cluster: Cluster, findings: Findings): void {
-  const problems = cluster.servers
-    .map((status) => findProblem(status, 'redis'))
-    .filter((problem) => problem !== undefined);
-  const names = cluster.primaries.map((status) => status.host.name).join(', ');
-  if (cluster.primaries.length > 1) findings.faults.push(`Redis has several primaries: ${names}`);
-  else if (problems.some((problem) => problem.kind === 'unknowns')) {
-    // Unreachable hosts may already be reported.
-    if (findings.unknowns.length === 0) findings.unknowns.push('The primary is unknown');
-  } else findings.faults.push('Redis has no primary');
-}
-
-/** Why the roles of some reachable servers are unknown: their Redis hangs, or has another password. */
-export function unknownRoles(cluster: Cluster): string[] {
-  const reachable = cluster.servers.filter(({ error }) => error === '');
-  return reachable.flatMap((status) => {
-    const problem = findProblem(status, 'redis');
-    if (problem !== undefined) return status.facts.redis === 'stopped' ? [] : [problem.text];
-    const role = status.facts['redis.role'];
-    return role === 'master' || role === 'slave' ? [] : [`${status.host.name} did not report its role`];
-  });
-}
-
-/** A replica or Sentinel as another one lists it. */
-export interface Peer {
-  /** `10.0.0.124:6379` */
-  name: string;
-  address: string;
-  fields: ReadonlyMap<string, string>;
-}
-
-/** Parses `ip=10.0.0.124,port=6379,...`, separated by spaces. */
-export function parsePeers(text: string): Peer[] {
-  return parseGroups(text).map((fields) => {
-    const address = fields.get('ip') ?? '';
-    return { name: `${address}:${fields.get('port') ?? ''}`, address, fields };
-  });
-}
+/** `10.0.0.124:6379` */
+export const formatPeer = ({ ip, port }: Peer): string => `${ip}:${port}`;
 
 /** Compares peers with our nodes. The port tells a node from a second instance or a `redis-cli --rdb` on its host. */
-export function matchPeers(nodes: readonly HostStatus[], peers: readonly Peer[], program: keyof typeof PORTS) {
-  return matchNodes(
-    nodes,
-    peers,
-    ({ host }, { address, fields }) => matchesHost(host, address) && fields.get('port') === PORTS[program],
-  );
-}
-
-/** The primary's host name, or `none`. */
-export const primaryName = (cluster: Cluster): string => cluster.primary?.host.name ?? 'none';
-
-/** The name of the server with this address; the address itself when it is not in the inventory. */
-export function nameAt({ servers }: Cluster, address: string): string {
-  return servers.find(({ host }) => host.privateIp === address)?.host.name ?? address;
+export function matchPeers<One extends Peer>(
+  nodes: readonly Report<unknown>[],
+  peers: readonly One[],
+  program: keyof typeof PORTS,
+) {
+  return matchNodes(nodes, peers, ({ host }, { ip, port }) => matchesHost(host, ip) && port === PORTS[program]);
 }

@@ -3,8 +3,8 @@ import { defineCluster } from '../shared/define-cluster.ts';
 import { withAddresses } from '../shared/inputs.ts';
 import { haproxyRole, SERVER_COUNT } from '../shared/roles.ts';
 import { checksStep, removalTask, ROLLING, TEST, type Installation } from '../shared/steps.ts';
-import { assessRedis } from './assess.ts';
 import { CHECKS } from './checks.ts';
+import { readCluster } from './cluster.ts';
 
 const DATA = '/opt/keybuzz/redis/data';
 
@@ -74,8 +74,7 @@ export const redis = defineCluster({
     { script: 'status-proxy.sh', on: proxies, timeoutSeconds: 20 },
   ],
   checks: CHECKS,
-  assess: assessRedis,
-  restartChecks: ['one-primary', 'replica-links'],
+  read: readCluster,
   service: {
     facts: [
       { label: 'Primary', check: 'one-primary' },
@@ -97,7 +96,6 @@ export const redis = defineCluster({
   adoption: {
     ports: { servers: ['6379', '26379'], proxies: ['6379'] },
     canFailOver: true,
-    rebootCheck: 'entry-follows',
     repair: {
       check: 'entry-follows',
       purpose: 'repair its HAProxy',
@@ -156,8 +154,6 @@ export const redis = defineCluster({
   node: {
     endpoints: ({ proxies }) => withAddresses(proxies),
     outageSeconds: { failover: 2, drill: 10 },
-    // A node with a failing disk or full memory must still be able to hand over, and an adopted cluster may lack our settings.
-    unrelatedChecks: ['min-replicas', 'persistence', 'memory', 'eviction', 'password', 'keeps-state'],
     titles: {
       failover: 'Promote a replica',
       drill: 'Kill the primary and wait for failover',

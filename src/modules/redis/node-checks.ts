@@ -1,0 +1,149 @@
+import { eachNodeIn, testEach, type Check } from '../shared/checks.ts';
+import { testMounted } from '../shared/disk.ts';
+import { attempt, fail, unknown, warn, type Assessment, type Findings } from '../shared/findings.ts';
+import { nameAt } from '../shared/primary.ts';
+import type { Cluster, Sentinel, Server } from './cluster.ts';
+
+const eachNode = eachNodeIn<Cluster>();
+
+/** Used share of Redis' memory limit (of the host's memory if there is none) from which `memory` warns, and fails. */
+const MEMORY_SHARE_WARN = 0.85;
+const MEMORY_SHARE_MAX = 0.95;
+
+const formatPercent = (share: number): string => `${Math.round(share * 100)}%`;
+
+/** Tests every Redis and every Sentinel, and counts them together. */
+function testBoth(
+  { servers, sentinels }: Cluster,
+  tests: { redis: (server: Server) => Findings; sentinel: (sentinel: Sentinel) => Findings },
+): Assessment {
+  const redis = testEach(servers, tests.redis);
+  const sentinel = testEach(sentinels, tests.sentinel);
+  return {
+    findings: [redis.findings, sentinel.findings],
+    value: { ok: redis.value.ok + sentinel.value.ok, of: redis.value.of + sentinel.value.of },
+  };
+}
+
+/** A missing volume is the better explanation of an empty directory. */
+function testHasData({ host, facts: { empty }, disk }: Server): Findings {
+  if (empty === undefined || disk.facts.unmounted !== undefined) return undefined;
+  return { ...fail(`${empty} has lost its data on ${host.name}`), isCause: true };
+}
+
+/** Compares the role in which a Redis would start with its current one. */
+function testSavedRole({ label, known }: Server, cluster: Cluster): Findings {
+  const { 'saved-primary': saved, master_host: current = 'none' } = known;
+  if (!known['has-file'] || saved === current) return undefined;
+  if (saved === undefined) return unknown(`Could not read the configuration file of ${label}`);
+  const role = (primary: string) => (primary === 'none' ? 'a primary' : `a replica of ${nameAt(cluster, primary)}`);
+  return fail(`${label} is ${role(current)}, but would restart as ${role(saved)}`);
+}
+
+/**
+ * None of these gates a failover: a node with a failing disk or full memory must still be able to hand over, and an
+ * adopted cluster may lack our settings.
+ */
+export const NODE_CHECKS: Check<Cluster>[] = [
+  // redis.io, Redis persistence: INFO persistence
+  {
+    id: 'persistence',
+    title: 'Persistence works',
+    failure: 'Redis persistence is not working',
+    criterion:
+      'on all nodes: the data is there and not loading, its volume is mounted, and the last writes to disk succeeded',
+    assess({ servers }) {
+      const { findings, value } = testEach(servers, ({ label, facts }) => [
+        attempt(() => facts.loading && fail(`${label} is still loading its data`)),
+        attempt(() => facts.aof_last_write_status !== 'ok' && fail(`${label} could not write to its append-only file`)),
+        attempt(() => facts.rdb_last_bgsave_status !== 'ok' && fail(`${label} could not write its last snapshot`)),
+      ]);
+      return {
+        findings: [findings, servers.map(({ disk }) => testMounted(disk)), servers.map(testHasData)],
+        value,
+        passText: 'The last writes to disk succeeded on all nodes',
+      };
+    },
+  },
+
+  // redis.io, Key eviction: maxmemory
+  {
+    id: 'memory',
+    title: 'Enough memory',
+    failure: 'Redis is low on memory',
+    criterion:
+      `less than ${formatPercent(MEMORY_SHARE_WARN)} of maxmemory is used, or of the host's memory without that limit ` +
+      `(fails at ${formatPercent(MEMORY_SHARE_MAX)})`,
+    isCause: true,
+    assess({ servers }) {
+      let highest = 0;
+      const { findings } = testEach(servers, ({ label, facts }) => {
+        const share = facts.used_memory / (facts.maxmemory || facts.total_system_memory);
+        highest = Math.max(highest, share);
+        const usage = `${label} uses ${formatPercent(share)} of its memory`;
+        return share >= MEMORY_SHARE_MAX ? fail(usage) : share >= MEMORY_SHARE_WARN && warn(usage);
+      });
+      const value = formatPercent(highest);
+      return { findings, value, passText: `At most ${value} of the memory is used` };
+    },
+  },
+
+  // redis.io, Key eviction: eviction policies
+  eachNode('servers', {
+    id: 'eviction',
+    title: 'Keys are never evicted',
+    failure: 'Redis has a policy that evicts keys',
+    criterion: 'maxmemory-policy is noeviction on all nodes',
+    isSetting: true,
+    test: ({ label, facts: { maxmemory_policy: policy } }) =>
+      policy !== 'noeviction' && fail(`${label} has the eviction policy ${policy}`),
+    passText: 'The policy is noeviction on all nodes',
+  }),
+
+  // redis.io, Redis security; High availability with Redis Sentinel: authentication
+  {
+    id: 'password',
+    title: 'Redis and Sentinel require a password',
+    failure: 'Redis or Sentinel does not require a password',
+    criterion: 'every Redis and Sentinel rejects a PING without a password',
+    isSetting: true,
+    assess(cluster) {
+      const { findings, value } = testBoth(cluster, {
+        redis: ({ label, facts }) => !facts.password && fail(`${label} has no password`),
+        sentinel: ({ label, facts }) => facts.password !== 'yes' && fail(`${label} has no password`),
+      });
+      // In protected mode a Sentinel refuses the health check too, so the test above doesn't reach it.
+      const closed = cluster.sentinels
+        .filter(({ known }) => known.password === 'protected')
+        .map(({ label }) => fail(`${label} has no password, so its protected mode rejects the other Sentinels`));
+      return { findings: [findings, closed], value, passText: 'Every Redis and Sentinel requires a password' };
+    },
+  },
+
+  // redis.io, High availability with Redis Sentinel: Sentinel persistent state; our own measurement
+  {
+    id: 'keeps-state',
+    title: 'Roles and data survive a restart',
+    failure: 'Redis or Sentinel loses its state on a restart',
+    criterion:
+      'every Redis has an append-only file and would start in its current role, ' +
+      "and every Sentinel's file has the last failover",
+    isSetting: true,
+    assess(cluster) {
+      const tested = testBoth(cluster, {
+        redis(server) {
+          const { label, facts } = server;
+          return [
+            attempt(
+              () => !facts['has-file'] && fail(`${label} has no configuration file, so a restart resets its role`),
+            ),
+            attempt(() => !facts.aof_enabled && fail(`${label} has no append-only file`)),
+            testSavedRole(server, cluster),
+          ];
+        },
+        sentinel: ({ label, facts }) => !facts.saved && fail(`${label} could not save its state`),
+      });
+      return { ...tested, passText: 'Every Redis and Sentinel saves its state' };
+    },
+  },
+];
