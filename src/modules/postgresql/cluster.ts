@@ -1,101 +1,144 @@
+import { unescape } from 'node:querystring';
 import * as z from 'zod';
-import { matchesHost } from '../../inventory/index.ts';
+import { matchesHost, type Host } from '../../inventory/index.ts';
 import type { HostAnswer } from '../contract/checks.ts';
-import {
-  parseJsonFact,
-  definePrograms,
-  listErrors,
-  readStatus,
-  type Findings,
-  type HostStatus,
-} from '../shared/assess.ts';
+import { DISK, type DiskReport } from '../shared/disk.ts';
+import { flag, groups, json, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
+import { findPrimary, type Replicated } from '../shared/primary.ts';
 import type { Site } from '../shared/roles.ts';
+import type { ENTRY_PORTS } from './ports.ts';
 
-/** What we read of Patroni's GET /cluster. */
-const ClusterAnswer = z.object({
-  members: z.array(z.object({ name: z.string(), role: z.string(), host: z.string().optional() })),
-  pause: z.boolean().optional(),
-  scheduled_switchover: z.unknown().optional(),
+/** A row of pg_stat_replication: a replica, a backup tool or a logical subscriber. */
+const Stream = z.object({
+  name: text.default('').transform((name) => unescape(name) || 'an unnamed stream'),
+  state: text.optional(),
+  sync: text.optional(),
+  /** In bytes. A stream that replays nothing has none, and a replica may be ahead of the position just read. */
+  lag: text
+    .regex(/^-?\d+$/)
+    .transform(Number)
+    .optional()
+    .catch(undefined),
 });
+export type Stream = z.infer<typeof Stream>;
 
-/** What we read of Patroni's GET /patroni. */
-const PatroniAnswer = z.object({
-  pending_restart: z.boolean().optional(),
-  patroni: z.object({ name: z.string().optional() }).optional(),
-});
+/** A node's defects, separated by spaces, or `none`. */
+const defects = text.transform((fact) => (fact === 'none' ? [] : fact.split(' ')));
 
-/** A server with its Patroni's answers; undefined when they are missing or malformed. */
-interface ServerStatus extends HostStatus {
-  cluster: z.infer<typeof ClusterAnswer> | undefined;
-  patroni: z.infer<typeof PatroniAnswer> | undefined;
-}
+const POSTGRESQL = {
+  program: 'PostgreSQL',
+  key: 'postgresql',
+  facts: {
+    recovery: flag('t', 'f'),
+    timeline: text,
+    replicas: groups(Stream).default([]),
+    /** `synchronous_standby_names` is set. */
+    synchronous: flag('t', 'f'),
+    /** pgvector is installed; missing when the application database can't be queried. */
+    vector: flag('1', '0'),
+    distance: text,
+    archive: z.enum(['on', 'off', 'failing']),
+    /** Missing until WAL has been archived. */
+    'archived-seconds-ago': wholeNumber,
+  },
+};
+
+const PATRONI = {
+  program: 'Patroni',
+  key: 'patroni',
+  facts: {
+    /** GET /cluster */
+    cluster: json(
+      z.object({
+        members: z.array(z.object({ name: z.string(), role: z.string(), host: z.string().optional() })),
+        pause: z.boolean().optional(),
+        scheduled_switchover: z.unknown().optional(),
+      }),
+    ),
+    /** GET /patroni */
+    patroni: json(
+      z.object({
+        pending_restart: z.boolean().optional(),
+        patroni: z.object({ name: z.string().optional() }).optional(),
+      }),
+    ),
+  },
+};
+
+/** What a server's files say, also while Patroni is down. */
+const SETUP = {
+  facts: {
+    /** The store in the file that we wrote; an adopted node has none. */
+    store: text.optional(),
+    /** The store in the file that Patroni runs with. */
+    'patroni.store': text.optional(),
+    'patroni.no-password': defects,
+    'detached-unit': defects,
+  },
+};
+
+const RAFT = {
+  program: 'RAFT',
+  key: 'raft',
+  facts: { leader: text, partners: groups(z.object({ address: text, connected: flag() })) },
+};
+
+const ETCD = {
+  program: 'etcd',
+  key: 'etcd',
+  facts: { leader: text, health: text, members: groups(z.object({ name: text, address: text, voter: flag() })) },
+};
+
+/** The node that answers a query through a port of a proxy. */
+const ROUTE = { node: text, recovery: flag('t', 'f') };
+
+export type Server = ReportOn<typeof POSTGRESQL>;
+export type Patroni = ReportOn<typeof PATRONI>;
+export type Setup = ReportOn<typeof SETUP>;
+export type Raft = ReportOn<typeof RAFT>;
+export type Etcd = ReportOn<typeof ETCD>;
+export type Route = ReportOn<{ facts: typeof ROUTE }>;
+export type Endpoint = keyof typeof ENTRY_PORTS;
 
 /** The cluster as its nodes report it. */
-export interface Cluster {
-  servers: ServerStatus[];
-  proxies: HostStatus[];
-  /** The servers whose PostgreSQL is not in recovery. */
-  primaries: ServerStatus[];
-  /** The primary, when there is exactly one. */
-  primary: ServerStatus | undefined;
+export interface Cluster extends Replicated<Server> {
+  patronis: Patroni[];
+  setups: Setup[];
+  rafts: Raft[];
+  etcds: Etcd[];
+  disks: DiskReport[];
+  /** One for each proxy. */
+  routes: Record<Endpoint, Route[]>;
+  /** platform.yaml asks for synchronous replication. */
+  wantsSynchronous: boolean;
 }
 
 /** Combines the hosts' answers. */
 export function readCluster(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): Cluster {
-  const servers = site.servers.map((host): ServerStatus => {
-    const status = readStatus(host, answers);
-    const { 'patroni.cluster': cluster, 'patroni.patroni': patroni } = status.facts;
-    return {
-      ...status,
-      cluster: parseJsonFact(cluster, ClusterAnswer),
-      patroni: parseJsonFact(patroni, PatroniAnswer),
-    };
-  });
-  const primaries = servers.filter((status) => status.facts['postgresql.recovery'] === 'f');
+  const readRoutes = (key: Endpoint, program: string) =>
+    readReports({ program, key, facts: ROUTE }, site.proxies, answers);
   return {
-    servers,
-    proxies: site.proxies.map((host) => readStatus(host, answers)),
-    primaries,
-    primary: primaries.length === 1 ? primaries[0] : undefined,
+    ...findPrimary('PostgreSQL', readReports(POSTGRESQL, site.servers, answers), {
+      isPrimary: ({ known: { recovery } }) => (recovery === undefined ? undefined : !recovery),
+    }),
+    patronis: readReports(PATRONI, site.servers, answers),
+    setups: readReports(SETUP, site.servers, answers),
+    rafts: readReports(RAFT, site.servers, answers),
+    etcds: readReports(ETCD, site.servers, answers),
+    disks: readReports(DISK, site.servers, answers),
+    routes: {
+      write: readRoutes('write', 'HAProxy'),
+      read: readRoutes('read', 'HAProxy'),
+      pooler: readRoutes('pooler', 'PgBouncer'),
+    },
+    wantsSynchronous: site.platform.postgresql.synchronous,
   };
 }
 
 /** A node's name in Patroni and in pg_stat_replication; a cluster that we didn't install may not use host names. */
-export function patroniName({ servers }: Cluster, { host, patroni }: ServerStatus): string {
-  const listed = servers.flatMap(({ cluster }) => cluster?.members ?? []);
+export function patroniName({ patronis }: Cluster, host: Host): string {
+  const own = patronis.find((patroni) => patroni.host === host)?.known.patroni?.patroni;
+  const listed = patronis.flatMap(({ known }) => known.cluster?.members ?? []);
   const atHost = listed.find((member) => member.host !== undefined && matchesHost(host, member.host));
-  return patroni?.patroni?.name ?? atHost?.name ?? host.name;
-}
-
-/** The programs that a status script reports about. */
-export const { findProblem, assessEach } = definePrograms({
-  patroni: 'Patroni',
-  postgresql: 'PostgreSQL',
-  raft: 'RAFT',
-  etcd: 'etcd',
-  write: 'HAProxy',
-  read: 'HAProxy',
-  pooler: 'PgBouncer',
-});
-
-/** Adds why there is no single primary: a fault when every node responded, else unknown. */
-export function reportMissingPrimary(cluster: Cluster, findings: Findings): void {
-  const names = cluster.primaries.map((status) => status.host.name).join(', ');
-  const unknowns = [...listErrors(cluster.servers), ...unknownRoles(cluster)];
-  if (cluster.primaries.length > 1) findings.faults.push(`There is more than one primary: ${names}`);
-  else if (unknowns.length > 0) {
-    // Without this condition, the same cause would be reported twice.
-    if (findings.unknowns.length === 0) findings.unknowns.push(...unknowns);
-  } else findings.faults.push('There is no primary');
-}
-
-/** Why the roles of some reachable servers are unknown: their PostgreSQL does not respond. */
-export function unknownRoles(cluster: Cluster): string[] {
-  const reachable = cluster.servers.filter(({ error }) => error === '');
-  return reachable.flatMap((status) => {
-    const problem = findProblem(status, 'postgresql');
-    if (problem !== undefined) return status.facts.postgresql === 'stopped' ? [] : [problem.text];
-    const recovery = status.facts['postgresql.recovery'];
-    return recovery === 't' || recovery === 'f' ? [] : [`${status.host.name} did not report whether it is in recovery`];
-  });
+  return own?.name ?? atHost?.name ?? host.name;
 }

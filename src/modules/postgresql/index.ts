@@ -1,16 +1,9 @@
 import { defineCluster } from '../shared/define-cluster.ts';
 import { haproxyRole, SERVER_COUNT } from '../shared/roles.ts';
 import { removalTask, ROLLING, type Installation } from '../shared/steps.ts';
-import { assessPostgresql } from './assess.ts';
 import { CHECKS } from './checks.ts';
-import {
-  installEtcd,
-  listEndpoints,
-  migrateToEtcd,
-  replaceLostPrimary,
-  testEndpoints,
-  UNRELATED_CHECKS,
-} from './operations.ts';
+import { readCluster } from './cluster.ts';
+import { installEtcd, listEndpoints, migrateToEtcd, replaceLostPrimary, testEndpoints } from './operations.ts';
 
 const HOME = '/opt/keybuzz/postgresql';
 const PASSWORD_FILE = '/var/lib/postgresql/pgpass';
@@ -86,8 +79,7 @@ export const postgresql = defineCluster({
     { script: 'status-proxy.sh', on: proxies, timeoutSeconds: 30 },
   ],
   checks: CHECKS,
-  assess: assessPostgresql,
-  restartChecks: ['one-primary', 'replicas'],
+  read: readCluster,
   service: {
     facts: [
       { label: 'Primary', check: 'one-primary' },
@@ -144,7 +136,6 @@ export const postgresql = defineCluster({
     endpoints: listEndpoints,
     // A killed primary's lock lasts for ttl (20 s; Patroni's default of 30 s if adopted), then come the election and HAProxy's check.
     outageSeconds: { failover: 10, drill: 35 },
-    unrelatedChecks: UNRELATED_CHECKS,
     titles: {
       failover: 'Promote a replica',
       drill: 'Kill the primary and wait for failover',

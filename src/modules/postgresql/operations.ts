@@ -1,4 +1,5 @@
 import type { Host } from '../../inventory/index.ts';
+import { listGating } from '../contract/checks.ts';
 import { writeProbeTasks } from '../shared/define-cluster.ts';
 import { clusterInputs } from '../shared/inputs.ts';
 import { findProbeHost, type Site } from '../shared/roles.ts';
@@ -7,9 +8,6 @@ import { CHECKS } from './checks.ts';
 import { ENTRY_PORTS, PATRONI_PORT } from './ports.ts';
 
 type Cluster = Site<'servers' | 'proxies'>;
-
-/** Checks that a failover or a migration neither needs nor affects. */
-export const UNRELATED_CHECKS = ['dcs-supported', 'password', 'unit', 'pgvector', 'disk', 'backup'];
 
 /** `name=address:port` of each endpoint that applications write to. */
 export function listEndpoints({ proxies }: Cluster): string[] {
@@ -86,7 +84,7 @@ export function migrateToEtcd(cluster: Cluster): Task[] {
     timeoutSeconds: 420,
     onlyChanged: true,
   } as const;
-  const healthy = CHECKS.map(({ id }) => id).filter((id) => !UNRELATED_CHECKS.includes(id));
+  const healthy = listGating(CHECKS, 'failover');
   return [
     // These also pass after a migration that stopped half way.
     checksStep(

@@ -232,8 +232,9 @@ describe('the checks of postgresql, with outsiders', () => {
   ])('lists %s, which neither disturbs nor replaces a replica', (name, outsider) => {
     const answers = streaming(outsider, FIRST, SECOND);
     expect(notPassing(answers)).toEqual([]);
+    const count = { ok: 2, of: 2 };
     const text = `2 replicas are streaming from db-master-01; not checked: ${name}`;
-    expect(assessAnswers(answers)).toContainEqual({ check: 'replicas', answer: 'pass', value: '2/2', text });
+    expect(assessAnswers(answers)).toContainEqual({ check: 'replicas', answer: 'pass', value: '2/2', count, text });
     expect(notPassing(streaming(outsider, FIRST))).toEqual(['replicas: fail', 'replication-lag: fail']);
   });
 

@@ -1,0 +1,183 @@
+import { eachNodeIn, matchNodes, testEach, type Check } from '../shared/checks.ts';
+import { attempt, fail, unknown, warn, type Findings } from '../shared/findings.ts';
+import { tally } from '../shared/primary.ts';
+import { SERVER_COUNT } from '../shared/roles.ts';
+import { patroniName, type Cluster, type Patroni, type Server, type Stream } from './cluster.ts';
+
+const eachNode = eachNodeIn<Cluster>();
+
+const REPLICA_COUNT = SERVER_COUNT - 1;
+
+/** A replica must lag less than this; Patroni promotes none that lags more (`maximum_lag_on_failover`). */
+const LAG_BYTES_MAX = 1024 ** 2;
+
+const toNames = (entries: readonly { name: string }[]): string[] => entries.map(({ name }) => name);
+
+const isStreaming = ({ state }: Stream): boolean => state === 'streaming';
+const isAwaited = (stream: Stream): boolean =>
+  isStreaming(stream) && (stream.sync === 'sync' || stream.sync === 'quorum');
+
+/** Compares a list of names in Patroni with these servers. */
+function matchByName<Entry extends { name: string }>(cluster: Cluster, servers: Server[], listed: Entry[]) {
+  return matchNodes(servers, listed, ({ host }, { name }) => patroniName(cluster, host) === name);
+}
+
+/** Tells the primary's streams to our replicas from its others. */
+function matchStreams(cluster: Cluster, isWanted: (stream: Stream) => boolean = () => true) {
+  const { servers, primary } = cluster;
+  const replicas = servers.filter((server) => server !== primary);
+  return matchByName(cluster, replicas, primary?.facts.replicas.filter(isWanted) ?? []);
+}
+
+/** The problems of every server, so that an unreachable replica doesn't pass as a healthy one. */
+function listProblems({ servers, missingPrimary }: Cluster): Findings {
+  return [servers.map(({ problem }) => problem), missingPrimary];
+}
+
+/** The primary according to one Patroni, or `none`. */
+function findLeader({ known: { cluster } }: Patroni): string | undefined {
+  return cluster && (cluster.members.find(({ role }) => role.endsWith('leader'))?.name ?? 'none');
+}
+
+function testTimelines({ servers }: Cluster): Findings {
+  const timelines = tally(servers, ({ known }) => known.timeline);
+  const groups = [...timelines].map(([timeline, on]) => `${on.join(' and ')} on ${timeline}`);
+  return [
+    testEach(
+      servers,
+      ({ host, known }) => known.timeline === undefined && unknown(`${host.name} did not report its timeline`),
+    ).findings,
+    timelines.size > 1 && fail(`The nodes are on different timelines: ${groups.join(', ')}`),
+  ];
+}
+
+function testCommits({ host, facts }: Server, { ours, outsiders }: ReturnType<typeof matchStreams>): Findings {
+  const commits = `Commits on ${host.name}`;
+  if (!facts.synchronous) return fail(`${commits} don't wait for a replica, so they can be lost`);
+  if (ours.length > 0) return undefined;
+  if (outsiders.length === 0) return fail(`${commits} wait for a synchronous replica, but none is streaming`);
+  return fail(`${commits} wait only for ${toNames(outsiders).join(', ')}, so a failover can lose them`);
+}
+
+export const REPLICATION_CHECKS: Check<Cluster>[] = [
+  // patroni.readthedocs.io, Patroni REST API: GET /cluster
+  {
+    id: 'members-agree',
+    title: 'All nodes agree on the primary',
+    failure: 'PostgreSQL nodes disagree on the primary',
+    criterion: 'Patroni lists all three nodes and the same primary on each of them, and that one is not in recovery',
+    gates: ['failover'],
+    assess(cluster) {
+      const { servers, patronis, primary, primaryName } = cluster;
+      const outsiders: string[] = [];
+      const { findings } = testEach(patronis, ({ label, facts }) => {
+        const members = matchByName(cluster, servers, facts.cluster.members);
+        outsiders.push(...toNames(members.outsiders));
+        return members.missing.length > 0 && fail(`${label} does not list ${members.missing.join(', ')}`);
+      });
+      const votes = tally(patronis, findLeader);
+      const opinions = [...votes].map(([leader, by]) => `${leader} according to ${by.join(' and ')}`);
+      const leaderless = votes.get('none');
+      const value = [...votes.keys()].join(',') || 'none';
+      const isMistaken = votes.size === 1 && primary !== undefined && patroniName(cluster, primary.host) !== value;
+      return {
+        findings: [
+          findings,
+          votes.size > 1 && fail(`The nodes disagree on the primary: ${opinions.join(', ')}`),
+          leaderless && fail(`Patroni on ${leaderless.join(' and ')} reports no primary`),
+          isMistaken && fail(`Patroni reports ${value} as the primary, but it is ${primaryName}`),
+        ],
+        value,
+        passText: `All ${SERVER_COUNT} nodes report ${value} as the primary`,
+        outsiders,
+      };
+    },
+  },
+
+  // postgresql.org/docs, The Cumulative Statistics System: pg_stat_replication, and received_tli of pg_stat_wal_receiver
+  {
+    id: 'replicas',
+    title: 'Both replicas are streaming',
+    failure: 'A PostgreSQL replica is not streaming',
+    criterion: 'both replicas are streaming from the primary, and all three nodes are on the same timeline',
+    gates: ['failover', 'restart'],
+    assess(cluster) {
+      const { primary, primaryName } = cluster;
+      const { ours, outsiders, missing } = matchStreams(cluster, isStreaming);
+      const streaming = [...new Set(toNames(ours))];
+      const listed = `${streaming.join(', ') || 'none'} (${streaming.length}/${REPLICA_COUNT})`;
+      return {
+        findings: [
+          listProblems(cluster),
+          primary && missing.length > 0 && fail(`Replicas streaming from ${primaryName}: ${listed}`),
+          testTimelines(cluster),
+        ],
+        value: { ok: streaming.length, of: REPLICA_COUNT },
+        passText: `${REPLICA_COUNT} replicas are streaming from ${primaryName}`,
+        outsiders: toNames(outsiders),
+      };
+    },
+  },
+
+  // Patroni, dynamic configuration: maximum_lag_on_failover
+  {
+    id: 'replication-lag',
+    title: 'Replication lag is low',
+    failure: 'PostgreSQL replication lag is high',
+    criterion: 'both replicas are less than 1 MB behind the primary',
+    gates: ['failover'],
+    assess(cluster) {
+      const { primary, primaryName } = cluster;
+      const { ours, missing } = matchStreams(cluster);
+      const testLag = ({ name, lag }: Stream): Findings => {
+        if (lag === undefined) return unknown(`${primaryName} did not report the lag of ${name}`);
+        return lag >= LAG_BYTES_MAX && fail(`${name} is ${Math.round(lag / 1024 ** 2)} MB behind`);
+      };
+      const lags = ours.flatMap(({ lag }) => lag ?? []);
+      const value = lags.length > 0 && lags.length === ours.length ? String(Math.max(...lags)) : 'unknown';
+      return {
+        findings: [
+          listProblems(cluster),
+          ours.map(testLag),
+          primary && missing.length > 0 && fail(`Not connected to ${primaryName}: ${missing.join(', ')}`),
+        ],
+        value,
+        passText: `The replicas are at most ${value} bytes behind`,
+      };
+    },
+  },
+
+  // Patroni, replication modes: synchronous_mode
+  {
+    id: 'synchronous-replica',
+    title: 'Synchronous replication is on',
+    failure: 'PostgreSQL commits are not replicated synchronously',
+    criterion: 'commits wait for a streaming replica, so a failover loses none; platform.yaml can turn this off',
+    gates: ['failover'],
+    isSetting: true,
+    assess(cluster) {
+      const { wantsSynchronous, primary, missingPrimary } = cluster;
+      if (!wantsSynchronous)
+        return { findings: [], value: 'off', passText: 'Synchronous replication is turned off in platform.yaml' };
+      if (primary === undefined) return { findings: missingPrimary, value: 'none' };
+      const awaited = matchStreams(cluster, isAwaited);
+      const value = toNames(awaited.ours).join(',') || 'none';
+      return { findings: attempt(() => testCommits(primary, awaited)), value, passText: `Commits wait for ${value}` };
+    },
+  },
+
+  // Patroni REST API: pause and scheduled_switchover of GET /cluster, pending_restart of GET /patroni
+  eachNode('patronis', {
+    id: 'not-paused',
+    title: 'Patroni is not paused',
+    failure: 'Patroni is paused, or a change is pending',
+    criterion: 'no node reports a pause or a scheduled switchover; a pending restart is a warning',
+    gates: ['failover'],
+    test: ({ host, label, facts: { cluster, patroni } }) => [
+      cluster.pause && fail(`${label} is paused and won't fail over (patronictl resume)`),
+      cluster.scheduled_switchover !== undefined && fail(`${label} reports a scheduled switchover`),
+      patroni.pending_restart &&
+        warn(`PostgreSQL on ${host.name} needs a restart to apply a setting (patronictl restart, replicas first)`),
+    ],
+  }),
+];

@@ -1,0 +1,128 @@
+import { matchesHost } from '../../inventory/index.ts';
+import { matchNodes, testEach, type Check } from '../shared/checks.ts';
+import type { Report } from '../shared/facts.ts';
+import { fail, unknown, warn, type Assessment, type Findings } from '../shared/findings.ts';
+import { SERVER_COUNT } from '../shared/roles.ts';
+import type { Cluster, Etcd, Raft, Setup } from './cluster.ts';
+
+/** Where Patroni keeps its state: `raft` inside Patroni itself, or `etcd3`, an etcd on each server. */
+const STORES = ['raft', 'etcd3'] as const;
+
+const NO_STORE = unknown('No node reported whether Patroni uses RAFT or etcd');
+
+/** The store a node uses, by its files. Ports prove nothing: etcd may be unused. */
+const readStore = ({ facts }: Setup): string | undefined => facts.store ?? facts['patroni.store'];
+
+/** The stores in use, RAFT first. */
+const listStores = ({ setups }: Cluster) => STORES.filter((store) => setups.map(readStore).includes(store));
+
+/** The store as one of its nodes sees it. */
+interface View {
+  leader: string;
+  outsiders: { name: string }[];
+  findings: Findings;
+}
+
+function viewRaft({ host, label, facts: { partners, leader } }: Raft, { servers }: Cluster): View {
+  const named = partners.map(({ address, connected }) => ({
+    name: servers.find((server) => matchesHost(server.host, address))?.host.name ?? address,
+    connected,
+  }));
+  const others = servers.filter((server) => server.host !== host);
+  const { missing, outsiders } = matchNodes(others, named, (server, { name }) => server.host.name === name);
+  // An outsider votes, too: while it is away, the loss of one node costs the majority.
+  const away = [...missing, ...named.filter(({ connected }) => !connected).map(({ name }) => name)];
+  const findings = [
+    away.length > 0 && fail(`${label} is not connected to ${away.join(', ')}`),
+    leader === 'None' && fail(`${label} has no leader`),
+  ];
+  return { leader, outsiders, findings };
+}
+
+function viewEtcd({ label, facts: { members, leader, health } }: Etcd, { servers }: Cluster): View {
+  const { missing, outsiders } = matchNodes(
+    servers,
+    members,
+    ({ host }, { name, address, voter }) => voter && (name === host.name || matchesHost(host, address)),
+  );
+  const findings = [
+    missing.length > 0 && fail(`${label} does not list as voters: ${missing.join(', ')}`),
+    outsiders.map(
+      ({ name, voter }) => voter && warn(`${label} counts ${name} for its majority, whose health is unknown`),
+    ),
+    leader === 'none' && fail(`${label} has no leader`),
+    health !== 'true' && fail(`${label} is unhealthy`),
+  ];
+  return { leader, outsiders, findings };
+}
+
+/** Whether each node of a store is healthy, and all follow one leader. */
+function assessStore<Node extends Report<unknown>>(
+  store: string,
+  nodes: Node[],
+  view: (node: Node) => View,
+): Assessment {
+  const views: View[] = [];
+  const { findings, value } = testEach(nodes, (node) => {
+    const seen = view(node);
+    views.push(seen);
+    return seen.findings;
+  });
+  const leaders = [...new Set(views.map(({ leader }) => leader))];
+  return {
+    findings: [findings, leaders.length > 1 && fail(`${store} has more than one leader: ${leaders.join(', ')}`)],
+    value,
+    passText: `All ${SERVER_COUNT} ${store} nodes are healthy, the leader is ${leaders.join('')}`,
+    outsiders: views.flatMap(({ outsiders }) => outsiders.map(({ name }) => name)),
+  };
+}
+
+export const STORE_CHECKS: Check<Cluster>[] = [
+  // PySyncObj: status of syncobj_admin; etcd.io, Monitoring: /health, and maintenance/status
+  {
+    id: 'dcs-quorum',
+    title: "Patroni's RAFT or etcd is healthy",
+    failure: "Patroni's RAFT or etcd is unhealthy",
+    criterion: 'all three nodes use the same store, see each other in it, are connected and report the same leader',
+    gates: ['failover'],
+    assess(cluster) {
+      const { patronis, setups, rafts, etcds } = cluster;
+      const stores = listStores(cluster);
+      if (stores.length === 0 && patronis.some(({ state }) => state === 'answers'))
+        return { findings: NO_STORE, value: '-' };
+      const assessment =
+        stores[0] === 'etcd3'
+          ? assessStore('etcd', etcds, (etcd) => viewEtcd(etcd, cluster))
+          : assessStore('RAFT', rafts, (raft) => viewRaft(raft, cluster));
+      const moved = setups.filter((setup) => readStore(setup) === 'etcd3').map(({ host }) => host.name);
+      const halfWay =
+        stores.length > 1 && fail(`The migration to etcd is only done on ${moved.join(', ')} (migrate postgresql)`);
+      return { ...assessment, findings: [assessment.findings, halfWay] };
+    },
+  },
+
+  // Patroni, release notes of 3.0.0: RAFT support is deprecated
+  {
+    id: 'dcs-supported',
+    title: 'Patroni uses etcd, not RAFT',
+    failure: 'Patroni uses RAFT, which is deprecated',
+    criterion: 'Patroni uses etcd; RAFT, which Patroni has deprecated since 3.0, is a warning',
+    isSetting: true,
+    upkeep: 'end of life',
+    assess(cluster) {
+      const { setups } = cluster;
+      const [store] = listStores(cluster);
+      if (store === undefined) {
+        const problems = setups.flatMap(({ problem }) => problem ?? []);
+        return { findings: problems.length === setups.length ? problems : NO_STORE, value: '-' };
+      }
+      const canMigrate = setups.some(({ facts }) => facts.store !== undefined);
+      const advice = canMigrate ? '; to move to etcd, run migrate postgresql' : '';
+      return {
+        findings: store === 'raft' && warn(`Patroni uses RAFT, which is deprecated${advice}`),
+        value: store,
+        passText: 'Patroni uses etcd',
+      };
+    },
+  },
+];
