@@ -52,7 +52,7 @@ function assessActions(
     if (needs.length > 0) found.faults.push(`${desired.name} needs ${needs.join(', ')}`);
     else upToDate += 1;
   }
-  return buildResult(id, found, { value: `${upToDate}/${all.length}`, text: passText });
+  return buildResult(id, found, { value: { ok: upToDate, of: all.length }, text: passText });
 }
 
 function withExtras(check: CloudCheck, extras: readonly string[]): CloudCheck {
@@ -66,7 +66,7 @@ function assessExistence(all: readonly Comparison[]): CloudCheck {
   const found = noFindings();
   for (const { desired, current } of all)
     if (current === undefined) found.faults.push(`${desired.name} does not exist`);
-  const value = `${all.length - found.faults.length}/${all.length}`;
+  const value = { ok: all.length - found.faults.length, of: all.length };
   return buildResult('exists', found, { value, text: `All ${all.length} exist` });
 }
 
@@ -87,7 +87,7 @@ function assessAddress(all: readonly Comparison[]): CloudCheck {
     if (found.faults.length + found.unknowns.length === before && obstacles.length === 0) correct += 1;
     found.faults.push(...obstacles.filter((reason) => !found.faults.includes(reason)));
   }
-  return buildResult('address', found, { value: `${correct}/${all.length}`, text: 'All addresses are correct' });
+  return buildResult('address', found, { value: { ok: correct, of: all.length }, text: 'All addresses are correct' });
 }
 
 function assessHealth(all: readonly Comparison[]): CloudCheck {
@@ -109,7 +109,7 @@ function assessHealth(all: readonly Comparison[]): CloudCheck {
     }
     if (current?.targets.length === 0) found.faults.push(`${desired.name} has no target`);
   }
-  return buildResult('healthy', found, { value: `${healthy}/${total}`, text: 'All targets are healthy' });
+  return buildResult('healthy', found, { value: { ok: healthy, of: total }, text: 'All targets are healthy' });
 }
 
 /** Summary of the load balancers that serve one purpose, for the checklist. */
@@ -126,7 +126,8 @@ function assessSummary(id: string, all: readonly Comparison[]): CloudCheck {
     if (needs.length > 0) found.faults.push(`${desired.name} needs ${needs.join(', ')}`);
   }
   const names = group.map(({ desired }) => `${desired.name} (${desired.address})`).join(', ');
-  const text = `${names}: configured correctly, ${assessHealth(group).value.replace('/', ' of ')} health checks pass`;
+  const { ok, of } = assessHealth(group).count ?? { ok: 0, of: 0 };
+  const text = `${names}: configured correctly, ${ok} of ${of} health checks pass`;
   return buildResult(id, found, { value: group.map(({ desired }) => desired.address).join(', '), text });
 }
 

@@ -1,4 +1,4 @@
-import type { Answer } from '../modules/contract/checks.ts';
+import { toValue, type Count, type HostAnswer } from '../modules/contract/checks.ts';
 import type { DesiredCloud } from '../modules/contract/cloud.ts';
 import type { Project } from './current-state.ts';
 import type { ServerAnswer } from './schemas.ts';
@@ -42,17 +42,12 @@ export function assessServers(
   const warnings = unknownServers.map(
     (server) => `${server.name} (${format(listAddresses(server))}) is not in the inventory`,
   );
-  const value = `${desired.length - faults.length}/${desired.length}`;
+  const value = { ok: desired.length - faults.length, of: desired.length };
   return buildResult('servers', { ...noFindings(), faults, warnings }, { value, text: 'Servers match the inventory' });
 }
 
-/** A check result, with the same fields as in a host's script output. */
-export interface CloudCheck {
-  id: string;
-  answer: Answer;
-  value: string;
-  text: string;
-}
+/** A check result, as part of the answer of the host `hetzner`. */
+export type CloudCheck = HostAnswer['checks'][number];
 
 /** What was found for one check; the worst kind decides its result. */
 export interface Findings {
@@ -64,11 +59,11 @@ export interface Findings {
 export function buildResult(
   id: string,
   { faults, warnings, unknowns }: Findings,
-  pass: { value: string; text: string },
+  pass: { value: string | Count; text: string },
 ): CloudCheck {
   const all = [...faults, ...unknowns, ...warnings];
   const answer = faults.length > 0 ? 'fail' : unknowns.length > 0 ? 'unknown' : warnings.length > 0 ? 'warn' : 'pass';
-  return { id, answer, value: pass.value, text: all.length > 0 ? all.join('; ') : pass.text };
+  return { id, answer, ...toValue(pass.value), text: all.length > 0 ? all.join('; ') : pass.text };
 }
 
 export const noFindings = (): Findings => ({ faults: [], warnings: [], unknowns: [] });

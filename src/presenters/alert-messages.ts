@@ -49,12 +49,12 @@ function listAlarmingChecks(alert: Alert): CheckResult[] {
   const shown = open.length > 0 ? open : Object.entries(alert.checks);
   // The newest failure leads: an old one must not hide it.
   if (alert.subject === hostServices.name) shown.sort(([, a], [, b]) => b.since.localeCompare(a.since));
-  return shown.map(([check, { answer, value, text, stopped, cause }]) => ({
+  return shown.map(([check, { answer, value, text, ...rest }]) => ({
     check,
     answer,
     value,
     text,
-    ...pickExplanation({ stopped, cause }),
+    ...pickExplanation(rest),
   }));
 }
 

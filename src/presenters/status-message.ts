@@ -12,16 +12,16 @@ import { adoptedActions } from './run/adopted-actions.ts';
 
 type Shown = Pick<Module, 'name' | 'title' | 'isPlural' | 'checks' | 'service' | 'operations' | 'adoption'>;
 
-/** "2 of 3 in sync" of the value `2/3`. */
-function factValue(value: string, counts = ''): string {
-  const text = /^\d+\/\d+$/.test(value) ? value.replace('/', ' of ') : value;
+/** "2 of 3 in sync". */
+function factValue({ value, count: counted }: CheckResult, counts = ''): string {
+  const text = counted === undefined ? value : `${counted.ok} of ${counted.of}`;
   return counts === '' ? text : `${text} ${counts}`;
 }
 
 function listFacts({ facts }: ServiceSummary, results: readonly CheckResult[]): Fact[] {
   return facts.flatMap(({ label, check, counts }) => {
     const found = results.find((one) => one.check === check);
-    return found === undefined ? [] : [{ label, value: [factValue(found.value, counts)] }];
+    return found === undefined ? [] : [{ label, value: [factValue(found, counts)] }];
   });
 }
 

@@ -55,7 +55,6 @@ function module(name: string, number: number, stack: string, verbs: readonly str
         title: 'It responds',
         failure: 'It does not respond',
         criterion: 'PING gives PONG',
-        source: 'the tests',
       },
     ],
   };

@@ -6,7 +6,6 @@ import { assessServers } from '../../src/hetzner/server-checks.ts';
 import type { ServerAnswer } from '../../src/hetzner/schemas.ts';
 import { parseInventory, select, type Inventory } from '../../src/inventory/index.ts';
 import { MODULES } from '../../src/modules/index.ts';
-import { createInventory } from '../../src/modules/inventory/index.ts';
 import { describeCloud } from '../../src/modules/lb/balancers.ts';
 import { replyMessage } from '../../src/presenters/reply-messages.ts';
 import { fakeEngine, hashScript, inventory as production, policy } from '../commands/fakes.ts';
@@ -46,15 +45,6 @@ describe('a host of another environment', () => {
       ({ host, address }) => ({ name: host, private_net: [{ ip: address }] }) as ServerAnswer,
     );
     expect(assessServers(desired, { servers }).answer).toBe('pass');
-  });
-
-  it('is named by `status inventory`, where a typo in ENV shows', () => {
-    expect(createInventory(MODULES).assess(inventory, [])).toContainEqual({
-      check: 'servers',
-      answer: 'pass',
-      value: '52',
-      text: '52 hosts; in another environment: k8s-worker-06 (staging) and minio-04 (staging)',
-    });
   });
 
   it.each([

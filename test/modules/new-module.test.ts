@@ -3,6 +3,7 @@ import { planChecklist } from '../../src/commands/planning/stages.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import { createModules } from '../../src/modules/index.ts';
 import { defineModule } from '../../src/modules/shared/define-module.ts';
+import { fail } from '../../src/modules/shared/findings.ts';
 import { buildChecklist } from '../../src/presenters/run/checklist.ts';
 import { inventory } from '../commands/fakes.ts';
 import { open } from '../commands/slack-and-terminal.ts';
@@ -17,16 +18,16 @@ const qdrant = defineModule({
   requires: ['base'],
   roles: { servers: { hosts: { role: 'vectordb' }, count: 1, ports: { qdrant: ['6333', '6334 from any'] } } },
   status: ({ servers }) => [{ script: 'status-server.sh', on: servers, timeoutSeconds: 20 }],
+  read: () => ({ isUp: true }),
   checks: [
     {
       id: 'answers',
       title: 'It responds',
       failure: 'It does not respond',
       criterion: 'GET /healthz gives 200',
-      source: 'the tests',
+      assess: ({ isUp }) => ({ findings: !isUp && fail('It does not respond'), value: '' }),
     },
   ],
-  assess: () => [{ check: 'answers', answer: 'pass', value: '', text: 'it answers' }],
   checklist: [{ section: 'stateful', title: 'Qdrant' }],
 });
 

@@ -13,7 +13,7 @@ const ROOT = join(import.meta.dirname, '../..');
 const inventory = loadInventory(join(ROOT, 'inventory/servers.tsv'));
 
 /** Checks that need no answers from hosts. */
-const ANSWERED_BY_FILE = ['inventory/unique', 'inventory/servers', 'inventory/roles'];
+const ANSWERED_BY_FILE = ['inventory/roles'];
 
 /** Scripts that change nothing, by name. */
 const READS = /\/(?:status|test)-/;
@@ -70,7 +70,7 @@ describe.each(MODULES.map((module) => [module.name, module] as const))('module %
     for (const probe of module.probes(inventory)) expect(probe.script).toContain('/status-');
   });
 
-  it('refers only to checks that exist, and gives each a criterion and its source', () => {
+  it('refers only to checks that exist, and gives each a criterion', () => {
     const ids = module.checks.map((check) => check.id);
     expect(new Set(ids).size).toBe(ids.length);
     for (const step of allSteps(module))
@@ -83,7 +83,6 @@ describe.each(MODULES.map((module) => [module.name, module] as const))('module %
     for (const check of module.checks) {
       expect(check.title.length).toBeGreaterThan(3);
       expect(check.criterion.length).toBeGreaterThan(10);
-      expect(check.source.length).toBeGreaterThan(10);
     }
   });
 

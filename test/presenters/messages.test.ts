@@ -3,7 +3,7 @@ import { homeView } from '../../src/bot/views/home.ts';
 import { slackMessage } from '../../src/bot/views/slack-message.ts';
 import { CommandError, HostError } from '../../src/core/errors.ts';
 import type { Alert, SubjectState } from '../../src/jobs/index.ts';
-import type { CheckResult } from '../../src/modules/contract/checks.ts';
+import { toValue, type CheckResult, type Count } from '../../src/modules/contract/checks.ts';
 import { findModule, MODULES } from '../../src/modules/index.ts';
 import { alertMessage, failedChecksMessage } from '../../src/presenters/alert-messages.ts';
 import { digestMessage } from '../../src/presenters/digest.ts';
@@ -26,12 +26,15 @@ function moduleNamed(name: string) {
 }
 
 const redis = moduleNamed('redis');
-const VALUES: Readonly<Record<string, string>> = { 'one-primary': 'redis-02', 'replica-links': '1/2' };
+const VALUES: Readonly<Record<string, string | Count>> = {
+  'one-primary': 'redis-02',
+  'replica-links': { ok: 1, of: 2 },
+};
 /** Redis is down on redis-01, which the checks of replicas notice. */
 const DEGRADED: CheckResult[] = redis.checks.map(({ id }) => ({
   check: id,
   answer: 'pass',
-  value: VALUES[id] ?? (id.startsWith('haproxy') ? '2/2' : '3/3'),
+  ...toValue(VALUES[id] ?? (id.startsWith('haproxy') ? { ok: 2, of: 2 } : { ok: 3, of: 3 })),
   text: '',
   ...(id === 'replica-links' ? { answer: 'fail', stopped: [{ service: 'Redis', host: 'redis-01' }] } : {}),
 }));
@@ -50,7 +53,7 @@ const alert: Alert = {
       check,
       {
         answer: 'fail',
-        value: '2/3',
+        ...toValue({ ok: 2, of: 3 }),
         text: 'RabbitMQ is not running on queue-02',
         severity: 'critical',
         since: at,
@@ -199,7 +202,9 @@ describe('messages', () => {
   });
 
   it('name the stopped node in the first reply to an outage', () => {
-    const checks = Object.values(alert.checks).map((check) => ['virtual-hosts', { ...check, value: '0/3' }] as const);
+    const checks = Object.values(alert.checks).map(
+      (check) => ['virtual-hosts', { ...check, ...toValue({ ok: 0, of: 3 }) }] as const,
+    );
     const outage = { ...alert, checks: Object.fromEntries(checks) };
     expect(alertMessage({ alert: outage, subject, lastChange }).notification?.[0]).toMatch(/^RabbitMQ is down\./);
     expect(failedChecksMessage(outage).lines).toEqual([['RabbitMQ is down on queue-02']]);

@@ -1,18 +1,18 @@
 import { describe, expect, it } from '@jest/globals';
 import type { LatestResults } from '../../src/jobs/alerts/latest-results.ts';
-import type { CheckResult } from '../../src/modules/contract/checks.ts';
+import { toValue, type CheckResult, type Count } from '../../src/modules/contract/checks.ts';
 import { MODULES } from '../../src/modules/index.ts';
 import { summarizePlatform, type PlatformFacts } from '../../src/presenters/platform.ts';
 
 const VITAL = 'haproxy-points-to-primary';
 const NOW = '2026-03-02T08:00:00.000Z';
-const result = (check: string, answer: CheckResult['answer'], value: string, text: string): CheckResult => ({
+const result = (check: string, answer: CheckResult['answer'], value: string | Count, text: string): CheckResult => ({
   check,
   answer,
-  value,
+  ...toValue(value),
   text,
 });
-const REACHES = result(VITAL, 'pass', '2/2', 'both HAProxy route to the primary');
+const REACHES = result(VITAL, 'pass', { ok: 2, of: 2 }, 'both HAProxy route to the primary');
 const STOPPED = 'Redis is not running on redis-01';
 
 const redis = MODULES.find(({ name }) => name === 'redis');
@@ -46,7 +46,7 @@ describe('The state of a module', () => {
       STOPPED,
       {
         results: [
-          result(VITAL, 'fail', '1/2', 'HAProxy is not running on haproxy-02'),
+          result(VITAL, 'fail', { ok: 1, of: 2 }, 'HAProxy is not running on haproxy-02'),
           result('replicas', 'fail', '1', STOPPED),
           result('links', 'fail', '1', STOPPED),
         ],
@@ -63,14 +63,14 @@ describe('The state of a module', () => {
     [
       'down',
       'no primary',
-      { results: [result('replicas', 'fail', '0', STOPPED), result(VITAL, 'fail', '0/2', 'no primary')] },
+      { results: [result('replicas', 'fail', '0', STOPPED), result(VITAL, 'fail', { ok: 0, of: 2 }, 'no primary')] },
     ],
     [
       'unknown',
       'wrong password',
       {
         results: [
-          result(VITAL, 'unknown', '0/2', 'wrong password'),
+          result(VITAL, 'unknown', { ok: 0, of: 2 }, 'wrong password'),
           result('replicas', 'unknown', '0', 'wrong password'),
         ],
       },
@@ -80,7 +80,7 @@ describe('The state of a module', () => {
     ['unknown', 'last checked 3 h ago', { at: '2026-03-02T05:00:00.000Z', isAbsent: true }],
     ['unknown', 'not checked yet', undefined],
     ['unknown', 'monitoring is off', {}, { monitored: [] }],
-    ['not-deployed', '', { results: [result(VITAL, 'unknown', '0/2', 'no credentials')], isAbsent: true }],
+    ['not-deployed', '', { results: [result(VITAL, 'unknown', { ok: 0, of: 2 }, 'no credentials')], isAbsent: true }],
   ])('is %s: "%s"', (state, cause, latest, over = {}) => {
     const { modules } = tell(latest && heard(latest), over);
     expect(modules).toMatchObject([{ module: 'redis', state, cause }]);
@@ -98,7 +98,7 @@ describe('The platform', () => {
       latestResults: [
         heard({}),
         heard({ module: 'base', at, unreachable: [{ host: 'redis-01', reason: 'timeout' }] }),
-        heard({ module: 'lb', results: [result(VITAL, 'fail', '0/2', 'gone')] }),
+        heard({ module: 'lb', results: [result(VITAL, 'fail', { ok: 0, of: 2 }, 'gone')] }),
       ],
     });
     expect(platform.modules.map(({ module, state }) => `${module} ${state}`)).toEqual([

@@ -112,7 +112,13 @@ describe('runTerminal', () => {
     const plan = { title: 'status redis', verb: 'status', module: 'redis', steps: [], locks: [] };
     const checks = [
       { check: 'one-primary', answer: 'pass' as const, value: 'redis-01', text: 'redis-01 is the only primary' },
-      { check: 'persistence', answer: 'fail' as const, value: '2/3', text: 'no space left on redis-03' },
+      {
+        check: 'persistence',
+        answer: 'fail' as const,
+        value: '2/3',
+        count: { ok: 2, of: 3 },
+        text: 'no space left on redis-03',
+      },
     ];
     const steps = [stepState('checks', { status: 'ok', checks })];
     const reply: Reply = { kind: 'started', state: runState({ plan }), duplicate: false };

@@ -74,7 +74,7 @@ function buildStage(module: Module, steps: readonly Step[]): { stage: Stage; ste
   const { name, title, requires } = module;
   const named = steps.map((step) => ({ ...step, id: `${name}-${step.id}`, title: `${name}: ${step.title}` }));
   const locks = steps.some(isChange) ? [...new Set(module.locks)].sort() : [];
-  const required = { requires: [...requires], requiredChecks: [...listRequiredChecks(module)] };
+  const required = { requires: [...requires], requiredChecks: listRequiredChecks(module) };
   return { stage: { module: name, title, ...required, steps: named.map(({ id }) => id), locks }, steps: named };
 }
 

@@ -1,5 +1,5 @@
 import type { z } from 'zod';
-import { pickExplanation, type Answer, type StoppedService } from '../../modules/contract/checks.ts';
+import { pickExplanation, type Answer, type Count, type StoppedService } from '../../modules/contract/checks.ts';
 import type { Severity, Watch } from './state.ts';
 
 /** The result of one check. */
@@ -7,6 +7,7 @@ export interface Observation {
   key: string;
   answer: z.infer<typeof Answer>;
   value: string;
+  count?: Count | undefined;
   text: string;
   stopped?: StoppedService[] | undefined;
   cause?: string | undefined;
@@ -69,7 +70,10 @@ function isDuplicate(previous: Watch, bad: boolean, at: string, { apartMs }: Ala
 /** The watch after an answer that counts. */
 export function counted(previous: Watch | undefined, observation: Observation, at: string, rule: AlarmRule): Watch {
   const bad = isBad(observation);
-  if (previous !== undefined && isDuplicate(previous, bad, at, rule)) return { ...previous, ...shortened(observation) };
+  if (previous !== undefined && isDuplicate(previous, bad, at, rule)) {
+    const { recent, countedAt, since, heldBy, isFlapping, isAlarming } = previous;
+    return { ...shortened(observation), recent, countedAt, since, heldBy, isFlapping, isAlarming };
+  }
   const recent = `${previous?.recent ?? ''}${bad ? '1' : '0'}`.slice(-RECENT);
   const turns = turnsIn(recent);
   const isFlapping = rule.isRepeated && (previous?.isFlapping === true ? turns > STEADY_TO : turns >= FLAPS_FROM);

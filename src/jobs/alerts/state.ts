@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { Answer, StoppedService } from '../../modules/contract/checks.ts';
+import { Answer, Count, StoppedService } from '../../modules/contract/checks.ts';
 import { Person } from '../run/events.ts';
 
 /** Unreachable hosts, whichever module probed them. */
@@ -21,6 +21,7 @@ export type Severity = z.infer<typeof Severity>;
 const Watch = z.object({
   answer: Answer,
   value: z.string(),
+  count: Count.optional(),
   text: z.string(),
   /** Services that are why it failed. */
   stopped: z.array(StoppedService).optional(),
@@ -43,6 +44,7 @@ export type Watch = z.infer<typeof Watch>;
 const AlertCheck = z.object({
   answer: Answer,
   value: z.string(),
+  count: Count.optional(),
   text: z.string(),
   /** Services that are why it failed. */
   stopped: z.array(StoppedService).optional(),

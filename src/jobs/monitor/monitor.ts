@@ -42,10 +42,11 @@ const HOST_PACE = 0.75;
 /** A worker that is killed during a check blocks the module for this long. */
 const LEASE_MS = 5_000;
 
-const toObservation = ({ check, answer, value, text, stopped, cause }: CheckResult): Observation => ({
+const toObservation = ({ check, answer, value, count, text, stopped, cause }: CheckResult): Observation => ({
   key: check,
   answer,
   value,
+  count,
   text,
   stopped,
   cause,

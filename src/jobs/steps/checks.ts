@@ -166,8 +166,7 @@ export async function isAbsent(
   signal: AbortSignal,
 ): Promise<boolean> {
   const { traces, checks } = module;
-  if (module.cloud !== undefined)
-    return results.some(({ check, value }) => check === 'exists' && value.startsWith('0/'));
+  if (module.cloud !== undefined) return results.some(({ check, count }) => check === 'exists' && count?.ok === 0);
   if (traces === undefined || unreachable.length > 0 || findOutages(checks, results).length === 0) return false;
   if ((await readAdopted(context.store)).includes(module.name)) return false;
   const probe = { script: 'base/status-service.sh', inputs: { TRACES: traces }, timeoutSeconds: 20 };

@@ -1,91 +1,197 @@
-import type { CheckSpec } from '../contract/checks.ts';
+import type { Check } from '../shared/checks.ts';
+import { eachHost, expectFact, expectSetting } from '../shared/each-host.ts';
+import { attempt, fail, unknown, warn, type Findings } from '../shared/findings.ts';
+import type { Fleet, Settings } from './state.ts';
 
 /** Percent of a file system, or of its inodes, above which a check warns and fails. */
-export const DISK_WARN = 85;
-export const DISK_MAX = 95;
+const DISK_WARN = 85;
+const DISK_MAX = 95;
 
 /** Largest offset of a clock, ms. */
-export const CLOCK_OFFSET_MAX = 500;
+const CLOCK_OFFSET_MAX = 500;
 
 /** Most days that a security update may wait, and the largest age of package lists. */
-export const UPDATES_DAYS_MAX = 7;
+const UPDATES_DAYS_MAX = 7;
 
-const PLATFORM = "the platform's document, module 2";
+const isOverdue = (days: number): boolean => days < 0 || days > UPDATES_DAYS_MAX;
 
-/** The module's checks; `assessBase` returns their results in this order. */
-export const CHECKS: readonly CheckSpec[] = [
-  {
+/** The items of a list with commas, each once. */
+const splitList = (list: string | undefined): string[] => [...new Set(list?.split(','))];
+
+function expectSettings(actual: Settings, wanted: Settings): Findings {
+  return Object.entries(wanted).map(([name, value]) => expectSetting(name, () => actual[name], value));
+}
+
+/** What the platform's document asks for in module 2. */
+export const CHECKS: Check<Fleet>[] = [
+  // docs.docker.com, JSON File logging driver: options count for new containers after a restart
+  eachHost({
     id: 'services',
     title: 'Base services are running',
     failure: 'Docker, fail2ban or auditd is not running',
     criterion: 'Docker responds and logs to json-file with our limits, fail2ban and auditd are active',
-    source: `${PLATFORM}; docs.docker.com, JSON File logging driver: options count for new containers after a restart`,
-  },
-  {
+    passText: (hosts) => `Docker, fail2ban and auditd are running on ${hosts}`,
+    test: ({ facts, known }) => [
+      expectFact(facts, 'docker', 'answers', 'Docker is not running'),
+      known.docker === 'answers' && [
+        expectSetting("Docker's log driver", () => facts['docker.driver'], 'json-file'),
+        facts['docker.options'] !== 'read' && warn('Docker needs a restart to apply its log limits'),
+      ],
+      expectFact(facts, 'fail2ban', 'active', 'fail2ban is not running'),
+      known.auditd !== 'container' && expectFact(facts, 'auditd', 'active', 'auditd is not running'),
+    ],
+  }),
+  // kernel.org, proc(5): /proc/swaps
+  eachHost({
     id: 'swap',
     title: 'Swap is off',
     failure: 'Swap is on',
     criterion: 'neither /proc/swaps nor /etc/fstab has any swap',
-    source: `${PLATFORM}; kernel.org, proc(5): /proc/swaps`,
-  },
-  {
+    passText: (hosts) => `Swap is off on ${hosts}`,
+    test: ({ facts, known }) => [
+      known['swap.on'] !== 'container' && expectFact(facts, 'swap.on', '0', 'Swap is on'),
+      expectFact(facts, 'swap.fstab', '0', '/etc/fstab has swap'),
+    ],
+  }),
+  // iptables(8): -S, -C
+  eachHost({
     id: 'firewall',
     title: 'Firewall is on with all rules',
     failure: 'The firewall is off or lacks rules',
     criterion:
       "UFW is on, drops incoming packets by default (IPv6 too) and has every rule of the host's role, unblocked",
-    source: `${PLATFORM}; iptables(8): -S, -C`,
-  },
-  {
+    passText: (hosts) => `The firewall has all rules on ${hosts}`,
+    test({ facts }) {
+      if (facts.firewall !== 'on') return fail('The firewall is off');
+      return [
+        expectSetting('The INPUT policy', () => facts['firewall.policy'], 'DROP'),
+        attempt(() => {
+          const missing = facts['firewall.missing'];
+          return missing !== '' && fail(`No firewall rule for ${splitList(missing).join(', ')}`);
+        }),
+        splitList(facts['firewall.blocked']).map((port) =>
+          fail(`In UFW, an earlier rule blocks ${port === 'any' ? 'all ports' : `port ${port}`}`),
+        ),
+      ];
+    },
+  }),
+  // sshd(8): -T
+  eachHost({
     id: 'sshd',
     title: 'SSH settings are correct',
     failure: 'SSH settings are wrong',
     criterion:
       'sshd -T shows our settings for our own connection; with settings that sshd has not loaded yet, a trial login works',
-    source: `${PLATFORM}; sshd(8): -T`,
-  },
-  {
+    passText: (hosts) => `Correct on ${hosts}`,
+    test({ facts, sshd }, { platform }) {
+      const { 'sshd.lockout': lockout, 'sshd.untried': untried } = facts;
+      if (facts.sshd !== 'ok') return fail('The sshd settings are invalid');
+      if (lockout !== undefined) return fail(`A reload of sshd would lock out KeyBuzz: ${lockout}`);
+      return untried === undefined ? expectSettings(sshd, platform.hosts.sshd) : unknown(untried);
+    },
+  }),
+  // resolvectl(1): query
+  eachHost({
     id: 'resolver',
     title: 'DNS works',
     failure: 'DNS does not work',
     criterion: 'systemd-resolved is in use, has the DNS servers of platform.yaml and resolves the domain',
-    source: `${PLATFORM}; resolvectl(1): query`,
-  },
-  {
+    passText: (hosts, { platform }) => `${platform.domain} resolves on ${hosts}`,
+    test({ facts }, { platform }) {
+      if (facts.resolver !== 'active') return fail('systemd-resolved is not running');
+      const { resolvers } = platform.hosts;
+      // The resolvers of the network interfaces follow ours, and are never used.
+      const readFirst = () => facts['resolver.servers'].split(' ').slice(0, resolvers.length).join(' ');
+      return [
+        expectSetting('The list of DNS servers', readFirst, resolvers.join(' ')),
+        expectFact(facts, 'resolver.used', 'yes', 'systemd-resolved is not in use'),
+        expectFact(facts, 'resolver.answers', 'yes', `${platform.domain} does not resolve`),
+      ];
+    },
+  }),
+  // timedatectl(1): NTPSynchronized
+  eachHost({
     id: 'clock',
     title: 'Clocks are synchronised',
     failure: 'A clock is not synchronised',
     criterion: `NTP is synchronised and the clock at most ${CLOCK_OFFSET_MAX} ms off; another time zone is a warning`,
-    source: `${PLATFORM}; timedatectl(1): NTPSynchronized`,
     isCause: true,
-  },
-  {
+    isBeyondDeploy: true,
+    passText: (hosts) => `Synchronised on ${hosts}`,
+    test({ facts, known }, { platform }) {
+      const { timeZone } = platform.hosts;
+      const zone = facts['clock.zone'] ?? timeZone;
+      const wrongZone = zone !== timeZone && warn(`The time zone is ${zone}, not ${timeZone}`);
+      if (known.clock === 'container') return [wrongZone, warn('Not checked: a container has no clock of its own')];
+      return [
+        wrongZone,
+        expectFact(facts, 'clock', 'yes', 'The clock is not synchronised'),
+        attempt(() => {
+          // A clock that was never synchronised has no offset.
+          const offset = known.clock === 'yes' ? facts['clock.offset'] : (known['clock.offset'] ?? 0);
+          return offset > CLOCK_OFFSET_MAX && fail(`The clock is ${offset} ms off`);
+        }),
+      ];
+    },
+  }),
+  // sysctl(8)
+  eachHost({
     id: 'sysctl',
     title: 'Kernel settings are correct',
     failure: 'Kernel settings are wrong',
     criterion: '/proc/sys has our values and those of platform.yaml',
-    source: `${PLATFORM}; sysctl(8)`,
-  },
-  {
+    passText: (hosts) => `Correct on ${hosts}`,
+    test: ({ sysctl }, { platform }) => expectSettings(sysctl, platform.hosts.sysctl),
+  }),
+  // Debian policy: /run/reboot-required
+  eachHost({
     id: 'reboot',
     title: 'No reboot pending',
     failure: 'A reboot is pending',
     criterion: 'no package requires a reboot and the newest kernel is running; otherwise a warning',
-    source: `${PLATFORM}; Debian policy: /run/reboot-required`,
-  },
-  {
+    isBeyondDeploy: true,
+    passText: (hosts) => `None pending on ${hosts}`,
+    test: ({ facts }) => facts.reboot !== 'no' && warn(`Reboot pending: ${facts.reboot}`),
+  }),
+  // df(1)
+  eachHost({
     id: 'disk',
     title: 'Enough disk space',
     failure: 'A disk is almost full or read-only',
     criterion: `Docker's volume is mounted, and no file system has become read-only or uses more than ${DISK_MAX}% of its space or inodes; above ${DISK_WARN}% is a warning`,
-    source: `${PLATFORM}; df(1)`,
     isCause: true,
-  },
-  {
+    isBeyondDeploy: true,
+    passText: (hosts) => `At most ${DISK_WARN}% full on ${hosts}`,
+    test({ label, facts }) {
+      const { 'disk.unmounted': unmounted, 'disk.read-only': readOnly } = facts;
+      if (unmounted !== undefined) return fail(`${unmounted} is not mounted on ${label}`);
+      if (readOnly !== undefined) return fail(`${readOnly} is read-only`);
+      return (['disk', 'disk.inodes'] as const).map((name) =>
+        attempt(() => {
+          const { percent, path } = facts[name];
+          const usage = name === 'disk' ? `${path} is ${percent}% full` : `${path} uses ${percent}% of its inodes`;
+          return percent > DISK_MAX ? fail(usage) : percent > DISK_WARN && warn(usage);
+        }),
+      );
+    },
+  }),
+  // wiki.debian.org, UnattendedUpgrades
+  eachHost({
     id: 'updates',
     title: 'Security updates are installed',
     failure: 'Security updates are missing',
     criterion: `none waits for more than ${UPDATES_DAYS_MAX} days or for a module to install it; otherwise a warning`,
-    source: `${PLATFORM}; wiki.debian.org, UnattendedUpgrades`,
-  },
+    isBeyondDeploy: true,
+    passText: (hosts) => `None overdue on ${hosts}`,
+    test({ facts }) {
+      const { 'updates.security': waiting, 'updates.turn': lastRun, 'updates.held': held = '' } = facts;
+      return [
+        isOverdue(facts['updates.lists']) && warn('Package lists are out of date'),
+        held !== '' && warn(`Security updates that need their module: ${held}`),
+        waiting > 0 &&
+          isOverdue(lastRun) &&
+          warn('Security updates are waiting, but unattended-upgrades has not run for days'),
+      ];
+    },
+  }),
 ];

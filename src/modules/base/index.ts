@@ -2,16 +2,13 @@ import type { Inventory } from '../../inventory/index.ts';
 import type { Module, Role } from '../contract/module.ts';
 import { defineModule } from '../shared/define-module.ts';
 import { checksStep, type ScriptTask } from '../shared/steps.ts';
-import { assessBase } from './assess.ts';
 import { splitIntoBatches } from './batches.ts';
 import { CHECKS } from './checks.ts';
 import { hostInputs } from './inputs.ts';
+import { readFleet } from './state.ts';
 
 /** Seconds after which a host reverts an unconfirmed change of sshd and firewall. */
 const ROLLBACK_SECONDS = 120;
-
-/** Checks that a deploy can't make pass, or not at once. They run after it, but need not pass. */
-const NOT_REQUIRED = ['clock', 'reboot', 'disk', 'updates'];
 
 /** Try a host for this much longer than it waits before it reverts: then we can connect again, and learn that it did. */
 const CONFIRM_GRACE_SECONDS = 60;
@@ -47,7 +44,7 @@ export function createBase(
   rollbackSeconds = ROLLBACK_SECONDS,
 ): Module {
   const roles = modules.flatMap((module) => Object.values(module.roles ?? {}));
-  const must = CHECKS.map(({ id }) => id).filter((id) => !NOT_REQUIRED.includes(id));
+  const must = CHECKS.filter(({ isBeyondDeploy }) => !isBeyondDeploy).map(({ id }) => id);
   return defineModule({
     name: 'base',
     number: 2,
@@ -62,7 +59,7 @@ export function createBase(
       { script: 'status-host.sh', on: site.hosts, inputs: (host) => hostInputs(host, site, roles), timeoutSeconds: 45 },
     ],
     checks: CHECKS,
-    assess: assessBase,
+    read: readFleet,
     checklist: [
       { section: 'base', title: 'Base system on all hosts' },
       {

@@ -30,6 +30,10 @@ export interface CheckSpec {
   isCause?: true;
   /** It judges configuration, not health. On an adopted module it is shown, but neither alerts nor blocks a failover. */
   isSetting?: true;
+  /** The modules that require this one may be deployed although it fails. */
+  isAdvisory?: true;
+  /** A deploy can't make it pass, or not at once, so it need not pass after one. */
+  isBeyondDeploy?: true;
   /** The section of the daily digest that shows its result, also when it passes. */
   upkeep?: 'certificates' | 'backups' | 'end of life';
 }
@@ -77,11 +81,18 @@ export const CheckResult = z.object({
 });
 export type CheckResult = z.infer<typeof CheckResult>;
 
-type Explanation = Pick<CheckResult, 'stopped' | 'cause'>;
+/** The fields of a result for what a check has measured. */
+export function toValue(measured: string | Count): Pick<CheckResult, 'value' | 'count'> {
+  return typeof measured === 'string'
+    ? { value: measured }
+    : { value: `${measured.ok}/${measured.of}`, count: measured };
+}
+
+type Explanation = Pick<CheckResult, 'count' | 'stopped' | 'cause'>;
 
 /** What explains a bad answer, without the keys that have no value. */
-export function pickExplanation({ stopped, cause }: Explanation): Explanation {
-  return { ...(stopped === undefined ? {} : { stopped }), ...(cause === undefined ? {} : { cause }) };
+export function pickExplanation({ count, stopped, cause }: Explanation): Explanation {
+  return { ...(count && { count }), ...(stopped && { stopped }), ...(cause === undefined ? {} : { cause }) };
 }
 
 /** One host's answer to a status script, or why there is none. */
@@ -90,8 +101,8 @@ export interface HostAnswer {
   outcome: 'ok' | 'failed' | 'unknown';
   /** `::fact` lines. */
   facts: Record<string, string>;
-  /** `::check` lines of the host itself. */
-  checks: { id: string; answer: Answer; value: string; text: string }[];
+  /** `::check` lines of the host itself, or the results from Hetzner's API. */
+  checks: ({ id: string } & Pick<CheckResult, 'answer' | 'value' | 'count' | 'text'>)[];
   /** Why the outcome is not ok, as a sentence that names the host; empty when it is. */
   reason: string;
 }
@@ -110,5 +121,5 @@ export function needsDeploy(checks: readonly CheckSpec[], failed: readonly Check
 /** Results of vital checks by which nothing serves clients any more. */
 export function findOutages(checks: readonly CheckSpec[], results: readonly CheckResult[]): CheckResult[] {
   const vital = checks.filter(({ isVital }) => isVital).map(({ id }) => id);
-  return results.filter(({ check, value }) => vital.includes(check) && value.startsWith('0/'));
+  return results.filter(({ check, count }) => vital.includes(check) && count?.ok === 0);
 }

@@ -122,8 +122,6 @@ export interface Module {
   partOf?: string;
   /** Modules that must be valid before this one. */
   requires: readonly string[];
-  /** IDs of the checks that must pass for modules that require this one; default: all. */
-  requiredChecks?: readonly string[];
   /** IDs of the checks that must pass before `restart` stops one of its nodes that still responds. */
   restartChecks?: readonly string[];
   /** Its checks assess each host on its own, so they can be run for some hosts only. */
@@ -170,11 +168,8 @@ export function listVerbs({ operations }: Pick<Module, 'operations'>): string[] 
 }
 
 /** IDs of the checks that must pass for modules that require this one. */
-export function listRequiredChecks({
-  requiredChecks,
-  checks,
-}: Pick<Module, 'requiredChecks' | 'checks'>): readonly string[] {
-  return requiredChecks ?? checks.map(({ id }) => id);
+export function listRequiredChecks({ checks }: Pick<Module, 'checks'>): string[] {
+  return checks.filter(({ isAdvisory }) => !isAdvisory).map(({ id }) => id);
 }
 
 /** An empty list when the inventory lacks the module's roles; the module's own commands report that. */

@@ -1,59 +1,71 @@
-import type { CheckSpec } from '../contract/checks.ts';
+import { matchesHost } from '../../inventory/index.ts';
+import type { Check } from '../shared/checks.ts';
+import { eachHost, expectFact, expectSetting } from '../shared/each-host.ts';
+import { fail } from '../shared/findings.ts';
+import { missingHosts } from '../shared/roles.ts';
+import type { Fleet, ModuleRoles } from './state.ts';
 
-/** Number of servers on the platform. */
-export const SERVERS = 52;
+/** KeyBuzz itself needs a host, as modules do. */
+const BOT: ModuleRoles = { title: 'KeyBuzz', roles: { orchestrator: { hosts: { role: 'orchestrator' }, count: 1 } } };
 
-const PLATFORM = "the platform's document, module 1";
-
-/** The module's checks; `assessInventory` returns their results in this order. */
-export const CHECKS: readonly CheckSpec[] = [
-  {
-    id: 'unique',
-    title: 'No duplicate hosts',
-    failure: 'The inventory has duplicate hosts',
-    criterion: 'names, addresses and FQDNs in servers.tsv are unique, including those of the load balancers',
-    source: `${PLATFORM}; KeyBuzz starts only with a valid file`,
-  },
-  {
-    id: 'servers',
-    title: `The inventory has ${SERVERS} hosts`,
-    failure: `The inventory does not have ${SERVERS} hosts`,
-    criterion: `servers.tsv has ${SERVERS} rows; another number is a warning`,
-    source: PLATFORM,
-  },
+/** What the platform's document asks for in module 1. */
+export const CHECKS: Check<Fleet>[] = [
   {
     id: 'roles',
     title: 'Every module has its hosts',
     failure: 'A module lacks hosts',
     criterion: 'the inventory has as many hosts of each role as the modules need',
-    source: `${PLATFORM} and the hosts that each module names`,
+    // Each module reports missing hosts itself.
+    isAdvisory: true,
+    assess({ inventory, modules }) {
+      const all = [BOT, ...modules];
+      const findings = all.flatMap(({ title, roles = {} }) => {
+        const missing = missingHosts(roles, inventory);
+        return missing.length === 0 ? [] : fail(`${title} needs ${missing.join(', ')}`);
+      });
+      return { findings, value: { ok: all.length - findings.length, of: all.length } };
+    },
   },
-  {
+  // sshd(8): SSH_KNOWN_HOSTS FILE FORMAT
+  eachHost({
     id: 'reachable',
     title: 'All hosts are reachable',
     failure: 'Hosts are unreachable',
     criterion: 'each host responds over SSH with the key in known_hosts',
-    source: `${PLATFORM}; sshd(8): SSH_KNOWN_HOSTS FILE FORMAT`,
-  },
-  {
+    passText: (hosts) => `SSH works on ${hosts}`,
+    // Any response is enough: the worker connects only to hosts that have the key in known_hosts.
+    test: () => [],
+  }),
+  eachHost({
     id: 'identity',
     title: 'Names and addresses match the inventory',
     failure: 'Names or addresses do not match the inventory',
     criterion: 'each host has the name and private address of its row',
-    source: PLATFORM,
-  },
-  {
+    passText: (hosts) => `Correct on ${hosts}`,
+    test: ({ host, facts, known }) => [
+      expectFact(facts, 'address', 'yes', 'The private address is missing'),
+      !matchesHost(host, known.name ?? '') && expectSetting('Host name', () => facts.name, host.name),
+    ],
+  }),
+  // ip-route(8): get
+  eachHost({
     id: 'private-route',
     title: 'Hosts use the private network',
     failure: 'Hosts do not use the private network',
     criterion: 'packets from each host to another have its private address as their source',
-    source: `${PLATFORM}; ip-route(8): get`,
-  },
-  {
+    passText: (hosts) => `The private route works on ${hosts}`,
+    test: ({ host, facts }) => facts['route.source'] !== host.privateIp && fail('No private route'),
+  }),
+  eachHost({
     id: 'peers',
     title: 'Hosts of a module reach each other',
     failure: 'Hosts of a module do not reach each other',
     criterion: 'each host of a module can connect to sshd on every other one over the private network',
-    source: `${PLATFORM}, checklist: every module host reaches its peers`,
-  },
+    passText: (hosts) => `All connections work on ${hosts}`,
+    test({ facts: { peers, 'peers.unreachable': unreachable } }, { inventory }) {
+      const findName = (address: string) =>
+        inventory.hosts.find(({ privateIp }) => privateIp === address)?.name ?? address;
+      return peers > 0 && unreachable.map((address) => fail(`Can't reach ${findName(address)}`));
+    },
+  }),
 ];

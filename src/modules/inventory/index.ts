@@ -1,8 +1,8 @@
 import { select, getSshPort, type Host, type Inventory } from '../../inventory/index.ts';
 import type { Module } from '../contract/module.ts';
 import { defineModule } from '../shared/define-module.ts';
-import { assessInventory, type ModuleRoles } from './assess.ts';
 import { CHECKS } from './checks.ts';
+import { readFleet, type ModuleRoles } from './state.ts';
 
 /** The other hosts that share a role with this one, which it must reach. */
 function findPeers(host: Host, inventory: Inventory, modules: readonly ModuleRoles[]): Host[] {
@@ -22,8 +22,6 @@ export function createInventory(modules: readonly ModuleRoles[]): Module {
     name: 'inventory',
     number: 1,
     title: 'Inventory',
-    // Not `roles`: each module reports missing hosts itself.
-    requiredChecks: ['unique', 'reachable', 'identity', 'private-route', 'peers'],
     locks: [],
     checks: CHECKS,
     hosts: ({ hosts }) => hosts,
@@ -40,6 +38,6 @@ export function createInventory(modules: readonly ModuleRoles[]): Module {
         timeoutSeconds: 20,
       },
     ],
-    assess: (site, answers) => assessInventory(site, answers, modules),
+    read: (site, answers) => readFleet(site, answers, modules),
   });
 }

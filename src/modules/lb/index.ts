@@ -2,10 +2,10 @@ import { defineModule } from '../shared/define-module.ts';
 import { listDnsRecords } from '../shared/dns-records.ts';
 import { findProbeHost } from '../shared/roles.ts';
 import { checksStep } from '../shared/steps.ts';
-import { assessLb } from './assess.ts';
 import { listDesiredBalancers, describeCloud, hostsInDns, listBalancers } from './balancers.ts';
 import { CHECKS } from './checks.ts';
 import { deploySteps, failoverSteps } from './operations.ts';
+import { readBalancers } from './state.ts';
 
 /** Module 10: the load balancers at Hetzner, and MinIO's DNS records if their zone is there, too. */
 export const lb = defineModule({
@@ -28,7 +28,7 @@ export const lb = defineModule({
   status: (site) => [{ script: 'status-host.sh', on: [findProbeHost('lb', site)], timeoutSeconds: 30 }],
   cloud: describeCloud,
   checks: CHECKS,
-  assess: assessLb,
+  read: readBalancers,
   service: {
     facts: [
       { label: 'Load balancers', check: 'exists', counts: 'exist' },

@@ -1,6 +1,7 @@
 import { SERVICES_MODULE } from '../contract/services.ts';
 import { defineModule } from '../shared/define-module.ts';
-import { assessServices } from './assess.ts';
+import { CHECKS } from './checks.ts';
+import { readFleet } from './state.ts';
 
 /** Whatever runs on each host, with or without a module of its own. */
 export const hostServices = defineModule({
@@ -11,17 +12,8 @@ export const hostServices = defineModule({
   partOf: 'base',
   isPerHost: true,
   locks: [],
-  checks: [
-    {
-      id: 'running',
-      title: 'All services are running',
-      failure: 'A service is not running',
-      criterion: 'no unit has failed, and no container or enabled unit with a restart policy is stopped or restarting',
-      source: "Docker's restart policies; systemd.service(5), Restart=",
-      isCause: true,
-    },
-  ],
+  checks: CHECKS,
   hosts: ({ hosts }) => hosts,
   status: ({ hosts }) => [{ script: 'status-host.sh', on: hosts, timeoutSeconds: 30 }],
-  assess: assessServices,
+  read: readFleet,
 });

@@ -107,7 +107,7 @@ export function readReport<Shape extends z.ZodRawShape>(
     Object.defineProperty(facts, name, {
       get() {
         if (success) return data;
-        throw new MissingFact(problem ?? unknown(`${label} did not report ${name}`));
+        throw new MissingFact(problem ?? { ...unknown(`${label} did not report ${name}`), missingFact: name });
       },
     });
   }

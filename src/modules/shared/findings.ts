@@ -1,4 +1,4 @@
-import type { Answer, CheckResult, Count, StoppedService } from '../contract/checks.ts';
+import { toValue, type Answer, type CheckResult, type Count, type StoppedService } from '../contract/checks.ts';
 
 /** Something that keeps a check from passing. */
 export interface Finding {
@@ -9,6 +9,8 @@ export interface Finding {
   stopped?: StoppedService;
   /** It explains all other faults of the module, as a missing volume does: the headline. */
   isCause?: true;
+  /** The name of the fact that the host did not report. */
+  missingFact?: string;
 }
 
 /** Any number of findings. `false` and `undefined` are none, so that a test can be `tilt && fail('…')`. */
@@ -52,6 +54,7 @@ export interface Assessment {
   passText?: string | undefined;
   /** Names of what a service lists beside our nodes, such as a backup stream. Shown when the check passes. */
   outsiders?: readonly string[];
+  services?: CheckResult['services'];
 }
 
 /** Most severe first: a fault counts even when another host doesn't answer. */
@@ -61,7 +64,7 @@ const rank = ({ answer, isCause }: Finding): number => (isCause ? -1 : SEVERITY.
 
 /** The most severe finding decides the answer. What several hosts report is listed once. */
 export function toCheckResult({ id, title }: { id: string; title: string }, assessment: Assessment): CheckResult {
-  const { value, passText = title, outsiders = [] } = assessment;
+  const { value, passText = title, outsiders = [], services } = assessment;
   const findings = flatten(assessment.findings).sort((a, b) => rank(a) - rank(b));
   const once = findings.filter((finding, at) => findings.findIndex(({ text }) => text === finding.text) === at);
   const stopped = once.flatMap((finding) => finding.stopped ?? []);
@@ -70,9 +73,10 @@ export function toCheckResult({ id, title }: { id: string; title: string }, asse
   return {
     check: id,
     answer: worst?.answer ?? 'pass',
-    ...(typeof value === 'string' ? { value } : { value: `${value.ok}/${value.of}`, count: value }),
+    ...toValue(value),
     text: worst === undefined ? passText + unchecked : once.map(({ text }) => text).join('; '),
     ...(stopped.length > 0 && { stopped }),
     ...(worst?.isCause && { cause: worst.text }),
+    ...(services && { services }),
   };
 }

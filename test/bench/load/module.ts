@@ -24,7 +24,6 @@ export const load: Module = {
       title: 'Every host responds',
       failure: 'A host does not respond',
       criterion: 'all of them',
-      source: 'this bench',
     },
   ],
   hosts: (inventory) => inventory.hosts,

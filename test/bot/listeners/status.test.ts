@@ -17,7 +17,13 @@ beforeEach(async () => {
   );
   const heard = { at: new Date().toISOString(), unreachable: [], problem: '' };
   const stopped = [{ service: 'RabbitMQ', host: 'queue-02' }];
-  const result = { check: 'partitions', value: '2/3', text: 'RabbitMQ is not running on queue-02', stopped };
+  const result = {
+    check: 'partitions',
+    value: '2/3',
+    count: { ok: 2, of: 3 },
+    text: 'RabbitMQ is not running on queue-02',
+    stopped,
+  };
   await saveLatestResults(bench.logs, { ...heard, module: 'rabbitmq', results: [{ ...result, answer: 'fail' }] });
   await saveLatestResults(bench.logs, { ...heard, module: 'redis', results: [] });
   await saveLatestResults(bench.logs, { ...heard, module: 'minio', results: [], isAbsent: true });

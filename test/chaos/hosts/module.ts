@@ -37,7 +37,6 @@ export const chaos: Module = {
       title: 'Every host responds',
       failure: 'A host does not respond',
       criterion: 'all of them',
-      source: 'this test',
     },
   ],
   hosts: (inventory) => inventory.hosts.filter(({ name }) => SPREAD_HOSTS.includes(name)),

@@ -14,7 +14,6 @@ const checkOnly: Module = {
   operations: {},
   locks: [],
   requires: [],
-  requiredChecks: ['alive'],
 };
 const base: Module = {
   ...redis,

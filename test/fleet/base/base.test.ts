@@ -145,7 +145,7 @@ describe('deploy base on real hosts', () => {
   });
 
   it('finds that the hosts match the inventory, which lacks most of the platform', async () => {
-    expect(await notPassing('inventory')).toEqual(['servers: warn', 'roles: fail']);
+    expect(await notPassing('inventory')).toEqual(['roles: fail']);
   });
 
   describeFaults({

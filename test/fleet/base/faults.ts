@@ -123,10 +123,6 @@ export const INVENTORY_FAULTS: readonly InjectedFault[] = [
   },
 ];
 
-const OWN_KNOWLEDGE = 'the worker reads it from servers.tsv';
-
-export const INVENTORY_FIXTURES: readonly Fixture[] = ['unique', 'servers', 'roles'].map((check) => ({
-  check,
-  because: OWN_KNOWLEDGE,
-  test: 'test/modules/inventory/assess.test.ts',
-}));
+export const INVENTORY_FIXTURES: readonly Fixture[] = [
+  { check: 'roles', test: 'test/modules/inventory/assess.test.ts', because: 'the worker reads it from servers.tsv' },
+];

@@ -13,6 +13,7 @@ import { askOnce, listMonitored } from '../../../src/jobs/monitor/monitor.ts';
 import { startWorker } from '../../../src/jobs/start-worker.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
 import { markDeployed } from '../../../src/jobs/audit/management.ts';
+import { toValue } from '../../../src/modules/contract/checks.ts';
 import { assembleScript, MODULES } from '../../../src/modules/index.ts';
 import { causeOfAlert } from '../../../src/presenters/alert-messages.ts';
 import { until } from '../../fleet/host/process.ts';
@@ -186,7 +187,9 @@ describe('A module that is not deployed yet', () => {
     const lb = {
       ...MODULES.find(({ name }) => name === 'lb'),
       probes: () => [],
-      assess: () => [{ check: 'exists', answer: count === 0 ? 'fail' : 'pass', value: `${count}/4`, text }],
+      assess: () => [
+        { check: 'exists', answer: count === 0 ? 'fail' : 'pass', ...toValue({ ok: count, of: 4 }), text },
+      ],
     };
     const stub = { modules: [lb], inventory, locks: { list: () => [] }, hetzner: { ask: () => [] } };
     const context = { ...stub, store, worker: 'w' } as unknown as WorkerContext;

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { loadInventory, type Inventory } from '../../../src/inventory/index.ts';
-import { assessBase } from '../../../src/modules/base/assess.ts';
+import { createBase } from '../../../src/modules/base/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
 
 export const inventory: Inventory = loadInventory(join(import.meta.dirname, '../../../inventory/servers.tsv'));
@@ -49,7 +49,7 @@ export function answersWith(changes: Record<string, Record<string, string | unde
   });
 }
 
-export const assess = (answers: readonly HostAnswer[]): CheckResult[] => assessBase(inventory, answers);
+export const assess = (answers: readonly HostAnswer[]): CheckResult[] => createBase([]).assess(inventory, answers);
 
 /** What does not pass, as `check: answer`. */
 export function notPassing(answers: readonly HostAnswer[]): string[] {

@@ -56,9 +56,8 @@ describe('the checks of the inventory', () => {
     expect(notPassing(whole, withFacts('redis-01', { name }))).toEqual([expect.stringContaining('identity: fail')]);
   });
 
-  it('warn about a wrong number of servers, and name the module that lacks hosts', () => {
+  it('name the module that lacks hosts', () => {
     expect(notPassing(withHost('redis-03', undefined))).toEqual([
-      'servers: warn 51 hosts, expected 52',
       'roles: fail Redis needs 3 hosts with role redis (it has 2)',
     ]);
   });
@@ -69,16 +68,6 @@ describe('the checks of the inventory', () => {
     expect(notPassing(withHost('db-slave-02', { stack: 'postgres-standalone' }))).toEqual([
       'roles: fail PostgreSQL needs 3 hosts with stack patroni-node (it has 2)',
     ]);
-  });
-
-  it.each([
-    ['a name', { name: 'redis-01' }],
-    ['an address', { privateIp: '10.0.0.123' }],
-    ["a load balancer's address", { privateIp: '10.0.0.10' }],
-    ['an FQDN', { fqdn: 'redis-01.keybuzz.io' }],
-  ])('fail when %s is used twice', (_, change) => {
-    const [found] = notPassing(withHost('vault-01', change));
-    expect(found).toBe(`unique: fail Used twice: ${Object.values(change)[0] ?? ''}`);
   });
 
   it.each([

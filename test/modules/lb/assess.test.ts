@@ -3,7 +3,6 @@ import { describe, expect, it } from '@jest/globals';
 import { loadInventory, parsePlatform } from '../../../src/inventory/index.ts';
 import type { HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { HETZNER } from '../../../src/modules/contract/cloud.ts';
-import { assessLb } from '../../../src/modules/lb/assess.ts';
 import { listDesiredBalancers, hostsInDns } from '../../../src/modules/lb/balancers.ts';
 import { CHECKS } from '../../../src/modules/lb/checks.ts';
 import { lb } from '../../../src/modules/lb/index.ts';
@@ -34,13 +33,13 @@ function orchestrator(changed: Record<string, string> = {}): HostAnswer {
 }
 
 const findResult = (id: string, ...answers: HostAnswer[]) => {
-  const found = assessLb(inventory, answers).find(({ check }) => check === id);
+  const found = lb.assess(inventory, answers).find(({ check }) => check === id);
   return `${found?.answer ?? ''}: ${found?.text ?? ''}`;
 };
 
 describe('the checks of lb', () => {
   it('pass when Hetzner says so, every port answers and every name is right', () => {
-    const results = assessLb(inventory, [orchestrator(), cloud()]);
+    const results = lb.assess(inventory, [orchestrator(), cloud()]);
     expect(results.map(({ answer }) => answer)).toEqual(CHECKS.map(() => 'pass'));
   });
 
@@ -112,7 +111,8 @@ describe('the desired load balancers', () => {
     const { ENDPOINTS, DNS_NAMES } = lb.probes(other)[0]?.inputs ?? {};
     expect(ENDPOINTS).toContain('front 10.0.9.2 443 tls');
     expect(DNS_NAMES).toContain('s3.example.org');
-    const texts = assessLb(other, [orchestrator(), cloud()])
+    const texts = lb
+      .assess(other, [orchestrator(), cloud()])
       .map((result) => result.text)
       .join();
     expect(texts).toContain('Port 5432 of inner was not checked');

@@ -3,7 +3,6 @@ import { Secret } from '../../../src/core/secret.ts';
 import { openHetzner } from '../../../src/hetzner/index.ts';
 import type { HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { HETZNER, type DesiredBalancer } from '../../../src/modules/contract/cloud.ts';
-import { assessLb } from '../../../src/modules/lb/assess.ts';
 import { lb } from '../../../src/modules/lb/index.ts';
 import { describeFaults } from '../../fleet/injected.ts';
 import { desiredCloud, inventory, startProject, until, type TestProject } from '../../hetzner/project.ts';
@@ -72,6 +71,6 @@ describe('which check notices which fault in the project', () => {
     note: NOTE,
     timeoutMs: 10_000,
     askAgainMs: 20,
-    open: () => ({ ask: async () => assessLb(inventory, [orchestrator(), await hetzner()]) }),
+    open: () => ({ ask: async () => lb.assess(inventory, [orchestrator(), await hetzner()]) }),
   });
 });

@@ -10,15 +10,15 @@ import { inventory, redis as fake } from '../../commands/fakes.ts';
 import { RunSimulator } from '../../helpers/run-simulator.ts';
 import { requested } from '../../helpers/runs.ts';
 
-const spec = (id: string) => ({ id, title: id, failure: `${id} failed`, criterion: 'it is so', source: 'the tests' });
+const spec = (id: string) => ({ id, title: id, failure: `${id} failed`, criterion: 'it is so' });
 const moduleNamed = (name: string, number: number, checks: string[], requires: string[]): Module => {
   return { ...fake, name, number, requires, checks: checks.map(spec) };
 };
 
 const MODULES = [
   {
-    ...moduleNamed('inventory', 1, ['reachable', 'private-route', 'peers', 'roles'], []),
-    requiredChecks: ['reachable'],
+    ...moduleNamed('inventory', 1, [], []),
+    checks: [...['reachable', 'private-route', 'peers'].map(spec), { ...spec('roles'), isAdvisory: true as const }],
   },
   moduleNamed('base', 2, ['services', 'resolver', 'clock'], ['inventory']),
   moduleNamed('redis', 4, ['one-primary', 'update-primary'], ['base']),

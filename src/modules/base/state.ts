@@ -1,0 +1,73 @@
+import type { Inventory, Platform } from '../../inventory/index.ts';
+import type { HostAnswer } from '../contract/checks.ts';
+import { readReport, text, type ReportOn } from '../shared/facts.ts';
+
+const integer = text.regex(/^-?\d{1,15}$/).transform(Number);
+
+/** The fullest file system: `<percent> <mount point>`. */
+const usage = text.regex(/^\d{1,3} \/.*$/).transform((fact) => ({
+  percent: Number.parseInt(fact, 10),
+  path: fact.slice(fact.indexOf('/')),
+}));
+
+/** What status-host.sh reports. `auditd`, `swap.on` and `clock` are `container` where they belong to the machine. */
+const HOST = {
+  facts: {
+    docker: text,
+    'docker.driver': text,
+    'docker.options': text.optional(),
+    fail2ban: text,
+    auditd: text,
+    'swap.on': text,
+    'swap.fstab': text,
+    firewall: text,
+    'firewall.policy': text,
+    'firewall.missing': text,
+    'firewall.blocked': text.optional(),
+    sshd: text,
+    'sshd.lockout': text.optional(),
+    'sshd.untried': text.optional(),
+    resolver: text,
+    'resolver.servers': text,
+    'resolver.used': text,
+    'resolver.answers': text,
+    clock: text,
+    /** ms. */
+    'clock.offset': integer,
+    'clock.zone': text.optional(),
+    reboot: text,
+    disk: usage,
+    'disk.inodes': usage,
+    'disk.unmounted': text.optional(),
+    'disk.read-only': text.optional(),
+    'updates.security': integer,
+    'updates.held': text.optional(),
+    /** Days since the package lists were updated; negative: never. */
+    'updates.lists': integer,
+    /** Days since unattended-upgrades ran; negative: never. */
+    'updates.turn': integer,
+  },
+};
+
+/** The values in effect of the settings that platform.yaml names. */
+export type Settings = Readonly<Record<string, string>>;
+
+export interface Fleet {
+  hosts: (ReportOn<typeof HOST> & { sshd: Settings; sysctl: Settings })[];
+  platform: Platform;
+}
+
+export function readFleet({ hosts, platform }: Inventory, answers: readonly HostAnswer[]): Fleet {
+  const settings = (key: 'sshd' | 'sysctl') => ({
+    key,
+    facts: Object.fromEntries(Object.keys(platform.hosts[key]).map((name) => [name, text])),
+  });
+  return {
+    hosts: hosts.map((host) => ({
+      ...readReport(HOST, host, answers),
+      sshd: readReport(settings('sshd'), host, answers).facts,
+      sysctl: readReport(settings('sysctl'), host, answers).facts,
+    })),
+    platform,
+  };
+}

@@ -1,0 +1,35 @@
+import type { Inventory } from '../../inventory/index.ts';
+import type { HostAnswer } from '../contract/checks.ts';
+import type { Module } from '../contract/module.ts';
+import { readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
+
+const HOST = {
+  facts: {
+    name: text,
+    /** `yes`: the host has the private address of its row. */
+    address: text,
+    /** The source address of its packets to another host; empty without a route. */
+    'route.source': text,
+    /** How many hosts it has tried to reach. */
+    peers: wholeNumber,
+    /** Their addresses. */
+    'peers.unreachable': text.transform((list) => list.split(',').filter(Boolean)),
+  },
+};
+
+/** What the inventory needs to know about a module. */
+export type ModuleRoles = Pick<Module, 'title' | 'roles'>;
+
+export interface Fleet {
+  hosts: ReportOn<typeof HOST>[];
+  inventory: Inventory;
+  modules: readonly ModuleRoles[];
+}
+
+export function readFleet(
+  inventory: Inventory,
+  answers: readonly HostAnswer[],
+  modules: readonly ModuleRoles[],
+): Fleet {
+  return { hosts: readReports(HOST, inventory.hosts, answers), inventory, modules };
+}

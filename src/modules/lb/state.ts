@@ -1,0 +1,36 @@
+import type { Inventory } from '../../inventory/index.ts';
+import type { HostAnswer } from '../contract/checks.ts';
+import { HETZNER, type DesiredRecord } from '../contract/cloud.ts';
+import { listDnsRecords } from '../shared/dns-records.ts';
+import { readReport, text } from '../shared/facts.ts';
+import type { Finding } from '../shared/findings.ts';
+import { findProbeHost } from '../shared/roles.ts';
+import { hostsInDns, listBalancers } from './balancers.ts';
+
+/** What Hetzner's API and the orchestrator report. */
+export interface Balancers {
+  hetzner: Pick<HostAnswer, 'checks' | 'reason'>;
+  /** Why the orchestrator could not be checked. */
+  problem: Finding | undefined;
+  /** Each port of each load balancer, with the outcome of the orchestrator's request. */
+  ports: { name: string; port: number; outcome: string | undefined }[];
+  /** Each name, with the addresses that it resolves to on the orchestrator. */
+  records: (DesiredRecord & { resolved: string[] })[];
+}
+
+export function readBalancers(inventory: Inventory, answers: readonly HostAnswer[]): Balancers {
+  const orchestrator = findProbeHost('lb', inventory);
+  const readFact = (key: string, name: string) =>
+    readReport({ key, facts: { [name]: text } }, orchestrator, answers).known[name];
+  return {
+    hetzner: answers.findLast(({ host }) => host === HETZNER) ?? { checks: [], reason: '' },
+    problem: readReport({ facts: {} }, orchestrator, answers).problem,
+    ports: listBalancers(inventory.platform).flatMap(({ name, services }) =>
+      services.map(({ port }) => ({ name, port, outcome: readFact('request', `${name}.${port}`) })),
+    ),
+    records: listDnsRecords(hostsInDns(inventory), inventory.platform).map((record) => ({
+      ...record,
+      resolved: readFact('dns', `${record.name}.${record.zone}`)?.split(',').filter(Boolean) ?? [],
+    })),
+  };
+}

@@ -1,0 +1,47 @@
+import type { Host, Inventory } from '../../inventory/index.ts';
+import { HostService, type HostAnswer } from '../contract/checks.ts';
+import { portsIn } from '../contract/services.ts';
+import { readReport, wholeNumber, type ReportOn } from '../shared/facts.ts';
+
+/** What has been stopped for a week is not missed by anybody. */
+const STALE_SECONDS = 7 * 24 * 3600;
+
+/** `services` is the number of facts `service.<n>`. */
+const HOST = { facts: { services: wholeNumber } };
+
+export interface Fleet {
+  /** `services` is undefined when the host's list is missing or incomplete. */
+  hosts: (ReportOn<typeof HOST> & { services: HostService[] | undefined })[];
+}
+
+function parseService(host: Host, line: string): HostService | undefined {
+  const [name, runtime, state = '', restarts, seconds, image, ports] = line.split(' ');
+  return HostService.safeParse({
+    host: host.name,
+    name,
+    runtime,
+    state,
+    restarts: Number(restarts),
+    ports: portsIn(ports),
+    image: image === '-' ? '' : image,
+    isStale: ['stopped', 'failed'].includes(state) && Number(seconds) > STALE_SECONDS,
+  }).data;
+}
+
+function listServices(host: Host, answers: readonly HostAnswer[]): HostService[] {
+  const facts = answers.findLast((answer) => answer.host === host.name)?.facts ?? {};
+  return Object.entries(facts)
+    .filter(([name]) => name.startsWith('service.'))
+    .flatMap(([, line]) => parseService(host, line) ?? [])
+    .sort((a, b) => a.name.localeCompare(b.name));
+}
+
+export function readFleet({ hosts }: Inventory, answers: readonly HostAnswer[]): Fleet {
+  return {
+    hosts: hosts.map((host) => {
+      const report = readReport(HOST, host, answers);
+      const listed = listServices(host, answers);
+      return { ...report, services: listed.length === report.known.services ? listed : undefined };
+    }),
+  };
+}
