@@ -5,7 +5,6 @@ import { describeService, isDown } from '../modules/contract/services.ts';
 import type { Action } from './message/actions.ts';
 import { paragraph, type Message, type Part } from './message/message.ts';
 import { bold, command, mark, quoted, say, type Text } from './message/rich-text.ts';
-import { nameSubject } from './run/words.ts';
 
 /** Most services to name for a host in the overview. */
 const NAMED_MAX = 8;
@@ -89,13 +88,13 @@ export function serviceLogMessage(state: RunState): Message {
   if (ending !== 'ok') {
     return {
       mark: 'failed',
-      title: [bold(`Can't read the log of ${nameSubject(state)}`)],
+      title: [bold(`Can't read the log of ${state.plan.subject}`)],
       lines: [quoted(`${reason} ${fix}`)],
     };
   }
   const text = (state.steps[0]?.hosts[0]?.tail ?? []).map((line) => line.replace(/^ /, '')).join('\n');
   return {
-    title: [bold(`Log of ${nameSubject(state)}`)],
+    title: [bold(`Log of ${state.plan.subject}`)],
     parts: text.trim() === '' ? paragraph(['No output']) : [{ kind: 'output', text, keep: 'end' }],
   };
 }

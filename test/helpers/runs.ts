@@ -35,6 +35,8 @@ export function buildPlan(steps: ScriptStep[], extra: Partial<Plan> = {}): Plan 
   };
   return {
     title: 'deploy redis',
+    subject: extra.module ?? 'redis',
+    isInstallation: (extra.verb ?? 'deploy') === 'deploy',
     verb: 'deploy',
     module: 'redis',
     steps: [...steps, checks],

@@ -13,6 +13,8 @@ const stage = (module: string, steps: string[], locks: string[]): Stage => {
 export const PLAN: Plan = Plan.parse({
   title: 'deploy all',
   verb: 'deploy',
+  subject: 'all modules',
+  isInstallation: true,
   module: '',
   locks: ['base', 'haproxy', 'pg', 'redis'],
   steps: [

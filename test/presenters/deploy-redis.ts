@@ -12,6 +12,7 @@ const PROXIES = ['haproxy-01', 'haproxy-02'];
 
 const PLAN: Plan = {
   title: 'deploy redis',
+  subject: 'redis',
   verb: 'deploy',
   module: 'redis',
   locks: ['redis'],

@@ -47,7 +47,7 @@ export function runState(over: Partial<RunState> = {}): RunState {
     head: 'abcdef0123456789',
     status: 'previewing',
     command: 'deploy redis',
-    plan: { title: 'deploy redis', verb: 'deploy', module: 'redis', steps: [], locks: [] },
+    plan: { title: 'deploy redis', verb: 'deploy', subject: 'redis', module: 'redis', steps: [], locks: [] },
     planHash: 'hash',
     gate: { approvals: 1, risk: 'disruptive', expiresAfterSeconds: 3600 },
     person: { id: 'ada', name: 'Ada' },

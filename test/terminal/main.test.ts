@@ -109,7 +109,7 @@ describe('runTerminal', () => {
   });
 
   it('answers `status` with the state alone, and with --checks with all checks, failed ones first', async () => {
-    const plan = { title: 'status redis', verb: 'status', module: 'redis', steps: [], locks: [] };
+    const plan = { title: 'status redis', verb: 'status', subject: 'redis', module: 'redis', steps: [], locks: [] };
     const checks = [
       { check: 'one-primary', answer: 'pass' as const, value: 'redis-01', text: 'redis-01 is the only primary' },
       {

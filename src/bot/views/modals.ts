@@ -2,7 +2,7 @@ import type { InputBlock, ModalView, PlainTextOption } from '@slack/types';
 import type { RunState } from '../../jobs/index.ts';
 import type { Message } from '../../presenters/message/message.ts';
 import { confirmMessage } from '../../presenters/run/plan.ts';
-import { nameSubject, chooseWords } from '../../presenters/run/words.ts';
+import { chooseWords } from '../../presenters/run/words.ts';
 import { plain } from './mrkdwn.ts';
 import { slackMessage } from './slack-message.ts';
 
@@ -180,7 +180,7 @@ export function confirmModal(
   const { start } = chooseWords(state);
   const { approval, gate } = state;
   const isLast = (approval?.given.length ?? 0) + 1 >= (approval?.needed ?? 1);
-  const name = gate.risk === 'destructive' ? nameSubject(state) : '';
+  const name = gate.risk === 'destructive' ? state.plan.subject : '';
   const input = (id: string, label: string, maxLength: number): InputBlock => ({
     type: 'input',
     block_id: id,

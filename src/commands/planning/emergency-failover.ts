@@ -39,6 +39,7 @@ export function planEmergency(
   const plan: Plan = {
     title: `failover ${module.name} --emergency ${lost}`,
     verb: 'failover',
+    subject: module.name,
     module: module.name,
     locks,
     host: { name: lost, goesDown: true },

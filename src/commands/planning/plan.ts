@@ -103,9 +103,11 @@ export function planRequest(request: ModuleRequest, sources: PlanSources): Plann
   const plan: Plan = {
     title: `${verb} ${module.name}${flagIn(request)}`,
     verb,
+    subject: module.name,
     module: module.name,
     steps,
     locks: steps.some(isChange) ? [...new Set(module.locks)].sort() : [],
+    ...(verb === 'deploy' || verb === 'migrate' ? { isInstallation: true } : {}),
     ...(verb === 'deploy' && module.isAdopted === true
       ? { ifUnchanged: { reason: NOT_OURS, fix: whatWorksOn(module) } }
       : {}),
@@ -124,7 +126,8 @@ export function planEnroll(host: string, { inventory }: Pick<PlanSources, 'inven
   const hosts = onlyNew ? inventory.hosts.map(({ name }) => name) : [host];
   const title = onlyNew ? 'Trust the SSH keys of new hosts' : `Trust the SSH key of ${host}`;
   const steps: Step[] = [{ kind: 'enroll', id: 'enroll', title, risk: 'disruptive', hosts, onlyNew }];
-  const plan: Plan = { title: `enroll ${host}`, verb: 'enroll', module: '', steps, locks: [KNOWN_HOSTS_LOCK] };
+  const subject = onlyNew ? 'all new hosts' : host;
+  const plan: Plan = { title: `enroll ${host}`, verb: 'enroll', subject, module: '', steps, locks: [KNOWN_HOSTS_LOCK] };
   return { plan, requests: [{ verb: 'enroll', module: '', targets: hosts }] };
 }
 
@@ -136,7 +139,7 @@ export function planForceUnlock(verb: string, lock: string, sources: PlanSources
   const request = requestOnLock(verb, lock, sources);
   const title = `Unlock ${lock} by force`;
   const steps: Step[] = [{ kind: 'force-unlock', id: 'force-unlock', title, risk: 'disruptive', lock }];
-  const plan: Plan = { title: `unlock ${lock} --force`, verb, module: request.module, steps, locks: [] };
+  const plan: Plan = { title: `unlock ${lock} --force`, verb, subject: lock, module: request.module, steps, locks: [] };
   return { plan, requests: [request] };
 }
 

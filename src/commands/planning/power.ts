@@ -69,7 +69,7 @@ function rebootRequirement({ name, roles, checks, isAdopted }: Module, host: Hos
   const must = listGating(checks, 'reboot');
   if (isAdopted !== true || !isServer || must.length === 0) return [];
   const step = checksStep(`requires-${name}`, `Check that ${name} survives a reboot`, must, 0);
-  return [{ ...step, of: name, isRequirement: true }];
+  return [{ ...step, of: name, isRequirement: true, isStrict: true }];
 }
 
 /** Reboots over SSH, once the host's nodes have left. Waiting for the boot is clean-up, so that a resume goes on waiting. */
@@ -151,6 +151,7 @@ export function planPower(
   const plan: Plan = {
     title: `reboot ${name}${flag}`,
     verb,
+    subject: name,
     module: '',
     steps,
     locks,

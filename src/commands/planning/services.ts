@@ -24,15 +24,20 @@ function serviceStep({ host, service }: Target, { inventory }: PlanSources, task
   return expandTask({ ...task, on }, { name: module, inputs: { SERVICE_NAME: service } });
 }
 
-function planRead(verb: string, subject: string, step: Step, targets: string[]): PlannedRun {
-  const plan: Plan = { title: `${verb} ${subject}`.trim(), verb, module, steps: [step], locks: [] };
+function planRead(
+  { title, verb, subject }: Pick<Plan, 'title' | 'verb' | 'subject'>,
+  step: Step,
+  targets: string[],
+): PlannedRun {
+  const plan: Plan = { title, verb, subject, module, steps: [step], locks: [] };
   return { plan, requests: [{ verb, isRead: true, module, targets }] };
 }
 
 /** Lists the services of a host; of all hosts when `host` is empty. */
 export function planServices(host: string, { inventory }: PlanSources): PlannedRun {
   const hosts = host === '' ? inventory.hosts.map(({ name }) => name) : [host];
-  return planRead('services', host, { ...checksStep('checks', 'List the services', [], 0), hosts }, hosts);
+  const command = { title: `services ${host}`.trim(), verb: 'services', subject: host || 'the platform' };
+  return planRead(command, { ...checksStep('checks', 'List the services', [], 0), hosts }, hosts);
 }
 
 /** Reads the end of a service's log. */
@@ -47,7 +52,7 @@ export function planLogs({ host, service }: Target, sources: PlanSources): Plann
     timeoutSeconds: 30,
     redactsAll: true,
   });
-  return planRead('logs', `${host} ${service}`, step, [host]);
+  return planRead({ title: `logs ${host} ${service}`, verb: 'logs', subject: `${service} on ${host}` }, step, [host]);
 }
 
 /**
@@ -74,11 +79,16 @@ export function planRestart({ host, service }: Target, sources: PlanSources): Pl
   const plan: Plan = {
     title: `restart ${host} ${service}`,
     verb: 'restart',
+    subject: `${service} on ${host}`,
     module,
     steps,
     locks: locksOn(modules),
     host: { name: host, goesDown: false },
     isRefusable: true,
+    // What else was wrong on the host is not the restart's fault. If anything gets worse, the run is paused.
+    isJudgedByScripts: true,
+    // The service may be a node of any module on its host.
+    approvalModules: checked.map(({ name }) => name),
   };
   return { plan, requests: checked.map(({ name }) => ({ verb: 'restart', module: name, targets: [host] })) };
 }

@@ -80,10 +80,14 @@ function buildStage(module: Module, steps: readonly Step[]): { stage: Stage; ste
 
 type Staged = ReturnType<typeof buildStage>;
 
-function planOfStages(title: string, verb: string, staged: readonly Staged[]): Plan {
+function planOfStages(
+  { title, verb, subject }: Pick<Plan, 'title' | 'verb' | 'subject'>,
+  staged: readonly Staged[],
+): Plan {
   return {
     title,
     verb,
+    subject,
     module: '',
     steps: staged.flatMap(({ steps }) => steps),
     locks: [...new Set(staged.flatMap(({ stage }) => stage.locks))].sort(),
@@ -130,7 +134,8 @@ export function planAll(
     const targets = listTargets(module, staged[index]?.steps ?? [], sources.inventory);
     return { verb: needed, ...(needed === 'deploy' ? {} : { isRead: true as const }), module: module.name, targets };
   });
-  const plan = planOfStages('deploy all', 'deploy', staged);
+  const command = { title: 'deploy all', verb: 'deploy', subject: 'all modules' };
+  const plan: Plan = { ...planOfStages(command, staged), isInstallation: true };
   return { plan: override === undefined ? plan : { ...plan, override: { reason: override } }, requests };
 }
 
@@ -159,5 +164,6 @@ export function planChecklist({ modules, inventory }: PlanSources): { plan: Plan
   };
   const targets = inventory.hosts.map(({ name }) => name).sort();
   const requests = [{ verb: 'status', isRead: true as const, module: '', targets }];
-  return { plan: planOfStages('validate', 'validate', [...staged, failoverHistory]), requests };
+  const command = { title: 'validate', verb: 'validate', subject: 'the platform' };
+  return { plan: planOfStages(command, [...staged, failoverHistory]), requests };
 }

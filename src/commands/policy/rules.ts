@@ -190,11 +190,9 @@ export function mayResetTotp(policy: Policy, actor: Actor): Permission {
 
 /** What an approval of a plan covers: each module that it changes. */
 export function listApprovalSubjects(plan: Plan): ApprovalSubject[] {
-  const { verb } = plan;
-  if (verb === 'restart') {
-    // The service may be a node of any module on its host.
-    const modules = new Set(plan.steps.flatMap((step) => (step.kind === 'checks' ? (step.of ?? []) : [])));
-    return [...modules].map((module) => ({ risk: highestRisk(plan.steps), module, verb }));
+  const { verb, approvalModules } = plan;
+  if (approvalModules !== undefined) {
+    return approvalModules.map((module) => ({ risk: highestRisk(plan.steps), module, verb }));
   }
   const subjects = listStages(plan).map((stage) => ({
     risk: highestRisk(stepsOfStage(plan, stage)),

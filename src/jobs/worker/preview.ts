@@ -111,7 +111,7 @@ function previousChanges(state: RunState, stage: string | undefined): Change[] {
 
 /** Names of the modules that the run installs something of, and may therefore generate credentials for. */
 async function installedBy({ store }: WorkerContext, { plan }: RunState): Promise<string[]> {
-  if (plan.verb !== 'deploy' && plan.verb !== 'migrate') return [];
+  if (plan.isInstallation !== true) return [];
   const adopted = await readAdopted(store);
   return listModules(plan).filter((name) => !adopted.includes(name));
 }
@@ -217,7 +217,7 @@ async function runChecks(
   const must = [...new Set([...step.must, ...listPassing(before)])];
   const current = await asItIsNow(context, module);
   // The settings of an adopted module must not stop a change or spoil its result, unless a step asks for them.
-  const isStrict = !state.plan.steps.some(isChange) || (step.isRequirement === true && state.plan.verb !== 'deploy');
+  const isStrict = !state.plan.steps.some(isChange) || step.isStrict === true;
   const found = await askUntilPassing(context, { ...step, must, module: isStrict ? module : current }, signal);
   const { answers } = found;
   const failing = notPassing(answers.results, must);

@@ -6,7 +6,7 @@ import type { ChecksStep, Step } from './plan.ts';
 export function requireRepair({ name, adoption, isAdopted }: Module): ChecksStep[] {
   if (isAdopted !== true || adoption?.repair === undefined) return [];
   const step = { id: `${name}-repaired`, title: `Check that ${name} can fail over`, must: [adoption.repair.check] };
-  return [{ ...step, kind: 'checks', risk: 'none', of: name, deadlineSeconds: 0, isRequirement: true }];
+  return [{ ...step, kind: 'checks', risk: 'none', of: name, deadlineSeconds: 0, isRequirement: true, isStrict: true }];
 }
 
 /** Our targets for the outage only hold with our settings. */

@@ -90,6 +90,8 @@ export const ChecksStep = z.object({
   asBefore: z.string().optional(),
   /** Runs before its stage is previewed. When it fails and nothing was changed yet, the run is refused. */
   isRequirement: z.boolean().optional(),
+  /** The settings of an adopted module count in full. Otherwise they only warn in a plan that changes something. */
+  isStrict: z.boolean().optional(),
 });
 export type ChecksStep = z.infer<typeof ChecksStep>;
 
@@ -161,6 +163,8 @@ export const Plan = z.object({
   /** The command as a person types it: `deploy redis`. */
   title: z.string(),
   verb: z.string(),
+  /** What it is about, as people say it: "redis", "nginx on redis-02", "all modules". */
+  subject: z.string(),
   /** Module name; empty for commands that belong to none (enroll). */
   module: z.string(),
   steps: z.array(Step),
@@ -172,6 +176,12 @@ export const Plan = z.object({
   host: z.object({ name: z.string(), goesDown: z.boolean() }).optional(),
   /** A problem in its preview refuses the run instead of pausing it, as no resume would help. */
   isRefusable: z.boolean().optional(),
+  /** It installs software, so credentials that are missing may be generated, except for adopted modules. */
+  isInstallation: z.boolean().optional(),
+  /** Its result is only what its own scripts measure; the checks of modules just guard it. */
+  isJudgedByScripts: z.boolean().optional(),
+  /** The modules whose approval rules apply to all of it; left out: each module that it changes, for its own stage. */
+  approvalModules: z.array(z.string()).optional(),
   /** Refuse the run like this if it would change nothing. */
   ifUnchanged: z.object({ reason: z.string(), fix: z.string() }).optional(),
   /** Run even if required modules are not valid. They are still checked and shown, and it always needs approval. */

@@ -62,7 +62,7 @@ function adoptionSteps(module: Pick<Module, 'name' | 'roles'>, ports: Adoption['
       return [services, { ...record, title: 'Forget the adoption', effect }];
     }
     return [
-      { ...checksStep('checks', 'Check health', [], 0), isRequirement: true },
+      { ...checksStep('checks', 'Check health', [], 0), isRequirement: true, isStrict: true },
       services,
       {
         ...record,

@@ -16,7 +16,7 @@ import { enrolledMessage } from './host-keys.ts';
 import { paragraph, type Message, type Part } from '../message/message.ts';
 import { bold, code, join, person, say, time, type Text } from '../message/rich-text.ts';
 import { cleanupLines, hostProgress, stepDetail, whatIsDone, workMs } from './progress.ts';
-import { capitalise, nameSubject, tooFewApprovals, chooseWords } from './words.ts';
+import { capitalise, tooFewApprovals, chooseWords } from './words.ts';
 import { newestOfRun, worstOfRun } from './results.ts';
 
 /** "Requested by Olga · approved by Marc · `gomaz-zihos`". */
@@ -127,7 +127,7 @@ function doneTitle(state: RunState): Message {
     const verdict = worst === 'fail' ? 'it is unhealthy' : 'its health is unknown';
     return { mark: 'degraded', title: withReason([bold(`${words.done}, but ${verdict}`)], unhealthyBecause(state)) };
   }
-  if (changes.length === 0) return { mark: 'healthy', title: [bold(`${nameSubject(state)} is up to date`)] };
+  if (changes.length === 0) return { mark: 'healthy', title: [bold(`${state.plan.subject} is up to date`)] };
   return {
     mark: 'healthy',
     title: say`${bold(words.done)} in ${formatDuration(workMs(state))} · ${changeCount(changes)}`,
@@ -185,7 +185,7 @@ function endedMessage(state: RunState): Message {
       if (state.plan.steps.some((step) => step.kind === 'enroll' && step.onlyNew)) return enrolledMessage(state);
       if (!previewOnly) return doneTitle(state);
       const changes = preview?.changes ?? [];
-      const title = changes.length === 0 ? `${nameSubject(state)} is up to date` : `Planned ${words.noun}`;
+      const title = changes.length === 0 ? `${state.plan.subject} is up to date` : `Planned ${words.noun}`;
       return {
         mark: 'healthy',
         title: changes.length === 0 ? [bold(title)] : say`${bold(title)}: ${changeCount(changes)}`,

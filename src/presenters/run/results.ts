@@ -19,7 +19,7 @@ export function describePassed(results: readonly CheckResult[]): string {
 
 /** The overall result: the worst of each module's newest answers, or of the checklist for `validate`. */
 export function worstOfRun(state: RunState): Answer {
-  if (state.plan.verb === 'restart') return gravestAnswer(newestOfRun(state).results.map(({ answer }) => answer));
+  if (state.plan.isJudgedByScripts === true) return gravestAnswer(measured(state.steps).map(({ answer }) => answer));
   const checklist = buildChecklist(state);
   if (checklist !== undefined) return gravestAnswer(checklist.lines.map(({ answer }) => answer));
   return gravestAnswer(stepsByStage(state).map(worstAnswer));
@@ -27,8 +27,7 @@ export function worstOfRun(state: RunState): Answer {
 
 /** The newest answers of each module's checks, and whether the run has changed something since. */
 export function newestOfRun(state: RunSteps): { results: readonly CheckResult[]; isOutdated: boolean } {
-  // A restart is judged by its service, not by what else was wrong on the host. If anything gets worse, it is paused.
-  if (state.plan.verb === 'restart') return { results: measured(state.steps), isOutdated: false };
+  if (state.plan.isJudgedByScripts === true) return { results: measured(state.steps), isOutdated: false };
   const newest = stepsByStage(state).map(newestChecks);
   return {
     results: newest.flatMap(({ results }) => results),

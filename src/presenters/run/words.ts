@@ -36,17 +36,9 @@ function words(noun: string, doing: string, done: string, start: string): RunWor
   return { noun, doing, done, start };
 }
 
-/** What the run is about: "redis", "redis-02", "all modules". */
-export function nameSubject({ plan }: Pick<RunState, 'plan'>): string {
-  const [, subject = '', service = ''] = plan.title.split(' ');
-  if (plan.verb === 'restart' || plan.verb === 'logs') return `${service} on ${subject}`;
-  if (subject === 'all') return plan.verb === 'enroll' ? 'all new hosts' : 'all modules';
-  return subject === '' ? 'the platform' : subject;
-}
-
 /** The words for a run of any verb. */
 export function chooseWords(state: Pick<RunState, 'plan'>): RunWords {
-  const subject = nameSubject(state);
+  const { subject } = state.plan;
   const isUndo = state.plan.steps.some((step) => step.kind === 'adopt' && step.isUndo);
   const [verb = ''] = isUndo ? ['undo'] : state.plan.verb.split(' ');
   return WORDS[verb]?.(subject) ?? words(`${verb} of ${subject}`, `Running ${verb}`, `Finished ${verb}`, `Run ${verb}`);

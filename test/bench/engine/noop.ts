@@ -68,7 +68,7 @@ function buildStep(kind: NoopKind, index: number): Step {
 
 function buildPlan(kind: NoopKind, steps: number): Plan {
   const all = Array.from({ length: steps }, (_, index) => buildStep(kind, index));
-  return { title: 'status noop', verb: 'status', module: 'noop', steps: all, locks: [] };
+  return { title: 'status noop', verb: 'status', subject: 'noop', module: 'noop', steps: all, locks: [] };
 }
 
 /** Our engine in this process, on the caller's Redis. */

@@ -46,6 +46,7 @@ export const load: Module = {
 export const STATUS_PLAN: Plan = {
   title: 'status load',
   verb: 'status',
+  subject: 'load',
   module: 'load',
   steps: [{ kind: 'checks', id: 'checks', title: 'Check all hosts', risk: 'none', must: [], deadlineSeconds: 0 }],
   locks: [],
@@ -56,6 +57,8 @@ export function planOfWork(host: string, pieces: number, pieceMs: number): Plan 
   return {
     title: 'deploy load',
     verb: 'deploy',
+    subject: 'load',
+    isInstallation: true,
     module: 'load',
     steps: [
       {

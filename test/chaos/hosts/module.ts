@@ -119,7 +119,15 @@ export function planOfChaos(token: string, lock: string, { shape, pieces }: { sh
   );
   const start = step('start', ROLL_HOSTS, { inputs: acting('start', 1), always: true });
   const steps = shape === 'rolling' ? [spread, roll, CHECKS] : [stop, spread, start, CHECKS];
-  return { title: 'deploy chaos', verb: 'deploy', module: 'chaos', steps, locks: [lock] };
+  return {
+    title: 'deploy chaos',
+    verb: 'deploy',
+    subject: 'chaos',
+    isInstallation: true,
+    module: 'chaos',
+    steps,
+    locks: [lock],
+  };
 }
 
 /** The service that a shard's runs stop and start. */

@@ -173,7 +173,7 @@ describe('hashPlan', () => {
   it('changes with a script, but not with the order of keys', () => {
     const other = withScriptHashes(deploy.plan, (script) => `new ${script}`);
     expect(hashPlan(other)).not.toBe(hashPlan(withScriptHashes(deploy.plan, hashScript)));
-    const { title, verb, module, steps, locks } = deploy.plan;
-    expect(hashPlan({ locks, steps, module, verb, title })).toBe(hashPlan(deploy.plan));
+    const { title, verb, subject, module, steps, locks, isInstallation } = deploy.plan;
+    expect(hashPlan({ isInstallation, locks, steps, module, subject, verb, title })).toBe(hashPlan(deploy.plan));
   });
 });

@@ -2,7 +2,6 @@ import type { Delivery, Message, SlackSandbox } from '../../../sandbox/slack/ind
 import { CONFIRM_MODAL } from '../../../src/bot/views/modals.ts';
 import type { Engine, RunState } from '../../../src/jobs/index.ts';
 import type { ActionId } from '../../../src/presenters/message/actions.ts';
-import { nameSubject } from '../../../src/presenters/run/words.ts';
 import { newestOfRun } from '../../../src/presenters/run/results.ts';
 import { until } from '../../fleet/host/process.ts';
 import { messageWith } from './messages.ts';
@@ -81,7 +80,7 @@ export function followRuns({ slack, engine, defaultTimeoutMs }: Parts): SlackRun
     const { view } = await who.openModal(await runs.withButton(run, 'confirm'), 'keybuzz_confirm');
     // Only the last approver types the name.
     const isAsked = view.blocks.some(({ block_id }) => block_id === CONFIRM_MODAL.name);
-    await who.submitView(view, isAsked ? { [CONFIRM_MODAL.name]: nameSubject(run) } : {});
+    await who.submitView(view, isAsked ? { [CONFIRM_MODAL.name]: run.plan.subject } : {});
     return `${view.id}:${view.hash}`;
   }
 
