@@ -47,8 +47,10 @@ export const Change = z.object({
   step: z.string(),
   kind: z.string(),
   target: z.string(),
-  /** Tells two changes of one target apart (a content hash, a version); contains `predicted` if not known yet. */
+  /** Tells two changes of one target apart (a content hash, a version). */
   detail: z.string(),
+  /** The script can't know the detail until an earlier step is done, so an approval covers any. */
+  isPredicted: z.boolean().optional(),
 });
 export type Change = z.infer<typeof Change>;
 

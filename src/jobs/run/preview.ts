@@ -32,11 +32,6 @@ export function hashPreview(changes: readonly Change[]): string {
   return hashJson(sortChanges(changes));
 }
 
-/** True for a change that the script can't know exactly until an earlier step is done. */
-function isPredicted(change: Change): boolean {
-  return change.detail.includes('predicted');
-}
-
 function isPackageRemoval({ kind, detail }: Change): boolean {
   return kind === 'package' && detail === 'removed';
 }
@@ -59,7 +54,8 @@ export function unapprovedChanges(changes: readonly Change[], approved: readonly
     if (isPackageRemoval(change)) return !ofTarget.some(isPackageRemoval);
     const isShared = ofTarget.some(({ step }) => step !== change.step);
     return !ofTarget.some(
-      (shown) => shown.step === change.step && (isShared || shown.detail === change.detail || isPredicted(shown)),
+      (shown) =>
+        shown.step === change.step && (isShared || shown.detail === change.detail || shown.isPredicted === true),
     );
   });
 }

@@ -111,10 +111,17 @@ export async function startUntilAnswered(
   }
 }
 
+/** How a script marks a detail that it can't know yet: see `change` in lib.sh. */
+const PREDICTED = /(^|, )predicted$/;
+
+/** The changes and diffs that a script reported on a host. */
 export function collectChanges(step: string, host: string, result: ScriptResult): { changes: Change[]; diffs: Diff[] } {
   const lines = result.lines.flatMap((line) => (line.kind === 'change' ? [line] : []));
   return {
-    changes: lines.map((line) => ({ host, step, kind: line.changeKind, target: line.target, detail: line.detail })),
+    changes: lines.map(({ changeKind: kind, target, detail }) => {
+      const change = { host, step, kind, target, detail };
+      return PREDICTED.test(detail) ? { ...change, isPredicted: true } : change;
+    }),
     diffs: lines
       .filter((line) => line.diff.length > 0)
       .map((line) => ({ host, target: line.target, text: line.diff.join('\n').slice(0, DIFF_CHARACTERS_MAX) })),

@@ -21,10 +21,19 @@ function formatValue({ check, answer, value }: CheckResult): string {
   return value.endsWith('s') ? formatDuration(Number.parseFloat(value) * 1000) : value;
 }
 
-/** With the longest acceptable outage, which the write probe puts at the end of its text. */
-function toFact(result: CheckResult): Fact {
-  const [, target] = /target (\S+ s)$/.exec(result.text) ?? [];
-  const value = `${formatValue(result)}${target === undefined ? '' : ` (target ${target})`}`;
+/** The longest acceptable outage in seconds, as the step that measured it was told. */
+function findOutageTarget(state: RunState): string | undefined {
+  const { step } =
+    plannedSteps(state).find(({ progress }) =>
+      progress.hosts.some(({ checks }) => checks.some(({ check }) => check === 'outage')),
+    ) ?? {};
+  const seconds = step?.kind === 'script' ? step.work[0]?.inputs.OUTAGE_SECONDS : undefined;
+  return typeof seconds === 'string' ? seconds : undefined;
+}
+
+function toFact(state: RunState, result: CheckResult): Fact {
+  const target = result.check === 'outage' && result.answer !== 'unknown' ? findOutageTarget(state) : undefined;
+  const value = `${formatValue(result)}${target === undefined ? '' : ` (target ${target} s)`}`;
   return { label: MEASURES[result.check] ?? result.check, value: [value] };
 }
 
@@ -56,14 +65,15 @@ export function measuredResult(state: RunState): Message | undefined {
   const outage = found.find(({ check }) => check === 'outage');
   if (outage === undefined) return undefined;
   const { results } = newestOfRun(state);
-  const facts = found.map(toFact);
+  const facts = found.map((result) => toFact(state, result));
   if (results.length > 0) {
     facts.push({ label: 'Health now', value: [describePassed(results)] });
   }
   const { done } = chooseWords(state);
   const { module, verb } = state.plan;
   const lost = found.find(({ check }) => check === 'lost-writes');
-  const [from, to] = [hostOfSwitch(state), results.find(({ check }) => check === 'one-primary')?.value];
+  const primary = results.find(({ check }) => check === 'one-primary');
+  const [from, to] = [hostOfSwitch(state), primary?.value];
   const endpoints = listEndpoints(state);
   const isDrill = verb === 'drill';
   const isSlow = outage.answer !== 'pass';
@@ -76,7 +86,7 @@ export function measuredResult(state: RunState): Message | undefined {
     mark: isSlow || lost?.answer !== 'pass' ? 'degraded' : 'healthy',
     title: isSlow ? say`${bold(`${done}, but slowly`)}: ${without}` : [bold(passedTitle)],
     notification: [`${done}${isDrill || to === undefined ? '' : ` to ${to}`}: ${without}, ${losses}`],
-    ...(isDrill && from !== '' ? { lines: [[`${from} is back as a replica`]] } : {}),
+    ...(isDrill && from !== '' ? { lines: [[`${from} is back${primary === undefined ? '' : ' as a replica'}`]] } : {}),
     parts: [
       { kind: 'facts', facts },
       ...(endpoints.length === 0

@@ -42,7 +42,8 @@ describe('preconditions', () => {
 
   it('accepts any result of a predicted change', () => {
     const run = deploy();
-    run.preview([{ ...CHANGE, detail: 'predicted' }]);
+    const predicted = { ...CHANGE, detail: 'predicted', isPredicted: true };
+    run.preview([predicted]);
     run.settle();
     run.approve();
     run.settle();

@@ -12,13 +12,15 @@ import {
 } from '../../../src/jobs/run/preview.ts';
 
 const word = fc.constantFrom('a', 'b', 'c');
-const change: fc.Arbitrary<Change> = fc.record({
-  host: word,
-  step: word,
-  kind: word,
-  target: word,
-  detail: fc.constantFrom('sha256:1', 'sha256:2', 'newest, predicted'),
-});
+const change: fc.Arbitrary<Change> = fc
+  .record({
+    host: word,
+    step: word,
+    kind: word,
+    target: word,
+    detail: fc.constantFrom('sha256:1', 'sha256:2', 'newest, predicted'),
+  })
+  .map((one) => ({ ...one, isPredicted: one.detail === 'newest, predicted' }));
 
 describe('previews', () => {
   it('have the same hash in whatever order their hosts answered', () => {
@@ -39,7 +41,14 @@ describe('previews', () => {
   });
 
   it('let a predicted change cover only its own host, step, kind and target', () => {
-    const shown = { host: 'a', step: 'a', kind: 'package', target: 'redis', detail: 'newest, predicted' };
+    const shown = {
+      host: 'a',
+      step: 'a',
+      kind: 'package',
+      target: 'redis',
+      detail: 'newest, predicted',
+      isPredicted: true,
+    };
     expect(unapprovedChanges([{ ...shown, detail: '5:8.0' }], [shown])).toEqual([]);
     for (const part of ['host', 'step', 'kind', 'target']) {
       expect(unapprovedChanges([{ ...shown, [part]: 'other' }], [shown])).toHaveLength(1);
@@ -47,7 +56,14 @@ describe('previews', () => {
   });
 
   it('allow the removal of a package only on the host for which they showed it', () => {
-    const installed = { host: 'a', step: 'a', kind: 'package', target: 'ntpsec', detail: 'newest, predicted' };
+    const installed = {
+      host: 'a',
+      step: 'a',
+      kind: 'package',
+      target: 'ntpsec',
+      detail: 'newest, predicted',
+      isPredicted: true,
+    };
     const removed = { ...installed, detail: 'removed' };
     expect(unapprovedChanges([removed], [removed])).toEqual([]);
     expect(unapprovedChanges([removed], [installed])).toEqual([removed]);

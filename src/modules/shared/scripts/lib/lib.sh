@@ -99,6 +99,7 @@ redact() {
 }
 
 # change <kind> <target> [<detail>]
+# A detail that is `predicted` or ends in `, predicted` is not known yet: its approval covers any detail.
 change() {
   CHANGES=$((CHANGES + 1))
   protocol_line "change $1 $2${3:+ $3}"
