@@ -41,10 +41,9 @@ export class RunSimulator {
     const { attempt } = this.state;
     const next = this.next();
     const locked = next.do === 'preview' && next.locked;
-    const module = this.state.plan.stages === undefined ? undefined : currentStage(this.state)?.module;
-    const stage = module === undefined ? {} : { stage: module };
+    const stage = currentStage(this.state)?.id;
     const hash = hashPreview(changes);
-    this.append({ type: 'preview.taken', attempt, locked, ...stage, hash, changes, diffs: [], problems });
+    this.append({ type: 'preview.taken', attempt, locked, stage, hash, changes, diffs: [], problems });
   }
 
   /** Appends events as long as they only depend on the state, then returns the next action that needs a worker. */

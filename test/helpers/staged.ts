@@ -6,7 +6,7 @@ function checks(id: string, extra: Partial<ChecksStep> = {}): ChecksStep {
 }
 
 const stage = (module: string, steps: string[], locks: string[]): Stage => {
-  return { module, title: module, requires: [], requiredChecks: [], steps, locks };
+  return { id: module, module, title: module, requires: [], requiredChecks: [], steps, locks };
 };
 
 /** `deploy all` with four modules: one that is only checked, and three that are then deployed. */

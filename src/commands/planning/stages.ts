@@ -75,7 +75,10 @@ function buildStage(module: Module, steps: readonly Step[]): { stage: Stage; ste
   const named = steps.map((step) => ({ ...step, id: `${name}-${step.id}`, title: `${name}: ${step.title}` }));
   const locks = steps.some(isChange) ? [...new Set(module.locks)].sort() : [];
   const required = { requires: [...requires], requiredChecks: listRequiredChecks(module) };
-  return { stage: { module: name, title, ...required, steps: named.map(({ id }) => id), locks }, steps: named };
+  return {
+    stage: { id: name, module: name, title, ...required, steps: named.map(({ id }) => id), locks },
+    steps: named,
+  };
 }
 
 type Staged = ReturnType<typeof buildStage>;
@@ -146,6 +149,7 @@ export function planChecklist({ modules, inventory }: PlanSources): { plan: Plan
   );
   const failoverHistory: Staged = {
     stage: {
+      id: FAILOVER_HISTORY,
       module: '',
       title: 'KeyBuzz',
       requires: [],

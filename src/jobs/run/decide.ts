@@ -1,4 +1,12 @@
-import { isChange, type Stage, stageOfStep, stepsOfStage, isAlways, type Step } from '../../modules/contract/plan.ts';
+import {
+  hasSeveralStages,
+  isChange,
+  type Stage,
+  stageOfStep,
+  stepsOfStage,
+  isAlways,
+  type Step,
+} from '../../modules/contract/plan.ts';
 import { changesOfStage, currentStage, decidePreconditions, holdsStageLocks } from './preconditions.ts';
 import { joinFixes, joinReasons } from './preview.ts';
 import {
@@ -90,7 +98,7 @@ function decideStage(state: RunState, stage: Stage, nowMs: number): NextAction |
       reason: 'Nothing to change.',
       fix: '',
     } as const;
-    if (state.plan.stages !== undefined) return { do: 'append', body: passed };
+    if (hasSeveralStages(state.plan)) return { do: 'append', body: passed };
   }
   return undefined;
 }
@@ -111,12 +119,11 @@ export function decide(state: RunState, nowMs: number): NextAction {
   const stage = currentStage(state);
   if (stage !== undefined) {
     // These belong to a finished stage: other runs may use them before this stage gets its own.
-    if (state.plan.stages !== undefined && state.fences.length > 0 && !holdsStageLocks(state, stage))
-      return { do: 'release-locks' };
+    if (state.fences.length > 0 && !holdsStageLocks(state, stage)) return { do: 'release-locks' };
     const next = decideStage(state, stage, nowMs);
     if (next !== undefined) return next;
   }
-  const isSkipped = state.plan.stages !== undefined || state.steps.some(({ status }) => status !== 'ok');
+  const isSkipped = hasSeveralStages(state.plan) || state.steps.some(({ status }) => status !== 'ok');
   const isUntouched = isSkipped && state.plan.steps.some(isChange) && !hasTouched(state);
   return end(state, 'ok', isUntouched ? 'Nothing to change.' : '');
 }

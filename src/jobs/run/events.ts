@@ -105,7 +105,7 @@ export const EventBody = z.discriminatedUnion('type', [
     attempt: z.number().int().positive(),
     /** Taken again under the locks, right before the first change. */
     locked: z.boolean(),
-    /** In a plan with several modules: the one it was taken for. Changes of the others are carried over. */
+    /** ID of the stage it was taken for. Changes of the others are carried over. */
     stage: z.string().optional(),
     hash: z.string(),
     changes: z.array(Change),

@@ -8,7 +8,7 @@ export type NextAction =
   | { do: 'wait'; untilMs: number | undefined }
   /** Append what follows from the state alone. */
   | { do: 'append'; body: EventBody }
-  /** Preview the changes; with `stage` only those of this module. */
+  /** Preview the changes; with `stage` only those of the stage with this ID. */
   | { do: 'preview'; locked: boolean; stage?: string }
   | { do: 'acquire-locks' }
   | { do: 'release-locks' }

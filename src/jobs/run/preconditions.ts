@@ -16,8 +16,8 @@ export function currentStage(state: RunState): Stage | undefined {
 }
 
 /** True while the run holds this stage's locks, not those of an earlier one. */
-export function holdsStageLocks({ fences, plan }: RunState, { locks }: Stage): boolean {
-  if (fences.length === 0 || plan.stages === undefined) return fences.length > 0;
+export function holdsStageLocks({ fences }: RunState, { locks }: Stage): boolean {
+  if (fences.length === 0) return false;
   return fences.length === locks.length && fences.every(({ lock }) => locks.includes(lock));
 }
 
@@ -29,10 +29,12 @@ export function changesOfStage(state: RunState, stage: Stage): Change[] {
 /** "The plan for redis has changed: file /etc/x on redis-01". */
 function describeUnapproved(state: RunState, unapproved: readonly Change[]): string {
   const targets = unapproved.slice(0, 3).map(({ kind, target, host }) => `${kind} ${target} on ${host}`);
-  const names = (state.plan.stages ?? [])
+  const names = listStages(state.plan)
     .filter(({ steps }) => unapproved.some(({ step }) => steps.includes(step)))
-    .map(({ module }) => module);
-  const modules = names.length === 0 ? '' : ` for ${names.join(', ')}`;
+    .map(({ module }) => module)
+    // The title of a run for one module names it already.
+    .filter((module) => module !== state.plan.module);
+  const modules = names.length === 0 ? '' : ` for ${[...new Set(names)].join(', ')}`;
   return `The plan${modules} has changed: ${andMore(targets.join(', '), unapproved.length - targets.length)}`;
 }
 
@@ -93,8 +95,8 @@ function decideApproval(state: RunState, nowMs: number): NextAction | undefined 
 }
 
 /** Previews a stage again when its turn comes: earlier stages may have changed what it would do. */
-function previewStage(state: RunState, stage: Stage, locked: boolean): NextAction {
-  return state.plan.stages === undefined ? { do: 'preview', locked } : { do: 'preview', locked, stage: stage.module };
+function previewStage(stage: Stage, locked: boolean): NextAction {
+  return { do: 'preview', locked, stage: stage.id };
 }
 
 /**
@@ -113,15 +115,15 @@ export function decidePreconditions(state: RunState, stage: Stage, nowMs: number
   const refusal = preview.changes.length === 0 && !hasTouched(state) ? state.plan.ifUnchanged : undefined;
   if (refusal !== undefined) return end(state, 'refused', refusal.reason, refusal.fix);
   if (state.previewOnly) return end(state, 'ok', ...blockedBy(state));
-  const isOfThisStage = state.plan.stages === undefined || preview.stage === stage.module;
+  const isOfThisStage = preview.stage === stage.id;
   if (changesOfStage(state, stage).length === 0 && !hasLocks) {
-    return isOfThisStage || !hasTouched(state) ? undefined : previewStage(state, stage, false);
+    return isOfThisStage || !hasTouched(state) ? undefined : previewStage(stage, false);
   }
   const approval = decideApproval(state, nowMs);
   if (approval !== undefined) return approval;
   if (!hasLocks && stage.locks.length > 0) return { do: 'acquire-locks' };
   const isUpToDate = isOfThisStage && (preview.locked || stage.locks.length === 0);
-  return isUpToDate ? undefined : previewStage(state, stage, true);
+  return isUpToDate ? undefined : previewStage(stage, true);
 }
 
 /** What a plan-only run found that would stop the real one. */

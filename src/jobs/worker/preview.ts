@@ -9,6 +9,7 @@ import {
   type Inputs,
   type ScriptStep,
   moduleOfStep,
+  stageOfStep,
   hostsOfStep,
   type ChecksStep,
 } from '../../modules/contract/plan.ts';
@@ -105,7 +106,7 @@ function remaining(state: RunState): { step: ScriptStep | HetznerStep | LocalSte
 function previousChanges(state: RunState, stage: string | undefined): Change[] {
   if (stage === undefined || state.preview === undefined) return [];
   const isPending = (step: string) =>
-    moduleOfStep(state.plan, step) !== stage && state.steps.some(({ id, status }) => id === step && status !== 'ok');
+    stageOfStep(state.plan, step)?.id !== stage && state.steps.some(({ id, status }) => id === step && status !== 'ok');
   return state.preview.changes.filter(({ step }) => isPending(step));
 }
 
@@ -138,7 +139,7 @@ export async function takePreview(
 ): Promise<EventBody> {
   const queue = new PQueue({ concurrency: HOSTS_AT_ONCE });
   const pending = remaining(state).filter(
-    ({ step }) => stage === undefined || moduleOfStep(state.plan, step.id) === stage,
+    ({ step }) => stage === undefined || stageOfStep(state.plan, step.id)?.id === stage,
   );
   const installed = await installedBy(context, state);
   const candidates = await Promise.all(
@@ -165,7 +166,7 @@ export async function takePreview(
   if (problems.length === 0 && !state.previewOnly) problems.push(...(await saveCredentials(context, installed)));
   const changes = [...previousChanges(state, stage), ...previews.flatMap((preview) => preview.changes)];
   const leftOut = previews.flatMap((preview) => preview.leftOut ?? []);
-  const takenFor = state.plan.stages === undefined ? undefined : (stage ?? currentStage(state)?.module);
+  const takenFor = stage ?? currentStage(state)?.id;
   return {
     type: 'preview.taken',
     attempt: state.attempt,

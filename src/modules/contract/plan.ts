@@ -143,8 +143,10 @@ export const Step = z.discriminatedUnion('kind', [
 ]);
 export type Step = z.infer<typeof Step>;
 
-/** One module's part of a plan for several: its steps are consecutive, and its locks are held only for them. */
+/** A part of a plan that belongs to one module: its steps are consecutive, and its locks are held only for them. */
 export const Stage = z.object({
+  /** Unique in its plan: a module may have several stages. */
+  id: z.string(),
   /** Module name; empty for what belongs to none. */
   module: z.string(),
   title: z.string(),
@@ -170,7 +172,7 @@ export const Plan = z.object({
   steps: z.array(Step),
   /** Names of the locks the run takes before its first change: the cluster and shared parts, sorted. */
   locks: z.array(z.string()),
-  /** One per module, in order, when the plan has several modules; every step then belongs to one. */
+  /** In order; every step belongs to one. Left out: the whole plan is one stage, see `listStages`. */
   stages: z.array(Stage).optional(),
   /** The one host that it disturbs; left out: all hosts of its modules. */
   host: z.object({ name: z.string(), goesDown: z.boolean() }).optional(),
@@ -195,7 +197,16 @@ export const BOT_ITSELF = 'keybuzz';
 /** The stages of a plan in order; a plan for one module has one stage. */
 export function listStages(plan: Plan): readonly Stage[] {
   const { title, module, locks, steps } = plan;
-  return plan.stages ?? [{ module, title, requires: [], requiredChecks: [], steps: steps.map(({ id }) => id), locks }];
+  return (
+    plan.stages ?? [
+      { id: 'main', module, title, requires: [], requiredChecks: [], steps: steps.map(({ id }) => id), locks },
+    ]
+  );
+}
+
+/** True when the run goes through more than one stage. */
+export function hasSeveralStages(plan: Plan): boolean {
+  return listStages(plan).length > 1;
 }
 
 export function stageOfStep(plan: Plan, stepId: string): Stage | undefined {

@@ -16,7 +16,7 @@ describe('preconditions', () => {
     run.approve();
     expect(run.settle()).toEqual({ do: 'acquire-locks' });
     run.lock();
-    expect(run.settle()).toEqual({ do: 'preview', locked: true });
+    expect(run.settle()).toEqual({ do: 'preview', locked: true, stage: 'main' });
     run.preview();
     expect(run.settle()).toEqual({ do: 'work', step: 'servers', hosts: ['redis-01'], gate: false });
   });
@@ -37,7 +37,7 @@ describe('preconditions', () => {
     run.approve();
     expect(run.settle()).toEqual({ do: 'acquire-locks' });
     run.lock();
-    expect(run.settle()).toEqual({ do: 'preview', locked: true });
+    expect(run.settle()).toEqual({ do: 'preview', locked: true, stage: 'main' });
   });
 
   it('accepts any result of a predicted change', () => {

@@ -184,6 +184,27 @@ describe('a run over several modules', () => {
     begin('pg', ['haproxy', 'pg'], [PG]);
   });
 
+  it('previews each of two stages of one module when its turn comes', () => {
+    const stages = PLAN.stages?.map((stage) =>
+      stage.id === 'pg' ? { ...stage, id: 'base-again', module: 'base' } : stage,
+    );
+    run = new RunSimulator(requested({ ...PLAN, stages }));
+    prompt(BASE);
+    run.settle();
+    run.approve();
+    begin('base', ['base', 'pg', 'redis'], BASE);
+    work('base-hosts', ['redis-01', 'db-01']);
+    pass('base-checks');
+    release();
+    pass('pg-requires-base');
+    expect(run.settle()).toEqual({ do: 'preview', locked: false, stage: 'base-again' });
+    run.preview([PG]);
+    run.settle();
+    run.approve();
+    begin('base-again', ['haproxy', 'pg'], [PG]);
+    work('pg-servers', ['db-01']);
+  });
+
   it('changes nothing, locks nothing and needs no approval when everything is up to date', () => {
     prompt([]);
     pass('base-checks');
