@@ -111,7 +111,7 @@ async function checkImport({ credentialsDirectory, importDirectory }: WorkerPart
 }
 
 async function checkHetzner({ hcloud: { token, endpoint } }: WorkerPart): Promise<Result> {
-  if (token === undefined) return result('warn', 'Not checked.', 'Set HCLOUD_TOKEN to use `lb` and `reboot`.');
+  if (token === undefined) return result('warn', 'Not checked.', 'Set HCLOUD_TOKEN to use `lb` and `reboot --hard`.');
   try {
     const servers = await openHetzner({
       token,
