@@ -47,11 +47,11 @@ describe('the first day with a running fleet', () => {
     },
   );
 
-  it('repairs the entry without base, and then restarts any node but the primary', async () => {
+  it('repairs the entry without base, and then restarts any node, also the primary', async () => {
     platform.fleet.world.get('haproxy-01')?.deployed.delete('base/deploy-host.sh');
     expect(await approved('deploy redis')).toMatchObject({ exit: 0 });
     expect(await approved('restart redis-02 redis')).toMatchObject({ exit: 0 });
-    expect(await runToEnding('restart redis-01 redis')).toMatchObject({ fix: 'Type `failover redis` first.' });
+    expect(await approved('restart redis-01 redis')).toMatchObject({ exit: 0 });
     expect(await type('validate redis')).toMatchObject({ exit: 1 });
   });
 

@@ -13,7 +13,7 @@ const LIMIT_MS = 1_000;
 const PROCESS_PAUSE_MS = 1_500;
 const HOST = { host: 'redis-02', address: '10.0.0.124', partOf: [] };
 const BOOT_SCRIPT = { script: 'base/boot-id.sh', scriptHash: '' };
-const REBOOT: PowerWork = { do: 'power', ...HOST, command: 'reboot', bootScript: BOOT_SCRIPT };
+const REBOOT: PowerWork = { do: 'power', ...HOST, bootScript: BOOT_SCRIPT };
 const FENCE: FenceWork = { do: 'fence', ...HOST, ports: [], bootScript: BOOT_SCRIPT, instead: '' };
 
 let project: TestProject;
@@ -69,7 +69,7 @@ describe('after a pause of the process during a request, there is one more attem
       return said;
     };
     // The first two replies come before the note and before the request.
-    expect(await reboot([() => before, () => before, late, () => after], limits)).toMatchObject([{ kind: 'reboot' }]);
+    expect(await reboot([() => before, () => before, late, () => after], limits)).toMatchObject([{ kind: 'reset' }]);
   });
 
   it('but a host that does not come back is still given up', async () => {
@@ -101,13 +101,13 @@ describe('after a pause of the process during a request, there is one more attem
     expect(asked).toBeGreaterThan(0);
   });
 
-  it('to reboot', async () => {
+  it('to reset', async () => {
     project = await startProject();
-    const asked = loseFirst('POST', 'actions/reboot');
+    const asked = loseFirst('POST', 'actions/reset');
     let said = 0;
     // Reboots only after the second request.
     const boot = () => ((said += 1), asked() < 2 ? before : after);
-    expect(await reboot([boot], {})).toMatchObject([{ kind: 'reboot' }]);
+    expect(await reboot([boot], {})).toMatchObject([{ kind: 'reset' }]);
     expect([asked(), said > 2]).toEqual([2, true]);
   });
 

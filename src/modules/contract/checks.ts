@@ -18,7 +18,6 @@ export interface CheckSpec {
   failure: string;
   /** For example "all three Sentinels name the same address, and ROLE there is master". */
   criterion: string;
-  source?: string;
   /**
    * What it must pass before. `failover`: a failover or drill, and again afterwards. `restart`: the restart or reboot of a
    * node that still responds. `reboot`: the reboot of a node of an adopted cluster.

@@ -46,8 +46,6 @@ export interface Adoption {
   ports: Readonly<Record<string, readonly string[]>>;
   /** `validate`, `failover` and `drill` were tested on adopted services; otherwise they are refused. */
   canFailOver: boolean;
-  /** A check that must pass before one of its `servers` is rebooted. */
-  rebootCheck?: string;
   /** The only thing that `deploy` does. Until `check` passes, no node is stopped. `purpose`: "repair its HAProxy". */
   repair?: { check: string; purpose: string; operation: Operation };
 }
@@ -122,8 +120,6 @@ export interface Module {
   partOf?: string;
   /** Modules that must be valid before this one. */
   requires: readonly string[];
-  /** IDs of the checks that must pass before `restart` stops one of its nodes that still responds. */
-  restartChecks?: readonly string[];
   /** Its checks assess each host on its own, so they can be run for some hosts only. */
   isPerHost?: boolean;
   /** What it does, by command: `deploy`, `deploy --prune`. `plan` comes with `deploy`, and `status` with every module. */

@@ -14,8 +14,6 @@ export interface NodeLifeCycle<R extends string> {
   probeHost?: (site: Site<R>) => Host;
   /** Longest acceptable time without an acknowledged write. More is a warning, more than 60 s a failure. */
   outageSeconds: { failover: number; drill: number };
-  /** The checks that a failover neither needs nor affects. All others must pass before it, and again after it. */
-  unrelatedChecks?: readonly string[];
   titles: { failover: string; drill: string; rejoin: string };
   /** Default: 120 s to leave, 180 s to rejoin. */
   timeoutSeconds?: { leave: number; rejoin: number };
@@ -67,10 +65,8 @@ function failoverTasks<R extends string>(
   { name, checks }: Pick<Module, 'name' | 'checks'>,
   node: NodeLifeCycle<R | 'servers'>,
 ): Tasks<R | 'servers'> {
-  const { outageSeconds, titles, timeoutSeconds = TIMEOUT_SECONDS, unrelatedChecks } = node;
-  const must = unrelatedChecks
-    ? checks.map(({ id }) => id).filter((id) => !unrelatedChecks.includes(id))
-    : listGating(checks, 'failover');
+  const { outageSeconds, titles, timeoutSeconds = TIMEOUT_SECONDS } = node;
+  const must = listGating(checks, 'failover');
   const isDrill = verb === 'drill';
   return (site) => {
     const probeHost = node.probeHost?.(site) ?? findProbeHost(name, site);

@@ -1,5 +1,5 @@
 import { select, type Host, type Inventory } from '../../inventory/index.ts';
-import type { CheckResult, CheckSpec, HostAnswer } from '../contract/checks.ts';
+import type { HostAnswer } from '../contract/checks.ts';
 import type { Adoption, Module, Operation, Restarted, Role } from '../contract/module.ts';
 import type { Inputs, Step } from '../contract/plan.ts';
 import { runCheck, type Check } from './checks.ts';
@@ -23,10 +23,9 @@ export interface Definition<R extends string, State>
   inputs?: (site: Site<R>) => Inputs;
   /** The scripts that report to `read`. */
   status: (site: Site<R>) => HostScript[];
-  assess?: (site: Site<NoInfer<R>>, answers: readonly HostAnswer[]) => CheckResult[];
   /** Parses their facts for the checks. */
-  read?: (site: Site<NoInfer<R>>, answers: readonly HostAnswer[]) => State;
-  checks: readonly (Check<NoInfer<State>> | CheckSpec)[];
+  read: (site: Site<NoInfer<R>>, answers: readonly HostAnswer[]) => State;
+  checks: readonly Check<State>[];
   /** By command: `deploy`, `deploy --prune`. */
   operations?: Readonly<Record<string, Tasks<R>>>;
   /** With it, the module also has the operations `adopt` and `adopt --undo`. */
@@ -75,19 +74,7 @@ function adoptionSteps(module: Pick<Module, 'name' | 'roles'>, ports: Adoption['
 
 /** Makes a module of its definition. By default it requires no other, has no credentials, and takes the lock of its name. */
 export function defineModule<State, R extends string = never>(definition: Definition<R, State>): Module {
-  const {
-    hosts,
-    inputs,
-    status,
-    assess,
-    read,
-    operations = {},
-    adoption,
-    leave,
-    rejoin,
-    catchUp,
-    ...data
-  } = definition;
+  const { hosts, inputs, status, read, operations = {}, adoption, leave, rejoin, catchUp, ...data } = definition;
   const { name, roles = {} as Record<R, Role> } = definition;
   const siteIn = (inventory: Inventory) => findSite(name, roles, inventory);
   const ownerAt = (site: Site<R>) => ({ name, inputs: inputs?.(site) ?? {} });
@@ -118,9 +105,8 @@ export function defineModule<State, R extends string = never>(definition: Defini
       });
     },
     assess(inventory, answers) {
-      if (assess !== undefined) return assess(siteIn(inventory), answers);
-      const state = read?.(siteIn(inventory), answers) as State;
-      return definition.checks.map((check) => runCheck(check as Check<State>, state));
+      const state = read(siteIn(inventory), answers);
+      return definition.checks.map((check) => runCheck(check, state));
     },
   };
   if (adoption === undefined) return module;

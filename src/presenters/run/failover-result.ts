@@ -54,7 +54,9 @@ function listEndpoints({ steps }: RunState): string[] {
 export function describeSwitches({ steps }: RunState): Pick<Message, 'lines'> {
   const switches = measured(steps).filter(({ check }) => check === 'switch');
   if (switches.length === 0) return {};
-  return { lines: switches.map((result) => [`Moved the primary first: writes paused for up to ${formatValue(result)}`]) };
+  return {
+    lines: switches.map((result) => [`Moved the primary first: writes paused for up to ${formatValue(result)}`]),
+  };
 }
 
 /**

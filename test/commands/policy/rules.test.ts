@@ -164,6 +164,7 @@ describe('gateFor', () => {
     deadlineSeconds: 0,
   });
   const buildPlan = (module: string, ...risks: Risk[]) => ({
+    subject: module,
     title: '',
     verb: 'deploy',
     module,

@@ -68,7 +68,7 @@ describe('the shell of k3s', () => {
       .map(([a, b, c, d, length]) => `${a}.${b}.${c}.${d}/${length}`);
     const near = fc.constantFrom('10.42.0.0/16', '10.43.0.0/16', '10.42.128.0/17', '10.0.0.0/8', '10.42.7.1/32');
     const pairs = fc.sample(fc.tuple(fc.oneof(network, near), near), 60);
-    const needs = [...K3S, 'k3s/node.sh'];
+    const needs = [...K3S, 'k3s/install.sh'];
     const body = pairs
       .map(
         ([one, other], index) => `if overlaps ${one} ${other}; then fact p${index} true; else fact p${index} false; fi`,
@@ -79,7 +79,7 @@ describe('the shell of k3s', () => {
   });
 
   it('refuses a host that already has a route to the pod network', async () => {
-    const needs = [...K3S, 'k3s/node.sh'];
+    const needs = [...K3S, 'k3s/install.sh'];
     const inputs = { POD_NETWORK: '10.42.0.0/16', SERVICE_NETWORK: '10.43.0.0/16' };
     const preflight = (routes: string) => `host_networks() { printf '%s\\n' ${routes}; }
       preflight_networks; fact fine yes`;

@@ -117,7 +117,7 @@ describe('the plan of postgresql', () => {
       scripts(verb).flatMap((step) => (step[key] === true ? [step.id] : []));
     expect(idsWith('failover', 'onlyChanged')).toEqual(['switch']);
     expect(idsWith('drill', 'onlyChanged')).toEqual(['kill']);
-    expect(idsWith('failover', 'always')).toEqual(['probe-stop']);
+    expect(idsWith('failover', 'always')).toEqual(['recover', 'probe-stop']);
     expect(idsWith('drill', 'always')).toEqual(['recover', 'probe-stop']);
   });
 

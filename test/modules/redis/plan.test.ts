@@ -59,7 +59,7 @@ describe('the plan of redis', () => {
       scripts(verb).flatMap((step) => (step[key] === true ? [step.id] : []));
     expect(idsWith('failover', 'onlyChanged')).toEqual(['switch']);
     expect(idsWith('drill', 'onlyChanged')).toEqual(['kill']);
-    expect(idsWith('failover', 'always')).toEqual(['probe-stop']);
+    expect(idsWith('failover', 'always')).toEqual(['recover', 'probe-stop']);
     expect(idsWith('drill', 'always')).toEqual(['recover', 'probe-stop']);
     const recover = scripts('drill').find((step) => step.id === 'recover');
     expect(recover?.work.map(({ host }) => host)).toEqual(['redis-01', 'redis-02', 'redis-03']);

@@ -28,7 +28,7 @@ function listMissingFields(text: string): string[] {
 
 /** The libraries that a script of this module may need. */
 function withinReach(module: string): string[] {
-  const { requires } = MODULES_BY_NAME.get(module) ?? { requires: [] };
+  const requires = MODULES_BY_NAME.get(module)?.requires ?? [];
   return libraries.filter((path) => {
     const [owner = ''] = path.split('/');
     return [module, 'shared'].includes(owner) || (requires.includes(owner) && !path.endsWith('/node.sh'));

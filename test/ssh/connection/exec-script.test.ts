@@ -1,9 +1,8 @@
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { projectFile } from '../../../src/core/project-file.ts';
 import { createRedact, Secret } from '../../../src/core/secret.ts';
 import { assembleScript } from '../../../src/modules/index.ts';
 import { execScript } from '../../../src/ssh/connection/exec-script.ts';
@@ -16,6 +15,7 @@ import {
   type SshPool,
 } from '../../../src/ssh/index.ts';
 import { wrap } from '../../../src/ssh/protocol/transport.ts';
+import { listScripts } from '../../modules/evaluation/scripts.ts';
 import { assemble } from '../assemble.ts';
 import { describeWithSshd, startSshd, type Sshd } from '../sshd.ts';
 
@@ -90,9 +90,7 @@ describeWithBashrc('a script on a host whose login shell', () => {
     const { target } = sshd;
     // A new connection for each script would only take time.
     const same: SshPool = { ...pool, renew: () => undefined };
-    const names = readdirSync(projectFile('src/modules'), { recursive: true, encoding: 'utf8' })
-      .filter((path) => /^(?!shared)[^/]+\/scripts\/[^/]+\.sh$/.test(path))
-      .map((path) => path.replace('/scripts', ''));
+    const names = listScripts();
     expect(names.length).toBeGreaterThan(90);
     for (const name of names) {
       const sent = { ...request, script: assembleScript(name), key, fences: [] };
