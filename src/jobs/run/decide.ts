@@ -1,6 +1,7 @@
 import {
   hasSeveralStages,
   isChange,
+  isCoveredByCleanUp,
   type Stage,
   stageOfStep,
   stepsOfStage,
@@ -71,8 +72,7 @@ function decideFailure(state: RunState): NextAction | undefined {
     if (!hasChanges || state.fences.length === 0) return end(state, 'failed', reason, fix);
     return pauseRun(state, reason, fix);
   }
-  const stage = stageOfStep(state.plan, first.id);
-  const isCleanedUp = stage !== undefined && stepsOfStage(state.plan, stage).some(isAlways) && !bad.some(isAlways);
+  const isCleanedUp = isCoveredByCleanUp(state.plan, first) && !bad.some(isAlways);
   return isCleanedUp ? end(state, 'failed', reason, fix) : pauseRun(state, reason, fix);
 }
 

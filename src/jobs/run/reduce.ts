@@ -1,5 +1,5 @@
 import { DefectError } from '../../core/errors.ts';
-import { isChange, type Step, isAlways, stageOfStep, stepsOfStage, hostsOfStep } from '../../modules/contract/plan.ts';
+import { isChange, type Step, isAlways, isCoveredByCleanUp, hostsOfStep } from '../../modules/contract/plan.ts';
 import type { EventBody, HostProblem, RunEvent, Person } from './events.ts';
 import type { HostState, RunState, StepState, ApprovalState } from './state.ts';
 
@@ -128,32 +128,21 @@ function reopened(step: StepState): StepState {
   return { ...step, status: 'pending', reason: '', fix: '', endedAt: undefined };
 }
 
-/** Ids of the clean-up steps in a step's stage. */
-function listCleanUpSteps({ plan }: RunState, stepId: string): string[] {
-  const stage = stageOfStep(plan, stepId);
-  const steps = stage === undefined ? [] : stepsOfStage(plan, stage);
-  return steps.filter(isAlways).map((step) => step.id);
-}
-
 /**
  * A resume clears the failures of steps, not the history of hosts. In a stage with clean-up steps, failed steps stay
  * failed and only the clean-up is tried again.
  */
 function resumed(state: RunState): Partial<RunState> {
   if (state.status !== 'paused') return {};
-  const always = state.plan.steps.filter(isAlways).map((step) => step.id);
-  const isOver = (step: StepState) => {
-    const cleanUpSteps = listCleanUpSteps(state, step.id);
-    return (
-      step.status === 'ok' ||
-      (cleanUpSteps.length > 0 && step.startedAt !== undefined && !cleanUpSteps.includes(step.id))
-    );
-  };
+  const { plan } = state;
+  const covered = plan.steps.filter((step) => isCoveredByCleanUp(plan, step)).map(({ id }) => id);
+  const isOver = (step: StepState) =>
+    step.status === 'ok' || (step.startedAt !== undefined && covered.includes(step.id));
   return {
     status: 'previewing',
     attempt: state.attempt + 1,
     pause: undefined,
-    cancel: always.length > 0 ? state.cancel : undefined,
+    cancel: plan.steps.some(isAlways) ? state.cancel : undefined,
     steps: state.steps.map((step) => (isOver(step) ? step : reopened(step))),
   };
 }

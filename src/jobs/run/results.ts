@@ -1,5 +1,5 @@
 import type { Answer, CheckResult } from '../../modules/contract/checks.ts';
-import { riskAtLeast, type Plan, type Step, isAlways } from '../../modules/contract/plan.ts';
+import { riskAtLeast, type Step, isAlways } from '../../modules/contract/plan.ts';
 import type { RunState, StepState } from './state.ts';
 
 /** True when the step ran the module's checks; false when it has no results or its own scripts reported them. */
@@ -79,9 +79,9 @@ export function plannedSteps({ plan, steps }: Pick<RunState, 'plan' | 'steps'>):
   });
 }
 
-/** True when the plan has clean-up steps: a resume then only repeats the clean-up. */
-export function hasCompensation(plan: Plan): boolean {
-  return plan.steps.some(isAlways);
+/** True while clean-up steps are left: a resume then only repeats those. */
+export function needsCleanUp(state: Pick<RunState, 'plan' | 'steps'>): boolean {
+  return plannedSteps(state).some(({ step, progress }) => isAlways(step) && progress.status !== 'ok');
 }
 
 /** Clean-up steps that ran because an earlier step was not done, not those that ran in their normal turn. */

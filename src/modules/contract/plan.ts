@@ -233,6 +233,16 @@ export function isAlways(step: Step | undefined): boolean {
   return (step?.kind === 'script' || step?.kind === 'hetzner') && step.always === true;
 }
 
+/**
+ * True when the clean-up of its stage deals with a step's failure, so that the step is never tried again. It doesn't when
+ * checks find things worse than before the run: people must look at that.
+ */
+export function isCoveredByCleanUp(plan: Plan, step: Step): boolean {
+  const stage = stageOfStep(plan, step.id);
+  const isComparison = step.kind === 'checks' && step.asBefore !== undefined;
+  return stage !== undefined && stepsOfStage(plan, stage).some(isAlways) && !isAlways(step) && !isComparison;
+}
+
 export function riskAtLeast(risk: Risk, minimum: Risk): boolean {
   return RISKS.indexOf(risk) >= RISKS.indexOf(minimum);
 }

@@ -2,7 +2,7 @@ import { formatDuration, listNames } from '../../core/text.ts';
 import type { Person } from '../../jobs/run/events.ts';
 import { firstProblem } from './health.ts';
 import { hasTouched } from '../../jobs/run/next-action.ts';
-import { hasCompensation, unmet } from '../../jobs/run/results.ts';
+import { needsCleanUp, unmet } from '../../jobs/run/results.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import { findModule } from '../../modules/index.ts';
 import { needsDeploy } from '../../modules/contract/checks.ts';
@@ -259,7 +259,7 @@ export function pausedMessage(state: RunState): Message {
       ? ''
       : ` and releases ${state.plan.locks.length === 1 ? 'the lock' : 'the locks'} on ${listNames(state.plan.locks)}`;
   const resumes =
-    hasCompensation(state.plan) && hasTouched(state)
+    needsCleanUp(state) && hasTouched(state)
       ? say`${bold('Resume')} only repeats the clean-up: ${state.plan.steps
           .filter(isAlways)
           .map(({ title }) => title)

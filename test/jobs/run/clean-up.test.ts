@@ -5,17 +5,18 @@ import { changeStep, OLGA, buildPlan, requested } from '../../helpers/runs.ts';
 const HOSTS = ['redis-01', 'redis-02'];
 
 /** A small drill: kills only the host in the preview, and always starts whatever is stopped. */
-function drill(): RunSimulator {
+function drill(asBefore?: string): RunSimulator {
   const kill = changeStep('kill', HOSTS, { onlyChanged: true });
   const heal = changeStep('heal', HOSTS, { always: true });
-  return new RunSimulator(requested(buildPlan([kill, heal])));
+  const plan = buildPlan([kill, heal]);
+  const steps = plan.steps.map((step) => (step.kind === 'checks' ? { ...step, asBefore } : step));
+  return new RunSimulator(requested({ ...plan, steps }));
 }
 
 const killsFirst = [{ ...CHANGE, step: 'kill', kind: 'kill', target: 'redis-server' }];
 
 /** Approved, locked, and the kill running on its one host. */
-function killing(): RunSimulator {
-  const run = drill();
+function killing(run = drill()): RunSimulator {
   run.preview(killsFirst);
   run.settle();
   run.approve();
@@ -51,6 +52,19 @@ describe('a plan with clean-up steps', () => {
     run.append({ type: 'locks.released' });
     run.settle();
     expect(run.state.ending).toMatchObject({ ending: 'failed', reason: `redis-01 ${outcome} on purpose.` });
+  });
+
+  it('pauses when its checks find things worse than before, and checks again when it is resumed', () => {
+    const run = killing(drill('before'));
+    run.finish('kill', 'redis-01', 'ok');
+    heal(run, 'ok');
+    run.settle();
+    run.answerChecks('fail');
+    run.settle();
+    expect([run.state.status, run.state.fences.length]).toEqual(['paused', 1]);
+    run.append({ type: 'resume.requested', person: OLGA, interaction: 'i' });
+    run.preview([]);
+    expect(run.settle()).toMatchObject({ do: 'ask-checks' });
   });
 
   it('cleans up before a cancel releases the locks', () => {

@@ -1,15 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
-import {
-  compensated,
-  groupChecks,
-  hasCompensation,
-  measured,
-  newestChecks,
-  worstAnswer,
-} from '../../../src/jobs/run/results.ts';
+import { compensated, groupChecks, measured, newestChecks, worstAnswer } from '../../../src/jobs/run/results.ts';
 import type { CheckResult } from '../../../src/modules/contract/checks.ts';
+import { isAlways } from '../../../src/modules/contract/plan.ts';
 import { changeStep, buildPlan } from '../../helpers/runs.ts';
-import { hostState, runState, stepState } from '../../terminal/fixtures.ts';
+import { hostState, stepState } from '../../terminal/fixtures.ts';
 
 const check = (id: string, answer: CheckResult['answer'], text = ''): CheckResult => ({
   check: id,
@@ -69,11 +63,9 @@ describe('answers with the same reason', () => {
 
 describe('a plan with clean-up steps', () => {
   it('may have them at Hetzner as well as in scripts', () => {
-    const { plan } = runState();
     const target = { id: 'return', title: 'Return to the load balancer', risk: 'safe' as const };
     const step = { ...target, kind: 'hetzner' as const, work: [], timeoutSeconds: 60, always: true };
-    expect(hasCompensation(plan)).toBe(false);
-    expect(hasCompensation({ ...plan, steps: [...plan.steps, step] })).toBe(true);
+    expect(isAlways(step)).toBe(true);
   });
 });
 
