@@ -147,6 +147,9 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
 
   itLong('drains, restarts and uncordons another master without losing a write', async () => {
     await whole();
+    // The containers of a real K3s stay in its control group when it stops.
+    const group = '/sys/fs/cgroup$(systemctl show -P ControlGroup k3s)';
+    await on(real, 'k8s-master-03', `setsid sleep 600 &>/dev/null </dev/null & echo $! >${group}/cgroup.procs`);
     const moved = await moveModule(real, 'failover', 'k3s');
     await expectMoved(moved, 'k8s-master-03');
     expect(moved.checks).toMatchObject({ leave: 'pass', rejoin: 'pass' });

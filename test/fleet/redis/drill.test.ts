@@ -45,7 +45,7 @@ describe('a drill keeps systemd from restarting what it kills', () => {
       LAST_LINE,
       () => `${PLAYED}${more}\n${LAST_LINE}`,
     );
-    const ran = await fleet.exec(host, `export KEYBUZZ_MODE=apply HOST=${host} MODULE=redis\n${script}`);
+    const ran = await fleet.exec(host, `export KEYBUZZ_MODE=apply HOST=${host} NODE=${host} MODULE=redis\n${script}`);
     return { exitCode: ran.exitCode, said: ran.stdout };
   }
 
@@ -57,7 +57,7 @@ describe('a drill keeps systemd from restarting what it kills', () => {
     expect(await show('ActiveState')).toBe('failed');
     expect([await show('Restart'), await show('NRestarts')]).toEqual(['no', '0']);
     const letGo = assembleScript('redis/recover-server.sh').text.replace(LAST_LINE, `let_restart ${UNIT}`);
-    await fleet.exec(host, `export KEYBUZZ_MODE=apply HOST=${host} MODULE=redis\n${letGo}`);
+    await fleet.exec(host, `export KEYBUZZ_MODE=apply HOST=${host} NODE=${host} MODULE=redis\n${letGo}`);
     expect(await show('Restart')).toBe('always');
   });
 

@@ -86,10 +86,10 @@ describe('a Redis node without its data', () => {
     const address = real.fleet.hosts.find(({ name }) => name === first)?.address ?? '';
     const recovery = {
       address,
-      inputs: { MODULE: 'redis', ADDRESS: address, SERVER_ADDRESSES: Object.values(SERVERS) },
+      inputs: { MODULE: 'redis', NODE: first, ADDRESS: address, SERVER_ADDRESSES: Object.values(SERVERS) },
       secrets: CANARIES,
     };
-    await on(real.fleet, first, 'touch /var/lib/keybuzz/redis.left');
+    await on(real.fleet, first, `touch /var/lib/keybuzz/redis.${first}.left`);
     const { facts } = await runScript(real.fleet, { ...recovery, script: 'redis/recover-server.sh' }, 'apply');
     expect(facts.reason).toContain(reason);
     expect(await isRunning(first)).toBe(false);

@@ -2,17 +2,23 @@
 # needs: lib.sh system.sh preflight.sh services.sh life-cycle.sh node.sh named-service.sh
 #
 # Purpose: before a restart or reboot stops this host's node, hand its work over; recover-server.sh brings it back.
-# Inputs: NODE (the name of this host, or of a worker that it acts for), RESTARTED_SERVICE (empty before a reboot).
+# Inputs: RESTARTED_SERVICE (empty before a reboot).
 # Changes: those of node_leave.
 
 # is_restarted: the node's service is running, and is what the run will stop.
 is_restarted() {
-  find_listener "$NODE_PORT" || return 1
-  local node=$SERVICE
-  [[ -z $RESTARTED_SERVICE ]] || (find_named "$RESTARTED_SERVICE" && [[ $SERVICE == "$node" ]])
+  local node
+  # A container can't be found while Docker hangs, but a reboot stops it all the same.
+  if [[ -z $RESTARTED_SERVICE ]]; then
+    find_listener "$NODE_PORT" || listens "$NODE_PORT"
+  else
+    find_listener "$NODE_PORT" && node=$SERVICE && (find_named "$RESTARTED_SERVICE" && [[ $SERVICE == "$node" ]])
+  fi
 }
 
 main() {
+  # One that an abandoned run left behind would make this run start a node that nobody has approved.
+  if applying; then rm -f -- "$LEFT_FILE"; fi
   if [[ $NODE == "$HOST" ]] && ! is_restarted; then return 0; fi
   # A node that is stopped or hangs has nothing to hand over, and must not hold up its own repair.
   if ! node_serves; then return 0; fi

@@ -3,7 +3,6 @@
 # needs: perl.sh json.sh http.sh kubectl.sh k3s.sh drain.sh
 #
 # Purpose: the life cycle of a Kubernetes node. It runs on a master, as workers have no access to the API.
-# Inputs: NODE (the name of this master, or of a worker).
 # Changes: a node that leaves is cordoned, and its pods move within their PodDisruptionBudgets.
 
 NODE_PORT=$API_PORT
@@ -59,6 +58,8 @@ node_serves() {
 # Whether the pods can spare a worker shows when they are evicted.
 node_can_leave() {
   local member groups
+  # An abandoned run may have left it behind.
+  if applying; then rm -f -- "$DRAINED_FILE"; fi
   if [[ $NODE != "$HOST" ]]; then return 0; fi
   groups=$(list_nodes "${SERVER_ADDRESSES[0]}") || refuse "The API of $SEED is not responding." "Run status k3s to find the cause."
   for member in "${SERVERS[@]%%=*}"; do

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # for the scripts of the life cycle
 # Purpose: take a cluster's node out and bring it back, for failover, drill, restart and reboot.
-# Inputs: MODULE (its name).
+# Inputs: MODULE (its name), NODE (the name of this host, or of a worker that it acts for).
 # Changes: a file that tells recover-server.sh which node has left. It survives a reboot.
 #
 # A module's node.sh sets
@@ -17,7 +17,7 @@
 #   node_replaced     true once the others serve without it
 #   node_rejoin       starts, revives or uncordons it, and waits until it is in sync
 
-LEFT_FILE=/var/lib/keybuzz/$MODULE.left
+LEFT_FILE=/var/lib/keybuzz/$MODULE.$NODE.left
 RANK='' CAVEAT=''
 
 # report_rank: of the hosts that report one, the worker shows that with the lowest rank in the plan, and changes only that.

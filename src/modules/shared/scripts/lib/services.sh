@@ -355,6 +355,8 @@ control_service() {
 service_stop() {
   require_stoppable
   control_service stop
+  # Such a unit leaves processes behind on purpose, as K3s does with its containers.
+  if [[ $RUNTIME == systemd && $(systemctl show -p KillMode --value "$SERVICE") == process ]]; then return 0; fi
   if ! wait_for 60 service_is_down; then fail_service stop; fi
 }
 
