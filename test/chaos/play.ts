@@ -204,7 +204,7 @@ export async function play(
     if (!(await isDue(watcher, fault))) return [];
     return [await inTurn(fault.kind, () => injectFault(scene, fault))];
   });
-  const approving = approve(shard, runId, scenario.approving);
+  const approving = approve(shard, watcher, scenario.approving);
   const [injected, approvers, resumes] = await Promise.all([
     Promise.all(injecting.map((each) => each.catch((error: unknown) => (recordError(error), [])))).then((all) =>
       all.flat(),

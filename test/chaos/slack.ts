@@ -1,9 +1,10 @@
 import { SandboxError, type Message } from '../../sandbox/slack/index.ts';
 import type { ActionId } from '../../src/presenters/message/actions.ts';
 import { until } from '../fleet/host/process.ts';
-import { messageWith } from '../helpers/slack/messages.ts';
+import { messageWith, readable } from '../helpers/slack/messages.ts';
 import type { Shard } from './shard.ts';
 import type { Approving } from './scenario.ts';
+import type { RunWatcher } from './watching.ts';
 
 const TIMEOUT_MS = 240_000;
 
@@ -24,8 +25,11 @@ interface Click {
  * Clicks until there is an ack, as a person does who sees Slack's warning sign. False if the button has disappeared.
  */
 export async function clickUntilAcked(shard: Shard, who: string, click: Click): Promise<boolean> {
+  return clickOn(await untilButton(shard, click.runId, click.action), shard, who, click);
+}
+
+async function clickOn(message: Message, shard: Shard, who: string, click: Click): Promise<boolean> {
   const { slack } = shard.deployment;
-  const message = await untilButton(shard, click.runId, click.action);
   for (;;) {
     try {
       await slack.person(who).click(message, `keybuzz_${click.action}`, { duplicate: click.isTwice === true });
@@ -39,12 +43,36 @@ export async function clickUntilAcked(shard: Shard, who: string, click: Click): 
   }
 }
 
-/** Approves the run as the scenario demands. Returns the Slack IDs of those whose click was acked. */
-export async function approve(shard: Shard, runId: string, approving: Approving): Promise<string[]> {
-  const click: Click = { runId, action: 'approve' };
+/** What the bot replies to a click that it has acked, but could not save while its Redis was away. */
+const NOT_SAVED = /can't reach its database|Not sure this was saved|did not confirm the change/;
+
+/**
+ * Approves the run as the scenario demands, and clicks again whenever the bot replies that it could not save a click. One
+ * that it loses silently is not repeated. Returns the Slack IDs of those whose click was acked.
+ */
+export async function approve(shard: Shard, watcher: RunWatcher, approving: Approving): Promise<string[]> {
+  const { slack } = shard.deployment;
+  const click: Click = { runId: watcher.runId, action: 'approve' };
+  const countNotSaved = () =>
+    ['approver', 'approver2'].flatMap((who) => slack.ephemerals(who)).filter((reply) => NOT_SAVED.test(readable(reply)))
+      .length;
+  const isPending = () =>
+    watcher.state?.status !== 'ended' && watcher.events.every(({ body }) => body.type !== 'approval.given');
+
+  const message = await untilButton(shard, click.runId, click.action);
+  let notSaved = countNotSaved();
+  const approvers = await clickApprove(message, shard, click, approving);
+  for (;;) {
+    await until('the answer to a click', TIMEOUT_MS, () => !isPending() || countNotSaved() > notSaved || undefined);
+    if (!isPending()) return approvers;
+    notSaved = countNotSaved();
+    await clickOn(message, shard, 'approver', click);
+  }
+}
+
+async function clickApprove(message: Message, shard: Shard, click: Click, approving: Approving): Promise<string[]> {
   const { slack } = shard.deployment;
   const [anne, aldo] = [slack.person('approver').id, slack.person('approver2').id];
-  const message = await untilButton(shard, runId, click.action);
   switch (approving) {
     case 'click':
       await clickUntilAcked(shard, anne, click);
