@@ -216,7 +216,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
     const moved = await moveModule(real, 'failover', 'postgresql');
     await stopStreams(real);
     const text = `2 replicas are streaming from ${before}; not checked: ${STREAMS.join(', ')}`;
-    expect(results).toContainEqual({ check: 'replicas', answer: 'pass', value: '2/2', text });
+    expect(results).toContainEqual({ check: 'replicas', answer: 'pass', value: '2/2', count: { ok: 2, of: 2 }, text });
     expect(results.find(({ check }) => check === 'replication-lag')?.answer).toBe('pass');
     expect(moved.checks).toMatchObject({ switch: 'pass' });
     await expectMoved(moved, before);
