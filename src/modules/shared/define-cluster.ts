@@ -122,13 +122,13 @@ function restartTasks<R extends string>(
   return {
     leave: task({
       id: `leave-${name}`,
-      title: `Hand the work of ${title} over`,
+      title: `Move work off the ${title} node`,
       script: 'leave-server.sh',
       timeoutSeconds: timeoutSeconds.leave,
     }),
     rejoin: task({
       id: `rejoin-${name}`,
-      title: `Bring the node of ${title} back`,
+      title: `Bring the ${title} node back`,
       script: 'recover-server.sh',
       timeoutSeconds: timeoutSeconds.rejoin,
       always: true,
