@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs';
-import { quote, quoteAll } from '../../src/ssh/protocol/quote.ts';
+import { quote, quoteAll } from '../../src/core/quote.ts';
 import { CLI } from './program.ts';
 import { sharedVariables, type Stage } from './stage.ts';
 

@@ -6,7 +6,7 @@ import fc from 'fast-check';
 import { DefectError } from '../../src/core/errors.ts';
 import { Secret } from '../../src/core/secret.ts';
 import { buildWork } from '../../src/ssh/detached/unit.ts';
-import { quote, quoteAll } from '../../src/ssh/protocol/quote.ts';
+import { quote, quoteAll } from '../../src/core/quote.ts';
 import { buildRead } from '../../src/ssh/protocol/transport.ts';
 import { assemble } from '../ssh/assemble.ts';
 import { bash } from '../ssh/bash.ts';

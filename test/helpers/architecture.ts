@@ -125,8 +125,8 @@ function faultsOfNames({ path, text }: SourceFile): string[] {
 export function findViolations(files: readonly SourceFile[]): string[] {
   return files.flatMap((file) => {
     const { path, text } = file;
-    const isShell = path.endsWith('.sh');
-    if (isShell && !/\/scripts(\/lib)?\/[^/]+$/.test(path)) return [`${path}: shell belongs in a scripts/ folder`];
+    const isScript = /\.(sh|py)$/.test(path);
+    if (isScript && !/\/scripts(\/lib)?\/[^/]+$/.test(path)) return [`${path}: a script belongs in a scripts/ folder`];
     if (!path.endsWith('.ts')) return [];
     const faults = listImports(text).flatMap((name) => faultOfImport(path, name) ?? faultOfDirection(path, name) ?? []);
     if (findDepth(path) === -1) faults.push(`${path}: its folder is not in the tree`);
@@ -141,7 +141,7 @@ export function findViolations(files: readonly SourceFile[]): string[] {
 export function faultsOfSize(files: readonly SourceFile[]): string[] {
   const long = files.flatMap(({ path, text }) => {
     const lines = text.split('\n').length - 1;
-    const isCode = /\.(ts|tsx|sh)$/.test(path);
+    const isCode = /\.(ts|tsx|sh|py)$/.test(path);
     return isCode && lines > LINES_MAX
       ? [`${path} has ${lines} lines, more than ${LINES_MAX}: split it by what it does`]
       : [];

@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { listLibraries, pathOfLibrary } from '../../src/modules/shared/assemble-script.ts';
+import { listLibraries, loadLibrary, resolveNeeds } from '../../src/modules/shared/assemble-script.ts';
 import { createLineReader, type ProtocolLine } from '../../src/ssh/protocol/lines.ts';
 import type { Inputs } from '../../src/ssh/protocol/target.ts';
 import { buildAssignments } from '../../src/ssh/protocol/transport.ts';
@@ -47,7 +47,7 @@ export function loadFunctions(script: string): string {
 /** Runs a body as the worker runs a script: in real bash, on stdin, as one group, inputs and secrets as unexported variables. */
 export async function runShell(body: string, options: RunOptions = {}): Promise<Ran> {
   const { mode = 'apply', needs = ['lib.sh'], secrets = {}, inputs = {}, args = [], module = '', path } = options;
-  const shared = needs.map((name) => readFileSync(join(MODULES, pathOfLibrary(name, module)), 'utf8'));
+  const shared = resolveNeeds(needs, module).map(loadLibrary);
   const assignments = buildAssignments({ SECRET_NAMES: Object.keys(secrets), ...inputs, ...secrets });
   const main = `main() {\n${body}\n}\nmain "$@" </dev/null`;
   const text = `{\nexec 2>&1\n${[assignments, ...shared, main].join('\n')}\n}\n`;

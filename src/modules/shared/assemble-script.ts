@@ -1,7 +1,9 @@
 import { existsSync, readFileSync } from 'node:fs';
+import { basename } from 'node:path';
 import { DefectError } from '../../core/errors.ts';
 import { sha256 } from '../../core/hash.ts';
 import { projectFile } from '../../core/project-file.ts';
+import { quote } from '../../core/quote.ts';
 
 /** A script as it will run, after the libraries it needs; `hash` is the SHA-256 (hex) of `text`. */
 export interface AssembledScript {
@@ -10,10 +12,13 @@ export interface AssembledScript {
 }
 
 const SCRIPT_NAME = /^[a-z0-9-]+\/[a-z0-9-]+\.sh$/;
-const LIBRARY_NAME = /^([a-z0-9-]+\/)?[a-z0-9-]+\.sh$/;
+const LIBRARY_NAME = /^([a-z0-9-]+\/)?([a-z0-9-]+\.sh|[a-z0-9_]+\.py)$/;
 
 /** The line in which a script or library names the libraries it needs, in order. */
 const NEEDS_LINE = /^# needs: (.+)$/m;
+
+/** A Python file needs those of ours that it imports. */
+const IMPORT_LINE = /^ *(?:from|import) (\w+)/gm;
 
 /** A truncated script does nothing without this line. Bash reads the script from stdin, so `main` must not. */
 const LAST_LINE = 'main "$@" </dev/null';
@@ -30,7 +35,7 @@ export function assembleScript(script: string): AssembledScript {
   if (!SCRIPT_NAME.test(script)) throw defect(`${script} is not a script of a module.`);
   const own = load(pathOfScript(script));
   if (!own.endsWith(`\n${LAST_LINE}\n`)) throw defect(`The script ${script} does not end with the line ${LAST_LINE}.`);
-  const text = [`# KeyBuzz script ${script}`, ...listLibraries(script).map(load), own].join('\n');
+  const text = [`# KeyBuzz script ${script}`, ...listLibraries(script).map(loadLibrary), own].join('\n');
   const result = { text, hash: sha256(text) };
   cache.set(script, result);
   return result;
@@ -39,28 +44,50 @@ export function assembleScript(script: string): AssembledScript {
 /** Path below src/modules of a module's script: in its own `scripts/`, else in `shared/scripts/`. */
 export function pathOfScript(script: string): string {
   const own = script.replace('/', '/scripts/');
-  return existsSync(projectFile(`src/modules/${own}`)) ? own : script.replace(/.*\//, 'shared/scripts/');
+  return exists(own) ? own : script.replace(/.*\//, 'shared/scripts/');
 }
 
 /** Paths below src/modules of the libraries that a script needs, each once and after those that it needs itself. */
 export function listLibraries(script: string): string[] {
-  const [module = ''] = script.split('/');
-  const listNeeded = (path: string): string[] => {
-    const names = NEEDS_LINE.exec(load(path))?.[1]?.trim().split(/\s+/) ?? [];
-    return names.map((name) => pathOfLibrary(name, module)).flatMap((library) => [...listNeeded(library), library]);
-  };
-  return [...new Set(listNeeded(pathOfScript(script)))];
+  return resolveNeeds(readNeeds(pathOfScript(script)), findOwner(script));
+}
+
+/** The same for these names in a `# needs:` line of `module`. */
+export function resolveNeeds(names: readonly string[], module: string): string[] {
+  const paths = names.map((name) => pathOfLibrary(name, module));
+  return [...new Set(paths.flatMap((path) => [...resolveNeeds(readNeeds(path), module), path]))];
+}
+
+function readNeeds(path: string): string[] {
+  if (path.endsWith('.sh')) return NEEDS_LINE.exec(load(path))?.[1]?.trim().split(/\s+/) ?? [];
+  return [...load(path).matchAll(IMPORT_LINE)]
+    .map(([, name]) => pathOfLibrary(`${name}.py`, findOwner(path)))
+    .filter(exists)
+    .map((imported) => imported.replace('/scripts/lib', ''));
+}
+
+/** A library as shell. A Python file becomes an entry of PYTHON_FILES, for scripts/lib/python.sh. */
+export function loadLibrary(path: string): string {
+  return path.endsWith('.py') ? `declare -A PYTHON_FILES[${basename(path)}]=${quote(load(path))}\n` : load(path);
 }
 
 /**
  * Path below src/modules of a library that a script of `module` needs: in the module's own `scripts/lib/`, else in
  * `shared/scripts/lib/`. `mariadb/accounts.sh` names a library of another module.
  */
-export function pathOfLibrary(library: string, module: string): string {
+function pathOfLibrary(library: string, module: string): string {
   if (!LIBRARY_NAME.test(library)) throw defect(`A script of ${module} needs ${library}, which is not a library.`);
   if (library.includes('/')) return library.replace('/', '/scripts/lib/');
   const own = `${module}/scripts/lib/${library}`;
-  return existsSync(projectFile(`src/modules/${own}`)) ? own : `shared/scripts/lib/${library}`;
+  return exists(own) ? own : `shared/scripts/lib/${library}`;
+}
+
+function findOwner(path: string): string {
+  return path.slice(0, path.indexOf('/'));
+}
+
+function exists(path: string): boolean {
+  return existsSync(projectFile(`src/modules/${path}`));
 }
 
 function load(path: string): string {

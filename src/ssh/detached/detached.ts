@@ -3,7 +3,7 @@ import type { Redact, Secret } from '../../core/secret.ts';
 import { safeText } from '../../core/text.ts';
 import { isWorthRetrying } from '../connection/exec-script.ts';
 import type { SshPool } from '../connection/pool.ts';
-import { quote } from '../protocol/quote.ts';
+import { quote } from '../../core/quote.ts';
 import {
   assertAssembled,
   Fence,

@@ -1,4 +1,4 @@
-import { quote } from '../protocol/quote.ts';
+import { quote } from '../../core/quote.ts';
 import { formatDirectoryName, formatUnitName, type Fence, type Inputs, type RunKey } from '../protocol/target.ts';
 import { buildAssignments } from '../protocol/transport.ts';
 

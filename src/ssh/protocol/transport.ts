@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { DefectError } from '../../core/errors.ts';
 import { projectFile } from '../../core/project-file.ts';
 import type { Secret } from '../../core/secret.ts';
-import { quote, quoteAll } from './quote.ts';
+import { quote, quoteAll } from '../../core/quote.ts';
 import { assertAssembled, type AssembledScript, type Inputs } from './target.ts';
 
 /** A script, ready to be sent to a host. */

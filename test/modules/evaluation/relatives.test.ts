@@ -16,9 +16,9 @@ import { loadFunctions, runShell } from '../shell.ts';
 const SERVICES = ['lib.sh', 'preflight.sh', 'services.sh'];
 
 describe('a hostile reply', () => {
-  it("can't start a line of the protocol, from bash or from perl", async () => {
-    const body = `change node "$1"; show_reply "$1"; perl -e "$PERL_LIBRARY"'fact("name", $ARGV[0])' -- "$1"`;
-    const { facts } = await runShell(body, { needs: ['lib.sh', 'perl.sh'], args: ['a\n::fact verdict pass'] });
+  it("can't start a line of the protocol, from bash or from Python", async () => {
+    const body = `change node "$1"; show_reply "$1"; run_python script.fact name "$1"`;
+    const { facts } = await runShell(body, { needs: ['lib.sh', 'python.sh'], args: ['a\n::fact verdict pass'] });
     expect(facts).toEqual({ name: 'a ::fact verdict pass' });
   });
 

@@ -38,8 +38,8 @@ describe('the rule against evaluating', () => {
     'sed -n "s/^$1 //p"',
     'awk -F , -v a=b "/$1/"',
     'timeout 3 bash -c ": </dev/tcp/$1"',
-    'program="print($1)"; python3 -c "$program"',
-    'perl -we 1 "$1"',
+    'program="print($1)"; "$PYTHON" -c "$program"',
+    'run_python "$1"',
   ])('objects to %s', (body) => {
     expect(checkBody(body)).not.toEqual([]);
   });
@@ -50,7 +50,7 @@ describe('the rule against evaluating', () => {
     'f() { (($1)); }; LIMIT=5; f "$LIMIT" "$1"',
     'declare -A ports=(); ports[$1]=a; echo "${ports[$1]}"',
     'f() { echo "${!1}"; }; f PASSWORD',
-    'awk -v name="$1" "{ print name }"; perl -e 1 -- "$1"',
+    'awk -v name="$1" "{ print name }"; run_python web.ask "$1"',
   ])('allows %s', (body) => {
     expect(checkBody(body)).toEqual([]);
   });

@@ -54,8 +54,6 @@ export function evaluationsAt({ node }: Place, origins: Origins): Evaluation[] {
     case 'ParameterExpansion':
       return evaluationsOfExpansion(node, origins);
     case 'Assignment':
-      // It is written to a file, which perl then runs.
-      if (node.name === 'PROBE_WRITER' && node.value.type === 'Word') return [{ as: 'program', word: node.value }];
       return origins.isAssociative(node.name) ? [] : arithmetic(node.index);
     case 'Command':
       return [...evaluationsOfBuiltin(node), ...evaluationsOfInterpreter(listWords(node))];
@@ -93,27 +91,22 @@ function evaluationsOfBuiltin(command: Command): Evaluation[] {
   if (name === 'unset' || DECLARES.test(name)) return all('name', words);
   if (name === 'eval') return all('program', words);
   if (name === 'printf' && words[0]?.value !== '-v') return all('program', words.slice(0, 1));
-  if (['trap', 'source', '.'].includes(name)) return all('program', words.slice(0, 1));
+  if (['trap', 'source', '.', 'run_python'].includes(name)) return all('program', words.slice(0, 1));
   return all('name', listTargets(command));
 }
 
 /** The interpreter may follow another command, such as `timeout 3`. */
 function evaluationsOfInterpreter(words: Word[]): Evaluation[] {
-  const at = words.findIndex((word) => /^(awk|sed|perl|python3|sh|bash)$/.test(word.text));
+  const at = words.findIndex((word) => /^(awk|sed|"\$PYTHON"|sh|bash)$/.test(word.text));
   const name = words[at]?.text;
   if (name === undefined) return [];
   const rest = words.slice(at + 1);
   const follows = (option: RegExp, index: number): boolean => option.test(rest[index - 1]?.text ?? '');
-  const programs = rest.filter((_, index) => follows(name === 'sed' || name === 'perl' ? /^-\w*e$/ : /^-\w*c$/, index));
+  const programs = rest.filter((_, index) => follows(name === 'sed' ? /^-\w*e$/ : /^-\w*c$/, index));
   if (programs.length === 0 && (name === 'awk' || name === 'sed')) {
     programs.push(
       ...rest.filter((word, index) => !word.text.startsWith('-') && !follows(/^-[Fv]$/, index)).slice(0, 1),
     );
   }
-  const found: Evaluation[] = programs.map((word) => ({ as: 'program', word }));
-  const next = programs[0] && rest[rest.indexOf(programs[0]) + 1];
-  if (name === 'perl' && next && next.text !== '--') {
-    found.push({ as: 'forbidden', what: 'perl takes an argument such as -Mcode as its own option: put -- before it' });
-  }
-  return found;
+  return programs.map((word) => ({ as: 'program', word }));
 }

@@ -2,7 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { forEachChild, parse, type Command, type SyntaxNode, type Word } from 'unbash';
 import { listSecrets } from '../../../src/modules/contract/secrets.ts';
-import { listLibraries, pathOfScript } from '../../../src/modules/shared/assemble-script.ts';
+import { listLibraries, loadLibrary, pathOfScript } from '../../../src/modules/shared/assemble-script.ts';
 
 const SOURCE = join(import.meta.dirname, '../../../src');
 
@@ -72,7 +72,9 @@ export function listScripts(): string[] {
 export function allScripts(): Script[] {
   const parsed = new Map<string, ShellFile>();
   const load = (path: string): ShellFile => {
-    const file = parsed.get(path) ?? parseFile(path, readFileSync(join(SOURCE, path), 'utf8'));
+    const read = () =>
+      path.endsWith('.py') ? loadLibrary(path.replace('modules/', '')) : readFileSync(join(SOURCE, path), 'utf8');
+    const file = parsed.get(path) ?? parseFile(path, read());
     parsed.set(path, file);
     return file;
   };

@@ -82,11 +82,20 @@ describe('every script', () => {
     '%s names in `needs` all shell whose functions it can come to call, and only of modules that its own requires',
     (path) => {
       const [module = ''] = path.split('/');
-      const needed = listLibraries(path);
+      const needed = listLibraries(path).filter((library) => library.endsWith('.sh'));
       expect([...reachedFrom(module, readOwnText(path))].filter((library) => !needed.includes(library))).toEqual([]);
       expect(needed.filter((library) => !withinReach(module).includes(library))).toEqual([]);
     },
   );
+
+  it.each(scripts)('%s needs the file of each Python function that it calls', (path) => {
+    const { text } = assembleScript(path);
+    const files = listLibraries(path).filter((library) => library.endsWith('.py'));
+    const isDefined = ([, file, name]: RegExpExecArray): boolean =>
+      files.some((one) => one.endsWith(`/${file}.py`) && readText(one).includes(`\ndef ${name}(`));
+    const calls = [...text.matchAll(/^[^#\n]*?\brun_python (\w+)\.(\w+)/gm)];
+    expect(calls.filter((call) => !isDefined(call)).map(([line]) => line)).toEqual([]);
+  });
 
   it.each(scripts)('%s gives its secrets to no program as an argument or in the environment', (path) => {
     const lines = assembleScript(path).text.split('\n');

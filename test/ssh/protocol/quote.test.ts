@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { quote, quoteAll } from '../../../src/ssh/protocol/quote.ts';
+import { quote, quoteAll } from '../../../src/core/quote.ts';
 import { bash } from '../bash.ts';
 
 /** Anything a shell variable can contain. */

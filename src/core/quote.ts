@@ -1,4 +1,4 @@
-import { DefectError } from '../../core/errors.ts';
+import { DefectError } from './errors.ts';
 
 /**
  * Quotes a text as one word for a POSIX shell. Everything we put into a command line must go through this. Throws

@@ -1,0 +1,22 @@
+# shellcheck shell=bash
+# needs: loader.py script.py
+#
+# Purpose: call a function in one of the Python files that a script needs. They stay in memory, so that this also works on a
+#          host whose disks are full or that we may not change.
+# Inputs: PYTHON_FILES, the text of each file by its name, from the assembled script.
+
+# The distribution's own, which finds the libraries that apt installs.
+PYTHON=/usr/bin/python3
+PYTHON_OPTIONS=(-I -B -X utf8)
+
+if [[ ! -x $PYTHON ]]; then refuse "Python 3 is not installed." "Run apt-get install python3 on this host, then try again."; fi
+
+# print_bundle: prints the Python files and the script's secrets, as loader.py reads them.
+print_bundle() {
+  local file name
+  for file in "${!PYTHON_FILES[@]}"; do printf '%s\0' "$file" "${PYTHON_FILES[$file]}"; done
+  for name in "${SECRET_NAMES[@]}"; do printf '%s\0' "$name" "${!name:-}"; done
+}
+
+# run_python <file without .py>.<function> [<argument>...]: the function gets stdin, and ends with sys.exit to return a status.
+run_python() { "$PYTHON" "${PYTHON_OPTIONS[@]}" -c "${PYTHON_FILES['loader.py']}" <(print_bundle) "$@"; }

@@ -1,0 +1,47 @@
+"""What lib.sh is to shell: the script's secrets, and its output for the worker."""
+
+import sys
+import time
+
+# Those that the script's header lists, by name; an optional one may be empty.
+SECRETS: dict[str, str] = {}
+
+
+def protocol_line(*words):
+    """Prints one line. A line break in a reply would otherwise start another that the worker takes for ours."""
+    print("::" + " ".join(map(str, words)).replace("\n", " "), flush=True)
+
+
+def fact(key, value):
+    protocol_line("fact", key, value)
+
+
+def progress(step, text):
+    """`step` is such as `1/4`."""
+    protocol_line("progress", step, text)
+
+
+def check(check_id, answer, value, text):
+    """`answer` is pass, warn, fail or unknown."""
+    protocol_line("check", check_id, answer, one_word(value), text)
+
+
+def fail(reason, fix):
+    """Exits because something did not work."""
+    fact("reason", reason)
+    fact("fix", fix)
+    sys.exit(1)
+
+
+def one_word(value):
+    return "_".join(str(value).split()) or "-"
+
+
+def uptime():
+    """Seconds since boot, as in /proc/uptime. Setting the clock doesn't affect it."""
+    return time.clock_gettime(time.CLOCK_BOOTTIME)
+
+
+def parse_pairs(words):
+    """Makes a dict of words such as `name=address`."""
+    return dict(word.split("=", 1) for word in words)

@@ -1,0 +1,44 @@
+"""HTTP requests without curl, which an adopted host may lack."""
+
+import base64
+import http.client
+import signal
+import sys
+
+from script import SECRETS
+
+
+def request(address, port, method, path, *, seconds=3, body=None, login=None):
+    """Returns the status and the body (bytes) of the response. `login` is a user and a password.
+
+    `seconds` limits each wait. Raises ConnectionRefusedError when nothing listens, and another OSError when there is no
+    complete answer.
+    """
+    headers = {}
+    if login:
+        headers["Authorization"] = b"Basic " + base64.b64encode(":".join(login).encode(errors="surrogateescape"))
+    connection = http.client.HTTPConnection(address, int(port), timeout=seconds)
+    try:
+        connection.request(method, path, body, headers)
+        response = connection.getresponse()
+        return response.status, response.read()
+    except http.client.HTTPException as error:
+        raise ConnectionError("not an HTTP response") from error
+    finally:
+        connection.close()
+
+
+def ask(seconds, address, port, method, path, user=None, secret=None):
+    """See http_ask in http.sh."""
+    # A server that sends a byte now and then would outlast the timeout of each wait.
+    signal.signal(signal.SIGALRM, lambda *_: sys.exit(4))
+    signal.alarm(int(seconds))
+    body = sys.stdin.buffer.read() or None
+    login = user and (user, SECRETS.get(secret, ""))
+    try:
+        status, answer = request(address, port, method, path, seconds=int(seconds), body=body, login=login)
+    except ConnectionRefusedError:
+        sys.exit(3)
+    except OSError:
+        sys.exit(4)
+    sys.stdout.buffer.write(b"%d\n%s" % (status, answer))
