@@ -32,7 +32,8 @@ function renderFile({ script, inputs }: Call, printer: string): string {
   const key = [script, printer, variables].join('\n');
   const known = texts.get(key);
   if (known !== undefined) return known;
-  const input = variables + own.replace(/main .*\n$/, printInstead(printer));
+  // Printing a file needs no Python, which the demo's machine may lack.
+  const input = variables + own.replace(/^require_python$/m, '').replace(/main .*\n$/, printInstead(printer));
   const env = { PATH: process.env.PATH, KEYBUZZ_MODE: 'check' };
   const { status, stdout } = spawnSync('bash', ['-s'], { input, env, encoding: 'utf8' });
   const text = status === 0 ? stdout : '';

@@ -9,7 +9,11 @@
 PYTHON=/usr/bin/python3
 PYTHON_OPTIONS=(-I -B -X utf8)
 
-if [[ ! -x $PYTHON ]]; then refuse "Python 3 is not installed." "Run apt-get install python3 on this host, then try again."; fi
+# Before any call: a caller would take a failed one for a service that doesn't answer.
+require_python() {
+  if [[ ! -x $PYTHON ]]; then refuse "Python 3 is not installed." "Run apt-get install python3 there, then try again."; fi
+}
+require_python
 
 # print_bundle: prints the Python files and the script's secrets, as loader.py reads them.
 print_bundle() {
