@@ -99,6 +99,15 @@ describe('the architecture', () => {
   });
 });
 
+describe('the README', () => {
+  it('quotes the definition of a module as it is', () => {
+    const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
+    const [, path = '', quoted = ''] = /This is `(\S+)`.*\n\n```ts\n([^`]+)```/.exec(read('README.md')) ?? [];
+    const definition = read(path);
+    expect(quoted.split(/^ *\/\/ …\n/m).filter((part) => !definition.includes(part))).toEqual([]);
+  });
+});
+
 describe('the rules themselves', () => {
   it.each([
     ['an import that goes up', 'src/ssh/read.ts', "import { x } from '../jobs/run/state.ts';"],
