@@ -5,7 +5,7 @@ import { ApiFault } from './model.ts';
 
 const port = z.number().int().min(1).max(65_535);
 
-export const HealthCheckBody = z.strictObject({
+const HealthCheckBody = z.strictObject({
   protocol: z.enum(['tcp', 'http']),
   port,
   interval: z.number().int().min(3).max(60),

@@ -26,8 +26,7 @@ export function createExecute(deps: ExecuteDeps): Execute {
 
 export type { Caller, ExecuteDeps, Identity } from './policy/request-context.ts';
 export type { Reply, UsageLine } from '../presenters/reply.ts';
-export { buildGrammar, POLICY_VERBS, VERBS } from './verbs/index.ts';
-export { formatUsage } from './grammar/spec.ts';
+export { buildGrammar, POLICY_VERBS } from './verbs/index.ts';
 export { windowFreeze } from './policy/change-freeze.ts';
 export { watchPolicy } from './policy/watch.ts';
 export { joinWords } from './grammar/tokenizer.ts';

@@ -15,10 +15,7 @@ export type { LatestResults, Monitored } from './alerts/latest-results.ts';
 export { watchMonitor, type AlertRules } from './alerts/monitor-watchdog.ts';
 export type { Observation } from './alerts/alarm-rules.ts';
 export {
-  alarming,
-  FREEZE_SUBJECT,
   HOSTS_SUBJECT,
-  MONITOR_SUBJECT,
   POLICY_SUBJECT,
   findSeverity,
   type Alert,
@@ -26,5 +23,4 @@ export {
   type AlertEvent,
   type SubjectState,
 } from './alerts/state.ts';
-export { freezeSentence } from './approvals/change-freeze.ts';
 export { dueDay, type DigestTime } from './outbox/daily-digest.ts';

@@ -126,11 +126,7 @@ export function groupModules({ modules }: Platform): (Assessment & { modules: Mo
 const OLD_AFTER_INTERVALS = 3;
 
 /** True when newer results are overdue, or the time can't be read. */
-export function isOld(
-  { at }: Pick<LatestResults, 'at'>,
-  { everyMs }: Pick<Monitored, 'everyMs'>,
-  now: string,
-): boolean {
+function isOld({ at }: Pick<LatestResults, 'at'>, { everyMs }: Pick<Monitored, 'everyMs'>, now: string): boolean {
   return !(Date.parse(now) - Date.parse(at) <= OLD_AFTER_INTERVALS * everyMs);
 }
 

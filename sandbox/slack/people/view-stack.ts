@@ -40,7 +40,7 @@ export function makeView(world: World, given: Json, old?: View): View {
 }
 
 /** The stack that contains this view, and whose it is. */
-export function findStack(world: World, viewId: string): { userId: string; stack: View[] } | undefined {
+function findStack(world: World, viewId: string): { userId: string; stack: View[] } | undefined {
   for (const [userId, stack] of world.modals) {
     if (stack.some((view) => view.id === viewId)) return { userId, stack };
   }
@@ -59,7 +59,7 @@ export function openView(world: World, userId: string, given: Json): View {
 }
 
 /** Puts a modal on top of the others. */
-export function pushView(world: World, userId: string, given: Json): View {
+function pushView(world: World, userId: string, given: Json): View {
   const stack = world.modals.get(userId) ?? [];
   const below = stack.at(-1);
   if (!below) throw new SlackError('not_found');
@@ -72,16 +72,13 @@ export function pushView(world: World, userId: string, given: Json): View {
 }
 
 /** An open modal by id or external id. */
-export function findView(
-  world: World,
-  by: { id?: string | undefined; external?: string | undefined },
-): View | undefined {
+function findView(world: World, by: { id?: string | undefined; external?: string | undefined }): View | undefined {
   const all = [...world.modals.values()].flat();
   return all.find((view) => view.id === by.id || (by.external !== undefined && view.external_id === by.external));
 }
 
 /** Replaces an open modal. */
-export function replaceView(world: World, old: View, given: Json): View {
+function replaceView(world: World, old: View, given: Json): View {
   const place = findStack(world, old.id);
   if (!place) throw new SlackError('not_found');
   const view = makeView(world, checkView(given, 'modal'), old);

@@ -32,7 +32,7 @@ function fenced(text: string): string {
  * between characters, never inside an entity, and ends in `…` then. Control
  * characters but line breaks are dropped, and so is what turns the direction of text.
  */
-export function clip(text: string, charsMax: number): string {
+function clip(text: string, charsMax: number): string {
   const shown = seen(text);
   const whole = shown.replace(/[&<>]/g, safe);
   if (whole.length <= charsMax) return whole;

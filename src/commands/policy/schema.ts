@@ -55,24 +55,22 @@ const verbs = z
   .min(1, 'should name at least one');
 
 /** A person: their Slack ids, logins and roles. */
-export const PolicyPerson = z.strictObject({
+const PolicyPerson = z.strictObject({
   name: z.string().min(1, 'should be a display name'),
   slack: z.array(slackUser).default([]),
   logins: z.array(z.string().regex(LOGIN, 'should be a login user')).default([]),
   roles: z.array(z.string()).default([]),
 });
-export type PolicyPerson = z.infer<typeof PolicyPerson>;
 
 const PolicyRole = z.strictObject({ summary: z.string().default('') });
 
 /** Who may do what, to which modules and hosts. Without a rule nobody may. */
-export const Rule = z.strictObject({
+const Rule = z.strictObject({
   who: names,
   verbs,
   modules: patterns.default(['*']),
   hosts: patterns.default(['*']),
 });
-export type Rule = z.infer<typeof Rule>;
 
 const APPROVALS_MAX = 5;
 const approvals = z.number().int().min(0).max(APPROVALS_MAX);

@@ -22,7 +22,7 @@ function offers(module: Module, { name }: Verb): boolean {
 }
 
 /** False for a verb that needs a module when no module has it. */
-export function isOffered(spec: Verb, modules: readonly Module[]): boolean {
+function isOffered(spec: Verb, modules: readonly Module[]): boolean {
   return !needsModule(spec) || modules.some((module) => offers(module, spec));
 }
 

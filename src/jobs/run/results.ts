@@ -3,7 +3,7 @@ import { riskAtLeast, type Step, isAlways } from '../../modules/contract/plan.ts
 import type { RunState, StepState } from './state.ts';
 
 /** True when the step ran the module's checks; false when it has no results or its own scripts reported them. */
-export function asksChecks(step: StepState): boolean {
+function asksChecks(step: StepState): boolean {
   return step.checks.length > 0 && step.hosts.every((host) => host.checks.length === 0);
 }
 

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 
-export const ANSWERS = ['pass', 'warn', 'fail', 'unknown'] as const;
+const ANSWERS = ['pass', 'warn', 'fail', 'unknown'] as const;
 export const Answer = z.enum(ANSWERS);
 export type Answer = z.infer<typeof Answer>;
 

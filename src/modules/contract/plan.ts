@@ -114,8 +114,7 @@ export const AdoptStep = z.object({ ...stepBase, kind: z.literal('adopt'), modul
 export type AdoptStep = z.infer<typeof AdoptStep>;
 
 /** Report what only the worker knows: the credentials files, and the last successful failover of each primary. */
-export const FailoverHistoryStep = z.object({ ...stepBase, kind: z.literal('failover-history') });
-export type FailoverHistoryStep = z.infer<typeof FailoverHistoryStep>;
+const FailoverHistoryStep = z.object({ ...stepBase, kind: z.literal('failover-history') });
 
 /**
  * Changes that the worker makes through Hetzner's API, each to a load balancer, zone or server in the place of a host. It
