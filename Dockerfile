@@ -1,20 +1,20 @@
 # One image: `docker run … keybuzz bot` and `docker run … keybuzz worker`, each with its own secrets and mounts.
-FROM node:20-bookworm-slim AS build
+FROM node:24-bookworm-slim AS build
 WORKDIR /app
-COPY package.json package-lock.json ./
+COPY package.json package-lock.json build.js ./
 COPY src src
 # No scripts: `prepare` would also build the demo's page.
 RUN npm ci --ignore-scripts --no-audit --no-fund
 RUN npm run build
 RUN npm prune --omit=dev --ignore-scripts --no-audit --no-fund
 
-FROM node:20-bookworm-slim
+FROM node:24-bookworm-slim
 ENV NODE_ENV=production
 ENV KEYBUZZ_HTTP=127.0.0.1:9600
 WORKDIR /app
 COPY package.json ./
 COPY inventory inventory
-# The worker reads the shell scripts for hosts from src/.
+# The worker reads the scripts for hosts from src/.
 COPY --from=build /app/src src
 COPY --from=build /app/node_modules node_modules
 COPY --from=build /app/dist dist

@@ -38,6 +38,11 @@ export const KUBERNETES: CondaPackages = {
   ],
 };
 
+/** The version of the Dockerfile. */
+export const NODE: CondaPackages = { name: 'node', pins: ['nodejs=24.16.0'] };
+
+export const RUFF: CondaPackages = { name: 'ruff', pins: ['ruff=0.16.9'] };
+
 /** Everything that tests on booted hosts use. */
 const FOR_FLEET: readonly CondaPackages[] = [MINIO, KUBERNETES];
 

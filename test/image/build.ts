@@ -1,11 +1,12 @@
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { install, NODE } from '../helpers/conda.ts';
 import { CERTIFICATES, inRoot, makeRoot, must, type User } from './root.ts';
 import { execForm, readStages, ROOT, type Instruction } from './stages.ts';
 
 // `npm run test:image`: does by hand what `docker build` would do with the Dockerfile, in fresh Debian roots, and then
-// starts what came out. Needs root, mmdebstrap, and a way to the registries.
+// starts what came out. Needs root, mmdebstrap, micromamba, and a way to the registries.
 
 interface Built {
   root: string;
@@ -60,7 +61,7 @@ function tryOut(built: Built, instructions: readonly Instruction[]): void {
 const directory = mkdtempSync(join(tmpdir(), 'keybuzz-image-'));
 try {
   const base = join(directory, 'base');
-  makeRoot(base);
+  makeRoot(base, [], await install(NODE));
   const stages = new Map<string, Built>();
   for (const { name, instructions } of readStages()) {
     const built: Built = { root: join(directory, name || 'last'), workdir: '/', environment: {}, user: 'root' };

@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import { validate } from 'dockerfile-utils';
+import { NODE } from '../helpers/conda.ts';
 import { execForm, readStages, ROOT } from './stages.ts';
 
 const read = (file: string) => readFileSync(join(ROOT, file), 'utf8');
@@ -15,9 +16,8 @@ describe('the Dockerfile', () => {
     expect(validate(read('Dockerfile'))).toEqual([]);
   });
 
-  it('builds on the Node that package.json asks for', () => {
-    const { engines } = JSON.parse(read('package.json')) as { engines: { node: string } };
-    const major = /^>=(\d+)\./.exec(engines.node)?.[1] ?? '?';
+  it('builds on a Node that the tests run on', () => {
+    const major = /=(\d+)\./.exec(NODE.pins.join())?.[1] ?? '?';
     expect(stages.map(({ base }) => base)).toEqual(stages.map(() => `node:${major}-bookworm-slim`));
   });
 

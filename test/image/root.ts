@@ -23,14 +23,19 @@ export function must(argv: readonly string[], what: string, expected = 0): strin
   return `${ran.stdout}${ran.stderr}`;
 }
 
-/** Makes a root of Debian 12 with these packages, this machine's Node in /usr/local, and the user `node`. */
-export function makeRoot(root: string, packages: readonly string[] = []): void {
-  const include = ['ca-certificates', 'passwd', ...packages].join();
-  must(['mmdebstrap', '--variant=minbase', `--include=${include}`, 'bookworm', root], 'a fresh Debian 12');
+function copyOwnNode(root: string): void {
   cpSync(process.execPath, join(root, 'usr/local/bin/node'));
   const npm = join(dirname(dirname(process.execPath)), 'lib/node_modules/npm');
   cpSync(npm, join(root, 'usr/local/lib/node_modules/npm'), { recursive: true });
   must(['ln', '-s', '../lib/node_modules/npm/bin/npm-cli.js', join(root, 'usr/local/bin/npm')], 'npm of this machine');
+}
+
+/** Makes a root of Debian 12 with these packages and the user `node`. Its Node is the one in `nodePrefix`, or this machine's. */
+export function makeRoot(root: string, packages: readonly string[], nodePrefix?: string): void {
+  const include = ['ca-certificates', 'passwd', ...packages].join();
+  must(['mmdebstrap', '--variant=minbase', `--include=${include}`, 'bookworm', root], 'a fresh Debian 12');
+  if (nodePrefix === undefined) copyOwnNode(root);
+  else must(['cp', '-a', `${nodePrefix}/.`, join(root, 'usr/local')], 'Node');
   must(['chroot', root, 'useradd', '-m', '-u', String(NODE_UID), 'node'], 'user node');
   // Open to everybody, as on a machine that has booted.
   chmodSync(join(root, 'dev/shm'), 0o1777);
