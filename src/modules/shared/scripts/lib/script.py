@@ -42,6 +42,24 @@ def uptime():
     return time.clock_gettime(time.CLOCK_BOOTTIME)
 
 
+def call_within(seconds, function, *arguments):
+    """Returns the function's result, or raises TimeoutError. Only for the main thread, and not within itself.
+
+    A socket's timeout limits each wait, which a server that sends a byte now and then would outlast.
+    """
+    import signal
+
+    def give_up(*_):
+        raise TimeoutError(f"no answer within {seconds} s")
+
+    signal.signal(signal.SIGALRM, give_up)
+    signal.alarm(seconds)
+    try:
+        return function(*arguments)
+    finally:
+        signal.alarm(0)
+
+
 def parse_pairs(words):
     """Makes a dict of words such as `name=address`."""
     return dict(word.split("=", 1) for word in words)
