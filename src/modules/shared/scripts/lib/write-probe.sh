@@ -34,7 +34,7 @@ run_write_probe() {
 # and is removed when it stops.
 start_probe() {
   ensure_packages "${PROBE_PACKAGES[@]}"
-  change probe "$PROBE_UNIT" "writes through ${PROBE_ENDPOINTS[*]%%=*}, ends by itself after $PROBE_SECONDS_MAX s"
+  change probe "$PROBE_UNIT" "writes through ${ENDPOINTS[*]%%=*}, ends by itself after $PROBE_SECONDS_MAX s"
   if ! applying; then return 0; fi
   remove_probe
   umask 077
