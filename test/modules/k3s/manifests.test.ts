@@ -1,7 +1,8 @@
-import { describe, expect, it } from '@jest/globals';
+import { expect, it } from '@jest/globals';
+import { describeWithPython } from '../../helpers/tools.ts';
 import { runShell } from '../shell.ts';
 
-const needs = ['lib.sh', 'perl.sh', 'json.sh', 'kubectl.sh', 'k3s/k3s.sh', 'k3s/manifests.sh'];
+const needs = ['lib.sh', 'kubectl.sh', 'k3s/k3s.sh', 'k3s/manifests.sh'];
 
 const buildObject = (metadata: object, spec: object = {}, kind = 'DaemonSet') => ({
   kind,
@@ -18,7 +19,7 @@ function planObject(live: object, merged: object = live) {
   return runShell(body, { needs, mode: 'check', inputs: { ADDRESS: '' } });
 }
 
-describe('the plan of a manifest', () => {
+describeWithPython()('the plan of a manifest', () => {
   const helm = { annotations: { 'meta.helm.sh/release-name': 'shop' } };
 
   it.each([

@@ -1,9 +1,10 @@
-import { describe, expect, it } from '@jest/globals';
+import { expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { overlaps } from '../../../src/core/networks.ts';
+import { describeWithPython } from '../../helpers/tools.ts';
 import { loadFunctions, runShell, type Ran } from '../shell.ts';
 
-const K3S = ['lib.sh', 'preflight.sh', 'perl.sh', 'json.sh', 'http.sh', 'kubectl.sh', 'k3s/k3s.sh'];
+const K3S = ['lib.sh', 'preflight.sh', 'kubectl.sh', 'k3s/k3s.sh'];
 
 /** A node as the Kubernetes API returns it. */
 const node = (name: string, conditions: Record<string, string>, own: object = {}) => ({
@@ -22,7 +23,7 @@ const node = (name: string, conditions: Record<string, string>, own: object = {}
   ...own,
 });
 
-describe('the shell of k3s', () => {
+describeWithPython()('the shell of k3s', () => {
   it('reads nodes from JSON, whatever the messages of their conditions contain', async () => {
     const items = [
       node('k8s-master-01', { Ready: 'True', EtcdIsVoter: 'True' }),
@@ -34,7 +35,7 @@ describe('the shell of k3s', () => {
       node('k8s-worker-02', {}),
     ];
     const json = JSON.stringify({ kind: 'NodeList', items });
-    const body = `NODES=$(read_json "$NODES_REPORT" <<<'${json}'); fact nodes "$NODES"
+    const body = `NODES=$(run_python nodes.print_all <<<'${json}'); fact nodes "$NODES"
       for name in k8s-master-01 k8s-worker-01 k8s-worker-02 k8s-worker; do fact "ready.$name" "$(node_field "$NODES" "$name" ready)"; done
       fact voter "$(node_field "$NODES" k8s-master-01 voter)"; fact pressure "$(node_field "$NODES" k8s-worker-01 pressure)"`;
     const { facts, exitCode } = await runShell(body, { needs: K3S });
@@ -92,7 +93,7 @@ describe('the shell of k3s', () => {
   });
 });
 
-describe('the port test between nodes', () => {
+describeWithPython()('the port test between nodes', () => {
   const PORTS = ['16443', '18472/udp'];
   // Its own network for each process: another copy of this test would answer on these ports, too.
   const network = `127.${64 + ((process.pid >> 8) % 128)}.${process.pid % 256}`;
@@ -101,7 +102,7 @@ describe('the port test between nodes', () => {
   /** Runs the test on one host; it listens on some ports and tests others on its peers. */
   const testFrom = (own: string, listens = PORTS, tests = PORTS, seconds = 4): Promise<Ran> =>
     runShell(`${loadFunctions('k3s/test-ports.sh')}\nmain`, {
-      needs: ['lib.sh', 'perl.sh'],
+      needs: ['lib.sh', 'python.sh', 'k3s/ports.py'],
       inputs: {
         ADDRESS: own,
         WAIT_SECONDS: String(seconds),

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s.sh manifests.sh
+# needs: lib.sh preflight.sh kubectl.sh k3s.sh manifests.sh
 #
 # Purpose: apply the cluster-wide parts: the ingress, the pod network probe, and a first etcd snapshot.
 # Inputs: MANIFESTS (each a List in JSON), MANIFEST_NAMES and NAMESPACES (of each manifest).

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh artifact.sh perl.sh json.sh http.sh kubectl.sh k3s.sh install.sh
+# needs: lib.sh system.sh preflight.sh services.sh artifact.sh kubectl.sh k3s.sh install.sh
 #
 # Purpose: make this host a worker: a K3s agent that runs pods and the ingress.
 # Secrets: AGENT_TOKEN

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s.sh
+# needs: lib.sh system.sh preflight.sh kubectl.sh k3s.sh
 #
 # Purpose: uninstall K3s and stop its pods on this host; its data is renamed, not deleted.
 # Changes: K3s stopped and disabled, its containers killed, our files and tokens removed, the data directory renamed. The

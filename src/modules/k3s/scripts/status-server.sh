@@ -1,35 +1,21 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s.sh
+# needs: lib.sh preflight.sh http.sh kubectl.sh k3s.sh server_status.py
 #
 # Purpose: report the cluster as this master's API and etcd member see it.
 # Inputs: NAMESPACES (whose workloads to report).
 
-# Wanted and ready pods of each Deployment or DaemonSet in the given namespaces.
-# shellcheck disable=SC2016 # perl's own variables
-WORKLOADS='
-my ($kind, $wanted, $ready, @namespaces) = @ARGV;
-my %namespaces = map { $_ => 1 } @namespaces;
-my @groups;
-for my $workload (@{ decode(join "", <STDIN>)->{items} // [] }) {
-  my ($meta, $status) = ($workload->{metadata}, $workload->{status} // {});
-  next unless $namespaces{$meta->{namespace}};
-  my $number = $kind eq "deployment" ? $workload->{spec}{replicas} // 1 : $status->{$wanted} // 0;
-  push @groups, "kind=$kind,space=$meta->{namespace},name=$meta->{name},wanted=$number,ready=" . ($status->{$ready} // 0);
-}
-print join(" ", @groups), "\n";
-'
-
-# workloads: prints both kinds on one line; fails when the API does not respond.
-workloads() {
-  local deployments daemonsets
-  deployments=$(api_get /apis/apps/v1/deployments "$ADDRESS") || return 1
-  daemonsets=$(api_get /apis/apps/v1/daemonsets "$ADDRESS") || return 1
-  printf '%s %s' "$(read_json "$WORKLOADS" deployment '' readyReplicas "${NAMESPACES[@]}" <<<"$deployments")" \
-    "$(read_json "$WORKLOADS" daemonset desiredNumberScheduled numberReady "${NAMESPACES[@]}" <<<"$daemonsets")"
+# report_cluster: the nodes and workloads, as far as the API returns them.
+report_cluster() {
+  local nodes deployments daemonsets=''
+  nodes=$(api_get /api/v1/nodes "$ADDRESS") || nodes=''
+  if deployments=$(api_get /apis/apps/v1/deployments "$ADDRESS"); then
+    daemonsets=$(api_get /apis/apps/v1/daemonsets "$ADDRESS") || daemonsets=''
+  fi
+  printf '%s\x1e%s\x1e%s' "$nodes" "$deployments" "$daemonsets" | run_python server_status.report "${NAMESPACES[@]}" || true
 }
 
 report_api() {
-  local groups state
+  local state
   if state=$(why_no_api); then
     fact api "$state"
     return 0
@@ -40,13 +26,12 @@ report_api() {
   fi
   fact api answers
   if api_ready "$ADDRESS"; then fact api.ready yes; else fact api.ready no; fi
-  if groups=$(list_nodes "$ADDRESS"); then fact api.nodes "$groups"; fi
-  if groups=$(workloads); then fact api.workloads "$groups"; fi
+  report_cluster
 }
 
 report_etcd() {
   local metrics status=0
-  metrics=$(etcd_metrics) || status=$?
+  metrics=$(http_ask 127.0.0.1 "$ETCD_METRICS_PORT" GET /metrics </dev/null) || status=$?
   if ((status != 0)); then
     if ((status == 3)); then fact etcd stopped; else fact etcd silent; fi
     return 0

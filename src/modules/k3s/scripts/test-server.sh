@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s.sh
+# needs: lib.sh preflight.sh kubectl.sh k3s.sh
 #
 # Purpose: write a ConfigMap through this master's API, read it through every master, delete it.
 # Changes: one ConfigMap `keybuzz-probe-<own name>-<random>` in the namespace default, deleted at the end.
@@ -18,8 +18,7 @@ main() {
   fi
   progress 2/3 "reading through each master"
   for member in "${SERVERS[@]}"; do
-    # shellcheck disable=SC2016 # perl's own variables
-    if [[ $(api_get "$CONFIGMAPS/$name" "${member#*=}" | read_json 'print decode(join "", <STDIN>)->{data}{token} // ""' || true) != "$token" ]]; then
+    if [[ $(api_get "$CONFIGMAPS/$name" "${member#*=}" | run_python kube.print_data token || true) != "$token" ]]; then
       kube delete --raw "$CONFIGMAPS/$name" >/dev/null || true
       fail "${member%%=*} does not return what was written through $HOST." "Run status k3s to find the cause."
     fi

@@ -4,22 +4,6 @@
 
 DRAIN_SECONDS=120
 
-# Turns a PodList into a line `<namespace> <name> <kind>` for each pod that a drain evicts. The kind is bare (no controller would
-# replace it), empty-dir, ours (an app of KeyBuzz) or other.
-# shellcheck disable=SC2016 # perl's own variables
-EVICTED_PODS='
-for my $pod (@{ decode(join "", <STDIN>)->{items} // [] }) {
-  my $meta = $pod->{metadata};
-  my ($controller) = map { $_->{kind} } grep { $_->{controller} } @{ $meta->{ownerReferences} // [] };
-  next if ($controller // "") =~ /\A(?:DaemonSet|Node)\z/ || $meta->{deletionTimestamp};
-  next if ($pod->{status}{phase} // "") =~ /\A(?:Succeeded|Failed)\z/;
-  my $kind = !defined $controller ? "bare"
-    : grep({ $_->{emptyDir} } @{ $pod->{spec}{volumes} // [] }) ? "empty-dir"
-    : ($meta->{labels}{"app.kubernetes.io/part-of"} // "") eq "keybuzz" ? "ours" : "other";
-  print "$meta->{namespace} $meta->{name} $kind\n";
-}
-'
-
 # evict <namespace> <pod> [<query>]: unlike a deletion, it respects disruption budgets.
 evict() {
   printf '{"apiVersion": "policy/v1", "kind": "Eviction", "metadata": {"name": "%s"}}' "$2" |
@@ -29,7 +13,7 @@ evict() {
 # plan_drain <node>: prints a change for each pod of others that a drain evicts; refuses when one can't be evicted.
 plan_drain() {
   local nodes pods namespace pod kind error
-  if ! nodes=$(list_nodes "$ADDRESS") || ! pods=$(api_get "/api/v1/pods?fieldSelector=spec.nodeName=$1" "$ADDRESS" | read_json "$EVICTED_PODS"); then
+  if ! nodes=$(list_nodes "$ADDRESS") || ! pods=$(api_get "/api/v1/pods?fieldSelector=spec.nodeName=$1" "$ADDRESS" | run_python nodes.print_evicted); then
     refuse "Could not list the pods of $1." "Run status k3s to find the cause."
   fi
   if [[ $(node_field "$nodes" "$1" closed) == yes ]]; then

@@ -111,9 +111,7 @@ is_node_ready() {
   local json
   NODE_STATE="its state is unknown"
   json=$(timeout 20 "$K3S" kubectl --kubeconfig "$1" --request-timeout=5s get --raw "/api/v1/nodes/$HOST" 2>/dev/null) || return 1
-  # shellcheck disable=SC2016 # perl's own variables
-  NODE_STATE=$(read_json 'my ($ready) = grep { $_->{type} eq "Ready" } @{ decode(join "", <STDIN>)->{status}{conditions} // [] };
-    print defined $ready ? $ready->{status} eq "True" ? "Ready" : "$ready->{reason} ($ready->{message})" : "it has not reported its state"' <<<"$json")
+  NODE_STATE=$(run_python nodes.print_state <<<"$json")
   [[ $NODE_STATE == Ready ]]
 }
 

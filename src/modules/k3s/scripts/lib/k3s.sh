@@ -1,5 +1,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this file
+# needs: python.sh k3s/kube.py k3s/nodes.py
+#
 # Purpose: K3s' paths and ports, and queries to its API and etcd.
 
 K3S_UNIT=k3s.service
@@ -32,30 +34,11 @@ api_get() { kube ${2:+--server "https://$2:$API_PORT"} get --raw "$1" 2>/dev/nul
 # api_ready <address>: /readyz returns 200, which includes a majority of etcd.
 api_ready() { api_get /readyz "$1" >/dev/null; }
 
-# Turns a NodeList on stdin into one line of `name=...,ready=...` groups, separated by spaces.
-# shellcheck disable=SC2016 # perl's own variables
-NODES_REPORT='
-sub condition { my ($node, $type) = @_; my ($found) = grep { $_->{type} eq $type } @{ $node->{status}{conditions} // [] }; return $found // {} }
-sub word { my ($text) = @_; $text = defined $text && $text ne "" ? $text : "none"; $text =~ s/[\s,=]+/_/g; return $text }
-my @groups;
-for my $node (@{ decode(join "", <STDIN>)->{items} // [] }) {
-  my $labels = $node->{metadata}{labels} // {};
-  my $ready = condition($node, "Ready");
-  my @pressures = grep { (condition($node, $_)->{status} // "False") eq "True" } qw(MemoryPressure DiskPressure PIDPressure);
-  push @groups, join ",", map { "$_->[0]=" . word($_->[1]) } (
-    [name => $node->{metadata}{name}], [ready => $ready->{status}], [reason => $ready->{reason}], [since => $ready->{lastTransitionTime}],
-    [master => exists $labels->{"node-role.kubernetes.io/control-plane"} ? "yes" : "no"],
-    [closed => $node->{spec}{unschedulable} ? "yes" : "no"], [pressure => join("+", @pressures)],
-    [voter => condition($node, "EtcdIsVoter")->{status}], [version => $node->{status}{nodeInfo}{kubeletVersion}]);
-}
-print join(" ", @groups), "\n";
-'
-
-# list_nodes <address>: the nodes as that master's API reports them, see NODES_REPORT; fails when it does not respond.
+# list_nodes <address>: the nodes as that master's API reports them, in one line of groups; fails when it does not respond.
 list_nodes() {
   local json
   json=$(api_get /api/v1/nodes "$1") || return 1
-  read_json "$NODES_REPORT" <<<"$json"
+  run_python nodes.print_all <<<"$json"
 }
 
 # node_field <groups> <name of a node> <field>: prints its value; nothing for an unknown node.
@@ -63,14 +46,12 @@ node_field() { if [[ " $1" =~ \ name="$2",([^ ]*,)?"$3"=([^,\ ]*) ]]; then print
 
 # port_status <address> <port>: 0 open, 3 connection refused, 4 no response.
 port_status() {
-  # shellcheck disable=SC2016 # perl's own variables
-  perl -e 'use strict; use warnings; use Errno qw(ECONNREFUSED); use IO::Socket::INET;
-    exit 0 if IO::Socket::INET->new(PeerAddr => $ARGV[0], PeerPort => $ARGV[1], Proto => "tcp", Timeout => 3);
-    exit($! == ECONNREFUSED ? 3 : 4)' -- "$1" "$2"
+  local error
+  # shellcheck disable=SC2016 # The other bash expands it.
+  if error=$(timeout 3 bash -c ': <>"/dev/tcp/$1/$2"' bash "$1" "$2" 2>&1); then return 0; fi
+  if [[ $error == *'Connection refused'* ]]; then return 3; fi
+  return 4
 }
-
-# etcd_metrics: this member's metrics, in Prometheus' text format.
-etcd_metrics() { http_ask 127.0.0.1 "$ETCD_METRICS_PORT" GET /metrics </dev/null; }
 
 # metric <metrics> <name>: prints a whole number; nothing when the metric is missing.
 metric() { awk -v name="$2" '$1 == name { printf "%.0f", $2; exit }' <<<"$1"; }

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # for life-cycle.sh
-# needs: perl.sh json.sh http.sh kubectl.sh k3s.sh drain.sh
+# needs: kubectl.sh k3s.sh drain.sh
 #
 # Purpose: the life cycle of a Kubernetes node. It runs on a master, as workers have no access to the API.
 # Changes: a node that leaves is cordoned, and its pods move within their PodDisruptionBudgets.
