@@ -1,8 +1,9 @@
-import { describe, expect, it } from '@jest/globals';
+import { expect, it } from '@jest/globals';
+import { describeWithPython } from '../../helpers/tools.ts';
 import { loadFunctions, runShell } from '../shell.ts';
 import { everywhere, assessAnswers } from './cluster.ts';
 
-const needs = ['lib.sh', 'perl.sh', 'json.sh', 'kubectl.sh', 'k3s/k3s.sh', 'apps/workloads.sh', 'apps/rollout.sh'];
+const needs = ['lib.sh', 'kubectl.sh', 'k3s/k3s.sh', 'rollout.sh', 'app_status.py'];
 
 const COMPLETE = { observedGeneration: 3, replicas: 2, updatedReplicas: 2, readyReplicas: 2, availableReplicas: 2 };
 const ROLLING = { ...COMPLETE, replicas: 3, updatedReplicas: 1 };
@@ -34,14 +35,19 @@ function runWith(status: object, pods: object[], body: string) {
   const api = `api_get() { case $1 in
     */deployments*) echo '${JSON.stringify({ items: [deployment] })}' ;;
     */replicasets*) echo '${JSON.stringify({ items: replicaSets })}' ;;
-    *) echo '${JSON.stringify({ items: pods })}' ;;
+    */pods*) echo '${JSON.stringify({ items: pods })}' ;;
+    *) return 1 ;;
   esac; }`;
-  return runShell(`${loadFunctions('apps/status-apps.sh')}\n${api}\n${body}`, { needs, inputs: { ADDRESS: '' } });
+  return runShell(`${loadFunctions('apps/status-apps.sh')}\n${api}\n${body}`, {
+    needs,
+    module: 'apps',
+    inputs: { ADDRESS: '', APPS: ['platform'] },
+  });
 }
 
-describe('the check of pods', () => {
+describeWithPython()('the check of pods', () => {
   async function assessPods(pods: object[]) {
-    const { facts } = await runWith(COMPLETE, pods, 'report_app platform');
+    const { facts } = await runWith(COMPLETE, pods, 'report_apps');
     expect(facts['pods.platform']?.length).toBeLessThan(4096);
     return assessAnswers(everywhere(facts)).find(({ check }) => check === 'pods');
   }
@@ -73,7 +79,7 @@ describe('the check of pods', () => {
   });
 });
 
-describe('the log of a failed rollout', () => {
+describeWithPython()('the log of a failed rollout', () => {
   it('is cut between words, since a part of a password would not be redacted', async () => {
     const line = `${'word '.repeat(35)}"postgres://app:${'secret'.repeat(5)}@db"`;
     const body = `kube() { echo '${line}'; }; last_warning() { :; }; POD=one CAUSE=crashed
@@ -82,20 +88,20 @@ describe('the log of a failed rollout', () => {
   });
 });
 
-describe('the state of a rollout', () => {
+describeWithPython()('the state of a rollout', () => {
   const leaving = buildPod('old', READY, 'old', { deletionTimestamp: 'now' });
   const restarted = { ...READY, containerStatuses: [{ restartCount: 1 }] };
 
   it.each<[string, string, object, object[]]>([
-    ['whole', 'when all pods are new and available', COMPLETE, []],
-    ['waiting', 'until the controller has seen the change', { ...COMPLETE, observedGeneration: 2 }, []],
-    ['waiting', 'while a pod has not been ready for long', { ...COMPLETE, availableReplicas: 1 }, []],
-    ['waiting', 'while only an old pod crashes', ROLLING, [buildPod('old', waiting('CrashLoopBackOff', 9), 'old')]],
-    ['waiting', 'while a stopping pod takes up the room', ROLLING, [leaving, buildPod('new', UNSCHEDULABLE)]],
+    ['complete', 'when all pods are new and available', COMPLETE, []],
+    ['progressing', 'until the controller has seen the change', { ...COMPLETE, observedGeneration: 2 }, []],
+    ['progressing', 'while a pod has not been ready for long', { ...COMPLETE, availableReplicas: 1 }, []],
+    ['progressing', 'while only an old pod crashes', ROLLING, [buildPod('old', waiting('CrashLoopBackOff', 9), 'old')]],
+    ['progressing', 'while a stopping pod takes up the room', ROLLING, [leaving, buildPod('new', UNSCHEDULABLE)]],
     ['stuck', 'when a new pod finds no node', ROLLING, [buildPod('new', UNSCHEDULABLE)]],
     ['crashed', 'when a pod that was ready has restarted meanwhile', ROLLING, [buildPod('was-ready', restarted)]],
   ])('is %s %s', async (state, _, status, pods) => {
-    const { output } = await runWith(status, pods, 'ask_app platform "$ROLLOUT_STATE" was-ready=0');
+    const { output } = await runWith(status, pods, 'ask_app platform rollout.print_state was-ready=0');
     expect(output.split('\n')[0]).toBe(state);
   });
 });

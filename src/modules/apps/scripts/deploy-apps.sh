@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s/k3s.sh k3s/manifests.sh workloads.sh rollout.sh
+# needs: lib.sh preflight.sh kubectl.sh k3s/k3s.sh k3s/manifests.sh workloads.sh rollout.sh
 #
 # Purpose: apply the applications to the cluster, and wait for each rollout; one that fails is rolled back.
 # Inputs: IMAGES and MANIFESTS (of each of APPS; a manifest is a List in JSON), SHARED_MANIFEST (namespace and ConfigMap),
@@ -33,13 +33,10 @@ keep_scale() {
   if ! scalers=$(api_get "/apis/autoscaling/v2/namespaces/$APPS_NAMESPACE/horizontalpodautoscalers" "$ADDRESS"); then
     # Without an API, a preview predicts that everything changes.
     if applying; then return 1; fi
-    scalers='{}'
+    scalers='{"items": []}'
   fi
-  # shellcheck disable=SC2016 # perl's own variables
-  if printf '%s' "$scalers" | read_json '
-    exit !grep { $_->{kind} eq "Deployment" && $_->{name} eq $ARGV[0] } map { $_->{spec}{scaleTargetRef} } @{ decode(join "", <STDIN>)->{items} // [] }' "$1"; then
-    replicas=$(ask_app "$1" 'print wanted() if $deployment') || return 1
-  fi
+  scalers=$(printf '%s' "$scalers" | run_python workloads.print_scalers "$1") || return 1
+  if [[ -n $scalers ]]; then replicas=$(ask_app "$1" workloads.print_wanted) || return 1; fi
   if [[ -n $replicas && $2 =~ ^(.*\"replicas\":)[0-9]+(.*)$ ]]; then
     printf '%s' "${BASH_REMATCH[1]}$(number "$replicas")${BASH_REMATCH[2]}"
   else

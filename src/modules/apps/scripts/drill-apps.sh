@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s/k3s.sh k3s/drain.sh workloads.sh
+# needs: lib.sh preflight.sh kubectl.sh k3s/k3s.sh k3s/drain.sh workloads.sh
 #
 # Purpose: delete a pod of each application, then drain a worker, and measure how long the applications don't respond.
 # Inputs: DRAINED_WORKER (requests go through the first other worker), OUTAGE_SECONDS (the longest acceptable outage).
@@ -26,8 +26,7 @@ watch_app() {
 # delete_pod <application>: deletes its first pod by name.
 delete_pod() {
   local pod
-  # shellcheck disable=SC2016 # perl's own variables
-  pod=$(ask_app "$1" 'print((sort map { $_->{metadata}{name} } @pods)[0] // "")')
+  pod=$(ask_app "$1" workloads.print_first_pod)
   if [[ -n $pod ]]; then kube delete --raw "/api/v1/namespaces/$APPS_NAMESPACE/pods/$pod" >/dev/null; fi
 }
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s/k3s.sh k3s/manifests.sh workloads.sh
+# needs: lib.sh preflight.sh kubectl.sh k3s/k3s.sh k3s/manifests.sh workloads.sh
 #
 # Purpose: remove the applications from the cluster.
 # Changes: deletes the objects of the namespace keybuzz that KeyBuzz applied. The namespace and everything else in it stay.
@@ -7,19 +7,8 @@
 # In the order in which they are deleted.
 KINDS=ingresses,poddisruptionbudgets,deployments,services,configmaps,secrets
 
-# Prints `<action> <kind>/<name> <kind as in manifests>` for each object that we applied and no other tool manages now. The action
-# is delete, or release for a ConfigMap or Secret that has keys of others.
-# shellcheck disable=SC2016 # perl's own variables
-OWN_OBJECTS='
-for my $object (grep { owner_of($_) eq "" } @{ $lists[0] }) {
-  my ($applied) = grep { ($_->{manager} // "") eq $ARGV[0] } @{ $object->{metadata}{managedFields} // [] } or next;
-  my $is_shared = grep { my $field = $_; grep { !$applied->{fieldsV1}{"f:$field"}{"f:$_"} } keys %{ $object->{$field} // {} } } qw(data binaryData);
-  print $is_shared ? "release " : "delete ", name_of($object), " $object->{kind}\n";
-}
-'
-
 own_objects() {
-  kube get -n "$APPS_NAMESPACE" "$KINDS" --show-managed-fields -o json | read_json "$OBJECTS_READER$OWN_OBJECTS" "$FIELD_MANAGER"
+  kube get -n "$APPS_NAMESPACE" "$KINDS" --show-managed-fields -o json | run_python manifests.print_own "$FIELD_MANAGER"
 }
 
 is_gone() {

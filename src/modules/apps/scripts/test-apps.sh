@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s/k3s.sh workloads.sh
+# needs: lib.sh preflight.sh kubectl.sh k3s/k3s.sh workloads.sh
 #
 # Purpose: test that every application returns 200 for its host name, through every worker, several times in a row.
 

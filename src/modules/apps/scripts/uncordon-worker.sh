@@ -1,21 +1,16 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh perl.sh json.sh http.sh kubectl.sh k3s/k3s.sh k3s/drain.sh workloads.sh
+# needs: lib.sh preflight.sh kubectl.sh k3s/k3s.sh k3s/drain.sh workloads.sh
 #
 # Purpose: uncordon the worker that a drill drained, and spread the applications over the nodes again.
 # Changes: the worker accepts pods again; a pod of each healthy application that is left on one node is evicted.
 
 # takes_pods <node>: its taint is removed a moment after the uncordon.
-takes_pods() {
-  # shellcheck disable=SC2016 # perl's own variables
-  api_get "/api/v1/nodes/$1" "$ADDRESS" | read_json '
-    exit !!grep { $_->{key} eq "node.kubernetes.io/unschedulable" } @{ decode(join "", <STDIN>)->{spec}{taints} // [] }'
-}
+takes_pods() { api_get "/api/v1/nodes/$1" "$ADDRESS" | run_python nodes.takes_pods; }
 
 # spread <application>: Kubernetes never moves a running pod by itself. If this fails, the check `spread` says so.
 spread() {
   local pod
-  # shellcheck disable=SC2016 # perl's own variables
-  pod=$(ask_app "$1" 'print $pods[0]{metadata}{name} if whole("readyReplicas") && @pods > 1 && node_count() == 1') || return 0
+  pod=$(ask_app "$1" workloads.print_crowded_pod) || return 0
   if [[ -n $pod ]] && evict "$APPS_NAMESPACE" "$pod"; then wait_for 60 are_ready "$1" || true; fi
 }
 

@@ -1,4 +1,6 @@
 # shellcheck shell=bash
+# needs: workloads.sh rollout.py
+#
 # Purpose: watch an application's rollout, and go back to the previous version when it fails.
 # Changes: await_rollout restores the pod template.
 
@@ -6,55 +8,16 @@
 STUCK_SECONDS=20
 LOG_LINES=20
 
-# Gets `<pod>=<restarts>` of the pods that have been ready. Prints four lines: whole, waiting, stuck or crashed; the same list,
-# updated; the pod with a problem; and the cause. Only pods of the newest revision count, or the broken pods of an old one would
-# fail the rollout that fixes them.
-# shellcheck disable=SC2016 # perl's own variables
-ROLLOUT_STATE='
-my %was_ready = map { split /=/ } split / /, $ARGV[0];
-sub report {
-  my ($state, $pod, $cause) = @_;
-  print map { s/\s+/ /gr . "\n" } $state, join(" ", map { "$_=$was_ready{$_}" } keys %was_ready), $pod ? $pod->{metadata}{name} : "",
-    substr($cause // "", 0, 400);
-  exit 0;
-}
-report("waiting") unless $deployment && is_observed();
-report("whole") if whole("availableReplicas");
-my %newest = map { $_->{metadata}{uid} => 1 } grep { revision($_) eq revision($deployment) } @$replica_sets;
-my @new = grep { grep { $newest{ $_->{uid} } } @{ $_->{metadata}{ownerReferences} // [] } } @pods;
-for my $pod (@new) {
-  my ($name, $restarts) = ($pod->{metadata}{name}, restarts($pod));
-  my ($code) = map { $_->{state}{terminated}{exitCode} // $_->{lastState}{terminated}{exitCode} // () } containers($pod);
-  my $exit = defined $code ? " (exit code $code)" : "";
-  report("crashed", $pod, "$name stopped being ready$exit") if exists $was_ready{$name} && (!is_ready($pod) || $restarts > $was_ready{$name});
-  report("crashed", $pod, "$name has restarted $restarts times$exit") if $restarts >= 2 && !is_ready($pod);
-  $was_ready{$name} = $restarts if is_ready($pod);
-}
-# A pod that is stopping still takes up its quota and its room on a node.
-my $no_room = @leaving ? "waiting" : "stuck";
-my $failure = condition($deployment, "ReplicaFailure");
-report($no_room, undef, $failure->{message}) if $failure->{status} eq "True";
-for my $pod (@new) {
-  my ($reason, $message) = stuck($pod);
-  next if $reason eq "";
-  # Each layer between the kubelet and the registry repeats the image, and the cause comes last.
-  my ($image) = $message =~ /([^\s"]+)\@sha256:/;
-  my $cause = defined $image ? "could not pull $image (" . $message =~ s/.*sha256:[0-9a-f]{64}\W*//sr . ")" : "$reason $message";
-  report($reason eq "Unschedulable" ? $no_room : "stuck", $pod, "$pod->{metadata}{name}: $cause" =~ s/ (?:\(\))?\z//r);
-}
-report("waiting", grep({ !is_ready($_) } @new) ? (grep { !is_ready($_) } @new)[0] : undef);
-'
-
 # follow <application> <seconds>: waits until its rollout is complete. Returns 1 when it fails or takes too long, and sets CAUSE
 # and POD; either may be empty.
 follow() {
   local end=$((SECONDS + $2)) since=$SECONDS answer state was_ready=''
   CAUSE='' POD=''
   while ((SECONDS < end)); do
-    if answer=$(ask_app "$1" "$ROLLOUT_STATE" "$was_ready"); then
+    if answer=$(ask_app "$1" rollout.print_state "$was_ready"); then
       { read -r state; read -r was_ready; read -r POD; read -r CAUSE; } <<<"$answer" || true
       case $state in
-        whole) return 0 ;;
+        complete) return 0 ;;
         crashed) return 1 ;;
         stuck) if ((SECONDS - since >= STUCK_SECONDS)); then return 1; fi ;;
         *) since=$SECONDS ;;
@@ -67,10 +30,8 @@ follow() {
 
 # last_warning <pod>: the message of its newest warning, such as that of a failing readiness probe.
 last_warning() {
-  # shellcheck disable=SC2016 # perl's own variables
-  api_get "/api/v1/namespaces/$APPS_NAMESPACE/events?fieldSelector=type=Warning,involvedObject.name=$1" "$ADDRESS" | read_json '
-    my @events = sort { ($a->{lastTimestamp} // "") cmp ($b->{lastTimestamp} // "") } @{ decode(join "", <STDIN>)->{items} // [] };
-    print substr($events[-1]{message} // "", 0, 400) if @events'
+  api_get "/api/v1/namespaces/$APPS_NAMESPACE/events?fieldSelector=type=Warning,involvedObject.name=$1" "$ADDRESS" |
+    run_python rollout.print_last_event
 }
 
 # shorten <characters>: cuts each line of stdin between two words: a part of a secret would not be recognised and redacted.
@@ -109,12 +70,7 @@ explain_failure() {
 read_field() { kube get -n "$APPS_NAMESPACE" --ignore-not-found --show-managed-fields -o "jsonpath={$2}" -- "$1"; }
 
 # unfinished_rollout <application>: prints the oldest ReplicaSet that still serves, unless that is the newest.
-unfinished_rollout() {
-  # shellcheck disable=SC2016 # perl's own variables
-  ask_app "$1" '
-    my ($oldest) = sort { revision($a) <=> revision($b) } grep { $_->{status}{availableReplicas} } @$replica_sets;
-    print "replicaset/$oldest->{metadata}{name}" if $deployment && $oldest && revision($oldest) ne revision($deployment)'
-}
+unfinished_rollout() { ask_app "$1" rollout.print_unfinished; }
 
 # remember_version <application> <result of unfinished_rollout>: sets TEMPLATE to that of the pods that serve, and MANAGERS to
 # who set which field of the Deployment. Both are empty when it isn't deployed.
