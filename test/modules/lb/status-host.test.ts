@@ -2,9 +2,10 @@ import { once } from 'node:events';
 import { createServer as createHttp } from 'node:http';
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { createServer as createTls } from 'node:tls';
-import { afterEach, describe, expect, it } from '@jest/globals';
+import { afterEach, expect, it } from '@jest/globals';
 import { startRedis } from '../../helpers/redis.ts';
-import { loadFunctions, runShell } from '../shell.ts';
+import { describeWithPython } from '../../helpers/tools.ts';
+import { listNeeds, loadFunctions, runShell } from '../shell.ts';
 
 const servers: Server[] = [];
 
@@ -36,13 +37,14 @@ const listenerWith = (answer: Buffer | string, request?: Buffer) =>
 async function run(inputs: { ENDPOINTS?: string[]; DNS_NAMES?: string[] }): Promise<Record<string, string>> {
   const { exitCode, output, facts } = await runShell(`${loadFunctions('lb/status-host.sh')}\nmain`, {
     mode: 'read',
+    needs: listNeeds('lb/status-host.sh'),
     inputs: { ENDPOINTS: [], DNS_NAMES: [], ...inputs },
   });
   expect([exitCode, output]).toEqual([0, output]);
   return facts;
 }
 
-describe('a request through each port, as the orchestrator asks', () => {
+describeWithPython()('a request through each port, as the orchestrator asks', () => {
   it('recognises PostgreSQL, AMQP and MySQL by their first bytes', async () => {
     const postgresql = await listenerWith('N', Buffer.from('0000000804d2162f', 'hex'));
     const amqp = await listenerWith(Buffer.from([1, 0, 0, 0, 0, 1, 200]), Buffer.from('AMQP\0\0\x09\x01', 'latin1'));
