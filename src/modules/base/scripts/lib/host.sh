@@ -39,7 +39,7 @@ require_no_other_runtime() {
 }
 
 ensure_base_packages() {
-  local -a names=(ca-certificates curl jq rsync ufw fail2ban python3-systemd unattended-upgrades systemd-resolved)
+  local -a names=(ca-certificates curl jq rsync ufw fail2ban python3 python3-systemd unattended-upgrades systemd-resolved)
   if ! in_container; then
     names+=(auditd)
     if [[ $(clock_unit) != chrony.service ]]; then names+=(systemd-timesyncd); fi
@@ -178,7 +178,7 @@ update_choice() {
   printf '};\nUnattended-Upgrade::Automatic-Reboot "false";\n'
 }
 
-# shellcheck disable=SC2016 # Perl's own variable
+# shellcheck disable=SC2016 # needrestart's own variable
 needrestart_lists() { printf '# Written by keybuzz: an update restarts nothing by itself.\n$nrconf{restart} = "l";\n'; }
 
 ensure_updates() {
