@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh perl.sh http.sh haproxy.sh
+# needs: lib.sh system.sh preflight.sh http.sh haproxy.sh
 #
 # Purpose: uninstall a program that KeyBuzz has deployed on this host, and take its module out of HAProxy.
 # Inputs: FRAGMENT, and the fields of `Installation` in steps.ts. Those that don't apply are empty.
