@@ -1,11 +1,11 @@
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
-import { loadFunctions, runShell, type Ran } from '../shell.ts';
+import { afterEach, beforeEach, expect, it } from '@jest/globals';
+import { describeWithPython } from '../../helpers/tools.ts';
+import { listNeeds, loadFunctions, runShell, type Ran } from '../shell.ts';
 
-const NEEDS =
-  'lib.sh system.sh preflight.sh services.sh perl.sh json.sh http.sh rabbitmq/rabbitmq.sh rabbitmq/cli.sh'.split(' ');
+const NEEDS = listNeeds('rabbitmq/deploy-server.sh');
 const INPUTS = {
   HOST: 'b',
   SEED: 'a',
@@ -17,7 +17,7 @@ const INPUTS = {
 /** The functions of the script, without running it. */
 const SCRIPT = loadFunctions('rabbitmq/deploy-server.sh').replace(/^main\(\) \{$/m, 'deploy_main() {');
 
-describe('an interrupted join', () => {
+describeWithPython()('an interrupted join', () => {
   let directory: string;
 
   beforeEach(() => {
@@ -72,6 +72,7 @@ describe('an interrupted join', () => {
       }`;
     return runShell(`${SCRIPT}\n${stubs}\ndeploy_main`, {
       mode,
+      module: 'rabbitmq',
       needs: NEEDS,
       inputs: INPUTS,
       path: `${directory}:${process.env.PATH ?? ''}`,

@@ -5,11 +5,12 @@ import { createServer as createTcpServer, type AddressInfo, type Server as TcpSe
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeAll, describe, expect, it } from '@jest/globals';
-import fc from 'fast-check';
+import { afterEach, beforeAll, expect, it } from '@jest/globals';
+import { describeWithPython } from '../../helpers/tools.ts';
 import { loadFunctions, runShell } from '../shell.ts';
 
-const needs = ['lib.sh', 'perl.sh', 'json.sh', 'http.sh', 'rabbitmq/rabbitmq.sh'];
+const module = 'rabbitmq';
+const needs = ['lib.sh', 'rabbitmq.sh'];
 const PASSWORD = 'password-of-the-test';
 const inputs = {
   HOST: 'a',
@@ -20,36 +21,9 @@ const inputs = {
 };
 
 const run = (body: string, secrets: Record<string, string> = {}) =>
-  runShell(body, { needs, inputs, mode: 'read', secrets });
+  runShell(body, { module, needs: [...needs, 'broker.py'], inputs, mode: 'read', secrets });
 
-describe('reading JSON', () => {
-  it('reads any valid JSON', async () => {
-    const values = fc.sample(fc.json({ noUnicodeString: false }), { numRuns: 100, seed: 5 });
-    const program =
-      'my $n = 0; while (<STDIN>) { chomp; my $v = eval { decode($_) }; print "bad $_: $@" if $@; print "\\n" }';
-    const directory = mkdtempSync(join(tmpdir(), 'keybuzz-json-'));
-    writeFileSync(join(directory, 'values'), values.map((value) => `${value}\n`).join(''));
-    const ran = await run(`read_json '${program}' <${directory}/values`);
-    rmSync(directory, { recursive: true });
-    expect(ran.output.trim()).toBe('');
-  });
-
-  it('reads fields, lists, booleans, escapes and numbers', async () => {
-    const json = JSON.stringify({ name: 'é "x"\n', list: [1, -2.5e3, { deep: [] }], yes: true, no: false, none: null });
-    const show = `my $v = decode(join "", <STDIN>);
-      fact("name", $v->{name} =~ /\\A\\xc3\\xa9 "x"\\n\\z/ ? "right" : "wrong");
-      fact("list", scalar(@{ $v->{list} }) . " $v->{list}[1] " . ref $v->{list}[2]{deep});
-      fact("rest", "$v->{yes} $v->{no} " . (defined $v->{none} ? "some" : "none"));`;
-    const ran = await run(`read_json '${show}' <<<'${json}'`);
-    expect(ran.facts).toEqual({ name: 'right', list: '3 -2500 ARRAY', rest: '1 0 none' });
-  });
-
-  it.each(['', '{"a"', '[1', '"x', '{"a" 1}', '[1] 2', 'nothing'])('refuses %j', async (text) => {
-    expect((await run(`read_json 'decode(join "", <STDIN>)' <<<'${text}'`)).exitCode).not.toBe(0);
-  });
-});
-
-describe('asking the management API', () => {
+describeWithPython()('asking the management API', () => {
   const servers: Server[] = [];
 
   afterEach(async () => {
@@ -119,8 +93,13 @@ describe('asking the management API', () => {
     [{ ADOPTED_USER: 'theirs', ADOPTED_VHOST: 'shop' }, 'shop', 'quorum'],
   ])('reads the default queue type from RabbitMQ 3.12 with %j', async (names, name, type) => {
     const vhosts = '[{"name":"/","default_queue_type":"undefined"},{"name":"shop","default_queue_type":"quorum"}]';
-    const body = `${loadFunctions('rabbitmq/status-server.sh')}\nread_json "$VHOST_REPORT" "$APP_VHOST" <<<'${vhosts}'`;
+    const body = `run_python broker.report_vhost '${vhosts}' "$APP_VHOST"`;
     expect((await run(body, names)).facts).toEqual({ 'vhost.name': name, 'vhost.type': type });
+  });
+
+  it.each([{}, { error: 'unavailable' }, 'text', [1]])('takes %j for no list of queues', async (answer) => {
+    const ran = await run(`run_python broker.report_queues '${JSON.stringify(answer)}' 3`);
+    expect([ran.exitCode, ran.facts]).toEqual([1, {}]);
   });
 
   it('refuses to stop a node that queues need, and when that is unknown', async () => {
@@ -135,7 +114,7 @@ describe('asking the management API', () => {
   });
 });
 
-describe('connecting over AMQP', () => {
+describeWithPython()('connecting over AMQP', () => {
   const servers: TcpServer[] = [];
   const sockets: Socket[] = [];
 
@@ -159,12 +138,13 @@ describe('connecting over AMQP', () => {
   }
 
   const enter = async (port: number) => {
-    const ran = await runShell(
-      `AMQP_LIBRARY=\${AMQP_LIBRARY}; ENTER=\${ENTER/5672/${port}}
-       run_client 'eval { enter("127.0.0.1", 1) }; chomp $@; fact("word", $@)'`,
-      { needs: [...needs, 'rabbitmq/amqp.sh', 'rabbitmq/client.sh'], inputs, secrets: { APP_PASSWORD: PASSWORD } },
-    );
-    return ran.facts.word;
+    const ran = await runShell(`run_python entry.report 127.0.0.1 ${port} "$APP" "$APP_VHOST" 1`, {
+      module,
+      needs: [...needs, 'entry.py'],
+      inputs,
+      secrets: { APP_PASSWORD: PASSWORD },
+    });
+    return ran.facts.entry;
   };
 
   it('tells apart a closed port, a timeout, a closed connection and another AMQP version', async () => {
@@ -175,21 +155,20 @@ describe('connecting over AMQP', () => {
   });
 });
 
-describe('the report of the write probe', () => {
+describeWithPython('pika')('the report of the write probe', () => {
   it('reports lost messages as unknown when no member answers', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'keybuzz-probe-'));
     const now = Number(readFileSync('/proc/uptime', 'utf8').split(' ')[0]);
     const line = (number: number) => `${number} ${now - 1} ${(now - 1 + number / 50).toFixed(2)} ok - 1\n`;
     writeFileSync(join(directory, 'log-haproxy-01'), Array.from({ length: 30 }, (_, at) => line(at)).join(''));
+    const settings = { port: '1', user: 'keybuzz', vhost: 'keybuzz' };
+    const servers = { a: '127.0.0.2', b: '127.0.0.3' };
+    const driver = { token: 'token', endpoints: { 'haproxy-01': '127.0.0.1' }, servers, settings };
+    writeFileSync(join(directory, 'driver.json'), JSON.stringify(driver));
     const ran = await runShell(
-      `${loadFunctions('rabbitmq/write-probe.sh')}
-       PROBE_COUNTER=\${PROBE_COUNTER/1 .. 10/1 .. 1} ENTER=\${ENTER/5672/1}
-       run_client "$PROBE_COUNTER" ${directory} token 10 haproxy-01 127.0.0.2 127.0.0.3`,
-      {
-        needs: [...needs, 'rabbitmq/amqp.sh', 'rabbitmq/client.sh', 'write-probe.sh'],
-        inputs,
-        secrets: { APP_PASSWORD: PASSWORD },
-      },
+      `PYTHON_FILES[write_probe.py]+=$'\\nCOUNT_SECONDS = CLEAN_UP_SECONDS = 0'
+       run_python write_probe.report ${directory} ${now} 10`,
+      { module, needs: [...needs, 'driver.py', 'write-probe.sh'], inputs, secrets: { APP_PASSWORD: PASSWORD } },
     );
     rmSync(directory, { recursive: true });
     const checks = ran.lines.flatMap((one) => (one.kind === 'check' ? [`${one.id} ${one.answer}`] : []));
@@ -198,7 +177,7 @@ describe('the report of the write probe', () => {
   });
 });
 
-describe('the import of definitions', () => {
+describeWithPython()('the import of definitions', () => {
   let definitions = '';
 
   beforeAll(() => {
@@ -214,7 +193,7 @@ describe('the import of definitions', () => {
       WANTED=$(wanted_definitions "$present")
       printf 'wanted %s\\n' "\${WANTED//$'\\n'/ }"
       differences "$present" | sed 's/^/differs /'`;
-    const ran = await runShell(body, { needs: [...needs, 'rabbitmq/cli.sh'], inputs, mode: 'check', secrets });
+    const ran = await runShell(body, { module, needs: [...needs, 'definitions.py'], inputs, mode: 'check', secrets });
     const lines = ran.output.split('\n');
     const wanted = lines.find((line) => line.startsWith('wanted '))?.slice(7) ?? '';
     return {

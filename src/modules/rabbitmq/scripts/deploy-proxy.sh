@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh perl.sh json.sh http.sh rabbitmq.sh haproxy.sh
+# needs: lib.sh system.sh preflight.sh services.sh rabbitmq.sh haproxy.sh
 #
 # Purpose: route port 5672 of this HAProxy to the RabbitMQ nodes that are in service.
 # Secrets: MONITOR_PASSWORD

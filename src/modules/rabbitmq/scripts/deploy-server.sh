@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh perl.sh json.sh http.sh rabbitmq.sh cli.sh
+# needs: lib.sh system.sh preflight.sh services.sh rabbitmq.sh cli.sh
 #
 # Purpose: make this host a node of the RabbitMQ cluster. SEED bootstraps the cluster if no other node runs.
 # Secrets: ERLANG_COOKIE MONITOR_PASSWORD
@@ -84,8 +84,7 @@ preflight_cluster() {
     ask_api "${member#*=}" '/nodes?columns=name,running'
     case $WORD in
       answers)
-        # shellcheck disable=SC2016 # perl's own variables
-        nodes=$(read_json 'print map { $_->{name} =~ /@(.+)/ ? "$1\n" : () } @{ decode(join "", <STDIN>) }' <<<"$BODY")
+        nodes=$(run_python cluster.print_members <<<"$BODY")
         if ! grep -qxF -- "$HOST" <<<"$nodes"; then
           PARTNER=${PARTNER:-${member%%=*}}
         elif [[ $IS_NEW == no ]]; then
@@ -189,10 +188,12 @@ forget_former_node() {
 
 # is_in_service: every reachable node sees this node running, and it accepts clients.
 is_in_service() {
-  local address
+  local address running
   for address in "${SERVER_ADDRESSES[@]}"; do
     ask_api "$address" '/nodes?columns=name,running'
-    if [[ $WORD == answers ]] && ! running_nodes "$address" | grep -qxF -- "$HOST"; then return 1; fi
+    if [[ $WORD != answers ]]; then continue; fi
+    running=$(run_python cluster.print_running <<<"$BODY") || return 1
+    grep -qxF -- "$HOST" <<<"$running" || return 1
   done
   listens "$AMQP_PORT"
 }

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # for life-cycle.sh
-# needs: perl.sh json.sh http.sh rabbitmq.sh cli.sh
+# needs: rabbitmq.sh cli.sh
 #
 # Purpose: the life cycle of a RabbitMQ node.
 # Secrets: MONITOR_PASSWORD ADOPTED_USER? ADOPTED_VHOST?
@@ -33,16 +33,17 @@ node_leave() {
 
 node_before_stop() { :; }
 
-# Another node responds, sees this node down, and no queue is led from here.
+# Another node responds, sees this node down, and every queue has a leader elsewhere.
 node_replaced() {
-  local address
+  local address leaders running
   for address in "${SERVER_ADDRESSES[@]}"; do
     if [[ $address == "$ADDRESS" ]]; then continue; fi
     ask_api "$address" "$QUEUES_PATH"
     if [[ $WORD != answers ]]; then continue; fi
-    # shellcheck disable=SC2016 # perl's own variables
-    if ! read_json "$QUORUM_QUEUES"' exit scalar grep { host($_->{leader}) eq $ARGV[0] || ($_->{leader} // "") eq "" } @queues' "$HOST" <<<"$BODY"; then return 1; fi
-    if running_nodes "$address" | grep -qxF -- "$HOST"; then return 1; fi
+    leaders=$(run_python cluster.print_leaders <<<"$BODY") || return 1
+    if grep -qxF -e "$HOST" -e none <<<"$leaders"; then return 1; fi
+    running=$(running_nodes "$address") || return 1
+    if grep -qxF -- "$HOST" <<<"$running"; then return 1; fi
     return 0
   done
   return 1

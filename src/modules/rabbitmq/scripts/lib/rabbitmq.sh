@@ -1,5 +1,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this one
+# needs: http.sh cluster.py
+#
 # Purpose: talk to RabbitMQ's management API, and choose the node for a failover or drill.
 
 AMQP_PORT=5672
@@ -35,30 +37,19 @@ ask_api() {
   esac
 }
 
-# @queues: all quorum queues except those of our own tests and write probes, sorted. @classic: the classic queues that
-# outlive their clients.
-# shellcheck disable=SC2016 # perl's own variables
-QUORUM_QUEUES='
-my @all = @{ decode(join "", <STDIN>) };
-my @classic = grep { ($_->{type} // "") eq "classic" && !$_->{exclusive} && !$_->{auto_delete} } @all;
-my @queues = grep { ($_->{type} // "") eq "quorum" && $_->{name} !~ /\Akeybuzz-probe-/ } @all;
-@queues = sort { $a->{vhost} cmp $b->{vhost} || $a->{name} cmp $b->{name} } @queues;
-sub host { my ($node) = @_; return ($node // "none") =~ /@([^.]+)/ ? $1 : "none" }
-'
 QUEUES_PATH='/queues?disable_stats=true&columns=vhost,name,type,leader,members,online,node,exclusive,auto_delete'
 
 # choose_node: sets CHOSEN to the name of the node to fail over: the leader of the first quorum queue by virtual host
 # and name. So every node chooses the same one, and the next failover takes another. Without a queue it is the last
 # node.
 choose_node() {
-  local address leader=''
+  local address leaders
   CHOSEN=${SERVERS[-1]%%=*}
   for address in "${SERVER_ADDRESSES[@]}"; do
     ask_api "$address" "$QUEUES_PATH"
     if [[ $WORD != answers ]]; then continue; fi
-    # shellcheck disable=SC2016 # perl's own variables
-    leader=$(read_json "$QUORUM_QUEUES"' print @queues ? host($queues[0]{leader}) : ""' <<<"$BODY")
-    if is_member "$leader"; then CHOSEN=$leader; fi
+    leaders=$(run_python cluster.print_leaders <<<"$BODY")
+    if is_member "${leaders%%$'\n'*}"; then CHOSEN=${leaders%%$'\n'*}; fi
     return 0
   done
   refuse "Could not query RabbitMQ on any node ($WORD)." "See nodes-agree in status rabbitmq."
@@ -73,14 +64,10 @@ is_member() {
   return 1
 }
 
-# running_nodes <address>: the hosts whose nodes run, as seen by that node, one per line; nothing when it does not
-# answer.
+# running_nodes <address>: the hosts whose nodes run, as seen by that node, one per line. Fails when it does not answer.
 running_nodes() {
   ask_api "$1" '/nodes?columns=name,running'
-  if [[ $WORD == answers ]]; then
-    # shellcheck disable=SC2016 # perl's own variables
-    read_json 'print map { $_->{running} && $_->{name} =~ /@([^.]+)/ ? "$1\n" : () } @{ decode(join "", <STDIN>) }' <<<"$BODY"
-  fi
+  [[ $WORD == answers ]] && run_python cluster.print_running <<<"$BODY"
 }
 
 # node_healthy: this host's node is in service, and sees all of our nodes running.
@@ -88,16 +75,17 @@ node_healthy() {
   local running name
   ask_api "$ADDRESS" "/health/checks/port-listener/$AMQP_PORT"
   if [[ $WORD != answers || $CODE != 200 ]]; then return 1; fi
-  running=$(running_nodes "$ADDRESS")
+  running=$(running_nodes "$ADDRESS") || return 1
   for name in "${SERVERS[@]%%=*}"; do grep -qxF -- "$name" <<<"$running" || return 1; done
 }
 
 # classic_warning: prints what an approver must know when this node has classic queues; test writes can't show it.
 classic_warning() {
+  local hosts
   ask_api "$ADDRESS" "$QUEUES_PATH"
   if [[ $WORD != answers ]]; then return 0; fi
-  # shellcheck disable=SC2016 # perl's own variables
-  read_json "$QUORUM_QUEUES"' print "; its classic queues may stop and lose messages" if grep { host($_->{node}) eq $ARGV[0] } @classic' "$HOST" <<<"$BODY"
+  hosts=$(run_python cluster.print_classic_hosts <<<"$BODY")
+  if grep -qxF -- "$HOST" <<<"$hosts"; then printf '; its classic queues may stop and lose messages'; fi
 }
 
 # refuse_when_critical: refuses when a queue would lose its majority without this node.
