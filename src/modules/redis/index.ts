@@ -30,6 +30,9 @@ const UPDATER: Installation = {
     '/etc/systemd/system/keybuzz-redis-update-master.service',
     '/etc/keybuzz/redis-update-master.conf',
     '/run/keybuzz-redis-update-master/result',
+    '/usr/local/lib/keybuzz/resp.py',
+    '/usr/local/lib/keybuzz/script.py',
+    '/usr/local/lib/keybuzz/sentinels.py',
   ],
 };
 

@@ -34,7 +34,10 @@
           - { path: /etc/haproxy/conf.d/00-base.cfg, mode: '0644', owner: root, group: root }
           - { path: /etc/haproxy/conf.d/40-redis.cfg, mode: '0640', owner: root, group: haproxy }
           - { path: /etc/haproxy/keybuzz.env, mode: '0644', owner: root, group: root }
-          - { path: /usr/local/lib/keybuzz/redis-update-master, mode: '0755', owner: root, group: root }
+          - { path: /usr/local/lib/keybuzz/script.py, mode: '0644', owner: root, group: root }
+          - { path: /usr/local/lib/keybuzz/resp.py, mode: '0644', owner: root, group: root }
+          - { path: /usr/local/lib/keybuzz/sentinels.py, mode: '0644', owner: root, group: root }
+          - { path: /usr/local/lib/keybuzz/redis-update-master, mode: '0644', owner: root, group: root }
           - { path: /etc/keybuzz/redis-update-master.conf, mode: '0600', owner: root, group: root }
           - { path: /etc/systemd/system/keybuzz-redis-update-master.service, mode: '0644', owner: root, group: root }
           - { path: /etc/systemd/system/keybuzz-redis-update-master.timer, mode: '0644', owner: root, group: root }

@@ -11,11 +11,12 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
+import { describeWithPython } from '../../helpers/tools.ts';
 import { loadFunctions, runShell } from '../shell.ts';
 
 const SERVICES = ['lib.sh', 'preflight.sh', 'services.sh'];
 
-describe('a hostile reply', () => {
+describeWithPython()('a hostile reply', () => {
   it("can't start a line of the protocol, from bash or from Python", async () => {
     const body = `change node "$1"; show_reply "$1"; run_python script.fact name "$1"`;
     const { facts } = await runShell(body, { needs: ['lib.sh', 'python.sh'], args: ['a\n::fact verdict pass'] });
@@ -23,8 +24,9 @@ describe('a hostile reply', () => {
   });
 
   it("can't make a Sentinel's primary an option of a program", async () => {
-    const body = `ask_sentinel() { printf '%s\\n' -Mevil 6379; }; find_master 10.0.0.1 name 10.0.0.1`;
-    const { facts } = await runShell(body, { needs: ['lib.sh', 'perl.sh', 'redis/redis.sh'] });
+    const body = `PYTHON_FILES[resp.py]+='def ask_sentinel(*words): return ["-Mevil", "6379"]'
+      find_master 10.0.0.1 name 10.0.0.1`;
+    const { facts } = await runShell(body, { needs: ['lib.sh', 'redis.sh'], module: 'redis' });
     expect(facts.reason).toBe('Sentinel at 10.0.0.1 reports a primary that is not an address.');
   });
 

@@ -1,4 +1,5 @@
-import { describe, expect, it } from '@jest/globals';
+import { expect, it } from '@jest/globals';
+import { describeWithPython } from '../../helpers/tools.ts';
 import { runShell } from '../shell.ts';
 
 const MEMBERS = 'redis-01=10.0.0.1 redis-02=10.0.0.2';
@@ -19,14 +20,15 @@ backend nodes
 ${OTHER}`;
 
 async function run(body: string, config: string): Promise<string> {
-  const needs = ['lib.sh', 'perl.sh', 'redis/redis.sh', 'redis/entry.sh'];
-  return (await runShell(body, { needs, args: [config], secrets: { REDIS_PASSWORD: 'secret' } })).output;
+  const needs = ['lib.sh', 'redis.sh', 'entry.sh'];
+  return (await runShell(body, { needs, module: 'redis', args: [config], secrets: { REDIS_PASSWORD: 'secret' } }))
+    .output;
 }
 
 const judge = async (config: string) => (await run(`judge_entry '${MEMBERS}' <(printf %s "$1")`, config)).split(' ')[0];
 const repair = (config: string) => run(`with_our_backend <(printf %s "$1") ${MEMBERS}`, config);
 
-describe('entry.sh', () => {
+describeWithPython()('entry.sh', () => {
   it.each([
     ['a sound entry', '', '', 'follows'],
     ['a missing node', '10.0.0.1:', '10.0.0.11:', 'lacks-nodes'],

@@ -1,10 +1,11 @@
 import { mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, describe, expect, it } from '@jest/globals';
+import { afterAll, expect, it } from '@jest/globals';
+import { describeWithPython } from '../../helpers/tools.ts';
 import { runShell } from '../shell.ts';
 
-describe('the role in which Redis would start', () => {
+describeWithPython()('the role in which Redis would start', () => {
   const directory = mkdtempSync(join(tmpdir(), 'keybuzz-saved-role-'));
   const file = join(directory, 'redis.conf');
   const included = join(directory, 'included.conf');
@@ -12,8 +13,10 @@ describe('the role in which Redis would start', () => {
   afterAll(() => rmSync(directory, { recursive: true }));
 
   async function saved(path: string, before = ''): Promise<string> {
-    const needs = ['lib.sh', 'services.sh', 'perl.sh', 'redis/redis.sh'];
-    return (await runShell(`${before}\nsaved_primary "$1" || echo unknown`, { needs, args: [path] })).output.trim();
+    const needs = ['lib.sh', 'services.sh', 'redis.sh'];
+    return (
+      await runShell(`${before}\nsaved_primary "$1" || echo unknown`, { needs, module: 'redis', args: [path] })
+    ).output.trim();
   }
 
   it.each([

@@ -3,16 +3,18 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/globals';
+import { afterAll, afterEach, beforeAll, expect, it } from '@jest/globals';
 import { findRedisServer, freePort } from '../../../sandbox/redis.ts';
+import { describeWithPython } from '../../helpers/tools.ts';
 import { loadFunctions, runShell, type Ran } from '../shell.ts';
+import { untilListening, usePorts } from './ports.ts';
 
 /** Three members on loopback addresses, so that they can share ports like real ones. */
 const MEMBERS = ['127.0.0.2', '127.0.0.3', '127.0.0.4'];
 const [FIRST, SECOND, THIRD] = MEMBERS as [string, string, string];
 const secrets = { REDIS_PASSWORD: 'redis-password-of-the-test', SENTINEL_PASSWORD: 'sentinel-password-of-the-test' };
 
-describe('redis.sh, with real Redis and Sentinel', () => {
+describeWithPython()('redis.sh, with real Redis and Sentinel', () => {
   let directory: string;
   let ports: { redis: number; sentinel: number };
   let running: ChildProcess[] = [];
@@ -40,12 +42,7 @@ describe('redis.sh, with real Redis and Sentinel', () => {
     writeFileSync(file, [...own, ...lines].join('\n') + '\n');
     const child = spawn(program, [file, ...(kind === 'sentinel' ? ['--sentinel'] : [])], { stdio: 'ignore' });
     running.push(child);
-    const ready = await runShell(
-      `listening() { local status=0; redis_ask ${address} ${ports[kind]} NONE PING >/dev/null || status=$?; ((status != 3)); }
-       wait_for 10 listening`,
-      { needs: ['lib.sh', 'perl.sh', 'redis/redis.sh'], mode: 'read' },
-    );
-    expect(ready.exitCode).toBe(0);
+    await untilListening(address, ports[kind]);
     return child;
   }
 
@@ -64,10 +61,10 @@ describe('redis.sh, with real Redis and Sentinel', () => {
   /** Runs find_master like a deploy, with the first member as the seed. */
   async function findMaster(given = secrets): Promise<Ran> {
     return runShell(
-      `REDIS_PORT=${ports.redis} SENTINEL_PORT=${ports.sentinel}
+      `${usePorts(ports)}
        find_master ${FIRST} the-master ${MEMBERS.join(' ')}
        fact master "$MASTER"; fact from "$MASTER_FROM"`,
-      { needs: ['lib.sh', 'perl.sh', 'redis/redis.sh'], mode: 'check', secrets: given },
+      { needs: ['lib.sh', 'redis.sh'], module: 'redis', mode: 'check', secrets: given },
     );
   }
 
@@ -100,9 +97,9 @@ describe('redis.sh, with real Redis and Sentinel', () => {
     const monitor = (name: string, address: string) => `sentinel monitor ${name} ${address} ${ports.redis} 2`;
     await start(SECOND, 'sentinel', [monitor('one', FIRST), monitor('other', THIRD)]);
     const ran = await runShell(
-      `REDIS_PORT=${ports.redis} SENTINEL_PORT=${ports.sentinel}
+      `${usePorts(ports)}
        for member in ${FIRST} ${THIRD}; do find_name "$member" ${SECOND}; echo "$NAME"; done`,
-      { needs: ['lib.sh', 'perl.sh', 'redis/redis.sh'], secrets },
+      { needs: ['lib.sh', 'redis.sh'], module: 'redis', secrets },
     );
     expect(ran.output).toBe('one\nother\n');
   });
@@ -120,9 +117,9 @@ describe('redis.sh, with real Redis and Sentinel', () => {
     ]);
     const ran = await runShell(
       `${loadFunctions('redis/lib/node.sh')}
-       REDIS_PORT=${ports.redis} SENTINEL_PORT=${ports.sentinel} ADDRESS=${SECOND} SERVER_ADDRESSES=(${MEMBERS.join(' ')})
+       ${usePorts(ports)} ADDRESS=${SECOND} SERVER_ADDRESSES=(${MEMBERS.join(' ')})
        follow_master; ask_redis "$ADDRESS" ROLE`,
-      { needs: ['lib.sh', 'perl.sh', 'redis/redis.sh'], secrets },
+      { needs: ['lib.sh', 'redis.sh'], module: 'redis', secrets },
     );
     expect(ran.output).toMatch(new RegExp(`^${role}\n`));
   });
@@ -160,8 +157,9 @@ describe('redis.sh, with real Redis and Sentinel', () => {
 
   it('refuses a failover only if Sentinel may promote a replica outside the cluster', async () => {
     const shell = (body: string) =>
-      runShell(`REDIS_PORT=${ports.redis} SENTINEL_PORT=${ports.sentinel}\n${body}`, {
-        needs: ['lib.sh', 'perl.sh', 'redis/redis.sh'],
+      runShell(`${usePorts(ports)}\n${body}`, {
+        needs: ['lib.sh', 'node.sh'],
+        module: 'redis',
         secrets,
       });
     await startRedis(FIRST);
@@ -198,16 +196,19 @@ describe('redis.sh, with real Redis and Sentinel', () => {
     hung.kill('SIGSTOP');
     const ran = await runShell(
       `redis_ask ${SECOND} ${ports.redis} REDIS_PASSWORD SET a-key "$SENTINEL_PASSWORD" >/dev/null &
-       client() {
-         for CLIENT in $(<"/proc/$!/task/$!/children"); do
-           if [[ $(tr -d '\\0' <"/proc/$CLIENT/cmdline") == perl* ]]; then return 0; fi
+       find_client() {
+         local child
+         CLIENT=$1
+         if [[ $(tr -d '\\0' <"/proc/$1/cmdline") == "$PYTHON"* ]]; then return 0; fi
+         for child in $(<"/proc/$1/task/$1/children"); do
+           if find_client "$child"; then return 0; fi
          done
          return 1
        }
-       wait_for 3 client
+       wait_for 3 find_client $!
        tr '\\0' ' ' <"/proc/$CLIENT/cmdline"; tr '\\0' ' ' <"/proc/$CLIENT/environ"
        wait`,
-      { needs: ['lib.sh', 'perl.sh', 'redis/redis.sh'], mode: 'read', secrets },
+      { needs: ['lib.sh', 'redis.sh'], module: 'redis', mode: 'read', secrets },
     );
     expect(ran.output).toContain(`${SECOND} ${ports.redis}`);
     for (const shown of [...Object.values(secrets), 'a-key']) expect(ran.output).not.toContain(shown);

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh perl.sh redis.sh data.sh
+# needs: lib.sh system.sh preflight.sh services.sh redis.sh survey.py data.sh
 #
 # Purpose: make this host a node of the Redis cluster, with one Redis and one Sentinel. The first of SERVERS
 #          becomes the primary when no node of the cluster knows one.
@@ -54,32 +54,45 @@ sentinel_seed() {
   done < <(sentinel_settings)
 }
 
-# local_state <port> <secret's name> <program's name> <word>...: sends the command; sets RUNNING to yes or no, and
-# REPLY.
-local_state() {
-  local port=$1 secret=$2 program=$3 status=0
-  shift 3
+# survey_node: fills STATE with what Redis and Sentinel on this host say.
+survey_node() {
+  local -a settings
+  mapfile -t settings < <(redis_settings && sentinel_settings)
+  survey for_deploy "$CLUSTER" "${settings[@]%% *}"
+  CHANGES_AT_SURVEY=$CHANGES
+}
+
+holds_now() { survey_node && "$1"; }
+
+# wait_until <seconds> <condition on STATE>: the last survey will do unless we have changed something since.
+wait_until() { { ((CHANGES == CHANGES_AT_SURVEY)) && "$2"; } || wait_for "$1" holds_now "$2"; }
+
+# find_running <Redis|Sentinel>: sets RUNNING to yes or no.
+find_running() {
+  local program=${1,,}
   RUNNING=yes
-  REPLY=$(redis_ask 127.0.0.1 "$port" "$secret" "$@") || status=$?
-  case $status in
-    0)
-      has_password 127.0.0.1 "$port" || refuse "$program on this host has no password, so KeyBuzz did not deploy it." \
+  case ${STATE[$program]:-} in
+    answers)
+      if [[ ${STATE[$program.password]:-} == yes ]]; then return 0; fi
+      refuse "$1 on this host has no password, so KeyBuzz did not deploy it." \
         "Adopt redis. If you don't need its data, stop it (systemctl disable --now) and remove its files instead."
       ;;
-    3) RUNNING=no ;;
-    5) refuse_password "$REPLY" "$program on this host" "$secret" ;;
-    *) refuse "$program on this host is not responding properly." "See journalctl -u redis-server -u redis-sentinel." ;;
+    stopped) RUNNING=no ;;
+    wrong-password)
+      refuse "Wrong password for $1 on this host." \
+        "Correct ${1^^}_PASSWORD in redis.env on the worker's machine (mode 0600), then try again."
+      ;;
+    *) refuse "$1 on this host is not responding properly." "See journalctl -u redis-server -u redis-sentinel." ;;
   esac
 }
 
 preflight_redis() {
   local dir
-  local_state "$REDIS_PORT" REDIS_PASSWORD Redis CONFIG GET dir
+  find_running Redis
   REDIS_RUNNING=$RUNNING
   REDIS_STATE=$(read_file_state "$REDIS_SEEDED" redis-server "^$INCLUDE\$")
   if [[ $REDIS_RUNNING == yes ]]; then
-    parse_pairs "$REPLY"
-    dir=${PAIRS[dir]:-}
+    dir=${STATE['redis.setting.dir']:-}
     if [[ $dir != "$DATA" ]]; then
       refuse "Redis on this host keeps its data in $dir, not in $DATA." \
         "Move the data by hand while this node is a replica and stopped, then try again."
@@ -98,11 +111,11 @@ refuse_other_cluster() {
 
 preflight_sentinel() {
   local names
-  local_state "$SENTINEL_PORT" SENTINEL_PASSWORD Sentinel SENTINEL MASTERS
+  find_running Sentinel
   SENTINEL_RUNNING=$RUNNING
   SENTINEL_STATE=$(read_file_state "$SENTINEL_SEEDED" redis-sentinel "^sentinel monitor \"?$CLUSTER\"? ")
   if [[ $SENTINEL_RUNNING == yes ]]; then
-    names=$(printf '%s\n' "$REPLY" | awk 'NR % 2 == 1 { hit = $0 == "name"; next } hit { printf " %s", $0 }')
+    names=${STATE['sentinel.names']:+ ${STATE['sentinel.names']}}
     if [[ "$names " != *" $CLUSTER "* ]]; then
       refuse_other_cluster "$names"
     fi
@@ -150,6 +163,7 @@ preflight() {
   require_port "$SENTINEL_PORT" "$SENTINEL_UNIT"
   require_space "$DATA" 512
   require_mount "$DATA"
+  survey_node
   preflight_redis
   preflight_sentinel
   find_master "${SERVER_ADDRESSES[0]}" "$CLUSTER" "${SERVER_ADDRESSES[@]}"
@@ -159,13 +173,12 @@ preflight() {
   fact master-known-from "$MASTER_FROM"
 }
 
-# ensure_settings <program> <current names and values> <function that prints the wanted ones> <command word>...
+# ensure_settings <program> <function that prints the wanted ones> <command word>...
 ensure_settings() {
-  local program=$1 wanted=$3 name value reply
-  parse_pairs "$2"
-  shift 3
+  local program=$1 wanted=$2 name value reply
+  shift 2
   while read -r name value; do
-    if [[ ${PAIRS[$name]:-} == "$value" ]]; then continue; fi
+    if [[ ${STATE[$program.setting.$name]:-} == "$value" ]]; then continue; fi
     change setting "$program:$name" "$(redact "$value")"
     if ! applying; then continue; fi
     reply=$("$@" "$name" "$value") ||
@@ -175,36 +188,26 @@ ensure_settings() {
 
 ensure_redis_settings() {
   local before=$CHANGES
-  local -a wanted
-  mapfile -t wanted < <(redis_settings)
-  ensure_settings redis "$(ask_redis 127.0.0.1 CONFIG GET "${wanted[@]%% *}")" redis_settings ask_redis 127.0.0.1 CONFIG SET
+  ensure_settings redis redis_settings ask_redis 127.0.0.1 CONFIG SET
   if ((CHANGES > before)) && applying; then ask_redis 127.0.0.1 CONFIG REWRITE >/dev/null; fi
 }
 
 # A role that was changed by hand is only in memory.
 ensure_saved_role() {
-  info_field "$(ask_redis 127.0.0.1 INFO replication)" master_host
-  if [[ $(saved_primary "$REDIS_SEEDED") == "${FOUND:-none}" ]]; then return 0; fi
+  if [[ $(saved_primary "$REDIS_SEEDED") == "${STATE['redis.master_host']:-none}" ]]; then return 0; fi
   change setting redis:replicaof "the current role, saved for the next start"
   if applying; then ask_redis 127.0.0.1 CONFIG REWRITE >/dev/null; fi
 }
 
-redis_answers() { [[ $(ask_redis 127.0.0.1 PING) == PONG ]]; }
+redis_answers() { [[ ${STATE['redis.ping']:-} == PONG ]]; }
 
 # When a replica follows the wrong node, Sentinel corrects it one failover-timeout (60 s) after noticing.
 replica_in_sync() {
-  local info expected
-  info=$(ask_redis 127.0.0.1 INFO replication)
-  expected=$(ask_sentinel 127.0.0.1 SENTINEL GET-MASTER-ADDR-BY-NAME "$CLUSTER")
-  expected=${expected%%$'\n'*}
+  local expected=${STATE['sentinel.primary']:-}
   if [[ $expected == "$ADDRESS" ]]; then
-    info_field "$info" role
-    [[ $FOUND == master ]]
+    [[ ${STATE['redis.role']:-} == master ]]
   else
-    info_field "$info" master_link_status
-    if [[ $FOUND != up ]]; then return 1; fi
-    info_field "$info" master_host
-    [[ $FOUND == "$expected" ]]
+    [[ -n $expected && ${STATE['redis.master_link_status']:-} == up && ${STATE['redis.master_host']:-} == "$expected" ]]
   fi
 }
 
@@ -236,14 +239,14 @@ deploy_redis() {
     if applying; then allow_empty_start; fi
   fi
   ensure_service "$REDIS_UNIT"
-  if applying && ! wait_for 60 redis_answers; then
+  if applying && ! wait_until 60 redis_answers; then
     fail "Redis is not responding 60 s after its start." "See journalctl -u $REDIS_UNIT on the host."
   fi
   if applying || [[ $REDIS_RUNNING == yes ]]; then ensure_redis_settings; fi
   if [[ $REDIS_RUNNING == yes ]]; then ensure_saved_role; fi
 }
 
-sentinel_answers() { [[ -n $(ask_sentinel 127.0.0.1 SENTINEL GET-MASTER-ADDR-BY-NAME "$CLUSTER") ]]; }
+sentinel_answers() { [[ -n ${STATE['sentinel.primary']:-} ]]; }
 
 deploy_sentinel() {
   ensure_package redis-sentinel '' "$SENTINEL_UNIT"
@@ -256,12 +259,11 @@ deploy_sentinel() {
     ensure_file "$SENTINEL_SEEDED" 0640 redis:redis sentinel_seed
   fi
   ensure_service "$SENTINEL_UNIT"
-  if applying && ! wait_for 30 sentinel_answers; then
+  if applying && ! wait_until 30 sentinel_answers; then
     fail "Sentinel is not responding 30 s after its start." "See journalctl -u $SENTINEL_UNIT on the host."
   fi
   if applying || [[ $SENTINEL_RUNNING == yes ]]; then
-    ensure_settings sentinel "$(ask_sentinel 127.0.0.1 SENTINEL MASTER "$CLUSTER")" sentinel_settings \
-      ask_sentinel 127.0.0.1 SENTINEL SET "$CLUSTER"
+    ensure_settings sentinel sentinel_settings ask_sentinel 127.0.0.1 SENTINEL SET "$CLUSTER"
   fi
 }
 
@@ -272,7 +274,7 @@ main() {
   deploy_redis
   progress 2/3 "setting up Sentinel"
   deploy_sentinel
-  if applying && ! wait_for "$SYNC_SECONDS" replica_in_sync; then
+  if applying && ! wait_until "$SYNC_SECONDS" replica_in_sync; then
     fail "This node is not in sync with the primary after $SYNC_SECONDS s." "See journalctl -u $REDIS_UNIT on the host."
   fi
   progress 3/3 "done"

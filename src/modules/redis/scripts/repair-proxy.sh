@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh perl.sh redis.sh process.sh entry.sh
+# needs: lib.sh system.sh preflight.sh services.sh redis.sh process.sh entry.sh
 #
 # Purpose: make an adopted HAProxy follow a failover of Redis.
 # Secrets: REDIS_PASSWORD

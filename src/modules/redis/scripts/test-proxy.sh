@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh perl.sh redis.sh
+# needs: lib.sh redis.sh
 #
 # Purpose: test that a write through this HAProxy reaches the primary that the Sentinels report.
 # Secrets: REDIS_PASSWORD SENTINEL_PASSWORD?

@@ -8,75 +8,11 @@ UPDATER_SETTINGS=/etc/keybuzz/redis-update-master.conf
 UPDATER_RESULT=/run/$UPDATER/result
 UPDATER_UNITS=/etc/systemd/system
 
-# A replica that follows the primary stays ready: HAProxy's own check keeps it out, and lets it in as soon as it is
-# promoted. A server that doesn't follow (stopped, silent, or with the role master) is drained and its sessions are
-# ended, so that it gets no traffic when it returns, whatever role it reports. Without a majority, or when the primary
-# doesn't confirm its role, all are ready, and only the check decides.
-# shellcheck disable=SC2016 # perl's own variables
-UPDATER_TEXT='
-my (%set, @members);
-open my $file, "<", $ARGV[0] or die "no settings: $!\n";
-while (<$file>) { my ($key, $value) = split; if ($key eq "member") { push @members, [split /=/, $value] } else { $set{$key} = $value } }
-my ($backend, $result) = ($set{backend}, $ARGV[1]);
-# command(words): asks the HAProxy process that takes new sessions; changes nothing on disk.
-sub command {
-  use IO::Socket::UNIX;
-  local $SIG{ALRM} = sub { die "HAProxy is not responding on its socket\n" };
-  alarm 2;
-  my $socket = IO::Socket::UNIX->new("/run/haproxy-master.sock") or die "HAProxy has not opened its socket\n";
-  syswrite $socket, "\@1 $_[0]\n";
-  shutdown $socket, 1;
-  my $text = join "", <$socket>;
-  alarm 0;
-  return $text;
-}
-my ($state, $master, $reason) = ("unknown", "", "");
-my %drain;
-my @addresses = map { $_->[1] } @members;
-my $candidate = majority($set{name}, $set{"sentinel-password"}, 0.3, @addresses);
-my ($role) = $candidate eq "" ? () : once($candidate, 6379, $set{"redis-password"}, 0.3, "ROLE");
-if ($candidate eq "") { $reason = "no majority of the Sentinels agrees on a primary" }
-elsif (!grep { $_ eq $candidate } @addresses) { $reason = "the primary $candidate is not in the inventory" }
-elsif (($role // "nothing") ne "master") { $reason = "$candidate does not confirm that it is the primary" }
-else {
-  ($state, $master) = ("ok", $candidate);
-  for my $member (@members) {
-    my ($who, $address) = @$member;
-    next if $address eq $master;
-    my @role = once($address, 6379, $set{"redis-password"}, 0.3, "ROLE");
-    $drain{$who} = 1 unless @role && $role[0] eq "slave" && $role[1] eq $master;
-  }
-}
-eval {
-  my %known;
-  for (split /\n/, command("show servers state $backend")) {
-    my @column = split;
-    next unless @column > 6 && $column[1] eq $backend;
-    my ($who, $admin) = @column[3, 6];
-    $known{$who} = 1;
-    # In maintenance: an operator is working on it.
-    next if $admin & 1;
-    my $drained = $admin & 8 ? 1 : 0;
-    next if $drained == ($drain{$who} // 0);
-    command("set server $backend/$who state " . ($drained ? "ready" : "drain"));
-    command("shutdown sessions server $backend/$who") unless $drained;
-    print "$who is now ", ($drained ? "ready" : "drained"), "\n";
-  }
-  my @missing = grep { !$known{$_} } map { $_->[0] } @members;
-  die "$missing[0] is missing in the HAProxy backend $backend\n" if @missing;
-};
-if ($@ ne "") { ($state, $reason) = ("unknown", $@); chomp $reason }
-my ($now, $since, %before) = (now());
-if (open my $last, "<", $result) { while (<$last>) { chomp; my ($key, $value) = split / /, $_, 2; $before{$key} = $value } }
-$since = ($before{state} // "") eq $state ? $before{since} : $now;
-open my $next, ">", "$result.new" or die "no result: $!\n";
-print $next "state $state\nmaster $master\nat $now\nsince $since\nreason $reason\n";
-close $next;
-rename "$result.new", $result or die "no result: $!\n";
-if ($state ne "ok") { print "primary unknown: $reason\n"; exit 1 }
-'
+# What updater.py imports. They lie beside the program; index.ts lists them for `remove`.
+UPDATER_IMPORTS=(script.py resp.py sentinels.py)
 
-updater_program() { printf '#!/usr/bin/perl\n# Written by keybuzz.\n%s%s' "$RESP_LIBRARY" "$UPDATER_TEXT"; }
+# installed_python <file>: the script needs updater.py.
+installed_python() { printf '# Written by keybuzz.\n%s' "${PYTHON_FILES[$1]}"; }
 
 # updater_settings <master name> <backend> <name=address>...
 updater_settings() {
@@ -85,7 +21,7 @@ updater_settings() {
   printf 'redis-password %s\nsentinel-password %s\n' "$REDIS_PASSWORD" "$SENTINEL_PASSWORD"
 }
 
-# LogLevelMax keeps each start and end, every 2 s, out of the journal.
+# LogLevelMax keeps each start and end, every 2 s, out of the journal. Python starts faster with -S.
 updater_service() {
   cat <<END
 # Written by keybuzz.
@@ -95,7 +31,7 @@ StartLimitIntervalSec=0
 
 [Service]
 Type=oneshot
-ExecStart=/usr/bin/perl $UPDATER_PROGRAM $UPDATER_SETTINGS $UPDATER_RESULT
+ExecStart=$PYTHON -B -E -S $UPDATER_PROGRAM $UPDATER_SETTINGS $UPDATER_RESULT
 RuntimeDirectory=$UPDATER
 RuntimeDirectoryPreserve=yes
 TimeoutStartSec=6
@@ -121,10 +57,11 @@ END
 
 # ensure_updater <master name> <backend> <name=address>...
 ensure_updater() {
-  local before action=''
+  local file before action=''
   ensure_dir /etc/keybuzz 0755 root:root
   ensure_dir "${UPDATER_PROGRAM%/*}" 0755 root:root
-  ensure_file "$UPDATER_PROGRAM" 0755 root:root updater_program
+  for file in "${UPDATER_IMPORTS[@]}"; do ensure_file "${UPDATER_PROGRAM%/*}/$file" 0644 root:root installed_python "$file"; done
+  ensure_file "$UPDATER_PROGRAM" 0644 root:root installed_python updater.py
   ensure_file "$UPDATER_SETTINGS" 0600 root:root updater_settings "$@"
   ensure_file "$UPDATER_UNITS/$UPDATER.service" 0644 root:root updater_service
   before=$CHANGES
