@@ -1,15 +1,14 @@
 import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
-import { install, MINIO, OLD_CURL } from '../../helpers/conda.ts';
-import { describeWithConda } from '../../helpers/tools.ts';
+import { install, OLD_CURL } from '../../helpers/conda.ts';
 import { runShell } from '../shell.ts';
-import { INPUTS, SECRETS, startServer, type Server } from './server.ts';
+import { describeWithMinio, INPUTS, SECRETS, startServer, type Server } from './server.ts';
 
-const needs = ['lib.sh', 'preflight.sh', 'perl.sh', 'json.sh', 'http.sh', 's3.sh', 'minio.sh', 'heal.sh'];
+const needs = ['lib.sh', 'preflight.sh', 's3.sh', 'minio.sh', 'heal.sh'];
 
 // With Debian 12's curl, which signs requests differently. The fleet tests have that of Debian 13.
-describeWithConda(MINIO)('a heal of the real MinIO', () => {
+describeWithMinio('a heal of the real MinIO', () => {
   let server: Server;
   let path: string;
 

@@ -3,9 +3,14 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { describe } from '@jest/globals';
 import { freePort } from '../../../sandbox/redis.ts';
 import { until } from '../../fleet/host/process.ts';
-import { install, MINIO } from '../../helpers/conda.ts';
+import { install, isAvailable, MINIO } from '../../helpers/conda.ts';
+import { describeWithPython } from '../../helpers/tools.ts';
+
+/** `describe` if MinIO and Python are available (as in CI), else `describe.skip`. */
+export const describeWithMinio = isAvailable(MINIO) ? describeWithPython() : describe.skip;
 
 export const SECRETS = { ROOT_USER: 'a-user-0123456789', ROOT_PASSWORD: 'a-password-0123456789' };
 

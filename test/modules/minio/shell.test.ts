@@ -1,14 +1,13 @@
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
-import { install, MINIO, OLD_CURL } from '../../helpers/conda.ts';
-import { describeWithConda } from '../../helpers/tools.ts';
+import { install, OLD_CURL } from '../../helpers/conda.ts';
 import { runShell, type RunOptions } from '../shell.ts';
-import { INPUTS, SECRETS, startServer, type Server } from './server.ts';
+import { describeWithMinio, INPUTS, SECRETS, startServer, type Server } from './server.ts';
 
-const NEEDS = ['lib.sh', 'perl.sh', 'json.sh', 'http.sh', 'minio/s3.sh', 'minio/minio.sh'];
+const NEEDS = ['lib.sh', 'minio/s3.sh', 'minio/minio.sh'];
 
-describeWithConda(MINIO)('the shell of minio, against the real MinIO, with the curl of Debian 12', () => {
+describeWithMinio('the shell of minio, against the real MinIO, with the curl of Debian 12', () => {
   let server: Server;
   let path: string;
 
@@ -21,6 +20,7 @@ describeWithConda(MINIO)('the shell of minio, against the real MinIO, with the c
 
   const run = (body: string, options: RunOptions = {}) =>
     runShell(`API_PORT=${server.port}\nAT=localhost:${server.port}\n${body}`, {
+      module: 'minio',
       needs: NEEDS,
       inputs: INPUTS,
       secrets: SECRETS,
@@ -104,11 +104,9 @@ describeWithConda(MINIO)('the shell of minio, against the real MinIO, with the c
       servers,
       pools: { '0': {} },
     });
-    const program = `print join " ", map { my $one = $_; join ",", map { "$_=$one->{$_}" } qw(host state version ok all healing fault) } @servers;`;
-    const ran = await run(
-      `S3_DIRECTORY=${server.root}; printf '%s' '${info}' >${server.root}/answer; read_minio_info '${program}'; echo`,
-    );
-    expect(ran.output.trim()).toBe(
+    const ran = await run(`run_python server_info.report <<<'${info}'`);
+    expect(ran.exitCode).toBe(3);
+    expect(ran.facts['minio.servers']).toBe(
       'host=minio-01.keybuzz.io,state=online,version=v1,ok=1,all=2,healing=1,fault=permission-denied ' +
         'host=minio-02.keybuzz.io,state=offline,version=none,ok=0,all=0,healing=0,fault=none',
     );

@@ -1,23 +1,14 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
-import { install, MINIO, OLD_CURL } from '../../helpers/conda.ts';
-import { describeWithConda } from '../../helpers/tools.ts';
-import { loadFunctions, runShell } from '../shell.ts';
-import { INPUTS, SECRETS, startServer, type Server } from './server.ts';
+import { install, OLD_CURL } from '../../helpers/conda.ts';
+import { listNeeds, loadFunctions, runShell } from '../shell.ts';
+import { describeWithMinio, INPUTS, SECRETS, startServer, type Server } from './server.ts';
 
-const needs = [
-  'lib.sh',
-  'system.sh',
-  'perl.sh',
-  'json.sh',
-  'http.sh',
-  'minio/s3.sh',
-  'minio/minio.sh',
-  'write-probe.sh',
-];
+const module = 'minio';
+const needs = [...listNeeds('minio/write-probe.sh'), 's3.sh'];
 
-describeWithConda(MINIO)('the write probe of minio, against the real MinIO, with the curl of Debian 12', () => {
+describeWithMinio('the write probe of minio, against the real MinIO, with the curl of Debian 12', () => {
   let server: Server;
   let path: string;
 
@@ -29,26 +20,32 @@ describeWithConda(MINIO)('the write probe of minio, against the real MinIO, with
   afterAll(() => server.close());
 
   /** Writes through a working and a dead endpoint, in a process group like a unit's, runs `tamper`, and returns the report. */
-  async function report(tamper: string, addresses = '127.0.0.1') {
+  async function report(tamper: string) {
     const at = `127.0.0.1:${server.port}`;
     const body = `${loadFunctions('minio/write-probe.sh')}
-      API_PORT=${server.port} PROBE_DIRECTORY=${server.root}/probe PROBE_TOKEN=token
-      rm -rf $PROBE_DIRECTORY; mkdir $PROBE_DIRECTORY
-      prepare_writes
-      setsid perl -e "$PROBE_WRITER" $PROBE_DIRECTORY token node=${at} dead=127.0.0.1:9 &
-      writer=$!
-      enough() { [[ $(grep -c ' ok ' $PROBE_DIRECTORY/log-node 2>/dev/null) -ge 8 && -s $PROBE_DIRECTORY/log-dead ]]; }
-      wait_for 20 enough
-      fact secret-file "$(ls $PROBE_DIRECTORY | grep -c secret)"
+      API_PORT=${server.port} PROBE_PREFIX=${server.root}/probe
+      getent() { :; }
+      ensure_packages() { :; }
+      systemctl() { :; }
+      systemd-run() {
+        while [[ $1 == --* ]]; do shift; done
+        setsid "$@" &
+        writer=$!
+      }
+      every_endpoint_writes() {
+        [[ $(grep -c ' ok ' $PROBE_DIRECTORY/log-node 2>/dev/null) -ge 8 && -s $PROBE_DIRECTORY/log-dead ]]
+      }
+      ACTION=start main
+      fact secret-files "$(grep -rlF -- "$ROOT_PASSWORD" $PROBE_DIRECTORY | xargs -n 1 basename)"
       kill -- -$writer; wait $writer || true
+      objects=/keybuzz-probe/$(grep -oE '[0-9a-f]{32}' $PROBE_DIRECTORY/driver.json)/node
       ${tamper}
-      PROBE_ENDPOINTS=(node=${at} dead=127.0.0.1:9)
-      COUNTER_ARGS=($PROBE_DIRECTORY token 10 node,dead)
-      SERVER_ADDRESSES=(${addresses})
-      count_writes
-      s3_ask ${at} GET /$PROBE_BUCKET
+      ACTION=stop main
+      s3_ask ${at} GET /keybuzz-probe
       fact bucket "$(s3_error)"`;
-    const ran = await runShell(body, { needs, inputs: INPUTS, secrets: SECRETS, path });
+    const endpoints = [`node=${at}`, 'dead=127.0.0.1:9'];
+    const inputs = { ...INPUTS, ENDPOINTS: endpoints, S3_HOST: 'dead', OUTAGE_SECONDS: '10' };
+    const ran = await runShell(body, { module, needs, inputs, secrets: SECRETS, path });
     const checks = ran.lines.flatMap((line) => (line.kind === 'check' ? [[line.id, line.answer] as const] : []));
     expect(ran.output).not.toMatch(new RegExp(Object.values(SECRETS).join('|')));
     return { answers: Object.fromEntries(checks) as Record<string, string>, facts: ran.facts, output: ran.output };
@@ -57,7 +54,7 @@ describeWithConda(MINIO)('the write probe of minio, against the real MinIO, with
   it('counts acknowledged objects, finds all of them intact, and cleans up', async () => {
     const { answers, facts } = await report('');
     expect(answers).toEqual({ outage: 'pass', 'lost-writes': 'pass' });
-    expect(facts).toMatchObject({ lost: '0', verdict: 'pass', 'secret-file': '0', bucket: 'NoSuchBucket' });
+    expect(facts).toMatchObject({ lost: '0', verdict: 'pass', 'secret-files': 'bundle', bucket: 'NoSuchBucket' });
     expect(facts.answers).toMatch(/ok=\d+ unreached=\d+/);
     expect(Number(facts.acknowledged)).toBeGreaterThanOrEqual(8);
   });
@@ -74,13 +71,12 @@ describeWithConda(MINIO)('the write probe of minio, against the real MinIO, with
     const body = `${loadFunctions('minio/write-probe.sh')}
       getent() { ${resolves}; }; run_write_probe() { fact endpoints "\${PROBE_ENDPOINTS[*]}"; }; main`;
     const inputs = { ACTION: 'start', S3_HOST: 'b', ENDPOINTS: ['node=a:1', 's3=b:1'] };
-    expect((await runShell(body, { needs, inputs })).facts).toEqual({ endpoints });
+    expect((await runShell(body, { module, needs, inputs })).facts).toEqual({ endpoints });
   });
 
   it('fails for a lost and for a changed object', async () => {
-    const path = 'keybuzz-probe/token/node';
-    const { answers, facts } = await report(`s3_ask 127.0.0.1:${server.port} DELETE /${path}/3
-      printf other >${server.root}/other; s3_ask 127.0.0.1:${server.port} PUT /${path}/5 ${server.root}/other`);
+    const { answers, facts } = await report(`s3_ask 127.0.0.1:${server.port} DELETE $objects/3
+      printf other >${server.root}/other; s3_ask 127.0.0.1:${server.port} PUT $objects/5 ${server.root}/other`);
     expect(answers['lost-writes']).toBe('fail');
     expect(facts).toMatchObject({ lost: '2', 'lost-by-all': '2', verdict: 'fail' });
   });
@@ -90,7 +86,8 @@ describeWithConda(MINIO)('the write probe of minio, against the real MinIO, with
       response.writeHead(request.url?.startsWith('/minio/health') === true ? 200 : 404).end();
     });
     await once(returned.listen(server.port, '127.0.0.2'), 'listening');
-    const { facts } = await report('', '127.0.0.2 127.0.0.1').finally(() => returned.close());
+    const askItFirst = `sed -i 's/"servers": {/&"back": "127.0.0.2", /' $PROBE_DIRECTORY/driver.json`;
+    const { facts } = await report(askItFirst).finally(() => returned.close());
     expect(facts).toMatchObject({ lost: '0', verdict: 'pass' });
   });
 });

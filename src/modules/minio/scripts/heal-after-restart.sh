@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh services.sh perl.sh json.sh http.sh s3.sh minio.sh heal.sh
+# needs: lib.sh preflight.sh services.sh s3.sh minio.sh heal.sh
 #
 # Purpose: heal all objects after a restart of MinIO or a reboot of this host, if all nodes are running.
 #          Without credentials, MinIO is neither deployed nor adopted, and there is nothing to do.

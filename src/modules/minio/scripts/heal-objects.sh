@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh preflight.sh services.sh perl.sh json.sh http.sh s3.sh minio.sh heal.sh
+# needs: lib.sh preflight.sh services.sh s3.sh minio.sh heal.sh
 #
 # Purpose: heal all objects through this node, unless no node has been away since its last heal.
 # Inputs: CAUSE (deploy, or failover: a node will have been away by then).

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh artifact.sh perl.sh json.sh http.sh s3.sh minio.sh server.sh
+# needs: lib.sh system.sh preflight.sh services.sh artifact.sh s3.sh minio.sh server.sh
 #
 # Purpose: install and configure MinIO on this host without starting it.
 # Inputs: DOWNLOAD_URL, DOWNLOAD_VERSION, DOWNLOAD_SHA256 (of the program).

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh artifact.sh perl.sh json.sh http.sh s3.sh minio.sh server.sh
+# needs: lib.sh system.sh preflight.sh services.sh artifact.sh s3.sh minio.sh server.sh
 #
 # Purpose: start MinIO, or restart it if its files changed. Runs on all nodes at once: a node serves only once enough of them run,
 #          and nodes with different configurations refuse each other.

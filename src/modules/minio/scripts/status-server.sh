@@ -1,35 +1,15 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh perl.sh json.sh http.sh s3.sh minio.sh heal.sh
+# needs: lib.sh system.sh preflight.sh services.sh s3.sh minio.sh heal.sh health.py
 #
 # Purpose: report this node's health, its view of the cluster, and how this host resolves the DNS names.
 # Secrets: ROOT_PASSWORD ROOT_USER? ADOPTED_USER?
 # Changes: only our record of the last heal, which it discards when it sees a node or drive away.
 
 # MinIO waits 10 s for a node that doesn't respond before it answers us, so the requests run side by side.
-# shellcheck disable=SC2034 # for http.sh and s3.sh
-HTTP_SECONDS=15 S3_SECONDS=15
-
-# report_health <fact> <path below /minio/health>
-report_health() { fact_if_set "minio.$1" "$(minio_health "$ADDRESS" "$2")"; }
-
-# Needs no other node and no login.
-report_live() {
-  local code
-  code=$(HTTP_SECONDS=5 minio_health "$ADDRESS" live)
-  fact_if_set minio.live "$code"
-  if [[ -n $code ]]; then fact minio answers; else fact minio silent; fi
-}
-
-# shellcheck disable=SC2016 # perl's own variables
-INFO_REPORT='
-fact("minio.info", ($info->{mode} // "") eq "initializing" ? "waiting" : "answers");
-fact("minio.deployment", $info->{deploymentID}) if $info->{deploymentID};
-fact("minio.parity", $info->{backend}{standardSCParity}) if defined $info->{backend}{standardSCParity};
-fact("minio.servers", join " ", map { my $server = $_; join ",", map { "$_=$server->{$_}" } qw(host state version ok all healing fault) } @servers);
-'
-
-# shellcheck disable=SC2016 # perl's own variables
-SEES_ABSENCE='exit !grep { $_->{state} ne "online" || $_->{ok} < $_->{all} || $_->{unreached} } @servers'
+# shellcheck disable=SC2034 # for s3.sh
+S3_SECONDS=15
+# As in server_info.py.
+SEES_ABSENCE=3
 
 # report_entry <the entry's name>: whether it accepts signed requests, and how it answers unsigned ones.
 report_entry() {
@@ -43,9 +23,6 @@ report_names() {
   for name; do fact "dns.$name" "$(getent ahostsv4 "$name" | awk '{ print $1 }' | sort -u | paste -s -d ,)"; done
 }
 
-# shellcheck disable=SC2016 # perl's own variables
-DRIVE_PATHS='print +($_->{endpoint} // "") =~ s{\Ahttps?://[^/]+}{}r, "\n" for map { @{ $_->{drives} // [] } } @{ $info->{servers} // [] }'
-
 # find_drives: sets DRIVES to the paths on this host of the drives in the last answer of ask_minio_info.
 find_drives() {
   local path
@@ -53,10 +30,11 @@ find_drives() {
   while read -r path; do
     path=$(service_file "$path") || path=/var/lib/docker
     if [[ -e $path ]]; then DRIVES+=("$path"); fi
-  done < <(read_minio_info "$DRIVE_PATHS" | grep '^/' | sort -u)
+  done < <(run_python server_info.print_drive_paths <"$S3_DIRECTORY/answer" | grep '^/' | sort -u)
 }
 
 report_info() {
+  local status=0
   scratch_directory
   touch "$SCRATCH_DIRECTORY/asked"
   S3_DIRECTORY=$SCRATCH_DIRECTORY
@@ -65,8 +43,12 @@ report_info() {
     fact minio.info "$WORD"
     return 0
   fi
-  read_minio_info "$INFO_REPORT"
-  if read_minio_info "$SEES_ABSENCE"; then forget_heals_before "$S3_DIRECTORY/asked"; fi
+  run_python server_info.report <"$S3_DIRECTORY/answer" || status=$?
+  case $status in
+    0) ;;
+    "$SEES_ABSENCE") forget_heals_before "$S3_DIRECTORY/asked" ;;
+    *) return 1 ;;
+  esac
   if [[ ! -e $NODES_FILE ]]; then find_drives; fi
 }
 
@@ -76,10 +58,7 @@ report_owner() {
 }
 
 report_node() {
-  report_live &
-  report_health write cluster &
-  report_health read cluster/read &
-  report_health maintenance 'cluster?maintenance=true' &
+  run_python health.report "$ADDRESS" "$API_PORT" &
   report_info
   report_owner
   if is_unbroken finished; then fact minio.healed yes; else fact minio.healed no; fi

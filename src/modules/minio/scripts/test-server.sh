@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh perl.sh json.sh http.sh s3.sh minio.sh
+# needs: lib.sh s3.sh minio.sh
 #
 # Purpose: put an object through this node, compare it through every node and the entry, and delete it.
 # Secrets: ROOT_PASSWORD ROOT_USER? ADOPTED_USER?

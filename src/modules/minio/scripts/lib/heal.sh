@@ -1,4 +1,6 @@
 # shellcheck shell=bash
+# needs: python.sh heal_status.py
+#
 # Purpose: heal what a node missed while it was away, and tell whether a node has been away since. MinIO does neither.
 # Changes: heal_objects lets MinIO complete objects, and writes the record below.
 
@@ -50,37 +52,17 @@ ask_heal() {
 }
 
 # start_heal <address> <options as JSON>: replaces the node's running heal, and sets HEAL_QUERY for poll_heal.
-# shellcheck disable=SC2016 # perl's own variables
 start_heal() {
   ask_heal "$1" forceStart=true "$2" || return 1
-  HEAL_QUERY=clientToken=$(read_json 'print +(decode(join "", <STDIN>)->{clientToken} or die) =~ s/([^\w-])/sprintf "%%%02X", ord $1/ger' \
-    <"$S3_DIRECTORY/answer" 2>/dev/null)
+  HEAL_QUERY=clientToken=$(run_python heal_status.print_token <"$S3_DIRECTORY/answer" 2>/dev/null)
 }
-
-# Prints the heal's state, how many items it visited since the last poll, how many of them are gone, how many are still
-# incomplete, and the first of those. MinIO also calls a heal finished that it doesn't know, but then without its settings.
-# shellcheck disable=SC2016 # perl's own variables
-HEAL_REPORT='
-my $heal = decode(join "", <STDIN>);
-my @items = @{ $heal->{Items} // [] };
-sub problem {
-  my ($item) = @_;
-  my ($state) = grep { $_ ne "ok" } map { $_->{state} // "unknown" } @{ $item->{after}{drives} // [] };
-  return $item->{detail} || ($state ? "$state on a drive" : "");
-}
-sub is_gone { problem($_[0]) =~ /\A(Object|Version|Bucket) not found/ }
-my @gone = grep { is_gone($_) } @items;
-my @bad = grep { problem($_) && !is_gone($_) } @items;
-my $first = @bad ? "$bad[0]{bucket}/$bad[0]{object} (" . problem($bad[0]) . ")" : "";
-my $state = !$heal->{Settings}{recursive} ? "stopped" : $heal->{Summary} =~ /\A(finished|stopped)\z/ ? $1 : "running";
-print join(" ", $state, scalar @items, scalar @gone, scalar @bad, substr $first =~ s/[^ -~]/?/gr, 0, 200), "\n";
-'
 
 # poll_heal <address>: sets HEAL_STATE (running, finished, stopped), HEAL_VISITED, HEAL_GONE, HEAL_BAD and HEAL_FIRST_BAD.
 poll_heal() {
   local visited gone incomplete
   ask_heal "$1" "$HEAL_QUERY" || return 1
-  read -r HEAL_STATE visited gone incomplete HEAL_FIRST_BAD < <(read_json "$HEAL_REPORT" <"$S3_DIRECTORY/answer" 2>/dev/null) || return 1
+  read -r HEAL_STATE visited gone incomplete HEAL_FIRST_BAD \
+    < <(run_python heal_status.print_progress <"$S3_DIRECTORY/answer" 2>/dev/null) || return 1
   HEAL_VISITED=$(number "$visited") && HEAL_GONE=$(number "$gone") && HEAL_BAD=$(number "$incomplete")
 }
 
@@ -88,13 +70,10 @@ has_heal_begun() { poll_heal "$1" && [[ $HEAL_VISITED != 0 || $HEAL_STATE != run
 
 # uses_all_drives <address>: a node connects to a drive up to 15 s after ServerInfo shows it online, and writes without it until
 # then. Only a heal shows the node's own view, so this starts a dry one and reads its first item.
-# shellcheck disable=SC2016 # perl's own variables
 uses_all_drives() {
   local status=0
   start_heal "$1" '{"recursive":true,"dryRun":true}' || return 1
-  wait_for 10 has_heal_begun "$1" &&
-    read_json 'my @drives = @{ decode(join "", <STDIN>)->{Items}[0]{before}{drives} }; exit !(@drives && !grep { $_->{state} !~ /\A(ok|missing|corrupt)\z/ } @drives)' \
-      <"$S3_DIRECTORY/answer" 2>/dev/null || status=1
+  wait_for 10 has_heal_begun "$1" && run_python heal_status.uses_all_drives <"$S3_DIRECTORY/answer" 2>/dev/null || status=1
   ask_heal "$1" forceStop=true '{}' || true
   return "$status"
 }

@@ -1,5 +1,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this file
+# needs: http.sh server_info.py
+#
 # Purpose: MinIO's paths and ports, and queries to its nodes.
 # Changes: nothing by itself; test_object writes an object and deletes it.
 
@@ -23,39 +25,17 @@ ask_minio_info() {
   if [[ $WORD == answers && $CODE != 200 ]]; then WORD=refuses; fi
 }
 
-# Parses ServerInfo: @servers has every node as the queried one sees it, with its numbers of drives (all, ok, healing),
-# the state of its first drive that is not ok, and how many nodes it can't reach.
-# shellcheck disable=SC2016 # perl's own variables
-INFO_LIBRARY='
-my $info = decode(join "", <STDIN>);
-my @servers = map {
-  my @drives = @{ $_->{drives} // [] };
-  my ($host) = ($_->{endpoint} // "none") =~ m{\A(?:https?://)?([^:/]+)};
-  my @faults = grep { $_ ne "ok" } map { $_->{state} || "unknown" } @drives;
-  { host => $host // "none", state => $_->{state} // "none", version => $_->{version} || "none", all => scalar @drives,
-    ok => @drives - @faults, healing => scalar(grep { $_->{healing} } @drives), fault => ($faults[0] // "") =~ /\A([a-z-]+)/ ? $1 : "none",
-    unreached => scalar(grep { $_ ne "online" } values %{ $_->{network} // {} }) }
-} @{ $info->{servers} // [] };
-@servers = sort { $a->{host} cmp $b->{host} } @servers;
-'
-
-# read_minio_info <program> [<argument>...]: runs perl on the last answer of ask_minio_info.
-read_minio_info() { perl -e "$PERL_LIBRARY$JSON_LIBRARY$INFO_LIBRARY$1" -- "${@:2}" <"$S3_DIRECTORY/answer"; }
-
 # sees_all_drives <address>: the node accepts writes, and sees every drive of every node online.
 sees_all_drives() {
   if [[ $(minio_health "$1" cluster) != 200 ]]; then return 1; fi
   ask_minio_info "$1"
   [[ $WORD == answers ]] || return 1
-  # shellcheck disable=SC2016 # perl's own variables
-  read_minio_info 'exit !(@servers == $ARGV[0] && !grep { $_->{state} ne "online" || !$_->{all} || $_->{ok} < $_->{all} } @servers)' \
-    "${#SERVERS[@]}" 2>/dev/null
+  run_python server_info.sees_all_drives "${#SERVERS[@]}" <"$S3_DIRECTORY/answer" 2>/dev/null
 }
 
 has_healing_drive() {
   ask_minio_info "$ADDRESS"
-  # shellcheck disable=SC2016 # perl's own variables
-  [[ $WORD == answers ]] && read_minio_info 'exit !grep { $_->{healing} } @servers' 2>/dev/null
+  [[ $WORD == answers ]] && run_python server_info.has_healing_drive <"$S3_DIRECTORY/answer" 2>/dev/null
 }
 
 # test_object <host:port for PUT> <host:port for DELETE> <host:port for GET>...: puts 64 KiB, compares them through each, and deletes

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # for life-cycle.sh
-# needs: perl.sh json.sh http.sh s3.sh minio.sh heal.sh
+# needs: s3.sh minio.sh heal.sh health.py
 #
 # Purpose: the life cycle of a MinIO node.
 # Secrets: ROOT_PASSWORD ROOT_USER? ADOPTED_USER?
@@ -34,11 +34,11 @@ node_before_stop() { :; }
 
 # Every other node accepts reads and writes.
 node_replaced() {
-  local address
+  local address others=()
   for address in "${SERVER_ADDRESSES[@]}"; do
-    if [[ $address == "$ADDRESS" ]]; then continue; fi
-    [[ $(minio_health "$address" cluster) == 200 && $(minio_health "$address" cluster/read) == 200 ]] || return 1
+    if [[ $address != "$ADDRESS" ]]; then others+=("$address"); fi
   done
+  run_python health.all_serve "$API_PORT" "${others[@]}"
 }
 
 node_rejoin() {

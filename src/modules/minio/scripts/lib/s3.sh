@@ -3,8 +3,6 @@
 
 # Timeout of a request.
 S3_SECONDS=5
-# More options for curl, for a function that declares its own.
-S3_OPTIONS=()
 EMPTY_HASH=e3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855
 
 hash_file() { sha256sum -- "$1" | cut -d ' ' -f 1; }
@@ -42,7 +40,7 @@ s3_ask() {
   # Never remove a header with -H: curl 7.88 would still sign it.
   CODE=$(s3_login | curl -q -s -K - --noproxy '*' --connect-timeout 2 --max-time "$S3_SECONDS" \
     --aws-sigv4 aws:amz:us-east-1:s3 -H "x-amz-content-sha256: $hash" \
-    -X "$2" "${S3_OPTIONS[@]}" "${send[@]}" -o "$S3_DIRECTORY/answer" -w '%{http_code}' -- "http://$1$3") || status=$?
+    -X "$2" "${send[@]}" -o "$S3_DIRECTORY/answer" -w '%{http_code}' -- "http://$1$3") || status=$?
   # shellcheck disable=SC2034 # used by the scripts that need this file
   case $status:$CODE in
     0:2?? | 0:404 | 0:409) WORD=answers ;;
