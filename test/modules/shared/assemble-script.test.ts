@@ -39,6 +39,8 @@ function withinReach(module: string): string[] {
 function reachedFrom(module: string, text: string): Set<string> {
   const bodies = withinReach(module).flatMap((file) =>
     readText(file)
+      // A variable of curl, named like one of our functions.
+      .replaceAll('%{http_code}', '')
       .split(/^(?=\w+\(\) [{(])/m)
       .slice(1)
       .map((body) => ({ file, body, called: new RegExp(`^[^#\\n]*\\b${/^\w+/.exec(body)?.[0] ?? ''}\\b`, 'm') })),
@@ -93,7 +95,7 @@ describe('every script', () => {
     const files = listLibraries(path).filter((library) => library.endsWith('.py'));
     const isDefined = ([, file, name]: RegExpExecArray): boolean =>
       files.some((one) => one.endsWith(`/${file}.py`) && readText(one).includes(`\ndef ${name}(`));
-    const calls = [...text.matchAll(/^[^#\n]*?\brun_python (\w+)\.(\w+)/gm)];
+    const calls = [...text.matchAll(/^[^#\n]*?\b(?:run_python|ask_app "\$\w+") (\w+)\.(\w+)/gm)];
     expect(calls.filter((call) => !isDefined(call)).map(([line]) => line)).toEqual([]);
   });
 
