@@ -1,5 +1,5 @@
 import { expect, it } from '@jest/globals';
-import { describeWith } from '../../helpers/tools.ts';
+import { describeWithPython } from '../../helpers/tools.ts';
 import { loadFunctions, runShell } from '../shell.ts';
 
 /** Fails over from `a`, which has these streams, the best first. Patroni calls the nodes node-1 to node-3. */
@@ -12,13 +12,11 @@ function failOver(...streams: string[]) {
      proxies_follow() { true; }
      node_replaced() { true; }
      ask_own_sql() { if grep -q pg_stat_replication; then echo '${streams.join('\n')}'; else echo 0; fi; }
-     ask_patroni() {
-       if [[ $2 == POST ]]; then fact request "$(cat)" >&3; fi
-       printf '200\\n{"patroni": {"name": "node-%s"}}' "\${1##*.}"
-     }
+     patroni_field() { echo "node-\${1##*.}"; }
+     ask_patroni() { fact request "$(cat)" >&3; echo 200; }
      node_leave`,
     {
-      needs: ['lib.sh', 'perl.sh', 'http.sh', 'postgresql/postgresql.sh'],
+      needs: ['lib.sh', 'postgresql/postgresql.sh'],
       inputs: {
         HOST: 'a',
         ADDRESS: '10.0.0.1',
@@ -31,7 +29,7 @@ function failOver(...streams: string[]) {
   );
 }
 
-describeWith('python3')('a primary that leaves', () => {
+describeWithPython()('a primary that leaves', () => {
   const OUTSIDERS = ['barman_receive_wal', 'Debezium Streaming', '', 'node-2|copy', 'node-2 copy', '*', 'node-1'];
 
   it('chooses the best replica, though other streams are ahead of it', async () => {

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, it } from '@jest/globals';
 import { assembleScript } from '../../../src/modules/index.ts';
-import { describeWith } from '../../helpers/tools.ts';
+import { describeWithPython } from '../../helpers/tools.ts';
 import { runShell } from '../shell.ts';
 
 /** `a` is lost; nothing listens at its address. */
@@ -27,7 +27,7 @@ interface Member {
   failover: { status: number; leads: boolean };
 }
 
-describeWith('python3')('promote-server.sh', () => {
+describeWithPython()('promote-server.sh', () => {
   const servers: Server[] = [];
   let tools: string;
   let members: Record<Name, Member>;

@@ -4,12 +4,13 @@ import { createServer as createTcpServer, type AddressInfo, type Server as TcpSe
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeAll, afterAll, describe, expect, it } from '@jest/globals';
+import { afterEach, beforeAll, afterAll, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { describeWith } from '../../helpers/tools.ts';
+import { quote } from '../../../src/core/quote.ts';
+import { describeWithPython } from '../../helpers/tools.ts';
 import { runShell } from '../shell.ts';
 
-const needs = ['lib.sh', 'perl.sh', 'http.sh', 'postgresql/postgresql.sh', 'postgresql/promotion.sh'];
+const needs = ['lib.sh', 'postgresql/postgresql.sh', 'postgresql/promotion.sh'];
 const inputs = { HOST: 'b', DATABASE: 'shop' };
 
 /** A remaining member, as reported by its own Patroni and by the cluster. */
@@ -40,29 +41,23 @@ const formatCluster = (remaining: readonly Remaining[]): string =>
     }),
   });
 
-/** Runs the program once per case of the file, each with its own argument and stdin. */
-const DRIVER = `
+/** Chooses once per case on stdin, each with its own cluster and stdin. */
+const EACH_CASE = `
 import contextlib, io, json, sys
-program, file = sys.argv[1:]
-for at, (cluster, answers) in enumerate(json.load(open(file))):
-    sys.argv, sys.stdin, output = ["-c", cluster], io.StringIO(answers), io.StringIO()
-    with contextlib.redirect_stdout(output):
-        exec(program, {})
-    print("::fact", at, output.getvalue().strip() or "nobody")
+from promotion import choose
+def main():
+    for at, (cluster, answers) in enumerate(json.load(sys.stdin)):
+        sys.stdin, output = io.StringIO(answers), io.StringIO()
+        with contextlib.redirect_stdout(output):
+            choose(cluster)
+        print("::fact", at, output.getvalue().strip() or "nobody")
 `;
 
-/** What the program prints for each pair of the cluster as JSON and the answers of the remaining members. */
+/** What is printed for each pair of the cluster as JSON and the answers of the remaining members. */
 async function printed(cases: readonly (readonly [cluster: string, answers: string])[]): Promise<string[]> {
-  const directory = await mkdtemp(join(tmpdir(), 'keybuzz-promotion-'));
-  try {
-    const [file, driver] = [join(directory, 'cases'), join(directory, 'driver.py')];
-    await writeFile(file, JSON.stringify(cases));
-    await writeFile(driver, DRIVER);
-    const { facts } = await runShell(`python3 ${driver} "$PROMOTION_CHOICE" ${file}`, { needs, inputs, mode: 'read' });
-    return cases.map((_, at) => facts[at] ?? 'no answer');
-  } finally {
-    await rm(directory, { recursive: true });
-  }
+  const body = `PYTHON_FILES[cases.py]=$1; run_python cases.main <<<${quote(JSON.stringify(cases))}`;
+  const { facts } = await runShell(body, { needs, inputs, mode: 'read', args: [EACH_CASE] });
+  return cases.map((_, at) => facts[at] ?? 'no answer');
 }
 
 const chosen = (cases: readonly (readonly Remaining[])[]): Promise<string[]> =>
@@ -75,7 +70,7 @@ const chosen = (cases: readonly (readonly Remaining[])[]): Promise<string[]> =>
 
 const choice = async (...remaining: Remaining[]): Promise<string> => (await chosen([remaining]))[0] ?? 'none';
 
-describeWith('python3')('which replica is promoted', () => {
+describeWithPython()('which replica is promoted', () => {
   it('is the one with most writes, and of equal ones the synchronous one', async () => {
     const [one, other] = [
       { name: 'b', received: 100, replayed: 90 },
@@ -158,7 +153,7 @@ describeWith('python3')('which replica is promoted', () => {
   });
 });
 
-describe('a host is not lost', () => {
+describeWithPython()('a host is not lost', () => {
   const closers: (() => Promise<unknown>)[] = [];
   let directory: string;
 

@@ -2,11 +2,11 @@ import { createHash, createHmac, pbkdf2Sync } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type Server } from 'node:http';
 import { createServer as createTcpServer, type AddressInfo } from 'node:net';
-import { afterEach, describe, expect, it } from '@jest/globals';
-import { describeWith } from '../../helpers/tools.ts';
+import { afterEach, expect, it } from '@jest/globals';
+import { describeWithPython } from '../../helpers/tools.ts';
 import { runShell } from '../shell.ts';
 
-const needs = ['lib.sh', 'perl.sh', 'http.sh', 'postgresql/postgresql.sh', 'postgresql/cluster.sh'];
+const needs = ['lib.sh', 'postgresql/postgresql.sh', 'postgresql/cluster.sh'];
 const PASSWORD = 'password-of-the-test';
 
 const inputs = {
@@ -20,7 +20,7 @@ const inputs = {
 const run = (body: string, secrets: Record<string, string> = {}) =>
   runShell(body, { needs, mode: 'read', inputs, secrets });
 
-describe('asking Patroni', () => {
+describeWithPython()('asking Patroni', () => {
   const servers: Server[] = [];
 
   afterEach(async () => {
@@ -89,6 +89,15 @@ describe('asking Patroni', () => {
     expect(ran.output).not.toContain(PASSWORD);
   });
 
+  it('reports services that give no valid answer as silent', async () => {
+    const port = await patronis({ '127.0.0.2': 200 });
+    const ran = await runShell(
+      `run_python node_status.report 127.0.0.2 postgres PASSWORD shop postgresql=${port} etcd=${port} patroni=9`,
+      { needs: ['lib.sh', 'python.sh', 'postgresql/node_status.py'], secrets: { PASSWORD } },
+    );
+    expect(ran.facts).toEqual({ patroni: 'silent', postgresql: 'silent', etcd: 'silent' });
+  });
+
   it('tells a closed port from a timeout', async () => {
     const silent = createTcpServer((socket) => socket.resume());
     silent.listen(0, '127.0.0.2');
@@ -103,7 +112,7 @@ describe('asking Patroni', () => {
   });
 });
 
-describeWith('python3')("the cluster's settings", () => {
+describeWithPython()("the cluster's settings", () => {
   it("are JSON within Patroni's limits, and let the superuser connect from members only", async () => {
     const ran = await run('fact settings "$(cluster_settings)"');
     const settings = JSON.parse(ran.facts.settings ?? '') as Record<string, number> & {
@@ -142,7 +151,7 @@ function computeVerifier(password: string, salt: Buffer, rounds: number): string
   return `SCRAM-SHA-256$${rounds}:${salt.toString('base64')}$${client}:${key('Server Key').toString('base64')}`;
 }
 
-describeWith('python3')('the SCRAM verifier', () => {
+describeWithPython()('the SCRAM verifier', () => {
   const secrets = { APP_PASSWORD: PASSWORD };
   const salt = Buffer.from('0123456789abcdef');
 

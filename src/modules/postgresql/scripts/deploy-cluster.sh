@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh perl.sh http.sh postgresql.sh cluster.sh
+# needs: lib.sh postgresql.sh cluster.sh
 #
 # Purpose: on the primary's host, set up the cluster's settings, the applications' user and database, and pgvector.
 # Secrets: POSTGRES_PASSWORD APP_PASSWORD PATRONI_PASSWORD
@@ -16,14 +16,16 @@ sql() {
 }
 
 ensure_cluster_settings() {
-  local wanted reply present name value
+  local wanted reply differences name value
   wanted=$(cluster_settings)
   reply=$(ask_patroni "$ADDRESS" GET /config) || fail "Can't read the settings of Patroni." "See journalctl -u $PATRONI_UNIT."
-  present=${reply#*$'\n'}
+  differences=$(settings_that_differ "$wanted" "${reply#*$'\n'}") ||
+    fail "Can't read the settings of Patroni." "See journalctl -u $PATRONI_UNIT."
+  if [[ -z $differences ]]; then return 0; fi
   while read -r name value; do
     change setting "patroni:$name" "$value"
-  done < <(settings_that_differ "$wanted" "$present")
-  if ! applying || [[ -z $(settings_that_differ "$wanted" "$present") ]]; then return 0; fi
+  done <<<"$differences"
+  if ! applying; then return 0; fi
   reply=$(ask_patroni "$ADDRESS" PATCH /config <<<"$wanted") || reply=none
   if [[ ${reply%%$'\n'*} != 200 ]]; then
     fail "Patroni rejected the settings: ${reply//$'\n'/ }" "Check that PATRONI_PASSWORD is the cluster's password."

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh perl.sh http.sh postgresql.sh etcd.sh
+# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh etcd.sh
 #
 # Purpose: make this host a node of the etcd cluster in which Patroni keeps its state, protected by passwords.
 # Secrets: ETCD_PASSWORD ETCD_ROOT_PASSWORD

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh perl.sh http.sh postgresql.sh haproxy.sh
+# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh haproxy.sh
 #
 # Purpose: on this proxy, route 5432 to PostgreSQL's primary, 5433 to its replicas, and PgBouncer's 6432 to 5432.
 # Secrets: APP_PASSWORD

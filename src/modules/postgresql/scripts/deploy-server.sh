@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh perl.sh http.sh postgresql.sh etcd.sh cluster.sh member.sh
+# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh etcd.sh cluster.sh member.sh
 #
 # Purpose: make this host a node of the PostgreSQL cluster, run by Patroni with RAFT or etcd as its store. SEED
 #          bootstraps the cluster if there has never been one.

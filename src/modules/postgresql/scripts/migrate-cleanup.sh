@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh perl.sh http.sh postgresql.sh
+# needs: lib.sh system.sh postgresql.sh
 #
 # Purpose: move aside what RAFT left on this host, once it uses etcd.
 # Changes: RAFT's directory is moved aside. Packages stay.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh perl.sh http.sh postgresql.sh migration.sh
+# needs: lib.sh postgresql.sh migration.sh
 #
 # Purpose: pause Patroni on all nodes, if this host is the primary and still uses RAFT.
 # Secrets: POSTGRES_PASSWORD PATRONI_PASSWORD

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh perl.sh http.sh postgresql.sh etcd.sh cluster.sh member.sh migration.sh
+# needs: lib.sh system.sh postgresql.sh etcd.sh cluster.sh member.sh migration.sh
 #
 # Purpose: move this host's node from RAFT to etcd while PostgreSQL keeps running.
 # Inputs: PART (which role to move: primary or replica).
@@ -11,16 +11,7 @@ SERVER_SQL="select pg_postmaster_start_time(), case when pg_is_in_recovery() the
   substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8) end"
 
 # lists_primary: in its store, Patroni finds this node and exactly one primary, and this node has its expected role.
-lists_primary() {
-  local reply
-  reply=$(ask_patroni "$ADDRESS" GET /cluster) || return 1
-  printf '%s' "${reply#*$'\n'}" | python3 -c '
-import json, sys
-members = json.load(sys.stdin)["members"]
-roles = {member["name"]: member["role"] for member in members}
-leads = [name for name, role in roles.items() if role == "leader"]
-sys.exit(not (sys.argv[1] in roles and len(leads) == 1 and (sys.argv[2] == "replica") == (leads != [sys.argv[1]])))' "$HOST" "$PART" 2>/dev/null
-}
+lists_primary() { run_python rest_api.has_role "$ADDRESS" "$PATRONI_PORT" "$HOST" "$PART"; }
 
 in_store() { unit_is "$PATRONI_UNIT" active && lists_primary && member_healthy; }
 

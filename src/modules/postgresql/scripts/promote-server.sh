@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh perl.sh http.sh postgresql.sh promotion.sh
+# needs: lib.sh postgresql.sh promotion.sh
 #
 # Purpose: promote this host's node if the primary's host is lost and this node has most of its writes.
 # Inputs: LOST (the name of the lost node, which is among SERVERS).
@@ -13,7 +13,7 @@ report_primary() {
   local text="${PRIMARY_NAME:-$PRIMARY} is the primary, $LOST is off. To bring it back as a replica: reboot $LOST --hard"
   fact new-leader "$PRIMARY"
   check promotion pass "$1" "$text"
-  if [[ $(json_get "$CLUSTER_STATE" pause) == true ]]; then
+  if [[ $(patroni_field "$ADDRESS" /cluster pause) == true ]]; then
     check patroni-may-act warn paused "Patroni is paused: run patronictl -c $PATRONI_FILE resume before you start $LOST again"
   fi
 }
@@ -47,7 +47,6 @@ main() {
     fail "Patroni has not promoted $CHOSEN_NAME within $TAKEOVER_SECONDS s (its response: ${reply//$'\n'/ })." \
       "It may still do so: check status postgresql, then resume the run. See also journalctl -u $PATRONI_UNIT on $HOST."
   fi
-  read_cluster
   report_primary "$(seconds_since "$start")s"
 }
 

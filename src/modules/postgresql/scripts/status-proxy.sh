@@ -1,28 +1,21 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh perl.sh http.sh postgresql.sh layout.sh
+# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh layout.sh sql_status.py
 #
 # Purpose: report which PostgreSQL answers at each endpoint of this host: 5432 (writes), 5433 (reads), 6432 (PgBouncer).
 # Secrets: APP_PASSWORD APP_USER? APP_DATABASE?
 
-# report_endpoint <fact> <port>: the node that answers, and whether it is in recovery.
-report_endpoint() {
-  local reply status=0
-  if ! listens "$2"; then
-    if lacks_endpoint "$2"; then fact "$1" absent; else fact "$1" stopped; fi
-    return 0
-  fi
-  reply=$(ask_sql "$ADDRESS" "$2" <<<"select host(inet_server_addr()), pg_is_in_recovery()") || status=$?
-  fact "$1" "$(sql_word "$status")"
-  if ((status != 0)); then return 0; fi
-  fact "$1.node" "${reply%|*}"
-  fact "$1.recovery" "${reply#*|}"
-}
-
 main() {
-  log_in_as "$CLIENT_USER" APP_PASSWORD
-  report_endpoint write "$POSTGRES_PORT"
-  report_endpoint read "$REPLICA_PORT"
-  report_endpoint pooler "$POOLER_PORT"
+  local endpoint listening=()
+  for endpoint in "write=$POSTGRES_PORT" "read=$REPLICA_PORT" "pooler=$POOLER_PORT"; do
+    if listens "${endpoint#*=}"; then
+      listening+=("$endpoint")
+    elif lacks_endpoint "${endpoint#*=}"; then
+      fact "${endpoint%=*}" absent
+    else
+      fact "${endpoint%=*}" stopped
+    fi
+  done
+  run_python sql_status.report_endpoints "$ADDRESS" "$CLIENT_USER" APP_PASSWORD "$CLIENT_DATABASE" "${listening[@]}"
 }
 
 main "$@" </dev/null

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh perl.sh http.sh postgresql.sh layout.sh
+# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh layout.sh
 #
 # Purpose: test this host's endpoints: write through 5432 and PgBouncer's 6432, read back through 5433. An adopted
 #          proxy may have only 5432.

@@ -1,4 +1,6 @@
 # shellcheck shell=bash
+# needs: python.sh json_values.py scram.py
+#
 # Purpose: what all nodes of the PostgreSQL cluster share: Patroni's dynamic settings and password verifiers.
 
 # cluster_settings: prints them as JSON, which is also YAML. Patroni requires loop_wait + 2 * retry_timeout <= ttl. The
@@ -20,39 +22,8 @@ cluster_settings() {
 
 # settings_that_differ <wanted> <present>: both JSON; prints `name value` for each wanted setting that differs, one per
 # line. Extra settings in <present> are ignored.
-settings_that_differ() {
-  python3 -c '
-import json, sys
-def differ(name, wanted, present):
-    if not isinstance(wanted, dict):
-        if wanted != present:
-            print(name, json.dumps(wanted))
-        return
-    for key, value in wanted.items():
-        differ(f"{name}.{key}" if name else key, value, present.get(key) if isinstance(present, dict) else None)
-differ("", json.loads(sys.argv[1]), json.loads(sys.argv[2]))' "$1" "$2"
-}
+settings_that_differ() { run_python json_values.print_differences "$1" <<<"$2"; }
 
-# Reads the stored verifier and the password from stdin, one per line.
-# shellcheck disable=SC2016 # python's own braces
-SCRAM_VERIFIER='
-import base64, hashlib, hmac, os, sys
-stored, password = sys.stdin.readline().strip(), sys.stdin.readline().rstrip("\n")
-def encode(value):
-    return base64.b64encode(value).decode()
-def verifier(salt, rounds):
-    salted = hashlib.pbkdf2_hmac("sha256", password.encode(), salt, rounds)
-    client = hashlib.sha256(hmac.digest(salted, b"Client Key", "sha256")).digest()
-    server = hmac.digest(salted, b"Server Key", "sha256")
-    return f"SCRAM-SHA-256${rounds}:{encode(salt)}${encode(client)}:{encode(server)}"
-parts = stored.split("$")
-if len(parts) == 3 and parts[0] == "SCRAM-SHA-256":
-    rounds, salt = parts[1].split(":")
-    if verifier(base64.b64decode(salt), int(rounds)) == stored:
-        sys.exit(0)
-print(verifier(os.urandom(16), 4096))
-'
-
-# scram_verifier <stored verifier, or nothing> <name of the password variable>: prints nothing when they match, else a
+# scram_verifier <stored verifier, or nothing> <name of the secret>: prints nothing when they match, else a
 # new verifier. SQL then contains the verifier and never the password, which logs and pg_stat_activity could show.
-scram_verifier() { printf '%s\n%s\n' "$1" "${!2}" | python3 -c "$SCRAM_VERIFIER"; }
+scram_verifier() { run_python scram.renew_verifier "$2" <<<"$1"; }

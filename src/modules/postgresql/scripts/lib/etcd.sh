@@ -25,20 +25,3 @@ password_works() {
 
 # etcd_healthy <address>: etcd answers and has a majority.
 etcd_healthy() { [[ $(http_code "$1" "$ETCD_PORT" /health) == 200 ]]; }
-
-# etcd_facts <answer of maintenance/status> <answer of cluster/member/list>: prints facts; fails when the answers are
-# invalid.
-etcd_facts() {
-  printf '%s\n%s\n' "$1" "$2" | python3 -c '
-import json, sys
-from urllib.parse import urlsplit
-try:
-    status, listed = (json.loads(line) for line in sys.stdin.read().splitlines())
-    names = {member["ID"]: member.get("name") or member["ID"] for member in listed["members"]}
-    nodes = ["name=%s,address=%s,voter=%s" % (names[member["ID"]], urlsplit(member["peerURLs"][0]).hostname,
-             "no" if member.get("isLearner") else "yes") for member in listed["members"]]
-except (ValueError, LookupError, TypeError):
-    sys.exit(1)
-for key, value in ("members", " ".join(nodes)), ("leader", names.get(status.get("leader"), "none")):
-    print(f"::fact etcd.{key} {value}".replace("\n", " "))'
-}

@@ -1,20 +1,11 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this one
+# needs: patroni_settings.py
+#
 # Purpose: find how this host's part of the cluster is set up, whoever installed it.
 
-PATRONI_SETTINGS='
-import sys, yaml
-config = yaml.safe_load(open(sys.argv[1]))
-print("etcd3" if "etcd3" in config or "etcd" in config else "raft" if "raft" in config else "other")
-for path in sys.argv[2:]:
-    value = config
-    for key in path.split("."):
-        value = (value or {}).get(key)
-    print(value or "")
-'
-
-# patroni_python <program> <argument>...: runs it with the interpreter that has Patroni's libraries. After read_patroni_file.
-patroni_python() { service_run 5 "${PATRONI_PYTHON[@]}" -c "$@" 2>/dev/null; }
+# patroni_python <Python file> <argument>...: runs it with the interpreter that has Patroni's libraries. After read_patroni_file.
+patroni_python() { service_run 5 "${PATRONI_PYTHON[@]}" -c "${PYTHON_FILES[$1]}" "${@:2}" 2>/dev/null; }
 
 # read_patroni_file: makes Patroni the service, and sets the variables below from the file that it was started with. Fails
 # when Patroni is not running, or the file can't be read.
@@ -31,7 +22,7 @@ read_patroni_file() {
     if [[ ! /proc/$pid/root -ef / ]]; then return 1; fi
     PATRONI_PYTHON=(--user "$(ps -o user:32= -p "$pid")" "${command[0]}")
   fi
-  mapfile -t values < <(patroni_python "$PATRONI_SETTINGS" "${command[-1]}" postgresql.{data_dir,authentication.superuser.username} \
+  mapfile -t values < <(patroni_python patroni_settings.py "${command[-1]}" postgresql.{data_dir,authentication.superuser.username} \
     restapi.authentication.{username,password} raft.{self_addr,password})
   if ((${#values[@]} != 7)); then return 1; fi
   RUNNING_STORE=${values[0]} DIRECTORY=${values[1]} SUPERUSER=${values[2]:-$SUPERUSER}

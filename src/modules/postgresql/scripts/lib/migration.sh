@@ -20,11 +20,7 @@ is_primary_here() {
 }
 
 # member_field <address> <key>: the value in GET /patroni of that member; nothing when it does not answer.
-member_field() {
-  local reply
-  reply=$(ask_patroni "$1" GET /patroni) || return 0
-  json_get "${reply#*$'\n'}" "$2"
-}
+member_field() { patroni_field "$1" /patroni "$2" || true; }
 
 # has_left_raft <address>: the member answers, but nothing listens on its RAFT port.
 has_left_raft() {
@@ -35,11 +31,7 @@ has_left_raft() {
 }
 
 # read_setting <key>: the dynamic setting as seen by this host's member.
-read_setting() {
-  local reply
-  reply=$(ask_patroni "$ADDRESS" GET /config) || return 0
-  json_get "${reply#*$'\n'}" "$1"
-}
+read_setting() { patroni_field "$ADDRESS" /config "$1" || true; }
 
 # patch_settings <JSON>: sets REPLY; fails when Patroni rejects them, for example because another member is changing
 # them.

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # for life-cycle.sh
-# needs: perl.sh http.sh postgresql.sh layout.sh
+# needs: postgresql.sh layout.sh
 #
 # Purpose: the life cycle of a PostgreSQL node.
 # Secrets: POSTGRES_PASSWORD APP_PASSWORD APP_USER? APP_DATABASE?
@@ -24,11 +24,7 @@ LONG_SQL="select count(*) from pg_stat_activity where backend_type = 'client bac
 require_rows() { ROWS=$(ask_own_sql postgres <<<"$1") || refuse "PostgreSQL on this host is not responding." "See status postgresql."; }
 
 # patroni_name <address>: that node's name in Patroni, which may not be its host name in a cluster that we didn't install.
-patroni_name() {
-  local reply
-  reply=$(ask_patroni "$1" GET /patroni) || return 1
-  json_get "${reply#*$'\n'}" patroni name
-}
+patroni_name() { patroni_field "$1" /patroni patroni name; }
 
 # first_replica <names of streams, one per line>: the first that is another node of ours. Backup tools and logical
 # subscribers stream, too.

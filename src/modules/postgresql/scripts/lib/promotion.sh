@@ -1,5 +1,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this one
+# needs: python.sh promotion.py
+#
 # Purpose: find which remaining node has most of a lost primary's writes, and whether any may be lost.
 
 # know_others: sets LOST_ADDRESS, and OTHERS to `name=address` of every member but the lost one.
@@ -14,10 +16,11 @@ know_others() {
 
 # find_other_primary: sets PRIMARY and PRIMARY_NAME to the remaining node that is primary with the lock.
 find_other_primary() {
-  local member
+  local member primaries
   PRIMARY='' PRIMARY_NAME=''
+  primaries=$(list_primaries "${OTHERS[@]#*=}")
   for member in "${OTHERS[@]}"; do
-    if patroni_ok "${member#*=}" /primary; then
+    if [[ " $primaries " == *" ${member#*=} "* ]]; then
       PRIMARY=${member#*=} PRIMARY_NAME=${member%%=*}
       return 0
     fi
@@ -53,58 +56,13 @@ read_cluster() {
 # refuse_if_outsider_leads: refuses when Patroni has promoted a node that is not one of ours. Needs CLUSTER_STATE.
 refuse_if_outsider_leads() {
   local address
-  address=$(python3 -c '
-import json, sys
-print(*(member.get("host", "") for member in json.load(sys.stdin)["members"] if member["role"] == "leader"))' <<<"$CLUSTER_STATE" 2>/dev/null) ||
+  address=$(run_python promotion.print_leader <<<"$CLUSTER_STATE" 2>/dev/null) ||
     refuse "Patroni on this host did not report the nodes of its cluster." "See status postgresql."
-  if [[ -n $address && " ${SERVER_ADDRESSES[*]} " != *" $address "* ]] && patroni_ok "$address" /primary; then
+  if [[ -n $address && " ${SERVER_ADDRESSES[*]} " != *" $address "* && $(http_code "$address" "$PATRONI_PORT" /primary) == 200 ]]; then
     refuse "Patroni has already promoted $address, which is not a PostgreSQL node in the inventory." \
       "Move the primary back with patronictl switchover."
   fi
 }
-
-# Reads a line for each remaining member from stdin, `<address> <JSON of GET /patroni>`; the argument is the JSON of GET
-# /cluster. Prints address, name, LSN, lag in bytes, and `safe` or `open` for the best one; nothing when there is none.
-# Best is the newest timeline, then the furthest LSN, then a synchronous replica. Safe: it has everything that a
-# synchronous replica has. With quorum commit any one of them may have a write alone, so all must have been compared.
-PROMOTION_CHOICE='
-import json, sys
-def number(value):
-    return value if isinstance(value, int) and not isinstance(value, bool) and value >= 0 else None
-def dictionary(value):
-    return value if isinstance(value, dict) else {}
-try:
-    cluster = dictionary(json.loads(sys.argv[1]))
-except ValueError:
-    cluster = {}
-members = cluster.get("members")
-listed = {dictionary(member).get("name"): dictionary(member) for member in members} if isinstance(members, list) else {}
-candidates = []
-for line in sys.stdin:
-    address, _, text = line.partition(" ")
-    try:
-        own = dictionary(json.loads(text))
-    except ValueError:
-        continue
-    name = dictionary(own.get("patroni")).get("name")
-    if not isinstance(name, str):
-        continue
-    entry, wal = listed.get(name, {}), dictionary(own.get("xlog"))
-    positions = [lsn for lsn in (number(wal.get("received_location")), number(wal.get("replayed_location"))) if lsn is not None]
-    timeline, behind = number(own.get("timeline")), number(entry.get("lag"))
-    is_sync = entry.get("role") in ("sync_standby", "quorum_standby")
-    tags = dictionary(entry.get("tags"))
-    if own.get("state") != "running" or not positions or timeline is None or behind is None or tags.get("nofailover"):
-        continue
-    candidates.append((timeline, max(positions), is_sync, address, name, behind))
-if candidates:
-    best = max(candidates, key=lambda candidate: candidate[:3])
-    quorum = {name for name, entry in listed.items() if entry.get("role") == "quorum_standby"}
-    is_compared = quorum <= {candidate[4] for candidate in candidates}
-    is_safe = is_compared and any(candidate[2] and best[:2] >= candidate[:2] for candidate in candidates)
-    lsn = f"{best[1] >> 32:X}/{best[1] & 0xFFFFFFFF:X}"
-    print(best[3], best[4], lsn, best[5], "safe" if is_safe else "open")
-'
 
 # choose_member: sets CHOSEN (an address), CHOSEN_NAME (as Patroni calls it), CHOSEN_LSN, CHOSEN_BEHIND, and the texts
 # CHOSEN_LOSS and CHOSEN_WHY. Every remaining member must answer: Patroni can't promote without a majority.
@@ -119,7 +77,7 @@ choose_member() {
     reply=${reply#*$'\n'}
     answers+="${member#*=} ${reply//$'\n'/ }"$'\n'
   done
-  read -r CHOSEN CHOSEN_NAME CHOSEN_LSN CHOSEN_BEHIND safety < <(printf '%s' "$answers" | python3 -c "$PROMOTION_CHOICE" "$CLUSTER_STATE") || true
+  read -r CHOSEN CHOSEN_NAME CHOSEN_LSN CHOSEN_BEHIND safety < <(printf '%s' "$answers" | run_python promotion.choose "$CLUSTER_STATE") || true
   if [[ -z $CHOSEN ]]; then
     refuse "No replica reports its LSN and lag." "See replicas and replication-lag in status postgresql."
   fi

@@ -1,0 +1,35 @@
+"""Reads, writes and compares JSON for shell."""
+
+import json
+import sys
+
+
+def look_up(text, *keys):
+    """Returns the value at this path of a JSON text: a string as it is, anything else as JSON; empty when missing."""
+    try:
+        value = json.loads(text)
+        for key in keys:
+            value = value[key]
+    except (ValueError, LookupError, TypeError):
+        return ""
+    return value if isinstance(value, str) else json.dumps(value)
+
+
+def print_object(*words):
+    """The words are keys and values in turn."""
+    print(json.dumps(dict(zip(words[::2], words[1::2], strict=True))))
+
+
+def find_differences(wanted, present, path=()):
+    """Yields the path and the value of each wanted setting that is missing or different."""
+    if isinstance(wanted, dict):
+        for key, value in wanted.items():
+            yield from find_differences(value, present.get(key) if isinstance(present, dict) else None, (*path, key))
+    elif wanted != present:
+        yield path, wanted
+
+
+def print_differences(wanted):
+    """Prints `name value` for each wanted setting that differs from those on stdin."""
+    for path, value in find_differences(json.loads(wanted), json.load(sys.stdin)):
+        print(".".join(path), json.dumps(value))
