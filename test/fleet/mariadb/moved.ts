@@ -11,7 +11,7 @@ export async function expectMoved(real: Movable, moved: Moved, host: Server): Pr
   expect(await readStatus(real, 'wsrep_cluster_size')).toEqual(['3', '3', '3']);
   const restart = await real.fleet.exec(host, 'ls -A /run/systemd/system; systemctl show -p Restart --value mariadb');
   expect(restart.stdout).toBe('on-abnormal\n');
-  const left = await real.fleet.exec(PROBE_HOST, 'ls -d /run/keybuzz-probe-mariadb; pgrep perl');
+  const left = await real.fleet.exec(PROBE_HOST, 'ls -d /run/keybuzz-probe-mariadb; pgrep -f [w]rite_probe');
   expect(left.stdout).toBe('');
   expect(await ask(real, 'maria-01', OWN_TABLES)).toBe('0');
 }

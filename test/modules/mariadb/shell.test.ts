@@ -108,11 +108,4 @@ describe('a password', () => {
     const ran = await run("ask_mariadb a 1 '' <<<'select 1'", secrets, `${directory}:${process.env.PATH ?? ''}`);
     expect(ran.output.split('\n')).toEqual([expect.not.stringContaining('b"c'), secrets.APP_PASSWORD, 'select 1', '']);
   });
-
-  it('is quoted in the option file of the write probe', async () => {
-    const probe = [...needs, 'perl.sh', 'write-probe.sh', 'mariadb/sql-probe.sh'];
-    expect((await runShell('client_options', { needs: probe, inputs, secrets })).output).toContain(
-      'password="a\\\\b\\"c"\n',
-    );
-  });
 });

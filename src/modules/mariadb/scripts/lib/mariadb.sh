@@ -89,10 +89,15 @@ mariadb_problem() {
 
 # port_state <address> <port>: prints open, closed (connection refused) or silent.
 port_state() {
-  perl -e '
-    use strict; use warnings; use Errno qw(ECONNREFUSED); use IO::Socket::INET;
-    my $socket = IO::Socket::INET->new(PeerAddr => $ARGV[0], PeerPort => $ARGV[1], Proto => "tcp", Timeout => 2);
-    print $socket ? "open" : $! == ECONNREFUSED ? "closed" : "silent"' -- "$1" "$2"
+  local error
+  # shellcheck disable=SC2016 # the inner bash expands them
+  if error=$(timeout 2 bash -c ': <"/dev/tcp/$1/$2"' bash "$1" "$2" 2>&1); then
+    printf open
+  elif [[ $error == *'Connection refused' ]]; then
+    printf closed
+  else
+    printf silent
+  fi
 }
 
 # find_running: sets RUNNING to the addresses of the other nodes that run, and SILENT to the unreachable ones.
