@@ -2,10 +2,10 @@
 
 import base64
 import http.client
-import signal
 import sys
+from functools import partial
 
-from script import SECRETS
+from script import SECRETS, call_within
 
 
 def request(address, port, method, path, *, seconds=3, body=None, login=None):
@@ -30,13 +30,11 @@ def request(address, port, method, path, *, seconds=3, body=None, login=None):
 
 def ask(seconds, address, port, method, path, user=None, secret=None):
     """See http_ask in http.sh."""
-    # A server that sends a byte now and then would outlast the timeout of each wait.
-    signal.signal(signal.SIGALRM, lambda *_: sys.exit(4))
-    signal.alarm(int(seconds))
     body = sys.stdin.buffer.read() or None
     login = user and (user, SECRETS.get(secret, ""))
+    send = partial(request, address, port, method, path, seconds=int(seconds), body=body, login=login)
     try:
-        status, answer = request(address, port, method, path, seconds=int(seconds), body=body, login=login)
+        status, answer = call_within(int(seconds), send)
     except ConnectionRefusedError:
         sys.exit(3)
     except OSError:
