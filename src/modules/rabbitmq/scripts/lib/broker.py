@@ -1,14 +1,13 @@
 """Reports what the management API of a node says about it, the cluster and the queues."""
 
 import json
-import signal
 from collections import Counter
 from functools import partial
 from typing import NamedTuple
 
 import web
 from cluster import list_classic_queues, list_quorum_queues, parse_host, parse_list, require_list
-from script import SECRETS, fact
+from script import SECRETS, call_within, fact
 
 REQUEST_SECONDS = 3
 NAMED_QUEUES_MAX = 5
@@ -24,22 +23,14 @@ class Reply(NamedTuple):
     body: str = ""
 
 
-def time_out(*_):
-    raise TimeoutError
-
-
 def ask_api(address, port, user, path):
-    # A node that sends a byte now and then would outlast the timeout of each wait.
-    signal.signal(signal.SIGALRM, time_out)
-    signal.alarm(REQUEST_SECONDS)
+    send = partial(web.request, address, port, "GET", f"/api{path}", login=(user, SECRETS["MONITOR_PASSWORD"]))
     try:
-        code, body = web.request(address, port, "GET", f"/api{path}", login=(user, SECRETS["MONITOR_PASSWORD"]))
+        code, body = call_within(REQUEST_SECONDS, send)
     except ConnectionRefusedError:
         return Reply("stopped")
     except OSError:
         return Reply("silent")
-    finally:
-        signal.alarm(0)
     return Reply(WORDS.get(code, "refuses"), code, body.decode(errors="replace"))
 
 
