@@ -20,10 +20,11 @@ describeWithMinio('the write probe of minio, against the real MinIO, with the cu
   afterAll(() => server.close());
 
   /** Writes through a working and a dead endpoint, in a process group like a unit's, runs `tamper`, and returns the report. */
-  async function report(tamper: string) {
+  async function report(tamper: string, setUp = '') {
     const at = `127.0.0.1:${server.port}`;
     const body = `${loadFunctions('minio/write-probe.sh')}
       API_PORT=${server.port} PROBE_PREFIX=${server.root}/probe
+      ${setUp}
       getent() { :; }
       ensure_packages() { :; }
       systemctl() { :; }
@@ -57,6 +58,11 @@ describeWithMinio('the write probe of minio, against the real MinIO, with the cu
     expect(facts).toMatchObject({ lost: '0', verdict: 'pass', 'secret-files': 'bundle', bucket: 'NoSuchBucket' });
     expect(facts.answers).toMatch(/ok=\d+ unreached=\d+/);
     expect(Number(facts.acknowledged)).toBeGreaterThanOrEqual(8);
+  });
+
+  it('logs in as the user of an adopted MinIO, whose name is no secret', async () => {
+    const { facts } = await report('', 'ADOPTED_USER=$ROOT_USER ROOT_USER=');
+    expect(facts).toMatchObject({ lost: '0', verdict: 'pass' });
   });
 
   it('removes its bucket even with an object that it has no record of', async () => {

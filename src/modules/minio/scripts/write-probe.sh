@@ -13,7 +13,7 @@ PROBE_PACKAGES=(curl)
 main() {
   # The last endpoint is the S3 endpoint, whose name an adopted MinIO may not have.
   if [[ $ACTION != verdict ]] && ! getent ahostsv4 "$S3_HOST" >/dev/null; then unset 'PROBE_ENDPOINTS[-1]'; fi
-  PROBE_SETTINGS=("port=$API_PORT" "seconds=$PROBE_SECONDS_MAX" "directory=$PROBE_PREFIX-minio")
+  PROBE_SETTINGS=("port=$API_PORT" "seconds=$PROBE_SECONDS_MAX" "directory=$PROBE_PREFIX-minio" "user=${ADOPTED_USER:-}")
   run_write_probe minio
 }
 

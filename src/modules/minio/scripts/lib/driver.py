@@ -1,6 +1,7 @@
 """Test writes to MinIO: objects, which are on a write quorum of drives once they are acknowledged. curl signs them.
 
-Settings: port, seconds (how long the probe runs at most), and directory (for the objects' body and what is read back).
+Settings: port, seconds (how long the probe runs at most), directory (for the objects' body and what is read back), and
+user (empty unless MinIO was adopted).
 """
 
 import hashlib
@@ -27,20 +28,6 @@ def build_curl(*options, body=b""):
     """The command for requests with this body. curl reads the login and the URLs from stdin."""
     signing = ["--aws-sigv4", "aws:amz:us-east-1:s3", "-H", f"x-amz-content-sha256: {hashlib.sha256(body).hexdigest()}"]
     return ["curl", "-q", "-s", "-K", "-", "--noproxy", "*", *signing, *options]
-
-
-def build_config(transfers):
-    """curl's stdin. Each transfer is a dict of its options."""
-    login = f"{SECRETS.get('ADOPTED_USER') or SECRETS['ROOT_USER']}:{SECRETS['ROOT_PASSWORD']}"
-    sections = [{"user": login}, *transfers]
-    return "".join(f'{name} = "{value}"\n' for section in sections for name, value in section.items())
-
-
-def run_curl(transfers, *options):
-    """Returns what curl prints."""
-    command = build_curl("--connect-timeout", "2", *options)
-    config = build_config(transfers)
-    return subprocess.run(command, input=config, capture_output=True, text=True, errors="replace", check=False).stdout
 
 
 def read_result(curl, _number):
@@ -95,6 +82,20 @@ class Driver(BaseDriver):
     def body(self):
         return Path(self.settings["directory"], "body")
 
+    def build_config(self, transfers):
+        """curl's stdin. Each transfer is a dict of its options."""
+        login = f"{self.settings['user'] or SECRETS['ROOT_USER']}:{SECRETS['ROOT_PASSWORD']}"
+        sections = [{"user": login}, *transfers]
+        return "".join(f'{name} = "{value}"\n' for section in sections for name, value in section.items())
+
+    def run_curl(self, transfers, *options):
+        """Returns what curl prints."""
+        command = build_curl("--connect-timeout", "2", *options)
+        config = self.build_config(transfers)
+        return subprocess.run(
+            command, input=config, capture_output=True, text=True, errors="replace", check=False
+        ).stdout
+
     def start_uploads(self, endpoint):
         # Unlike stdout, stderr is not buffered.
         report = ["-w", "%{stderr}%{http_code}\n"]
@@ -105,7 +106,7 @@ class Driver(BaseDriver):
         pipe = subprocess.PIPE
         curl = subprocess.Popen(command, stdin=pipe, stdout=subprocess.DEVNULL, stderr=pipe, text=True)
         with curl.stdin:
-            curl.stdin.write(build_config({"url": f"{prefix}/{n}", "upload-file": self.body} for n in numbers))
+            curl.stdin.write(self.build_config({"url": f"{prefix}/{n}", "upload-file": self.body} for n in numbers))
         return curl
 
     def read_back(self, address, endpoint, numbers):
@@ -113,7 +114,7 @@ class Driver(BaseDriver):
         prefix = f"{self.locate_bucket(address)}/{self.token}/{endpoint}"
         files = {number: self.body.with_name(f"got-{endpoint}.{number}") for number in numbers}
         transfers = ({"url": f"{prefix}/{number}", "output": file} for number, file in files.items())
-        run_curl(transfers, "-f", "--parallel", "--parallel-max", "10", "--max-time", "10")
+        self.run_curl(transfers, "-f", "--parallel", "--parallel-max", "10", "--max-time", "10")
         body = self.body.read_bytes()
         return {number for number, file in files.items() if file.exists() and file.read_bytes() == body}
 
@@ -133,6 +134,7 @@ class Driver(BaseDriver):
     def ask_bucket(self, address, method, *options):
         """Returns the HTTP status, and for messages the S3 error code or else that status."""
         transfer = {"url": self.locate_bucket(address), "request": method}
-        answer, _, code = run_curl([transfer], "--max-time", "5", "-w", "\n%{http_code}", *options).rpartition("\n")
+        output = self.run_curl([transfer], "--max-time", "5", "-w", "\n%{http_code}", *options)
+        answer, _, code = output.rpartition("\n")
         error = re.search(r"<Code>([A-Za-z]+)", answer)
         return code, error[1] if error else f"HTTP {code}"
