@@ -55,10 +55,12 @@ patroni_field() { run_python rest_api.print_field "$1" "$PATRONI_PORT" "${@:2}";
 # list_primaries <address>...: prints those where Patroni runs as primary and holds its lock, on one line.
 list_primaries() { run_python rest_api.print_primaries "$PATRONI_PORT" "$@"; }
 
+fail_to_ask() { fail "Could not ask the nodes which of them is the primary." "See the log for the cause."; }
+
 # find_primary: sets PRIMARY to the address of the node that is primary with the lock; empty when there is none.
 find_primary() {
   local primaries second
-  primaries=$(list_primaries "${SERVER_ADDRESSES[@]}")
+  primaries=$(list_primaries "${SERVER_ADDRESSES[@]}") || fail_to_ask
   read -r PRIMARY second _ <<<"$primaries"
   if [[ -n $second ]]; then
     refuse "There are two primaries: $PRIMARY and $second." "Decide whose data to keep. See status postgresql."

@@ -18,7 +18,7 @@ know_others() {
 find_other_primary() {
   local member primaries
   PRIMARY='' PRIMARY_NAME=''
-  primaries=$(list_primaries "${OTHERS[@]#*=}")
+  primaries=$(list_primaries "${OTHERS[@]#*=}") || fail_to_ask
   for member in "${OTHERS[@]}"; do
     if [[ " $primaries " == *" ${member#*=} "* ]]; then
       PRIMARY=${member#*=} PRIMARY_NAME=${member%%=*}

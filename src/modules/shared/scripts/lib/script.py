@@ -3,7 +3,7 @@
 import sys
 import time
 
-# Those that the script's header lists, by name; an optional one may be empty.
+# Those of SECRET_NAMES, by name; an optional one may be empty. Names of users and databases are no secrets.
 SECRETS: dict[str, str] = {}
 
 

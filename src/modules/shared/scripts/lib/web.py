@@ -7,6 +7,8 @@ from functools import partial
 
 from script import SECRETS, call_within
 
+BODY_BYTES_MAX = 64 * 1024 * 1024
+
 
 def request(address, port, method, path, *, seconds=3, body=None, login=None):
     """Returns the status and the body (bytes) of the response. `login` is a user and a password.
@@ -21,7 +23,11 @@ def request(address, port, method, path, *, seconds=3, body=None, login=None):
     try:
         connection.request(method, path, body, headers)
         response = connection.getresponse()
-        return response.status, response.read()
+        # Without a limit, `read` would allocate as much as the server announces.
+        answer = response.read(BODY_BYTES_MAX)
+        if response.length or len(answer) == BODY_BYTES_MAX:
+            raise ConnectionError("the response is cut off or too long")
+        return response.status, answer
     except http.client.HTTPException as error:
         raise ConnectionError("not an HTTP response") from error
     finally:
