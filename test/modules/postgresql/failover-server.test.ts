@@ -16,6 +16,7 @@ function failOver(...streams: string[]) {
      ask_patroni() { fact request "$(cat)" >&3; echo 200; }
      node_leave`,
     {
+      module: 'postgresql',
       needs: ['lib.sh', 'postgresql/postgresql.sh'],
       inputs: {
         HOST: 'a',

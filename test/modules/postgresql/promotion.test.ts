@@ -56,7 +56,7 @@ def main():
 /** What is printed for each pair of the cluster as JSON and the answers of the remaining members. */
 async function printed(cases: readonly (readonly [cluster: string, answers: string])[]): Promise<string[]> {
   const body = `PYTHON_FILES[cases.py]=$1; run_python cases.main <<<${quote(JSON.stringify(cases))}`;
-  const { facts } = await runShell(body, { needs, inputs, mode: 'read', args: [EACH_CASE] });
+  const { facts } = await runShell(body, { module: 'postgresql', needs, inputs, mode: 'read', args: [EACH_CASE] });
   return cases.map((_, at) => facts[at] ?? 'no answer');
 }
 
@@ -182,7 +182,7 @@ describeWithPython()('a host is not lost', () => {
     await writeFile(join(directory, 'pg_isready'), `#!/bin/sh\nexit ${readyStatus}\n`, { mode: 0o755 });
     const body = `PATRONI_PORT=${patroniPort}; refuse_if_alive a 127.0.0.2; fact lost yes`;
     const path = `${directory}:${process.env.PATH ?? ''}`;
-    const { facts, exitCode } = await runShell(body, { needs, inputs, mode: 'read', path });
+    const { facts, exitCode } = await runShell(body, { module: 'postgresql', needs, inputs, mode: 'read', path });
     return [facts.lost ?? facts.reason ?? '', exitCode];
   }
 

@@ -18,7 +18,7 @@ const inputs = {
 };
 
 const run = (body: string, secrets: Record<string, string> = {}) =>
-  runShell(body, { needs, mode: 'read', inputs, secrets });
+  runShell(body, { module: 'postgresql', needs, mode: 'read', inputs, secrets });
 
 describeWithPython()('asking Patroni', () => {
   const servers: Server[] = [];
