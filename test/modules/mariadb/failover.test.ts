@@ -9,7 +9,8 @@ const inputs = {
   SERVER_ADDRESSES: ['10.0.0.1', '10.0.0.2', '10.0.0.3'],
   DATABASE: 'erpnext',
 };
-const needs = ['lib.sh', 'mariadb/mariadb.sh', 'mariadb/failover.sh', 'mariadb/node.sh'];
+const module = 'mariadb';
+const needs = ['lib.sh', 'node.sh'];
 
 describe('the node to stop', () => {
   it.each([
@@ -30,7 +31,7 @@ describe('the node to stop', () => {
     const body = `CONTAINER=''; member_status() { [[ $1 != *.2 ]] && echo 1; }
       node_can_leave`;
     const facts = { reason: 'MariaDB on b is not responding.' };
-    expect(await runShell(body, { needs, inputs })).toMatchObject({ exitCode: 69, facts });
+    expect(await runShell(body, { module, needs, inputs })).toMatchObject({ exitCode: 69, facts });
   });
 });
 
@@ -77,6 +78,6 @@ describe('a failover beside an arbitrator', () => {
     const body = `NODES_BEFORE=${before}
       member_status() { if [[ $2 == wsrep_cluster_status ]]; then echo Primary; else echo ${now}; fi; }
       others_took_over`;
-    expect(await runShell(body, { needs, inputs })).toMatchObject({ exitCode, output: '' });
+    expect(await runShell(body, { module, needs, inputs })).toMatchObject({ exitCode, output: '' });
   });
 });
