@@ -172,11 +172,6 @@ export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
     ['pooler: fail'],
   ],
   [
-    'a proxy without Python',
-    [['haproxy-01', { write: 'no-client', read: 'no-client', pooler: 'no-client' }]],
-    ['write-entry: unknown', 'read-entry: unknown', 'pooler: unknown'],
-  ],
-  [
     'a missing extension',
     [['db-master-01', { 'postgresql.vector': '0', 'postgresql.distance': '' }]],
     ['pgvector: fail'],

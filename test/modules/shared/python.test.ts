@@ -36,6 +36,11 @@ def main(): print(json.dumps([SECRETS, [open("/proc/self/" + name).read() for na
     expect(ran.output).toContain('File "own.py", line 1');
   });
 
+  it('refuses on a host that lacks it', async () => {
+    const { exitCode, facts } = await runWith('', 'PYTHON=/nowhere; require_python');
+    expect([exitCode, facts.reason]).toEqual([69, 'Python 3 is not installed.']);
+  });
+
   it('has no file that hides a module of the standard library', () => {
     const paths = readdirSync(join(import.meta.dirname, '../../../src/modules'), { recursive: true, encoding: 'utf8' });
     const standard = execFileSync('/usr/bin/python3', ['-c', 'import sys; print(*sys.stdlib_module_names)']).toString();
