@@ -170,7 +170,6 @@ function statusProxy(call: Call): ScriptResult {
     ['proxy', 'answers'],
     ['proxy.run_id', deriveRunId(master)],
     ['proxy.role', 'master'],
-    ['proxy.up', master.name],
     ['proxy.ours', 'yes'],
     ['proxy.entry', entry],
     ['updater.timer', 'active'],

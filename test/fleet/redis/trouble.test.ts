@@ -55,6 +55,13 @@ describe('a deploy that hits faults on real hosts', () => {
     await real.fleet.exec('redis-02', 'systemctl stop squatter');
   });
 
+  it('pauses again when somebody has masked a unit', async () => {
+    await real.fleet.exec('redis-03', 'systemctl mask redis-sentinel');
+    run = await resume(real, run);
+    expectPaused(/redis-03: redis-sentinel.service is masked/);
+    await real.fleet.exec('redis-03', 'systemctl unmask redis-sentinel');
+  });
+
   it('pauses again when a host is down', async () => {
     await real.fleet.kill('redis-03');
     run = await resume(real, run);

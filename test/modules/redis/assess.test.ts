@@ -28,7 +28,7 @@ describe('the checks of redis', () => {
     ],
     [
       'haproxy-points-to-primary',
-      ['haproxy-02', { proxy: 'silent' }],
+      ['haproxy-02', { proxy: 'silent', 'proxy.up': 'redis-01,redis-02' }],
       'HAProxy on haproxy-02 has no single primary to route to',
     ],
     [

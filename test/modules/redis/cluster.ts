@@ -99,7 +99,6 @@ export function healthy(): HostAnswer[] {
       proxy: 'answers',
       'proxy.run_id': 'id-of-01',
       'proxy.role': 'master',
-      'proxy.up': 'redis-01',
       'proxy.ours': 'yes',
       'proxy.entry': 'follows',
       'updater.timer': 'active',

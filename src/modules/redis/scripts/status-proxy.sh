@@ -4,26 +4,30 @@
 # Purpose: report which Redis answers behind port 6379 of this HAProxy, whether it would follow a failover, and the state of its timer.
 # Secrets: REDIS_PASSWORD
 
+# report_backend: HAProxy also closes connections when it has no single primary. Its statistics tell that from one that hangs.
+report_backend() {
+  local statistics
+  if statistics=$(haproxy_statistics); then fact proxy.up "$(haproxy_up "$statistics" be_redis_master)"; fi
+}
+
 main() {
-  local info status=0 statistics ours=no
+  local info status=0 ours=no
   info=$(ask_redis "$ADDRESS" INFO) || status=$?
   case $status in
-    0) fact proxy answers ;;
+    0)
+      fact proxy answers
+      info_field "$info" run_id
+      fact proxy.run_id "$FOUND"
+      info_field "$info" role
+      fact proxy.role "$FOUND"
+      ;;
     3) fact proxy stopped ;;
     5) fact proxy wrong-password ;;
-    *) fact proxy silent ;;
+    *)
+      fact proxy silent
+      report_backend
+      ;;
   esac
-  if ((status == 0)); then
-    info_field "$info" run_id
-    fact proxy.run_id "$FOUND"
-    info_field "$info" role
-    fact proxy.role "$FOUND"
-  fi
-  status=0
-  statistics=$(haproxy_statistics) || status=$?
-  if ((status == 0)); then
-    fact proxy.up "$(haproxy_up "$statistics" be_redis_master)"
-  fi
   if [[ -f $HAPROXY_FRAGMENTS/40-redis.cfg ]]; then ours=yes; fi
   fact proxy.ours "$ours"
   if find_entry "${SERVERS[@]}"; then

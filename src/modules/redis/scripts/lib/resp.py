@@ -1,7 +1,9 @@
 """A minimal client for Redis and Sentinel, for hosts on which we may not install one."""
 
-import socket
 import sys
+
+# Importing its wrapper, `socket`, would double the time that a question takes.
+from _socket import socket
 
 from script import SECRETS, uptime
 
@@ -30,7 +32,7 @@ class Connection:
         self.seconds = seconds
         self.end = uptime() + lifetime
         self.received = bytearray()
-        self.socket = socket.socket()
+        self.socket = socket()
         self.socket.settimeout(seconds)
         self.socket.connect((address, port))
         if SECRETS.get(secret):

@@ -9,8 +9,8 @@ It starts every 2 s, so it imports little.
 """
 
 import os
-import socket
 import sys
+from _socket import AF_UNIX, SHUT_WR, socket
 
 from resp import ask_redis
 from script import SECRETS, parse_pairs, uptime
@@ -49,17 +49,22 @@ def follows(address, primary):
 
 def ask_haproxy(command):
     """Asks the process that takes new sessions; changes nothing on disk."""
+    connection = socket(AF_UNIX)
     try:
-        with socket.socket(socket.AF_UNIX) as connection:
-            connection.settimeout(2)
-            connection.connect(HAPROXY_SOCKET)
-            connection.sendall(f"@1 {command}\n".encode())
-            connection.shutdown(socket.SHUT_WR)
-            return connection.makefile(errors="replace").read()
+        connection.settimeout(2)
+        connection.connect(HAPROXY_SOCKET)
+        connection.sendall(f"@1 {command}\n".encode())
+        connection.shutdown(SHUT_WR)
+        reply = b""
+        while data := connection.recv(65536):
+            reply += data
+        return reply.decode(errors="replace")
     except (FileNotFoundError, ConnectionRefusedError) as error:
         raise UnknownError("HAProxy has not opened its socket") from error
     except OSError as error:
         raise UnknownError("HAProxy is not responding on its socket") from error
+    finally:
+        connection.close()
 
 
 def read_states(backend):

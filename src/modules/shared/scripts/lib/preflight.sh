@@ -43,9 +43,9 @@ require_plain() {
   done
 }
 
-# require_unit <unit>: it is not masked.
+# require_unit <unit>: it is not masked, which links it to /dev/null.
 require_unit() {
-  if [[ $(systemctl is-enabled "$1" 2>/dev/null || true) == masked* ]]; then
+  if [[ /etc/systemd/system/$1 -ef /dev/null || /run/systemd/system/$1 -ef /dev/null ]]; then
     refuse "$1 is masked: someone stopped it on purpose." "Run systemctl unmask $1, then try again."
   fi
 }

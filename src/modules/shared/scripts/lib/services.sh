@@ -26,7 +26,12 @@ ask_docker() { docker_runs && timeout 10 docker "$@" 2>/dev/null; }
 inspect_container() { ask_docker container inspect --format "$2" "$1"; }
 
 # read_cgroup <pid>: prints its control group; nothing when the process has ended.
-read_cgroup() { sed -n 's/^0:://p' "/proc/$1/cgroup" 2>/dev/null || true; }
+read_cgroup() {
+  local line
+  while IFS= read -r line; do
+    if [[ $line == 0::* ]]; then printf '%s\n' "${line#0::}"; fi
+  done 2>/dev/null <"/proc/$1/cgroup" || true
+}
 
 # use_container <ID or name>: makes it the service; or the unit that runs it, which would undo a `docker stop`.
 use_container() {
@@ -223,19 +228,20 @@ refuse_containers() {
 
 # require_port <port> <unit>: the port is in use by that unit, or free and not meant for another service.
 require_port() {
-  local program pid
+  local program pid is_free=true
   if ! command -v ss >/dev/null; then refuse "The program ss is missing." "Run apt-get install iproute2, then try again."; fi
   if [[ -n $(adopted_service "$1") ]]; then
     refuse "Port $1 belongs to an adopted service ($(adopted_service "$1"))." "Adopt the module, instead of deploying it."
   fi
   while read -r program pid; do
+    is_free=false
     if [[ $(read_cgroup "$pid") == */"$2" ]]; then continue; fi
     if find_listener "$1" && [[ -n $CONTAINER ]]; then
       refuse "Port $1 is in use by the container $CONTAINER." "Adopt the module, instead of deploying it."
     fi
     refuse "Port $1 is in use by $program (PID $pid), not by $2." "Adopt the module if that is its service. Otherwise free the port."
   done < <(list_listeners "$1")
-  if ! listens "$1"; then refuse_containers "$1" "${2%%[-.]*}"; fi
+  if $is_free; then refuse_containers "$1" "${2%%[-.]*}"; fi
 }
 
 # service_run <seconds> [--user <name>] <program> [<argument>...]: runs a client where the service is installed. Secrets go on
