@@ -4,6 +4,7 @@ import { isPassing, type Answer, type CheckResult } from '../../modules/contract
 import { CHECKLIST_SECTIONS, type ChecklistLine as ModuleLine, type Module } from '../../modules/contract/module.ts';
 import { count, listNames } from '../../core/text.ts';
 import { listDependents } from '../../modules/contract/order.ts';
+import { listStages } from '../../modules/contract/plan.ts';
 import { MODULES } from '../../modules/index.ts';
 import { assessHealth } from './health.ts';
 
@@ -45,7 +46,7 @@ interface Finding {
 }
 
 function findStep({ plan, steps }: RunState, module: string): StepState | undefined {
-  const stage = plan.stages?.find((one) => one.module === module);
+  const stage = listStages(plan).find((one) => one.module === module);
   return steps.find(({ id }) => stage?.steps.includes(id));
 }
 
@@ -92,7 +93,7 @@ function findInModule(state: RunState, module: Module, { section, checks }: Modu
 
 /** Modules with failed checks that others require. */
 function listBlocking(state: RunState): Blocking[] {
-  const stages = (state.plan.stages ?? []).filter(({ module }) => module !== '');
+  const stages = listStages(state.plan).filter(({ module }) => module !== '');
   const graph = stages.map(({ module, requires }) => ({ name: module, requires }));
   return stages.flatMap(({ module, requiredChecks }) => {
     const step = findStep(state, module);

@@ -2,13 +2,14 @@ import { count } from '../../core/text.ts';
 import { gravestAnswer, measured, newestChecks, worstAnswer } from '../../jobs/run/results.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import { isPassing, type Answer, type CheckResult } from '../../modules/contract/checks.ts';
+import { listStages } from '../../modules/contract/plan.ts';
 import { buildChecklist } from './checklist.ts';
 
 type RunSteps = Pick<RunState, 'plan' | 'steps'>;
 
-/** The run's steps, stage by stage; a plan without stages counts as one. */
+/** The run's steps, stage by stage. */
 function stepsByStage({ plan, steps }: RunSteps): (typeof steps)[] {
-  return plan.stages?.map((stage) => steps.filter(({ id }) => stage.steps.includes(id))) ?? [steps];
+  return listStages(plan).map((stage) => steps.filter(({ id }) => stage.steps.includes(id)));
 }
 
 /** "16 of 17 checks passed", the same in every message about these results. */
