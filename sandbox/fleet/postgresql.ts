@@ -26,6 +26,8 @@ function majorVersion(call: Call): string {
 }
 
 function deployEtcd(call: Call): ScriptResult {
+  if (textInput(call, 'IS_MIGRATION') === 'no' && textInput(call, 'STORE') === 'raft')
+    return { lines: [], exitCode: 0 };
   return deployment(call, [
     {
       text: 'setting up etcd',

@@ -99,7 +99,7 @@ export const postgresql = defineCluster({
   adoption: { ports: { servers: ['8008', '2379?'], proxies: ['5432', '5433?', '6432?'] }, canFailOver: true },
 
   deploy: (site) => [
-    ...(site.platform.postgresql.store === 'etcd3' ? [installEtcd(site)] : []),
+    installEtcd(site),
     // The script restarts nothing that runs, so the primary doesn't have to be last.
     {
       id: 'servers',

@@ -17,13 +17,14 @@ export function listEndpoints({ proxies }: Cluster): string[] {
 }
 
 /** All at once, as a single node has no majority. It restarts nothing that runs, so an existing majority stays. */
-export function installEtcd({ servers }: Cluster): ScriptTask {
+export function installEtcd({ servers }: Cluster, { isMigration = false } = {}): ScriptTask {
   return {
     id: 'store',
-    title: 'Install etcd',
+    title: isMigration ? 'Install etcd' : 'Install etcd if Patroni uses it',
     risk: 'safe',
     script: 'deploy-etcd.sh',
     on: servers,
+    inputs: { IS_MIGRATION: isMigration ? 'yes' : 'no' },
     timeoutSeconds: 600,
   };
 }
@@ -93,7 +94,7 @@ export function migrateToEtcd(cluster: Cluster): Task[] {
       ['one-primary', 'replicas', 'replication-lag', 'write-entry', 'pooler'],
       0,
     ),
-    installEtcd(cluster),
+    installEtcd(cluster, { isMigration: true }),
     probe.start,
     {
       id: 'pause',

@@ -105,9 +105,7 @@ describe('postgresql migrates from RAFT to etcd3 and runs on it, on real hosts',
   });
 
   it('is not taken back to RAFT by a deploy', async () => {
-    const refused = await real.run('deploy', ON_RAFT);
-    expect(describeEnding(refused)).toMatch(/uses etcd, but postgresql\.store is raft in platform\.yaml/);
-    await real.abandon(refused.runId);
+    expect(describeEnding(await real.run('deploy', ON_RAFT))).toBe('ok: Nothing to change.');
   });
 
   it.each(['failover', 'drill'] as const)('bears a %s without losing a write', async (verb) => {

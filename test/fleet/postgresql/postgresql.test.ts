@@ -109,9 +109,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
 
   it.each([
     ['cluster: other', 'servers', /can't be renamed/, 'postgresql.cluster to keybuzz-pg in platform.yaml'],
-    ['cluster: other, store: etcd3', 'store', /can't be renamed/, 'postgresql.cluster to keybuzz-pg'],
     ['version: 16', 'servers', /can't upgrade it to 16/, 'postgresql.version to 17 in platform.yaml'],
-    ['store: etcd3', 'servers', /uses RAFT, but postgresql.store is etcd3/, 'migrate postgresql'],
     ['database: other', 'proxies', /data would stay behind/, 'postgresql.database to keybuzz in platform.yaml'],
   ])('refuses to deploy with %s', async (settings, step, reason, fix) => {
     const platform = `postgresql: { ${settings} }`;
@@ -121,6 +119,11 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
       expect.stringMatching(reason),
       expect.stringContaining(fix),
     ]);
+  });
+
+  it.each(['store', 'servers'])('stays on RAFT in the step %s, whatever the setting', async (step) => {
+    const preview = await previewWith(real.fleet, onlyStep(step), 'postgresql: { store: etcd3 }', CANARIES);
+    expect(preview).toMatchObject({ exitCode: 0, changes: [] });
   });
 
   it('has its credentials only in the files that the module lists, unreadable for others', async () => {

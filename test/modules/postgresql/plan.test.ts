@@ -10,21 +10,15 @@ const plan = (verb: string, inventory = buildInventory()): Step[] => planSteps(p
 const withPlatform = (yaml: string) => ({ ...buildInventory(), platform: parsePlatform(yaml, 'platform.yaml') });
 
 describe('the plan of postgresql', () => {
-  it('deploys servers one by one, then shared settings, then proxies, and ends when every check passes', () => {
-    const [servers, cluster, proxies, checks] = plan('deploy') as [ScriptStep, ScriptStep, ScriptStep, unknown];
+  it('deploys the store, servers one by one, then shared settings, then proxies, and ends when every check passes', () => {
+    const [store, servers, cluster, proxies, checks] = plan('deploy') as ScriptStep[];
+    expect(store).toMatchObject({ order: 'together', risk: 'safe' });
     expect(servers).toMatchObject({ order: 'one-by-one', risk: 'disruptive', mode: 'change', gateSeconds: 60 });
-    expect(servers.work.map((work) => work.host)).toEqual(['db-master-01', 'db-slave-01', 'db-slave-02']);
-    expect(cluster.work.map((work) => work.host)).toEqual(['db-master-01', 'db-slave-01', 'db-slave-02']);
+    expect(servers?.work.map((work) => work.host)).toEqual(['db-master-01', 'db-slave-01', 'db-slave-02']);
+    expect(cluster?.work.map((work) => work.host)).toEqual(['db-master-01', 'db-slave-01', 'db-slave-02']);
     expect(proxies).toMatchObject({ order: 'one-by-one' });
     const must = postgresql.checks.map((check) => check.id);
     expect(checks).toMatchObject({ kind: 'checks', must, deadlineSeconds: 60 });
-  });
-
-  it('deploys the store before the servers with etcd3', () => {
-    const steps = plan('deploy', withPlatform('postgresql: { store: etcd3 }')) as ScriptStep[];
-    expect(steps.map(({ id }) => id)).toEqual(['store', 'servers', 'cluster', 'proxies', 'checks']);
-    expect(steps[0]).toMatchObject({ order: 'together', risk: 'safe' });
-    expect(steps[1]?.work[0]?.inputs.STORE).toBe('etcd3');
   });
 
   it("gives the platform's settings to its scripts and checks", () => {

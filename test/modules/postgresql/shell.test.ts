@@ -46,6 +46,20 @@ describeWithPython()('asking Patroni', () => {
     return port;
   }
 
+  it.each([
+    ['the setting in a new cluster', { setting: 'etcd3', own: '', running: [], onRaft: [] }, 'etcd3'],
+    ['its own', { setting: 'raft', own: 'etcd3', running: [], onRaft: [] }, 'etcd3'],
+    ['RAFT if the others use it', { setting: 'etcd3', own: '', running: [3], onRaft: [3] }, 'raft'],
+    ['etcd if any other has moved there', { setting: 'raft', own: '', running: [3, 4], onRaft: [4] }, 'etcd3'],
+  ])("chooses as a node's store %s", async (_, { setting, own, running, onRaft }, store) => {
+    const listen = (hosts: number[]) => patronis(Object.fromEntries(hosts.map((host) => [`127.0.0.${host}`, 200])));
+    const ports = `PATRONI_PORT=${await listen(running)} RAFT_PORT=${await listen(onRaft)}`;
+    const { facts } = await run(
+      `${ports} STORE=${setting}; read_store() { echo ${own}; }; fact store "$(choose_store)"`,
+    );
+    expect(facts.store).toBe(store);
+  });
+
   const findPrimary = (port: number) => run(`PATRONI_PORT=${port}; find_primary; fact primary "$PRIMARY"`);
 
   it('finds the node with the lock, even when others are unreachable', async () => {

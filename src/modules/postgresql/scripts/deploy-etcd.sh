@@ -2,6 +2,7 @@
 # needs: lib.sh system.sh preflight.sh services.sh postgresql.sh etcd.sh
 #
 # Purpose: make this host a node of the etcd cluster in which Patroni keeps its state, protected by passwords.
+# Inputs: IS_MIGRATION, yes or no. Only a migration installs etcd for a cluster that uses RAFT.
 # Secrets: ETCD_PASSWORD ETCD_ROOT_PASSWORD
 # Changes: see the module's README.md. Starts what is stopped, never restarts what runs.
 
@@ -102,6 +103,7 @@ ensure_users() {
 }
 
 main() {
+  if [[ $IS_MIGRATION == no && $(choose_store) == raft ]]; then return 0; fi
   preflight
   deploy_member
   if applying && ! wait_for 90 etcd_healthy "$ADDRESS"; then

@@ -13,25 +13,12 @@ COPY_SECONDS=1500
 # Keeps Debian from creating a cluster when PostgreSQL is installed: Patroni does that.
 no_cluster() { printf '# Written by keybuzz: clusters are made by Patroni.\ncreate_main_cluster = false\n'; }
 
-# A member with a different store than the others would form a second cluster with the same data.
-preflight_store() {
-  local present
-  present=$(read_store)
-  if [[ -z $present || $present == "$STORE" ]]; then return 0; fi
-  if [[ $STORE == etcd3 ]]; then
-    refuse "Patroni on this host uses RAFT, but postgresql.store is etcd3 in platform.yaml." "Run migrate postgresql first."
-  fi
-  refuse "Patroni on this host uses etcd, but postgresql.store is raft in platform.yaml." \
-    "Set it to etcd3: a cluster can't go back to RAFT."
-}
-
 preflight_data() {
   PATRONI_STATE=$(read_file_state "$PATRONI_FILE" patroni '^# Written by keybuzz')
   if [[ $PATRONI_STATE == foreign ]]; then
     refuse "$PATRONI_FILE was not written by KeyBuzz." \
       "status, validate, failover and drill work with it as it is. To deploy it with KeyBuzz, move the file away."
   fi
-  preflight_store
   require_same_settings
   if [[ ! -f $POSTGRES_DATA/PG_VERSION ]]; then return 0; fi
   if [[ $PATRONI_STATE != ours && $HOST != "$SEED" ]]; then
@@ -45,7 +32,7 @@ preflight() {
   require_host "$ADDRESS"
   require_plain POSTGRES_PASSWORD REPLICATION_PASSWORD PATRONI_PASSWORD RAFT_PASSWORD ETCD_PASSWORD
   require_unit "$PATRONI_UNIT"
-  if [[ $STORE == raft ]]; then ports+=("$RAFT_PORT"); fi
+  if [[ $USED_STORE == raft ]]; then ports+=("$RAFT_PORT"); fi
   for port in "${ports[@]}"; do require_port "$port" "$PATRONI_UNIT"; done
   require_space "$POSTGRES_DATA" 1024
   require_mount "$POSTGRES_DATA"
@@ -58,7 +45,7 @@ deploy_packages() {
   ensure_file "$NO_CLUSTER" 0644 root:root no_cluster
   ensure_package "postgresql-$MAJOR"
   ensure_package "postgresql-$MAJOR-pgvector"
-  ensure_store_packages "$STORE"
+  ensure_store_packages "$USED_STORE"
   ensure_package patroni '' "$PATRONI_UNIT"
 }
 
@@ -66,7 +53,7 @@ deploy_patroni() {
   local action before
   ensure_dir "$POSTGRES_HOME" 0755 postgres:postgres
   ensure_dir "$POSTGRES_DATA" 0700 postgres:postgres
-  if [[ $STORE == raft ]]; then ensure_dir "$RAFT_DATA" 0700 postgres:postgres; fi
+  if [[ $USED_STORE == raft ]]; then ensure_dir "$RAFT_DATA" 0700 postgres:postgres; fi
   # Killed while it stops, Patroni would leave PostgreSQL running unsupervised.
   ensure_drop_in "$PATRONI_UNIT" TimeoutStopSec=300
   ensure_mount_dependency "$PATRONI_UNIT" "$POSTGRES_DATA" "$RAFT_DATA"
@@ -74,7 +61,7 @@ deploy_patroni() {
   note_pending "$PATRONI_UNIT" reload
   before=$CHANGES
   ensure_dir "${PATRONI_FILE%/*}" 0755 root:root
-  ensure_file "$PATRONI_FILE" 0640 root:postgres patroni_config "$STORE"
+  ensure_file "$PATRONI_FILE" 0640 root:postgres patroni_config "$USED_STORE"
   if ((CHANGES > before)); then action=reload; fi
   ensure_service "$PATRONI_UNIT" "$action"
   clear_pending "$PATRONI_UNIT"
@@ -108,6 +95,7 @@ await_membership() {
 }
 
 main() {
+  USED_STORE=$(choose_store)
   preflight
   progress 1/3 "installing PostgreSQL"
   deploy_packages

@@ -23,12 +23,7 @@ is_primary_here() {
 member_field() { patroni_field "$1" /patroni "$2" || true; }
 
 # has_left_raft <address>: the member answers, but nothing listens on its RAFT port.
-has_left_raft() {
-  local status=0
-  if [[ -z $(member_field "$1" state) ]]; then return 1; fi
-  http_ask "$1" "$RAFT_PORT" GET / </dev/null >/dev/null || status=$?
-  ((status == 3))
-}
+has_left_raft() { [[ -n $(member_field "$1" state) ]] && raft_is_closed "$1"; }
 
 # read_setting <key>: the dynamic setting as seen by this host's member.
 read_setting() { patroni_field "$ADDRESS" /config "$1" || true; }

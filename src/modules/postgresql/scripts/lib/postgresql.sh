@@ -29,6 +29,27 @@ read_store() {
   if grep -qs '^# Written by keybuzz' "$PATRONI_FILE"; then sed -nE 's/^(raft|etcd3):$/\1/p' "$PATRONI_FILE"; fi
 }
 
+# raft_is_closed <address>: nothing listens on its RAFT port.
+raft_is_closed() {
+  local status=0
+  http_ask "$1" "$RAFT_PORT" GET / </dev/null >/dev/null || status=$?
+  ((status == 3))
+}
+
+# choose_store: prints the store for this host: its own, else that of the running nodes. STORE only decides for a new cluster.
+# While a migration is unfinished, a new node joins those in etcd: only they may elect a primary.
+choose_store() {
+  local store address
+  store=$(read_store)
+  if [[ -z $store ]]; then
+    for address in "${SERVER_ADDRESSES[@]}"; do
+      if [[ -z $(http_code "$address" "$PATRONI_PORT" /liveness) ]]; then continue; fi
+      if raft_is_closed "$address"; then store=etcd3; else store=${store:-raft}; fi
+    done
+  fi
+  printf '%s' "${store:-$STORE}"
+}
+
 # require_same_cluster <file> <text before the name>: refuses when we wrote the file for a cluster of another name. Under a
 # new name Patroni would find an empty store, and each node could become a primary.
 require_same_cluster() {
