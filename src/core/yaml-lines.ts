@@ -1,4 +1,4 @@
-import { isMap, isNode, isScalar, LineCounter, parseDocument, YAMLParseError, type Document } from 'yaml';
+import { isMap, isNode, isScalar, LineCounter, parseDocument, visit, YAMLParseError, type Document } from 'yaml';
 import { configError, type ValidationError } from './errors.ts';
 
 /** A YAML file as plain data, with the line numbers of its parts. */
@@ -21,6 +21,15 @@ function lineAt(document: Document, lines: LineCounter, path: readonly (string |
   return undefined;
 }
 
+/** Turns a number back into text if it would lose its spelling: `1.30`, `0755`, or more digits than JavaScript keeps. */
+function keepSpelling(document: Document): void {
+  visit(document, {
+    Scalar(_key, node) {
+      if (typeof node.value === 'number' && String(node.value) !== node.source) node.value = node.source;
+    },
+  });
+}
+
 /** Parses YAML. Throws ConfigError with this code and the line of a syntax error. */
 export function readYaml(text: string, file: string, code: string): YamlText {
   const lines = new LineCounter();
@@ -28,6 +37,7 @@ export function readYaml(text: string, file: string, code: string): YamlText {
     const document = parseDocument(text, { uniqueKeys: true, lineCounter: lines });
     const [syntaxError] = document.errors;
     if (syntaxError !== undefined) throw syntaxError;
+    keepSpelling(document);
     const value: unknown = document.toJS({ maxAliasCount: 0 });
     return {
       value,

@@ -34,6 +34,10 @@ describe('platform.yaml', () => {
     expect(postgresql.version).toBe('17');
   });
 
+  it.each(['9223372036854775807', '1.30', '0755', '1e3'])('keeps the number %s as it is written', (number) => {
+    expect(parse(`hosts: { sysctl: { a.b: ${number} } }`).hosts.sysctl['a.b']).toBe(number);
+  });
+
   it.each([
     ['domain: Example.org', 'line 1, domain: "Example.org" is not valid. Write a domain name in lower case'],
     ['\nnetwork: 10.1.0.7/16', 'line 2, network: "10.1.0.7/16" is not valid. Write a network by its first address'],
