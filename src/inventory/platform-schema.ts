@@ -128,7 +128,12 @@ const LoadBalancers = section({
 });
 
 const Postgresql = section({
-  cluster: name.default('keybuzz-pg'),
+  // Patroni's file has the name without quotes.
+  cluster: name
+    .refine((value) => !/^(?:yes|no|on|off|true|false|null)$/.test(value), {
+      error: "Choose another name: Patroni doesn't read this word as text.",
+    })
+    .default('keybuzz-pg'),
   store: z.enum(['raft', 'etcd3'], { error: 'Write raft or etcd3.' }).default('raft'),
   version: text(/^(?:distribution|[1-9]\d)$/, 'Write a major version such as 17, or distribution.').default(
     'distribution',
@@ -178,7 +183,7 @@ const Downloads = section({
   )
     .default('')
     .transform((base) => base.replace(/\/+$/, '')),
-  pins: named(/^[a-z0-9-]{1,40}$/, Pin, 'List pins by the name of their program, such as minio.').default({}),
+  pins: named(/^(?:k3s|minio)$/, Pin, 'List pins by the name of their program: k3s or minio.').default({}),
 });
 
 const Settings = section({

@@ -61,6 +61,8 @@ describe('platform.yaml', () => {
     ['loadBalancers:\n  mariadb: { name: lb-haproxy }', 'line 2, loadBalancers/mariadb/name: another load balancer'],
     ['k3s:\n  pods: 10.42.0.0/15', 'k3s/services: 10.43.0.0/16 overlaps with the pod network 10.42.0.0/15'],
     ['downloads: { base: "https://me:secret@example.org" }', 'without a password'],
+    ['downloads:\n  pins:\n    mino: {}', 'line 3, downloads/pins/mino: is not a valid name. List pins by the name'],
+    ['postgresql: { cluster: no }', 'line 1, postgresql/cluster: "no" is not valid. Choose another name'],
     ['domain: a.org\ndomain: b.org', 'line 2: Map keys must be unique'],
     ['- domain', 'the file: ["domain"] is not valid'],
   ])('refuses %j with the line and the fix', (text, message) => {
