@@ -27,6 +27,13 @@ export function overlaps(one: string, other: string): boolean {
   return a.first < b.first + b.size && b.first < a.first + a.size;
 }
 
+/** True if a network lies within one of the private ranges of RFC 1918. */
+export function isPrivate(network: string): boolean {
+  return ['10.0.0.0/8', '172.16.0.0/12', '192.168.0.0/16'].some(
+    (range) => overlaps(range, network) && toRange(network).size <= toRange(range).size,
+  );
+}
+
 /** The nth address of a network: the 10th of `10.0.0.0/16` is `10.0.0.10`. */
 export function nthAddress(network: string, n: number): string {
   return toAddress(toRange(network).first + n);

@@ -1,6 +1,6 @@
 import { isIP, isIPv4 } from 'node:net';
 import * as z from 'zod';
-import { isNetwork, nthAddress } from '../core/networks.ts';
+import { isNetwork, isPrivate, nthAddress } from '../core/networks.ts';
 
 // The error of each schema here is the fix that the operator reads. Settings end up in SQL, in configuration files and
 // among the options of programs, so no schema accepts a character that is special there.
@@ -53,10 +53,10 @@ const domain = text(
 );
 const address = text(isIPv4, 'Write an IPv4 address, such as 10.0.0.10.');
 
-/** A smaller network has no room for the load balancers' default addresses. */
+/** Firewalls trust these networks. A smaller one has no room for the load balancers' default addresses. */
 const network = text(
-  (value) => isNetwork(value) && Number(value.split('/')[1]) <= 27,
-  'Write a network by its first address, such as 10.0.0.0/16, and no smaller than /27.',
+  (value) => isNetwork(value) && isPrivate(value) && Number(value.split('/')[1]) <= 27,
+  'Write a network by its first address, within 10.0.0.0/8, 172.16.0.0/12 or 192.168.0.0/16, and no smaller than /27.',
 );
 
 /** Galera allows 32 characters. */

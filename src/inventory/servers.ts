@@ -201,7 +201,7 @@ function duplicateFaults(hosts: readonly Host[], platform: Platform): Validation
 
 /**
  * The firewall and the databases admit only the platform's network, so hosts outside of it couldn't reach each other. Hosts are
- * not held to the default network: simulated and adopted ones work anywhere.
+ * not held to the default network: simulated and adopted ones work anywhere. For those, the plan of base refuses.
  */
 function networkFaults(hosts: readonly Host[], { network }: Platform): ValidationError[] {
   const [first, ...others] = hosts.filter(({ privateIp }) => !overlaps(network, privateIp));

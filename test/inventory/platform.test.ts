@@ -63,6 +63,8 @@ describe('platform.yaml', () => {
     ['downloads: { base: "https://me:secret@example.org" }', 'without a password'],
     ['downloads:\n  pins:\n    mino: {}', 'line 3, downloads/pins/mino: is not a valid name. List pins by the name'],
     ['postgresql: { cluster: no }', 'line 1, postgresql/cluster: "no" is not valid. Choose another name'],
+    ['network: 0.0.0.0/0', 'line 1, network: "0.0.0.0/0" is not valid. Write a network by its first address, within'],
+    ['k3s:\n  pods: 172.0.0.0/8', 'line 2, k3s/pods: "172.0.0.0/8" is not valid'],
     ['domain: a.org\ndomain: b.org', 'line 2: Map keys must be unique'],
     ['- domain', 'the file: ["domain"] is not valid'],
   ])('refuses %j with the line and the fix', (text, message) => {

@@ -1,3 +1,5 @@
+import { ConfigError } from '../../core/errors.ts';
+import { overlaps } from '../../core/networks.ts';
 import type { Inventory } from '../../inventory/index.ts';
 import type { Module, Role } from '../contract/module.ts';
 import { defineModule } from '../shared/define-module.ts';
@@ -12,6 +14,16 @@ const ROLLBACK_SECONDS = 120;
 
 /** Try a host for this much longer than it waits before it reverts: then we can connect again, and learn that it did. */
 const CONFIRM_GRACE_SECONDS = 60;
+
+/** Throws ConfigError if the firewalls would shut out a host. Simulated hosts, on loopback addresses, have no firewall. */
+function assertHostsInNetwork({ hosts, platform: { network } }: Inventory): void {
+  const host = hosts.find(({ privateIp }) => !overlaps(network, privateIp) && !overlaps('127.0.0.0/8', privateIp));
+  if (host === undefined) return;
+  throw new ConfigError(`Can't deploy base: ${host.privateIp} of ${host.name} is outside of the network ${network}.`, {
+    code: 'KEYBUZZ_HOST_OUTSIDE_NETWORK',
+    fix: 'Set network in platform.yaml to the private network of your hosts.',
+  });
+}
 
 /**
  * In the first batch one host goes first, as a trial of everything including sshd and firewall. The script succeeds only when
@@ -71,10 +83,10 @@ export function createBase(
       { section: 'base', title: 'Internal DNS', checks: ['resolver'] },
     ],
     operations: {
-      deploy: (site) => [
-        ...deployBatches(site, roles, rollbackSeconds),
-        checksStep('checks', 'Check all hosts', must, 120),
-      ],
+      deploy(site) {
+        assertHostsInNetwork(site);
+        return [...deployBatches(site, roles, rollbackSeconds), checksStep('checks', 'Check all hosts', must, 120)];
+      },
     },
   });
 }

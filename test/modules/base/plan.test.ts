@@ -30,6 +30,12 @@ describe('the plan of base', () => {
     }
   });
 
+  it('refuses hosts outside of the network, but still checks them', () => {
+    const hosts = inventory.hosts.map((host) => ({ ...host, privateIp: host.privateIp.replace('10.0.', '172.20.') }));
+    expect(() => planSteps(base, 'deploy', { ...inventory, hosts })).toThrow('is outside of the network 10.0.0.0/16');
+    expect(base.probes({ ...inventory, hosts })).toHaveLength(hosts.length);
+  });
+
   it('follows platform.yaml, in the inputs and in the checks', () => {
     const text = `
       domain: example.org
