@@ -31,8 +31,8 @@ function section<Shape extends z.ZodRawShape>(shape: Shape) {
 }
 
 /** Values by names that the operator chooses. */
-function named<Value extends z.ZodType>(name: RegExp, value: Value, error: string) {
-  return z.record(z.string().regex(name), value, { error });
+function named<Value extends z.ZodType>(name: RegExp | z.ZodString, value: Value, error: string) {
+  return z.record(name instanceof RegExp ? z.string().regex(name) : name, value, { error });
 }
 
 function isTimeZone(name: string): boolean {
@@ -93,8 +93,14 @@ const SSHD = {
   MaxAuthTries: '3',
 };
 
+/** sshd ignores case, so ours would win over another spelling. Match and Include are not settings, and affect other lines. */
+const sshdKeyword = z
+  .string()
+  .regex(/^[A-Z][A-Za-z0-9]+$/)
+  .refine((key) => key in SSHD || !new RegExp(`^(?:Match|Include|${Object.keys(SSHD).join('|')})$`, 'i').test(key));
+
 /** Settings of another program, which are added to ours or replace them. */
-function overriding(ours: Record<string, string>, key: RegExp, example: string) {
+function overriding(ours: Record<string, string>, key: RegExp | z.ZodString, example: string) {
   const value = text(/^[\w@.,:/+-]+(?: [\w@.,:/+-]+)*$/, 'Write words or numbers, such as yes or 1024 65535.');
   return named(key, value, `Write settings such as ${example}.`)
     .default({})
@@ -112,7 +118,7 @@ const Hosts = section({
     0,
   ).default([]),
   sysctl: overriding(SYSCTL, /^[a-z]+(?:\.[\w-]+)+$/, 'vm.swappiness: 10'),
-  sshd: overriding(SSHD, /^[A-Z][A-Za-z0-9]+$/, 'MaxAuthTries: 3'),
+  sshd: overriding(SSHD, sshdKeyword, 'MaxAuthTries: 3, spelt as in man sshd_config, but not Match or Include'),
 });
 
 const balancerName = text(new RegExp(`^${LABEL}$`), 'Write a name of a-z, 0-9 and -, such as lb-haproxy.');

@@ -65,6 +65,9 @@ describe('platform.yaml', () => {
     ['postgresql: { cluster: no }', 'line 1, postgresql/cluster: "no" is not valid. Choose another name'],
     ['network: 0.0.0.0/0', 'line 1, network: "0.0.0.0/0" is not valid. Write a network by its first address, within'],
     ['k3s:\n  pods: 172.0.0.0/8', 'line 2, k3s/pods: "172.0.0.0/8" is not valid'],
+    ['hosts:\n  sshd: { Match: all }', 'line 2, hosts/sshd/Match: is not a valid name'],
+    ['hosts:\n  sshd: { INCLUDE: /etc/more }', 'but not Match or Include'],
+    ['hosts:\n  sshd: { Maxsessions: 8 }', 'spelt as in man sshd_config'],
     ['domain: a.org\ndomain: b.org', 'line 2: Map keys must be unique'],
     ['- domain', 'the file: ["domain"] is not valid'],
   ])('refuses %j with the line and the fix', (text, message) => {

@@ -39,6 +39,18 @@ describeWithSshd("sshd's settings for root from 10.0.0.250 to 10.0.0.123:2222", 
     expect(await run('require_sshd', '', 'sshd_config.d')).toMatchObject({ exitCode: 0 });
   });
 
+  it.each([
+    ['AllowUsers', 'root deploy', 'root'],
+    ['ClientAliveInterval', '5m', '60'],
+    ['LogLevel', 'verbose', 'ERROR'],
+  ])('accepts %s %s, which sshd -T spells differently, unless it is overridden', async (keyword, value, other) => {
+    const [inputs, override] = [`SSHD=('${keyword}=${value}')`, `Match all\n${keyword} ${other}`];
+    expect(await run(`${inputs}; require_sshd`, 'AllowUsers backup')).toMatchObject({ exitCode: 0 });
+    expect((await run(`${inputs}; require_sshd`, override)).exitCode).not.toBe(0);
+    expect((await run(`${inputs}; report_sshd`, `${keyword} ${value}`)).facts[`sshd.${keyword}`]).toBe(value);
+    expect((await run(`${inputs}; report_sshd`, override)).facts[`sshd.${keyword}`]).toBe(other);
+  });
+
   it.each(['LocalPort 2222', 'LocalAddress 10.0.0.123'])('reports what Match %s sets', async (match) => {
     const { facts } = await run('report_sshd', `Match ${match}\nMaxSessions 2`);
     expect(facts).toMatchObject({ sshd: 'ok', 'sshd.MaxSessions': '2' });

@@ -22,11 +22,35 @@ read_sshd() {
   fi
 }
 
-# sshd_value <keyword>: sets FOUND to its value in EFFECTIVE. sshd -T prints prohibit-password under its old name.
+# sshd_value <keyword> [<output of sshd -T>]: sets FOUND to its values, one per line, by default in EFFECTIVE. sshd -T prints
+# prohibit-password under its old name.
 sshd_value() {
+  local rest=$'\n'${2-$EFFECTIVE}
   FOUND=''
-  if [[ $'\n'$EFFECTIVE =~ $'\n'"${1,,} "([^$'\n']*) ]]; then FOUND=${BASH_REMATCH[1]}; fi
+  while [[ $rest =~ $'\n'"${1,,} "([^$'\n']*)(.*) ]]; do
+    FOUND+=${FOUND:+$'\n'}${BASH_REMATCH[1]}
+    rest=${BASH_REMATCH[2]}
+  done
   if [[ $FOUND == without-password ]]; then FOUND=prohibit-password; fi
+}
+
+# sshd_has <keyword>=<value>: succeeds when EFFECTIVE has this setting of ours; otherwise FOUND is what it has instead. sshd -T
+# has its own spelling (300 for 5m), which it shows for our drop-in alone. Other files may add to a list such as AcceptEnv.
+sshd_has() {
+  local keyword=${1%%=*} effective alone
+  local -a keys
+  sshd_value "$keyword"
+  effective=$FOUND
+  if [[ $effective == "${1#*=}" ]]; then return 0; fi
+  # sshd -T fails without a host key.
+  sshd_value HostKey
+  mapfile -t keys <<<"$FOUND"
+  if alone=$(sshd_lines | sshd -T -f /dev/stdin "${keys[@]/#/-h}" 2>/dev/null); then
+    sshd_value "$keyword" "$alone"
+    if [[ $effective$'\n' == "$FOUND"$'\n'* ]]; then return 0; fi
+  fi
+  FOUND=${effective//$'\n'/ }
+  return 1
 }
 
 # candidate_sshd: makes a copy of sshd's whole configuration with our drop-in, and sets SCRATCH_DIRECTORY to it.
@@ -92,8 +116,7 @@ require_sshd() {
       "Correct the file it names (sshd -t shows it, too), then try again."
   fi
   for setting in "${SSHD[@]}"; do
-    sshd_value "${setting%%=*}"
-    if [[ $FOUND != "${setting#*=}" ]]; then
+    if ! sshd_has "$setting"; then
       refuse "sshd would keep ${setting%%=*} ${FOUND:-unset} instead of ${setting#*=}: another file overrides $SSHD_OWN." \
         "Make 'Include /etc/ssh/sshd_config.d/*.conf' the first line of /etc/ssh/sshd_config, or remove the setting from its Match block."
     fi
@@ -135,7 +158,7 @@ report_sshd() {
   report_closed_port
   report_changed_sshd
   for setting in "${SSHD[@]}"; do
-    sshd_value "${setting%%=*}"
+    if sshd_has "$setting"; then FOUND=${setting#*=}; fi
     fact "sshd.${setting%%=*}" "$FOUND"
   done
 }
