@@ -2,7 +2,7 @@ import { count } from '../../core/text.ts';
 import { matchesHost } from '../../inventory/index.ts';
 import { eachNodeIn, matchNodes, testEach, type Check } from '../shared/checks.ts';
 import { diskCheck } from '../shared/disk.ts';
-import { s3Host } from '../shared/dns-records.ts';
+import { nodeHost, s3Host } from '../shared/dns-records.ts';
 import { attempt, fail, warn, type Finding, type Findings } from '../shared/findings.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import type { Cluster, Peer } from './cluster.ts';
@@ -86,7 +86,7 @@ function testView(cluster: Cluster, name: string, peers: readonly Peer[]): Findi
   const online = peers.filter(isOnline);
   const missing = cluster.servers
     .filter(({ host }) => !online.some((peer) => matchesHost(host, peer.host)))
-    .map(({ host }) => host.fqdn);
+    .map(({ host }) => nodeHost(host, cluster.platform));
   const outsiders = matchPeers(cluster, peers).outsiders.map(({ host }) => host);
   return [
     missing.length > 0 && fail(`${name} can't reach ${missing.join(', ')}`),
@@ -211,10 +211,12 @@ const dnsRecords: Check<Cluster> = {
   gates: ['failover'],
   assess({ resolvers, peers, platform }) {
     const hosts = resolvers.map(({ host }) => host);
-    // A node that the cluster knows by its address needs no name.
-    const named = hosts.filter(({ privateIp }) => peers.every(({ host }) => host !== privateIp));
+    // An adopted cluster may know a node by its address or by another name. That node doesn't need ours.
+    const named = hosts.filter((node) =>
+      peers.every(({ host }) => host === nodeHost(node, platform) || !matchesHost(node, host)),
+    );
     const expected = [
-      ...named.map(({ fqdn, privateIp }) => ({ name: fqdn, addresses: [privateIp] })),
+      ...named.map((node) => ({ name: nodeHost(node, platform), addresses: [node.privateIp] })),
       { name: s3Host(platform), addresses: hosts.map(({ privateIp }) => privateIp) },
     ];
     const { findings, value } = testEach(resolvers, ({ label, facts }) =>

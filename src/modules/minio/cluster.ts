@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { HostAnswer } from '../contract/checks.ts';
 import { DISK } from '../shared/disk.ts';
-import { s3Host } from '../shared/dns-records.ts';
+import { nodeHost, s3Host } from '../shared/dns-records.ts';
 import { flag, groups, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
 import { fail } from '../shared/findings.ts';
 import type { Site } from '../shared/roles.ts';
@@ -79,7 +79,7 @@ function requireLogin(server: Server, answers: readonly HostAnswer[]): Server {
 export function readCluster(site: Site<'servers'>, answers: readonly HostAnswer[]) {
   const servers = readReports(MINIO, site.servers, answers);
   const members = servers.map(requireJoined);
-  const names = [...site.servers.map(({ fqdn }) => fqdn), s3Host(site.platform)];
+  const names = [...site.servers.map((host) => nodeHost(host, site.platform)), s3Host(site.platform)];
   const addresses = Object.fromEntries(names.map((name) => [`dns.${name}`, text]));
   return {
     platform: site.platform,

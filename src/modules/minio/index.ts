@@ -1,6 +1,6 @@
 import type { Host } from '../../inventory/index.ts';
 import { defineCluster } from '../shared/define-cluster.ts';
-import { dnsRecordsStep, s3Host } from '../shared/dns-records.ts';
+import { dnsRecordsStep, nodeHost, s3Host } from '../shared/dns-records.ts';
 import { downloadInputs, withAddresses } from '../shared/inputs.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import { checksStep, removalTask, TEST, type Installation, type ScriptTask } from '../shared/steps.ts';
@@ -54,12 +54,15 @@ export const minio = defineCluster({
     { name: 'ROOT_USER', bytes: 16, files: [MINIO.config] },
     { name: 'ADOPTED_USER', isName: true, importedFrom: 'minio.env:MINIO_ROOT_USER', files: [] },
   ],
-  inputs: ({ servers, platform }) => ({
-    SERVER_FQDNS: servers.map(({ fqdn }) => fqdn),
-    S3_HOST: s3Host(platform),
-    DRIVES_PER_NODE: String(platform.minio.drivesPerNode),
-    VOLUMES: formatVolumes(servers, platform.minio.drivesPerNode),
-  }),
+  inputs({ servers, platform }) {
+    const names = servers.map((host) => nodeHost(host, platform));
+    return {
+      SERVER_FQDNS: names,
+      S3_HOST: s3Host(platform),
+      DRIVES_PER_NODE: String(platform.minio.drivesPerNode),
+      VOLUMES: formatVolumes(names, platform.minio.drivesPerNode),
+    };
+  },
 
   status: ({ servers }) => [{ script: 'status-server.sh', on: servers, timeoutSeconds: 40 }],
   checks: CHECKS,

@@ -1,5 +1,3 @@
-import type { Host } from '../../inventory/index.ts';
-
 /** For clients and between the nodes. minio.sh has the same, with the console's port. */
 export const API_PORT = 9000;
 
@@ -22,9 +20,8 @@ function shorten(names: readonly string[]): string | undefined {
 }
 
 /** MINIO_VOLUMES: every drive of every node, by the nodes' DNS names. */
-export function formatVolumes(servers: readonly Host[], drives: number): string {
+export function formatVolumes(names: readonly string[], drives: number): string {
   const url = (name: string, drive: number | string) => `http://${name}:${API_PORT}${DATA}/drive${drive}`;
-  const names = servers.map(({ fqdn }) => fqdn);
   const range = shorten(names);
   if (range !== undefined) return url(range, drives === 1 ? 1 : `{1...${drives}}`);
   // MinIO makes a pool of each word that has a range, and a pool on one node is lost with that node.

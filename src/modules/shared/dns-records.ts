@@ -13,6 +13,11 @@ export function s3Host({ domain }: Platform): string {
   return `s3.${domain}`;
 }
 
+/** The name of a MinIO node, as `listDnsRecords` creates it. Its FQDN in servers.tsv may be in another zone. */
+export function nodeHost({ name }: Host, { domain }: Platform): string {
+  return `${name}.${domain}`;
+}
+
 /** The DNS records of MinIO: one for each node, and `s3` for all of them. */
 export function listDnsRecords(nodes: readonly Host[], { domain }: Platform): DesiredRecord[] {
   const record = (name: string, hosts: readonly Host[]): DesiredRecord => {

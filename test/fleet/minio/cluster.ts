@@ -1,4 +1,4 @@
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SERVER_PIN } from '../../../src/modules/minio/pin.ts';
@@ -26,7 +26,7 @@ const NAMES = [
 
 /** A deployment on three empty hosts and the orchestrator, whose platform.yaml points to a mirror. */
 export interface MinioDeployment extends Movable {
-  /** The same inventory, with another name of minio-03 in DNS. */
+  /** The same hosts in another domain, which gives the nodes other names. */
   otherInventory: string;
 }
 
@@ -36,10 +36,12 @@ export async function openMinio(credentials: Partial<typeof CANARIES> = CANARIES
   const directory = await mkdtemp(join(tmpdir(), 'keybuzz-fleet-minio-'));
   const inventory = await readFile(join(ROOT, 'inventory/servers.tsv'), 'utf8');
   const inventoryFile = join(directory, 'servers.tsv');
-  const otherInventory = join(directory, 'other.tsv');
+  const otherInventory = join(directory, 'other/servers.tsv');
   await writeFile(join(directory, 'platform.yaml'), mirror.downloads);
   await writeFile(inventoryFile, inventory);
-  await writeFile(otherInventory, inventory.replace('minio-03.keybuzz.io', 'minio-04.keybuzz.io'));
+  await mkdir(join(directory, 'other'));
+  await writeFile(join(directory, 'other/platform.yaml'), `domain: example.org\n${mirror.downloads}`);
+  await writeFile(otherInventory, inventory);
   const text = Object.entries(credentials).map(([name, value]) => `${name}=${value}\n`);
   const real = await openMovable([...servers, PROBE_HOST], {
     credentials: { 'minio.env': text.join('') },

@@ -239,7 +239,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
     const [bot, worker] = [await real.start('bot', other), await real.start('worker', other)];
     const run = await real.when(await real.run('operator', 'deploy minio'), hasStopped);
     expect(describeOutcome(run)).toMatch(/can't be changed from http:\/\/minio-0\{1\.\.\.3\}/);
-    expect(describeOutcome(run)).toMatch(/Restore the inventory.*Other nodes/);
+    expect(describeOutcome(run)).toMatch(/Restore the hosts.*Other nodes/);
     await real.decide('operator', run, 'abandon');
     await real.when(run, isOver);
     expect(await real.starts(servers, UNIT)).toEqual(before);

@@ -4,7 +4,7 @@ import fc from 'fast-check';
 import { planPower } from '../../../src/commands/planning/power.ts';
 import { planRestart } from '../../../src/commands/planning/services.ts';
 import { ConfigError } from '../../../src/core/errors.ts';
-import { loadInventory, parsePlatform, type Host, type Inventory } from '../../../src/inventory/index.ts';
+import { loadInventory, parsePlatform, type Inventory } from '../../../src/inventory/index.ts';
 import type { ScriptStep } from '../../../src/modules/contract/plan.ts';
 import { minio } from '../../../src/modules/minio/index.ts';
 import { formatVolumes } from '../../../src/modules/minio/volumes.ts';
@@ -44,7 +44,8 @@ describe('the plan of minio', () => {
     expect(plan('deploy', inventory)[0]).toMatchObject({ work: [{ zone: 'example.org' }] });
     expect(findScript('drill', 'probe-start', inventory).work[0]?.inputs.ENDPOINTS).toContain('s3=s3.example.org:9000');
     for (const { inputs } of [...findScript('deploy', 'install', inventory).work, ...minio.probes(inventory)]) {
-      const VOLUMES = expect.stringMatching(/\/drive\{1\.\.\.2\}$/);
+      const VOLUMES = `http://minio-0{1...3}.example.org:9000${DATA}/drive{1...2}`;
+      expect(inputs.SERVER_FQDNS).toEqual(HOSTS.map((name) => `${name}.example.org`));
       expect(inputs).toMatchObject({ S3_HOST: 's3.example.org', DRIVES_PER_NODE: '2', VOLUMES });
     }
     const results = Object.fromEntries(minio.assess(inventory, healthy()).map((result) => [result.check, result]));
@@ -154,10 +155,8 @@ function expand(text: string): string[] {
 }
 
 describe('MINIO_VOLUMES', () => {
-  const buildHost = (fqdn: string) => ({ fqdn }) as Host;
-
   it('is a range if the names count up, and a list otherwise', () => {
-    const names = (list: string[]) => formatVolumes(list.map(buildHost), 1);
+    const names = (list: string[]) => formatVolumes(list, 1);
     expect(names(['m-01.x.io', 'm-02.x.io', 'm-03.x.io'])).toBe(`http://m-0{1...3}.x.io:9000${DATA}/drive1`);
     expect(names(['m-01.x.io', 'm-03.x.io'])).toBe(
       `http://m-01.x.io:9000${DATA}/drive1 http://m-03.x.io:9000${DATA}/drive1`,
@@ -165,13 +164,11 @@ describe('MINIO_VOLUMES', () => {
     expect(names(['m-09.x.io', 'm-10.x.io'])).toBe(
       `http://m-09.x.io:9000${DATA}/drive1 http://m-10.x.io:9000${DATA}/drive1`,
     );
-    expect(formatVolumes(['m1.x.io', 'm2.x.io'].map(buildHost), 2)).toBe(
-      `http://m{1...2}.x.io:9000${DATA}/drive{1...2}`,
-    );
+    expect(formatVolumes(['m1.x.io', 'm2.x.io'], 2)).toBe(`http://m{1...2}.x.io:9000${DATA}/drive{1...2}`);
   });
 
   it('is one pool, so it has no range unless one word names all drives', () => {
-    expect(formatVolumes(['a.x.io', 'b.x.io', 'c.x.io'].map(buildHost), 2)).not.toContain('{');
+    expect(formatVolumes(['a.x.io', 'b.x.io', 'c.x.io'], 2)).not.toContain('{');
   });
 
   it('has every drive of every node in order, whatever their names', () => {
@@ -184,7 +181,7 @@ describe('MINIO_VOLUMES', () => {
         fc.uniqueArray(name, { minLength: 1, maxLength: 5 }),
         fc.integer({ min: 1, max: 4 }),
         (names, drives) => {
-          const text = formatVolumes(names.map(buildHost), drives);
+          const text = formatVolumes(names, drives);
           const wanted = names.flatMap((one) =>
             Array.from({ length: drives }, (_, at) => `http://${one}:9000${DATA}/drive${at + 1}`),
           );

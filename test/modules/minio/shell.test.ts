@@ -68,7 +68,7 @@ describeWithMinio('the shell of minio, against the real MinIO, with the curl of 
   it.each([
     ['drive1', 'from 1 to 4', 'Correct minio.drivesPerNode in platform.yaml'],
     ['drive{1...2}', 'from 2 to 4', 'Correct minio.drivesPerNode in platform.yaml'],
-    ['drive{1...4}', 'from http://old', 'Restore the inventory'],
+    ['drive{1...4}', 'from http://old', 'Restore the hosts'],
   ])('refuses other nodes or drives once it has data on %s', async (drives, reason, fix) => {
     const body = `NODES_FILE=${server.root}/nodes VOLUMES='http://new{1...3}/drive{1...4}'
       echo 'http://old{1...3}/${drives}' >$NODES_FILE; preflight_minio_nodes`;

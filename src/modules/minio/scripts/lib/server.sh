@@ -96,7 +96,7 @@ preflight_minio_nodes() {
       "Correct minio.drivesPerNode in platform.yaml. To get other drives, see \"Other nodes\" in README.md of the module."
   fi
   refuse "MinIO has data, so its nodes and drives can't be changed from $original to $VOLUMES." \
-    "Restore the inventory. To move to other nodes, see \"Other nodes\" in README.md of the module."
+    "Restore the hosts in servers.tsv and domain in platform.yaml. To move to other nodes, see \"Other nodes\" in README.md of the module."
 }
 
 minio_preflight() {
