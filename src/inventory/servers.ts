@@ -208,8 +208,22 @@ function networkFaults(hosts: readonly Host[], { network }: Platform): Validatio
   if (first === undefined || network === DEFAULT_PLATFORM.network) return [];
   const more = others.length === 0 ? '' : `, like ${count(others.length, 'other host')}`;
   const what = `${first.privateIp} is outside of the network ${network}${more}`;
+  return [{ where: describeAddress(first), what, fix: 'Correct the address, or network in platform.yaml.' }];
+}
+
+/** K3s nodes open all ports to pods and services, and route these networks into the cluster, so no host may be in them. */
+function k3sFaults(hosts: readonly Host[], { k3s }: Platform): ValidationError[] {
+  return (['pods', 'services'] as const).flatMap((key) => {
+    const host = hosts.find(({ privateIp }) => overlaps(k3s[key], privateIp));
+    if (host === undefined) return [];
+    const what = `${host.privateIp} is in K3s' network for ${key}, ${k3s[key]}`;
+    return [{ where: describeAddress(host), what, fix: `Correct the address, or k3s.${key} in platform.yaml.` }];
+  });
+}
+
+function describeAddress({ line }: Host): string {
   const column = COLUMNS.findIndex(({ field }) => field === 'privateIp');
-  return [{ where: describeCell(first.line, column), what, fix: 'Correct the address, or network in platform.yaml.' }];
+  return describeCell(line, column);
 }
 
 /** The orchestrator's ENV, and the rows that leave in doubt which hosts belong to it. */
@@ -254,7 +268,7 @@ export function parseInventory(content: Buffer | string, file: string, platform 
   const { env, faults: doubts } = findEnvironment(hosts);
   const managed = hosts.filter((host) => host.env === env);
   // An invalid row may be the orchestrator's.
-  if (faults.length === 0) faults.push(...doubts, ...networkFaults(managed, platform));
+  if (faults.length === 0) faults.push(...doubts, ...networkFaults(managed, platform), ...k3sFaults(managed, platform));
   if (faults.length > 0) throw configError(file, 'KEYBUZZ_INVENTORY_INVALID', faults);
   return {
     file,

@@ -103,6 +103,13 @@ describe('platform.yaml beside servers.tsv', () => {
     );
   });
 
+  it.each(['pods', 'services'])('refuses k3s.%s with a host in it', (key) => {
+    writeFileSync(file('platform.yaml'), `k3s: { ${key}: 10.0.0.192/27 }`);
+    expect(() => loadInventory(file('servers.tsv'))).toThrow(
+      new RegExp(`line \\d+.* 10.0.0.200 is in K3s' network for ${key}.* k3s.${key} in platform.yaml`),
+    );
+  });
+
   it("refuses a load balancer with a host's address", () => {
     writeFileSync(file('platform.yaml'), 'loadBalancers: { internal: { address: 10.0.0.123 } }');
     expect(() => loadInventory(file('servers.tsv'))).toThrow(

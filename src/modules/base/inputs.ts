@@ -17,6 +17,8 @@ export function hostInputs(host: Host, inventory: Inventory, roles: readonly Rol
     SSHD: pairs(platform.hosts.sshd),
     SSH_PORT: String(getSshPort(inventory)),
     SSH_SOURCES: listSshSources(inventory),
+    POD_NETWORK: platform.k3s.pods,
+    SERVICE_NETWORK: platform.k3s.services,
     ORCHESTRATOR_ADDRESS: orchestrator.privateIp,
     PLATFORM_ADDRESSES: [
       ...inventory.hosts.map(({ privateIp }) => privateIp),

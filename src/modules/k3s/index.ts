@@ -8,7 +8,7 @@ import { CHECKS } from './checks.ts';
 import { readCluster } from './cluster.ts';
 import { INGRESS_NAMESPACE, PORTS, PROBE_NAMESPACE, PROGRAM, SYSTEM_NAMESPACE } from './constants.ts';
 import { MANIFESTS } from './manifests.ts';
-import { assertUsableNetworks, testPorts } from './networks.ts';
+import { assertRoomForNodes, testPorts } from './networks.ts';
 
 const NODE_PORTS = ['8472/udp', '10250'];
 
@@ -90,7 +90,7 @@ export const k3s = defineCluster({
   traces: ['6443', 'k3s.service', 'k3s-agent.service', '/opt/keybuzz/k3s/data'],
 
   deploy(site) {
-    assertUsableNetworks(site);
+    assertRoomForNodes(site);
     const [seed, ...others] = site.servers;
     return [
       testPorts(site),

@@ -1,5 +1,4 @@
 import { ConfigError } from '../../core/errors.ts';
-import { overlaps } from '../../core/networks.ts';
 import type { Host } from '../../inventory/index.ts';
 import type { Site } from '../shared/roles.ts';
 import type { ScriptTask } from '../shared/steps.ts';
@@ -38,19 +37,8 @@ export function testPorts({ servers, workers }: Cluster): ScriptTask {
   };
 }
 
-/** Throws ConfigError when the network of pods or services contains a host, or that of pods is too small. */
-export function assertUsableNetworks({ hosts, servers, workers, platform: { k3s } }: Cluster): void {
-  for (const key of ['pods', 'services'] as const) {
-    const host = hosts.find(({ privateIp }) => overlaps(k3s[key], privateIp));
-    if (host === undefined) continue;
-    throw new ConfigError(
-      `Can't use this network for K3s: ${k3s[key]} overlaps with ${host.privateIp} of ${host.name}.`,
-      {
-        code: 'KEYBUZZ_NETWORKS_OVERLAP',
-        fix: `Correct k3s.${key} in platform.yaml before the first deploy, then deploy base and k3s.`,
-      },
-    );
-  }
+/** Throws ConfigError when the network of pods is too small. */
+export function assertRoomForNodes({ servers, workers, platform: { k3s } }: Cluster): void {
   const nodes = servers.length + workers.length;
   if (2 ** (24 - Number(k3s.pods.split('/')[1])) < nodes) {
     throw new ConfigError(`The pod network ${k3s.pods} is too small: each of the ${nodes} K3s nodes needs a /24.`, {

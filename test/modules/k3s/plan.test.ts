@@ -102,14 +102,6 @@ describe('the plan of k3s', () => {
     expect(() => plan('deploy', inventory)).toThrow(ConfigError);
     expect(() => k3s.probes(inventory)).toThrow(message);
   });
-
-  it('refuses to deploy when a host is in the pod network, but still plans its removal', () => {
-    const inventory = buildInventory((host) =>
-      host.name === 'builder-01' ? { ...host, privateIp: '10.42.7.1' } : host,
-    );
-    expect(() => plan('deploy', inventory)).toThrow(/10\.42\.0\.0\/16 overlaps with 10\.42\.7\.1 of builder-01/);
-    expect(plan('remove', inventory)).toHaveLength(2);
-  });
 });
 
 describe('the networks of k3s', () => {
@@ -121,17 +113,8 @@ describe('the networks of k3s', () => {
     });
   });
 
-  it.each([
-    ['pods', '10.0.0.0/16', 'overlaps with 10.0.0.100 of k8s-master-01'],
-    ['services', '10.0.0.192/27', 'overlaps with 10.0.0.200 of builder-01'],
-    ['pods', '10.42.0.0/22', 'each of the 5 K3s nodes needs a /24'],
-  ])('are refused with %s in %s', (key, network, reason) => {
-    expect(() => seedInputs(`k3s: { ${key}: ${network} }`)).toThrow(
-      expect.objectContaining({
-        message: expect.stringContaining(reason),
-        fix: expect.stringContaining(`k3s.${key} in platform.yaml`),
-      }),
-    );
+  it('are refused without a /24 for each node', () => {
+    expect(() => seedInputs('k3s: { pods: 10.42.0.0/22 }')).toThrow('each of the 5 K3s nodes needs a /24');
   });
 });
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh confirm-or-revert.sh sshd.sh firewall.sh host.sh ports-in-use.sh docker.sh
+# needs: lib.sh system.sh preflight.sh services.sh confirm-or-revert.sh sshd.sh firewall.sh host.sh ports-in-use.sh docker.sh k3s/config.sh
 #
 # Purpose: set up what every host needs; sshd and firewall come last, and must be confirmed.
 # Changes: see README.md of the module. The host reverts sshd and firewall unless confirm-host.sh runs in time.
@@ -15,6 +15,8 @@ preflight() {
   require_daemon_file
   require_no_other_runtime
   require_sshd
+  # The firewall would lose the rules for the running pods.
+  require_same_networks
   require_firewall
   require_ports_stay_open
 }

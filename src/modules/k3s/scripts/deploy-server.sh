@@ -39,17 +39,6 @@ END
 server_token() { printf '%s' "$SERVER_TOKEN"; }
 agent_token() { printf '%s' "$AGENT_TOKEN"; }
 
-# require_same_network <option of K3s> <network> <key in platform.yaml>: nodes and Services keep their addresses in etcd, so K3s
-# would not start again with another network.
-require_same_network() {
-  local current
-  if [[ ! -d $K3S_DATA/server/db || $(read_config_state) != ours ]]; then return 0; fi
-  current=$(sed -n "s/^$1: //p" "$K3S_FILE")
-  if [[ -z $current || $current == "$2" ]]; then return 0; fi
-  refuse "The cluster was created with the network $current, not $2, and K3s can't change its networks." \
-    "Set $3 in platform.yaml back to $current."
-}
-
 # preflight_cluster: sets JOIN_LINE, the line of the configuration that bootstraps or joins the cluster. A master that has data
 # keeps its line. Refuses when no master runs and one is unreachable: it could have the cluster's data.
 preflight_cluster() {
@@ -93,8 +82,7 @@ is_voter() { [[ $(node_field "$(list_nodes "$ADDRESS")" "$HOST" voter) == True ]
 main() {
   require_plain SERVER_TOKEN AGENT_TOKEN
   preflight_node "$K3S_UNIT" "$AGENT_UNIT" "$API_PORT" 10250 2379 2380
-  require_same_network cluster-cidr "$POD_NETWORK" k3s.pods
-  require_same_network service-cidr "$SERVICE_NETWORK" k3s.services
+  require_same_networks
   preflight_networks
   preflight_cluster
   progress 1/2 "installing K3s"

@@ -1,14 +1,11 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this file
-# needs: python.sh k3s/kube.py k3s/nodes.py
+# needs: python.sh k3s/config.sh k3s/kube.py k3s/nodes.py
 #
 # Purpose: K3s' paths and ports, and queries to its API and etcd.
 
 K3S_UNIT=k3s.service
 AGENT_UNIT=k3s-agent.service
-K3S_HOME=/opt/keybuzz/k3s
-K3S_DATA=$K3S_HOME/data
-K3S_FILE=/etc/rancher/k3s/config.yaml
 K3S_SERVER_TOKEN=/etc/rancher/k3s/keybuzz-server-token
 K3S_AGENT_TOKEN=/etc/rancher/k3s/keybuzz-agent-token
 # The kubelet's own credentials: enough to read its node.
@@ -55,8 +52,3 @@ port_status() {
 
 # metric <metrics> <name>: prints a whole number; nothing when the metric is missing.
 metric() { awk -v name="$2" '$1 == name { printf "%.0f", $2; exit }' <<<"$1"; }
-
-# read_config_state: whether K3s' configuration file is absent, ours or foreign.
-read_config_state() {
-  if [[ ! -e $K3S_FILE ]]; then printf absent; elif grep -q '^# Written by keybuzz' "$K3S_FILE"; then printf ours; else printf foreign; fi
-}
