@@ -34,19 +34,25 @@ sshd_value() {
   if [[ $FOUND == without-password ]]; then FOUND=prohibit-password; fi
 }
 
-# sshd_has <keyword>=<value>: succeeds when EFFECTIVE has this setting of ours; otherwise FOUND is what it has instead. sshd -T
-# has its own spelling (300 for 5m), which it shows for our drop-in alone. Other files may add to a list such as AcceptEnv.
-sshd_has() {
-  local keyword=${1%%=*} effective alone
+# read_own_sshd: sets OWN_SETTINGS to what sshd -T prints for our drop-in alone, once. It fails without a host key.
+OWN_SETTINGS=''
+read_own_sshd() {
   local -a keys
+  if [[ -n $OWN_SETTINGS ]]; then return 0; fi
+  sshd_value HostKey
+  mapfile -t keys <<<"$FOUND"
+  OWN_SETTINGS=$(sshd_lines | sshd -T -f /dev/stdin "${keys[@]/#/-h}" 2>/dev/null)
+}
+
+# sshd_has <keyword>=<value>: succeeds when EFFECTIVE has this setting of ours; otherwise FOUND is what it has instead. sshd -T
+# has its own spelling, such as 300 for 5m. Other files may add to a list such as AcceptEnv.
+sshd_has() {
+  local keyword=${1%%=*} effective
   sshd_value "$keyword"
   effective=$FOUND
   if [[ $effective == "${1#*=}" ]]; then return 0; fi
-  # sshd -T fails without a host key.
-  sshd_value HostKey
-  mapfile -t keys <<<"$FOUND"
-  if alone=$(sshd_lines | sshd -T -f /dev/stdin "${keys[@]/#/-h}" 2>/dev/null); then
-    sshd_value "$keyword" "$alone"
+  if read_own_sshd; then
+    sshd_value "$keyword" "$OWN_SETTINGS"
     if [[ $effective$'\n' == "$FOUND"$'\n'* ]]; then return 0; fi
   fi
   FOUND=${effective//$'\n'/ }
