@@ -47,12 +47,13 @@ const cluster: Module = {
     ...redis.checks,
     { ...extra, id: 'repaired' },
     { ...extra, id: 'in-sync', gates: ['restart'] },
-    { ...extra, id: 'setting', isSetting: true },
+    { ...extra, id: 'can-move', gates: ['failover'] },
+    { ...extra, id: 'setting', isSetting: true, gates: ['failover'] },
   ],
   adoption: { ports: {}, canFailOver: true, repair: { check: 'repaired', purpose: 'repair it', operation: () => [] } },
   assess: (inventory, answers) => [
     ...redis.assess(inventory, answers),
-    ...['repaired', 'in-sync', 'setting'].map((check) => ({
+    ...['repaired', 'in-sync', 'can-move', 'setting'].map((check) => ({
       check,
       answer: failing.includes(check) ? ('fail' as const) : ('pass' as const),
       value: '',
@@ -169,6 +170,15 @@ describe('restart', () => {
     const run = await type('restart redis-02 redis-server');
     expect(describeOutcome(run)).toMatch(/^refused: .*in-sync failed/);
     expect(listApprovalSubjects(run.plan).map(({ module }) => module)).toEqual(['redis', 'services']);
+  });
+
+  it('moves no primary that a failover would not move, but restarts a replica', async () => {
+    failing = ['can-move'];
+    expect(describeOutcome(await type('restart redis-01 redis-server'))).toMatch(/^refused: .*can-move failed/);
+    expect((await type('restart redis-02 redis-server')).status).toBe('waiting-approval');
+    failing = ['setting'];
+    await setAdopted(base.store, 'redis', true);
+    expect((await type('restart redis-01 redis-server')).status).toBe('waiting-approval');
   });
 
   it('moves a primary first, but not for its Sentinel, and says what that cost', async () => {

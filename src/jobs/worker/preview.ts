@@ -38,11 +38,14 @@ import {
 import { readAdopted } from '../store/adopted.ts';
 import { readManagement } from '../audit/management.ts';
 import { isRedisUnreachable } from '../store/redis.ts';
-import { guardRestart } from './restart-guard.ts';
+import { guardHandover, guardRestart } from './restart-guard.ts';
 
 /** A script whose check mode takes longer than this is faulty. */
 const CHECK_MODE_SECONDS_MAX = 120;
 const DIFFS_MAX = 60;
+
+/** The kinds of change by which a node hands its role over to another. */
+const HANDOVERS = ['primary', 'writer'];
 
 /** Why a host's preview can't be trusted; empty when it can. */
 function findProblems(step: ScriptStep, host: string, result: ScriptResult): Problem[] {
@@ -75,8 +78,13 @@ async function previewScript(
     await refuseLockout(context, { host, inputs, facts }, signal);
     const { interrupts } = facts;
     if (interrupts !== undefined) await guardRestart(context, { host, ports: portsIn(interrupts) }, signal);
+    const found = collectChanges(step.id, host, result);
+    // A module's own plans have preflight checks for this; a step in another plan has none.
+    if (step.of !== undefined && found.changes.some(({ kind }) => HANDOVERS.includes(kind))) {
+      await guardHandover(context, getModule(context, step.of), signal);
+    }
     return {
-      ...collectChanges(step.id, host, result),
+      ...found,
       problems: findProblems(step, host, result),
       isUnreachable: result.outcome === 'unknown',
       ...(step.onlyChanged === true ? { step: step.id, rank: facts.rank } : {}),

@@ -1,10 +1,11 @@
 import { RefusedError } from '../../core/errors.ts';
-import { requireRepair } from '../../modules/contract/adopted.ts';
+import { requireRepair, withAdopted } from '../../modules/contract/adopted.ts';
 import { findOutages, listGating, type CheckResult } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import { roleServing } from '../../modules/contract/services.ts';
 import { askChecks, notPassing, sentenceOfChecks, type Answers } from '../steps/checks.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
+import { readAdopted } from '../store/adopted.ts';
 import { readManagement } from '../audit/management.ts';
 
 const code = 'KEYBUZZ_RESTART_UNSAFE';
@@ -68,4 +69,14 @@ export async function guardRestart(context: WorkerContext, service: Service, sig
     await requireRepaired(context, module, service, answers);
     requireRedundancy(module, service, answers);
   }
+}
+
+/** Throws RefusedError when a restart or reboot would move this module's primary although a failover would be refused. */
+export async function guardHandover(context: WorkerContext, deployed: Module, signal: AbortSignal): Promise<void> {
+  const [module = deployed] = withAdopted([deployed], await readAdopted(context.store));
+  const { results } = await askChecks(context, { module }, signal);
+  const failing = notPassing(results, listGating(module.checks, 'failover'));
+  if (failing.length === 0) return;
+  const fix = `${module.title} would have to fail over first. Type \`status ${module.name}\` to see what is wrong.`;
+  throw new RefusedError(sentenceOfChecks(failing), { code, fix });
 }

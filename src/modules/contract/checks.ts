@@ -19,8 +19,9 @@ export interface CheckSpec {
   /** For example "all three Sentinels name the same address, and ROLE there is master". */
   criterion: string;
   /**
-   * What it must pass before. `failover`: a failover or drill, and again afterwards. `restart`: the restart or reboot of a
-   * node that still responds. `reboot`: the reboot of a node of an adopted cluster.
+   * What it must pass before. `failover`: a failover or drill, and again afterwards; also a restart or reboot that moves a
+   * primary. `restart`: the restart or reboot of a node that still responds. `reboot`: the reboot of a node of an adopted
+   * cluster.
    */
   gates?: readonly Gate[];
   /** It counts what serves clients: at 0 of 3 the module is down, at 1 of 3 only degraded. */

@@ -63,7 +63,7 @@ node_rank() {
 
 node_serves() { member_healthy; }
 
-# The preflight checks show whether the replicas can take over.
+# The checks that gate a failover show whether the replicas can take over.
 node_can_leave() { :; }
 
 node_leave() {

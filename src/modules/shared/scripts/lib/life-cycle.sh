@@ -12,7 +12,8 @@
 #   node_rank         sets RANK to a number if it is a candidate for a failover or drill; the lowest is chosen
 #   node_serves       true if it responds and works in the cluster
 #   node_can_leave    refuses if the cluster can't spare it now; may set CAVEAT, which the approver of its stop must know
-#   node_leave        switches over or drains, and prints that as a change; nothing on a replica
+#   node_leave        switches over or drains, and prints that as a change; nothing on a replica. For a change of the kind
+#                     `primary` or `writer`, the worker requires the checks that gate a failover
 #   node_before_stop  whatever else has to happen before it stops
 #   node_replaced     true once the others serve without it
 #   node_rejoin       starts, revives or uncordons it, and waits until it is in sync
