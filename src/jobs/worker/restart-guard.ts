@@ -52,8 +52,10 @@ async function requireRepaired(
 }
 
 function requireRedundancy({ checks }: Module, { host }: Service, { results }: Answers): void {
-  const failing = notPassing(results, listGating(checks, 'restart'));
-  if (failing.length === 0 || areCausedBy(failing, host)) return;
+  const gates = notPassing(results, listGating(checks, 'restart'));
+  const failing = gates.filter(({ faulty = [] }) => !faulty.includes(host));
+  const isOtherFaulty = failing.some(({ faulty }) => faulty !== undefined);
+  if (failing.length === 0 || (areCausedBy(gates, host) && !isOtherFaulty)) return;
   const fix = 'The cluster may need this node. If you are sure that it does not, do it on the host.';
   throw new RefusedError(sentenceOfChecks(failing), { code, fix });
 }

@@ -72,6 +72,8 @@ export const CheckResult = z.object({
   text: z.string(),
   /** Services that are why it failed; left out without any. */
   stopped: z.array(StoppedService).optional(),
+  /** The hosts at fault, from checks that tell `restart` and `reboot` which ones can be spared; left out without any. */
+  faulty: z.array(z.string()).optional(),
   /** A setting of an adopted module that did not pass. Its answer is `warn` here, so that it stops no change. */
   isTolerated: z.literal(true).optional(),
   /** The fault that explains all others of the module, such as a missing volume: the headline. */

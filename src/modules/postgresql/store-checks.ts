@@ -19,6 +19,8 @@ const listStores = ({ setups }: Cluster) => STORES.filter((store) => setups.map(
 /** The store as one of its nodes sees it. */
 interface View {
   leader: string;
+  /** The node itself works, whatever it reports about the others. */
+  isHealthy: boolean;
   outsiders: { name: string }[];
   findings: Findings;
 }
@@ -36,7 +38,7 @@ function viewRaft({ host, label, facts: { partners, leader } }: Raft, { servers 
     away.length > 0 && fail(`${label} is not connected to ${away.join(', ')}`),
     leader === 'None' && fail(`${label} has no leader`),
   ];
-  return { leader, outsiders, findings };
+  return { leader, isHealthy: leader !== 'None', outsiders, findings };
 }
 
 function viewEtcd({ label, facts: { members, leader, health } }: Etcd, { servers }: Cluster): View {
@@ -53,7 +55,7 @@ function viewEtcd({ label, facts: { members, leader, health } }: Etcd, { servers
     leader === 'none' && fail(`${label} has no leader`),
     health !== 'true' && fail(`${label} is unhealthy`),
   ];
-  return { leader, outsiders, findings };
+  return { leader, isHealthy: leader !== 'none' && health === 'true', outsiders, findings };
 }
 
 /** Whether each node of a store is healthy, and all follow one leader. */
@@ -63,9 +65,11 @@ function assessStore<Node extends Report<unknown>>(
   view: (node: Node) => View,
 ): Assessment {
   const views: View[] = [];
+  const healthy: Node[] = [];
   const { findings, value } = testEach(nodes, (node) => {
     const seen = view(node);
     views.push(seen);
+    if (seen.isHealthy) healthy.push(node);
     return seen.findings;
   });
   const leaders = [...new Set(views.map(({ leader }) => leader))];
@@ -73,6 +77,7 @@ function assessStore<Node extends Report<unknown>>(
     findings: [findings, leaders.length > 1 && fail(`${store} has more than one leader: ${leaders.join(', ')}`)],
     value,
     passText: `All ${SERVER_COUNT} ${store} nodes are healthy, the leader is ${leaders.join('')}`,
+    faulty: nodes.filter((node) => !healthy.includes(node)).map(({ host }) => host.name),
     outsiders: views.flatMap(({ outsiders }) => outsiders.map(({ name }) => name)),
   };
 }
@@ -84,7 +89,7 @@ export const STORE_CHECKS: Check<Cluster>[] = [
     title: "Patroni's RAFT or etcd is healthy",
     failure: "Patroni's RAFT or etcd is unhealthy",
     criterion: 'all three nodes use the same store, see each other in it, are connected and report the same leader',
-    gates: ['failover'],
+    gates: ['failover', 'restart'],
     assess(cluster) {
       const { patronis, setups, rafts, etcds } = cluster;
       const stores = listStores(cluster);

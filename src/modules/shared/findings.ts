@@ -54,6 +54,7 @@ export interface Assessment {
   passText?: string | undefined;
   /** Names of what a service lists beside our nodes, such as a backup stream. Shown when the check passes. */
   outsiders?: readonly string[];
+  faulty?: CheckResult['faulty'];
   services?: CheckResult['services'];
 }
 
@@ -64,7 +65,7 @@ const rank = ({ answer, isCause }: Finding): number => (isCause ? -1 : SEVERITY.
 
 /** The most severe finding decides the answer. What several hosts report is listed once. */
 export function toCheckResult({ id, title }: { id: string; title: string }, assessment: Assessment): CheckResult {
-  const { value, passText = title, outsiders = [], services } = assessment;
+  const { value, passText = title, outsiders = [], faulty = [], services } = assessment;
   const findings = flatten(assessment.findings).sort((a, b) => rank(a) - rank(b));
   const once = findings.filter((finding, at) => findings.findIndex(({ text }) => text === finding.text) === at);
   const stopped = once.flatMap((finding) => finding.stopped ?? []);
@@ -76,6 +77,7 @@ export function toCheckResult({ id, title }: { id: string; title: string }, asse
     ...toValue(value),
     text: worst === undefined ? passText + unchecked : once.map(({ text }) => text).join('; '),
     ...(stopped.length > 0 && { stopped }),
+    ...(faulty.length > 0 && { faulty }),
     ...(worst?.isCause && { cause: worst.text }),
     ...(services && { services }),
   };
