@@ -31,6 +31,16 @@ function requirePeers(module: Module, host: string, peers: readonly string[], { 
   throw new RefusedError(`Can't check the other nodes of ${module.title}: ${unknown.reason}`, { code, fix });
 }
 
+/** Refuses to stop the last host of its role that works. If this one is faulty too, there is nothing to lose. */
+function requireWorkingPeer({ name }: Module, host: string, peers: readonly string[], { results }: Answers): void {
+  const failing = results.filter(
+    ({ faulty }) => faulty !== undefined && !faulty.includes(host) && peers.every((peer) => faulty.includes(peer)),
+  );
+  if (failing.length === 0) return;
+  const fix = `No other host could take over from ${host}. Type \`status ${name}\` to see what is wrong.`;
+  throw new RefusedError(sentenceOfChecks(failing), { code, fix });
+}
+
 /** A node that hangs makes the checks fail that would keep it from being restarted. */
 function areCausedBy(failing: readonly CheckResult[], host: string): boolean {
   return failing.some(({ stopped = [] }) => stopped.some((one) => one.host === host));
@@ -60,16 +70,26 @@ function requireRedundancy({ checks }: Module, { host }: Service, { results }: A
   throw new RefusedError(sentenceOfChecks(failing), { code, fix });
 }
 
+/** Throws RefusedError when the answers of a module's checks show that it can't spare this node or proxy. */
+export async function requireSpare(
+  context: WorkerContext,
+  module: Module,
+  service: Service,
+  answers: Answers,
+): Promise<void> {
+  const { role, peers = [] } = roleServing(module, context.inventory, service) ?? {};
+  requirePeers(module, service.host, peers, answers);
+  requireWorkingPeer(module, service.host, peers, answers);
+  if (role?.isProxy === true) return;
+  await requireRepaired(context, module, service, answers);
+  requireRedundancy(module, service, answers);
+}
+
 /** Throws RefusedError when what a restart or reboot would stop on these ports is a node that its cluster can't spare now. */
 export async function guardRestart(context: WorkerContext, service: Service, signal: AbortSignal): Promise<void> {
   for (const module of context.modules) {
-    const found = roleServing(module, context.inventory, service);
-    if (found === undefined) continue;
-    const answers = await askChecks(context, { module }, signal);
-    requirePeers(module, service.host, found.peers, answers);
-    if (found.role.isProxy === true) continue;
-    await requireRepaired(context, module, service, answers);
-    requireRedundancy(module, service, answers);
+    if (roleServing(module, context.inventory, service) === undefined) continue;
+    await requireSpare(context, module, service, await askChecks(context, { module }, signal));
   }
 }
 

@@ -1,5 +1,5 @@
 import { count } from '../../core/text.ts';
-import { eachNodeIn, matchNodes, testEach, type Check } from '../shared/checks.ts';
+import { eachNodeIn, matchNodes, testEach, testPeers, type Check } from '../shared/checks.ts';
 import { diskCheck } from '../shared/disk.ts';
 import { attempt, fail, warn, type Assessment, type Findings } from '../shared/findings.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
@@ -56,10 +56,12 @@ const nodes: Check<Cluster> = {
     const { ours, outsiders } = matchHosts(cluster, listNodes(cluster));
     const unready = ours.filter(({ ready }) => ready !== 'True').map(({ name }) => name);
     const ready = new Set(ours.map(({ name }) => name).filter((name) => !unready.includes(name)));
-    const total = cluster.masters.length + cluster.workers.length;
+    const names = [...cluster.masters, ...cluster.workers].map(({ host }) => host.name);
+    const total = names.length;
     return {
       findings,
       value: { ok: ready.size, of: total },
+      faulty: names.filter((name) => !ready.has(name)),
       passText: `All ${total} nodes are ready`,
       outsiders: outsiders.map(({ name }) => name),
     };
@@ -184,7 +186,7 @@ const ingress: Check<Cluster> = {
   gates: ['failover'],
   assess({ workers, isKubeadm }) {
     const probes = isKubeadm ? [KUBELET_PROBE] : [KUBELET_PROBE, ...INGRESS_PROBES];
-    const { findings, value } = testEach(workers, ({ host, facts }) =>
+    const { findings, value, faulty } = testPeers(workers, ({ host, facts }) =>
       probes.map(({ fact, what, expected }) =>
         attempt(() => {
           const actual = facts[fact];
@@ -200,7 +202,7 @@ const ingress: Check<Cluster> = {
     const passText = isKubeadm
       ? `The kubelet is healthy on all ${workers.length} workers; not checked: the cluster's own ingress`
       : `The ingress is healthy on all ${workers.length} workers`;
-    return { findings, value, passText };
+    return { findings, value, faulty, passText };
   },
 };
 

@@ -1,4 +1,4 @@
-import { testEach, type Check } from '../shared/checks.ts';
+import { testPeers, type Check } from '../shared/checks.ts';
 import { fail, type Assessment, type Finding, type Findings } from '../shared/findings.ts';
 import { nameAt } from '../shared/primary.ts';
 import type { Cluster, Endpoint, Route } from './cluster.ts';
@@ -20,19 +20,20 @@ function findRouteProblem({ host, state, problem }: Route, endpoint: Endpoint): 
 /** Tests an endpoint on each proxy. */
 function testRoutes({ routes }: Cluster, endpoint: Endpoint, test: (route: Route) => Findings) {
   const explained = routes[endpoint].map((route) => ({ ...route, problem: findRouteProblem(route, endpoint) }));
-  return testEach(explained, test);
+  return testPeers(explained, test);
 }
 
 /** Whether each proxy routes this endpoint to the primary. */
 function assessWrites(cluster: Cluster, endpoint: Endpoint, program: string): Assessment {
   const { routes, primaries, primary, primaryName, unknownRoles, missingPrimary } = cluster;
-  const { findings, value } = testRoutes(cluster, endpoint, ({ label, facts: { node, recovery } }) => {
+  const { findings, value, faulty } = testRoutes(cluster, endpoint, ({ label, facts: { node, recovery } }) => {
     const isAstray = recovery || (primary !== undefined && node !== primary.host.privateIp);
     return isAstray && fail(`${label} routes to ${nameAt(cluster, node)}, not to the primary`);
   });
   return {
     findings: [findings, unknownRoles, missingPrimary],
     value: primaries.length === 0 ? { ...value, ok: 0 } : value,
+    faulty,
     passText: `${program} on ${routes[endpoint].map(({ host }) => host.name).join(' and ')} routes to ${primaryName}`,
   };
 }

@@ -1,5 +1,5 @@
 import { count } from '../../core/text.ts';
-import { eachNodeIn, testEach, type Check } from '../shared/checks.ts';
+import { eachNodeIn, testEach, testPeers, type Check } from '../shared/checks.ts';
 import { testMounted } from '../shared/disk.ts';
 import { fail, SEVERITY, unknown, warn, type Finding } from '../shared/findings.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
@@ -213,7 +213,7 @@ export const CHECKS: Check<Cluster>[] = [
     assess(cluster) {
       const { entries, targets } = cluster;
       const writers = nameWriters(cluster);
-      const { findings, value } = testEach(
+      const { findings, value, faulty } = testPeers(
         entries,
         ({ host, facts: { node } }) =>
           targets.length > 0 &&
@@ -223,6 +223,7 @@ export const CHECKS: Check<Cluster>[] = [
       return {
         findings: [findings, targets.length === 0 && unknown('The proxies do not agree on a writer')],
         value,
+        faulty,
         passText: `Both proxies route to ${writers}`,
       };
     },

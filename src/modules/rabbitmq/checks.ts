@@ -1,5 +1,5 @@
 import { count } from '../../core/text.ts';
-import { eachNodeIn, matchNodes, testEach, type Check } from '../shared/checks.ts';
+import { eachNodeIn, matchNodes, testEach, testPeers, type Check } from '../shared/checks.ts';
 import { diskCheck } from '../shared/disk.ts';
 import { attempt, fail, warn, type Findings } from '../shared/findings.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
@@ -224,12 +224,14 @@ export const CHECKS: Check<Cluster>[] = [
         attempt(() => testCluster(proxy)),
         testRoutes(proxy, servers),
       ]);
+      // A HAProxy that lacks a node still serves applications.
+      const { value, faulty } = testPeers(proxies, testCluster);
       const hosts = proxies.map(({ host }) => host.name).join(' and ');
       const hasStatistics = proxies.every(({ facts: { up = '' } }) => up !== '');
       return {
         findings: [servers.map(({ hostProblem }) => hostProblem), findings],
-        // A HAProxy that lacks a node still serves applications.
-        value: testEach(proxies, testCluster).value,
+        value,
+        faulty,
         passText: `${hosts} route to ${hasStatistics ? 'all nodes' : 'the cluster; not checked: to which nodes'}`,
       };
     },

@@ -1,4 +1,4 @@
-import { testEach, type Check } from '../shared/checks.ts';
+import { testEach, testPeers, type Check } from '../shared/checks.ts';
 import { fail, unknown, warn, type Finding, type Findings } from '../shared/findings.ts';
 import { nameAt } from '../shared/primary.ts';
 import type { Cluster, Proxy, Updater } from './cluster.ts';
@@ -74,7 +74,7 @@ export const PROXY_CHECKS: Check<Cluster>[] = [
     assess(cluster) {
       const { proxies, primaries, primary, primaryName, unknownRoles, missingPrimary } = cluster;
       const routes = proxies.map((proxy) => ({ ...proxy, problem: findRouteProblem(proxy) }));
-      const { findings, value } = testEach(routes, (proxy) => testRoute(proxy, cluster));
+      const { findings, value, faulty } = testPeers(routes, (proxy) => testRoute(proxy, cluster));
       const lacksId = primary !== undefined && primary.known.run_id === undefined;
       return {
         findings: [
@@ -84,6 +84,7 @@ export const PROXY_CHECKS: Check<Cluster>[] = [
           lacksId && unknown(`${primaryName} did not report its run_id`),
         ],
         value: primaries.length === 0 ? { ...value, ok: 0 } : value,
+        faulty,
         passText: `${proxies.map(({ host }) => host.name).join(' and ')} route to ${primaryName}`,
       };
     },

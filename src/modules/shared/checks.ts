@@ -16,6 +16,15 @@ export function testEach<One extends Report<unknown>>(
   return { findings: found.flat(), value: { ok: found.filter(({ length }) => length === 0).length, of: found.length } };
 }
 
+/** Like `testEach`, for hosts that stand in for each other: it names the faulty ones, so that the last good one is not restarted. */
+export function testPeers<One extends Report<unknown>>(
+  reports: readonly One[],
+  test: (report: One) => Findings,
+): { findings: Finding[]; value: Count; faulty: string[] } {
+  const faulty = reports.filter((report) => testEach([report], test).value.ok === 0);
+  return { ...testEach(reports, test), faulty: faulty.map(({ host }) => host.name) };
+}
+
 /** The fields of a state that are lists of reports. */
 type Lists<State> = { [Key in keyof State as State[Key] extends readonly Report<unknown>[] ? Key : never]: State[Key] };
 

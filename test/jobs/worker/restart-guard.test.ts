@@ -1,13 +1,17 @@
-import { describe, expect, it, jest } from '@jest/globals';
-import * as checks from '../../../src/jobs/steps/checks.ts';
+import { describe, expect, it } from '@jest/globals';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
+import { requireSpare } from '../../../src/jobs/worker/restart-guard.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
+import { k3s } from '../../../src/modules/k3s/index.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
+import { proxysql } from '../../../src/modules/proxysql/index.ts';
+import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
+import { redis } from '../../../src/modules/redis/index.ts';
+import * as k3sCluster from '../../modules/k3s/cluster.ts';
 import * as postgresqlCluster from '../../modules/postgresql/cluster.ts';
-
-const askChecks = jest.fn<typeof checks.askChecks>();
-jest.unstable_mockModule('../../../src/jobs/steps/checks.ts', () => ({ ...checks, askChecks }));
-const { guardRestart } = await import('../../../src/jobs/worker/restart-guard.ts');
+import * as proxysqlCluster from '../../modules/proxysql/cluster.ts';
+import * as rabbitmqCluster from '../../modules/rabbitmq/cluster.ts';
+import * as redisCluster from '../../modules/redis/cluster.ts';
 
 type Cluster = Pick<typeof postgresqlCluster, 'buildInventory' | 'withFaults'>;
 type Fault = Parameters<Cluster['withFaults']>[number];
@@ -15,11 +19,10 @@ type Fault = Parameters<Cluster['withFaults']>[number];
 /** Makes a function that guards the restart of a host's service on this port, in a cluster with some faults. */
 function guardFor(module: Module, cluster: Cluster, port: number) {
   const inventory = cluster.buildInventory();
-  const context = { modules: [module], inventory } as unknown as WorkerContext;
+  const context = { inventory } as WorkerContext;
   return (host: string, ...faults: Fault[]) => {
     const hosts = cluster.withFaults(...faults);
-    askChecks.mockResolvedValue({ results: module.assess(inventory, hosts), hosts });
-    return guardRestart(context, { host, ports: [port] }, new AbortController().signal);
+    return requireSpare(context, module, { host, ports: [port] }, { results: module.assess(inventory, hosts), hosts });
   };
 }
 
@@ -35,5 +38,27 @@ describe("a restart while Patroni's store is unhealthy on one node", () => {
 
   it('is allowed on that node', async () => {
     await expect(guard('db-slave-02', leaderless)).resolves.toBeUndefined();
+  });
+});
+
+describe('a restart of the last host that works', () => {
+  it.each<[string, string, ReturnType<typeof guardFor>, Fault[1]]>([
+    ['postgresql', 'haproxy', guardFor(postgresql, postgresqlCluster, 5432), { write: 'silent' }],
+    ['redis', 'haproxy', guardFor(redis, redisCluster, 6379), { proxy: 'silent', 'proxy.up': 'none' }],
+    ['rabbitmq', 'haproxy', guardFor(rabbitmq, rabbitmqCluster, 5672), { entry: 'silent' }],
+    ['proxysql', 'proxysql', guardFor(proxysql, proxysqlCluster, 3306), { entry: 'refuses' }],
+  ])('is refused for a proxy of %s, but not that of a faulty one', async (_, prefix, guard, facts) => {
+    const [first, second] = [`${prefix}-01`, `${prefix}-02`];
+    await expect(guard(first, [second, facts])).rejects.toThrow(second);
+    await expect(guard(second, [second, facts])).resolves.toBeUndefined();
+    await expect(guard(first, [first, facts], [second, facts])).resolves.toBeUndefined();
+  });
+
+  it('is refused for a K3s worker, but not that of one that is not ready', async () => {
+    const guard = guardFor(k3s, k3sCluster, 10250);
+    const nodes = k3sCluster.nodesText({ 'k8s-worker-02': { ready: 'False' } });
+    const faults = Object.keys(k3sCluster.MASTERS).map((host): Fault => [host, { 'api.nodes': nodes }]);
+    await expect(guard('k8s-worker-01', ...faults)).rejects.toThrow('k8s-worker-02 is not ready');
+    await expect(guard('k8s-worker-02', ...faults)).resolves.toBeUndefined();
   });
 });
