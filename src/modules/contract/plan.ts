@@ -46,6 +46,8 @@ export const ScriptStep = z.object({
   always: z.boolean().optional(),
   /** A `read` that waits for something: it is repeated over new connections until it succeeds, for up to `timeoutSeconds`. */
   isRepeated: z.boolean().optional(),
+  /** ID of an earlier step whose effect this one observes: if its outcome is unknown, it has succeeded once this one has. */
+  settles: z.string().optional(),
   /** What to do when the host is unreachable, if there is better advice than the usual. */
   unreachableFix: z.string().optional(),
   /** It prints text of other programs: all known credentials are redacted, and whatever looks like a password. */
@@ -234,12 +236,16 @@ export function isAlways(step: Step | undefined): boolean {
 
 /**
  * True when the clean-up of its stage deals with a step's failure, so that the step is never tried again. It doesn't when
- * checks find things worse than before the run: people must look at that.
+ * checks find things worse than before the run, or work fails that comes after all clean-up: people must look at that.
  */
 export function isCoveredByCleanUp(plan: Plan, step: Step): boolean {
   const stage = stageOfStep(plan, step.id);
   const isComparison = step.kind === 'checks' && step.asBefore !== undefined;
-  return stage !== undefined && stepsOfStage(plan, stage).some(isAlways) && !isAlways(step) && !isComparison;
+  if (stage === undefined || isAlways(step) || isComparison) return false;
+  const steps = stepsOfStage(plan, stage);
+  // A step without risk only measures: trying again would give the same verdict.
+  const from = step.risk === 'none' ? 0 : steps.findIndex(({ id }) => id === step.id);
+  return steps.slice(from).some(isAlways);
 }
 
 export function riskAtLeast(risk: Risk, minimum: Risk): boolean {

@@ -1,0 +1,48 @@
+import { join } from 'node:path';
+import { describe, expect, it } from '@jest/globals';
+import { planPower } from '../../../src/commands/planning/power.ts';
+import type { PlanSources } from '../../../src/commands/planning/stages.ts';
+import { loadInventory } from '../../../src/inventory/index.ts';
+import { MODULES } from '../../../src/modules/index.ts';
+import { CHANGE, RunSimulator } from '../../helpers/run-simulator.ts';
+import { OLGA, requested } from '../../helpers/runs.ts';
+
+const inventory = loadInventory(join(import.meta.dirname, '../../../inventory/servers.tsv'));
+
+/** Continues a run until it is paused or has ended; returns the steps that it worked on. */
+function drive(run: RunSimulator, unknown: string[] = []): string[] {
+  const worked: string[] = [];
+  for (;;) {
+    const next = run.settle();
+    if (next.do === 'preview') run.preview(run.state.attempt === 1 ? [{ ...CHANGE, step: 'reboot' }] : []);
+    else if (next.do === 'acquire-locks') run.lock();
+    else if (next.do === 'release-locks') run.append({ type: 'locks.released' });
+    else if (next.do === 'ask-checks') run.answerChecks('pass');
+    else if (next.do === 'work') {
+      worked.push(next.step);
+      for (const host of next.hosts) {
+        run.start(next.step, host);
+        run.finish(next.step, host, unknown.includes(next.step) ? 'unknown' : 'ok');
+      }
+    } else if (run.state.status === 'waiting-approval') run.approve();
+    else return worked;
+  }
+}
+
+describe('a reboot', () => {
+  it.each([
+    [['heal-minio'], ['heal-minio']],
+    [
+      ['reboot', 'boot', 'rejoin-minio'],
+      ['boot', 'rejoin-minio', 'heal-minio'],
+    ],
+  ])('is paused when the outcome of %j is unknown, and a resume finishes it', (unknown, rest) => {
+    const { plan } = planPower({ host: 'minio-01', isHard: false }, { inventory, modules: MODULES } as PlanSources);
+    const run = new RunSimulator(requested(plan));
+    drive(run, unknown);
+    expect(run.state.status).toBe('paused');
+    run.append({ type: 'resume.requested', person: OLGA, interaction: 'i' });
+    expect(drive(run)).toEqual(rest);
+    expect(run.state.ending?.ending).toBe('ok');
+  });
+});
