@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { overlaps } from '../../../src/core/networks.ts';
 import { describeWithPython } from '../../helpers/tools.ts';
-import { loadFunctions, runShell, type Ran } from '../shell.ts';
+import { listNeeds, loadFunctions, runShell, type Ran } from '../shell.ts';
 
 const K3S = ['lib.sh', 'preflight.sh', 'kubectl.sh', 'k3s/k3s.sh'];
 
@@ -52,6 +52,19 @@ describeWithPython()('the shell of k3s', () => {
     expect(facts.nodes).toContain(
       'name=k8s-worker-01,ready=False,reason=KubeletReady,since=2026-11-28T08:00:00Z,master=no,closed=yes',
     );
+  });
+
+  it.each([
+    ['refuses a reboot when the nodes are not listed', 'return 1', 69],
+    ['refuses to reboot a node that has another name', 'echo name=worker.example.test,ready=True', 69],
+    ['does not drain a node that is not ready', 'echo name=worker,ready=False', 0],
+  ])('%s', async (_, listing, exitCode) => {
+    const script = 'k3s/leave-server.sh';
+    const body = `DISTRIBUTION=k3s; api_ready() { :; }; list_nodes() { ${listing}; }
+      if node_serves; then change pods "$NODE" drained; fi`;
+    const inputs = { MODULE: 'k3s', HOST: 'master', NODE: 'worker', ADDRESS: '127.0.0.1' };
+    const ran = await runShell(body, { mode: 'check', module: 'k3s', needs: listNeeds(script), inputs });
+    expect(ran).toMatchObject({ exitCode, changes: [] });
   });
 
   it('finds an etcd metric only by its full name', async () => {

@@ -49,10 +49,18 @@ node_is_ready() {
 
 # The pods of a node that is not Ready would never end, so it can't be drained.
 node_serves() {
-  if [[ $NODE != "$HOST" && $DISTRIBUTION != none ]] && ! api_ready "$ADDRESS"; then
+  local groups
+  if ! api_ready "$ADDRESS"; then
+    if [[ $NODE == "$HOST" || $DISTRIBUTION == none ]]; then return 1; fi
     refuse "Can't drain $NODE: the API of $HOST is not ready." "Run status k3s to find the cause."
   fi
-  node_is_ready
+  groups=$(list_nodes "$ADDRESS") ||
+    refuse "Can't drain $NODE: the API of $HOST did not list the nodes." "Run status k3s to find the cause."
+  # It may run pods under another name, such as its FQDN.
+  if [[ -z $(node_field "$groups" "$NODE" ready) ]]; then
+    refuse "Can't drain $NODE: Kubernetes has no node of that name." "Drain it by hand if it has another name, then do this on the host."
+  fi
+  is_ready "$groups" "$NODE"
 }
 
 # Whether the pods can spare a worker shows when they are evicted.
