@@ -61,7 +61,7 @@ const nodes: Check<Cluster> = {
     return {
       findings,
       value: { ok: ready.size, of: total },
-      faulty: names.filter((name) => !ready.has(name)),
+      faulty: names.filter((name) => !ready.has(name) || ours.some((node) => node.name === name && node.closed)),
       passText: `All ${total} nodes are ready`,
       outsiders: outsiders.map(({ name }) => name),
     };

@@ -54,6 +54,12 @@ describe('a restart of the last host that works', () => {
     await expect(guard(first, [first, facts], [second, facts])).resolves.toBeUndefined();
   });
 
+  it('is refused for a K3s worker while the other is cordoned', async () => {
+    const nodes = k3sCluster.nodesText({ 'k8s-worker-02': { closed: 'yes' } });
+    const faults = Object.keys(k3sCluster.MASTERS).map((host): Fault => [host, { 'api.nodes': nodes }]);
+    await expect(guardFor(k3s, k3sCluster, 10250)('k8s-worker-01', ...faults)).rejects.toThrow('is cordoned');
+  });
+
   it('is refused for a K3s worker, but not that of one that is not ready', async () => {
     const guard = guardFor(k3s, k3sCluster, 10250);
     const nodes = k3sCluster.nodesText({ 'k8s-worker-02': { ready: 'False' } });
