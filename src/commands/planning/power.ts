@@ -96,7 +96,6 @@ function rebootSteps(host: Host, sources: PlanSources): Step[] {
       risk: 'none',
       isRepeated: true,
       always: true,
-      settles: 'reboot',
       unreachableFix: `If the host comes back, resume the run. If it hangs, abandon the run and use ${reset}.`,
     },
   ];

@@ -154,16 +154,6 @@ function reviewed(state: RunState, event: RunEvent, body: Body<'review.given'>):
   return { review: { person: body.person, at: event.at, note: body.note } };
 }
 
-/** The state once this step has succeeded: so has the step that it `settles`, if its outcome was unknown. */
-function settledBy(state: RunState, stepId: string): RunState {
-  const step = state.plan.steps.find(({ id }) => id === stepId);
-  if (step?.kind !== 'script' || step.settles === undefined) return state;
-  const ok = { status: 'ok', reason: '', fix: '' } as const;
-  const settle = ({ status, hosts }: StepState) =>
-    status === 'unknown' ? { ...ok, hosts: hosts.map((host) => ({ ...host, ...ok })) } : {};
-  return { ...state, ...withStep(state, step.settles, settle) };
-}
-
 type StepEvent = Extract<RunEvent['body'], { type: `step.${string}` | 'checks.answered' }>;
 
 function applyStepEvent(state: RunState, event: RunEvent, body: StepEvent): Partial<RunState> {
@@ -184,7 +174,7 @@ function applyStepEvent(state: RunState, event: RunEvent, body: StepEvent): Part
         hosts: body.hosts.map(checkedHost),
       }));
     case 'step.finished':
-      return withStep(body.outcome === 'ok' ? settledBy(state, body.step) : state, body.step, () => ({
+      return withStep(state, body.step, () => ({
         status: body.outcome,
         endedAt: event.at,
         reason: body.reason,

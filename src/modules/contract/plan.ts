@@ -46,8 +46,6 @@ export const ScriptStep = z.object({
   always: z.boolean().optional(),
   /** A `read` that waits for something: it is repeated over new connections until it succeeds, for up to `timeoutSeconds`. */
   isRepeated: z.boolean().optional(),
-  /** ID of an earlier step whose effect this one observes: if its outcome is unknown, it has succeeded once this one has. */
-  settles: z.string().optional(),
   /** What to do when the host is unreachable, if there is better advice than the usual. */
   unreachableFix: z.string().optional(),
   /** It prints text of other programs: all known credentials are redacted, and whatever looks like a password. */

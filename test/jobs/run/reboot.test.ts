@@ -30,19 +30,23 @@ function drive(run: RunSimulator, unknown: string[] = []): string[] {
 }
 
 describe('a reboot', () => {
-  it.each([
-    [['heal-minio'], ['heal-minio']],
-    [
-      ['reboot', 'boot', 'rejoin-minio'],
-      ['boot', 'rejoin-minio', 'heal-minio'],
-    ],
-  ])('is paused when the outcome of %j is unknown, and a resume finishes it', (unknown, rest) => {
+  function pauseAndResume(unknown: string[]) {
     const { plan } = planPower({ host: 'minio-01', isHard: false }, { inventory, modules: MODULES } as PlanSources);
     const run = new RunSimulator(requested(plan));
     drive(run, unknown);
     expect(run.state.status).toBe('paused');
     run.append({ type: 'resume.requested', person: OLGA, interaction: 'i' });
-    expect(drive(run)).toEqual(rest);
-    expect(run.state.ending?.ending).toBe('ok');
+    return { worked: drive(run), ending: run.state.ending?.ending };
+  }
+
+  it('is paused when the outcome of the heal is unknown, and a resume finishes it', () => {
+    expect(pauseAndResume(['heal-minio'])).toEqual({ worked: ['heal-minio'], ending: 'ok' });
+  });
+
+  it('brings the node back, but neither repeats nor claims a reboot whose outcome is unknown', () => {
+    expect(pauseAndResume(['reboot', 'boot', 'rejoin-minio'])).toEqual({
+      worked: ['boot', 'rejoin-minio'],
+      ending: 'failed',
+    });
   });
 });
