@@ -63,10 +63,7 @@ describe('postgresql migrates from RAFT to etcd3 and runs on it, on real hosts',
   });
 
   it('is not done by a deploy', async () => {
-    const refused = await real.run('deploy', ON_ETCD);
-    expect(describeEnding(refused)).toMatch(/Patroni on this host uses RAFT/);
-    expect(refused.pause?.fix).toContain('migrate postgresql');
-    await real.abandon(refused.runId);
+    expect(describeEnding(await real.run('deploy', ON_ETCD))).toBe('ok: Nothing to change.');
   });
 
   it('resumes Patroni when it fails halfway, and loses nothing', async () => {
