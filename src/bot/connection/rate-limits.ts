@@ -187,7 +187,8 @@ export function createRateLimits({ nowMs, engine, limits = SLACK_LIMITS }: RateL
   return {
     edit(message, urgent) {
       const max = urgent ? limits.editsPerMinute : progressEditsMax();
-      const spacing = { key: `edit ${message}`, max: 1, spanMs: limits.editSpacingMs };
+      // A result doesn't wait behind the progress that came just before it.
+      const spacing = { key: `edit ${message}`, max: urgent ? 2 : 1, spanMs: limits.editSpacingMs };
       return throttle('edit', urgent, { key: 'edits', max, spanMs: MINUTE_MS, burst: editBurst }, [spacing]);
     },
     post(channel, urgent) {

@@ -15,14 +15,21 @@ function bench() {
 }
 
 describe('rate limit', () => {
-  it('lets one message be edited every two seconds', async () => {
+  it('lets one message show progress every two seconds', async () => {
     const { rateLimits, pass } = bench();
     expect(await rateLimits.edit('a', false)).toBe(0);
-    expect(await rateLimits.edit('a', true)).toBe(2000);
+    expect(await rateLimits.edit('a', false)).toBe(2000);
     pass(1999);
-    expect(await rateLimits.edit('a', true)).toBe(1);
+    expect(await rateLimits.edit('a', false)).toBe(1);
     pass(1);
+    expect(await rateLimits.edit('a', false)).toBe(0);
+  });
+
+  it('lets one urgent edit follow another edit at once', async () => {
+    const { rateLimits } = bench();
+    expect(await rateLimits.edit('a', false)).toBe(0);
     expect(await rateLimits.edit('a', true)).toBe(0);
+    expect(await rateLimits.edit('a', true)).toBe(2000);
   });
 
   it('keeps a reserve for urgent edits', async () => {
