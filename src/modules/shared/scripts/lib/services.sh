@@ -26,12 +26,7 @@ ask_docker() { docker_runs && timeout 10 docker "$@" 2>/dev/null; }
 inspect_container() { ask_docker container inspect --format "$2" "$1"; }
 
 # read_cgroup <pid>: prints its control group; nothing when the process has ended.
-read_cgroup() {
-  local line
-  while IFS= read -r line; do
-    if [[ $line == 0::* ]]; then printf '%s\n' "${line#0::}"; fi
-  done 2>/dev/null <"/proc/$1/cgroup" || true
-}
+read_cgroup() { sed -n 's/^0:://p' "/proc/$1/cgroup" 2>/dev/null || true; }
 
 # use_container <ID or name>: makes it the service; or the unit that runs it, which would undo a `docker stop`.
 use_container() {
