@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh confirm-or-revert.sh sshd.sh firewall.sh host.sh ports-in-use.sh docker.sh k3s/config.sh
+# needs: lib.sh system.sh preflight.sh services.sh confirm-or-revert.sh sshd.sh firewall.sh host.sh ports-in-use.sh docker.sh k3s-config.sh
 #
 # Purpose: set up what every host needs; sshd and firewall come last, and must be confirmed.
 # Changes: see README.md of the module. The host reverts sshd and firewall unless confirm-host.sh runs in time.

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this file
-# needs: python.sh k3s/config.sh k3s/kube.py k3s/nodes.py
+# needs: python.sh k3s-config.sh k3s/kube.py k3s/nodes.py
 #
 # Purpose: K3s' paths and ports, and queries to its API and etcd.
 
