@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { BusyError, CommandError, ConfigError, ExternalError, RefusedError } from '../../src/core/errors.ts';
 import type { RunState } from '../../src/jobs/index.ts';
+import { checksStep } from '../../src/modules/shared/steps.ts';
 import type { Reply } from '../../src/presenters/reply.ts';
 import { runTerminal } from '../../src/terminal/main.ts';
 import { askAnne } from '../helpers/slack/approvers.ts';
@@ -40,7 +41,15 @@ async function type(args: string[], situation: Situation) {
 }
 
 const started: Reply = { kind: 'started', state: runState(), duplicate: false };
-const sick = stepState('ask', {
+const STATUS_PLAN = {
+  title: 'status redis',
+  verb: 'status',
+  subject: 'redis',
+  module: 'redis',
+  steps: [checksStep('checks', 'Check', [], 0)],
+  locks: [],
+};
+const sick = stepState('checks', {
   status: 'ok',
   checks: [{ check: 'quorum', answer: 'unknown', value: '', text: 'no answer' }],
 });
@@ -52,7 +61,7 @@ describe('exit codes', () => {
     [
       '1 for a run that ended well with an unknown check',
       1,
-      { reply: started, states: [runState({ ...ENDED_OK, steps: [sick] })] },
+      { reply: started, states: [runState({ ...ENDED_OK, plan: STATUS_PLAN, steps: [sick] })] },
     ],
     ['1 for a paused run', 1, { reply: started, states: [runState({ status: 'paused' })] }],
     ['2 for wrong use', 2, { error: new CommandError('No.', { code: 'KEYBUZZ_X', fix: '' }) }],
@@ -109,7 +118,7 @@ describe('runTerminal', () => {
   });
 
   it('answers `status` with the state alone, and with --checks with all checks, failed ones first', async () => {
-    const plan = { title: 'status redis', verb: 'status', subject: 'redis', module: 'redis', steps: [], locks: [] };
+    const plan = STATUS_PLAN;
     const checks = [
       { check: 'one-primary', answer: 'pass' as const, value: 'redis-01', text: 'redis-01 is the only primary' },
       {
