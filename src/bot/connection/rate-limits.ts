@@ -6,6 +6,7 @@ export interface RateLimitSettings {
   editsPerMinute: number;
   /** Reserved for approvals and endings: all runs that a channel got in one minute may end in the next. */
   editsReserved: number;
+  /** Between the edits of one message. One urgent edit may come sooner, so that a result doesn't wait behind progress. */
   editSpacingMs: number;
   /** The most edits that may reach Slack within a minute, however long each one takes to get there. */
   burstEdits: number;
@@ -187,7 +188,6 @@ export function createRateLimits({ nowMs, engine, limits = SLACK_LIMITS }: RateL
   return {
     edit(message, urgent) {
       const max = urgent ? limits.editsPerMinute : progressEditsMax();
-      // A result doesn't wait behind the progress that came just before it.
       const spacing = { key: `edit ${message}`, max: urgent ? 2 : 1, spanMs: limits.editSpacingMs };
       return throttle('edit', urgent, { key: 'edits', max, spanMs: MINUTE_MS, burst: editBurst }, [spacing]);
     },
