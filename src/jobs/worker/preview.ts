@@ -81,7 +81,7 @@ async function previewScript(
     const found = collectChanges(step.id, host, result);
     // A module's own plans have preflight checks for this; a step in another plan has none.
     if (step.of !== undefined && found.changes.some(({ kind }) => HANDOVERS.includes(kind))) {
-      await guardHandover(context, getModule(context, step.of), signal);
+      await guardHandover(context, getModule(context, step.of), host, signal);
     }
     return {
       ...found,

@@ -1,4 +1,5 @@
 import { RefusedError } from '../../core/errors.ts';
+import { select } from '../../inventory/index.ts';
 import { requireRepair, withAdopted } from '../../modules/contract/adopted.ts';
 import { findOutages, listGating, type CheckResult } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
@@ -94,10 +95,23 @@ export async function guardRestart(context: WorkerContext, service: Service, sig
 }
 
 /** Throws RefusedError when a restart or reboot would move this module's primary although a failover would be refused. */
-export async function guardHandover(context: WorkerContext, deployed: Module, signal: AbortSignal): Promise<void> {
+export async function guardHandover(
+  context: WorkerContext,
+  deployed: Module,
+  host: string,
+  signal: AbortSignal,
+): Promise<void> {
   const [module = deployed] = withAdopted([deployed], await readAdopted(context.store));
-  const { results } = await askChecks(context, { module }, signal);
-  const failing = notPassing(results, listGating(module.checks, 'failover'));
+  const answers = await askChecks(context, { module }, signal);
+  // A node that is down explains all the rest, in the same words as guardRestart.
+  const servers = module.roles?.servers === undefined ? [] : select(context.inventory, module.roles.servers.hosts);
+  requirePeers(
+    module,
+    host,
+    servers.map(({ name }) => name).filter((name) => name !== host),
+    answers,
+  );
+  const failing = notPassing(answers.results, listGating(module.checks, 'failover'));
   if (failing.length === 0) return;
   const fix = `${module.title} would have to fail over first. Type \`status ${module.name}\` to see what is wrong.`;
   throw new RefusedError(sentenceOfChecks(failing), { code, fix });
