@@ -105,12 +105,8 @@ export async function guardHandover(
   const answers = await askChecks(context, { module }, signal);
   // A node that is down explains all the rest, in the same words as guardRestart.
   const servers = module.roles?.servers === undefined ? [] : select(context.inventory, module.roles.servers.hosts);
-  requirePeers(
-    module,
-    host,
-    servers.map(({ name }) => name).filter((name) => name !== host),
-    answers,
-  );
+  const peers = servers.map(({ name }) => name).filter((name) => name !== host);
+  requirePeers(module, host, peers, answers);
   const failing = notPassing(answers.results, listGating(module.checks, 'failover'));
   if (failing.length === 0) return;
   const fix = `${module.title} would have to fail over first. Type \`status ${module.name}\` to see what is wrong.`;
