@@ -198,7 +198,12 @@ export function notPassing(results: readonly CheckResult[], must: readonly strin
 
 /** Why checks failed, each reason once: "redis-02 is 12 MB behind; redis-03 is unreachable (timeout)." */
 export function sentenceOfChecks(failing: readonly CheckResult[]): string {
-  return joinReasons(failing.map(({ check, text }) => ({ reason: text === '' ? `${check} failed` : text })));
+  const found = failing.map(({ check, text, findings }) => findings ?? [text === '' ? `${check} failed` : text]);
+  const reasons = found.map((findings, at) => {
+    const earlier = found.slice(0, at).flat();
+    return { reason: findings.filter((finding) => !earlier.includes(finding)).join('; ') };
+  });
+  return joinReasons(reasons);
 }
 
 /** Repeats the checks until all of `must` pass or the deadline (seconds from now) is over. Returns the last answers. */

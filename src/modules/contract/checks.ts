@@ -70,6 +70,8 @@ export const CheckResult = z.object({
   /** For a value such as `2/3`. */
   count: Count.optional(),
   text: z.string(),
+  /** The findings that `text` lists; left out with fewer than two. */
+  findings: z.array(z.string()).optional(),
   /** Services that are why it failed; left out without any. */
   stopped: z.array(StoppedService).optional(),
   /** The hosts at fault, from checks that tell `restart` and `reboot` which ones can be spared; left out without any. */

@@ -69,13 +69,15 @@ export function toCheckResult({ id, title }: { id: string; title: string }, asse
   const findings = flatten(assessment.findings).sort((a, b) => rank(a) - rank(b));
   const once = findings.filter((finding, at) => findings.findIndex(({ text }) => text === finding.text) === at);
   const stopped = once.flatMap((finding) => finding.stopped ?? []);
+  const texts = once.map(({ text }) => text);
   const [worst] = findings;
   const unchecked = outsiders.length > 0 ? `; not checked: ${[...new Set(outsiders)].join(', ')}` : '';
   return {
     check: id,
     answer: worst?.answer ?? 'pass',
     ...toValue(value),
-    text: worst === undefined ? passText + unchecked : once.map(({ text }) => text).join('; '),
+    text: worst === undefined ? passText + unchecked : texts.join('; '),
+    ...(texts.length > 1 && { findings: texts }),
     ...(stopped.length > 0 && { stopped }),
     ...(faulty.length > 0 && { faulty }),
     ...(worst?.isCause && { cause: worst.text }),

@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
-import { notPassing } from '../../../src/jobs/steps/checks.ts';
+import { notPassing, sentenceOfChecks } from '../../../src/jobs/steps/checks.ts';
+import { fail, toCheckResult } from '../../../src/modules/shared/findings.ts';
 
 describe('checks that must pass', () => {
   it('count a missing answer as unknown, and unknown as not passing; a warning passes', () => {
@@ -11,5 +12,15 @@ describe('checks that must pass', () => {
     ];
     const open = notPassing(answers, ['a', 'b', 'c', 'd', 'quorum']);
     expect(open.map(({ check, answer }) => `${check} ${answer}`)).toEqual(['c unknown', 'd fail', 'quorum unknown']);
+  });
+
+  it('give a reason once, although several of them found it', () => {
+    const failed = (id: string, ...texts: string[]) =>
+      toCheckResult({ id, title: id }, { value: '', findings: texts.map(fail) });
+    const failing = [
+      failed('running', 'Redis is not running on redis-01'),
+      failed('replicas', 'Redis is not running on redis-01', 'redis-02 is 12 MB behind'),
+    ];
+    expect(sentenceOfChecks(failing)).toBe('Redis is not running on redis-01; redis-02 is 12 MB behind.');
   });
 });
