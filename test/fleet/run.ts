@@ -8,7 +8,7 @@ import { installForFleet } from '../helpers/conda.ts';
 import { chooseHosts, defaultHosts } from './host/inventory.ts';
 import { areUp, bringUp, takeDown, type Progress } from './host/lifecycle.ts';
 import { hasNamespace, inNamespace } from './host/network.ts';
-import { must } from './host/process.ts';
+import { must, withNiceness } from './host/process.ts';
 import { codeDir, fleetSettings, type FleetSettings } from './host/settings.ts';
 import { IN_CI, longestFirst, runInShards, formatSummary } from './shards.ts';
 
@@ -28,10 +28,12 @@ const stopping = new AbortController();
 
 /** Runs jest in a fleet's network. Returns its exit code and, with `pipe`, its output. */
 async function jest(name: string, args: readonly string[], output: 'inherit' | 'pipe') {
-  const [program = '', ...rest] = inNamespace(name, [...JEST, ...args]);
+  // Slack, Redis, the bot and the worker run here, and must not starve while the hosts are busy.
+  const [program = '', ...rest] = inNamespace(name, withNiceness(-5, [...JEST, ...args]));
   const stdio: StdioOptions = ['ignore', output, output];
   const child = spawn(program, rest, { cwd: ROOT, stdio, env: { ...process.env, KEYBUZZ_FLEET_NAME: name } });
-  const pass = () => child.kill('SIGTERM');
+  // Ctrl-C doesn't reach another session, so pass it on to jest and everything that it has started.
+  const pass = () => child.pid !== undefined && process.kill(-child.pid, 'SIGTERM');
   stopping.signal.addEventListener('abort', pass);
   const written = [child.stdout, child.stderr].map((stream) => (stream === null ? Promise.resolve('') : text(stream)));
   const [code] = (await once(child, 'close')) as [number | null];

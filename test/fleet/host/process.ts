@@ -42,6 +42,16 @@ export async function must(argv: readonly string[], options: RunOptions = {}): P
   return outcome.stdout;
 }
 
+/**
+ * The argv that runs a program in a session of its own, with a niceness from -20 to 19. Linux may share the CPU among
+ * sessions first (sched(7), "The autogroup feature"), and every service on a test host is one. `nice` alone would then
+ * only take time from the caller's session.
+ */
+export function withNiceness(niceness: number, argv: readonly string[]): string[] {
+  const script = `{ echo ${niceness} >/proc/self/autogroup; } 2>/dev/null; exec nice -n ${niceness} "$@"`;
+  return ['setsid', 'sh', '-c', script, 'sh', ...argv];
+}
+
 /** Polls `condition` every `everyMs` until it returns something other than undefined; rejects after `timeoutMs`. */
 export async function until<T>(
   what: string,

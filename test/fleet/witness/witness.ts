@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
-import { must } from '../host/process.ts';
+import { must, withNiceness } from '../host/process.ts';
 import { describeRecord, objectionsTo, type Application, type Claim, type WitnessRecord } from './record.ts';
 
 const PROGRAM = join(import.meta.dirname, 'program.ts');
@@ -43,7 +43,7 @@ async function plugIn(pid: number, { addresses }: Application): Promise<void> {
  */
 export async function startWitness(application: Application): Promise<Witness> {
   // With a higher priority, a pause is the service's and not that of a busy machine.
-  const child = spawn('unshare', ['--net', 'nice', '-n', '-10', process.execPath, '--import', 'tsx', PROGRAM]);
+  const child = spawn('unshare', ['--net', ...withNiceness(-10, [process.execPath, '--import', 'tsx', PROGRAM])]);
   const ended = once(child, 'close');
   const errors = text(child.stderr);
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
