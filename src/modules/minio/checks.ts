@@ -28,8 +28,8 @@ const matchPeers = ({ servers }: Cluster, peers: readonly Peer[]) =>
   matchNodes(servers, peers, ({ host }, peer) => matchesHost(host, peer.host));
 
 const NOT_HEALED = fail(
-  'KeyBuzz has not healed MinIO since a node started or was away, so one more failure could lose objects. ' +
-    'Type `deploy minio` to heal it',
+  'KeyBuzz has not healed MinIO since a node started or was away. ' +
+    'Until `deploy minio` does, one more failure could lose objects',
 );
 
 // MinIO, docs/metrics/healthcheck. It needs no login, so a node that rejects our password can still be live.
