@@ -67,7 +67,7 @@ export function describeRollouts(open: () => AppsDeployment): void {
       const requests = await requestsWhile(async () => {
         const run = await real.attempt('deploy apps');
         expect(run.outcome).toContain(ROLLED_BACK);
-        expect(run.outcome).toContain('has restarted 2 times (exit code 3). Its log ends with: no such table: users');
+        expect(run.outcome).toContain('keeps crashing (exit code 3). Its log ends with: no such table: users');
         const events = JSON.stringify(await real.events(run));
         expect(events).toContain('log: ::fact reason forged');
         expect(events).not.toMatch(/hunter2|canarySession/);

@@ -104,4 +104,13 @@ describeWithPython()('the state of a rollout', () => {
     const { output } = await runWith(status, pods, 'ask_app platform rollout.print_state was-ready=0');
     expect(output.split('\n')[0]).toBe(state);
   });
+
+  it.each([1, 2])('names the exit code of a pod that crashes again, at restart %i', async (restartCount) => {
+    const state = { waiting: { reason: 'CrashLoopBackOff' } };
+    const pod = buildPod('new', {
+      containerStatuses: [{ restartCount, state, lastState: { terminated: { exitCode: 3 } } }],
+    });
+    const { output } = await runWith(ROLLING, [pod], "ask_app platform rollout.print_state ''");
+    expect(output.split('\n')[3]).toBe('new keeps crashing (exit code 3)');
+  });
 });

@@ -37,7 +37,7 @@ def describe_crash(pod, was_ready):
     if name in was_ready and (not is_ready(pod) or restarts > was_ready[name]):
         return f"{name} stopped being ready{describe_exit(pod)}"
     if restarts >= 2 and not is_ready(pod):
-        return f"{name} has restarted {restarts} times{describe_exit(pod)}"
+        return f"{name} keeps crashing{describe_exit(pod)}"
     return None
 
 
@@ -70,6 +70,9 @@ def assess(app, was_ready):
         return without_room, "", failure.get("message", "")
     for pod in pods:
         reason, message = find_obstacle(pod)
+        # The second restart may come later than the rollout gives up, and the kubelet's message has no exit code.
+        if reason in ("CrashLoopBackOff", "Error"):
+            return "stuck", get_name(pod), f"{get_name(pod)} keeps crashing{describe_exit(pod)}"
         if reason:
             state = without_room if reason == "Unschedulable" else "stuck"
             return state, get_name(pod), f"{get_name(pod)}: {describe_obstacle(reason, message)}"
