@@ -200,7 +200,8 @@ describeWithPython()('redis.sh, with real Redis and Sentinel', () => {
          local child
          CLIENT=$1
          if [[ $(tr -d '\\0' <"/proc/$1/cmdline") == "$PYTHON"* ]]; then return 0; fi
-         for child in $(<"/proc/$1/task/$1/children"); do
+         # The process may have ended by now, and $(<file) would then end the script.
+         for child in $(cat "/proc/$1/task/$1/children"); do
            if find_client "$child"; then return 0; fi
          done
          return 1
