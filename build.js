@@ -27,8 +27,11 @@ async function buildProgram() {
       external: ['ssh2'],
       banner: { js: COMMONJS },
     });
-    for (const name of readdirSync('dist').filter((name) => name.endsWith('.js'))) rmSync(join('dist', name));
-    for (const name of readdirSync(outdir)) renameSync(join(outdir, name), join('dist', name));
+    // Test shards build at the same time, so no file of the new program may be missing, even briefly.
+    const built = readdirSync(outdir);
+    for (const name of built) renameSync(join(outdir, name), join('dist', name));
+    const stale = readdirSync('dist').filter((name) => name.endsWith('.js') && !built.includes(name));
+    for (const name of stale) rmSync(join('dist', name), { force: true });
   } finally {
     rmSync(outdir, { recursive: true });
   }
