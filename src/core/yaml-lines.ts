@@ -30,6 +30,16 @@ function keepSpelling(document: Document): void {
   });
 }
 
+/** Throws YAMLParseError for the first alias. `toJS` can refuse them too, but not with their position. */
+function refuseAliases(document: Document): void {
+  visit(document, {
+    Alias(_key, { range, source }) {
+      const [start = 0, end = 0] = range ?? [];
+      throw new YAMLParseError([start, end], 'BAD_ALIAS', `Aliases such as *${source} are not supported`);
+    },
+  });
+}
+
 /** Parses YAML. Throws ConfigError with this code and the line of a syntax error. */
 export function readYaml(text: string, file: string, code: string): YamlText {
   const lines = new LineCounter();
@@ -37,8 +47,9 @@ export function readYaml(text: string, file: string, code: string): YamlText {
     const document = parseDocument(text, { uniqueKeys: true, lineCounter: lines });
     const [syntaxError] = document.errors;
     if (syntaxError !== undefined) throw syntaxError;
+    refuseAliases(document);
     keepSpelling(document);
-    const value: unknown = document.toJS({ maxAliasCount: 0 });
+    const value: unknown = document.toJS();
     return {
       value,
       withLine(error) {
@@ -48,7 +59,7 @@ export function readYaml(text: string, file: string, code: string): YamlText {
       },
     };
   } catch (cause) {
-    const where = cause instanceof YAMLParseError ? `line ${cause.linePos?.[0].line ?? 1}` : 'the file';
+    const where = cause instanceof YAMLParseError ? `line ${lines.linePos(cause.pos[0]).line}` : 'the file';
     const what = cause instanceof Error ? (cause.message.split('\n')[0] ?? '').replace(/[.:]?$/, '') : String(cause);
     throw configError(file, code, [{ where, what, fix: 'Correct the YAML there.' }]);
   }

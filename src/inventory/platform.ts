@@ -34,7 +34,9 @@ function describeIssue(issue: z.core.$ZodIssue): ValidationError[] {
   };
   if (issue.code === 'unrecognized_keys') return issue.keys.map((key) => at('is not a setting', key));
   if (issue.code === 'invalid_key') return [at('is not a valid name')];
-  return [at(issue.input === undefined ? 'is missing' : `${JSON.stringify(issue.input)} is not valid`)];
+  if (issue.input === undefined) return [at('is missing')];
+  const written = JSON.stringify(issue.input);
+  return [at(written === '{}' ? 'is empty' : `${written} is not valid`)];
 }
 
 /** Errors that only show when settings are compared. */

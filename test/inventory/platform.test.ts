@@ -43,6 +43,8 @@ describe('platform.yaml', () => {
     ['\nnetwork: 10.1.0.7/16', 'line 2, network: "10.1.0.7/16" is not valid. Write a network by its first address'],
     ['redis:\n  cluster: a\n  name: b', 'line 3, redis/name: is not a setting. The settings here are cluster.'],
     ['\npostgres:\n  cluster: a', 'line 2, postgres: is not a setting. The settings here are domain, network,'],
+    ['redis:\n  cluster:', 'line 2, redis/cluster: is empty. Write'],
+    ['redis: &same { cluster: a }\nmariadb: *same', 'line 2: Aliases such as *same are not supported'],
     ['redis: fast', 'line 1, redis: "fast" is not valid. The settings here are cluster.'],
     ['postgresql:\n  synchronous: on', 'line 2, postgresql/synchronous: "on" is not valid. Write true or false.'],
     ['postgresql: { database: postgres }', 'no name of a built-in database or user'],
