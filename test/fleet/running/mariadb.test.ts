@@ -19,6 +19,14 @@ describe('MariaDB in the containers of the running fleet', () => {
     await real.close();
   });
 
+  it('refuses to reboot the node that bootstraps, even before it is adopted', async () => {
+    const before = await readStarts(real, servers);
+    expect(describeOutcome(await command(real, 'reboot maria-01'))).toMatch(
+      /^refused.*could split the Galera cluster/s,
+    );
+    expect(await readStarts(real, servers)).toEqual(before);
+  });
+
   it('is adopted although its first node bootstraps, and then refuses deploy', async () => {
     await expectAdopted(real, 'mariadb', servers, ['restart-safe: fail']);
     await expectRefused(real, 'deploy mariadb', 'deploy mariadb: it was adopted');

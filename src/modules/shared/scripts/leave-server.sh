@@ -20,6 +20,11 @@ main() {
   # One that an abandoned run left behind would make this run start a node that nobody has approved.
   if applying; then rm -f -- "$LEFT_FILE"; fi
   if [[ $NODE == "$HOST" ]] && ! is_restarted; then return 0; fi
+  # A restart checks this for any service, but a reboot doesn't know which ones are nodes.
+  if [[ -z $RESTARTED_SERVICE ]]; then
+    require_container_kept
+    require_rejoin
+  fi
   # A node that is stopped or hangs has nothing to hand over, and must not hold up its own repair.
   if ! node_serves; then return 0; fi
   node_can_leave

@@ -94,6 +94,10 @@ require_manageable() {
   if [[ $RUNTIME == systemd && $SERVICE =~ ^(docker|containerd|sshd?|systemd-[^.@]+)([.@]|$) ]]; then
     refuse "The whole host depends on $SERVICE, so KeyBuzz never stops it." "If it has to be, do it on the host."
   fi
+  require_container_kept
+}
+
+require_container_kept() {
   if [[ $RUNTIME == docker && $(inspect_container "$SERVICE" '{{.HostConfig.AutoRemove}}') == true ]]; then
     refuse "Stopping the container $SERVICE would delete it." "Recreate it without --rm, then try again."
   fi

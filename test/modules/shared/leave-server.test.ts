@@ -1,0 +1,29 @@
+import { expect, it } from '@jest/globals';
+import { describeWithPython } from '../../helpers/tools.ts';
+import { listNeeds, loadFunctions, runShell } from '../shell.ts';
+
+describeWithPython()('the reboot of a node in a container', () => {
+  /** Plans it. Docker reports this for `--rm`, and the container runs this command. */
+  function planReboot(isAutoRemoved: boolean, command: string) {
+    const body = `${loadFunctions('shared/leave-server.sh')}
+      find_listener() { RUNTIME=docker SERVICE=mariadb CONTAINER=mariadb; }
+      inspect_container() { echo ${isAutoRemoved}; }
+      galera_settings() { echo ${command}; }
+      node_serves() { false; }
+      main`;
+    const inputs = { MODULE: 'mariadb', HOST: 'maria-01', NODE: 'maria-01', DATABASE: 'shop', RESTARTED_SERVICE: '' };
+    return runShell(body, { mode: 'check', module: 'mariadb', needs: listNeeds('mariadb/leave-server.sh'), inputs });
+  }
+
+  it('is refused if it would delete the container', async () => {
+    expect((await planReboot(true, 'mariadbd')).facts.reason).toContain('would delete it');
+  });
+
+  it('is refused if the node would bootstrap a cluster of its own', async () => {
+    expect((await planReboot(false, 'mariadbd --wsrep-new-cluster')).facts.reason).toContain('could split');
+  });
+
+  it('is allowed otherwise', async () => {
+    expect(await planReboot(false, 'mariadbd')).toMatchObject({ exitCode: 0, output: '' });
+  });
+});
