@@ -81,7 +81,8 @@ export async function requireSpare(
   const { role, peers = [] } = roleServing(module, context.inventory, service) ?? {};
   requirePeers(module, service.host, peers, answers);
   requireWorkingPeer(module, service.host, peers, answers);
-  if (role?.isProxy === true) return;
+  // Proxies and workers hold no data and have no vote.
+  if (role !== module.roles?.servers) return;
   await requireRepaired(context, module, service, answers);
   requireRedundancy(module, service, answers);
 }

@@ -56,8 +56,6 @@ export interface Role {
   /** Exactly this many hosts, or at least this many with `isMinimum`. */
   count: number;
   isMinimum?: boolean;
-  /** Its hosts only pass requests on, so stopping one causes no failover. */
-  isProxy?: true;
   /** Added to the error when the inventory has another number. */
   advice?: string;
   /** Sorts the hosts; default: as in the inventory. A new cluster starts on the first. */

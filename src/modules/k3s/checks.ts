@@ -85,10 +85,10 @@ const etcd: Check<Cluster> = {
   title: 'etcd is healthy',
   failure: 'etcd is unhealthy on the K3s masters',
   criterion: 'etcd has one leader, and all three masters vote (EtcdIsVoter=True, none is a learner)',
-  gates: ['failover'],
+  gates: ['failover', 'restart'],
   assess(cluster) {
     const leaders: string[] = [];
-    const members = testEach(cluster.etcds, ({ host, label, facts }) => {
+    const members = testPeers(cluster.etcds, ({ host, label, facts }) => {
       const { 'has-leader': hasLeader, 'is-leader': isLeader, 'is-learner': isLearner } = facts;
       if (isLeader) leaders.push(host.name);
       return [
@@ -105,6 +105,7 @@ const etcd: Check<Cluster> = {
         testEach(cluster.apis, ({ facts }) => testVoters(cluster, facts.nodes)).findings,
       ],
       value,
+      faulty: members.faulty,
       passText: `All ${SERVER_COUNT} masters vote, and ${value} is the leader`,
     };
   },

@@ -118,7 +118,7 @@ const MEMBERSHIP_CHECKS: Check<Cluster>[] = [
     title: 'All nodes see the same cluster',
     failure: 'MariaDB nodes do not see the same cluster',
     criterion: 'wsrep_cluster_state_uuid and wsrep_cluster_conf_id are the same on all nodes',
-    gates: ['failover'],
+    gates: ['failover', 'restart'],
     assess({ nodes }) {
       const view = nodes.find(({ problem }) => problem === undefined)?.known.wsrep_cluster_conf_id ?? '-';
       return {

@@ -172,7 +172,7 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
     title: 'Patroni is not paused',
     failure: 'Patroni is paused, or a change is pending',
     criterion: 'no node reports a pause or a scheduled switchover; a pending restart is a warning',
-    gates: ['failover'],
+    gates: ['failover', 'restart'],
     test: ({ host, label, facts: { cluster, patroni } }) => [
       cluster.pause && fail(`${label} is paused and won't fail over (patronictl resume)`),
       cluster.scheduled_switchover !== undefined && fail(`${label} reports a scheduled switchover`),

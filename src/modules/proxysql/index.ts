@@ -32,7 +32,6 @@ export const proxysql = defineCluster({
     proxies: {
       hosts: { role: 'db_proxy', subrole: 'proxysql' },
       count: 2,
-      isProxy: true,
       ports: { proxysql: ['3306'] },
     },
     servers: { hosts: { role: 'db', subrole: 'mariadb' }, count: SERVER_COUNT },

@@ -26,7 +26,7 @@ export const CHECKS: Check<Cluster>[] = [
     title: 'All nodes see each other',
     failure: 'RabbitMQ nodes do not all see each other',
     criterion: 'each of the three nodes lists all three, and no node of the cluster is down',
-    gates: ['failover'],
+    gates: ['failover', 'restart'],
     assess({ servers }) {
       const outsiders: string[] = [];
       const { findings, value } = testEach(servers, ({ label, facts: { 'broker.nodes': nodes } }) => {

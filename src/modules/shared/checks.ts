@@ -21,8 +21,13 @@ export function testPeers<One extends Report<unknown>>(
   reports: readonly One[],
   test: (report: One) => Findings,
 ): { findings: Finding[]; value: Count; faulty: string[] } {
-  const faulty = reports.filter((report) => testEach([report], test).value.ok === 0);
-  return { ...testEach(reports, test), faulty: faulty.map(({ host }) => host.name) };
+  const tested = reports.map((report) => ({ host: report.host.name, findings: testEach([report], test).findings }));
+  const faulty = tested.filter(({ findings }) => findings.length > 0).map(({ host }) => host);
+  return {
+    findings: tested.flatMap(({ findings }) => findings),
+    value: { ok: reports.length - faulty.length, of: reports.length },
+    faulty,
+  };
 }
 
 /** The fields of a state that are lists of reports. */

@@ -10,7 +10,7 @@ export type Site<RoleName extends string> = Inventory & Record<RoleName, [Host, 
 
 /** The two HAProxy that several modules share, with the ports of one. */
 export function haproxyRole(...ports: string[]): Role {
-  return { hosts: { role: 'lb', subrole: 'internal-haproxy' }, count: 2, isProxy: true, ports: { haproxy: ports } };
+  return { hosts: { role: 'lb', subrole: 'internal-haproxy' }, count: 2, ports: { haproxy: ports } };
 }
 
 /** `role redis, subrole master`. */

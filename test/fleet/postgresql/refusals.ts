@@ -16,6 +16,7 @@ const REFUSED = [
 /** Reasons to refuse a restart: whose service it is, the service, the fault, and what the refusal says. */
 const UNSAFE_RESTARTS = [
   ['the primary', 'patroni', 'Patroni paused', /would have to fail over first/],
+  ['the other replica', 'patroni', 'Patroni paused', /is paused/],
   ['the other replica', 'patroni', "a replica's Patroni hangs, its PostgreSQL does not", /Patroni/],
   ['haproxy-02', 'pgbouncer', 'a PgBouncer stopped', /PgBouncer .*haproxy-01/],
 ] as const;

@@ -3,11 +3,13 @@ import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
 import { requireSpare } from '../../../src/jobs/worker/restart-guard.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
 import { k3s } from '../../../src/modules/k3s/index.ts';
+import { mariadb } from '../../../src/modules/mariadb/index.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { proxysql } from '../../../src/modules/proxysql/index.ts';
 import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
 import * as k3sCluster from '../../modules/k3s/cluster.ts';
+import * as mariadbCluster from '../../modules/mariadb/cluster.ts';
 import * as postgresqlCluster from '../../modules/postgresql/cluster.ts';
 import * as proxysqlCluster from '../../modules/proxysql/cluster.ts';
 import * as rabbitmqCluster from '../../modules/rabbitmq/cluster.ts';
@@ -38,6 +40,44 @@ describe("a restart while Patroni's store is unhealthy on one node", () => {
 
   it('is allowed on that node', async () => {
     await expect(guard('db-slave-02', leaderless)).resolves.toBeUndefined();
+  });
+});
+
+describe('a restart while Patroni is paused', () => {
+  const guard = guardFor(postgresql, postgresqlCluster, 5432);
+  const paused: Fault = ['db-master-01', { 'patroni.cluster': postgresqlCluster.clusterJson({ pause: true }) }];
+
+  it('is refused for a replica that works', async () => {
+    await expect(guard('db-slave-01', paused)).rejects.toThrow('is paused');
+  });
+
+  it('is allowed for one that hangs', async () => {
+    await expect(guard('db-slave-01', paused, ['db-slave-01', { patroni: 'silent' }])).resolves.toBeUndefined();
+  });
+});
+
+describe('a restart while etcd is unhealthy on one K3s master', () => {
+  const guard = guardFor(k3s, k3sCluster, 10250);
+  const leaderless: Fault = ['k8s-master-03', { 'etcd.has-leader': '0' }];
+
+  it('is refused on another master', async () => {
+    await expect(guard('k8s-master-02', leaderless)).rejects.toThrow('k8s-master-03 has no leader');
+  });
+
+  it.each(['k8s-master-03', 'k8s-worker-01'])('is allowed on %s', async (host) => {
+    await expect(guard(host, leaderless)).resolves.toBeUndefined();
+  });
+});
+
+describe('a restart in a split cluster', () => {
+  it('is refused for a MariaDB node that takes writes on its own', async () => {
+    const alone: Fault = ['maria-01', { 'mariadb.wsrep_cluster_conf_id': '1' }];
+    await expect(guardFor(mariadb, mariadbCluster, 3306)('maria-01', alone)).rejects.toThrow('wsrep_cluster_conf_id');
+  });
+
+  it('is refused for one of the two RabbitMQ nodes that are left', async () => {
+    const alone: Fault = ['queue-03', { 'broker.nodes': rabbitmqCluster.nodesJson({}, ['queue-03']) }];
+    await expect(guardFor(rabbitmq, rabbitmqCluster, 5672)('queue-01', alone)).rejects.toThrow('is not in a cluster');
   });
 });
 
