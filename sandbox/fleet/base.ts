@@ -32,7 +32,7 @@ function deployHost(call: Call): ScriptResult {
     },
     {
       text: 'configuring the system',
-      changes: [file('/etc/sysctl.d/60-keybuzz.conf'), file('/etc/fail2ban/jail.d/keybuzz.local')],
+      changes: [file('/etc/sysctl.d/60-keybuzz-base.conf'), file('/etc/fail2ban/jail.d/keybuzz.local')],
     },
     {
       text: 'configuring Docker',

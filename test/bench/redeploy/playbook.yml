@@ -14,7 +14,7 @@
           - { path: /etc/systemd/system/redis-server.service.d, mode: '0755', owner: root, group: root }
           - { path: /etc/systemd/system/redis-sentinel.service.d, mode: '0755', owner: root, group: root }
         files:
-          - { path: /etc/sysctl.d/60-keybuzz.conf, mode: '0644', owner: root, group: root }
+          - { path: /etc/sysctl.d/60-keybuzz-redis.conf, mode: '0644', owner: root, group: root }
           - { path: /etc/systemd/system/redis-server.service.d/keybuzz.conf, mode: '0644', owner: root, group: root }
           - { path: /etc/systemd/system/redis-sentinel.service.d/keybuzz.conf, mode: '0644', owner: root, group: root }
           - { path: /etc/redis/keybuzz.conf, mode: '0640', owner: redis, group: redis }

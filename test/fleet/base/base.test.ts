@@ -135,6 +135,18 @@ describe('deploy base on real hosts', () => {
     expect([exitCode, facts.fix]).toEqual([69, 'Correct hosts.timeZone in platform.yaml.']);
   });
 
+  it('refuses a kernel setting that the host lacks', async () => {
+    const hosts = { ...TEST_PLATFORM.hosts, sysctl: { 'vm.swapiness': '1' } };
+    const { exitCode, facts } = await runDeployScript({ ...TEST_PLATFORM, hosts }, 'check');
+    expect([exitCode, facts.reason]).toEqual([69, 'The kernel has no setting vm.swapiness.']);
+  });
+
+  it('plans to drop a kernel setting that is no longer in platform.yaml', async () => {
+    const hosts = { ...TEST_PLATFORM.hosts, sysctl: { 'vm.swappiness': '10' } };
+    const { changes } = await runDeployScript({ ...TEST_PLATFORM, hosts }, 'check');
+    expect(changes).toContain('file /etc/sysctl.d/60-keybuzz-base.conf');
+  });
+
   it('passes every check that containers can', async () => {
     expect(await notPassing()).toEqual([]);
     const clock = (await real.status('base')).find(({ check }) => check === 'clock');

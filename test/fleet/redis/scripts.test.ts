@@ -53,7 +53,9 @@ describe('the scripts of redis on real hosts', () => {
   it('changes nothing in check mode, and a second apply changes and restarts nothing', async () => {
     for (const host of Object.keys(SERVERS) as Server[]) {
       expect((await deploy(host, 'check')).exitCode).toBe(0);
-      expect((await fleet.exec(host, 'ls /etc/redis /opt/keybuzz /etc/sysctl.d/60-keybuzz.conf')).stdout).toBe('');
+      expect((await fleet.exec(host, 'ls /etc/redis /opt/keybuzz /etc/sysctl.d/60-keybuzz-redis.conf')).stdout).toBe(
+        '',
+      );
       expect((await deploy(host)).exitCode).toBe(0);
       const before = await readStarts(host);
       expect(await deploy(host)).toMatchObject({ exitCode: 0, changes: [] });

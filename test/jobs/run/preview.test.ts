@@ -76,7 +76,7 @@ describe('previews', () => {
       host: 'a',
       step: 'redis',
       kind: 'file',
-      target: '/etc/sysctl.d/60-keybuzz.conf',
+      target: '/etc/shared.conf',
       detail: 'sha256:1',
     };
     const later = { ...shown, detail: 'sha256:2' };

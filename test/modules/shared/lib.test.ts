@@ -139,17 +139,7 @@ describe('the shared shell', () => {
     });
   });
 
-  describe('ensure_line and ensure_dir', () => {
-    it('adds a line once, or puts it in place of the one that matches', async () => {
-      writeFileSync(join(root, 'f'), 'a = 1\nb = 2\n');
-      const body = `ensure_line ${root}/f 'a = 5' '^a ='; ensure_line ${root}/f 'c = 3'`;
-      expect((await runShell(body, { mode: 'check' })).changes).toHaveLength(2);
-      expect(read('f')).toBe('a = 1\nb = 2\n');
-      expect((await runShell(body)).changes).toHaveLength(2);
-      expect(read('f')).toBe('a = 5\nb = 2\nc = 3\n');
-      expect((await runShell(body)).changes).toEqual([]);
-    });
-
+  describe('ensure_dir', () => {
     it('makes a directory once, and refuses a file in its place', async () => {
       const body = `ensure_dir ${root}/x/y 0750 ${OWNER}`;
       expect((await runShell(body, { mode: 'check' })).changes).toHaveLength(1);

@@ -11,6 +11,7 @@ preflight() {
   require_space /var 2048
   require_volumes "$(docker_data)"
   require_time_zone
+  require_sysctl_keys
   require_swap
   require_daemon_file
   require_no_other_runtime
@@ -57,7 +58,7 @@ main() {
   ensure_resolver
   ensure_clock
   ensure_no_swap
-  ensure_kernel
+  ensure_sysctl base "${SYSCTL[@]}"
   ensure_journal
   ensure_updates
   ensure_guards

@@ -222,7 +222,7 @@ follow_from_start() {
 deploy_redis() {
   # From Redis' administration guide: otherwise the fork for a snapshot or a replica's copy fails once half the memory
   # is used.
-  ensure_sysctl vm.overcommit_memory 1
+  ensure_sysctl redis vm.overcommit_memory=1
   ensure_package redis-server '' "$REDIS_UNIT"
   ensure_dir "$DATA" 0750 redis:redis
   # The unit's ProtectSystem=strict would otherwise keep Redis from writing there.

@@ -109,9 +109,13 @@ ensure_no_swap() {
   done
 }
 
-ensure_kernel() {
-  local setting
-  for setting in "${SYSCTL[@]}"; do ensure_sysctl "${setting%%=*}" "${setting#*=}"; done
+require_sysctl_keys() {
+  local key
+  for key in "${SYSCTL[@]%%=*}"; do
+    if [[ ! -f /proc/sys/${key//.//} ]]; then
+      refuse "The kernel has no setting $key." "Correct hosts.sysctl in platform.yaml, or load the kernel module that has it."
+    fi
+  done
 }
 
 # ensure_configured <unit> <restart|reload> <path> <mode> <function that prints the content>: writes the file, and makes the

@@ -215,25 +215,5 @@ remove_file() {
   if [[ $1 == */*.d/* ]]; then rmdir -- "${1%/*}" 2>/dev/null || true; fi
 }
 
-# with_line <path> <line> [<regex>]: prints the file with the line in place of the first one that matches, or at the end.
-with_line() {
-  if [[ -f $1 ]]; then cat -- "$1"; fi | WITH_LINE=$2 WITH_REGEX=${3:-} awk '
-    $0 == ENVIRON["WITH_LINE"] { done = 1 }
-    !done && ENVIRON["WITH_REGEX"] != "" && $0 ~ ENVIRON["WITH_REGEX"] { $0 = ENVIRON["WITH_LINE"]; done = 1 }
-    { print }
-    END { if (!done) print ENVIRON["WITH_LINE"] }'
-}
-
-# ensure_line <path> <line> [<extended regex of the line it replaces>]: not for lines with secrets.
-ensure_line() {
-  local mode=0644 owner=root:root
-  if [[ -f $1 ]] && grep -qxF -- "$2" "$1"; then return 0; fi
-  if [[ -f $1 ]]; then
-    mode=$(stat -c %a -- "$1")
-    owner=$(stat -c %U:%G -- "$1")
-  fi
-  ensure_file "$1" "$mode" "$owner" with_line "$@"
-}
-
 # seconds_since <first column of an earlier /proc/uptime>: with two decimals.
 seconds_since() { awk -v start="$1" '{ printf "%.2f", $1 - start }' /proc/uptime; }

@@ -337,11 +337,14 @@ sysctl_value() {
   FOUND=${FOUND//$'\t'/ }
 }
 
-# ensure_sysctl <key> <value>: sets it now and for the next boot.
+# ensure_sysctl <module> <key=value>...: sets them now, and writes all of that module's settings for the next boot.
 ensure_sysctl() {
-  ensure_line /etc/sysctl.d/60-keybuzz.conf "$1 = $2" "^${1//./[.]} *="
-  sysctl_value "$1"
-  if [[ $FOUND == "$2" ]]; then return 0; fi
-  change sysctl "$1" "$2"
-  if applying; then sysctl -q -w "$1=$2"; fi
+  local setting
+  ensure_file "/etc/sysctl.d/60-keybuzz-$1.conf" 0644 root:root printf '%s\n' "${@:2}"
+  for setting in "${@:2}"; do
+    sysctl_value "${setting%%=*}"
+    if [[ $FOUND == "${setting#*=}" ]]; then continue; fi
+    change sysctl "${setting%%=*}" "${setting#*=}"
+    if applying; then sysctl -q -w "$setting"; fi
+  done
 }
