@@ -108,6 +108,7 @@ export function planRequest(request: ModuleRequest, sources: PlanSources): Plann
     steps,
     locks: steps.some(isChange) ? [...new Set(module.locks)].sort() : [],
     ...(verb === 'deploy' || verb === 'migrate' ? { isInstallation: true } : {}),
+    ...(verb === 'failover' || verb === 'drill' ? { isRefusable: true } : {}),
     ...(verb === 'deploy' && module.isAdopted === true
       ? { ifUnchanged: { reason: NOT_OURS, fix: whatWorksOn(module) } }
       : {}),

@@ -57,7 +57,7 @@ describe('MariaDB in the containers of the running fleet', () => {
   itLong('refuses a drill when every node would bootstrap', async () => {
     const before = await readStarts(real, servers);
     for (const host of servers) await real.sh(host, 'echo wsrep_new_cluster >>/opt/keybuzz/mariadb/conf/my.cnf');
-    expect(describeOutcome(await command(real, 'drill mariadb'))).toMatch(/^paused.*could split the Galera cluster/s);
+    expect(describeOutcome(await command(real, 'drill mariadb'))).toMatch(/^refused.*could split the Galera cluster/s);
     expect(await readStarts(real, servers)).toEqual(before);
   });
 
