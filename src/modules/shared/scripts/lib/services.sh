@@ -1,4 +1,6 @@
 # shellcheck shell=bash
+# needs: containers.sh
+#
 # Purpose: find the service behind a port, a systemd unit or a Docker container, whoever started it; stop it, start it, and
 #          run its clients. The service_* functions act on the one that was found last.
 # Changes: a drop-in in /run (no reboot survives it), which start_again removes.
@@ -17,14 +19,6 @@ UNIT_CGROUP='/([A-Za-z0-9_][A-Za-z0-9_:.@\-]*\.service)$'
 # are: a unit has one too if it runs `docker run`.
 RUNTIME='' SERVICE='' CONTAINER=''
 
-# Ask this first: any docker command would start a stopped daemon through its socket.
-docker_runs() { [[ -e /run/docker.pid ]]; }
-
-ask_docker() { docker_runs && timeout 10 docker "$@" 2>/dev/null; }
-
-# inspect_container <container> <Go template>
-inspect_container() { ask_docker container inspect --format "$2" "$1"; }
-
 # read_cgroup <pid>: prints its control group; nothing when the process has ended.
 read_cgroup() { sed -n 's/^0:://p' "/proc/$1/cgroup" 2>/dev/null || true; }
 
@@ -39,16 +33,6 @@ use_container() {
   for pid in $(pgrep -f "^[^ ]*docker ($client)$CONTAINER( |\$)"); do
     if [[ $(read_cgroup "$pid") =~ $UNIT_CGROUP ]]; then RUNTIME=systemd SERVICE=${BASH_REMATCH[1]}; fi
   done
-}
-
-# list_containers [<option of docker ps>...]: prints `<name> <state> <network> <image> <program> <published port>...` of each.
-list_containers() {
-  local ids
-  ids=$(ask_docker ps --quiet "$@") || return 1
-  if [[ -z $ids ]]; then return 0; fi
-  # shellcheck disable=SC2086 # a list of IDs
-  ask_docker container inspect --format '{{slice .Name 1}} {{.State.Status}} {{.HostConfig.NetworkMode}} {{.Config.Image}}
-    {{- ""}} {{.Path}}{{range .HostConfig.PortBindings}}{{range .}} {{.HostPort}}{{end}}{{end}}' $ids
 }
 
 # find_listener <port>: makes whatever listens there the service. Fails for a free port, or a process that is no service.

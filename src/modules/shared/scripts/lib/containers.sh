@@ -1,0 +1,20 @@
+# shellcheck shell=bash
+# Purpose: ask Docker about its containers, without starting it or waiting long for it.
+
+# Ask this first: any docker command would start a stopped daemon through its socket.
+docker_runs() { [[ -e /run/docker.pid ]]; }
+
+ask_docker() { docker_runs && timeout 10 docker "$@" 2>/dev/null; }
+
+# inspect_container <container> <Go template>
+inspect_container() { ask_docker container inspect --format "$2" "$1"; }
+
+# list_containers [<option of docker ps>...]: prints `<name> <state> <network> <image> <program> <published port>...` of each.
+list_containers() {
+  local ids
+  ids=$(ask_docker ps --quiet "$@") || return 1
+  if [[ -z $ids ]]; then return 0; fi
+  # shellcheck disable=SC2086 # a list of IDs
+  ask_docker container inspect --format '{{slice .Name 1}} {{.State.Status}} {{.HostConfig.NetworkMode}} {{.Config.Image}}
+    {{- ""}} {{.Path}}{{range .HostConfig.PortBindings}}{{range .}} {{.HostPort}}{{end}}{{end}}' $ids
+}
