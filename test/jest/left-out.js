@@ -5,7 +5,7 @@ Not run here, each needs more time or more than Node and redis-server:
   npm run test:fleet     every module on real Debian hosts (root on Debian)
   npm run test:long      all of that at length, for several hours
 Tests that need a missing program are skipped. To run them too:
-  apt-get install curl jq python3-redis openssh-server zsh fish tcsh
+  apt-get install curl jq python3-redis python3-pika python3-pymysql openssh-server zsh fish tcsh
   install micromamba, with which the tests fetch MinIO and Kubernetes from conda-forge
 `;
 
