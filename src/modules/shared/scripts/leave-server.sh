@@ -20,7 +20,7 @@ main() {
   # One that an abandoned run left behind would make this run start a node that nobody has approved.
   if applying; then rm -f -- "$LEFT_FILE"; fi
   if [[ $NODE == "$HOST" ]] && ! is_restarted; then return 0; fi
-  # A restart checks this for any service, but a reboot doesn't know which ones are nodes.
+  # The node must come back after a reboot. A restart checks that in its own script.
   if [[ -z $RESTARTED_SERVICE ]]; then
     require_container_kept
     require_rejoin
