@@ -78,11 +78,13 @@ export function simulateRecovery(call: Call): ScriptResult {
 }
 
 /** Simulates shared/scripts/leave-server.sh for a node that listens on this port; `leave` is what a serving one does. */
-export function beforeRestart(port: number, leave: (call: Call) => ScriptResult): (call: Call) => ScriptResult {
+export function beforeRestart(port: number, leave?: (call: Call) => ScriptResult): (call: Call) => ScriptResult {
   return (call) => {
     const service = textInput(call, 'RESTARTED_SERVICE');
     const isRestarted = service === '' || findNamed(call.host, service)?.ports.includes(port) === true;
-    return isRestarted ? leave(call) : { lines: [], exitCode: 0 };
+    if (!isRestarted || call.host.isKilled) return { lines: [], exitCode: 0 };
+    const result = leave?.(call) ?? { lines: [], exitCode: 0 };
+    return { ...result, lines: [`::fact leaves ${textInput(call, 'NODE')}`, ...result.lines] };
   };
 }
 

@@ -1,4 +1,4 @@
-import { listNodes, simulateUninstall, simulateRecovery, simulateWriteProbe } from './failover.ts';
+import { beforeRestart, listNodes, simulateUninstall, simulateRecovery, simulateWriteProbe } from './failover.ts';
 import { newFile } from './scripts.ts';
 import { deployment, facts, failDiskFull, textInput } from './world.ts';
 import type { Call, ScriptResult } from './world.ts';
@@ -181,7 +181,7 @@ export const MARIADB_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResu
     ms: 5_600,
     check: 'takeover',
   }),
-  'mariadb/leave-server.sh': () => ({ lines: [], exitCode: 0 }),
+  'mariadb/leave-server.sh': beforeRestart(3306),
   'mariadb/recover-server.sh': simulateRecovery,
   'mariadb/write-probe.sh': probe,
   'mariadb/remove.sh': simulateUninstall({ MariaDB: [JOIN] }),

@@ -1,4 +1,4 @@
-import { listNodes, simulateUninstall, simulateRecovery, simulateWriteProbe } from './failover.ts';
+import { beforeRestart, listNodes, simulateUninstall, simulateRecovery, simulateWriteProbe } from './failover.ts';
 import { newFile } from './scripts.ts';
 import { deployment, facts, failDiskFull, listInput, textInput } from './world.ts';
 import type { Call, ScriptResult, SimulatedHost } from './world.ts';
@@ -163,7 +163,7 @@ export const MINIO_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult
     check: 'leave',
   }),
   'minio/drill-server.sh': simulateLeave({ detail: 'killed (SIGKILL)', ms: 600, check: 'takeover' }),
-  'minio/leave-server.sh': () => ({ lines: [], exitCode: 0 }),
+  'minio/leave-server.sh': beforeRestart(9000),
   'minio/recover-server.sh': simulateRecovery,
   'minio/write-probe.sh': probe,
   'minio/remove.sh': simulateUninstall({ MinIO: [START, INSTALL, HEAL] }),

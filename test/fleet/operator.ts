@@ -3,9 +3,11 @@ import { join } from 'node:path';
 import { loadInventory } from '../../src/inventory/index.ts';
 import type { RunState } from '../../src/jobs/index.ts';
 import type { EventBody } from '../../src/jobs/run/events.ts';
+import { measured } from '../../src/jobs/run/results.ts';
 import type { CheckResult } from '../../src/modules/contract/checks.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import { MODULES } from '../../src/modules/index.ts';
+import { describeOutages } from '../../src/presenters/run/failover-result.ts';
 import type { Started } from '../helpers/deployment.ts';
 import { hasStopped, isOver, describeOutcome } from '../helpers/slack/runs.ts';
 import { openRealDeployment, type RealDeployment, type RealOptions } from './deployment.ts';
@@ -156,11 +158,15 @@ export async function interrupt(
   const run = async () => {
     const state = await command(real, text);
     if (state.ending?.ending !== 'ok') throw new Error(`${text}: ${describeOutcome(state)}`);
-    return state.steps.flatMap(({ hosts }) => hosts.flatMap(({ checks }) => checks));
+    return state;
   };
-  const results = await witnessed(await describeApplication(real, module), run, (checks) => ({
-    outageSeconds: Number.parseFloat(checks.find(({ check }) => check === 'switch')?.value ?? '0'),
-  }));
+  const { steps } = await witnessed(await describeApplication(real, module), run, (state) => {
+    const [probe] = state.steps.find(({ id }) => id === `probe-stop-${module}`)?.hosts ?? [];
+    const outage = probe?.facts['outage-seconds'];
+    if (outage === undefined) throw new Error(`${text} measured no outage: ${JSON.stringify(describeOutages(state))}`);
+    return { outageSeconds: Number(outage) };
+  });
+  const results = measured(steps);
   return Object.fromEntries(results.map(({ check, answer }) => [check, answer]));
 }
 

@@ -1,7 +1,8 @@
 import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
-import type { Container, SimulatedHost } from '../../sandbox/fleet/world.ts';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
+import { SCRIPTS } from '../../sandbox/fleet/index.ts';
+import type { Call, Container, ScriptResult, SimulatedHost } from '../../sandbox/fleet/world.ts';
 import { createExecute, POLICY_VERBS } from '../../src/commands/index.ts';
 import { listApprovalSubjects } from '../../src/commands/policy/rules.ts';
 import { parsePolicy } from '../../src/commands/policy/schema.ts';
@@ -25,6 +26,7 @@ import { answerMessage } from '../../src/presenters/answer-message.ts';
 import { toCommand } from '../../src/presenters/message/actions.ts';
 import { resultMessage } from '../../src/presenters/run/messages.ts';
 import { createSshPool, openKnownHosts } from '../../src/ssh/index.ts';
+import { EXIT, exitCodeOfRun } from '../../src/terminal/exit-code.ts';
 import { startRedis, type PrivateRedis } from '../helpers/redis.ts';
 import { describeOutcome } from '../helpers/slack/runs.ts';
 import { openWorkerBench, type WorkerBench } from '../helpers/worker-bench.ts';
@@ -71,7 +73,7 @@ let interactions = 0;
 
 beforeAll(async () => {
   server = await startRedis();
-  bench = await openWorkerBench(server, HOSTS, modules);
+  bench = await openWorkerBench(server, [...HOSTS, 'install-01'], modules);
   const { prefix, inventory, knownHostsFile, credentialsDirectory, fleet } = bench;
   base = openBase({ endpoint: parseRedisUrl(server.url), prefix, sweepMs: 200, warn: () => undefined });
   const keyFile = join(dirname(knownHostsFile), 'id_ed25519');
@@ -201,6 +203,77 @@ describe('restart', () => {
     held.abort();
     await ending;
     expect(alarms).toEqual(['redis-02/app']);
+  });
+});
+
+describe('the test writes of a restart', () => {
+  const usualScripts = { ...SCRIPTS };
+  beforeEach(() => setAdopted(base.store, 'redis', true));
+  afterEach(() => void Object.assign(SCRIPTS, usualScripts));
+
+  /** Restarts a service on the host of a replica. */
+  async function restart(service = 'redis-server') {
+    const run = await type(`restart redis-03 ${service}`);
+    expect(await approve(run)).toMatch(/^ok/);
+    const state = await bench.reached(run.runId, 0, 'ended');
+    const { mark, title, lines = [] } = resultMessage(state);
+    const worked = state.steps.filter(({ hosts }) => hosts.some(({ attempt }) => attempt > 0)).map(({ id }) => id);
+    return { mark, title: JSON.stringify(title), lines: lines.flat(), worked, exitCode: exitCodeOfRun(state) };
+  }
+
+  /** Makes one action of the write probe end like this; the other reports nothing. */
+  function answerProbe(action: string, result: ScriptResult): void {
+    const probe = ({ mode, inputs }: Call): ScriptResult => {
+      if (mode === 'apply' && inputs.ACTION === action) return result;
+      return { lines: inputs.ACTION === 'start' ? ['::change probe redis writes'] : [], exitCode: 0 };
+    };
+    Object.assign(SCRIPTS, { 'redis/write-probe.sh': probe });
+  }
+
+  const UNMEASURED = ['leave-redis', 'restart', 'rejoin-redis'];
+
+  it('measure the outage, even when no primary moves', async () => {
+    expect(await restart()).toMatchObject({
+      mark: 'healthy',
+      lines: ['Test writes to redis: longest pause 1.1 s, none lost'],
+      worked: ['probe-start-redis', ...UNMEASURED, 'probe-stop-redis'],
+    });
+  });
+
+  it('keep the result from being green when some were lost', async () => {
+    answerProbe('stop', { lines: ['::check outage pass 0.50s', '::check lost-writes fail 3 lost'], exitCode: 0 });
+    expect(await restart()).toMatchObject({
+      mark: 'degraded',
+      title: expect.stringContaining('but writes were lost'),
+      lines: ['Test writes to redis: longest pause 0.5 s, 3 lost'],
+      exitCode: EXIT.failed,
+    });
+  });
+
+  it('are not sent for another service, a node that is down, or a cluster that was never adopted', async () => {
+    expect(await restart('redis-sentinel')).toMatchObject({ lines: [], worked: UNMEASURED });
+    getHost('redis-03').isKilled = true;
+    expect(await restart()).toMatchObject({ lines: [], worked: UNMEASURED });
+    await setAdopted(base.store, 'redis', false);
+    expect(await restart()).toMatchObject({ lines: [], worked: UNMEASURED });
+  });
+
+  it.each(['start', 'stop'])("don't hold it up when they fail to %s", async (action) => {
+    answerProbe(action, { lines: ['::fact reason The disk is full.'], exitCode: 1 });
+    expect(await restart()).toMatchObject({
+      lines: [expect.stringMatching(/^The outage of redis was not measured.*The disk is full/)],
+      worked: expect.arrayContaining(UNMEASURED),
+    });
+  });
+
+  it("don't hold it up when their host is unreachable", async () => {
+    const reconnect = await bench.fleet.lines.get('install-01')?.refuse();
+    const result = await restart();
+    await reconnect?.();
+    expect(result).toMatchObject({
+      lines: [expect.stringMatching(/^The outage of redis was not measured.*install-01/)],
+      worked: UNMEASURED,
+    });
   });
 });
 

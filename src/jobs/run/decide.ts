@@ -2,6 +2,7 @@ import {
   hasSeveralStages,
   isChange,
   isCoveredByCleanUp,
+  isMeasurement,
   type Stage,
   stageOfStep,
   stepsOfStage,
@@ -10,6 +11,7 @@ import {
 } from '../../modules/contract/plan.ts';
 import { changesOfStage, currentStage, decidePreconditions, holdsStageLocks } from './preconditions.ts';
 import { joinFixes, joinReasons } from './preview.ts';
+import { stepsOfMeasurement } from './results.ts';
 import {
   end,
   hasTouched,
@@ -139,18 +141,29 @@ function isDue(host: HostState, attempt: number): boolean {
 
 const getName = ({ host }: HostState) => host;
 
+/** False for a host that the step leaves out, because the preview shows no change on it. */
+function isSelected(state: RunState, step: Step, { host }: HostState): boolean {
+  const isShown = () =>
+    (state.preview?.changes ?? []).some((change) => change.step === step.id && change.host === host);
+  if (isMeasurement(step)) {
+    const hosts = stepsOfMeasurement(state, step.measures).flatMap(({ progress }) => progress.hosts);
+    // A measurement that has begun must be stopped.
+    return isShown() || hosts.some(({ attempt }) => attempt > 0);
+  }
+  const onlyChanged = step.kind === 'enroll' || (step.kind === 'script' && step.onlyChanged === true);
+  return !onlyChanged || isShown();
+}
+
 /** Which hosts of a script step to work on now; empty: the step is over. */
 function nextHosts(state: RunState, step: Step, progress: StepState): { hosts: string[]; gate: boolean } {
   const { attempt } = state;
   const running = progress.hosts.filter((host) => host.status === 'running').map(getName);
-  const onlyChanged = step.kind === 'enroll' || (step.kind === 'script' && step.onlyChanged === true);
-  const shown = onlyChanged ? (state.preview?.changes ?? []) : undefined;
-  const isSelected = ({ host }: HostState) =>
-    shown === undefined || shown.some((change) => change.step === step.id && change.host === host);
   const hasFailed = progress.hosts.some(
     (host) => host.attempt === attempt && (host.status === 'failed' || host.status === 'unknown'),
   );
-  const due = hasFailed ? [] : progress.hosts.filter((host) => isSelected(host) && isDue(host, attempt)).map(getName);
+  const due = hasFailed
+    ? []
+    : progress.hosts.filter((host) => isSelected(state, step, host) && isDue(host, attempt)).map(getName);
   const isFirst = progress.hosts.every((host) => host.status !== 'ok');
   const order = step.kind === 'script' ? step.order : 'together';
   const isOneAtATime = order === 'one-by-one' || (order === 'first-then-rest' && isFirst);

@@ -1,4 +1,4 @@
-import { isChange, type Stage, type Step } from '../../modules/contract/plan.ts';
+import { isChange, isMeasurement, type Stage, type Step } from '../../modules/contract/plan.ts';
 import type { Ending, EventBody } from './events.ts';
 import type { HostState, RunState, StepState } from './state.ts';
 
@@ -56,12 +56,12 @@ export function isRequirement(step: Step | undefined): boolean {
   return step?.kind === 'checks' && step.isRequirement === true;
 }
 
-/** True when nothing is left to do for a step. A plan-only run also moves on from failed preflight checks. */
+/** True when nothing is left to do for a step. */
 export function isPassed(state: RunState, step: Step, progress: StepState): boolean {
   return progress.status === 'ok' || (isBad(progress) && isOnlyReported(state, step));
 }
 
-/** True for preflight checks of a plan-only run: it only reports that they failed. */
+/** True for a step whose failure doesn't stop the run: a measurement, or the preflight checks of a plan-only run. */
 export function isOnlyReported(state: RunState, step: Step): boolean {
-  return state.previewOnly && isRequirement(step);
+  return isMeasurement(step) || (state.previewOnly && isRequirement(step));
 }

@@ -10,6 +10,8 @@ export interface Preview {
   problems: Problem[];
   /** Why the run goes on without this host. */
   leftOut?: Problem;
+  /** The step's ID, if it takes a node out that is serving. */
+  leavesIn?: string;
   /** The host was unreachable, which is likely the cause of what the others report. */
   isUnreachable: boolean;
 }

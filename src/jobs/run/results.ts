@@ -1,5 +1,5 @@
 import type { Answer, CheckResult } from '../../modules/contract/checks.ts';
-import { riskAtLeast, type Step, isAlways } from '../../modules/contract/plan.ts';
+import { riskAtLeast, type Step, isAlways, isMeasurement } from '../../modules/contract/plan.ts';
 import type { RunState, StepState } from './state.ts';
 
 /** True when the step ran the module's checks; false when it has no results or its own scripts reported them. */
@@ -79,14 +79,24 @@ export function plannedSteps({ plan, steps }: Pick<RunState, 'plan' | 'steps'>):
   });
 }
 
+/** The steps that measure the one with this ID. */
+export function stepsOfMeasurement(state: Pick<RunState, 'plan' | 'steps'>, id: string): PlannedStep[] {
+  return plannedSteps(state).filter(({ step }) => isMeasurement(step) && step.measures === id);
+}
+
+/** The steps that tell how far a run has come, and why it stopped: all but measurements. */
+export function mainSteps(state: Pick<RunState, 'plan' | 'steps'>): PlannedStep[] {
+  return plannedSteps(state).filter(({ step }) => !isMeasurement(step));
+}
+
 /** True while clean-up steps are left: a resume then only repeats those. */
 export function needsCleanUp(state: Pick<RunState, 'plan' | 'steps'>): boolean {
-  return plannedSteps(state).some(({ step, progress }) => isAlways(step) && progress.status !== 'ok');
+  return mainSteps(state).some(({ step, progress }) => isAlways(step) && progress.status !== 'ok');
 }
 
 /** Clean-up steps that ran because an earlier step was not done, not those that ran in their normal turn. */
 export function compensated(state: Pick<RunState, 'plan' | 'steps'>): StepState[] {
-  const all = plannedSteps(state);
+  const all = mainSteps(state);
   return all
     .filter(({ step, progress }, index) => {
       const before = all.slice(0, index).filter((earlier) => !isAlways(earlier.step));

@@ -4,6 +4,7 @@ import type { Module } from '../../modules/contract/module.ts';
 import {
   BOT_ITSELF,
   isChange,
+  isMeasurement,
   listModules,
   type HetznerStep,
   type Inputs,
@@ -18,7 +19,7 @@ import { portsIn } from '../../modules/contract/services.ts';
 import { runRead, type ScriptResult } from '../../ssh/index.ts';
 import type { Change, EventBody, Problem } from '../run/events.ts';
 import { currentStage } from '../run/preconditions.ts';
-import { hashPreview, sortProblems, toProblem } from '../run/preview.ts';
+import { hashPreview, sortProblems, toProblem, type Preview } from '../run/preview.ts';
 import { chooseHosts, type Candidate } from '../run/choose-hosts.ts';
 import type { NextAction } from '../run/next-action.ts';
 import type { RunState } from '../run/state.ts';
@@ -88,6 +89,7 @@ async function previewScript(
       problems: findProblems(step, host, result),
       isUnreachable: result.outcome === 'unknown',
       ...(step.onlyChanged === true ? { step: step.id, rank: facts.rank } : {}),
+      ...(facts.leaves === undefined ? {} : { leavesIn: step.id }),
     };
   } catch (error) {
     signal.throwIfAborted();
@@ -108,6 +110,25 @@ function remaining(state: RunState): { step: ScriptStep | HetznerStep | LocalSte
       .filter(({ host }) => !done.some((finished) => finished.host === host))
       .map(({ host, inputs }) => ({ step, host, inputs }));
   });
+}
+
+/** Previews the measurements of the steps that take a node out. One that has a problem is left out. */
+async function previewMeasurements(
+  context: WorkerContext,
+  state: RunState,
+  others: readonly Preview[],
+  signal: AbortSignal,
+): Promise<Preview[]> {
+  const previews = remaining(state).map(async ({ step, host, inputs }): Promise<Preview[]> => {
+    if (!isMeasurement(step) || !others.some(({ leavesIn }) => leavesIn === step.measures)) return [];
+    // Nobody has allowed test writes to a service that was neither deployed nor adopted.
+    const module = step.of ?? moduleOfStep(state.plan, step.id);
+    if ((await readManagement(context.store, module)) === 'unmanaged') return [];
+    const preview = await previewScript(context, state, { step, host, inputs, isNew: false }, signal);
+    const [leftOut] = preview.problems;
+    return [leftOut === undefined ? preview : { ...preview, changes: [], problems: [], leftOut }];
+  });
+  return (await Promise.all(previews)).flat();
 }
 
 /** The previous preview's changes for unfinished steps of the other stages. */
@@ -147,7 +168,7 @@ export async function takePreview(
 ): Promise<EventBody> {
   const queue = new PQueue({ concurrency: HOSTS_AT_ONCE });
   const pending = remaining(state).filter(
-    ({ step }) => stage === undefined || stageOfStep(state.plan, step.id)?.id === stage,
+    ({ step }) => !isMeasurement(step) && (stage === undefined || stageOfStep(state.plan, step.id)?.id === stage),
   );
   const installed = await installedBy(context, state);
   const candidates = await Promise.all(
@@ -166,9 +187,10 @@ export async function takePreview(
       ),
     ),
   );
+  const measurements = await previewMeasurements(context, state, candidates, signal);
   // Previews that we aborted ourselves say nothing about their hosts.
   signal.throwIfAborted();
-  const previews = chooseHosts(candidates);
+  const previews = [...chooseHosts(candidates), ...measurements];
   const problems = sortProblems(previews);
   // Only now is it certain that no host runs the service with other credentials.
   if (problems.length === 0 && !state.previewOnly) problems.push(...(await saveCredentials(context, installed)));

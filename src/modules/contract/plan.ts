@@ -56,6 +56,11 @@ export const ScriptStep = z.object({
    */
   onlyChanged: z.boolean().optional(),
   /**
+   * ID of a step that takes a node out, whose outage this one helps to measure. The steps of a measurement only run if that
+   * step's preview reports the fact `leaves`, and the run goes on when they fail: they must not hold up a repair.
+   */
+  measures: z.string().optional(),
+  /**
    * Before the next host starts, every check that passed before this step must pass again within this many seconds
    * (0: no such gate). `unknown` does not pass.
    */
@@ -230,6 +235,11 @@ export function stepsOfStage(plan: Plan, stage: Stage): Step[] {
 /** True for clean-up steps, which run even after a failure or a cancel. */
 export function isAlways(step: Step | undefined): boolean {
   return (step?.kind === 'script' || step?.kind === 'hetzner') && step.always === true;
+}
+
+/** True for a step that only measures another one. */
+export function isMeasurement(step: Step): step is ScriptStep & { measures: string } {
+  return step.kind === 'script' && step.measures !== undefined;
 }
 
 /**

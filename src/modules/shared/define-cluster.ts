@@ -41,15 +41,18 @@ export interface ClusterDefinition<R extends string, State> extends Definition<R
 
 const TIMEOUT_SECONDS = { leave: 120, rejoin: 180 };
 
-/** Tasks that start test writes, stop them (whatever happened) and report the outage, and fail when it was too long. */
-export function writeProbeTasks(host: Host, endpoints: string[], outageSeconds: number) {
+/**
+ * Tasks that start test writes, stop them (whatever happened) and report the outage, and fail when it was too long.
+ * `node` is the name of the one that leaves, if the command names it.
+ */
+export function writeProbeTasks(host: Host, endpoints: string[], outageSeconds: number, node = '') {
   const task = (id: string, title: string, action: string, timeoutSeconds: number): ScriptTask => ({
     id,
     title,
     risk: 'safe',
     script: 'write-probe.sh',
     on: [host],
-    inputs: { ACTION: action, ENDPOINTS: endpoints, OUTAGE_SECONDS: String(outageSeconds) },
+    inputs: { ACTION: action, ENDPOINTS: endpoints, OUTAGE_SECONDS: String(outageSeconds), NODE: node },
     timeoutSeconds,
   });
   return {
@@ -108,32 +111,45 @@ function failoverTasks<R extends string>(
 /** The tasks around a restart or reboot. Only the host can tell whether that stops its node, and whether it is the primary. */
 function restartTasks<R extends string>(
   { name, title }: Pick<Module, 'name' | 'title'>,
-  { workers, timeoutSeconds = TIMEOUT_SECONDS }: NodeLifeCycle<R | 'servers'>,
-) {
-  const task =
-    (own: Omit<ScriptTask, 'on'>) =>
-    (site: Site<R | 'servers'>, { host, service = '' }: Restarted): Task[] => {
-      const isNamed = (one: Host) => one.name === host;
-      const isWorker = service === '' && workers?.(site).some(isNamed) === true;
-      const on = isWorker ? [site.servers[0]] : site.servers.filter(isNamed);
-      const inputs = { MODULE: name, NODE: host, RESTARTED_SERVICE: service };
-      return on.length === 0 ? [] : [{ ...own, on, inputs, of: name }];
-    };
-  return {
-    leave: task({
-      id: `leave-${name}`,
-      title: `Move work off the ${title} node`,
-      script: 'leave-server.sh',
-      timeoutSeconds: timeoutSeconds.leave,
-    }),
-    rejoin: task({
-      id: `rejoin-${name}`,
-      title: `Bring the ${title} node back`,
-      script: 'recover-server.sh',
-      timeoutSeconds: timeoutSeconds.rejoin,
-      always: true,
-    }),
+  node: NodeLifeCycle<R | 'servers'>,
+  site: Site<R | 'servers'>,
+  { host, service = '' }: Restarted,
+): { leave: Task[]; rejoin: Task[] } {
+  const { workers, timeoutSeconds = TIMEOUT_SECONDS } = node;
+  const isNamed = (one: Host) => one.name === host;
+  const isWorker = service === '' && workers?.(site).some(isNamed) === true;
+  const on = isWorker ? [site.servers[0]] : site.servers.filter(isNamed);
+  if (on.length === 0) return { leave: [], rejoin: [] };
+
+  const onNode = { on, of: name, inputs: { MODULE: name, NODE: host, RESTARTED_SERVICE: service } };
+  const leave: ScriptTask = {
+    ...onNode,
+    id: `leave-${name}`,
+    title: `Move work off the ${title} node`,
+    script: 'leave-server.sh',
+    timeoutSeconds: timeoutSeconds.leave,
   };
+  const rejoin: ScriptTask = {
+    ...onNode,
+    id: `rejoin-${name}`,
+    title: `Bring the ${title} node back`,
+    script: 'recover-server.sh',
+    timeoutSeconds: timeoutSeconds.rejoin,
+    always: true,
+  };
+  // Test writes from one of the cluster's own hosts would not survive its reboot.
+  const probeHost = node.probeHost === undefined ? findOrchestrator(site) : undefined;
+  if (probeHost === undefined) return { leave: [leave], rejoin: [rejoin] };
+
+  const probe = writeProbeTasks(probeHost, node.endpoints(site), node.outageSeconds.failover, host);
+  const measure = (task: ScriptTask): ScriptTask => ({
+    ...task,
+    id: `${task.id}-${name}`,
+    title: `${task.title} to ${title}`,
+    of: name,
+    measures: leave.id,
+  });
+  return { leave: [measure(probe.start), leave], rejoin: [rejoin, measure(probe.stop)] };
 }
 
 /** Makes a module of a cluster's definition. It requires `base`, and its scripts also get the inputs of `clusterInputs`. */
@@ -144,7 +160,10 @@ export function defineCluster<R extends string, State>(cluster: ClusterDefinitio
   return defineModule<State, R | 'servers'>({
     requires: ['base'],
     ...definition,
-    ...(node && restartTasks(cluster, node)),
+    ...(node && {
+      leave: (site, restarted) => restartTasks(cluster, node, site, restarted).leave,
+      rejoin: (site, restarted) => restartTasks(cluster, node, site, restarted).rejoin,
+    }),
     hosts(site) {
       const probeHost = node && (node.probeHost?.(site) ?? findOrchestrator(site));
       const members = listMembers(cluster.roles, site);

@@ -2,7 +2,7 @@ import { formatDuration, listNames } from '../../core/text.ts';
 import type { Person } from '../../jobs/run/events.ts';
 import { firstProblem } from './health.ts';
 import { hasTouched } from '../../jobs/run/next-action.ts';
-import { needsCleanUp, unmet } from '../../jobs/run/results.ts';
+import { mainSteps, needsCleanUp, unmet } from '../../jobs/run/results.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import { findModule } from '../../modules/index.ts';
 import { needsDeploy } from '../../modules/contract/checks.ts';
@@ -11,7 +11,7 @@ import type { Action } from '../message/actions.ts';
 import { adoptionResult } from './adoption.ts';
 import { adoptedActions } from './adopted-actions.ts';
 import { changeCount } from './changes.ts';
-import { describeSwitches, measuredResult } from './failover-result.ts';
+import { describeOutages, findWriteProblem, measuredResult } from './failover-result.ts';
 import { enrolledMessage } from './host-keys.ts';
 import { paragraph, type Message, type Part } from '../message/message.ts';
 import { bold, code, join, person, say, time, type Text } from '../message/rich-text.ts';
@@ -123,15 +123,23 @@ function doneTitle(state: RunState): Message {
     const { mark = 'healthy', title } = measured;
     return { mark, title };
   }
+  const writeProblem = findWriteProblem(state);
+  if (writeProblem !== undefined) {
+    return { mark: 'degraded', title: [bold(`${words.done}, but ${writeProblem}`)], ...describeOutages(state) };
+  }
   if (!isHealthy) {
     const verdict = worst === 'fail' ? 'it is unhealthy' : 'its health is unknown';
-    return { mark: 'degraded', title: withReason([bold(`${words.done}, but ${verdict}`)], unhealthyBecause(state)) };
+    return {
+      mark: 'degraded',
+      title: withReason([bold(`${words.done}, but ${verdict}`)], unhealthyBecause(state)),
+      ...describeOutages(state),
+    };
   }
   if (changes.length === 0) return { mark: 'healthy', title: [bold(`${state.plan.subject} is up to date`)] };
   return {
     mark: 'healthy',
     title: say`${bold(words.done)} in ${formatDuration(workMs(state))} · ${changeCount(changes)}`,
-    ...describeSwitches(state),
+    ...describeOutages(state),
   };
 }
 
@@ -242,7 +250,9 @@ function hasBegun({ steps }: RunState, name: string): boolean {
 export function pausedMessage(state: RunState): Message {
   const words = chooseWords(state);
   const { reason = '', fix = '' } = state.pause ?? {};
-  const running = state.steps.find(({ status }) => status === 'running' || status === 'unknown' || status === 'failed');
+  const running = mainSteps(state)
+    .map(({ progress }) => progress)
+    .find(({ status }) => status === 'running' || status === 'unknown' || status === 'failed');
   const during = running === undefined ? '' : ` during “${running.title}”`;
   const hosts = [...hostProgress(state)].filter(([host]) => hasBegun(state, host));
   const isUntouched = hosts.length > 0 && hosts.every(([, progress]) => progress === 'not started');

@@ -1,5 +1,5 @@
 import { hasTouched } from '../../jobs/run/next-action.ts';
-import { compensated, plannedSteps } from '../../jobs/run/results.ts';
+import { compensated, mainSteps } from '../../jobs/run/results.ts';
 import type { HostState, RunState, StepState } from '../../jobs/run/state.ts';
 import { isAlways, isChange } from '../../modules/contract/plan.ts';
 import { count, listNames } from '../../core/text.ts';
@@ -19,7 +19,7 @@ export type HostProgress = 'done' | 'failed' | 'unknown' | 'running' | 'unfinish
 
 /** Hosts that the run changes, with where they stand, in the order of the plan. Clean-up doesn't count. */
 export function hostProgress(state: RunState): Map<string, HostProgress> {
-  const steps = plannedSteps(state).filter(({ step }) => isChange(step) && !isAlways(step));
+  const steps = mainSteps(state).filter(({ step }) => isChange(step) && !isAlways(step));
   const byHost = new Map<string, HostState['status'][]>();
   for (const { progress } of steps) {
     // A step may leave out hosts that have nothing to change.

@@ -7,7 +7,7 @@ import { dumpRedis, filesWithCanary, watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
-import { runStatus, command, measureMove, moveModule, resume, type Moved } from '../operator.ts';
+import { runStatus, command, interrupt, measureMove, moveModule, resume, type Moved } from '../operator.ts';
 import { previewWith } from '../preview-with.ts';
 import { describeApplication } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
@@ -164,6 +164,13 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
 
     itLong('keeps serving without a killed node, within the outage that it reports', async () => {
       await expectMoved(await moveModule(real, 'drill', 'minio'));
+    });
+
+    itLong('reboots the host of a node, within the outage that it reports', async () => {
+      expect(await interrupt(real, 'minio', 'reboot minio-01')).toMatchObject({
+        outage: 'pass',
+        'lost-writes': 'pass',
+      });
     });
 
     itLong('keeps every object when, after a restart, the drive of another node is wiped', async () => {

@@ -228,7 +228,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
 
   it('moves the primary before it restarts it, and loses no write', async () => {
     const before = await findPrimary(real);
-    expect(await interrupt(real, 'postgresql', `restart ${before} patroni`)).toEqual({
+    expect(await interrupt(real, 'postgresql', `restart ${before} patroni`)).toMatchObject({
       switch: 'pass',
       started: 'pass',
     });

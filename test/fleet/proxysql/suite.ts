@@ -6,7 +6,7 @@ import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
 import { OWN_TABLES, servers, readStatus } from '../mariadb/cluster.ts';
-import { command, moveModule, type Movable, type Moved } from '../operator.ts';
+import { command, interrupt, moveModule, type Movable, type Moved } from '../operator.ts';
 import { previewWith } from '../preview-with.ts';
 import { ask as askThrough, CANARIES, client, proxies, type Proxy } from './cluster.ts';
 import { FAULTS } from './faults.ts';
@@ -132,6 +132,13 @@ export function describeProxysql(open: () => Movable): void {
       await expectMoved(moved);
       expect(moved.checks).toMatchObject({ switch: 'pass' });
       process.stdout.write(`failover: ${moved.facts['outage-seconds']} s without a write, ${moved.facts.lost} lost\n`);
+    });
+
+    itLong('moves the writer before it restarts it, within the outage that it reports', async () => {
+      await whole();
+      const writer = await ask('proxysql-01', 'select @@wsrep_node_name');
+      const checks = await interrupt(real, 'proxysql', `restart ${writer} mariadb`);
+      expect(checks).toMatchObject({ switch: 'pass', 'lost-writes': 'pass' });
     });
 
     itLong('survives a killed writer and then a killed proxy without losing a write', async () => {

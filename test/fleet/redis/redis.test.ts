@@ -178,7 +178,7 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     const before = await findRedisPrimary(real);
     const readBoot = async () => (await real.fleet.exec(before, 'cat /proc/sys/kernel/random/boot_id')).stdout;
     const boot = await readBoot();
-    expect(await interrupt(real, 'redis', `reboot ${before}`)).toEqual({ switch: 'pass' });
+    expect(await interrupt(real, 'redis', `reboot ${before}`)).toMatchObject({ switch: 'pass', 'lost-writes': 'pass' });
     expect(await readBoot()).not.toBe(boot);
     await expectWhole(before);
   });

@@ -3,7 +3,7 @@ import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { watchedWhile } from '../canary.ts';
 import { itLong } from '../long.ts';
 import { PROBE_HOST, servers } from '../mariadb/cluster.ts';
-import { command, moveModule } from '../operator.ts';
+import { command, interrupt, moveModule } from '../operator.ts';
 import { askRoot, expectAdopted, expectRefused, IMPORTS, startGalera, readStarts } from './mariadb.ts';
 import { openRunningFleet, type RunningFleet } from './running-fleet.ts';
 
@@ -52,6 +52,10 @@ describe('MariaDB in the containers of the running fleet', () => {
     const after = await readStarts(real, servers);
     expect(servers.filter((_, at) => after[at] !== before[at]).join()).toMatch(/^maria-0[23]$/);
     expect(after.join()).not.toContain('keybuzz');
+  });
+
+  itLong('gets a restart of another node, within the outage that it reports', async () => {
+    expect(await interrupt(real, 'mariadb', 'restart maria-02 mariadb')).toMatchObject({ 'lost-writes': 'pass' });
   });
 
   itLong('refuses a drill when every node would bootstrap', async () => {

@@ -2,7 +2,7 @@
 # shellcheck disable=SC2034 # used by write-probe.sh
 # needs: lib.sh system.sh minio.sh driver.py write-probe.sh
 #
-# Purpose: put objects through each endpoint during a failover or drill, and report the outage and lost writes.
+# Purpose: put objects through each endpoint while a node leaves, and report the outage and lost writes.
 # Secrets: ROOT_PASSWORD ROOT_USER? ADOPTED_USER?
 # Changes: package curl if it is missing; a transient unit and a directory in /run on this host and the bucket keybuzz-probe,
 #          which stop removes.

@@ -2,7 +2,7 @@
 # shellcheck disable=SC2034 # used by the shared write-probe.sh
 # needs: lib.sh system.sh postgresql.sh driver.py write-probe.sh
 #
-# Purpose: write to PostgreSQL through each endpoint during a failover, and report the outage and lost writes.
+# Purpose: write to PostgreSQL through each endpoint while a node leaves, and report the outage and lost writes.
 # Secrets: APP_PASSWORD APP_USER? APP_DATABASE?
 # Changes: package python3-psycopg2; a transient unit and a directory in /run on this host, and the table
 #          keybuzz_probe, which stop removes.

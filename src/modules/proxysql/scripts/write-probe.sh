@@ -4,8 +4,8 @@
 #
 # Purpose: write through each proxy while the writer changes, and report the outage and lost writes.
 # Secrets: APP_PASSWORD APP_USER? APP_DATABASE?
-# Changes: package python3-pymysql; a transient unit and a directory in /run on this host and the table keybuzz_probe, which stop
-#          removes.
+# Changes: package python3-pymysql; a transient unit and a directory in /run on this host and the table keybuzz_probe_proxies,
+#          which stop removes.
 
 PROBE_CHECK=entry
 PROBE_PACKAGES=(python3-pymysql)

@@ -2,7 +2,8 @@
 # shellcheck disable=SC2034 # used by the shared write-probe.sh
 # needs: lib.sh system.sh rabbitmq.sh driver.py write-probe.sh
 #
-# Purpose: publish through each HAProxy during a failover, and report the outage and lost messages.
+# Purpose: publish through each HAProxy while a node leaves, and report the outage and lost messages.
+# Inputs: NODE (the one that leaves; empty if a failover or drill chooses it).
 # Secrets: MONITOR_PASSWORD APP_PASSWORD ADOPTED_USER? ADOPTED_VHOST?
 # Changes: package python3-pika if it is missing; a transient unit and a directory in /run on this host, and quorum queues
 #          keybuzz-probe-<token>-<endpoint>, which stop removes.
@@ -12,8 +13,9 @@ PROBE_PACKAGES=(python3-pika)
 
 main() {
   if [[ $ACTION == start ]] && applying; then
-    # The node that the failover takes leads the queues, to measure the worst case.
-    choose_node
+    # The node that leaves leads the queues, to measure the worst case.
+    CHOSEN=$NODE
+    if [[ -z $CHOSEN ]]; then choose_node; fi
     PROBE_SETTINGS=("port=$AMQP_PORT" "user=$APP" "vhost=$APP_VHOST" "leader=$CHOSEN")
   fi
   run_write_probe rabbitmq

@@ -2,7 +2,7 @@
 # shellcheck disable=SC2034 # used by the shared write-probe.sh
 # needs: lib.sh redis.sh driver.py write-probe.sh
 #
-# Purpose: write to Redis through each HAProxy during a failover, and report the outage and lost writes.
+# Purpose: write to Redis through each HAProxy while a node leaves, and report the outage and lost writes.
 # Secrets: REDIS_PASSWORD SENTINEL_PASSWORD?
 # Changes: a transient unit and a directory in /run on this host, and keys keybuzz:probe:<token>:<endpoint>, which stop
 #          removes.

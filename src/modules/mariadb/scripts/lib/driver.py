@@ -14,11 +14,7 @@ from pymysql.constants import CLIENT
 from script import SECRETS, call_within, fail
 from writes import Ack, BaseDriver, RefusedError
 
-TABLE = "keybuzz_probe"
-INSERT_SQL = f"insert into {TABLE} values (%s, %s, %s)"
-CREATE_SQL = f"""create table {TABLE}
-  (token char(36), endpoint varchar(64), number int, primary key (token, endpoint, number)) engine=InnoDB"""
-DROP_SQL = f"drop table if exists {TABLE}"
+COLUMNS = "token char(36), endpoint varchar(64), number int, primary key (token, endpoint, number)"
 
 CONNECT_SECONDS = 2
 WRITE_SECONDS = 2
@@ -66,6 +62,11 @@ class Driver(BaseDriver):
     def clients_move(self):
         return self.settings["endpoints"] == "nodes"
 
+    @property
+    def table(self):
+        """The restart of the proxies' writer is measured through both kinds of endpoint at once."""
+        return f"keybuzz_probe_{self.settings['endpoints']}"
+
     @contextmanager
     def make_connection(self, host, port, seconds):
         """Yields one that is not open yet. `seconds` limits each wait for the server."""
@@ -104,7 +105,8 @@ class Driver(BaseDriver):
         return next(self.ask_nodes(*statements), None) is not None
 
     def prepare(self):
-        if not self.run_on_any_node(DROP_SQL, CREATE_SQL):
+        create = f"create table {self.table} ({COLUMNS}) engine=InnoDB"
+        if not self.run_on_any_node(f"drop table if exists {self.table}", create):
             fail("Can't create the table for test writes on any node.", "See status mariadb.")
 
     @contextmanager
@@ -118,7 +120,7 @@ class Driver(BaseDriver):
         try:
             if not connection.open:
                 connection.connect()
-            execute(connection, INSERT_SQL, (self.token, endpoint, number))
+            execute(connection, f"insert into {self.table} values (%s, %s, %s)", (self.token, endpoint, number))
         except pymysql.Error as error:
             if error.args[0] not in SERVER_ERRORS:
                 raise
@@ -129,7 +131,7 @@ class Driver(BaseDriver):
     @cached_property
     def rows(self):
         """The endpoint and the number of each write that all responding nodes have, once they have caught up."""
-        select = f"select endpoint, number from {TABLE} where token = '{self.token}'"
+        select = f"select endpoint, number from {self.table} where token = '{self.token}'"
         answers = [set(rows) for rows in self.ask_nodes("set session wsrep_sync_wait = 1", select)]
         if not answers:
             raise ConnectionError("no node responds")
@@ -139,5 +141,5 @@ class Driver(BaseDriver):
         return {number for number in numbers if (endpoint, number) in self.rows}
 
     def clean_up(self):
-        if not self.run_on_any_node(DROP_SQL):
-            raise ConnectionError(f"no node could drop {TABLE}")
+        if not self.run_on_any_node(f"drop table if exists {self.table}"):
+            raise ConnectionError(f"no node could drop {self.table}")

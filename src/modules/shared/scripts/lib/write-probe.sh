@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # needs: system.sh python.sh write_probe.py
 #
-# Purpose: write through the real endpoints during a failover, then report the outage and lost writes.
+# Purpose: write through the real endpoints while a node leaves and rejoins, then report the outage and lost writes.
 # Inputs: ACTION (start, stop or verdict), ENDPOINTS (name=address of each), OUTAGE_SECONDS (the longest acceptable outage).
 # Changes: a transient unit and a directory in /run; only the verdict, one word, stays there.
 #
@@ -47,6 +47,8 @@ start_probe() {
     --property=ExecStopPost="/bin/rm -f $PROBE_DIRECTORY/bundle" \
     "$PYTHON" "${PYTHON_OPTIONS[@]}" "$PROBE_DIRECTORY/loader.py" "$PROBE_DIRECTORY/bundle" write_probe.write "$PROBE_DIRECTORY"
   if wait_for 10 every_endpoint_writes; then return 0; fi
+  systemctl stop "$PROBE_UNIT" 2>/dev/null || true
+  run_python write_probe.clean_up "$PROBE_DIRECTORY"
   remove_probe
   fail "Test writes failed for 10 s on at least one of ${PROBE_ENDPOINTS[*]}." "See the check $PROBE_CHECK of the module."
 }

@@ -105,7 +105,12 @@ def report(directory, end, target):
         fact("uncounted", repr(error))
         lost = None
     print_report(driver, logs, lost, float(end), float(target))
+    clean_up(directory)
+
+
+def clean_up(directory):
+    """Removes what a stopped writer wrote."""
     try:
-        retry(CLEAN_UP_SECONDS, driver.clean_up)
+        retry(CLEAN_UP_SECONDS, load_driver(directory).clean_up)
     except Exception as error:
         fact("left", repr(error))
