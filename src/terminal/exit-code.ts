@@ -2,6 +2,7 @@ import type { Reply } from '../commands/index.ts';
 import { CommandError, ConfigError, RedisAccessError, RefusedError } from '../core/errors.ts';
 import type { RunState } from '../jobs/index.ts';
 import { needsAttention } from '../presenters/platform.ts';
+import { hasLostWrites } from '../presenters/run/restart-result.ts';
 import { worstOfRun } from '../presenters/run/results.ts';
 
 /** Exit codes of the operator verbs; docs/terminal.md has them for people. */
@@ -41,7 +42,7 @@ export function exitCodeOfRun(state: RunState): number {
   if (state.status === 'waiting-approval') return isRejected(state) ? EXIT.refused : EXIT.waiting;
   switch (state.ending?.ending) {
     case 'ok':
-      return isHealthy(state) ? EXIT.ok : EXIT.failed;
+      return isHealthy(state) && !hasLostWrites(state) ? EXIT.ok : EXIT.failed;
     case 'rejected':
     case 'expired':
     case 'refused':

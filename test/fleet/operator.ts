@@ -7,7 +7,7 @@ import { measured } from '../../src/jobs/run/results.ts';
 import type { CheckResult } from '../../src/modules/contract/checks.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import { MODULES } from '../../src/modules/index.ts';
-import { describeOutages } from '../../src/presenters/run/failover-result.ts';
+import { describeOutages } from '../../src/presenters/run/restart-result.ts';
 import type { Started } from '../helpers/deployment.ts';
 import { hasStopped, isOver, describeOutcome } from '../helpers/slack/runs.ts';
 import { openRealDeployment, type RealDeployment, type RealOptions } from './deployment.ts';

@@ -34,7 +34,7 @@ import { openWorkerBench, type WorkerBench } from '../helpers/worker-bench.ts';
 const HOSTS = ['redis-01', 'redis-02', 'redis-03', 'haproxy-01', 'haproxy-02'];
 const POLICY = parsePolicy(
   `people: { olga: { name: Olga, slack: [U0OLGA] }, rob: { name: Rob, slack: [U0ROB] } }
-rules: [{ who: [olga], verbs: ['*'] }, { who: [rob], verbs: ['*'], hosts: [haproxy-*] }]
+rules: [{ who: [olga], verbs: ['*'] }, { who: [rob], verbs: ['*'], hosts: [haproxy-*, redis-03] }]
 approvals: { disruptive: { approvals: 1, by: [everyone] }, destructive: { approvals: 1, by: [everyone] } }`,
   'policy.yaml',
   { modules: [], hosts: HOSTS, verbs: POLICY_VERBS },
@@ -213,8 +213,11 @@ describe('the test writes of a restart', () => {
 
   /** Restarts a service on the host of a replica. */
   async function restart(service = 'redis-server') {
-    const run = await type(`restart redis-03 ${service}`);
-    expect(await approve(run)).toMatch(/^ok/);
+    return finish(await type(`restart redis-03 ${service}`));
+  }
+
+  async function finish(run: RunState, outcome = /^ok/) {
+    expect(await approve(run)).toMatch(outcome);
     const state = await bench.reached(run.runId, 0, 'ended');
     const { mark, title, lines = [] } = resultMessage(state);
     const worked = state.steps.filter(({ hosts }) => hosts.some(({ attempt }) => attempt > 0)).map(({ id }) => id);
@@ -248,6 +251,48 @@ describe('the test writes of a restart', () => {
       lines: ['Test writes to redis: longest pause 0.5 s, 3 lost'],
       exitCode: EXIT.failed,
     });
+  });
+
+  it('fail it even if the lost ones were not replicated yet', async () => {
+    answerProbe('stop', { lines: ['::check outage pass 0.50s', '::check lost-writes warn 0 lost'], exitCode: 0 });
+    expect(await restart()).toMatchObject({ mark: 'degraded', exitCode: EXIT.failed });
+  });
+
+  it('are reported when it fails, too', async () => {
+    const fail = ({ mode }: Call) => ({
+      lines: ['::change service redis restart'],
+      exitCode: mode === 'apply' ? 1 : 0,
+    });
+    Object.assign(SCRIPTS, { 'services/restart-service.sh': fail });
+    const { lines } = await finish(await type('restart redis-03 redis-server'), /^failed/);
+    expect(lines).toContain('Test writes to redis: longest pause 1.1 s, none lost');
+  });
+
+  it('say so when they have ended early, or left data behind', async () => {
+    answerProbe('stop', { lines: ['::fact left no primary'], exitCode: 0 });
+    expect((await restart()).lines).toEqual([
+      'The outage of redis was not measured. The test writes ended too early.',
+      'Could not remove the test data: no primary',
+    ]);
+  });
+
+  it('get it refused when they fail because another node has died', async () => {
+    answerProbe('start', { lines: [], exitCode: 1, then: () => (getHost('redis-01').isKilled = true) });
+    const { worked } = await finish(await type('restart redis-03 redis-server'), /^refused: .* is down on redis-01/);
+    expect(worked).toEqual(['probe-start-redis']);
+  });
+
+  it('need no right to their host, not even to cancel', async () => {
+    const { runId } = await type('restart redis-03 redis-server', 'U0ROB');
+    await type(`cancel ${runId}`, 'U0ROB');
+    expect(describeOutcome(await bench.reached(runId, 0, 'ended'))).toMatch(/^cancelled/);
+  });
+
+  it('ask for no second approval when they become possible after the first', async () => {
+    await setAdopted(base.store, 'redis', false);
+    const run = await type('restart redis-03 redis-server');
+    await setAdopted(base.store, 'redis', true);
+    expect(await finish(run)).toMatchObject({ lines: [expect.stringContaining('not measured')], worked: UNMEASURED });
   });
 
   it('are not sent for another service, a node that is down, or a cluster that was never adopted', async () => {

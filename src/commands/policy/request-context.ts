@@ -12,6 +12,7 @@ import {
   stepsOfStage,
   BOT_ITSELF,
   targetsOfStep,
+  type Plan,
 } from '../../modules/contract/plan.ts';
 import {
   listApprovalSubjects,
@@ -92,14 +93,19 @@ function listAccessRequests({ plan }: RunState): AccessRequest[] {
   const { verb, module: about } = plan;
   const stages = listStages(plan).map((stage) => ({ module: stage.module, steps: stepsOfStage(plan, stage) }));
   const changing = stages.filter(({ steps }) => steps.some(isChange));
-  if (changing.length > 0) return changing.map(({ module, steps }) => ({ verb, module, targets: listTargets(steps) }));
-  const subject = { module: about, targets: listTargets(plan.steps) };
+  if (changing.length > 0)
+    return changing.map(({ module, steps }) => ({ verb, module, targets: listTargets(plan, steps) }));
+  const subject = { module: about, targets: listTargets(plan, plan.steps) };
   // The checklist belongs to no module; it is started with the right to `status`, too.
   return [verb === 'status' || about === '' ? { verb: 'status', isRead: true, ...subject } : { verb, ...subject }];
 }
 
-function listTargets(steps: readonly Step[]): string[] {
-  return [...new Set(steps.flatMap(targetsOfStep))].filter((host) => host !== BOT_ITSELF);
+/** The steps that modules add to the restart or reboot of a host count as work on that host, wherever they run. */
+function listTargets(plan: Plan, steps: readonly Step[]): string[] {
+  const targets = steps.flatMap((step) =>
+    plan.host !== undefined && step.kind === 'script' && step.of !== undefined ? [plan.host.name] : targetsOfStep(step),
+  );
+  return [...new Set(targets)].filter((host) => host !== BOT_ITSELF);
 }
 
 const decisionOn = ({ runId, plan }: RunState, verb: string): string => `${verb} run ${runId} (${plan.title})`;

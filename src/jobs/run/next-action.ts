@@ -31,14 +31,16 @@ export function end(state: RunState, ending: Ending, reason: string, fix = ''): 
   return { do: 'append', body: { type: 'run.ended', ending, reason, fix } };
 }
 
-/** True once a change was started on any host, in this stage or, without one, in the whole run. */
+/**
+ * True once a change was started on any host, in this stage or, without one, in the whole run. A measurement that failed
+ * doesn't count.
+ */
 export function hasTouched(state: Pick<RunState, 'plan' | 'steps'>, stage?: Stage): boolean {
-  return state.plan.steps.some(
-    (step, index) =>
-      isChange(step) &&
-      (stage === undefined || stage.steps.includes(step.id)) &&
-      state.steps[index]?.hosts.some((host) => host.attempt > 0),
-  );
+  return state.plan.steps.some((step, index) => {
+    const progress = state.steps[index];
+    if (progress === undefined || !isChange(step) || (isMeasurement(step) && isBad(progress))) return false;
+    return (stage === undefined || stage.steps.includes(step.id)) && progress.hosts.some((host) => host.attempt > 0);
+  });
 }
 
 /** Pauses the run for people to look at. Releases the locks first if nothing was changed (in this stage, if given). */

@@ -1,6 +1,14 @@
 import { DefectError } from '../../core/errors.ts';
-import { isChange, type Step, isAlways, isCoveredByCleanUp, hostsOfStep } from '../../modules/contract/plan.ts';
+import {
+  isChange,
+  type Step,
+  isAlways,
+  isCoveredByCleanUp,
+  isMeasurement,
+  hostsOfStep,
+} from '../../modules/contract/plan.ts';
 import type { EventBody, HostProblem, RunEvent, Person } from './events.ts';
+import { hasTouched } from './next-action.ts';
 import type { HostState, RunState, StepState, ApprovalState } from './state.ts';
 
 function freshHost(host: string): HostState {
@@ -156,6 +164,15 @@ function reviewed(state: RunState, event: RunEvent, body: Body<'review.given'>):
 
 type StepEvent = Extract<RunEvent['body'], { type: `step.${string}` | 'checks.answered' }>;
 
+function finishStep(state: RunState, event: RunEvent, body: Body<'step.finished'>): Partial<RunState> {
+  const { step: id, outcome: status, reason, fix } = body;
+  const finished = withStep(state, id, () => ({ status, endedAt: event.at, reason, fix }));
+  const isFailedMeasurement = status !== 'ok' && state.plan.steps.some((step) => step.id === id && isMeasurement(step));
+  if (!isFailedMeasurement || state.preview === undefined || hasTouched({ ...state, ...finished })) return finished;
+  // Test writes may have failed because the cluster has got worse, so a new preview must ask whether it can spare the node.
+  return { ...finished, preview: { ...state.preview, locked: false } };
+}
+
 function applyStepEvent(state: RunState, event: RunEvent, body: StepEvent): Partial<RunState> {
   switch (body.type) {
     case 'step.started':
@@ -174,12 +191,7 @@ function applyStepEvent(state: RunState, event: RunEvent, body: StepEvent): Part
         hosts: body.hosts.map(checkedHost),
       }));
     case 'step.finished':
-      return withStep(state, body.step, () => ({
-        status: body.outcome,
-        endedAt: event.at,
-        reason: body.reason,
-        fix: body.fix,
-      }));
+      return finishStep(state, event, body);
   }
 }
 

@@ -19,7 +19,7 @@ import { portsIn } from '../../modules/contract/services.ts';
 import { runRead, type ScriptResult } from '../../ssh/index.ts';
 import type { Change, EventBody, Problem } from '../run/events.ts';
 import { currentStage } from '../run/preconditions.ts';
-import { hashPreview, sortProblems, toProblem, type Preview } from '../run/preview.ts';
+import { hashPreview, sortProblems, toProblem, unapprovedChanges, type Preview } from '../run/preview.ts';
 import { chooseHosts, type Candidate } from '../run/choose-hosts.ts';
 import type { NextAction } from '../run/next-action.ts';
 import type { RunState } from '../run/state.ts';
@@ -112,7 +112,7 @@ function remaining(state: RunState): { step: ScriptStep | HetznerStep | LocalSte
   });
 }
 
-/** Previews the measurements of the steps that take a node out. One that has a problem is left out. */
+/** Previews the measurements of the steps that take a node out. Leaves out those that have a problem or would void the approval. */
 async function previewMeasurements(
   context: WorkerContext,
   state: RunState,
@@ -125,8 +125,12 @@ async function previewMeasurements(
     const module = step.of ?? moduleOfStep(state.plan, step.id);
     if ((await readManagement(context.store, module)) === 'unmanaged') return [];
     const preview = await previewScript(context, state, { step, host, inputs, isNew: false }, signal);
-    const [leftOut] = preview.problems;
-    return [leftOut === undefined ? preview : { ...preview, changes: [], problems: [], leftOut }];
+    const { approval } = state;
+    const isUnapproved =
+      approval?.decision === 'approved' && unapprovedChanges(preview.changes, approval.changes).length > 0;
+    const unapproved = { host, step: step.id, reason: 'The approved plan had no test writes.', fix: '' };
+    const leftOut = preview.problems[0] ?? (isUnapproved ? unapproved : undefined);
+    return [leftOut === undefined ? preview : { ...preview, changes: [], diffs: [], problems: [], leftOut }];
   });
   return (await Promise.all(previews)).flat();
 }

@@ -1,11 +1,9 @@
 import type { CheckResult } from '../../modules/contract/checks.ts';
-import { isMeasurement } from '../../modules/contract/plan.ts';
-import { isBad } from '../../jobs/run/next-action.ts';
-import { mainSteps, measured, plannedSteps, stepsOfMeasurement, type PlannedStep } from '../../jobs/run/results.ts';
+import { mainSteps, measured, plannedSteps } from '../../jobs/run/results.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import { formatDuration, listNames } from '../../core/text.ts';
-import type { Fact, Message } from '../message/message.ts';
-import { bold, say } from '../message/rich-text.ts';
+import { paragraph, type Fact, type Message } from '../message/message.ts';
+import { bold, say, type Text } from '../message/rich-text.ts';
 import { chooseWords } from './words.ts';
 import { describePassed, newestOfRun } from './results.ts';
 
@@ -17,13 +15,14 @@ const MEASURES: Readonly<Record<string, string>> = {
 };
 
 /** "1.1 s" of `1.08s`; a count as it is. */
-function formatValue({ check, answer, value }: CheckResult): string {
+export function formatValue({ check, answer, value }: CheckResult): string {
   if (answer === 'unknown') return 'Unknown';
   if (check === 'two-primaries' && answer === 'pass') return 'Never';
   return value.endsWith('s') ? formatDuration(Number.parseFloat(value) * 1000) : value;
 }
 
-function describeLosses(lost: CheckResult | undefined): string {
+/** "none lost" or "3 lost", by the check `lost-writes`. */
+export function describeLosses(lost: CheckResult | undefined): string {
   if (lost === undefined || lost.answer === 'unknown') return 'losses unknown';
   // The value only counts the writes that were replicated.
   if (lost.answer === 'warn') return 'some lost before they were replicated';
@@ -59,42 +58,10 @@ function listEndpoints({ steps }: RunState): string[] {
   return [...new Set(names)].map((fact) => fact.slice('outage-'.length));
 }
 
-/** What the test writes around this step found, or why there were none; nothing if no node left in it. */
-function describeOutage(state: RunState, { step, progress }: PlannedStep): string[] {
-  const steps = stepsOfMeasurement(state, step.id).map((one) => one.progress);
-  const module = step.kind === 'script' ? (step.of ?? state.plan.module) : state.plan.module;
-  const find = (id: string) => measured([progress, ...steps]).find(({ check }) => check === id);
-  const [outage, moved] = [find('outage'), find('switch')];
-  if (outage !== undefined) {
-    const isPartial = steps.every(({ hosts }) => hosts.every(({ attempt }) => attempt < state.attempt));
-    const found = `longest pause ${formatValue(outage)}, ${describeLosses(find('lost-writes'))}`;
-    return [
-      ...(moved === undefined ? [] : ['Moved the primary first']),
-      `Test writes to ${module}${isPartial ? ' until the run was paused' : ''}: ${found}`,
-    ];
-  }
-  const problem = steps.find(isBad) ?? state.preview?.leftOut?.find((one) => steps.some(({ id }) => id === one.step));
-  return [
-    ...(moved === undefined ? [] : [`Moved the primary first: writes paused for up to ${formatValue(moved)}`]),
-    ...(problem === undefined ? [] : [`The outage of ${module} was not measured. ${problem.reason}`]),
-  ];
-}
-
-/** What is wrong with the test writes of a restart or reboot: "writes were lost". Undefined if nothing is. */
-export function findWriteProblem(state: RunState): string | undefined {
-  const results = plannedSteps(state).flatMap(({ step, progress }) => (isMeasurement(step) ? progress.checks : []));
-  const bad = results.filter(({ answer }) => answer !== 'pass');
-  const has = (id: string) => bad.some(({ check, answer }) => check === id && answer !== 'unknown');
-  if (has('lost-writes')) return 'writes were lost';
-  if (has('two-primaries')) return 'there were two primaries at once';
-  if (has('outage')) return 'writes paused for too long';
-  return bad.length === 0 ? undefined : 'writes may have been lost';
-}
-
-/** What a restart or reboot cost the applications; nothing if it stopped no node. */
-export function describeOutages(state: RunState): Pick<Message, 'lines'> {
-  const lines = mainSteps(state).flatMap((planned) => describeOutage(state, planned));
-  return lines.length === 0 ? {} : { lines: lines.map((line) => [line]) };
+/** A line for test data that the write probe could not remove. */
+export function describeLeftovers({ steps }: RunState): Text[] {
+  const errors = steps.flatMap(({ hosts }) => hosts.flatMap(({ facts }) => facts.left ?? []));
+  return errors.map((error) => [`Could not remove the test data: ${error}`]);
 }
 
 /**
@@ -128,6 +95,7 @@ export function measuredResult(state: RunState): Message | undefined {
     ...(isDrill && from !== '' ? { lines: [[`${from} is back${primary === undefined ? '' : ' as a replica'}`]] } : {}),
     parts: [
       { kind: 'facts', facts },
+      ...paragraph(...describeLeftovers(state)),
       ...(endpoints.length === 0
         ? []
         : [{ kind: 'note', text: [`Measured with test writes through ${listNames(endpoints)}`] } as const]),

@@ -11,12 +11,13 @@ import type { Action } from '../message/actions.ts';
 import { adoptionResult } from './adoption.ts';
 import { adoptedActions } from './adopted-actions.ts';
 import { changeCount } from './changes.ts';
-import { describeOutages, findWriteProblem, measuredResult } from './failover-result.ts';
+import { measuredResult } from './failover-result.ts';
 import { enrolledMessage } from './host-keys.ts';
 import { paragraph, type Message, type Part } from '../message/message.ts';
 import { bold, code, join, person, say, time, type Text } from '../message/rich-text.ts';
 import { cleanupLines, hostProgress, stepDetail, whatIsDone, workMs } from './progress.ts';
 import { capitalise, tooFewApprovals, chooseWords } from './words.ts';
+import { describeOutages, findWriteProblem } from './restart-result.ts';
 import { newestOfRun, worstOfRun } from './results.ts';
 
 /** "Requested by Olga · approved by Marc · `gomaz-zihos`". */
@@ -123,23 +124,25 @@ function doneTitle(state: RunState): Message {
     const { mark = 'healthy', title } = measured;
     return { mark, title };
   }
+  const lines = describeOutages(state);
+  const cost = lines.length === 0 ? {} : { lines };
   const writeProblem = findWriteProblem(state);
   if (writeProblem !== undefined) {
-    return { mark: 'degraded', title: [bold(`${words.done}, but ${writeProblem}`)], ...describeOutages(state) };
+    return { mark: 'degraded', title: [bold(`${words.done}, but ${writeProblem}`)], ...cost };
   }
   if (!isHealthy) {
     const verdict = worst === 'fail' ? 'it is unhealthy' : 'its health is unknown';
     return {
       mark: 'degraded',
       title: withReason([bold(`${words.done}, but ${verdict}`)], unhealthyBecause(state)),
-      ...describeOutages(state),
+      ...cost,
     };
   }
   if (changes.length === 0) return { mark: 'healthy', title: [bold(`${state.plan.subject} is up to date`)] };
   return {
     mark: 'healthy',
     title: say`${bold(words.done)} in ${formatDuration(workMs(state))} · ${changeCount(changes)}`,
-    ...describeOutages(state),
+    ...cost,
   };
 }
 
@@ -151,7 +154,7 @@ function endedMessage(state: RunState): Message {
   const { reason = '', fix = '' } = ending ?? {};
   const cleanup = cleanupLines(state);
   const done = whatIsDone(state);
-  const rest = [...cleanup, ...(done === '' ? [] : [[done]])];
+  const rest = [...describeOutages(state), ...cleanup, ...(done === '' ? [] : [[done]])];
   switch (ending?.ending) {
     case 'failed': {
       const failed = [...hostProgress(state)].filter(([, progress]) => progress === 'failed').map(([host]) => host);
@@ -285,7 +288,7 @@ export function pausedMessage(state: RunState): Message {
     lines: [[`${reason.replace(/\.$/, '')}${during}.`], [isUntouched ? `Nothing was changed. ${fix}`.trim() : fix]],
     parts: [
       ...(isUntouched || known.length === 0 ? [] : paragraph([bold('What is known')], ...known)),
-      ...paragraph(...cleanupLines(state)),
+      ...paragraph(...describeOutages(state), ...cleanupLines(state)),
       ...paragraph(resumes, say`${bold('Abandon')} leaves all hosts as they are${locks}.`),
     ],
     actions: [

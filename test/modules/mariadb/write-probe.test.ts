@@ -11,7 +11,7 @@ class FakeDriver(Driver):
         if address == "down": raise ConnectionRefusedError()
         return [("one", int(number)) for number in address.split()]
 def main(*nodes):
-    fact("kept", sorted(FakeDriver("token", {}, dict(enumerate(nodes)), {}).kept("one", {1, 2, 3})))
+    fact("kept", sorted(FakeDriver("token", {}, dict(enumerate(nodes)), {"endpoints": "nodes"}).kept("one", {1, 2, 3})))
 `;
 
 describeWithPython('pymysql')('the test writes that MariaDB has kept', () => {

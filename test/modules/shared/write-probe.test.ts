@@ -125,7 +125,10 @@ describeWithPython()('a write probe from start to verdict', () => {
   const run = (action: string, { driver = '', mode = 'apply' }: { driver?: string; mode?: RunOptions['mode'] } = {}) =>
     runShell(
       `PROBE_PREFIX=${directory}/probe PROBE_CHECK=api
-       systemctl() { if [[ -s ${directory}/unit ]]; then kill -- -$(cat ${directory}/unit); rm ${directory}/unit; fi; }
+       systemctl() {
+         [[ -s ${directory}/unit ]] || return 3
+         if [[ $1 == stop ]]; then kill -- -$(cat ${directory}/unit); rm ${directory}/unit; fi
+       }
        systemd-run() {
          while [[ $1 == --* ]]; do shift; done
          setsid "$@" >/dev/null 2>&1 &
@@ -186,6 +189,16 @@ describeWithPython()('a write probe from start to verdict', () => {
     expect(await run('stop')).toMatchObject({ exitCode: 0, output: '' });
     expect(readdirSync(directory)).toEqual([]);
     expect((await run('verdict')).facts.reason).toContain('No test writes');
+  });
+
+  it('reports no outage for a writer that has ended early, but removes its data', async () => {
+    await run('start');
+    const unit = join(directory, 'unit');
+    process.kill(-Number(readFileSync(unit, 'utf8')));
+    rmSync(unit);
+    const stopped = await run('stop', { driver: 'def clean_up(self): print("::fact removed yes")' });
+    expect([stopped.exitCode, stopped.facts]).toEqual([0, { removed: 'yes' }]);
+    expect((await run('verdict')).facts.reason).toContain('the outage is unknown');
   });
 
   it('removes the previous verdict when it starts', async () => {

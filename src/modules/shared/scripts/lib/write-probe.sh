@@ -69,11 +69,15 @@ every_endpoint_writes() {
 # stop_probe: stops the writer, if there is one, and reports. As clean-up it must succeed
 # whatever was lost, so another step fails because of the verdict.
 stop_probe() {
-  local end
+  local end was_writing=false
   if ! applying; then return 0; fi
   read -r end _ </proc/uptime
+  # The silence of a writer that has ended early would count as an outage.
+  if systemctl is-active --quiet "$PROBE_UNIT"; then was_writing=true; fi
   systemctl stop "$PROBE_UNIT" 2>/dev/null || true
-  if [[ -e $PROBE_DIRECTORY/driver.json ]]; then
+  if [[ -e $PROBE_DIRECTORY/driver.json && $was_writing == false ]]; then
+    run_python write_probe.clean_up "$PROBE_DIRECTORY"
+  elif [[ -e $PROBE_DIRECTORY/driver.json ]]; then
     umask 077
     run_python write_probe.report "$PROBE_DIRECTORY" "$end" "$OUTAGE_SECONDS" >"$PROBE_DIRECTORY/report"
     sed -n 's/^::fact verdict //p' "$PROBE_DIRECTORY/report" >"$PROBE_VERDICT"

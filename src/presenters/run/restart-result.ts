@@ -1,0 +1,63 @@
+import { hasTouched, isBad } from '../../jobs/run/next-action.ts';
+import { mainSteps, measured, plannedSteps, stepsOfMeasurement, type PlannedStep } from '../../jobs/run/results.ts';
+import type { RunState, StepState } from '../../jobs/run/state.ts';
+import type { CheckResult } from '../../modules/contract/checks.ts';
+import { isMeasurement } from '../../modules/contract/plan.ts';
+import type { Text } from '../message/rich-text.ts';
+import { describeLeftovers, describeLosses, formatValue } from './failover-result.ts';
+
+/** Why these steps of a measurement have no result; undefined if none was due. */
+function explainMissing({ preview }: RunState, steps: readonly StepState[]): string | undefined {
+  const problem = steps.find(isBad) ?? preview?.leftOut?.find(({ step }) => steps.some(({ id }) => id === step));
+  const wasStopped = steps.at(-1)?.hosts.some(({ status }) => status === 'ok') === true;
+  return problem?.reason ?? (wasStopped ? 'The test writes ended too early.' : undefined);
+}
+
+/** What the test writes around this step found, or why there were none; nothing if no node left in it. */
+function describeOutage(state: RunState, { step, progress }: PlannedStep): string[] {
+  if (step.kind !== 'script' || step.of === undefined) return [];
+  const steps = stepsOfMeasurement(state, step.id).map((one) => one.progress);
+  const find = (id: string) => measured([progress, ...steps]).find(({ check }) => check === id);
+  const [outage, moved] = [find('outage'), find('switch')];
+  if (outage !== undefined) {
+    const isPartial = steps.every(({ hosts }) => hosts.every(({ attempt }) => attempt < state.attempt));
+    const found = `longest pause ${formatValue(outage)}, ${describeLosses(find('lost-writes'))}`;
+    return [
+      ...(moved === undefined ? [] : ['Moved the primary first']),
+      `Test writes to ${step.of}${isPartial ? ' until the run was paused' : ''}: ${found}`,
+    ];
+  }
+  const reason = explainMissing(state, steps);
+  return [
+    ...(moved === undefined ? [] : [`Moved the primary first: writes paused for up to ${formatValue(moved)}`]),
+    ...(reason === undefined ? [] : [`The outage of ${step.of} was not measured. ${reason}`]),
+  ];
+}
+
+/** What a restart or reboot cost the applications, however it ended; no lines if it stopped no node. */
+export function describeOutages(state: RunState): Text[] {
+  if (!hasTouched(state)) return [];
+  const lines = mainSteps(state).flatMap((planned) => describeOutage(state, planned));
+  return [...lines.map((line) => [line]), ...describeLeftovers(state)];
+}
+
+function listResults(state: RunState): CheckResult[] {
+  return plannedSteps(state).flatMap(({ step, progress }) => (isMeasurement(step) ? progress.checks : []));
+}
+
+function hasFinding(state: RunState, id: string): boolean {
+  return listResults(state).some(({ check, answer }) => check === id && (answer === 'warn' || answer === 'fail'));
+}
+
+/** True if a restart or reboot lost test writes. Unlike a drill, it may not even lose those that no replica had yet. */
+export function hasLostWrites(state: RunState): boolean {
+  return hasFinding(state, 'lost-writes');
+}
+
+/** What is wrong with the test writes of a restart or reboot: "writes were lost". Undefined if nothing is. */
+export function findWriteProblem(state: RunState): string | undefined {
+  if (hasLostWrites(state)) return 'writes were lost';
+  if (hasFinding(state, 'two-primaries')) return 'there were two primaries at once';
+  if (listResults(state).some(({ answer }) => answer === 'unknown')) return 'writes may have been lost';
+  return hasFinding(state, 'outage') ? 'writes paused for too long' : undefined;
+}
