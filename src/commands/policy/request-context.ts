@@ -12,7 +12,6 @@ import {
   stepsOfStage,
   BOT_ITSELF,
   targetsOfStep,
-  type Plan,
 } from '../../modules/contract/plan.ts';
 import {
   listApprovalSubjects,
