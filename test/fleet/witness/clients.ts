@@ -10,8 +10,8 @@ export interface Connection {
   write(value: string): Promise<unknown>;
   /** The values that the service has, of these at least. */
   read(values: readonly string[]): Promise<string[]>;
-  /** Removes what `prepare` created, with these values. */
-  remove(values: readonly string[]): Promise<unknown>;
+  /** Removes what `prepare` created. */
+  remove(): Promise<unknown>;
   isClosed(): boolean;
   /** Whether an error of `write` is the service's reply, not the lack of one. */
   isRefusal(error: unknown): boolean;
@@ -173,13 +173,17 @@ const minio: Connect = async ({ host, port }, { user, password }) => {
       for (const value of values) if (await has(value)) found.push(value);
       return found;
     },
-    async remove(values) {
-      const batch = 1_000;
-      for (let from = 0; from < values.length; from += batch) {
-        const Objects = values.slice(from, from + batch).map((Key) => ({ Key }));
-        await client.send(new s3.DeleteObjectsCommand({ Bucket: NAME, Delete: { Objects } }));
-      }
-      await client.send(new s3.DeleteBucketCommand({ Bucket: NAME }));
+    // Like `mc rb --force`. After nodes were stopped during writes, deleting each object doesn't always empty the bucket.
+    remove() {
+      const command = new s3.DeleteBucketCommand({ Bucket: NAME });
+      command.middlewareStack.add(
+        (next) => (args) => {
+          (args.request as { headers: Record<string, string> }).headers['x-minio-force-delete'] = 'true';
+          return next(args);
+        },
+        { step: 'build' },
+      );
+      return client.send(command);
     },
     isClosed: () => isClosed,
     isRefusal,

@@ -138,6 +138,6 @@ const found = await onAnyAddress((connection) => connection.read(sent));
 const record: WitnessRecord = { ...written, found };
 // The record comes first: a service that has lost data may fail to remove the rest.
 await new Promise((resolve) => process.stdout.write(`${JSON.stringify(record)}\n`, resolve));
-await onAnyAddress((connection) => connection.remove(sent));
+await onAnyAddress((connection) => connection.remove());
 // A write that never got its reply would keep the process alive.
 process.exit(0);
