@@ -1,6 +1,7 @@
 import type { Host } from '../../inventory/index.ts';
 import { listGating } from '../contract/checks.ts';
 import type { Module, Restarted, Role } from '../contract/module.ts';
+import type { Inputs } from '../contract/plan.ts';
 import { defineModule, type Definition, type Tasks } from './define-module.ts';
 import { clusterInputs } from './inputs.ts';
 import { findProbeHost, listMembers, findOrchestrator, type Site } from './roles.ts';
@@ -43,16 +44,16 @@ const TIMEOUT_SECONDS = { leave: 120, rejoin: 180 };
 
 /**
  * Tasks that start test writes, stop them (whatever happened) and report the outage, and fail when it was too long.
- * `node` is the name of the one that leaves, if the command names it.
+ * Their script also gets `inputs`.
  */
-export function writeProbeTasks(host: Host, endpoints: string[], outageSeconds: number, node = '') {
+export function writeProbeTasks(host: Host, endpoints: string[], outageSeconds: number, inputs: Inputs = {}) {
   const task = (id: string, title: string, action: string, timeoutSeconds: number): ScriptTask => ({
     id,
     title,
     risk: 'safe',
     script: 'write-probe.sh',
     on: [host],
-    inputs: { ACTION: action, ENDPOINTS: endpoints, OUTAGE_SECONDS: String(outageSeconds), NODE: node },
+    inputs: { ACTION: action, ENDPOINTS: endpoints, OUTAGE_SECONDS: String(outageSeconds), ...inputs },
     timeoutSeconds,
   });
   return {
@@ -141,7 +142,7 @@ function restartTasks<R extends string>(
   const probeHost = node.probeHost === undefined ? findOrchestrator(site) : undefined;
   if (probeHost === undefined) return { leave: [leave], rejoin: [rejoin] };
 
-  const probe = writeProbeTasks(probeHost, node.endpoints(site), node.outageSeconds.failover, host);
+  const probe = writeProbeTasks(probeHost, node.endpoints(site), node.outageSeconds.failover, { NODE: host });
   const measure = (task: ScriptTask): ScriptTask => ({
     ...task,
     id: `${task.id}-${name}`,
