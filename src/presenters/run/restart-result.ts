@@ -21,7 +21,7 @@ function describeOutage(state: RunState, { step, progress }: PlannedStep): strin
   const [outage, moved] = [find('outage'), find('switch')];
   if (outage !== undefined) {
     const isPartial = steps.every(({ hosts }) => hosts.every(({ attempt }) => attempt < state.attempt));
-    const found = `longest pause ${formatValue(outage)}, ${describeLosses(find('lost-writes'))}`;
+    const found = `longest pause ${formatValue(outage).toLowerCase()}, ${describeLosses(find('lost-writes'))}`;
     return [
       ...(moved === undefined ? [] : ['Moved the primary first']),
       `Test writes to ${step.of}${isPartial ? ' until the run was paused' : ''}: ${found}`,
