@@ -82,7 +82,7 @@ export async function playAll(
   function saveFailure({ shard }: Stage, seed: number, what: object): string[] {
     const file = join(directory, `seed-${seed}.json`);
     writeFileSync(file, JSON.stringify({ ...what, logs: shard.deployment.logs() }, undefined, 2));
-    const again = `KEYBUZZ_CHAOS_SEED=${seed} ${replay}`;
+    const again = `${scale === 'long' ? 'KEYBUZZ_LONG=1 ' : ''}KEYBUZZ_CHAOS_SEED=${seed} ${replay}`;
     process.stderr.write(`seed ${seed} failed; play it again: ${again}\n`);
     return [`everything about it: ${file}`, `play it again: ${again}`];
   }
