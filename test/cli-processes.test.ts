@@ -1,7 +1,7 @@
 import { chmodSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/globals';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import { freePort } from '../sandbox/redis.ts';
 import { createSite } from '../sandbox/demo/site.ts';
 import type { Site } from '../sandbox/demo/site.ts';
@@ -169,6 +169,39 @@ describe('keybuzz processes', () => {
     // `close` comes when both have let go of the output they share with it.
     await both.ended;
     expect(both.stdout().match(/"msg":"stopped"/g)).toHaveLength(2);
+  });
+
+  describe('that start while Slack is down', () => {
+    let endOutage: () => void;
+
+    beforeEach(() => {
+      endOutage = slack.outage();
+    });
+
+    afterEach(() => endOutage());
+
+    it('keep serving the terminal, and connect when Slack is back', async () => {
+      const environment = shared();
+      const both = start('start', { ...environment, ...forBot(), ...forWorker() });
+      await both.logged('no connection to Slack');
+      const status = await runCli(['status', 'redis', '--json'], environment);
+      expect(JSON.parse(status.stdout)).toMatchObject({ reply: { state: { status: 'ended' } } });
+
+      endOutage();
+      await both.logged('ready', 'start');
+      await slack.person('operator').command('#ops', '/keybuzz', 'help');
+    });
+
+    it('say so in /readyz, and stop on SIGTERM', async () => {
+      const port = await freePort();
+      const bot = start('bot', { ...shared(), ...forBot(), KEYBUZZ_HTTP: `127.0.0.1:${port}` });
+      await bot.logged('no connection to Slack');
+      const response = await fetch(`http://127.0.0.1:${port}/readyz`);
+      expect(response.status).toBe(503);
+      expect(await response.text()).toContain('Slack did not respond');
+      bot.child.kill('SIGTERM');
+      expect(await bot.ended).toBe(0);
+    });
   });
 
   describe('in the terminal', () => {

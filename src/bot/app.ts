@@ -11,7 +11,8 @@ import { boltLogger, createClients, type SlackClients } from './connection/clien
 import { createRateLimits, type RateLimitSettings } from './connection/rate-limits.ts';
 import { createResponseUrls } from './connection/response-urls.ts';
 import { checkSlack, type Workspace } from './connection/self-check.ts';
-import { openSockets, type ConnectionHealth } from './connection/socket-mode.ts';
+import { slackError } from './connection/slack-errors.ts';
+import { openSockets, waitForSlack, type ConnectionHealth } from './connection/socket-mode.ts';
 import { registerListeners } from './listeners/index.ts';
 import { createModals } from './listeners/modals.ts';
 import { createInteractionHandler, type Execute } from './listeners/run-command.ts';
@@ -86,7 +87,9 @@ async function openApp(parts: BotParts): Promise<Opened> {
     logger.error({ err: error }, 'a listener failed');
     return Promise.resolve();
   });
-  await app.init();
+  await app.init().catch((error: unknown) => {
+    throw slackError('respond to auth.test', error);
+  });
   return { clients, app, workspace };
 }
 
@@ -106,16 +109,17 @@ function rightsIn({ rights }: BotParts, { team }: Workspace) {
 }
 
 /**
- * Connects to Slack, then records and executes interactions, and reports runs. Resolves when the bot is ready; throws
- * one ConfigError with all problems when the setup is wrong. The closer stops accepting envelopes, lets current work
- * finish, and leaves the rest in Redis for the next process.
+ * Connects to Slack, then records and executes interactions, and reports runs. Resolves when the bot is ready, so not
+ * while Slack is down; throws one ConfigError with all problems when the setup is wrong. The closer stops accepting
+ * envelopes, lets current work finish, and leaves the rest in Redis for the next process.
  */
 export async function startBot(given: BotParts): Promise<Closer> {
   // Bots on other machines compare the times that this one stores, so all use the same clock.
   const clock = given.clock ?? { ...systemClock, nowMs: () => given.engine.nowMs() };
   const parts = { ...given, clock };
   const { config, engine, execute, logger, onAck, onHealth = () => undefined, limits } = parts;
-  const { clients, app, workspace } = await openApp(parts);
+  const socketParts = { ...config.slack, logger, clock, onHealth };
+  const { clients, app, workspace } = await waitForSlack(socketParts, () => openApp(parts));
   const responseUrls = createResponseUrls(clock);
   const stopping = new AbortController();
   // Every waiting report adds a listener.
@@ -129,7 +133,7 @@ export async function startBot(given: BotParts): Promise<Closer> {
   registerListeners(app, { engine, clients, responseUrls, logger, clock, modals, findApprovers, mayDecide }, homes);
   guardAcks(app, { logger, nowMs: () => clock.nowMs(), ...(onAck === undefined ? {} : { onAck }) });
   await engine.prepareInteractions();
-  const disconnect = await openSockets({ ...config.slack, logger, clock, onHealth }, app);
+  const disconnect = await openSockets(socketParts, app);
 
   // Not the shared clock: it is corrected now and then, which could make the intervals between calls too short.
   const rateLimitNowMs = () => given.clock?.nowMs() ?? performance.now();

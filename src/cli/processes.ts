@@ -67,7 +67,8 @@ export async function runBot(): Promise<number> {
   const { webhookToken: token } = config;
   const webhooks = token === undefined ? [] : [alertmanagerWebhook(token, () => engine?.alerts)];
   const health = { role: 'bot', ready, metrics: () => connectionMetrics(connection), webhooks };
-  return runProcess({ log, assessRejection, open: () => openAll([bot, () => openHealth(config, health)]) });
+  // Health comes first, because the bot may have to wait for Slack.
+  return runProcess({ log, assessRejection, open: () => openAll([() => openHealth(config, health), bot]) });
 }
 
 /** Runs a worker until it is stopped; returns the exit code. Throws ConfigError. */

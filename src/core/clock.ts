@@ -5,7 +5,7 @@ export interface Clock {
   /** Milliseconds since the epoch. */
   nowMs(): number;
   /** Resolves after `ms` milliseconds, or as soon as the signal aborts. */
-  sleep(ms: number, signal: AbortSignal): Promise<void>;
+  sleep(ms: number, signal?: AbortSignal): Promise<void>;
 }
 
 export const systemClock: Clock = {
@@ -14,7 +14,7 @@ export const systemClock: Clock = {
     try {
       await delay(ms, undefined, { signal });
     } catch (error) {
-      if (!signal.aborted) throw error;
+      if (signal?.aborted !== true) throw error;
     }
   },
 };

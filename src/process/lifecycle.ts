@@ -95,11 +95,13 @@ async function isStoppedInTime(stop: Stop, log: Log): Promise<boolean> {
 /**
  * Runs a process until it is told to stop. Returns the exit code: 0 after SIGTERM or SIGINT; 1 after an uncaught error,
  * a closed stdout or a failed shutdown. Logs `ready` and tells its supervisor so after `open`, whose errors are thrown.
+ * The caller must then exit: after an early signal, `open` may still be waiting.
  */
 export async function runProcess(options: ProcessOptions): Promise<number> {
   const { log, open } = options;
   const stopped = untilStopped(options);
-  const stop = await open();
+  const stop = await Promise.race([open(), stopped.then(() => undefined)]);
+  if (stop === undefined) return stopped;
   log.info('ready');
   if (process.connected) process.send?.('ready');
   const exitCode = await stopped;

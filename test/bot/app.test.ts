@@ -2,6 +2,7 @@ import { describe, expect, it } from '@jest/globals';
 import { startSlackSandbox } from '../../sandbox/slack/index.ts';
 import { NEEDED_SCOPES } from '../../src/bot/connection/self-check.ts';
 import { openBot } from './bench.ts';
+import { impatientClock } from './virtual-clock.ts';
 
 const without = (...scopes: string[]) => NEEDED_SCOPES.filter((scope) => !scopes.includes(scope));
 
@@ -16,6 +17,19 @@ describe('startBot', () => {
 
   it('says which token is wrong', async () => {
     await expect(openBot({ botToken: 'xoxb-wrong' })).rejects.toThrow(/SLACK_BOT_TOKEN \(invalid_auth\)/);
+  });
+
+  it.each([
+    { method: 'auth.test', skip: 0 },
+    // Bolt asks again after our own check.
+    { method: 'auth.test', skip: 1 },
+    { method: 'conversations.info', skip: 0 },
+    { method: 'apps.connections.open', skip: 0 },
+  ])('keeps trying when $method fails after $skip good calls', async (fault) => {
+    const slack = await startSlackSandbox();
+    slack.fault({ ...fault, kind: '500', times: 5 });
+    const { connection } = await openBot({ slack, clock: impatientClock });
+    expect(connection.health()).toMatchObject({ isOpen: true, problem: '' });
   });
 
   it('closes the socket before its closer resolves, also when called twice', async () => {

@@ -82,7 +82,7 @@ async function checkChannel(client: WebClient, opsChannel: string | undefined): 
  */
 export async function checkSlack(client: WebClient, opsChannel: string | undefined): Promise<Workspace> {
   const { problems, ...workspace } = await checkToken(client);
-  const isRefused = problems.some((problem) => problem.startsWith('Slack refuses'));
+  const isRefused = workspace.team === '';
   if (!isRefused) problems.push(...(await checkChannel(client, opsChannel)));
   if (problems.length === 0) return workspace;
   throw new ConfigError(`The bot can't work in this Slack workspace: ${problems.join(' ')}`, {

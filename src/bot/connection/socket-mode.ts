@@ -34,26 +34,35 @@ const PAUSES_MS = [1000, 2000, 5000, 10_000, 30_000];
 const DISCONNECTED_PAUSE_MS = 1000;
 /** With all connections taken, one becomes free only when somebody stops a bot. */
 const TOO_MANY_PAUSE_MS = 30_000;
-/** Few, since somebody waits for the bot to start. */
-const FIRST_ATTEMPTS = 5;
 /** Two shorter connections in a row count as a failure: Slack normally refreshes them after hours. */
 const SHORT_LIFE_MS = 10_000;
 const CLOSE_DEADLINE_MS = 9000;
 
-interface Sockets {
+interface ConnectionState {
   parts: SocketParts;
-  app: App;
   open: Set<Socket>;
+  problem: string;
+}
+
+interface Sockets extends ConnectionState {
+  app: App;
   /** Connections that send their last acks and then close. */
   leaving: Set<Promise<void>>;
   stopping: AbortSignal;
   /** Resolves when `stopping` aborts. */
   stopped: Promise<string>;
-  problem: string;
 }
 
 function pauseAfter(failures: number): number {
   return PAUSES_MS[Math.min(failures, PAUSES_MS.length) - 1] ?? 0;
+}
+
+/** The least pause that an error asks for, ms. */
+function retryAfter(error: unknown): number {
+  if (!(error instanceof KeybuzzError)) return 0;
+  if (error.code === TOO_MANY_SOCKETS) return TOO_MANY_PAUSE_MS;
+  const failure = classifySlackError(error.cause);
+  return failure.kind === 'limited' ? failure.retryAfterMs : 0;
 }
 
 /** The same error as a KeybuzzError: what Slack refuses for good is a ConfigError. */
@@ -75,7 +84,7 @@ export function connectionError(error: unknown): KeybuzzError {
   });
 }
 
-function reportHealth({ parts, open, problem }: Sockets): void {
+function reportHealth({ parts, open, problem }: ConnectionState): void {
   parts.onHealth({
     isOpen: open.size > 0,
     connections: open.size,
@@ -84,39 +93,43 @@ function reportHealth({ parts, open, problem }: Sockets): void {
   });
 }
 
+function reportFailure(state: ConnectionState, error: KeybuzzError): void {
+  state.problem = `${error.message} ${error.fix}`;
+  const isPassing = error instanceof ExternalError && error.code !== TOO_MANY_SOCKETS;
+  state.parts.logger[isPassing ? 'warn' : 'error']({ err: error, open: state.open.size }, 'no connection to Slack');
+  reportHealth(state);
+}
+
+/**
+ * Repeats a step of the bot's start for as long as it throws ExternalError, and reports each failure. Giving up would
+ * also end the worker of `keybuzz start`, which the terminal needs most while Slack is down.
+ */
+export async function waitForSlack<T>(parts: SocketParts, attempt: () => Promise<T>): Promise<T> {
+  for (let failures = 1; ; failures += 1) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (!(error instanceof ExternalError)) throw error;
+      reportFailure({ parts, open: new Set(), problem: '' }, error);
+      await parts.clock.sleep(Math.max(pauseAfter(failures), retryAfter(error)));
+    }
+  }
+}
+
 /** Opens one more connection. Throws KeybuzzError. */
 async function connect(sockets: Sockets): Promise<Socket> {
   const { parts, app, open } = sockets;
   const { logger } = parts;
-  try {
-    const socket = await openSocket({ ...parts, logger: boltLogger(logger) }, app);
-    open.add(socket);
-    logger.info({ open: open.size, ofApp: socket.connections }, 'connected to Slack');
-    if (socket.connections >= SOCKETS_MAX - 1) {
-      logger.warn({ ofApp: socket.connections }, `nearly all of the ${SOCKETS_MAX} connections Slack allows are taken`);
-    }
-    reportHealth(sockets);
-    return socket;
-  } catch (cause) {
-    const error = connectionError(cause);
-    sockets.problem = `${error.message} ${error.fix}`;
-    const isPassing = error instanceof ExternalError && error.code !== TOO_MANY_SOCKETS;
-    logger[isPassing ? 'warn' : 'error']({ err: error, open: open.size }, 'no connection to Slack');
-    reportHealth(sockets);
-    throw error;
+  const socket = await openSocket({ ...parts, logger: boltLogger(logger) }, app).catch((error: unknown) => {
+    throw connectionError(error);
+  });
+  open.add(socket);
+  logger.info({ open: open.size, ofApp: socket.connections }, 'connected to Slack');
+  if (socket.connections >= SOCKETS_MAX - 1) {
+    logger.warn({ ofApp: socket.connections }, `nearly all of the ${SOCKETS_MAX} connections Slack allows are taken`);
   }
-}
-
-/** The first connection, after several attempts if need be. Throws KeybuzzError. */
-async function firstSocket(sockets: Sockets): Promise<Socket> {
-  for (let attempt = 1; ; attempt += 1) {
-    try {
-      return await connect(sockets);
-    } catch (error) {
-      if (error instanceof ConfigError || attempt === FIRST_ATTEMPTS) throw error;
-      await sockets.parts.clock.sleep(pauseAfter(attempt), sockets.stopping);
-    }
-  }
+  reportHealth(sockets);
+  return socket;
 }
 
 /** Resolves when the connection must be replaced; true when it lasted long enough. It closes in the background. */
@@ -139,12 +152,6 @@ async function serve(sockets: Sockets, socket: Socket): Promise<boolean> {
  */
 async function keep(sockets: Sockets, first: Socket | undefined): Promise<void> {
   const { parts, open, stopping } = sockets;
-  const retryAfter = (error: unknown): number => {
-    if (!(error instanceof KeybuzzError)) return 0;
-    if (error.code === TOO_MANY_SOCKETS) return TOO_MANY_PAUSE_MS;
-    const failure = classifySlackError(error.cause);
-    return failure.kind === 'limited' ? failure.retryAfterMs : 0;
-  };
   let socket = first;
   let failures = first === undefined ? 1 : 0;
   let shortLives = 0;
@@ -154,6 +161,7 @@ async function keep(sockets: Sockets, first: Socket | undefined): Promise<void> 
       socket ??= await connect(sockets);
       failures = 0;
     } catch (error) {
+      reportFailure(sockets, connectionError(error));
       if (error instanceof ConfigError && open.size === 0) throw error;
       failures += 1;
       await parts.clock.sleep(Math.max(pauseAfter(failures), retryAfter(error)), stopping);
@@ -169,9 +177,8 @@ async function keep(sockets: Sockets, first: Socket | undefined): Promise<void> 
 
 /**
  * Socket Mode over two connections, which are replaced independently, so that one is always open. `app` must have all
- * its listeners by now. Resolves when the first one is open; throws ConfigError when Slack refuses us, ExternalError
- * when it is unavailable. The closer resolves when nothing more comes in and everything received is acked, or after a
- * deadline.
+ * its listeners by now. Resolves when the first one is open, however long that takes; throws ConfigError when Slack
+ * refuses us. The closer resolves when nothing more comes in and everything received is acked, or after a deadline.
  */
 export async function openSockets(parts: SocketParts, app: App): Promise<Closer> {
   const stop = new AbortController();
@@ -180,9 +187,12 @@ export async function openSockets(parts: SocketParts, app: App): Promise<Closer>
   });
   const leaving = new Set<Promise<void>>();
   const sockets: Sockets = { parts, app, open: new Set(), leaving, stopping: stop.signal, stopped, problem: '' };
-  const first = await firstSocket(sockets);
+  const first = await waitForSlack(parts, () => connect(sockets));
   // The bot works without the second one, too; it is tried again.
-  const second = await connect(sockets).catch(() => undefined);
+  const second = await connect(sockets).catch((error: unknown) => {
+    reportFailure(sockets, connectionError(error));
+    return undefined;
+  });
   const keepers = [first, second].map((socket) => keep(sockets, socket));
   return async () => {
     stop.abort();

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals';
 import { startSlackSandbox } from '../../../sandbox/slack/index.ts';
 import { systemClock, type Clock } from '../../../src/core/clock.ts';
 import { openBot } from '../bench.ts';
-import { createVirtualClock } from '../virtual-clock.ts';
+import { impatientClock } from '../virtual-clock.ts';
 
 /** Shortens long waits, but not the deadlines of acks and writes. */
 const hasty: Clock = { ...systemClock, sleep: (ms, signal) => systemClock.sleep(ms >= 10_000 ? 20 : ms, signal) };
@@ -122,13 +122,12 @@ describe('too many connections', () => {
     expect(refusals.length).toBeGreaterThanOrEqual(3);
   });
 
-  it('keep a bot from starting, which names the cause and the fix', async () => {
+  it('delay the start of a bot, which names the cause and the fix', async () => {
     const slack = await startSlackSandbox();
-    slack.fault({ method: 'websocket', kind: 'too_many_websockets', times: Infinity });
-    await expect(openBot({ slack, clock: createVirtualClock(Date.now()) })).rejects.toMatchObject({
-      code: 'KEYBUZZ_SLACK_CONNECTIONS',
-      fix: expect.stringContaining('Stop bots') as unknown,
-    });
+    slack.fault({ method: 'websocket', kind: 'too_many_websockets', times: 10 });
+    const { connection } = await openBot({ slack, clock: impatientClock });
+    expect(connection.log()).toMatch(/the limit is 10.*Stop bots/);
+    expect(slack.connections()).toBe(2);
   });
 
   it('cause a warning when nearly ten are open', async () => {
