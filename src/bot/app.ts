@@ -80,7 +80,7 @@ async function openApp(parts: BotParts): Promise<Opened> {
     logger: log,
     convoStore: false,
     deferInitialization: true,
-    clientOptions: { slackApiUrl: apiUrl, retryConfig: { retries: 1 }, timeout: 5000 },
+    clientOptions: { slackApiUrl: apiUrl, retryConfig: { retries: 1 }, timeout: 5000, rejectRateLimitedCalls: true },
   });
   app.error((error) => {
     if (error instanceof KeybuzzError && error.code === NOT_RECORDED) return Promise.reject(error);

@@ -32,6 +32,18 @@ describe('startBot', () => {
     expect(connection.health()).toMatchObject({ isOpen: true, problem: '' });
   });
 
+  it.each([
+    ['a maintenance page', { method: 'auth.test', kind: 'html' }],
+    ['a maintenance page in place of a socket', { method: 'apps.connections.open', kind: 'html' }],
+    ['a migration of the workspace', { method: 'auth.test', kind: 'error', error: 'org_login_required' }],
+    ['a rate limit', { method: 'auth.test', kind: '429', skip: 1 }],
+  ] as const)('reports %s and tries again, instead of blaming a token', async (_, fault) => {
+    const slack = await startSlackSandbox();
+    slack.fault(fault);
+    const { connection } = await openBot({ slack, clock: impatientClock });
+    expect(connection.log()).toContain('KEYBUZZ_SLACK_UNAVAILABLE');
+  });
+
   it('closes the socket before its closer resolves, also when called twice', async () => {
     const { slack, close } = await openBot();
     expect(slack.connections()).toBe(2);

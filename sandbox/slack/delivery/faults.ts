@@ -3,7 +3,15 @@ import { asText } from '../validation/blocks.ts';
 
 /** `…-after-store` faults handle the request first, so the app can't know whether it worked. */
 export type FaultKind =
-  '429' | '500' | 'error' | 'reset' | 'reset-after-store' | 'timeout' | 'timeout-after-store' | 'too_many_websockets';
+  | '429'
+  | '500'
+  | 'html'
+  | 'error'
+  | 'reset'
+  | 'reset-after-store'
+  | 'timeout'
+  | 'timeout-after-store'
+  | 'too_many_websockets';
 
 /** A fault to inject. */
 export interface Fault {
@@ -48,6 +56,8 @@ function toEffect(fault: Fault): FaultEffect {
     }
     case '500':
       return { answer: { status: 500, body: 'Internal Server Error' } };
+    case 'html':
+      return { answer: { status: 200, body: '<html>Maintenance</html>' } };
     case 'error': {
       const body = JSON.stringify({ ok: false, error: fault.error ?? 'internal_error' });
       return { answer: { status: 200, body, headers: { 'content-type': 'application/json' } } };
@@ -69,9 +79,8 @@ export function createFaults(): Faults {
   let entries: { fault: Fault; left: number; spared: number }[] = [];
   return {
     add: (fault) => {
-      const areForWebSockets = [fault.method === 'websocket', fault.kind === 'too_many_websockets'];
-      if (new Set(areForWebSockets).size > 1) {
-        throw new SandboxError('bad_fault', 'websocket and too_many_websockets go only together.');
+      if (fault.kind !== 'timeout' && (fault.method === 'websocket') !== (fault.kind === 'too_many_websockets')) {
+        throw new SandboxError('bad_fault', `${fault.method} can't fail with ${fault.kind}.`);
       }
       const entry = { fault, left: fault.times ?? 1, spared: fault.skip ?? 0 };
       if (!(entry.left > 0)) throw new SandboxError('bad_fault', `times must be above 0, not ${String(fault.times)}.`);

@@ -13,7 +13,7 @@ const TICKET_LIFE_MS = 30_000;
 
 interface Connection {
   socket: WebSocket;
-  /** A disconnect frame was sent, so it gets no more envelopes. */
+  /** It gets no envelopes: a disconnect frame was sent, or no hello. */
   draining: boolean;
 }
 
@@ -93,7 +93,12 @@ export function createSocketMode(parts: SocketParts): SocketMode {
       connections = connections.filter((each) => each !== connection);
       announce(world, 'connections', ready().length);
     });
-    if (connections.length > CONNECTIONS_MAX || faults.take('websocket', {}) !== undefined) {
+    const fault = faults.take('websocket', {});
+    if (fault?.before === 'hang') {
+      connection.draining = true;
+      return;
+    }
+    if (connections.length > CONNECTIONS_MAX || fault !== undefined) {
       connection.draining = true;
       sendFrame(world, connection, {
         type: 'disconnect',

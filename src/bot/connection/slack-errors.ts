@@ -1,4 +1,5 @@
 import { WebAPIPlatformError, WebAPIRateLimitedError } from '@slack/web-api';
+import * as z from 'zod';
 import { ExternalError, RefusedError } from '../../core/errors.ts';
 
 /**
@@ -8,14 +9,26 @@ import { ExternalError, RefusedError } from '../../core/errors.ts';
 export type SlackErrorKind =
   { kind: 'refused'; code: string } | { kind: 'limited'; retryAfterMs: number } | { kind: 'unknown' };
 
+const ErrorCode = z.string().regex(/^\w+$/);
+
+/** Trouble on Slack's side. The last two mean that the workspace is being migrated to Enterprise Grid. */
+const TEMPORARY: ReadonlySet<string> = new Set([
+  'internal_error',
+  'fatal_error',
+  'service_unavailable',
+  'request_timeout',
+  'org_login_required',
+  'team_added_to_org',
+]);
+
 /** Classifies an error. After `internal_error` and the like the call may still have worked. */
 export function classifySlackError(error: unknown): SlackErrorKind {
   if (error instanceof WebAPIRateLimitedError) return { kind: 'limited', retryAfterMs: error.retryAfter * 1000 };
   if (error instanceof WebAPIPlatformError) {
     const { error: code } = error.data;
     if (code === 'ratelimited' || code === 'rate_limited') return { kind: 'limited', retryAfterMs: 1000 };
-    const isInternal = ['internal_error', 'fatal_error', 'service_unavailable', 'request_timeout'].includes(code);
-    return isInternal ? { kind: 'unknown' } : { kind: 'refused', code };
+    // The SDK passes a body that isn't JSON, such as a proxy's error page, as the code.
+    return TEMPORARY.has(code) || !ErrorCode.safeParse(code).success ? { kind: 'unknown' } : { kind: 'refused', code };
   }
   return { kind: 'unknown' };
 }
@@ -53,8 +66,6 @@ const REFUSED_ANYWHERE: ReadonlySet<string> = new Set([
   'missing_scope',
   'accesslimited',
   'message_limit_exceeded',
-  'org_login_required',
-  'team_added_to_org',
 ]);
 
 /** True when the message may get through elsewhere. Unknown codes count: Slack keeps adding ways to restrict a channel. */

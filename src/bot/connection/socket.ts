@@ -3,6 +3,7 @@ import * as z from 'zod';
 import type { Clock } from '../../core/clock.ts';
 import { ExternalError } from '../../core/errors.ts';
 import type { Secret } from '../../core/secret.ts';
+import { slackError } from './slack-errors.ts';
 
 export interface SocketOptions {
   appToken: Secret;
@@ -30,6 +31,8 @@ const SERVER_PING_TIMEOUT_MS = 30_000;
 /** Slack waits 3 s for an ack; a later one is useless. */
 const DRAIN_DEADLINE_MS = 2500;
 const CLOSE_DEADLINE_MS = 5000;
+/** The SDK would wait for Slack's hello forever. This includes the call that gets the socket's URL. */
+const OPEN_DEADLINE_MS = 20_000;
 
 const Frame = z.object({
   type: z.string(),
@@ -73,11 +76,14 @@ function createReceiver({ appToken, apiUrl, logger }: SocketOptions): SocketMode
   });
 }
 
-/** Resolves when `done` does, or after `ms`. */
-async function atMost(clock: Clock, ms: number, done: Promise<unknown>): Promise<void> {
+/** Waits for `done`; false if it takes longer than `ms`. */
+async function atMost(clock: Clock, ms: number, done: Promise<unknown>): Promise<boolean> {
   const deadline = new AbortController();
-  await Promise.race([done, clock.sleep(ms, deadline.signal)]);
-  deadline.abort();
+  try {
+    return await Promise.race([done.then(() => true), clock.sleep(ms, deadline.signal).then(() => false)]);
+  } finally {
+    deadline.abort();
+  }
 }
 
 function refusedBy(reason: string): ExternalError {
@@ -140,11 +146,13 @@ export async function openSocket(parts: SocketOptions, app: App): Promise<Socket
     });
   }
 
-  try {
-    await client.start();
-  } catch (error) {
+  const isInTime = await atMost(clock, OPEN_DEADLINE_MS, client.start()).catch((error: unknown) => {
     // The SDK rejects with nothing when the socket closes before Slack's hello.
     throw error instanceof Error ? error : refusedBy(refusal || 'no hello');
+  });
+  if (!isInTime) {
+    void client.disconnect();
+    throw slackError('open a connection', `no hello within ${OPEN_DEADLINE_MS / 1000} s`);
   }
   return {
     connections,

@@ -4,8 +4,8 @@ import { systemClock, type Clock } from '../../../src/core/clock.ts';
 import { openBot } from '../bench.ts';
 import { impatientClock } from '../virtual-clock.ts';
 
-/** Shortens long waits, but not the deadlines of acks and writes. */
-const hasty: Clock = { ...systemClock, sleep: (ms, signal) => systemClock.sleep(ms >= 10_000 ? 20 : ms, signal) };
+/** Shortens long waits, but not the deadlines of connections, acks and writes. */
+const hasty: Clock = { ...systemClock, sleep: (ms, signal) => systemClock.sleep(ms >= 30_000 ? 20 : ms, signal) };
 
 describe('two connections to Slack', () => {
   it('are opened and reported as healthy', async () => {
@@ -64,6 +64,15 @@ describe('two connections to Slack', () => {
     }
     await engine.idle();
     expect(executed).toHaveLength(12);
+  });
+
+  it.each([0, 1])('replace one that Slack never greets, after %i good ones', async (skip) => {
+    const slack = await startSlackSandbox();
+    slack.fault({ method: 'websocket', kind: 'timeout', skip });
+    const clock: Clock = { ...systemClock, sleep: (ms, signal) => systemClock.sleep(Math.min(ms, 1000), signal) };
+    const { connection } = await openBot({ slack, clock });
+    expect(connection.log()).toContain('no hello within 20 s');
+    await slack.waitFor(() => slack.connections() === 2);
   });
 
   it('survive when Slack refuses to reopen one of them', async () => {
