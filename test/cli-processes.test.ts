@@ -204,6 +204,27 @@ describe('keybuzz processes', () => {
     });
   });
 
+  describe("that start while the bot's Redis is down", () => {
+    beforeEach(() => redis.kill());
+
+    afterEach(() => redis.restart());
+
+    it('wait for it, and then serve', async () => {
+      const both = start('start', { ...shared(), ...forBot(), ...forWorker() });
+      await both.logged('waiting for Redis', 'worker');
+      await redis.restart();
+      await both.logged('ready', 'start');
+    });
+
+    it('stop on SIGTERM', async () => {
+      const both = start('start', { ...shared(), ...forBot(), ...forWorker() });
+      await both.logged('ready', 'bot');
+      await both.logged('waiting for Redis', 'worker');
+      both.child.kill('SIGTERM');
+      expect(await both.ended).toBe(0);
+    });
+  });
+
   describe('in the terminal', () => {
     let environment: Record<string, string>;
 

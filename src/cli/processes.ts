@@ -61,7 +61,8 @@ export async function runBot(): Promise<number> {
     };
   };
   const ready = async () => {
-    if (connection?.isOpen !== true) throw new Error(`not connected to Slack. ${connection?.problem ?? ''}`.trim());
+    if (connection?.isOpen !== true)
+      throw new Error(`not connected to Slack. ${connection?.problem ?? 'No response yet.'}`);
     await engine?.ping();
   };
   const { webhookToken: token } = config;
@@ -90,7 +91,7 @@ export async function runWorker(): Promise<number> {
     hcloud,
   } = config;
   const policyFile = openConfiguredPolicy(config);
-  let ping = (): Promise<void> => Promise.reject(new Error('not started'));
+  let ping = (): Promise<void> => Promise.reject(new Error('waiting for Redis'));
   const worker = async () => {
     const started = await startWorker({
       endpoint,
@@ -121,7 +122,7 @@ export async function runWorker(): Promise<number> {
   };
   return runProcess({
     log,
-    open: () => openAll([worker, () => openHealth(config, { role: 'worker', ready: () => ping() })]),
+    open: () => openAll([() => openHealth(config, { role: 'worker', ready: () => ping() }), worker]),
   });
 }
 

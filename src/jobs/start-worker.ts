@@ -1,6 +1,8 @@
 import { hostname } from 'node:os';
+import { setTimeout as delay } from 'node:timers/promises';
+import type { Redis } from 'ioredis';
 import type { RedisEndpoint } from '../config/index.ts';
-import { explainError } from '../core/errors.ts';
+import { explainError, RedisAccessError } from '../core/errors.ts';
 import type { Secret } from '../core/secret.ts';
 import { openHetzner } from '../hetzner/index.ts';
 import type { Inventory } from '../inventory/index.ts';
@@ -104,9 +106,23 @@ function watchKnownHosts(file: KnownHostsFile, parts: Pick<ConditionWatch, 'aler
   });
 }
 
+/** Giving up would also end the bot of `keybuzz start`, which tells people that Redis is down. Throws RedisAccessError. */
+async function waitForRedis(redis: Redis, { sweepMs, warn }: WorkerSettings): Promise<void> {
+  for (;;) {
+    try {
+      await withRedisErrors(redis.ping());
+      return;
+    } catch (error) {
+      if (error instanceof RedisAccessError) throw error;
+      warn('waiting for Redis', error);
+      await delay(sweepMs);
+    }
+  }
+}
+
 /**
- * Starts a worker. Throws ConfigError when known_hosts or the SSH key is invalid or Redis could lose a log,
- * ExternalError when Redis does not answer.
+ * Starts a worker once Redis responds. Throws ConfigError when known_hosts or the SSH key is invalid or Redis could
+ * lose a log, ExternalError when Redis refuses us.
  */
 export async function startWorker(settings: WorkerSettings): Promise<StartedWorker> {
   const { endpoint, prefix, sweepMs, warn, ssh } = settings;
@@ -115,6 +131,7 @@ export async function startWorker(settings: WorkerSettings): Promise<StartedWork
   const credentials = await openCheckedCredentials(settings);
   const base = openBase({ endpoint, prefix, sweepMs, warn });
   try {
+    await waitForRedis(base.store.redis, settings);
     await checkDurability(base.store.redis);
   } catch (error) {
     await base.close();

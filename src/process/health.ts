@@ -16,7 +16,7 @@ export interface HealthOptions {
   port: number;
   /** `bot` or `worker`: a label on every metric. */
   role: string;
-  /** Resolves if the process is ready; rejects with the reason if it isn't. */
+  /** Resolves if the process is ready; rejects with the reason if it isn't. It waits for nothing but Redis. */
   ready: () => Promise<void>;
   metrics?: () => Metric[];
   webhooks?: readonly Webhook[];
@@ -32,7 +32,7 @@ const READY_TIMEOUT_MS = 2_000;
 async function reasonNotReady(ready: () => Promise<void>): Promise<string | undefined> {
   let timer: NodeJS.Timeout | undefined;
   const timeout = new Promise<string>((resolve) => {
-    timer = setTimeout(() => resolve(`timeout after ${READY_TIMEOUT_MS} ms`), READY_TIMEOUT_MS);
+    timer = setTimeout(() => resolve(`Redis did not respond within ${READY_TIMEOUT_MS} ms`), READY_TIMEOUT_MS);
   });
   const checked = ready().then(
     () => undefined,

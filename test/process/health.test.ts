@@ -28,7 +28,7 @@ describe('serveHealth', () => {
 
   it('does not wait for a readiness check that hangs', async () => {
     const hangs = () => new Promise<void>(() => undefined);
-    expect(await ask('/readyz', hangs)).toEqual({ status: 503, text: 'timeout after 2000 ms\n' });
+    expect(await ask('/readyz', hangs)).toEqual({ status: 503, text: 'Redis did not respond within 2000 ms\n' });
   });
 
   it('serves metrics labelled with the role', async () => {

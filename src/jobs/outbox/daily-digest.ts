@@ -65,6 +65,8 @@ export function openDigests(
   async function scheduleWithRetries(time: DigestTime | undefined, stop: AbortSignal): Promise<void> {
     while (!stop.aborted) {
       try {
+        // BullMQ would wait for its first connection forever, and hold up the bot's shutdown.
+        await withRedisErrors(redis.ping());
         await schedule(endpoint, prefix, time);
         return;
       } catch (error) {
