@@ -117,7 +117,7 @@ export async function startBot(given: BotParts): Promise<Closer> {
   // Bots on other machines compare the times that this one stores, so all use the same clock.
   const clock = given.clock ?? { ...systemClock, nowMs: () => given.engine.nowMs() };
   const parts = { ...given, clock };
-  const { config, engine, execute, logger, onAck, onHealth = () => undefined, limits } = parts;
+  const { config, engine, execute, findApprovers, logger, onAck, onHealth = () => undefined, limits } = parts;
   const socketParts = { ...config.slack, logger, clock, onHealth };
   const { clients, app, workspace } = await waitForSlack(socketParts, () => openApp(parts));
   const responseUrls = createResponseUrls(clock);
@@ -128,7 +128,6 @@ export async function startBot(given: BotParts): Promise<Closer> {
 
   const homes = createHomes({ engine, clients, clock, logger, workspace, rights: parts.rights });
   const modals = createModals(clients);
-  const { findApprovers } = parts;
   const { mayUse, mayDecide } = rightsIn(parts, workspace);
   registerListeners(app, { engine, clients, responseUrls, logger, clock, modals, findApprovers, mayDecide }, homes);
   guardAcks(app, { logger, nowMs: () => clock.nowMs(), ...(onAck === undefined ? {} : { onAck }) });

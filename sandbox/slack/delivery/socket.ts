@@ -85,7 +85,8 @@ export function createSocketMode(parts: SocketParts): SocketMode {
     connections.filter((connection) => !connection.draining && connection.socket.readyState === connection.socket.OPEN);
 
   const accept = (socket: WebSocket): void => {
-    const connection: Connection = { socket, draining: false };
+    const fault = faults.take('websocket', {});
+    const connection: Connection = { socket, draining: connections.length >= CONNECTIONS_MAX || fault !== undefined };
     connections = [...connections, connection];
     socket.on('message', (data: Buffer) => readAck(parts, data.toString('utf8')));
     socket.on('error', () => socket.terminate());
@@ -93,13 +94,8 @@ export function createSocketMode(parts: SocketParts): SocketMode {
       connections = connections.filter((each) => each !== connection);
       announce(world, 'connections', ready().length);
     });
-    const fault = faults.take('websocket', {});
-    if (fault?.before === 'hang') {
-      connection.draining = true;
-      return;
-    }
-    if (connections.length > CONNECTIONS_MAX || fault !== undefined) {
-      connection.draining = true;
+    if (fault?.before === 'hang') return;
+    if (connection.draining) {
       sendFrame(world, connection, {
         type: 'disconnect',
         reason: 'too_many_websockets',
