@@ -129,12 +129,26 @@ describe('keybuzz processes', () => {
   });
 
   it('a bot says ready when Slack can reach it, and stops on SIGTERM', async () => {
-    const bot = start('bot', { ...shared(), ...forBot() });
+    const port = await freePort();
+    const bot = start('bot', { ...shared(), ...forBot(), KEYBUZZ_HTTP: `127.0.0.1:${port}` });
     await bot.logged('ready');
+    expect((await fetch(`http://127.0.0.1:${port}/readyz`)).status).toBe(200);
     expect(slack.connections()).toBeGreaterThan(0);
     bot.child.kill('SIGTERM');
     expect(await bot.ended).toBe(0);
     expect(bot.stdout()).not.toContain(slack.botToken);
+  });
+
+  it('a bot is not ready while its start waits for the second connection', async () => {
+    const port = await freePort();
+    const removeFault = slack.fault({ method: 'websocket', kind: 'timeout', skip: 1 });
+    try {
+      const bot = start('bot', { ...shared(), ...forBot(), KEYBUZZ_HTTP: `127.0.0.1:${port}` });
+      await bot.logged('connected to Slack');
+      expect((await fetch(`http://127.0.0.1:${port}/readyz`)).status).toBe(503);
+    } finally {
+      removeFault();
+    }
   });
 
   it('a bot with a token that Slack refuses exits 78', async () => {

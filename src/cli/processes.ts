@@ -42,6 +42,7 @@ export async function runBot(): Promise<number> {
   const log = openLog({ role: 'bot', level: config.logLevel, redact: createRedact(secretsIn(config)) });
   let connection: ConnectionHealth | undefined;
   let engine: Engine | undefined;
+  let isStarted = false;
   const bot = async () => {
     const opened = await openCommands({ config, warn: warnOn(log) });
     ({ engine } = opened);
@@ -56,13 +57,16 @@ export async function runBot(): Promise<number> {
       throw error;
     });
     const unwatch = opened.watch(hostname());
+    isStarted = true;
     return async () => {
       for (const stop of [unwatch, close, () => opened.engine.close()]) await stop();
     };
   };
   const ready = async () => {
-    if (connection?.isOpen !== true)
+    if (connection?.isOpen !== true) {
       throw new Error(`not connected to Slack. ${connection?.problem ?? 'No response yet.'}`);
+    }
+    if (!isStarted) throw new Error('still starting');
     await engine?.ping();
   };
   const { webhookToken: token } = config;

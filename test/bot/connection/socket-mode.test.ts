@@ -69,7 +69,17 @@ describe('two connections to Slack', () => {
   it.each([0, 1])('replace one that Slack never greets, after %i good ones', async (skip) => {
     const slack = await startSlackSandbox();
     slack.fault({ method: 'websocket', kind: 'timeout', skip });
-    const clock: Clock = { ...systemClock, sleep: (ms, signal) => systemClock.sleep(Math.min(ms, 1000), signal) };
+    // Only the attempt that hangs gets a short deadline, which starts once it has its URL.
+    let attempts = 0;
+    const clock: Clock = {
+      ...systemClock,
+      async sleep(ms, signal) {
+        if (ms === 20_000) attempts += 1;
+        const isHanging = ms === 20_000 && attempts === skip + 1;
+        if (isHanging) await slack.waitFor(() => slack.calls('apps.connections.open').length > skip);
+        await systemClock.sleep(isHanging ? 1000 : ms, signal);
+      },
+    };
     const { connection } = await openBot({ slack, clock });
     expect(connection.log()).toContain('no hello within 20 s');
     await slack.waitFor(() => slack.connections() === 2);
