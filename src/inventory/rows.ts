@@ -7,14 +7,21 @@ export interface Row {
   line: number;
 }
 
-/** What follows the first title: a TAB, or the `;` or `,` of a spreadsheet's CSV. */
+/** What separates the titles: a TAB, or the `;` or `,` of a spreadsheet's CSV. */
 export function detectDelimiter(text: string): string {
-  return /^[ "]*ENV[ "]*([;,])/im.exec(text)?.[1] ?? '\t';
+  const header = text.split('\n').find((line) => /HOSTNAME|IP_PRIVEE/i.test(line) && !/^[\s";,]*#/.test(line)) ?? '';
+  const countCells = (delimiter: string) => header.split(delimiter).length;
+  return ['\t', ';', ','].reduce((best, other) => (countCells(other) > countCells(best) ? other : best));
+}
+
+/** Whether a value in the first column of this header could start with `#`, as the name of a Slack channel does. */
+function startsWithFreeText(header: Row | undefined): boolean {
+  return header !== undefined && !/^\s*(?:ENV|HOSTNAME|FQDN|IP_\w+)\s*$/i.test(header.cells[0] ?? '');
 }
 
 /**
  * The rows of servers.tsv, without empty ones, `#` comments and Excel's `sep=` line. Throws ConfigError for a quote that
- * is not closed.
+ * is not closed, and for a comment that may be a host.
  */
 export function readRows(text: string, table: { file: string; delimiter: string; columns: number }): Row[] {
   const { file, delimiter, columns } = table;
@@ -30,7 +37,14 @@ export function readRows(text: string, table: { file: string; delimiter: string;
     const furtherLines = cells.flatMap((cell) => cell.split('\n').slice(1));
     // A stray quote further down would close the cell, and hide the hosts in between.
     if (furtherLines.some((further) => further.split(delimiter).length >= columns - 1)) throw unclosedQuote();
-    if (!/^(?:#|sep=|$)/.test(cells.join('').trim())) rows.push({ cells, line });
+    const joined = cells.join('').trim();
+    if (joined.startsWith('#') && cells.length >= columns && startsWithFreeText(rows[0])) {
+      const fix = 'For a host, remove the #. For a comment, make ENV the first column.';
+      throw configError(file, 'KEYBUZZ_INVENTORY_INVALID', [
+        { where: `line ${line}`, what: 'starts with #, and may be a host or a comment', fix },
+      ]);
+    }
+    if (!/^(?:#|sep=|$)/.test(joined)) rows.push({ cells, line });
     line += 1 + furtherLines.length;
     return null;
   }

@@ -3,9 +3,10 @@ import { configError, type ValidationError } from '../core/errors.ts';
 import { overlaps } from '../core/networks.ts';
 import { count } from '../core/text.ts';
 import { visibleText } from '../core/visible-text.ts';
+import { COLUMNS, describeCell, readCells, readHeader, type Header } from './header.ts';
 import type { Platform } from './platform-schema.ts';
 import { DEFAULT_PLATFORM, listLoadBalancers } from './platform.ts';
-import { detectDelimiter, readRows, type Row } from './rows.ts';
+import { detectDelimiter, readRows } from './rows.ts';
 
 /** One row of servers.tsv. */
 export interface Host {
@@ -38,22 +39,6 @@ export interface Inventory {
   /** KEYBUZZ_SSH_PORT; read it with `getSshPort`. */
   sshPort?: number;
 }
-
-/** The columns of servers.tsv, in order. */
-const COLUMNS = [
-  { title: 'ENV', field: 'env' },
-  { title: 'IP_PUBLIQUE', field: 'publicIp' },
-  { title: 'HOSTNAME', field: 'name' },
-  { title: 'IP_PRIVEE', field: 'privateIp' },
-  { title: 'FQDN', field: 'fqdn' },
-  { title: 'USER_SSH', field: 'user' },
-  { title: 'POOL', field: 'pool' },
-  { title: 'ROLE', field: 'role' },
-  { title: 'SUBROLE', field: 'subrole' },
-  { title: 'DOCKER_STACK', field: 'stack' },
-  { title: 'CORE', field: 'core' },
-  { title: 'NOTES', field: 'notes' },
-] as const;
 
 type Field = (typeof COLUMNS)[number]['field'];
 
@@ -114,25 +99,7 @@ const RULES: Partial<Record<Field, Rule>> = {
   },
 };
 
-function describeCell(line: number, column: number): string {
-  return `line ${line}, ${COLUMNS[column]?.title ?? ''} (column ${column + 1})`;
-}
-
-/** The trimmed cells of a row, each on one line, without empty ones after the last column. */
-function readCells(row: Row, delimiter: string): string[] {
-  const cells = [...row.cells];
-  const notes = COLUMNS.length - 1;
-  while (cells.length > COLUMNS.length && cells.at(-1)?.trim() === '') cells.pop();
-  // Editors strip a line's trailing tab, and NOTES is often empty.
-  if (cells.length === notes) cells.push('');
-  // NOTES may contain an unquoted `;` or `,`. CORE shows that no cell before it has shifted.
-  if (delimiter !== '\t' && /^ *(?:oui|non|yes|no) *$/i.test(cells[notes - 1] ?? '')) {
-    cells.push(cells.splice(notes).join(delimiter));
-  }
-  return cells.map((cell) => cell.replaceAll('\n', ' ').trim());
-}
-
-function parseRow(cells: string[], line: number): { host: Host; faults: ValidationError[] } {
+function parseRow(cells: string[], line: number, header: Header): { host: Host; faults: ValidationError[] } {
   const host: Host = {
     name: '',
     env: '',
@@ -148,46 +115,46 @@ function parseRow(cells: string[], line: number): { host: Host; faults: Validati
     notes: '',
     line,
   };
-  if (cells.length !== COLUMNS.length) {
-    const what = `has ${cells.length} columns instead of ${COLUMNS.length}`;
+  if (cells.length !== header.length) {
+    const what = `has ${cells.length} columns instead of ${header.length}`;
     const fault = { where: `line ${line}`, what, fix: 'Separate the cells as in the header, not with spaces.' };
     return { host, faults: [fault] };
   }
   const faults: ValidationError[] = [];
-  for (const [index, { field }] of COLUMNS.entries()) {
-    const cell = cells[index] ?? '';
+  for (const { title, field } of COLUMNS) {
+    const cell = cells[header.indexOf(title)] ?? '';
     const rule = RULES[field];
     host[field] = KEYS.includes(field) ? cell.toLowerCase().replace(/\p{Dash}/gu, '-') : cell;
     if (CONTROL.test(cell)) {
       faults.push({
-        where: describeCell(line, index),
+        where: describeCell(line, title, header),
         what: 'contains a control character',
         fix: 'Type the cell again.',
       });
     } else if (rule !== undefined && !rule.isValid(host[field])) {
       const what = cell === '' ? `is empty, not ${rule.expected}` : `"${cell}" is not ${rule.expected}`;
-      faults.push({ where: describeCell(line, index), what, fix: rule.fix });
+      faults.push({ where: describeCell(line, title, header), what, fix: rule.fix });
     }
   }
   return { host, faults };
 }
 
 /** Checks that names, FQDNs and addresses are unique; each fault names both lines. */
-function duplicateFaults(hosts: readonly Host[], platform: Platform): ValidationError[] {
+function duplicateFaults(hosts: readonly Host[], platform: Platform, header: Header): ValidationError[] {
   const faults: ValidationError[] = [];
   const seen = { address: new Map<string, string>(), name: new Map<string, string>(), fqdn: new Map<string, string>() };
   for (const { name, address } of listLoadBalancers(platform))
     seen.address.set(address, `the load balancer ${name} (platform.yaml)`);
   for (const host of hosts) {
     const own = new Map<string, string>();
-    for (const [index, { title, field }] of COLUMNS.entries()) {
+    for (const { title, field } of COLUMNS) {
       const kind = title.startsWith('IP_') ? 'address' : field;
       const value = host[field];
       if ((kind !== 'address' && kind !== 'name' && kind !== 'fqdn') || value === '') continue;
       const earlier = seen[kind].get(value);
       if (earlier !== undefined) {
         const what = `${value} already belongs to ${earlier}`;
-        faults.push({ where: describeCell(host.line, index), what, fix: 'Correct one of the two.' });
+        faults.push({ where: describeCell(host.line, title, header), what, fix: 'Correct one of the two.' });
       } else if (kind === 'address') {
         own.set(value, `${host.name} (line ${host.line}, ${title})`);
       } else {
@@ -203,37 +170,44 @@ function duplicateFaults(hosts: readonly Host[], platform: Platform): Validation
  * The firewall and the databases admit only the platform's network, so hosts outside of it couldn't reach each other. Hosts are
  * not held to the default network: simulated and adopted ones work anywhere. For those, the plan of base refuses.
  */
-function networkFaults(hosts: readonly Host[], { network }: Platform): ValidationError[] {
+function networkFaults(hosts: readonly Host[], { network }: Platform, header: Header): ValidationError[] {
   const [first, ...others] = hosts.filter(({ privateIp }) => !overlaps(network, privateIp));
   if (first === undefined || network === DEFAULT_PLATFORM.network) return [];
   const more = others.length === 0 ? '' : `, like ${count(others.length, 'other host')}`;
   const what = `${first.privateIp} is outside of the network ${network}${more}`;
-  return [{ where: describeAddress(first), what, fix: 'Correct the address, or network in platform.yaml.' }];
+  return [
+    {
+      where: describeCell(first.line, 'IP_PRIVEE', header),
+      what,
+      fix: 'Correct the address, or network in platform.yaml.',
+    },
+  ];
 }
 
 /** K3s nodes open all ports to pods and services, and route these networks into the cluster, so no host may be in them. */
-function k3sFaults(hosts: readonly Host[], { k3s }: Platform): ValidationError[] {
+function k3sFaults(hosts: readonly Host[], { k3s }: Platform, header: Header): ValidationError[] {
   return (['pods', 'services'] as const).flatMap((key) => {
     const host = hosts.find(({ privateIp }) => overlaps(k3s[key], privateIp));
     if (host === undefined) return [];
     const what = `${host.privateIp} is in K3s' network for ${key}, ${k3s[key]}`;
-    return [{ where: describeAddress(host), what, fix: `Correct the address, or k3s.${key} in platform.yaml.` }];
+    return [
+      {
+        where: describeCell(host.line, 'IP_PRIVEE', header),
+        what,
+        fix: `Correct the address, or k3s.${key} in platform.yaml.`,
+      },
+    ];
   });
 }
 
-function describeAddress({ line }: Host): string {
-  const column = COLUMNS.findIndex(({ field }) => field === 'privateIp');
-  return describeCell(line, column);
-}
-
 /** The orchestrator's ENV, and the rows that leave in doubt which hosts belong to it. */
-function findEnvironment(hosts: readonly Host[]): { env: string; faults: ValidationError[] } {
+function findEnvironment(hosts: readonly Host[], header: Header): { env: string; faults: ValidationError[] } {
   const orchestrators = hosts.filter(({ role }) => role === 'orchestrator');
   const deciding = orchestrators.length > 0 ? orchestrators : hosts;
   const [first] = deciding;
   if (first === undefined || hosts.every(({ env }) => env === first.env)) return { env: first?.env ?? '', faults: [] };
   const faults = hosts.flatMap((host) => {
-    const where = describeCell(host.line, 0);
+    const where = describeCell(host.line, 'ENV', header);
     if (host.env === '') return [{ where, what: 'is empty', fix: "Write the host's environment, such as prod." }];
     if (host.env === first.env || !deciding.includes(host)) return [];
     const what = `can't tell whether to manage "${host.env}" or "${first.env}" (line ${first.line})`;
@@ -249,26 +223,24 @@ function findEnvironment(hosts: readonly Host[]): { env: string; faults: Validat
 export function parseInventory(content: Buffer | string, file: string, platform = DEFAULT_PLATFORM): Inventory {
   const text = visibleText(content);
   const delimiter = detectDelimiter(text);
-  const [header, ...body] = readRows(text, { file, delimiter, columns: COLUMNS.length });
-  const titles = COLUMNS.map(({ title }) => title);
-  const found = header === undefined ? [] : readCells(header, delimiter).map((title) => title.toUpperCase());
-  if (header === undefined || titles.some((title, index) => found[index] !== title) || found.length !== titles.length) {
-    const what = header === undefined ? 'has no header' : 'is not the expected header';
-    const where = `line ${header?.line ?? 1}`;
-    const fix = `Start with these columns, separated by TABs: ${titles.join(' ')}`;
-    throw configError(file, 'KEYBUZZ_INVENTORY_INVALID', [{ where, what, fix }]);
-  }
-  const parsed = body.map((row) => parseRow(readCells(row, delimiter), row.line));
+  const [first, ...body] = readRows(text, { file, delimiter, columns: COLUMNS.length });
+  const header = readHeader(first, file);
+  const parsed = body.map((row) => parseRow(readCells(row, header, delimiter), row.line, header));
   const faults = parsed.flatMap((row) => row.faults);
   const hosts = parsed.map((row) => row.host);
-  faults.push(...duplicateFaults(hosts, platform));
+  faults.push(...duplicateFaults(hosts, platform, header));
   if (hosts.length === 0) {
-    faults.push({ where: `line ${header.line}`, what: 'no host follows the header', fix: 'Add a row for each host.' });
+    faults.push({
+      where: `line ${first?.line ?? 1}`,
+      what: 'no host follows the header',
+      fix: 'Add a row for each host.',
+    });
   }
-  const { env, faults: doubts } = findEnvironment(hosts);
+  const { env, faults: doubts } = findEnvironment(hosts, header);
   const managed = hosts.filter((host) => host.env === env);
   // An invalid row may be the orchestrator's.
-  if (faults.length === 0) faults.push(...doubts, ...networkFaults(managed, platform), ...k3sFaults(managed, platform));
+  if (faults.length === 0)
+    faults.push(...doubts, ...networkFaults(managed, platform, header), ...k3sFaults(managed, platform, header));
   if (faults.length > 0) throw configError(file, 'KEYBUZZ_INVENTORY_INVALID', faults);
   return {
     file,

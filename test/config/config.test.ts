@@ -120,7 +120,7 @@ describe('loadBotConfig', () => {
     const file = join(folder, 'servers.tsv');
     writeFileSync(file, 'ENV\tHOST\n');
     expect(listErrors(() => loadBotConfig({ ...SLACK, KEYBUZZ_INVENTORY: file })).join('\n')).toContain(
-      'line 1: is not the expected header',
+      'line 1: the header lacks IP_PUBLIQUE',
     );
   });
 

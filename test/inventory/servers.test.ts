@@ -131,8 +131,9 @@ describe('parseInventory', () => {
 
   it.each([
     ['', 'has no header'],
-    [row(), 'is not the expected header'],
-    [HEADER.replace('\tCORE', ''), 'is not the expected header'],
+    [row(), 'has no header'],
+    [HEADER.replace('\tCORE', ''), 'the header lacks CORE'],
+    [`${HEADER}\tRole`, 'the header has ROLE twice'],
   ])('refuses a file that does not start with the header', (first, expected) => {
     expect(listErrors(first)[0]).toContain(expected);
   });
@@ -145,6 +146,31 @@ describe('parseInventory', () => {
     ['#1', '#1'],
   ])('reads the cell %j as %j', (notes, expected) => {
     expect(parse(HEADER, row({ notes })).hosts[0]?.notes).toBe(expected);
+  });
+
+  it.each(['\t', ';', ','])('finds columns by their titles and ignores unknown ones, separated by %j', (delimiter) => {
+    const lines = [`${HEADER}\tOWNER`, `${row()}\tOlga`].map((line) => line.split('\t'));
+    const expected = parse(HEADER, row());
+    expect(parse(...lines.map((cells) => cells.join(delimiter)))).toEqual(expected);
+    expect(parse(...lines.map((cells) => cells.toReversed().join(delimiter)))).toEqual(expected);
+  });
+
+  it('accepts a row that ends before its notes and an unknown column', () => {
+    expect(parse(`${HEADER}\tOWNER`, row({ notes: '' }).trimEnd())).toEqual(parse(HEADER, row({ notes: '' })));
+  });
+
+  it('loses no host whose first cell starts with #', () => {
+    expect(listErrors(`OWNER\t${HEADER}`, `#ops\t${row()}`, `Olga\t${row(SECOND)}`)[0]).toContain(
+      'line 2: starts with #',
+    );
+  });
+
+  it.each([`${row({ role: '\tredis' })}\t`, row().replace('\tdata', '')])('refuses the shifted cells of %j', (line) => {
+    expect(listErrors(`${HEADER}\tOWNER`, line)[0]).toContain('columns instead of 13');
+  });
+
+  it('counts unknown columns when it names a cell', () => {
+    expect(listErrors(`OWNER\t${HEADER}`, `Olga\t${row({ fqdn: 'r1' })}`)[0]).toContain('line 2, FQDN (column 6)');
   });
 
   it('counts comments and the lines of a cell in line numbers', () => {
