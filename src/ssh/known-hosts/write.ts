@@ -1,9 +1,10 @@
 import { randomUUID } from 'node:crypto';
-import { mkdir, open, readFile, rename, rmdir, stat, unlink } from 'node:fs/promises';
+import { mkdir, open, readFile, rename, rmdir, stat, unlink, type FileHandle } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import PQueue from 'p-queue';
 import { BusyError, isMissing, getOsCode } from '../../core/errors.ts';
+import { followLinks } from '../../core/links.ts';
 import type { SshTarget } from '../protocol/target.ts';
 import { hasWildcard, isNegated, matches, matchingNames, listNames, listOwnNames } from './match.ts';
 import { parseEntry, type HostKey } from './read.ts';
@@ -17,9 +18,12 @@ const LOCK_STALE_MS = 30_000;
 /** Writers of one process take turns: dozens that poll for the lock would run out of time. */
 const writers = new PQueue({ concurrency: 1 });
 
-/** Makes this the host's only key in known_hosts, atomically. Other hosts keep their keys, and revocations stay. */
+/**
+ * Makes this the host's only key in known_hosts, atomically. Other hosts keep their keys, and revocations stay. A symbolic
+ * link stays one, and the file keeps its permissions.
+ */
 export async function writeHostKey(file: string, target: SshTarget, key: HostKey): Promise<void> {
-  await writers.add(() => writeLocked(file, target, key));
+  await writers.add(async () => writeLocked(await followLinks(file), target, key));
 }
 
 async function writeLocked(file: string, target: SshTarget, key: HostKey): Promise<void> {
@@ -61,11 +65,20 @@ function withoutNames(patterns: readonly string[], names: readonly string[]): st
   return [...kept, ...matchingNames(kept, names).map((name) => `!${name}`)];
 }
 
+async function copyPermissions(from: string, to: FileHandle): Promise<void> {
+  const old = await stat(from).catch(() => undefined);
+  if (old === undefined) return;
+  await to.chmod(old.mode);
+  // Only root may give a file away, and only the members of a group may give it to that group.
+  await to.chown(process.getuid?.() === 0 ? old.uid : -1, old.gid).catch(() => undefined);
+}
+
 async function writeAtomically(file: string, text: string): Promise<void> {
   const temporary = `${file}.${randomUUID()}`;
   try {
     const handle = await open(temporary, 'wx', 0o644);
     try {
+      await copyPermissions(file, handle);
       await handle.writeFile(text);
       await handle.sync();
     } finally {

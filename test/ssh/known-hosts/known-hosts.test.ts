@@ -1,6 +1,18 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { createHmac } from 'node:crypto';
-import { appendFile, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
+import {
+  appendFile,
+  chmod,
+  mkdir,
+  mkdtemp,
+  readdir,
+  readFile,
+  readlink,
+  rm,
+  stat,
+  symlink,
+  writeFile,
+} from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
@@ -180,6 +192,17 @@ describe('writeHostKey', () => {
     const names = port === 22 ? 'redis-01,10.0.0.123' : '[redis-01]:2222,[10.0.0.123]:2222';
     expect(after).toBe(expand(`${kept}${names} <K2>\n`));
     expect(keysIn(after, port).accepted).toEqual([two]);
+  });
+
+  it('writes the target of a symbolic link, also a missing one, and keeps its mode', async () => {
+    const shared = join(directory, 'shared');
+    await symlink('shared', file);
+    await writeHostKey(file, target, one);
+    await chmod(shared, 0o660);
+    await writeHostKey(file, target, two);
+    expect(await readlink(file)).toBe('shared');
+    expect(await readFile(shared, 'utf8')).toBe(expand('redis-01,10.0.0.123 <K2>\n'));
+    expect((await stat(shared)).mode & 0o777).toBe(0o660);
   });
 
   it('loses no key if many are written at the same time', async () => {
