@@ -19,7 +19,10 @@ export interface Transport {
 }
 
 /** Where hosts have their programs. */
-const SYSTEM_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
+const SYSTEM_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/snap/bin';
+
+/** The one variable of the login that a script needs, then those of bash itself, as patterns. */
+const KEPT = 'SSH_CONNECTION|BASH*|EPOCH*|FUNCNAME|HOSTNAME|IFS|LINENO|OPTIND|PIPESTATUS|PWD|RANDOM|SRANDOM|SECONDS';
 
 const VARIABLE_NAME = /^[A-Z][A-Z0-9_]{0,99}$/;
 
@@ -99,9 +102,12 @@ export function wrap(text: string, args: readonly string[] = []): Transport {
   const stdin = [
     // A shell that .bashrc or a forced command starts instead of our command would take stdin for its own script.
     'test "${KEYBUZZ_TEXT+ours}" || exit 1',
-    'unset -v KEYBUZZ_TEXT',
-    // Not C.UTF-8, with which LANGUAGE still translates.
-    `export LC_ALL=C PATH="$PATH:${SYSTEM_PATH}"`,
+    // Start-up files may set anything, such as DOCKER_HOST. A read-only variable can at least be kept from programs.
+    'for name in $(compgen -v); do',
+    `  case $name in ${KEPT}) ;; *) unset -v "$name" || export -n "$name" ;; esac`,
+    'done 2>/dev/null',
+    'unset -v name BASH_ENV',
+    `export HOME=~ LC_ALL=C PATH=${SYSTEM_PATH}`,
     `set -- ${quoteAll(args)}`,
     `printf '\\nKEYBUZZ %s\\n' ${nonce}`,
     text,

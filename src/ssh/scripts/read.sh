@@ -6,7 +6,7 @@
 # ~/.bashrc) and leads its process group.
 if [[ $SHELLOPTS == braceexpand:hashall:interactive-comments ]] &&
   [[ ! $BASHOPTS =~ alias|glob:|failglob|nullglob|nocase|extdebug|globstar|lastpipe|errexit|xpg_echo|compat ]] &&
-  ! compgen -A function >/dev/null && export LC_ALL=C && kill -0 -- "-$$" 2>/dev/null &&
+  ! compgen -A function >/dev/null && export LC_ALL=C PATH="$PATH" && kill -0 -- "-$$" 2>/dev/null &&
   # The cheapest pipe: since bash 5.1 a here-string is one, and Linux can open its other end through /dev/fd.
   exec {KEYBUZZ_ALIVE}<<<'' && [[ -p /dev/fd/$KEYBUZZ_ALIVE ]]; then
   trap - EXIT ERR DEBUG RETURN
@@ -20,8 +20,7 @@ if [[ $SHELLOPTS == braceexpand:hashall:interactive-comments ]] &&
   # `wait` sometimes returns 255 instead of the status of a short process substitution (bash 5.2, 2 of 4000).
   (
     exec {KEYBUZZ_ALIVE}<&-
-    eval "unset -v KEYBUZZ_LENGTH KEYBUZZ_LIMIT KEYBUZZ_GRACE KEYBUZZ_ALIVE KEYBUZZ_HELD
-$KEYBUZZ_TEXT"
+    eval "$KEYBUZZ_TEXT"
   ) &
   exec {KEYBUZZ_HELD}>&-
   read -r -t "$KEYBUZZ_LIMIT" -u "$KEYBUZZ_ALIVE"

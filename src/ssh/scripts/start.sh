@@ -85,7 +85,7 @@ start_unit() {
   {
     systemd-run --quiet --collect --unit="$UNIT" --service-type=exec --description="KeyBuzz ${DIR##*/}" \
       --setenv=HOME=/root --setenv=LANG=C.UTF-8 --setenv=LC_ALL=C \
-      --setenv=PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
+      --setenv=PATH="$PATH" \
       --setenv=SSH_CONNECTION="${SSH_CONNECTION-}" \
       --property=StandardInput=null --property=StandardOutput="append:$DIR/out" --property=StandardError=inherit \
       --property=ExecCondition="/bin/bash $DIR/work begin" --property=ExecStopPost="/bin/bash $DIR/work end" \

@@ -28,9 +28,9 @@ describe('a host', () => {
   }
   const bashrc = (text: string) => `cat >/root/.bashrc <<'END'\n${text}\nEND`;
   const work = (body = BODY) => workOn(fleet, host, body, { pool });
-  const plan = () =>
+  const plan = (body = BODY) =>
     runRead(pool, getSshTarget(fleet, host), {
-      script: assemble(BODY),
+      script: assemble(body),
       inputs: {},
       mode: 'check',
       secrets: [],
@@ -62,6 +62,16 @@ describe('a host', () => {
   ])('with %s can be changed', async (_what, command) => {
     await prepare(command);
     await expectPlanAndChange();
+  });
+
+  it('with exports in .bashrc runs plans and changes without them, and with the same PATH', async () => {
+    await prepare(bashrc('export DOCKER_HOST=unix:///run/user/1000/docker.sock PATH=/opt/conda/bin:$PATH'));
+    const body = 'echo "${DOCKER_HOST-none} $PATH"';
+    const { output } = await plan(body);
+    expect(output).toMatch(/^none \/usr\/local\/sbin:/);
+    const task = work(body);
+    await task.start();
+    expect(await task.follow()).toMatchObject({ outcome: 'ok', output });
   });
 
   const checkShell = "Check root's login shell, .bashrc and authorized_keys on redis-01.";

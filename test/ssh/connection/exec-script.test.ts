@@ -62,6 +62,19 @@ describeWithBashrc('a script on a host whose login shell', () => {
   });
 
   it.each([
+    'export DOCKER_HOST=unix:///run/user/1000/docker.sock http_proxy=http://proxy:3128',
+    'export CONTAINER=web; needs_a_new_bash() { :; }',
+    'CONTAINER=web',
+    'declare -rx KUBECONFIG=/root/staging',
+    'export BASH_ENV=/dev/null',
+    'readonly PATH=/opt/conda/bin:$PATH',
+  ])('runs `%s` has the same variables as on any other', async (bashrc) => {
+    setBashrc(bashrc);
+    const { output } = await read('echo "${CONTAINER-none}" "$HOME" "${PATH%%:*}" $(compgen -e | grep -vx PWD)');
+    expect(output).toBe(`none ${userInfo().homedir} /usr/local/sbin HOME KEYBUZZ_MODE LC_ALL PATH SSH_CONNECTION\n`);
+  });
+
+  it.each([
     ['exits unless it is interactive', '[ -z "$PS1" ] && exit', ''],
     ['is killed', 'kill -KILL $$', ''],
     ['replaces itself with another shell', 'exec sh', ''],
@@ -70,7 +83,11 @@ describeWithBashrc('a script on a host whose login shell', () => {
     ['repeats our input', 'exec grep TOKEN=', ` Its last line was "PROBE_TOKEN='[REDACTED:PROBE_TOKEN]'".`],
   ])('%s fails, and nothing of it runs', async (_what, bashrc, evidence) => {
     setBashrc(bashrc);
-    expect(await read('touch ~/ran')).toMatchObject({ outcome: 'failed', reason: NOT_STARTED + evidence, output: '' });
+    expect(await read(`touch ${sshd.home}/ran`)).toMatchObject({
+      outcome: 'failed',
+      reason: NOT_STARTED + evidence,
+      output: '',
+    });
     expect(existsSync(join(sshd.home, 'ran'))).toBe(false);
   });
 
