@@ -52,6 +52,11 @@ function readHost(word: string, names: KnownNames, spec: Spec): string {
   );
 }
 
+/** True for a host's name, and for anything in the form of an FQDN or address, which may have a typo. */
+function meansHost(word: string, names: KnownNames): boolean {
+  return /\w\.\w/.test(word) || findHost({ hosts: listedHosts(names) }, word) !== undefined;
+}
+
 function readManagedHost(word: string, names: KnownNames, spec: Spec): string {
   const name = readHost(word, names, spec);
   const other = names.otherHosts.find((host) => host.name === name);
@@ -83,7 +88,8 @@ function modulesFor({ takesAll }: Parameter, { modules }: Pick<KnownNames, 'modu
 }
 
 function readOne(parameter: Parameter, { text: word }: Word, { verbs, names }: Known, spec: Spec): string {
-  switch (parameter.kind) {
+  const isHost = parameter.takesHost === true && meansHost(word, names);
+  switch (isHost ? 'host' : parameter.kind) {
     case 'topic':
       return pick(word, [...verbs.map(({ name }) => name), ...modulesFor(parameter, names)], 'command or module', spec);
     case 'module':
@@ -122,7 +128,7 @@ function missing(parameter: Parameter, { modules, locks }: KnownNames, spec: Spe
 export function readArguments(spec: Spec, words: Word[], text: string, known: Known): Values {
   const parameters = Object.entries(spec.parameters);
   const hasText = parameters.some(([, { kind }]) => kind === 'text');
-  const { values, left: given } = hasText ? { values: {}, left: words } : readFlags(spec, words, text);
+  const { values, left: given } = hasText ? { values: {}, left: words } : readFlags(spec, words, text, known.names);
   refuseConflicts(spec, values);
   const unclosed = given.find((word) => word.isUnclosed);
   if (unclosed !== undefined && !hasText) {
@@ -209,7 +215,12 @@ function readReason(
 type FlagValues = Record<string, string | number | true | undefined>;
 
 /** Separates the flags from the other words of `text`. */
-function readFlags(spec: Spec, words: readonly Word[], text: string): { values: FlagValues; left: Word[] } {
+function readFlags(
+  spec: Spec,
+  words: readonly Word[],
+  text: string,
+  names: KnownNames,
+): { values: FlagValues; left: Word[] } {
   const values: FlagValues = {};
   const left: Word[] = [];
   for (let index = 0; index < words.length; index += 1) {
@@ -232,7 +243,7 @@ function readFlags(spec: Spec, words: readonly Word[], text: string): { values: 
       index += taken;
     } else {
       if (inline === undefined) index += 1;
-      values[name] = readFlagValue(spec, flag, inline ?? words[index]?.text ?? '');
+      values[name] = readFlagValue(spec, flag, inline ?? words[index]?.text ?? '', names);
     }
   }
   return { values, left };
@@ -245,7 +256,16 @@ function unknownFlag(spec: Spec, word: Word): CommandError {
   return usageError(`Unknown flag ${shown(`--${name}`)}.`, spec, hint);
 }
 
-function readFlagValue(spec: Spec, { name, kind }: Flag & { name: string }, given: string): string | number {
+function readFlagValue(
+  spec: Spec,
+  { name, kind }: Flag & { name: string },
+  given: string,
+  names: KnownNames,
+): string | number {
+  if (kind === 'host') {
+    if (given !== '') return readManagedHost(given, names, spec);
+    throw usageError(`\`--${name}\` needs the name of a host.`, spec);
+  }
   if (kind === 'word') {
     if (isWord(given) || isLogin(given)) return given;
     throw usageError(`\`--${name}\` needs a single word.`, spec);

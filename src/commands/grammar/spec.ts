@@ -17,13 +17,15 @@ export interface Parameter {
   isOptional?: true;
   /** A module or host parameter that also accepts `all`. */
   takesAll?: true;
+  /** A parameter of another kind that also accepts a host, by any of its names. */
+  takesHost?: true;
   /** The accepted words of a `choice`. */
   choices?: readonly string[];
 }
 
 export interface Flag {
   /** `text`: a reason, in quotes or to the end of the line; `word`: one word. */
-  kind: 'switch' | 'number' | 'word' | 'text';
+  kind: 'switch' | 'number' | 'word' | 'host' | 'text';
   summary: string;
   /** A flag that it excludes, and why. */
   notWith?: { name: string; why: string };
@@ -61,7 +63,7 @@ export function formatUsage({ name, parameters, flags }: Spec): string {
     return `${parameter.isOptional === true ? '[' : ''}${shown}`;
   });
   const open = Object.values(parameters).filter(({ isOptional }) => isOptional === true).length;
-  const values = { switch: '', number: ' <n>', word: ' <..>', text: ' <reason...>' };
+  const values = { switch: '', number: ' <n>', word: ' <..>', host: ' <host>', text: ' <reason...>' };
   const after = Object.entries(flags).map(([flag, { kind }]) => `[--${flag}${values[kind]}]`);
   return [`${[name, ...words].join(' ')}${']'.repeat(open)}`, ...after].join(' ');
 }

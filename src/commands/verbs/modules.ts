@@ -12,7 +12,7 @@ const OVERRIDE = {
 } as const satisfies Flag;
 
 const EMERGENCY = {
-  kind: 'word',
+  kind: 'host',
   summary: 'the host of a lost primary: power it off, then promote the most recent replica (postgresql)',
 } as const satisfies Flag;
 

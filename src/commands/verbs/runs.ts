@@ -1,5 +1,5 @@
 import { CommandError } from '../../core/errors.ts';
-import { hostNamed } from '../../inventory/index.ts';
+import { findHost, hostNamed } from '../../inventory/index.ts';
 import type { Engine } from '../../jobs/engine.ts';
 import type { HostState, RunState, StepState } from '../../jobs/run/state.ts';
 import { listModules, targetsOfStep } from '../../modules/contract/plan.ts';
@@ -141,14 +141,14 @@ export const logs = verb({
   summary: 'Read the log of a run or a service',
   risk: 'none',
   parameters: {
-    run: { ...RUN, name: 'run|host', summary: `${RUN.summary}, or a host` },
+    run: { ...RUN, name: 'run|host', takesHost: true, summary: `${RUN.summary}, or a host` },
     step: {
       name: 'step|service',
       kind: 'word',
       isOptional: true,
       summary: 'a step of the run, or a service of the host',
     },
-    host: { ...HOST, kind: 'word', isOptional: true },
+    host: { ...HOST, kind: 'word', takesHost: true, isOptional: true },
   },
   examples: ['logs lusab-babad', 'logs lusab-babad install redis-02', 'logs redis-02 redis-sentinel'],
   async prepare(context, { run: id, step, host }, text) {
@@ -159,7 +159,7 @@ export const logs = verb({
     return {
       ...authoriseReading(context, state, 'logs', `read the output of run ${state.runId}`),
       async run() {
-        const chosen = chooseLog(state, step, host);
+        const chosen = chooseLog(state, findHost(context.inventory, step)?.name ?? step, host);
         return { kind: 'logs', state, ...chosen, text: await engine.output(state.runId, chosen.step, chosen.host) };
       },
     };

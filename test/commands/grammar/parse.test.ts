@@ -113,6 +113,13 @@ describe('parse', () => {
     ['runs --limit=3 —open', { verb: 'runs', open: true, limit: 3 }],
     ['runs --limit 50', { verb: 'runs', limit: 50 }],
     ['runs `LUSAB-babad`,', { verb: 'runs', run: 'lusab-babad' }],
+    ['logs redis-01.keybuzz.io redis-server', { verb: 'logs', run: 'redis-01', step: 'redis-server' }],
+    ['logs 10.0.0.123 redis-server', { verb: 'logs', run: 'redis-01', step: 'redis-server' }],
+    ['logs lusab-babad install 10.0.0.123', { verb: 'logs', run: 'lusab-babad', step: 'install', host: 'redis-01' }],
+    [
+      'failover postgresql --emergency PG-01.db.keybuzz.io',
+      { verb: 'failover', module: 'postgresql', emergency: 'db-master-01' },
+    ],
     ['logs lusab-babad', { verb: 'logs', run: 'lusab-babad' }],
     ['logs lusab-babad install redis-02', { verb: 'logs', run: 'lusab-babad', step: 'install', host: 'redis-02' }],
     [
@@ -171,6 +178,7 @@ describe('parse', () => {
       "You can't combine `--override` with `--break-glass`",
       'always needs an approval',
     ],
+    ['logs redis-01.keybuz.io redis-server', 'Unknown host', ''],
     ['logs lusab-babad " "', 'is not a valid name or code', 'Usage: logs'],
     ['logs lusab-babad servers "--open"', 'is not a valid name or code', 'Usage: logs'],
     ['deploy redis; rm -rf /', 'Unknown module `redis;`', ''],
