@@ -4,6 +4,8 @@ import { join } from 'node:path';
 import { ConfigError, explainError } from '../../core/errors.ts';
 import { visibleText, unquote } from '../../core/visible-text.ts';
 import { Secret } from '../../core/secret.ts';
+import { followLinks } from '../../core/links.ts';
+import { readShellVariables } from '../../core/shell-variables.ts';
 import { listNames } from '../../core/text.ts';
 import type { CheckResult } from '../../modules/contract/checks.ts';
 import type { CredentialSpec, Module } from '../../modules/contract/module.ts';
@@ -91,6 +93,14 @@ export function parseCredentials(text: string, file: string): Map<string, Secret
   return found;
 }
 
+/** The line that `parseCredentials` reads as this secret. */
+function formatCredential(secret: Secret): string {
+  const value = secret.reveal();
+  const quoted = value.includes("'") ? `"${value.replace(/["\\$`]/g, '\\$&')}"` : `'${value}'`;
+  const written = /^[\w.+/=-]+$/.test(value) ? value : quoted;
+  return `${secret.name}=${written}\n`;
+}
+
 /** A credentials file: its text, which is kept when something is added, and its parsed values. */
 interface CredentialsFile {
   text: string;
@@ -116,7 +126,8 @@ async function read(file: string): Promise<CredentialsFile | undefined> {
 }
 
 /** Writes a file atomically. With `isNew`, returns false when another worker has created it first. */
-async function write(file: string, text: string, isNew: boolean): Promise<boolean> {
+async function write(path: string, text: string, isNew: boolean): Promise<boolean> {
+  const file = await followLinks(path);
   const temporary = `${file}.${process.pid}.${randomBytes(4).toString('hex')}`;
   const handle = await open(temporary, 'wx', 0o600);
   try {
@@ -147,7 +158,7 @@ function findSource(directory: string | undefined, { importedFrom }: CredentialS
   return { file: join(directory, file), variable };
 }
 
-/** Reads a variable of a shell script: the last assignment that has nothing to expand. Other lines don't matter. */
+/** Reads a variable of a shell script. Throws ConfigError with the line of a value that can't be read. */
 async function readImported(directory: string | undefined, spec: CredentialSpec): Promise<Secret | undefined> {
   const source = findSource(directory, spec);
   if (source === undefined) return undefined;
@@ -156,13 +167,19 @@ async function readImported(directory: string | undefined, spec: CredentialSpec)
     if (code === 'ENOENT') return '';
     throw fault(source.file, `can't be read (${code})`, "Let the worker's user read it.");
   });
-  const values = text.split('\n').map((line) => {
-    const [, name, written = ''] = ASSIGNMENT.exec(line.trim()) ?? [];
-    const isLiteral = written.startsWith("'") || !/[$`\\]/.test(written);
-    return name === source.variable && isLiteral ? unquote(written) : undefined;
-  });
-  const value = values.findLast(Boolean);
-  return value === undefined ? undefined : new Secret(spec.name, value);
+  const assignment = readShellVariables(text).get(source.variable);
+  if (assignment === undefined || assignment.value === '') return undefined;
+  const { line, value } = assignment;
+  const where = `sets ${source.variable} in line ${line}`;
+  if (value === undefined) {
+    const fix = 'Write the value itself there, in single quotes, then try again.';
+    throw fault(source.file, `${where} in a way that KeyBuzz can't read without running it`, fix);
+  }
+  if (!/^[\x21-\x7e]+$/.test(value)) {
+    const fix = 'Use printable ASCII without spaces, there and in the service.';
+    throw fault(source.file, `${where} to a value with an unsupported character`, fix);
+  }
+  return new Secret(spec.name, value);
 }
 
 /** Every value in the `.env` files of a directory, whatever else they contain. */
@@ -175,8 +192,13 @@ async function readAll(directory: string | undefined): Promise<Secret[]> {
   };
   const files = (await readdir(directory).catch(skipMissing)).filter((name) => name.endsWith('.env'));
   const texts = await Promise.all(files.map((name) => readFile(join(directory, name)).then(visibleText, skipMissing)));
-  const assignments = texts.join('\n').matchAll(/^\s*(?:export\s+)?(\w+)=("[^"\n]*"(?!\S)|'[^'\n]*'(?!\S)|\S+)/gm);
-  return [...assignments].map(([, name = '', written = '']) => new Secret(name, unquote(written) ?? written));
+  const assignments = texts.join('\n').matchAll(/(?<!\S)(\w+)=("[^"\n]*"(?!\S)|'[^'\n]*'(?!\S)|\S+)/g);
+  const variables = texts.flat().flatMap((text) => [...readShellVariables(text)]);
+  // Docker reads such a file literally, a shell doesn't.
+  return [
+    ...[...assignments].map(([, name = '', written = '']) => new Secret(name, unquote(written) ?? written)),
+    ...variables.flatMap(([name, { value }]) => (value === undefined ? [] : new Secret(name, value))),
+  ];
 }
 
 async function loadAll(directories: (string | undefined)[], specs: readonly CredentialSpec[]): Promise<Secret[]> {
@@ -255,7 +277,7 @@ export function openCredentials(directory: string, importDirectory?: string): Cr
       if (added.length === 0) continue;
       await mkdir(directory, { recursive: true, mode: 0o700 });
       const kept = file === undefined || file.text === '' ? '' : `${file.text.replace(/\n*$/, '')}\n`;
-      const text = kept + added.map((secret) => `${secret.name}=${secret.reveal()}\n`).join('');
+      const text = kept + added.map(formatCredential).join('');
       if (!(await write(locateFile(owner), text, file === undefined))) return save(module, specs, fallback);
       for (const { name } of added) generated.delete(`${owner} ${name}`);
     }

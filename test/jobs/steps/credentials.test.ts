@@ -1,4 +1,5 @@
-import { chmod, mkdtemp, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
+import { execFileSync } from 'node:child_process';
+import { chmod, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { inspect } from 'node:util';
@@ -8,6 +9,7 @@ import { ConfigError } from '../../../src/core/errors.ts';
 import { openCredentials, parseCredentials } from '../../../src/jobs/steps/credentials.ts';
 
 const SPECS = ['REDIS_PASSWORD', 'SENTINEL_PASSWORD'].map((name) => ({ name, bytes: 32, files: [] }));
+const IMPORTED = [{ name: 'OURS', importedFrom: 'fleet.env:THEIRS', files: [] }];
 
 describe('credentials', () => {
   let parent: string;
@@ -40,6 +42,39 @@ describe('credentials', () => {
     await credentials.save('redis', specs, 'imported');
     expect(await readFile(join(directory, 'redis.env'), 'utf8')).toBe('OURS=a/b+c=\n');
     expect(await credentials.listImports('redis', specs)).toEqual([]);
+  });
+
+  it.each([
+    String.raw`export THEIRS="S3c\$ret"`,
+    String.raw`THEIRS=S3c\$ret\&\;#! # as printf %q writes it`,
+    String.raw`readonly THEIRS='it'\''s"'`,
+    String.raw`declare -x THEIRS="'a\b\\c\`$'"`,
+    'FIRST=one\nTHEIRS="$FIRST-${FIRST}"s; export THEIRS',
+    'THEIRS=old\nexport NAME=a THEIRS=new',
+    'NAME=a; typeset -x THEIRS="${THEIRS:-default}"',
+    'THEIRS=set\nexport THEIRS="${THEIRS:-$(openssl rand -hex 8)}"',
+  ])('imports and redacts %s as bash reads it', async (script) => {
+    const expected = execFileSync('bash', ['--norc', '-c', `${script}\nprintf %s "$THEIRS"`], { encoding: 'utf8' });
+    await writeFile(join(parent, 'fleet.env'), script);
+    const credentials = openCredentials(directory, parent);
+    expect((await credentials.loadAll(IMPORTED)).map((secret) => secret.reveal())).toContain(expected);
+    expect((await credentials.save('redis', IMPORTED, 'imported')).get('OURS')?.reveal()).toBe(expected);
+  });
+
+  it.each(['$(cat hunter2)', '`hunter2`', '"$hunter2"', "$'hunter2'", '"hunter2', 'hunter2&x', "'hunter2 x'"])(
+    'names the line of THEIRS=%s, but not its text, and imports no earlier value',
+    async (written) => {
+      await writeFile(join(parent, 'fleet.env'), `THEIRS=old\nTHEIRS=${written}\n`);
+      const listing = openCredentials(directory, parent).listImports('redis', IMPORTED);
+      await expect(listing).rejects.toThrow(/fleet\.env sets THEIRS in line 2 (?!.*hunter2)/);
+    },
+  );
+
+  it('creates and extends the target of a symbolic link', async () => {
+    await symlink('shared', join(parent, 'redis.env'));
+    await openCredentials(parent).save('redis', SPECS.slice(0, 1), 'generated');
+    await openCredentials(parent).save('redis', SPECS, 'generated');
+    expect(await readFile(join(parent, 'shared'), 'utf8')).toMatch(/^REDIS_PASSWORD=.*\nSENTINEL_PASSWORD=/);
   });
 
   it('creates missing ones once, readable only by the worker', async () => {
