@@ -12,7 +12,11 @@ import { describeWithPython } from '../../helpers/tools.ts';
 /** `describe` if MinIO and Python are available (as in CI), else `describe.skip`. */
 export const describeWithMinio = isAvailable(MINIO) ? describeWithPython() : describe.skip;
 
-export const SECRETS = { ROOT_USER: 'a-user-0123456789', ROOT_PASSWORD: 'a-password-0123456789' };
+/** The password needs quoting, as that of an adopted MinIO may. */
+export const SECRETS = { ROOT_USER: 'a-user-0123456789', ROOT_PASSWORD: String.raw`a-password-0123456789'"\n$&` };
+
+/** Matches either secret, however it was escaped. */
+export const ANY_SECRET = /a-(?:user|password)-0123456789/;
 
 /** A cluster of that one node. */
 export const INPUTS = {

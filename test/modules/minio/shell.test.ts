@@ -3,7 +3,7 @@ import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import { install, OLD_CURL } from '../../helpers/conda.ts';
 import { runShell, type RunOptions } from '../shell.ts';
-import { describeWithMinio, INPUTS, SECRETS, startServer, type Server } from './server.ts';
+import { ANY_SECRET, describeWithMinio, INPUTS, SECRETS, startServer, type Server } from './server.ts';
 
 const NEEDS = ['lib.sh', 'minio/s3.sh', 'minio/minio.sh'];
 
@@ -84,7 +84,7 @@ describeWithMinio('the shell of minio, against the real MinIO, with the curl of 
   it('never passes user or password as an argument', async () => {
     const ran = await run(`curl() { fact arguments "$*"; command curl "$@"; }; s3_ask $AT GET /`);
     expect(ran.exitCode).toBe(0);
-    expect(ran.output).not.toMatch(new RegExp(Object.values(SECRETS).join('|')));
+    expect(ran.output).not.toMatch(ANY_SECRET);
   });
 
   it("reads MinIO's ServerInfo with a healing drive, a missing drive and an offline node", async () => {

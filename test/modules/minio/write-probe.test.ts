@@ -3,7 +3,7 @@ import { createServer } from 'node:http';
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import { install, OLD_CURL } from '../../helpers/conda.ts';
 import { listNeeds, loadFunctions, runShell } from '../shell.ts';
-import { describeWithMinio, INPUTS, SECRETS, startServer, type Server } from './server.ts';
+import { ANY_SECRET, describeWithMinio, INPUTS, SECRETS, startServer, type Server } from './server.ts';
 
 const module = 'minio';
 const needs = [...listNeeds('minio/write-probe.sh'), 's3.sh'];
@@ -37,7 +37,7 @@ describeWithMinio('the write probe of minio, against the real MinIO, with the cu
         [[ $(grep -c ' ok ' $PROBE_DIRECTORY/log-node 2>/dev/null) -ge 8 && -s $PROBE_DIRECTORY/log-dead ]]
       }
       ACTION=start main
-      fact secret-files "$(grep -rlF -- "$ROOT_PASSWORD" $PROBE_DIRECTORY | xargs -n 1 basename)"
+      fact secret-files "$(grep -rlF a-password- $PROBE_DIRECTORY | xargs -n 1 basename)"
       kill -- -$writer; wait $writer || true
       objects=/keybuzz-probe/$(grep -oE '[0-9a-f]{32}' $PROBE_DIRECTORY/driver.json)/node
       ${tamper}
@@ -48,7 +48,7 @@ describeWithMinio('the write probe of minio, against the real MinIO, with the cu
     const inputs = { ...INPUTS, ENDPOINTS: endpoints, S3_HOST: 'dead', OUTAGE_SECONDS: '10' };
     const ran = await runShell(body, { module, needs, inputs, secrets: SECRETS, path });
     const checks = ran.lines.flatMap((line) => (line.kind === 'check' ? [[line.id, line.answer] as const] : []));
-    expect(ran.output).not.toMatch(new RegExp(Object.values(SECRETS).join('|')));
+    expect(ran.output).not.toMatch(ANY_SECRET);
     return { answers: Object.fromEntries(checks) as Record<string, string>, facts: ran.facts, output: ran.output };
   }
 

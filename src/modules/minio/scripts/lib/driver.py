@@ -85,7 +85,7 @@ class Driver(BaseDriver):
     def build_config(self, transfers):
         """curl's stdin. Each transfer is a dict of its options."""
         login = f"{self.settings['user'] or SECRETS['ROOT_USER']}:{SECRETS['ROOT_PASSWORD']}"
-        sections = [{"user": login}, *transfers]
+        sections = [{"user": login.replace("\\", "\\\\").replace('"', '\\"')}, *transfers]
         return "".join(f'{name} = "{value}"\n' for section in sections for name, value in section.items())
 
     def run_curl(self, transfers, *options):

@@ -15,8 +15,13 @@ require_s3_user() {
 
 s3_user() { printf '%s' "${ADOPTED_USER:-$ROOT_USER}"; }
 
-# s3_login: curl's configuration with user and password. require_plain has excluded characters that need quoting.
-s3_login() { printf 'user = "%s:%s"\n' "$(s3_user)" "$ROOT_PASSWORD"; }
+# s3_login: curl's configuration with user and password.
+s3_login() {
+  local login
+  login=$(s3_user):$ROOT_PASSWORD
+  login=${login//\\/\\\\}
+  printf 'user = "%s"\n' "${login//\"/\\\"}"
+}
 
 # s3_prepare: sets S3_DIRECTORY, once. A subshell would not remove it.
 s3_prepare() {
