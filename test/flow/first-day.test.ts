@@ -1,8 +1,9 @@
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { startRunningFleet } from '../../sandbox/demo/running-fleet.ts';
 import { MODULES } from '../../src/modules/index.ts';
+import { readable } from '../helpers/slack/messages.ts';
 import { openPlatform, type Platform, type Setup } from '../helpers/platform.ts';
 
 describe('the first day with a running fleet', () => {
@@ -22,6 +23,14 @@ describe('the first day with a running fleet', () => {
   const type = (text: string) => setup.type('olga', ...text.split(' '));
   const approved = async (text: string) => setup.type('anne', 'approve', (await type(text)).runId);
   const runToEnding = async (text: string) => (await type(text)).reply?.state?.ending;
+
+  it('ends an adoption that lacks its credentials, instead of pausing it', async () => {
+    const file = join(platform.site.importDirectory, 'redis.env');
+    renameSync(file, `${file}.away`);
+    const ending = await runToEnding('adopt redis');
+    renameSync(`${file}.away`, file);
+    expect(ending).toMatchObject({ ending: 'refused', reason: expect.stringContaining('REDIS_PASSWORD') });
+  });
 
   it('shows what is wrong and the names of credentials, and copies them only after the approval', async () => {
     const { credentialsDirectory } = platform.site;
@@ -53,6 +62,12 @@ describe('the first day with a running fleet', () => {
     expect(await approved('restart redis-02 redis')).toMatchObject({ exit: 0 });
     expect(await approved('restart redis-01 redis')).toMatchObject({ exit: 0 });
     expect(await type('validate redis')).toMatchObject({ exit: 1 });
+  });
+
+  it('says that there is nothing to repair afterwards, and offers no second try', async () => {
+    const message = await setup.reportedInFull((await type('deploy redis')).runId);
+    expect(readable(message)).toContain('Nothing to repair');
+    expect(JSON.stringify(message)).not.toContain('Try again');
   });
 
   it('refuses to install or remove until the adoption is undone', async () => {

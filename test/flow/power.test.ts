@@ -108,6 +108,7 @@ describe('a reboot of a host, from the slash command to its next boot', () => {
     const done = await play(HARD, 'approver', 'approver2');
     expect(describeOutcome(done)).toMatch(/^ok/);
     expect(JSON.stringify(done.preview)).toMatch(/hard reset.*unreachable over SSH.*redis-02 is part of redis/);
+    expect(setup.slack.wire()).toMatch(/Approve hard reset of redis-02.*data that is not on its disk yet is lost/);
     expect([downs() - downsBefore, powerRequests()]).toEqual([
       1,
       [`/servers/${hetzner.server(HOST).id}/actions/reset`],

@@ -100,6 +100,7 @@ export function planRequest(request: ModuleRequest, sources: PlanSources): Plann
   const verb = requested === 'plan' ? 'deploy' : requested;
   const steps = stepsFor(verb, request, module, sources);
   if (emergency !== undefined) return planEmergency(module, emergency, steps, sources);
+  const isRepair = verb === 'deploy' && module.isAdopted === true;
   const plan: Plan = {
     title: `${verb} ${module.name}${flagIn(request)}`,
     verb,
@@ -108,10 +109,8 @@ export function planRequest(request: ModuleRequest, sources: PlanSources): Plann
     steps,
     locks: steps.some(isChange) ? [...new Set(module.locks)].sort() : [],
     ...(verb === 'deploy' || verb === 'migrate' ? { isInstallation: true } : {}),
-    ...(verb === 'failover' || verb === 'drill' ? { isRefusable: true } : {}),
-    ...(verb === 'deploy' && module.isAdopted === true
-      ? { ifUnchanged: { reason: NOT_OURS, fix: whatWorksOn(module) } }
-      : {}),
+    ...(['failover', 'drill', 'adopt'].includes(verb) || isRepair ? { isRefusable: true } : {}),
+    ...(isRepair ? { ifUnchanged: { reason: NOT_OURS, fix: whatWorksOn(module) } } : {}),
   };
   const isRead = requested === 'plan' || requested === 'status' ? { isRead: true as const } : {};
   return {

@@ -113,6 +113,7 @@ function resetSteps({ name, privateIp }: Host, modules: readonly Module[], sourc
     kind: 'hetzner',
     id: 'power',
     title: `Hard-reset ${name}`,
+    effect: `Cuts the power of ${name}: data that is not on its disk yet is lost`,
     risk: 'destructive',
     work: [{ do: 'power', host: name, address: privateIp, partOf, bootScript: BOOT_SCRIPT }],
     timeoutSeconds: POWER_TIMEOUT_SECONDS,

@@ -180,7 +180,7 @@ export const Plan = z.object({
   stages: z.array(Stage).optional(),
   /** The one host that it disturbs; left out: all hosts of its modules. */
   host: z.object({ name: z.string(), goesDown: z.boolean() }).optional(),
-  /** A problem in its preview refuses the run instead of pausing it, as no resume would help. */
+  /** A problem in its preview refuses the run instead of pausing it: the next try must start from new checks. */
   isRefusable: z.boolean().optional(),
   /** It installs software, so credentials that are missing may be generated, except for adopted modules. */
   isInstallation: z.boolean().optional(),

@@ -166,6 +166,13 @@ function endedMessage(state: RunState): Message {
       };
     }
     case 'refused':
+      if (state.plan.ifUnchanged !== undefined && preview?.changes.length === 0 && preview.problems.length === 0) {
+        return {
+          mark: 'stopped',
+          title: withReason([bold(`Nothing to repair in ${state.plan.subject}`)], reason),
+          lines: [[fix]],
+        };
+      }
       return {
         mark: 'failed',
         ...refusal(state),
@@ -267,17 +274,16 @@ export function pausedMessage(state: RunState): Message {
   const unsure = hosts.filter(([, one]) => one === 'unknown').map(([host]) => host);
   const left = hosts.filter(([, one]) => one !== 'done').map(([host]) => host);
   const hasOutput = state.steps.some((step) => step.hosts.some(({ attempt }) => attempt > 0));
+  const held = state.fences.map(({ lock }) => lock);
   const locks =
-    state.plan.locks.length === 0
-      ? ''
-      : ` and releases ${state.plan.locks.length === 1 ? 'the lock' : 'the locks'} on ${listNames(state.plan.locks)}`;
+    held.length === 0 ? '' : ` and releases ${held.length === 1 ? 'the lock' : 'the locks'} on ${listNames(held)}`;
   const resumes =
     needsCleanUp(state) && hasTouched(state)
       ? say`${bold('Resume')} only repeats the clean-up: ${state.plan.steps
           .filter(isAlways)
           .map(({ title }) => title)
           .join(', ')}.`
-      : isUntouched || hosts.length === 0
+      : isUntouched || left.length === 0
         ? say`${bold('Resume')} tries again.`
         : say`${bold('Resume')} ${unsure.length === 0 ? '' : `checks ${listNames(unsure)} first, then `}finishes ${listNames(left)}.`;
   return {

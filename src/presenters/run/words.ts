@@ -27,6 +27,8 @@ const WORDS: Readonly<Record<string, (what: string) => RunWords>> = {
   remove: (what) => words(`removal of ${what}`, `Removing ${what}`, `Removed ${what}`, `Remove ${what}`),
   restart: (what) => words(`restart of ${what}`, `Restarting ${what}`, `Restarted ${what}`, `Restart ${what}`),
   reboot: (what) => words(`reboot of ${what}`, `Rebooting ${what}`, `Rebooted ${what}`, `Reboot ${what}`),
+  'reboot --hard': (what) =>
+    words(`hard reset of ${what}`, `Hard-resetting ${what}`, `Hard-reset ${what}`, `Hard-reset ${what}`),
   enroll: (what) => words(`enrollment of ${what}`, `Enrolling ${what}`, `Enrolled ${what}`, `Enroll ${what}`),
   unlock: (what) => words(`unlock of ${what}`, `Unlocking ${what}`, `Unlocked ${what}`, `Unlock ${what}`),
   status: (what) => words(`check of ${what}`, `Checking ${what}`, `Checked ${what}`, `Check ${what}`),
@@ -40,8 +42,10 @@ function words(noun: string, doing: string, done: string, start: string): RunWor
 export function chooseWords(state: Pick<RunState, 'plan'>): RunWords {
   const { subject } = state.plan;
   const isUndo = state.plan.steps.some((step) => step.kind === 'adopt' && step.isUndo);
-  const [verb = ''] = isUndo ? ['undo'] : state.plan.verb.split(' ');
-  return WORDS[verb]?.(subject) ?? words(`${verb} of ${subject}`, `Running ${verb}`, `Finished ${verb}`, `Run ${verb}`);
+  const withFlag = isUndo ? 'undo' : state.plan.verb;
+  const [verb = ''] = withFlag.split(' ');
+  const known = WORDS[withFlag] ?? WORDS[verb];
+  return known?.(subject) ?? words(`${verb} of ${subject}`, `Running ${verb}`, `Finished ${verb}`, `Run ${verb}`);
 }
 
 /** "Deploy of redis". */
