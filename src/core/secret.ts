@@ -43,12 +43,14 @@ export class Secret {
 /** Replaces every known secret, and everything that looks like a token. */
 export type Redact = (text: string) => string;
 
-/** Forms in which a value may appear in output: as is, line by line, in base64, URL-encoded, JSON-escaped. */
+/** Forms in which a value may appear in output: as is, line by line, in base64 or hex, URL-encoded, JSON-escaped. */
 function encodings(value: string): string[] {
+  const hex = Buffer.from(value).toString('hex');
   return [
     value,
     ...value.split('\n'),
     Buffer.from(value).toString('base64'),
+    ...(value.length < REDACTABLE_LENGTH_MIN ? [] : [hex, hex.toUpperCase()]),
     encodeURIComponent(value),
     JSON.stringify(value).slice(1, -1),
   ].filter((encoding) => encoding.length >= REDACTABLE_LENGTH_MIN);

@@ -33,8 +33,18 @@ async function tryCredentials(context: WorkerContext, step: AdoptStep, signal: A
     const fix = `Type \`status ${module.name}\` to see what is wrong.`;
     throw new ConfigError(`Can't try the credentials: ${sentenceOfChecks(unknown)}`, { code, fix });
   }
+  const hosts = listNames([...new Set(wrongPassword.map(({ host }) => host))]);
+  const second = module.credentials.find(({ service }) => wrongPassword.every(({ fact }) => fact === service?.fact));
+  if (second?.service !== undefined) {
+    // Nothing is imported once the module has a file.
+    const imported = module.credentials.flatMap(({ name, importedFrom }) => (importedFrom === undefined ? [] : name));
+    throw new ConfigError(`${second.service.title} needs another password on ${hosts}.`, {
+      code,
+      fix: `Write it as ${second.name}, along with ${listNames(imported)}, into KeyBuzz's ${module.name}.env (mode 0600), then try again.`,
+    });
+  }
   const [first] = await context.credentials.listImports(module.name, module.credentials);
-  throw new ConfigError(`${module.title} rejects the password on ${listNames(wrongPassword)}.`, {
+  throw new ConfigError(`${module.title} rejects the password on ${hosts}.`, {
     code,
     fix: `Correct it in ${first?.from ?? `KeyBuzz's ${module.name}.env`}, then try again.`,
   });

@@ -120,8 +120,8 @@ export interface ProbeAnswers {
   unreachable: HostProblem[];
   /** Names of those of them that are not enrolled. */
   unenrolled: string[];
-  /** Names of the hosts on which a service rejects our password. */
-  wrongPassword: string[];
+  /** The facts by which a service rejects our password. */
+  wrongPassword: { host: string; fact: string }[];
 }
 
 /**
@@ -152,9 +152,9 @@ export async function askProbes(
     },
     unreachable: replies.filter(({ isUnreachable }) => isUnreachable).map(({ answer }) => problemIn(answer)),
     unenrolled: replies.filter(({ isUnenrolled }) => isUnenrolled).map(({ answer }) => answer.host),
-    wrongPassword: answers
-      .filter(({ facts }) => Object.values(facts).includes('wrong-password'))
-      .map(({ host }) => host),
+    wrongPassword: answers.flatMap(({ host, facts }) =>
+      Object.entries(facts).flatMap(([fact, value]) => (value === 'wrong-password' ? { host, fact } : [])),
+    ),
   };
 }
 

@@ -23,6 +23,8 @@ export interface CredentialSpec {
   importedFrom?: string;
   /** The name of a user or database. It isn't redacted, as it is often a common word such as `keybuzz`. */
   isName?: true;
+  /** For the password of a second service: its name, and the fact that is `wrong-password` when it rejects ours. */
+  service?: { title: string; fact: string };
   /** The only files on hosts that may contain it, each with mode 0640 or stricter. */
   files: string[];
 }

@@ -66,6 +66,7 @@ export const redis = defineCluster({
     {
       name: 'SENTINEL_PASSWORD',
       bytes: 32,
+      service: { title: 'Sentinel', fact: 'sentinel' },
       files: ['/etc/redis/sentinel.conf', '/etc/keybuzz/redis-update-master.conf'],
     },
   ],

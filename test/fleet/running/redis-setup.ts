@@ -2,18 +2,19 @@ import { CANARIES } from '../deployment.ts';
 import { PROXIES, SERVERS } from '../redis/moves.ts';
 import { DOCKER_RUN, IMAGE, type RunningFleet } from './running-fleet.ts';
 
-const PASSWORD = CANARIES.REDIS_PASSWORD;
+/** With characters that mean something to a shell or to HAProxy. */
+export const PASSWORD = `${CANARIES.REDIS_PASSWORD}$&;#!`;
 const FIRST = SERVERS['redis-01'];
 
 export const IMPORTS = {
-  'redis.env': `export REDIS_PASSWORD="${PASSWORD}"\nexport REDIS_SENTINEL_PASSWORD="canaryUnusedPassword"\n`,
+  'redis.env': `export REDIS_PASSWORD="${PASSWORD.replace('$', '\\$')}"\nexport REDIS_SENTINEL_PASSWORD="canaryUnusedPassword"\n`,
 };
 
 export const ENTRY_FILE = '/opt/keybuzz/redis-lb/config/haproxy-redis.cfg';
 
 /** A shell command that asks Redis at this address, on a server. */
 export const redisCli = (address: string, command: string): string =>
-  `docker exec -e REDISCLI_AUTH=${PASSWORD} bystander redis-cli -h ${address} ${command}`;
+  `docker exec -e REDISCLI_AUTH='${PASSWORD}' bystander redis-cli -h ${address} ${command}`;
 
 // Sentinel starts last, as it only looks for new replicas every 10 s.
 const server = (address: string) => `
@@ -21,9 +22,9 @@ mkdir -p /opt/keybuzz/redis/{data,conf}
 cd /opt/keybuzz/redis
 chown 999 data
 ${DOCKER_RUN} --name redis --user 999 -w /data -v "$PWD/data:/data" ${IMAGE} redis-server --bind ${address} \
-  --requirepass ${PASSWORD} --masterauth ${PASSWORD} --appendonly yes --maxmemory-policy allkeys-lru \
+  --requirepass '${PASSWORD}' --masterauth '${PASSWORD}' --appendonly yes --maxmemory-policy allkeys-lru \
   ${address === FIRST ? '' : `--replicaof ${FIRST} 6379`}
-cat >conf/sentinel.conf <<END
+cat >conf/sentinel.conf <<'END'
 bind ${address}
 protected-mode no
 dir /tmp
@@ -48,7 +49,7 @@ defaults
     timeout server 30s
 ${head}
     option tcp-check
-    tcp-check send AUTH\ ${PASSWORD}\r\n
+    tcp-check send AUTH\ '${PASSWORD}'\r\n
     tcp-check expect string +OK
     tcp-check send PING\r\n
     tcp-check expect string +PONG

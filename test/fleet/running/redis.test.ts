@@ -7,7 +7,7 @@ import { itLong } from '../long.ts';
 import { runStatus, command, restartService, type MoveOptions } from '../operator.ts';
 import { HOSTS, move, PROXIES, SERVERS } from '../redis/moves.ts';
 import { expectVolumeWatched } from '../volumes/volume.ts';
-import { ENTRY_FILE, IMPORTS, redisCli, startRedis } from './redis-setup.ts';
+import { ENTRY_FILE, IMPORTS, PASSWORD, redisCli, startRedis } from './redis-setup.ts';
 import { openRunningFleet, type RunningFleet } from './running-fleet.ts';
 
 const MEMBERS = Object.keys({ ...SERVERS, ...PROXIES });
@@ -79,6 +79,22 @@ describe('Redis in containers, as the running fleet has it', () => {
     expect(texts).toMatch(/Sentinel on redis-01 has no password.*resets its role.*could not save its state/);
   });
 
+  it("names Sentinel when it has a password of its own, and logs in to one that has Redis' password", async () => {
+    const setPassword = (old: string, rule: string) =>
+      real.sh(
+        'redis-03',
+        `docker exec bystander redis-cli -h ${SERVERS['redis-03']} -p 26379 -a '${old}' acl setuser default resetpass '${rule}'`,
+      );
+    await setPassword('', '>another');
+    expect(await outcome('adopt redis')).toMatch(
+      /^refused: .*Sentinel needs another password on redis-03.*SENTINEL_PASSWORD/s,
+    );
+    await setPassword('another', `>${PASSWORD}`);
+    const texts = (await runStatus(real, 'redis')).map(({ text }) => text).join();
+    await setPassword(PASSWORD, 'nopass');
+    expect(texts).not.toMatch(/Wrong password|Sentinel on redis-03 has no password/);
+  });
+
   it('is adopted without a restart, and refuses to fail over before the repair', async () => {
     const before = await starts(MEMBERS);
     await watched(async () => {
@@ -95,7 +111,7 @@ describe('Redis in containers, as the running fleet has it', () => {
   itLong('changes nothing when HAProxy rejects the repaired file', async () => {
     const before = await starts(MEMBERS);
     await real.sh('haproxy-02', `echo nonsense >>${ENTRY_FILE}`);
-    expect(await findObstacle('deploy redis')).toMatch(/HAProxy rejects/);
+    expect(await outcome('deploy redis')).toMatch(/^refused: .*HAProxy rejects/);
     await real.sh('haproxy-02', `truncate -s -9 ${ENTRY_FILE}`);
     expect(await starts(MEMBERS)).toEqual(before);
   });
@@ -112,7 +128,9 @@ describe('Redis in containers, as the running fleet has it', () => {
       expect(new Set(planned)).toEqual(
         new Set(['redis-sentinel-watcher', `${ENTRY_FILE}.before-keybuzz`, ENTRY_FILE, 'haproxy-redis']),
       );
-      expect(JSON.stringify(await real.events(run))).toContain('+    server redis-03');
+      const log = JSON.stringify(await real.events(run));
+      expect(log).toContain('+    server redis-03');
+      expect(log).not.toContain(Buffer.from(PASSWORD).toString('hex'));
     });
     expect([await starts(Object.keys(SERVERS)), await onEach(proxies, `cat ${ENTRY_FILE}.before-keybuzz`)]).toEqual(
       before,

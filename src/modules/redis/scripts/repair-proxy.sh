@@ -87,7 +87,6 @@ main() {
   require_service "$REDIS_PORT"
   find_entry "${SERVERS[@]}" || refuse "Can't find the one backend of port $REDIS_PORT in the configuration of $SERVICE." "$by_hand"
   if [[ $ENTRY == follows ]] && ! entry_is_stale; then return 0; fi
-  require_plain REDIS_PASSWORD
   require_primary "${SERVERS[@]}"
   FILE=$(service_file "$ENTRY_FILE") || refuse "$ENTRY_FILE exists only in the container $CONTAINER." "Mount it, then try again."
   BACKUP=$FILE.before-keybuzz

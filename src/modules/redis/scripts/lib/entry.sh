@@ -3,6 +3,18 @@
 #
 # Purpose: the entry, port 6379 of a HAProxy: our backend, and whether a configuration follows a failover.
 
+# login_rule: the health check's AUTH. Both HAProxy and Redis would interpret special characters, so such a password is
+# sent in hexadecimal.
+login_rule() {
+  local hex
+  if [[ $REDIS_PASSWORD =~ ^[A-Za-z0-9._~+/=-]+$ ]]; then
+    printf '    tcp-check send AUTH\\ %s\\r\\n\n' "$REDIS_PASSWORD"
+    return
+  fi
+  hex=$(printf '%s\r\n' '*2' "\$4" AUTH "\$${#REDIS_PASSWORD}" "$REDIS_PASSWORD" | od -An -v -tx1 | tr -d ' \n')
+  printf '    tcp-check send-binary %s # AUTH\n' "$hex"
+}
+
 # redis_backend <name=address>...
 # `role:master` alone is not enough: a returning old primary reports it for about 10 s, and after a switchover two do.
 # The real primary is the one with a replica (min-replicas-to-write). Both fields are within the first 64 bytes of the
@@ -10,7 +22,8 @@
 # Without a filter, HAProxy 3.0 never closes a session that is still connecting when the server is marked down (decision 0062).
 redis_backend() {
   local member
-  printf '    option tcp-check\n    tcp-check connect\n    tcp-check send AUTH\\ %s\\r\\n\n' "$REDIS_PASSWORD"
+  printf '    option tcp-check\n    tcp-check connect\n'
+  login_rule
   cat <<'END'
     tcp-check expect string +OK
     tcp-check send info\ replication\r\n

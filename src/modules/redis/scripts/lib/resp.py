@@ -25,6 +25,13 @@ class ReplyError(Exception):
 ERRORS = (OSError, ReplyError)
 
 
+def find_password(secret):
+    """An adopted Sentinel usually has the password of its Redis, or none."""
+    if secret == "SENTINEL_PASSWORD":
+        return SECRETS.get(secret) or SECRETS.get("REDIS_PASSWORD")
+    return SECRETS.get(secret)
+
+
 class Connection:
     """Logs in with the secret of this name, if it is set. `seconds` limits each command, and `lifetime` all of them."""
 
@@ -35,8 +42,8 @@ class Connection:
         self.socket = socket()
         self.socket.settimeout(seconds)
         self.socket.connect((address, port))
-        if SECRETS.get(secret):
-            self.log_in(SECRETS[secret])
+        if password := find_password(secret):
+            self.log_in(password)
 
     def __enter__(self):
         return self

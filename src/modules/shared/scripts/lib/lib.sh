@@ -109,7 +109,7 @@ change() {
 # Settings of sshd such as `PasswordAuthentication no` stay readable.
 mask_secrets() {
   sed -E '/<[A-Z][A-Z0-9_]*>|^[A-Za-z]+ (yes|no|[0-9]|prohibit-password)$/!{
-    /pass|auth|secret|token|credential|root_user/I s/^([[:space:]]*[^[:space:]=:]+).*/\1 <hidden>/
+    /pass|auth|secret|token|credential|root_user|send-binary/I s/^([[:space:]]*[^[:space:]=:]+).*/\1 <hidden>/
   }'
 }
 
