@@ -38,6 +38,16 @@ describe('a run that is started and approved in the terminal', () => {
     for (const person of ['<@U0OPERATOR>', 'by <@U0APPROVER>']) expect(readThread(runId)).toContain(person);
   });
 
+  it('is not posted if it only reads', async () => {
+    await house.openBot();
+    const reads = [];
+    for (const text of ['status redis', 'services redis-01', 'plan redis'])
+      reads.push(await house.type('olga', ...text.split(' ')));
+    const { runId } = await house.type('olga', 'deploy', 'redis');
+    await house.slack.waitFor(() => findRootMessages(house.slack, runId)[0]);
+    expect(reads.flatMap((read) => findMessages(house.slack, read.runId))).toEqual([]);
+  });
+
   it('is reported completely when Slack comes back', async () => {
     await house.openBot();
     const heal = house.slack.outage();

@@ -246,8 +246,8 @@ export function createReporter(parts: ReporterParts): (runId: string) => Promise
       if (signal.aborted) throw botStopping(runId);
       const state = await engine.run(runId);
       if (state.origin.isPrivate === true) return replyPrivately(parts, state, messageRefs);
-      // Not everyone in the ops channel may read a service's log.
-      if (state.origin.via === 'terminal' && state.plan.verb === 'logs') return;
+      // In the ops channel a status would look like an alert, and not everyone there may read a service's log.
+      if (state.origin.via === 'terminal' && (state.previewOnly || !state.plan.steps.some(isChange))) return;
       const channel = [messageRefs.channel, ...chooseChannels(state, parts.opsChannel)].find(Boolean);
       if (channel === undefined) return;
       const thread = () => threadAt(state.seq);
