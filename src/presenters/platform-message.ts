@@ -2,11 +2,19 @@ import { count } from '../core/text.ts';
 import type { Message, Part } from './message/message.ts';
 import { groupModules, needsAttention, type ModuleStatus, type Platform } from './platform.ts';
 import { bold, join, mark, say, time, type Text } from './message/rich-text.ts';
+import { capitalise } from './run/words.ts';
 import { withCause } from './status-message.ts';
 
 const titles = (modules: readonly ModuleStatus[]): string => modules.map(({ title }) => title).join(', ');
 
 const WORDS = { healthy: 'Healthy', 'not-deployed': 'Not deployed' } as const;
+
+const NOT_ENROLLED: Message = {
+  mark: 'unknown',
+  title: [bold('No host is enrolled yet')],
+  lines: [['KeyBuzz connects only to hosts whose SSH key you have approved.']],
+  actions: [{ id: 'retry', value: 'enroll all', label: 'Enroll all', style: 'primary' }],
+};
 
 /** "1 of 10 services needs attention". */
 function platformVerdict({ modules }: Pick<Platform, 'modules'>): string {
@@ -36,15 +44,16 @@ function attentionPart(group: ReturnType<typeof groupModules>[number]): Part {
 
 /** The answer to `status` without a module: what needs attention and why, then the rest. */
 export function platformMessage(platform: Platform): Message {
+  if (platform.isUnenrolled === true) return NOT_ENROLLED;
   const groups = groupModules(platform);
   const attention = groups.filter(needsAttention);
   const rest = groups.filter((group) => !needsAttention(group));
   const { hosts, checkedAt, modules } = platform;
   const bad = modules.filter(needsAttention);
   const verdict = platformVerdict(platform);
-  const quiet = rest.map(({ state, modules: alike }): Text => {
+  const quiet = rest.map(({ state, cause, modules: alike }): Text => {
     const word = state === 'healthy' || state === 'not-deployed' ? WORDS[state] : state;
-    return say`${mark(state)} ${bold(word)}: ${titles(alike)}`;
+    return say`${mark(state)} ${bold(capitalise(cause) || word)}: ${titles(alike)}`;
   });
   const note: Part[] =
     checkedAt === ''

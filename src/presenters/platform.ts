@@ -18,7 +18,7 @@ export interface ModuleStatus {
   title: string;
   isPlural?: true | undefined;
   state: ModuleState;
-  /** What is wrong, or why it is unknown; empty when neither. */
+  /** What is wrong, or why it is unknown or not deployed; empty when neither. */
   cause: string;
   /** When it was checked, ISO 8601, UTC; empty: never. */
   checkedAt: string;
@@ -31,6 +31,8 @@ export interface Platform {
   /** The most urgent first. */
   modules: ModuleStatus[];
   hosts: { reachable: number; all: number };
+  /** None of the checked hosts is enrolled; left out otherwise. */
+  isUnenrolled?: true;
   /** The time of the oldest result that still counts, ISO 8601, UTC; empty: there is none. */
   checkedAt: string;
 }
@@ -46,11 +48,13 @@ function assessModule(
   const unknown = (cause: string): Assessment => ({ state: 'unknown', cause });
   if (schedule === undefined) return unknown('monitoring is off');
   if (latest === undefined) return unknown('not checked yet');
-  if (isOld(latest, schedule, now)) return unknown(`last checked ${age(latest.at, now)} ago`);
-  if (latest.problem !== '') return unknown(latest.problem);
+  if (latest.lacksHosts === true) return { state: 'not-deployed', cause: 'not in the inventory' };
   if (latest.isAbsent === true) return { state: 'not-deployed', cause: '' };
-  const { state, cause } = assessHealth(module, latest);
-  return { state, cause };
+  const problem = latest.isUnenrolled === true ? 'hosts are not enrolled yet' : latest.problem;
+  const { state, cause } = problem === '' ? assessHealth(module, latest) : unknown(problem);
+  if (!isOld(latest, schedule, now)) return { state, cause };
+  const when = `last checked ${age(latest.at, now)} ago`;
+  return unknown(state === 'unknown' ? when : `${state} when ${when}${cause === '' ? '' : ` (${cause})`}`);
 }
 
 /** A module's state, or that of a monitored part of it if that is as bad or worse. */
@@ -76,6 +80,11 @@ function countHosts({ modules }: PlatformFacts, current: readonly LatestResults[
   return { reachable: [...reached.values()].filter(Boolean).length, all: reached.size };
 }
 
+/** Whether results show that SSH works. Modules are checked at different times, so others may not know it yet. */
+function hasReachedHost({ isUnenrolled, isAbsent, results }: LatestResults): boolean {
+  return isUnenrolled !== true && (isAbsent === true || results.some(({ answer }) => answer !== 'unknown'));
+}
+
 /** The platform's state, from these facts alone. */
 export function summarizePlatform(facts: PlatformFacts): Platform {
   const { now, modules, latestResults, monitored } = facts;
@@ -83,9 +92,15 @@ export function summarizePlatform(facts: PlatformFacts): Platform {
     .filter((latest) => {
       const schedule = monitored.find(({ module }) => module === latest.module);
       const isShown = modules.some(({ name }) => name === latest.module);
-      return isShown && schedule !== undefined && latest.problem === '' && !isOld(latest, schedule, now);
+      const wasChecked = latest.problem === '' && latest.lacksHosts !== true;
+      return isShown && schedule !== undefined && wasChecked && !isOld(latest, schedule, now);
     })
     .sort((a, b) => a.at.localeCompare(b.at));
+  const hosts = countHosts(facts, current);
+  const unenrolled = countHosts(
+    facts,
+    current.filter(({ isUnenrolled }) => isUnenrolled),
+  );
   return {
     at: now,
     modules: modules
@@ -99,7 +114,8 @@ export function summarizePlatform(facts: PlatformFacts): Platform {
       // The inventory is no service: it only matters when it is wrong.
       .filter((one) => one.module !== 'inventory' || needsAttention(one))
       .sort((a, b) => STATES.indexOf(a.state) - STATES.indexOf(b.state)),
-    hosts: countHosts(facts, current),
+    hosts,
+    ...(unenrolled.all > 0 && unenrolled.all === hosts.all && !current.some(hasReachedHost) && { isUnenrolled: true }),
     checkedAt: current[0]?.at ?? '',
   };
 }

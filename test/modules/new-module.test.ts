@@ -73,12 +73,18 @@ describe('a module that is added to the list', () => {
     expect(base.locks).toContain('qdrant');
   });
 
-  it('is reported by the inventory module when its hosts are missing', () => {
+  it('is reported by the inventory module when it has the wrong number of hosts, unless it has none', () => {
     const without = { ...inventory, hosts: inventory.hosts.filter(({ role }) => role !== 'vectordb') };
-    const answer = moduleNamed('inventory')
-      .assess(without, [])
-      .find(({ check }) => check === 'roles');
-    expect(answer).toMatchObject({ answer: 'fail', text: 'Qdrant needs 1 host with role vectordb (it has 0)' });
+    const hosts = inventory.hosts.map((host) => (host.name === 'builder-01' ? { ...host, role: 'vectordb' } : host));
+    const answers = [without, { ...inventory, hosts }].map((one) =>
+      moduleNamed('inventory')
+        .assess(one, [])
+        .find(({ check }) => check === 'roles'),
+    );
+    expect(answers).toMatchObject([
+      { answer: 'pass' },
+      { answer: 'fail', text: 'Qdrant needs 1 host with role vectordb (it has 2)' },
+    ]);
     expect(() => qdrant.hosts(without)).toThrow('The module qdrant needs 1 host with role vectordb (it has 0).');
   });
 });

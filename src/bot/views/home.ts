@@ -71,7 +71,7 @@ function alertRow({ alert }: SubjectState, mayAcknowledge: boolean): SectionBloc
 const NEEDS_MAX = 20;
 
 function serviceLine({ title, state, cause }: ModuleStatus): string {
-  const why = state === 'healthy' ? '' : `: ${state === 'not-deployed' ? 'not deployed' : cause || state}`;
+  const why = state === 'healthy' ? '' : `: ${cause || (state === 'not-deployed' ? 'not deployed' : state)}`;
   return `${EMOJI[state]} ${line(`${title}${why}`, 120)}`;
 }
 

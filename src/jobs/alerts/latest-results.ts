@@ -18,6 +18,10 @@ export const LatestResults = z.object({
   problem: z.string(),
   /** True: no host has the service installed, running or not. Otherwise one has, or not every host responded. */
   isAbsent: z.boolean().optional(),
+  /** True: the inventory lacks its hosts, and it was never deployed or adopted. */
+  lacksHosts: z.boolean().optional(),
+  /** True: none of its hosts is enrolled. */
+  isUnenrolled: z.boolean().optional(),
 });
 export type LatestResults = z.infer<typeof LatestResults>;
 

@@ -94,12 +94,21 @@ async function checkModule(
   const outcome = { problem: '', isAbsent: !isKept && (await isAbsent(context, module, probeAnswers, signal)) };
   await store.clock.sync();
   const at = new Date(store.clock.nowMs()).toISOString();
-  const { answers, unreachable } = probeAnswers;
-  await saveLatestResults(store, { module: module.name, at, results: answers.results, unreachable, ...outcome });
+  const { answers, unreachable, unenrolled } = probeAnswers;
+  const isUnenrolled =
+    unenrolled.length > 0 && answers.hosts.every(({ host }) => host === HETZNER || unenrolled.includes(host));
+  await saveLatestResults(store, {
+    module: module.name,
+    at,
+    results: answers.results,
+    unreachable,
+    isUnenrolled,
+    ...outcome,
+  });
   const observed = { type: 'observed' as const, at };
   // A host that has lost its key does alert.
   const { watches } = await alerts.subject(HOSTS_SUBJECT);
-  const neverEnrolled = probeAnswers.unenrolled.filter((host) => !(host in watches));
+  const neverEnrolled = unenrolled.filter((host) => !(host in watches));
   const { state: hosts } = await alerts.apply(HOSTS_SUBJECT, {
     ...observed,
     rule: { ...CHECK_RULE, apartMs: HOST_PACE * everyMs },
@@ -146,14 +155,18 @@ export async function askOnce(
     // That is no problem of the module, whose new results may already be stored.
     if (isRedisUnreachable(error)) throw error;
     const at = new Date(store.clock.nowMs()).toISOString();
+    const isRoleMissing = error instanceof ConfigError && error.code === 'KEYBUZZ_ROLES_MISSING';
+    // A platform need not use every module.
+    const lacksHosts = isRoleMissing && (await readManagement(store, module.name)) === 'unmanaged';
     await saveLatestResults(store, {
       module: module.name,
       at,
       results: [],
       unreachable: [],
-      problem: explainError(error),
+      problem: lacksHosts ? '' : explainError(error),
+      lacksHosts,
     });
-    throw error;
+    if (!lacksHosts) throw error;
   } finally {
     await lease.release();
   }

@@ -2,7 +2,7 @@ import { matchesHost } from '../../inventory/index.ts';
 import type { Check } from '../shared/checks.ts';
 import { eachHost, expectFact, expectSetting } from '../shared/each-host.ts';
 import { fail } from '../shared/findings.ts';
-import { missingHosts } from '../shared/roles.ts';
+import { isUnused, missingHosts } from '../shared/roles.ts';
 import type { Fleet, ModuleRoles } from './state.ts';
 
 /** KeyBuzz itself needs a host, as modules do. */
@@ -14,11 +14,11 @@ export const CHECKS: Check<Fleet>[] = [
     id: 'roles',
     title: 'Every module has its hosts',
     failure: 'A module lacks hosts',
-    criterion: 'the inventory has as many hosts of each role as the modules need',
+    criterion: 'the inventory has as many hosts of each role as the modules in use need',
     // Each module reports missing hosts itself.
     isAdvisory: true,
     assess({ inventory, modules }) {
-      const all = [BOT, ...modules];
+      const all = [BOT, ...modules.filter(({ roles = {} }) => !isUnused(roles, inventory))];
       const findings = all.flatMap(({ title, roles = {} }) => {
         const missing = missingHosts(roles, inventory);
         return missing.length === 0 ? [] : fail(`${title} needs ${missing.join(', ')}`);

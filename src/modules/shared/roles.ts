@@ -35,6 +35,12 @@ export function missingHosts(roles: Roles, inventory: Inventory): string[] {
     });
 }
 
+/** Whether a platform does without a module: no host has its first role. Its other roles may be shared, as HAProxy is. */
+export function isUnused(roles: Roles, inventory: Inventory): boolean {
+  const [first] = Object.values(roles);
+  return first !== undefined && select(inventory, first.hosts).length === 0;
+}
+
 /** Finds the hosts of a module's roles. Throws ConfigError when the inventory has too few or too many. */
 export function findSite<R extends string>(
   module: string,

@@ -14,8 +14,11 @@ import { startWorker } from '../../../src/jobs/start-worker.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
 import { markDeployed } from '../../../src/jobs/audit/management.ts';
 import { toValue } from '../../../src/modules/contract/checks.ts';
+import { listCheckedHosts } from '../../../src/modules/contract/module.ts';
 import { assembleScript, MODULES } from '../../../src/modules/index.ts';
 import { causeOfAlert } from '../../../src/presenters/alert-messages.ts';
+import { platformMessage } from '../../../src/presenters/platform-message.ts';
+import { summarizePlatform } from '../../../src/presenters/platform.ts';
 import { until } from '../../fleet/host/process.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 
@@ -69,7 +72,10 @@ afterEach(async () => {
 
 const EVERY_MS = 500;
 
-async function openWorker(only: readonly string[] | undefined = ['redis']) {
+async function openWorker(
+  only: readonly string[] | undefined = ['redis'],
+  changes: Partial<Parameters<typeof startWorker>[0]> = {},
+) {
   const worker = await startWorker({
     endpoint: parseRedisUrl(redis.url),
     prefix,
@@ -84,6 +90,7 @@ async function openWorker(only: readonly string[] | undefined = ['redis']) {
     unreachableMs: 5000,
     monitor: { everyMs: EVERY_MS, only },
     warn: (what, error) => void warnings.push(`${what}: ${String(error)}`),
+    ...changes,
   });
   let isClosed = false;
   const close = async () => {
@@ -158,6 +165,40 @@ describe('The monitor', () => {
     await close();
     await openWorker([]);
     expect(await engine.alerts.monitored()).toEqual([]);
+  });
+});
+
+describe('The status of the platform', () => {
+  /** The message of `status` as JSON, from the monitor's first results. */
+  async function showStatus(): Promise<string> {
+    const monitored = await engine.alerts.monitored();
+    const latestResults = await untilGiven(async () => {
+      const all = await engine.alerts.latestResults();
+      return all.length === monitored.length ? all : undefined;
+    }, 'results of every module');
+    const modules = MODULES.map((module) => ({ ...module, hosts: listCheckedHosts(module, inventory) }));
+    const [now = ''] = latestResults.map(({ at }) => at).sort();
+    return JSON.stringify(platformMessage(summarizePlatform({ now, modules, latestResults, monitored })));
+  }
+
+  it('calls a module without hosts a problem only if it was deployed', async () => {
+    const hosts = inventory.hosts.filter(({ role }) => role !== 'redis' && role !== 'queue');
+    await openWorker(['redis', 'rabbitmq'], { inventory: { ...inventory, hosts } });
+    expect(await showStatus()).toMatch(/redis needs 3 hosts.*Not in the inventory.*RabbitMQ/);
+    expect(await engine.alerts.latestResults()).toContainEqual(
+      expect.objectContaining({ module: 'rabbitmq', problem: '' }),
+    );
+    expect(warnings.join()).not.toContain('rabbitmq');
+  });
+
+  it('offers to enroll all hosts while none is', async () => {
+    const knownHostsFile = `${site.knownHostsFile}.empty`;
+    writeFileSync(knownHostsFile, '');
+    await openWorker(
+      MODULES.map(({ name }) => name),
+      { knownHostsFile },
+    );
+    expect(await showStatus()).toMatch(/No host is enrolled yet.*enroll all/);
   });
 });
 
