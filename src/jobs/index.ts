@@ -12,6 +12,7 @@ export { alertmanagerWebhook } from './alerts/alertmanager.ts';
 export type { AlertReport } from './alerts/alerts.ts';
 export { watchCondition } from './alerts/condition-alerts.ts';
 export type { LatestResults, Monitored } from './alerts/latest-results.ts';
+export { isFromAlertmanager } from './alerts/state.ts';
 export { watchMonitor, type AlertRules } from './alerts/monitor-watchdog.ts';
 export type { Observation } from './alerts/alarm-rules.ts';
 export {

@@ -1,12 +1,15 @@
 import { count, formatDuration, listNames } from '../core/text.ts';
 import {
   alarming,
+  findSeverity,
   FREEZE_SUBJECT,
   HOSTS_SUBJECT,
+  isFromAlertmanager,
   KNOWN_HOSTS_SUBJECT,
   MONITOR_SUBJECT,
   POLICY_SUBJECT,
   type Alert,
+  type AlertCheck,
   type SubjectState,
 } from '../jobs/alerts/state.ts';
 import type { RunState } from '../jobs/run/state.ts';
@@ -43,12 +46,18 @@ const TITLES: Readonly<Record<string, string>> = {
   [KNOWN_HOSTS_SUBJECT]: 'known_hosts is invalid; the previous version still applies',
 };
 
+const LISTED_MAX = 10;
+
+/** Critical ones first. */
+const rank = ({ severity }: Pick<AlertCheck, 'severity'>) => (severity === 'critical' ? 0 : 1);
+
 /** The checks that still alarm, or all of them once the alert is resolved. */
 function listAlarmingChecks(alert: Alert): CheckResult[] {
   const open = alarming(alert);
   const shown = open.length > 0 ? open : Object.entries(alert.checks);
   // The newest failure leads: an old one must not hide it.
   if (alert.subject === hostServices.name) shown.sort(([, a], [, b]) => b.since.localeCompare(a.since));
+  if (isFromAlertmanager(alert.subject)) shown.sort(([, a], [, b]) => rank(a) - rank(b));
   return shown.map(([check, { answer, value, text, ...rest }]) => ({
     check,
     answer,
@@ -79,6 +88,24 @@ function causeOfHosts(checks: readonly CheckResult[]): Cause {
   return { mark: 'down', headline, consequence: `Check power and network. ${refusal}`.trim() };
 }
 
+function causeFromAlertmanager(alert: Alert, [first, ...others]: readonly CheckResult[]): Cause {
+  const more = others.length === 0 ? '' : ` (and ${count(others.length, 'more alert')})`;
+  const sign = findSeverity(alert) === 'critical' ? 'down' : 'degraded';
+  return { mark: sign, headline: `${first?.text ?? ''}${more}`, consequence: '' };
+}
+
+/** A line for each of the first texts, and one that counts the rest. */
+function listFirst(texts: readonly string[]): Text[] {
+  const rest = texts.length > LISTED_MAX ? [`and ${texts.length - LISTED_MAX} more`] : [];
+  return [...texts.slice(0, LISTED_MAX), ...rest].map((text) => [text]);
+}
+
+/** The alerts of Alertmanager that the headline only counts. */
+function furtherAlerts(alert: Alert): Part[] {
+  const [, ...others] = isFromAlertmanager(alert.subject) ? listAlarmingChecks(alert) : [];
+  return others.length === 0 ? [] : [{ kind: 'lines', lines: listFirst(others.map(({ text }) => text)) }];
+}
+
 /** What an alert is about, in one sentence: the cause, not the checks that failed because of it. */
 export function causeOfAlert(alert: Alert): Cause {
   const { subject } = alert;
@@ -86,6 +113,7 @@ export function causeOfAlert(alert: Alert): Cause {
   const known = TITLES[subject];
   if (known !== undefined) return { mark: 'degraded', headline: known, consequence: checks[0]?.text ?? '' };
   if (subject === HOSTS_SUBJECT) return causeOfHosts(checks);
+  if (isFromAlertmanager(subject)) return causeFromAlertmanager(alert, checks);
   if (subject === hostServices.name) {
     const others = checks.slice(1).map(({ check }) => check);
     const consequence = others.length === 0 ? '' : `Also affected: ${listNames(others)}.`;
@@ -160,24 +188,38 @@ function offerActions(view: AlertView): Action[] {
   ];
 }
 
-/** "Resolved after 12 min: RabbitMQ is down on queue-02". */
-function resolvedTitle(alert: Alert): Text {
-  const lastedMs = Date.parse(alert.resolvedAt ?? alert.openedAt) - Date.parse(alert.openedAt);
-  const { headline } = causeOfAlert(alert);
-  return say`${bold(`Resolved after ${formatDuration(lastedMs)}`)}: ${headline.replace(/ (?:(?:is|are) (?:down|unreachable|stopped)|keeps restarting|has failed)/, '')}`;
+/** "Resolved after 12 min: RabbitMQ on queue-02". */
+function endedMessage(alert: Alert): Message {
+  const lasted = formatDuration(Date.parse(alert.resolvedAt ?? alert.openedAt) - Date.parse(alert.openedAt));
+  const expired = Object.entries(alert.checks).filter(([, { hasExpired }]) => hasExpired);
+  const { headline } = causeOfAlert(expired.length > 0 ? { ...alert, checks: Object.fromEntries(expired) } : alert);
+  if (expired.length > 0) {
+    return {
+      mark: 'unknown',
+      title: say`${bold(`Closed after ${lasted}`)}: ${headline}`,
+      lines: [['Alertmanager stopped reporting this without resolving it. Check that it runs, and its silences.']],
+    };
+  }
+  const what = isFromAlertmanager(alert.subject)
+    ? headline
+    : headline.replace(/ (?:(?:is|are) (?:down|unreachable|stopped)|keeps restarting|has failed)/, '');
+  return { mark: 'healthy', title: say`${bold(`Resolved after ${lasted}`)}: ${what}` };
 }
 
 /** An alert's message, edited in place while it lasts. */
 export function alertMessage(view: AlertView): Message {
   const { alert } = view;
-  if (alert.resolvedAt !== undefined) return { mark: 'healthy', title: resolvedTitle(alert) };
+  if (alert.resolvedAt !== undefined) return endedMessage(alert);
   const { mark: sign, headline, consequence: meaning } = causeOfAlert(alert);
   return {
     mark: sign,
     title: [bold(headline)],
     notification: [`${headline}${meaning === '' ? '' : `. ${meaning}`}`],
     lines: [...(meaning === '' ? [] : [quoted(meaning)]), ...peopleLines(view)],
-    parts: [{ kind: 'facts', facts: [{ label: 'Since', value: [time(alert.openedAt)] }, ...changeFact(view)] }],
+    parts: [
+      ...furtherAlerts(alert),
+      { kind: 'facts', facts: [{ label: 'Since', value: [time(alert.openedAt)] }, ...changeFact(view)] },
+    ],
     actions: offerActions(view),
   };
 }
@@ -200,15 +242,22 @@ export function failedChecksMessage(alert: Alert): Message {
 }
 
 /** A reply when something new fails after somebody has acknowledged the alert. */
-export function joinedMessage({ voided }: Alert): Message {
+export function joinedMessage({ voided, subject, checks }: Alert): Message {
   const newest = voided.at(-1);
   const who: Text = newest === undefined ? [] : [person(newest.person)];
-  return { mark: 'degraded', title: say`${who} New since you acknowledged it: ${newest?.check ?? ''}` };
+  const key = newest?.check ?? '';
+  const what = isFromAlertmanager(subject) ? (checks[key]?.text ?? key) : key;
+  return { mark: 'degraded', title: say`${who} New since you acknowledged it: ${what}` };
 }
 
-/** A reply when another service fails while the alert of `services` is open. */
-export function newFailureMessage([first = '', ...others]: readonly string[]): Message {
-  return { mark: 'degraded', title: [bold(first)], lines: others.map((text) => [text]) };
+/** A reply when something else fails while an alert of `services` or Alertmanager is open. */
+export function newFailureMessage(subject: string, failures: NonNullable<Alert['joins']>): Message {
+  const [first, ...others] = failures.toSorted((a, b) => rank(a) - rank(b) || b.at.localeCompare(a.at));
+  return {
+    mark: isFromAlertmanager(subject) && first?.severity === 'critical' ? 'down' : 'degraded',
+    title: [bold(first?.text ?? '')],
+    lines: listFirst(others.map(({ text }) => text)),
+  };
 }
 
 /** A reply when nobody has acknowledged the alert; `onCall` is a Slack user group, empty: nobody is mentioned. */
@@ -224,10 +273,10 @@ export function escalationMessage(alert: Alert, onCall: string): Message {
 export function alertLine({ alert, silence, subject }: SubjectState): Text {
   const silenced = silence === undefined ? [] : say`silenced until ${time(silence.until)}`;
   if (alert === undefined) return say`${mark('silent')} ${subject}: ${silenced}`;
-  const { headline } = causeOfAlert(alert);
+  const { mark: sign, headline } = causeOfAlert(alert);
   const who = alert.acknowledged === undefined ? [] : say`${person(alert.acknowledged.person)} is on it`;
   return join(
-    [say`${mark('degraded')} ${bold(headline)}`, say`since ${time(alert.openedAt)}`, who, silenced, [code(alert.id)]],
+    [say`${mark(sign)} ${bold(headline)}`, say`since ${time(alert.openedAt)}`, who, silenced, [code(alert.id)]],
     ' · ',
   );
 }

@@ -50,11 +50,23 @@ describe('The webhook of Alertmanager', () => {
         key: 'QueueGrows b1:9100 c0ffee01',
         answer: 'fail',
         value: 'critical',
-        text: 'the queue grows',
+        text: 'QueueGrows on b1:9100: the queue grows',
         severity: 'critical',
       },
     ]);
     expect(reports[1]?.report.observations).toMatchObject([{ answer: 'pass', severity: 'warning' }]);
+  });
+
+  it('names the node and the disk of an alert, not its exporter', () => {
+    const labels = {
+      alertname: 'DiskFull',
+      instance: '10.42.0.5:9100',
+      pod: 'exporter-x7k',
+      node: 'k8s-worker-01',
+      mountpoint: '/data',
+    };
+    const [report] = readAlertmanager(JSON.parse(payload(firing(labels))));
+    expect(report?.observations[0]?.text).toMatch(/^DiskFull on k8s-worker-01 \(\/data\): /);
   });
 
   it("prefixes subjects, so that external alerts can't pass for our own", () => {

@@ -1,5 +1,5 @@
 import { ExternalError } from '../../core/errors.ts';
-import type { Alert, Engine, SubjectState } from '../../jobs/index.ts';
+import { isFromAlertmanager, type Alert, type Engine, type SubjectState } from '../../jobs/index.ts';
 import { listStages } from '../../modules/contract/plan.ts';
 import { findModule } from '../../modules/index.ts';
 import { hostServices } from '../../modules/services/index.ts';
@@ -26,7 +26,7 @@ import {
   type PostingParts,
   type MessageRefFields,
 } from './messages.ts';
-import { isDue, putNote, type NotePlace } from './note.ts';
+import { isDue, isPosted, putNote, type NotePlace } from './note.ts';
 import type { Note } from './run-thread.ts';
 
 export interface AlertReporterParts extends Omit<PostingParts, 'engine'>, EditingParts {
@@ -63,21 +63,28 @@ interface Report {
   isAdopted: boolean;
 }
 
+/** One note about all failures that have joined since the previous one was posted. */
+function announceJoins({ subject, joins = [] }: Alert, messageRefs: MessageRefFields): Note[] {
+  const keys = joins.map(({ at }) => `joined-${Date.parse(at)}`);
+  const newest = keys.at(-1);
+  if (newest === undefined) return [];
+  const announced = keys.findLastIndex((key) => key !== newest && isPosted(messageRefs, { key }));
+  return [{ key: newest, message: newFailureMessage(subject, joins.slice(announced + 1)), isBroadcast: true }];
+}
+
 /** The notes of an alert's thread, oldest first; of several missed ones of a kind only the newest. */
-function listNotes(alert: Alert, onCall: string, isSilenced: boolean): Note[] {
-  const { voided, escalatedAt, resolvedAt, acknowledged, joined } = alert;
+function listNotes({ alert, subject, messageRefs }: Report, onCall: string): Note[] {
+  const { voided, escalatedAt, resolvedAt, acknowledged } = alert;
   if (resolvedAt !== undefined) return [];
   const note = (key: string, message: Message): Note => ({ key, message, isBroadcast: false });
   const evidence = findModule(alert.subject) === undefined ? [] : [note('checks', failedChecksMessage(alert))];
   // Nobody needs to be called any more.
   if (acknowledged !== undefined) return evidence;
-  // Services have nothing to do with each other, so each new failure is news, and an edit notifies nobody.
-  const isNews = alert.subject === hostServices.name && joined !== undefined && !isSilenced;
+  // Their failures have nothing to do with each other, so each new one is news, and an edit notifies nobody.
+  const isCollection = alert.subject === hostServices.name || isFromAlertmanager(alert.subject);
   return [
     ...evidence,
-    ...(isNews
-      ? [{ ...note(`joined-${Date.parse(joined.at)}`, newFailureMessage(joined.texts)), isBroadcast: true }]
-      : []),
+    ...(isCollection && subject.silence === undefined ? announceJoins(alert, messageRefs) : []),
     ...(voided.length === 0 ? [] : [note(`voided-${voided.length}`, joinedMessage(alert))]),
     ...(escalatedAt.length === 0 ? [] : [note(`escalated-${escalatedAt.length}`, escalationMessage(alert, onCall))]),
   ];
@@ -138,9 +145,7 @@ async function editRoot(report: Report): Promise<Next> {
 
 async function putNextNote(report: Report): Promise<Next> {
   const { parts, alert, messageRefs, save, channel } = report;
-  const note = listNotes(alert, parts.onCall(), report.subject.silence !== undefined).find((one) =>
-    isDue(messageRefs, one),
-  );
+  const note = listNotes(report, parts.onCall()).find((one) => isDue(messageRefs, one));
   if (note === undefined) return { kind: 'done' };
   const place = { parts: posting(report), about: alert.id, messageRefs, save, channel, threadTs: messageRefs.ts ?? '' };
   const result = await putNote(place, note);

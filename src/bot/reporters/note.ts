@@ -43,10 +43,15 @@ const nameFields = ({ key }: Pick<Note, 'key'>) => ({
   tries: `tries-${key}`,
 });
 
+/** True when the thread has any version of this note. */
+export function isPosted(messageRefs: MessageRefFields, note: Pick<Note, 'key'>): boolean {
+  return postedTs(messageRefs[nameFields(note).slot]) !== undefined;
+}
+
 /** True when the thread lacks this note, or shows an older version. */
 export function isDue(messageRefs: MessageRefFields, note: Note): boolean {
-  const { slot, shown } = nameFields(note);
-  return postedTs(messageRefs[slot]) === undefined || messageRefs[shown] !== fingerprint(slackMessage(note.message));
+  const { shown } = nameFields(note);
+  return !isPosted(messageRefs, note) || messageRefs[shown] !== fingerprint(slackMessage(note.message));
 }
 
 const hasFile =

@@ -13,10 +13,12 @@ const duration = z.string().regex(DURATION, 'should be a duration such as 30m, 1
 
 const slackGroup = z.string().regex(/^S[A-Z0-9]{2,20}$/, 'should be a Slack user group ID such as S0614TZR7');
 
-/** Who is notified of unacknowledged alerts. */
+/** What happens to alerts that stay open. */
 export const AlertPolicy = z.strictObject({
   /** The people on call are mentioned after this time without an acknowledgement. */
   escalateAfter: duration.prefault('15m'),
+  /** An alert that Alertmanager has not repeated for this long is closed. By default it repeats every 4 h. */
+  expireAfter: duration.prefault('5h'),
   /** The Slack user group that is on call; left out: nobody is mentioned. */
   onCall: slackGroup.optional(),
 });

@@ -4,7 +4,15 @@ import type { Secret } from '../../core/secret.ts';
 import { WebhookRefusal, type Webhook } from '../../process/webhook.ts';
 import type { Alerts } from './alerts.ts';
 import type { Observation } from './alarm-rules.ts';
-import { FREEZE_SUBJECT, HOSTS_SUBJECT, KNOWN_HOSTS_SUBJECT, MONITOR_SUBJECT, POLICY_SUBJECT } from './state.ts';
+import {
+  ALERTMANAGER_PREFIX,
+  ALERTMANAGER_SUBJECT,
+  FREEZE_SUBJECT,
+  HOSTS_SUBJECT,
+  KNOWN_HOSTS_SUBJECT,
+  MONITOR_SUBJECT,
+  POLICY_SUBJECT,
+} from './state.ts';
 
 const text = (charsMax: number) => z.string().transform((value) => value.slice(0, charsMax));
 const labels = z.record(z.string().max(200), text(500)).default({});
@@ -38,33 +46,41 @@ const RESERVED: readonly string[] = [
   KNOWN_HOSTS_SUBJECT,
   FREEZE_SUBJECT,
 ];
-const SUBJECT_FALLBACK = 'alertmanager';
 
 /** Alerts are grouped by what they are about: the first of these labels that is there. */
 const GROUP_LABELS = ['module', 'service', 'job'];
+/** The same for where an alert fires. In Kubernetes, `instance` is only the exporter. */
+const PLACE_LABELS = ['node', 'host', 'instance', ...GROUP_LABELS];
+/** The same for what tells the alerts of one place apart. */
+const DETAIL_LABELS = ['mountpoint', 'device', 'queue', 'datname', 'name', 'pod'];
+
+function pickFirst(given: Record<string, string>, names: readonly string[]): string {
+  return names.map((name) => given[name] ?? '').find((value) => value !== '') ?? '';
+}
 
 function chooseSubject(given: Record<string, string>): string {
-  const word = GROUP_LABELS.map((label) => given[label] ?? '').find((value) => value !== '') ?? '';
-  const name = word
+  const name = pickFirst(given, GROUP_LABELS)
     .toLowerCase()
     .replace(/[^a-z0-9]+/g, '-')
     .replace(/^-+|-+$/g, '')
     .slice(0, 30)
     .replace(/-+$/, '');
-  if (name === '' || RESERVED.includes(name)) return SUBJECT_FALLBACK;
-  // The prefix keeps it apart from the module's own subject, whose checks come from the monitor.
-  return `am-${name}`;
+  if (name === '' || RESERVED.includes(name)) return ALERTMANAGER_SUBJECT;
+  return ALERTMANAGER_PREFIX + name;
 }
 
 function toObservation(alert: z.infer<typeof Payload>['alerts'][number]): Observation {
   const { alertname = 'alert', instance = '', severity = '' } = alert.labels;
-  const { summary, description, message } = alert.annotations;
+  const place = pickFirst(alert.labels, PLACE_LABELS);
+  const detail = pickFirst(alert.labels, DETAIL_LABELS);
+  const name = [alertname, place && `on ${place}`, detail && `(${detail})`].filter(Boolean).join(' ');
+  const summary = pickFirst(alert.annotations, ['summary', 'description', 'message']);
   const isFiring = alert.status === 'firing';
   return {
     key: `${alertname.slice(0, 60)} ${instance.slice(0, 60)} ${alert.fingerprint.slice(0, 16)}`.replace(/\s+/g, ' '),
     answer: isFiring ? 'fail' : 'pass',
     value: severity.slice(0, 40),
-    text: summary ?? description ?? message ?? '',
+    text: (summary === '' ? name : `${name}: ${summary}`).replace(/\s+/g, ' ').trim(),
     severity: ['critical', 'page', 'error', 'emergency'].includes(severity.toLowerCase()) ? 'critical' : 'warning',
   };
 }

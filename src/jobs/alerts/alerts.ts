@@ -6,7 +6,7 @@ import type { LogStore } from '../store/run-log.ts';
 import type { Closer, ReportOptions } from '../store/types.ts';
 import { readMonitored, readLatestResults, type Monitored, type LatestResults } from './latest-results.ts';
 import { REPORTED_RULE, type Observation } from './alarm-rules.ts';
-import type { SubjectState, Alert, AlertEvent } from './state.ts';
+import { isFromAlertmanager, type SubjectState, type Alert, type AlertEvent } from './state.ts';
 import { openAlertStore, type AlertStore } from './store.ts';
 
 const LIST_ALERTS = 'Type `alerts` to list them.';
@@ -76,9 +76,13 @@ function alertMethods(store: AlertStore, logs: LogStore): AlertMethods {
       if (state.silence !== undefined) throw staleInteraction();
       return state;
     },
-    async tick(escalateAfterMs) {
+    async tick({ escalateAfterMs, expireAfterMs }) {
       await clock.sync();
-      for (const { subject, alert, silence } of await store.subjects()) {
+      for (const { subject, alert, silence, watches } of await store.subjects()) {
+        // Alertmanager never reports the end of an alert that it has silenced, inhibited or lost in a restart.
+        if (isFromAlertmanager(subject) && Object.keys(watches).length > 0) {
+          await store.apply(subject, { type: 'expire', at: now(), afterMs: expireAfterMs });
+        }
         if (alert !== undefined || silence !== undefined) {
           await store.apply(subject, { type: 'tick', at: now(), escalateAfterMs });
         }
@@ -161,8 +165,8 @@ export interface Alerts {
   ): Promise<SubjectState>;
   /** Throws RefusedError when there is no silence. */
   unsilence(name: string, decision: AlertDecision): Promise<SubjectState>;
-  /** Ends expired silences, and escalates alerts that nobody has acknowledged for this long. */
-  tick(escalateAfterMs: number): Promise<void>;
+  /** Ends expired silences, escalates unacknowledged alerts, and closes those that Alertmanager no longer repeats. */
+  tick(limits: { escalateAfterMs: number; expireAfterMs: number }): Promise<void>;
   /** The latest results of each module. */
   latestResults(): Promise<LatestResults[]>;
   /** The monitored modules and their intervals. */

@@ -7,10 +7,12 @@ import type { Monitored, LatestResults } from './latest-results.ts';
 import type { Observation } from './alarm-rules.ts';
 import { MONITOR_SUBJECT } from './state.ts';
 
-/** When an alert that nobody acknowledges is escalated, and to whom. */
+/** When an alert is escalated and to whom, and when it expires. */
 export interface AlertRules {
   /** Seconds without an acknowledgement. */
   escalateAfter: number;
+  /** Seconds in which Alertmanager has not repeated it. */
+  expireAfter: number;
   /** The Slack user group on call. */
   onCall?: string | undefined;
 }
@@ -23,7 +25,7 @@ interface MonitorWatchdogOptions {
 }
 
 const EVERY_MS = 5_000;
-const ESCALATE_AFTER_SECONDS = 15 * 60;
+const DEFAULT_RULES: AlertRules = { escalateAfter: 15 * 60, expireAfter: 5 * 3600 };
 
 /** The last reported answer for each module. */
 type Known = Readonly<Record<string, { answer: string }>>;
@@ -86,7 +88,8 @@ export function watchMonitor({ engine, logger, rules, everyMs = EVERY_MS }: Moni
   };
 
   async function look(): Promise<void> {
-    await alerts.tick(escalateAfterSeconds() * 1000);
+    const { escalateAfter, expireAfter } = readRules();
+    await alerts.tick({ escalateAfterMs: escalateAfter * 1000, expireAfterMs: expireAfter * 1000 });
     const nowMs = engine.nowMs();
     if (nowMs - (lookedMs ?? nowMs) > Math.max(LOOKS_MISSED * everyMs, PROCESS_PAUSE_MS_MIN)) restartLimits();
     lookedMs = nowMs;
@@ -98,11 +101,11 @@ export function watchMonitor({ engine, logger, rules, everyMs = EVERY_MS }: Moni
   }
 
   /** An invalid policy must not keep alerts from being escalated. */
-  function escalateAfterSeconds(): number {
+  function readRules(): AlertRules {
     try {
-      return rules?.().escalateAfter ?? ESCALATE_AFTER_SECONDS;
+      return rules?.() ?? DEFAULT_RULES;
     } catch {
-      return ESCALATE_AFTER_SECONDS;
+      return DEFAULT_RULES;
     }
   }
 

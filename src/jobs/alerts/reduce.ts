@@ -1,7 +1,7 @@
 import { pickExplanation } from '../../modules/contract/checks.ts';
 import type { Person } from '../run/events.ts';
 import { counted, isBad, noted, type AlarmRule, type Observation } from './alarm-rules.ts';
-import { silenceAt, type Alert, type AlertEvent, type SubjectState, type Watch } from './state.ts';
+import { alarming, silenceAt, type Alert, type AlertEvent, type SubjectState, type Watch } from './state.ts';
 
 /** What can happen to a subject; `at` is ISO 8601, UTC. */
 export type AlertInput =
@@ -22,8 +22,12 @@ export type AlertInput =
   | { type: 'unsilence'; at: string; person: Person }
   /** These checks no longer exist; `why` is a sentence. */
   | { type: 'forget'; at: string; keys: readonly string[]; why: string }
+  /** What was last reported this long ago no longer counts. */
+  | { type: 'expire'; at: string; afterMs: number }
   /** Time has passed. */
   | { type: 'tick'; at: string; escalateAfterMs: number };
+
+const JOINS_KEPT = 100;
 
 type Observed = Extract<AlertInput, { type: 'observed' }>;
 
@@ -92,12 +96,12 @@ function joinAlert(draft: Draft, key: string, watch: Watch): void {
   }
   const { acknowledged, ...open } = state.alert;
   const voided = acknowledged === undefined ? [] : [{ person: acknowledged.person, at, check: key }];
-  const texts = [...(open.joined?.at === at ? open.joined.texts : []), text];
+  const joins = [...(open.joins ?? []), { at, text, severity }].slice(-JOINS_KEPT);
   // Otherwise the time to acknowledge it runs on: a problem that spreads must not postpone its escalation.
   const isNewAlarm = acknowledged !== undefined || isEscalated(state.alert);
   setAlert(draft, {
     ...open,
-    ...(at === open.openedAt ? {} : { joined: { at, texts } }),
+    ...(at === open.openedAt ? {} : { joins }),
     alarmedAt: isNewAlarm ? at : open.alarmedAt,
     voided: [...open.voided, ...voided],
     checks: { ...open.checks, [key]: check },
@@ -196,9 +200,14 @@ function forget(draft: Draft, isGone: (key: string) => boolean, why: string): vo
     if (!isGone(key)) continue;
     const text = why === '' ? watch.text : why;
     if (watch.isAlarming) setWatch(draft, key, { ...watch, text, isAlarming: false, isFlapping: false });
-    const left = Object.entries(draft.state.watches).filter(([other]) => other !== key);
-    draft.state = { ...draft.state, watches: Object.fromEntries(left) };
   }
+  dropWatches(draft, isGone);
+}
+
+function dropWatches(draft: Draft, isGone: (key: string) => boolean): void {
+  const all = Object.entries(draft.state.watches);
+  const left = all.filter(([key]) => !isGone(key));
+  if (left.length < all.length) draft.state = { ...draft.state, watches: Object.fromEntries(left) };
 }
 
 /** Removes checks. Without any left, nothing updates the unreachable hosts and the suppression: both are cleared. */
@@ -209,6 +218,21 @@ function forgetChecks(draft: Draft, { keys, why }: Extract<AlertInput, { type: '
   if (Object.keys(watches).length > 0) return;
   if (suppressedBy !== '') addEvent(draft, 'unsuppressed', suppressedBy);
   draft.state = { ...draft.state, unreachable: {}, suppressedBy: '' };
+}
+
+function expire(draft: Draft, afterMs: number): void {
+  const { alert, watches } = draft.state;
+  const isOld = (key: string) => Date.parse(draft.at) - Date.parse(watches[key]?.countedAt ?? '') >= afterMs;
+  const expired = alert === undefined ? [] : alarming(alert).filter(([key]) => isOld(key));
+  dropWatches(draft, isOld);
+  if (alert === undefined || expired.length === 0) return;
+  const checks = { ...alert.checks };
+  for (const [key, check] of expired) {
+    checks[key] = { ...check, resolvedAt: draft.at, hasExpired: true };
+    addEvent(draft, 'left', key, check.text);
+  }
+  setAlert(draft, { ...alert, checks });
+  resolve(draft);
 }
 
 function endSilence(draft: Draft, who: string): void {
@@ -251,6 +275,9 @@ function decide(draft: Draft, input: Exclude<AlertInput, Observed>): void {
       return;
     case 'forget':
       forgetChecks(draft, input);
+      return;
+    case 'expire':
+      expire(draft, input.afterMs);
       return;
     case 'tick':
       tick(draft, input.escalateAfterMs);

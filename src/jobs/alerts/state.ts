@@ -12,6 +12,15 @@ export const POLICY_SUBJECT = 'policy';
 export const KNOWN_HOSTS_SUBJECT = 'known-hosts';
 /** An active change freeze. */
 export const FREEZE_SUBJECT = 'freeze';
+/** Alerts of Alertmanager that have no label to group them by. */
+export const ALERTMANAGER_SUBJECT = 'alertmanager';
+/** Keeps Alertmanager's other subjects apart from those of the modules. */
+export const ALERTMANAGER_PREFIX = 'am-';
+
+/** Whether Alertmanager reports the alerts of this subject. */
+export function isFromAlertmanager(subject: string): boolean {
+  return subject === ALERTMANAGER_SUBJECT || subject.startsWith(ALERTMANAGER_PREFIX);
+}
 
 const SEVERITIES = ['warning', 'critical'] as const;
 export const Severity = z.enum(SEVERITIES);
@@ -56,6 +65,8 @@ const AlertCheck = z.object({
   turns: z.number().int(),
   /** When it left the alert. */
   resolvedAt: z.string().optional(),
+  /** It left because Alertmanager stopped repeating it, so it may not be over. */
+  hasExpired: z.literal(true).optional(),
 });
 const Signed = z.object({ person: Person, at: z.string() });
 
@@ -72,8 +83,8 @@ export const Alert = z.object({
    * escalated, or when its silence ended.
    */
   alarmedAt: z.string(),
-  /** The failures that last joined it after it had opened. */
-  joined: z.object({ at: z.string(), texts: z.array(z.string()) }).optional(),
+  /** The failures that joined it after it had opened, newest last. */
+  joins: z.array(z.object({ at: z.string(), text: z.string(), severity: Severity })).optional(),
   resolvedAt: z.string().optional(),
   acknowledged: Signed.optional(),
   /** Acknowledgements that ended because something new joined, newest last. */

@@ -130,7 +130,7 @@ export function openAlertStore(store: LogStore, enqueue: (id: string) => void): 
       const before = parseSubject(name, await withRedisErrors(redis.hget(keys.alertSubjects, name)));
       if (isRepeated) return { state: before, events: [], changed: undefined };
       const reduced = reduceAlerts(before, input);
-      const isSame = reduced.events.length === 0 && reduced.changed === undefined && input.type !== 'observed';
+      const isSame = reduced.state === before;
       if (isSame && interaction !== undefined) await idempotency.note(interaction);
       if (isSame) return reduced;
       if (!(await write(store, { version, before, interaction }, reduced))) continue;

@@ -2,6 +2,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import type { Message } from '../../../sandbox/slack/index.ts';
 import { SILENCE_MODAL } from '../../../src/bot/views/modals.ts';
 import { POLICY_SUBJECT, watchCondition } from '../../../src/jobs/index.ts';
+import { REPORTED_RULE } from '../../../src/jobs/alerts/alarm-rules.ts';
 import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { readable } from '../../helpers/slack/messages.ts';
 import { openAlertBench, until } from '../alert-bench.ts';
@@ -17,6 +18,42 @@ afterEach(() => bench.close());
 /** A note in the alert's thread, once it shows this. */
 const noteWith = (alert: Message, text: string) =>
   bench.slack.waitFor(() => bench.thread(alert).find((note) => readable(note).includes(text)));
+
+describe('An alert of Alertmanager', () => {
+  beforeEach(async () => {
+    bench = await openAlertBench(redis);
+  });
+
+  const report = (key: string, answer: 'fail' | 'pass', minutesAgo: number) =>
+    bench.store.apply('am-node', {
+      type: 'observed',
+      at: new Date(Date.now() - minutesAgo * 60_000).toISOString(),
+      observations: [{ key, answer, value: '', text: key, severity: 'critical' }],
+      isWhole: false,
+      rule: REPORTED_RULE,
+      unreachable: [],
+      suppressedBy: '',
+    });
+
+  it('announces all that joined since its last reply, and each once', async () => {
+    await bench.closeBot();
+    for (const [index, key] of ['DiskFull', 'HighLoad', 'LowMemory'].entries()) await report(key, 'fail', 3 - index);
+    await bench.startOne();
+    const alert = await bench.message('am-node-1');
+    expect(readable(await noteWith(alert, 'LowMemory'))).toContain('HighLoad');
+    await report('ClockSkew', 'fail', 0);
+    expect(readable(await noteWith(alert, 'ClockSkew'))).not.toContain('LowMemory');
+  });
+
+  it('is closed with the name of what expired, not of what was resolved', async () => {
+    await report('DiskFull', 'fail', 0);
+    await report('HighLoad', 'fail', 6 * 60);
+    await report('DiskFull', 'pass', 0);
+    const closed = await bench.message('am-node-1', (text) => text.includes('Closed after'));
+    expect(readable(closed)).toContain('HighLoad');
+    expect(readable(closed)).not.toContain('DiskFull');
+  });
+});
 
 describe('An alert in the ops channel', () => {
   beforeEach(async () => {
@@ -147,7 +184,7 @@ describe("Slack's limit of posts to a channel", () => {
 
 describe('An alert that nobody acknowledges', () => {
   it('mentions the people on call in its thread, once', async () => {
-    const alertPolicy = () => ({ escalateAfter: 1, onCall: 'S0ONCALL' });
+    const alertPolicy = () => ({ escalateAfter: 1, expireAfter: 3600, onCall: 'S0ONCALL' });
     bench = await openAlertBench(redis, { alertPolicy });
     await bench.repeatedly(3, 'redis', { 'one-primary': 'fail' });
     const opened = await bench.message('redis-1');
@@ -159,7 +196,9 @@ describe('An alert that nobody acknowledges', () => {
 
 describe('An alert that was escalated and acknowledged while no bot ran', () => {
   it('calls nobody', async () => {
-    bench = await openAlertBench(redis, { alertPolicy: () => ({ escalateAfter: 1, onCall: 'S0ONCALL' }) });
+    bench = await openAlertBench(redis, {
+      alertPolicy: () => ({ escalateAfter: 1, expireAfter: 3600, onCall: 'S0ONCALL' }),
+    });
     await bench.closeBot();
     await bench.repeatedly(3, 'redis', { 'one-primary': 'fail' });
     const at = new Date(bench.engine.nowMs()).toISOString();
