@@ -50,7 +50,11 @@ describe('The home tab', () => {
 
     await bench.slack.person('viewer').openHome();
     const home = JSON.stringify(await waitForHome('viewer', (text) => text.includes('Needs you')));
-    for (const shown of ['Redis: last checked 10 min ago', 'Hosts: not checked yet', 'PostgreSQL: monitoring is off']) {
+    for (const shown of [
+      'Redis: degraded when last checked 10 min ago',
+      'Hosts: not checked yet',
+      'PostgreSQL: monitoring is off',
+    ]) {
       expect(home).toContain(shown);
     }
     expect(home).not.toContain('Acknowledge');
