@@ -6,6 +6,7 @@ import { inspect } from 'node:util';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { ConfigError } from '../../../src/core/errors.ts';
+import { createRedact } from '../../../src/core/secret.ts';
 import { openCredentials, parseCredentials } from '../../../src/jobs/steps/credentials.ts';
 
 const SPECS = ['REDIS_PASSWORD', 'SENTINEL_PASSWORD'].map((name) => ({ name, bytes: 32, files: [] }));
@@ -69,6 +70,12 @@ describe('credentials', () => {
       await expect(listing).rejects.toThrow(/fleet\.env sets THEIRS in line 2 (?!.*hunter2)/);
     },
   );
+
+  it("redacts a password in hexadecimal, as HAProxy's health check may have it", async () => {
+    await writeFile(join(parent, 'fleet.env'), 'THEIRS=hunter2');
+    const redact = createRedact(await openCredentials(directory, parent).loadAll(IMPORTED));
+    expect(redact('0a68756e746572320d 68756E74657232')).toBe('0a[REDACTED:THEIRS]0d [REDACTED:THEIRS]');
+  });
 
   it('creates and extends the target of a symbolic link', async () => {
     await symlink('shared', join(parent, 'redis.env'));
