@@ -197,7 +197,7 @@ function endedMessage(alert: Alert): Message {
     return {
       mark: 'unknown',
       title: say`${bold(`Closed after ${lasted}`)}: ${headline}`,
-      lines: [['Alertmanager stopped reporting this without resolving it. Check that it runs, and its silences.']],
+      lines: [['Alertmanager stopped reporting this without resolving it. Check whether it was silenced there.']],
     };
   }
   const what = isFromAlertmanager(alert.subject)
@@ -241,20 +241,28 @@ export function failedChecksMessage(alert: Alert): Message {
   };
 }
 
+/** Severity only counts for Alertmanager: all of our own failed checks are critical. */
+function markOfNews(subject: string, severity: AlertCheck['severity'] | undefined): Mark {
+  return isFromAlertmanager(subject) && severity === 'critical' ? 'down' : 'degraded';
+}
+
 /** A reply when something new fails after somebody has acknowledged the alert. */
 export function joinedMessage({ voided, subject, checks }: Alert): Message {
   const newest = voided.at(-1);
   const who: Text = newest === undefined ? [] : [person(newest.person)];
   const key = newest?.check ?? '';
   const what = isFromAlertmanager(subject) ? (checks[key]?.text ?? key) : key;
-  return { mark: 'degraded', title: say`${who} New since you acknowledged it: ${what}` };
+  return {
+    mark: markOfNews(subject, checks[key]?.severity),
+    title: say`${who} New since you acknowledged it: ${what}`,
+  };
 }
 
 /** A reply when something else fails while an alert of `services` or Alertmanager is open. */
 export function newFailureMessage(subject: string, failures: NonNullable<Alert['joins']>): Message {
   const [first, ...others] = failures.toSorted((a, b) => rank(a) - rank(b) || b.at.localeCompare(a.at));
   return {
-    mark: isFromAlertmanager(subject) && first?.severity === 'critical' ? 'down' : 'degraded',
+    mark: markOfNews(subject, first?.severity),
     title: [bold(first?.text ?? '')],
     lines: listFirst(others.map(({ text }) => text)),
   };

@@ -45,6 +45,13 @@ describe('An alert of Alertmanager', () => {
     expect(readable(await noteWith(alert, 'ClockSkew'))).not.toContain('LowMemory');
   });
 
+  it('shows a critical alert as critical to whoever acknowledged an earlier one', async () => {
+    await report('DiskFull', 'fail', 1);
+    await bench.engine.alerts.acknowledge('am-node', { person: { id: 'olga', name: 'Olga' }, interaction: 'ack' });
+    await report('HighLoad', 'fail', 0);
+    expect(readable(await noteWith(await bench.message('am-node-1'), 'New since you'))).toContain(':red_circle:');
+  });
+
   it('is closed with the name of what expired, not of what was resolved', async () => {
     await report('DiskFull', 'fail', 0);
     await report('HighLoad', 'fail', 6 * 60);
