@@ -13,7 +13,8 @@ import {
   type SubjectState,
 } from '../jobs/alerts/state.ts';
 import type { RunState } from '../jobs/run/state.ts';
-import { pickExplanation, type CheckResult } from '../modules/contract/checks.ts';
+import { findCausal, pickExplanation, type CheckResult } from '../modules/contract/checks.ts';
+import { findRemedy } from '../modules/contract/remedy.ts';
 import { findModule } from '../modules/index.ts';
 import { hostServices } from '../modules/services/index.ts';
 import type { Action } from './message/actions.ts';
@@ -21,7 +22,7 @@ import { age } from './platform.ts';
 import { assessHealth, type Health } from './run/health.ts';
 import type { Fact, Message, Part } from './message/message.ts';
 import { bold, code, join, link, mark, person, quoted, say, time, type Mark, type Text } from './message/rich-text.ts';
-import { adoptedActions } from './run/adopted-actions.ts';
+import { remedyActions } from './run/remedy-actions.ts';
 import { serviceActions } from './services-message.ts';
 import { checkLines, consequence } from './status-message.ts';
 
@@ -125,8 +126,10 @@ export function causeOfAlert(alert: Alert): Cause {
   const health: Health = assessHealth(module, { results: checks, unreachable: [] });
   const { state, cause } = health;
   const isNamed = cause.startsWith(module.title);
-  const headline = state === 'down' ? `${module.title} is down` : isNamed ? cause : `${module.title}: ${cause}`;
-  return { mark: state === 'down' ? 'down' : 'degraded', headline, consequence: consequence(module, health) };
+  const outage = `${module.title} is down${findCausal(checks) === undefined ? '' : `: ${cause}`}`;
+  const headline = state === 'down' ? outage : isNamed ? cause : `${module.title}: ${cause}`;
+  const meaning = `${consequence(module, health)} ${findRemedy(module, checks).fix ?? ''}`.trim();
+  return { mark: state === 'down' ? 'down' : 'degraded', headline, consequence: meaning };
 }
 
 function changeFact({ lastChange, alert }: AlertView): Fact[] {
@@ -163,8 +166,7 @@ function offerFixes({ alert, isAdopted }: AlertView): Action[] {
   const checks = listAlarmingChecks(alert);
   if (module === undefined) return [];
   if (module === hostServices) return checks[0]?.stopped?.flatMap(serviceActions) ?? [];
-  if (isAdopted === true) return adoptedActions(module, checks);
-  return 'deploy' in module.operations ? [{ id: 'alert_deploy', value: module.name, label: 'Plan a fix' }] : [];
+  return remedyActions(module, checks, isAdopted === true);
 }
 
 function offerActions(view: AlertView): Action[] {

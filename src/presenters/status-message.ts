@@ -2,13 +2,14 @@ import { count } from '../core/text.ts';
 import type { StepState } from '../jobs/run/state.ts';
 import type { Answer, CheckResult, CheckSpec } from '../modules/contract/checks.ts';
 import type { Module, ServiceSummary } from '../modules/contract/module.ts';
+import { findRemedy } from '../modules/contract/remedy.ts';
 import type { Action } from './message/actions.ts';
 import { ANSWER_MARKS } from './run/checklist-message.ts';
 import { assessHealth, type Health, type ModuleState } from './run/health.ts';
 import { describePassed } from './run/results.ts';
 import type { Fact, Message } from './message/message.ts';
 import { bold, join, mark, plainText, quoted, say, type Text } from './message/rich-text.ts';
-import { adoptedActions } from './run/adopted-actions.ts';
+import { remedyActions } from './run/remedy-actions.ts';
 
 type Shown = Pick<Module, 'name' | 'title' | 'isPlural' | 'checks' | 'service' | 'operations' | 'adoption'>;
 
@@ -55,26 +56,24 @@ function stateTitle({ title, isPlural }: Pick<Module, 'title' | 'isPlural'>, { s
 
 function nextActions(module: Shown, state: ModuleState, { runId, checks, management }: StatusRun): Action[] {
   const { name: value, operations } = module;
-  const deploy = (label: string, typed: string): Action[] =>
-    'deploy' in operations ? [{ id: 'alert_deploy', value, label, style: 'primary', typed }] : [];
   const adopt: Action[] =
     management === 'unmanaged' ? [{ id: 'retry', value: `adopt ${value}`, label: 'Plan adoption' }] : [];
-  const fixes = {
-    deployed: deploy('Plan a fix', `Fix: keybuzz plan ${value}`),
-    adopted: adoptedActions(module, checks),
-    unmanaged: adopt,
-  };
+  const remedies = remedyActions(module, checks, management === 'adopted');
+  const fixes =
+    management === 'unmanaged' ? adopt : remedies.map((action): Action => ({ ...action, style: 'primary' }));
   switch (state) {
     case 'healthy':
-      return adopt;
+      return fixes;
     case 'not-deployed':
-      return deploy('Plan deploy', `Plan: keybuzz plan ${value}`);
+      return 'deploy' in operations
+        ? [{ id: 'alert_deploy', value, label: 'Plan deploy', style: 'primary', typed: `Plan: keybuzz plan ${value}` }]
+        : [];
     case 'unknown':
       return [{ id: 'status', value, label: 'Check again' }, ...adopt];
     default: {
       const all = count(checks.length, 'check');
       return [
-        ...fixes[management ?? 'deployed'],
+        ...fixes,
         { id: 'checks', value: runId, label: `Show ${all}`, typed: `All ${all}: keybuzz status ${value} --checks` },
       ];
     }
@@ -105,7 +104,11 @@ export function statusMessage(module: Shown, run: StatusRun): Message {
     return { mark: 'healthy', actions, title: summary.length === 0 ? title : say`${title}: ${join(summary, ', ')}` };
   }
   const refusal = unreachable.find(({ fix }) => fix !== '');
-  const lines = [consequence(module, health), refusal === undefined ? '' : `${refusal.reason} ${refusal.fix}`];
+  const lines = [
+    consequence(module, health),
+    isAbsent ? '' : (findRemedy(module, checks).fix ?? ''),
+    refusal === undefined ? '' : `${refusal.reason} ${refusal.fix}`,
+  ];
   return {
     mark: state,
     title,

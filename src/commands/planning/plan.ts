@@ -33,6 +33,8 @@ export interface ModuleRequest {
   override?: string | undefined;
   /** Host of the lost primary; it is turned off first. */
   emergency?: string | undefined;
+  /** The host or slot to repair; empty: whatever a check names. */
+  target?: string;
 }
 
 function findModule(name: string, modules: readonly Module[]): Module {
@@ -63,6 +65,12 @@ const NOT_OURS = "it was adopted, so KeyBuzz doesn't manage its installation.";
 function unsupportedVerb(module: Module, verb: string): KeybuzzError {
   const { name, isAdopted } = module;
   const code = 'KEYBUZZ_VERB_NOT_OFFERED';
+  if (verb === 'repair') {
+    return new CommandError(`${name} has no repairs.`, {
+      code,
+      fix: `Type \`status ${name}\` to see what would help.`,
+    });
+  }
   if (isAdopted !== true) {
     const fix = `Choose from ${listVerbs(module).join(', ')}.`;
     return new CommandError(`${name} doesn't support \`${verb}\`.`, { code, fix });
@@ -77,7 +85,7 @@ function unsupportedVerb(module: Module, verb: string): KeybuzzError {
 function stepsFor(verb: string, request: ModuleRequest, module: Module, sources: PlanSources): Step[] {
   if (verb === 'status') return [checksStep('checks', `Check ${module.name}`, [], 0)];
   if (!(verb in module.operations)) throw unsupportedVerb(module, verb);
-  const steps = module.operations[verb + flagIn(request)]?.(sources.inventory, request.emergency);
+  const steps = module.operations[verb + flagIn(request)]?.(sources.inventory, request.emergency ?? request.target);
   if (steps === undefined) throw unsupportedFlag(request);
   return verb === 'deploy' ? [...requirementSteps(module, steps, sources.modules, request.override), ...steps] : steps;
 }
@@ -88,7 +96,7 @@ function stepsFor(verb: string, request: ModuleRequest, module: Module, sources:
  * inventory lacks hosts.
  */
 export function planRequest(request: ModuleRequest, sources: PlanSources): PlannedRun {
-  const { verb: requested, override, emergency } = request;
+  const { verb: requested, override, emergency, target = '' } = request;
   const preview = requested === 'plan' ? { previewOnly: true as const } : {};
   if (request.module === ALL) {
     if (flagIn(request) !== '') throw unsupportedFlag(request);
@@ -102,14 +110,15 @@ export function planRequest(request: ModuleRequest, sources: PlanSources): Plann
   if (emergency !== undefined) return planEmergency(module, emergency, steps, sources);
   const isRepair = verb === 'deploy' && module.isAdopted === true;
   const plan: Plan = {
-    title: `${verb} ${module.name}${flagIn(request)}`,
+    title: `${verb} ${module.name} ${target}`.trim() + flagIn(request),
     verb,
     subject: module.name,
     module: module.name,
     steps,
     locks: steps.some(isChange) ? [...new Set(module.locks)].sort() : [],
     ...(verb === 'deploy' || verb === 'migrate' ? { isInstallation: true } : {}),
-    ...(['failover', 'drill', 'adopt'].includes(verb) || isRepair ? { isRefusable: true } : {}),
+    ...(['failover', 'drill', 'adopt', 'repair'].includes(verb) || isRepair ? { isRefusable: true } : {}),
+    ...(verb === 'repair' ? { repairTarget: target } : {}),
     ...(isRepair ? { ifUnchanged: { reason: NOT_OURS, fix: whatWorksOn(module) } } : {}),
   };
   const isRead = requested === 'plan' || requested === 'status' ? { isRead: true as const } : {};

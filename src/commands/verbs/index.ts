@@ -32,6 +32,7 @@ export const VERBS: readonly Verb[] = [
   alerts.ack,
   alerts.silence,
   alerts.unsilence,
+  modules.repair,
   modules.failover,
   modules.drill,
   modules.validate,

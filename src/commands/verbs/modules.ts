@@ -36,6 +36,19 @@ export const deploy = plannedVerb({
   plan: ({ module, prune, override }, sources) => planRequest({ verb: 'deploy', module, prune, override }, sources),
 });
 
+export const repair = plannedVerb({
+  name: 'repair',
+  summary: 'Run the repair that a failed check names',
+  risk: 'destructive',
+  parameters: {
+    module: MODULE,
+    target: optional({ name: 'host|slot', kind: 'word', takesHost: true, summary: 'a node or a replication slot' }),
+  },
+  flags: BREAK_GLASS_FLAGS,
+  examples: ['repair mariadb', 'repair redis redis-01', 'repair postgresql old_backup'],
+  plan: ({ module, target }, sources) => planRequest({ verb: 'repair', module, target }, sources),
+});
+
 export const failover = plannedVerb({
   name: 'failover',
   summary: 'Fail over to a replica',

@@ -1,16 +1,13 @@
 import type { z } from 'zod';
-import { pickExplanation, type Answer, type Count, type StoppedService } from '../../modules/contract/checks.ts';
+import { pickExplanation, type Answer, type Explanation } from '../../modules/contract/checks.ts';
 import type { Severity, Watch } from './state.ts';
 
 /** The result of one check. */
-export interface Observation {
+export interface Observation extends Explanation {
   key: string;
   answer: z.infer<typeof Answer>;
   value: string;
-  count?: Count | undefined;
   text: string;
-  stopped?: StoppedService[] | undefined;
-  cause?: string | undefined;
   severity: Severity;
 }
 

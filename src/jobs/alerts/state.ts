@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { Answer, Count, StoppedService } from '../../modules/contract/checks.ts';
+import { Answer, Explanation } from '../../modules/contract/checks.ts';
 import { Person } from '../run/events.ts';
 
 /** Unreachable hosts, whichever module probed them. */
@@ -30,11 +30,8 @@ export type Severity = z.infer<typeof Severity>;
 const Watch = z.object({
   answer: Answer,
   value: z.string(),
-  count: Count.optional(),
   text: z.string(),
-  /** Services that are why it failed. */
-  stopped: z.array(StoppedService).optional(),
-  cause: z.string().optional(),
+  ...Explanation.shape,
   severity: Severity,
   /** The newest answers that count, oldest first: 1 is bad, 0 is good. */
   recent: z.string(),
@@ -53,11 +50,8 @@ export type Watch = z.infer<typeof Watch>;
 const AlertCheck = z.object({
   answer: Answer,
   value: z.string(),
-  count: Count.optional(),
   text: z.string(),
-  /** Services that are why it failed. */
-  stopped: z.array(StoppedService).optional(),
-  cause: z.string().optional(),
+  ...Explanation.shape,
   severity: Severity,
   since: z.string(),
   isFlapping: z.boolean(),

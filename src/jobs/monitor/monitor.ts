@@ -3,7 +3,7 @@ import { Queue } from 'bullmq';
 import type { RedisEndpoint } from '../../config/index.ts';
 import { ConfigError, explainError } from '../../core/errors.ts';
 import type { Inventory } from '../../inventory/index.ts';
-import type { CheckResult } from '../../modules/contract/checks.ts';
+import { pickExplanation, type CheckResult } from '../../modules/contract/checks.ts';
 import { HETZNER } from '../../modules/contract/cloud.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import { SERVICES_MODULE } from '../../modules/contract/services.ts';
@@ -42,14 +42,12 @@ const HOST_PACE = 0.75;
 /** A worker that is killed during a check blocks the module for this long. */
 const LEASE_MS = 5_000;
 
-const toObservation = ({ check, answer, value, count, text, stopped, cause }: CheckResult): Observation => ({
+const toObservation = ({ check, answer, value, text, ...rest }: CheckResult): Observation => ({
   key: check,
   answer,
   value,
-  count,
   text,
-  stopped,
-  cause,
+  ...pickExplanation(rest),
   severity: answer === 'unknown' ? 'warning' : 'critical',
 });
 

@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { CheckResult } from '../../modules/contract/checks.ts';
+import { CheckResult, NamedRepair } from '../../modules/contract/checks.ts';
 import { Risk, Plan } from '../../modules/contract/plan.ts';
 
 /** A person as policy.yaml knows them, and whether they came from Slack or the terminal. */
@@ -114,6 +114,8 @@ export const EventBody = z.discriminatedUnion('type', [
     problems: z.array(Problem),
     /** Hosts that the run goes on without. */
     leftOut: z.array(Problem).optional(),
+    /** Which of its plan's repairs the run carries out. */
+    repair: NamedRepair.optional(),
   }),
   z.object({
     type: z.literal('approval.requested'),

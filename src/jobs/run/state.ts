@@ -1,4 +1,4 @@
-import type { CheckResult } from '../../modules/contract/checks.ts';
+import type { CheckResult, NamedRepair } from '../../modules/contract/checks.ts';
 import type { Risk, Plan } from '../../modules/contract/plan.ts';
 import type {
   BreakGlass,
@@ -109,6 +109,7 @@ export interface RunState {
         changes: Change[];
         diffs: Diff[];
         problems: Problem[];
+        repair?: NamedRepair | undefined;
         leftOut?: Problem[] | undefined;
         at: string;
         attempt: number;

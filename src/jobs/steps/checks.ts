@@ -117,6 +117,8 @@ interface CheckRequest {
 /** The answers about a module, and its unreachable hosts. */
 export interface ProbeAnswers {
   answers: Answers;
+  /** What the results were made from. */
+  reports: HostAnswer[];
   unreachable: HostProblem[];
   /** Names of those of them that are not enrolled. */
   unenrolled: string[];
@@ -150,6 +152,7 @@ export async function askProbes(
       results: module.assess(assessed, answers),
       hosts: answers.map((answer) => ({ ...problemIn(answer), outcome: answer.outcome })),
     },
+    reports: answers,
     unreachable: replies.filter(({ isUnreachable }) => isUnreachable).map(({ answer }) => problemIn(answer)),
     unenrolled: replies.filter(({ isUnenrolled }) => isUnenrolled).map(({ answer }) => answer.host),
     wrongPassword: answers.flatMap(({ host, facts }) =>

@@ -1,5 +1,6 @@
 import PQueue from 'p-queue';
-import { needsDeploy, type CheckResult } from '../../modules/contract/checks.ts';
+import type { CheckResult, NamedRepair } from '../../modules/contract/checks.ts';
+import { findRemedy, needsDeploy } from '../../modules/contract/remedy.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import {
   BOT_ITSELF,
@@ -39,6 +40,7 @@ import {
 import { readAdopted } from '../store/adopted.ts';
 import { readManagement } from '../audit/management.ts';
 import { isRedisUnreachable } from '../store/redis.ts';
+import { guardRepair, isPartOf } from './repair-guard.ts';
 import { guardHandover, guardRestart } from './restart-guard.ts';
 
 /** A script whose check mode takes longer than this is faulty. */
@@ -159,6 +161,22 @@ async function saveCredentials(context: WorkerContext, modules: readonly string[
   }
 }
 
+/** The repair that a run carries out, if it is one, and what forbids it. */
+async function previewRepair(
+  context: WorkerContext,
+  state: RunState,
+  signal: AbortSignal,
+): Promise<{ repair: NamedRepair | undefined; refusals: Problem[] }> {
+  if (state.plan.repairTarget === undefined) return { repair: undefined, refusals: [] };
+  try {
+    return { repair: await guardRepair(context, state, signal), refusals: [] };
+  } catch (error) {
+    signal.throwIfAborted();
+    if (isRedisUnreachable(error)) throw error;
+    return { repair: state.preview?.repair, refusals: [toProblem('', BOT_ITSELF, error)] };
+  }
+}
+
 /**
  * Runs the remaining scripts in check mode on their remaining hosts; nothing changes. With `stage` only that stage's
  * steps are previewed, and the others keep their previous result. Never throws for a host: its error becomes a problem
@@ -171,9 +189,12 @@ export async function takePreview(
   signal: AbortSignal,
 ): Promise<EventBody> {
   const queue = new PQueue({ concurrency: HOSTS_AT_ONCE });
-  const pending = remaining(state).filter(
-    ({ step }) => !isMeasurement(step) && (stage === undefined || stageOfStep(state.plan, step.id)?.id === stage),
-  );
+  const { repair, refusals } = await previewRepair(context, state, signal);
+  const pending = remaining(state)
+    .filter(({ step, host }) => refusals.length === 0 && isPartOf(repair, step, host))
+    .filter(
+      ({ step }) => !isMeasurement(step) && (stage === undefined || stageOfStep(state.plan, step.id)?.id === stage),
+    );
   const installed = await installedBy(context, state);
   const candidates = await Promise.all(
     pending.map(({ step, host, inputs }) =>
@@ -195,7 +216,7 @@ export async function takePreview(
   // Previews that we aborted ourselves say nothing about their hosts.
   signal.throwIfAborted();
   const previews = [...chooseHosts(candidates), ...measurements];
-  const problems = sortProblems(previews);
+  const problems = [...refusals, ...sortProblems(previews)];
   // Only now is it certain that no host runs the service with other credentials.
   if (problems.length === 0 && !state.previewOnly) problems.push(...(await saveCredentials(context, installed)));
   const changes = [...previousChanges(state, stage), ...previews.flatMap((preview) => preview.changes)];
@@ -211,6 +232,7 @@ export async function takePreview(
     diffs: previews.flatMap((preview) => preview.diffs).slice(0, DIFFS_MAX),
     problems,
     ...(leftOut.length === 0 ? {} : { leftOut }),
+    ...(repair && { repair }),
   };
 }
 
@@ -220,6 +242,9 @@ export type ReadAction = Extract<NextAction, { do: 'preview' | 'ask-checks' }>;
 /** What to do about failed checks. */
 function suggestFix(step: ChecksStep, module: Module, failing: readonly CheckResult[]): string {
   const { name, operations, checks, adoption, isAdopted } = module;
+  const { command, fix } = findRemedy(module, failing);
+  if (command?.startsWith('repair ') === true) return `Type \`${command}\` first.`;
+  if (fix !== undefined) return fix;
   if (isAdopted === true) {
     const needsRepair = failing.some(({ check, answer }) => check === adoption?.repair?.check && answer === 'fail');
     return needsRepair ? `Type \`deploy ${name}\` to repair this first.` : whatWorksOn(module);
@@ -253,7 +278,8 @@ async function runChecks(
   const current = await asItIsNow(context, module);
   // The settings of an adopted module must not stop a change or spoil its result, unless a step asks for them.
   const isStrict = !state.plan.steps.some(isChange) || step.isStrict === true;
-  const found = await askUntilPassing(context, { ...step, must, module: isStrict ? module : current }, signal);
+  const awaited = step.awaitsAll === true ? module.checks.map(({ id }) => id) : must;
+  const found = await askUntilPassing(context, { ...step, must: awaited, module: isStrict ? module : current }, signal);
   const { answers } = found;
   const failing = notPassing(answers.results, must);
   const isUnreachable = failing.every(({ answer }) => answer === 'unknown');
@@ -267,7 +293,7 @@ async function runChecks(
       step: step.id,
       outcome: failing.length === 0 ? 'ok' : isUnreachable ? 'unknown' : 'failed',
       reason: sentenceOfChecks(withCauses(failing, answers.results)),
-      fix: failing.length === 0 ? '' : (loginFix ?? suggestFix(step, current, failing)),
+      fix: failing.length === 0 ? '' : (loginFix ?? suggestFix(step, current, withCauses(failing, answers.results))),
     },
   ];
 }

@@ -26,7 +26,7 @@ function adoptedOperations(module: Module): Module['operations'] {
     ([command, operation]) => [command, afterRepair(operation)] as const,
   );
   return {
-    ...Object.fromEntries(pick(['adopt', 'adopt --undo'])),
+    ...Object.fromEntries(pick(['adopt', 'adopt --undo', 'repair'])),
     ...(canFailOver && Object.fromEntries([...pick(['validate', 'failover --emergency']), ...failovers])),
     ...(repair && { deploy: repair.operation }),
   };

@@ -32,14 +32,19 @@ export interface CheckSpec {
   isSetting?: true;
   /** The modules that require this one may be deployed although it fails. */
   isAdvisory?: true;
-  /** A deploy can't make it pass, or not at once, so it need not pass after one. */
+  /** A deploy can't make it pass, unless by starting a service, so none is offered. `deploy base` doesn't wait for it. */
   isBeyondDeploy?: true;
   /** The section of the daily digest that shows its result, also when it passes. */
   upkeep?: 'certificates' | 'backups' | 'end of life';
 }
 
 /** A service that doesn't run or respond on a host. */
-export const StoppedService = z.object({ service: z.string(), host: z.string() });
+export const StoppedService = z.object({
+  service: z.string(),
+  host: z.string(),
+  /** It runs, so starting it is no help. */
+  isHung: z.literal(true).optional(),
+});
 export type StoppedService = z.infer<typeof StoppedService>;
 
 /** A container or systemd unit on a host. */
@@ -62,24 +67,39 @@ export type HostService = z.infer<typeof HostService>;
 export const Count = z.object({ ok: z.number(), of: z.number() });
 export type Count = z.infer<typeof Count>;
 
+/** One of a module's repairs, with the host or slot that needs it. */
+export const NamedRepair = z.object({ name: z.string(), target: z.string().optional() });
+export type NamedRepair = z.infer<typeof NamedRepair>;
+
+/** What explains a bad answer, and what to do about it. Alerts keep this part of a result. */
+export const Explanation = z.object({
+  /** For a value such as `2/3`. */
+  count: Count.optional(),
+  /** Services that are why it failed; left out without any. */
+  stopped: z.array(StoppedService).optional(),
+  /** The fault that explains all others of the module, such as a missing volume: the headline. */
+  cause: z.string().optional(),
+  /** Applications can't write, however many nodes respond. */
+  isOutage: z.literal(true).optional(),
+  /** What a person has to do, in sentences. */
+  fix: z.string().optional(),
+  repair: NamedRepair.optional(),
+});
+export type Explanation = z.infer<typeof Explanation>;
+
 /** The answer to one check, for the cluster as a whole; `text` names hosts where it matters. */
 export const CheckResult = z.object({
   check: z.string(),
   answer: Answer,
   value: z.string(),
-  /** For a value such as `2/3`. */
-  count: Count.optional(),
   text: z.string(),
+  ...Explanation.shape,
   /** The findings that `text` lists; left out with fewer than two. */
   findings: z.array(z.string()).optional(),
-  /** Services that are why it failed; left out without any. */
-  stopped: z.array(StoppedService).optional(),
   /** The hosts at fault, from checks that tell `restart` and `reboot` which ones can be spared; left out without any. */
   faulty: z.array(z.string()).optional(),
   /** A setting of an adopted module that did not pass. Its answer is `warn` here, so that it stops no change. */
   isTolerated: z.literal(true).optional(),
-  /** The fault that explains all others of the module, such as a missing volume: the headline. */
-  cause: z.string().optional(),
   /** What the module `services` has found, by host. */
   services: z.record(z.string(), z.array(HostService)).optional(),
 });
@@ -92,11 +112,10 @@ export function toValue(measured: string | Count): Pick<CheckResult, 'value' | '
     : { value: `${measured.ok}/${measured.of}`, count: measured };
 }
 
-type Explanation = Pick<CheckResult, 'count' | 'stopped' | 'cause'>;
-
 /** What explains a bad answer, without the keys that have no value. */
-export function pickExplanation({ count, stopped, cause }: Explanation): Explanation {
-  return { ...(count && { count }), ...(stopped && { stopped }), ...(cause === undefined ? {} : { cause }) };
+export function pickExplanation({ count, stopped, cause, isOutage, fix, repair }: Explanation): Explanation {
+  const fields = Object.entries({ count, stopped, cause, isOutage, fix, repair });
+  return Object.fromEntries(fields.filter(([, value]) => value !== undefined));
 }
 
 /** One host's answer to a status script, or why there is none. */
@@ -116,14 +135,17 @@ export function listGating(checks: readonly CheckSpec[], gate: Gate): string[] {
   return checks.filter(({ gates }) => gates?.includes(gate)).map(({ id }) => id);
 }
 
-/** Whether a deploy would repair a failed check: it is no help against an unreachable host or a full disk. */
-export function needsDeploy(checks: readonly CheckSpec[], failed: readonly CheckResult[]): boolean {
-  const causes = checks.filter(({ isCause }) => isCause).map(({ id }) => id);
-  return failed.some(({ check, answer }) => answer === 'fail' && !causes.includes(check));
+/**
+ * The result whose cause is the headline. A service's own error comes last: a fault of the host or of the whole cluster,
+ * such as a missing volume, would explain it.
+ */
+export function findCausal(results: readonly CheckResult[]): CheckResult | undefined {
+  const causal = results.filter(({ answer, cause }) => !isPassing(answer) && cause !== undefined);
+  return causal.find(({ isOutage }) => isOutage) ?? causal.find(({ stopped }) => stopped === undefined) ?? causal[0];
 }
 
-/** Results of vital checks by which nothing serves clients any more. */
+/** The results by which applications can't write: the service refuses, or nothing serves them any more. */
 export function findOutages(checks: readonly CheckSpec[], results: readonly CheckResult[]): CheckResult[] {
   const vital = checks.filter(({ isVital }) => isVital).map(({ id }) => id);
-  return results.filter(({ check, count }) => vital.includes(check) && count?.ok === 0);
+  return results.filter(({ check, count, isOutage }) => isOutage ?? (vital.includes(check) && count?.ok === 0));
 }

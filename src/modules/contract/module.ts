@@ -1,6 +1,6 @@
 import { ConfigError } from '../../core/errors.ts';
 import type { Host, Inventory, Selector } from '../../inventory/index.ts';
-import type { CheckResult, CheckSpec, HostAnswer } from './checks.ts';
+import type { CheckResult, CheckSpec, HostAnswer, NamedRepair } from './checks.ts';
 import type { DesiredCloud } from './cloud.ts';
 import type { HostWork, Step } from './plan.ts';
 
@@ -30,10 +30,10 @@ export interface CredentialSpec {
 }
 
 /**
- * The steps of a command, without the hashes of their scripts. `host` is the one that the command names, if any. Throws
- * ConfigError when the inventory lacks hosts.
+ * The steps of a command, without the hashes of their scripts. `target` is the host or slot that it names, if any. Throws
+ * ConfigError when the inventory lacks hosts, CommandError for a target that the module doesn't have.
  */
-export type Operation = (inventory: Inventory, host?: string) => Step[];
+export type Operation = (inventory: Inventory, target?: string) => Step[];
 
 /** A host that is rebooted, or one of whose services is restarted. */
 export interface Restarted {
@@ -50,6 +50,12 @@ export interface Adoption {
   canFailOver: boolean;
   /** The only thing that `deploy` does. Until `check` passes, no node is stopped. `purpose`: "repair its HAProxy". */
   repair?: { check: string; purpose: string; operation: Operation };
+}
+
+/** Why something must not be done now, and what to do instead: both in sentences. */
+export interface Refusal {
+  reason: string;
+  fix: string;
 }
 
 /** Equivalent hosts that a module needs. They must reach each other, and only some of them are changed at a time. */
@@ -155,6 +161,15 @@ export interface Module {
   cloud?(inventory: Inventory): DesiredCloud;
   /** Returns exactly one result per check, in the order of `checks`; `unknown` when hosts didn't answer. */
   assess(inventory: Inventory, answers: readonly HostAnswer[]): CheckResult[];
+  /**
+   * The repair to run, with the reason if its safety rule forbids it now; undefined: there is none. `wanted` is a repair, a
+   * typed target, or empty for the first repair that a check names.
+   */
+  chooseRepair?: (
+    inventory: Inventory,
+    answers: readonly HostAnswer[],
+    wanted: NamedRepair | string,
+  ) => (NamedRepair & { refusal?: Refusal }) | undefined;
 }
 
 /** The verbs that work on a module. */

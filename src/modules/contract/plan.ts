@@ -55,6 +55,8 @@ export const ScriptStep = z.object({
    * hosts that report the fact `rank`, the preview shows only one: see `chooseHosts`.
    */
   onlyChanged: z.boolean().optional(),
+  /** It is only previewed if the worker chooses this repair; with `isOnTarget`, only on the host that needs it. */
+  repair: z.object({ name: z.string(), isOnTarget: z.boolean() }).optional(),
   /**
    * ID of a step that takes a node out, whose outage this one helps to measure. The steps of a measurement only run if that
    * step's preview reports the fact `leaves`, and the run goes on when they fail: they must not hold up a repair.
@@ -87,6 +89,8 @@ export const ChecksStep = z.object({
   /** Check IDs; empty: nothing has to pass, the answers are the result (status). */
   must: z.array(z.string()),
   deadlineSeconds: z.number().int().nonnegative(),
+  /** It also waits for the other checks, but passes without them: a paused run would block the repair of the next fault. */
+  awaitsAll: z.boolean().optional(),
   /** The module whose checks run; default: the step's own. */
   of: z.string().optional(),
   /** Names of the only hosts to check; default: all of the module. */
@@ -188,6 +192,8 @@ export const Plan = z.object({
   isJudgedByScripts: z.boolean().optional(),
   /** The modules whose approval rules apply to all of it; left out: each module that it changes, for its own stage. */
   approvalModules: z.array(z.string()).optional(),
+  /** It repairs this host or slot; empty: whatever a check names. */
+  repairTarget: z.string().optional(),
   /** Refuse the run like this if it would change nothing. */
   ifUnchanged: z.object({ reason: z.string(), fix: z.string() }).optional(),
   /** Run even if required modules are not valid. They are still checked and shown, and it always needs approval. */

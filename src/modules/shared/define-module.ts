@@ -3,6 +3,7 @@ import type { HostAnswer } from '../contract/checks.ts';
 import type { Adoption, Module, Operation, Restarted, Role } from '../contract/module.ts';
 import type { Inputs, Step } from '../contract/plan.ts';
 import { runCheck, type Check } from './checks.ts';
+import { chooseRepair, listRepairTasks, withSafeRepair, type Repair } from './repairs.ts';
 import { findSite, listMembers, type Site } from './roles.ts';
 import { checksStep, expandScript, expandTask, type HostScript, type Task } from './steps.ts';
 
@@ -10,7 +11,17 @@ import { checksStep, expandScript, expandTask, type HostScript, type Task } from
 export type Tasks<R extends string> = (site: Site<R>, host?: string) => Task[];
 
 type Derived =
-  'roles' | 'hosts' | 'probes' | 'checks' | 'assess' | 'operations' | 'adoption' | 'leave' | 'rejoin' | 'catchUp';
+  | 'roles'
+  | 'hosts'
+  | 'probes'
+  | 'checks'
+  | 'assess'
+  | 'operations'
+  | 'adoption'
+  | 'leave'
+  | 'rejoin'
+  | 'catchUp'
+  | 'chooseRepair';
 type Defaulted = 'requires' | 'locks' | 'credentials';
 
 /** A module as its author writes it. Its functions get the hosts of its roles, and the platform. */
@@ -28,6 +39,8 @@ export interface Definition<R extends string, State>
   checks: readonly Check<State>[];
   /** By command: `deploy`, `deploy --prune`. */
   operations?: Readonly<Record<string, Tasks<R>>>;
+  /** With them, the module also has the operation `repair`, deployed or adopted. */
+  repairs?: readonly Repair<NoInfer<R>, NoInfer<State>>[];
   /** With it, the module also has the operations `adopt` and `adopt --undo`. */
   adoption?: Omit<Adoption, 'repair'> & { repair?: { check: string; purpose: string; tasks: Tasks<R> } };
   leave?: (site: Site<R>, restarted: Restarted) => Task[];
@@ -74,7 +87,7 @@ function adoptionSteps(module: Pick<Module, 'name' | 'roles'>, ports: Adoption['
 
 /** Makes a module of its definition. By default it requires no other, has no credentials, and takes the lock of its name. */
 export function defineModule<State, R extends string = never>(definition: Definition<R, State>): Module {
-  const { hosts, inputs, status, read, operations = {}, adoption, leave, rejoin, catchUp, ...data } = definition;
+  const { hosts, inputs, status, read, repairs = [], adoption, leave, rejoin, catchUp, ...data } = definition;
   const { name, roles = {} as Record<R, Role> } = definition;
   const siteIn = (inventory: Inventory) => findSite(name, roles, inventory);
   const ownerAt = (site: Site<R>) => ({ name, inputs: inputs?.(site) ?? {} });
@@ -84,6 +97,9 @@ export function defineModule<State, R extends string = never>(definition: Defini
       const site = siteIn(inventory);
       return tasks(site, argument).map((task) => expandTask(task, ownerAt(site)));
     };
+  const repairTasks: Tasks<R> = (site, target = '') => listRepairTasks(name, repairs, site, target);
+  const operations = { ...definition.operations, ...(repairs.length > 0 && { repair: repairTasks }) };
+  const runChecks = (state: State) => definition.checks.map((check) => runCheck(check, state));
   const module: Module = {
     requires: [],
     locks: [name],
@@ -106,7 +122,12 @@ export function defineModule<State, R extends string = never>(definition: Defini
     },
     assess(inventory, answers) {
       const state = read(siteIn(inventory), answers);
-      return definition.checks.map((check) => runCheck(check, state));
+      return runChecks(state).map((result) => withSafeRepair(repairs, state, result));
+    },
+    chooseRepair(inventory, answers, wanted) {
+      const site = siteIn(inventory);
+      const state = read(site, answers);
+      return chooseRepair(repairs, { site, state, results: runChecks(state) }, wanted);
     },
   };
   if (adoption === undefined) return module;

@@ -1,6 +1,6 @@
 import { testEach, type Check } from './checks.ts';
 import { text, wholeNumber, type ReportOn } from './facts.ts';
-import { fail, warn, type Findings } from './findings.ts';
+import { cause, fail, warn, type Findings } from './findings.ts';
 
 /** What `report_data_disks` and `report_service_volumes` report about the file systems of a service's data. */
 export const DISK = {
@@ -20,7 +20,11 @@ export type DiskReport = ReportOn<typeof DISK>;
 
 /** A fault when a volume with the service's data is missing, and a warning when it may be at boot. */
 export function testMounted({ label, facts: { unmounted, optional = '' } }: DiskReport): Findings {
-  if (unmounted !== undefined) return { ...fail(`${unmounted} is not mounted on ${label}`), isCause: true };
+  if (unmounted !== undefined) {
+    return cause(`${unmounted} is not mounted on ${label}`, {
+      fix: `Attach the volume, then type \`reboot ${label}\`.`,
+    });
+  }
   const [, unit, point] = /^(\S+) (.+)$/.exec(optional) ?? [];
   return (
     point !== undefined && warn(`${unit} on ${label} would start without its volume: add RequiresMountsFor=${point}`)

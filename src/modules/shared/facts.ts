@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { Host } from '../../inventory/index.ts';
 import type { HostAnswer } from '../contract/checks.ts';
-import { fail, MissingFact, unknown, type Finding } from './findings.ts';
+import { cause, fail, MissingFact, unknown, type Finding } from './findings.ts';
 
 export const text = z.string();
 
@@ -37,6 +37,11 @@ export interface Subject<Shape extends z.ZodRawShape> {
   key?: string;
   /** By name. A fact that may be missing is `.optional()`. */
   facts: Shape;
+  /**
+   * The finding for an error that we know, from the fact `<key>.error`: the program's reply to the health check, or why it
+   * failed to start. Others are quoted.
+   */
+  explain?: (error: string, host: Host) => Finding | undefined;
 }
 
 /** What one host reported about a subject. */
@@ -73,7 +78,7 @@ function findProgramProblem(program: string, { name }: Host, state: string | und
     case 'stopped':
       return { ...fail(`${program} is not running on ${name}`), stopped };
     case 'silent':
-      return { ...fail(`${program} on ${name} is not responding`), stopped };
+      return { ...fail(`${program} on ${name} is not responding`), stopped: { ...stopped, isHung: true } };
     case 'refuses':
       return fail(`${program} on ${name} refuses the health check`);
     case 'wrong-password':
@@ -83,6 +88,32 @@ function findProgramProblem(program: string, { name }: Host, state: string | und
     default:
       return unknown(`${name} did not report the state of ${program}`);
   }
+}
+
+const QUOTE_CHARS_MAX = 160;
+
+/** A program's own words, shortened and in quotation marks. */
+export function quote(error: string): string {
+  const line = error.replace(/\s+/g, ' ').trim().replace(/\.$/, '');
+  return `“${line.length > QUOTE_CHARS_MAX ? `${line.slice(0, QUOTE_CHARS_MAX)}…` : line}”`;
+}
+
+/** Why a program doesn't serve, in its own words if it has given any. */
+function explainProgram(
+  { program, key = '', explain }: Subject<z.ZodRawShape>,
+  host: Host,
+  lines: HostAnswer['facts'],
+): Finding | undefined {
+  if (program === undefined) return undefined;
+  const [state, error] = [lines[key], lines[`${key}.error`]];
+  const problem = findProgramProblem(program, host, state);
+  if (problem?.answer !== 'fail' || error === undefined) return problem;
+  const what = state === 'stopped' ? "can't start" : 'reports';
+  const fix = `Type \`services ${host.name}\` for its log.`;
+  return {
+    ...problem,
+    ...(explain?.(error, host) ?? cause(`${program} on ${host.name} ${what}: ${quote(error)}`, { fix })),
+  };
 }
 
 /** Parses what a host reported about a subject in its latest answer. */
@@ -97,7 +128,7 @@ export function readReport<Shape extends z.ZodRawShape>(
   const label = program === undefined ? host.name : `${program} on ${host.name}`;
   const hostProblem = findHostProblem(host, answer);
   const state = lines[key ?? ''];
-  const problem = hostProblem ?? (program === undefined ? undefined : findProgramProblem(program, host, state));
+  const problem = hostProblem ?? explainProgram(subject, host, lines);
 
   const facts = {};
   const known: Record<string, unknown> = {};

@@ -1,4 +1,12 @@
-import { toValue, type Answer, type CheckResult, type Count, type StoppedService } from '../contract/checks.ts';
+import {
+  pickExplanation,
+  toValue,
+  type Answer,
+  type CheckResult,
+  type Count,
+  type NamedRepair,
+  type StoppedService,
+} from '../contract/checks.ts';
 
 /** Something that keeps a check from passing. */
 export interface Finding {
@@ -9,6 +17,12 @@ export interface Finding {
   stopped?: StoppedService;
   /** It explains all other faults of the module, as a missing volume does: the headline. */
   isCause?: true;
+  /** Applications can't write: the module is down. */
+  isOutage?: true;
+  /** What a person has to do, in sentences. No deploy is offered then. */
+  fix?: string;
+  /** The module's repair that addresses it. */
+  repair?: NamedRepair;
   /** The name of the fact that the host did not report. */
   missingFact?: string;
 }
@@ -19,6 +33,13 @@ export type Findings = Finding | false | undefined | readonly Findings[];
 export const fail = (text: string): Finding => ({ answer: 'fail', text });
 export const warn = (text: string): Finding => ({ answer: 'warn', text });
 export const unknown = (text: string): Finding => ({ answer: 'unknown', text });
+
+/** A failure that explains the module's other ones. */
+export const cause = (text: string, more: Pick<Finding, 'fix' | 'repair' | 'isOutage'> = {}): Finding => ({
+  ...fail(text),
+  isCause: true,
+  ...more,
+});
 
 /** Thrown on reading a fact that its host did not report. */
 export class MissingFact extends Error {
@@ -71,6 +92,8 @@ export function toCheckResult({ id, title }: { id: string; title: string }, asse
   const stopped = once.flatMap((finding) => finding.stopped ?? []);
   const texts = once.map(({ text }) => text);
   const [worst] = findings;
+  const { fix, repair } =
+    findings.find((one) => one.answer === worst?.answer && (one.fix ?? one.repair) !== undefined) ?? {};
   const unchecked = outsiders.length > 0 ? `; not checked: ${[...new Set(outsiders)].join(', ')}` : '';
   return {
     check: id,
@@ -81,6 +104,8 @@ export function toCheckResult({ id, title }: { id: string; title: string }, asse
     ...(stopped.length > 0 && { stopped }),
     ...(faulty.length > 0 && { faulty }),
     ...(worst?.isCause && { cause: worst.text }),
+    ...(findings.some(({ isOutage }) => isOutage) && { isOutage: true }),
+    ...pickExplanation({ fix, repair }),
     ...(services && { services }),
   };
 }

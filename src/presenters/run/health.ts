@@ -1,7 +1,13 @@
-import { count, listNames } from '../../core/text.ts';
+import { listNames } from '../../core/text.ts';
 import type { HostProblem } from '../../jobs/run/events.ts';
 import { gravestAnswer, groupChecks } from '../../jobs/run/results.ts';
-import { findOutages, type CheckResult, type CheckSpec, type StoppedService } from '../../modules/contract/checks.ts';
+import {
+  findCausal,
+  findOutages,
+  type CheckResult,
+  type CheckSpec,
+  type StoppedService,
+} from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
 
 /** The most urgent first. */
@@ -52,7 +58,7 @@ function findCause({ checks, title }: Checked, { results, unreachable }: Finding
   if (unreachable.length > 0) return `SSH login failed on ${listNames(unreachable.map(({ host }) => host))}`;
   const findSpec = (result: CheckResult): CheckSpec | undefined => checks.find(({ id }) => id === result.check);
   const problems = results.filter(({ answer }) => answer === 'fail' || answer === 'unknown');
-  const known = problems.find(({ cause }) => cause !== undefined)?.cause;
+  const known = findCausal(problems)?.cause;
   if (known !== undefined) return known;
   // The settings of an adopted module may always fail: they must not hide what is new.
   const acute = problems.filter((result) => findSpec(result)?.isSetting !== true);
@@ -71,7 +77,6 @@ function findCause({ checks, title }: Checked, { results, unreachable }: Finding
   if (shared !== undefined && shared.checks.length > 1) return shared.text;
   const outage = findOutages(checks, bad)[0];
   if (outage !== undefined) return outage.text;
-  if (bad.length > 1) return `${count(bad.length, 'check')} ${failed.length > 0 ? 'failed' : 'unknown'}`;
   return first.answer === 'fail' ? (findSpec(first)?.failure ?? first.text) : first.text;
 }
 

@@ -5,11 +5,11 @@ import { hasTouched } from '../../jobs/run/next-action.ts';
 import { mainSteps, needsCleanUp, unmet } from '../../jobs/run/results.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import { findModule } from '../../modules/index.ts';
-import { needsDeploy } from '../../modules/contract/checks.ts';
+import { needsDeploy } from '../../modules/contract/remedy.ts';
 import { isAlways, isChange } from '../../modules/contract/plan.ts';
 import type { Action } from '../message/actions.ts';
 import { adoptionResult } from './adoption.ts';
-import { adoptedActions } from './adopted-actions.ts';
+import { remedyActions } from './remedy-actions.ts';
 import { changeCount } from './changes.ts';
 import { measuredResult } from './failover-result.ts';
 import { enrolledMessage } from './host-keys.ts';
@@ -229,7 +229,9 @@ function afterRefusal(state: RunState): Action[] {
   const { required = '', results = [] } = unmet(state) ?? {};
   const checked = findModule(required || state.plan.module);
   const isAdopted = state.steps.some(({ status, management }) => status === 'failed' && management === 'adopted');
-  if (checked !== undefined && isAdopted) return adoptedActions(checked, results);
+  const hasRemedy = isAdopted || results.some(({ repair }) => repair !== undefined);
+  const remedies = checked !== undefined && hasRemedy ? remedyActions(checked, results, isAdopted) : [];
+  if (remedies.length > 0) return remedies;
   const module = findModule(required);
   return module?.operations.deploy !== undefined && needsDeploy(module.checks, results)
     ? [{ id: 'alert_deploy', value: module.name, label: 'Plan deploy', style: 'primary' }]

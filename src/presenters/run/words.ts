@@ -23,6 +23,7 @@ const WORDS: Readonly<Record<string, (what: string) => RunWords>> = {
   validate: (what) => words(`validation of ${what}`, `Validating ${what}`, `Validated ${what}`, `Validate ${what}`),
   adopt: (what) => words(`adoption of ${what}`, `Adopting ${what}`, `Adopted ${what}`, `Adopt ${what}`),
   undo: (what) => words(`release of ${what}`, `Releasing ${what}`, `Released ${what}`, `Release ${what}`),
+  repair: (what) => words(`repair of ${what}`, `Repairing ${what}`, `Repaired ${what}`, `Repair ${what}`),
   migrate: (what) => words(`migration of ${what}`, `Migrating ${what}`, `Migrated ${what}`, `Migrate ${what}`),
   remove: (what) => words(`removal of ${what}`, `Removing ${what}`, `Removed ${what}`, `Remove ${what}`),
   restart: (what) => words(`restart of ${what}`, `Restarting ${what}`, `Restarted ${what}`, `Restart ${what}`),

@@ -1,0 +1,104 @@
+import { CommandError } from '../../core/errors.ts';
+import type { Host } from '../../inventory/index.ts';
+import type { CheckResult, NamedRepair } from '../contract/checks.ts';
+import type { Refusal } from '../contract/module.ts';
+import { MissingFact } from './findings.ts';
+import type { Site } from './roles.ts';
+import { checksStep, type Task } from './steps.ts';
+
+/** A way out of a fault that a deploy can't fix. A finding names it, and `repair <module> [<target>]` runs it. */
+export interface Repair<R extends string, State> {
+  name: string;
+  /** What its target is; left out: it repairs the whole cluster. A slot is never chosen for the operator. */
+  takes?: 'host' | 'slot';
+  /** Its safety rule: why it must not run now. Tested in every preview until its first change step is done. */
+  refuse: (state: State, target: string) => Refusal | undefined;
+  /**
+   * A script only runs on the hosts for which it has shown a change in the plan. `hosts` are those that may be the target:
+   * without a typed one all servers, of which the worker previews only the one that a check names.
+   */
+  tasks: (site: Site<R>, target: { hosts: readonly Host[]; slot: string }) => Task[];
+}
+
+const SETTLING_SECONDS = 60;
+
+type Rule<State> = Pick<Repair<never, State>, 'name' | 'takes' | 'refuse'>;
+
+const listServers = (site: object): readonly Host[] => (site as Partial<Site<'servers'>>).servers ?? [];
+
+/** The repairs that fit what was typed after the module's name. */
+function listFitting<One extends Pick<Rule<never>, 'takes'>>(
+  repairs: readonly One[],
+  site: object,
+  target: string,
+): One[] {
+  if (target === '') return repairs.filter(({ takes }) => takes !== 'slot');
+  const isServer = listServers(site).some(({ name }) => name === target);
+  return repairs.filter(({ takes }) => (isServer ? takes === 'host' : takes === 'slot' && /^\w+$/.test(target)));
+}
+
+/** The tasks of all repairs that fit the typed target, of which the worker chooses one. Throws CommandError without any. */
+export function listRepairTasks<R extends string, State>(
+  module: string,
+  repairs: readonly Repair<R, State>[],
+  site: Site<R>,
+  target: string,
+): Task[] {
+  const fitting = listFitting(repairs, site, target);
+  if (fitting.length === 0) {
+    throw new CommandError(`${module} has no repair for \`${target}\`.`, {
+      code: 'KEYBUZZ_COMMAND_INVALID',
+      fix: `Type \`repair ${module}\`: it finds what needs one.`,
+    });
+  }
+  const hosts = listServers(site).filter(({ name }) => target === '' || name === target);
+  const tasks = fitting.flatMap(({ name, takes, tasks: list }) =>
+    list(site, { hosts, slot: target }).map((task) =>
+      'kind' in task ? task : { ...task, onlyChanged: true, repair: { name, isOnTarget: takes === 'host' } },
+    ),
+  );
+  return [
+    ...tasks,
+    { ...checksStep('checks', 'Wait until the cluster is healthy', [], SETTLING_SECONDS), awaitsAll: true },
+  ];
+}
+
+/** Why a repair must not run now. A fact that its rule needs but a host did not report is such a reason. */
+function findRefusal<State>(
+  repairs: readonly Rule<State>[],
+  state: State,
+  { name, target = '' }: NamedRepair,
+): Refusal | undefined {
+  try {
+    return repairs.find((repair) => repair.name === name)?.refuse(state, target);
+  } catch (error) {
+    if (error instanceof MissingFact) return { reason: `${error.message}.`, fix: 'Fix that first, then try again.' };
+    throw error;
+  }
+}
+
+/** A result whose repair would be refused says why, instead of offering it. */
+export function withSafeRepair<State>(repairs: readonly Rule<State>[], state: State, result: CheckResult): CheckResult {
+  const { repair, ...rest } = result;
+  const refusal = repair && findRefusal(repairs, state, repair);
+  return refusal === undefined ? result : { ...rest, fix: `${refusal.reason} ${refusal.fix}` };
+}
+
+/** See `Module.chooseRepair`. Of several that checks name, one that may run comes first. */
+export function chooseRepair<State>(
+  repairs: readonly Rule<State>[],
+  { site, state, results }: { site: object; state: State; results: readonly CheckResult[] },
+  wanted: NamedRepair | string,
+): (NamedRepair & { refusal?: Refusal }) | undefined {
+  function listCandidates(target: string): NamedRepair[] {
+    const names = listFitting(repairs, site, target).map(({ name }) => name);
+    if (target !== '') return names.map((name) => ({ name, target }));
+    return results.flatMap(({ repair }) => repair ?? []).filter(({ name }) => names.includes(name));
+  }
+
+  const tested = (typeof wanted === 'string' ? listCandidates(wanted) : [wanted]).map((repair) => {
+    const refusal = findRefusal(repairs, state, repair);
+    return { ...repair, ...(refusal && { refusal }) };
+  });
+  return tested.find(({ refusal }) => refusal === undefined) ?? tested[0];
+}

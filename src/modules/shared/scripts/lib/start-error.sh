@@ -1,0 +1,41 @@
+# shellcheck shell=bash
+# needs: services.sh
+#
+# Purpose: find out why a service can't start, in its own words.
+
+START_ERROR_WORDS="error|fatal|panic|fail|can't|cannot|could not|unable|denied"
+
+# has_failed: the service has ended by itself with an error. One that was stopped or killed has none to report.
+has_failed() {
+  if [[ $RUNTIME == docker ]]; then
+    [[ $(inspect_container "$SERVICE" '{{.State.ExitCode}}') != @(''|0|137|143) ]]
+  else
+    [[ $(systemctl show -p Result --value "$SERVICE") == @(exit-code|core-dump|protocol) &&
+      $(systemctl show -p ExecMainStatus --value "$SERVICE") != @(137|143) ]]
+  fi
+}
+
+# own_log: prints the last lines that the service has written, without those of systemd about it.
+own_log() {
+  if [[ $RUNTIME == docker ]]; then
+    service_logs 40
+  else
+    journalctl --no-pager --quiet --boot --lines 40 --output cat "_SYSTEMD_UNIT=$SERVICE"
+  fi
+}
+
+# report_error <key> <text>: the fact `<key>.error`, without anything that may be a password.
+report_error() {
+  fact_if_set "$1.error" "$(redact "${2:0:2000}" | tr -s '[:cntrl:]' ' ' |
+    sed -E 's/^ +//; s,://[^/@ ]*@,://<hidden>@,g; s/((pass(wd|word)?|secret|token|masterauth)\b).+/\1 <hidden>/I')"
+}
+
+# report_start_error <key> [<extended regex of the errors that the module knows> [<log file>...]]: if the service has failed,
+# reports the last known error in its log, or else the last line that looks like one.
+report_start_error() {
+  local log line
+  if ! has_failed; then return 0; fi
+  log=$({ own_log && tail -q -n 40 -- /dev/null "${@:3}"; } 2>/dev/null | tr -d '\0') || true
+  line=$(grep -aiE -- "${2:-$START_ERROR_WORDS}" <<<"$log" || grep -aiE -- "$START_ERROR_WORDS" <<<"$log") || return 0
+  report_error "$1" "${line##*$'\n'}"
+}

@@ -1,0 +1,26 @@
+import type { CheckResult } from '../../modules/contract/checks.ts';
+import { findRemedy } from '../../modules/contract/remedy.ts';
+import type { Action } from '../message/actions.ts';
+
+/** The button for what helps against failed checks, if anything does. */
+export function remedyActions(
+  module: Parameters<typeof findRemedy>[0],
+  results: readonly CheckResult[],
+  isAdopted: boolean,
+): Action[] {
+  const { name } = module;
+  const { command = '' } = findRemedy({ ...module, ...(isAdopted && { isAdopted }) }, results);
+  const [verb] = command.split(' ');
+  switch (verb) {
+    case 'repair':
+      return [{ id: 'retry', value: command, label: 'Plan repair' }];
+    case 'deploy':
+      return isAdopted
+        ? [{ id: 'alert_deploy', value: name, label: 'Plan repair' }]
+        : [{ id: 'alert_deploy', value: name, label: 'Plan a fix', typed: `Fix: keybuzz plan ${name}` }];
+    case 'services':
+      return [{ id: 'retry', value: command, label: 'Logs and restart' }];
+    default:
+      return [];
+  }
+}
