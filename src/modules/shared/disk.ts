@@ -1,6 +1,22 @@
+import { count } from '../../core/text.ts';
 import { testEach, type Check } from './checks.ts';
 import { text, wholeNumber, type ReportOn } from './facts.ts';
 import { cause, fail, warn, type Findings } from './findings.ts';
+
+/** What `report_forecast` reports: the file system that will be full first. */
+export const forecast = text
+  .regex(/^\d{1,18} \/.*$/)
+  .transform((fact) => ({ days: Number.parseInt(fact, 10), path: fact.slice(fact.indexOf('/')) }))
+  .optional();
+
+/** A disk that will be full sooner is a warning: time enough to act, even over a weekend. */
+export const DAYS_LEFT_WARN = 7;
+
+/** ", with about 3 days left"; empty unless it will be full within a year. */
+export function describeDaysLeft(days = Infinity): string {
+  if (days > 365) return '';
+  return days === 0 ? ', with less than a day left' : `, with about ${count(days, 'day')} left`;
+}
 
 /** What `report_data_disks` and `report_service_volumes` report about the file systems of a service's data. */
 export const DISK = {
@@ -8,6 +24,7 @@ export const DISK = {
   facts: {
     /** Percent. */
     used: wholeNumber,
+    forecast,
     'read-only': text.optional(),
     /** The mount point of a missing volume. */
     unmounted: text.optional(),
@@ -34,9 +51,15 @@ export function testMounted({ label, facts: { unmounted, optional = '' } }: Disk
 /** The check `disk` of a service. `percent` is from where it warns and fails; both limits are our own judgement. */
 export function diskCheck(service: string, percent = { warn: 85, fail: 95 }): Check<{ disks: DiskReport[] }> {
   const testSpace = ({ label, facts }: DiskReport): Findings => {
-    if (facts['read-only'] !== undefined) return fail(`The disk of ${label} is read-only`);
-    const usage = `The disk of ${label} is ${facts.used}% full`;
-    return facts.used >= percent.fail ? fail(usage) : facts.used >= percent.warn && warn(usage);
+    if (facts['read-only'] !== undefined) {
+      return cause(`The disk of ${label} is read-only`, { fix: 'Check its file system, then mount it for writing.' });
+    }
+    const { days = Infinity } = facts.forecast ?? {};
+    const usage = `The disk of ${label} is ${facts.used}% full${describeDaysLeft(days)}`;
+    // Until it is completely full, it explains no other fault.
+    if (facts.used >= 100) return cause(usage, { fix: 'Free some space, or enlarge the disk.' });
+    if (facts.used >= percent.fail) return fail(usage);
+    return (facts.used >= percent.warn || days < DAYS_LEFT_WARN) && warn(usage);
   };
   return {
     id: 'disk',
@@ -46,10 +69,11 @@ export function diskCheck(service: string, percent = { warn: 85, fail: 95 }): Ch
     isCause: true,
     assess({ disks }) {
       const highest = Math.max(0, ...disks.map(({ known }) => known.used ?? 0));
+      const fewest = Math.min(...disks.flatMap(({ known }) => known.forecast?.days ?? []));
       return {
         findings: [testEach(disks, testSpace).findings, disks.map(testMounted)],
         value: `${highest}%`,
-        passText: `At most ${highest}% full on ${disks.length} hosts`,
+        passText: `At most ${highest}% full on ${disks.length} hosts${describeDaysLeft(fewest)}`,
       };
     },
   };

@@ -67,19 +67,50 @@ read_file_system() {
   read -r FS_TYPE FS_OPTIONS <<<"${mounts##*$'\n'}"
 }
 
+# Followed by a mount point: a line `<time> <free KiB>` for each of the last 24 hours. In memory, as the disk may be full.
+DISK_HISTORY=/run/keybuzz-disk
+
+# report_forecast <output of df -Pk>: `<days> <mount point>` of the file system that will be full first, if each goes on filling
+# as it has since it had the most room. Nothing unless one has been filling for an hour.
+report_forecast() {
+  fact_if_set disk.forecast "$(awk -v history="$DISK_HISTORY" -v now="$EPOCHSECONDS" '
+    $5 ~ /^[0-9]+%$/ {
+      free = $4; point = substr($0, index($0, "% /") + 2)
+      file = point; gsub("/", "-", file); file = history file
+      samples = most = newest = 0
+      while ((getline <file) > 0) {
+        sample[++samples] = $0; newest = $1
+        if ($2 > most) { most = $2; since = $1 }
+      }
+      close(file)
+      if (most > free && now - since >= 3600) {
+        days = free * (now - since) / (most - free) / 86400
+        if (first == "" || days < fewest) { fewest = days; first = point }
+      }
+      if (now - newest < 3600) next
+      for (i = samples > 24 ? 2 : 1; i <= samples; i++) print sample[i] >file
+      print now, free >file
+      close(file)
+    }
+    END { if (first != "") printf "%d %s", fewest, first }' <<<"$1" 2>/dev/null)"
+}
+
 # report_data_disks <path>...: how full the fullest of their file systems is, in percent, and whether one is read-only. The paths
 # need not exist.
 report_data_disks() {
-  local path used most=''
+  local path usage used most='' all=''
   for path; do
     path=$(nearest "$path")
-    if [[ ! $(df -Pk -- "$path") =~ \ ([0-9]+)%\  ]]; then return 0; fi
+    usage=$(df -Pk -- "$path") || return 0
+    all+=$usage$'\n'
+    if [[ ! $usage =~ \ ([0-9]+)%\  ]]; then return 0; fi
     used=$(number "${BASH_REMATCH[1]}") || return 0
     if ((used >= ${most:-0})); then most=$used; fi
     read_file_system "$path"
     if is_read_only "$FS_OPTIONS"; then fact disk.read-only "$path"; fi
   done
   fact disk.used "$most"
+  report_forecast "$all"
 }
 
 # require_space <path> <MiB>: that much, and at least 5%, is free on the path's file system.
