@@ -1,4 +1,5 @@
 import type { Check } from '../shared/checks.ts';
+import { DAYS_LEFT_WARN, describeDaysLeft } from '../shared/disk.ts';
 import { eachHost, expectFact, expectSetting } from '../shared/each-host.ts';
 import { attempt, fail, unknown, warn, type Findings } from '../shared/findings.ts';
 import type { Fleet, Settings } from './state.ts';
@@ -59,7 +60,7 @@ export const CHECKS: Check<Fleet>[] = [
     title: 'Firewall is on with all rules',
     failure: 'The firewall is off or lacks rules',
     criterion:
-      "UFW is on, drops incoming packets by default (IPv6 too) and has every rule of the host's role, unblocked",
+      "UFW is on, drops incoming packets by default (IPv6 too) and has every rule of the host's role, unblocked; Docker publishes no port past them",
     passText: (hosts) => `The firewall has all rules on ${hosts}`,
     test({ facts }) {
       if (facts.firewall !== 'on') return fail('The firewall is off');
@@ -71,6 +72,11 @@ export const CHECKS: Check<Fleet>[] = [
         }),
         splitList(facts['firewall.blocked']).map((port) =>
           fail(`In UFW, an earlier rule blocks ${port === 'any' ? 'all ports' : `port ${port}`}`),
+        ),
+        attempt(() =>
+          facts['firewall.published'].map(({ container, port }) =>
+            fail(`Container ${container} publishes port ${port} to everybody`),
+          ),
         ),
       ];
     },
@@ -162,17 +168,23 @@ export const CHECKS: Check<Fleet>[] = [
     isCause: true,
     isBeyondDeploy: true,
     passText: (hosts) => `At most ${DISK_WARN}% full on ${hosts}`,
-    test({ label, facts }) {
+    test({ label, facts, known }) {
       const { 'disk.unmounted': unmounted, 'disk.read-only': readOnly } = facts;
       if (unmounted !== undefined) return fail(`${unmounted} is not mounted on ${label}`);
       if (readOnly !== undefined) return fail(`${readOnly} is read-only`);
-      return (['disk', 'disk.inodes'] as const).map((name) =>
+      const { days = Infinity, path: filling } = facts['disk.forecast'] ?? {};
+      const usages = (['disk', 'disk.inodes'] as const).map((name) =>
         attempt(() => {
           const { percent, path } = facts[name];
-          const usage = name === 'disk' ? `${path} is ${percent}% full` : `${path} uses ${percent}% of its inodes`;
+          const usage =
+            name === 'disk'
+              ? `${path} is ${percent}% full${path === filling ? describeDaysLeft(days) : ''}`
+              : `${path} uses ${percent}% of its inodes`;
           return percent > DISK_MAX ? fail(usage) : percent > DISK_WARN && warn(usage);
         }),
       );
+      const isNamed = known.disk !== undefined && known.disk.path === filling && known.disk.percent > DISK_WARN;
+      return [usages, days < DAYS_LEFT_WARN && !isNamed && warn(`${filling} is filling up${describeDaysLeft(days)}`)];
     },
   }),
   // wiki.debian.org, UnattendedUpgrades

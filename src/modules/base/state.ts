@@ -1,6 +1,8 @@
+import * as z from 'zod';
 import type { Inventory, Platform } from '../../inventory/index.ts';
 import type { HostAnswer } from '../contract/checks.ts';
-import { readReport, text, type ReportOn } from '../shared/facts.ts';
+import { forecast } from '../shared/disk.ts';
+import { groups, readReport, text, type ReportOn } from '../shared/facts.ts';
 
 const integer = text.regex(/^-?\d{1,15}$/).transform(Number);
 
@@ -24,6 +26,7 @@ const HOST = {
     'firewall.policy': text,
     'firewall.missing': text,
     'firewall.blocked': text.optional(),
+    'firewall.published': groups(z.object({ container: text, port: text })).default([]),
     sshd: text,
     'sshd.lockout': text.optional(),
     'sshd.untried': text.optional(),
@@ -38,6 +41,7 @@ const HOST = {
     reboot: text,
     disk: usage,
     'disk.inodes': usage,
+    'disk.forecast': forecast,
     'disk.unmounted': text.optional(),
     'disk.read-only': text.optional(),
     'updates.security': integer,

@@ -29,7 +29,7 @@ itLong('deploy base closes no port that is in use, and leaves Docker and its con
     const [starts, packages] = [await sh(START_TIMES), await sh('dpkg-query -W')];
     const { pause, runId } = await real.deploy();
     expect(pause?.reason).toBe(
-      `${HOST}: The firewall would close ports that are in use: 9001/tcp (container web), 9002/udp (stats.service), 9003/tcp (private.service).`,
+      `${HOST}: The firewall would close ports that are in use: 9001/tcp (container web), 9002/udp (stats.service), 9003/tcp (private.service), 9005/tcp (container published).`,
     );
     expect(await sh('dpkg-query -W')).toBe(packages);
 

@@ -19,12 +19,12 @@ function check(listeners: string[], { clients = [], rules = [], rules6 = [] }: R
   const tuples = (lines: string[]) => lines.map((rule) => `### tuple ### ${rule} in`).join('\n');
   const body = `
     ss() { if [[ $* == *-l ]]; then echo '${listeners.join('\n')}'; else echo '${clients.join('\n')}'; fi; }
-    firewall_is_on() { false; }; package_version() { echo 1; }; read_cgroup() { :; }
+    firewall_is_on() { false; }; package_version() { echo 1; }; read_cgroup() { :; }; docker_runs() { false; }
     scratch_directory; USER_RULES=$SCRATCH_DIRECTORY/user.rules SSH_CONNECTION=
     echo '${tuples(rules)}' >$USER_RULES; echo '${tuples(rules6)}' >$SCRATCH_DIRECTORY/user6.rules
     read_connection
     require_ports_stay_open; show_limited_ports`;
-  return runShell(body, { needs: NEEDS, inputs: INPUTS, mode: 'check' });
+  return runShell(body, { module: 'base', needs: NEEDS, inputs: INPUTS, mode: 'check' });
 }
 
 describe('ports in use when the firewall is switched on', () => {
@@ -59,11 +59,7 @@ describe('ports in use when the firewall is switched on', () => {
       socket('udp', '0.0.0.0:40000', 'systemd-timesyn'),
       socket('tcp', '0.0.0.0:8080', 'docker-proxy'),
     ]);
-    expect([exitCode, ...changes]).toEqual([
-      0,
-      'port 22/tcp no longer open to the internet',
-      expect.stringContaining('8080/tcp published'),
-    ]);
+    expect([exitCode, ...changes]).toEqual([0, 'port 22/tcp no longer open to the internet']);
   });
 
   it('are refused while a client is connected that our rule would not let in', async () => {

@@ -64,6 +64,7 @@ main() {
   ensure_guards
   progress 2/4 "configuring Docker"
   ensure_docker
+  ensure_published_ports
   progress 3/4 "configuring sshd and firewall"
   change_access
   progress 4/4 "done"

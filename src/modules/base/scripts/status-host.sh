@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh confirm-or-revert.sh sshd.sh firewall.sh host.sh docker.sh
+# needs: lib.sh system.sh preflight.sh confirm-or-revert.sh sshd.sh firewall.sh host.sh docker.sh published-ports.sh
 #
 # Purpose: report the settings in effect on this host, for the worker to assess.
-# Changes: a file in /run that caches apt's last answer.
+# Changes: files in /run with apt's last answer and the disks' history.
 
 # ask_states <unit>...: sets STATES[unit] to systemd's word for its state, such as active, with a single call.
 declare -A STATES=()
@@ -141,6 +141,7 @@ report_disks() {
   report_volumes "$(docker_data)"
   fact disk "$(fullest)"
   fact disk.inodes "$(fullest -i)"
+  report_forecast "$(df -Pk -l -t ext4 -t xfs -t btrfs -t zfs 2>/dev/null || true)"
 }
 
 # days_since <path>...: prints the whole days since the newest of them was written; -1 when none exists.
@@ -199,6 +200,7 @@ main() {
   report_guards
   report_swap
   report_firewall
+  report_published_ports
   report_sshd
   report_resolver
   report_clock

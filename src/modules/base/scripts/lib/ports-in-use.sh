@@ -1,4 +1,6 @@
 # shellcheck shell=bash
+# needs: published-ports.sh
+#
 # Purpose: find what switching on the firewall would cut off, and refuse until the operator has a rule for it.
 
 # list_sockets <option of ss>...: prints `<protocol> <port> <address> <peer> <pid> <program>` of sockets that need a rule. The
@@ -71,8 +73,8 @@ has_rule_for_client() {
     exit !first_match("tcp", port, peer)' port="$1" peer="$2"
 }
 
-# assess_listeners: prints `<access> <protocol> <port> <address> <pid> <program>`. What Docker publishes bypasses UFW, but only over
-# IPv4 and from other machines.
+# assess_listeners: prints `<access> <protocol> <port> <address> <pid> <program>`. For what Docker publishes, see
+# published-ports.sh: only clients of this host and over IPv6 reach its listener.
 assess_listeners() {
   local sockets protocol port address pid program access
   sockets=$(list_sockets -l) || return 1
@@ -109,11 +111,14 @@ rules_to_add() {
 # join_column <lines> <number> <separator>: prints the distinct values of a column of rules_to_add on one line.
 join_column() { awk -F'|' -v at="$2" -v between="$3" '!seen[$at]++ { printf "%s%s", n++ ? between : "", $at }' <<<"$1"; }
 
-# require_ports_stay_open: refuses to switch on a firewall that would close a port that is in use.
+# require_ports_stay_open: refuses to switch on a firewall, or to extend it to Docker, if that would close a port in use.
 require_ports_stay_open() {
-  local missing install=''
-  if firewall_is_on; then return 0; fi
-  missing=$(rules_to_add) || refuse "Can't list the ports that are in use." "Run apt-get install iproute2, then try again."
+  local missing='' published install=''
+  if ! firewall_is_on; then
+    missing=$(rules_to_add) || refuse "Can't list the ports that are in use." "Run apt-get install iproute2, then try again."
+  fi
+  published=$(published_rules_to_add) || refuse "Can't list the ports that Docker publishes." "Check Docker, then try again."
+  missing+=${missing:+${published:+$'\n'}}$published
   if [[ -z $missing ]]; then return 0; fi
   if [[ -z $(package_version ufw) ]]; then install='apt-get install ufw; '; fi
   refuse "The firewall would close ports that are in use: $(join_column "$missing" 1 ', ')." \
@@ -125,9 +130,6 @@ show_limited_ports() {
   local access protocol port
   if firewall_is_on; then return 0; fi
   while read -r access protocol port; do
-    case $access in
-      limited) change port "$port/$protocol" 'no longer open to the internet' ;;
-      published) change port "$port/$protocol" 'published by Docker: stays open over IPv4, but maybe not over IPv6' ;;
-    esac
+    if [[ $access == limited ]]; then change port "$port/$protocol" 'no longer open to the internet'; fi
   done < <(assess_listeners | cut -d' ' -f1-3 | uniq)
 }

@@ -144,6 +144,19 @@ plan_packages() {
   if ((${#APT_DIFF[@]} > 0)); then printf '| %s\n' "${APT_DIFF[@]}"; fi
 }
 
+# update_package_lists: returns 1 and sets APT_ERROR if another try may help. Ends the script if a repository is unusable.
+update_package_lists() {
+  local output status=0 unusable="E: (The repository|Repository) '([^']+) (In)?Release' ([^"$'\n'"]+)"
+  output=$(apt-get update -q -y 2>&1) || status=$?
+  printf '%s\n' "$output"
+  if ((status == 0)); then return 0; fi
+  if [[ $output =~ $unusable ]]; then
+    fail "The apt repository ${BASH_REMATCH[2]} ${BASH_REMATCH[4]%.}." "Correct or remove it in /etc/apt, then try again."
+  fi
+  APT_ERROR=$(sed -n '/^E: /{s///;s/\.$//;p;q}' <<<"$output")
+  return 1
+}
+
 # install_packages <name[=version]>...
 install_packages() {
   local package
@@ -153,8 +166,8 @@ install_packages() {
     fail "Could not finish an earlier package installation." "Run apt-get --fix-broken install, then try again."
   fi
   if [[ $APT_UPDATED == no ]]; then
-    if ! wait_for 120 when_apt_is_idle apt-get update -q -y; then
-      fail "apt-get update failed for 120 s." "See the log for the cause, then try again."
+    if ! wait_for 120 when_apt_is_idle update_package_lists; then
+      fail "apt-get update failed for 120 s: $APT_ERROR." "Check the host's network and its apt sources, then try again."
     fi
     APT_UPDATED=yes
   fi
