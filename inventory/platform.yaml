@@ -49,6 +49,10 @@
 #  platform-api: { port: 8080, health: /healthz, replicas: 2, host: platform-api.keybuzz.io }
 #  platform: { port: 3000, health: /, replicas: 2, host: platform.keybuzz.io }
 
+# URLs that are requested on their host, and alert unless they return `status` (default: 200). For example:
+# vault-01: [{ address: 'https://localhost:8200/v1/sys/health', status: 200 }]
+#urls: {}
+
 #downloads:
 #  base: ''
 #  pins: {}

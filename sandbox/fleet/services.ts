@@ -1,4 +1,12 @@
-import { facts, textInput, type Call, type Container, type ScriptResult, type SimulatedHost } from './world.ts';
+import {
+  facts,
+  listInput,
+  textInput,
+  type Call,
+  type Container,
+  type ScriptResult,
+  type SimulatedHost,
+} from './world.ts';
 
 /** The units that deploy scripts install, each with a port. */
 const UNITS = [
@@ -36,14 +44,16 @@ const isKilled = (host: SimulatedHost, { ports }: Container): boolean =>
 const getState = (host: SimulatedHost, service: Container) =>
   isKilled(host, service) ? 'stopped' : (service.state ?? 'running');
 
-function list({ host }: Call): ScriptResult {
+function list(call: Call): ScriptResult {
+  const { host } = call;
+  const urls = listInput(call, 'URLS').map((_, at) => [`url.${at}`, host.httpStatus ?? 200] as const);
   const lines = findServices(host).map((service, at) => {
     const { name, image, ports, restarts = 0, stoppedSeconds = 0 } = service;
     const runtime = image === '-' ? 'systemd' : 'docker';
     const fields = [name, runtime, getState(host, service), restarts, stoppedSeconds, image, ports.join() || '-'];
     return [`service.${at + 1}`, fields.join(' ')] as const;
   });
-  return facts([...lines, ['services', lines.length]]);
+  return facts([...urls, ...lines, ['services', lines.length]]);
 }
 
 const refuse = (reason: string, fix: string): ScriptResult => ({

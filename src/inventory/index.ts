@@ -24,7 +24,13 @@ export function loadInventory(file: string): Inventory {
       cause,
     });
   }
-  return parseInventory(content, file, loadPlatform(file));
+  const inventory = parseInventory(content, file, loadPlatform(file));
+  const unknown = Object.keys(inventory.platform.urls).filter((name) => hostNamed(inventory, name) === undefined);
+  if (unknown.length === 0) return inventory;
+  throw new ConfigError(`platform.yaml has urls for ${unknown.join(', ')}, which KeyBuzz doesn't manage.`, {
+    code: 'KEYBUZZ_PLATFORM_INVALID',
+    fix: `Use a HOSTNAME of ${file}.`,
+  });
 }
 
 /** The matching hosts, in the order of the file. An empty selector matches all. */

@@ -176,6 +176,14 @@ const Apps = named(
   .refine((apps) => Object.keys(apps).length > 0, { error: 'List at least one app, or leave this out.' })
   .prefault({ 'platform-api': { port: 8080, health: '/healthz' }, platform: { port: 3000 } });
 
+const Url = section({
+  address: text(
+    /^https?:\/\/[A-Za-z0-9][\w.-]*(?::\d{1,5})?(?:\/[\w.+%~/?&=-]*)?$/,
+    'Write an address such as https://localhost:8200/v1/sys/health, without a password.',
+  ),
+  status: integer(100, 599).default(200),
+});
+
 const Pin = section({
   version: text(/^\w[\w.+~:-]{0,79}$/, 'Write a version such as v1.33.5+k3s1.'),
   sha256: text(/^[0-9a-f]{64}$/, 'Write the 64 digits that sha256sum prints for the file.'),
@@ -206,6 +214,7 @@ const Settings = section({
   // K3s' own defaults.
   k3s: section({ pods: network.default('10.42.0.0/16'), services: network.default('10.43.0.0/16') }).prefault({}),
   apps: Apps,
+  urls: named(/^[a-z0-9][a-z0-9.-]*$/, list(Url), 'List URLs by the name of their host, such as vault-01.').default({}),
   downloads: Downloads.prefault({}),
 });
 

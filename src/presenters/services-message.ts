@@ -1,7 +1,7 @@
 import { andMore, count, listNames } from '../core/text.ts';
 import type { HostState, RunState, StepState } from '../jobs/run/state.ts';
 import type { HostService, StoppedService } from '../modules/contract/checks.ts';
-import { describeService, isDown } from '../modules/contract/services.ts';
+import { describeService, isDown, URLS_CHECK } from '../modules/contract/services.ts';
 import type { Action } from './message/actions.ts';
 import { paragraph, type Message, type Part } from './message/message.ts';
 import { bold, command, mark, quoted, say, type Text } from './message/rich-text.ts';
@@ -66,6 +66,9 @@ export function servicesMessage({ checks, hosts }: Pick<StepState, 'checks' | 'h
   if (unknown.length === hosts.length) return { mark: 'unknown', title: [bold('Services: status unknown')], lines };
   const down = all.filter(isDown).sort((a, b) => Number(a.isStale) - Number(b.isStale));
   const [first] = down;
+  const urls = checks
+    .filter(({ check, answer }) => check === URLS_CHECK && answer === 'fail')
+    .flatMap(({ text, findings }) => findings ?? text);
   const only = hosts.length === 1 ? hosts[0]?.host : undefined;
   const running = count(all.filter(({ state }) => state === 'running').length, 'service');
   const where = only ?? count(hosts.length - unknown.length, 'host');
@@ -74,9 +77,9 @@ export function servicesMessage({ checks, hosts }: Pick<StepState, 'checks' | 'h
       ? say`Details, logs and restart: ${command('services <host>')}`
       : say`${command(`logs ${only} <service>`)} · ${command(`restart ${only} <service>`)}`;
   return {
-    mark: first?.isStale === false ? 'degraded' : unknown.length > 0 ? 'unknown' : 'healthy',
+    mark: first?.isStale === false || urls.length > 0 ? 'degraded' : unknown.length > 0 ? 'unknown' : 'healthy',
     title: [bold(`${running} running on ${where}${first === undefined ? '' : `, ${down.length} down`}`)],
-    lines: [...down.map(downLine), ...lines],
+    lines: [...down.map(downLine), ...urls.map((text) => say`${mark('down')} ${text}`), ...lines],
     parts: [...(only === undefined ? overview(byHost) : [hostTable(all)]), { kind: 'note', text: next }],
     actions: first === undefined ? [] : serviceActions({ host: first.host, service: first.name }),
   };

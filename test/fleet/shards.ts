@@ -20,6 +20,7 @@ export const IN_CI: readonly string[] = [
   'platform/other-platform',
   'running/ports',
   'running/hostile',
+  'running/urls',
   'ssh/detached-faults',
   'ssh/detached',
   'ssh/lock-out',

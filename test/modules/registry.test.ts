@@ -13,7 +13,7 @@ const ROOT = join(import.meta.dirname, '../..');
 const inventory = loadInventory(join(ROOT, 'inventory/servers.tsv'));
 
 /** Checks that need no answers from hosts. */
-const ANSWERED_BY_FILE = ['inventory/roles'];
+const ANSWERED_BY_FILE = ['inventory/roles', 'services/urls'];
 
 /** Scripts that change nothing, by name. */
 const READS = /\/(?:status|test)-/;
@@ -22,7 +22,9 @@ const READS = /\/(?:status|test)-/;
 const isVerdict = (step: ScriptStep): boolean => step.work[0]?.inputs.ACTION === 'verdict';
 
 const allSteps = (module: Module): Step[] =>
-  Object.values(module.operations).flatMap((operation) => operation(inventory, module.hosts(inventory)[0]?.name));
+  Object.entries(module.operations).flatMap(([command, operation]) =>
+    operation(inventory, command === 'repair' ? '' : module.hosts(inventory)[0]?.name),
+  );
 
 describe('the registry', () => {
   it('has every folder of src/modules, and only those', () => {

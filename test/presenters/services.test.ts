@@ -32,7 +32,7 @@ describe('the services of all hosts', () => {
 
   it('are unknown when a list is incomplete', () => {
     const cut = answers.map((answer) => ({ ...answer, facts: { ...answer.facts, services: '3' } }));
-    expect(hostServices.assess(inventory, cut)).toMatchObject([{ answer: 'unknown' }]);
+    expect(hostServices.assess(inventory, cut)[0]).toMatchObject({ answer: 'unknown' });
   });
 
   it('count under Hosts', () => {

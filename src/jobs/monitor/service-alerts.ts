@@ -1,5 +1,5 @@
-import type { HostService } from '../../modules/contract/checks.ts';
-import { describeService, isDown, roleServing, SERVICES_MODULE } from '../../modules/contract/services.ts';
+import { isPassing, type HostAnswer, type HostService } from '../../modules/contract/checks.ts';
+import { describeService, isDown, roleServing, SERVICES_MODULE, URLS_CHECK } from '../../modules/contract/services.ts';
 import { CHECK_RULE, type Observation } from '../alerts/alarm-rules.ts';
 import type { SubjectState } from '../alerts/state.ts';
 import type { AlertStore } from '../alerts/store.ts';
@@ -35,6 +35,23 @@ function describeFailure(service: HostService): Observation {
   };
 }
 
+/** The failure of one host's URLs, if any. */
+function observeUrls({ modules, inventory }: Platform, host: string, reports: readonly HostAnswer[]): Observation[] {
+  if (!(host in inventory.platform.urls)) return [];
+  const alone = { ...inventory, hosts: inventory.hosts.filter(({ name }) => name === host) };
+  const results = modules.find(({ name }) => name === SERVICES_MODULE)?.assess(alone, reports) ?? [];
+  return results
+    .filter(({ check, answer }) => check === URLS_CHECK && !isPassing(answer))
+    .map(({ answer, value, text }) => ({
+      key: `${host}/URLs`,
+      answer,
+      value,
+      text,
+      cause: text,
+      severity: 'critical',
+    }));
+}
+
 /**
  * Updates the alert of the module `services`. Each service is watched on its own, so that one that stays down hides no
  * other. Nothing changes for unreachable hosts, which have their own alert, and for `busy` ones, where somebody is at work.
@@ -42,7 +59,7 @@ function describeFailure(service: HostService): Observation {
 export async function observeServices(
   platform: Platform,
   alerts: Pick<AlertStore, 'subjects' | 'apply'>,
-  { answers, unreachable }: Pick<ProbeAnswers, 'answers' | 'unreachable'>,
+  { answers, reports, unreachable }: Pick<ProbeAnswers, 'answers' | 'reports' | 'unreachable'>,
   { at, busy }: { at: string; busy: ReadonlySet<string> },
 ): Promise<void> {
   const subjects = await alerts.subjects();
@@ -56,7 +73,10 @@ export async function observeServices(
       const text = reason.replace(/\.$/, '') || `${host} did not report its services`;
       return [{ key: host, answer: 'unknown', value: '', text, severity: 'warning' }];
     }
-    const failures = services.filter(isDown).filter(needsAlert).map(describeFailure);
+    const failures = [
+      ...services.filter(isDown).filter(needsAlert).map(describeFailure),
+      ...observeUrls(platform, host, reports),
+    ];
     const recovered = Object.keys(watches)
       .filter((key) => parseHost(key) === host && !failures.some((one) => one.key === key))
       .map((key): Observation => ({ key, answer: 'pass', value: '', text: '', severity: 'critical' }));

@@ -5,6 +5,9 @@ import type { Module, Role } from './module.ts';
 /** The name of the module that lists what runs on each host. */
 export const SERVICES_MODULE = 'services';
 
+/** Its check of the URLs in platform.yaml. */
+export const URLS_CHECK = 'urls';
+
 /** The ports in a script's list such as `,6379,80,6379`, sorted. */
 export function portsIn(text = ''): number[] {
   return [...new Set(text.match(/\d+/g))].map(Number).sort((a, b) => a - b);

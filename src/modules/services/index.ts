@@ -14,6 +14,13 @@ export const hostServices = defineModule({
   locks: [],
   checks: CHECKS,
   hosts: ({ hosts }) => hosts,
-  status: ({ hosts }) => [{ script: 'status-host.sh', on: hosts, timeoutSeconds: 30 }],
+  status: ({ hosts, platform }) => [
+    {
+      script: 'status-host.sh',
+      on: hosts,
+      inputs: ({ name }) => ({ URLS: (platform.urls[name] ?? []).map(({ address }) => address) }),
+      timeoutSeconds: 30,
+    },
+  ],
   read: readFleet,
 });

@@ -9,9 +9,16 @@ const STALE_SECONDS = 7 * 24 * 3600;
 /** `services` is the number of facts `service.<n>`. */
 const HOST = { facts: { services: wholeNumber } };
 
+/** A URL of platform.yaml. `result` is the HTTP status, or the script's word for why there is none. */
+export interface RequestedUrl {
+  address: string;
+  status: number;
+  result: string | undefined;
+}
+
 export interface Fleet {
   /** `services` is undefined when the host's list is missing or incomplete. */
-  hosts: (ReportOn<typeof HOST> & { services: HostService[] | undefined })[];
+  hosts: (ReportOn<typeof HOST> & { services: HostService[] | undefined; urls: RequestedUrl[] })[];
 }
 
 function parseService(host: Host, line: string): HostService | undefined {
@@ -28,20 +35,21 @@ function parseService(host: Host, line: string): HostService | undefined {
   }).data;
 }
 
-function listServices(host: Host, answers: readonly HostAnswer[]): HostService[] {
-  const facts = answers.findLast((answer) => answer.host === host.name)?.facts ?? {};
+function listServices(host: Host, facts: HostAnswer['facts']): HostService[] {
   return Object.entries(facts)
     .filter(([name]) => name.startsWith('service.'))
     .flatMap(([, line]) => parseService(host, line) ?? [])
     .sort((a, b) => a.name.localeCompare(b.name));
 }
 
-export function readFleet({ hosts }: Inventory, answers: readonly HostAnswer[]): Fleet {
+export function readFleet({ hosts, platform }: Inventory, answers: readonly HostAnswer[]): Fleet {
   return {
     hosts: hosts.map((host) => {
       const report = readReport(HOST, host, answers);
-      const listed = listServices(host, answers);
-      return { ...report, services: listed.length === report.known.services ? listed : undefined };
+      const facts = answers.findLast((answer) => answer.host === host.name)?.facts ?? {};
+      const listed = listServices(host, facts);
+      const urls = (platform.urls[host.name] ?? []).map((url, at) => ({ ...url, result: facts[`url.${at}`] }));
+      return { ...report, urls, services: listed.length === report.known.services ? listed : undefined };
     }),
   };
 }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh life-cycle.sh node.sh named-service.sh
+# needs: lib.sh system.sh preflight.sh services.sh life-cycle.sh node.sh
 #
 # Purpose: before a restart or reboot stops this host's node, hand its work over; recover-server.sh brings it back.
 # Inputs: RESTARTED_SERVICE (empty before a reboot).

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# needs: named-service.sh
+# needs: services.sh
 #
 # Purpose: list the services of a host, and find one by its name.
 

@@ -18,3 +18,6 @@ list_containers() {
   ask_docker container inspect --format '{{slice .Name 1}} {{.State.Status}} {{.HostConfig.NetworkMode}} {{.Config.Image}}
     {{- ""}} {{.Path}}{{range .HostConfig.PortBindings}}{{range .}} {{.HostPort}}{{end}}{{end}}' $ids
 }
+
+# container_mounts: prints `<path in the container> <path on the host>` of each mount of CONTAINER, parents first.
+container_mounts() { inspect_container "$CONTAINER" '{{range .Mounts}}{{println .Destination .Source}}{{end}}' | sed '/^$/d' | sort; }

@@ -56,6 +56,21 @@ find_listener() {
   fi
 }
 
+# find_named <name in lower case>: makes that container or unit the service; fails when there is none.
+find_named() {
+  local name
+  name=$(ask_docker ps --all --format '{{.Names}}' | grep -ixF -- "$1" | sort | tail -n 1) || true
+  if [[ -n $name ]] && use_container "$name"; then return 0; fi
+  name=$(systemctl list-units --all --plain --no-legend --type service | cut -d ' ' -f 1 | grep -ixF -- "${1%.service}.service") ||
+    name=${1%.service}.service
+  if [[ $(systemctl show -p LoadState --value -- "$name" 2>/dev/null) == loaded ]]; then
+    # The name may be an alias.
+    RUNTIME=systemd SERVICE=$(systemctl show -p Id --value -- "$name")
+    return 0
+  fi
+  return 1
+}
+
 # adopted_service <port>: prints `<runtime> <name>`; nothing when the port's service was not adopted.
 adopted_service() {
   local port service
@@ -242,9 +257,6 @@ service_run() {
     docker_runs && timeout "$seconds" docker exec --interactive ${user:+--user "$user"} "$CONTAINER" "$@"
   fi
 }
-
-# container_mounts: prints `<path in the container> <path on the host>` of each mount, parents first.
-container_mounts() { inspect_container "$CONTAINER" '{{range .Mounts}}{{println .Destination .Source}}{{end}}' | sed '/^$/d' | sort; }
 
 # service_file <path as the service sees it>: prints its path on the host, without links. Fails when it exists only in the
 # container, or when a link or `..` leads out of its mount: the container would then choose any file of the host.
