@@ -12,7 +12,7 @@ import { readProject, type Project } from './current-state.ts';
 import { describe, describeService, type CloudChange, type CloudPreview } from './describe-changes.ts';
 import { describeRecord, recordActions, applyRecords, type RecordAction } from './dns.ts';
 import { previewFence, applyFence, type FencePreconditions } from './fence.ts';
-import { previewPower, applyPower, type Boot, type PowerPreconditions, type PowerNote } from './power.ts';
+import { findServer, previewPower, applyPower, type Boot, type PowerPreconditions, type PowerNote } from './power.ts';
 import { findObstacles, reconcile } from './reconcile.ts';
 import { resolve } from './resolve-ids.ts';
 import type { CloudCheck } from './server-checks.ts';
@@ -28,6 +28,8 @@ export interface Hetzner {
    * Gives up when nothing has changed for `timeoutMs`.
    */
   apply(work: ProjectWork, preconditions: Preconditions, signal: AbortSignal): Promise<CloudChange[]>;
+  /** The server's status, such as `running` or `off`. Throws RefusedError when no server matches. */
+  readPower(server: Pick<PowerWork, 'host' | 'address'>, signal: AbortSignal): Promise<string>;
   /** `seen`: the host's current boot, and the note of an earlier attempt. */
   previewPower(work: PowerWork, seen: { boot?: Boot; note?: PowerNote }, signal: AbortSignal): Promise<CloudPreview>;
   /** Runs the power action at most once, also when it is resumed, and waits for the host. Throws RefusedError, too. */
@@ -127,6 +129,7 @@ export function openHetzner(settings: HetznerSettings): Hetzner {
         if (work.do !== 'records') return applyToBalancer(api, work, preconditions, settings);
         return applyRecords(api, work, preconditions, settings.retryMs);
       }),
+    readPower: async (server, signal) => (await withApi(signal, (api) => findServer(api, server))).status,
     previewPower: (work, seen, signal) => withApi(signal, (api) => previewPower(api, work, seen)),
     power: (work, preconditions, signal) => withApi(signal, (api) => applyPower(api, work, preconditions, settings)),
     previewFence: (work, boot, signal) => withApi(signal, (api) => previewFence(api, work, boot)),

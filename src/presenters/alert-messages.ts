@@ -52,10 +52,11 @@ const LISTED_MAX = 10;
 /** Critical ones first. */
 const rank = ({ severity }: Pick<AlertCheck, 'severity'>) => (severity === 'critical' ? 0 : 1);
 
-/** The checks that still alarm, or all of them once the alert is resolved. */
+/** The checks that fail now; without any, those that still alarm, or all of them once the alert is resolved. */
 function listAlarmingChecks(alert: Alert): CheckResult[] {
   const open = alarming(alert);
-  const shown = open.length > 0 ? open : Object.entries(alert.checks);
+  const failing = open.filter(([, { isRecovering }]) => !isRecovering);
+  const shown = [failing, open].find(({ length }) => length > 0) ?? Object.entries(alert.checks);
   // The newest failure leads: an old one must not hide it.
   if (alert.subject === hostServices.name) shown.sort(([, a], [, b]) => b.since.localeCompare(a.since));
   if (isFromAlertmanager(alert.subject)) shown.sort(([, a], [, b]) => rank(a) - rank(b));
@@ -76,6 +77,25 @@ interface Cause {
   consequence: string;
 }
 
+/** "Hetzner reported redis-02 as off." Without any such report, what to do. */
+function describePower(checks: readonly CheckResult[]): string {
+  const reports = ['off', 'running'].flatMap((power) => {
+    const hosts = checks.filter(({ value }) => value === power).map(({ check }) => check);
+    return hosts.length === 0 ? [] : `${listNames(hosts)} as ${power}`;
+  });
+  return reports.length === 0 ? 'Check power and network.' : `Hetzner reported ${reports.join(', and ')}.`;
+}
+
+/** The reset of the first unreachable host. */
+function offerReset(checks: readonly CheckResult[]): Action[] {
+  const hosts = checks.filter(({ value }) => value !== 'refused').map(({ check }) => check);
+  return hosts.slice(0, 1).map((host) => ({
+    id: 'retry',
+    value: `reboot ${host} --hard`,
+    label: hosts.length === 1 ? 'Plan reset' : `Plan reset of ${host}`,
+  }));
+}
+
 /** A host that responds but refuses the login is not called unreachable: its services may be fine. */
 function causeOfHosts(checks: readonly CheckResult[]): Cause {
   const refused = checks.filter(({ value }) => value === 'refused');
@@ -86,7 +106,8 @@ function causeOfHosts(checks: readonly CheckResult[]): Cause {
     return { mark: 'degraded', headline, consequence: refusal };
   }
   const headline = `${listNames(silent)} ${silent.length === 1 ? 'is' : 'are'} unreachable`;
-  return { mark: 'down', headline, consequence: `Check power and network. ${refusal}`.trim() };
+  const impacts = new Set(checks.flatMap(({ impact = [] }) => impact));
+  return { mark: 'down', headline, consequence: [...impacts, describePower(checks), refusal].join(' ').trim() };
 }
 
 function causeFromAlertmanager(alert: Alert, [first, ...others]: readonly CheckResult[]): Cause {
@@ -164,8 +185,13 @@ function peopleLines({ alert, subject }: AlertView): Text[] {
 function offerFixes({ alert, isAdopted }: AlertView): Action[] {
   const module = findModule(alert.subject);
   const checks = listAlarmingChecks(alert);
+  if (alert.subject === HOSTS_SUBJECT) return offerReset(checks);
   if (module === undefined) return [];
-  if (module === hostServices) return checks[0]?.stopped?.flatMap(serviceActions) ?? [];
+  if (module === hostServices) {
+    const [host] = checks[0]?.check.split('/') ?? [];
+    const list: Action = { id: 'retry', value: `services ${host}`, label: 'Logs and restart' };
+    return checks[0]?.stopped?.flatMap(serviceActions) ?? [list];
+  }
   return remedyActions(module, checks, isAdopted === true);
 }
 

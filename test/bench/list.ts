@@ -1,4 +1,5 @@
 import { bench as ack } from './ack.ts';
+import { ALERT_BENCHES } from './alerts.ts';
 import type { Bench } from './bench.ts';
 import { bench as engine } from './engine/engine.ts';
 import { DRILL_BENCHES } from './failover/drills.ts';
@@ -22,4 +23,5 @@ export const BENCHES: readonly Bench[] = [
   scale,
   ...DRILL_BENCHES,
   ...STABILITY_BENCHES,
+  ...ALERT_BENCHES,
 ];

@@ -41,6 +41,11 @@ export function isBad({ answer }: Pick<Observation, 'answer'>): boolean {
   return answer === 'fail' || answer === 'unknown';
 }
 
+/** Its newest answer has counted as bad, but it doesn't alarm yet. */
+export function isSuspect({ recent, isAlarming }: Watch): boolean {
+  return !isAlarming && recent.endsWith('1');
+}
+
 function turnsIn(recent: string): number {
   return Array.from(recent).filter((bit, at) => at > 0 && bit !== recent[at - 1]).length;
 }

@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from 'node:util';
 import { pickExplanation } from '../../modules/contract/checks.ts';
 import type { Person } from '../run/events.ts';
 import { counted, isBad, noted, type AlarmRule, type Observation } from './alarm-rules.ts';
@@ -12,6 +13,8 @@ export type AlertInput =
       /** These are all checks: any other one no longer exists. */
       isWhole: boolean;
       rule: AlarmRule;
+      /** It follows the previous check within seconds, so it doesn't add to how long a host has been unreachable. */
+      isRecheck?: boolean;
       /** Unreachable hosts of the subject. */
       unreachable: readonly string[];
       /** Why bad answers do not count; empty when they do. */
@@ -122,14 +125,16 @@ function updateCheck(draft: Draft, key: string, previous: Watch, watch: Watch): 
   const evidence = { answer, value, text, severity, ...pickExplanation(watch) };
   const check = {
     // A check that passes keeps what was wrong: the resolved alert still names it.
-    ...(isBad(watch) ? evidence : known),
+    ...(isBad(watch) ? evidence : { ...known, isRecovering: true as const }),
     since,
     isFlapping,
     turns: known.turns + turned,
     ...left,
   };
-  // Repeated checks bring new evidence each time; only the new text of a single report is worth an edit.
-  const isReworded = !draft.isRepeated && previous.text !== text;
+  // Repeated checks bring new evidence each time; only a new explanation is worth an edit.
+  const isReworded = draft.isRepeated
+    ? !isDeepStrictEqual(pickExplanation(previous), pickExplanation(watch))
+    : previous.text !== text;
   const isNews =
     turned > 0 || previous.answer !== answer || previous.isFlapping !== isFlapping || !watch.isAlarming || isReworded;
   const next = { ...alert, checks: { ...alert.checks, [key]: check } };
@@ -176,7 +181,10 @@ function explainingHost(
 function observe(draft: Draft, input: Observed): void {
   const { at, observations, rule, suppressedBy } = input;
   const { state } = draft;
-  const unreachable = Object.fromEntries(input.unreachable.map((host) => [host, (state.unreachable[host] ?? 0) + 1]));
+  const rounds = input.isRecheck === true ? 0 : 1;
+  const unreachable = Object.fromEntries(
+    input.unreachable.map((host) => [host, (state.unreachable[host] ?? 0) + rounds]),
+  );
   draft.state = { ...state, unreachable, suppressedBy };
   if (state.suppressedBy === '' && suppressedBy !== '') addEvent(draft, 'suppressed', suppressedBy);
   if (state.suppressedBy !== '' && suppressedBy === '') addEvent(draft, 'unsuppressed', state.suppressedBy);

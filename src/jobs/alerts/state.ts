@@ -57,6 +57,8 @@ const AlertCheck = z.object({
   isFlapping: z.boolean(),
   /** How often it turned from good to bad or back while the alert was open. */
   turns: z.number().int(),
+  /** Its newest answer is good, but it takes more of them to leave the alert. */
+  isRecovering: z.literal(true).optional(),
   /** When it left the alert. */
   resolvedAt: z.string().optional(),
   /** It left because Alertmanager stopped repeating it, so it may not be over. */

@@ -5,14 +5,14 @@ import { ConfigError, explainError } from '../../core/errors.ts';
 import type { Inventory } from '../../inventory/index.ts';
 import { pickExplanation, type CheckResult } from '../../modules/contract/checks.ts';
 import { HETZNER } from '../../modules/contract/cloud.ts';
-import type { Module } from '../../modules/contract/module.ts';
+import { listCheckedHosts, type Module } from '../../modules/contract/module.ts';
 import { SERVICES_MODULE } from '../../modules/contract/services.ts';
 import { saveLatestResults, writeMonitored, type Monitored } from '../alerts/latest-results.ts';
-import { CHECK_RULE, type Observation } from '../alerts/alarm-rules.ts';
+import { CHECK_RULE, isSuspect, type Observation } from '../alerts/alarm-rules.ts';
 import { HOSTS_SUBJECT } from '../alerts/state.ts';
 import type { AlertStore } from '../alerts/store.ts';
 import { acquireLeaseOn } from '../locks/lease.ts';
-import { askProbes, isAbsent, type ProbeAnswers } from '../steps/checks.ts';
+import { askProbes, isAbsent } from '../steps/checks.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
 import { createKeys } from '../store/keys.ts';
 import { readManagement } from '../audit/management.ts';
@@ -20,6 +20,7 @@ import { consume } from '../store/queues.ts';
 import { withRedisErrors, isRedisUnreachable, openRedis } from '../store/redis.ts';
 import type { Closer } from '../store/types.ts';
 import { closeStaleAlerts } from './close-stale-alerts.ts';
+import { observeHosts } from './host-alerts.ts';
 import { observeServices } from './service-alerts.ts';
 import { listExcusedHosts, readSuppressions } from './suppressions.ts';
 
@@ -39,6 +40,8 @@ const SLOW_PACE = 4;
 const JITTER = 0.1;
 /** Several modules probe the same host, but its state counts only once in this share of an interval. */
 const HOST_PACE = 0.75;
+/** After a new failure, checks start this share of their interval apart: 2.5 s of 30 s. */
+const RECHECK_PACE = 1 / 12;
 /** A worker that is killed during a check blocks the module for this long. */
 const LEASE_MS = 5_000;
 
@@ -50,19 +53,6 @@ const toObservation = ({ check, answer, value, text, ...rest }: CheckResult): Ob
   ...pickExplanation(rest),
   severity: answer === 'unknown' ? 'warning' : 'critical',
 });
-
-/** Whether the hosts of a module are reachable, except for unreachable ones that are `excused`. */
-function hostObservations({ answers, unreachable }: ProbeAnswers, excused: ReadonlySet<string>): Observation[] {
-  const hosts = answers.hosts.filter(({ host }) => host !== HETZNER);
-  return hosts.flatMap(({ host }): Observation[] => {
-    const problem = unreachable.find((one) => one.host === host);
-    if (problem === undefined) return [{ key: host, answer: 'pass', value: '', text: '', severity: 'critical' }];
-    if (excused.has(host)) return [];
-    const { reason, fix } = problem;
-    const [value, text] = fix === undefined ? ['unreachable', reason] : ['refused', `${reason} ${fix}`];
-    return [{ key: host, answer: 'fail', value, text, severity: 'critical' }];
-  });
-}
 
 /** The results that may alert: none of a module that is not in our care, and no settings that someone else chose. */
 async function filterAlerting(
@@ -80,7 +70,7 @@ async function filterAlerting(
 async function checkModule(
   context: WorkerContext,
   alerts: AlertStore,
-  { module, everyMs }: { module: Module; everyMs: number },
+  { module, everyMs, isRecheck }: { module: Module; everyMs: number; isRecheck: boolean },
   signal: AbortSignal,
 ): Promise<void> {
   const { store } = context;
@@ -103,23 +93,15 @@ async function checkModule(
     isUnenrolled,
     ...outcome,
   });
-  const observed = { type: 'observed' as const, at };
-  // A host that has lost its key does alert.
-  const { watches } = await alerts.subject(HOSTS_SUBJECT);
-  const neverEnrolled = unenrolled.filter((host) => !(host in watches));
-  const { state: hosts } = await alerts.apply(HOSTS_SUBJECT, {
-    ...observed,
-    rule: { ...CHECK_RULE, apartMs: HOST_PACE * everyMs },
-    observations: hostObservations(probeAnswers, new Set([...suppressions.hosts, ...neverEnrolled])),
-    isWhole: false,
-    unreachable: [],
-    suppressedBy: '',
-  });
+  const rule = { ...CHECK_RULE, apartMs: HOST_PACE * everyMs * (isRecheck ? RECHECK_PACE : 1) };
+  const hosts = await observeHosts(context, alerts, probeAnswers, { at, rule, busy: suppressions.hosts });
   if (module.name === SERVICES_MODULE)
     return observeServices(context, alerts, probeAnswers, { at, busy: suppressions.hosts });
   const results = outcome.isAbsent ? [] : await filterAlerting(context, module, answers.results);
   await alerts.apply(module.name, {
-    ...observed,
+    type: 'observed',
+    at,
+    isRecheck,
     rule: CHECK_RULE,
     observations: results.map(toObservation),
     isWhole: true,
@@ -130,6 +112,31 @@ async function checkModule(
     }),
     suppressedBy: suppressions.modules.get(module.name) ?? '',
   });
+}
+
+/** Whether a failure of the module or its hosts awaits confirmation. Near somebody's work, short ones are expected. */
+async function needsRecheck(context: WorkerContext, alerts: AlertStore, module: Module): Promise<boolean> {
+  const hosts = listCheckedHosts(module, context.inventory);
+  const [own, ofHosts] = await Promise.all([alerts.subject(module.name), alerts.subject(HOSTS_SUBJECT)]);
+  const watches = [...Object.values(own.watches), ...hosts.flatMap((host) => ofHosts.watches[host] ?? [])];
+  if (!watches.some(isSuspect)) return false;
+  const busy = await readSuppressions(context);
+  return !hosts.some((host) => busy.hosts.has(host)) && !module.requires.some((name) => busy.modules.has(name));
+}
+
+/** Checks a module, and again within seconds until a new failure has passed or opened its alert. */
+async function checkAndConfirm(
+  context: WorkerContext,
+  alerts: AlertStore,
+  due: { module: Module; everyMs: number },
+  signal: AbortSignal,
+): Promise<void> {
+  for (let round = 1; ; round += 1) {
+    const nextMs = performance.now() + RECHECK_PACE * due.everyMs;
+    await checkModule(context, alerts, { ...due, isRecheck: round > 1 }, signal);
+    if (round === CHECK_RULE.of || !(await needsRecheck(context, alerts, due.module))) return;
+    await delay(Math.max(0, nextMs - performance.now()), undefined, { signal });
+  }
 }
 
 /** Checks one module, unless the previous check is still running. */
@@ -147,7 +154,7 @@ export async function askOnce(
   if (lease === undefined) return;
   const signal = AbortSignal.any([stop, lease.signal]);
   try {
-    await checkModule(context, alerts, { module, everyMs: monitored.everyMs }, signal);
+    await checkAndConfirm(context, alerts, { module, everyMs: monitored.everyMs }, signal);
   } catch (error) {
     signal.throwIfAborted();
     // That is no problem of the module, whose new results may already be stored.

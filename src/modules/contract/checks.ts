@@ -84,6 +84,8 @@ export const Explanation = z.object({
   /** What a person has to do, in sentences. */
   fix: z.string().optional(),
   repair: NamedRepair.optional(),
+  /** Of an unreachable host, a sentence for each module on it: "Redis still works." */
+  impact: z.array(z.string()).optional(),
 });
 export type Explanation = z.infer<typeof Explanation>;
 
@@ -113,8 +115,8 @@ export function toValue(measured: string | Count): Pick<CheckResult, 'value' | '
 }
 
 /** What explains a bad answer, without the keys that have no value. */
-export function pickExplanation({ count, stopped, cause, isOutage, fix, repair }: Explanation): Explanation {
-  const fields = Object.entries({ count, stopped, cause, isOutage, fix, repair });
+export function pickExplanation({ count, stopped, cause, isOutage, fix, repair, impact }: Explanation): Explanation {
+  const fields = Object.entries({ count, stopped, cause, isOutage, fix, repair, impact });
   return Object.fromEntries(fields.filter(([, value]) => value !== undefined));
 }
 
