@@ -45,7 +45,7 @@ export const repair = plannedVerb({
     target: optional({ name: 'host|slot', kind: 'word', takesHost: true, summary: 'a node or a replication slot' }),
   },
   flags: BREAK_GLASS_FLAGS,
-  examples: ['repair mariadb', 'repair redis redis-01', 'repair postgresql old_backup'],
+  examples: ['repair redis', 'repair redis redis-01', 'repair postgresql old_backup'],
   plan: ({ module, target }, sources) => planRequest({ verb: 'repair', module, target }, sources),
 });
 

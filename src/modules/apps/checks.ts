@@ -197,6 +197,7 @@ const entry: Check<State> = {
   failure: 'An app does not respond through a load balancer',
   criterion:
     'every app returns 200 through each public load balancer; if port 443 is closed there, it is a warning, and lb fails',
+  isBeyondDeploy: true,
   assess: (state) => assessWays(state, state.balancers, warn),
 };
 

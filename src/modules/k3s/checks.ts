@@ -85,6 +85,7 @@ const etcd: Check<Cluster> = {
   title: 'etcd is healthy',
   failure: 'etcd is unhealthy on the K3s masters',
   criterion: 'etcd has one leader, and all three masters vote (EtcdIsVoter=True, none is a learner)',
+  isBeyondDeploy: true,
   gates: ['failover', 'restart'],
   assess(cluster) {
     const leaders: string[] = [];
@@ -157,6 +158,7 @@ const podNetwork: Check<Cluster> = {
   title: 'Pod network and DNS work',
   failure: 'The pod network or DNS of K3s is failing',
   criterion: 'a probe pod on each node finds all others by DNS and reaches each of them',
+  isBeyondDeploy: true,
   gates: ['failover'],
   assess(cluster) {
     if (cluster.isKubeadm) return notForKubeadm('it has no probe of ours');
@@ -216,6 +218,7 @@ const certificates: Check<Cluster> = {
   title: 'No certificate expires soon',
   failure: 'A K3s certificate expires soon',
   criterion: `the certificates of each master are valid for at least ${CERTIFICATE_DAYS_LEAST} more days`,
+  isBeyondDeploy: true,
   upkeep: 'certificates',
   assess({ masters, isKubeadm }) {
     const fix = isKubeadm ? 'run kubeadm certs renew all there' : 'restart K3s there to renew it';
@@ -238,6 +241,7 @@ const snapshots: Check<Cluster> = {
   title: 'There is a recent etcd snapshot',
   failure: 'K3s has no recent etcd snapshot',
   criterion: `the newest snapshot on any master is at most ${SNAPSHOT_HOURS_MAX} h old; otherwise a warning`,
+  isBeyondDeploy: true,
   upkeep: 'backups',
   assess({ masters, isKubeadm }) {
     if (isKubeadm) return notForKubeadm('it takes no snapshots');

@@ -44,6 +44,7 @@ const ASPECTS: Check<Balancers>[] = [
     title: "Hetzner's API is available",
     failure: "KeyBuzz can't use Hetzner's API",
     criterion: "it accepts the worker's token; the value is how many requests are left this hour",
+    isBeyondDeploy: true,
   }),
   fromHetzner({
     id: 'exists',
@@ -88,12 +89,14 @@ const ASPECTS: Check<Balancers>[] = [
     title: 'All targets are healthy',
     failure: 'A load balancer target is unhealthy',
     criterion: 'Hetzner reports every target as healthy on every port',
+    isBeyondDeploy: true,
   }),
   {
     id: 'requests',
     title: 'All ports respond',
     failure: 'A load balancer port is not responding',
     criterion: "each port returns a valid response to the orchestrator, in the service's own protocol",
+    isBeyondDeploy: true,
     isVital: true,
     assess({ problem, ports }) {
       return {
@@ -109,6 +112,7 @@ const ASPECTS: Check<Balancers>[] = [
     failure: 'Servers at Hetzner do not match the inventory',
     criterion:
       'every host in servers.tsv has a server with its name and private address; an additional server is a warning',
+    isBeyondDeploy: true,
   }),
   {
     id: 'dns',
@@ -149,7 +153,11 @@ const SUMMARIES: Check<Balancers>[] = [
   { id: 'lb-mariadb', title: "MariaDB's load balancer is healthy", failure: "MariaDB's load balancer is unhealthy" },
   { id: 'lb-public', title: 'The public load balancers are healthy', failure: 'A public load balancer is unhealthy' },
 ].map((check) =>
-  fromHetzner({ ...check, criterion: 'the configuration is correct, and all targets are healthy on every port' }),
+  fromHetzner({
+    ...check,
+    criterion: 'the configuration is correct, and all targets are healthy on every port',
+    isBeyondDeploy: true,
+  }),
 );
 
 export const CHECKS: Check<Balancers>[] = [...ASPECTS, ...SUMMARIES];

@@ -1,5 +1,6 @@
 import { count } from '../../core/text.ts';
 import { matchesHost } from '../../inventory/index.ts';
+import type { Refusal } from '../contract/module.ts';
 import { eachNodeIn, matchNodes, testEach, type Check } from '../shared/checks.ts';
 import { diskCheck } from '../shared/disk.ts';
 import { nodeHost, s3Host } from '../shared/dns-records.ts';
@@ -27,10 +28,10 @@ const listViews = ({ views }: Cluster) =>
 const matchPeers = ({ servers }: Cluster, peers: readonly Peer[]) =>
   matchNodes(servers, peers, ({ host }, peer) => matchesHost(host, peer.host));
 
-const NOT_HEALED = fail(
-  'KeyBuzz has not healed MinIO since a node started or was away. ' +
-    'Until `deploy minio` does, one more failure could lose objects',
-);
+const NOT_HEALED = {
+  ...fail('KeyBuzz has not healed MinIO since a node started or was away, so one more failure could lose objects'),
+  repair: { name: 'heal' },
+};
 
 // MinIO, docs/metrics/healthcheck. It needs no login, so a node that rejects our password can still be live.
 const live = eachNode('servers', {
@@ -49,6 +50,7 @@ const quorum = eachNode('members', {
   title: 'All nodes accept reads and writes',
   failure: 'A MinIO node does not accept reads or writes',
   criterion: '/minio/health/cluster and /minio/health/cluster/read return 200 on all three nodes',
+  isBeyondDeploy: true,
   isVital: true,
   gates: ['failover'],
   test: ({ host, facts }) => [
@@ -66,6 +68,7 @@ const maintenance: Check<Cluster> = {
   criterion:
     '/minio/health/cluster?maintenance=true returns 200 on all nodes (412: writes would stop without it), ' +
     'and no node has been away since the last heal',
+  isBeyondDeploy: true,
   gates: ['failover', 'restart'],
   assess({ members, isHealed }) {
     const { findings, value } = testEach(members, ({ host, facts }) =>
@@ -153,6 +156,12 @@ const healing: Check<Cluster> = {
   },
 };
 
+/** The safety rule of a heal: it needs all nodes and drives. */
+export function refuseHeal(cluster: Cluster): Refusal | undefined {
+  const obstacle = attempt(() => drives.assess(cluster).findings).find(({ answer }) => answer !== 'warn');
+  return obstacle && { reason: `${obstacle.text}.`, fix: 'A heal needs all nodes and drives. Type `status minio`.' };
+}
+
 // MinIO admin API, ServerInfo.
 const oneCluster: Check<Cluster> = {
   id: 'one-cluster',
@@ -187,6 +196,7 @@ const entry: Check<Cluster> = {
   title: 'The S3 endpoint works',
   failure: 'The S3 endpoint does not work',
   criterion: 'on each node, the S3 endpoint accepts a request signed with our password, and rejects an unsigned one',
+  isBeyondDeploy: true,
   isSetting: true,
   gates: ['failover'],
   assess({ entries, platform }) {

@@ -4,7 +4,7 @@ import { dnsRecordsStep, nodeHost, s3Host } from '../shared/dns-records.ts';
 import { downloadInputs, withAddresses } from '../shared/inputs.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import { checksStep, removalTask, TEST, type Installation, type ScriptTask } from '../shared/steps.ts';
-import { CHECKS } from './checks.ts';
+import { CHECKS, refuseHeal } from './checks.ts';
 import { readCluster } from './cluster.ts';
 import { SERVER_PIN } from './pin.ts';
 import { API_PORT, DATA, formatVolumes } from './volumes.ts';
@@ -114,6 +114,20 @@ export const minio = defineCluster({
       timeoutSeconds: 300,
     },
     healTask(servers[0], 'deploy'),
+  ],
+
+  repairs: [
+    {
+      name: 'heal',
+      refuse: refuseHeal,
+      tasks: ({ servers }) => [
+        {
+          ...healTask(servers[0], 'deploy'),
+          risk: 'disruptive',
+          effect: 'File storage may be slower; no object changes',
+        },
+      ],
+    },
   ],
 
   validate: ({ servers }) => [

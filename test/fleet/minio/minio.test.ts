@@ -182,7 +182,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
       });
     });
 
-    itLong('spares no node after one was away unnoticed, until deploy has healed it', async () => {
+    itLong('spares no node after one was away unnoticed, until a repair has healed it', async () => {
       await expectToSurviveWipe(async () => {
         await real.fleet.linkDown('minio-03');
         const isConnected = async () => (await on(real, 'minio-01', 'ss -Htn state established dst 10.0.0.132')) !== '';
@@ -194,7 +194,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
         for (const text of ['drill minio', 'restart minio-02 minio']) {
           expect(describeOutcome(await command(real, text))).toMatch(/has not healed MinIO/);
         }
-        await deploy();
+        expect(describeOutcome(await command(real, 'repair minio'))).toBe(HEALTHY);
       });
     });
 

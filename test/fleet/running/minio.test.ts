@@ -81,7 +81,7 @@ describeWithConda(MINIO)('the real MinIO, started by someone else', () => {
 
       afterAll(() => everywhere(remove));
 
-      it('spares no node until deploy has healed it, which restarts nothing', async () => {
+      it('spares no node until a repair has healed it, which restarts nothing', async () => {
         const findings = ['maintenance: fail', 'healing: fail', ...settings, 'end-of-life: warn'];
         expect(await watchedWhile(real.fleet, servers, () => expectAdopted(real, 'minio', servers, findings))).toEqual(
           [],
@@ -89,7 +89,7 @@ describeWithConda(MINIO)('the real MinIO, started by someone else', () => {
         expect(describeOutcome(await command(real, 'drill minio'))).toMatch(/^refused.*has not healed MinIO/s);
         const starts = () => Promise.all([readStarts(real, servers), real.starts(servers, 'storage.service')]);
         const before = await starts();
-        expect(describeOutcome(await command(real, 'deploy minio'))).toMatch(/^ok/);
+        expect(describeOutcome(await command(real, 'repair minio'))).toMatch(/^ok/);
         expect(await listFindings(real, 'minio')).toEqual(findings.slice(2));
         expect(await starts()).toEqual(before);
       });

@@ -13,7 +13,7 @@ main() {
   change heal minio "every node gets its part of every object"
   if ! applying; then return 0; fi
   read -r start _ </proc/uptime
-  if ! heal_objects; then fail "$HEAL_ERROR" "Type status minio to find the cause, then deploy minio to heal again."; fi
+  if ! heal_objects; then fail "$HEAL_ERROR" "Type status minio to find the cause, then repair minio to heal again."; fi
   report_heal "$start"
 }
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh s3.sh minio.sh heal.sh health.py
+# needs: lib.sh system.sh preflight.sh services.sh start-error.sh s3.sh minio.sh heal.sh health.py
 #
 # Purpose: report this node's health, its view of the cluster, and how this host resolves the DNS names.
 # Secrets: ROOT_PASSWORD ROOT_USER? ADOPTED_USER?
@@ -26,7 +26,6 @@ report_names() {
 # find_drives: sets DRIVES to the paths on this host of the drives in the last answer of ask_minio_info.
 find_drives() {
   local path
-  find_service "$API_PORT" "$MINIO_UNIT"
   while read -r path; do
     path=$(service_file "$path") || path=/var/lib/docker
     if [[ -e $path ]]; then DRIVES+=("$path"); fi
@@ -85,10 +84,15 @@ main() {
   report_names "${SERVER_FQDNS[@]}" "$S3_HOST"
   s3_prepare
   report_entry "$S3_HOST" &
-  if listens "$API_PORT"; then report_node; else fact minio stopped; fi
+  local is_running=true
+  if listens "$API_PORT"; then report_node; else is_running=false; fi
   wait
   report_disk
   find_service "$API_PORT" "$MINIO_UNIT"
+  if ! $is_running; then
+    fact minio stopped
+    report_start_error minio
+  fi
   report_service_volumes "$MINIO_DATA" "${DRIVES[@]}"
 }
 

@@ -1,0 +1,49 @@
+import { expect, it } from '@jest/globals';
+import type { CheckResult } from '../../../src/modules/contract/checks.ts';
+import { findRemedy, type Remedy } from '../../../src/modules/contract/remedy.ts';
+
+const words = { title: '', failure: '', criterion: '' };
+const module = {
+  name: 'db',
+  checks: [
+    { ...words, id: 'setting' },
+    { ...words, id: 'lag', isBeyondDeploy: true as const },
+  ],
+  operations: { deploy: () => [] },
+};
+
+const failed = (check: string, more: Partial<CheckResult> = {}): CheckResult => ({
+  check,
+  answer: 'fail',
+  value: '',
+  text: '',
+  ...more,
+});
+const node = { service: 'DB', host: 'db-01' };
+const stopped = failed('lag', { stopped: [node] });
+const repair = { name: 'rebuild', target: 'db-01' };
+
+it.each<[string, CheckResult[], Remedy]>([
+  ['a deploy for a wrong setting', [failed('setting')], { command: 'deploy db' }],
+  ['a deploy for a stopped node', [stopped], { command: 'deploy db' }],
+  ['nothing for what no deploy changes', [failed('lag')], {}],
+  ['nothing for what is unknown', [failed('setting', { answer: 'unknown' })], {}],
+  [
+    'a restart for a hung node',
+    [failed('setting', { stopped: [{ ...node, isHung: true }] })],
+    { command: 'services db-01' },
+  ],
+  ['the repair that a check names', [failed('setting'), failed('lag', { repair })], { command: 'repair db db-01' }],
+  [
+    "a warning's repair only while nothing fails",
+    [stopped, failed('slot', { answer: 'warn', repair })],
+    { command: 'deploy db' },
+  ],
+  [
+    'neither deploy nor repair while the disk is the cause',
+    [{ ...stopped, cause: "It can't start", repair }, failed('disk', { cause: 'It is full', fix: 'Free some space.' })],
+    { command: 'services db-01', fix: 'Free some space.' },
+  ],
+])('offers %s', (_, results, remedy) => {
+  expect(findRemedy(module, results)).toEqual(remedy);
+});
