@@ -16,6 +16,8 @@ export interface Stage {
   worker: Restartable;
   site: Site;
   hetzner: HetznerSandbox;
+  /** The environment of both bot and worker, which `doctor` checks. */
+  variables: Record<string, string>;
   /** Rejects when the bot or worker exits unexpectedly. */
   failed: Promise<never>;
   /** Stops everything in reverse order and removes all files. */
@@ -54,7 +56,7 @@ async function markPreinstalled({ url }: PrivateRedis): Promise<void> {
 }
 
 /** Environment variables that bot, worker and terminal share. */
-export function sharedVariables({ redis, site }: Pick<Stage, 'redis' | 'site'>): Record<string, string> {
+function sharedVariables({ redis, site }: Pick<Stage, 'redis' | 'site'>): Record<string, string> {
   return {
     REDIS_URL: redis.url,
     KEYBUZZ_REDIS_PREFIX: PREFIX,
@@ -87,32 +89,32 @@ export async function setStage(log: (line: string) => void, isRunning = false): 
     closers.push(hetzner.close);
 
     const shared = sharedVariables({ redis, site });
+    const ofBot = {
+      KEYBUZZ_OPS_CHANNEL: 'C0OPS',
+      SLACK_API_URL: slack.apiUrl,
+      SLACK_BOT_TOKEN: slack.botToken,
+      SLACK_APP_TOKEN: slack.appToken,
+    };
+    const ofWorker = {
+      KEYBUZZ_KNOWN_HOSTS: site.knownHostsFile,
+      KEYBUZZ_SSH_KEY: site.keyFile,
+      KEYBUZZ_SSH_PORT: String(hosts.port),
+      KEYBUZZ_UNREACHABLE_MS: UNREACHABLE_MS,
+      KEYBUZZ_MONITOR_MS: MONITOR_MS,
+      KEYBUZZ_CREDENTIALS: site.credentialsDirectory,
+      KEYBUZZ_IMPORT: site.importDirectory,
+      HCLOUD_TOKEN: hetzner.token,
+      HCLOUD_ENDPOINT: hetzner.endpoint,
+    };
     const startingBot = startProgram({
       name: 'bot',
       logFile: site.logFile('bot'),
-      environment: {
-        ...shared,
-        KEYBUZZ_OPS_CHANNEL: 'C0OPS',
-        SLACK_API_URL: slack.apiUrl,
-        SLACK_BOT_TOKEN: slack.botToken,
-        SLACK_APP_TOKEN: slack.appToken,
-      },
+      environment: { ...shared, ...ofBot },
     });
     const startingWorker = startRestartable({
       name: 'worker',
       logFile: site.logFile('worker'),
-      environment: {
-        ...shared,
-        KEYBUZZ_KNOWN_HOSTS: site.knownHostsFile,
-        KEYBUZZ_SSH_KEY: site.keyFile,
-        KEYBUZZ_SSH_PORT: String(hosts.port),
-        KEYBUZZ_UNREACHABLE_MS: UNREACHABLE_MS,
-        KEYBUZZ_MONITOR_MS: MONITOR_MS,
-        KEYBUZZ_CREDENTIALS: site.credentialsDirectory,
-        KEYBUZZ_IMPORT: site.importDirectory,
-        HCLOUD_TOKEN: hetzner.token,
-        HCLOUD_ENDPOINT: hetzner.endpoint,
-      },
+      environment: { ...shared, ...ofWorker },
     });
     closers.push(async () => {
       const started = await Promise.allSettled([startingBot, startingWorker]);
@@ -121,7 +123,17 @@ export async function setStage(log: (line: string) => void, isRunning = false): 
     const [bot, worker] = await Promise.all([startingBot, startingWorker]);
     const failed = Promise.race([bot.failed, worker.failed]);
     failed.catch(() => undefined);
-    return { slack, hosts, redis, worker, site, hetzner, failed, close };
+    return {
+      slack,
+      hosts,
+      redis,
+      worker,
+      site,
+      hetzner,
+      variables: { ...shared, ...ofBot, ...ofWorker },
+      failed,
+      close,
+    };
   } catch (error) {
     await close();
     throw error;

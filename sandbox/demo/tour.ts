@@ -12,22 +12,22 @@ type TakeScreenshot = (name: string) => Promise<void>;
 /** The first five steps of the page's tour, with screenshots. */
 async function playSteps(visitor: Visitor, takeScreenshot: TakeScreenshot): Promise<void> {
   const { page, newest } = visitor;
-  const next = () => page.getByRole('button', { name: 'Next' }).click();
+  const reach = (step: number) => page.getByLabel('Tour').getByText(`${step}/6`).waitFor();
   await visitor.type('/keybuzz status redis');
   await newest('Redis is not deployed yet').waitFor();
   await takeScreenshot('status');
-  await next();
+  await reach(2);
   await visitor.type('/keybuzz deploy redis');
   await page.locator('main [data-action=keybuzz_approve]').waitFor();
   const plan = await visitor.openThread('is waiting for approval');
   await plan.getByText(/Plan: \d+ changes/).waitFor();
   await takeScreenshot('plan');
   await visitor.closeThread();
-  await next();
+  await reach(3);
   await visitor.press('keybuzz_approve', 'Approve');
   await newest("You can't approve your own run").waitFor();
   await takeScreenshot('refused');
-  await next();
+  await reach(4);
   await visitor.actAs('Anne');
   await visitor.press('keybuzz_approve', 'Approve');
   await newest('Deployed redis').waitFor();
@@ -35,7 +35,7 @@ async function playSteps(visitor: Visitor, takeScreenshot: TakeScreenshot): Prom
   await thread.getByText(/^deploy-redis-.*\.log/).waitFor();
   await takeScreenshot('approve');
   await visitor.closeThread();
-  await next();
+  await reach(5);
   await visitor.trouble('cut-host');
   await visitor.type('/keybuzz deploy redis');
   await page.locator('main [data-action=keybuzz_resume]').waitFor();
@@ -45,7 +45,7 @@ async function playSteps(visitor: Visitor, takeScreenshot: TakeScreenshot): Prom
   await visitor.trouble('cut-host');
   await visitor.press('keybuzz_resume');
   await newest('redis is up to date').waitFor();
-  await next();
+  await reach(6);
 }
 
 /** The last step: a node is killed, one alert reports it, and its fix resolves it. */

@@ -1,32 +1,62 @@
-import { useState } from 'react';
+import { useEffect, useState } from 'react';
 import { Sentence } from './blocks.tsx';
+import { useWorkspace } from './workspace.ts';
 
-const FROM_NOTHING = [
-  ['Check a service', 'Type `/keybuzz status redis` in #ops. Redis is not deployed yet.'],
-  ['Plan a deploy', 'Type `/keybuzz deploy redis`. The plan is in its thread, followed by a request for approval.'],
-  ['Approve it yourself', "Click Approve. You can't, because it's your own run."],
-  ['Approve it as Anne', 'Under Act as, select Anne Approver. Then click Approve. The thread has the result.'],
+/** `done` is in the message that shows that the step has worked. */
+type Step = readonly [title: string, text: string, done?: string];
+
+const FROM_NOTHING: Step[] = [
+  ['Check a service', 'Type `/keybuzz status redis` in #ops. Redis is not deployed yet.', 'Redis is not deployed yet'],
+  [
+    'Plan a deploy',
+    'Type `/keybuzz deploy redis`. The plan is in its thread, followed by a request for approval.',
+    'Approve deploy of redis?',
+  ],
+  ['Approve it yourself', "Click Approve. You can't, because it's your own run.", 'approve your own run'],
+  [
+    'Approve it as Anne',
+    'Under Act as, select Anne Approver. Then click Approve. The thread has the result.',
+    'Deployed redis',
+  ],
   [
     'Resume a paused run',
     'Under Simulate failures, disconnect redis-02. Deploy redis again, reconnect the host, then click Resume.',
+    'redis is up to date',
   ],
   [
     'Get an alert',
     'Under Simulate failures, kill RabbitMQ on queue-02. Click Plan a fix in the alert and approve it as someone else.',
   ],
-] as const;
+];
 
-const FIRST_DAY = [
-  ['Trust the hosts', 'Type `/keybuzz enroll all`. Under Act as, select Anne Approver, then click Approve.'],
-  ['See what runs', 'Type `/keybuzz services`, then `/keybuzz services redis-01` and `/keybuzz logs redis-01 redis`.'],
+const FIRST_DAY: Step[] = [
+  [
+    'Trust the hosts',
+    'Type `/keybuzz enroll all`. Under Act as, select Anne Approver, then click Approve.',
+    'Enrolled ',
+  ],
+  [
+    'See what runs',
+    'Type `/keybuzz services`, then `/keybuzz services redis-01` and `/keybuzz logs redis-01 redis`.',
+    'Log of redis',
+  ],
   [
     'Adopt Redis',
     'Type `/keybuzz adopt redis`. The plan in its thread shows what is wrong. Approve it as someone else.',
+    'Adopted redis',
   ],
-  ['Repair its HAProxy', '`/keybuzz failover redis` is refused. Type `/keybuzz deploy redis` and approve it.'],
-  ['Fail over', 'Type `/keybuzz failover redis` again. The result shows for how long writes stopped.'],
+  [
+    'Repair its HAProxy',
+    '`/keybuzz failover redis` is refused. Type `/keybuzz deploy redis` and approve it.',
+    'Deployed redis',
+  ],
+  [
+    'Fail over',
+    'Type `/keybuzz failover redis` again. The result shows for how long writes stopped.',
+    'Failed over redis',
+  ],
   ['Get an alert', 'Under Simulate failures, stop Qdrant on vector-db-01. Restart it from the alert.'],
-] as const;
+];
 
 const STEPS = location.hash === '#first-day' ? FIRST_DAY : FROM_NOTHING;
 
@@ -39,6 +69,9 @@ function isSeen(): boolean {
 /** An optional tour, shown at the top of the page. */
 export function Tour() {
   const [at, setAt] = useState(isSeen() ? STEPS.length : 0);
+  const messages = Object.values(useWorkspace().seen.messages).flat();
+  const reached = 1 + STEPS.findLastIndex(([, , done]) => done && messages.some(({ text }) => text.includes(done)));
+  useEffect(() => setAt((old) => Math.max(old, reached)), [reached]);
   const step = STEPS[at];
   const go = (to: number) => {
     if (to >= STEPS.length) localStorage.setItem(SEEN_KEY, 'yes');
