@@ -1,6 +1,6 @@
 import { count } from '../core/text.ts';
 import type { StepState } from '../jobs/run/state.ts';
-import type { Answer, CheckResult, CheckSpec } from '../modules/contract/checks.ts';
+import { isPassing, type Answer, type CheckResult, type CheckSpec } from '../modules/contract/checks.ts';
 import type { Module, ServiceSummary } from '../modules/contract/module.ts';
 import { findRemedy } from '../modules/contract/remedy.ts';
 import type { Action } from './message/actions.ts';
@@ -57,7 +57,9 @@ function stateTitle({ title, isPlural }: Pick<Module, 'title' | 'isPlural'>, { s
 function nextActions(module: Shown, state: ModuleState, { runId, checks, management }: StatusRun): Action[] {
   const { name: value, operations } = module;
   const adopt: Action[] =
-    management === 'unmanaged' ? [{ id: 'retry', value: `adopt ${value}`, label: 'Plan adoption' }] : [];
+    management === 'unmanaged' && 'adopt' in operations
+      ? [{ id: 'retry', value: `adopt ${value}`, label: 'Plan adoption' }]
+      : [];
   const remedies = remedyActions(module, checks, management === 'adopted');
   const fixes =
     management === 'unmanaged' ? adopt : remedies.map((action): Action => ({ ...action, style: 'primary' }));
@@ -85,6 +87,28 @@ export interface StatusRun extends Pick<StepState, 'checks' | 'hosts' | 'isAbsen
   runId: string;
 }
 
+/** Hosts that KeyBuzz has never deployed lack its settings, which is no fault. */
+function unmanagedMessage(module: Shown, run: StatusRun): Message {
+  const failed = run.checks.filter(({ answer }) => !isPassing(answer));
+  return {
+    mark: 'not-deployed',
+    title: [bold(`${module.title} are not managed yet`)],
+    parts: [{ kind: 'lines', lines: checkLines(module.checks, failed) }],
+    actions: nextActions(module, 'not-deployed', run),
+  };
+}
+
+const WARNINGS_SHOWN = 3;
+
+/** What may become a failure. Settings and upkeep warn for months, so they are left to the list of checks and the digest. */
+function warningLines({ checks }: Shown, results: readonly CheckResult[]): Text[] {
+  const acute = checks.filter(({ isSetting, upkeep }) => !isSetting && !upkeep).map(({ id }) => id);
+  return results
+    .filter(({ check, answer }) => answer === 'warn' && acute.includes(check))
+    .slice(0, WARNINGS_SHOWN)
+    .map(({ text, fix }) => say`${mark(ANSWER_MARKS.warn)} ${quoted(fix === undefined ? text : `${text}. ${fix}`)}`);
+}
+
 /** The answer to `status redis`. */
 export function statusMessage(module: Shown, run: StatusRun): Message {
   const { checks, hosts, isAbsent = false } = run;
@@ -93,6 +117,8 @@ export function statusMessage(module: Shown, run: StatusRun): Message {
     ? { state: 'not-deployed', cause: '', isNodeDown: false }
     : assessHealth(module, { results: checks, unreachable });
   const { state } = health;
+  const isUnmanaged = run.management === 'unmanaged' && module.adoption === undefined;
+  if (isUnmanaged && state === 'degraded' && unreachable.length === 0) return unmanagedMessage(module, run);
   const facts = module.service === undefined || isAbsent ? [] : listFacts(module.service, checks);
   const actions = nextActions(module, state, run);
   const title = stateTitle(module, health);
@@ -101,7 +127,12 @@ export function statusMessage(module: Shown, run: StatusRun): Message {
     const summary = facts.slice(0, 2).map(({ label, value }): Text => {
       return [`${label.toLowerCase()} ${plainText(value)}`.replace(/^(.+) (\d+ of \d+) /, '$2 $1 ')];
     });
-    return { mark: 'healthy', actions, title: summary.length === 0 ? title : say`${title}: ${join(summary, ', ')}` };
+    return {
+      mark: 'healthy',
+      actions,
+      lines: warningLines(module, checks),
+      title: summary.length === 0 ? title : say`${title}: ${join(summary, ', ')}`,
+    };
   }
   const refusal = unreachable.find(({ fix }) => fix !== '');
   const lines = [

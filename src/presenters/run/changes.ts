@@ -17,7 +17,9 @@ function groupBy<T>(values: Iterable<T>, toKey: (value: T) => string): Map<strin
 
 /** "32 changes on 5 hosts", or "No changes". */
 export function changeCount(changes: readonly Change[]): string {
-  const hosts = new Set(changes.map(({ host }) => host).filter((host) => host !== BOT_ITSELF));
+  const hosts = new Set(
+    changes.filter(({ host, kind }) => host !== BOT_ITSELF && kind !== 'dns').map(({ host }) => host),
+  );
   if (changes.length === 0) return 'No changes';
   const number = count(changes.length, 'change');
   return hosts.size === 0 ? number : `${number} on ${count(hosts.size, 'host')}`;

@@ -77,7 +77,10 @@ function findCause({ checks, title }: Checked, { results, unreachable }: Finding
   if (shared !== undefined && shared.checks.length > 1) return shared.text;
   const outage = findOutages(checks, bad)[0];
   if (outage !== undefined) return outage.text;
-  return first.answer === 'fail' ? (findSpec(first)?.failure ?? first.text) : first.text;
+  // A single finding names the culprit. Of several, the check's own words say what they have in common.
+  return first.answer === 'fail' && firstProblem(first.text) !== first.text
+    ? (findSpec(first)?.failure ?? first.text)
+    : first.text;
 }
 
 /** A module's state by the results of its checks, and why. */

@@ -1,8 +1,9 @@
 import { andMore, count } from '../../core/text.ts';
+import type { Change } from '../../jobs/run/events.ts';
 import { isSamePerson } from '../../jobs/run/reduce.ts';
 import { plannedSteps } from '../../jobs/run/results.ts';
 import type { RunState } from '../../jobs/run/state.ts';
-import { riskAtLeast, targetsOfStep } from '../../modules/contract/plan.ts';
+import { hostsOfStep, riskAtLeast, targetsOfStep, type Step } from '../../modules/contract/plan.ts';
 import type { Action } from '../message/actions.ts';
 import { adoptionFindings } from './adoption.ts';
 import { changeCount, groupChanges } from './changes.ts';
@@ -25,11 +26,19 @@ export function isDiffLong(state: Pick<RunState, 'preview'>): boolean {
   return joinDiffs(state).split('\n').length > INLINE_LINES_MAX;
 }
 
+/** Whether a step starts its service for the first time, so that nobody can be using it. */
+function isFirstStart(step: Step, changes: readonly Change[]): boolean {
+  const services = changes.filter((change) => change.step === step.id && change.kind === 'service');
+  const isNewOn = (name: string) => services.some(({ host, detail }) => host === name && detail === 'enabled');
+  return hostsOfStep(step).every(isNewOn) && services.every(({ detail }) => detail === 'enabled' || detail === 'start');
+}
+
 /** "Disruptive: HAProxy reloads": the risk of what really changes, and what people notice. */
 export function describeRisk({ plan, preview, gate }: RunState): string {
   const changed = new Set(preview?.changes.map(({ step }) => step));
   const worst = plan.steps.filter(({ id, risk }) => changed.has(id) && riskAtLeast(risk, gate.risk));
-  const effects = [...new Set(worst.flatMap(({ effect }) => effect ?? []))];
+  const noticed = worst.filter((step) => !isFirstStart(step, preview?.changes ?? []));
+  const effects = [...new Set(noticed.flatMap(({ effect }) => effect ?? []))];
   return effects.length === 0 ? capitalise(gate.risk) : `${capitalise(gate.risk)}: ${effects.slice(0, 3).join(', ')}`;
 }
 
@@ -191,7 +200,10 @@ export function reminderMessage(state: RunState, { mention }: Approvers): Messag
 export function confirmMessage(state: RunState, isUnreviewed: boolean): Message {
   const { plan, approval, gate } = state;
   const question = `Nobody else has reviewed this. ${chooseWords(state).start} anyway?`;
-  const steps = gate.risk === 'destructive' ? plan.steps.filter(({ risk }) => risk === 'destructive') : [];
+  const isUnused = (step: Step) =>
+    step.kind === 'script' && step.repair && step.repair.name !== state.preview?.repair?.name;
+  const steps =
+    gate.risk === 'destructive' ? plan.steps.filter((step) => step.risk === 'destructive' && !isUnused(step)) : [];
   const effects = [...new Set(steps.flatMap(({ effect }) => effect ?? []))];
   const lines = [
     ...effects.map((effect): Text => [bold(effect)]),

@@ -1,0 +1,56 @@
+import { describe, expect, it } from '@jest/globals';
+import { slackMessage } from '../../src/bot/views/slack-message.ts';
+import { planRequest } from '../../src/commands/planning/plan.ts';
+import type { RunState } from '../../src/jobs/run/state.ts';
+import { createBase } from '../../src/modules/base/index.ts';
+import type { CheckResult } from '../../src/modules/contract/checks.ts';
+import { MODULES } from '../../src/modules/index.ts';
+import { toCommand } from '../../src/presenters/message/actions.ts';
+import { changeCount } from '../../src/presenters/run/changes.ts';
+import { describeRisk } from '../../src/presenters/run/plan.ts';
+import { statusMessage } from '../../src/presenters/status-message.ts';
+import { inventory } from '../commands/fakes.ts';
+
+describe('status base', () => {
+  const failed: CheckResult[] = [
+    { check: 'swap', answer: 'fail', value: '', text: 'Swap is on (redis-01)' },
+    { check: 'firewall', answer: 'fail', value: '', text: 'The firewall is off (all 52 hosts)' },
+  ];
+  const show = (management: 'deployed' | 'unmanaged', checks: CheckResult[]) =>
+    statusMessage(createBase(MODULES), { runId: 'a', hosts: [], checks, management });
+
+  it('names the failed checks of hosts that were never deployed, and offers the deploy', () => {
+    const message = show('unmanaged', failed);
+    expect(JSON.stringify(slackMessage(message).blocks)).toMatch(/not managed yet.*Swap is on.*The firewall is off/);
+    expect(message.actions?.map(toCommand)).toEqual(['deploy base']);
+  });
+
+  it('names a cause instead of counting checks', () => {
+    expect(slackMessage(show('deployed', failed)).text).toBe('Hosts are degraded: Swap is on (redis-01)');
+  });
+
+  it('shows a warning while all is healthy', () => {
+    const message = show('deployed', [{ check: 'disk', answer: 'warn', value: '', text: '/var is filling up' }]);
+    expect(JSON.stringify(slackMessage(message).blocks)).toMatch(/are healthy.*is filling up/);
+  });
+});
+
+describe('the plan of deploy minio', () => {
+  const { plan } = planRequest({ verb: 'deploy', module: 'minio' }, { inventory, modules: MODULES });
+  const listChanges = (...details: string[]) =>
+    ['minio-01', 'minio-02', 'minio-03'].flatMap((host) =>
+      details.map((detail) => ({ host, step: 'start', kind: 'service', target: 'minio.service', detail })),
+    );
+  const riskOf = (...details: string[]) =>
+    describeRisk({ plan, gate: { risk: 'disruptive' }, preview: { changes: listChanges(...details) } } as RunState);
+
+  it('does not count the DNS zone as a host', () => {
+    const record = { host: 'keybuzz.io', step: 'dns', kind: 'dns', target: 's3', detail: '' };
+    expect(changeCount([record, ...listChanges('start')])).toBe('4 changes on 3 hosts');
+  });
+
+  it('warns of a pause only once there is file storage', () => {
+    expect(riskOf('enabled', 'start')).toBe('Disruptive');
+    expect(riskOf('restart')).toContain('File storage pauses');
+  });
+});
