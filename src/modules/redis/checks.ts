@@ -9,7 +9,7 @@ import { SENTINEL_CHECKS } from './sentinel-checks.ts';
 /** The module's checks, in the order of their results. README.md explains the limits and our own measurements. */
 export const CHECKS: Check<Cluster>[] = [
   // redis.io, Redis replication: ROLE
-  onePrimaryCheck('Redis', 'exactly one of the three Redis nodes has the role `master`'),
+  { ...onePrimaryCheck('Redis', 'exactly one of the three Redis nodes has the role `master`'), isBeyondDeploy: true },
   ...SENTINEL_CHECKS,
   ...REPLICATION_CHECKS,
   ...NODE_CHECKS,

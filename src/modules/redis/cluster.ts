@@ -13,8 +13,10 @@ import {
   type Report,
   type ReportOn,
 } from '../shared/facts.ts';
+import type { Findings } from '../shared/findings.ts';
 import { findPrimary, type Replicated } from '../shared/primary.ts';
 import type { Site } from '../shared/roles.ts';
+import { explainError, explainRejection } from './errors.ts';
 
 const PORTS = { redis: '6379', sentinel: '26379' };
 
@@ -28,6 +30,7 @@ const measure = wholeNumber.optional().catch(undefined);
 const REDIS = {
   program: 'Redis',
   key: 'redis',
+  explain: explainError,
   facts: {
     run_id: text,
     role: z.enum(['master', 'slave']),
@@ -50,6 +53,13 @@ const REDIS = {
     maxmemory: wholeNumber,
     total_system_memory: wholeNumber.refine((bytes) => bytes > 0),
     maxmemory_policy: text,
+    connected_clients: wholeNumber,
+    /** Missing before Redis 6.2. */
+    maxclients: wholeNumber.optional(),
+    /** Sentinel never promotes a replica with 0. */
+    slave_priority: wholeNumber.optional(),
+    /** A primary's reply to a write that it rejects. */
+    'write.error': text.optional(),
     password: flag(),
     'has-file': flag(),
     /** The address that it would follow after a restart, or `none`. */
@@ -115,16 +125,29 @@ export function readCluster(site: Site<'servers' | 'proxies'>, answers: readonly
     disk: readReport(DISK, host, answers),
   }));
   const proxies = readReports(PROXY, site.proxies, answers);
+  const roles = findPrimary('Redis', servers, {
+    isPrimary: ({ known: { role } }) => role && role === 'master',
+    // A Redis that hangs serves no client, whatever its role.
+    mayHidePrimary: ({ problem }) => problem?.answer === 'unknown',
+  });
+  const fix = 'Sentinel corrects this within a minute. If it lasts, read its log.';
   return {
-    ...findPrimary('Redis', servers, {
-      isPrimary: ({ known: { role } }) => role && role === 'master',
-      // A Redis that hangs serves no client, whatever its role.
-      mayHidePrimary: ({ problem }) => problem?.answer === 'unknown',
-    }),
+    ...roles,
+    missingPrimary: roles.missingPrimary.map((finding) => (roles.primaries.length > 1 ? { ...finding, fix } : finding)),
     sentinels: readReports(SENTINEL, site.servers, answers),
     proxies,
     updaters: proxies.map((proxy) => ({ ...readReport(UPDATER, proxy.host, answers), proxy })),
   };
+}
+
+/** The outage that belongs to this check, if the primary rejects writes. An old primary that gets no clients causes none. */
+export function testWrites({ primaries, proxies }: Cluster, id: string): Findings {
+  const routes = proxies.flatMap(({ known }) => known.run_id ?? []);
+  return primaries.map(({ host, known: { run_id: runId = '', 'write.error': error } }) => {
+    if (error === undefined || !routes.includes(runId)) return undefined;
+    const { check, finding } = explainRejection(error, host);
+    return check === id && { ...finding, isOutage: true };
+  });
 }
 
 /** `10.0.0.124:6379` */

@@ -5,6 +5,7 @@ import { haproxyRole, SERVER_COUNT } from '../shared/roles.ts';
 import { checksStep, removalTask, ROLLING, TEST, type Installation } from '../shared/steps.ts';
 import { CHECKS } from './checks.ts';
 import { readCluster } from './cluster.ts';
+import { REBUILD } from './rebuild.ts';
 
 const DATA = '/opt/keybuzz/redis/data';
 
@@ -79,6 +80,7 @@ export const redis = defineCluster({
   ],
   checks: CHECKS,
   read: readCluster,
+  repairs: [REBUILD],
   service: {
     facts: [
       { label: 'Primary', check: 'one-primary' },

@@ -2,13 +2,17 @@ import { eachNodeIn, testEach, type Check } from '../shared/checks.ts';
 import { testMounted } from '../shared/disk.ts';
 import { attempt, fail, unknown, warn, type Assessment, type Findings } from '../shared/findings.ts';
 import { nameAt } from '../shared/primary.ts';
-import type { Cluster, Sentinel, Server } from './cluster.ts';
+import { testWrites, type Cluster, type Sentinel, type Server } from './cluster.ts';
+import { cannotSave } from './errors.ts';
 
 const eachNode = eachNodeIn<Cluster>();
 
 /** Used share of Redis' memory limit (of the host's memory if there is none) from which `memory` warns, and fails. */
 const MEMORY_SHARE_WARN = 0.85;
 const MEMORY_SHARE_MAX = 0.95;
+
+/** Used share of `maxclients` from which `memory` warns. */
+const CONNECTION_SHARE_WARN = 0.8;
 
 const formatPercent = (share: number): string => `${Math.round(share * 100)}%`;
 
@@ -29,6 +33,10 @@ function testBoth(
 function testHasData({ host, facts: { empty }, disk }: Server): Findings {
   if (empty === undefined || disk.facts.unmounted !== undefined) return undefined;
   return { ...fail(`${empty} has lost its data on ${host.name}`), isCause: true };
+}
+
+function testConnections({ label, known: { connected_clients: used = 0, maxclients = Infinity } }: Server): Findings {
+  return used >= maxclients * CONNECTION_SHARE_WARN && warn(`${label} uses ${used} of ${maxclients} connections`);
 }
 
 /** Compares the role in which a Redis would start with its current one. */
@@ -52,14 +60,21 @@ export const NODE_CHECKS: Check<Cluster>[] = [
     failure: 'Redis persistence is not working',
     criterion:
       'on all nodes: the data is there and not loading, its volume is mounted, and the last writes to disk succeeded',
-    assess({ servers }) {
-      const { findings, value } = testEach(servers, ({ label, facts }) => [
+    isBeyondDeploy: true,
+    assess(cluster) {
+      const { servers } = cluster;
+      const { findings, value } = testEach(servers, ({ host, label, facts }) => [
         attempt(() => facts.loading && fail(`${label} is still loading its data`)),
-        attempt(() => facts.aof_last_write_status !== 'ok' && fail(`${label} could not write to its append-only file`)),
-        attempt(() => facts.rdb_last_bgsave_status !== 'ok' && fail(`${label} could not write its last snapshot`)),
+        attempt(() => facts.aof_last_write_status !== 'ok' && cannotSave(host)),
+        attempt(() => facts.rdb_last_bgsave_status !== 'ok' && cannotSave(host)),
       ]);
       return {
-        findings: [findings, servers.map(({ disk }) => testMounted(disk)), servers.map(testHasData)],
+        findings: [
+          testWrites(cluster, 'persistence'),
+          servers.map(({ disk }) => testMounted(disk)),
+          servers.map(testHasData),
+          findings,
+        ],
         value,
         passText: 'The last writes to disk succeeded on all nodes',
       };
@@ -69,13 +84,14 @@ export const NODE_CHECKS: Check<Cluster>[] = [
   // redis.io, Key eviction: maxmemory
   {
     id: 'memory',
-    title: 'Enough memory',
+    title: 'Enough memory and connections',
     failure: 'Redis is low on memory',
     criterion:
       `less than ${formatPercent(MEMORY_SHARE_WARN)} of maxmemory is used, or of the host's memory without that limit ` +
-      `(fails at ${formatPercent(MEMORY_SHARE_MAX)})`,
+      `(fails at ${formatPercent(MEMORY_SHARE_MAX)}), and less than ${formatPercent(CONNECTION_SHARE_WARN)} of maxclients`,
     isCause: true,
-    assess({ servers }) {
+    assess(cluster) {
+      const { servers } = cluster;
       let highest = 0;
       const { findings } = testEach(servers, ({ label, facts }) => {
         const share = facts.used_memory / (facts.maxmemory || facts.total_system_memory);
@@ -84,7 +100,11 @@ export const NODE_CHECKS: Check<Cluster>[] = [
         return share >= MEMORY_SHARE_MAX ? fail(usage) : share >= MEMORY_SHARE_WARN && warn(usage);
       });
       const value = formatPercent(highest);
-      return { findings, value, passText: `At most ${value} of the memory is used` };
+      return {
+        findings: [testWrites(cluster, 'memory'), findings, servers.map(testConnections)],
+        value,
+        passText: `At most ${value} of the memory is used`,
+      };
     },
   },
 
@@ -107,6 +127,7 @@ export const NODE_CHECKS: Check<Cluster>[] = [
     failure: 'Redis or Sentinel does not require a password',
     criterion: 'every Redis and Sentinel rejects a PING without a password',
     isSetting: true,
+    isBeyondDeploy: true,
     assess(cluster) {
       const { findings, value } = testBoth(cluster, {
         redis: ({ label, facts }) => !facts.password && fail(`${label} has no password`),

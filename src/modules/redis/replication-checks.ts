@@ -2,7 +2,7 @@ import { testEach, type Check } from '../shared/checks.ts';
 import { attempt, fail, unknown, type Findings } from '../shared/findings.ts';
 import { nameAt } from '../shared/primary.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
-import { formatPeer, matchPeers, type Cluster, type Server } from './cluster.ts';
+import { formatPeer, matchPeers, testWrites, type Cluster, type Server } from './cluster.ts';
 
 const REPLICA_COUNT = SERVER_COUNT - 1;
 const MIB = 1024 ** 2;
@@ -48,10 +48,10 @@ function testSetting(
 function testGoodReplicas({ host, facts }: Server, ours: number): Findings {
   if (facts.min_slaves_good_slaves > 0)
     return ours === 0 && fail(`Only replicas outside the cluster keep up with ${host.name}`);
-  return fail(
-    `${host.name} rejects all writes, because no replica keeps up: bring a replica back, ` +
-      'or see "Only one node is left" in the README of the module',
-  );
+  return {
+    ...fail(`${host.name} rejects all writes, because no replica keeps up`),
+    fix: 'Bring a replica back, or see "Only one node is left" in the README of redis.',
+  };
 }
 
 /** The sources are in redis.io, Redis replication. */
@@ -63,12 +63,13 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
     failure: 'A Redis replica is not connected to the primary',
     criterion: `both replicas follow the primary, with the link up and active in the last ${LINK_IDLE_SECONDS_MAX} s`,
     gates: ['failover', 'restart'],
+    isBeyondDeploy: true,
     assess(cluster) {
       const { servers, primaries, primary, primaryName, missingPrimary } = cluster;
       const replicas = servers.filter((server) => !primaries.includes(server));
       const { findings, value } = testEach(replicas, (replica) => testLink(replica, cluster));
       return {
-        findings: [findings, missingPrimary],
+        findings: [testWrites(cluster, 'replica-links'), findings, missingPrimary],
         value: { ok: primary === undefined ? 0 : value.ok, of: REPLICA_COUNT },
         passText: `${replicas.map(({ host }) => host.name).join(' and ')} follow ${primaryName}`,
       };
@@ -82,6 +83,7 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
     failure: 'Redis replication lag is high',
     criterion: `both replicas are online and less than ${LAG_BYTES_MAX / MIB} MiB behind the primary`,
     gates: ['failover'],
+    isBeyondDeploy: true,
     assess(cluster) {
       const { servers, primary, primaryName, missingPrimary } = cluster;
       // Of every server, so that an unreachable replica doesn't pass as one that keeps up.

@@ -1,5 +1,6 @@
+import { listNames } from '../../core/text.ts';
 import { eachNodeIn, testEach, type Check } from '../shared/checks.ts';
-import { attempt, fail, unknown, warn, type Findings } from '../shared/findings.ts';
+import { attempt, cause, fail, unknown, warn, type Findings } from '../shared/findings.ts';
 import { nameAt, tally } from '../shared/primary.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import { formatPeer, matchPeers, type Cluster, type Sentinel } from './cluster.ts';
@@ -49,6 +50,15 @@ function testPeers(label: string, { sentinels, replicas }: ReturnType<typeof mat
   ];
 }
 
+function testCandidates({ servers, primary }: Cluster): Findings {
+  const replicas = servers.filter((server) => server !== primary);
+  if (replicas.some(({ known }) => known.slave_priority !== 0)) return undefined;
+  const names = listNames(replicas.map(({ host }) => host.name));
+  return cause(`No replica can take over: ${names} have replica-priority 0`, {
+    fix: 'Run `CONFIG SET replica-priority 100` and `CONFIG REWRITE` there.',
+  });
+}
+
 /** The sources are in redis.io, High availability with Redis Sentinel. */
 export const SENTINEL_CHECKS: Check<Cluster>[] = [
   // SENTINEL GET-MASTER-ADDR-BY-NAME, and clients must verify with ROLE
@@ -58,6 +68,7 @@ export const SENTINEL_CHECKS: Check<Cluster>[] = [
     failure: 'The Sentinels do not agree on the primary',
     criterion: 'all three Sentinels report the same address, and Redis has the role `master` there',
     gates: ['failover'],
+    isBeyondDeploy: true,
     assess(cluster) {
       const votes = tally(cluster.sentinels, ({ known }) => known.ip);
       const addresses = [...votes.keys()];
@@ -94,8 +105,10 @@ export const SENTINEL_CHECKS: Check<Cluster>[] = [
     id: 'sentinel-peers',
     title: 'Sentinels see all nodes',
     failure: 'A Sentinel does not see all nodes',
-    criterion: 'each Sentinel sees the other two and both replicas, and its only flag for the primary is `master`',
+    criterion:
+      'each Sentinel sees the other two and both replicas, of which it may promote one, and its only flag for the primary is `master`',
     gates: ['failover'],
+    isBeyondDeploy: true,
     assess(cluster) {
       const outsiders: string[] = [];
       const tested = testEach(cluster.sentinels, (sentinel) => {
@@ -110,7 +123,12 @@ export const SENTINEL_CHECKS: Check<Cluster>[] = [
         ];
       });
       const others = SERVER_COUNT - 1;
-      return { ...tested, outsiders, passText: `Each Sentinel sees ${others} others and ${others} replicas` };
+      return {
+        ...tested,
+        findings: [tested.findings, testCandidates(cluster)],
+        outsiders,
+        passText: `Each Sentinel sees ${others} others and ${others} replicas`,
+      };
     },
   },
 
@@ -121,6 +139,7 @@ export const SENTINEL_CHECKS: Check<Cluster>[] = [
     failure: 'A Sentinel is in TILT mode',
     criterion: 'sentinel_tilt is 0 on all three Sentinels; in TILT mode, a Sentinel takes no part in failovers',
     gates: ['failover'],
+    isBeyondDeploy: true,
     test: ({ label, facts }) => facts.tilt && fail(`${label} is in TILT mode`),
   }),
 
@@ -131,6 +150,7 @@ export const SENTINEL_CHECKS: Check<Cluster>[] = [
     failure: 'Redis has just failed over',
     criterion: `every Sentinel has known the primary for ${SETTLED_SECONDS_MIN} s, and none is running a failover`,
     gates: ['failover'],
+    isBeyondDeploy: true,
     assess({ sentinels }) {
       const secondsSettled = ({ facts }: Sentinel) => Math.floor(facts['role-reported-time'] / 1000);
       const tested = testEach(sentinels, (sentinel) => {

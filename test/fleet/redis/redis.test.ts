@@ -10,6 +10,7 @@ import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
 import { command, interrupt, openMovable, restartService, type Movable, type Moved } from '../operator.ts';
+import { expectRebuilt, tearFile } from './damage.ts';
 import { FAULTS, FIXTURES } from './faults.ts';
 import { facts, HOSTS, findRedisPrimary, move, PROXIES, SERVERS, PROBE_HOST } from './moves.ts';
 
@@ -204,6 +205,12 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     expect(describeOutcome(await command(real, 'status redis'))).toContain('1 fail');
     expect(describeOutcome(await command(real, 'deploy redis'))).toBe(HEALTHY);
     expect(await real.starts(servers)).toEqual(before);
+  });
+
+  it('names the torn append-only file of a replica, and repairs it', async () => {
+    const replica = await resolveHost('replica');
+    await tearFile(real, replica);
+    await expectRebuilt(real, replica, 'repair redis');
   });
 
   it('survives a killed primary, which systemd does not restart meanwhile', async () => {

@@ -5,6 +5,7 @@ import { watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
 import { itLong } from '../long.ts';
 import { runStatus, command, restartService, type MoveOptions } from '../operator.ts';
+import { expectRebuilt, tearFile } from '../redis/damage.ts';
 import { HOSTS, move, PROXIES, SERVERS } from '../redis/moves.ts';
 import { expectVolumeWatched } from '../volumes/volume.ts';
 import { ENTRY_FILE, IMPORTS, PASSWORD, redisCli, startRedis } from './redis-setup.ts';
@@ -157,6 +158,13 @@ describe('Redis in containers, as the running fleet has it', () => {
     expect((await onEach(Object.keys(SERVERS), 'docker logs redis-sentinel')).join()).not.toContain(
       '+fix-slave-config',
     );
+  });
+
+  itLong('rebuilds a node with a torn file as a replica, although it starts as a primary', async () => {
+    await tearFile(real, 'redis-01', 'docker');
+    await expectRebuilt(real, 'redis-01', 'repair redis redis-01');
+    expect(await real.sh('redis-01', redisCli(SERVERS['redis-01'], 'role'))).toMatch(/^slave/);
+    expect(await real.sh('redis-01', redisCli(SERVERS['redis-01'], 'get theirs'))).toBe('kept');
   });
 
   itLong('brings back the first primary, which starts as a primary', async () => {

@@ -78,7 +78,7 @@ describe('the checks of redis', () => {
 
   it('refers to the README when the last replica is gone and every write is refused', () => {
     const results = assessAnswers(withFaults(['redis-01', { 'redis.min_slaves_good_slaves': '0' }]));
-    expect(results.find((result) => result.check === 'min-replicas')?.text).toContain('README');
+    expect(results.find((result) => result.check === 'min-replicas')?.fix).toContain('README');
   });
 
   it.each(['redis-01', 'redis-02', 'redis-03'])('passes no check that depends on %s when it is unreachable', (host) => {

@@ -153,6 +153,24 @@ export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
   ['data being loaded', [['redis-02', { 'redis.loading': '1' }]], ['persistence: fail']],
   ['nearly full memory', [['redis-01', { 'redis.maxmemory': '1200000' }]], ['memory: warn']],
   ['full memory', [['redis-01', { 'redis.maxmemory': '1067336' }]], ['memory: fail']],
+  [
+    'few free connections',
+    [['redis-01', { 'redis.connected_clients': '80', 'redis.maxclients': '100' }]],
+    ['memory: warn'],
+  ],
+  ['a write that is rejected for memory', [['redis-01', { 'redis.write.error': '-OOM' }]], ['memory: fail']],
+  [
+    'a write that is rejected for replicas',
+    [['redis-01', { 'redis.write.error': '-NOREPLICAS' }]],
+    ['replica-links: fail'],
+  ],
+  ['a write with an unknown error', [['redis-01', { 'redis.write.error': '-NOPERM' }]], ['persistence: fail']],
+  ['one replica that is never promoted', [['redis-02', { 'redis.slave_priority': '0' }]], []],
+  [
+    'no replica to promote',
+    ['redis-02', 'redis-03'].map((host): Fault => [host, { 'redis.slave_priority': '0' }]),
+    ['sentinel-peers: fail'],
+  ],
   ['an eviction policy', [['redis-01', { 'redis.maxmemory_policy': 'allkeys-lru' }]], ['eviction: fail']],
   [
     'a proxy that routes to another node',

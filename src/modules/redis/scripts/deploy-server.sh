@@ -216,7 +216,7 @@ replica_in_sync() {
 follow_from_start() {
   if [[ $(saved_primary "$REDIS_SEEDED") == "$MASTER" ]]; then return 0; fi
   change setting redis:replicaof "$MASTER $REDIS_PORT, to copy its data"
-  if applying; then printf 'replicaof %s %s\n' "$MASTER" "$REDIS_PORT" >>"$REDIS_SEEDED"; fi
+  if applying; then start_as_replica "$MASTER"; fi
 }
 
 deploy_redis() {

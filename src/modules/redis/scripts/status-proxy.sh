@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh redis.sh http.sh haproxy.sh haproxy-master.sh process.sh entry.sh
+# needs: lib.sh system.sh preflight.sh services.sh redis.sh http.sh haproxy.sh haproxy-master.sh process.sh entry.sh start-error.sh
 #
 # Purpose: report which Redis answers behind port 6379 of this HAProxy, whether it would follow a failover, and the state of its timer.
 # Secrets: REDIS_PASSWORD
@@ -21,7 +21,11 @@ main() {
       info_field "$info" role
       fact proxy.role "$FOUND"
       ;;
-    3) fact proxy stopped ;;
+    3)
+      fact proxy stopped
+      find_service "$REDIS_PORT" haproxy.service
+      report_start_error proxy 'ALERT.*(parsing \[|cannot bind)'
+      ;;
     5) fact proxy wrong-password ;;
     *)
       fact proxy silent

@@ -1,8 +1,46 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh redis.sh survey.py data.sh
+# needs: lib.sh system.sh preflight.sh services.sh redis.sh survey.py data.sh start-error.sh
 #
 # Purpose: report the state of this host's Redis and Sentinel; the worker compares the hosts.
 # Secrets: REDIS_PASSWORD SENTINEL_PASSWORD?
+
+# errors.ts explains these.
+DAMAGE='reading the append only file|AOF loading aborted|Invalid AOF manifest|empty AOF manifest'
+DAMAGE+='|Internal error in RDB reading|Short read or OOM loading DB|Wrong signature trying to load'
+START_ERRORS='Bad directive|wrong number of arguments|Unrecognized sentinel|bind: |Permission denied|No space left|Read-only file'
+
+# log_file <redis|sentinel>: prints where one that was installed by hand has its log.
+log_file() { sed -nE 's,^logfile "?(/var/log/redis/[a-z-]+\.log)"?$,\1,p' "/etc/redis/$1.conf" 2>/dev/null || true; }
+
+# find_damage: prints why Redis could not load its data, unless it has got past that since.
+find_damage() {
+  { own_log && tail -n 40 -- "$(log_file redis)"; } 2>/dev/null |
+    awk -v damage="$DAMAGE" '$0 ~ damage { line = $0 } /Ready to accept connections/ { line = "" } END { print line }' || true
+}
+
+# A Redis with damaged files is restarted again and again, and listens while it loads them. So its log decides, not the moment.
+diagnose_redis() {
+  local damage name
+  find_service "$REDIS_PORT" redis-server.service
+  damage=$(find_damage)
+  if [[ -n $damage ]]; then
+    for name in "${!STATE[@]}"; do
+      if [[ $name == redis.* ]]; then STATE[$name]=''; fi
+    done
+    STATE['redis']=stopped
+    report_error redis "$damage"
+  elif [[ ${STATE['redis']} == stopped ]]; then
+    report_start_error redis "$START_ERRORS" "$(log_file redis)"
+  fi
+}
+
+diagnose() {
+  if [[ ${STATE['redis']} == @(stopped|silent) || ${STATE['redis.loading']:-} == 1 ]]; then diagnose_redis; fi
+  if [[ ${STATE['sentinel']} == stopped ]]; then
+    find_service "$SENTINEL_PORT" redis-sentinel.service
+    report_start_error sentinel "$START_ERRORS" "$(log_file sentinel)"
+  fi
+}
 
 # report_saved <Sentinel's file> <master name> <epoch of the last failover>: Sentinel writes the epoch when it starts and after
 # each failover, so the file shows whether it can save, without making it try.
@@ -28,8 +66,14 @@ report_saved_role() {
 report_programs() {
   local name
   survey for_status "$ADDRESS" "${SERVER_ADDRESSES[@]}"
+  diagnose
   for name in "${!STATE[@]}"; do
-    if [[ $name != saved.* ]]; then fact "$name" "${STATE[$name]}"; fi
+    case $name in
+      saved.*) ;;
+      *.error) report_error "${name%.error}" "${STATE[$name]}" ;;
+      redis.*) fact_if_set "$name" "${STATE[$name]}" ;;
+      *) fact "$name" "${STATE[$name]}" ;;
+    esac
   done
   if [[ ${STATE['redis.has-file']:-} == yes ]]; then report_saved_role "${STATE['saved.redis.config_file']}"; fi
   if [[ ${STATE['sentinel']:-} == answers ]]; then
@@ -40,7 +84,7 @@ report_programs() {
 report_data() {
   find_service "$REDIS_PORT" redis-server.service
   report_service_volumes "$DATA"
-  if [[ -f /etc/redis/keybuzz.conf && -z $(adopted_service "$REDIS_PORT") ]] && ! has_data; then fact redis.empty "$DATA"; fi
+  if is_deployed && ! has_data; then fact redis.empty "$DATA"; fi
 }
 
 main() {

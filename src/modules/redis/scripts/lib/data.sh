@@ -20,3 +20,9 @@ allow_empty_start() {
   SCRATCH+=("$EMPTY_START")
   : >"$EMPTY_START"
 }
+
+# is_deployed: this host's Redis is ours, not an adopted one.
+is_deployed() { [[ -f /etc/redis/keybuzz.conf && -z $(adopted_service "$REDIS_PORT") ]]; }
+
+# start_as_replica <address of the primary>: for the next start of our stopped Redis. The last such line counts.
+start_as_replica() { printf 'replicaof %s %s\n' "$1" "$REDIS_PORT" >>/etc/redis/redis.conf; }

@@ -13,6 +13,8 @@ class RefusalError(Exception):
 
 
 def explain_login(error, program, secret):
+    if error.is_about_connections:
+        return RefusalError(f"{program} has no free connection.", "Close some, then try again.")
     if str(error).startswith("-DENIED"):
         return RefusalError(
             f"{program} has no password and is in protected mode.",

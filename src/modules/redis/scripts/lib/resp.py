@@ -20,6 +20,10 @@ class ReplyError(Exception):
     def is_about_password(self):
         return str(self).startswith(("-NOAUTH", "-WRONGPASS"))
 
+    @property
+    def is_about_connections(self):
+        return str(self).startswith("-ERR max number of clients")
+
 
 # However a question fails. ConnectionRefusedError means that nothing listens.
 ERRORS = (OSError, ReplyError)
@@ -55,8 +59,8 @@ class Connection:
         try:
             self.ask("AUTH", password)
         except ReplyError as error:
-            # ERR: no password is set there.
-            if not str(error).startswith("-ERR"):
+            # Any other ERR: no password is set there.
+            if error.is_about_connections or not str(error).startswith("-ERR"):
                 raise
 
     def ask(self, *words):

@@ -39,6 +39,9 @@ INFO_FIELDS = (
     "maxmemory",
     "total_system_memory",
     "maxmemory_policy",
+    "connected_clients",
+    "maxclients",
+    "slave_priority",
 )
 WRITE_SETTINGS = ("min-replicas-to-write", "min-replicas-max-lag")
 
@@ -59,6 +62,26 @@ def describe_error(error):
     return "stopped" if isinstance(error, ConnectionRefusedError) else "silent"
 
 
+def describe_failure(program, error):
+    """Yields the program's state, and its own words if it refuses."""
+    state = describe_error(error)
+    yield program, state
+    if state == "refuses":
+        yield f"{program}.error", str(error)
+
+
+def check_write(address):
+    """Yields why a primary rejects writes. Writing no bytes passes the same tests as any write, but creates no key."""
+    try:
+        ask_redis(address, "SETRANGE", "keybuzz:status", 0, "")
+    except ReplyError as error:
+        # A failover has made it a replica meanwhile.
+        if not str(error).startswith(("-READONLY", "-UNBLOCKED", "-LOADING")):
+            yield "redis.write.error", str(error)
+    except OSError:
+        return
+
+
 def check_password(program, address, port):
     """Yields whether it rejects a client without a password, if that is clear."""
     try:
@@ -73,13 +96,15 @@ def redis_status(address):
     try:
         info = parse_info(ask_redis(address, "INFO"))
     except ERRORS as error:
-        yield "redis", describe_error(error)
+        yield from describe_failure("redis", error)
         return
     yield "redis", "answers"
     yield from pick("redis.", info, INFO_FIELDS)
     yield "redis.has-file", "yes" if info.get("config_file") else "no"
     yield from pick("saved.redis.", info, ["config_file"])
     yield from check_password("redis", address, REDIS_PORT)
+    if info.get("role") == "master":
+        yield from check_write(address)
     # slave0:ip=10.0.0.124,port=6379,state=online,offset=1234,lag=0
     if replicas := [value for key, value in info.items() if key.startswith("slave") and key[5:].isdigit()]:
         yield "redis.replicas", " ".join(replicas)
@@ -109,7 +134,9 @@ def sentinel_status(address, members):
     except ERRORS as error:
         if str(error).startswith("-DENIED"):
             yield "sentinel.password", "protected"
-        yield "sentinel", describe_error(error)
+            yield "sentinel", "refuses"
+        else:
+            yield from describe_failure("sentinel", error)
         return
     yield "sentinel", "answers"
     yield from pick("sentinel.", master, ["ip", "flags", "quorum", "role-reported-time"])

@@ -1,0 +1,129 @@
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
+import { Redis } from 'ioredis';
+import { redis } from '../../../src/modules/redis/index.ts';
+import { describeOutcome } from '../../helpers/slack/runs.ts';
+import { CANARIES } from '../deployment.ts';
+import { command, openMovable, type Movable } from '../operator.ts';
+import { on } from '../volumes/volume.ts';
+import { describeApplication } from '../witness/application.ts';
+import { witnessed } from '../witness/witness.ts';
+import { DATA, expectRebuilt, tearFile } from './damage.ts';
+import { findRedisPrimary, HOSTS, PROXIES, SERVERS } from './moves.ts';
+import { reinstall, untilVerdict } from './verdict.ts';
+
+const servers = Object.keys(SERVERS);
+
+describe('incidents of Redis', () => {
+  let real: Movable;
+  let primary: string;
+  let replicas: string[];
+  let undo: (() => Promise<unknown>) | undefined;
+
+  const ask = (host: string, text: string) => real.askRedis(host, '127.0.0.1', text);
+  const write = () => real.askRedis('redis-02', PROXIES['haproxy-01'], 'set order kept');
+  const verdict = (pattern: string) => untilVerdict(real, redis, new RegExp(`^${pattern}$`));
+  const outcome = async (text: string) => describeOutcome(await command(real, text));
+
+  beforeAll(async () => {
+    real = await openMovable(HOSTS);
+    expect(await outcome('deploy redis')).toMatch(/^ok/);
+    await write();
+  });
+
+  beforeEach(async () => {
+    primary = await findRedisPrimary(real);
+    replicas = servers.filter((host) => host !== primary);
+    undo = undefined;
+  });
+
+  afterEach(async () => {
+    await undo?.();
+    await verdict('healthy: ');
+    for (const host of servers) expect(await ask(host, 'get order')).toBe('kept');
+  });
+
+  afterAll(async () => {
+    await real.close();
+  });
+
+  it('brings the first primary back as a replica after its host was reinstalled', async () => {
+    await reinstall(real, 'redis-01');
+    await verdict(String.raw`degraded: Redis is down on redis-01 \[deploy redis\]`);
+    expect(await witnessed(await describeApplication(real, 'redis'), () => outcome('deploy redis'))).toMatch(/^ok/);
+    expect(await ask('redis-01', 'role')).toMatch(/^slave/);
+  });
+
+  it('rebuilds a primary with a torn file as a replica, on a volume', async () => {
+    await on(real.fleet, primary, `mount --bind ${DATA} ${DATA}`);
+    await tearFile(real, primary);
+    await verdict(String.raw`degraded: .* \[repair redis ${primary}\]`);
+    await expectRebuilt(real, primary, `repair redis ${primary}`);
+    expect(await ask(primary, 'role')).toMatch(/^slave/);
+    expect(await outcome('deploy redis')).toBe('ok: Nothing to change.');
+  });
+
+  it('is down while its memory is full', async () => {
+    undo = () => ask(primary, 'config set maxmemory 0');
+    await ask(primary, 'config set maxmemory 500kb');
+    expect(await write()).toMatch(/^OOM/);
+    await verdict(`down: ${primary} rejects writes, because its memory is full`);
+  });
+
+  it('is down while no replica keeps up', async () => {
+    const signal = (name: string) =>
+      Promise.all(replicas.map((host) => on(real.fleet, host, `systemctl kill -s ${name} redis-server`)));
+    undo = () => signal('CONT');
+    await signal('STOP');
+    await verdict(String.raw`down: ${primary} rejects writes, because too few replicas keep up \[services .*`);
+    expect(await write()).toMatch(/^NOREPLICAS/);
+  });
+
+  it('warns before connections run out, and is down without any', async () => {
+    const host = real.fleet.hosts.find(({ name }) => name === primary)?.address ?? '';
+    const connect = () => new Redis({ host, password: CANARIES.REDIS_PASSWORD });
+    const admin = connect();
+    const pool = Array.from({ length: 80 }, connect);
+    undo = async () => {
+      await admin.config('SET', 'maxclients', 10_000);
+      for (const client of [admin, ...pool]) client.disconnect();
+    };
+    await admin.config('SET', 'maxclients', 100);
+    await verdict(String.raw`healthy: Redis on ${primary} uses \d+ of 100 connections`);
+    await admin.config('SET', 'maxclients', 50);
+    await verdict(`down: Redis on ${primary} has no free connection`);
+  });
+
+  it('is degraded while no replica may be promoted', async () => {
+    const set = (priority: number) =>
+      Promise.all(replicas.map((host) => ask(host, `config set replica-priority ${priority}`)));
+    undo = () => set(100);
+    await set(0);
+    await verdict(`degraded: No replica can take over: ${replicas.join(' and ')} have replica-priority 0`);
+  });
+
+  it.each([
+    ['Sentinel', 'redis-03', 'redis-sentinel', '/etc/redis/sentinel.conf', 'Bad directive'],
+    ['HAProxy', 'haproxy-02', 'haproxy', '/etc/haproxy/conf.d/40-redis.cfg', "unknown keyword 'nonsense'"],
+  ])("quotes why %s can't start", async (program, host, unit, file, error) => {
+    undo = () => on(real.fleet, host, `sed -i /^nonsense/d ${file}; systemctl reset-failed; systemctl restart ${unit}`);
+    await on(real.fleet, host, `systemctl stop ${unit}; echo nonsense >>${file}; ! systemctl start ${unit}`);
+    await verdict(String.raw`degraded: ${program} on ${host} can't start: “.*${error}.*” \[services ${host}\]`);
+  });
+
+  it("names a primary that can't save, also after the failover", async () => {
+    undo = () => on(real.fleet, primary, `chmod 750 ${DATA}; systemctl restart redis-server`);
+    await on(real.fleet, primary, `chmod 500 ${DATA}`);
+    await ask(primary, 'bgsave');
+    await verdict(`degraded: Redis on ${primary} can't write to its data directory`);
+    expect(await findRedisPrimary(real)).not.toBe(primary);
+  });
+
+  it('rebuilds two torn replicas, one after the other', async () => {
+    for (const host of replicas) await tearFile(real, host);
+    await verdict(String.raw`down: .* is damaged \[repair redis ${replicas[0]}\]`);
+    expect(await outcome(`repair redis ${primary}`)).toMatch(/^refused/);
+    await command(real, 'repair redis');
+    await verdict(String.raw`degraded: .* is damaged \[repair redis ${replicas[1]}\]`);
+    expect(await outcome('repair redis')).toMatch(/^ok/);
+  });
+});
