@@ -1,6 +1,7 @@
 import { openCredentials } from '../../src/jobs/steps/credentials.ts';
 import { rabbitmq } from '../../src/modules/rabbitmq/index.ts';
 import { startFleet, type Fleet } from '../fleet/index.ts';
+import { tearRedisFile } from '../fleet/redis-damage.ts';
 import { killRedisPrimary } from '../fleet/redis-failover.ts';
 import type { SimulatedHost } from '../fleet/world.ts';
 import type { Power } from '../hetzner/index.ts';
@@ -61,6 +62,18 @@ function serviceFaults(fleet: Fleet): FaultSpec[] {
         return undefined;
       },
     },
+    {
+      id: 'tear-file',
+      group,
+      kind: 'push',
+      label: 'Damage the data of a Redis replica',
+      hint: 'An alert in #ops names the torn file. Its “Plan repair” copies the data from the primary.',
+      make: () => {
+        const torn = tearRedisFile(fleet.world);
+        if (torn === undefined) throw new SandboxError('no_replica', 'Redis has no replica. Deploy it first.');
+        return undefined;
+      },
+    },
   ];
 }
 
@@ -106,6 +119,7 @@ function hostFaults(fleet: Fleet): FaultSpec[] {
       hint: 'The host is empty again. `deploy redis` is refused until base is deployed there; `deploy all` does both.',
       make: () => {
         victim().deployed.clear();
+        delete victim().redisFiles;
         return undefined;
       },
     },

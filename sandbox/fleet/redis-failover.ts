@@ -3,8 +3,12 @@ import type { Call, ScriptResult, SimulatedHost, World } from './world.ts';
 
 const SERVER = 'redis/deploy-server.sh';
 
+/** The hosts whose Sentinel runs. */
+export const listSentinels = (call: Pick<Call, 'world'>): SimulatedHost[] => moves.listNodes(call, SERVER);
+
 /** The running servers, the primary first. */
-export const listServers = (call: Pick<Call, 'world'>): SimulatedHost[] => moves.listNodes(call, SERVER);
+export const listServers = (call: Pick<Call, 'world'>): SimulatedHost[] =>
+  listSentinels(call).filter(({ redisFiles }) => redisFiles === undefined);
 
 /** For how long the primary has been primary, in ms: a minute if there was no failover. */
 export const masterSinceMs = (call: Call): number => moves.primarySinceMs(call, SERVER);

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { newFile } from './scripts.ts';
-import { masterSinceMs, listServers, MOVE_SCRIPTS } from './redis-failover.ts';
+import { rebuildServer, TORN_FILE_ERROR } from './redis-damage.ts';
+import { masterSinceMs, listSentinels, listServers, MOVE_SCRIPTS } from './redis-failover.ts';
 import { contentHash, deployment, facts, failDiskFull } from './world.ts';
 import type { Call, ScriptResult, SimulatedHost } from './world.ts';
 
@@ -105,18 +106,21 @@ function replicationFacts(host: SimulatedHost, members: readonly SimulatedHost[]
 function statusServer(call: Call): ScriptResult {
   const { host } = call;
   const members = listServers(call);
-  if (!members.includes(host)) {
+  const sentinels = listSentinels(call);
+  if (!sentinels.includes(host)) {
     return facts([
       ['redis', 'stopped'],
       ['sentinel', 'stopped'],
     ]);
   }
   const peers = [
-    ...members.filter((one) => one !== host).map(({ address }) => `ip=${address},port=26379,role=sentinel,state=up`),
-    ...members.slice(1).map(({ address }) => `ip=${address},port=6379,role=replica,state=candidate`),
+    ...sentinels.filter((one) => one !== host).map(({ address }) => `ip=${address},port=26379,role=sentinel,state=up`),
+    ...sentinels
+      .filter((one) => one !== members[0])
+      .map(({ address }) => `ip=${address},port=6379,role=replica,state=candidate`),
   ];
-  const hasQuorum = members.length >= 2;
-  return facts([
+  const hasQuorum = sentinels.length >= 2;
+  const all: [string, string | number][] = [
     ['redis', 'answers'],
     ['redis.redis_version', '8.0.2'],
     ['redis.run_id', deriveRunId(host)],
@@ -146,6 +150,12 @@ function statusServer(call: Call): ScriptResult {
     ['sentinel.tilt', 0],
     ['sentinel.role-reported-time', masterSinceMs(call)],
     ...(host.inherited === undefined ? [] : INHERITED_SETTINGS),
+  ];
+  if (members.includes(host)) return facts(all);
+  return facts([
+    ['redis', 'stopped'],
+    ['redis.error', TORN_FILE_ERROR],
+    ...all.filter(([key]) => key.startsWith('sentinel')),
   ]);
 }
 
@@ -203,6 +213,7 @@ export const REDIS_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult
   [SERVER]: deployServer,
   [PROXY]: deployProxy,
   'redis/repair-proxy.sh': repairProxy,
+  'redis/rebuild-server.sh': rebuildServer,
   'redis/status-server.sh': statusServer,
   'redis/status-proxy.sh': statusProxy,
   'redis/test-proxy.sh': testProxy,

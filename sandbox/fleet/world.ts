@@ -21,6 +21,8 @@ export interface SimulatedHost {
   deployed: Set<string>;
   /** Its services were killed and haven't been started again. */
   isKilled: boolean;
+  /** Its Redis can't start until it is rebuilt, while its Sentinel runs. */
+  redisFiles?: 'torn' | 'set-aside';
   containers?: Container[];
   /** It belongs to a running fleet: what is `deployed` was started by someone else, with their settings. */
   inherited?: { adoptedPorts: Set<number>; isRepaired: boolean };

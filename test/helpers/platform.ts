@@ -14,7 +14,7 @@ import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { Secret } from '../../src/core/secret.ts';
 import { loadInventory } from '../../src/inventory/index.ts';
 import { openEngine, type Closer, type Engine, type RunState } from '../../src/jobs/index.ts';
-import { startWorker } from '../../src/jobs/start-worker.ts';
+import { startWorker, type WorkerSettings } from '../../src/jobs/start-worker.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import { assembleScript } from '../../src/modules/index.ts';
 import type { JsonReply } from '../../src/terminal/json.ts';
@@ -76,7 +76,7 @@ export interface Platform {
   inventoryFile: string;
   site: Site;
   /** With `hetzner`, the worker gets the project's token. */
-  openSetup(hetzner?: HetznerSandbox): Promise<Setup>;
+  openSetup(hetzner?: HetznerSandbox, monitor?: WorkerSettings['monitor']): Promise<Setup>;
   close: Closer;
 }
 
@@ -105,7 +105,7 @@ export async function openPlatform(modules: readonly Module[], morePolicy = ''):
     createExecute({ engine: on, inventory, policy: () => policy, modules, hashScript });
   const approvers = (state: RunState) => findApprovers(policy, state);
 
-  async function openSetup(hetzner?: HetznerSandbox): Promise<Setup> {
+  async function openSetup(hetzner?: HetznerSandbox, monitor?: WorkerSettings['monitor']): Promise<Setup> {
     const closers: Closer[] = [];
     const prefix = freshPrefix();
     const slack = await startSlackSandbox();
@@ -126,6 +126,7 @@ export async function openPlatform(modules: readonly Module[], morePolicy = ''):
         importDirectory: site.importDirectory,
         leaseMs: 1000,
         unreachableMs: 5000,
+        ...(monitor && { monitor }),
         ...(hetzner === undefined ? {} : { hcloud: buildHcloudSettings(hetzner) }),
       });
     let worker = await open();
