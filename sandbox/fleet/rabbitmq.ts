@@ -98,6 +98,7 @@ function statusServer(call: Call): ScriptResult {
     ['queues.count', isComplete ? 1 : 0],
     ['queues.short', isComplete && running.length < known.length ? 1 : 0],
     ['queues.few', 0],
+    ['queues.backlog', JSON.stringify({ largest: [], unconsumed: [], dead: [], uncounted: 0 })],
     ['queues.classic', 0],
     ['queues.named', 'keybuzz.dead-letters'],
     ...(isComplete ? [['queues.leaders', `host=${running[0]?.name ?? ''},leads=1`] as const] : []),

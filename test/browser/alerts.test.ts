@@ -33,7 +33,7 @@ describe('alerts and the home tab, on the page of the demo', () => {
     const alert = visitor.newest('RabbitMQ is down on queue-02');
     await alert.getByText('Queues still work').waitFor();
     const thread = await visitor.openThread('RabbitMQ is down on queue-02');
-    await thread.getByText(/\d+ of 12 checks failed/).waitFor();
+    await thread.getByText(/\d+ of 13 checks failed/).waitFor();
     expect(await visitor.flaws()).toEqual([]);
     await visitor.closeThread();
   });

@@ -1,9 +1,10 @@
-import { count } from '../../core/text.ts';
+import { count, listNames } from '../../core/text.ts';
 import { eachNodeIn, matchNodes, testEach, testPeers, type Check } from '../shared/checks.ts';
 import { diskCheck } from '../shared/disk.ts';
-import { attempt, fail, warn, type Findings } from '../shared/findings.ts';
+import { attempt, cause, fail, warn, type Findings } from '../shared/findings.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import type { Cluster, Haproxy, Server } from './cluster.ts';
+import { ALARMS_CHECK, BACKLOG_CHECK } from './load-checks.ts';
 
 const eachNode = eachNodeIn<Cluster>();
 
@@ -17,6 +18,15 @@ function testRoutes({ label, facts: { up = '' } }: Haproxy, servers: readonly Se
   const down = servers.map(({ host }) => host.name).filter((name) => !routes.includes(name));
   if (down.length < SERVER_COUNT) return down.length > 0 && fail(`${label} does not route to ${down.join(', ')}`);
   return routes.length < SERVER_COUNT && fail(`${label} only routes to ${routes.join(', ')}`);
+}
+
+/** A node that is cut off sees no majority either, so each one that runs must report the same queue. */
+function testMajority(servers: readonly Server[]): Findings {
+  const [first = [], ...others] = servers
+    .filter(({ known }) => known.amqp === true)
+    .map(({ known }) => known['queues.lost'] ?? []);
+  const lost = first.filter((name) => others.every((names) => names.includes(name)));
+  return lost.length > 0 && cause(`No majority of replicas is online for ${listNames(lost)}`, { isOutage: true });
 }
 
 export const CHECKS: Check<Cluster>[] = [
@@ -49,6 +59,7 @@ export const CHECKS: Check<Cluster>[] = [
     failure: 'RabbitMQ has a network partition',
     criterion: 'no node has lost contact with another (partitions of GET /api/nodes)',
     gates: ['failover'],
+    isBeyondDeploy: true,
     test({ facts }) {
       const names = facts['broker.nodes']
         .filter(({ partitions = [] }) => partitions.length > 0)
@@ -64,6 +75,7 @@ export const CHECKS: Check<Cluster>[] = [
     failure: 'A RabbitMQ node is out of service',
     criterion: 'each node accepts AMQP connections and is not drained for maintenance',
     gates: ['failover', 'restart'],
+    isBeyondDeploy: true,
     assess({ servers }) {
       const drained: string[] = [];
       const { findings } = testEach(servers, ({ label, facts }) => {
@@ -84,30 +96,29 @@ export const CHECKS: Check<Cluster>[] = [
       };
     },
   },
-  // rabbitmq.com/docs/monitoring: local-alarms; rabbitmq.com/docs/alarms.
-  eachNode('servers', {
-    id: 'alarms',
-    title: 'No memory or disk alarm',
-    failure: 'RabbitMQ is low on memory or disk space',
-    criterion: 'no node is low on memory or disk space, which would block publishers on all nodes',
-    isCause: true,
-    gates: ['failover'],
-    test: ({ label, facts }) =>
-      !facts['broker.alarms'] && fail(`${label} is low on memory or disk space, so publishers are blocked`),
-    passText: 'No node is low on memory or disk space',
-  }),
+  ALARMS_CHECK,
+  BACKLOG_CHECK,
   // rabbitmq.com/docs/monitoring: virtual-hosts.
-  eachNode('servers', {
+  {
     id: 'virtual-hosts',
     title: 'All virtual hosts are running',
     failure: 'A RabbitMQ virtual host is not running',
     criterion: 'every virtual host is running on each node',
     isVital: true,
     gates: ['failover'],
-    test: ({ label, facts }) =>
-      !facts['broker.vhosts'] &&
-      fail(`A virtual host is not running on ${label} (run rabbitmqctl restart_vhost there)`),
-  }),
+    isBeyondDeploy: true,
+    assess({ servers, proxies }) {
+      const { findings, value } = testEach(
+        servers,
+        ({ label, facts }) =>
+          !facts['broker.vhosts'] &&
+          fail(`A virtual host is not running on ${label} (run rabbitmqctl restart_vhost there)`),
+      );
+      // For a minute after a node has vanished, the others' management API waits for it. A login shows that one serves.
+      const isServing = servers.some(({ known }) => known.amqp) && proxies.some(({ state }) => state === 'answers');
+      return { findings, value: { ...value, ok: Math.max(value.ok, Number(isServing)) } };
+    },
+  },
   // rabbitmq.com/docs/monitoring: node-is-quorum-critical.
   eachNode('servers', {
     id: 'quorum-critical',
@@ -115,6 +126,7 @@ export const CHECKS: Check<Cluster>[] = [
     failure: 'If one more RabbitMQ node fails, queues stop',
     criterion: 'check_if_node_is_quorum_critical is negative on each node: no queue would lose its majority without it',
     gates: ['failover', 'restart'],
+    isBeyondDeploy: true,
     test: ({ label, facts }) => !facts['broker.critical'] && fail(`Queues would lose their majority without ${label}`),
     passText: 'Queues keep their majority if any one node fails',
   }),
@@ -125,6 +137,7 @@ export const CHECKS: Check<Cluster>[] = [
     failure: 'RabbitMQ queues are not fully replicated',
     criterion: 'every replica of each quorum queue is online; fewer than 3 replicas or a classic queue are a warning',
     gates: ['failover'],
+    isBeyondDeploy: true,
     assess({ servers }) {
       let [all, incomplete] = [0, 0];
       const { findings } = testEach(servers, ({ facts }) => {
@@ -139,7 +152,7 @@ export const CHECKS: Check<Cluster>[] = [
         ];
       });
       return {
-        findings,
+        findings: [testMajority(servers), findings],
         value: { ok: Math.max(0, all - incomplete), of: all },
         passText: `All replicas of ${count(all, 'quorum queue')} are online`,
       };
@@ -151,6 +164,7 @@ export const CHECKS: Check<Cluster>[] = [
     title: 'Queue leaders are balanced',
     failure: 'RabbitMQ queue leaders are not balanced',
     criterion: `leaders per node differ by at most ${SPREAD_SHARE_MAX * 100}% of all queues, or by 1; else a warning`,
+    isBeyondDeploy: true,
     assess({ servers }) {
       let all = 0;
       let leaders: Server['facts']['queues.leaders'];
@@ -190,6 +204,7 @@ export const CHECKS: Check<Cluster>[] = [
     title: 'One version, all feature flags on',
     failure: 'RabbitMQ versions differ, or a feature flag is off',
     criterion: 'all nodes run the same version; a stable feature flag that is off is a warning, as it blocks upgrades',
+    isBeyondDeploy: true,
     assess({ servers }) {
       const versions = new Set<string>();
       const { findings } = testEach(
@@ -213,6 +228,7 @@ export const CHECKS: Check<Cluster>[] = [
     title: 'HAProxy routes to all nodes',
     failure: 'HAProxy does not route to all RabbitMQ nodes',
     criterion: 'applications can log in to their virtual host through each HAProxy, which sees all 3 nodes up',
+    isVital: true,
     gates: ['failover'],
     assess({ servers, proxies }) {
       const names = [...new Set(servers.flatMap(({ known }) => known['broker.cluster_name'] ?? []))];

@@ -1,9 +1,10 @@
 import * as z from 'zod';
+import { listNames } from '../../core/text.ts';
 import type { Host } from '../../inventory/index.ts';
 import type { HostAnswer } from '../contract/checks.ts';
 import { DISK, type DiskReport } from '../shared/disk.ts';
 import { flag, groups, json, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
-import { fail, unknown, type Finding } from '../shared/findings.ts';
+import { cause, fail, unknown, type Finding } from '../shared/findings.ts';
 import type { Site } from '../shared/roles.ts';
 
 /** `rabbit@queue-01` and `rabbit@queue-01.example.org` run on `queue-01`. */
@@ -11,12 +12,23 @@ function parseHost(node: string): string {
   return node.slice(node.indexOf('@') + 1).replace(/\..*/, '');
 }
 
+/** RabbitMQ reports a word for what it can't measure. */
+const bytes = z.number().optional().catch(undefined);
+
+const Queues = z.array(z.object({ name: text, messages: z.number() }));
+
 /** A node in the answer to GET /api/nodes, with its host's name. A stopped one lacks the optional fields. */
 const Peer = z.object({
   name: text.transform(parseHost),
   running: z.boolean(),
   partitions: z.array(text).optional(),
   being_drained: z.boolean().optional(),
+  mem_alarm: z.boolean().optional(),
+  mem_used: bytes,
+  mem_limit: bytes,
+  disk_free_alarm: z.boolean().optional(),
+  disk_free: bytes,
+  disk_free_limit: bytes,
 });
 
 /** Whether one of the node's own health checks passes. */
@@ -30,6 +42,8 @@ const SERVER = {
     amqp: flag('listens', 'stopped'),
     broker: text,
     'broker.nodes': json(z.array(Peer)),
+    /** The nodes that it can't connect to. Only a node that runs but is in trouble tries. */
+    'broker.unreachable': text.transform((names) => names.split(' ')).optional(),
     'broker.cluster_name': text,
     'broker.rabbitmq_version': text,
     'broker.alarms': health,
@@ -47,6 +61,10 @@ const SERVER = {
     'queues.classic': wholeNumber,
     /** The first of those that are short, or else of those with too few. */
     'queues.named': text.default(''),
+    /** The first of those without a majority. */
+    'queues.lost': json(z.array(text)).optional(),
+    /** The fullest queues of each kind, and how many have no statistics. */
+    'queues.backlog': json(z.object({ largest: Queues, unconsumed: Queues, dead: Queues, uncounted: z.number() })),
     /** Missing without any queue. */
     'queues.leaders': groups(z.object({ host: text, leads: wholeNumber })).optional(),
   },
@@ -83,6 +101,19 @@ function readServer(host: Host, answers: readonly HostAnswer[]): Server {
   return { ...server, problem: isOnlyApiClosed ? fail(`${label} refuses the health check`) : problem };
 }
 
+const isRunning = ({ known }: Server) => known.amqp === true || known['broker.unreachable'] !== undefined;
+
+/** A node that reaches no other, although some run. If none does, they are the cause. */
+function findCutOff(server: Server, servers: readonly Server[]): Finding | undefined {
+  const { 'broker.unreachable': unreachable = [], broker } = server.known;
+  const others = servers.filter((other) => other !== server);
+  if (!others.some(isRunning) || others.some(({ host }) => !unreachable.includes(host.name))) return undefined;
+  const state = broker === 'stopped' ? 'has paused' : 'is cut off';
+  return cause(`${server.label} ${state}: it can't reach ${listNames(others.map(({ label }) => label))}`, {
+    fix: 'Check the private network and the firewalls (port 25672).',
+  });
+}
+
 /** Why applications can't log in through a HAProxy that is running. */
 function findProblemBehind({ label, known }: Haproxy, login: string | undefined): Finding | undefined {
   switch (login) {
@@ -110,8 +141,9 @@ export function readCluster(
   { servers, proxies }: Site<'servers' | 'proxies'>,
   answers: readonly HostAnswer[],
 ): Cluster {
+  const nodes = servers.map((host) => readServer(host, answers));
   return {
-    servers: servers.map((host) => readServer(host, answers)),
+    servers: nodes.map((node) => ({ ...node, problem: findCutOff(node, nodes) ?? node.problem })),
     proxies: proxies.map((host) => readProxy(host, answers)),
     disks: readReports(DISK, servers, answers),
   };

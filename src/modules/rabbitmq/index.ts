@@ -65,7 +65,7 @@ export const rabbitmq = defineCluster({
     ],
     works: 'Queues still work',
     atRisk: 'If one more node fails, queues stop',
-    outage: "Applications can't publish or consume messages",
+    outage: "Applications can't publish messages",
   },
   checklist: [
     { section: 'stateful', title: 'RabbitMQ' },

@@ -31,6 +31,7 @@ const NOBODY_SAYS: InjectedFault['turns'] = {
   partitions: 'fail',
   'in-service': 'fail',
   alarms: 'fail',
+  backlog: 'fail',
   'virtual-hosts': 'fail',
   'quorum-critical': 'fail',
   'queue-members': 'fail',

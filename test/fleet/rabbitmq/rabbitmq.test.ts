@@ -24,7 +24,7 @@ import { FAULTS, FEW, FIXTURES } from './faults.ts';
 
 const deployed = [...servers, ...Object.keys(PROXIES)];
 
-const HEALTHY = 'ok: 12 pass';
+const HEALTHY = 'ok: 13 pass';
 
 describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
   let real: Movable;

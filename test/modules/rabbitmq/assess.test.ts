@@ -1,7 +1,18 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
+import { findOutages } from '../../../src/modules/contract/checks.ts';
+import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
 import type { Fault } from '../answers.ts';
-import { healthy, nodesJson, notPassing, assessAnswers, SERVERS, withFaults, withSilence } from './cluster.ts';
+import {
+  backlogJson,
+  healthy,
+  nodesJson,
+  notPassing,
+  assessAnswers,
+  SERVERS,
+  withFaults,
+  withSilence,
+} from './cluster.ts';
 
 const servers = Object.keys(SERVERS);
 const everywhere = (facts: Record<string, string>): Fault[] => servers.map((host): Fault => [host, facts]);
@@ -45,6 +56,16 @@ const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
   ],
   ['a node without its listener', [['queue-02', { amqp: 'stopped' }]], ['in-service: fail']],
   ['an alarm', [['queue-02', { 'broker.alarms': 'fails' }]], ['alarms: fail']],
+  [
+    'a queue without consumers',
+    everywhere({ 'queues.backlog': backlogJson({ unconsumed: [{ name: 'orders', messages: 1000 }] }) }),
+    ['backlog: warn'],
+  ],
+  [
+    'a dead letter',
+    everywhere({ 'queues.backlog': backlogJson({ dead: [{ name: 'keybuzz.dead-letters', messages: 1 }] }) }),
+    ['backlog: warn'],
+  ],
   ['a stopped virtual host', [['queue-03', { 'broker.vhosts': 'fails' }]], ['virtual-hosts: fail']],
   [
     'a node that queues need for their majority',
@@ -116,6 +137,27 @@ describe('the checks of rabbitmq', () => {
       value: '3/4',
       text: '1 queue with replicas offline: keybuzz/orders (2 of 3)',
     });
+  });
+
+  it('takes a queue without a majority for an outage, unless a running node sees one', () => {
+    const lost = { 'queues.lost': '["keybuzz/orders (1 of 3)"]' };
+    const isOut = (...faults: Fault[]) => assessAnswers(withFaults(...faults)).some(({ isOutage }) => isOutage);
+    expect([isOut(...everywhere(lost)), isOut(['queue-01', lost])]).toEqual([true, false]);
+  });
+
+  it("is down when applications can't log in, not when only the management API hangs", () => {
+    const isOut = (...faults: Fault[]) => findOutages(rabbitmq.checks, assessAnswers(withFaults(...faults))).length > 0;
+    expect(isOut(['haproxy-01', { entry: 'stopped' }], ['haproxy-02', { entry: 'closed' }])).toBe(true);
+    expect(isOut(...everywhere({ ...SILENT_BROKER, broker: 'silent' }))).toBe(false);
+  });
+
+  it('blames the network for a paused node, unless the others are stopped', () => {
+    const stopped = { ...SILENT_BROKER, broker: 'stopped', amqp: 'stopped' };
+    const paused: Fault = ['queue-03', { ...stopped, 'broker.unreachable': 'queue-01 queue-02' }];
+    expect(assessAnswers(withFaults(paused))[0]?.cause).toBe(
+      "queue-03 has paused: it can't reach queue-01 and queue-02",
+    );
+    expect(assessAnswers(withFaults(...everywhere(stopped), paused))[0]?.cause).toBeUndefined();
   });
 
   it('counts what works', () => {

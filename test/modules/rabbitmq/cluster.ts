@@ -48,6 +48,11 @@ export function nodesJson(changes: Record<string, Record<string, unknown>> = {},
   return JSON.stringify(names.map((name) => ({ name: `rabbit@${name}`, ...healthyNode, ...changes[name] })));
 }
 
+/** The fact `queues.backlog`, with these queues. */
+export function backlogJson(queues: Record<string, { name: string; messages: number }[]> = {}): string {
+  return JSON.stringify({ largest: [], unconsumed: [], dead: [], uncounted: 0, ...queues });
+}
+
 /** The answers of a healthy cluster. */
 export function healthy(): HostAnswer[] {
   const server = (host: string): HostAnswer => ({
@@ -73,6 +78,7 @@ export function healthy(): HostAnswer[] {
       'queues.short': '0',
       'queues.classic': '0',
       'queues.few': '0',
+      'queues.backlog': backlogJson(),
       'queues.leaders': 'host=queue-01,leads=2 host=queue-02,leads=1 host=queue-03,leads=1',
     },
   });

@@ -9,6 +9,8 @@ PLUGINS_FILE=/etc/rabbitmq/enabled_plugins
 OURS='^# Written by keybuzz'
 # Exists from the start of a join until each queue has a copy on this host.
 JOINING=$RABBITMQ_HOME/joining
+# Exists while a deploy starts a node without data.
+EMPTY_START=/run/keybuzz-rabbitmq-may-start-empty
 # Copying large queues takes longer than any other command.
 GROW_SECONDS=600
 
@@ -33,6 +35,12 @@ rabbitmq_environment() {
 enabled_plugins() { printf '%% Written by keybuzz.\n[rabbitmq_management].\n'; }
 
 erlang_cookie() { printf '%s' "$ERLANG_COOKIE"; }
+
+# data_condition: a line for the unit. A node that has lost its data would start as a cluster of its own.
+data_condition() {
+  local message="$RABBITMQ_DATA has no data, so RabbitMQ does not start. Run deploy rabbitmq."
+  printf "ExecCondition=+/bin/sh -c 'ls -A -I lost+found %s | grep -q . || test -e %s || ! echo %s'" "$RABBITMQ_DATA" "$EMPTY_START" "$message"
+}
 
 # preflight_names: nodes find each other by name, so the names must resolve to private addresses.
 preflight_names() {
@@ -78,7 +86,7 @@ preflight_cluster() {
       "Adopt the module, instead of deploying it."
   fi
   IS_NEW=no
-  if [[ -z $(ls -A "$RABBITMQ_DATA" 2>/dev/null) ]]; then IS_NEW=yes; fi
+  if [[ -z $(ls -A -I lost+found "$RABBITMQ_DATA" 2>/dev/null) ]]; then IS_NEW=yes; fi
   for member in "${SERVERS[@]}"; do
     if [[ $member == "$HOST="* ]]; then continue; fi
     ask_api "${member#*=}" '/nodes?columns=name,running'
@@ -115,6 +123,21 @@ preflight_cluster() {
     fi
     # In a preview: by the time of the deploy, the seed runs.
     PARTNER=$SEED
+  else
+    preflight_no_cluster
+  fi
+}
+
+# preflight_no_cluster: no other node responds. A reinstalled seed must not start a second cluster beside one that is out of service.
+preflight_no_cluster() {
+  local fix="Run systemctl start $RABBITMQ_UNIT on the nodes with data, then try again."
+  local -a down
+  read -ra down <<<"$(unreachable_nodes)"
+  if ((${#down[@]} < ${#SERVERS[@]})); then
+    if [[ $IS_NEW == yes ]]; then refuse "This host has no data, and the cluster that it must join has paused." "$fix"; fi
+  elif [[ $HOST != "$SEED" && $RABBITMQ_STATE == ours ]]; then
+    # The seed can't see the data of stopped nodes, so they stop the plan.
+    refuse "RabbitMQ is stopped on every node, and this one has data." "$fix"
   fi
 }
 
@@ -144,7 +167,7 @@ deploy_node() {
   ensure_package rabbitmq-server '' "$RABBITMQ_UNIT"
   ensure_dir "$RABBITMQ_HOME" 0755 root:root
   ensure_dir "$RABBITMQ_DATA" 0750 rabbitmq:rabbitmq
-  ensure_drop_in "$RABBITMQ_UNIT"
+  ensure_drop_in "$RABBITMQ_UNIT" "$(data_condition)"
   ensure_file "$RABBITMQ_COOKIE" 0400 rabbitmq:rabbitmq erlang_cookie
   ensure_file "$ENVIRONMENT_FILE" 0644 root:root rabbitmq_environment
   ensure_file "$PLUGINS_FILE" 0644 root:root enabled_plugins
@@ -156,6 +179,10 @@ deploy_node() {
   # Lets the next deploy finish a join that is cut off: the node has no data of its own to lose then.
   if [[ -n $PARTNER ]] && applying; then touch "$JOINING"; fi
   if [[ $FORMER_NODE == yes ]]; then forget_former_node; fi
+  if [[ $IS_NEW == yes ]] && applying; then
+    SCRATCH+=("$EMPTY_START")
+    : >"$EMPTY_START"
+  fi
   ensure_service "$RABBITMQ_UNIT"
 }
 

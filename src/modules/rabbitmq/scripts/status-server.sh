@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh rabbitmq.sh broker.py
+# needs: lib.sh system.sh preflight.sh services.sh rabbitmq.sh broker.py start-error.sh
 #
 # Purpose: report this host's node, and how it sees the cluster and its queues; the worker compares the hosts.
 # Secrets: MONITOR_PASSWORD ADOPTED_USER? ADOPTED_VHOST?
@@ -15,14 +15,25 @@ data_directory() {
   printf '%s' "${path:-$default}"
 }
 
+# The lines that name a cause: a failed boot ends with a stack trace.
+START_ERRORS='^ *(ERROR|Error during startup): |You.ve tried to set|Syntax error in|must be accessible by owner|Error when reading'
+
+diagnose() {
+  if listens "$CLUSTER_PORT"; then fact_if_set broker.unreachable "$(unreachable_nodes)"; fi
+  if listens "$API_PORT"; then return 0; fi
+  # Debian's unit sends the output to these files. The second has the details, after a time and a process ID.
+  report_start_error broker "$START_ERRORS" /var/log/rabbitmq/rabbitmq-server{.error,}.log | sed -E 's/ [0-9-]+ [0-9:.+-]+ \[error\] <[0-9.]+>//'
+}
+
 main() {
-  local directory
+  local directory status=0
   find_service "$AMQP_PORT" "$RABBITMQ_UNIT"
   directory=$(data_directory)
   report_data_disks "$directory"
   report_service_volumes "$directory"
   if listens "$AMQP_PORT"; then fact amqp listens; else fact amqp stopped; fi
-  run_python broker.report "$ADDRESS" "$API_PORT" "$MONITOR" "$APP_VHOST" "$QUEUES_PATH" "${#SERVERS[@]}"
+  run_python broker.report "$ADDRESS" "$API_PORT" "$MONITOR" "$APP_VHOST" "$QUEUES_PATH" "${#SERVERS[@]}" || status=$?
+  if [[ $status == 3 ]]; then diagnose; else return "$status"; fi
 }
 
 main "$@" </dev/null

@@ -1,6 +1,7 @@
 """Reports what the management API of a node says about it, the cluster and the queues."""
 
 import json
+import sys
 from collections import Counter
 from functools import partial
 from typing import NamedTuple
@@ -11,6 +12,9 @@ from script import SECRETS, call_within, fact
 
 REQUEST_SECONDS = 3
 NAMED_QUEUES_MAX = 5
+NODE_COLUMNS = "name,running,partitions,being_drained"
+ALARM_COLUMNS = "mem_alarm,mem_used,mem_limit,disk_free_alarm,disk_free,disk_free_limit"
+DEAD_LETTERS = "keybuzz.dead-letters"
 HEALTH_CHECKS = {"alarms": "local-alarms", "vhosts": "virtual-hosts", "critical": "node-is-quorum-critical"}
 # By HTTP status. A failed health check answers 503.
 WORDS = {200: "answers", 503: "answers", 401: "wrong-password"}
@@ -35,7 +39,10 @@ def ask_api(address, port, user, path):
 
 
 def report(address, port, user, vhost, queues_path, server_count):
-    """Prints the facts of the node at this address. A request without an answer leaves its facts out."""
+    """Prints the facts of the node at this address. A request without an answer leaves its facts out.
+
+    Exits with 3 if the node doesn't respond, or sees another one down.
+    """
     ask = partial(ask_api, address, port, user)
 
     def report_answer(path, function, *arguments):
@@ -43,10 +50,10 @@ def report(address, port, user, vhost, queues_path, server_count):
         if reply.word == "answers":
             function(reply.body, *arguments)
 
-    nodes = ask("/nodes?columns=name,running,partitions,being_drained")
+    nodes = ask(f"/nodes?columns={NODE_COLUMNS},{ALARM_COLUMNS}")
     fact("broker", nodes.word)
     if nodes.word != "answers":
-        return
+        sys.exit(3)
     fact("broker.nodes", nodes.body.strip())
     report_answer("/overview?columns=node,cluster_name,rabbitmq_version", report_overview)
     for name, path in HEALTH_CHECKS.items():
@@ -56,6 +63,9 @@ def report(address, port, user, vhost, queues_path, server_count):
     report_answer("/feature-flags?columns=name,state,stability", report_flags)
     report_answer("/vhosts?disable_stats=true", report_vhost, vhost)
     report_answer(queues_path, report_queues, int(server_count))
+    report_answer("/queues?columns=vhost,name,type,messages,consumers", report_backlog, vhost)
+    if '"running":false' in nodes.body:
+        sys.exit(3)
 
 
 def report_overview(body):
@@ -80,13 +90,15 @@ def report_vhost(body, name):
 
 
 def report_queues(body, server_count):
-    """A queue is `short` when a member is offline, and has `few` when some server is not a member."""
+    """A queue is `short` when a member is offline, `lost` without a majority, and has `few` unless all are members."""
     queues = parse_list(body)
     quorum = list_quorum_queues(queues)
-    short, few = [], []
+    short, few, lost = [], [], []
     for queue in quorum:
         members, online = (len(require_list(queue.get(key) or [])) for key in ("members", "online"))
         label = f"{queue['vhost']}/{queue['name']} ({online} of {members})"
+        if members and 2 * online <= members:
+            lost.append(label)
         if online < members:
             short.append(label)
         elif members < server_count:
@@ -95,7 +107,28 @@ def report_queues(body, server_count):
     fact("queues.short", len(short))
     fact("queues.few", len(few))
     fact("queues.classic", len(list_classic_queues(queues)))
+    if lost:
+        fact("queues.lost", json.dumps(lost[:NAMED_QUEUES_MAX]))
     if named := short or few:
         fact("queues.named", ", ".join(named[:NAMED_QUEUES_MAX]))
     if leaders := Counter(parse_host(queue.get("leader")) for queue in quorum):
         fact("queues.leaders", " ".join(f"host={host},leads={count}" for host, count in sorted(leaders.items())))
+
+
+def report_backlog(body, vhost):
+    """Streams are left out, as they keep what was consumed."""
+    queues = [queue for queue in parse_list(body) if queue.get("type") != "stream"]
+    filled = [queue for queue in queues if queue.get("messages") and not queue["name"].startswith("keybuzz-probe-")]
+    filled.sort(key=lambda queue: -queue["messages"])
+
+    def describe(queue):
+        name = queue["name"] if queue["vhost"] == vhost else f"{queue['vhost']}/{queue['name']}"
+        return {"name": name, "messages": queue["messages"]}
+
+    kinds = {
+        "largest": filled[:1],
+        "unconsumed": [queue for queue in filled if queue.get("consumers") == 0 and queue["name"] != DEAD_LETTERS],
+        "dead": [queue for queue in filled if queue["name"] == DEAD_LETTERS],
+    }
+    backlog = {kind: list(map(describe, found[:NAMED_QUEUES_MAX])) for kind, found in kinds.items()}
+    fact("queues.backlog", json.dumps({**backlog, "uncounted": sum("messages" not in queue for queue in queues)}))

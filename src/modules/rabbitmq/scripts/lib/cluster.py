@@ -4,6 +4,8 @@ import json
 import re
 import sys
 
+from script import parse_pairs
+
 
 def require_list(value):
     """An error is a JSON object, which must not pass for an empty list."""
@@ -58,3 +60,15 @@ def print_classic_hosts():
     """Prints the host of each classic queue, one per line."""
     for queue in list_classic_queues(parse_list(sys.stdin.read())):
         print(parse_host(queue.get("node")))
+
+
+def print_unreachable(port, *members):
+    """Prints on one line the names of the members (`name=address`) that accept no connection on this port."""
+    import socket
+
+    def accepts(address):
+        with socket.socket() as connection:
+            connection.settimeout(2)
+            return connection.connect_ex((address, int(port))) == 0
+
+    print(*(name for name, address in parse_pairs(members).items() if not accepts(address)))

@@ -98,3 +98,6 @@ refuse_when_critical() {
   show_reply "$BODY"
   refuse "Some queues would lose their majority without $HOST." "See queue-members in status rabbitmq."
 }
+
+# unreachable_nodes: prints their names on one line. A paused node closes all ports but the one that this tries.
+unreachable_nodes() { run_python cluster.print_unreachable "$CLUSTER_PORT" "${SERVERS[@]}"; }
