@@ -25,7 +25,7 @@ diagnose_redis() {
   damage=$(find_damage)
   if [[ -n $damage ]]; then
     for name in "${!STATE[@]}"; do
-      if [[ $name == redis.* ]]; then STATE[$name]=''; fi
+      if [[ $name == redis.* ]]; then STATE["$name"]=''; fi
     done
     STATE['redis']=stopped
     report_error redis "$damage"
