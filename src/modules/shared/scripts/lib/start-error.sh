@@ -4,11 +4,17 @@
 # Purpose: find out why a service can't start, in its own words.
 
 START_ERROR_WORDS="error|fatal|panic|fail|can't|cannot|could not|unable|denied"
+# Of systemd's "Main process exited".
+PROCESS_EXIT_MESSAGE=98e322203f7a4ed290d09fe03c09fe15
 
 # has_failed: the service has ended by itself with an error. One that was stopped or killed has none to report.
 has_failed() {
   if [[ $RUNTIME == docker ]]; then
     [[ $(inspect_container "$SERVICE" '{{.State.ExitCode}}') != @(''|0|137|143) ]]
+  elif [[ $(systemctl show -p SubState --value "$SERVICE") == start* && $(systemctl show -p NRestarts --value "$SERVICE") != 0 ]]; then
+    # During the next attempt, only the journal knows how the last one ended. 9 and 15 are signals.
+    [[ $(journalctl --quiet --boot --lines 1 --output cat --output-fields EXIT_STATUS "UNIT=$SERVICE" \
+      "MESSAGE_ID=$PROCESS_EXIT_MESSAGE") != @(''|0|9|15|137|143) ]]
   else
     [[ $(systemctl show -p Result --value "$SERVICE") == @(exit-code|core-dump|protocol) &&
       $(systemctl show -p ExecMainStatus --value "$SERVICE") != @(137|143) ]]
