@@ -161,6 +161,9 @@ function statusServer(call: Call): ScriptResult {
     ['postgresql.recovery', host === primary ? 'f' : 't'],
     ['postgresql.synchronous', isSynchronous && host === primary && replicas.length > 0 ? 't' : 'f'],
     ...(host === primary && listed.length > 0 ? [['postgresql.replicas', listed.join(' ')] as const] : []),
+    ['postgresql.position', 83886080],
+    ['postgresql.oldest', JSON.stringify({ database: 'postgres', age: 48210, isOpen: true })],
+    ['postgresql.sessions', JSON.stringify({ used: 12, limit: 197, user: textInput(call, 'DATABASE'), stuck: 0 })],
     ['postgresql.archive', 'off'],
     ['postgresql.vector', isSet ? 1 : 0],
     ...(isSet ? [['postgresql.distance', 5] as const] : []),
@@ -184,7 +187,13 @@ function statusProxy(call: Call): ScriptResult {
     node === undefined
       ? [[name, 'silent'] as const]
       : [[name, 'answers'] as const, [`${name}.node`, node.address] as const, [`${name}.recovery`, recovery] as const];
-  return facts([...entry('write', primary, 'f'), ...entry('read', replica, 't'), ...entry('pooler', primary, 'f')]);
+  return facts([
+    ...entry('write', primary, 'f'),
+    ['write.read-only', 'off'],
+    ['write.commit', 'on'],
+    ...entry('read', replica, 't'),
+    ...entry('pooler', primary, 'f'),
+  ]);
 }
 
 function testProxy(call: Call): ScriptResult {

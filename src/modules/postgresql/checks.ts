@@ -1,12 +1,13 @@
 import type { Check } from '../shared/checks.ts';
-import { diskCheck } from '../shared/disk.ts';
 import { attempt, fail, unknown, warn, type Findings } from '../shared/findings.ts';
 import { onePrimaryCheck } from '../shared/primary.ts';
 import type { Cluster, Server } from './cluster.ts';
 import { PROXY_CHECKS } from './proxy-checks.ts';
 import { REPLICATION_CHECKS } from './replication-checks.ts';
 import { SETUP_CHECKS } from './setup-checks.ts';
+import { SPACE_CHECKS } from './space-checks.ts';
 import { STORE_CHECKS } from './store-checks.ts';
+import { WRITE_CHECKS } from './write-checks.ts';
 
 /** Hours since WAL was last archived, from which `backup` warns. */
 const ARCHIVED_HOURS_MAX = 26;
@@ -25,10 +26,14 @@ function testVectors({ host: { name }, facts, known }: Server): Findings {
 /** The module's checks, in the order of their results. README.md explains the limits and our own measurements. */
 export const CHECKS: Check<Cluster>[] = [
   // postgresql.org/docs, Recovery Information Functions: pg_is_in_recovery
-  onePrimaryCheck('PostgreSQL', 'exactly one of the three nodes is not in recovery; stopped nodes do not count'),
+  {
+    ...onePrimaryCheck('PostgreSQL', 'exactly one of the three nodes is not in recovery; stopped nodes do not count'),
+    isBeyondDeploy: true,
+  },
   ...REPLICATION_CHECKS,
   ...STORE_CHECKS,
   ...SETUP_CHECKS,
+  ...WRITE_CHECKS,
   ...PROXY_CHECKS,
 
   // github.com/pgvector/pgvector, README: operator <->
@@ -46,8 +51,7 @@ export const CHECKS: Check<Cluster>[] = [
     }),
   },
 
-  // A full disk stops PostgreSQL and Patroni's store.
-  diskCheck('PostgreSQL'),
+  ...SPACE_CHECKS,
 
   // postgresql.org/docs, The Cumulative Statistics System: pg_stat_archiver
   {
@@ -56,6 +60,7 @@ export const CHECKS: Check<Cluster>[] = [
     failure: 'PostgreSQL has no up-to-date backup',
     criterion: `the primary archives its WAL, the last within ${ARCHIVED_HOURS_MAX} h; no archive is a warning`,
     upkeep: 'backups',
+    isBeyondDeploy: true,
     assess({ primary, primaryName, missingPrimary }) {
       if (primary === undefined) return { findings: missingPrimary, value: '-' };
       const { facts, known } = primary;

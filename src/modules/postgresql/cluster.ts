@@ -6,6 +6,7 @@ import { DISK, type DiskReport } from '../shared/disk.ts';
 import { flag, groups, json, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
 import { findPrimary, type Replicated } from '../shared/primary.ts';
 import type { Site } from '../shared/roles.ts';
+import { explainEtcd, explainRoute, explainServer } from './errors.ts';
 import type { ENTRY_PORTS } from './ports.ts';
 
 /** A row of pg_stat_replication: a replica, a backup tool or a logical subscriber. */
@@ -40,7 +41,24 @@ const POSTGRESQL = {
     archive: z.enum(['on', 'off', 'failing']),
     /** Missing until WAL has been archived. */
     'archived-seconds-ago': wholeNumber,
+    /** How far its WAL goes, in bytes. */
+    position: wholeNumber,
+    /** Where the WAL that a primary still has begins. */
+    'oldest-wal': wholeNumber,
+    /** It also gets WAL from an archive. */
+    restores: flag('t', 'f'),
+    /** The primary's inactive slots, the largest first. */
+    'idle-slots': groups(z.object({ name: text.regex(/^\w+$/), bytes: wholeNumber })).default([]),
+    /** Only reported with an inactive slot. */
+    'disk-bytes': wholeNumber.optional(),
+    /** The database with the oldest transaction ID, and whether it allows connections. */
+    oldest: json(z.object({ database: text, age: z.number(), isOpen: z.boolean() })),
+    /** What keeps VACUUM from freezing: "slot old_backup". */
+    'xid-holder': text.optional(),
+    /** `limit` is without the reserved ones, `user` has most of them, and `stuck` ones wait long for a replica. */
+    sessions: json(z.object({ used: z.number(), limit: z.number(), user: text.nullable(), stuck: z.number() })),
   },
+  explain: explainServer,
 };
 
 const PATRONI = {
@@ -58,6 +76,8 @@ const PATRONI = {
     /** GET /patroni */
     patroni: json(
       z.object({
+        state: z.string().optional(),
+        tags: z.record(z.string(), z.unknown()).optional(),
         pending_restart: z.boolean().optional(),
         patroni: z.object({ name: z.string().optional() }).optional(),
       }),
@@ -74,6 +94,8 @@ const SETUP = {
     'patroni.store': text.optional(),
     'patroni.no-password': defects,
     'detached-unit': defects,
+    /** A rebuild has stopped Patroni, and not started it again. */
+    rebuilding: flag().optional(),
   },
 };
 
@@ -86,11 +108,29 @@ const RAFT = {
 const ETCD = {
   program: 'etcd',
   key: 'etcd',
-  facts: { leader: text, health: text, members: groups(z.object({ name: text, address: text, voter: flag() })) },
+  facts: {
+    leader: text,
+    health: text,
+    members: groups(z.object({ name: text, address: text, voter: flag() })),
+    /** In bytes, like the quota. */
+    size: wholeNumber,
+    quota: wholeNumber,
+    alarms: text.optional(),
+  },
+  explain: explainEtcd,
 };
 
 /** The node that answers a query through a port of a proxy. */
-const ROUTE = { node: text, recovery: flag('t', 'f') };
+const ROUTE = {
+  node: text,
+  recovery: flag('t', 'f'),
+  // The rest is only reported for port 5432.
+  'read-only': flag('on', 'off'),
+  /** `synchronous_commit` */
+  commit: text,
+  /** The SQLSTATE and message with which a write was refused. */
+  refusal: text.optional(),
+};
 
 export type Server = ReportOn<typeof POSTGRESQL>;
 export type Patroni = ReportOn<typeof PATRONI>;
@@ -116,7 +156,7 @@ export interface Cluster extends Replicated<Server> {
 /** Combines the hosts' answers. */
 export function readCluster(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): Cluster {
   const readRoutes = (key: Endpoint, program: string) =>
-    readReports({ program, key, facts: ROUTE }, site.proxies, answers);
+    readReports({ program, key, facts: ROUTE, explain: explainRoute }, site.proxies, answers);
   return {
     ...findPrimary('PostgreSQL', readReports(POSTGRESQL, site.servers, answers), {
       isPrimary: ({ known: { recovery } }) => (recovery === undefined ? undefined : !recovery),
@@ -141,4 +181,15 @@ export function patroniName({ patronis }: Cluster, host: Host): string {
   const listed = patronis.flatMap(({ known }) => known.cluster?.members ?? []);
   const atHost = listed.find((member) => member.host !== undefined && matchesHost(host, member.host));
   return own?.name ?? atHost?.name ?? host.name;
+}
+
+/** The one of these reports that is about this host. */
+export function reportOn<One extends { host: Host }>(reports: readonly One[], name: string): One | undefined {
+  return reports.find(({ host }) => host.name === name);
+}
+
+/** "16 kB", "272 MB", "1.2 GB". */
+export function formatBytes(bytes: number): string {
+  if (bytes >= 1024 ** 3) return `${(bytes / 1024 ** 3).toFixed(1)} GB`;
+  return bytes >= 1024 ** 2 ? `${Math.round(bytes / 1024 ** 2)} MB` : `${Math.round(bytes / 1024)} kB`;
 }

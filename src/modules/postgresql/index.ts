@@ -4,6 +4,7 @@ import { removalTask, ROLLING, type Installation } from '../shared/steps.ts';
 import { CHECKS } from './checks.ts';
 import { readCluster } from './cluster.ts';
 import { installEtcd, listEndpoints, migrateToEtcd, replaceLostPrimary, testEndpoints } from './operations.ts';
+import { REPAIRS } from './repairs.ts';
 
 const HOME = '/opt/keybuzz/postgresql';
 const PASSWORD_FILE = '/var/lib/postgresql/pgpass';
@@ -144,6 +145,7 @@ export const postgresql = defineCluster({
   },
 
   operations: { 'failover --emergency': replaceLostPrimary, migrate: migrateToEtcd },
+  repairs: REPAIRS,
 
   remove: ({ servers, proxies }) => [
     removalTask({

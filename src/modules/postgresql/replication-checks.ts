@@ -1,8 +1,8 @@
 import { eachNodeIn, matchNodes, testEach, type Check } from '../shared/checks.ts';
-import { attempt, fail, unknown, warn, type Findings } from '../shared/findings.ts';
+import { attempt, cause, fail, unknown, warn, type Findings } from '../shared/findings.ts';
 import { tally } from '../shared/primary.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
-import { patroniName, type Cluster, type Patroni, type Server, type Stream } from './cluster.ts';
+import { patroniName, reportOn, type Cluster, type Patroni, type Server, type Stream } from './cluster.ts';
 
 const eachNode = eachNodeIn<Cluster>();
 
@@ -14,7 +14,9 @@ const LAG_BYTES_MAX = 1024 ** 2;
 const toNames = (entries: readonly { name: string }[]): string[] => entries.map(({ name }) => name);
 
 const isStreaming = ({ state }: Stream): boolean => state === 'streaming';
-const isAwaited = (stream: Stream): boolean =>
+
+/** Whether commits wait for this stream. */
+export const isAwaited = (stream: Stream): boolean =>
   isStreaming(stream) && (stream.sync === 'sync' || stream.sync === 'quorum');
 
 /** Compares a list of names in Patroni with these servers. */
@@ -29,13 +31,34 @@ function matchStreams(cluster: Cluster, isWanted: (stream: Stream) => boolean = 
   return matchByName(cluster, replicas, primary?.facts.replicas.filter(isWanted) ?? []);
 }
 
+/** The names of the replicas that don't stream from the primary; none without a primary. */
+export function listDetached(cluster: Cluster): string[] {
+  return cluster.primary === undefined ? [] : matchStreams(cluster, isStreaming).missing;
+}
+
+/** Why a replica that doesn't stream never will, if that is known. */
+function explainDetached({ servers, setups, primary }: Cluster, name: string): Findings {
+  const repair = { name: 'rebuild', target: name };
+  if (reportOn(setups, name)?.known.rebuilding === true)
+    return cause(`The rebuild of ${name} is unfinished`, { repair });
+  const { position = Infinity, restores = false } = reportOn(servers, name)?.known ?? {};
+  const isGone = !restores && position < (primary?.known['oldest-wal'] ?? 0);
+  return isGone && cause(`${name} can't catch up: the primary no longer has the WAL it needs`, { repair });
+}
+
+/** Patroni takes a `failover_priority` of 0 for `nofailover`. */
+function isBarred({ known }: Patroni): boolean {
+  const { nofailover, failover_priority: priority } = known.patroni?.tags ?? {};
+  return Boolean(nofailover ?? Number(priority ?? 1) <= 0);
+}
+
 /** The problems of every server, so that an unreachable replica doesn't pass as a healthy one. */
 function listProblems({ servers, missingPrimary }: Cluster): Findings {
   return [servers.map(({ problem }) => problem), missingPrimary];
 }
 
 /** The primary according to one Patroni, or `none`. */
-function findLeader({ known: { cluster } }: Patroni): string | undefined {
+export function findLeader({ known: { cluster } }: Patroni): string | undefined {
   return cluster && (cluster.members.find(({ role }) => role.endsWith('leader'))?.name ?? 'none');
 }
 
@@ -67,6 +90,7 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
     failure: 'PostgreSQL nodes disagree on the primary',
     criterion: 'Patroni lists all three nodes and the same primary on each of them, and that one is not in recovery',
     gates: ['failover'],
+    isBeyondDeploy: true,
     assess(cluster) {
       const { servers, patronis, primary, primaryName } = cluster;
       const outsiders: string[] = [];
@@ -101,6 +125,7 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
     failure: 'A PostgreSQL replica is not streaming',
     criterion: 'both replicas are streaming from the primary, and all three nodes are on the same timeline',
     gates: ['failover', 'restart'],
+    isBeyondDeploy: true,
     assess(cluster) {
       const { primary, primaryName } = cluster;
       const { ours, outsiders, missing } = matchStreams(cluster, isStreaming);
@@ -110,8 +135,10 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
         findings: [
           listProblems(cluster),
           primary && missing.length > 0 && fail(`Replicas streaming from ${primaryName}: ${listed}`),
+          listDetached(cluster).map((name) => explainDetached(cluster, name)),
           testTimelines(cluster),
         ],
+        faulty: listDetached(cluster),
         value: { ok: streaming.length, of: REPLICA_COUNT },
         passText: `${REPLICA_COUNT} replicas are streaming from ${primaryName}`,
         outsiders: toNames(outsiders),
@@ -126,6 +153,7 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
     failure: 'PostgreSQL replication lag is high',
     criterion: 'both replicas are less than 1 MB behind the primary',
     gates: ['failover'],
+    isBeyondDeploy: true,
     assess(cluster) {
       const { primary, primaryName } = cluster;
       const { ours, missing } = matchStreams(cluster);
@@ -166,6 +194,31 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
     },
   },
 
+  // Patroni, YAML Configuration Settings: Tags
+  {
+    id: 'candidates',
+    title: 'A replica may take over',
+    failure: 'No PostgreSQL replica can take over',
+    criterion: 'no replica has the tag nofailover; it is a warning if only one has',
+    gates: ['failover'],
+    isBeyondDeploy: true,
+    assess({ patronis, primary, missingPrimary }) {
+      if (primary === undefined) return { findings: missingPrimary, value: '-' };
+      const replicas = patronis.filter(({ host }) => host !== primary.host);
+      const barred = replicas.filter(isBarred).map(({ host }) => host.name);
+      const fix = "Remove the tag from Patroni's configuration file, then reload Patroni.";
+      const findings =
+        barred.length === REPLICA_COUNT
+          ? cause(`No replica can take over: ${barred.join(' and ')} have the tag nofailover`, { fix })
+          : barred.map((name) => warn(`${name} can't take over: it has the tag nofailover`));
+      return {
+        findings: [findings, replicas.map(({ hostProblem }) => hostProblem)],
+        value: { ok: REPLICA_COUNT - barred.length, of: REPLICA_COUNT },
+        passText: 'No replica has the tag nofailover',
+      };
+    },
+  },
+
   // Patroni REST API: pause and scheduled_switchover of GET /cluster, pending_restart of GET /patroni
   eachNode('patronis', {
     id: 'not-paused',
@@ -173,6 +226,7 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
     failure: 'Patroni is paused, or a change is pending',
     criterion: 'no node reports a pause or a scheduled switchover; a pending restart is a warning',
     gates: ['failover', 'restart'],
+    isBeyondDeploy: true,
     test: ({ host, label, facts: { cluster, patroni } }) => [
       cluster.pause && fail(`${label} is paused and won't fail over (patronictl resume)`),
       cluster.scheduled_switchover !== undefined && fail(`${label} reports a scheduled switchover`),

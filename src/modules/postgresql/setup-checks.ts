@@ -44,6 +44,7 @@ export const SETUP_CHECKS: Check<Cluster>[] = [
     failure: "A systemd unit can stop Patroni's container",
     criterion: "no enabled unit starts Patroni's container with docker run -d, which systemd takes for its end",
     isSetting: true,
+    isBeyondDeploy: true,
     assess(cluster) {
       const describe = (unit: string, hosts: string) =>
         `${unit} on ${hosts} uses docker run -d, so it keeps failing or stops Patroni (systemctl disable ${unit}, without --now)`;

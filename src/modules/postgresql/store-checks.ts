@@ -1,9 +1,9 @@
 import { matchesHost } from '../../inventory/index.ts';
 import { matchNodes, testEach, type Check } from '../shared/checks.ts';
-import type { Report } from '../shared/facts.ts';
-import { fail, unknown, warn, type Assessment, type Findings } from '../shared/findings.ts';
+import { quote, type Report } from '../shared/facts.ts';
+import { cause, fail, unknown, warn, type Assessment, type Finding, type Findings } from '../shared/findings.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
-import type { Cluster, Etcd, Raft, Setup } from './cluster.ts';
+import { formatBytes, type Cluster, type Etcd, type Raft, type Setup } from './cluster.ts';
 
 /** Where Patroni keeps its state: `raft` inside Patroni itself, or `etcd3`, an etcd on each server. */
 const STORES = ['raft', 'etcd3'] as const;
@@ -14,7 +14,7 @@ const NO_STORE = unknown('No node reported whether Patroni uses RAFT or etcd');
 const readStore = ({ facts }: Setup): string | undefined => facts.store ?? facts['patroni.store'];
 
 /** The stores in use, RAFT first. */
-const listStores = ({ setups }: Cluster) => STORES.filter((store) => setups.map(readStore).includes(store));
+export const listStores = ({ setups }: Cluster) => STORES.filter((store) => setups.map(readStore).includes(store));
 
 /** The store as one of its nodes sees it. */
 interface View {
@@ -41,7 +41,29 @@ function viewRaft({ host, label, facts: { partners, leader } }: Raft, { servers 
   return { leader, isHealthy: leader !== 'None', outsiders, findings };
 }
 
-function viewEtcd({ label, facts: { members, leader, health } }: Etcd, { servers }: Cluster): View {
+const QUOTA_PERCENT_WARN = 80;
+
+const isOutOfSpace = ({ known }: Etcd): boolean => known.alarms?.includes('NOSPACE') === true;
+
+/** Whether etcd is out of space or close to it, with the numbers of its fullest node. */
+export function testEtcdSpace(etcds: readonly Etcd[]): Finding | undefined {
+  const [fullest] = etcds
+    .flatMap(({ known: { size, quota } }) => (size === undefined || quota === undefined ? [] : { size, quota }))
+    .sort((a, b) => b.size / b.quota - a.size / a.quota);
+  const usage = fullest ? `: it has ${formatBytes(fullest.size)}, its quota is ${formatBytes(fullest.quota)}` : '';
+  const repair = { name: 'compact-etcd' };
+  if (etcds.some(isOutOfSpace)) return cause(`etcd is out of space and refuses writes${usage}`, { repair });
+  const isClose = fullest !== undefined && fullest.size * 100 >= fullest.quota * QUOTA_PERCENT_WARN;
+  return isClose ? { ...warn(`etcd is running out of space${usage}`), repair } : undefined;
+}
+
+function viewEtcd(etcd: Etcd, { servers, etcds }: Cluster): View {
+  const {
+    label,
+    facts: { members, leader, health, alarms },
+  } = etcd;
+  // The alarm is the whole cluster's: the node still votes, and a restart doesn't clear it.
+  const works = health === 'true' || isOutOfSpace(etcd);
   const { missing, outsiders } = matchNodes(
     servers,
     members,
@@ -53,9 +75,10 @@ function viewEtcd({ label, facts: { members, leader, health } }: Etcd, { servers
       ({ name, voter }) => voter && warn(`${label} counts ${name} for its majority, whose health is unknown`),
     ),
     leader === 'none' && fail(`${label} has no leader`),
-    health !== 'true' && fail(`${label} is unhealthy`),
+    !works && fail(`${label} is unhealthy${alarms === undefined ? '' : `: ${quote(alarms)}`}`),
+    testEtcdSpace(etcds),
   ];
-  return { leader, isHealthy: leader !== 'none' && health === 'true', outsiders, findings };
+  return { leader, isHealthy: leader !== 'none' && works, outsiders, findings };
 }
 
 /** Whether each node of a store is healthy, and all follow one leader. */
@@ -88,8 +111,9 @@ export const STORE_CHECKS: Check<Cluster>[] = [
     id: 'dcs-quorum',
     title: "Patroni's RAFT or etcd is healthy",
     failure: "Patroni's RAFT or etcd is unhealthy",
-    criterion: 'all three nodes use the same store, see each other in it, are connected and report the same leader',
+    criterion: `all three nodes use the same store, see each other in it and report the same leader; etcd warns from ${QUOTA_PERCENT_WARN}% of its quota`,
     gates: ['failover', 'restart'],
+    isBeyondDeploy: true,
     assess(cluster) {
       const { patronis, setups, rafts, etcds } = cluster;
       const stores = listStores(cluster);
@@ -114,6 +138,7 @@ export const STORE_CHECKS: Check<Cluster>[] = [
     criterion: 'Patroni uses etcd; RAFT, which Patroni has deprecated since 3.0, is a warning',
     isSetting: true,
     upkeep: 'end of life',
+    isBeyondDeploy: true,
     assess(cluster) {
       const { setups } = cluster;
       const [store] = listStores(cluster);

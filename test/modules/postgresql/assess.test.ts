@@ -13,11 +13,11 @@ import {
 } from './cluster.ts';
 import { FAULTS, SILENT_POSTGRESQL } from './faults.ts';
 
-/** Facts that are only displayed, and those by which the store is detected in another way. */
-const NOT_ASSESSED = /^(?:store|etcd|postgresql\.(?:version|directory)|(?:write|read)\.up)$/;
+/** Facts that are only displayed or explain a fault, and those by which the store is detected in another way. */
+const NOT_ASSESSED = /^(?:store|etcd|postgresql\.(?:version|directory|position|oldest-wal)|(?:write|read)\.up)$/;
 
 /** Facts that only count on the primary. */
-const OF_PRIMARY = /^postgresql\.(?:archive|archived-seconds-ago|vector|distance|synchronous)$/;
+const OF_PRIMARY = /^postgresql\.(?:archive|archived-seconds-ago|vector|distance|synchronous|oldest)$/;
 
 describe('the checks of postgresql', () => {
   it('passes a healthy cluster, but warns about RAFT', () => {

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh etcd.sh
+# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh etcd.sh etcd_admin.py
 #
 # Purpose: make this host a node of the etcd cluster in which Patroni keeps its state, protected by passwords.
 # Inputs: IS_MIGRATION, yes or no. Only a migration installs etcd for a cluster that uses RAFT.
@@ -35,6 +35,17 @@ was_member() {
   return 1
 }
 
+# find_peer: sets PEER to another node, if both others are part of a working cluster.
+find_peer() {
+  local address found
+  for address in "${SERVER_ADDRESSES[@]}"; do
+    if [[ $address == "$ADDRESS" ]]; then continue; fi
+    etcd_healthy "$address" && password_works "$address" root ETCD_ROOT_PASSWORD || return 1
+    found=$address
+  done
+  PEER=$found
+}
+
 preflight() {
   local port
   require_host "$ADDRESS"
@@ -50,11 +61,25 @@ preflight() {
   require_same_cluster "$ETCD_FILE" ETCD_INITIAL_CLUSTER_TOKEN=
   require_same_cluster "$PATRONI_FILE" 'scope: '
   # A member that lost its data could vote twice.
-  if [[ ! -d $ETCD_DATA/member ]] && was_member; then
+  if [[ ! -d $ETCD_DATA/member/wal ]] && ! find_peer && was_member; then
     refuse "$HOST is already part of the etcd cluster, but its data in $ETCD_DATA is gone." \
-      "Replace the node by hand: see \"An etcd node lost its data\" in README.md of the module."
+      "It can only rejoin while etcd is healthy on both other nodes. Bring those back, then try again."
   fi
 }
+
+# rejoin: gives this node a new identity in the cluster, and lets its next start join with that.
+rejoin() {
+  change node etcd "joins the cluster as a new node"
+  if ! applying; then return 0; fi
+  systemctl stop "$ETCD_UNIT"
+  # etcd rejects a change until its nodes have been connected for 5 s.
+  if ! wait_for 30 run_python etcd_admin.replace_member "$PEER" "$ETCD_PORT" "http://$ADDRESS:$ETCD_PEER_PORT"; then
+    fail "etcd did not accept $HOST as a new node." "See the log for the cause, then try again."
+  fi
+  set_cluster_state existing
+}
+
+set_cluster_state() { sed -i "s/^\(ETCD_INITIAL_CLUSTER_STATE=\).*/\1$1/" "$ETCD_FILE"; }
 
 deploy_member() {
   ensure_package etcd-server '' "$ETCD_UNIT"
@@ -63,6 +88,7 @@ deploy_member() {
   ensure_drop_in "$ETCD_UNIT" Type=exec Restart=on-failure
   ensure_mount_dependency "$ETCD_UNIT" "$ETCD_DATA"
   ensure_file "$ETCD_FILE" 0644 root:root etcd_configuration
+  if [[ -n $PEER ]]; then rejoin; fi
   ensure_service "$ETCD_UNIT"
 }
 
@@ -104,12 +130,15 @@ ensure_users() {
 
 main() {
   if [[ $IS_MIGRATION == no && $(choose_store) == raft ]]; then return 0; fi
+  PEER=''
   preflight
   deploy_member
   if applying && ! wait_for 90 etcd_healthy "$ADDRESS"; then
     fail "etcd has no quorum 90 s after its start on this host." \
       "Check that port $ETCD_PEER_PORT is open between the three hosts, and see journalctl -u $ETCD_UNIT on each."
   fi
+  # With `new`, etcd refuses to start under this identity should its data be lost again.
+  if applying && [[ -n $PEER ]]; then set_cluster_state new; fi
   ensure_users
 }
 

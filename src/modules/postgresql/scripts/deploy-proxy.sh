@@ -11,7 +11,8 @@ POOLER_USERS=/etc/pgbouncer/userlist.txt
 
 # HAProxy considers a server up until its first check, so it rejects writers while more than one is up. A server that
 # stops being the primary loses its sessions at once, so no client hangs on it. Without a filter, HAProxy 3.0 leaves
-# out those that are still connecting (decision 0062).
+# out those that are still connecting (decision 0062). The lag is less than the 128 MB of WAL that Patroni keeps, so a
+# replica that can't catch up gets no reads.
 postgresql_fragment() {
   local backend
   cat <<END
@@ -28,7 +29,7 @@ frontend fe_postgresql_replicas from keybuzz-tcp
     default_backend be_postgresql_replicas
 
 END
-  for backend in "$WRITE_BACKEND /primary" 'be_postgresql_replicas /replica'; do
+  for backend in "$WRITE_BACKEND /primary" 'be_postgresql_replicas /replica?lag=100MB'; do
     printf 'backend %s from keybuzz-tcp\n    option httpchk GET %s\n' "${backend% *}" "${backend#* }"
     cat <<END
     http-check expect status 200

@@ -1,20 +1,44 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh layout.sh etcd.sh node_status.py raft_status.py
+# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh layout.sh etcd.sh start-error.sh node_status.py raft_status.py
 #
 # Purpose: report the state of this host's Patroni and PostgreSQL; the worker compares the hosts.
 # Secrets: POSTGRES_PASSWORD APP_DATABASE?
+
+# report_stopped <name>: with its error, if it can't start.
+report_stopped() {
+  fact "$1" stopped
+  if [[ $1 == patroni ]]; then
+    report_start_error patroni 'CRITICAL|^ ?[a-z_.]+(Error|Exception): '
+  elif [[ $1 == etcd && ${RUNNING_STORE:-$(read_store)} == etcd3 ]]; then
+    (find_service "$ETCD_PORT" "$ETCD_UNIT" && report_start_error etcd '"level":"(fatal|panic)"|^ ?panic: ')
+  fi
+}
+
+# report_failed_start <facts>: Patroni keeps running when PostgreSQL can't start, and has the error in its log.
+report_failed_start() {
+  if [[ $1 != *'patroni.patroni {"state": "start'* || $1 == *'::fact postgresql '* ]]; then return 0; fi
+  report_error postgresql "$(own_log | grep -aoE '(FATAL|PANIC): .*' | tail -n 1)"
+}
+
+# report_disk_size: to judge how much an inactive slot holds.
+report_disk_size() {
+  local path
+  if path=$(service_file "$DIRECTORY"); then fact_if_set postgresql.disk-bytes "$(df -PB1 -- "$path" | awk 'NR == 2 { print $2 }')"; fi
+}
 
 # report_services: Patroni, PostgreSQL and etcd. Sets DIRECTORY when PostgreSQL tells where its data is.
 report_services() {
   local service listening=() facts directory
   for service in "patroni=$PATRONI_PORT" "postgresql=$POSTGRES_PORT" "etcd=$ETCD_PORT"; do
-    if listens "${service#*=}"; then listening+=("$service"); else fact "${service%=*}" stopped; fi
+    if listens "${service#*=}"; then listening+=("$service"); else report_stopped "${service%=*}"; fi
   done
   if ((${#listening[@]} == 0)); then return 0; fi
   facts=$(run_python node_status.report "$ADDRESS" "$SUPERUSER" POSTGRES_PASSWORD "$CLIENT_DATABASE" "${listening[@]}")
   printf '%s\n' "$facts"
   directory=$(sed -n 's/^::fact postgresql\.directory //p' <<<"$facts")
   DIRECTORY=${directory:-$DIRECTORY}
+  report_failed_start "$facts"
+  if [[ $facts == *'::fact postgresql.idle-slots '* ]]; then report_disk_size; fi
 }
 
 report_raft() {
@@ -73,6 +97,7 @@ main() {
   if read_patroni_file; then report_settings; fi
   report_services
   report_raft
+  if [[ -e $REBUILD_FILE ]]; then fact rebuilding yes; fi
   fact_if_set store "$(read_store)"
   fact detached-unit "$(detached_unit || printf none)"
   report_disks

@@ -4,7 +4,7 @@ import json
 from urllib.parse import urlsplit
 
 from json_values import look_up
-from rest_api import fetch
+from rest_api import fetch, read_quota
 from script import fact, parse_pairs
 from sql_status import report_postgresql
 
@@ -49,12 +49,16 @@ def read_health(address, port):
 def report_etcd(address, port):
     """The cluster as seen by this etcd."""
     try:
-        leader = ask_etcd(address, port, "/v3/maintenance/status").get("leader")
+        status = ask_etcd(address, port, "/v3/maintenance/status")
         members = ask_etcd(address, port, "/v3/cluster/member/list")["members"]
         names = {member["ID"]: name_member(member) for member in members}
         fact("etcd.members", " ".join(map(describe_member, members)))
-        fact("etcd.leader", names.get(leader, "none"))
+        fact("etcd.leader", names.get(status.get("leader"), "none"))
         fact("etcd.health", read_health(address, port))
+        fact("etcd.size", status.get("dbSize"))
+        fact("etcd.quota", read_quota(address, port))
+        if errors := status.get("errors"):
+            fact("etcd.alarms", " ".join(errors))
     except (OSError, ValueError, LookupError, TypeError, AttributeError):
         fact("etcd", "silent")
     else:

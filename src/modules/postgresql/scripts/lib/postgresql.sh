@@ -14,6 +14,8 @@ POSTGRES_DATA=$POSTGRES_HOME/data
 RAFT_DATA=$POSTGRES_HOME/raft
 PATRONI_UNIT=patroni.service
 PATRONI_FILE=/etc/patroni/config.yml
+# Names the data directory while a rebuild keeps Patroni stopped.
+REBUILD_FILE=/var/lib/keybuzz/postgresql.rebuild
 POOLER_UNIT=pgbouncer.service
 FRAGMENT=30-postgresql.cfg
 WRITE_BACKEND=be_postgresql_primary

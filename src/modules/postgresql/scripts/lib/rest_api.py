@@ -24,6 +24,15 @@ def answers_ok(address, port, path):
         return False
 
 
+def read_quota(address, port):
+    """The most bytes that this etcd's database may have, or None. Before 3.6, only its metrics have that."""
+    try:
+        _, _, rest = fetch(address, port, "/metrics")[1].partition("\netcd_server_quota_backend_bytes ")
+        return int(float(rest.partition("\n")[0]))
+    except (OSError, ValueError, OverflowError):
+        return None
+
+
 def print_primaries(port, *addresses):
     """Prints those of the addresses where Patroni runs as primary and holds the lock, on one line."""
     print(*(address for address in addresses if answers_ok(address, port, "/primary")))

@@ -25,9 +25,11 @@ AUTH_OK, AUTH_MD5, AUTH_SASL, AUTH_SASL_FINAL = 0, 5, 10, 12
 
 
 class QueryError(Exception):
-    def __init__(self, status):
+    """`text` is the server's SQLSTATE and message, if it sent any. `rows` are those of the statements before."""
+
+    def __init__(self, status, text="", rows=()):
         super().__init__(status)
-        self.status = status
+        self.status, self.text, self.rows = status, text, rows
 
 
 class Session:
@@ -43,12 +45,13 @@ class Session:
     def send(self, kind, body):
         self.link.sendall(kind + struct.pack("!i", len(body) + 4) + body)
 
-    def receive(self):
+    def receive(self, rows=()):
         """Returns the kind and the body of the next message, unless it is an error."""
         kind, size = struct.unpack("!ci", self.stream.read(5))
         body = self.stream.read(size - 4)
         if kind == b"E":
-            raise QueryError(classify_error(body))
+            fields = {field[:1]: field[1:] for field in body.decode(errors="replace").split("\0")}
+            raise QueryError(classify_error(fields["C"]), f"{fields['C']} {fields.get('M', '')}", rows)
         return kind, body
 
     def request(self, kind, body):
@@ -56,7 +59,7 @@ class Session:
         self.send(kind, body + b"\0")
         rows = []
         while kind != b"Z":
-            kind, body = self.receive()
+            kind, body = self.receive(rows)
             if kind == b"R":
                 self.authenticate(body[3], salt=body[4:])
             elif kind == b"D":
@@ -92,12 +95,11 @@ def md5(data):
     return hashlib.md5(data).hexdigest().encode()
 
 
-def classify_error(body):
+def classify_error(state):
     """Goes by the SQLSTATE: class 08 is a connection's failure, 57 an operator's intervention."""
-    state = next(field[1:] for field in body.split(b"\0") if field.startswith(b"C"))
-    if state == b"28P01":
+    if state == "28P01":
         return WRONG_PASSWORD
-    return NO_SESSION if state.startswith((b"08", b"57")) else REFUSED
+    return NO_SESSION if state.startswith(("08", "57")) else REFUSED
 
 
 def parse_row(body):

@@ -1,9 +1,10 @@
 """The facts that SQL tells about a node or an endpoint."""
 
+import json
 from contextlib import suppress
 from functools import partial
 
-from script import fact, parse_pairs
+from script import SECRETS, fact, parse_pairs
 from sql_client import REFUSED, WRONG_PASSWORD, QueryError, query
 
 # Each row is the name of a fact and its value. Clients choose their own application_name, so it is percent-encoded.
@@ -21,8 +22,38 @@ select 'replicas', string_agg(format('name=%s,state=%s,sync=%s,lag=%s',
 select 'archive', case when current_setting('archive_mode') = 'off' then 'off'
   when last_failed_time > coalesce(last_archived_time, '-infinity') then 'failing' else 'on' end from pg_stat_archiver;
 select 'archived-seconds-ago', extract(epoch from now() - last_archived_time)::bigint from pg_stat_archiver;
+select 'position', case when pg_is_in_recovery() then greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())
+  else pg_current_wal_lsn() end - '0/0';
+select 'restores', current_setting('restore_command', true) <> '';
+select 'oldest-wal', ('x' || left(segment, 8))::bit(32)::bigint * 4294967296
+  + ('x' || right(segment, 8))::bit(32)::bigint * pg_size_bytes(current_setting('wal_segment_size'))
+  from (select min(right(name, 16) collate "C") segment from pg_ls_dir('pg_wal') name where length(name) = 24) oldest
+  where not pg_is_in_recovery();
+select 'idle-slots', string_agg(format('name=%s,bytes=%s', slot_name, greatest(pg_current_wal_lsn() - restart_lsn, 0)),
+  ' ' order by restart_lsn) from pg_get_replication_slots() where not pg_is_in_recovery() and not active;
+select 'oldest', json_build_object('database', datname, 'age', age(datfrozenxid), 'isOpen', datallowconn)
+  from pg_database order by age(datfrozenxid) desc limit 1;
+select 'sessions', json_build_object('used', count(*), 'user', pg_get_userbyid(mode() within group (order by usesysid)),
+  'stuck', count(*) filter (where wait_event = 'SyncRep' and query_start < now() - interval '10 s'),
+  'limit', current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int
+    - coalesce(current_setting('reserved_connections', true)::int, 0))
+  from pg_stat_get_activity(null) where backend_type = 'client backend' and pid <> pg_backend_pid();
+"""
+# Autovacuum keeps databases younger than this, unless something holds it back.
+XID_AGE_USUAL = 200_000_000
+HOLDER_SQL = f"""
+select 'xid-holder', holder from (
+  select format('session %s of %s', pid, usename), greatest(age(backend_xid), age(backend_xmin)) from pg_stat_activity
+  union all select format('prepared transaction %L', gid), age(transaction) from pg_prepared_xacts
+  union all select 'slot ' || slot_name, greatest(age(xmin), age(catalog_xmin)) from pg_replication_slots
+) holders (holder, age) where age > {XID_AGE_USUAL} order by age desc limit 1
 """
 ENDPOINT_SQL = "select 'node', host(inet_server_addr()); select 'recovery', pg_is_in_recovery()"
+# Takes a transaction ID as a write does, and leaves no data.
+WRITE_SQL = f"""begin; {ENDPOINT_SQL};
+select 'read-only', current_setting('transaction_read_only');
+select 'commit', current_setting('synchronous_commit');
+select txid_current() where not pg_is_in_recovery(); rollback"""
 VECTOR_SQL = "select 'vector', count(*) from pg_extension where extname = 'vector'"
 DISTANCE_SQL = "select 'distance', '[1,2,3]'::vector <-> '[4,6,3]'::vector"
 
@@ -36,16 +67,42 @@ def report_rows(name, rows):
             fact(f"{name}.{row[0]}", row[1])
 
 
+def report_error(key, text):
+    for name, secret in SECRETS.items():
+        if secret:
+            text = text.replace(secret, f"<{name}>")
+    if text:
+        fact(key, " ".join(text[:500].split()))
+
+
 def report_query(name, ask, sql):
-    """Prints whether `ask` gets an answer to the SQL, and its rows. Returns whether it does."""
+    """Prints whether `ask` gets an answer to the SQL, and its rows. Returns the rows."""
     try:
         rows = ask(sql)
     except QueryError as error:
         fact(name, FAILURES.get(error.status, "silent"))
-        return False
+        report_error(f"{name}.error", error.text)
+        return []
     fact(name, "answers")
     report_rows(name, rows)
-    return True
+    return rows
+
+
+def try_write(ask, sql):
+    """A node that refuses the write has still shown where the endpoint routes to."""
+    try:
+        return ask(sql)
+    except QueryError as error:
+        if error.status != REFUSED or not error.rows:
+            raise
+        report_error("write.refusal", error.text)
+        return error.rows
+
+
+def report_xid_holder(ask, rows):
+    with suppress(QueryError, ValueError, LookupError, TypeError):
+        if json.loads(dict(rows)["oldest"])["age"] > XID_AGE_USUAL:
+            report_rows("postgresql", ask(HOLDER_SQL))
 
 
 def report_vector(ask):
@@ -60,11 +117,16 @@ def report_vector(ask):
 def report_postgresql(address, port, user, secret, database):
     """`database` is that of the applications."""
     ask = partial(query, address, port, user, secret)
-    if report_query("postgresql", partial(ask, "postgres"), SERVER_SQL):
+    if rows := report_query("postgresql", partial(ask, "postgres"), SERVER_SQL):
+        report_xid_holder(partial(ask, "postgres"), rows)
         report_vector(partial(ask, database))
 
 
 def report_endpoints(address, user, secret, database, *endpoints):
-    """For each `name=port`: the node that answers, and whether it is in recovery."""
+    """For each `name=port`: the node that answers, and whether it is in recovery. `write` also tries a write."""
     for name, port in parse_pairs(endpoints).items():
-        report_query(name, partial(query, address, port, user, secret, database), ENDPOINT_SQL)
+        ask = partial(query, address, port, user, secret, database)
+        if name == "write":
+            report_query(name, partial(try_write, ask), WRITE_SQL)
+        else:
+            report_query(name, ask, ENDPOINT_SQL)

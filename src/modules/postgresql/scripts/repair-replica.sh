@@ -1,0 +1,82 @@
+#!/usr/bin/env bash
+# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh layout.sh
+#
+# Purpose: start this host's replica with an empty data directory, so that Patroni copies the primary's data. Patroni's own
+#          reinit would delete the old data.
+# Secrets: POSTGRES_PASSWORD APP_DATABASE?
+# Changes: restarts Patroni, and moves the data to <data directory>.removed-<date>.
+
+BY_HAND='Save its data, then use patronictl reinit on the host.'
+
+# find_data: sets DATA to the data directory's path on the host.
+find_data() {
+  if read_patroni_file; then
+    DATA=$(service_file "$DIRECTORY") || refuse "The data of PostgreSQL is not on a volume of its container." "$BY_HAND"
+    require_service "$PATRONI_PORT"
+    if [[ -f $REBUILD_FILE ]] && holds "$REBUILD_FILE" "$DATA"; then return 0; fi
+    # Patroni's file could name any directory.
+    if [[ ! -f $DATA/PG_VERSION || -O $DATA ]]; then refuse "$DATA has no data of PostgreSQL." "See logs $HOST $SERVICE."; fi
+    require_room
+  elif [[ -f $REBUILD_FILE ]]; then
+    DATA=$(<"$REBUILD_FILE")
+  else
+    refuse "Can't read the configuration file of Patroni." "$BY_HAND"
+  fi
+}
+
+require_one_directory() {
+  local entry
+  for entry in "$DATA/pg_wal" "$DATA"/pg_tblspc/*; do
+    if [[ -L $entry ]] || has_mount "$entry"; then refuse "$entry is stored outside the data directory." "$BY_HAND"; fi
+  done
+}
+
+# require_room: for the copy beside the old data. A volume that is the data directory must be empty, so the old data leaves it.
+require_room() {
+  local new old
+  log_in_as "$SUPERUSER" POSTGRES_PASSWORD
+  new=$(number "$(ask_primary 'select ceil(sum(pg_database_size(oid)) * 1.1 / 1048576) from pg_database')") ||
+    refuse "The primary did not report its size to $HOST." "See status postgresql."
+  if ! is_mounted "$DATA"; then
+    require_space "$DATA" "$new"
+    return 0
+  fi
+  old=$(number "$(du -sm -- "$DATA" | cut -f 1)") || refuse "Can't tell the size of $DATA." "See the log for the cause."
+  require_space "${DATA%/*}" "$old"
+  if ((new > old)); then require_space "$DATA" "$((new - old))"; fi
+}
+
+# Not move_aside, which keeps a volume's data inside it: Patroni wipes the data directory when a copy fails.
+move_data() {
+  local kept
+  if [[ -z $(ls -A -- "$DATA") ]]; then return 0; fi
+  kept=$DATA.removed-$(date -u +%Y%m%dT%H%M%SZ)
+  mkdir -m 0700 -- "$kept"
+  # The control file goes first: should this be cut off, PostgreSQL can't start with half of its data.
+  if [[ -e $DATA/global ]]; then mv -t "$kept" -- "$DATA/global"; fi
+  find "$DATA" -mindepth 1 -maxdepth 1 -exec mv -t "$kept" -- {} + ||
+    fail "Could not move the data to $kept." "See the log for the cause, then resume the run."
+  chown -h --reference="$DATA" -- "$kept"
+  fact kept-data "$kept"
+}
+
+main() {
+  find_primary
+  if [[ -z $PRIMARY || $PRIMARY == "$ADDRESS" ]]; then refuse "No other node is the primary." "See status postgresql."; fi
+  find_data
+  require_volumes "$DATA"
+  read_file_system "$DATA"
+  if is_read_only "$FS_OPTIONS"; then refuse "The file system of $DATA is read-only." "Remount it, or check its disk."; fi
+  require_one_directory
+  change service "$SERVICE" restart
+  change directory "$DATA" "kept under a new name with the date"
+  if ! applying; then return 0; fi
+  printf '%s\n' "$DATA" >"$REBUILD_FILE"
+  service_stop
+  if listens "$POSTGRES_PORT"; then fail "PostgreSQL is still running without Patroni." "Stop it on the host, then resume the run."; fi
+  move_data
+  control_service start
+  rm -- "$REBUILD_FILE"
+}
+
+main "$@" </dev/null
