@@ -1,6 +1,7 @@
 import { openCredentials } from '../../src/jobs/steps/credentials.ts';
 import { rabbitmq } from '../../src/modules/rabbitmq/index.ts';
 import { startFleet, type Fleet } from '../fleet/index.ts';
+import { dropWal } from '../fleet/postgresql.ts';
 import { tearRedisFile } from '../fleet/redis-damage.ts';
 import { killRedisPrimary } from '../fleet/redis-failover.ts';
 import type { SimulatedHost } from '../fleet/world.ts';
@@ -71,6 +72,18 @@ function serviceFaults(fleet: Fleet): FaultSpec[] {
       make: () => {
         const torn = tearRedisFile(fleet.world);
         if (torn === undefined) throw new SandboxError('no_replica', 'Redis has no replica. Deploy it first.');
+        return undefined;
+      },
+    },
+    {
+      id: 'drop-wal',
+      group,
+      kind: 'push',
+      label: 'Leave a PostgreSQL replica behind',
+      hint: 'An alert in #ops says that the WAL it needs is gone. Its “Plan repair” rebuilds the replica.',
+      make: () => {
+        const behind = dropWal(fleet.world);
+        if (behind === undefined) throw new SandboxError('no_replica', 'PostgreSQL has no replica. Deploy it first.');
         return undefined;
       },
     },

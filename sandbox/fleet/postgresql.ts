@@ -9,12 +9,15 @@ import {
 } from './failover.ts';
 import { newFile } from './scripts.ts';
 import { deployment, facts, failDiskFull, textInput } from './world.ts';
-import type { Call, ScriptResult, SimulatedHost } from './world.ts';
+import type { Call, ScriptResult, SimulatedHost, World } from './world.ts';
 
 const ETCD = 'postgresql/deploy-etcd.sh';
 const SERVER = 'postgresql/deploy-server.sh';
 const CLUSTER = 'postgresql/deploy-cluster.sh';
 const PROXY = 'postgresql/deploy-proxy.sh';
+
+/** The position in the WAL never changes, because nobody writes. */
+const POSITION = 83886080;
 
 /** The scripts' fact is called `new-leader`. */
 const PRIMARY = { part: SERVER, primary: 'leader', target: 'patroni.service' };
@@ -147,9 +150,9 @@ function statusServer(call: Call): ScriptResult {
     ]);
   }
   const isSynchronous = textInput(call, 'SYNCHRONOUS') === 'true';
-  const listed = replicas.map(
-    ({ name }, at) => `name=${name},state=streaming,sync=${isSynchronous && at === 0 ? 'sync' : 'async'},lag=0`,
-  );
+  const listed = replicas
+    .filter(({ lacksWal }) => lacksWal !== true)
+    .map(({ name }, at) => `name=${name},state=streaming,sync=${isSynchronous && at === 0 ? 'sync' : 'async'},lag=0`);
   const isSet = primary.deployed.has(CLUSTER) || replicas.some((one) => one.deployed.has(CLUSTER));
   return facts([
     ['patroni', 'answers'],
@@ -161,7 +164,8 @@ function statusServer(call: Call): ScriptResult {
     ['postgresql.recovery', host === primary ? 'f' : 't'],
     ['postgresql.synchronous', isSynchronous && host === primary && replicas.length > 0 ? 't' : 'f'],
     ...(host === primary && listed.length > 0 ? [['postgresql.replicas', listed.join(' ')] as const] : []),
-    ['postgresql.position', 83886080],
+    ['postgresql.position', host.lacksWal === true ? POSITION / 2 : POSITION],
+    ['postgresql.oldest-wal', POSITION],
     ['postgresql.oldest', JSON.stringify({ database: 'postgres', age: 48210, isOpen: true })],
     ['postgresql.sessions', JSON.stringify({ used: 12, limit: 197, user: textInput(call, 'DATABASE'), stuck: 0 })],
     ['postgresql.archive', 'off'],
@@ -175,7 +179,7 @@ function statusServer(call: Call): ScriptResult {
 }
 
 function statusProxy(call: Call): ScriptResult {
-  const [primary, replica] = listNodes(call, SERVER);
+  const [primary, replica] = listNodes(call, SERVER).filter(({ lacksWal }) => lacksWal !== true);
   if (!call.host.deployed.has(PROXY)) {
     return facts([
       ['write', 'stopped'],
@@ -254,12 +258,36 @@ const failOver = (call: Call) =>
     text: 'failed over to',
   });
 
+/** Leaves the last replica without the WAL that it needs. Returns its host, if there is one. */
+export function dropWal(world: World): SimulatedHost | undefined {
+  const replica = listNodes({ world }, SERVER).slice(1).at(-1);
+  if (replica !== undefined) replica.lacksWal = true;
+  return replica;
+}
+
+function setDataAside(): ScriptResult {
+  const lines = [
+    '::change service patroni.service restart',
+    '::change directory /opt/keybuzz/postgres/data kept under a new name with the date',
+  ];
+  return { lines, exitCode: 0 };
+}
+
+function copyData({ host, mode }: Call): ScriptResult {
+  const lines = ['::change replica postgresql copied from the primary'];
+  return mode === 'check'
+    ? { lines, exitCode: 0 }
+    : { lines: [...lines, 3000], exitCode: 0, then: () => delete host.lacksWal };
+}
+
 /** Simulates the scripts of the postgresql module. */
 export const POSTGRESQL_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>> = {
   [ETCD]: deployEtcd,
   [SERVER]: deployServer,
   [CLUSTER]: deployCluster,
   [PROXY]: deployProxy,
+  'postgresql/repair-replica.sh': setDataAside,
+  'postgresql/repair-copy.sh': copyData,
   'postgresql/status-server.sh': statusServer,
   'postgresql/status-proxy.sh': statusProxy,
   'postgresql/test-proxy.sh': testProxy,

@@ -23,6 +23,8 @@ export interface SimulatedHost {
   isKilled: boolean;
   /** Its Redis can't start until it is rebuilt, while its Sentinel runs. */
   redisFiles?: 'torn' | 'set-aside';
+  /** Its PostgreSQL needs WAL that the primary no longer has. */
+  lacksWal?: boolean;
   containers?: Container[];
   /** It belongs to a running fleet: what is `deployed` was started by someone else, with their settings. */
   inherited?: { adoptedPorts: Set<number>; isRepaired: boolean };

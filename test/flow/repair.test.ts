@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { dropWal } from '../../sandbox/fleet/postgresql.ts';
 import { tearRedisFile } from '../../sandbox/fleet/redis-damage.ts';
 import type { SimulatedHost } from '../../sandbox/fleet/world.ts';
 import type { RunState } from '../../src/jobs/index.ts';
@@ -52,6 +53,24 @@ describe('repair, from Slack', () => {
     expect([run.plan.title, run.gate.risk]).toEqual(['repair redis redis-02', 'disruptive']);
     expect(describeOutcome(await approve(run))).toMatch(HEALTHY);
     expect(shown(run)).toContain('Repaired');
+  });
+
+  it('leads from the button of status to a rebuilt PostgreSQL replica', async () => {
+    expect(describeOutcome(await approve(await request('deploy postgresql')))).toMatch(/^ok/);
+    dropWal(platform.fleet.world);
+    await request('status postgresql');
+    const { slack } = setup;
+    const status = await slack.waitFor(
+      () =>
+        [...slack.ephemerals('operator'), ...slack.messages('#ops')].find(({ text }) =>
+          text.includes("db-slave-02 can't catch up"),
+        ),
+      20_000,
+      'the status',
+    );
+    const run = await setup.startedBy(await slack.person('operator').click(status, 'keybuzz_retry'));
+    expect(describeOutcome(await approve(run))).toMatch(/^ok/);
+    expect(getHost('db-slave-02').lacksWal).toBeUndefined();
   });
 
   it('tests its rule again under the locks', async () => {
