@@ -28,7 +28,7 @@ import type { Closer } from './store/types.ts';
 import { startAdvancing } from './worker/worker.ts';
 
 /** Settings of a worker process. Only workers have the SSH key and the modules' credentials. */
-interface WorkerSettings {
+export interface WorkerSettings {
   endpoint: RedisEndpoint;
   prefix: string;
   inventory: Inventory;

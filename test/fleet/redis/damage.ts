@@ -2,9 +2,10 @@ import { expect } from '@jest/globals';
 import { redis } from '../../../src/modules/redis/index.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { command, type Movable } from '../operator.ts';
-import { on, untilCause } from '../volumes/volume.ts';
+import { on } from '../volumes/volume.ts';
 import { describeApplication } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
+import { untilVerdict } from './verdict.ts';
 
 export const DATA = '/opt/keybuzz/redis/data';
 
@@ -17,7 +18,8 @@ export async function tearFile(real: Movable, host: string, tool: 'systemctl' | 
 
 /** `status` names the torn file, and this command repairs the node without losing a write, and keeps the file. */
 export async function expectRebuilt(real: Movable, host: string, text: string): Promise<void> {
-  await untilCause(real, redis, `Redis on ${host} can't start: its append-only file is damaged`);
+  const cause = `Redis on ${host} can't start: its append-only file is damaged`;
+  await untilVerdict(real, redis, new RegExp(String.raw`^degraded: ${cause} \[repair redis ${host}\]$`));
   const application = await describeApplication(real, 'redis');
   const run = await witnessed(application, () => command(real, text));
   expect(describeOutcome(run)).toMatch(/^ok/);

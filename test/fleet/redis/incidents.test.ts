@@ -56,7 +56,6 @@ describe('incidents of Redis', () => {
   it('rebuilds a primary with a torn file as a replica, on a volume', async () => {
     await on(real.fleet, primary, `mount --bind ${DATA} ${DATA}`);
     await tearFile(real, primary);
-    await verdict(String.raw`degraded: .* \[repair redis ${primary}\]`);
     await expectRebuilt(real, primary, `repair redis ${primary}`);
     expect(await ask(primary, 'role')).toMatch(/^slave/);
     expect(await outcome('deploy redis')).toBe('ok: Nothing to change.');
