@@ -78,8 +78,10 @@ describe('incidents of RabbitMQ', () => {
 
   it('names a node that has paused because it is cut off', async () => {
     undo = () => real.fleet.heal();
-    for (const host of ['queue-01', 'queue-02']) await real.fleet.splitBetween('queue-03', host);
-    await verdict("degraded: queue-03 has paused: it can't reach queue-01 and queue-02");
+    await witnessed(await describeApplication(real, 'rabbitmq'), async () => {
+      for (const host of ['queue-01', 'queue-02']) await real.fleet.splitBetween('queue-03', host);
+      await verdict("degraded: queue-03 has paused: it can't reach queue-01 and queue-02");
+    });
   });
 
   it('lets the first node join again after its host was reinstalled', async () => {

@@ -16,8 +16,8 @@ function describeVerdict(module: Module, results: CheckResult[]): string {
   return `${state}: ${cause || warnings.join('; ')}${offered === undefined ? '' : ` [${offered}]`}`;
 }
 
-/** Waits until the module's verdict matches, and returns all that it had meanwhile. */
-export async function untilVerdict(real: Movable, module: Module, expected: RegExp): Promise<string[]> {
+/** Waits until the module's verdict matches, and prints each new one meanwhile. */
+export async function untilVerdict(real: Movable, module: Module, expected: RegExp): Promise<void> {
   const seen = new Set<string>();
   const matches = async () => {
     const verdict = describeVerdict(module, await real.ask(module));
@@ -26,7 +26,6 @@ export async function untilVerdict(real: Movable, module: Module, expected: RegE
     return expected.test(verdict) || undefined;
   };
   await until(`${module.title} to be ${expected.source}`, 120_000, matches, 1000);
-  return [...seen];
 }
 
 /** Gives a host an empty disk, and enrolls it again. */
