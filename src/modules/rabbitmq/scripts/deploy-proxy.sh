@@ -5,8 +5,8 @@
 # Secrets: MONITOR_PASSWORD
 # Changes: those of haproxy.sh, and the fragment 50-rabbitmq.cfg.
 
-# The node's own health check fails while it is drained, paused or booting, and for a blank node, which doesn't know our
-# user. It still reports a suspended listener, though, so the check also connects to the AMQP port. A connection to a
+# A blank node doesn't know our user, and one that is drained, paused or booting has no AMQP port. RabbitMQ's own check
+# port-listener won't do: it hangs on all nodes for a minute when one is cut off. A connection to a
 # node that is just going down is retried on another one at once. Without a filter, HAProxy 3.0 never closes a
 # session that is still connecting when the node is marked down (decision 0062).
 rabbitmq_fragment() {
@@ -24,7 +24,7 @@ backend $BACKEND from keybuzz-tcp
     filter trace quiet
     option httpchk
     http-check connect port $API_PORT
-    http-check send meth GET uri /api/health/checks/port-listener/$AMQP_PORT ver HTTP/1.0 hdr Authorization "Basic $(authorization)"
+    http-check send meth GET uri /api/whoami ver HTTP/1.0 hdr Authorization "Basic $(authorization)"
     http-check expect status 200
     http-check connect port $AMQP_PORT
     default-server check inter 2s fastinter 250ms fall 2 rise 1 on-marked-down shutdown-sessions
