@@ -1,6 +1,8 @@
 import { openCredentials } from '../../src/jobs/steps/credentials.ts';
 import { rabbitmq } from '../../src/modules/rabbitmq/index.ts';
 import { startFleet, type Fleet } from '../fleet/index.ts';
+import { dropWal } from '../fleet/postgresql.ts';
+import { tearRedisFile } from '../fleet/redis-damage.ts';
 import { killRedisPrimary } from '../fleet/redis-failover.ts';
 import type { SimulatedHost } from '../fleet/world.ts';
 import type { Power } from '../hetzner/index.ts';
@@ -61,6 +63,30 @@ function serviceFaults(fleet: Fleet): FaultSpec[] {
         return undefined;
       },
     },
+    {
+      id: 'tear-file',
+      group,
+      kind: 'push',
+      label: 'Damage the data of a Redis replica',
+      hint: 'An alert in #ops names the torn file. Its “Plan repair” copies the data from the primary.',
+      make: () => {
+        const torn = tearRedisFile(fleet.world);
+        if (torn === undefined) throw new SandboxError('no_replica', 'Redis has no replica. Deploy it first.');
+        return undefined;
+      },
+    },
+    {
+      id: 'drop-wal',
+      group,
+      kind: 'push',
+      label: 'Leave a PostgreSQL replica behind',
+      hint: 'An alert in #ops says that the WAL it needs is gone. Its “Plan repair” rebuilds the replica.',
+      make: () => {
+        const behind = dropWal(fleet.world);
+        if (behind === undefined) throw new SandboxError('no_replica', 'PostgreSQL has no replica. Deploy it first.');
+        return undefined;
+      },
+    },
   ];
 }
 
@@ -106,6 +132,7 @@ function hostFaults(fleet: Fleet): FaultSpec[] {
       hint: 'The host is empty again. `deploy redis` is refused until base is deployed there; `deploy all` does both.',
       make: () => {
         victim().deployed.clear();
+        delete victim().redisFiles;
         return undefined;
       },
     },

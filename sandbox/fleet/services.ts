@@ -46,7 +46,7 @@ const getState = (host: SimulatedHost, service: Container) =>
 
 function list(call: Call): ScriptResult {
   const { host } = call;
-  const urls = listInput(call, 'URLS').map((_, at) => [`url.${at}`, host.httpStatus ?? 200] as const);
+  const urls = listInput(call, 'URLS').map((_, at) => [`url.${at}`, 200] as const);
   const lines = findServices(host).map((service, at) => {
     const { name, image, ports, restarts = 0, stoppedSeconds = 0 } = service;
     const runtime = image === '-' ? 'systemd' : 'docker';

@@ -21,8 +21,10 @@ export interface SimulatedHost {
   deployed: Set<string>;
   /** Its services were killed and haven't been started again. */
   isKilled: boolean;
-  /** What its URLs return; default: 200. */
-  httpStatus?: number;
+  /** Its Redis can't start until it is rebuilt, while its Sentinel runs. */
+  redisFiles?: 'torn' | 'set-aside';
+  /** Its PostgreSQL needs WAL that the primary no longer has. */
+  lacksWal?: boolean;
   containers?: Container[];
   /** It belongs to a running fleet: what is `deployed` was started by someone else, with their settings. */
   inherited?: { adoptedPorts: Set<number>; isRepaired: boolean };
