@@ -77,7 +77,9 @@ const postgresql: Connect = async (address, { user, password, database }) => {
 
 const mariadb: Connect = async (address, { user, password, database }) => {
   const { createConnection } = await import('mysql2/promise');
-  const client = await createConnection({ ...address, user, password, database, connectTimeout: CONNECT_MS });
+  // Only a keepalive ends the wait for a reply from a host that has lost power.
+  const timeouts = { connectTimeout: CONNECT_MS, keepAliveInitialDelay: 10_000 };
+  const client = await createConnection({ ...address, user, password, database, ...timeouts });
   let isClosed = false;
   client.on('error', () => (isClosed = true)).on('end', () => (isClosed = true));
   const isFatal = (error: unknown) => error instanceof Error && !('sqlState' in error && error.sqlState !== undefined);
