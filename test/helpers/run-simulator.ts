@@ -1,5 +1,5 @@
 import { decide, type NextAction } from '../../src/jobs/run/decide.ts';
-import type { EventBody, RunEvent } from '../../src/jobs/run/events.ts';
+import type { EventBody, Problem, RunEvent } from '../../src/jobs/run/events.ts';
 import { currentStage } from '../../src/jobs/run/preconditions.ts';
 import { hashPreview } from '../../src/jobs/run/preview.ts';
 import { applyEvent, reduce } from '../../src/jobs/run/reduce.ts';
@@ -37,7 +37,7 @@ export class RunSimulator {
     return decide(this.state, this.nowMs);
   }
 
-  preview(changes = [CHANGE], problems: { host: string; step: string; reason: string; fix: string }[] = []): void {
+  preview(changes = [CHANGE], problems: Problem[] = []): void {
     const { attempt } = this.state;
     const next = this.next();
     const locked = next.do === 'preview' && next.locked;

@@ -78,6 +78,12 @@ function decideFailure(state: RunState): NextAction | undefined {
   return isCleanedUp ? end(state, 'failed', reason, fix) : pauseRun(state, reason, fix);
 }
 
+/** True before a step that is planned again, while the preview still has changes that are done. */
+function needsNewPreview({ preview, steps }: RunState, step: Step): boolean {
+  if (step.kind !== 'script' || step.isPlannedAgain !== true) return false;
+  return steps.some(({ id, status }) => status === 'ok' && preview?.changes.some((change) => change.step === id));
+}
+
 /** The next action of a stage; undefined: the rest of it would change nothing. */
 function decideStage(state: RunState, stage: Stage, nowMs: number): NextAction | undefined {
   const open = stepsOfStage(state.plan, stage).flatMap((step) => {
@@ -89,6 +95,7 @@ function decideStage(state: RunState, stage: Stage, nowMs: number): NextAction |
   const hasChanges = stepsOfStage(state.plan, stage).some(isChange);
   const preconditions = hasChanges ? decidePreconditions(state, stage, nowMs) : undefined;
   if (preconditions !== undefined) return preconditions;
+  if (due !== undefined && needsNewPreview(state, due.step)) return { do: 'preview', locked: true };
   const isNoop = hasChanges && !holdsStageLocks(state, stage) && changesOfStage(state, stage).length === 0;
   for (const { step, progress } of open) {
     if (!isNoop || !isChange(step)) return decideStep(state, step, progress);

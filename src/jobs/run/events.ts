@@ -59,7 +59,14 @@ export const Diff = z.object({ host: z.string(), target: z.string(), text: z.str
 export type Diff = z.infer<typeof Diff>;
 
 /** Why work on a host failed, and what to do. */
-export const Problem = z.object({ host: z.string(), step: z.string(), reason: z.string(), fix: z.string() });
+export const Problem = z.object({
+  host: z.string(),
+  step: z.string(),
+  reason: z.string(),
+  fix: z.string(),
+  /** It ends a run that has changed nothing, instead of pausing it. */
+  isFinal: z.boolean().optional(),
+});
 export type Problem = z.infer<typeof Problem>;
 
 export const Outcome = z.enum(['ok', 'failed', 'unknown']);

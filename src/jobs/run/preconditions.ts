@@ -107,6 +107,8 @@ export function decidePreconditions(state: RunState, stage: Stage, nowMs: number
   const { preview } = state;
   const hasLocks = holdsStageLocks(state, stage);
   if (preview?.attempt !== state.attempt) return { do: 'preview', locked: hasLocks };
+  const final = state.previewOnly || hasTouched(state) ? undefined : preview.problems.find(({ isFinal }) => isFinal);
+  if (final !== undefined) return end(state, 'refused', final.reason, final.fix);
   if (preview.problems.length > 0) {
     const [reason, fix] = [joinReasons(preview.problems), joinFixes(preview.problems)];
     if (state.plan.isRefusable === true && !hasTouched(state)) return end(state, 'refused', reason, fix);

@@ -67,10 +67,14 @@ export function nameHost(host: string, sentence: string): string {
   return sentence === '' || host === BOT_ITSELF || sentence.includes(host) ? sentence : `${host}: ${sentence}`;
 }
 
+/** The code of a refusal about a whole cluster that ends the run: another command has to come first. */
+export const FUTILE = 'KEYBUZZ_RUN_FUTILE';
+
 /** An error as a problem of a host. The reason names the host, unless a setting of ours is wrong. */
 export function toProblem(step: string, host: string, error: unknown): Problem {
   if (!(error instanceof KeybuzzError)) return { host, step, reason: explainError(error), fix: '' };
   const { message, fix } = error;
+  if (error.code === FUTILE) return { host, step, reason: message, fix, isFinal: true };
   return { host, step, reason: error instanceof ConfigError ? message : nameHost(host, message), fix };
 }
 

@@ -40,6 +40,7 @@ import {
 import { readAdopted } from '../store/adopted.ts';
 import { readManagement } from '../audit/management.ts';
 import { isRedisUnreachable } from '../store/redis.ts';
+import { guardDeploy, guardStart } from './futile-guard.ts';
 import { guardRepair, isPartOf } from './repair-guard.ts';
 import { guardHandover, guardRestart } from './restart-guard.ts';
 
@@ -79,7 +80,10 @@ async function previewScript(
     });
     const facts = collectFacts(result.lines);
     await refuseLockout(context, { host, inputs, facts }, signal);
-    const { interrupts } = facts;
+    const { interrupts, starts } = facts;
+    if ('out-of-service' in facts)
+      await guardDeploy(context, getModule(context, moduleOfStep(state.plan, step.id)), signal);
+    if (starts !== undefined) await guardStart(context, { host, ports: portsIn(starts) }, signal);
     if (interrupts !== undefined) await guardRestart(context, { host, ports: portsIn(interrupts) }, signal);
     const found = collectChanges(step.id, host, result);
     // A module's own plans have preflight checks for this; a step in another plan has none.

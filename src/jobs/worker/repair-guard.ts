@@ -2,7 +2,7 @@ import { RefusedError } from '../../core/errors.ts';
 import { withAdopted } from '../../modules/contract/adopted.ts';
 import { isPassing, type CheckResult, type NamedRepair } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
-import { isChange, type Step } from '../../modules/contract/plan.ts';
+import { isChange, type Plan, type Step } from '../../modules/contract/plan.ts';
 import { findRemedy } from '../../modules/contract/remedy.ts';
 import { readManagement } from '../audit/management.ts';
 import { hasTouched } from '../run/next-action.ts';
@@ -16,6 +16,20 @@ const code = 'KEYBUZZ_REPAIR_UNSAFE';
 export function isPartOf(repair: NamedRepair | undefined, step: Step, host: string): boolean {
   if (step.kind !== 'script' || step.repair === undefined) return true;
   return step.repair.name === repair?.name && (!step.repair.isOnTarget || host === repair.target);
+}
+
+/** True until a step that is planned again has begun: the rule must also hold for what the steps before it have found. */
+function awaitsSecondPlan({ plan, steps }: RunState, { name }: NamedRepair): boolean {
+  const at = plan.steps.findIndex(
+    (step) => step.kind === 'script' && step.isPlannedAgain && step.repair?.name === name,
+  );
+  return steps[at]?.hosts.every(({ attempt }) => attempt === 0) ?? false;
+}
+
+/** The only repair of a plan that powers off a lost host, with that host as its target. */
+function findEmergency({ host, steps }: Plan): NamedRepair | undefined {
+  const [repair] = steps.flatMap((step) => (step.kind === 'script' ? (step.repair ?? []) : []));
+  return host && repair && { name: repair.name, target: host.name };
 }
 
 function nothingToRepair(module: Module, results: readonly CheckResult[]): RefusedError {
@@ -39,7 +53,7 @@ export async function guardRepair(context: WorkerContext, state: RunState, signa
     (step) => step.kind === 'script' && isChange(step) && step.repair?.name === begun?.name,
   );
   // From here on, the rule would take the repair's own work for an obstacle.
-  if (begun !== undefined && state.steps[first]?.status === 'ok') return begun;
+  if (begun !== undefined && state.steps[first]?.status === 'ok' && !awaitsSecondPlan(state, begun)) return begun;
 
   const deployed = getModule(context, plan.module);
   const management = await readManagement(context.store, deployed.name);
@@ -49,7 +63,11 @@ export async function guardRepair(context: WorkerContext, state: RunState, signa
   }
   const [module = deployed] = withAdopted([deployed], management === 'adopted' ? [deployed.name] : []);
   const { answers, reports } = await askProbes(context, { module }, signal);
-  const choice = module.chooseRepair?.(context.inventory, reports, begun ?? plan.repairTarget ?? '');
+  const choice = module.chooseRepair?.(
+    context.inventory,
+    reports,
+    begun ?? findEmergency(plan) ?? plan.repairTarget ?? '',
+  );
   if (choice === undefined) throw nothingToRepair(module, answers.results);
   const { refusal, ...repair } = choice;
   if (refusal !== undefined) throw new RefusedError(refusal.reason, { code, fix: refusal.fix });

@@ -8,6 +8,7 @@ import { askChecks, notPassing, sentenceOfChecks, type Answers } from '../steps/
 import type { WorkerContext } from '../steps/worker-context.ts';
 import { readAdopted } from '../store/adopted.ts';
 import { readManagement } from '../audit/management.ts';
+import { refuseFutile } from './futile-guard.ts';
 
 const code = 'KEYBUZZ_RESTART_UNSAFE';
 
@@ -79,6 +80,7 @@ export async function requireSpare(
   answers: Answers,
 ): Promise<void> {
   const { role, peers = [] } = roleServing(module, context.inventory, service) ?? {};
+  refuseFutile(module, 'restart', answers.results);
   requirePeers(module, service.host, peers, answers);
   requireWorkingPeer(module, service.host, peers, answers);
   // Proxies and workers hold no data and have no vote.

@@ -34,6 +34,8 @@ export interface CheckSpec {
   isAdvisory?: true;
   /** A deploy can't make it pass, unless by starting a service, so none is offered. `deploy base` doesn't wait for it. */
   isBeyondDeploy?: true;
+  /** What would hang or make things worse while it fails with a cause, and is refused; `restart` includes a reboot. */
+  forbids?: readonly ('deploy' | 'restart')[];
   /** The section of the daily digest that shows its result, also when it passes. */
   upkeep?: 'certificates' | 'backups' | 'end of life';
 }

@@ -55,6 +55,8 @@ export const ScriptStep = z.object({
    * hosts that report the fact `rank`, the preview shows only one: see `chooseHosts`.
    */
   onlyChanged: z.boolean().optional(),
+  /** Earlier steps find out what it has to do, so the rest is previewed again before it; new changes need a new approval. */
+  isPlannedAgain: z.boolean().optional(),
   /** It is only previewed if the worker chooses this repair; with `isOnTarget`, only on the host that needs it. */
   repair: z.object({ name: z.string(), isOnTarget: z.boolean() }).optional(),
   /**

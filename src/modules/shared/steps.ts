@@ -74,7 +74,12 @@ export function checksStep(id: string, title: string, must: readonly string[], d
 }
 
 /** Turns off the host of a lost primary. It is done once these ports are closed. The planner adds what else the host is part of. */
-export function fenceStep(module: string, { name, privateIp }: Host, ports: number[]): HetznerStep {
+export function fenceStep(
+  module: string,
+  { name, privateIp }: Host,
+  ports: number[],
+  instead = `Fail over without --emergency: failover ${module}`,
+): HetznerStep {
   return {
     kind: 'hetzner',
     id: 'fence',
@@ -88,7 +93,7 @@ export function fenceStep(module: string, { name, privateIp }: Host, ports: numb
         ports,
         partOf: [],
         bootScript: BOOT_SCRIPT,
-        instead: `Fail over without --emergency: failover ${module}`,
+        instead,
       },
     ],
     timeoutSeconds: 300,

@@ -19,3 +19,17 @@ it('ends as refused when the first checks under the locks fail, also after the l
   run.settle();
   expect(run.state.ending).toMatchObject({ ending: 'refused' });
 });
+
+it('ends as refused, instead of pausing, when another command has to come first', () => {
+  const run = new RunSimulator(requested(buildPlan([changeStep('install', ['redis-01'])])));
+  const problem = { host: 'redis-01', step: 'install', reason: 'It is down.', fix: 'Repair it.' };
+  run.preview(
+    [],
+    [
+      { ...problem, reason: 'No reply.' },
+      { ...problem, isFinal: true },
+    ],
+  );
+  run.settle();
+  expect(run.state.ending).toMatchObject({ ending: 'refused', reason: 'It is down.', fix: 'Repair it.' });
+});

@@ -36,6 +36,8 @@ main() {
   fi
   ports=${listed##* }
   if service_is_down; then action=start; else fact_if_set interrupts "$ports"; fi
+  # A Galera node would wait for a cluster that may be down, and has no port yet that shows what it is.
+  if ! applying && [[ -n $(galera_settings) ]] && ! listens 4567; then fact starts 4567; fi
   change service "$SERVICE" "$action"
   if ! applying; then return 0; fi
   # A service that is still broken is a result: a failure would pause the run, which keeps its locks.

@@ -1,0 +1,38 @@
+import { RefusedError } from '../../core/errors.ts';
+import type { CheckResult } from '../../modules/contract/checks.ts';
+import type { Module } from '../../modules/contract/module.ts';
+import { findRemedy } from '../../modules/contract/remedy.ts';
+import { roleServing } from '../../modules/contract/services.ts';
+import { FUTILE } from '../run/preview.ts';
+import { askChecks } from '../steps/checks.ts';
+import type { WorkerContext } from '../steps/worker-context.ts';
+
+/** Throws RefusedError, with what would help, when a check that forbids this verb has found a cause. */
+export function refuseFutile(module: Module, verb: 'deploy' | 'restart', results: readonly CheckResult[]): void {
+  const forbidding = module.checks.filter(({ forbids }) => forbids?.includes(verb)).map(({ id }) => id);
+  const found = results.find(({ check, cause }) => cause !== undefined && forbidding.includes(check));
+  if (found === undefined) return;
+  const { command = `status ${module.name}`, fix = `Type \`${command}\`.` } = findRemedy(module, [found]);
+  throw new RefusedError(`${found.cause}.`, { code: FUTILE, fix });
+}
+
+/** The same for a deploy whose script has found its node out of service. One that needs a repair would not start either. */
+export async function guardDeploy(context: WorkerContext, module: Module, signal: AbortSignal): Promise<void> {
+  const { results } = await askChecks(context, { module }, signal);
+  refuseFutile(module, 'deploy', results);
+  const found = results.find(({ cause, repair }) => cause !== undefined && repair !== undefined);
+  if (found === undefined) return;
+  throw new RefusedError(`${found.cause}.`, { code: FUTILE, fix: `Type \`${findRemedy(module, [found]).command}\`.` });
+}
+
+/** The same for the start of a service that will listen on these ports. */
+export async function guardStart(
+  context: WorkerContext,
+  service: { host: string; ports: readonly number[] },
+  signal: AbortSignal,
+): Promise<void> {
+  for (const module of context.modules) {
+    if (roleServing(module, context.inventory, service) === undefined) continue;
+    refuseFutile(module, 'restart', (await askChecks(context, { module }, signal)).results);
+  }
+}
