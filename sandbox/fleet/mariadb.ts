@@ -9,11 +9,14 @@ const JOIN = 'mariadb/join-server.sh';
 const ACCOUNTS = 'mariadb/deploy-cluster.sh';
 
 const UUID = '5f1a2b3c-cc47-11f0-9d3a-0a1b2c3d4e5f';
+const LAST_WRITE = 1204;
 
 const isChecking = ({ mode }: Call): boolean => mode === 'check';
 
 function install(call: Call): ScriptResult {
   if (call.host.isDiskFull) return failDiskFull(call.host, '/opt/keybuzz/mariadb/data');
+  if (isChecking(call) && call.host.isKilled && listNodes(call, JOIN).length < 2)
+    return facts([['out-of-service', 'yes']]);
   return deployment(call, [
     {
       text: 'installing packages',
@@ -100,6 +103,9 @@ function statusServer(call: Call): ScriptResult {
     ['mariadb.wsrep_replicated', 120],
     ['mariadb.wsrep_replicated_bytes', 40_000],
     ['mariadb.wsrep_received_bytes', 80_000],
+    ['mariadb.wsrep_last_committed', LAST_WRITE],
+    ['mariadb.threads_connected', 12],
+    ['mariadb.max_connections', 500],
     ['mariadb.uptime', 3600],
     ['mariadb.gcache-bytes', toBytes(textInput(call, 'GCACHE'))],
     ['mariadb.wsrep_desync', 'OFF'],
@@ -137,6 +143,24 @@ function simulateLeave(how: { detail: string; ms: number; check: string }): (cal
   };
 }
 
+/** A step of a repair with this change; with `starts`, the node runs afterwards. */
+function repairStep(call: Call, change: string, starts = false): ScriptResult {
+  const line = `::change ${change}`;
+  if (isChecking(call)) return { lines: [line], exitCode: 0 };
+  const then = () => {
+    call.host.isKilled = !starts;
+  };
+  return { lines: [line, 800], exitCode: 0, then };
+}
+
+const MEMBER = 'member mariadb.service';
+const POSITION = `its last write is ${LAST_WRITE}`;
+
+function repairBootstrap(call: Call): ScriptResult {
+  const result = repairStep(call, `${MEMBER} starts the cluster with the newest data; ${POSITION}`, true);
+  return { ...result, lines: [`::fact rank -${LAST_WRITE}`, ...result.lines] };
+}
+
 function testServer(call: Call): ScriptResult {
   const members = listNodes(call, JOIN);
   if (members.length < 3) {
@@ -170,6 +194,11 @@ export const MARIADB_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResu
   [JOIN]: join,
   [ACCOUNTS]: deployCluster,
   'mariadb/status-server.sh': statusServer,
+  'mariadb/repair-stop.sh': (call) => repairStep(call, `${MEMBER} stopped; ${POSITION}`),
+  'mariadb/repair-bootstrap.sh': repairBootstrap,
+  'mariadb/repair-join.sh': (call) => repairStep(call, `${MEMBER} synced with the cluster`, true),
+  'mariadb/repair-set-aside.sh': (call) =>
+    repairStep(call, 'directory /opt/keybuzz/mariadb/data kept as data.damaged-<date>, and replaced by a full copy'),
   'mariadb/test-server.sh': testServer,
   'mariadb/failover-server.sh': simulateLeave({
     detail: 'stopped, then started again; its sessions end',

@@ -5,6 +5,7 @@ import { attempt, fail, warn, type Finding, type Findings } from '../shared/find
 import { SERVER_COUNT } from '../shared/roles.ts';
 import type { Cluster, Node } from './cluster.ts';
 import { STARTUP_CHECKS } from './startup-checks.ts';
+import { CONNECTIONS_CHECK, testStalled, testWritable } from './write-checks.ts';
 
 // The criteria follow mariadb.com/kb, "Galera Cluster Status Variables" and "Galera Cluster System Variables".
 // The limits are our own choice: see README.md.
@@ -155,7 +156,8 @@ const MEMBERSHIP_CHECKS: Check<Cluster>[] = [
     failure: 'A MariaDB node is taken out of service',
     criterion: 'on all nodes wsrep_desync is OFF and its count 0, wsrep_reject_queries is NONE, and read_only is OFF',
     gates: ['failover'],
-    test: (node) =>
+    test: (node, { nodes }) => [
+      testWritable(nodes),
       expectValues(
         node,
         ['wsrep_desync', 'OFF'],
@@ -163,6 +165,7 @@ const MEMBERSHIP_CHECKS: Check<Cluster>[] = [
         ['wsrep_reject_queries', 'NONE'],
         ['read_only', 'OFF'],
       ),
+    ],
     passText: 'No node is desynced, read-only or rejecting queries',
   }),
   eachNode('nodes', {
@@ -212,7 +215,11 @@ const REPLICATION_CHECKS: Check<Cluster>[] = [
         },
       );
       const value = `${Math.max(0, ...values)}%`;
-      return { findings, value, passText: `Flow control paused nodes for at most ${value} of the time` };
+      return {
+        findings: [findings, nodes.map(testStalled)],
+        value,
+        passText: `Flow control paused nodes for at most ${value} of the time`,
+      };
     },
   },
   // From wsrep_local_recv_queue and wsrep_local_send_queue.
@@ -287,20 +294,23 @@ const REPLICATION_CHECKS: Check<Cluster>[] = [
   },
 ];
 
+/** A deploy leaves a running node alone, and doesn't undo what was set at runtime or in other files. */
+const beyondDeploy = (check: Check<Cluster>): Check<Cluster> => ({ ...check, isBeyondDeploy: true });
+
 export const CHECKS: Check<Cluster>[] = [
-  ...MEMBERSHIP_CHECKS,
-  ...REPLICATION_CHECKS,
+  ...[...MEMBERSHIP_CHECKS, ...REPLICATION_CHECKS, CONNECTIONS_CHECK].map(beyondDeploy),
   // ERPNext depends on it.
   eachNode('nodes', {
     id: 'app-database',
     title: 'Applications can log in',
     failure: "Applications can't log in to MariaDB",
     criterion: 'the application user can log in to all nodes and see its database',
+    isVital: true,
     gates: ['failover'],
     test: ({ host, facts }) => facts.databases !== 1 && fail(`Applications can't see their database on ${host.name}`),
     passText: 'Applications can log in and see their database on all nodes',
   }),
-  ...STARTUP_CHECKS,
+  ...STARTUP_CHECKS.map(beyondDeploy),
   // A node leaves the cluster when its disk is full.
   diskCheck('MariaDB'),
 ];

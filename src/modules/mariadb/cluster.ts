@@ -2,11 +2,14 @@ import type { HostAnswer } from '../contract/checks.ts';
 import { DISK, type DiskReport } from '../shared/disk.ts';
 import { flag, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
 import type { Site } from '../shared/roles.ts';
+import { explainStartError, isFull, noFreeConnection } from './errors.ts';
 
 const MARIADB = {
   program: 'MariaDB',
   key: 'mariadb',
+  explain: explainStartError,
   facts: {
+    error: text.optional(),
     wsrep_cluster_status: text,
     wsrep_cluster_state_uuid: text,
     /** Not a number: without quorum it is 2^64 - 1. */
@@ -24,6 +27,11 @@ const MARIADB = {
     wsrep_replicated: wholeNumber,
     wsrep_replicated_bytes: wholeNumber,
     wsrep_received_bytes: wholeNumber,
+    wsrep_last_committed: wholeNumber,
+    threads_connected: wholeNumber,
+    max_connections: wholeNumber,
+    /** Who has the most connections, once few are left. */
+    holders: text.optional(),
     read_only: text,
     binlog_format: text,
     innodb_autoinc_lock_mode: text,
@@ -49,6 +57,13 @@ const STARTUP = {
     /** Of a stopped node: `<cluster's id>:<last write>`, `none`, or a word for why it is unknown. */
     'mariadb.position': text.optional(),
     'mariadb.safe-to-bootstrap': text.optional(),
+    'mariadb.error': text.optional(),
+    /** Of a node without quorum: the ID of the cluster that its data is from. */
+    'mariadb.uuid': text.optional(),
+    /** Of an adopted node without quorum: `yes`, or `unsupported` if repairs can't find its data. */
+    'mariadb.adopted': text.optional(),
+    /** Of a running node without quorum: the addresses of the nodes that it can't reach. */
+    'mariadb.unreachable': text.optional(),
     'disk.unmounted': text.optional(),
   },
 };
@@ -64,7 +79,9 @@ export interface Cluster {
 
 export function readCluster({ servers }: Site<'servers'>, answers: readonly HostAnswer[]): Cluster {
   return {
-    nodes: readReports(MARIADB, servers, answers),
+    nodes: readReports(MARIADB, servers, answers).map((node) =>
+      isFull(node.known.error) ? { ...node, problem: noFreeConnection(node.host, node.known.holders) } : node,
+    ),
     startups: readReports(STARTUP, servers, answers),
     disks: readReports(DISK, servers, answers),
   };

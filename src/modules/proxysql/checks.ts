@@ -1,9 +1,9 @@
 import { count } from '../../core/text.ts';
 import { eachNodeIn, testEach, testPeers, type Check } from '../shared/checks.ts';
 import { testMounted } from '../shared/disk.ts';
-import { fail, SEVERITY, unknown, warn, type Finding } from '../shared/findings.ts';
+import { cause, fail, SEVERITY, unknown, warn, type Finding, type Findings } from '../shared/findings.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
-import { listOnline, type Cluster } from './cluster.ts';
+import { listOnline, SEE_MARIADB, type Cluster } from './cluster.ts';
 
 // The titles in the comments are those of proxysql.com/documentation.
 
@@ -20,6 +20,17 @@ function nameWriters(cluster: Cluster): string {
 }
 
 const unknownHostgroup = (proxy: string): Finding => unknown(`The writer hostgroup of ${proxy} is unknown`);
+
+/** An outage if no proxy has a writer. With no nodes configured, a deploy helps. */
+function testWriter({ admins, entries }: Cluster): Findings {
+  const running = admins.filter(({ state }) => state !== 'stopped');
+  const hasNone = running.every(
+    ({ hostgroups, known, writers }) => hostgroups && known.servers && writers.length === 0,
+  );
+  if (running.length === 0 || !hasNone || entries.some(({ state }) => state === 'answers')) return [];
+  const hasNodes = running.some(({ facts }) => facts.servers.length > 0);
+  return cause('No MariaDB node is online as the writer', { isOutage: true, ...(hasNodes && { fix: SEE_MARIADB }) });
+}
 
 /** Why nobody can log in through the load balancer, by the fact `balancer`. */
 const LOGIN_PROBLEMS: Readonly<Record<string, string>> = {
@@ -91,7 +102,12 @@ export const CHECKS: Check<Cluster>[] = [
           const states = servers
             .filter(({ host }) => host === address)
             .map(({ group, status }) => `${status} in hostgroup ${group}`);
-          return fail(`${name} is ${states.join(', ') || 'not listed'} on ${proxy}`);
+          // Only a node that is missing or was disabled by hand is a matter of the configuration.
+          const isUnfit = servers.some(({ host, status }) => host === address && !status.startsWith('OFFLINE'));
+          return {
+            ...fail(`${name} is ${states.join(', ') || 'not listed'} on ${proxy}`),
+            ...(isUnfit && { fix: SEE_MARIADB }),
+          };
         };
         const strangers = new Set(serving.map(({ host }) => host).filter((host) => !members.has(host)));
         return [
@@ -221,7 +237,11 @@ export const CHECKS: Check<Cluster>[] = [
           fail(`${host.name} routes to ${findName(cluster, node)}, not to the writer ${writers}`),
       );
       return {
-        findings: [findings, targets.length === 0 && unknown('The proxies do not agree on a writer')],
+        findings: [
+          testWriter(cluster),
+          findings,
+          targets.length === 0 && unknown('The proxies do not agree on a writer'),
+        ],
         value,
         faulty,
         passText: `Both proxies route to ${writers}`,
@@ -234,6 +254,7 @@ export const CHECKS: Check<Cluster>[] = [
     title: 'The load balancer routes to the writer',
     failure: 'The load balancer does not route to the writer',
     criterion: 'applications can log in through the load balancer, and reach the writer; a closed port is a warning',
+    isBeyondDeploy: true,
     assess(cluster) {
       const { connections, targets, balancerAddress: address } = cluster;
       const writers = nameWriters(cluster);
@@ -254,6 +275,7 @@ export const CHECKS: Check<Cluster>[] = [
     title: "ProxySQL's health checks pass",
     failure: "ProxySQL's health checks fail",
     criterion: 'both proxies logged no failed galera, connect or ping check in the last minute; otherwise a warning',
+    isBeyondDeploy: true,
     test: ({ host, facts: { errors } }) =>
       errors > 0 && warn(`${count(errors, 'health check')} failed on ${host.name} in the last minute`),
     passText: 'No health check failed in the last minute',

@@ -2,8 +2,11 @@ import * as z from 'zod';
 import type { Host } from '../../inventory/index.ts';
 import type { HostAnswer } from '../contract/checks.ts';
 import { DISK, type DiskReport } from '../shared/disk.ts';
-import { flag, groups, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
+import { flag, groups, quote, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
+import { cause, type Finding } from '../shared/findings.ts';
 import type { Site } from '../shared/roles.ts';
+
+export const SEE_MARIADB = 'Type `status mariadb` to check the nodes.';
 
 /** A row of runtime_mysql_servers. */
 const Backend = z.object({ group: text, host: text, status: text });
@@ -32,8 +35,14 @@ const ADMIN = {
   },
 };
 
+/** A proxy passes on MariaDB's errors, so its own log may not explain them. */
+function explainReply(error: string, { name }: Host): Finding | undefined {
+  if (!/^ERROR \d/.test(error)) return undefined;
+  return cause(`Queries through ${name} fail: ${quote(error)}`, { fix: SEE_MARIADB });
+}
+
 /** The port for applications; `node` is the address that a login through it reached. */
-const ENTRY = { program: 'ProxySQL', key: 'entry', facts: { node: text } };
+const ENTRY = { program: 'ProxySQL', key: 'entry', facts: { node: text }, explain: explainReply };
 
 /** What a proxy's host finds when it connects to each of these. */
 const CONNECTIONS = {

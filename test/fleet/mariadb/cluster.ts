@@ -14,7 +14,7 @@ export const OWN_TABLES =
   "select count(*) from information_schema.tables where table_schema = 'erpnext' and table_name <> 'kept'";
 
 /** A run that ended well, with every check passing. */
-export const HEALTHY = 'ok: 16 pass';
+export const HEALTHY = 'ok: 17 pass';
 
 /** Canaries: values that may only be in the service files that the module lists, which are none. */
 export const CANARIES = { APP_PASSWORD: 'canaryErpnextPassword0123456789abcdef' };

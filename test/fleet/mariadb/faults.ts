@@ -1,6 +1,6 @@
 import type { Fixture } from '../checks-page.ts';
 import type { InjectedFault } from '../injected.ts';
-import { CANARIES, SERVERS } from './cluster.ts';
+import { CANARIES, SERVERS, type Server } from './cluster.ts';
 
 const sql = (statement: string): string => `mariadb -e "${statement}"`;
 
@@ -32,6 +32,20 @@ const writes = (rows: number, client = ELSEWHERE): string =>
 
 /** A node that does not apply the others' writes, but does not slow them down yet. */
 export const LAGGING = { begin: `${LOCKED} && ${writes(3)}`, end: 'systemctl stop hold' };
+
+/** The same node once flow control has stopped all writes. */
+export const STALLED = {
+  // systemd writes a unit's command to the journal, and the tests look for passwords there.
+  make: `${LOCKED} && systemd-run -q --unit=flood --setenv=${PASSWORD} sh -c '${writes(400, CLIENT)}' && ${untilIs('wsrep_flow_control_active', 'true')}`,
+  undo: `systemctl stop hold flood; ${untilIs('wsrep_local_recv_queue', '0')}`,
+};
+
+/** Opens idle sessions of the applications' user on the host's own node, in the unit `hold`. */
+export function holdSessions(host: Server, count: number): string {
+  const client = `mariadb --skip-ssl -u erpnext -h ${SERVERS[host]} -e "do sleep(600)"`;
+  const start = `systemd-run -q --unit=hold --setenv=${PASSWORD} sh -c 'seq ${count} | xargs -P 0 -I {} ${client}'`;
+  return `${start} && ${until("select count(*) from information_schema.processlist where user = 'erpnext'", `^${count}$`)}`;
+}
 
 /** Blackhole routes to the other nodes; the worker can still connect. */
 const alone = (deed: 'add' | 'del'): string =>
@@ -103,9 +117,7 @@ export const FAULTS: readonly InjectedFault[] = [
   {
     title: 'a table locked on a node, which slows down writes on the others',
     on,
-    // systemd writes a unit's command to the journal, and the tests look for passwords there.
-    make: `${LOCKED} && systemd-run -q --unit=flood --setenv=${PASSWORD} sh -c '${writes(400, CLIENT)}' && ${untilIs('wsrep_flow_control_active', 'true')}`,
-    undo: `systemctl stop hold flood; ${untilIs('wsrep_local_recv_queue', '0')}`,
+    ...STALLED,
     turns: { 'caught-up': 'fail', 'flow-control': 'fail', queues: 'warn' },
   },
   {
@@ -165,4 +177,5 @@ export const FAULTS: readonly InjectedFault[] = [
 
 export const FIXTURES: readonly Fixture[] = [
   { check: 'bootstrap', test: 'test/fleet/mariadb/mariadb.test.ts', because: "a crash of all nodes can't be undone" },
+  { check: 'connections', test: 'test/fleet/mariadb/incidents.test.ts', because: 'it is one of the incidents' },
 ];

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
-import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
+import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { filesWithCanary, watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
@@ -21,6 +21,7 @@ import {
   untilWhole,
 } from './cluster.ts';
 import { FAULTS, FIXTURES, LAGGING } from './faults.ts';
+import { ALL_DOWN, expectRefusal, repair } from './incidents.ts';
 import { expectMoved } from './moved.ts';
 
 /** Everything that a deploy must not restart. */
@@ -199,31 +200,18 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
     expect(await real.starts(['maria-01', 'maria-02'], UNITS)).toEqual(starts);
   });
 
-  itLong(
-    'begins nothing by itself after a crash of all, shows where each stands, and goes on when one was chosen',
-    async () => {
-      const rows = await ask(real, 'maria-01', 'select count(*) from kept');
-      for (const host of servers) await real.fleet.killUnit(host, 'mariadb.service');
-      for (const host of servers)
-        await on(host, 'rm -r /run/systemd/system/mariadb.service.d; systemctl daemon-reload');
-      const bootstrap = (await real.ask(mariadb)).find(({ check }) => check === 'bootstrap');
-      expect(bootstrap).toMatchObject({ answer: 'unknown' });
-      const refused = await command(real, 'deploy mariadb');
-      const text = describeOutcome(refused);
-      expect(text).toMatch(/none can bootstrap the cluster: maria-01 [0-9a-f-]{36}:\d+, maria-02 [0-9a-f-]{36}:\d+/);
-      const [, newest = 'nobody'] = /(maria-0\d) has the newest data/.exec(text) ?? [];
-      for (const host of servers)
-        expect(await on(host, 'systemctl is-active mariadb')).toMatch(/^(?:inactive|failed)$/m);
-      await on(newest, 'sed -i "s/^safe_to_bootstrap: 0/safe_to_bootstrap: 1/" /opt/keybuzz/mariadb/data/grastate.dat');
-      let run = await resume(real, refused);
-      if (run.status === 'waiting-approval') {
-        await real.decide('approver', run, 'approve');
-        run = await real.when(run, hasStopped);
-      }
-      expect(describeOutcome(run)).toBe(HEALTHY);
-      for (const host of servers) expect(await ask(real, host, 'select count(*) from kept')).toBe(rows);
-    },
-  );
+  itLong('refuses a deploy after a crash of all, and is repaired once the positions are approved', async () => {
+    const rows = await ask(real, 'maria-01', 'select count(*) from kept');
+    for (const host of servers) await real.fleet.killUnit(host, 'mariadb.service');
+    for (const host of servers) await on(host, 'rm -r /run/systemd/system/mariadb.service.d; systemctl daemon-reload');
+    const bootstrap = (await real.ask(mariadb)).find(({ check }) => check === 'bootstrap');
+    expect(bootstrap).toMatchObject({ answer: 'fail', cause: ALL_DOWN });
+    await expectRefusal(real, 'deploy mariadb', ALL_DOWN);
+    const run = await repair(real);
+    expect(run.approval?.changes.filter(({ detail }) => /its last write is \d/.test(detail))).toHaveLength(4);
+    expect(describeOutcome(run)).toBe(HEALTHY);
+    for (const host of servers) expect(await ask(real, host, 'select count(*) from kept')).toBe(rows);
+  });
 
   itLong('removes the module after two approvals, keeps the data, and has nothing to do a second time', async () => {
     expect(describeOutcome(await command(real, 'remove mariadb'))).toMatch(/^ok/);

@@ -1,3 +1,4 @@
+import type { RealOptions } from '../deployment.ts';
 import { CANARIES as MARIADB, servers, PROBE_HOST } from '../mariadb/cluster.ts';
 import { openMovable, type Movable } from '../operator.ts';
 
@@ -15,12 +16,15 @@ export const CANARIES = {
 };
 
 /** The hosts of the proxies and of the cluster behind them, empty, with both processes running. */
-export async function openProxysql(): Promise<Movable> {
+export async function openProxysql(options: RealOptions = {}): Promise<Movable> {
   const file = (values: Record<string, string>) =>
     Object.entries(values)
       .map(([name, value]) => `${name}=${value}\n`)
       .join('');
-  return openMovable(HOSTS, { credentials: { 'mariadb.env': file(MARIADB), 'proxysql.env': file(CANARIES) } });
+  return openMovable(HOSTS, {
+    ...options,
+    credentials: { 'mariadb.env': file(MARIADB), 'proxysql.env': file(CANARIES) },
+  });
 }
 
 /** Runs a statement with MariaDB's client on a host. Throws the client's error. */

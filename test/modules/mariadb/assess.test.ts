@@ -1,12 +1,11 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import type { Fault } from '../answers.ts';
-import { healthy, notPassing, assessAnswers, stopped, UUID, withFaults, withSilence } from './cluster.ts';
+import { healthy, notPassing, assessAnswers, stopped, withFaults, withSilence } from './cluster.ts';
 import { FAULTS } from './faults.ts';
 
 /** Facts that no check uses. */
-const NOT_ASSESSED =
-  /^mariadb\.(?:datadir|threads_connected|wsrep_cluster_size|wsrep_local_index|wsrep_last_committed)$/;
+const NOT_ASSESSED = /^mariadb\.(?:datadir|wsrep_cluster_size|wsrep_local_index|wsrep_last_committed)$/;
 
 const findResult = (answers: ReturnType<typeof healthy>, check: string) =>
   assessAnswers(answers).find((result) => result.check === check);
@@ -87,7 +86,7 @@ describe('the checks of mariadb', () => {
 
   it('fails every check that needs MariaDB when all members are stopped', () => {
     const others = assessAnswers(stopped('none', 'none', 'none')).filter(({ answer }) => answer !== 'fail');
-    expect(others.map(({ check }) => check)).toEqual(['bootstrap', 'restart-safe', 'disk']);
+    expect(others.map(({ check }) => check)).toEqual(['connections', 'bootstrap', 'restart-safe', 'disk']);
   });
 
   it('knows that the cluster runs before the applications’ user exists', () => {
@@ -112,41 +111,30 @@ describe('bootstrapping a cluster that is down', () => {
     expect(bootstrap(...positions)).toMatchObject({ answer: 'pass', value: host });
   });
 
-  it('is refused after a crash of all members, with their positions and advice', () => {
-    const result = bootstrap('100', '120', '110');
-    expect(result?.answer).toBe('fail');
-    for (const seqno of ['100', '120', '110']) expect(result?.text).toContain(`${UUID}:${seqno}`);
-    expect(result?.text).toMatch(/maria-02 has the newest data: set safe_to_bootstrap: 1/);
-  });
-
-  it('is refused when safe_to_bootstrap is set on the wrong member, or on two', () => {
-    expect(bootstrap('100*', '120', '110')?.text).toMatch(/maria-01 would bootstrap.*maria-02 has the newest/);
-    expect(bootstrap('120*', '120*', '110')?.answer).toBe('fail');
-  });
-
-  it('is refused on an empty seed while another member has data', () => {
-    expect(bootstrap('none', '120*', '110')?.text).toMatch(/maria-01 and maria-02 could each.*galera_new_cluster/);
-    expect(bootstrap('none', '120', '110')?.answer).toBe('fail');
+  it.each([
+    ['all have crashed', ['100', '120', '110']],
+    ['the marked node lacks writes', ['100*', '120', '110']],
+    ['two nodes are marked', ['120*', '120*', '110']],
+    ['the seed is empty', ['none', '120*', '110']],
+    ['the seed is empty and no node is marked', ['none', '120', '110']],
+    ['a position is unknown', ['100', 'unknown', '110*']],
+    ['a node waits for the others', ['starting', '110', '120*']],
+  ])('is left to the repair when %s', (_, positions) => {
+    expect(bootstrap(...positions)).toMatchObject({ answer: 'fail', repair: { name: 'bootstrap' } });
   });
 
   it('is refused when their data comes from several clusters', () => {
-    const other = `00000000-0000-0000-0000-000000000001:500*`;
-    expect(bootstrap('120*', other, 'none')?.text).toMatch(/data of different clusters/);
+    const other = `00000000-0000-0000-0000-000000000001:5`;
+    expect(bootstrap('120*', other, 'none')?.fix).toMatch(/data of different clusters/);
   });
 
-  it("is unknown while a member's position is unknown, or a member is unreachable", () => {
-    expect(bootstrap('100', 'unknown', '110*')?.answer).toBe('unknown');
-    for (const positions of [
-      ['starting', '110', '120*'],
-      ['starting', 'none', 'none'],
-    ]) {
-      expect(bootstrap(...positions)).toMatchObject({
-        answer: 'unknown',
-        text: expect.stringMatching(/maria-01 is starting/),
-      });
-    }
+  it('is unknown while the first node of a new cluster is starting', () => {
+    expect(bootstrap('starting*', 'none', 'none')?.answer).toBe('unknown');
+  });
+
+  it('is refused while a member is unreachable', () => {
     const unreachable = stopped('100', '110', '120*').filter(({ host }) => host !== 'maria-01');
-    expect(findResult(unreachable, 'bootstrap')?.answer).toBe('unknown');
+    expect(findResult(unreachable, 'bootstrap')?.fix).toContain('`repair mariadb --emergency maria-01`');
   });
 
   it('is refused while nodes run without quorum', () => {

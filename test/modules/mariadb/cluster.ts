@@ -77,6 +77,7 @@ export function healthy(): HostAnswer[] {
       'mariadb.gcache-bytes': '1073741824',
       'mariadb.uptime': '3600',
       'mariadb.threads_connected': '4',
+      'mariadb.max_connections': '500',
       'mariadb.paused-percent': '0',
       'mariadb.databases': '1',
       'mariadb.caught-up': 'yes',

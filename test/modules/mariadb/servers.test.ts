@@ -67,6 +67,7 @@ function run(script: string, mode: 'check' | 'apply' | 'read', body = '', inputs
     mariadb_files() { :; }
     is_our_mariadb() { true; }
     listens() { false; }
+    is_copying() { false; }
     port_state() { printf closed; }
     ${body}`;
   const path = `${directory}:${process.env.PATH ?? ''}`;

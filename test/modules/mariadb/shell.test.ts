@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -41,6 +41,14 @@ describe('the position of a stopped member', () => {
     expect(await read()).toEqual(['none', '0']);
   });
 
+  it('is unknown when a crash has left data without an ID, unless that is half a copy', async () => {
+    note('00000000-0000-0000-0000-000000000000', -1, 0);
+    mkdirSync(join(directory, 'erpnext'));
+    expect(await read()).toEqual(['unknown', '0']);
+    writeFileSync(join(directory, 'sst_in_progress'), '');
+    expect(await read()).toEqual(['none', '0']);
+  });
+
   it('is the one that Galera saved at an orderly stop', async () => {
     note(UUID, 1204, 1);
     expect(await read()).toEqual([`${UUID}:1204`, '1']);
@@ -74,6 +82,8 @@ describe('queries', () => {
     ['ERROR 1045 (28000): whatever it says', 1, '5', 'wrong-password'],
     ['ERROR 2002 (HY000): whatever it says', 1, '2', 'silent'],
     ['ERROR 1047 (08S01) at line 1: whatever it says', 1, '3', 'refuses'],
+    ['ERROR 1040 (08004): whatever it says', 1, '3', 'refuses'],
+    ['ERROR 2002 (HY000): the following error cannot be verified: 1040 - Too many', 1, '3', 'refuses'],
     ['', 0, '0', 'answers'],
   ])('classify errors by their number: %j', async (text, code, status, word) => {
     writeFileSync(join(directory, 'mariadb'), `#!/bin/sh\necho '${text}' >&2\nexit ${code}\n`, { mode: 0o755 });

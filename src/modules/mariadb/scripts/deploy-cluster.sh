@@ -7,7 +7,9 @@
 
 main() {
   if ! root_answers; then
-    change database "$DATABASE" "predicted"
+    # A node that joins a running cluster gets its database from there.
+    find_running
+    if [[ -z $RUNNING && ! -d $MARIADB_DATA/$DATABASE ]]; then change database "$DATABASE" "predicted"; fi
     change account "$DATABASE" "predicted"
     return 0
   fi

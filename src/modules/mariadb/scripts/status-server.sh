@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh mariadb.sh services.sh
+# needs: lib.sh system.sh preflight.sh mariadb.sh services.sh start-error.sh
 #
 # Purpose: report the state of this MariaDB and its view of the cluster, or its position if it is stopped.
 # Secrets: APP_PASSWORD APP_USER? APP_DATABASE? ROOT_PASSWORD?
@@ -14,19 +14,31 @@ STATUS_SQL="show global status where variable_name in ('wsrep_cluster_status', '
   'wsrep_replicated_bytes', 'wsrep_received_bytes', 'wsrep_desync_count', 'wsrep_last_committed', 'uptime',
   'threads_connected')"
 VARIABLES_SQL="show global variables where variable_name in ('wsrep_on', 'wsrep_desync', 'wsrep_reject_queries', 'read_only',
-  'version', 'datadir', 'binlog_format', 'innodb_autoinc_lock_mode', 'wsrep_cluster_name', 'wsrep_node_name')"
+  'version', 'datadir', 'binlog_format', 'innodb_autoinc_lock_mode', 'wsrep_cluster_name', 'wsrep_node_name', 'max_connections')"
 PROVIDER_SQL="show global variables like 'wsrep_provider_options'"
 FLOW_SQL="show global status where variable_name in ('wsrep_flow_control_paused_ns', 'wsrep_local_recv_queue',
   'wsrep_local_send_queue')"
 DATABASES_SQL="select 'databases', count(*) from information_schema.schemata where schema_name = '$APP_SCHEMA'"
 # Returns once every write committed so far in the cluster has been applied here.
 CAUGHT_UP_SQL="set session wsrep_sync_wait = 1; select 'caught-up', 'yes' from information_schema.schemata limit 1"
+HOLDERS_SQL="select concat(user, ' from ', substring_index(host, ':', 1)) from information_schema.processlist where host <> ''"
+CONNECTIONS_PERCENT_WARN=80
+
+USED='' LIMIT='' COMPONENT=''
 
 ask() { ask_mariadb "$ADDRESS" "$MARIADB_PORT" '' <<<"$1"; }
 
 report_rows() {
   local name value
-  while IFS=$'\t' read -r name value; do fact_if_set "mariadb.${name,,}" "$value"; done <<<"$1"
+  while IFS=$'\t' read -r name value; do
+    fact_if_set "mariadb.${name,,}" "$value"
+    case ${name,,} in
+      threads_connected) USED=$value ;;
+      max_connections) LIMIT=$value ;;
+      wsrep_cluster_status) COMPONENT=$value ;;
+      *) ;;
+    esac
+  done <<<"$1"
 }
 
 # to_bytes <size as Galera prints it: 1G, 128M>
@@ -60,6 +72,22 @@ report_root() {
   fact root "$(mariadb_word "$status")"
 }
 
+# report_holders: who has the most connections. When root's reserved one is taken too, only their addresses are known.
+report_holders() {
+  local holders
+  holders=$(ask_root <<<"$HOLDERS_SQL") ||
+    holders=$(ss -Htn state established "sport = :$MARIADB_PORT" | awk '{ sub(/:[0-9]+$/, "", $4); print $4 }')
+  fact_if_set mariadb.holders "$(sort <<<"$holders" | uniq -c | sort -rn |
+    awk 'NR <= 3 && NF > 1 { count = $1; $1 = ""; printf "%s%s (%d)", (NR > 1 ? ", " : ""), substr($0, 2, 80), count }')"
+}
+
+is_crowded() {
+  local used limit
+  used=$(number "$USED") || return 1
+  limit=$(number "$LIMIT") || return 1
+  ((used * 100 >= limit * CONNECTIONS_PERCENT_WARN))
+}
+
 report_running() {
   local rows start=''
   if read_flow; then read -r start _ </proc/uptime; fi
@@ -71,20 +99,43 @@ report_running() {
   if rows=$(ask "$CAUGHT_UP_SQL"); then report_rows "$rows"; else fact mariadb.caught-up no; fi
   if [[ -n $ROOT_PASSWORD ]]; then report_root; fi
   if [[ -n $start ]]; then report_flow "$start"; fi
+  if is_crowded; then report_holders; fi
+  if [[ $COMPONENT == Primary ]]; then return 0; fi
+  report_data
+  find_running
+  fact_if_set mariadb.unreachable "${SILENT# }"
+}
+
+# report_data: what a repair has to know about a node that is in no working cluster.
+report_data() {
+  local uuid
+  uuid=$(grastate "$DIRECTORY" uuid)
+  fact_if_set mariadb.uuid "${uuid#"$NO_UUID"}"
+  if ! is_adopted; then return 0; fi
+  if is_repairable "${DIRECTORY%/}"; then fact mariadb.adopted yes; else fact mariadb.adopted unsupported; fi
+}
+
+# was_restarted: it is starting again after a crash, and so has no exit code.
+was_restarted() {
+  if service_is_down; then return 1; fi
+  if [[ $RUNTIME == docker ]]; then
+    [[ $(inspect_container "$SERVICE" '{{.RestartCount}}') == [1-9]* ]]
+  else
+    [[ $(systemctl show -p NRestarts --value "$SERVICE") == [1-9]* ]]
+  fi
 }
 
 report_stopped() {
   fact mariadb stopped
-  if [[ -n $(adopted_service "$MARIADB_PORT") ]]; then
-    fact mariadb.position adopted
-    return 0
-  fi
-  # The saved position is meaningless while MariaDB is starting: it may be receiving other data (SST).
-  if ! is_down "$MARIADB_UNIT"; then
-    fact mariadb.position starting
-    return 0
-  fi
+  report_data
+  if has_failed || was_restarted; then report_error mariadb "$(service_logs 1000 | first_error)"; fi
   read_position "$DIRECTORY"
+  # A reinstalled host may still have its volume.
+  if [[ $POSITION == none && $DIRECTORY != "$MARIADB_DATA" && -f $MARIADB_DATA/grastate.dat ]] && ! is_adopted; then POSITION=unconfigured; fi
+  # The saved position is meaningless while MariaDB is starting: it may be receiving other data (SST).
+  if ! service_is_down; then
+    if is_copying; then POSITION=copying; else POSITION=starting; fi
+  fi
   fact mariadb.position "$POSITION"
   fact_if_set mariadb.safe-to-bootstrap "$SAFE"
 }
@@ -97,8 +148,10 @@ main() {
   if ! listens "$MARIADB_PORT"; then
     report_stopped
   else
-    rows=$(ask "$STATUS_SQL") || status=$?
+    rows=$(PRINT_ERROR=true ask "$STATUS_SQL") || status=$?
     fact mariadb "$(mariadb_word "$status")"
+    if ((status == 3)); then report_error mariadb "$rows"; fi
+    if [[ $rows == 'ERROR 1040'* ]]; then report_holders; fi
     # A first deploy creates the applications' user last. Until then, ask root whether the cluster runs.
     if ((status == 5)) && rows=$(ask_root <<<"show global status like 'wsrep_cluster_status'"); then report_rows "$rows"; fi
     if ((status == 0)); then

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh mariadb/mariadb.sh proxysql.sh
+# needs: lib.sh system.sh preflight.sh services.sh start-error.sh mariadb/mariadb.sh proxysql.sh
 #
 # Purpose: report how this ProxySQL sees the nodes, and which one serves applications.
 # Secrets: APP_PASSWORD APP_USER? APP_DATABASE? ADMIN_PASSWORD?
@@ -22,6 +22,7 @@ report_admin() {
   local status=0 rows
   if ! listens "$ADMIN_PORT"; then
     fact admin stopped
+    report_start_error entry
     return 0
   fi
   rows=$(admin_rows "select writer_hostgroup, backup_writer_hostgroup, max_writers, active from runtime_mysql_galera_hostgroups") || status=$?
@@ -73,8 +74,9 @@ END
 # report_entry <fact> <address> <port>: the node that serves applications at this address.
 report_entry() {
   local reply status=0
-  reply=$(writer_behind "$2" "$3") || status=$?
+  reply=$(PRINT_ERROR=true writer_behind "$2" "$3") || status=$?
   fact "$1" "$(mariadb_word "$status")"
+  if ((status == 3)); then report_error "$1" "$reply"; fi
   if ((status == 0)); then fact_if_set "$1.node" "$reply"; fi
 }
 

@@ -4,7 +4,9 @@
 
 # root_answers: MariaDB accepts root over its socket. Fails when applying; in a preview, MariaDB may not be installed yet.
 root_answers() {
-  if ask_root <<<"select 1" >/dev/null; then return 0; fi
+  local error
+  if error=$(PRINT_ERROR=true ask_root <<<"select 1"); then return 0; fi
+  if [[ $error == 'ERROR 1'* ]]; then refuse "MariaDB on this host refuses root: $error." "See status mariadb."; fi
   if applying; then
     fail "Root can't log in to MariaDB on this host." "See status mariadb, and journalctl -u mariadb on the host."
   fi
@@ -14,9 +16,11 @@ root_answers() {
 # as_root <statement>: sets ROWS to the result, or fails.
 as_root() {
   local status=0
-  ROWS=$(ask_root <<<"$1") || status=$?
+  ROWS=$(PRINT_ERROR=true ask_root <<<"$1") || status=$?
   if ((status != 0)); then
-    fail "A statement failed ($(mariadb_problem "$status")): ${1%%\'\**}" "See journalctl -u mariadb on the host."
+    # Only the number: the text may quote a password's hash.
+    ROWS=${ROWS##*$'\n'} ROWS=${ROWS%%:*}
+    fail "A statement failed (${ROWS:-$(mariadb_problem "$status")}): ${1%%\'\**}" "See journalctl -u mariadb on the host."
   fi
 }
 

@@ -28,7 +28,7 @@ find_mariadb() { find_service "$MARIADB_PORT" "$MARIADB_UNIT"; }
 
 # ask_mariadb <address> <port> <database, or nothing> [<client's option>...]: SQL on stdin; prints a line for each row, with
 # tab-separated columns. Status 2: no session; 3: SQL error, or the node refuses queries; 5: wrong password; 124: timeout;
-# 127: no client installed.
+# 127: no client installed. With PRINT_ERROR=true, a failure prints the error.
 ask_mariadb() { ask_as "$APP" "$APP_PASSWORD" "$@"; }
 
 # ask_as <user> <password> <argument of ask_mariadb>...: the server's certificate is self-signed, which clients from 11.4 on
@@ -50,18 +50,23 @@ ask_root() {
 
 # run_mariadb <password> <client's option>...
 run_mariadb() {
-  local status=0 errors number sql CONTAINER=${CLIENT_CONTAINER:-$CONTAINER}
+  local status=0 errors error='' number sql CONTAINER=${CLIENT_CONTAINER:-$CONTAINER}
   IFS= read -r -d '' sql || true
   errors=$(mktemp)
   # Without these options, the client runs `\! command` in a statement, and sends any file that the server asks for.
   service_run 8 sh -c "$CLIENT_SHELL" sh "${@:2}" --binary-mode --local-infile=0 -N -B \
     < <(printf '%s\n%s' "$1" "$sql") 2>"$errors" || status=$?
-  number=$(sed -nE 's/^ERROR ([0-9]+).*/\1/p' "$errors" | head -n 1)
+  if ((status != 0)); then
+    # Clients from 11.4 on wrap an error that comes before the TLS handshake in one of their own.
+    error=$(sed -nE 's/^ERROR 2002 .*verified: ?([0-9]+) - /ERROR \1: /; /^ERROR [0-9]/{s/ at line [0-9]+:/:/;p;q}' "$errors")
+    if [[ ${PRINT_ERROR:-} == true ]]; then printf '%s\n' "$error"; fi
+  fi
+  number=${error#ERROR } number=${number%%[^0-9]*}
   rm -f -- "$errors"
   case $status:$number in
     0:* | 124:* | 127:*) return "$status" ;;
     *:1044 | *:1045 | *:1698) return 5 ;;
-    *:1040 | *:1130 | *:2[0-9][0-9][0-9]) return 2 ;;
+    *:2[0-9][0-9][0-9]) return 2 ;;
     *) return 3 ;;
   esac
 }
@@ -162,9 +167,10 @@ grastate() { sed -nE "s/^$2:[[:space:]]*//p" "$1/grastate.dat" 2>/dev/null || tr
 read_position() {
   local uuid seqno
   uuid=$(grastate "$1" uuid) seqno=$(grastate "$1" seqno) SAFE=$(grastate "$1" safe_to_bootstrap)
-  if [[ -z $uuid || $uuid == "$NO_UUID" ]]; then
+  # Galera also clears the ID during a change of the schema, so a crash can leave complete data without one.
+  if [[ ${uuid:-$NO_UUID} == "$NO_UUID" && (! -d $1/$APP_SCHEMA || -e $1/sst_in_progress) ]]; then
     POSITION=none SAFE=0
-  elif [[ $seqno != -1 ]]; then
+  elif [[ ${seqno:--1} != -1 ]]; then
     POSITION=$uuid:$seqno
   elif [[ -f $POSITION_FILE && ! $1/ib_logfile0 -nt $POSITION_FILE ]]; then
     # A redo log newer than the file would mean that MariaDB has been started since.
@@ -172,4 +178,24 @@ read_position() {
   else
     POSITION=unknown
   fi
+}
+
+# is_copying: this node sends or receives a full copy (SST).
+is_copying() { pgrep '^wsrep_sst_' >/dev/null; }
+
+# is_repairable <data directory>: it is certain to be that of the service, which is a container or the package's unit.
+is_repairable() {
+  if [[ $RUNTIME == docker ]]; then
+    [[ -f $1/grastate.dat ]]
+  else
+    [[ $SERVICE == "$MARIADB_UNIT" && -z $CONTAINER && ($1 == "$MARIADB_DATA" || -f $1/grastate.dat) ]]
+  fi
+}
+
+# first_error: of a log on stdin, prints the first error of the last failed start; the later ones follow from it.
+first_error() {
+  awk '/Starting MariaDB/ { seen = 0 }
+    /ready for connections/ { seen = 0; error = "" }
+    !seen && sub(/.*\[ERROR\] /, "") { error = $0; seen = 1 }
+    END { print error }'
 }

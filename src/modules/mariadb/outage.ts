@@ -1,0 +1,48 @@
+import { listNames } from '../../core/text.ts';
+import type { Cluster, Startup } from './cluster.ts';
+
+/** "maria-01 and maria-02". */
+export const nameNodes = (nodes: readonly Pick<Startup, 'host'>[]): string =>
+  listNames(nodes.map(({ host }) => host.name));
+
+/** Whether the node is part of a primary component. */
+export const hasQuorum = ({ known }: Startup): boolean => known['mariadb.wsrep_cluster_status'] === 'Primary';
+
+/** False only for a node that is known never to have been in a cluster. */
+export const mayHaveData = ({ known }: Startup): boolean => known['mariadb.position'] !== 'none';
+
+/** The cluster's ID and the number of the last write of a stopped node, as far as they are known. */
+export function readPosition({ known }: Startup): { uuid: string | undefined; seqno: number | undefined } {
+  const [, uuid, seqno] = /^([0-9a-f-]{36}):(-?\d{1,15})$/.exec(known['mariadb.position'] ?? '') ?? [];
+  return { uuid: uuid ?? known['mariadb.uuid'], seqno: seqno === undefined ? undefined : Number(seqno) };
+}
+
+/** Whether the nodes have the data of more than one cluster. */
+export function areMixed(nodes: readonly Startup[]): boolean {
+  return new Set(nodes.flatMap((node) => readPosition(node).uuid ?? [])).size > 1;
+}
+
+/** Why a node on a reachable host may have quorum or newer data, for all that it reports. */
+export function findDoubt({ host: { name }, known }: Startup): string | undefined {
+  if (known['disk.unmounted'] !== undefined) return `${name} may have newer data on its missing volume`;
+  if (known['mariadb.position'] === 'copying') return `${name} is receiving a full copy`;
+  if (known['mariadb.position'] === 'unconfigured') return `${name} has data, but no configuration for it`;
+  const state = known.mariadb === 'stopped' ? known['mariadb.position'] : known['mariadb.wsrep_cluster_status'];
+  return state === undefined ? `MariaDB on ${name} did not report whether it has quorum` : undefined;
+}
+
+/**
+ * The node on which a deploy starts the cluster without losing a write: the one that Galera marked as the last to leave,
+ * or the seed if none has data. Undefined unless all nodes are ours and stopped, and leave no doubt.
+ */
+export function findFirstNode({ startups }: Cluster): Startup | undefined {
+  const isUnfit = (node: Startup) => (findDoubt(node) ?? node.known['mariadb.adopted']) !== undefined;
+  if (startups.some(isUnfit) || areMixed(startups)) return undefined;
+  const [only, ...others] = startups.filter((node, at) =>
+    mayHaveData(node) ? node.known['mariadb.safe-to-bootstrap'] === '1' : at === 0,
+  );
+  if (only === undefined || others.length > 0) return undefined;
+  const { seqno: last = -Infinity } = readPosition(only);
+  const isCovered = (node: Startup) => !mayHaveData(node) || (readPosition(node).seqno ?? Infinity) <= last;
+  return startups.every((node) => node === only || isCovered(node)) ? only : undefined;
+}
