@@ -130,9 +130,9 @@ describeLong('incidents of MariaDB', () => {
     await powerOn(real.fleet, others);
     await expectVerdict(real, /^down: .*`repair mariadb --emergency maria-01`/);
     await expectRefusal(real, 'repair mariadb', "maria-01 can't be checked, and may have the newest writes.");
-    const run = await repair(real, '--emergency maria-01');
-    const thread = findMessages(real.slack, run.runId).map(readable).join('\n');
-    expect(thread).toContain('Writes that only maria-01 has are lost');
+    const run = await real.run('operator', 'repair mariadb --emergency maria-01');
+    expect(readable(await real.withButton(run, 'confirm'))).toContain('Writes that only maria-01 has are lost');
+    expect(describeOutcome(await approveAll(real, run))).toMatch(/^ok/);
     expect(hetzner.server('maria-01').status).toBe('off');
     await write('after');
     await powerOn(real.fleet, ['maria-01']);

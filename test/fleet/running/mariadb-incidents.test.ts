@@ -37,9 +37,12 @@ describeLong('incidents of MariaDB in the containers of the running fleet', () =
 
   it('rebuilds a node with damaged data, and keeps that data', async () => {
     await withWitness(real, async () => {
+      // A container that Docker starts again takes a full copy by itself.
+      await real.sh('maria-02', 'docker update --restart no mariadb');
       await real.sh('maria-02', `docker stop -t 60 mariadb; ${damage(DATA)}; docker start mariadb`);
       await expectVerdict(real, /MariaDB on maria-02 can't start: its data is damaged.*\[repair mariadb maria-02]$/);
       await repair(real);
+      await real.sh('maria-02', 'docker update --restart unless-stopped mariadb');
     });
     expect(await askRoot(real, 'maria-02', 'select id from orders.kept')).toBe('7');
     expect(await real.sh('maria-02', `ls ${DATA}.damaged-*/orders`)).toContain('kept.ibd');
