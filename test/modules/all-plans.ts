@@ -32,7 +32,6 @@ function planTheRest(): Plan[] {
     { verb: 'deploy', module: 'lb', prune: true },
     { verb: 'adopt', module: 'redis', undo: true },
     { verb: 'failover', module: 'postgresql', emergency: 'db-master-01' },
-    { verb: 'repair', module: 'mariadb', emergency: 'maria-01' },
   ];
   return [
     ...requests.map((request) => planRequest(request, deployed)),

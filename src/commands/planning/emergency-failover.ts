@@ -21,12 +21,12 @@ function refuseUnlessPossible({ name, isAdopted }: Module, lost: string, steps: 
 }
 
 /**
- * Plans a forced promotion or a repair after a host was lost; `steps` are those of the module. As they power that host off,
+ * Plans a forced promotion after a primary's host was lost; `steps` are those of the module. As they power that host off,
  * the run holds the locks of all clusters on it. Throws CommandError when the module can't do it.
  */
 export function planEmergency(
   module: Module,
-  { verb, lost }: { verb: string; lost: string },
+  lost: string,
   steps: readonly Step[],
   sources: PlanSources,
 ): { plan: Plan; requests: AccessRequest[] } {
@@ -37,18 +37,17 @@ export function planEmergency(
   const explained = (step: Step): Step =>
     step.kind === 'hetzner' ? { ...step, work: step.work.map((work) => ({ ...work, partOf })) } : step;
   const plan: Plan = {
-    title: `${verb} ${module.name} --emergency ${lost}`,
-    verb,
+    title: `failover ${module.name} --emergency ${lost}`,
+    verb: 'failover',
     subject: module.name,
     module: module.name,
     locks,
     host: { name: lost, goesDown: true },
     steps: steps.map(explained),
-    ...(verb === 'repair' && { repairTarget: '', isRefusable: true }),
   };
   const targets = module.hosts(sources.inventory).map(({ name }) => name);
   return {
     plan,
-    requests: [{ verb, module: module.name, targets: [...new Set([lost, ...targets])].sort() }],
+    requests: [{ verb: 'failover', module: module.name, targets: [...new Set([lost, ...targets])].sort() }],
   };
 }

@@ -107,7 +107,7 @@ export function planRequest(request: ModuleRequest, sources: PlanSources): Plann
   const module = findModule(request.module, modules);
   const verb = requested === 'plan' ? 'deploy' : requested;
   const steps = stepsFor(verb, request, module, sources);
-  if (emergency !== undefined) return planEmergency(module, { verb, lost: emergency }, steps, sources);
+  if (emergency !== undefined) return planEmergency(module, emergency, steps, sources);
   const isRepair = verb === 'deploy' && module.isAdopted === true;
   const plan: Plan = {
     title: `${verb} ${module.name} ${target}`.trim() + flagIn(request),

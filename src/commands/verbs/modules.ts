@@ -44,12 +44,9 @@ export const repair = plannedVerb({
     module: MODULE,
     target: optional({ name: 'host|slot', kind: 'word', takesHost: true, summary: 'a node or a replication slot' }),
   },
-  flags: {
-    emergency: { kind: 'host', summary: 'a lost host: power it off, then start the cluster without it (mariadb)' },
-    ...BREAK_GLASS_FLAGS,
-  },
+  flags: BREAK_GLASS_FLAGS,
   examples: ['repair mariadb', 'repair redis redis-01', 'repair postgresql old_backup'],
-  plan: ({ module, target, emergency }, sources) => planRequest({ verb: 'repair', module, target, emergency }, sources),
+  plan: ({ module, target }, sources) => planRequest({ verb: 'repair', module, target }, sources),
 });
 
 export const failover = plannedVerb({

@@ -2,7 +2,7 @@ import { RefusedError } from '../../core/errors.ts';
 import { withAdopted } from '../../modules/contract/adopted.ts';
 import { isPassing, type CheckResult, type NamedRepair } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
-import { isChange, type Plan, type Step } from '../../modules/contract/plan.ts';
+import { isChange, type Step } from '../../modules/contract/plan.ts';
 import { findRemedy } from '../../modules/contract/remedy.ts';
 import { readManagement } from '../audit/management.ts';
 import { hasTouched } from '../run/next-action.ts';
@@ -24,12 +24,6 @@ function awaitsSecondPlan({ plan, steps }: RunState, { name }: NamedRepair): boo
     (step) => step.kind === 'script' && step.isPlannedAgain && step.repair?.name === name,
   );
   return steps[at]?.hosts.every(({ attempt }) => attempt === 0) ?? false;
-}
-
-/** The only repair of a plan that powers off a lost host, with that host as its target. */
-function findEmergency({ host, steps }: Plan): NamedRepair | undefined {
-  const [repair] = steps.flatMap((step) => (step.kind === 'script' ? (step.repair ?? []) : []));
-  return host && repair && { name: repair.name, target: host.name };
 }
 
 function nothingToRepair(module: Module, results: readonly CheckResult[]): RefusedError {
@@ -63,11 +57,7 @@ export async function guardRepair(context: WorkerContext, state: RunState, signa
   }
   const [module = deployed] = withAdopted([deployed], management === 'adopted' ? [deployed.name] : []);
   const { answers, reports } = await askProbes(context, { module }, signal);
-  const choice = module.chooseRepair?.(
-    context.inventory,
-    reports,
-    begun ?? findEmergency(plan) ?? plan.repairTarget ?? '',
-  );
+  const choice = module.chooseRepair?.(context.inventory, reports, begun ?? plan.repairTarget ?? '');
   if (choice === undefined) throw nothingToRepair(module, answers.results);
   const { refusal, ...repair } = choice;
   if (refusal !== undefined) throw new RefusedError(refusal.reason, { code, fix: refusal.fix });

@@ -6,7 +6,7 @@ import { SERVER_COUNT } from '../shared/roles.ts';
 import { checksStep, removalTask, ROLLING, TEST, type Installation } from '../shared/steps.ts';
 import { CHECKS } from './checks.ts';
 import { readCluster } from './cluster.ts';
-import { listEmergencyTasks, REPAIRS } from './repairs.ts';
+import { REPAIRS } from './repairs.ts';
 
 const PORT = 3306;
 const DATA = '/opt/keybuzz/mariadb/data';
@@ -57,7 +57,6 @@ export const mariadb = defineCluster({
   traces: ['3306', ...MARIADB.units, DATA],
   adoption: { ports: { servers: ['3306'] }, canFailOver: true },
   repairs: REPAIRS,
-  operations: { 'repair --emergency': listEmergencyTasks },
 
   // If no node runs, the only one that may bootstraps the cluster. The others then join, or restart with a new configuration.
   deploy: ({ servers }) => [

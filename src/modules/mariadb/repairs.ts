@@ -1,8 +1,7 @@
 import type { Host } from '../../inventory/index.ts';
 import type { Refusal } from '../contract/module.ts';
 import type { Repair } from '../shared/repairs.ts';
-import type { Site } from '../shared/roles.ts';
-import { checksStep, fenceStep, type ScriptTask, type Task } from '../shared/steps.ts';
+import type { ScriptTask } from '../shared/steps.ts';
 import type { Cluster, Startup } from './cluster.ts';
 import { areMixed, findDoubt, hasQuorum, mayHaveData, nameNodes, readPosition } from './outage.ts';
 
@@ -21,19 +20,15 @@ function refuseMissing(nodes: readonly Startup[]): Refusal | undefined {
   const missing = nodes.filter(({ problem }) => problem !== undefined);
   if (missing.length === 0) return undefined;
   const names = nameNodes(missing);
-  const canGoOn = nodes.filter(({ problem, known }) => (problem ?? known['mariadb.adopted']) === undefined).length > 1;
-  const emergency = ` If it is lost, \`repair mariadb --emergency ${names}\` powers it off and gives up those writes.`;
   return {
     reason: `${names} can't be checked, and may have the newest writes.`,
-    fix: `Bring ${missing.length > 1 ? 'them' : 'it'} back first.${canGoOn ? emergency : ''}`,
+    fix: `Bring ${missing.length > 1 ? 'them' : 'it'} back first. Otherwise see "A host is lost" in the README of mariadb.`,
   };
 }
 
-/** `lost` names the host that the run powers off, if any. */
-function refuseBootstrap({ startups }: Cluster, lost: string): Refusal | undefined {
-  const running = startups.filter(hasQuorum);
+function refuseBootstrap({ startups: nodes }: Cluster): Refusal | undefined {
+  const running = nodes.filter(hasQuorum);
   if (running.length > 0) return { reason: `The cluster is running on ${nameNodes(running)}.`, fix: SEE_STATUS };
-  const nodes = startups.filter(({ host }) => host.name !== lost);
   const refusal = refuseMissing(nodes) ?? refuseUnsupported(nodes);
   if (refusal !== undefined) return refusal;
 
@@ -53,15 +48,14 @@ function refuseBootstrap({ startups }: Cluster, lost: string): Refusal | undefin
   };
 }
 
-function listBootstrapTasks(on: readonly Host[], lost?: Host): ScriptTask[] {
+function listBootstrapTasks(on: readonly Host[]): ScriptTask[] {
   const task = {
     on,
     risk: 'destructive',
-    inputs: { LOST_ADDRESS: lost?.privateIp ?? '' },
+
     timeoutSeconds: 1800,
   } as const;
-  const effect =
-    lost === undefined ? 'All nodes continue from the newest data' : `Writes that only ${lost.name} has are lost`;
+  const effect = 'All nodes continue from the newest data';
   return [
     { ...task, id: 'stop', title: 'Stop the nodes and find their last writes', effect, script: 'repair-stop.sh' },
     {
@@ -128,16 +122,3 @@ export const REPAIRS: Repair<'servers', Cluster>[] = [
     ],
   },
 ];
-
-/** Powers off a lost host, then starts the cluster on the other two. No tasks for a host that is not a node. */
-export function listEmergencyTasks({ servers }: Site<'servers'>, name?: string): Task[] {
-  const lost = servers.find((host) => host.name === name);
-  if (lost === undefined) return [];
-  const others = servers.filter((host) => host !== lost);
-  const repair = { name: 'bootstrap', isOnTarget: false };
-  return [
-    { ...fenceStep('mariadb', lost, [3306, 4567], 'Type `repair mariadb`.'), title: 'Power off the lost host' },
-    ...listBootstrapTasks(others, lost).map((task) => ({ ...task, onlyChanged: true, repair })),
-    checksStep('checks', 'Verify', ['bootstrap'], 60),
-  ];
-}

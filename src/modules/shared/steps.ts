@@ -74,12 +74,7 @@ export function checksStep(id: string, title: string, must: readonly string[], d
 }
 
 /** Turns off the host of a lost primary. It is done once these ports are closed. The planner adds what else the host is part of. */
-export function fenceStep(
-  module: string,
-  { name, privateIp }: Host,
-  ports: number[],
-  instead = `Fail over without --emergency: failover ${module}`,
-): HetznerStep {
+export function fenceStep(module: string, { name, privateIp }: Host, ports: number[]): HetznerStep {
   return {
     kind: 'hetzner',
     id: 'fence',
@@ -93,7 +88,7 @@ export function fenceStep(
         ports,
         partOf: [],
         bootScript: BOOT_SCRIPT,
-        instead,
+        instead: `Fail over without --emergency: failover ${module}`,
       },
     ],
     timeoutSeconds: 300,

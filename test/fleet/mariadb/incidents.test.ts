@@ -2,7 +2,6 @@ import { copyFile, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
-import { startHetznerSandbox, type HetznerSandbox } from '../../../sandbox/hetzner/index.ts';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
 import { proxysql } from '../../../src/modules/proxysql/index.ts';
 import { findMessages, messageWith, readable } from '../../helpers/slack/messages.ts';
@@ -13,7 +12,7 @@ import { command, type Movable } from '../operator.ts';
 import { openProxysql } from '../proxysql/cluster.ts';
 import { on } from '../volumes/volume.ts';
 import { START_GARBD } from './arbitrator.ts';
-import { ask, askRoot, HEALTHY, PROBE_HOST, readStatus, SERVERS, servers } from './cluster.ts';
+import { ask, askRoot, HEALTHY, PROBE_HOST, readStatus, servers } from './cluster.ts';
 import { holdSessions, STALLED } from './faults.ts';
 import {
   ALL_DOWN,
@@ -22,7 +21,6 @@ import {
   expectRefusal,
   expectVerdict,
   failPower,
-  powerOff,
   powerOn,
   repair,
   withWitness,
@@ -34,21 +32,18 @@ const MONITOR = { KEYBUZZ_MONITOR: 'mariadb', KEYBUZZ_MONITOR_MS: '5000' };
 describeLong('incidents of MariaDB', () => {
   let real: Movable;
   let directory: string;
-  let hetzner: HetznerSandbox;
 
   const write = (value: string) => ask(real, 'maria-02', `insert into kept (host) values ('${value}')`);
   const everywhere = (sql: string) => Promise.all(servers.map((host) => askRoot(real, host, sql)));
   const countRows = (value: string) => everywhere(`select count(*) from erpnext.kept where host = '${value}'`);
 
   beforeAll(async () => {
-    hetzner = await startHetznerSandbox({ servers: servers.map((name) => ({ name, privateIp: SERVERS[name] })) });
     directory = await mkdtemp(join(tmpdir(), 'keybuzz-mariadb-'));
     const inventoryFile = join(directory, 'servers.tsv');
     await copyFile(join(import.meta.dirname, '../../../inventory/servers.tsv'), inventoryFile);
     // After a crash, Galera scans all of it.
     await writeFile(join(directory, 'platform.yaml'), 'mariadb: { gcache: 128M }');
-    const environment = { HCLOUD_TOKEN: hetzner.token, HCLOUD_ENDPOINT: hetzner.endpoint };
-    real = await openProxysql({ inventoryFile, environment });
+    real = await openProxysql({ inventoryFile });
     expect(describeOutcome(await command(real, 'deploy mariadb'))).toBe(HEALTHY);
     await ask(real, 'maria-01', 'create table kept (id int primary key auto_increment, host varchar(20))');
     await write('first');
@@ -56,7 +51,6 @@ describeLong('incidents of MariaDB', () => {
 
   afterAll(async () => {
     await real.close();
-    await hetzner.close();
     await rm(directory, { recursive: true });
   });
 
@@ -118,26 +112,6 @@ describeLong('incidents of MariaDB', () => {
       );
       expect(describeOutcome(await repair(real))).toBe(HEALTHY);
     });
-  });
-
-  it('starts without a lost host only once that is off, and gives it a full copy when it returns', async () => {
-    const others = ['maria-02', 'maria-03'];
-    await askRoot(real, 'maria-01', 'set global wsrep_provider_pc_weight = 10');
-    await write('shared');
-    await powerOff(real.fleet, others);
-    await ask(real, 'maria-01', "insert into kept (host) values ('lost')");
-    await powerOff(real.fleet, ['maria-01']);
-    await powerOn(real.fleet, others);
-    await expectVerdict(real, /^down: .*`repair mariadb --emergency maria-01`/);
-    await expectRefusal(real, 'repair mariadb', "maria-01 can't be checked, and may have the newest writes.");
-    const run = await real.run('operator', 'repair mariadb --emergency maria-01');
-    expect(readable(await real.withButton(run, 'confirm'))).toContain('Writes that only maria-01 has are lost');
-    expect(describeOutcome(await approveAll(real, run))).toMatch(/^ok/);
-    expect(hetzner.server('maria-01').status).toBe('off');
-    await write('after');
-    await powerOn(real.fleet, ['maria-01']);
-    await expectVerdict(real, 'healthy');
-    expect([await countRows('lost'), await countRows('after')].join()).toBe('0,0,0,1,1,1');
   });
 
   it('takes back a seed with an empty disk, which never starts a cluster', async () => {

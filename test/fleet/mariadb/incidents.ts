@@ -21,7 +21,7 @@ export const ALL_DOWN = 'All three nodes went down, and none may start the clust
 const APART_MS = 8_000;
 
 /** Cuts the cables first, so that no node learns of another's end. */
-export async function powerOff(fleet: Fleet, hosts: readonly string[]): Promise<void> {
+async function powerOff(fleet: Fleet, hosts: readonly string[]): Promise<void> {
   await Promise.all(hosts.map((host) => fleet.linkDown(host)));
   await Promise.all(hosts.map((host) => fleet.kill(host)));
 }

@@ -134,7 +134,7 @@ describe('bootstrapping a cluster that is down', () => {
 
   it('is refused while a member is unreachable', () => {
     const unreachable = stopped('100', '110', '120*').filter(({ host }) => host !== 'maria-01');
-    expect(findResult(unreachable, 'bootstrap')?.fix).toContain('`repair mariadb --emergency maria-01`');
+    expect(findResult(unreachable, 'bootstrap')?.fix).toContain('may have the newest writes');
   });
 
   it('is refused while nodes run without quorum', () => {

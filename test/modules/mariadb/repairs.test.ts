@@ -34,12 +34,6 @@ describe('starting the cluster after all nodes went down', () => {
     expect(findRefusal(answers, { name: 'bootstrap' })).toContain(reason);
     expect(findCommand(answers)).not.toBe('repair mariadb');
   });
-
-  it('does without a host only if the run powers that one off', () => {
-    const answers = silentAnswers(down(), ['maria-02']);
-    expect(findRefusal(answers, { name: 'bootstrap', target: 'maria-02' })).toBeUndefined();
-    expect(findRefusal(answers, { name: 'bootstrap', target: 'maria-01' })).toContain("maria-02 can't be checked");
-  });
 });
 
 describe('rebuilding a node', () => {

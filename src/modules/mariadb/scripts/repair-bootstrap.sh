@@ -2,7 +2,6 @@
 # needs: lib.sh system.sh preflight.sh services.sh repair.sh
 #
 # Purpose: start the cluster on the node with the newest data, which the worker chooses by its rank.
-# Inputs: LOST_ADDRESS (of a host that is powered off, or empty).
 # Secrets: APP_PASSWORD APP_USER? APP_DATABASE? ROOT_PASSWORD?
 # Changes: grastate.dat and gvwstate.dat; MariaDB started.
 
@@ -25,14 +24,12 @@ save_view_alone() {
 }
 
 bootstrap() {
-  require_network "$LOST_ADDRESS"
+  require_network
   if [[ -n $RUNNING ]]; then
     check bootstrapped fail no "MariaDB was started again on$RUNNING, so $HOST did not start the cluster"
     return 0
   fi
   halt_node
-  # The lost node may have other writes under the next numbers. In a cluster with a new ID, it takes a full copy.
-  if [[ -n $LOST_ADDRESS ]]; then POSITION=$NO_UUID:-1; fi
   prepare_start 1
   if [[ $RUNTIME == docker ]]; then
     if [[ $(bootstrap_setting) == none ]]; then save_view_alone; fi

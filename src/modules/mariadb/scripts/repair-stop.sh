@@ -2,7 +2,6 @@
 # needs: lib.sh system.sh preflight.sh services.sh repair.sh
 #
 # Purpose: stop a node that has no quorum, and find its last write.
-# Inputs: LOST_ADDRESS (of a host that is powered off first, or empty).
 # Secrets: APP_PASSWORD APP_USER? APP_DATABASE? ROOT_PASSWORD?
 # Changes: MariaDB stopped; those of recover_position.
 
@@ -10,7 +9,7 @@ main() {
   if ! find_node; then return 0; fi
   require_manageable
   require_volumes "$DIRECTORY"
-  require_network "$LOST_ADDRESS"
+  require_network
   if has_quorum || is_copying; then refuse "MariaDB on $HOST is in a cluster again." "See status mariadb."; fi
   read_last_write
   change member "$SERVICE" "stopped; $(describe_last_write)"

@@ -22,10 +22,10 @@ own_status() {
 
 has_quorum() { listens "$MARIADB_PORT" && [[ $(own_status wsrep_cluster_status) == Primary ]]; }
 
-# require_network <address of a host that is powered off, or nothing>: also sets RUNNING.
+# require_network: also sets RUNNING.
 require_network() {
   find_running
-  if [[ -z $SILENT || $SILENT == " $1" ]]; then return 0; fi
+  if [[ -z $SILENT ]]; then return 0; fi
   refuse "$HOST can't reach$SILENT on port $GALERA_PORT." "Restore the network between the nodes, then try again."
 }
 
