@@ -18,6 +18,14 @@ export function isPartOf(repair: NamedRepair | undefined, step: Step, host: stri
   return step.repair.name === repair?.name && (!step.repair.isOnTarget || host === repair.target);
 }
 
+/** True until a step that is planned again has begun: the rule must also hold for what the steps before it have found. */
+function awaitsSecondPlan({ plan, steps }: RunState, { name }: NamedRepair): boolean {
+  const at = plan.steps.findIndex(
+    (step) => step.kind === 'script' && step.isPlannedAgain && step.repair?.name === name,
+  );
+  return steps[at]?.hosts.every(({ attempt }) => attempt === 0) ?? false;
+}
+
 function nothingToRepair(module: Module, results: readonly CheckResult[]): RefusedError {
   const failing = results.filter(({ answer }) => !isPassing(answer));
   const { command, fix } = findRemedy(module, results);
@@ -39,7 +47,7 @@ export async function guardRepair(context: WorkerContext, state: RunState, signa
     (step) => step.kind === 'script' && isChange(step) && step.repair?.name === begun?.name,
   );
   // From here on, the rule would take the repair's own work for an obstacle.
-  if (begun !== undefined && state.steps[first]?.status === 'ok') return begun;
+  if (begun !== undefined && state.steps[first]?.status === 'ok' && !awaitsSecondPlan(state, begun)) return begun;
 
   const deployed = getModule(context, plan.module);
   const management = await readManagement(context.store, deployed.name);
