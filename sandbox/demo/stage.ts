@@ -66,6 +66,10 @@ function sharedVariables({ redis, site }: Pick<Stage, 'redis' | 'site'>): Record
   };
 }
 
+function botVariables({ apiUrl, botToken, appToken }: Stage['slack']): Record<string, string> {
+  return { KEYBUZZ_OPS_CHANNEL: 'C0OPS', SLACK_API_URL: apiUrl, SLACK_BOT_TOKEN: botToken, SLACK_APP_TOKEN: appToken };
+}
+
 /** Starts hosts, Redis, Slack, bot and worker. `log` gets a line about each slow step. `isRunning`: see Options. */
 export async function setStage(log: (line: string) => void, isRunning = false): Promise<Stage> {
   const closers: (() => Promise<void> | void)[] = [];
@@ -89,12 +93,7 @@ export async function setStage(log: (line: string) => void, isRunning = false): 
     closers.push(hetzner.close);
 
     const shared = sharedVariables({ redis, site });
-    const ofBot = {
-      KEYBUZZ_OPS_CHANNEL: 'C0OPS',
-      SLACK_API_URL: slack.apiUrl,
-      SLACK_BOT_TOKEN: slack.botToken,
-      SLACK_APP_TOKEN: slack.appToken,
-    };
+    const ofBot = botVariables(slack);
     const ofWorker = {
       KEYBUZZ_KNOWN_HOSTS: site.knownHostsFile,
       KEYBUZZ_SSH_KEY: site.keyFile,

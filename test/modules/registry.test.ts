@@ -21,9 +21,13 @@ const READS = /\/(?:status|test)-/;
 /** A write probe's last step only reads. */
 const isVerdict = (step: ScriptStep): boolean => step.work[0]?.inputs.ACTION === 'verdict';
 
+/** Without a target, `repair` has the steps of all repairs. */
+const chooseTarget = (module: Module, command: string) =>
+  command === 'repair' ? '' : module.hosts(inventory)[0]?.name;
+
 const allSteps = (module: Module): Step[] =>
   Object.entries(module.operations).flatMap(([command, operation]) =>
-    operation(inventory, command === 'repair' ? '' : module.hosts(inventory)[0]?.name),
+    operation(inventory, chooseTarget(module, command)),
   );
 
 describe('the registry', () => {
@@ -41,8 +45,8 @@ describe('the registry', () => {
 
 describe.each(MODULES.map((module) => [module.name, module] as const))('module %s', (_, module) => {
   it('plans valid steps with unique ids, and always the same ones', () => {
-    for (const operation of Object.values(module.operations)) {
-      const plan = () => operation(inventory, module.hosts(inventory)[0]?.name);
+    for (const [command, operation] of Object.entries(module.operations)) {
+      const plan = () => operation(inventory, chooseTarget(module, command));
       const steps = plan();
       expect(steps).not.toEqual([]);
       expect(steps.map((step) => Step.parse(step))).toEqual(steps);

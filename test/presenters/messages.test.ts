@@ -198,7 +198,7 @@ describe('messages', () => {
   });
 
   it('name the checks that failed in the first reply to an alert', () => {
-    expect(slackMessage(failedChecksMessage(alert)).text).toBe('3 of 12 checks failed');
+    expect(slackMessage(failedChecksMessage(alert)).text).toBe('3 of 13 checks failed');
   });
 
   it('name the stopped node in the first reply to an outage', () => {

@@ -134,7 +134,7 @@ describe('runTerminal', () => {
     const situation = { reply, states: [runState({ ...ENDED_OK, plan, steps })] };
     const short = (await type(['status', 'redis'], situation)).out;
     expect(short).toMatch(/^! Redis is degraded: .*\n/);
-    expect(short).toMatch(/\nFix: keybuzz plan redis {4}All 2 checks: keybuzz status redis --checks\n$/);
+    expect(short).toMatch(/\nAll 2 checks: keybuzz status redis --checks\n$/);
     const { code, out } = await type(['status', 'redis', '--checks'], situation);
     expect(code).toBe(1);
     expect(out).toMatch(/^Redis: 1 of 2 checks passed\n\n✗ Persistence works: .*\n✓ One primary: /);

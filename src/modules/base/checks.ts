@@ -75,7 +75,7 @@ export const CHECKS: Check<Fleet>[] = [
         ),
         attempt(() =>
           facts['firewall.published'].map(({ container, port }) =>
-            fail(`Container ${container} publishes port ${port} to everybody`),
+            fail(`Container ${container} publishes port ${port} to everyone`),
           ),
         ),
       ];

@@ -23,7 +23,7 @@ export function explainStartError(error: string, { name }: Host): Finding | unde
   if (/failed to (?:reach primary view|open gcomm backend connection: 110)/i.test(error)) {
     return fail(`MariaDB is not running on ${name}: it found no cluster to join`);
   }
-  if (/not be safe to bootstrap/.test(error)) {
+  if (error.includes('not be safe to bootstrap')) {
     return cause(`MariaDB on ${name} can't start: it is set to bootstrap a new cluster`, {
       fix: 'Remove that setting: see "Adopted" in the README of mariadb.',
     });

@@ -103,7 +103,7 @@ describe('An alert in the ops channel', () => {
   });
 
   it('offers a deploy as the fix, which waits for approval like any other', async () => {
-    await bench.repeatedly(3, 'redis', { 'one-primary': 'fail' });
+    await bench.repeatedly(3, 'redis', { 'entry-follows': 'fail' });
     await bench.slack.person('operator').click(await bench.message('redis-1'), 'keybuzz_alert_deploy');
     const run = await until(async () => (await bench.engine.runs({ limit: 5, openOnly: true }))[0], 'the run');
     expect(run).toMatchObject({ command: 'deploy redis', gate: { approvals: 1 } });

@@ -56,9 +56,9 @@ describeLong('incidents of hosts', () => {
     expect((await real.resume(runId)).ending?.ending).toBe('ok');
   });
 
-  it('fails for a port that Docker publishes to everybody', async () => {
+  it('fails for a port that Docker publishes to everyone', async () => {
     await publish('db', 5432);
-    const text = `Container db publishes port 5432 to everybody (${HOST})`;
+    const text = `Container db publishes port 5432 to everyone (${HOST})`;
     expect(await checkFirewall()).toMatchObject({ answer: 'fail', text });
   });
 

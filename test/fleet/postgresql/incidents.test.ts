@@ -126,11 +126,29 @@ signal.pause()"`;
   });
 
   it.each([
-    ['Patroni', 'replica', 'patroni', '/etc/patroni/config.yml', 'yaml'],
-    ['PostgreSQL', 'replica', 'patroni', `${DATA}/postgresql.base.conf`, 'contains errors'],
-    ['HAProxy', 'haproxy-02', 'haproxy', '/etc/haproxy/conf.d/30-postgresql.cfg', 'nonsense'],
-    ['PgBouncer', 'haproxy-02', 'pgbouncer', '/etc/pgbouncer/pgbouncer.ini', 'syntax error'],
-  ])("quotes why %s can't start", async (program, where, unit, file, error) => {
+    { program: 'Patroni', where: 'replica', unit: 'patroni', file: '/etc/patroni/config.yml', error: 'yaml' },
+    {
+      program: 'PostgreSQL',
+      where: 'replica',
+      unit: 'patroni',
+      file: `${DATA}/postgresql.base.conf`,
+      error: 'contains errors',
+    },
+    {
+      program: 'HAProxy',
+      where: 'haproxy-02',
+      unit: 'haproxy',
+      file: '/etc/haproxy/conf.d/30-postgresql.cfg',
+      error: 'nonsense',
+    },
+    {
+      program: 'PgBouncer',
+      where: 'haproxy-02',
+      unit: 'pgbouncer',
+      file: '/etc/pgbouncer/pgbouncer.ini',
+      error: 'syntax error',
+    },
+  ])("quotes why $program can't start", async ({ program, where, unit, file, error }) => {
     const host = await resolveHost(real, where);
     const restart = `systemctl restart ${unit}`;
     await inject(host, `echo nonsense >>${file}; ${restart} || true`, `sed -i /^nonsense/d ${file}; ${restart}`);

@@ -101,9 +101,21 @@ describe('incidents of Redis', () => {
   });
 
   it.each([
-    ['Sentinel', 'redis-03', 'redis-sentinel', '/etc/redis/sentinel.conf', 'Bad directive'],
-    ['HAProxy', 'haproxy-02', 'haproxy', '/etc/haproxy/conf.d/40-redis.cfg', "unknown keyword 'nonsense'"],
-  ])("quotes why %s can't start", async (program, host, unit, file, error) => {
+    {
+      program: 'Sentinel',
+      host: 'redis-03',
+      unit: 'redis-sentinel',
+      file: '/etc/redis/sentinel.conf',
+      error: 'Bad directive',
+    },
+    {
+      program: 'HAProxy',
+      host: 'haproxy-02',
+      unit: 'haproxy',
+      file: '/etc/haproxy/conf.d/40-redis.cfg',
+      error: "unknown keyword 'nonsense'",
+    },
+  ])("quotes why $program can't start", async ({ program, host, unit, file, error }) => {
     undo = () => on(real.fleet, host, `sed -i /^nonsense/d ${file}; systemctl reset-failed; systemctl restart ${unit}`);
     await on(real.fleet, host, `systemctl stop ${unit}; echo nonsense >>${file}; ! systemctl start ${unit}`);
     await verdict(String.raw`degraded: ${program} on ${host} can't start: “.*${error}.*” \[services ${host}\]`);

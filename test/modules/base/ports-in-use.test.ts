@@ -24,7 +24,7 @@ function check(listeners: string[], { clients = [], rules = [], rules6 = [] }: R
     echo '${tuples(rules)}' >$USER_RULES; echo '${tuples(rules6)}' >$SCRATCH_DIRECTORY/user6.rules
     read_connection
     require_ports_stay_open; show_limited_ports`;
-  return runShell(body, { module: 'base', needs: NEEDS, inputs: INPUTS, mode: 'check' });
+  return runShell(body, { needs: NEEDS, inputs: INPUTS, mode: 'check' });
 }
 
 describe('ports in use when the firewall is switched on', () => {

@@ -9,7 +9,7 @@
 FIRST_RANK=-9000000000000000
 
 # Of nodes with the same data, one that always bootstraps comes first: it could not join another.
-report_rank() {
+rank_position() {
   local seqno bonus=0
   seqno=$(number "${POSITION#*:}")
   if [[ $(bootstrap_setting) != none ]]; then bonus=1; fi
@@ -20,7 +20,7 @@ report_rank() {
 save_view_alone() {
   local id
   id=$(cat /proc/sys/kernel/random/uuid)
-  write_state gvwstate.dat "my_uuid: $id" '#vwbeg' "view_id: 3 $id 1" 'bootstrap: 0' "member: $id 0" '#vwend'
+  write_state gvwstate.dat "my_uuid: $id" '#vwbeg' "view_id: 3 $id 1" 'bootstrap: 0' member:" $id 0" '#vwend'
 }
 
 bootstrap() {
@@ -50,7 +50,7 @@ main() {
     fact rank 1
     return 0
   fi
-  report_rank
+  rank_position
   change member "$SERVICE" "starts the cluster with the newest data; $(describe_last_write)"
   if applying; then bootstrap; fi
 }

@@ -8,7 +8,7 @@
 # that is used here, and nothing secret is sent, so it isn't verified.
 report_url() {
   local result status=0
-  result=$(curl --disable --silent --insecure --max-time 10 --output /dev/null --write-out '%{http_code}' "${URLS[$1]}" 2>/dev/null) || status=$?
+  result=$(curl --disable --silent --insecure --max-time 10 --output /dev/null --write-out '%{response_code}' "${URLS[$1]}" 2>/dev/null) || status=$?
   case $status in
     0) ;;
     6) result=unresolved ;;

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# needs: published-ports.sh
+# needs: base/published-ports.sh
 #
 # Purpose: find what switching on the firewall would cut off, and refuse until the operator has a rule for it.
 
