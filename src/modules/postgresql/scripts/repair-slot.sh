@@ -38,7 +38,7 @@ main() {
   if ! applying; then return 0; fi
   if ! wait_for 10 drop_slot; then fail "Could not drop the slot $SLOT." "See logs $HOST $SERVICE."; fi
   # Frees the WAL now. A checkpoint that outlasts the query still finishes.
-  ask_own_sql postgres <<<checkpoint || true
+  ask_own_sql postgres <<<checkpoint >/dev/null || true
 }
 
 main "$@" </dev/null
