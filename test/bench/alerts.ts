@@ -1,6 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { parseRedisUrl } from '../../src/config/redis-url.ts';
-import { openEngine, type Engine } from '../../src/jobs/index.ts';
 import { until } from '../fleet/host/process.ts';
 import type { Movable } from '../fleet/operator.ts';
 import { findMessages, readable } from '../helpers/slack/messages.ts';
@@ -16,12 +14,10 @@ const KILLS = 10;
 const DISTURBED_MINUTES = 12;
 const TIMEOUT_MS = 300_000;
 
-type Watched = Movable & Pick<Engine, 'alerts'>;
-
-const readAlert = async (real: Watched, subject: string) => (await real.alerts.subject(subject)).alert;
+const readAlert = async (real: Movable, subject: string) => (await real.alerts.subject(subject)).alert;
 
 /** Starts the monitor without its memory, since a node that is killed ten times would count as flapping. Waits for a round. */
-async function startMonitor(real: Watched, { module }: TunedEngine) {
+async function startMonitor(real: Movable, { module }: TunedEngine) {
   await (await real.start('worker', { KEYBUZZ_MONITOR: 'off' })).end('SIGTERM');
   const since = new Date().toISOString();
   const worker = await real.start('worker', { KEYBUZZ_MONITOR: module });
@@ -32,7 +28,7 @@ async function startMonitor(real: Watched, { module }: TunedEngine) {
 }
 
 /** Kills the primary this long after a round. Returns the seconds until the alert is in Slack. */
-async function measureKill(real: Watched, engine: TunedEngine, delayMs: number): Promise<number> {
+async function measureKill(real: Movable, engine: TunedEngine, delayMs: number): Promise<number> {
   const host = await engine.nextHost(real);
   const monitor = await startMonitor(real, engine);
   await sleep(delayMs);
@@ -49,7 +45,7 @@ async function measureKill(real: Watched, engine: TunedEngine, delayMs: number):
 }
 
 /** The texts of the alerts in Slack during all disturbances at once, each edit on its own. */
-async function collectAlerts(real: Watched, engine: TunedEngine, ms: number): Promise<string[]> {
+async function collectAlerts(real: Movable, engine: TunedEngine, ms: number): Promise<string[]> {
   await startMonitor(real, engine);
   const texts = new Set<string>();
   const end = performance.now() + ms;
@@ -75,14 +71,7 @@ const defineBench = (engine: TunedEngine): Bench => ({
   hosts: engine.hosts,
   async run({ isFull, rounds, directory, progress }) {
     const [kills, minutes] = isFull ? [KILLS, DISTURBED_MINUTES] : [rounds, rounds];
-    const opened = await engine.open();
-    const reader = openEngine({
-      endpoint: parseRedisUrl(opened.redis.url),
-      prefix: 'keybuzz',
-      sweepMs: 500,
-      warn: () => undefined,
-    });
-    const real = { ...opened, alerts: reader.alerts };
+    const real = await engine.open();
     try {
       await attachVolumes(real.fleet, engine.servers, directory);
       await setUp(real, engine);
@@ -100,7 +89,6 @@ const defineBench = (engine: TunedEngine): Bench => ({
         { what: 'disturbed: other alerts and edits', unit: '', ...computeSpread([alerts.length - down.length]) },
       ];
     } finally {
-      await reader.close();
       await real.close();
     }
   },

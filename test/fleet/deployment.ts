@@ -1,10 +1,10 @@
-import { copyFile, mkdtemp, rm } from 'node:fs/promises';
+import { copyFile, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { openDeployment, type Deployment, type DeploymentOptions } from '../helpers/deployment.ts';
 import { openFleet, type Fleet } from './host/fleet.ts';
 
-const ROOT = join(import.meta.dirname, '../..');
+const INVENTORY = join(import.meta.dirname, '../../inventory/servers.tsv');
 
 /** Canaries: values that may only be in the service files that the module lists. */
 export const CANARIES = {
@@ -45,20 +45,27 @@ async function redisCli(fleet: Fleet, host: string, password: string, command: s
 export interface RealOptions extends Partial<DeploymentOptions> {
   /** Base is deployed too, so nothing is overridden, and no credentials are imported. */
   hasBase?: boolean;
+  /** The text of a platform.yaml, instead of the repository's. */
+  platform?: string;
 }
 
 /** Opens a deployment on freshly reset hosts, with the canaries as credentials. `start` starts its processes. */
 export async function openRealDeployment(
   hosts: readonly string[],
-  { hasBase = false, ...options }: RealOptions = {},
+  { hasBase = false, platform, ...options }: RealOptions = {},
 ): Promise<RealDeployment> {
   const fleet = await openFleet({ hosts, isFresh: true });
   const directory = await mkdtemp(join(tmpdir(), 'keybuzz-fleet-test-'));
   const knownHostsFile = join(directory, 'known_hosts');
   await copyFile(fleet.knownHostsFile, knownHostsFile);
+  const inventoryFile = platform === undefined ? INVENTORY : join(directory, 'servers.tsv');
+  if (platform !== undefined) {
+    await copyFile(INVENTORY, inventoryFile);
+    await writeFile(join(directory, 'platform.yaml'), platform);
+  }
   const deployment = await openDeployment({
     credentials: hasBase ? {} : CREDENTIALS,
-    inventoryFile: join(ROOT, 'inventory/servers.tsv'),
+    inventoryFile,
     knownHostsFile,
     sshKeyFile: fleet.sshKeyFile,
     ...options,

@@ -74,15 +74,19 @@ export async function approved(real: RealDeployment, text: string): Promise<RunS
   return real.decide('approver', await real.run('operator', text), 'approve');
 }
 
-/** Runs a command with as many approvals as it needs, and waits until it ends or pauses. */
-export async function command(real: RealDeployment, text: string): Promise<RunState> {
-  const run = await real.run('operator', text);
-  for (const person of ['approver', 'approver2']) {
+/** Gives a run all approvals that it asks for, also those of a second plan, and waits until it ends or pauses. */
+export async function approveAll(real: RealDeployment, run: RunState): Promise<RunState> {
+  for (const person of ['approver', 'approver2', 'approver', 'approver2']) {
     const state = await real.when(run, hasStopped);
     if (state.status !== 'waiting-approval') return state;
     await real.decide(person, run, 'approve');
   }
   return real.when(run, hasStopped);
+}
+
+/** Runs a command with as many approvals as it needs, and waits until it ends or pauses. */
+export async function command(real: RealDeployment, text: string): Promise<RunState> {
+  return approveAll(real, await real.run('operator', text));
 }
 
 export const deployModule = (real: RealDeployment, module: string): Promise<RunState> =>

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { startSlackSandbox, type SlackSandbox } from '../../sandbox/slack/index.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
-import { openEngine, type RunState } from '../../src/jobs/index.ts';
+import { openEngine, type Engine, type RunState } from '../../src/jobs/index.ts';
 import type { EventBody } from '../../src/jobs/run/events.ts';
 import { startRedis, type PrivateRedis } from './redis.ts';
 import { followRuns, type SlackRuns } from './slack/runs.ts';
@@ -60,6 +60,7 @@ export interface Started {
 export interface Deployment extends SlackRuns {
   slack: SlackSandbox;
   redis: PrivateRedis;
+  alerts: Engine['alerts'];
   directory: string;
   credentialsDirectory: string;
   knownHostsFile: string;
@@ -156,6 +157,7 @@ export async function openDeployment(options: DeploymentOptions): Promise<Deploy
   return {
     slack,
     redis,
+    alerts: engine.alerts,
     directory,
     credentialsDirectory,
     knownHostsFile: options.knownHostsFile,

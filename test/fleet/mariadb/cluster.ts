@@ -1,5 +1,6 @@
 import type { RunState } from '../../../src/jobs/index.ts';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
+import type { RealOptions } from '../deployment.ts';
 import { until } from '../host/process.ts';
 import { openMovable, type Movable } from '../operator.ts';
 
@@ -19,10 +20,13 @@ export const HEALTHY = 'ok: 17 pass';
 /** Canaries: values that may only be in the service files that the module lists, which are none. */
 export const CANARIES = { APP_PASSWORD: 'canaryErpnextPassword0123456789abcdef' };
 
+/** For platform.yaml: after a crash, Galera scans all of its cache. */
+export const SMALL_CACHE = 'mariadb: { gcache: 128M }';
+
 /** The module's empty hosts, with bot, worker, and an operator who may fail over and remove. */
-export async function openMariadb(): Promise<Movable> {
+export async function openMariadb(options: RealOptions = {}): Promise<Movable> {
   const lines = Object.entries(CANARIES).map(([name, value]) => `${name}=${value}\n`);
-  return openMovable([...servers, PROBE_HOST], { credentials: { 'mariadb.env': lines.join('') } });
+  return openMovable([...servers, PROBE_HOST], { ...options, credentials: { 'mariadb.env': lines.join('') } });
 }
 
 /** Runs SQL over the network, as applications do. Throws the client's error. */

@@ -1,6 +1,3 @@
-import { copyFile, mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
 import { proxysql } from '../../../src/modules/proxysql/index.ts';
@@ -8,42 +5,27 @@ import { findMessages, messageWith, readable } from '../../helpers/slack/message
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
 import { describeLong } from '../long.ts';
-import { command, type Movable } from '../operator.ts';
+import { approveAll, command, type Movable } from '../operator.ts';
+import { powerOn } from '../power.ts';
 import { openProxysql } from '../proxysql/cluster.ts';
 import { on } from '../volumes/volume.ts';
 import { START_GARBD } from './arbitrator.ts';
-import { ask, askRoot, HEALTHY, PROBE_HOST, readStatus, servers } from './cluster.ts';
+import { ask, askRoot, HEALTHY, PROBE_HOST, readStatus, servers, SMALL_CACHE } from './cluster.ts';
 import { holdSessions, STALLED } from './faults.ts';
-import {
-  ALL_DOWN,
-  approveAll,
-  damage,
-  expectRefusal,
-  expectVerdict,
-  failPower,
-  powerOn,
-  repair,
-  withWitness,
-} from './incidents.ts';
+import { ALL_DOWN, damage, expectRefusal, expectVerdict, failPower, repair, withWitness } from './incidents.ts';
 
 const DATA = '/opt/keybuzz/mariadb/data';
 const MONITOR = { KEYBUZZ_MONITOR: 'mariadb', KEYBUZZ_MONITOR_MS: '5000' };
 
 describeLong('incidents of MariaDB', () => {
   let real: Movable;
-  let directory: string;
 
   const write = (value: string) => ask(real, 'maria-02', `insert into kept (host) values ('${value}')`);
   const everywhere = (sql: string) => Promise.all(servers.map((host) => askRoot(real, host, sql)));
   const countRows = (value: string) => everywhere(`select count(*) from erpnext.kept where host = '${value}'`);
 
   beforeAll(async () => {
-    directory = await mkdtemp(join(tmpdir(), 'keybuzz-mariadb-'));
-    const inventoryFile = join(directory, 'servers.tsv');
-    await copyFile(join(import.meta.dirname, '../../../inventory/servers.tsv'), inventoryFile);
-    // After a crash, Galera scans all of it.
-    await writeFile(join(directory, 'platform.yaml'), 'mariadb: { gcache: 128M }');
-    real = await openProxysql({ inventoryFile });
+    real = await openProxysql({ platform: SMALL_CACHE });
     expect(describeOutcome(await command(real, 'deploy mariadb'))).toBe(HEALTHY);
     await ask(real, 'maria-01', 'create table kept (id int primary key auto_increment, host varchar(20))');
     await write('first');
@@ -51,7 +33,6 @@ describeLong('incidents of MariaDB', () => {
 
   afterAll(async () => {
     await real.close();
-    await rm(directory, { recursive: true });
   });
 
   it("comes back after a power failure by the alert's button, with every acknowledged row", async () => {

@@ -5,12 +5,11 @@ import type { Module } from '../../../src/modules/contract/module.ts';
 import { findRemedy } from '../../../src/modules/contract/remedy.ts';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
 import { assessHealth } from '../../../src/presenters/run/health.ts';
-import { describeOutcome, hasStopped } from '../../helpers/slack/runs.ts';
+import { describeOutcome } from '../../helpers/slack/runs.ts';
 import type { Fleet } from '../host/fleet.ts';
-import { startHost } from '../host/host.ts';
 import { until } from '../host/process.ts';
-import { fleetSettings } from '../host/settings.ts';
 import { command, type Movable } from '../operator.ts';
+import { powerOff } from '../power.ts';
 import { describeApplication } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
 import { servers } from './cluster.ts';
@@ -19,25 +18,6 @@ export const ALL_DOWN = 'All three nodes went down, and none may start the clust
 
 /** Between the first host's power failure and that of the others, ms. */
 const APART_MS = 8_000;
-
-/** Cuts the cables first, so that no node learns of another's end. */
-async function powerOff(fleet: Fleet, hosts: readonly string[]): Promise<void> {
-  await Promise.all(hosts.map((host) => fleet.linkDown(host)));
-  await Promise.all(hosts.map((host) => fleet.kill(host)));
-}
-
-/** Waits only for SSH: a boot doesn't finish while MariaDB waits for its cluster. */
-export async function powerOn(fleet: Fleet, names: readonly string[]): Promise<void> {
-  const boots = fleet.hosts
-    .filter(({ name }) => names.includes(name))
-    .map(async (host) => {
-      await fleet.linkUp(host.name);
-      await startHost(fleetSettings(), host);
-      const hasSsh = async () => (await fleet.ssh(host.name, 'true')).exitCode === 0 || undefined;
-      await until(`SSH on ${host.name}`, 120_000, hasSsh, 500);
-    });
-  await Promise.all(boots);
-}
 
 /** One host loses power, and the others take a write before they lose it too. */
 export async function failPower(fleet: Fleet, first: string, write: () => Promise<unknown>): Promise<void> {
@@ -67,18 +47,9 @@ export async function expectVerdict(real: Movable, wanted: string | RegExp, modu
   expect(last).toMatch(wanted);
 }
 
-/** Gives a destructive run all approvals that it asks for, also those of a second plan. */
-export async function approveAll(real: Movable, run: RunState): Promise<RunState> {
-  for (const person of ['approver', 'approver2', 'approver', 'approver2']) {
-    if ((await real.when(run, hasStopped, 400_000)).status !== 'waiting-approval') break;
-    await real.decide(person, run, 'approve');
-  }
-  return real.when(run, hasStopped, 400_000);
-}
-
 /** Runs `repair mariadb` with these arguments. It must end without a pause. */
 export async function repair(real: Movable, more = ''): Promise<RunState> {
-  const run = await approveAll(real, await real.run('operator', `repair mariadb ${more}`.trim()));
+  const run = await command(real, `repair mariadb ${more}`.trim());
   expect(describeOutcome(run)).toMatch(/^ok/);
   return run;
 }

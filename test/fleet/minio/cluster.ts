@@ -24,6 +24,9 @@ const NAMES = [
   ...Object.values(SERVERS).map((address) => `${address} s3.keybuzz.io`),
 ].join('\\n');
 
+/** Shell that gives a host these names. */
+export const ADD_NAMES = `grep -q s3.keybuzz.io /etc/hosts || printf '${NAMES}\\n' >>/etc/hosts`;
+
 /** A deployment on three empty hosts and the orchestrator, whose platform.yaml points to a mirror. */
 export interface MinioDeployment extends Movable {
   /** The same hosts in another domain, which gives the nodes other names. */
@@ -47,7 +50,7 @@ export async function openMinio(credentials: Partial<typeof CANARIES> = CANARIES
     credentials: { 'minio.env': text.join('') },
     inventoryFile,
   });
-  await Promise.all([...servers, PROBE_HOST].map((host) => on(real, host, `printf '${NAMES}\\n' >>/etc/hosts`)));
+  await Promise.all([...servers, PROBE_HOST].map((host) => on(real, host, ADD_NAMES)));
   return {
     ...real,
     otherInventory,

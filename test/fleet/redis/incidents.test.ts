@@ -4,12 +4,13 @@ import { redis } from '../../../src/modules/redis/index.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { CANARIES } from '../deployment.ts';
 import { command, openMovable, type Movable } from '../operator.ts';
+import { reinstall } from '../power.ts';
 import { on } from '../volumes/volume.ts';
 import { describeApplication } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
 import { DATA, expectRebuilt, tearFile } from './damage.ts';
 import { findRedisPrimary, HOSTS, PROXIES, SERVERS } from './moves.ts';
-import { reinstall, untilVerdict } from './verdict.ts';
+import { untilVerdict } from './verdict.ts';
 
 const servers = Object.keys(SERVERS);
 

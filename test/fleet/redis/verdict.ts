@@ -1,12 +1,9 @@
-import { readFile, writeFile } from 'node:fs/promises';
-import { expect } from '@jest/globals';
 import type { CheckResult } from '../../../src/modules/contract/checks.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
 import { findRemedy } from '../../../src/modules/contract/remedy.ts';
 import { assessHealth } from '../../../src/presenters/run/health.ts';
-import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
-import { command, type Movable } from '../operator.ts';
+import type { Movable } from '../operator.ts';
 
 /** `degraded: <headline> [<offered command>]`, or `healthy: <warnings>`. */
 function describeVerdict(module: Module, results: CheckResult[]): string {
@@ -26,14 +23,4 @@ export async function untilVerdict(real: Movable, module: Module, expected: RegE
     return expected.test(verdict) || undefined;
   };
   await until(`${module.title} to be ${expected.source}`, 120_000, matches, 1000);
-}
-
-/** Gives a host an empty disk, and enrolls it again. */
-export async function reinstall(real: Movable, host: string): Promise<void> {
-  await real.fleet.reset(host);
-  // A test host keeps its key.
-  const address = real.fleet.hosts.find(({ name }) => name === host)?.address ?? '';
-  const lines = (await readFile(real.knownHostsFile, 'utf8')).split('\n');
-  await writeFile(real.knownHostsFile, lines.filter((line) => !line.includes(`${address} `)).join('\n'));
-  expect(describeOutcome(await command(real, `enroll ${host}`))).toMatch(/^ok/);
 }

@@ -8,11 +8,11 @@ import {
   expectRefusal,
   expectVerdict,
   failPower,
-  powerOn,
   repair,
   withWitness,
 } from '../mariadb/incidents.ts';
 import { command } from '../operator.ts';
+import { powerOn } from '../power.ts';
 import { askRoot, IMPORTS, startGalera } from './mariadb.ts';
 import { openRunningFleet, type RunningFleet } from './running-fleet.ts';
 

@@ -36,8 +36,7 @@ const OPTIONS = `--user mysql -v ${HOME}/data:/var/lib/mysql -v ${HOME}/conf/my.
 export const askRoot = (real: RunningFleet, host: string, sql: string, password = ROOT_PASSWORD): Promise<string> =>
   real.sh(host, `MYSQL_PWD=${password} docker exec -i -e MYSQL_PWD mariadb mariadb -uroot -NB <<<"${sql}"`);
 
-async function startNode(real: RunningFleet, host: Server): Promise<void> {
-  const isFirst = host === 'maria-01';
+async function startNode(real: RunningFleet, host: Server, { isFirst = false, password = '' }): Promise<void> {
   await real.sh(
     host,
     `mkdir -p ${HOME}/conf; echo '${CONFIG}' >${HOME}/conf/my.cnf
@@ -51,7 +50,7 @@ async function startNode(real: RunningFleet, host: Server): Promise<void> {
     `MariaDB on ${host}`,
     300_000,
     async () => {
-      const state = await askRoot(real, host, "show status like 'wsrep_local_state'", '').catch(() => '');
+      const state = await askRoot(real, host, "show status like 'wsrep_local_state'", password).catch(() => '');
       return state.endsWith('4') || undefined;
     },
     500,
@@ -60,11 +59,17 @@ async function startNode(real: RunningFleet, host: Server): Promise<void> {
 
 /** Starts Galera as the running fleet does: the first node keeps `--wsrep-new-cluster`. */
 export async function startGalera(real: RunningFleet): Promise<void> {
-  for (const host of servers) await startNode(real, host);
+  for (const host of servers) await startNode(real, host, { isFirst: host === 'maria-01' });
   const sql = `create database orders; create table orders.kept (id int primary key); insert into orders.kept values (7);
     grant all on orders.* to shop@'%' identified by '${CANARIES.APP_PASSWORD}';
     alter user root@localhost identified by '${ROOT_PASSWORD}'`;
   await askRoot(real, 'maria-01', sql, '');
+}
+
+/** Recreates the first node without `--wsrep-new-cluster`, as the README of mariadb advises. */
+export async function stopBootstrapping(real: RunningFleet): Promise<void> {
+  await real.sh('maria-01', 'docker stop -t 60 mariadb; docker rm mariadb');
+  await startNode(real, 'maria-01', { password: ROOT_PASSWORD });
 }
 
 /** The checks of `status <module>` that don't pass, as `check: answer`. */

@@ -1,31 +1,20 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
-import { SERVER_PIN } from '../../../src/modules/minio/pin.ts';
 import { MINIO } from '../../helpers/conda.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { describeWithConda } from '../../helpers/tools.ts';
 import { watchedWhile } from '../canary.ts';
-import { startMirror, type Mirror } from '../host/mirror.ts';
 import { describeLong } from '../long.ts';
-import { CANARIES, SERVERS, servers } from '../minio/cluster.ts';
+import { SERVERS, servers } from '../minio/cluster.ts';
 import { command, measureMove, moveModule } from '../operator.ts';
 import { describeApplication } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
 import { expectAdopted, listFindings, readStarts } from './mariadb.ts';
-import { DOCKER_RUN, IMAGE, openRunningFleet, type RunningFleet } from './running-fleet.ts';
-
-// The user's name is a word of our facts and messages, so it must not be redacted.
-const MINIO_ENV = `MINIO_ROOT_USER=minio\nMINIO_ROOT_PASSWORD=${CANARIES.ROOT_PASSWORD}\n`;
-
-const serve = (path: string) =>
-  `/opt/minio server ${Object.values(SERVERS)
-    .map((address) => `http://${address}:9000${path}`)
-    .join(' ')}`;
-
-const WAIT = `timeout 300 bash -c 'until curl -sf localhost:9000/minio/health/cluster?maintenance=true; do sleep 0.5; done'`;
+import { openHosts, RUN_CONTAINER, serve, WAIT } from './minio-setup.ts';
+import type { RunningFleet } from './running-fleet.ts';
 
 // The drive is a file system of its own, so the check `disk` warns if it looks elsewhere.
 const CONTAINER = `mount --mkdir -t tmpfs tmpfs /opt/keybuzz/minio/data
-${DOCKER_RUN} --name storage --env-file /etc/default/minio -v /opt/minio:/opt/minio -v /opt/keybuzz/minio/data:/data ${IMAGE} ${serve('/data')}`;
+${RUN_CONTAINER}`;
 
 const UNIT = `mount --mkdir -t tmpfs tmpfs /data/minio
 printf '%s\\n' [Service] EnvironmentFile=/etc/default/minio Restart=always 'ExecStart=${serve('/data/minio')}' \\
@@ -54,19 +43,13 @@ const LAYOUTS = [
 describeWithConda(MINIO)('the real MinIO, started by someone else', () => {
   describeLong('and adopted', () => {
     let real: RunningFleet;
-    let mirror: Mirror;
     const everywhere = (script: string) => Promise.all(servers.map((host) => real.sh(host, script)));
 
     beforeAll(async () => {
-      real = await openRunningFleet(servers, { 'minio.env': MINIO_ENV });
-      mirror = await startMirror([SERVER_PIN]);
-      await everywhere(`DEBIAN_FRONTEND=noninteractive apt-get -qqy --no-install-recommends install curl
-        curl -fsS -o /opt/minio ${mirror.base}/${SERVER_PIN.path}; chmod +x /opt/minio
-        echo '${MINIO_ENV}' >/etc/default/minio`);
+      real = await openHosts();
     });
 
     afterAll(async () => {
-      await mirror.close();
       await real.close();
     });
 

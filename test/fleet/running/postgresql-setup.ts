@@ -162,10 +162,14 @@ export interface RunningPostgresql extends RunningFleet {
   primary(): Promise<string>;
 }
 
-/** Boots the hosts and starts the cluster, with a table `orders` of one row in the database `shop`. */
-export async function openRunningPostgresql(layout: Layout): Promise<RunningPostgresql> {
+/** Hosts with Docker, and the fleet's credentials file. */
+export function openHosts(): Promise<RunningFleet> {
   const credentials = `POSTGRES_SUPERUSER=kb_admin\nPOSTGRES_SUPERPASS=${PASSWORD}\nPOSTGRES_DB=shop\n`;
-  const real = await openRunningFleet(HOSTS, { 'postgres.env': credentials });
+  return openRunningFleet(HOSTS, { 'postgres.env': credentials });
+}
+
+/** Starts the cluster, with a table `orders` of one row in the database `shop`. */
+export async function startPostgresql(real: RunningFleet, layout: Layout): Promise<RunningPostgresql> {
   const sql = (host: string, statement: string, database = 'shop') =>
     real.sh(host, `${layout.exec} psql -XAtq -U kb_admin -d ${database} -c "${statement}"`);
   const primary = () =>
@@ -187,4 +191,9 @@ export async function openRunningPostgresql(layout: Layout): Promise<RunningPost
   await sql(host, 'create database shop', 'postgres');
   await sql(host, 'create extension vector; create table orders as select 42 as id');
   return { ...real, sql, primary };
+}
+
+/** Boots the hosts and starts the cluster. */
+export async function openRunningPostgresql(layout: Layout): Promise<RunningPostgresql> {
+  return startPostgresql(await openHosts(), layout);
 }

@@ -5,8 +5,7 @@ import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
 import { command, moveModule } from '../operator.ts';
-import { PROXIES } from '../rabbitmq/cluster.ts';
-import { api, HOSTS, openHosts, PROXY_FILE, startRabbitmq } from './rabbitmq.ts';
+import { api, correctProxies, HOSTS, openHosts, startRabbitmq } from './rabbitmq.ts';
 import type { RunningFleet } from './running-fleet.ts';
 
 const QUEUES = { mails: 'classic', orders: 'quorum' };
@@ -79,11 +78,7 @@ describe('RabbitMQ in the containers of the running fleet', () => {
   });
 
   it("passes the test writes of validate once HAProxy's health check is corrected", async () => {
-    const correct = `sed -i /tcp-check/d ${PROXY_FILE}; docker restart haproxy-rabbitmq`;
-    for (const host of Object.keys(PROXIES)) {
-      await real.sh(host, correct);
-      await until('HAProxy', 60_000, async () => (await real.sh(host, 'ss -Hltn sport = :5672')) || undefined);
-    }
+    await correctProxies(real);
     const run = await command(real, 'validate rabbitmq');
     const probes = (await real.events(run)).flatMap((event) =>
       event.type === 'host.finished' ? (event.checks ?? []) : [],

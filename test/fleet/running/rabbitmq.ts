@@ -7,7 +7,7 @@ const PASSWORD = 'canaryRabbitPassword0123456789';
 const COOKIE = 'canaryErlangPassword0123456789';
 
 export const HOSTS = [...servers, ...Object.keys(PROXIES)];
-export const PROXY_FILE = '/opt/keybuzz/rabbitmq-lb/config/haproxy-rabbitmq.cfg';
+const PROXY_FILE = '/opt/keybuzz/rabbitmq-lb/config/haproxy-rabbitmq.cfg';
 
 /** Calls the management API of queue-01. Throws for an error status. */
 export async function api(method: string, path: string, body?: object): Promise<unknown> {
@@ -73,4 +73,13 @@ export async function startRabbitmq(real: RunningFleet): Promise<void> {
   const proxies = Object.entries(PROXIES).map(([host, address]) => real.sh(host, proxy(address)));
   await Promise.all([start('queue-01'), ...proxies]);
   await Promise.all(servers.slice(1).map(start));
+}
+
+/** Removes the health check that no node passes. */
+export async function correctProxies(real: RunningFleet): Promise<void> {
+  const correct = `sed -i /tcp-check/d ${PROXY_FILE}; docker restart haproxy-rabbitmq`;
+  for (const host of Object.keys(PROXIES)) {
+    await real.sh(host, correct);
+    await until('HAProxy', 60_000, async () => (await real.sh(host, 'ss -Hltn sport = :5672')) || undefined);
+  }
 }

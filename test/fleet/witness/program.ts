@@ -2,10 +2,11 @@ import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { setTimeout as delay } from 'node:timers/promises';
 import { CONNECT, type Connection } from './clients.ts';
-import { END_SECONDS, type Application, type WitnessRecord, type Write } from './record.ts';
+import { END_SECONDS, type Address, type Application, type WitnessRecord, type Write } from './record.ts';
 
 // The witness: an application that shares no code with KeyBuzz. It prints `ready`, reads an Application as a line of
-// JSON, and prints `writing` once all its clients write. When its input ends, it prints a WitnessRecord as a line of JSON.
+// JSON, and prints `writing` once all its clients write. It answers each further line with its Writes since the last one,
+// and the end of its input with a WitnessRecord, each as a line of JSON.
 
 const WRITE_EVERY_MS = 100;
 
@@ -15,7 +16,7 @@ const START_SECONDS = 60;
 /** How long the service gets to create the table or the like, to give its values back, and to remove it. */
 const SERVICE_SECONDS = 120;
 
-/** Like a pool, the client with a connection for each write opens only so many at once. */
+/** Like a pool, the client with a connection for each write opens only so many to an address at once. */
 const CONNECTIONS_MAX = 20;
 
 /** Errors after which a load balancer would choose another address. */
@@ -35,42 +36,45 @@ const now = () => performance.now() / 1000;
 const describeError = (error: unknown) => (error instanceof Error ? error.message || error.name : String(error));
 const close = (connection: Connection | undefined) => void connection?.close().catch(() => undefined);
 
-/** Connects to the address whose turn it is. */
-function connect(turn: number): Promise<Connection> {
+/** The address whose turn it is. */
+function getAddress(turn: number): Address {
   const address = application.addresses[turn % application.addresses.length];
   if (address === undefined) throw new Error('The application has no address.');
-  return CONNECT[application.service](address, application);
+  return address;
 }
 
+const connect = (turn: number) => CONNECT[application.service](getAddress(turn), application);
+
 /** Writes the next value and records the result. Returns the error, if any. */
-async function write(writes: Write[], open: () => Promise<Connection>): Promise<unknown> {
+async function write(writes: Write[], open: () => Promise<Connection>, more: Partial<Write> = {}): Promise<unknown> {
   const value = `value-${sent.length}`;
   sent.push(value);
   let connection: Connection | undefined;
   try {
     connection = await open();
     await connection.write(value);
-    writes.push({ value, result: 'acknowledged', at: now() });
+    writes.push({ value, result: 'acknowledged', at: now(), ...more });
     return undefined;
   } catch (error) {
     const result = connection === undefined || connection.isRefusal(error) ? 'refused' : 'unknown';
-    writes.push({ value, result, at: now(), error: describeError(error) });
+    writes.push({ value, result, at: now(), error: describeError(error), ...more });
     return error;
   }
 }
 
 /** Opens a connection for each write, to the addresses in turn. */
 async function writeOnNewConnections(writes: Write[]): Promise<void> {
-  let open = 0;
+  const open = new Set<number>();
   const writeOnce = async (turn: number) => {
     let connection: Connection | undefined;
-    open += 1;
+    open.add(turn);
     await write(writes, async () => (connection = await connect(turn)));
     close(connection);
-    open -= 1;
+    open.delete(turn);
   };
   for (let turn = 0; !stopping.signal.aborted; turn += 1) {
-    if (open < CONNECTIONS_MAX) void writeOnce(turn);
+    const rivals = [...open].filter((other) => getAddress(other) === getAddress(turn));
+    if (rivals.length < CONNECTIONS_MAX) void writeOnce(turn);
     await delay(WRITE_EVERY_MS);
   }
 }
@@ -81,7 +85,9 @@ async function writeOnLastingConnection(writes: Write[], first: number): Promise
   let turn = first;
   while (!stopping.signal.aborted) {
     const next = delay(WRITE_EVERY_MS);
-    const error = await write(writes, async () => (connection ??= await connect(turn)));
+    const error = await write(writes, async () => (connection ??= await connect(turn)), {
+      connectedTo: getAddress(turn).host,
+    });
     if (error instanceof Error && 'code' in error && UNREACHABLE.includes(String(error.code))) turn += 1;
     if (connection?.isClosed() === true) {
       close(connection);
@@ -129,6 +135,15 @@ if (!(await allWrite(START_SECONDS))) {
   throw new Error(`Not every client can write. ${last.join('; ')}`);
 }
 process.stdout.write('writing\n');
+
+let reportedUntil = 0;
+input.on('line', () => {
+  const news = Object.entries(clients).map(
+    ([name, all]) => [name, all.filter(({ at }) => at > reportedUntil)] as const,
+  );
+  reportedUntil = now();
+  process.stdout.write(`${JSON.stringify({ clients: Object.fromEntries(news), end: reportedUntil })}\n`);
+});
 
 await inputEnded;
 await allWrite(END_SECONDS);

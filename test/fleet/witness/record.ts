@@ -22,14 +22,20 @@ export interface Write {
   /** When the result came, in seconds since the witness started. */
   at: number;
   error?: string;
+  /** The IP address that a lasting connection went to. */
+  connectedTo?: string;
+}
+
+/** What the witness did. */
+export interface Writes {
+  /** Each client's writes, in the order of their results. */
+  clients: Record<string, Write[]>;
+  /** Up to when, in seconds since the witness started. */
+  end: number;
 }
 
 /** What the witness did and found. */
-export interface WitnessRecord {
-  /** Each client's writes, in the order of their results. */
-  clients: Record<string, Write[]>;
-  /** When the clients stopped, in seconds since the witness started. */
-  end: number;
+export interface WitnessRecord extends Writes {
   /** The values that the service had afterwards. */
   found: string[];
 }
@@ -102,6 +108,15 @@ export function objectionsTo(claim: Claim, record: WitnessRecord): string[] {
     }
     return objections;
   });
+}
+
+/** The same for a run that began at `from`, while the witness goes on. A pause that began earlier is not the run's. */
+export function objectionsToPauses(outageSeconds: number, { clients, end }: Writes, from: number): string[] {
+  const since = Object.entries(clients).map(
+    ([client, writes]) => [client, writes.filter(({ at }) => at > from)] as const,
+  );
+  const found = since.flatMap(([, writes]) => writes.map(({ value }) => value));
+  return objectionsTo({ outageSeconds }, { clients: Object.fromEntries(since), end, found });
 }
 
 /** A line for each client. */

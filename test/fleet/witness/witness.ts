@@ -4,7 +4,14 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { must, withNiceness } from '../host/process.ts';
-import { describeRecord, objectionsTo, type Application, type Claim, type WitnessRecord } from './record.ts';
+import {
+  describeRecord,
+  objectionsTo,
+  type Application,
+  type Claim,
+  type WitnessRecord,
+  type Writes,
+} from './record.ts';
 
 const PROGRAM = join(import.meta.dirname, 'program.ts');
 
@@ -13,6 +20,8 @@ let started = 0;
 
 /** An application that is writing. */
 export interface Witness {
+  /** What it has written so far. */
+  look(): Promise<Writes>;
   /** Waits for one more write of each client, reads everything back, and removes it. */
   stop(): Promise<WitnessRecord>;
   /** Ends it at once, and leaves its data. Does nothing after `stop`. */
@@ -65,8 +74,16 @@ export async function startWitness(application: Application): Promise<Witness> {
     await kill();
     throw error;
   }
+  const clients: Writes['clients'] = {};
   return {
     kill,
+    async look() {
+      child.stdin.write('\n');
+      const news = JSON.parse(await nextLine()) as Writes;
+      for (const [client, writes] of Object.entries(news.clients))
+        clients[client] = (clients[client] ?? []).concat(writes);
+      return { clients: { ...clients }, end: news.end };
+    },
     async stop() {
       child.stdin.end();
       const record = JSON.parse(await nextLine()) as WitnessRecord;

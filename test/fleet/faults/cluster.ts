@@ -1,0 +1,59 @@
+import type { Movable } from '../operator.ts';
+import { on } from '../volumes/volume.ts';
+import { describeApplication } from '../witness/application.ts';
+import type { Application } from '../witness/record.ts';
+import type { Target } from './targets.ts';
+import { openVolume, type Volume } from './volumes.ts';
+
+const MONITOR_MS = 5_000;
+
+/** One of a cluster's servers. */
+export interface Node {
+  host: string;
+  address: string;
+  volume: Volume;
+  /** Runs bash with `set -e`, also without a network. */
+  sh: (script: string) => Promise<string>;
+  /** Gives a new host its volume. */
+  prepare(): Promise<void>;
+}
+
+/** A target that is running and monitored. */
+export interface Cluster extends Target {
+  real: Movable;
+  nodes: Node[];
+  isAdopted: boolean;
+  application: Application;
+  close(): Promise<void>;
+}
+
+export async function openCluster(target: Target): Promise<Cluster> {
+  const { real, build } = await target.open();
+  const nodes: Node[] = [];
+  const close = async () => {
+    // An orderly shutdown would wait for the services.
+    for (const { name } of real.fleet.hosts) await real.fleet.kill(name);
+    await real.close();
+    for (const { volume } of nodes) await volume.close();
+  };
+  try {
+    for (const [host, address] of Object.entries(target.servers)) {
+      const volume = await openVolume(real.fleet, host);
+      const sh = (script: string) => on(real.fleet, host, script);
+      const prepare = async () => {
+        await sh(target.preparation ?? '');
+        await volume.install();
+      };
+      nodes.push({ host, address, volume, sh, prepare });
+      await prepare();
+    }
+    await build();
+    await real.worker.end('SIGTERM');
+    await real.start('worker', { KEYBUZZ_MONITOR: target.name, KEYBUZZ_MONITOR_MS: `${MONITOR_MS}` });
+    const application = await describeApplication(real, target.name);
+    return { ...target, real, nodes, isAdopted: target.adoptedData !== undefined, application, close };
+  } catch (error) {
+    await close();
+    throw error;
+  }
+}

@@ -1,0 +1,3 @@
+import { describeSeeds } from './suite.ts';
+
+describeSeeds('mariadb', [1, 2]);

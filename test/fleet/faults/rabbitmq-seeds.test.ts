@@ -1,0 +1,3 @@
+import { describeSeeds } from './suite.ts';
+
+describeSeeds('rabbitmq', [1, 3]);

@@ -1,0 +1,3 @@
+import { describeSeeds } from './suite.ts';
+
+describeSeeds('redis', [1, 2]);
