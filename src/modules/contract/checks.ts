@@ -83,6 +83,8 @@ export const Explanation = z.object({
   cause: z.string().optional(),
   /** Applications can't write, however many nodes respond. */
   isOutage: z.literal(true).optional(),
+  /** One of the module's hosts could not be checked, so a deploy could not be planned either. */
+  isPartial: z.literal(true).optional(),
   /** What a person has to do, in sentences. */
   fix: z.string().optional(),
   repair: NamedRepair.optional(),
@@ -117,8 +119,9 @@ export function toValue(measured: string | Count): Pick<CheckResult, 'value' | '
 }
 
 /** What explains a bad answer, without the keys that have no value. */
-export function pickExplanation({ count, stopped, cause, isOutage, fix, repair, impact }: Explanation): Explanation {
-  const fields = Object.entries({ count, stopped, cause, isOutage, fix, repair, impact });
+export function pickExplanation(explanation: Explanation): Explanation {
+  const { count, stopped, cause, isOutage, isPartial, fix, repair, impact } = explanation;
+  const fields = Object.entries({ count, stopped, cause, isOutage, isPartial, fix, repair, impact });
   return Object.fromEntries(fields.filter(([, value]) => value !== undefined));
 }
 

@@ -9,15 +9,22 @@ export interface Remedy {
   fix?: string;
 }
 
+const hasAdvice = ({ fix, repair }: CheckResult): boolean => (fix ?? repair) !== undefined;
+
 /** Whether a deploy would make a failed check pass: it is no help against a hung service or a full disk. */
 export function needsDeploy(checks: readonly CheckSpec[], results: readonly CheckResult[]): boolean {
   const failed = results.filter(({ answer }) => answer === 'fail');
-  const causal = findCausal(failed);
-  if (causal?.fix !== undefined || causal?.repair !== undefined) return false;
+  const causal = failed.filter(({ cause }) => cause !== undefined);
+  if (causal.some(hasAdvice) || failed.some(({ isPartial }) => isPartial)) return false;
   const stopped = failed.flatMap((result) => result.stopped ?? []);
   if (stopped.length > 0) return stopped.every(({ isHung }) => !isHung);
+  // Trouble among the nodes, such as a failover under way, also fails checks of what a deploy sets up.
+  const isUnsettled = checks.some(
+    ({ id, isBeyondDeploy, gates }) =>
+      isBeyondDeploy && gates?.includes('restart') && failed.some(({ check }) => check === id),
+  );
   const fixable = checks.filter(({ isCause, isBeyondDeploy }) => !isCause && !isBeyondDeploy).map(({ id }) => id);
-  return failed.some(({ check, fix, repair }) => fixable.includes(check) && fix === undefined && repair === undefined);
+  return (isUnsettled ? causal : failed).some((result) => fixable.includes(result.check) && !hasAdvice(result));
 }
 
 /** The remedy for the results of a module's checks. A warning's repair only counts while nothing fails. */
@@ -27,16 +34,23 @@ export function findRemedy(
 ): Remedy {
   const { name, checks, operations, adoption, isAdopted } = module;
   const failed = results.filter(({ answer }) => answer === 'fail');
-  const causal = findCausal(failed);
-  const relevant = [...(causal === undefined ? [] : [causal]), ...(failed.length > 0 ? failed : results)];
-  const { repair, fix } = relevant.find((result) => (result.repair ?? result.fix) !== undefined) ?? {};
+  const causal = [findCausal(failed) ?? [], failed.filter(({ cause }) => cause !== undefined)].flat();
+  const { repair, fix } = [...causal, ...(failed.length > 0 ? failed : results)].find(hasAdvice) ?? {};
   const advice = fix === undefined ? {} : { fix };
   if (repair !== undefined) return { ...advice, command: `repair ${name} ${repair.target ?? ''}`.trim() };
 
-  const [stopped] = failed.flatMap((result) => result.stopped ?? []);
+  // Nodes also hang while they wait for one that is gone, cut off or stalled.
+  const isHangExplained = causal.some(hasAdvice) || failed.some(({ isPartial }) => isPartial);
+  const stopped = failed.flatMap((result) => result.stopped ?? []).find(({ isHung }) => !(isHung && isHangExplained));
   const helpsToDeploy = isAdopted
     ? stopped === undefined && failed.some(({ check }) => check === adoption?.repair?.check)
     : 'deploy' in operations && needsDeploy(checks, failed);
   if (helpsToDeploy) return { ...advice, command: `deploy ${name}` };
   return stopped === undefined ? advice : { ...advice, command: `services ${stopped.host}` };
+}
+
+/** What to do before a command that these results have stopped, if they name a repair or a fix. */
+export function adviseOn(module: Module, results: readonly CheckResult[]): string | undefined {
+  const { command, fix } = findRemedy(module, results);
+  return command?.startsWith('repair ') === true ? `Type \`${command}\` first.` : fix;
 }

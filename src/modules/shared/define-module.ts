@@ -122,7 +122,10 @@ export function defineModule<State, R extends string = never>(definition: Defini
     },
     assess(inventory, answers) {
       const state = read(siteIn(inventory), answers);
-      return runChecks(state).map((result) => withSafeRepair(repairs, state, result));
+      const isPartial = answers.some(({ outcome }) => outcome === 'unknown');
+      return runChecks(state)
+        .map((result) => withSafeRepair(repairs, state, result))
+        .map((result) => (isPartial && result.answer === 'fail' ? { ...result, isPartial } : result));
     },
     chooseRepair(inventory, answers, wanted) {
       const site = siteIn(inventory);

@@ -7,7 +7,7 @@ const module = {
   name: 'db',
   checks: [
     { ...words, id: 'setting' },
-    { ...words, id: 'lag', isBeyondDeploy: true as const },
+    { ...words, id: 'lag', isBeyondDeploy: true as const, gates: ['restart' as const] },
   ],
   operations: { deploy: () => [] },
 };
@@ -27,6 +27,27 @@ it.each<[string, CheckResult[], Remedy]>([
   ['a deploy for a wrong setting', [failed('setting')], { command: 'deploy db' }],
   ['a deploy for a stopped node', [stopped], { command: 'deploy db' }],
   ['nothing for what no deploy changes', [failed('lag')], {}],
+  ['nothing for a setting that fails along with the cluster', [failed('lag'), failed('setting')], {}],
+  [
+    'a deploy if that setting is the cause',
+    [failed('lag'), failed('setting', { cause: 'It is off' })],
+    { command: 'deploy db' },
+  ],
+  [
+    'a restart instead of a deploy while a host is away',
+    [{ ...stopped, isPartial: true }],
+    { command: 'services db-01' },
+  ],
+  [
+    'no restart of a node that may wait for that host',
+    [failed('lag', { stopped: [{ ...node, isHung: true }], isPartial: true })],
+    {},
+  ],
+  [
+    'the fix of the cause behind an outage',
+    [{ ...stopped, cause: 'No writes', isOutage: true }, failed('peers', { cause: 'It is cut off', fix: 'Mend it.' })],
+    { command: 'services db-01', fix: 'Mend it.' },
+  ],
   ['nothing for what is unknown', [failed('setting', { answer: 'unknown' })], {}],
   [
     'a restart for a hung node',
