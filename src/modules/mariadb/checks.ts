@@ -1,7 +1,8 @@
 import { matchesHost } from '../../inventory/index.ts';
 import { eachNodeIn, matchNodes, testEach, type Check } from '../shared/checks.ts';
 import { diskCheck } from '../shared/disk.ts';
-import { attempt, fail, warn, type Finding, type Findings } from '../shared/findings.ts';
+import { attempt, cause, fail, warn, type Finding, type Findings } from '../shared/findings.ts';
+import { testNetwork } from '../shared/network.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import type { Cluster, Node } from './cluster.ts';
 import { STARTUP_CHECKS } from './startup-checks.ts';
@@ -87,6 +88,15 @@ const STATES: Readonly<Record<string, string>> = {
   3: 'has joined and is catching up',
 };
 
+function testQuorum({ host, label, facts: { wsrep_cluster_status: status } }: Node): Findings {
+  if (status !== 'Disconnected') return status !== 'Primary' && fail(`${host.name} has no quorum (${status})`);
+  // As after a write that it could not apply. Only a restart brings it back.
+  return {
+    ...cause(`${label} is running, but has dropped out of the cluster`),
+    stopped: { service: 'MariaDB', host: host.name, isHung: true },
+  };
+}
+
 const MEMBERSHIP_CHECKS: Check<Cluster>[] = [
   eachNode('nodes', {
     id: 'primary',
@@ -94,8 +104,7 @@ const MEMBERSHIP_CHECKS: Check<Cluster>[] = [
     failure: 'A MariaDB node has no quorum',
     criterion: 'wsrep_cluster_status is Primary on all nodes',
     gates: ['failover', 'restart'],
-    test: ({ host, facts: { wsrep_cluster_status: status } }) =>
-      status !== 'Primary' && fail(`${host.name} has no quorum (${status})`),
+    test: testQuorum,
     passText: `All ${SERVER_COUNT} nodes have quorum`,
   }),
   {
@@ -104,14 +113,19 @@ const MEMBERSHIP_CHECKS: Check<Cluster>[] = [
     failure: 'The MariaDB cluster is missing a node',
     criterion: 'each node lists all three nodes; an arbitrator does not count',
     gates: ['failover'],
-    assess({ nodes }) {
+    assess({ nodes, networks }) {
       const outsiders: string[] = [];
       const { findings, value } = testEach(nodes, (node) => {
         const peers = comparePeers(node, nodes);
         outsiders.push(...peers.outsiders);
         return peers.missing.length > 0 && fail(`${node.host.name} is not connected to ${peers.missing.join(', ')}`);
       });
-      return { findings, value, outsiders, passText: `All ${SERVER_COUNT} nodes are connected` };
+      return {
+        findings: [findings, testNetwork(networks)],
+        value,
+        outsiders,
+        passText: `All ${SERVER_COUNT} nodes are connected`,
+      };
     },
   },
   {
@@ -312,5 +326,6 @@ export const CHECKS: Check<Cluster>[] = [
   }),
   ...STARTUP_CHECKS.map(beyondDeploy),
   // A node leaves the cluster when its disk is full.
-  diskCheck('MariaDB'),
+  // A node with a full disk drops out at the next write that needs space, so no other may leave.
+  { ...diskCheck('MariaDB'), gates: ['failover'] },
 ];

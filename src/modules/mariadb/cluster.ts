@@ -1,6 +1,7 @@
 import type { HostAnswer } from '../contract/checks.ts';
 import { DISK, type DiskReport } from '../shared/disk.ts';
 import { flag, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
+import { NETWORK, type NetworkReport } from '../shared/network.ts';
 import type { Site } from '../shared/roles.ts';
 import { explainStartError, isFull, noFreeConnection } from './errors.ts';
 
@@ -75,6 +76,7 @@ export interface Cluster {
   nodes: Node[];
   startups: Startup[];
   disks: DiskReport[];
+  networks: NetworkReport[];
 }
 
 export function readCluster({ servers }: Site<'servers'>, answers: readonly HostAnswer[]): Cluster {
@@ -83,6 +85,7 @@ export function readCluster({ servers }: Site<'servers'>, answers: readonly Host
       isFull(node.known.error) ? { ...node, problem: noFreeConnection(node.host, node.known.holders) } : node,
     ),
     startups: readReports(STARTUP, servers, answers),
+    networks: readReports(NETWORK, servers, answers),
     disks: readReports(DISK, servers, answers),
   };
 }

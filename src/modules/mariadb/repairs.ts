@@ -49,12 +49,7 @@ function refuseBootstrap({ startups: nodes }: Cluster): Refusal | undefined {
 }
 
 function listBootstrapTasks(on: readonly Host[]): ScriptTask[] {
-  const task = {
-    on,
-    risk: 'destructive',
-
-    timeoutSeconds: 1800,
-  } as const;
+  const task = { on, risk: 'destructive', timeoutSeconds: 1800 } as const;
   const effect = 'All nodes continue from the newest data';
   return [
     { ...task, id: 'stop', title: 'Stop the nodes and find their last writes', effect, script: 'repair-stop.sh' },

@@ -2,9 +2,10 @@ import { count } from '../../core/text.ts';
 import { matchesHost } from '../../inventory/index.ts';
 import type { Refusal } from '../contract/module.ts';
 import { eachNodeIn, matchNodes, testEach, type Check } from '../shared/checks.ts';
-import { diskCheck } from '../shared/disk.ts';
+import { diskCheck, findUnwritable } from '../shared/disk.ts';
 import { nodeHost, s3Host } from '../shared/dns-records.ts';
-import { attempt, fail, warn, type Finding, type Findings } from '../shared/findings.ts';
+import { attempt, cause, fail, warn, type Finding, type Findings } from '../shared/findings.ts';
+import { testNetwork } from '../shared/network.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import type { Cluster, Peer } from './cluster.ts';
 
@@ -122,9 +123,9 @@ const drives: Check<Cluster> = {
         ]).findings,
         cluster.servers.map(
           ({ host, facts }) =>
-            facts.unowned === true &&
-            fail(`A drive of ${host.name} does not belong to the user minio. Type \`deploy minio\` to repair it`),
+            facts.unowned === true && cause(`A drive of ${host.name} does not belong to the user minio`),
         ),
+        testNetwork(cluster.networks),
         parities.length > 1 && fail(`Nodes report different parities: ${parities.join(', ')}`),
       ],
       value: { ok: online, of: SERVER_COUNT * perNode },
@@ -158,7 +159,9 @@ const healing: Check<Cluster> = {
 
 /** The safety rule of a heal: it needs all nodes and drives. */
 export function refuseHeal(cluster: Cluster): Refusal | undefined {
-  const obstacle = attempt(() => drives.assess(cluster).findings).find(({ answer }) => answer !== 'warn');
+  const obstacle = attempt(() => [cluster.disks.map(findUnwritable), drives.assess(cluster).findings]).find(
+    ({ answer }) => answer !== 'warn',
+  );
   return obstacle && { reason: `${obstacle.text}.`, fix: 'A heal needs all nodes and drives. Type `status minio`.' };
 }
 
@@ -256,6 +259,7 @@ const diskSpace = diskCheck('MinIO', DISK_PERCENT);
 // MinIO, deployment checklist: separate drives. The limits are our own choice, see README.md.
 const disk: Check<Cluster> = {
   ...diskSpace,
+  gates: ['failover'],
   failure: 'A MinIO disk may fill up or is read-only',
   criterion:
     `each drive's file system is mounted, writable and less than ${DISK_PERCENT.warn}% full (fails from ${DISK_PERCENT.fail}%); ` +

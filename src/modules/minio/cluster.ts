@@ -4,6 +4,7 @@ import { DISK } from '../shared/disk.ts';
 import { nodeHost, s3Host } from '../shared/dns-records.ts';
 import { flag, groups, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
 import { fail } from '../shared/findings.ts';
+import { NETWORK } from '../shared/network.ts';
 import type { Site } from '../shared/roles.ts';
 
 /** A node as another one reports it. */
@@ -94,6 +95,7 @@ export function readCluster(site: Site<'servers'>, answers: readonly HostAnswer[
     isHealed: servers.some(({ known }) => known.healed),
     entries: readEntries(site, answers),
     resolvers: readReports({ facts: addresses }, site.servers, answers),
+    networks: readReports(NETWORK, site.servers, answers),
     disks: readReports(DRIVES, site.servers, answers),
   };
 }

@@ -4,6 +4,7 @@ import { matchesHost, type Host } from '../../inventory/index.ts';
 import type { HostAnswer } from '../contract/checks.ts';
 import { DISK, type DiskReport } from '../shared/disk.ts';
 import { flag, groups, json, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
+import { NETWORK, type NetworkReport } from '../shared/network.ts';
 import { findPrimary, type Replicated } from '../shared/primary.ts';
 import type { Site } from '../shared/roles.ts';
 import { explainEtcd, explainRoute, explainServer } from './errors.ts';
@@ -51,7 +52,7 @@ const POSTGRESQL = {
     'idle-slots': groups(z.object({ name: text.regex(/^\w+$/), bytes: wholeNumber })).default([]),
     /** Only reported with an inactive slot. */
     'disk-bytes': wholeNumber.optional(),
-    /** The database with the oldest transaction ID, and whether it allows connections. */
+    /** The database with the oldest transaction or multixact ID, and whether it allows connections. */
     oldest: json(z.object({ database: text, age: z.number(), isOpen: z.boolean() })),
     /** What keeps VACUUM from freezing: "slot old_backup". */
     'xid-holder': text.optional(),
@@ -147,6 +148,7 @@ export interface Cluster extends Replicated<Server> {
   rafts: Raft[];
   etcds: Etcd[];
   disks: DiskReport[];
+  networks: NetworkReport[];
   /** One for each proxy. */
   routes: Record<Endpoint, Route[]>;
   /** platform.yaml asks for synchronous replication. */
@@ -166,6 +168,7 @@ export function readCluster(site: Site<'servers' | 'proxies'>, answers: readonly
     rafts: readReports(RAFT, site.servers, answers),
     etcds: readReports(ETCD, site.servers, answers),
     disks: readReports(DISK, site.servers, answers),
+    networks: readReports(NETWORK, site.servers, answers),
     routes: {
       write: readRoutes('write', 'HAProxy'),
       read: readRoutes('read', 'HAProxy'),

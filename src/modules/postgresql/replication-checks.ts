@@ -2,7 +2,7 @@ import { eachNodeIn, matchNodes, testEach, type Check } from '../shared/checks.t
 import { attempt, cause, fail, unknown, warn, type Findings } from '../shared/findings.ts';
 import { tally } from '../shared/primary.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
-import { patroniName, reportOn, type Cluster, type Patroni, type Server, type Stream } from './cluster.ts';
+import { patroniName, reportOn, type Cluster, type Patroni, type Route, type Server, type Stream } from './cluster.ts';
 
 const eachNode = eachNodeIn<Cluster>();
 
@@ -80,6 +80,14 @@ function testCommits({ host, facts }: Server, { ours, outsiders }: ReturnType<ty
   if (ours.length > 0) return undefined;
   if (outsiders.length === 0) return fail(`${commits} wait for a synchronous replica, but none is streaming`);
   return fail(`${commits} wait only for ${toNames(outsiders).join(', ')}, so a failover can lose them`);
+}
+
+function testCommitMode({ known: { commit } }: Route): Findings {
+  if (commit !== 'off' && commit !== 'local') return undefined;
+  return {
+    ...fail(`Applications have synchronous_commit ${commit}, so a failover can lose their commits`),
+    fix: "Reset it: it may be set for the server, the applications' database or their user.",
+  };
 }
 
 export const REPLICATION_CHECKS: Check<Cluster>[] = [
@@ -190,7 +198,11 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
       if (primary === undefined) return { findings: missingPrimary, value: 'none' };
       const awaited = matchStreams(cluster, isAwaited);
       const value = toNames(awaited.ours).join(',') || 'none';
-      return { findings: attempt(() => testCommits(primary, awaited)), value, passText: `Commits wait for ${value}` };
+      return {
+        findings: [attempt(() => testCommits(primary, awaited)), cluster.routes.write.map(testCommitMode)],
+        value,
+        passText: `Commits wait for ${value}`,
+      };
     },
   },
 

@@ -2,6 +2,7 @@ import { matchesHost } from '../../inventory/index.ts';
 import { matchNodes, testEach, type Check } from '../shared/checks.ts';
 import { quote, type Report } from '../shared/facts.ts';
 import { cause, fail, unknown, warn, type Assessment, type Finding, type Findings } from '../shared/findings.ts';
+import { testNetwork } from '../shared/network.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import { formatBytes, type Cluster, type Etcd, type Raft, type Setup } from './cluster.ts';
 
@@ -126,7 +127,7 @@ export const STORE_CHECKS: Check<Cluster>[] = [
       const moved = setups.filter((setup) => readStore(setup) === 'etcd3').map(({ host }) => host.name);
       const halfWay =
         stores.length > 1 && fail(`The migration to etcd is only done on ${moved.join(', ')} (migrate postgresql)`);
-      return { ...assessment, findings: [assessment.findings, halfWay] };
+      return { ...assessment, findings: [assessment.findings, halfWay, testNetwork(cluster.networks)] };
     },
   },
 

@@ -14,6 +14,7 @@ import {
   type ReportOn,
 } from '../shared/facts.ts';
 import type { Findings } from '../shared/findings.ts';
+import { NETWORK, type NetworkReport } from '../shared/network.ts';
 import { findPrimary, type Replicated } from '../shared/primary.ts';
 import type { Site } from '../shared/roles.ts';
 import { explainError, explainRejection } from './errors.ts';
@@ -116,6 +117,7 @@ export interface Cluster extends Replicated<Server> {
   sentinels: Sentinel[];
   proxies: Proxy[];
   updaters: Updater[];
+  networks: NetworkReport[];
 }
 
 /** Combines the hosts' answers. */
@@ -136,6 +138,7 @@ export function readCluster(site: Site<'servers' | 'proxies'>, answers: readonly
     missingPrimary: roles.missingPrimary.map((finding) => (roles.primaries.length > 1 ? { ...finding, fix } : finding)),
     sentinels: readReports(SENTINEL, site.servers, answers),
     proxies,
+    networks: readReports(NETWORK, site.servers, answers),
     updaters: proxies.map((proxy) => ({ ...readReport(UPDATER, proxy.host, answers), proxy })),
   };
 }

@@ -1,5 +1,5 @@
 import { eachNodeIn, testEach, type Check } from '../shared/checks.ts';
-import { testMounted } from '../shared/disk.ts';
+import { findUnwritable, testMounted } from '../shared/disk.ts';
 import { attempt, fail, unknown, warn, type Assessment, type Findings } from '../shared/findings.ts';
 import { nameAt } from '../shared/primary.ts';
 import { testWrites, type Cluster, type Sentinel, type Server } from './cluster.ts';
@@ -70,8 +70,8 @@ export const NODE_CHECKS: Check<Cluster>[] = [
       ]);
       return {
         findings: [
+          servers.map(({ disk }) => [testMounted(disk), findUnwritable(disk)]),
           testWrites(cluster, 'persistence'),
-          servers.map(({ disk }) => testMounted(disk)),
           servers.map(testHasData),
           findings,
         ],

@@ -1,6 +1,7 @@
 import { listNames } from '../../core/text.ts';
 import { eachNodeIn, testEach, type Check } from '../shared/checks.ts';
 import { attempt, cause, fail, unknown, warn, type Findings } from '../shared/findings.ts';
+import { testNetwork } from '../shared/network.ts';
 import { nameAt, tally } from '../shared/primary.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import { formatPeer, matchPeers, type Cluster, type Sentinel } from './cluster.ts';
@@ -125,7 +126,7 @@ export const SENTINEL_CHECKS: Check<Cluster>[] = [
       const others = SERVER_COUNT - 1;
       return {
         ...tested,
-        findings: [tested.findings, testCandidates(cluster)],
+        findings: [tested.findings, testNetwork(cluster.networks), testCandidates(cluster)],
         outsiders,
         passText: `Each Sentinel sees ${others} others and ${others} replicas`,
       };

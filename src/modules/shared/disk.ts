@@ -1,7 +1,7 @@
 import { count } from '../../core/text.ts';
 import { testEach, type Check } from './checks.ts';
 import { text, wholeNumber, type ReportOn } from './facts.ts';
-import { cause, fail, warn, type Findings } from './findings.ts';
+import { cause, fail, warn, type Finding, type Findings } from './findings.ts';
 
 /** What `report_forecast` reports: the file system that will be full first. */
 export const forecast = text
@@ -48,16 +48,23 @@ export function testMounted({ label, facts: { unmounted, optional = '' } }: Disk
   );
 }
 
+/** A disk that takes no more writes. Until it is completely full, it explains no other fault. */
+export function findUnwritable({ label, known: { used = 0, 'read-only': path } }: DiskReport): Finding | undefined {
+  if (path !== undefined) {
+    return cause(`The disk of ${label} is read-only`, { fix: 'Check its file system, then mount it for writing.' });
+  }
+  const fix = 'Free some space, or enlarge the disk.';
+  return used < 100 ? undefined : cause(`The disk of ${label} is ${used}% full`, { fix });
+}
+
 /** The check `disk` of a service. `percent` is from where it warns and fails; both limits are our own judgement. */
 export function diskCheck(service: string, percent = { warn: 85, fail: 95 }): Check<{ disks: DiskReport[] }> {
-  const testSpace = ({ label, facts }: DiskReport): Findings => {
-    if (facts['read-only'] !== undefined) {
-      return cause(`The disk of ${label} is read-only`, { fix: 'Check its file system, then mount it for writing.' });
-    }
+  const testSpace = (disk: DiskReport): Findings => {
+    const { label, facts } = disk;
+    const unwritable = findUnwritable(disk);
+    if (unwritable !== undefined) return unwritable;
     const { days = Infinity } = facts.forecast ?? {};
     const usage = `The disk of ${label} is ${facts.used}% full${describeDaysLeft(days)}`;
-    // Until it is completely full, it explains no other fault.
-    if (facts.used >= 100) return cause(usage, { fix: 'Free some space, or enlarge the disk.' });
     if (facts.used >= percent.fail) return fail(usage);
     return (facts.used >= percent.warn || days < DAYS_LEFT_WARN) && warn(usage);
   };
@@ -72,6 +79,7 @@ export function diskCheck(service: string, percent = { warn: 85, fail: 95 }): Ch
       const fewest = Math.min(...disks.flatMap(({ known }) => known.forecast?.days ?? []));
       return {
         findings: [testEach(disks, testSpace).findings, disks.map(testMounted)],
+        faulty: disks.filter(findUnwritable).map(({ host }) => host.name),
         value: `${highest}%`,
         passText: `At most ${highest}% full on ${disks.length} hosts${describeDaysLeft(fewest)}`,
       };

@@ -92,9 +92,12 @@ function findProgramProblem(program: string, { name }: Host, state: string | und
 
 const QUOTE_CHARS_MAX = 160;
 
+/** The process ID and time in Redis' log, or an ISO time. With them, every crash would be a new cause. */
+const LOG_PREFIX = /^(?:\d+:\w \d+ \w+ \d+ [\d:.]+ #|\d{4}-\d\d-\d\d[ T][\d:.,+Z-]+) /;
+
 /** A program's own words, shortened and in quotation marks. */
 export function quote(error: string): string {
-  const line = error.replace(/\s+/g, ' ').trim().replace(/\.$/, '');
+  const line = error.replace(LOG_PREFIX, '').replace(/\s+/g, ' ').trim().replace(/\.$/, '');
   return `“${line.length > QUOTE_CHARS_MAX ? `${line.slice(0, QUOTE_CHARS_MAX)}…` : line}”`;
 }
 

@@ -69,7 +69,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
       await on(real, 'minio-02', `systemctl stop minio; ${wipe}; systemctl start minio`);
       await findingsOnce(
         'drives',
-        /^fail: minio-02\S* has 0 of 1 drives online; A drive of minio-02 does not belong to the user minio/,
+        /^fail: A drive of minio-02 does not belong to the user minio;.* minio-02\S* has 0 of 1 drives online/,
       );
     });
     expect(describeOutcome(await command(real, 'deploy minio'))).toBe(HEALTHY);

@@ -47,6 +47,8 @@ function etcd(size: number, quota: number): Fault[] {
 
 describe('incidents of PostgreSQL', () => {
   it.each<[string, Fault[], string]>([
+    ['degraded: Applications have synchronous_commit off', [['haproxy-01', { 'write.commit': 'off' }]], 'Reset it'],
+    ["degraded: db-slave-02 is cut off: it can't reach", [[BROKEN, { 'network.cut-off': '7000' }]], 'port 7000'],
     ["degraded: db-slave-02 can't catch up", WAL_GONE, `repair postgresql ${BROKEN}`],
     [
       'degraded: The rebuild of db-slave-02 is unfinished',

@@ -159,6 +159,7 @@ main() {
       report_running
     fi
   fi
+  if [[ $COMPONENT != Primary ]]; then report_cut_off "$GALERA_PORT" "${SERVER_ADDRESSES[@]}"; fi
   report_data_disks "$DIRECTORY"
   report_service_volumes "$DIRECTORY"
 }

@@ -40,12 +40,16 @@ report_info() {
   ask_minio_info "$ADDRESS"
   if [[ $WORD != answers ]]; then
     fact minio.info "$WORD"
+    report_cut_off "$API_PORT" "${SERVER_ADDRESSES[@]}"
     return 0
   fi
   run_python server_info.report <"$S3_DIRECTORY/answer" || status=$?
   case $status in
     0) ;;
-    "$SEES_ABSENCE") forget_heals_before "$S3_DIRECTORY/asked" ;;
+    "$SEES_ABSENCE")
+      forget_heals_before "$S3_DIRECTORY/asked"
+      report_cut_off "$API_PORT" "${SERVER_ADDRESSES[@]}"
+      ;;
     *) return 1 ;;
   esac
   if [[ ! -e $NODES_FILE ]]; then find_drives; fi

@@ -68,8 +68,8 @@ main() {
   read_file_system "$DATA"
   if is_read_only "$FS_OPTIONS"; then refuse "The file system of $DATA is read-only." "Remount it, or check its disk."; fi
   require_one_directory
-  change service "$SERVICE" restart
   change directory "$DATA" "kept under a new name with the date"
+  change service "$SERVICE" restart
   if ! applying; then return 0; fi
   printf '%s\n' "$DATA" >"$REBUILD_FILE"
   service_stop

@@ -38,6 +38,7 @@ report_services() {
   directory=$(sed -n 's/^::fact postgresql\.directory //p' <<<"$facts")
   DIRECTORY=${directory:-$DIRECTORY}
   report_failed_start "$facts"
+  if [[ $facts == *'::fact etcd'@(.leader none| silent)* ]]; then report_cut_off "$ETCD_PEER_PORT" "${SERVER_ADDRESSES[@]}"; fi
   if [[ $facts == *'::fact postgresql.idle-slots '* ]]; then report_disk_size; fi
 }
 
@@ -52,6 +53,7 @@ report_raft() {
     fact raft.partners "$partners"
     fact raft.leader "$leader"
     fact raft answers
+    if [[ $partners != *connected=yes* ]]; then report_cut_off "$RAFT_PORT" "${SERVER_ADDRESSES[@]}"; fi
   else
     fact raft silent
   fi

@@ -15,27 +15,6 @@ require_source() {
   fi
 }
 
-# data_directory: prints its path on the host. A stopped Redis can't be asked, so this reads how it is started.
-data_directory() {
-  local start path='' file configured
-  if is_deployed; then
-    printf '%s' "$DATA"
-    return 0
-  elif [[ -n $CONTAINER ]]; then
-    start=$(inspect_container "$CONTAINER" '{{join .Args " "}}') || return 1
-    path=$(inspect_container "$CONTAINER" '{{.Config.WorkingDir}}') || return 1
-  else
-    start=$(systemctl show -p ExecStart "$SERVICE")
-  fi
-  if [[ $start =~ --dir\ +(/[^ ]+) ]]; then
-    path=${BASH_REMATCH[1]}
-  elif [[ $start =~ (/[^ ]+\.conf) ]] && file=$(service_file "${BASH_REMATCH[1]}") && [[ -f $file ]]; then
-    configured=$(sed -nE 's,^dir "?(/[^"]*)"?$,\1,p' -- "$file" | tail -n 1)
-    path=${configured:-$path}
-  fi
-  service_file "$path"
-}
-
 # require_room <directory>: for the copy, and for the append-only file that Redis makes of it.
 require_room() {
   local bytes
@@ -60,7 +39,7 @@ set_aside() {
   if ((${#files[@]} == 0)) && ! compgen -G "$directory/damaged-*" >/dev/null; then
     refuse "$directory has none of Redis' usual files." "$by_hand"
   fi
-  change service "$SERVICE" stop
+  change service "$SERVICE" stopped
   change directory "$directory" "its files are kept in damaged-<date> there"
   if ! applying; then return 0; fi
   service_stop

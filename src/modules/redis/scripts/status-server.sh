@@ -35,6 +35,7 @@ diagnose_redis() {
 }
 
 diagnose() {
+  if [[ ${STATE['sentinel.peers']:-} == *role=sentinel,state=down* ]]; then report_cut_off "$SENTINEL_PORT" "${SERVER_ADDRESSES[@]}"; fi
   if [[ ${STATE['redis']} == @(stopped|silent) || ${STATE['redis.loading']:-} == 1 ]]; then diagnose_redis; fi
   if [[ ${STATE['sentinel']} == stopped ]]; then
     find_service "$SENTINEL_PORT" redis-sentinel.service
@@ -81,9 +82,17 @@ report_programs() {
   fi
 }
 
+is_in_trouble() {
+  [[ ${STATE['redis.aof_last_write_status']:-} != ok || ${STATE['redis.rdb_last_bgsave_status']:-} != ok ||
+    ${STATE['redis.master_link_status']:-up} != up ]]
+}
+
 report_data() {
+  local directory
   find_service "$REDIS_PORT" redis-server.service
   report_service_volumes "$DATA"
+  # Before it comes to that, base warns of a disk that fills up.
+  if is_in_trouble && directory=$(data_directory); then report_data_disks "$directory"; fi
   if is_deployed && ! has_data; then fact redis.empty "$DATA"; fi
 }
 

@@ -92,19 +92,6 @@ mariadb_problem() {
   esac
 }
 
-# port_state <address> <port>: prints open, closed (connection refused) or silent.
-port_state() {
-  local error
-  # shellcheck disable=SC2016 # the inner bash expands them
-  if error=$(timeout 2 bash -c ': <"/dev/tcp/$1/$2"' bash "$1" "$2" 2>&1); then
-    printf open
-  elif [[ $error == *'Connection refused' ]]; then
-    printf closed
-  else
-    printf silent
-  fi
-}
-
 # find_running: sets RUNNING to the addresses of the other nodes that run, and SILENT to the unreachable ones.
 find_running() {
   local address

@@ -68,8 +68,14 @@ def is_connected(info):
     return all(state == "online" for network in networks for state in network.values())
 
 
+def has_full_drive(info):
+    """It stays online, but misses the new objects."""
+    drives = (drive for server in list_entries(info, "servers") for drive in list_entries(server, "drives"))
+    return any(drive.get("availspace", 0) < drive.get("totalspace", 0) / 100 for drive in drives)
+
+
 def report():
-    """Prints the facts, and exits with SEES_ABSENCE if a node or drive is away."""
+    """Prints the facts, and exits with SEES_ABSENCE if a node or drive is away or full."""
     info = json.load(sys.stdin)
     servers = list_servers(info)
     fact("minio.info", "waiting" if info.get("mode") == "initializing" else "answers")
@@ -78,7 +84,7 @@ def report():
     if (parity := (info.get("backend") or {}).get("standardSCParity")) is not None:
         fact("minio.parity", parity)
     fact("minio.servers", " ".join(map(format_server, servers)))
-    if not is_connected(info) or not all(server.is_complete for server in servers):
+    if not is_connected(info) or has_full_drive(info) or not all(server.is_complete for server in servers):
         sys.exit(SEES_ABSENCE)
 
 

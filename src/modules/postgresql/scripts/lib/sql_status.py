@@ -31,8 +31,8 @@ select 'oldest-wal', ('x' || left(segment, 8))::bit(32)::bigint * 4294967296
   where not pg_is_in_recovery();
 select 'idle-slots', string_agg(format('name=%s,bytes=%s', slot_name, greatest(pg_current_wal_lsn() - restart_lsn, 0)),
   ' ' order by restart_lsn) from pg_get_replication_slots() where not pg_is_in_recovery() and not active;
-select 'oldest', json_build_object('database', datname, 'age', age(datfrozenxid), 'isOpen', datallowconn)
-  from pg_database order by age(datfrozenxid) desc limit 1;
+select 'oldest', json_build_object('database', datname, 'age', age, 'isOpen', datallowconn)
+  from pg_database, greatest(age(datfrozenxid), mxid_age(datminmxid)) age order by age desc limit 1;
 select 'sessions', json_build_object('used', count(*), 'user', pg_get_userbyid(mode() within group (order by usesysid)),
   'stuck', count(*) filter (where wait_event = 'SyncRep' and query_start < now() - interval '10 s'),
   'limit', current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int

@@ -26,3 +26,24 @@ is_deployed() { [[ -f /etc/redis/keybuzz.conf && -z $(adopted_service "$REDIS_PO
 
 # start_as_replica <address of the primary>: for the next start of our stopped Redis. The last such line counts.
 start_as_replica() { printf 'replicaof %s %s\n' "$1" "$REDIS_PORT" >>/etc/redis/redis.conf; }
+
+# data_directory: prints its path on the host. A stopped Redis can't be asked, so this reads how it is started.
+data_directory() {
+  local start path='' file configured
+  if is_deployed; then
+    printf '%s' "$DATA"
+    return 0
+  elif [[ -n $CONTAINER ]]; then
+    start=$(inspect_container "$CONTAINER" '{{join .Args " "}}') || return 1
+    path=$(inspect_container "$CONTAINER" '{{.Config.WorkingDir}}') || return 1
+  else
+    start=$(systemctl show -p ExecStart "$SERVICE")
+  fi
+  if [[ $start =~ --dir\ +(/[^ ]+) ]]; then
+    path=${BASH_REMATCH[1]}
+  elif [[ $start =~ (/[^ ]+\.conf) ]] && file=$(service_file "${BASH_REMATCH[1]}") && [[ -f $file ]]; then
+    configured=$(sed -nE 's,^dir "?(/[^"]*)"?$,\1,p' -- "$file" | tail -n 1)
+    path=${configured:-$path}
+  fi
+  service_file "$path"
+}

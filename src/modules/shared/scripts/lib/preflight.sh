@@ -32,6 +32,19 @@ list_listeners() {
 # listens <port>: succeeds when a process listens on the TCP port.
 listens() { [[ -n $(list_listeners "$1") ]]; }
 
+# port_state <address> <port>: prints open, closed (connection refused) or silent.
+port_state() {
+  local error
+  # shellcheck disable=SC2016 # the inner bash expands them
+  if error=$(timeout 2 bash -c ': <"/dev/tcp/$1/$2"' bash "$1" "$2" 2>&1); then
+    printf open
+  elif [[ $error == *'Connection refused' ]]; then
+    printf closed
+  else
+    printf silent
+  fi
+}
+
 # require_plain <name of a secret>...: the secret needs no quotes in any of the services' configuration files.
 require_plain() {
   local name

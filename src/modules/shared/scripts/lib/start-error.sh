@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # needs: services.sh
 #
-# Purpose: find out why a service can't start, in its own words.
+# Purpose: find out why a service can't start, in its own words, or can't find its cluster.
 
 START_ERROR_WORDS="error|fatal|panic|fail|can't|cannot|could not|unable|denied"
 # Of systemd's "Main process exited".
@@ -9,15 +9,19 @@ PROCESS_EXIT_MESSAGE=98e322203f7a4ed290d09fe03c09fe15
 
 # has_failed: the service has ended by itself with an error. One that was stopped or killed has none to report.
 has_failed() {
+  local unit
   if [[ $RUNTIME == docker ]]; then
     [[ $(inspect_container "$SERVICE" '{{.State.ExitCode}}') != @(''|0|137|143) ]]
-  elif [[ $(systemctl show -p SubState --value "$SERVICE") == start* && $(systemctl show -p NRestarts --value "$SERVICE") != 0 ]]; then
+    return
+  fi
+  # In one call, as a unit that keeps crashing changes its state all the time.
+  unit=" $(systemctl show -p SubState,NRestarts,Result,ExecMainStatus "$SERVICE" | tr '\n' ' ')"
+  if [[ $unit == *SubState=@(start|running|condition|auto-restart)* && $unit != *'NRestarts=0 '* ]]; then
     # During the next attempt, only the journal knows how the last one ended. 9 and 15 are signals.
     [[ $(journalctl --quiet --boot --lines 1 --output cat --output-fields EXIT_STATUS "UNIT=$SERVICE" \
-      "MESSAGE_ID=$PROCESS_EXIT_MESSAGE") != @(''|0|9|15|137|143) ]]
+      "MESSAGE_ID=$PROCESS_EXIT_MESSAGE" COMMAND=ExecStart) != @(''|0|9|15|137|143) ]]
   else
-    [[ $(systemctl show -p Result --value "$SERVICE") == @(exit-code|core-dump|protocol) &&
-      $(systemctl show -p ExecMainStatus --value "$SERVICE") != @(137|143) ]]
+    [[ $unit == *Result=@(exit-code|core-dump|protocol)* && $unit != *ExecMainStatus=@(137|143)* ]]
   fi
 }
 
@@ -44,4 +48,14 @@ report_start_error() {
   log=$({ own_log && tail -q -n 40 -- /dev/null "${@:3}"; } 2>/dev/null | tr -d '\0') || true
   line=$(grep -aiE -- "${2:-$START_ERROR_WORDS}" <<<"$log" || grep -aiE -- "$START_ERROR_WORDS" <<<"$log") || return 0
   report_error "$1" "${line##*$'\n'}"
+}
+
+# report_cut_off <port> <address of a node>...: reports when all nodes but this host's are silent on that port. It can take
+# seconds, so it is only for a node that misses its peers.
+report_cut_off() {
+  local address states
+  states=$(for address in "${@:2}"; do
+    if [[ $address != "$ADDRESS" ]]; then port_state "$address" "$1" & fi
+  done)
+  if [[ $states == +(silent) ]]; then fact network.cut-off "$1"; fi
 }
