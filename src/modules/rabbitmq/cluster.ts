@@ -5,6 +5,7 @@ import type { HostAnswer } from '../contract/checks.ts';
 import { DISK, type DiskReport } from '../shared/disk.ts';
 import { flag, groups, json, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
 import { cause, fail, unknown, type Finding } from '../shared/findings.ts';
+import { adviseOnNetwork } from '../shared/network.ts';
 import type { Site } from '../shared/roles.ts';
 
 /** `rabbit@queue-01` and `rabbit@queue-01.example.org` run on `queue-01`. */
@@ -14,6 +15,8 @@ function parseHost(node: string): string {
 
 /** RabbitMQ reports a word for what it can't measure. */
 const bytes = z.number().optional().catch(undefined);
+
+const names = text.transform((fact) => fact.split(' ')).optional();
 
 const Queues = z.array(z.object({ name: text, messages: z.number() }));
 
@@ -40,13 +43,17 @@ const BROKER = { program: 'RabbitMQ', key: 'broker', facts: {} };
 const SERVER = {
   facts: {
     amqp: flag('listens', 'stopped'),
+    /** Open connections. Only a node that is in trouble counts them. */
+    'amqp.clients': wholeNumber.optional(),
     broker: text,
     'broker.nodes': json(z.array(Peer)),
     /** The nodes that it can't connect to. Only a node that runs but is in trouble tries. */
-    'broker.unreachable': text.transform((names) => names.split(' ')).optional(),
+    'broker.unreachable': names,
     'broker.cluster_name': text,
     'broker.rabbitmq_version': text,
     'broker.alarms': health,
+    /** The alarms of all nodes. Only reported while one is down. */
+    'broker.alarmed': json(z.array(z.object({ node: text.transform(parseHost), resource: text }))).optional(),
     'broker.vhosts': health,
     'broker.critical': health,
     /** The stable feature flags that are off, or `none`. */
@@ -63,6 +70,8 @@ const SERVER = {
     'queues.named': text.default(''),
     /** The first of those without a majority. */
     'queues.lost': json(z.array(text)).optional(),
+    /** The hosts whose replicas are all offline. */
+    'queues.offline-on': names,
     /** The fullest queues of each kind, and how many have no statistics. */
     'queues.backlog': json(z.object({ largest: Queues, unconsumed: Queues, dead: Queues, uncounted: z.number() })),
     /** Missing without any queue. */
@@ -105,13 +114,32 @@ const isRunning = ({ known }: Server) => known.amqp === true || known['broker.un
 
 /** A node that reaches no other, although some run. If none does, they are the cause. */
 function findCutOff(server: Server, servers: readonly Server[]): Finding | undefined {
-  const { 'broker.unreachable': unreachable = [], broker } = server.known;
+  const { 'broker.unreachable': unreachable = [], 'amqp.clients': clients = 0, broker } = server.known;
   const others = servers.filter((other) => other !== server);
   if (!others.some(isRunning) || others.some(({ host }) => !unreachable.includes(host.name))) return undefined;
   const state = broker === 'stopped' ? 'has paused' : 'is cut off';
   return cause(`${server.label} ${state}: it can't reach ${listNames(others.map(({ label }) => label))}`, {
-    fix: 'Check the private network and the firewalls (port 25672).',
+    fix: adviseOnNetwork('25672'),
+    // It confirms none of their messages, and nothing makes them connect to another node.
+    ...(clients > 0 && { isOutage: true }),
   });
+}
+
+/** A node that accepts clients, although a part of it has crashed, as after a full disk. Only a restart helps. */
+function findCrashed(server: Server, servers: readonly Server[]): Finding | undefined {
+  const { label, known } = server;
+  if (known.amqp !== true || known.broker === 'silent' || known['broker.unreachable'] !== undefined) return undefined;
+  const others = servers.filter((other) => other !== server).map((other) => other.known);
+  const hasLeft = others.every((other) =>
+    other['broker.nodes']?.some(({ name, running }) => name === label && !running),
+  );
+  if (!hasLeft && !others.every((other) => other['queues.offline-on']?.includes(label))) return undefined;
+  return {
+    ...cause(
+      `RabbitMQ on ${label} is running, but ${hasLeft ? 'has dropped out of the cluster' : 'its queue replicas have stopped'}`,
+    ),
+    stopped: { service: 'RabbitMQ', host: label, isHung: true },
+  };
 }
 
 /** Why applications can't log in through a HAProxy that is running. */
@@ -143,7 +171,10 @@ export function readCluster(
 ): Cluster {
   const nodes = servers.map((host) => readServer(host, answers));
   return {
-    servers: nodes.map((node) => ({ ...node, problem: findCutOff(node, nodes) ?? node.problem })),
+    servers: nodes.map((node) => ({
+      ...node,
+      problem: findCutOff(node, nodes) ?? findCrashed(node, nodes) ?? node.problem,
+    })),
     proxies: proxies.map((host) => readProxy(host, answers)),
     disks: readReports(DISK, servers, answers),
   };

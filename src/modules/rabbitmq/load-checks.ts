@@ -1,5 +1,5 @@
 import { count } from '../../core/text.ts';
-import { eachNodeIn, testEach, type Check } from '../shared/checks.ts';
+import { testEach, type Check } from '../shared/checks.ts';
 import { cause, warn, type Findings } from '../shared/findings.ts';
 import type { Cluster, Server } from './cluster.ts';
 
@@ -20,28 +20,34 @@ function describeShortage({ host, facts }: Server): string {
   return shortages.join(' and ') || 'memory or disk space';
 }
 
-function testAlarm(server: Server): Findings {
-  if (server.facts['broker.alarms']) return undefined;
+function blockPublishers(server: Server, host: string, shortage: string): Findings {
   const [largest] = server.known['queues.backlog']?.largest ?? [];
   const fix =
     largest === undefined
       ? 'Make room on that host, or raise the limit.'
       : `Consume messages, or make room on that host. The largest queue is ${largest.name}, with ${count(largest.messages, 'message')}.`;
-  const text = `${server.label} is low on ${describeShortage(server)}, so publishers are blocked`;
-  return cause(text, { fix, isOutage: true });
+  return cause(`${host} is low on ${shortage}, so publishers are blocked`, { fix, isOutage: true });
+}
+
+function testAlarm(server: Server): Findings {
+  if (!server.facts['broker.alarms']) return blockPublishers(server, server.label, describeShortage(server));
+  return server.known['broker.alarmed']?.map(({ node, resource }) => blockPublishers(server, node, resource));
 }
 
 /** rabbitmq.com/docs/monitoring: local-alarms; rabbitmq.com/docs/alarms. */
-export const ALARMS_CHECK = eachNodeIn<Cluster>()('servers', {
+export const ALARMS_CHECK: Check<Cluster> = {
   id: 'alarms',
   title: 'No memory or disk alarm',
   failure: 'RabbitMQ is low on memory or disk space',
   criterion: 'no node is low on memory or disk space, which would block publishers on all nodes',
   isCause: true,
   gates: ['failover'],
-  test: testAlarm,
-  passText: 'No node is low on memory or disk space',
-});
+  assess({ servers }) {
+    // An alarm counts whatever else is wrong with its node.
+    const alarmed = servers.map((one) => (one.known['broker.alarms'] === false ? { ...one, problem: undefined } : one));
+    return { ...testEach(alarmed, testAlarm), passText: 'No node is low on memory or disk space' };
+  },
+};
 
 /** rabbitmq.com/docs/monitoring: Individual Queue Metrics. The limit is our own judgement. */
 export const BACKLOG_CHECK: Check<Cluster> = {

@@ -160,6 +160,33 @@ describe('the checks of rabbitmq', () => {
     expect(assessAnswers(withFaults(...everywhere(stopped), paused))[0]?.cause).toBeUndefined();
   });
 
+  it('is down while clients wait for a node that is cut off', () => {
+    const cutOff = (clients: string): Fault => [
+      'queue-03',
+      { 'broker.unreachable': 'queue-01 queue-02', 'amqp.clients': clients },
+    ];
+    expect(['0', '2'].map((clients) => assessAnswers(withFaults(cutOff(clients)))[0]?.isOutage)).toEqual([
+      undefined,
+      true,
+    ]);
+  });
+
+  it('sees the alarm of a node that no longer reports it', () => {
+    const results = assessAnswers(
+      withFaults(['queue-01', { 'broker.alarmed': '[{"node": "rabbit@queue-02", "resource": "disk space"}]' }]),
+    );
+    expect(results.find(({ isOutage }) => isOutage)?.cause).toBe(
+      'queue-02 is low on disk space, so publishers are blocked',
+    );
+  });
+
+  it('asks for the restart of a node that runs without its queues', () => {
+    expect(assessAnswers(withFaults(...everywhere({ 'queues.offline-on': 'queue-02' })))[0]).toMatchObject({
+      cause: 'RabbitMQ on queue-02 is running, but its queue replicas have stopped',
+      stopped: [{ host: 'queue-02', isHung: true }],
+    });
+  });
+
   it('counts what works', () => {
     const values = Object.fromEntries(assessAnswers(healthy()).map(({ check, value }) => [check, value]));
     expect(values).toMatchObject({ 'in-service': '3/3', 'queue-members': '4/4', alarms: '3/3', entry: '2/2' });

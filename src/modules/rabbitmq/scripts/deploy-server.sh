@@ -23,6 +23,8 @@ management.tcp.port = $API_PORT
 cluster_name = $CLUSTER
 # A node that does not see the majority stops serving until it does.
 cluster_partition_handling = pause_minority
+# Until then, its clients wait for their confirms: with the default of 60 s, for over a minute.
+net_ticktime = 20
 queue_leader_locator = balanced
 disk_free_limit.absolute = 1GB
 END

@@ -19,6 +19,7 @@ data_directory() {
 START_ERRORS='^ *(ERROR|Error during startup): |You.ve tried to set|Syntax error in|must be accessible by owner|Error when reading'
 
 diagnose() {
+  fact amqp.clients "$(ss -Htn state established "sport = :$AMQP_PORT" | wc -l)"
   if listens "$CLUSTER_PORT"; then fact_if_set broker.unreachable "$(unreachable_nodes)"; fi
   if listens "$API_PORT"; then return 0; fi
   # Debian's unit sends the output to these files. The second has the details, after a time and a process ID.

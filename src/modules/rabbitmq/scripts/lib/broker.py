@@ -7,7 +7,7 @@ from functools import partial
 from typing import NamedTuple
 
 import web
-from cluster import list_classic_queues, list_quorum_queues, parse_host, parse_list, require_list
+from cluster import list_classic_queues, list_offline_hosts, list_quorum_queues, parse_host, parse_list, require_list
 from script import SECRETS, call_within, fact
 
 REQUEST_SECONDS = 3
@@ -65,7 +65,14 @@ def report(address, port, user, vhost, queues_path, server_count):
     report_answer(queues_path, report_queues, int(server_count))
     report_answer("/queues?columns=vhost,name,type,messages,consumers", report_backlog, vhost)
     if '"running":false' in nodes.body:
+        report_answer("/health/checks/alarms", report_alarms)
         sys.exit(3)
+
+
+def report_alarms(body):
+    """A node whose database has crashed counts as down, but its alarm still blocks the publishers of all."""
+    if alarms := json.loads(body).get("alarms"):
+        fact("broker.alarmed", json.dumps(alarms))
 
 
 def report_overview(body):
@@ -107,6 +114,8 @@ def report_queues(body, server_count):
     fact("queues.short", len(short))
     fact("queues.few", len(few))
     fact("queues.classic", len(list_classic_queues(queues)))
+    if hosts := list_offline_hosts(quorum):
+        fact("queues.offline-on", " ".join(hosts))
     if lost:
         fact("queues.lost", json.dumps(lost[:NAMED_QUEUES_MAX]))
     if named := short or few:

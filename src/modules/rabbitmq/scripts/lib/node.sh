@@ -16,7 +16,12 @@ node_rank() {
   if [[ $CHOSEN == "$HOST" ]]; then RANK=0; else RANK=1; fi
 }
 
-node_serves() { node_healthy; }
+# After a full disk, a node may accept clients although all of its queue replicas have stopped.
+node_serves() {
+  node_healthy || return 1
+  ask_api "$ADDRESS" "$QUEUES_PATH"
+  [[ $WORD != answers ]] || ! grep -qxF -- "$HOST" <<<"$(run_python cluster.print_offline_hosts <<<"$BODY")"
+}
 
 node_can_leave() {
   refuse_when_critical
