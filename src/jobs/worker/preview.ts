@@ -1,6 +1,6 @@
 import PQueue from 'p-queue';
 import type { CheckResult, NamedRepair } from '../../modules/contract/checks.ts';
-import { findRemedy, needsDeploy } from '../../modules/contract/remedy.ts';
+import { adviseOn, needsDeploy } from '../../modules/contract/remedy.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import {
   BOT_ITSELF,
@@ -47,6 +47,9 @@ import { guardHandover, guardRestart } from './restart-guard.ts';
 /** A script whose check mode takes longer than this is faulty. */
 const CHECK_MODE_SECONDS_MAX = 120;
 const DIFFS_MAX = 60;
+
+/** How long a reboot waits for a node that it may have brought back. */
+const START_SECONDS = 60;
 
 /** The kinds of change by which a node hands its role over to another. */
 const HANDOVERS = ['primary', 'writer'];
@@ -246,8 +249,7 @@ export type ReadAction = Extract<NextAction, { do: 'preview' | 'ask-checks' }>;
 /** What to do about failed checks. */
 function suggestFix(step: ChecksStep, module: Module, failing: readonly CheckResult[]): string {
   const { name, operations, checks, adoption, isAdopted } = module;
-  const { command, fix } = findRemedy(module, failing);
-  if (command?.startsWith('repair ') === true) return `Type \`${command}\` first.`;
+  const fix = adviseOn(module, failing);
   if (fix !== undefined) return fix;
   if (isAdopted === true) {
     const needsRepair = failing.some(({ check, answer }) => check === adoption?.repair?.check && answer === 'fail');
@@ -270,6 +272,11 @@ function withCauses(failing: readonly CheckResult[], results: readonly CheckResu
   return [...new Set([...results.filter(({ cause }) => cause !== undefined), ...failing])];
 }
 
+/** The checks that passed before a reboot don't wait for a node that was down then, and is now starting. */
+function wasNodeDown({ service }: Module, before: readonly CheckResult[], host: string): boolean {
+  return service !== undefined && before.some(({ stopped }) => stopped?.some((one) => one.host === host));
+}
+
 async function runChecks(
   context: WorkerContext,
   state: RunState,
@@ -282,8 +289,12 @@ async function runChecks(
   const current = await asItIsNow(context, module);
   // The settings of an adopted module must not stop a change or spoil its result, unless a step asks for them.
   const isStrict = !state.plan.steps.some(isChange) || step.isStrict === true;
-  const awaited = step.awaitsAll === true ? module.checks.map(({ id }) => id) : must;
-  const found = await askUntilPassing(context, { ...step, must: awaited, module: isStrict ? module : current }, signal);
+  const request = { ...step, must, module: isStrict ? module : current };
+  const all = module.checks.map(({ id }) => id);
+  if (wasNodeDown(module, before, state.plan.subject)) {
+    await askUntilPassing(context, { ...request, must: all, deadlineSeconds: START_SECONDS }, signal);
+  }
+  const found = await askUntilPassing(context, step.awaitsAll === true ? { ...request, must: all } : request, signal);
   const { answers } = found;
   const failing = notPassing(answers.results, must);
   const isUnreachable = failing.every(({ answer }) => answer === 'unknown');

@@ -3,6 +3,7 @@ import { select } from '../../inventory/index.ts';
 import { requireRepair, withAdopted } from '../../modules/contract/adopted.ts';
 import { findOutages, listGating, type CheckResult } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
+import { adviseOn } from '../../modules/contract/remedy.ts';
 import { roleServing } from '../../modules/contract/services.ts';
 import { askChecks, notPassing, sentenceOfChecks, type Answers } from '../steps/checks.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
@@ -22,6 +23,12 @@ function requirePeers(module: Module, host: string, peers: readonly string[], { 
   // Nothing is left to protect, and nodes that all hang could never be restarted.
   const isOut = findOutages(module.checks, results).some(({ answer }) => answer === 'fail');
   if (isOut && stopped.some((one) => one.host === host)) return;
+  // A node whose disk takes no writes may still serve, but not for long.
+  const causes = module.checks.filter(({ isCause }) => isCause).map(({ id }) => id);
+  const doomed = results.filter(({ check, faulty = [] }) => causes.includes(check) && !faulty.includes(host));
+  if (doomed.some(({ faulty }) => faulty?.some((name) => peers.includes(name)))) {
+    throw new RefusedError(sentenceOfChecks(doomed), { code, fix: adviseOn(module, doomed) ?? '' });
+  }
   const down = stopped.find((one) => peers.includes(one.host));
   if (down !== undefined) {
     const fix = `Start that first: type \`services ${down.host}\`.`;
@@ -63,12 +70,13 @@ async function requireRepaired(
   throw new RefusedError(sentenceOfChecks(failing), { code, fix });
 }
 
-function requireRedundancy({ checks }: Module, { host }: Service, { results }: Answers): void {
-  const gates = notPassing(results, listGating(checks, 'restart'));
+function requireRedundancy(module: Module, { host }: Service, { results }: Answers): void {
+  const gates = notPassing(results, listGating(module.checks, 'restart'));
   const failing = gates.filter(({ faulty = [] }) => !faulty.includes(host));
   const isOtherFaulty = failing.some(({ faulty }) => faulty !== undefined);
   if (failing.length === 0 || (areCausedBy(gates, host) && !isOtherFaulty)) return;
-  const fix = 'The cluster may need this node. If you are sure that it does not, do it on the host.';
+  const fix =
+    adviseOn(module, failing) ?? 'The cluster may need this node. If you are sure that it does not, do it on the host.';
   throw new RefusedError(sentenceOfChecks(failing), { code, fix });
 }
 

@@ -108,3 +108,17 @@ describe('a restart of the last host that works', () => {
     await expect(guard('k8s-worker-02', ...faults)).resolves.toBeUndefined();
   });
 });
+
+describe("a restart while one node's disk is full", () => {
+  const guard = guardFor(mariadb, mariadbCluster, 3306);
+  const full: Fault = ['maria-02', { 'disk.used': '100' }];
+
+  it('is refused on another node, although all still serve', async () => {
+    await expect(guard('maria-03', full)).rejects.toThrow('The disk of maria-02 is 100% full');
+  });
+
+  it('is allowed on that node, also after it has dropped out', async () => {
+    const dropped: Fault = ['maria-02', { 'mariadb.wsrep_cluster_status': 'Disconnected' }];
+    await expect(guard('maria-02', full, dropped)).resolves.toBeUndefined();
+  });
+});
