@@ -21,7 +21,11 @@ export function rebuildServer(call: Call): ScriptResult {
     mode === 'check' ? { lines, exitCode: 0 } : { lines: [...lines, 1500], exitCode: 0, then };
   if (textInput(call, 'ACTION') === 'set-aside') {
     return perform(
-      [`::change service ${service} stop`, `::change directory ${DATA} its files are kept in damaged-<date> there`],
+      [
+        `::change service ${service} stopped`,
+        `::change directory ${DATA} its files are kept in damaged-<date> there`,
+        ...(mode === 'check' ? [] : [`::fact kept-data ${DATA}/damaged-20260101T030000Z`]),
+      ],
       () => (host.redisFiles = 'set-aside'),
     );
   }

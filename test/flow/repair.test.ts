@@ -52,7 +52,7 @@ describe('repair, from Slack', () => {
     const run = await setup.when(await setup.startedBy(click), hasStopped);
     expect([run.plan.title, run.gate.risk]).toEqual(['repair redis redis-02', 'disruptive']);
     expect(describeOutcome(await approve(run))).toMatch(HEALTHY);
-    expect(shown(run)).toContain('Repaired');
+    expect(shown(run)).toMatch(/Repaired.*The old data of redis-02 is in .*damaged-/s);
   });
 
   it('leads from the button of status to a rebuilt PostgreSQL replica', async () => {

@@ -113,6 +113,17 @@ function withReason(title: Text, reason: string): Text {
 /** Failed preflight checks in a message; `status` shows them all. */
 const CHECKS_SHOWN = 3;
 
+/** Where a repair has moved a node's old data. */
+function describeKeptData({ steps }: RunState): Text[] {
+  return steps
+    .flatMap(({ hosts }) => hosts)
+    .flatMap(({ host, facts: { 'kept-data': path } }) =>
+      path === undefined
+        ? []
+        : [say`The old data of ${host} is in ${code(path)}. Delete it when you no longer need it.`],
+    );
+}
+
 /** What came of a run that did all of its steps. */
 function doneTitle(state: RunState): Message {
   const words = chooseWords(state);
@@ -124,7 +135,7 @@ function doneTitle(state: RunState): Message {
     const { mark = 'healthy', title } = measured;
     return { mark, title };
   }
-  const lines = describeOutages(state);
+  const lines = [...describeOutages(state), ...describeKeptData(state)];
   const cost = lines.length === 0 ? {} : { lines };
   const writeProblem = findWriteProblem(state);
   if (writeProblem !== undefined) {
@@ -154,7 +165,7 @@ function endedMessage(state: RunState): Message {
   const { reason = '', fix = '' } = ending ?? {};
   const cleanup = cleanupLines(state);
   const done = whatIsDone(state);
-  const rest = [...describeOutages(state), ...cleanup, ...(done === '' ? [] : [[done]])];
+  const rest = [...describeOutages(state), ...describeKeptData(state), ...cleanup, ...(done === '' ? [] : [[done]])];
   switch (ending?.ending) {
     case 'failed': {
       const failed = [...hostProgress(state)].filter(([, progress]) => progress === 'failed').map(([host]) => host);
@@ -232,6 +243,7 @@ function afterRefusal(state: RunState): Action[] {
   const hasRemedy = isAdopted || results.some(({ repair }) => repair !== undefined);
   const remedies = checked !== undefined && hasRemedy ? remedyActions(checked, results, isAdopted) : [];
   if (remedies.length > 0) return remedies;
+  if (state.plan.verb === 'repair') return [{ id: 'status', value: state.plan.module, label: 'Check again' }];
   const module = findModule(required);
   return module?.operations.deploy !== undefined && needsDeploy(module.checks, results)
     ? [{ id: 'alert_deploy', value: module.name, label: 'Plan deploy', style: 'primary' }]
