@@ -12,7 +12,7 @@ export const IN_CI: readonly string[] = [
   'base/base',
   'postgresql/postgresql',
   'rabbitmq/rabbitmq',
-  'volumes/redis',
+  'faults/fixed',
   'running/redis',
   'redis/redis',
   'redis/by-hand',

@@ -1,3 +1,4 @@
+import { Queue } from 'bullmq';
 import type { Movable } from '../operator.ts';
 import { on } from '../volumes/volume.ts';
 import { describeApplication } from '../witness/application.ts';
@@ -24,13 +25,20 @@ export interface Cluster extends Target {
   nodes: Node[];
   isAdopted: boolean;
   application: Application;
+  /** The monitor's jobs. */
+  monitor: Pick<Queue, 'pause' | 'resume'>;
   close(): Promise<void>;
 }
 
 export async function openCluster(target: Target): Promise<Cluster> {
   const { real, build } = await target.open();
   const nodes: Node[] = [];
+  const monitor = new Queue('monitor', {
+    connection: { host: '127.0.0.1', port: real.redis.port },
+    prefix: '{keybuzz}',
+  });
   const close = async () => {
+    await monitor.close();
     // An orderly shutdown would wait for the services.
     for (const { name } of real.fleet.hosts) await real.fleet.kill(name);
     await real.close();
@@ -51,7 +59,7 @@ export async function openCluster(target: Target): Promise<Cluster> {
     await real.worker.end('SIGTERM');
     await real.start('worker', { KEYBUZZ_MONITOR: target.name, KEYBUZZ_MONITOR_MS: `${MONITOR_MS}` });
     const application = await describeApplication(real, target.name);
-    return { ...target, real, nodes, isAdopted: target.adoptedData !== undefined, application, close };
+    return { ...target, real, nodes, isAdopted: target.adoptedData !== undefined, application, monitor, close };
   } catch (error) {
     await close();
     throw error;

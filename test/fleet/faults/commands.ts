@@ -19,10 +19,12 @@ async function listChangedHosts({ nodes }: Cluster, { runId }: RunState): Promis
 
 /** Runs a command from Slack with all its approvals, and tests what its ending promises. One that pauses is abandoned. */
 export async function type(cluster: Cluster, judge: Judge, text: string): Promise<RunState> {
-  const { real } = cluster;
+  const { real, monitor } = cluster;
   judge.note(`/keybuzz ${text}`);
   const { end: from } = await judge.readWrites();
-  const run = await command(real, text);
+  // At its short interval, it would take half of the run's processor time.
+  await monitor.pause();
+  const run = await command(real, text).finally(() => monitor.resume());
   judge.note(`  ${describeOutcome(run).replaceAll('\n', ' ')}`);
   if (run.status === 'paused') await real.when(await real.decide('operator', run, 'abandon'), isOver);
   if (run.ending?.ending === 'refused') {
@@ -49,8 +51,6 @@ function chooseRemedy({ service }: Cluster, verdict: Verdict): string | undefine
 export async function follow(cluster: Cluster, judge: Judge, verdict: Verdict): Promise<void> {
   const remedy = chooseRemedy(cluster, verdict) ?? '';
   await type(cluster, judge, remedy);
-  // That round may have begun during the run.
-  await judge.nextVerdict();
   if (offersRepair(verdict) && describeVerdict(await judge.nextVerdict()) === describeVerdict(verdict)) {
     judge.object(`${remedy} was offered, and did not help`);
   }
@@ -65,7 +65,7 @@ async function awaitAdvice(cluster: Cluster, judge: Judge): Promise<Verdict> {
     const remedy = chooseRemedy(cluster, verdict) ?? '';
     if (remedy !== since.remedy) since = { remedy, ms: performance.now() };
     // "Logs and restart" is also offered for a node that is still starting, as its log would show.
-    const patienceMs = verdict.command?.startsWith('services') === true ? 40_000 : 9_000;
+    const patienceMs = remedy.startsWith('restart') ? 40_000 : 9_000;
     if (verdict.state === 'healthy' || (remedy !== '' && performance.now() - since.ms > patienceMs)) return verdict;
     if (performance.now() > deadline) throw new Error(`Nothing is offered for: ${describeVerdict(verdict)}`);
   }

@@ -143,3 +143,12 @@ export const FAULTS: Record<FaultName, Fault> = {
     return () => powerOn(fleet, [host]);
   },
 };
+
+/** What the headline has to say while a fault lasts, beyond not being empty. */
+export const CAUSES: Partial<Record<FaultName, RegExp>> = {
+  'cut cable': /is unreachable/,
+  split: /can't reach/,
+  'missing volume': /is not mounted/,
+  'full disk': /100% full|disk space/,
+  'read-only disk': /is read-only/,
+};

@@ -2,7 +2,7 @@ import type { CheckResult } from '../../../src/modules/contract/checks.ts';
 import { findRemedy, type Remedy } from '../../../src/modules/contract/remedy.ts';
 import { assessHealth, type Health } from '../../../src/presenters/run/health.ts';
 import { until } from '../host/process.ts';
-import type { Writes } from '../witness/record.ts';
+import type { Write, Writes } from '../witness/record.ts';
 import type { Witness } from '../witness/witness.ts';
 import type { Cluster, Node } from './cluster.ts';
 
@@ -11,6 +11,9 @@ const LAG_SECONDS = 60;
 
 /** A client without an acknowledged write for this long can't write. */
 const STALL_SECONDS = 3;
+
+/** Nor can one of whose writes this share fails: one address of several may be enough to ruin an application. */
+const FAILED_SHARE = 0.2;
 
 /** An outage that lasts this long is more than a failover. */
 const FAILOVER_SECONDS = 30;
@@ -32,8 +35,8 @@ export interface Judge {
   readWrites(): Promise<Writes>;
   /** The verdict of the monitor's next round. */
   nextVerdict(): Promise<Verdict>;
-  /** Waits for a verdict that is steady and true, and objects if none comes. With `isImpaired`, "healthy" is false. */
-  settle(options?: { isImpaired: boolean }): Promise<Verdict>;
+  /** Waits for a verdict that is steady and true, and objects if none comes. Its headline must match `cause`. */
+  settle(cause?: RegExp): Promise<Verdict>;
 }
 
 export function describeVerdict({ state, cause, fix, command }: Verdict): string {
@@ -51,26 +54,29 @@ export async function awaitVerdict({ real, module, isAdopted }: Cluster): Promis
   return { ...assessHealth(module, { ...latest, results }), ...remedy, results };
 }
 
-/** The clients that can't write, each with its last error. */
+/** The clients whose latest writes hang or fail, each with its last error. */
 function listStalled({ clients, end }: Writes): string[] {
   return Object.entries(clients).flatMap(([client, writes]) => {
-    const { at = 0 } = writes.findLast(({ result }) => result === 'acknowledged') ?? {};
-    return end - at > STALL_SECONDS ? `${client} (${writes.at(-1)?.error?.slice(0, 60) ?? 'no reply'})` : [];
+    const latest = writes.filter(({ at }) => at > end - STALL_SECONDS);
+    const errors = latest.flatMap(({ error }) => error ?? []);
+    return errors.length >= latest.length * FAILED_SHARE
+      ? `${client} (${errors.at(-1)?.slice(0, 60) ?? 'no reply'})`
+      : [];
   });
 }
 
 /** `unknown` is only true if there is nobody to ask. */
-function isTrue({ state, results }: Verdict, canWrite: boolean, isImpaired: boolean): boolean {
+function isTrue({ state, results }: Verdict, canWrite: boolean): boolean {
   if (state === 'unknown') return !canWrite && results.every(({ answer }) => answer !== 'fail');
-  return state === 'down' ? !canWrite : canWrite && !(state === 'healthy' && isImpaired);
+  return state === 'down' ? !canWrite : canWrite;
 }
 
 export function createJudge(cluster: Cluster, witness: Witness): Judge {
   const start = performance.now();
   const now = () => (performance.now() - start) / 1000;
   const last = { KeyBuzz: '', witness: '' };
-  const noteChange = (who: keyof typeof last, text: string) => {
-    if (last[who] !== text) judge.note(`  ${who}: ${text}`);
+  const noteChange = (who: keyof typeof last, text: string, details = '') => {
+    if (last[who] !== text) judge.note(`  ${who}: ${text}${details}`);
     last[who] = text;
   };
 
@@ -89,8 +95,13 @@ export function createJudge(cluster: Cluster, witness: Witness): Judge {
     },
     async readWrites() {
       const { clients, end } = await witness.look();
-      const addresses = [...judge.faulty].map(({ address }) => address);
-      const due = Object.entries(clients).filter(([, writes]) => !addresses.includes(writes.at(-1)?.connectedTo ?? ''));
+      const isExcused = (write?: Write) => [...judge.faulty].some(({ address }) => address === write?.sentTo);
+      const due = Object.entries(clients)
+        .filter(([client, writes]) => !(client.startsWith('lasting') && isExcused(writes.at(-1))))
+        .map(
+          ([client, writes]) =>
+            [client, writes.filter((one) => one.result === 'acknowledged' || !isExcused(one))] as const,
+        );
       return { clients: Object.fromEntries(due), end };
     },
     async nextVerdict() {
@@ -98,21 +109,23 @@ export function createJudge(cluster: Cluster, witness: Witness): Judge {
       noteChange('KeyBuzz', describeVerdict(verdict));
       return verdict;
     },
-    async settle({ isImpaired } = { isImpaired: false }) {
+    async settle(cause = /^/) {
       let since = { situation: '', seconds: now() };
       const deadline = now() + 3 * LAG_SECONDS;
       for (;;) {
         const verdict = await judge.nextVerdict();
         const stalled = listStalled(await judge.readWrites());
         const canWrite = stalled.length === 0;
-        noteChange('witness', canWrite ? 'all clients write' : `no writes by ${stalled.join(', ')}`);
+        noteChange('witness', canWrite ? 'all clients write' : `no writes by ${stalled.length}: `, stalled.join(', '));
         const situation = `${verdict.state} while clients ${canWrite ? 'can' : "can't"} write`;
         if (situation !== since.situation) since = { situation, seconds: now() };
         const lasted = now() - since.seconds;
         const isSteady = lasted > (canWrite ? STALL_SECONDS : FAILOVER_SECONDS);
-        if (isSteady && isTrue(verdict, canWrite, isImpaired)) return verdict;
+        if (isSteady && isTrue(verdict, canWrite) && cause.test(verdict.cause)) return verdict;
         if (lasted > LAG_SECONDS || now() > deadline) {
-          judge.object(lasted > LAG_SECONDS ? `The verdict stays ${situation}` : 'The verdict keeps changing');
+          judge.object(
+            lasted > LAG_SECONDS ? `The verdict stays ${situation}: ${verdict.cause}` : 'The verdict keeps changing',
+          );
           return verdict;
         }
       }

@@ -1,4 +1,5 @@
 import { afterAll, it } from '@jest/globals';
+import type { RunState } from '../../../src/jobs/index.ts';
 import { withAdopted } from '../../../src/modules/contract/adopted.ts';
 import { describeLong } from '../long.ts';
 import { command } from '../operator.ts';
@@ -6,7 +7,7 @@ import { describeRecord, summarizeRecord, type WitnessRecord } from '../witness/
 import { startWitness } from '../witness/witness.ts';
 import { openCluster, type Cluster, type Node } from './cluster.ts';
 import { follow, offersRepair, recover, type } from './commands.ts';
-import { FAULTS } from './faults.ts';
+import { CAUSES, FAULTS } from './faults.ts';
 import { awaitVerdict, createJudge, type Judge, type Verdict } from './judge.ts';
 import { drawIncidents, type FaultName, type Incident } from './sequence.ts';
 import { ADOPTED, DEPLOYED, type Target } from './targets.ts';
@@ -43,12 +44,12 @@ async function inject({ cluster, judge, injections }: Trial, fault: FaultName, n
   return lift;
 }
 
-async function hurry({ cluster, judge }: Trial, verb: string, { host }: Node): Promise<void> {
+function hurry({ cluster, judge }: Trial, verb: string, { host }: Node): Promise<RunState> {
   const { name, service, module, isAdopted } = cluster;
   const [{ operations } = module] = withAdopted([module], isAdopted ? [name] : []);
-  if (verb === 'reboot') await type(cluster, judge, `reboot ${host}`);
+  if (verb === 'reboot') return type(cluster, judge, `reboot ${host}`);
   // The bot starts no run for a verb that the module lacks.
-  else await type(cluster, judge, verb in operations ? `${verb} ${name}` : `restart ${host} ${service}`);
+  return type(cluster, judge, verb in operations ? `${verb} ${name}` : `restart ${host} ${service}`);
 }
 
 async function goThrough(trial: Trial, { fault, node, killsAnother, hurried }: Incident, healthy: Verdict) {
@@ -56,15 +57,15 @@ async function goThrough(trial: Trial, { fault, node, killsAnother, hurried }: I
   const nodeAt = countFromPrimary(cluster, healthy);
   const lift = await inject(trial, fault, nodeAt(node));
   try {
-    let verdict = await judge.settle({ isImpaired: true });
+    let verdict = await judge.settle(CAUSES[fault] ?? /./);
     if (killsAnother === true) {
       await inject(trial, 'kill', nodeAt(node + 1));
-      verdict = await judge.settle({ isImpaired: true });
+      verdict = await judge.settle(/./);
     }
     if (hurried?.when === 'during') {
       const wasUp = verdict.state === 'degraded';
-      await hurry(trial, hurried.verb, nodeAt(hurried.node));
-      verdict = await judge.settle();
+      const { ending } = await hurry(trial, hurried.verb, nodeAt(hurried.node));
+      if (ending?.ending !== 'refused') verdict = await judge.settle();
       if (wasUp && verdict.state === 'down') judge.object(`${hurried.verb} took the module down`);
     }
     if (offersRepair(verdict)) await follow(cluster, judge, verdict);

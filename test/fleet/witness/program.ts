@@ -46,18 +46,19 @@ function getAddress(turn: number): Address {
 const connect = (turn: number) => CONNECT[application.service](getAddress(turn), application);
 
 /** Writes the next value and records the result. Returns the error, if any. */
-async function write(writes: Write[], open: () => Promise<Connection>, more: Partial<Write> = {}): Promise<unknown> {
+async function write(writes: Write[], turn: number, open: () => Promise<Connection>): Promise<unknown> {
   const value = `value-${sent.length}`;
+  const sentTo = getAddress(turn).host;
   sent.push(value);
   let connection: Connection | undefined;
   try {
     connection = await open();
     await connection.write(value);
-    writes.push({ value, result: 'acknowledged', at: now(), ...more });
+    writes.push({ value, result: 'acknowledged', at: now(), sentTo });
     return undefined;
   } catch (error) {
     const result = connection === undefined || connection.isRefusal(error) ? 'refused' : 'unknown';
-    writes.push({ value, result, at: now(), error: describeError(error), ...more });
+    writes.push({ value, result, at: now(), error: describeError(error), sentTo });
     return error;
   }
 }
@@ -68,7 +69,7 @@ async function writeOnNewConnections(writes: Write[]): Promise<void> {
   const writeOnce = async (turn: number) => {
     let connection: Connection | undefined;
     open.add(turn);
-    await write(writes, async () => (connection = await connect(turn)));
+    await write(writes, turn, async () => (connection = await connect(turn)));
     close(connection);
     open.delete(turn);
   };
@@ -85,9 +86,7 @@ async function writeOnLastingConnection(writes: Write[], first: number): Promise
   let turn = first;
   while (!stopping.signal.aborted) {
     const next = delay(WRITE_EVERY_MS);
-    const error = await write(writes, async () => (connection ??= await connect(turn)), {
-      connectedTo: getAddress(turn).host,
-    });
+    const error = await write(writes, turn, async () => (connection ??= await connect(turn)));
     if (error instanceof Error && 'code' in error && UNREACHABLE.includes(String(error.code))) turn += 1;
     if (connection?.isClosed() === true) {
       close(connection);

@@ -22,8 +22,8 @@ export interface Write {
   /** When the result came, in seconds since the witness started. */
   at: number;
   error?: string;
-  /** The IP address that a lasting connection went to. */
-  connectedTo?: string;
+  /** The IP address that it was sent to. */
+  sentTo?: string;
 }
 
 /** What the witness did. */

@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Delivery, Message, SlackSandbox } from '../../../sandbox/slack/index.ts';
 import { CONFIRM_MODAL } from '../../../src/bot/views/modals.ts';
 import type { Engine, RunState } from '../../../src/jobs/index.ts';
@@ -7,6 +8,7 @@ import { until } from '../../fleet/host/process.ts';
 import { messageWith } from './messages.ts';
 
 const POLL_MS = 20;
+const LONG_RUN_MS = 3_000;
 /** How many of the newest runs are searched for a new one. */
 const NEWEST = 20;
 
@@ -92,7 +94,10 @@ export function followRuns({ slack, engine, defaultTimeoutMs }: Parts): SlackRun
         return newest.find(({ interaction }) => interaction === triggerId);
       }),
     async when({ runId }, holds, timeoutMs) {
+      const start = performance.now();
       const find = async () => {
+        // Reading a long run's log fifty times a second takes a tenth of a core, and a stop can't be missed.
+        if (holds === hasStopped && performance.now() - start > LONG_RUN_MS) await delay(10 * POLL_MS);
         const state = await engine.run(runId);
         return holds(state) ? state : undefined;
       };
