@@ -43,6 +43,8 @@ const BROKER = { program: 'RabbitMQ', key: 'broker', facts: {} };
 const SERVER = {
   facts: {
     amqp: flag('listens', 'stopped'),
+    /** How a login of the applications' user ended. */
+    'amqp.login': text.optional(),
     /** Open connections. Only a node that is in trouble counts them. */
     'amqp.clients': wholeNumber.optional(),
     broker: text,
@@ -105,6 +107,9 @@ export interface Cluster {
 function readServer(host: Host, answers: readonly HostAnswer[]): Server {
   const server = readReport(SERVER, host, answers);
   const { label, problem } = readReport(BROKER, host, answers);
+  if (server.known.broker === 'silent' && server.known['amqp.login'] === 'answers') {
+    return { ...server, problem: unknown(`${label} accepts clients, but its management API is not responding`) };
+  }
   // A node that accepts clients is running, even when its management API is closed.
   const isOnlyApiClosed = server.known.broker === 'stopped' && server.known.amqp === true;
   return { ...server, problem: isOnlyApiClosed ? fail(`${label} refuses the health check`) : problem };
@@ -142,11 +147,22 @@ function findCrashed(server: Server, servers: readonly Server[]): Finding | unde
   };
 }
 
+/** Such a node passes HAProxy's health check, and so still gets its share of new clients. */
+function findFull({ label, known }: Server, proxies: readonly Haproxy[]): Finding | undefined {
+  if (known['amqp.login'] !== 'full') return undefined;
+  const isRouted = proxies.some((proxy) => proxy.known.up?.split(',').includes(label));
+  return cause(`RabbitMQ on ${label} has no free connection`, {
+    fix: 'Restart the application that holds them, or raise the connection limit.',
+    ...(isRouted && { isOutage: true }),
+  });
+}
+
 /** Why applications can't log in through a HAProxy that is running. */
 function findProblemBehind({ label, known }: Haproxy, login: string | undefined): Finding | undefined {
   switch (login) {
     case 'wrong-password':
       return unknown(`Wrong password for RabbitMQ through ${label}`);
+    case 'full':
     case 'refuses':
       return fail(`RabbitMQ rejects connections through ${label}`);
     case 'closed':
@@ -170,12 +186,13 @@ export function readCluster(
   answers: readonly HostAnswer[],
 ): Cluster {
   const nodes = servers.map((host) => readServer(host, answers));
+  const entries = proxies.map((host) => readProxy(host, answers));
   return {
     servers: nodes.map((node) => ({
       ...node,
-      problem: findCutOff(node, nodes) ?? findCrashed(node, nodes) ?? node.problem,
+      problem: findCutOff(node, nodes) ?? findCrashed(node, nodes) ?? findFull(node, entries) ?? node.problem,
     })),
-    proxies: proxies.map((host) => readProxy(host, answers)),
+    proxies: entries,
     disks: readReports(DISK, servers, answers),
   };
 }

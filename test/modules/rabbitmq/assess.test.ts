@@ -187,6 +187,17 @@ describe('the checks of rabbitmq', () => {
     });
   });
 
+  it('is down while HAProxy routes to a node without a free connection', () => {
+    const [first] = assessAnswers(withFaults(['queue-02', { 'amqp.login': 'full' }]));
+    expect(first).toMatchObject({ cause: 'RabbitMQ on queue-02 has no free connection', isOutage: true });
+  });
+
+  it('does not call a node down that serves clients while its API waits for a frozen one', () => {
+    const waiting = everywhere({ ...SILENT_BROKER, broker: 'silent', 'amqp.login': 'answers' });
+    const [first] = assessAnswers(withFaults(...waiting, ['queue-02', { 'amqp.login': 'silent' }]));
+    expect(first?.stopped).toMatchObject([{ host: 'queue-02' }]);
+  });
+
   it('counts what works', () => {
     const values = Object.fromEntries(assessAnswers(healthy()).map(({ check, value }) => [check, value]));
     expect(values).toMatchObject({ 'in-service': '3/3', 'queue-members': '4/4', alarms: '3/3', entry: '2/2' });

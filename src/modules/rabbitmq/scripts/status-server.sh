@@ -2,7 +2,7 @@
 # needs: lib.sh system.sh preflight.sh services.sh rabbitmq.sh broker.py start-error.sh
 #
 # Purpose: report this host's node, and how it sees the cluster and its queues; the worker compares the hosts.
-# Secrets: MONITOR_PASSWORD ADOPTED_USER? ADOPTED_VHOST?
+# Secrets: MONITOR_PASSWORD APP_PASSWORD ADOPTED_USER? ADOPTED_VHOST?
 
 # data_directory: prints its path on the host. The API has it too, but not after a full disk has stopped the node.
 data_directory() {
@@ -33,7 +33,7 @@ main() {
   report_data_disks "$directory"
   report_service_volumes "$directory"
   if listens "$AMQP_PORT"; then fact amqp listens; else fact amqp stopped; fi
-  run_python broker.report "$ADDRESS" "$API_PORT" "$MONITOR" "$APP_VHOST" "$QUEUES_PATH" "${#SERVERS[@]}" || status=$?
+  run_python broker.report "$ADDRESS" "$API_PORT" "$MONITOR" "$APP" "$APP_VHOST" "$QUEUES_PATH" "${#SERVERS[@]}" || status=$?
   if [[ $status == 3 ]]; then diagnose; else return "$status"; fi
 }
 

@@ -20,7 +20,7 @@ SUCCESS, CONNECTION_FORCED, ACCESS_REFUSED = 200, 320, 403
 
 
 class AmqpError(Exception):
-    """Its text is one word, such as stopped (nothing listens), silent, closed, wrong-password or refuses."""
+    """Its text is one word, such as stopped (nothing listens), silent, closed, full, wrong-password or refuses."""
 
 
 def short_string(text):
@@ -148,6 +148,9 @@ class Connection:
             if kind != METHOD_FRAME:
                 continue
             method = read_number(payload, 0, 2), read_number(payload, 2, 2)
+            # Its reply code is that of any refusal.
+            if method == CLOSE and b"connection limit" in payload:
+                raise AmqpError("full")
             if method in methods:
                 return method, payload[4:]
             if method in (CLOSE, CHANNEL_CLOSE):

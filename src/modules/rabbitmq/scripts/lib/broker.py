@@ -7,9 +7,11 @@ from functools import partial
 from typing import NamedTuple
 
 import web
+from amqp_client import AmqpError, Connection
 from cluster import list_classic_queues, list_offline_hosts, list_quorum_queues, parse_host, parse_list, require_list
 from script import SECRETS, call_within, fact
 
+AMQP_PORT = 5672
 REQUEST_SECONDS = 3
 NAMED_QUEUES_MAX = 5
 NODE_COLUMNS = "name,running,partitions,being_drained"
@@ -38,7 +40,16 @@ def ask_api(address, port, user, path):
     return Reply(WORDS.get(code, "refuses"), code, body.decode(errors="replace"))
 
 
-def report(address, port, user, vhost, queues_path, server_count):
+def try_login(address, user, vhost):
+    """How an application's login ends on this very node: through HAProxy, it is luck which one is tested."""
+    try:
+        Connection(address, AMQP_PORT, user, SECRETS["APP_PASSWORD"], vhost, REQUEST_SECONDS).close()
+    except AmqpError as error:
+        return str(error)
+    return "answers"
+
+
+def report(address, port, user, app_user, vhost, queues_path, server_count):
     """Prints the facts of the node at this address. A request without an answer leaves its facts out.
 
     Exits with 3 if the node doesn't respond, or sees another one down.
@@ -50,6 +61,7 @@ def report(address, port, user, vhost, queues_path, server_count):
         if reply.word == "answers":
             function(reply.body, *arguments)
 
+    fact("amqp.login", try_login(address, app_user, vhost))
     nodes = ask(f"/nodes?columns={NODE_COLUMNS},{ALARM_COLUMNS}")
     fact("broker", nodes.word)
     if nodes.word != "answers":
