@@ -53,7 +53,10 @@ async function holdConnections({ application }: Cluster, node: Node): Promise<Li
 const exhaustConnections: Fault = async (cluster, node) => {
   const { name, isAdopted, service } = cluster;
   if (name === 'minio') {
-    const limit = (files: number) => node.sh(`${listProcesses(cluster)} | xargs -rn1 prlimit --nofile=${files}: --pid`);
+    const limit = (files: number) =>
+      node.sh(
+        `${listProcesses(cluster)} | xargs -rn1 runuser -u ${isAdopted ? 'root' : 'minio'} -- prlimit --nofile=${files}: --pid`,
+      );
     await limit(8);
     return () => limit(4096);
   }

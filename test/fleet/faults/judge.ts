@@ -15,8 +15,8 @@ const STALL_SECONDS = 3;
 /** Nor can one of whose writes this share fails: one address of several may be enough to ruin an application. */
 const FAILED_SHARE = 0.2;
 
-/** An outage that lasts this long is more than a failover. */
-const FAILOVER_SECONDS = 30;
+/** How long it takes until a failover has ended an outage, or a fault has crashed its node. */
+const UNFOLDING_SECONDS = 25;
 
 /** What the monitor has found, and what its alert offers. */
 export interface Verdict extends Health, Remedy {
@@ -35,7 +35,7 @@ export interface Judge {
   readWrites(): Promise<Writes>;
   /** The verdict of the monitor's next round. */
   nextVerdict(): Promise<Verdict>;
-  /** Waits for a verdict that is steady and true, and objects if none comes. Its headline must match `cause`. */
+  /** Waits for a verdict that is steady and true, and objects if none comes. A fault's must name its `cause`. */
   settle(cause?: RegExp): Promise<Verdict>;
 }
 
@@ -109,7 +109,7 @@ export function createJudge(cluster: Cluster, witness: Witness): Judge {
       noteChange('KeyBuzz', describeVerdict(verdict));
       return verdict;
     },
-    async settle(cause = /^/) {
+    async settle(cause) {
       let since = { situation: '', seconds: now() };
       const deadline = now() + 3 * LAG_SECONDS;
       for (;;) {
@@ -120,8 +120,8 @@ export function createJudge(cluster: Cluster, witness: Witness): Judge {
         const situation = `${verdict.state} while clients ${canWrite ? 'can' : "can't"} write`;
         if (situation !== since.situation) since = { situation, seconds: now() };
         const lasted = now() - since.seconds;
-        const isSteady = lasted > (canWrite ? STALL_SECONDS : FAILOVER_SECONDS);
-        if (isSteady && isTrue(verdict, canWrite) && cause.test(verdict.cause)) return verdict;
+        const isSteady = lasted > (canWrite && cause === undefined ? STALL_SECONDS : UNFOLDING_SECONDS);
+        if (isSteady && isTrue(verdict, canWrite) && cause?.test(verdict.cause) !== false) return verdict;
         if (lasted > LAG_SECONDS || now() > deadline) {
           judge.object(
             lasted > LAG_SECONDS ? `The verdict stays ${situation}: ${verdict.cause}` : 'The verdict keeps changing',
