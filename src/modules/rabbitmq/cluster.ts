@@ -72,7 +72,7 @@ const SERVER = {
     'queues.named': text.default(''),
     /** The first of those without a majority. */
     'queues.lost': json(z.array(text)).optional(),
-    /** The hosts whose replicas are all offline. */
+    /** The hosts whose replicas were all offline some seconds ago. */
     'queues.offline-on': names,
     /** The fullest queues of each kind, and how many have no statistics. */
     'queues.backlog': json(z.object({ largest: Queues, unconsumed: Queues, dead: Queues, uncounted: z.number() })),
@@ -138,7 +138,10 @@ function findCrashed(server: Server, servers: readonly Server[]): Finding | unde
   const hasLeft = others.every((other) =>
     other['broker.nodes']?.some(({ name, running }) => name === label && !running),
   );
-  if (!hasLeft && !others.every((other) => other['queues.offline-on']?.includes(label))) return undefined;
+  const lacksReplicas = others.every(
+    (other) => other['broker.critical'] === false && other['queues.offline-on']?.includes(label),
+  );
+  if (!hasLeft && !lacksReplicas) return undefined;
   return {
     ...cause(
       `RabbitMQ on ${label} is running, but ${hasLeft ? 'has dropped out of the cluster' : 'its queue replicas have stopped'}`,

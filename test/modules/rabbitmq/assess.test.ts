@@ -181,7 +181,9 @@ describe('the checks of rabbitmq', () => {
   });
 
   it('asks for the restart of a node that runs without its queues', () => {
-    expect(assessAnswers(withFaults(...everywhere({ 'queues.offline-on': 'queue-02' })))[0]).toMatchObject({
+    expect(
+      assessAnswers(withFaults(...everywhere({ 'queues.offline-on': 'queue-02', 'broker.critical': 'fails' })))[0],
+    ).toMatchObject({
       cause: 'RabbitMQ on queue-02 is running, but its queue replicas have stopped',
       stopped: [{ host: 'queue-02', isHung: true }],
     });

@@ -75,7 +75,7 @@ def report(address, port, user, app_user, vhost, queues_path, server_count):
     report_answer("/feature-flags?columns=name,state,stability", report_flags)
     report_answer("/vhosts?disable_stats=true", report_vhost, vhost)
     report_answer(queues_path, report_queues, int(server_count))
-    report_answer("/queues?columns=vhost,name,type,messages,consumers", report_backlog, vhost)
+    report_answer("/queues?columns=vhost,name,type,messages,consumers,members,online", report_statistics, vhost)
     if '"running":false' in nodes.body:
         report_answer("/health/checks/alarms", report_alarms)
         sys.exit(3)
@@ -126,14 +126,18 @@ def report_queues(body, server_count):
     fact("queues.short", len(short))
     fact("queues.few", len(few))
     fact("queues.classic", len(list_classic_queues(queues)))
-    if hosts := list_offline_hosts(quorum):
-        fact("queues.offline-on", " ".join(hosts))
     if lost:
         fact("queues.lost", json.dumps(lost[:NAMED_QUEUES_MAX]))
     if named := short or few:
         fact("queues.named", ", ".join(named[:NAMED_QUEUES_MAX]))
     if leaders := Counter(parse_host(queue.get("leader")) for queue in quorum):
         fact("queues.leaders", " ".join(f"host={host},leads={count}" for host, count in sorted(leaders.items())))
+
+
+def report_statistics(body, vhost):
+    if hosts := list_offline_hosts(list_quorum_queues(parse_list(body))):
+        fact("queues.offline-on", " ".join(hosts))
+    report_backlog(body, vhost)
 
 
 def report_backlog(body, vhost):

@@ -63,7 +63,10 @@ def print_classic_hosts():
 
 
 def list_offline_hosts(queues):
-    """The hosts that have replicas of these quorum queues, and none that is online."""
+    """The hosts that have replicas of these quorum queues, and none that is online.
+
+    It needs the statistics, which lag by seconds. Without them, every replica on a running node counts as online.
+    """
     members, online = (
         {parse_host(node) for queue in queues for node in require_list(queue.get(key) or [])}
         for key in ("members", "online")

@@ -19,7 +19,9 @@ node_rank() {
 # After a full disk, a node may accept clients although all of its queue replicas have stopped.
 node_serves() {
   node_healthy || return 1
-  ask_api "$ADDRESS" "$QUEUES_PATH"
+  ask_api "$ADDRESS" /health/checks/node-is-quorum-critical
+  if [[ $CODE != 503 ]]; then return 0; fi
+  ask_api "$ADDRESS" '/queues?columns=vhost,name,type,members,online'
   [[ $WORD != answers ]] || ! grep -qxF -- "$HOST" <<<"$(run_python cluster.print_offline_hosts <<<"$BODY")"
 }
 
