@@ -50,7 +50,9 @@ export async function runShell(body: string, options: RunOptions = {}): Promise<
   const shared = resolveNeeds(needs, module).map(loadLibrary);
   const assignments = buildAssignments({ SECRET_NAMES: Object.keys(secrets), ...inputs, ...secrets });
   const main = `main() {\n${body}\n}\nmain "$@" </dev/null`;
-  const text = `{\nexec 2>&1\n${[assignments, ...shared, main].join('\n')}\n}\n`;
+  // The history of the machine's own disks would carry over from one test to the next.
+  const isolation = 'DISK_HISTORY=/nonexistent/disk';
+  const text = `{\nexec 2>&1\n${[assignments, ...shared, isolation, main].join('\n')}\n}\n`;
   const env = { PATH: path ?? process.env.PATH ?? '', KEYBUZZ_MODE: mode };
   const child = spawn('bash', ['-s', '--', ...args], { env, stdio: ['pipe', 'pipe', 'inherit'] });
   let output = '';
