@@ -23,12 +23,6 @@ function requirePeers(module: Module, host: string, peers: readonly string[], { 
   // Nothing is left to protect, and nodes that all hang could never be restarted.
   const isOut = findOutages(module.checks, results).some(({ answer }) => answer === 'fail');
   if (isOut && stopped.some((one) => one.host === host)) return;
-  // A node whose disk takes no writes may still serve, but not for long.
-  const causes = module.checks.filter(({ isCause }) => isCause).map(({ id }) => id);
-  const doomed = results.filter(({ check, faulty = [] }) => causes.includes(check) && !faulty.includes(host));
-  if (doomed.some(({ faulty }) => faulty?.some((name) => peers.includes(name)))) {
-    throw new RefusedError(sentenceOfChecks(doomed), { code, fix: adviseOn(module, doomed) ?? '' });
-  }
   const down = stopped.find((one) => peers.includes(one.host));
   if (down !== undefined) {
     const fix = `Start that first: type \`services ${down.host}\`.`;
@@ -48,6 +42,17 @@ function requireWorkingPeer({ name }: Module, host: string, peers: readonly stri
   if (failing.length === 0) return;
   const fix = `No other host could take over from ${host}. Type \`status ${name}\` to see what is wrong.`;
   throw new RefusedError(sentenceOfChecks(failing), { code, fix });
+}
+
+/** A peer whose disk takes no writes may still serve, but not for long. */
+function requireWritablePeers(module: Module, host: string, peers: readonly string[], { results }: Answers): void {
+  const causes = module.checks.filter(({ isCause }) => isCause).map(({ id }) => id);
+  const failing = results.filter(
+    ({ check, faulty = [] }) =>
+      causes.includes(check) && !faulty.includes(host) && faulty.some((name) => peers.includes(name)),
+  );
+  if (failing.length === 0 || areCausedBy(results, host)) return;
+  throw new RefusedError(sentenceOfChecks(failing), { code, fix: adviseOn(module, failing) ?? '' });
 }
 
 /** A node that hangs makes the checks fail that would keep it from being restarted. */
@@ -89,10 +94,13 @@ export async function requireSpare(
 ): Promise<void> {
   const { role, peers = [] } = roleServing(module, context.inventory, service) ?? {};
   refuseFutile(module, 'restart', answers.results);
+  const stopped = answers.results.flatMap((result) => result.stopped ?? []);
+  if (stopped.some(({ host, hasLeft }) => hasLeft && host === service.host)) return;
   requirePeers(module, service.host, peers, answers);
   requireWorkingPeer(module, service.host, peers, answers);
   // Proxies and workers hold no data and have no vote.
   if (role !== module.roles?.servers) return;
+  requireWritablePeers(module, service.host, peers, answers);
   await requireRepaired(context, module, service, answers);
   requireRedundancy(module, service, answers);
 }

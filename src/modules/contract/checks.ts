@@ -46,6 +46,8 @@ export const StoppedService = z.object({
   host: z.string(),
   /** It runs, so starting it is no help. */
   isHung: z.literal(true).optional(),
+  /** It runs, but is certain to be of no use to its cluster, so a restart costs nothing. */
+  hasLeft: z.literal(true).optional(),
 });
 export type StoppedService = z.infer<typeof StoppedService>;
 

@@ -39,9 +39,7 @@ export function findRemedy(
   const advice = fix === undefined ? {} : { fix };
   if (repair !== undefined) return { ...advice, command: `repair ${name} ${repair.target ?? ''}`.trim() };
 
-  // Nodes also hang while they wait for one that is gone, cut off or stalled.
-  const isHangExplained = causal.some(hasAdvice) || failed.some(({ isPartial }) => isPartial);
-  const stopped = failed.flatMap((result) => result.stopped ?? []).find(({ isHung }) => !(isHung && isHangExplained));
+  const [stopped] = failed.flatMap((result) => result.stopped ?? []);
   const helpsToDeploy = isAdopted
     ? stopped === undefined && failed.some(({ check }) => check === adoption?.repair?.check)
     : 'deploy' in operations && needsDeploy(checks, failed);

@@ -93,7 +93,7 @@ function testQuorum({ host, label, facts: { wsrep_cluster_status: status } }: No
   // As after a write that it could not apply. Only a restart brings it back.
   return {
     ...cause(`${label} is running, but has dropped out of the cluster`),
-    stopped: { service: 'MariaDB', host: host.name, isHung: true },
+    stopped: { service: 'MariaDB', host: host.name, isHung: true, hasLeft: true },
   };
 }
 

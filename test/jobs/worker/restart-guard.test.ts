@@ -117,8 +117,12 @@ describe("a restart while one node's disk is full", () => {
     await expect(guard('maria-03', full)).rejects.toThrow('The disk of maria-02 is 100% full');
   });
 
-  it('is allowed on that node, also after it has dropped out', async () => {
-    const dropped: Fault = ['maria-02', { 'mariadb.wsrep_cluster_status': 'Disconnected' }];
-    await expect(guard('maria-02', full, dropped)).resolves.toBeUndefined();
+  it('is allowed on that node', async () => {
+    await expect(guard('maria-02', full)).resolves.toBeUndefined();
+  });
+
+  it('is allowed on a node that has dropped out, even if another has, too', async () => {
+    const dropped = { 'mariadb.wsrep_cluster_status': 'Disconnected' };
+    await expect(guard('maria-03', full, ['maria-02', dropped], ['maria-03', dropped])).resolves.toBeUndefined();
   });
 });

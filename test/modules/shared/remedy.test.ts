@@ -39,11 +39,6 @@ it.each<[string, CheckResult[], Remedy]>([
     { command: 'services db-01' },
   ],
   [
-    'no restart of a node that may wait for that host',
-    [failed('lag', { stopped: [{ ...node, isHung: true }], isPartial: true })],
-    {},
-  ],
-  [
     'the fix of the cause behind an outage',
     [{ ...stopped, cause: 'No writes', isOutage: true }, failed('peers', { cause: 'It is cut off', fix: 'Mend it.' })],
     { command: 'services db-01', fix: 'Mend it.' },

@@ -62,22 +62,6 @@ def print_classic_hosts():
         print(parse_host(queue.get("node")))
 
 
-def list_offline_hosts(queues):
-    """The hosts that have replicas of these quorum queues, and none that is online.
-
-    It needs the statistics, which lag by seconds. Without them, every replica on a running node counts as online.
-    """
-    members, online = (
-        {parse_host(node) for queue in queues for node in require_list(queue.get(key) or [])}
-        for key in ("members", "online")
-    )
-    return sorted(members - online) if online else []
-
-
-def print_offline_hosts():
-    print(*list_offline_hosts(list_quorum_queues(parse_list(sys.stdin.read()))), sep="\n")
-
-
 def print_unreachable(port, *members):
     """Prints on one line the names of the members (`name=address`) that accept no connection on this port."""
     import socket

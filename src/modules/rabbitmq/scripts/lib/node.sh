@@ -16,14 +16,7 @@ node_rank() {
   if [[ $CHOSEN == "$HOST" ]]; then RANK=0; else RANK=1; fi
 }
 
-# After a full disk, a node may accept clients although all of its queue replicas have stopped.
-node_serves() {
-  node_healthy || return 1
-  ask_api "$ADDRESS" /health/checks/node-is-quorum-critical
-  if [[ $CODE != 503 ]]; then return 0; fi
-  ask_api "$ADDRESS" '/queues?columns=vhost,name,type,members,online'
-  [[ $WORD != answers ]] || ! grep -qxF -- "$HOST" <<<"$(run_python cluster.print_offline_hosts <<<"$BODY")"
-}
+node_serves() { node_healthy; }
 
 node_can_leave() {
   refuse_when_critical
