@@ -16,8 +16,6 @@ function parseHost(node: string): string {
 /** RabbitMQ reports a word for what it can't measure. */
 const bytes = z.number().optional().catch(undefined);
 
-const names = text.transform((fact) => fact.split(' ')).optional();
-
 const Queues = z.array(z.object({ name: text, messages: z.number() }));
 
 /** A node in the answer to GET /api/nodes, with its host's name. A stopped one lacks the optional fields. */
@@ -50,7 +48,7 @@ const SERVER = {
     broker: text,
     'broker.nodes': json(z.array(Peer)),
     /** The nodes that it can't connect to. Only a node that runs but is in trouble tries. */
-    'broker.unreachable': names,
+    'broker.unreachable': text.transform((names) => names.split(' ')).optional(),
     'broker.cluster_name': text,
     'broker.rabbitmq_version': text,
     'broker.alarms': health,
@@ -72,8 +70,8 @@ const SERVER = {
     'queues.named': text.default(''),
     /** The first of those without a majority. */
     'queues.lost': json(z.array(text)).optional(),
-    /** The hosts whose replicas were all offline some seconds ago. */
-    'queues.offline-on': names,
+    /** This node runs, but none of its replicas does. */
+    'queues.stopped': flag().optional(),
     /** The fullest queues of each kind, and how many have no statistics. */
     'queues.backlog': json(z.object({ largest: Queues, unconsumed: Queues, dead: Queues, uncounted: z.number() })),
     /** Missing without any queue. */
@@ -107,9 +105,6 @@ export interface Cluster {
 function readServer(host: Host, answers: readonly HostAnswer[]): Server {
   const server = readReport(SERVER, host, answers);
   const { label, problem } = readReport(BROKER, host, answers);
-  if (server.known.broker === 'silent' && server.known['amqp.login'] === 'answers') {
-    return { ...server, problem: unknown(`${label} accepts clients, but its management API is not responding`) };
-  }
   // A node that accepts clients is running, even when its management API is closed.
   const isOnlyApiClosed = server.known.broker === 'stopped' && server.known.amqp === true;
   return { ...server, problem: isOnlyApiClosed ? fail(`${label} refuses the health check`) : problem };
@@ -138,16 +133,26 @@ function findCrashed(server: Server, servers: readonly Server[]): Finding | unde
   const hasLeft = others.every((other) =>
     other['broker.nodes']?.some(({ name, running }) => name === label && !running),
   );
-  const lacksReplicas = others.every(
-    (other) => other['broker.critical'] === false && other['queues.offline-on']?.includes(label),
-  );
-  if (!hasLeft && !lacksReplicas) return undefined;
+  const lacksReplicas = (node: Server) => node.known['queues.stopped'] === true;
+  if (!hasLeft && !lacksReplicas(server)) return undefined;
+  const state = hasLeft ? 'has dropped out of the cluster' : 'its queue replicas have stopped';
   return {
-    ...cause(
-      `RabbitMQ on ${label} is running, but ${hasLeft ? 'has dropped out of the cluster' : 'its queue replicas have stopped'}`,
-    ),
-    stopped: { service: 'RabbitMQ', host: label, isHung: true },
+    ...cause(`RabbitMQ on ${label} is running, but ${state}`),
+    ...(servers.filter(lacksReplicas).length > 1 && { isOutage: true }),
+    stopped: { service: 'RabbitMQ', host: label, isHung: true, hasLeft: true },
   };
+}
+
+/** A node that responds either to clients or through its API. It is only at fault if it can't be waiting for another. */
+function findHalfSilent(server: Server, servers: readonly Server[]): Finding | undefined {
+  const { label, known } = server;
+  const states = [known.broker, known['amqp.login']];
+  if (!states.includes('answers') || !states.includes('silent')) return undefined;
+  const text = `RabbitMQ on ${label} is not responding ${known.broker === 'silent' ? 'through its management API' : 'to clients'}`;
+  const areOthersFine = servers.every(
+    (other) => other === server || other.known['broker.nodes']?.every(({ running }) => running),
+  );
+  return areOthersFine ? { ...fail(text), stopped: { service: 'RabbitMQ', host: label, isHung: true } } : unknown(text);
 }
 
 /** Such a node passes HAProxy's health check, and so still gets its share of new clients. */
@@ -193,7 +198,12 @@ export function readCluster(
   return {
     servers: nodes.map((node) => ({
       ...node,
-      problem: findCutOff(node, nodes) ?? findCrashed(node, nodes) ?? findFull(node, entries) ?? node.problem,
+      problem:
+        findCutOff(node, nodes) ??
+        findCrashed(node, nodes) ??
+        findFull(node, entries) ??
+        findHalfSilent(node, nodes) ??
+        node.problem,
     })),
     proxies: entries,
     disks: readReports(DISK, servers, answers),

@@ -3,7 +3,7 @@ import { connect } from 'amqplib';
 import { findRemedy } from '../../../src/modules/contract/remedy.ts';
 import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
-import { command, type Movable } from '../operator.ts';
+import { command, restartService, type Movable } from '../operator.ts';
 import { reinstall } from '../power.ts';
 import { untilVerdict } from '../redis/verdict.ts';
 import { readRefusal } from '../volumes/volume.ts';
@@ -75,6 +75,15 @@ describe('incidents of RabbitMQ', () => {
     undo = () => on(real, 'queue-03', `systemctl start rabbitmq-server; ${FEW.undo}`);
     await on(real, 'queue-03', `${FEW.make}; systemctl stop rabbitmq-server`);
     await verdict(String.raw`down: No majority of replicas is online for keybuzz/fault-1 .* \[deploy rabbitmq\]`);
+  });
+
+  it.each([
+    ['degraded', ['queue-01']],
+    ['down', servers],
+  ])('is %s while %j run without their queue replicas, and restarts them', async (state, hosts) => {
+    for (const host of hosts) await on(real, host, "rabbitmqctl eval 'ra_system:stop(quorum_queues).'");
+    await verdict(String.raw`${state}: .* is running, but its queue replicas have stopped \[services queue-01\]`);
+    for (const host of hosts) await restartService(real, host, 'rabbitmq-server');
   });
 
   it('names a node that has paused because it is cut off', async () => {

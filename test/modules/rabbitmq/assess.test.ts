@@ -180,14 +180,21 @@ describe('the checks of rabbitmq', () => {
     );
   });
 
-  it('asks for the restart of a node that runs without its queues', () => {
-    expect(
-      assessAnswers(withFaults(...everywhere({ 'queues.offline-on': 'queue-02', 'broker.critical': 'fails' })))[0],
-    ).toMatchObject({
-      cause: 'RabbitMQ on queue-02 is running, but its queue replicas have stopped',
-      stopped: [{ host: 'queue-02', isHung: true }],
-    });
+  it('asks for the restart of a node that runs without its queues, and is down with two', () => {
+    const stop = (host: string): Fault => [host, { 'queues.stopped': 'yes' }];
+    const [first] = assessAnswers(withFaults(stop('queue-02')));
+    expect([first?.stopped, first?.isOutage]).toMatchObject([[{ host: 'queue-02', hasLeft: true }], undefined]);
+    expect(assessAnswers(withFaults(stop('queue-02'), stop('queue-03')))[0]?.isOutage).toBe(true);
   });
+
+  it.each([{ 'amqp.login': 'silent' }, { ...SILENT_BROKER, broker: 'silent', 'amqp.login': 'answers' }])(
+    'asks for the restart of a node that half responds while the others are fine (%#)',
+    (facts) => {
+      expect(assessAnswers(withFaults(['queue-02', facts]))[0]?.stopped).toMatchObject([
+        { host: 'queue-02', isHung: true },
+      ]);
+    },
+  );
 
   it('is down while HAProxy routes to a node without a free connection', () => {
     const [first] = assessAnswers(withFaults(['queue-02', { 'amqp.login': 'full' }]));

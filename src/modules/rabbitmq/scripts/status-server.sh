@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh rabbitmq.sh broker.py start-error.sh
+# needs: lib.sh system.sh preflight.sh services.sh rabbitmq.sh cli.sh broker.py start-error.sh
 #
 # Purpose: report this host's node, and how it sees the cluster and its queues; the worker compares the hosts.
 # Secrets: MONITOR_PASSWORD APP_PASSWORD ADOPTED_USER? ADOPTED_VHOST?
@@ -34,7 +34,11 @@ main() {
   report_service_volumes "$directory"
   if listens "$AMQP_PORT"; then fact amqp listens; else fact amqp stopped; fi
   run_python broker.report "$ADDRESS" "$API_PORT" "$MONITOR" "$APP" "$APP_VHOST" "$QUEUES_PATH" "${#SERVERS[@]}" || status=$?
-  if [[ $status == 3 ]]; then diagnose; else return "$status"; fi
+  case $status in
+    3) diagnose ;;
+    4) if have_replicas_stopped; then fact queues.stopped yes; fi ;;
+    *) return "$status" ;;
+  esac
 }
 
 main "$@" </dev/null

@@ -8,7 +8,7 @@ from typing import NamedTuple
 
 import web
 from amqp_client import AmqpError, Connection
-from cluster import list_classic_queues, list_offline_hosts, list_quorum_queues, parse_host, parse_list, require_list
+from cluster import list_classic_queues, list_quorum_queues, parse_host, parse_list, require_list
 from script import SECRETS, call_within, fact
 
 AMQP_PORT = 5672
@@ -52,7 +52,7 @@ def try_login(address, user, vhost):
 def report(address, port, user, app_user, vhost, queues_path, server_count):
     """Prints the facts of the node at this address. A request without an answer leaves its facts out.
 
-    Exits with 3 if the node doesn't respond, or sees another one down.
+    Exits with 3 if the node doesn't respond or sees another one down, and with 4 if queues lack replicas anyway.
     """
     ask = partial(ask_api, address, port, user)
 
@@ -68,17 +68,19 @@ def report(address, port, user, app_user, vhost, queues_path, server_count):
         sys.exit(3)
     fact("broker.nodes", nodes.body.strip())
     report_answer("/overview?columns=node,cluster_name,rabbitmq_version", report_overview)
-    for name, path in HEALTH_CHECKS.items():
-        health = ask(f"/health/checks/{path}")
+    checks = {name: ask(f"/health/checks/{path}") for name, path in HEALTH_CHECKS.items()}
+    for name, health in checks.items():
         if health.word == "answers":
             fact(f"broker.{name}", "holds" if health.code == 200 else "fails")
     report_answer("/feature-flags?columns=name,state,stability", report_flags)
     report_answer("/vhosts?disable_stats=true", report_vhost, vhost)
     report_answer(queues_path, report_queues, int(server_count))
-    report_answer("/queues?columns=vhost,name,type,messages,consumers,members,online", report_statistics, vhost)
+    report_answer("/queues?columns=vhost,name,type,messages,consumers", report_backlog, vhost)
     if '"running":false' in nodes.body:
         report_answer("/health/checks/alarms", report_alarms)
         sys.exit(3)
+    if checks["critical"].code == 503:
+        sys.exit(4)
 
 
 def report_alarms(body):
@@ -132,12 +134,6 @@ def report_queues(body, server_count):
         fact("queues.named", ", ".join(named[:NAMED_QUEUES_MAX]))
     if leaders := Counter(parse_host(queue.get("leader")) for queue in quorum):
         fact("queues.leaders", " ".join(f"host={host},leads={count}" for host, count in sorted(leaders.items())))
-
-
-def report_statistics(body, vhost):
-    if hosts := list_offline_hosts(list_quorum_queues(parse_list(body))):
-        fact("queues.offline-on", " ".join(hosts))
-    report_backlog(body, vhost)
 
 
 def report_backlog(body, vhost):

@@ -11,3 +11,8 @@ run_cli() {
   show_reply "$(redact "$output")"
   fail "$* failed (status $status)." "See the log for the cause."
 }
+
+# have_replicas_stopped: a full disk ends all queue replicas of a node for good, but its API still lists them as online.
+have_replicas_stopped() {
+  listens "$AMQP_PORT" && [[ $(HOME=/root service_run 10 rabbitmqctl eval 'whereis(ra_log_wal).' 2>/dev/null </dev/null) == undefined ]]
+}

@@ -16,7 +16,12 @@ node_rank() {
   if [[ $CHOSEN == "$HOST" ]]; then RANK=0; else RANK=1; fi
 }
 
-node_serves() { node_healthy; }
+node_serves() {
+  node_healthy || return 1
+  # Spares the slow test, unless some replica is missing.
+  ask_api "$ADDRESS" /health/checks/node-is-quorum-critical
+  [[ $CODE != 503 ]] || ! have_replicas_stopped
+}
 
 node_can_leave() {
   refuse_when_critical
