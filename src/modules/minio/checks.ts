@@ -125,6 +125,13 @@ const drives: Check<Cluster> = {
           ({ host, facts }) =>
             facts.unowned === true && cause(`A drive of ${host.name} does not belong to the user minio`),
         ),
+        // Not for a drive that only platform.yaml has, and a missing volume is the better explanation.
+        cluster.peers.some(({ ok, all }) => ok < all) &&
+          cluster.disks.every(({ known }) => known.unmounted === undefined) &&
+          cluster.servers.map(
+            ({ host, known: { 'missing-drive': path } }) =>
+              path !== undefined && cause(`${path} is missing on ${host.name}`),
+          ),
         testNetwork(cluster.networks),
         parities.length > 1 && fail(`Nodes report different parities: ${parities.join(', ')}`),
       ],

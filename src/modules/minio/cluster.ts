@@ -36,6 +36,7 @@ const MINIO = {
     parity: wholeNumber,
     servers: groups(Peer).refine((peers) => peers.length > 0),
     healed: flag(),
+    'missing-drive': text.optional(),
     unowned: flag().optional(),
   },
 };

@@ -1,4 +1,5 @@
 import { eachNodeIn, matchNodes, testEach, type Check } from '../shared/checks.ts';
+import { findUnwritable } from '../shared/disk.ts';
 import { attempt, cause, fail, unknown, warn, type Findings } from '../shared/findings.ts';
 import { tally } from '../shared/primary.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
@@ -211,12 +212,14 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
     id: 'candidates',
     title: 'A replica may take over',
     failure: 'No PostgreSQL replica can take over',
-    criterion: 'no replica has the tag nofailover; it is a warning if only one has',
+    criterion: 'no replica has a full or read-only disk, or the tag nofailover (a warning if only one has it)',
     gates: ['failover'],
     isBeyondDeploy: true,
-    assess({ patronis, primary, missingPrimary }) {
+    assess({ patronis, disks, primary, missingPrimary }) {
       if (primary === undefined) return { findings: missingPrimary, value: '-' };
       const replicas = patronis.filter(({ host }) => host !== primary.host);
+      // It may go on streaming for a while, but would crash as the primary.
+      const unwritable = disks.filter(({ host }) => host !== primary.host).map(findUnwritable);
       const barred = replicas.filter(isBarred).map(({ host }) => host.name);
       const fix = "Remove the tag from Patroni's configuration file, then reload Patroni.";
       const findings =
@@ -224,7 +227,7 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
           ? cause(`No replica can take over: ${barred.join(' and ')} have the tag nofailover`, { fix })
           : barred.map((name) => warn(`${name} can't take over: it has the tag nofailover`));
       return {
-        findings: [findings, replicas.map(({ hostProblem }) => hostProblem)],
+        findings: [findings, replicas.map(({ hostProblem }) => hostProblem), unwritable],
         value: { ok: REPLICA_COUNT - barred.length, of: REPLICA_COUNT },
         passText: 'No replica has the tag nofailover',
       };

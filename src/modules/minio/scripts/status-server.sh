@@ -55,15 +55,19 @@ report_info() {
   if [[ ! -e $NODES_FILE ]]; then find_drives; fi
 }
 
-# report_owner: MinIO only calls a drive offline that it may not write to, such as a new file system.
-report_owner() {
+# report_directories: MinIO only calls a drive offline that is missing, or that it may not write to, such as a new file system.
+report_directories() {
+  local drive
+  for drive in $(seq "$DRIVES_PER_NODE"); do
+    if [[ -e $NODES_FILE && ! -d $MINIO_DATA/drive$drive ]]; then fact minio.missing-drive "$MINIO_DATA/drive$drive"; fi
+  done
   if [[ -e $NODES_FILE && -n $(find "$MINIO_DATA"/drive* -maxdepth 0 ! -user minio 2>/dev/null) ]]; then fact minio.unowned yes; fi
 }
 
 report_node() {
   run_python health.report "$ADDRESS" "$API_PORT" &
   report_info
-  report_owner
+  report_directories
   if is_unbroken finished; then fact minio.healed yes; else fact minio.healed no; fi
 }
 
