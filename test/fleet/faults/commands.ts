@@ -47,11 +47,16 @@ function chooseRemedy({ service }: Cluster, verdict: Verdict): string | undefine
   return named ?? verdict.command?.replace(/^services (\S+)$/, `restart $1 ${service}`);
 }
 
-/** Follows a verdict's advice. Objects if a button's plan leaves the same verdict behind. */
+/** Follows a verdict's advice. Objects if a button's plan is refused, pauses, or leaves the same verdict behind. */
 export async function follow(cluster: Cluster, judge: Judge, verdict: Verdict): Promise<void> {
   const remedy = chooseRemedy(cluster, verdict) ?? '';
-  await type(cluster, judge, remedy);
-  if (offersRepair(verdict) && describeVerdict(await judge.nextVerdict()) === describeVerdict(verdict)) {
+  const { ending } = await type(cluster, judge, remedy);
+  const next = await judge.nextVerdict();
+  const hasRun = ending !== undefined && ending.ending !== 'refused';
+  if (
+    offersRepair(verdict) &&
+    (hasRun ? describeVerdict(next) === describeVerdict(verdict) : next.state !== 'healthy')
+  ) {
     judge.object(`${remedy} was offered, and did not help`);
   }
 }

@@ -154,4 +154,6 @@ export const CAUSES: Partial<Record<FaultName, RegExp>> = {
   'missing volume': /is not mounted/,
   'full disk': /100% full|disk space/,
   'read-only disk': /is read-only/,
+  // MinIO gives no error, it only stops accepting.
+  'no free connection': /no free connection|minio/,
 };

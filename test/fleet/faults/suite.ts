@@ -3,7 +3,7 @@ import type { RunState } from '../../../src/jobs/index.ts';
 import { withAdopted } from '../../../src/modules/contract/adopted.ts';
 import { describeLong } from '../long.ts';
 import { command } from '../operator.ts';
-import { describeRecord, summarizeRecord, type WitnessRecord } from '../witness/record.ts';
+import { describeRecord, objectionsToPauses, summarizeRecord, type WitnessRecord } from '../witness/record.ts';
 import { startWitness } from '../witness/witness.ts';
 import { openCluster, type Cluster, type Node } from './cluster.ts';
 import { follow, offersRepair, recover, type } from './commands.ts';
@@ -14,6 +14,9 @@ import { ADOPTED, DEPLOYED, type Target } from './targets.ts';
 
 /** A primary that is cut off takes writes until it notices: Redis' min-replicas-max-lag, and Patroni's ttl. */
 const UNREPLICATED_SECONDS = { before: 1, after: 20 };
+
+/** A command that stops writes for longer has done more than move a role. */
+const HANDOVER_SECONDS = 10;
 
 const TIMEOUT_MS = 3_600_000;
 
@@ -64,9 +67,11 @@ async function goThrough(trial: Trial, { fault, node, killsAnother, hurried }: I
     }
     if (hurried?.when === 'during') {
       const wasUp = verdict.state === 'degraded';
+      const { end: from } = await judge.readWrites();
       const { ending } = await hurry(trial, hurried.verb, nodeAt(hurried.node));
       if (ending?.ending !== 'refused') verdict = await judge.settle();
-      if (wasUp && verdict.state === 'down') judge.object(`${hurried.verb} took the module down`);
+      const pauses = wasUp ? objectionsToPauses(HANDOVER_SECONDS, await judge.readWrites(), from) : [];
+      for (const pause of pauses) judge.object(`${hurried.verb} took the module down: ${pause}`);
     }
     if (offersRepair(verdict)) await follow(cluster, judge, verdict);
   } finally {
