@@ -100,6 +100,17 @@ function testView(cluster: Cluster, name: string, peers: readonly Peer[]): Findi
   ];
 }
 
+/** Why a drive is offline, unless a missing volume explains it. */
+function testDirectories({ servers, peers, disks }: Cluster): Findings {
+  if (disks.some(({ known }) => known.unmounted !== undefined)) return undefined;
+  // Otherwise only platform.yaml has the missing drive.
+  const isAnyOffline = peers.some(({ ok, all }) => ok < all);
+  return servers.map(({ host, known: { unowned, 'missing-drive': path } }) => [
+    unowned === true && cause(`A drive of ${host.name} does not belong to the user minio`),
+    isAnyOffline && path !== undefined && cause(`${path} is missing on ${host.name}`),
+  ]);
+}
+
 // MinIO admin API, ServerInfo (madmin.InfoMessage).
 const drives: Check<Cluster> = {
   id: 'drives',
@@ -121,17 +132,7 @@ const drives: Check<Cluster> = {
           testView(cluster, host.name, facts.servers),
           attempt(() => facts.parity === 0 && warn('Parity is 0: the loss of any drive loses objects')),
         ]).findings,
-        cluster.servers.map(
-          ({ host, facts }) =>
-            facts.unowned === true && cause(`A drive of ${host.name} does not belong to the user minio`),
-        ),
-        // Not for a drive that only platform.yaml has, and a missing volume is the better explanation.
-        cluster.peers.some(({ ok, all }) => ok < all) &&
-          cluster.disks.every(({ known }) => known.unmounted === undefined) &&
-          cluster.servers.map(
-            ({ host, known: { 'missing-drive': path } }) =>
-              path !== undefined && cause(`${path} is missing on ${host.name}`),
-          ),
+        testDirectories(cluster),
         testNetwork(cluster.networks),
         parities.length > 1 && fail(`Nodes report different parities: ${parities.join(', ')}`),
       ],
