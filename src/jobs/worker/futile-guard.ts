@@ -16,13 +16,17 @@ export function refuseFutile(module: Module, verb: 'deploy' | 'restart', results
   throw new RefusedError(`${found.cause}.`, { code: FUTILE, fix });
 }
 
-/** The same for a deploy whose script has found its node out of service. One that needs a repair would not start either. */
-export async function guardDeploy(context: WorkerContext, module: Module, signal: AbortSignal): Promise<void> {
-  const { results } = await askChecks(context, { module }, signal);
-  refuseFutile(module, 'deploy', results);
+function refuseBeforeRepair(module: Module, results: readonly CheckResult[]): void {
   const found = results.find(({ cause, repair }) => cause !== undefined && repair !== undefined);
   if (found === undefined) return;
   throw new RefusedError(`${found.cause}.`, { code: FUTILE, fix: `Type \`${findRemedy(module, [found]).command}\`.` });
+}
+
+/** Like refuseFutile, for a deploy whose script has found its node out of service. One that needs a repair would not start either. */
+export async function guardDeploy(context: WorkerContext, module: Module, signal: AbortSignal): Promise<void> {
+  const { results } = await askChecks(context, { module }, signal);
+  refuseFutile(module, 'deploy', results);
+  refuseBeforeRepair(module, results);
 }
 
 /** The same for the start of a service that will listen on these ports. */
@@ -33,6 +37,9 @@ export async function guardStart(
 ): Promise<void> {
   for (const module of context.modules) {
     if (roleServing(module, context.inventory, service) === undefined) continue;
-    refuseFutile(module, 'restart', (await askChecks(context, { module }, signal)).results);
+    const { results } = await askChecks(context, { module }, signal);
+    refuseFutile(module, 'restart', results);
+    const outages = results.filter(({ isOutage, repair }) => isOutage && repair?.target === undefined);
+    refuseBeforeRepair(module, outages);
   }
 }

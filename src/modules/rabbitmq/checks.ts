@@ -5,6 +5,7 @@ import { attempt, cause, fail, warn, type Findings } from '../shared/findings.ts
 import { SERVER_COUNT } from '../shared/roles.ts';
 import type { Cluster, Haproxy, Server } from './cluster.ts';
 import { ALARMS_CHECK, BACKLOG_CHECK } from './load-checks.ts';
+import { testStopped } from './repairs.ts';
 
 const eachNode = eachNodeIn<Cluster>();
 
@@ -90,7 +91,7 @@ export const CHECKS: Check<Cluster>[] = [
         ({ host, problem, known }) => problem === undefined && known.amqp === true && !drained.includes(host.name),
       );
       return {
-        findings,
+        findings: [testStopped(servers), findings],
         value: { ok: serving.length, of: servers.length },
         passText: `All ${SERVER_COUNT} nodes accept connections`,
       };

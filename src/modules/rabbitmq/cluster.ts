@@ -49,6 +49,8 @@ const SERVER = {
     'broker.nodes': json(z.array(Peer)),
     /** The nodes that it can't connect to. Only a node that runs but is in trouble tries. */
     'broker.unreachable': text.transform((names) => names.split(' ')).optional(),
+    /** It is stopped, and has its data. */
+    'broker.startable': flag().optional(),
     'broker.cluster_name': text,
     'broker.rabbitmq_version': text,
     'broker.alarms': health,

@@ -4,6 +4,7 @@ import { haproxyRole, SERVER_COUNT } from '../shared/roles.ts';
 import { removalTask, ROLLING, TEST, type Installation } from '../shared/steps.ts';
 import { CHECKS } from './checks.ts';
 import { readCluster } from './cluster.ts';
+import { START_ALL } from './repairs.ts';
 
 /** An adopted cluster has one user, for both applications and monitoring. */
 const PASSWORD = 'rabbitmq.env:RABBITMQ_PASSWORD';
@@ -102,6 +103,8 @@ export const rabbitmq = defineCluster({
       timeoutSeconds: 600,
     },
   ],
+
+  repairs: [START_ALL],
 
   validate: ({ proxies }) => [
     {

@@ -103,18 +103,20 @@ describe('incidents of RabbitMQ', () => {
     expect((await real.ask(rabbitmq)).find(({ check }) => check === 'queue-members')?.answer).toBe('pass');
   });
 
-  it('never starts an empty first node as a cluster of its own', async () => {
+  it('starts stopped nodes together, and never an empty one as a cluster of its own', async () => {
     const control = (host: string, verb: string) => on(real, host, `systemctl ${verb} rabbitmq-server`);
     await control('queue-01', 'stop');
     await on(real, 'queue-01', 'find /opt/keybuzz/rabbitmq/data -mindepth 1 -delete');
     await control('queue-01', 'start');
     expect(await control('queue-01', 'show -p ActiveState --value')).toBe('inactive\n');
     await control('queue-02', 'stop');
-    await verdict('down: RabbitMQ is down on queue-01, queue-02 and queue-03.*');
+    await verdict(String.raw`down: RabbitMQ is stopped on queue-02 \[repair rabbitmq\]`);
     expect(await readRefusal(real, 'deploy rabbitmq')).toContain('the cluster that it must join has paused');
     await control('queue-03', 'stop');
     expect(await readRefusal(real, 'deploy rabbitmq')).toContain('stopped on every node, and this one has data');
-    await Promise.all(['queue-02', 'queue-03'].map((host) => control(host, 'start')));
+    expect(await readRefusal(real, 'restart queue-02 rabbitmq-server')).toContain('`repair rabbitmq`');
+    await command(real, 'repair rabbitmq');
+    await verdict(String.raw`degraded: RabbitMQ is down on queue-01 \[deploy rabbitmq\]`);
     expect(await deploy()).toMatch(/^ok/);
   });
 });

@@ -132,7 +132,7 @@ preflight_cluster() {
 
 # preflight_no_cluster: no other node responds. A reinstalled seed must not start a second cluster beside one that is out of service.
 preflight_no_cluster() {
-  local fix="Run systemctl start $RABBITMQ_UNIT on the nodes with data, then try again."
+  local fix='Type repair rabbitmq to start the nodes with data.'
   local -a down
   read -ra down <<<"$(unreachable_nodes)"
   if ((${#down[@]} < ${#SERVERS[@]})); then

@@ -4,24 +4,15 @@
 # Purpose: report this host's node, and how it sees the cluster and its queues; the worker compares the hosts.
 # Secrets: MONITOR_PASSWORD APP_PASSWORD ADOPTED_USER? ADOPTED_VHOST?
 
-# data_directory: prints its path on the host. The API has it too, but not after a full disk has stopped the node.
-data_directory() {
-  local default=/var/lib/rabbitmq/mnesia path=$RABBITMQ_DATA
-  if [[ -n $CONTAINER ]]; then
-    path=$(service_file "$default") || path=/var/lib/docker
-  elif [[ -f $ENVIRONMENT_FILE ]]; then
-    path=$(sed -nE "s,^(export )?(RABBITMQ_)?MNESIA_(BASE|DIR)=[\"']?(/[^\"' ]*).*,\4,p" "$ENVIRONMENT_FILE" | tail -n 1)
-  fi
-  printf '%s' "${path:-$default}"
-}
-
 # The lines that name a cause: a failed boot ends with a stack trace.
 START_ERRORS='^ *(ERROR|Error during startup): |You.ve tried to set|Syntax error in|must be accessible by owner|Error when reading'
 
+# diagnose <data directory>
 diagnose() {
   fact amqp.clients "$(ss -Htn state established "sport = :$AMQP_PORT" | wc -l)"
   if listens "$CLUSTER_PORT"; then fact_if_set broker.unreachable "$(unreachable_nodes)"; fi
   if listens "$API_PORT"; then return 0; fi
+  if is_stopped_with_data "$1"; then fact broker.startable yes; fi
   # Debian's unit sends the output to these files. The second has the details, after a time and a process ID.
   report_start_error broker "$START_ERRORS" /var/log/rabbitmq/rabbitmq-server{.error,}.log | sed -E 's/ [0-9-]+ [0-9:.+-]+ \[error\] <[0-9.]+>//'
 }
@@ -35,7 +26,7 @@ main() {
   if listens "$AMQP_PORT"; then fact amqp listens; else fact amqp stopped; fi
   run_python broker.report "$ADDRESS" "$API_PORT" "$MONITOR" "$APP" "$APP_VHOST" "$QUEUES_PATH" "${#SERVERS[@]}" || status=$?
   case $status in
-    3) diagnose ;;
+    3) diagnose "$directory" ;;
     4) if have_replicas_stopped; then fact queues.stopped yes; fi ;;
     *) return "$status" ;;
   esac

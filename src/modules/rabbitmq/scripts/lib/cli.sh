@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Purpose: run RabbitMQ's command-line tools on the host, or in the container that was found last.
+# Purpose: the command-line tools and the data of RabbitMQ, on the host or in the container that was found last.
 
 CLI_SECONDS=120
 
@@ -16,3 +16,17 @@ run_cli() {
 have_replicas_stopped() {
   listens "$AMQP_PORT" && [[ $(HOME=/root service_run 10 rabbitmqctl eval 'whereis(ra_log_wal).' 2>/dev/null </dev/null) == undefined ]]
 }
+
+# data_directory: prints its path on the host. The API has it too, but not after a full disk has stopped the node.
+data_directory() {
+  local default=/var/lib/rabbitmq/mnesia path=$RABBITMQ_DATA
+  if [[ -n $CONTAINER ]]; then
+    path=$(service_file "$default") || path=/var/lib/docker
+  elif [[ -f $ENVIRONMENT_FILE ]]; then
+    path=$(sed -nE "s,^(export )?(RABBITMQ_)?MNESIA_(BASE|DIR)=[\"']?(/[^\"' ]*).*,\4,p" "$ENVIRONMENT_FILE" | tail -n 1)
+  fi
+  printf '%s' "${path:-$default}"
+}
+
+# is_stopped_with_data <directory>: a node without data would start as a cluster of its own.
+is_stopped_with_data() { service_is_down && compgen -G "$1/*@*" >/dev/null; }
