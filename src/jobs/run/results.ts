@@ -30,21 +30,12 @@ export function newestChecks(steps: readonly StepState[]): { results: readonly C
   return { results: steps[at]?.checks ?? [], isOutdated };
 }
 
-function overallResults(steps: readonly StepState[]): CheckResult[] {
-  return [...measured(steps), ...newestChecks(steps).results];
-}
-
 /** Worst first. */
 const BY_WEIGHT: readonly Answer[] = ['fail', 'unknown', 'warn', 'pass'];
 
 /** The worst of these; `pass` when there is none. */
 export function gravestAnswer(answers: readonly Answer[]): Answer {
   return BY_WEIGHT.find((answer) => answers.includes(answer)) ?? 'pass';
-}
-
-/** The run's overall result; `pass` when nothing was checked. */
-export function worstAnswer(steps: readonly StepState[]): Answer {
-  return gravestAnswer(overallResults(steps).map(({ answer }) => answer));
 }
 
 /** Checks with the same answer and the same reason. */

@@ -2,9 +2,10 @@ import { formatDuration, listNames } from '../../core/text.ts';
 import type { Person } from '../../jobs/run/events.ts';
 import { firstProblem } from './health.ts';
 import { hasTouched } from '../../jobs/run/next-action.ts';
-import { mainSteps, needsCleanUp, unmet } from '../../jobs/run/results.ts';
+import { mainSteps, needsCleanUp, plannedSteps, unmet } from '../../jobs/run/results.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import { findModule } from '../../modules/index.ts';
+import { findCausal } from '../../modules/contract/checks.ts';
 import { needsDeploy } from '../../modules/contract/remedy.ts';
 import { isAlways, isChange } from '../../modules/contract/plan.ts';
 import type { Action } from '../message/actions.ts';
@@ -94,16 +95,17 @@ function workingMessage(state: RunState): Message {
   }
 }
 
-/** The first failed check as a sentence: "HAProxy does not route to the primary". */
+/** The cause, or else the first failed check, as a sentence: "HAProxy does not route to the primary". */
 function unhealthyBecause(state: RunState): string {
   const { results } = newestOfRun(state);
   const bad = results.find(({ answer }) => answer === 'fail') ?? results.find(({ answer }) => answer === 'unknown');
   if (bad === undefined) return '';
-  const spec = state.plan.steps
-    .flatMap((step) => (step.kind === 'checks' ? [findModule(step.of ?? state.plan.module)] : []))
+  const spec = plannedSteps(state)
+    .filter(({ progress }) => progress.checks.includes(bad))
+    .flatMap(({ step }) => (step.kind === 'checks' ? [findModule(step.of ?? state.plan.module)] : []))
     .flatMap((module) => module?.checks ?? [])
     .find(({ id }) => id === bad.check);
-  return bad.answer === 'fail' ? (spec?.failure ?? bad.text) : bad.text;
+  return findCausal(results)?.cause ?? (bad.answer === 'fail' ? (spec?.failure ?? bad.text) : bad.text);
 }
 
 function withReason(title: Text, reason: string): Text {

@@ -1,5 +1,5 @@
 import { count } from '../../core/text.ts';
-import { gravestAnswer, measured, newestChecks, worstAnswer } from '../../jobs/run/results.ts';
+import { gravestAnswer, measured, newestChecks, plannedSteps } from '../../jobs/run/results.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import { isPassing, type Answer, type CheckResult } from '../../modules/contract/checks.ts';
 import { listStages } from '../../modules/contract/plan.ts';
@@ -20,15 +20,23 @@ export function describePassed(results: readonly CheckResult[]): string {
 
 /** The overall result: the worst of each module's newest answers, or of the checklist for `validate`. */
 export function worstOfRun(state: RunState): Answer {
-  if (state.plan.isJudgedByScripts === true) return gravestAnswer(measured(state.steps).map(({ answer }) => answer));
   const checklist = buildChecklist(state);
   if (checklist !== undefined) return gravestAnswer(checklist.lines.map(({ answer }) => answer));
-  return gravestAnswer(stepsByStage(state).map(worstAnswer));
+  return gravestAnswer([...measured(state.steps), ...newestOfRun(state).results].map(({ answer }) => answer));
+}
+
+/** After a reboot, the results of all the host's modules that KeyBuzz manages. */
+function listRecovered(state: RunSteps): CheckResult[] {
+  return plannedSteps(state).flatMap(({ step, progress: { checks, management } }) =>
+    step.kind === 'checks' && step.asBefore !== undefined && management !== 'unmanaged' ? checks : [],
+  );
 }
 
 /** The newest answers of each module's checks, and whether the run has changed something since. */
 export function newestOfRun(state: RunSteps): { results: readonly CheckResult[]; isOutdated: boolean } {
   if (state.plan.isJudgedByScripts === true) return { results: measured(state.steps), isOutdated: false };
+  const recovered = listRecovered(state);
+  if (recovered.length > 0) return { results: recovered, isOutdated: false };
   const newest = stepsByStage(state).map(newestChecks);
   return {
     results: newest.flatMap(({ results }) => results),

@@ -1,8 +1,12 @@
 import { describe, expect, it } from '@jest/globals';
-import { compensated, groupChecks, measured, newestChecks, worstAnswer } from '../../../src/jobs/run/results.ts';
+import { compensated, groupChecks, measured, newestChecks } from '../../../src/jobs/run/results.ts';
+import { checksStep } from '../../../src/modules/shared/steps.ts';
+import { worstOfRun } from '../../../src/presenters/run/results.ts';
+import type { StepState } from '../../../src/jobs/run/state.ts';
 import type { CheckResult } from '../../../src/modules/contract/checks.ts';
 import { isAlways } from '../../../src/modules/contract/plan.ts';
-import { changeStep, buildPlan } from '../../helpers/runs.ts';
+import { changeStep, buildPlan, requested } from '../../helpers/runs.ts';
+import { stateAfter } from '../../presenters/deploy-redis.ts';
 import { hostState, stepState } from '../../terminal/fixtures.ts';
 
 const check = (id: string, answer: CheckResult['answer'], text = ''): CheckResult => ({
@@ -31,6 +35,20 @@ describe('the results of a run', () => {
     expect(newestChecks([asked(check('one-primary', 'pass')), end]).isOutdated).toBe(false);
     expect(newestChecks([asked(check('one-primary', 'pass')), move, end]).isOutdated).toBe(true);
     expect(newestChecks([end]).results).toEqual([]);
+  });
+
+  const worstAnswer = (steps: StepState[], step: { asBefore?: string } = {}) => {
+    const state = stateAfter([requested(buildPlan([]))]);
+    const planned = steps.map(({ id }) => ({ ...checksStep(id, id, [], 0), ...step }));
+    return worstOfRun({ ...state, plan: { ...state.plan, steps: planned }, steps });
+  };
+
+  it.each([
+    ['adopted', 'fail'],
+    ['unmanaged', 'pass'],
+  ] as const)("after a reboot, if the first of a host's modules fails and is %s: %s", (management, answer) => {
+    const first = { ...asked(check('synced', 'fail')), id: 'after-mariadb', management };
+    expect(worstAnswer([first, asked(check('writer', 'pass'))], { asBefore: 'before' })).toBe(answer);
   });
 
   it('are as good as the worst answer among measurements and newest checks', () => {
