@@ -15,7 +15,7 @@ import {
   hostsOfStep,
   type ChecksStep,
 } from '../../modules/contract/plan.ts';
-import { whatWorksOn, withAdopted } from '../../modules/contract/adopted.ts';
+import { withAdopted } from '../../modules/contract/adopted.ts';
 import { portsIn } from '../../modules/contract/services.ts';
 import { runRead, type ScriptResult } from '../../ssh/index.ts';
 import type { Change, EventBody, Problem } from '../run/events.ts';
@@ -253,7 +253,9 @@ function suggestFix(step: ChecksStep, module: Module, failing: readonly CheckRes
   if (fix !== undefined) return fix;
   if (isAdopted === true) {
     const needsRepair = failing.some(({ check, answer }) => check === adoption?.repair?.check && answer === 'fail');
-    return needsRepair ? `Type \`deploy ${name}\` to repair this first.` : whatWorksOn(module);
+    return needsRepair
+      ? `Type \`deploy ${name}\` to repair this first.`
+      : `Type \`status ${name}\` to see what is wrong.`;
   }
   if (step.isRequirement !== true) return `Type \`status ${name}\` to see all checks.`;
   if ('deploy' in operations && needsDeploy(checks, failing)) return `Deploy ${name} first.`;

@@ -1,7 +1,7 @@
 import { RefusedError } from '../../core/errors.ts';
 import { select } from '../../inventory/index.ts';
 import { requireRepair, withAdopted } from '../../modules/contract/adopted.ts';
-import { findOutages, listGating, type CheckResult } from '../../modules/contract/checks.ts';
+import { findCausal, findOutages, listGating, type CheckResult } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import { adviseOn } from '../../modules/contract/remedy.ts';
 import { roleServing } from '../../modules/contract/services.ts';
@@ -16,6 +16,18 @@ const code = 'KEYBUZZ_RESTART_UNSAFE';
 interface Service {
   host: string;
   ports: readonly number[];
+}
+
+/** The refusal for failed checks. A cause among all results explains more than they do, and its advice replaces `fix`. */
+function explainRefusal(
+  module: Module,
+  results: readonly CheckResult[],
+  failing: readonly CheckResult[],
+  fix: string,
+): RefusedError {
+  const causal = findCausal(results);
+  const reason = causal === undefined ? sentenceOfChecks(failing) : `${causal.cause}.`;
+  return new RefusedError(reason, { code, fix: adviseOn(module, causal ? [causal] : failing) ?? fix });
 }
 
 function requirePeers(module: Module, host: string, peers: readonly string[], { results, hosts }: Answers): void {
@@ -70,9 +82,10 @@ async function requireRepaired(
   const must = requireRepair({ ...module, isAdopted: true }).flatMap((step) => step.must);
   const failing = notPassing(results, must);
   if (failing.length === 0 || areCausedBy(failing, host)) return;
-  const adopt = (await readManagement(store, module.name)) === 'unmanaged' ? `\`adopt ${module.name}\`, then ` : '';
-  const fix = `Type ${adopt}\`deploy ${module.name}\` to repair this first.`;
-  throw new RefusedError(sentenceOfChecks(failing), { code, fix });
+  const repair = `\`deploy ${module.name}\` to repair this first.`;
+  throw (await readManagement(store, module.name)) === 'unmanaged'
+    ? new RefusedError(sentenceOfChecks(failing), { code, fix: `Type \`adopt ${module.name}\`, then ${repair}` })
+    : explainRefusal(module, results, failing, `Type ${repair}`);
 }
 
 function requireRedundancy(module: Module, { host }: Service, { results }: Answers): void {
@@ -80,9 +93,8 @@ function requireRedundancy(module: Module, { host }: Service, { results }: Answe
   const failing = gates.filter(({ faulty = [] }) => !faulty.includes(host));
   const isOtherFaulty = failing.some(({ faulty }) => faulty !== undefined);
   if (failing.length === 0 || (areCausedBy(gates, host) && !isOtherFaulty)) return;
-  const fix =
-    adviseOn(module, failing) ?? 'The cluster may need this node. If you are sure that it does not, do it on the host.';
-  throw new RefusedError(sentenceOfChecks(failing), { code, fix });
+  const fix = 'The cluster may need this node. If you are sure that it does not, do it on the host.';
+  throw explainRefusal(module, results, failing, fix);
 }
 
 /** Throws RefusedError when the answers of a module's checks show that it can't spare this node or proxy. */
@@ -129,5 +141,5 @@ export async function guardHandover(
   const failing = notPassing(answers.results, listGating(module.checks, 'failover'));
   if (failing.length === 0) return;
   const fix = `${module.title} would have to fail over first. Type \`status ${module.name}\` to see what is wrong.`;
-  throw new RefusedError(sentenceOfChecks(failing), { code, fix });
+  throw explainRefusal(module, answers.results, failing, fix);
 }

@@ -11,11 +11,13 @@ export interface Remedy {
 
 const hasAdvice = ({ fix, repair }: CheckResult): boolean => (fix ?? repair) !== undefined;
 
+const lacksHost = (results: readonly CheckResult[]): boolean => results.some(({ isPartial }) => isPartial);
+
 /** Whether a deploy would make a failed check pass: it is no help against a hung service or a full disk. */
 export function needsDeploy(checks: readonly CheckSpec[], results: readonly CheckResult[]): boolean {
   const failed = results.filter(({ answer }) => answer === 'fail');
   const causal = failed.filter(({ cause }) => cause !== undefined);
-  if (causal.some(hasAdvice) || failed.some(({ isPartial }) => isPartial)) return false;
+  if (causal.some(hasAdvice) || lacksHost(failed)) return false;
   const stopped = failed.flatMap((result) => result.stopped ?? []);
   if (stopped.length > 0) return stopped.every(({ isHung }) => !isHung);
   // Trouble among the nodes, such as a failover under way, also fails checks of what a deploy sets up.
@@ -39,9 +41,12 @@ export function findRemedy(
   const advice = fix === undefined ? {} : { fix };
   if (repair !== undefined) return { ...advice, command: `repair ${name} ${repair.target ?? ''}`.trim() };
 
-  const [stopped] = failed.flatMap((result) => result.stopped ?? []);
+  // Beside an unreachable host, a service that doesn't respond may only be waiting for it.
+  const stopped = failed
+    .flatMap((result) => result.stopped ?? [])
+    .find(({ isHung, hasLeft }) => !isHung || hasLeft || !lacksHost(failed));
   const helpsToDeploy = isAdopted
-    ? stopped === undefined && failed.some(({ check }) => check === adoption?.repair?.check)
+    ? stopped === undefined && !lacksHost(failed) && failed.some(({ check }) => check === adoption?.repair?.check)
     : 'deploy' in operations && needsDeploy(checks, failed);
   if (helpsToDeploy) return { ...advice, command: `deploy ${name}` };
   return stopped === undefined ? advice : { ...advice, command: `services ${stopped.host}` };

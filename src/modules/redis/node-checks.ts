@@ -62,7 +62,11 @@ export const NODE_CHECKS: Check<Cluster>[] = [
       'on all nodes: the data is there and not loading, its volume is mounted, and the last writes to disk succeeded',
     isBeyondDeploy: true,
     assess(cluster) {
-      const { servers } = cluster;
+      // Such a disk explains the node's own error.
+      const servers = cluster.servers.map((server) => ({
+        ...server,
+        problem: findUnwritable(server.disk) ?? server.problem,
+      }));
       const { findings, value } = testEach(servers, ({ host, label, facts }) => [
         attempt(() => facts.loading && fail(`${label} is still loading its data`)),
         attempt(() => facts.aof_last_write_status !== 'ok' && cannotSave(host)),

@@ -19,9 +19,11 @@ const ENTRY_FAULTS = new Map([
 ]);
 
 /** Why Redis does not respond through a HAProxy, which rejects connections unless it sees one primary. */
-function findRouteProblem({ host, label, state, problem, known }: Proxy): Finding | undefined {
+function findRouteProblem({ host, label, state, problem, known }: Proxy, { primary }: Cluster): Finding | undefined {
   if (state === 'wrong-password') return unknown(`Wrong password for Redis behind ${host.name}`);
-  return state === 'silent' && known.up !== undefined ? fail(`${label} has no single primary to route to`) : problem;
+  // Without statistics, HAProxy itself may hang.
+  const isBlameless = known.up !== undefined || primary === undefined;
+  return state === 'silent' && isBlameless ? fail(`${label} has no single primary to route to`) : problem;
 }
 
 function testRoute({ label, facts }: Proxy, { servers, primary }: Cluster): Findings {
@@ -73,7 +75,7 @@ export const PROXY_CHECKS: Check<Cluster>[] = [
     isVital: true,
     assess(cluster) {
       const { proxies, primaries, primary, primaryName, unknownRoles, missingPrimary } = cluster;
-      const routes = proxies.map((proxy) => ({ ...proxy, problem: findRouteProblem(proxy) }));
+      const routes = proxies.map((proxy) => ({ ...proxy, problem: findRouteProblem(proxy, cluster) }));
       const { findings, value, faulty } = testPeers(routes, (proxy) => testRoute(proxy, cluster));
       const lacksId = primary !== undefined && primary.known.run_id === undefined;
       return {

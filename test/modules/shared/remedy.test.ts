@@ -43,6 +43,11 @@ it.each<[string, CheckResult[], Remedy]>([
     [{ ...stopped, cause: 'No writes', isOutage: true }, failed('peers', { cause: 'It is cut off', fix: 'Mend it.' })],
     { command: 'services db-01', fix: 'Mend it.' },
   ],
+  [
+    'nothing for a hung service while a host is away',
+    [failed('setting', { stopped: [{ ...node, isHung: true }], isPartial: true })],
+    {},
+  ],
   ['nothing for what is unknown', [failed('setting', { answer: 'unknown' })], {}],
   [
     'a restart for a hung node',
