@@ -2,6 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { powerOff, powerOn, reinstall } from '../power.ts';
 import { CONNECT, type Connection } from '../witness/clients.ts';
 import type { Cluster, Node } from './cluster.ts';
+import type { Verdict } from './judge.ts';
 import type { FaultName } from './sequence.ts';
 import { DEVICE, MOUNT_POINT } from './volumes.ts';
 
@@ -148,7 +149,7 @@ export const FAULTS: Record<FaultName, Fault> = {
 };
 
 /** What the headline has to say while a fault lasts, beyond not being empty. */
-export const CAUSES: Partial<Record<FaultName, RegExp>> = {
+const CAUSES: Partial<Record<FaultName, RegExp>> = {
   'cut cable': /is unreachable/,
   split: /can't reach/,
   'missing volume': /is not mounted/,
@@ -157,3 +158,12 @@ export const CAUSES: Partial<Record<FaultName, RegExp>> = {
   // MinIO gives no error, it only stops accepting.
   'no free connection': /no free connection|minio/,
 };
+
+/** "Healthy" promises that the cluster survives the loss of any one node, so these test the verdict before them. */
+const NODE_LOSSES: readonly FaultName[] = ['kill', 'power failure', 'missing volume', 'empty disk', 'shutdown'];
+
+/** Whether this may be the verdict on a healthy cluster whose node has suffered this fault. */
+export function isExpectedFor(fault: FaultName, { host }: Node, { state, cause, command }: Verdict): boolean {
+  if (command?.startsWith('services') === true && command !== `services ${host}`) return false;
+  return (CAUSES[fault] ?? /./).test(cause) && (state === 'degraded' || !NODE_LOSSES.includes(fault));
+}

@@ -35,8 +35,8 @@ export interface Judge {
   readWrites(): Promise<Writes>;
   /** The verdict of the monitor's next round. */
   nextVerdict(): Promise<Verdict>;
-  /** Waits for a verdict that is steady and true, and objects if none comes. A fault's must name its `cause`. */
-  settle(cause?: RegExp): Promise<Verdict>;
+  /** Waits for a verdict that is steady and true, and objects if none comes. A fault's must also be as expected. */
+  settle(isExpected?: (verdict: Verdict) => boolean): Promise<Verdict>;
 }
 
 export function describeVerdict({ state, cause, fix, command }: Verdict): string {
@@ -109,7 +109,7 @@ export function createJudge(cluster: Cluster, witness: Witness): Judge {
       noteChange('KeyBuzz', describeVerdict(verdict));
       return verdict;
     },
-    async settle(cause) {
+    async settle(isExpected) {
       let since = { situation: '', seconds: now() };
       const deadline = now() + 3 * LAG_SECONDS;
       for (;;) {
@@ -120,8 +120,8 @@ export function createJudge(cluster: Cluster, witness: Witness): Judge {
         const situation = `${verdict.state} while clients ${canWrite ? 'can' : "can't"} write`;
         if (situation !== since.situation) since = { situation, seconds: now() };
         const lasted = now() - since.seconds;
-        const isSteady = lasted > (canWrite && cause === undefined ? STALL_SECONDS : UNFOLDING_SECONDS);
-        if (isSteady && isTrue(verdict, canWrite) && cause?.test(verdict.cause) !== false) return verdict;
+        const isSteady = lasted > (canWrite && isExpected === undefined ? STALL_SECONDS : UNFOLDING_SECONDS);
+        if (isSteady && isTrue(verdict, canWrite) && isExpected?.(verdict) !== false) return verdict;
         if (lasted > LAG_SECONDS || now() > deadline) {
           judge.object(
             lasted > LAG_SECONDS ? `The verdict stays ${situation}: ${verdict.cause}` : 'The verdict keeps changing',

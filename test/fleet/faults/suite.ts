@@ -7,7 +7,7 @@ import { describeRecord, objectionsToPauses, summarizeRecord, type WitnessRecord
 import { startWitness } from '../witness/witness.ts';
 import { openCluster, type Cluster, type Node } from './cluster.ts';
 import { follow, offersRepair, recover, type } from './commands.ts';
-import { CAUSES, FAULTS } from './faults.ts';
+import { FAULTS, isExpectedFor } from './faults.ts';
 import { awaitVerdict, createJudge, type Judge, type Verdict } from './judge.ts';
 import { drawIncidents, type FaultName, type Incident } from './sequence.ts';
 import { ADOPTED, DEPLOYED, type Target } from './targets.ts';
@@ -60,10 +60,10 @@ async function goThrough(trial: Trial, { fault, node, killsAnother, hurried }: I
   const nodeAt = countFromPrimary(cluster, healthy);
   const lift = await inject(trial, fault, nodeAt(node));
   try {
-    let verdict = await judge.settle(CAUSES[fault] ?? /./);
+    let verdict = await judge.settle((one) => isExpectedFor(fault, nodeAt(node), one));
     if (killsAnother === true) {
       await inject(trial, 'kill', nodeAt(node + 1));
-      verdict = await judge.settle(/./);
+      verdict = await judge.settle(({ cause }) => cause !== '');
     }
     if (hurried?.when === 'during') {
       const wasUp = verdict.state === 'degraded';
