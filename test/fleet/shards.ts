@@ -5,17 +5,16 @@ import { basename } from 'node:path';
  * in `npm run test:long`.
  */
 export const IN_CI: readonly string[] = [
-  'minio/minio',
   'apps/apps',
+  'faults/fixed',
+  'minio/minio',
   'mariadb/mariadb',
-  'k3s/fake-k3s',
-  'base/base',
   'postgresql/postgresql',
   'rabbitmq/rabbitmq',
-  'faults/fixed',
-  'running/redis',
   'redis/redis',
-  'redis/by-hand',
+  'running/redis',
+  'k3s/fake-k3s',
+  'base/base',
   'running/services',
   'platform/other-platform',
   'running/ports',

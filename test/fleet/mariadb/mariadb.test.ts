@@ -100,7 +100,7 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
     });
   });
 
-  it("replaces Galera's default timeouts with ours without a restart", async () => {
+  itLong("replaces Galera's default timeouts with ours without a restart", async () => {
     const file = '/etc/mysql/mariadb.conf.d/90-keybuzz.cnf';
     const readState = async () => ({
       file: await on('maria-02', `cat ${file}`),

@@ -156,7 +156,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
       });
     });
 
-    it('takes a node out for maintenance and back, within the outage that it reports', async () => {
+    itLong('takes a node out for maintenance and back, within the outage that it reports', async () => {
       const moved = await moveModule(real, 'failover', 'minio');
       await expectMoved(moved);
       expect(moved.checks).toMatchObject({ leave: 'pass' });
@@ -209,7 +209,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
       await deploy();
     });
 
-    it('distinguishes a node without a quorum from one that waits for the others', async () => {
+    itLong('distinguishes a node without a quorum from one that waits for the others', async () => {
       for (const host of ['minio-02', 'minio-03']) await on(real, host, 'systemctl stop minio');
       const alone = await findings();
       expect(alone.quorum).toContain('No write quorum on minio-01');

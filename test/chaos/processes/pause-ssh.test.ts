@@ -10,8 +10,8 @@ import {
   type SshPoolOptions,
 } from '../../../src/ssh/index.ts';
 import { pauseProcess as pauseProcessFor } from '../../helpers/process-pause.ts';
-import { assemble } from '../assemble.ts';
-import { onceStarted, startTestServer, type OnExec, type TestServer } from '../test-server.ts';
+import { assemble } from '../../ssh/assemble.ts';
+import { onceStarted, startTestServer, type OnExec, type TestServer } from '../../ssh/test-server.ts';
 
 const CONNECT_MS = 500;
 const EXEC_MS = 500;

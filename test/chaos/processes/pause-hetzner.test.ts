@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import { afterEach, describe, expect, it } from '@jest/globals';
-import { integer, openApiSession } from '../../src/hetzner/client.ts';
-import type { Boot, CloudChange, PowerNote } from '../../src/hetzner/index.ts';
-import { ServerAnswer } from '../../src/hetzner/schemas.ts';
-import type { FenceWork, PowerWork, ProjectWork } from '../../src/modules/contract/cloud.ts';
-import { pauseProcess } from '../helpers/process-pause.ts';
-import { desiredCloud, buildReconcileWork, startProject, type TestProject } from './project.ts';
+import { integer, openApiSession } from '../../../src/hetzner/client.ts';
+import type { Boot, CloudChange, PowerNote } from '../../../src/hetzner/index.ts';
+import { ServerAnswer } from '../../../src/hetzner/schemas.ts';
+import type { FenceWork, PowerWork, ProjectWork } from '../../../src/modules/contract/cloud.ts';
+import { pauseProcess } from '../../helpers/process-pause.ts';
+import { desiredCloud, buildReconcileWork, startProject, type TestProject } from '../../hetzner/project.ts';
 
 const NEVER = new AbortController().signal;
 /** More than all requests before the pause take on a busy machine. */

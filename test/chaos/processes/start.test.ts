@@ -2,17 +2,17 @@ import { chmodSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
-import { freePort } from '../sandbox/redis.ts';
-import { createSite } from '../sandbox/demo/site.ts';
-import type { Site } from '../sandbox/demo/site.ts';
-import { startFleet } from '../sandbox/fleet/index.ts';
-import type { Fleet } from '../sandbox/fleet/index.ts';
-import { startSlackSandbox } from '../sandbox/slack/index.ts';
-import type { SlackSandbox } from '../sandbox/slack/index.ts';
-import { runCli, startCli } from './helpers/cli.ts';
-import type { CliProcess } from './helpers/cli.ts';
-import { freshPrefix, startRedis } from './helpers/redis.ts';
-import type { PrivateRedis } from './helpers/redis.ts';
+import { freePort } from '../../../sandbox/redis.ts';
+import { createSite } from '../../../sandbox/demo/site.ts';
+import type { Site } from '../../../sandbox/demo/site.ts';
+import { startFleet } from '../../../sandbox/fleet/index.ts';
+import type { Fleet } from '../../../sandbox/fleet/index.ts';
+import { startSlackSandbox } from '../../../sandbox/slack/index.ts';
+import type { SlackSandbox } from '../../../sandbox/slack/index.ts';
+import { runCli, startCli } from '../../helpers/cli.ts';
+import type { CliProcess } from '../../helpers/cli.ts';
+import { freshPrefix, startRedis } from '../../helpers/redis.ts';
+import type { PrivateRedis } from '../../helpers/redis.ts';
 
 describe('keybuzz processes', () => {
   let redis: PrivateRedis;
