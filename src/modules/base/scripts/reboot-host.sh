@@ -14,10 +14,12 @@ DELAY_SECONDS=2
 # An adopted service would take the empty mount point for a new installation. Docker is not asked where its containers have
 # their data: it may hang, which is a reason to reboot.
 require_adopted_volumes() {
-  local -a paths
+  local point
   if [[ ! -s $ADOPTED_SERVICES ]]; then return 0; fi
-  mapfile -t paths < <(boot_volumes)
-  require_volumes "${paths[@]}"
+  while read -r point; do
+    # The boot mounts a volume that has been attached again.
+    if [[ ! -b $(systemctl show -p What --value "$point") ]]; then require_volumes "$point"; fi
+  done < <(boot_volumes)
 }
 
 report_next_sshd() {
