@@ -77,7 +77,8 @@ export const CHECKS: Check<Cluster>[] = [
     criterion: 'each node accepts AMQP connections and is not drained for maintenance',
     gates: ['failover', 'restart'],
     isBeyondDeploy: true,
-    assess({ servers }) {
+    assess(cluster) {
+      const { servers } = cluster;
       const drained: string[] = [];
       const { findings } = testEach(servers, ({ label, facts }) => {
         const names = facts['broker.nodes'].filter((node) => node.being_drained === true).map(({ name }) => name);
@@ -91,7 +92,7 @@ export const CHECKS: Check<Cluster>[] = [
         ({ host, problem, known }) => problem === undefined && known.amqp === true && !drained.includes(host.name),
       );
       return {
-        findings: [testStopped(servers), findings],
+        findings: [testStopped(cluster), findings],
         value: { ok: serving.length, of: servers.length },
         passText: `All ${SERVER_COUNT} nodes accept connections`,
       };

@@ -6,7 +6,7 @@ import { DISK, type DiskReport } from '../shared/disk.ts';
 import { flag, groups, json, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
 import { cause, fail, unknown, type Finding } from '../shared/findings.ts';
 import { adviseOnNetwork } from '../shared/network.ts';
-import type { Site } from '../shared/roles.ts';
+import { SERVER_COUNT, type Site } from '../shared/roles.ts';
 
 /** `rabbit@queue-01` and `rabbit@queue-01.example.org` run on `queue-01`. */
 function parseHost(node: string): string {
@@ -49,6 +49,7 @@ const SERVER = {
     'broker.nodes': json(z.array(Peer)),
     /** The nodes that it can't connect to. Only a node that runs but is in trouble tries. */
     'broker.unreachable': text.transform((names) => names.split(' ')).optional(),
+    'broker.error': text.optional(),
     /** It is stopped, and has its data. */
     'broker.startable': flag().optional(),
     'broker.cluster_name': text,
@@ -160,7 +161,9 @@ function findHalfSilent(server: Server, servers: readonly Server[]): Finding | u
 /** Such a node passes HAProxy's health check, and so still gets its share of new clients. */
 function findFull({ label, known }: Server, proxies: readonly Haproxy[]): Finding | undefined {
   if (known['amqp.login'] !== 'full') return undefined;
-  const isRouted = proxies.some((proxy) => proxy.known.up?.split(',').includes(label));
+  const isRouted = proxies
+    .map((proxy) => proxy.known.up?.split(',') ?? [])
+    .some((routes) => routes.includes(label) || routes.length === SERVER_COUNT);
   return cause(`RabbitMQ on ${label} has no free connection`, {
     fix: 'Restart the application that holds them, or raise the connection limit.',
     ...(isRouted && { isOutage: true }),

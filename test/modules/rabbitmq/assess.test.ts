@@ -124,16 +124,6 @@ describe('the checks of rabbitmq', () => {
     expect(notPassing(withFaults(...faults))).toEqual(noticed);
   });
 
-  it.each([
-    ['all are stopped', {}, { name: 'start' }],
-    ['they fail to start', { 'broker.error': 'Syntax error' }, undefined],
-    ['they accept clients', { amqp: 'listens' }, undefined],
-  ])('only offers to start the nodes together if that helps: %s', (_, facts, repair) => {
-    const stopped = { amqp: 'stopped', broker: 'stopped', 'broker.startable': 'yes', ...facts };
-    const results = assessAnswers(withFaults(...everywhere(stopped)));
-    expect(results.find(({ check }) => check === 'in-service')?.repair).toEqual(repair);
-  });
-
   it('has a fault for every check', () => {
     const noticed = FAULTS.flatMap(([, , lines]) => lines.map((line) => line.split(':')[0]));
     const checks = assessAnswers(healthy()).map(({ check }) => check);

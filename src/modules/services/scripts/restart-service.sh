@@ -21,6 +21,19 @@ has_crashed() {
   if [[ $RUNTIME == docker ]]; then [[ $1 == 0 ]]; else ! unit_is "$SERVICE" active; fi
 }
 
+# A node of Galera or RabbitMQ would wait for a cluster that may be down, and has no port yet that shows what it is.
+report_waiting_node() {
+  local port
+  if [[ -n $(galera_settings) ]]; then
+    port=4567
+  elif [[ $SERVICE == rabbitmq-server.service || $(adopted_service 5672) == "$RUNTIME $SERVICE" ]]; then
+    port=5672
+  else
+    return 0
+  fi
+  if ! listens "$port"; then fact starts "$port"; fi
+}
+
 main() {
   local listed ports action=restart
   use_named "$SERVICE_NAME"
@@ -36,8 +49,7 @@ main() {
   fi
   ports=${listed##* }
   if service_is_down; then action=start; else fact_if_set interrupts "$ports"; fi
-  # A Galera node would wait for a cluster that may be down, and has no port yet that shows what it is.
-  if ! applying && [[ -n $(galera_settings) ]] && ! listens 4567; then fact starts 4567; fi
+  if ! applying; then report_waiting_node; fi
   change service "$SERVICE" "$action"
   if ! applying; then return 0; fi
   # A service that is still broken is a result: a failure would pause the run, which keeps its locks.
