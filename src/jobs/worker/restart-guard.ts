@@ -26,8 +26,13 @@ function explainRefusal(
   fix: string,
 ): RefusedError {
   const causal = findCausal(results);
-  const reason = causal === undefined ? sentenceOfChecks(failing) : `${causal.cause}.`;
-  return new RefusedError(reason, { code, fix: adviseOn(module, causal ? [causal] : failing) ?? fix });
+  if (causal === undefined)
+    return new RefusedError(sentenceOfChecks(failing), { code, fix: adviseOn(module, failing) ?? fix });
+  // The cause may have nothing to do with the obstacle.
+  const obstacle = failing.some(({ cause }) => cause === causal.cause)
+    ? ''
+    : `${sentenceOfChecks(failing.slice(0, 1))} `;
+  return new RefusedError(`${obstacle}${causal.cause}.`, { code, fix: adviseOn(module, [causal]) ?? fix });
 }
 
 function requirePeers(module: Module, host: string, peers: readonly string[], { results, hosts }: Answers): void {

@@ -1,5 +1,14 @@
 import { testEach, type Check } from '../shared/checks.ts';
-import { attempt, fail, unknown, warn, type Assessment, type Finding, type Findings } from '../shared/findings.ts';
+import {
+  attempt,
+  cause,
+  fail,
+  unknown,
+  warn,
+  type Assessment,
+  type Finding,
+  type Findings,
+} from '../shared/findings.ts';
 import { SECRET_KEYS } from './constants.ts';
 import { backEnds, type App } from './manifests.ts';
 import { toWayKey, type AppFacts, type Pod, type State } from './state.ts';
@@ -154,12 +163,26 @@ const configuration: Check<State> = {
   },
 };
 
+/** An app that fails every request through these ways. */
+function findOutage(state: State, ways: readonly string[], app: App): Findings {
+  const answers = state.requests.flatMap(({ known }) => ways.flatMap((way) => known[toWayKey(way, app)] ?? []));
+  const failure = answers.find((answer) => answer !== 'absent' && answer !== 'no-client');
+  if (failure === undefined || answers.includes('200')) return undefined;
+  const isOwnError =
+    failure.startsWith('5') &&
+    attempt(() => [rollouts, endpoints].map((check) => check.assess(state).findings)).length === 0;
+  return cause(
+    `${app.name} ${failure === 'none' ? 'is not responding' : `returns ${failure}`} at https://${app.host}`,
+    {
+      isOutage: true,
+      ...(isOwnError && { fix: 'Its pods are ready: look for the error in their logs.' }),
+    },
+  );
+}
+
 /** Assesses each master's HTTPS requests to every app, through these workers or load balancers (ways). */
-function assessWays(
-  { apps, requests }: State,
-  ways: readonly string[],
-  whenClosed: (text: string) => Finding,
-): Assessment {
+function assessWays(state: State, ways: readonly string[], whenClosed: (text: string) => Finding): Assessment {
+  const { apps, requests } = state;
   const testAnswer = (way: string, app: App, answer = 'none'): Findings => {
     const request = `https://${app.host} through ${way}`;
     if (answer === 'no-client') return unknown('A master has no curl: deploy base to install it');
@@ -173,7 +196,11 @@ function assessWays(
   );
   const working = routes.filter(({ findings }) => reachable.length > 0 && findings.length === 0);
   return {
-    findings: [requests.map(({ problem }) => problem), routes.map(({ findings }) => findings)],
+    findings: [
+      requests.map(({ problem }) => problem),
+      routes.map(({ findings }) => findings),
+      apps.map((app) => findOutage(state, ways, app)),
+    ],
     value: { ok: working.length, of: routes.length },
     passText: `All apps respond through ${ways.join(', ')}`,
   };

@@ -139,7 +139,7 @@ export function createApps(requires: readonly string[]): Module {
       ],
       works: 'All apps still have a running pod',
       atRisk: 'If one more node fails, apps may stop',
-      outage: 'No app is reachable',
+      outage: 'At least one app is unreachable',
     },
     // Any Deployment counts: apps that someone else installed have neither our ConfigMap nor our labels.
     traces: [`${NAMESPACE}/configmap/${CONFIGURATION}`, `${NAMESPACE}/deployment/*`],

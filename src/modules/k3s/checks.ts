@@ -1,7 +1,7 @@
 import { count } from '../../core/text.ts';
 import { eachNodeIn, matchNodes, testEach, testPeers, type Check } from '../shared/checks.ts';
 import { diskCheck } from '../shared/disk.ts';
-import { attempt, fail, warn, type Assessment, type Findings } from '../shared/findings.ts';
+import { attempt, cause, fail, warn, type Assessment, type Findings } from '../shared/findings.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import { API, type Cluster, type Node, type Workload } from './cluster.ts';
 import { INGRESS_NAMESPACE, PROBE_NAMESPACE, SYSTEM_NAMESPACE } from './constants.ts';
@@ -308,6 +308,10 @@ const room: Check<Cluster> = {
     const databases = testEach(cluster.etcds, ({ label, facts }) => {
       const percent = Math.round((facts.size / facts.quota) * 100);
       const usage = `${label} uses ${percent}% of its quota`;
+      if (facts['out-of-space'] === true) {
+        const fix = 'Compact and defragment etcd on each master, then run `etcdctl alarm disarm`.';
+        return cause(`etcd is out of space and refuses writes: ${usage}`, { isOutage: true, fix });
+      }
       return percent >= ETCD_PERCENT.fail ? fail(usage) : percent >= ETCD_PERCENT.warn && warn(usage);
     });
     return { ...disks, findings: [disks.findings, databases.findings] };

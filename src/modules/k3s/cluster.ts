@@ -43,6 +43,8 @@ const ETCD = {
     /** Bytes. */
     size: wholeNumber,
     quota: wholeNumber.refine((bytes) => bytes > 0),
+    /** It has the alarm NOSPACE, which stays until it is disarmed. */
+    'out-of-space': flag().optional(),
   },
 };
 

@@ -24,9 +24,16 @@ const PROBLEMS: Readonly<Record<string, string>> = {
   odd: 'responds in another protocol',
 };
 
-function testPort({ name, port, outcome }: Balancers['ports'][number]): Findings {
+/** Whether none of a load balancer's ports responds, neither there nor on another one. */
+function isOut(balancer: string, ports: Balancers['ports']): boolean {
+  const own = ports.filter(({ name }) => name === balancer).map(({ port }) => port);
+  return !ports.some(({ port, outcome = 'answers' }) => own.includes(port) && outcome === 'answers');
+}
+
+function testPort({ name, port, outcome }: Balancers['ports'][number], ports: Balancers['ports']): Findings {
   if (outcome === undefined) return unknown(`Port ${port} of ${name} was not checked`);
-  return outcome !== 'answers' && fail(`${name} ${PROBLEMS[outcome] ?? outcome} on port ${port}`);
+  const text = `${name} ${PROBLEMS[outcome] ?? outcome} on port ${port}`;
+  return outcome !== 'answers' && { ...fail(text), ...(isOut(name, ports) && { isOutage: true }) };
 }
 
 function testRecord({ name, zone, addresses, resolved }: Balancers['records'][number]): Finding[] {
@@ -100,7 +107,7 @@ const ASPECTS: Check<Balancers>[] = [
     isVital: true,
     assess({ problem, ports }) {
       return {
-        findings: problem ?? ports.map(testPort),
+        findings: problem ?? ports.map((port) => testPort(port, ports)),
         value: { ok: ports.filter(({ outcome }) => outcome === 'answers').length, of: ports.length },
         passText: `All ${ports.length} ports respond`,
       };

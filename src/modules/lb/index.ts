@@ -37,7 +37,7 @@ export const lb = defineModule({
     ],
     works: 'The other targets take over the traffic',
     atRisk: 'If the last target of a port fails, that port stops',
-    outage: "Applications and visitors can't reach any service",
+    outage: "Applications or visitors can't reach their services",
   },
   checklist: [
     { section: 'balancers', title: 'HAProxy', checks: ['lb-internal'] },

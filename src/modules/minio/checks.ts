@@ -278,7 +278,9 @@ const disk: Check<Cluster> = {
       cluster.disks,
       ({ label, facts }) => !facts.own && warn(`MinIO uses the system disk of ${label}, and may fill it`),
     );
-    return { ...space, findings: [space.findings, findings] };
+    // A write needs two nodes, and the health endpoints count a full drive as online.
+    const [, second] = cluster.disks.flatMap((one) => findUnwritable(one) ?? []);
+    return { ...space, findings: [space.findings, findings, second && { ...second, isOutage: true }] };
   },
 };
 

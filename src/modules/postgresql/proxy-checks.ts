@@ -11,15 +11,23 @@ function assessUnused(routes: readonly Route[], passText: string): Assessment | 
   return { findings: routes.map(({ hostProblem }) => hostProblem), value: 'unused', passText };
 }
 
-function findRouteProblem({ host, state, problem }: Route, endpoint: Endpoint): Finding | undefined {
+function findRouteProblem(
+  { host, state, problem }: Route,
+  endpoint: Endpoint,
+  all: readonly Route[],
+): Finding | undefined {
   if (state === 'absent') return fail(`Port ${ENTRY_PORTS[endpoint]} is not set up on ${host.name}`);
-  // Without a node to route to, it accepts connections and closes them: only one that doesn't listen counts as stopped.
-  return state === 'silent' && problem !== undefined ? fail(problem.text) : problem;
+  // Without a node to route to, it is silent too: it only counts as hung while the other proxy works.
+  const lacksNode = state === 'silent' && all.every((route) => route.state !== 'answers');
+  return lacksNode && problem !== undefined ? fail(problem.text) : problem;
 }
 
 /** Tests an endpoint on each proxy. */
 function testRoutes({ routes }: Cluster, endpoint: Endpoint, test: (route: Route) => Findings) {
-  const explained = routes[endpoint].map((route) => ({ ...route, problem: findRouteProblem(route, endpoint) }));
+  const explained = routes[endpoint].map((route) => ({
+    ...route,
+    problem: findRouteProblem(route, endpoint, routes[endpoint]),
+  }));
   return testPeers(explained, test);
 }
 
@@ -79,6 +87,7 @@ export const PROXY_CHECKS: Check<Cluster>[] = [
     failure: 'PgBouncer does not route to the primary',
     criterion: 'a query through port 6432 of each PgBouncer reaches the primary; an adopted cluster may have none',
     gates: ['failover'],
+    isVital: true,
     assess: (cluster) =>
       assessUnused(cluster.routes.pooler, 'This cluster has no PgBouncer') ??
       assessWrites(cluster, 'pooler', 'PgBouncer'),

@@ -259,10 +259,11 @@ export const CHECKS: Check<Cluster>[] = [
       const { connections, targets, balancerAddress: address } = cluster;
       const writers = nameWriters(cluster);
       const expected = targets.length === 0 ? 'but there is no common writer' : `not to ${writers}`;
+      const outage = connections.every(({ known }) => known.balancer !== 'answers') && { isOutage: true as const };
       const { findings } = testEach(connections, ({ facts: { balancer, 'balancer.node': node = 'no node' } }) => {
         if (balancer === 'absent') return warn(`Port 3306 of the load balancer ${address} is closed; see status lb`);
-        if (balancer !== 'answers')
-          return fail(`Applications can't log in through ${address}:3306 (${LOGIN_PROBLEMS[balancer] ?? balancer})`);
+        const problem = `Applications can't log in through ${address}:3306 (${LOGIN_PROBLEMS[balancer] ?? balancer})`;
+        if (balancer !== 'answers') return { ...fail(problem), ...outage };
         return !targets.includes(node) && fail(`${address} routes to ${findName(cluster, node)}, ${expected}`);
       });
       const worst = SEVERITY.find((severity) => findings.some(({ answer }) => answer === severity));

@@ -53,13 +53,15 @@ function silentHosts(unreachable: readonly HostProblem[]): string[] {
 
 /** The most likely cause of bad results: what explains others comes first. */
 function findCause({ checks, title }: Checked, { results, unreachable }: Findings): string {
+  const causal = findCausal(results);
+  // Bringing a host back would not end such an outage.
+  if (causal?.isOutage && causal.fix !== undefined) return causal.cause ?? '';
   const silent = silentHosts(unreachable);
   if (silent.length > 0) return `${listNames(silent)} ${silent.length === 1 ? 'is' : 'are'} unreachable`;
   if (unreachable.length > 0) return `SSH login failed on ${listNames(unreachable.map(({ host }) => host))}`;
+  if (causal?.cause !== undefined) return causal.cause;
   const findSpec = (result: CheckResult): CheckSpec | undefined => checks.find(({ id }) => id === result.check);
   const problems = results.filter(({ answer }) => answer === 'fail' || answer === 'unknown');
-  const known = findCausal(problems)?.cause;
-  if (known !== undefined) return known;
   // The settings of an adopted module may always fail: they must not hide what is new.
   const acute = problems.filter((result) => findSpec(result)?.isSetting !== true);
   const causes = acute.length > 0 ? acute : problems;

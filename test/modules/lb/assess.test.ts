@@ -7,6 +7,7 @@ import { listDesiredBalancers, hostsInDns } from '../../../src/modules/lb/balanc
 import { CHECKS } from '../../../src/modules/lb/checks.ts';
 import { lb } from '../../../src/modules/lb/index.ts';
 import { listDnsRecords } from '../../../src/modules/shared/dns-records.ts';
+import { describeVerdict } from '../verdict.ts';
 
 const inventory = loadInventory(join(import.meta.dirname, '../../../inventory/servers.tsv'));
 
@@ -47,6 +48,13 @@ describe('the checks of lb', () => {
     const said = orchestrator({ 'request.lb-haproxy.5672': 'refused', 'request.lb-mariadb.3306': 'odd' });
     const text = 'lb-haproxy refuses connections on port 5672; lb-mariadb responds in another protocol on port 3306';
     expect(findResult('requests', said, cloud())).toBe(`fail: ${text}`);
+  });
+
+  it.each([
+    ['down', { 'request.lb-mariadb.3306': 'silent' }],
+    ['degraded', { 'request.lb-keybuzz-1.80': 'silent', 'request.lb-keybuzz-1.443': 'silent' }],
+  ])('only find it down if no other load balancer stands in for a dead one: %s', (state, ports) => {
+    expect(describeVerdict(lb, lb.assess(inventory, [orchestrator(ports), cloud()]))).toMatch(`${state}: `);
   });
 
   it('are unknown when the orchestrator or Hetzner does not answer', () => {

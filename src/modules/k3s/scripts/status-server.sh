@@ -42,6 +42,7 @@ report_etcd() {
   fact_if_set etcd.is-learner "$(metric "$metrics" etcd_server_is_learner)"
   fact_if_set etcd.size "$(metric "$metrics" etcd_mvcc_db_total_size_in_bytes)"
   fact_if_set etcd.quota "$(metric "$metrics" etcd_server_quota_backend_bytes)"
+  if [[ $(http_ask 127.0.0.1 "$ETCD_METRICS_PORT" GET /health </dev/null) == *NOSPACE* ]]; then fact etcd.out-of-space yes; fi
 }
 
 # cert_days <file>...: days until the first of these certificates expires; nothing when there are none.
