@@ -30,6 +30,26 @@ function testMajority(servers: readonly Server[]): Findings {
   return lost.length > 0 && cause(`No majority of replicas is online for ${listNames(lost)}`, { isOutage: true });
 }
 
+/**
+ * Without pause_minority, a partition outlasts its cause until the smaller side restarts. Of two equal ones the last
+ * gives way, as an adopted HAProxy sends clients to the first.
+ */
+function testLastingPartition(servers: readonly Server[]): Findings {
+  if (servers.some(({ problem, known }) => (problem ?? known['broker.unreachable']) !== undefined)) return undefined;
+  const countLost = ({ label, known }: Server) =>
+    known['broker.nodes']?.find(({ name }) => name === label)?.partitions?.length ?? 0;
+  const host = servers
+    .filter(countLost)
+    .sort((a, b) => countLost(a) - countLost(b))
+    .at(-1)?.label;
+  if (host === undefined) return undefined;
+  const fix = 'Restart RabbitMQ there. Queues and bindings that only this node knows are lost.';
+  return {
+    ...cause(`${host} has not rejoined after a network partition`, { fix }),
+    stopped: { service: 'RabbitMQ', host, isHung: true },
+  };
+}
+
 export const CHECKS: Check<Cluster>[] = [
   // rabbitmq.com/docs/clustering: cluster status.
   {
@@ -61,11 +81,11 @@ export const CHECKS: Check<Cluster>[] = [
     criterion: 'no node has lost contact with another (partitions of GET /api/nodes)',
     gates: ['failover'],
     isBeyondDeploy: true,
-    test({ facts }) {
+    test({ facts }, { servers }) {
       const names = facts['broker.nodes']
         .filter(({ partitions = [] }) => partitions.length > 0)
         .map(({ name }) => name);
-      return names.length > 0 && fail(`Network partition on ${names.join(', ')}`);
+      return names.length > 0 && [fail(`Network partition on ${names.join(', ')}`), testLastingPartition(servers)];
     },
     passText: 'No node has lost contact with another',
   }),

@@ -59,6 +59,19 @@ describe('the verdict and its button', () => {
       { 'queue-01': { 'amqp.login': 'full' }, haproxy: { 'entry.up': 'a,b,c' } },
       /^down: .* no free connection$/,
     ],
+    [
+      'rabbitmq',
+      'a partition that has outlasted its cause',
+      {
+        queue: {
+          'broker.nodes': rabbitmq.nodesJson({
+            'queue-01': { partitions: ['queue-02', 'queue-03'] },
+            'queue-03': { partitions: ['queue-01'] },
+          }),
+        },
+      },
+      /^degraded: queue-01 has not rejoined .*\[services queue-01]$/,
+    ],
     ['postgresql', 'no PgBouncer', { haproxy: { pooler: 'stopped' } }, /^down: PgBouncer .*\[deploy postgresql]$/],
     ['postgresql', 'a hung PgBouncer', { 'haproxy-01': { pooler: 'silent' } }, /^degraded: .*\[services haproxy-01]$/],
     [
