@@ -30,6 +30,16 @@ function testMajority(servers: readonly Server[]): Findings {
   return lost.length > 0 && cause(`No majority of replicas is online for ${listNames(lost)}`, { isOutage: true });
 }
 
+/** Unless it pauses, the last node still accepts logins, but it confirms no message of a quorum queue. */
+function testMinority(servers: readonly Server[]): Findings {
+  const unreachable = servers.flatMap(({ known }) => known['broker.unreachable'] ?? []);
+  const [, second] = servers.filter(
+    ({ label, problem, hostProblem }) =>
+      problem?.stopped !== undefined || (hostProblem !== undefined && unreachable.includes(label)),
+  );
+  return second && { ...fail('Too few nodes are left for a majority'), isOutage: true };
+}
+
 /**
  * Without pause_minority, a partition outlasts its cause until the smaller side restarts. Of two equal ones the last
  * gives way, as an adopted HAProxy sends clients to the first.
@@ -112,7 +122,7 @@ export const CHECKS: Check<Cluster>[] = [
         ({ host, problem, known }) => problem === undefined && known.amqp === true && !drained.includes(host.name),
       );
       return {
-        findings: [testStopped(cluster), findings],
+        findings: [testStopped(cluster), findings, testMinority(servers)],
         value: { ok: serving.length, of: servers.length },
         passText: `All ${SERVER_COUNT} nodes accept connections`,
       };

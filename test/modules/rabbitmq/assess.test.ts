@@ -148,7 +148,7 @@ describe('the checks of rabbitmq', () => {
   it("is down when applications can't log in, not when only the management API hangs", () => {
     const isOut = (...faults: Fault[]) => findOutages(rabbitmq.checks, assessAnswers(withFaults(...faults))).length > 0;
     expect(isOut(['haproxy-01', { entry: 'stopped' }], ['haproxy-02', { entry: 'closed' }])).toBe(true);
-    expect(isOut(...everywhere({ ...SILENT_BROKER, broker: 'silent' }))).toBe(false);
+    expect(isOut(...everywhere({ ...SILENT_BROKER, broker: 'silent', 'amqp.login': 'answers' }))).toBe(false);
   });
 
   it('blames the network for a paused node, unless the others are stopped', () => {
