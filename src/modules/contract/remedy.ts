@@ -46,7 +46,9 @@ export function findRemedy(
     .flatMap((result) => result.stopped ?? [])
     .find(({ isHung, hasLeft }) => !isHung || hasLeft || !lacksHost(failed));
   const helpsToDeploy = isAdopted
-    ? stopped === undefined && !lacksHost(failed) && failed.some(({ check }) => check === adoption?.repair?.check)
+    ? (stopped ?? fix) === undefined &&
+      !lacksHost(failed) &&
+      failed.some(({ check }) => check === adoption?.repair?.check)
     : 'deploy' in operations && needsDeploy(checks, failed);
   if (helpsToDeploy) return { ...advice, command: `deploy ${name}` };
   return stopped === undefined ? advice : { ...advice, command: `services ${stopped.host}` };

@@ -72,6 +72,7 @@ describe('the verdict and its button', () => {
       },
       /^degraded: queue-01 has not rejoined .*\[services queue-01]$/,
     ],
+    ['rabbitmq', 'one node left that has not paused', { 'queue-0[12]': STOPPED }, /^down: .* queue-01 and queue-02/],
     ['postgresql', 'no PgBouncer', { haproxy: { pooler: 'stopped' } }, /^down: PgBouncer .*\[deploy postgresql]$/],
     ['postgresql', 'a hung PgBouncer', { 'haproxy-01': { pooler: 'silent' } }, /^degraded: .*\[services haproxy-01]$/],
     [
@@ -89,6 +90,12 @@ describe('the verdict and its button', () => {
   ])('%s with %s', (name, _, changes, expected) => {
     const { module, results } = assess(name, changes);
     expect(describeVerdict(module, results)).toMatch(expected);
+  });
+
+  it('offers an adopted MinIO no heal while a disk is full', () => {
+    const { module, results } = assess('minio', { 'minio-01': FULL, minio: { 'minio.healed': 'no' } });
+    expect(results.find(({ check }) => check === 'healing')?.answer).toBe('fail');
+    expect(describeVerdict({ ...module, isAdopted: true }, results)).toMatch(/100% full$/);
   });
 
   it('names an outage before an unreachable host that has nothing to do with it', () => {
