@@ -8,6 +8,9 @@ import { openVolume, type Volume } from './volumes.ts';
 
 const MONITOR_MS = 5_000;
 
+/** Ten objects a second from all four clients: every heal visits them all, and more pile up meanwhile. */
+const MINIO_PACE = { writeEveryMs: 400 };
+
 /** One of a cluster's servers. */
 export interface Node {
   host: string;
@@ -58,7 +61,10 @@ export async function openCluster(target: Target): Promise<Cluster> {
     await build();
     await real.worker.end('SIGTERM');
     await real.start('worker', { KEYBUZZ_MONITOR: target.name, KEYBUZZ_MONITOR_MS: `${MONITOR_MS}` });
-    const application = await describeApplication(real, target.name);
+    const application = {
+      ...(await describeApplication(real, target.name)),
+      ...(target.name === 'minio' && MINIO_PACE),
+    };
     return { ...target, real, nodes, isAdopted: target.adoptedData !== undefined, application, monitor, close };
   } catch (error) {
     await close();

@@ -69,9 +69,11 @@ async function goThrough(trial: Trial, { fault, node, killsAnother, hurried }: I
       const wasUp = verdict.state === 'degraded';
       const { end: from } = await judge.readWrites();
       const { ending } = await hurry(trial, hurried.verb, nodeAt(hurried.node));
-      if (ending?.ending !== 'refused') verdict = await judge.settle();
-      const pauses = wasUp ? objectionsToPauses(HANDOVER_SECONDS, await judge.readWrites(), from) : [];
-      for (const pause of pauses) judge.object(`${hurried.verb} took the module down: ${pause}`);
+      if (ending?.ending !== 'refused') {
+        verdict = await judge.settle();
+        const pauses = wasUp ? objectionsToPauses(HANDOVER_SECONDS, await judge.readWrites(), from) : [];
+        for (const pause of pauses) judge.object(`${hurried.verb} took the module down: ${pause}`);
+      }
     }
     if (offersRepair(verdict)) await follow(cluster, judge, verdict);
   } finally {

@@ -8,8 +8,6 @@ import { END_SECONDS, type Address, type Application, type WitnessRecord, type W
 // JSON, and prints `writing` once all its clients write. It answers each further line with its Writes since the last one,
 // and the end of its input with a WitnessRecord, each as a line of JSON.
 
-const WRITE_EVERY_MS = 100;
-
 /** How long the clients get for their first write. */
 const START_SECONDS = 60;
 
@@ -27,6 +25,7 @@ const inputEnded = once(input, 'close');
 process.stdout.write('ready\n');
 const [line] = (await once(input, 'line')) as [string];
 const application = JSON.parse(line) as Application;
+const { writeEveryMs = 100 } = application;
 
 const clients: WitnessRecord['clients'] = {};
 const sent: string[] = [];
@@ -76,7 +75,7 @@ async function writeOnNewConnections(writes: Write[]): Promise<void> {
   for (let turn = 0; !stopping.signal.aborted; turn += 1) {
     const rivals = [...open].filter((other) => getAddress(other) === getAddress(turn));
     if (rivals.length < CONNECTIONS_MAX) void writeOnce(turn);
-    await delay(WRITE_EVERY_MS);
+    await delay(writeEveryMs);
   }
 }
 
@@ -85,7 +84,7 @@ async function writeOnLastingConnection(writes: Write[], first: number): Promise
   let connection: Connection | undefined;
   let turn = first;
   while (!stopping.signal.aborted) {
-    const next = delay(WRITE_EVERY_MS);
+    const next = delay(writeEveryMs);
     const error = await write(writes, turn, async () => (connection ??= await connect(turn)));
     if (error instanceof Error && 'code' in error && UNREACHABLE.includes(String(error.code))) turn += 1;
     if (connection?.isClosed() === true) {
@@ -102,7 +101,7 @@ async function allWrite(seconds: number): Promise<boolean> {
   const hasWritten = (writes: Write[]) => writes.some(({ result, at }) => result === 'acknowledged' && at > start);
   while (!Object.values(clients).every(hasWritten)) {
     if (now() > start + seconds) return false;
-    await delay(WRITE_EVERY_MS);
+    await delay(writeEveryMs);
   }
   return true;
 }
@@ -117,7 +116,7 @@ async function onAnyAddress<T>(work: (connection: Connection) => Promise<T>): Pr
       return await work(connection);
     } catch (error) {
       if (now() > end) throw error;
-      await delay(WRITE_EVERY_MS);
+      await delay(writeEveryMs);
     } finally {
       close(connection);
     }

@@ -7,6 +7,8 @@ export interface Application {
   password: string;
   /** The database, or RabbitMQ's virtual host. */
   database: string;
+  /** The pace of each client. Default: 100. */
+  writeEveryMs?: number;
 }
 
 export interface Address {
