@@ -88,6 +88,16 @@ describe('alerts and the home tab, on the page of the demo', () => {
     expect(await visitor.flaws()).toEqual([]);
   }, 120_000);
 
+  it("rebuilds a replica with damaged data by the alert's button", async () => {
+    await visitor.trouble('tear-file');
+    await visitor.newest('its append-only file is damaged').getByRole('button', { name: 'Plan repair' }).click();
+    await visitor.newest('Approve repair of redis').waitFor();
+    await visitor.actAs('Anne');
+    await visitor.press('keybuzz_approve', 'Approve');
+    await visitor.newest('Repaired redis').waitFor();
+    expect(await visitor.flaws()).toEqual([]);
+  }, 120_000);
+
   it('deploys with a form of the home tab, whose approver finds the request there', async () => {
     await visitor.actAs('Olga');
     await visitor.openHome();

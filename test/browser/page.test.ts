@@ -26,9 +26,13 @@ describe('the page of the demo', () => {
     expect(await newest('Deploy it').textContent()).toContain('Only visible to you');
   }, 120_000);
 
-  it('shows that Redis is not deployed yet', async () => {
+  it('shows that Redis is not deployed yet, which completes the first step of the tour', async () => {
+    const { page } = visitor;
+    await page.getByRole('button', { name: 'Tour' }).click();
     await visitor.type('/keybuzz status redis');
     await visitor.newest('Redis is not deployed yet').waitFor();
+    await page.getByText('2/6 Plan a deploy').waitFor();
+    await page.getByRole('button', { name: 'Skip tour' }).click();
   }, 120_000);
 
   it("doesn't let people approve their own run, or reject one without a reason", async () => {

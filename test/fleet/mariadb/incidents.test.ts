@@ -8,7 +8,7 @@ import { describeLong } from '../long.ts';
 import { approveAll, command, type Movable } from '../operator.ts';
 import { powerOn } from '../power.ts';
 import { openProxysql } from '../proxysql/cluster.ts';
-import { on } from '../volumes/volume.ts';
+import { expectRoomRequired, on } from '../volumes/volume.ts';
 import { START_GARBD } from './arbitrator.ts';
 import { ask, askRoot, HEALTHY, PROBE_HOST, readStatus, servers, SMALL_CACHE } from './cluster.ts';
 import { holdSessions, STALLED } from './faults.ts';
@@ -74,6 +74,7 @@ describeLong('incidents of MariaDB', () => {
       const cause = "MariaDB on maria-02 can't start: its data is damaged";
       await expectVerdict(real, new RegExp(`^degraded: ${cause}.*\\[repair mariadb maria-02]$`));
       await expectRefusal(real, 'deploy mariadb', cause);
+      await expectRoomRequired(real, 'mariadb', 'maria-02');
       expect(describeOutcome(await repair(real, 'maria-02'))).toBe(HEALTHY);
     });
     expect(await countRows('first')).toEqual(['1', '1', '1']);

@@ -3,7 +3,7 @@ import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
 import { describeLong } from '../long.ts';
 import { command, type Movable } from '../operator.ts';
-import { on } from '../volumes/volume.ts';
+import { expectRoomRequired, on } from '../volumes/volume.ts';
 import { ask, CANARIES, findPrimary, openPostgresql, PROXIES, resolveHost, SERVERS } from './cluster.ts';
 import { DATA } from './faults.ts';
 import { expectRefusal, expectRepair, expectStatus, switchWal, WAL_IS_GONE } from './incidents.ts';
@@ -75,6 +75,7 @@ describeLong('incidents of PostgreSQL', () => {
     );
     const readers = await Promise.all([1, 2, 3, 4].map(() => asApplication('select host(inet_server_addr())', 5433)));
     expect(readers).not.toContain(SERVERS[replica as keyof typeof SERVERS]);
+    await expectRoomRequired(real, 'postgresql', replica);
     await expectRepair(real, `repair postgresql ${replica}`);
     expect(await sh(replica, `cat ${DATA}.removed-*/PG_VERSION`)).toBe('17');
   });

@@ -5,7 +5,7 @@ import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { CANARIES } from '../deployment.ts';
 import { command, openMovable, type Movable } from '../operator.ts';
 import { reinstall } from '../power.ts';
-import { on } from '../volumes/volume.ts';
+import { expectRoomRequired, on } from '../volumes/volume.ts';
 import { describeApplication } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
 import { DATA, expectRebuilt, tearFile } from './damage.ts';
@@ -134,6 +134,7 @@ describe('incidents of Redis', () => {
     for (const host of replicas) await tearFile(real, host);
     await verdict(String.raw`down: .* is damaged \[repair redis ${replicas[0]}\]`);
     expect(await outcome(`repair redis ${primary}`)).toMatch(/^refused/);
+    await expectRoomRequired(real, 'redis', replicas[0] ?? '');
     await command(real, 'repair redis');
     await verdict(String.raw`degraded: .* is damaged \[repair redis ${replicas[1]}\]`);
     expect(await outcome('repair redis')).toMatch(/^ok/);

@@ -80,3 +80,15 @@ export async function expectVolumeWatched(
   await on(real.fleet, host, dropIn);
   expect(await aboutVolumes()).toEqual([]);
 }
+
+/** A rebuild keeps the old data, so it must be refused while `df` reports no room for a second copy. */
+export async function expectRoomRequired(real: Movable, module: string, host: string): Promise<void> {
+  const df = '/usr/local/bin/df';
+  await on(
+    real.fleet,
+    host,
+    `printf '#!/bin/sh\\necho Filesystem; echo disk 1000 500 500 50%% /' >${df}; chmod +x ${df}`,
+  );
+  const refusal = await readRefusal(real, `repair ${module} ${host}`).finally(() => on(real.fleet, host, `rm ${df}`));
+  expect(refusal).toContain('Not enough disk space');
+}
