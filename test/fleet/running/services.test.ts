@@ -89,4 +89,9 @@ describe('services of a host without a module', () => {
     expect(describeOutcome(await command(real, `restart ${HOST} late`))).toMatch(/^refused: .*doesn't supervise/);
     await real.expectNoHarm();
   });
+
+  it('says that Docker is not running when it cannot find a container', async () => {
+    await real.sh(HOST, 'systemctl stop cache-docker docker.socket docker');
+    expect(describeOutcome(await command(real, `restart ${HOST} mailer`))).toMatch(/^refused: .*Docker is not running/);
+  });
 });

@@ -52,10 +52,12 @@ is_looping() {
   ((seconds < LOOP_SECONDS))
 }
 
+has_containers() { compgen -G '/var/lib/docker/containers/*' >/dev/null; }
+
 print_containers() {
   local all clients id name state restarts image policy started finished ports age
   if ! all=$(inspect_all); then
-    if compgen -G '/var/lib/docker/containers/*' >/dev/null; then printf 'docker.service systemd failed 0 0 - -\n'; fi
+    if has_containers; then printf 'docker.service systemd failed 0 0 - -\n'; fi
     return 0
   fi
   clients=$(pgrep -af '^[^ ]*docker (run|start) ' || true)
@@ -117,6 +119,9 @@ list_services() {
 use_named() {
   local all
   if find_named "$1"; then return 0; fi
+  if has_containers && ! docker_runs; then
+    refuse "Docker is not running, and there is no unit $1." "If it is a container, start Docker on the host, or reboot it."
+  fi
   all=$(list_services | cut -d ' ' -f 1 | sort)
   refuse "There is no service $1." "Choose from ${all//$'\n'/, }."
 }
