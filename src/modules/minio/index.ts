@@ -3,7 +3,7 @@ import { defineCluster } from '../shared/define-cluster.ts';
 import { dnsRecordsStep, nodeHost, s3Host } from '../shared/dns-records.ts';
 import { downloadInputs, withAddresses } from '../shared/inputs.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
-import { checksStep, removalTask, TEST, type Installation, type ScriptTask } from '../shared/steps.ts';
+import { removalTask, TEST, type Installation, type ScriptTask } from '../shared/steps.ts';
 import { CHECKS, refuseHeal } from './checks.ts';
 import { readCluster } from './cluster.ts';
 import { SERVER_PIN } from './pin.ts';
@@ -81,15 +81,7 @@ export const minio = defineCluster({
   checklist: [{ section: 'stateful', title: 'MinIO' }],
   traces: ['9000', ...MINIO.units, DATA],
 
-  adoption: {
-    ports: { servers: ['9000'] },
-    canFailOver: true,
-    repair: {
-      check: 'healing',
-      purpose: 'heal its objects',
-      tasks: ({ servers }) => [healTask(servers[0], 'deploy'), checksStep('checks', 'Verify', ['healing'], 60)],
-    },
-  },
+  adoption: { ports: { servers: ['9000'] }, canFailOver: true },
 
   deploy: ({ servers, platform }) => [
     dnsRecordsStep(servers, platform),
