@@ -46,7 +46,10 @@ async function holdConnections({ application }: Cluster, node: Node): Promise<Li
   return async () => {
     lifting.abort();
     await holding;
-    await Promise.allSettled(held.map((connection) => connection.close()));
+    // Closing ten thousand at once blocks Redis until Sentinel replaces it, which would be a second fault.
+    while (held.length > 0) {
+      await Promise.allSettled([...held.splice(0, 100).map((connection) => connection.close()), delay(100)]);
+    }
   };
 }
 
