@@ -36,6 +36,7 @@ main() {
     fact interrupts "$(ss -Hltn | awk '{ sub(/.*:/, "", $4); printf ",%s", $4 }')"
     return 0
   fi
+  abort_galera_start mariadb.service
   systemd-run --quiet --collect --on-active="$DELAY_SECONDS" --timer-property=AccuracySec=100ms systemctl reboot
   : >"$REBOOT_FILE"
 }

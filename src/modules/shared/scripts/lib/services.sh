@@ -363,6 +363,7 @@ service_stop() {
 
 service_restart() {
   require_stoppable
+  abort_galera_start "$SERVICE"
   control_service restart
 }
 

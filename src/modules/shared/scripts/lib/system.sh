@@ -226,10 +226,20 @@ fail_unit() {
 
 comes_up() { ((START_SECONDS > 0)) && wait_for "$START_SECONDS" unit_is "$1" active; }
 
+# abort_galera_start <unit>: call it before a stop. A node that waits for its cluster ignores SIGTERM, and its unit forbids
+# SIGKILL, so the stop would hang for ten minutes or more. It has nothing to save yet.
+abort_galera_start() {
+  if [[ $1 != mariadb.service || $(systemctl show -p SubState --value "$1") != start ]]; then return 0; fi
+  systemctl stop --no-block "$1"
+  # It may end by itself just before the signal.
+  systemctl kill --signal=KILL "$1" || true
+}
+
 # stop_for_good <unit>: stops and disables it.
 stop_for_good() {
   if ! unit_is "$1" active && ! unit_is "$1" enabled; then return 0; fi
   change service "$1" "stopped and disabled"
+  if applying; then abort_galera_start "$1"; fi
   if applying && ! systemctl --quiet disable --now "$1"; then
     fail "Could not stop $1." "See journalctl -u $1 on the host."
   fi
