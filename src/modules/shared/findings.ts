@@ -82,7 +82,11 @@ export interface Assessment {
 /** Most severe first: a fault counts even when another host doesn't answer. */
 export const SEVERITY: readonly Finding['answer'][] = ['fail', 'unknown', 'warn'];
 
-const rank = ({ answer, isCause }: Finding): number => (isCause ? -1 : SEVERITY.indexOf(answer));
+/** Causes come first, and the first of them is what stops the writes. */
+function rank({ answer, isCause, isOutage }: Finding): number {
+  if (!isCause) return SEVERITY.indexOf(answer);
+  return isOutage ? -2 : -1;
+}
 
 /** The most severe finding decides the answer. What several hosts report is listed once. */
 export function toCheckResult({ id, title }: { id: string; title: string }, assessment: Assessment): CheckResult {

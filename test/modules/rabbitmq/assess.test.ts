@@ -171,9 +171,12 @@ describe('the checks of rabbitmq', () => {
     ]);
   });
 
-  it('sees the alarm of a node that no longer reports it', () => {
+  it('names the alarm of a node that has crashed and no longer reports it', () => {
     const results = assessAnswers(
-      withFaults(['queue-01', { 'broker.alarmed': '[{"node": "rabbit@queue-02", "resource": "disk space"}]' }]),
+      withFaults(
+        ['queue-02', { 'queues.stopped': 'yes' }],
+        ['queue-03', { 'broker.alarmed': '[{"node": "rabbit@queue-02", "resource": "disk space"}]' }],
+      ),
     );
     expect(results.find(({ isOutage }) => isOutage)?.cause).toBe(
       'queue-02 is low on disk space, so publishers are blocked',
