@@ -21,8 +21,9 @@ node_serves() {
 node_can_leave() {
   local code
   code=$(minio_health "$ADDRESS" 'cluster?maintenance=true')
+  if [[ -z $code ]]; then refuse "MinIO on $HOST is not responding." "See status minio."; fi
   if [[ $code != 200 ]]; then
-    refuse "MinIO can't spare $HOST: writes would stop (HTTP ${code:-none})." \
+    refuse "MinIO can't spare $HOST: writes would stop (HTTP $code)." \
       "Bring the other nodes and drives back first. See the check drives of minio."
   fi
 }
