@@ -10,7 +10,7 @@ import { powerOn } from '../power.ts';
 import { openProxysql } from '../proxysql/cluster.ts';
 import { expectRoomRequired, on } from '../volumes/volume.ts';
 import { START_GARBD } from './arbitrator.ts';
-import { ask, askRoot, HEALTHY, PROBE_HOST, readStatus, servers, SMALL_CACHE } from './cluster.ts';
+import { ask, askRoot, HEALTHY, PROBE_HOST, readStatus, SERVERS, servers, SMALL_CACHE } from './cluster.ts';
 import { holdSessions, STALLED } from './faults.ts';
 import { ALL_DOWN, damage, expectRefusal, expectVerdict, failPower, repair, withWitness } from './incidents.ts';
 
@@ -79,6 +79,18 @@ describeLong('incidents of MariaDB', () => {
     });
     expect(await countRows('first')).toEqual(['1', '1', '1']);
     expect(await on(real.fleet, 'maria-02', `ls ${DATA}.damaged-*/erpnext`)).toContain('kept.ibd');
+  });
+
+  it('reboots a host whose node waits for its cluster, and ignores SIGTERM', async () => {
+    await on(
+      real.fleet,
+      'maria-03',
+      `ip route add blackhole ${SERVERS['maria-01']}; ip route add blackhole ${SERVERS['maria-02']}
+      systemctl kill --signal=KILL --kill-whom=main mariadb
+      systemctl restart --no-block mariadb
+      until [[ $(systemctl show -p SubState --value mariadb) == start ]] && journalctl -Iu mariadb | grep -q 'Non-primary view'; do sleep 0.5; done`,
+    );
+    expect(describeOutcome(await command(real, 'reboot maria-03'))).toBe(HEALTHY);
   });
 
   it('gets a quorum again when all nodes run without one', async () => {
