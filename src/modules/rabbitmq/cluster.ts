@@ -90,6 +90,8 @@ const HAPROXY = {
     cluster: text,
     /** The nodes that it routes to. An adopted HAProxy may have no statistics, or its own names for them. */
     up: text.optional(),
+    /** Those of them that get no new clients, because another has fewer. */
+    busier: text.optional(),
   },
 };
 
@@ -158,10 +160,11 @@ function findHalfSilent(server: Server, servers: readonly Server[]): Finding | u
   return areOthersFine ? { ...fail(text), stopped: { service: 'RabbitMQ', host: label, isHung: true } } : unknown(text);
 }
 
-/** Such a node passes HAProxy's health check, and so still gets its share of new clients. */
+/** Such a node passes HAProxy's health check, and so still gets new clients unless it is busier than another. */
 function findFull({ label, known }: Server, proxies: readonly Haproxy[]): Finding | undefined {
   if (known['amqp.login'] !== 'full') return undefined;
   const isRouted = proxies
+    .filter((proxy) => proxy.problem !== undefined || proxy.known.busier?.split(',').includes(label) !== true)
     .map((proxy) => proxy.known.up?.split(',') ?? [])
     .some((routes) => routes.includes(label) || routes.length === SERVER_COUNT);
   return cause(`RabbitMQ on ${label} has no free connection`, {

@@ -204,6 +204,13 @@ describe('the checks of rabbitmq', () => {
     expect(first).toMatchObject({ cause: 'RabbitMQ on queue-02 has no free connection', isOutage: true });
   });
 
+  it('is only degraded while every HAProxy passes over that node, as it has more clients', () => {
+    const passOver = (host: string): Fault => [host, { 'entry.busier': 'queue-02' }];
+    const isOutage = (...hosts: string[]) =>
+      assessAnswers(withFaults(['queue-02', { 'amqp.login': 'full' }], ...hosts.map(passOver)))[0]?.isOutage;
+    expect([isOutage('haproxy-01'), isOutage('haproxy-01', 'haproxy-02')]).toEqual([true, undefined]);
+  });
+
   it('does not call a node down that serves clients while its API waits for a frozen one', () => {
     const waiting = everywhere({ ...SILENT_BROKER, broker: 'silent', 'amqp.login': 'answers' });
     const [first] = assessAnswers(withFaults(...waiting, ['queue-02', { 'amqp.login': 'silent' }]));
