@@ -120,7 +120,7 @@ use_named() {
   local all
   if find_named "$1"; then return 0; fi
   if has_containers && ! docker_runs; then
-    refuse "Docker is not running, and there is no unit $1." "If it is a container, start Docker on the host, or reboot it."
+    refuse "Docker is not running, so KeyBuzz can't find $1." "Start Docker, or reboot the host."
   fi
   all=$(list_services | cut -d ' ' -f 1 | sort)
   refuse "There is no service $1." "Choose from ${all//$'\n'/, }."
