@@ -17,6 +17,13 @@ import { ALL_DOWN, damage, expectRefusal, expectVerdict, failPower, repair, with
 const DATA = '/opt/keybuzz/mariadb/data';
 const MONITOR = { KEYBUZZ_MONITOR: 'mariadb', KEYBUZZ_MONITOR_MS: '5000' };
 
+const CUT_OFF_UNTIL_STOPPED = `
+ip route add blackhole ${SERVERS['maria-01']}; ip route add blackhole ${SERVERS['maria-02']}
+systemctl kill --signal=KILL --kill-whom=main mariadb
+systemctl restart --no-block mariadb
+until [[ $(systemctl show -p SubState --value mariadb) == start ]] && journalctl -Iu mariadb | grep -q 'Non-primary view'; do sleep 0.5; done
+systemd-run sh -c "tail --pid=$(systemctl show -p MainPID --value mariadb) -f /dev/null; ip route flush type blackhole"`;
+
 describeLong('incidents of MariaDB', () => {
   let real: Movable;
 
@@ -81,17 +88,13 @@ describeLong('incidents of MariaDB', () => {
     expect(await on(real.fleet, 'maria-02', `ls ${DATA}.damaged-*/erpnext`)).toContain('kept.ibd');
   });
 
-  it('reboots a host whose node waits for its cluster, and ignores SIGTERM', async () => {
-    await on(
-      real.fleet,
-      'maria-03',
-      `ip route add blackhole ${SERVERS['maria-01']}; ip route add blackhole ${SERVERS['maria-02']}
-      systemctl kill --signal=KILL --kill-whom=main mariadb
-      systemctl restart --no-block mariadb
-      until [[ $(systemctl show -p SubState --value mariadb) == start ]] && journalctl -Iu mariadb | grep -q 'Non-primary view'; do sleep 0.5; done`,
-    );
-    expect(describeOutcome(await command(real, 'reboot maria-03'))).toBe(HEALTHY);
-  });
+  it.each(['restart maria-03 mariadb', 'reboot maria-03'])(
+    '%s stops a node that waits for its cluster, and ignores SIGTERM',
+    async (text) => {
+      await on(real.fleet, 'maria-03', CUT_OFF_UNTIL_STOPPED);
+      expect(describeOutcome(await command(real, text))).toBe(HEALTHY);
+    },
+  );
 
   it('gets a quorum again when all nodes run without one', async () => {
     await withWitness(real, async () => {

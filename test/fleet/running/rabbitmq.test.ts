@@ -1,10 +1,13 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { RunState } from '../../../src/jobs/index.ts';
+import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
 import { newestOfRun } from '../../../src/presenters/run/results.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
 import { command, moveModule } from '../operator.ts';
+import { servers } from '../rabbitmq/cluster.ts';
+import { untilVerdict } from '../redis/verdict.ts';
 import { api, correctProxies, HOSTS, openHosts, startRabbitmq } from './rabbitmq.ts';
 import type { RunningFleet } from './running-fleet.ts';
 
@@ -93,6 +96,12 @@ describe('RabbitMQ in the containers of the running fleet', () => {
   });
 
   it('fails over', () => expectMove('failover'));
+
+  it('is repaired after all its containers were stopped', async () => {
+    for (const host of servers) await real.sh(host, 'docker stop -t 60 rabbitmq');
+    await untilVerdict(real, rabbitmq, /^down: RabbitMQ is stopped on .* \[repair rabbitmq]$/);
+    expect(describeOutcome(await command(real, 'repair rabbitmq'))).toMatch(/^ok: \d+ pass, \d+ warn$/);
+  });
 
   it('is listed by services, and has a log', () => real.expectListedWithLog('queue-01', 'rabbitmq'));
 
