@@ -22,6 +22,15 @@ function refuseBeforeRepair(module: Module, results: readonly CheckResult[]): vo
   throw new RefusedError(`${found.cause}.`, { code: FUTILE, fix: `Type \`${findRemedy(module, [found]).command}\`.` });
 }
 
+function refuseDanger(module: Module, host: string, results: readonly CheckResult[]): void {
+  const found = results
+    .flatMap(({ stopped = [] }) => stopped)
+    .find((one) => one.host === host && one.danger !== undefined);
+  if (found === undefined) return;
+  const { fix = `Type \`status ${module.name}\` to see what is wrong.` } = findRemedy(module, results);
+  throw new RefusedError(`${found.danger}.`, { code: FUTILE, fix });
+}
+
 /** Like refuseFutile, for a deploy whose script has found its node out of service. One that needs a repair would not start either. */
 export async function guardDeploy(context: WorkerContext, module: Module, signal: AbortSignal): Promise<void> {
   const { results } = await askChecks(context, { module }, signal);
@@ -41,5 +50,6 @@ export async function guardStart(
     refuseFutile(module, 'restart', results);
     const outages = results.filter(({ isOutage, repair }) => isOutage && repair?.target === undefined);
     refuseBeforeRepair(module, outages);
+    refuseDanger(module, service.host, results);
   }
 }

@@ -28,7 +28,7 @@ export interface CheckSpec {
   isVital?: true;
   /** Something that makes other checks fail, such as a full disk: named first as their cause. */
   isCause?: true;
-  /** It judges configuration, not health. On an adopted module it is shown, but neither alerts nor blocks a failover. */
+  /** It judges configuration, not health. On an adopted module it is shown, but only an outage alerts or blocks a failover. */
   isSetting?: true;
   /** The modules that require this one may be deployed although it fails. */
   isAdvisory?: true;
@@ -48,6 +48,8 @@ export const StoppedService = z.object({
   isHung: z.literal(true).optional(),
   /** It runs, but is certain to be of no use to its cluster, so a restart costs nothing. */
   hasLeft: z.literal(true).optional(),
+  /** Why it must not be started as it is: a sentence without a full stop. */
+  danger: z.string().optional(),
 });
 export type StoppedService = z.infer<typeof StoppedService>;
 

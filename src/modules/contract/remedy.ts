@@ -44,6 +44,7 @@ export function findRemedy(
   // Beside an unreachable host, a service that doesn't respond may only be waiting for it.
   const stopped = failed
     .flatMap((result) => result.stopped ?? [])
+    .filter(({ danger }) => danger === undefined)
     .find(({ isHung, hasLeft }) => !isHung || hasLeft === true || !lacksHost(failed));
   const helpsToDeploy = isAdopted
     ? (stopped ?? fix) === undefined &&

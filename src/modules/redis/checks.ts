@@ -5,11 +5,21 @@ import { NODE_CHECKS } from './node-checks.ts';
 import { PROXY_CHECKS } from './proxy-checks.ts';
 import { REPLICATION_CHECKS } from './replication-checks.ts';
 import { SENTINEL_CHECKS } from './sentinel-checks.ts';
+import { testStopped } from './start.ts';
+
+const ONE_PRIMARY = onePrimaryCheck('Redis', 'exactly one of the three Redis nodes has the role `master`');
 
 /** The module's checks, in the order of their results. README.md explains the limits and our own measurements. */
 export const CHECKS: Check<Cluster>[] = [
   // redis.io, Redis replication: ROLE
-  { ...onePrimaryCheck('Redis', 'exactly one of the three Redis nodes has the role `master`'), isBeyondDeploy: true },
+  {
+    ...ONE_PRIMARY,
+    isBeyondDeploy: true,
+    assess(cluster) {
+      const assessment = ONE_PRIMARY.assess(cluster);
+      return { ...assessment, findings: [testStopped(cluster), assessment.findings] };
+    },
+  },
   ...SENTINEL_CHECKS,
   ...REPLICATION_CHECKS,
   ...NODE_CHECKS,

@@ -67,6 +67,8 @@ const REDIS = {
     'saved-primary': text,
     /** The data directory, if it has lost its data. */
     empty: text.optional(),
+    /** When a stopped node last wrote a file, in Unix seconds; 0 if it has none. */
+    written: wholeNumber.optional(),
   },
 };
 
@@ -120,12 +122,32 @@ export interface Cluster extends Replicated<Server> {
   networks: NetworkReport[];
 }
 
+/** Nodes that are stopped together write their last files within this time. */
+const STOP_SECONDS = 60;
+
+/** Marks a stopped node that may come up as the primary, although another has newer data. */
+function withDanger(server: Server, servers: readonly Server[]): Server {
+  const {
+    problem,
+    known: { written },
+  } = server;
+  if (written === undefined || problem?.stopped === undefined) return server;
+  if (servers.some(({ known }) => known.role === 'master')) return server;
+  const newer = servers.find(({ known }) =>
+    known.role === 'slave' ? written === 0 : (known.written ?? 0) > written + STOP_SECONDS,
+  );
+  if (newer === undefined) return server;
+  const danger = `Redis has no primary, and ${server.host.name} could overwrite the newer data of ${newer.host.name}`;
+  return { ...server, problem: { ...problem, stopped: { ...problem.stopped, danger } } };
+}
+
 /** Combines the hosts' answers. */
 export function readCluster(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): Cluster {
-  const servers = site.servers.map((host) => ({
+  const nodes = site.servers.map((host) => ({
     ...readReport(REDIS, host, answers),
     disk: readReport(DISK, host, answers),
   }));
+  const servers = nodes.map((node) => withDanger(node, nodes));
   const proxies = readReports(PROXY, site.proxies, answers);
   const roles = findPrimary('Redis', servers, {
     isPrimary: ({ known: { role } }) => role && role === 'master',

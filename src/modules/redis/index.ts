@@ -6,6 +6,7 @@ import { checksStep, removalTask, ROLLING, TEST, type Installation } from '../sh
 import { CHECKS } from './checks.ts';
 import { readCluster } from './cluster.ts';
 import { REBUILD } from './rebuild.ts';
+import { START_ALL } from './start.ts';
 
 const DATA = '/opt/keybuzz/redis/data';
 
@@ -80,7 +81,7 @@ export const redis = defineCluster({
   ],
   checks: CHECKS,
   read: readCluster,
-  repairs: [REBUILD],
+  repairs: [REBUILD, START_ALL],
   service: {
     facts: [
       { label: 'Primary', check: 'one-primary' },

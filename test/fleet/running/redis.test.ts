@@ -172,6 +172,19 @@ describe('Redis in containers, as the running fleet has it', () => {
     await moveTo('drill', 'redis-02');
   });
 
+  itLong(
+    'starts from its newest data after all nodes were stopped, although redis-01 starts as a primary',
+    async () => {
+      const ask = (address: string, text: string) => real.sh('redis-01', redisCli(address, text));
+      await real.sh('redis-01', 'docker stop redis');
+      expect(await ask(PROXIES['haproxy-01'], 'set theirs newest')).toBe('OK');
+      await onEach(['redis-02', 'redis-03'], 'docker stop redis');
+      expect(await outcome('restart redis-01 redis')).toMatch(/^refused: .*stopped on all nodes.*`repair redis`/);
+      expect(await outcome('repair redis')).toMatch(/^ok: \d+ pass, \d+ warn$/);
+      for (const address of Object.values(SERVERS)) expect(await ask(address, 'get theirs')).toBe('newest');
+    },
+  );
+
   itLong('notices a file that HAProxy has not loaded, whether replaced or edited', async () => {
     await real.sh('haproxy-01', `sed -i s/30s/40s/ ${ENTRY_FILE}`);
     await real.sh('haproxy-02', `echo '# edited' >>${ENTRY_FILE}`);

@@ -126,6 +126,16 @@ describe('a Redis node without its data', () => {
     await expectAllKeys();
   });
 
+  it('comes back from Slack after everything was stopped', async () => {
+    for (const unit of ['redis-sentinel', 'redis-server']) {
+      await Promise.all(servers.map((host) => on(real.fleet, host, `systemctl stop ${unit}`)));
+    }
+    expect(await readRefusal(real, 'repair redis')).toContain('Start the Sentinels');
+    for (const host of servers) await restartService(real, host, 'redis-sentinel');
+    expect(describeOutcome(await command(real, 'repair redis'))).toMatch(/^ok: \d+ pass/);
+    await expectAllKeys();
+  });
+
   it('does not start a new cluster as a reinstalled first node while the others are stopped', async () => {
     const [seed = '', ...others] = servers;
     await Promise.all(servers.map((host) => on(real.fleet, host, 'systemctl stop redis-sentinel')));

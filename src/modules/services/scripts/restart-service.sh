@@ -21,13 +21,15 @@ has_crashed() {
   if [[ $RUNTIME == docker ]]; then [[ $1 == 0 ]]; else ! unit_is "$SERVICE" active; fi
 }
 
-# A node of Galera or RabbitMQ would wait for a cluster that may be down, and has no port yet that shows what it is.
-report_waiting_node() {
+# Whether such a node may start depends on its cluster, and it has no port yet that shows what it is.
+report_starting_node() {
   local port
   if [[ -n $(galera_settings) ]]; then
     port=4567
   elif [[ $SERVICE == rabbitmq-server.service || $(adopted_service 5672) == "$RUNTIME $SERVICE" ]]; then
     port=5672
+  elif [[ $SERVICE == redis-server.service || $(adopted_service 6379) == "$RUNTIME $SERVICE" ]]; then
+    port=6379
   else
     return 0
   fi
@@ -49,7 +51,7 @@ main() {
   fi
   ports=${listed##* }
   if service_is_down; then action=start; else fact_if_set interrupts "$ports"; fi
-  if ! applying; then report_waiting_node; fi
+  if ! applying; then report_starting_node; fi
   change service "$SERVICE" "$action"
   if ! applying; then return 0; fi
   # A service that is still broken is a result: a failure would pause the run, which keeps its locks.

@@ -47,3 +47,10 @@ data_directory() {
   fi
   service_file "$path"
 }
+
+# last_write: prints when Redis last wrote a file, in Unix seconds: 0 without any, and nothing if its directory is unknown.
+last_write() {
+  local directory
+  directory=$(data_directory) || return 0
+  { stat -c %Y -- "$directory"/{*.rdb,*.aof,appendonlydir/*} 2>/dev/null || echo 0; } | sort -n | tail -n 1
+}
