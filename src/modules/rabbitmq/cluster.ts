@@ -52,6 +52,8 @@ const SERVER = {
     'broker.error': text.optional(),
     /** It is stopped, and has its data. */
     'broker.startable': flag().optional(),
+    /** The data directory of an adopted node, if it has lost its data. */
+    'broker.empty': text.optional(),
     'broker.cluster_name': text,
     'broker.rabbitmq_version': text,
     'broker.alarms': health,
@@ -173,6 +175,18 @@ function findFull({ label, known }: Server, proxies: readonly Haproxy[]): Findin
   });
 }
 
+/** Only a deployed node can be kept from its clients until it has joined the others. */
+function findEmpty({ label, known: { 'broker.empty': directory } }: Server): Finding | undefined {
+  if (directory === undefined) return undefined;
+  const danger = `RabbitMQ on ${label} has no data, so it would start a cluster of its own`;
+  return {
+    ...cause(`${directory} has lost its data on ${label}`, {
+      fix: 'See "An adopted node has lost its data" in the README of rabbitmq.',
+    }),
+    stopped: { service: 'RabbitMQ', host: label, danger },
+  };
+}
+
 /** Why applications can't log in through a HAProxy that is running. */
 function findProblemBehind({ label, known }: Haproxy, login: string | undefined): Finding | undefined {
   switch (login) {
@@ -211,6 +225,7 @@ export function readCluster(
         findCrashed(node, nodes) ??
         findFull(node, entries) ??
         findHalfSilent(node, nodes) ??
+        findEmpty(node) ??
         node.problem,
     })),
     proxies: entries,

@@ -103,6 +103,22 @@ describe('RabbitMQ in the containers of the running fleet', () => {
     expect(describeOutcome(await command(real, 'repair rabbitmq'))).toMatch(/^ok: \d+ pass, \d+ warn$/);
   });
 
+  it('does not restart a node that has lost its data, which the steps of the README bring back', async () => {
+    await real.sh('queue-03', 'docker kill rabbitmq; find /opt/keybuzz/rabbitmq/data -mindepth 1 -delete');
+    await untilVerdict(real, rabbitmq, /^degraded: .* has lost its data on queue-03$/);
+    expect(describeOutcome(await command(real, 'restart queue-03 rabbitmq'))).toMatch(/^refused: .*cluster of its own/);
+    await real.sh('queue-01', 'docker exec rabbitmq rabbitmqctl forget_cluster_node rabbit@queue-03');
+    await real.sh('queue-03', 'docker start rabbitmq');
+    await until(
+      'RabbitMQ',
+      300_000,
+      async () => (await real.sh('queue-03', 'ss -Hltn sport = :5672')) || undefined,
+      500,
+    );
+    await real.sh('queue-01', 'docker exec rabbitmq rabbitmq-queues grow rabbit@queue-03 all');
+    await untilVerdict(real, rabbitmq, /^degraded: New queues .* are classic queues/);
+  });
+
   it('is listed by services, and has a log', () => real.expectListedWithLog('queue-01', 'rabbitmq'));
 
   it("harms neither the applications' messages nor anything else", async () => {

@@ -13,6 +13,7 @@ diagnose() {
   if listens "$CLUSTER_PORT"; then fact_if_set broker.unreachable "$(unreachable_nodes)"; fi
   if listens "$API_PORT"; then return 0; fi
   if is_stopped_with_data "$1"; then fact broker.startable yes; fi
+  if [[ -n $(adopted_service "$AMQP_PORT") ]] && service_is_down && ! compgen -G "$1/*" >/dev/null; then fact broker.empty "$1"; fi
   # Debian's unit sends the output to these files. The second has the details, after a time and a process ID.
   report_start_error broker "$START_ERRORS" /var/log/rabbitmq/rabbitmq-server{.error,}.log | sed -E 's/ [0-9-]+ [0-9:.+-]+ \[error\] <[0-9.]+>//'
 }
