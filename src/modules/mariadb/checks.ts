@@ -1,22 +1,24 @@
 import { matchesHost } from '../../inventory/index.ts';
 import { eachNodeIn, matchNodes, testEach, type Check } from '../shared/checks.ts';
-import { diskCheck } from '../shared/disk.ts';
+import { diskCheck, testOutage } from '../shared/disk.ts';
 import { attempt, cause, fail, warn, type Finding, type Findings } from '../shared/findings.ts';
 import { testNetwork } from '../shared/network.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import type { Cluster, Node } from './cluster.ts';
 import { STARTUP_CHECKS } from './startup-checks.ts';
-import { CONNECTIONS_CHECK, testStalled, testWritable } from './write-checks.ts';
+import { CONNECTIONS_CHECK, testStalled, testWritable, WRITABLE } from './write-checks.ts';
 
 // The criteria follow mariadb.com/kb, "Galera Cluster Status Variables" and "Galera Cluster System Variables".
 // The limits are our own choice: see README.md.
+
+const DISK_CHECK = diskCheck('MariaDB');
 
 const eachNode = eachNodeIn<Cluster>();
 
 type FactName = keyof Node['facts'];
 
 /** Each fact is tested on its own, so that a missing one hides no fault. */
-function expectValues({ host, facts }: Node, ...expected: [name: FactName, wanted: string][]): Findings {
+function expectValues({ host, facts }: Node, ...expected: (readonly [name: FactName, wanted: string])[]): Findings {
   return expected.map(([name, wanted]) =>
     attempt(() => facts[name] !== wanted && fail(`${host.name} has ${name} ${facts[name]}, not ${wanted}`)),
   );
@@ -168,17 +170,12 @@ const MEMBERSHIP_CHECKS: Check<Cluster>[] = [
     id: 'in-service',
     title: 'No node is taken out of service',
     failure: 'A MariaDB node is taken out of service',
-    criterion: 'on all nodes wsrep_desync is OFF and its count 0, wsrep_reject_queries is NONE, and read_only is OFF',
+    criterion:
+      'on all nodes wsrep_desync is OFF and its count 0, wsrep_reject_queries is NONE, and read_only and transaction_read_only are OFF',
     gates: ['failover'],
     test: (node, { nodes }) => [
       testWritable(nodes),
-      expectValues(
-        node,
-        ['wsrep_desync', 'OFF'],
-        ['wsrep_desync_count', '0'],
-        ['wsrep_reject_queries', 'NONE'],
-        ['read_only', 'OFF'],
-      ),
+      expectValues(node, ['wsrep_desync', 'OFF'], ['wsrep_desync_count', '0'], ...WRITABLE),
     ],
     passText: 'No node is desynced, read-only or rejecting queries',
   }),
@@ -325,7 +322,13 @@ export const CHECKS: Check<Cluster>[] = [
     passText: 'Applications can log in and see their database on all nodes',
   }),
   ...STARTUP_CHECKS.map(beyondDeploy),
-  // A node leaves the cluster when its disk is full.
   // A node with a full disk drops out at the next write that needs space, so no other may leave.
-  { ...diskCheck('MariaDB'), gates: ['failover'] },
+  {
+    ...DISK_CHECK,
+    gates: ['failover'],
+    assess(cluster) {
+      const assessment = DISK_CHECK.assess(cluster);
+      return { ...assessment, findings: [testOutage(cluster.disks), assessment.findings] };
+    },
+  },
 ];

@@ -34,6 +34,7 @@ const MARIADB = {
     /** Who has the most connections, once few are left. */
     holders: text.optional(),
     read_only: text,
+    transaction_read_only: text.default('OFF'),
     binlog_format: text,
     innodb_autoinc_lock_mode: text,
     version: text,

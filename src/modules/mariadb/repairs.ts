@@ -1,5 +1,6 @@
 import type { Host } from '../../inventory/index.ts';
 import type { Refusal } from '../contract/module.ts';
+import { refuseUnwritable } from '../shared/disk.ts';
 import type { Repair } from '../shared/repairs.ts';
 import type { ScriptTask } from '../shared/steps.ts';
 import type { Cluster, Startup } from './cluster.ts';
@@ -26,10 +27,10 @@ function refuseMissing(nodes: readonly Startup[]): Refusal | undefined {
   };
 }
 
-function refuseBootstrap({ startups: nodes }: Cluster): Refusal | undefined {
+function refuseBootstrap({ startups: nodes, disks }: Cluster): Refusal | undefined {
   const running = nodes.filter(hasQuorum);
   if (running.length > 0) return { reason: `The cluster is running on ${nameNodes(running)}.`, fix: SEE_STATUS };
-  const refusal = refuseMissing(nodes) ?? refuseUnsupported(nodes);
+  const refusal = refuseMissing(nodes) ?? refuseUnsupported(nodes) ?? refuseUnwritable(disks);
   if (refusal !== undefined) return refusal;
 
   const [doubt] = nodes.flatMap((node) => findDoubt(node) ?? []);
@@ -65,7 +66,7 @@ function listBootstrapTasks(on: readonly Host[]): ScriptTask[] {
   ];
 }
 
-function refuseRebuild({ nodes, startups }: Cluster, target: string): Refusal | undefined {
+function refuseRebuild({ nodes, startups, disks }: Cluster, target: string): Refusal | undefined {
   const node = startups.find(({ host }) => host.name === target);
   if (node?.facts.mariadb !== 'stopped' || node.known['mariadb.error'] === undefined) {
     return { reason: `MariaDB on ${target} has not failed to start, so it needs no new copy.`, fix: SEE_STATUS };
@@ -88,7 +89,8 @@ function refuseRebuild({ nodes, startups }: Cluster, target: string): Refusal | 
     return { reason: `${target} has newer data than the cluster.`, fix: 'Decide on the hosts which data to keep.' };
   }
   const setting = node.facts['mariadb.bootstrap-setting'];
-  if (setting === 'none') return refuseUnsupported([node]);
+  if (setting === 'none')
+    return refuseUnsupported([node]) ?? refuseUnwritable(disks.filter(({ host }) => host === node.host));
   return { reason: `${target} starts with ${setting}, so it would start an empty cluster.`, fix: SEE_ADOPTED };
 }
 

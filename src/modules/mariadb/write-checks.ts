@@ -10,11 +10,18 @@ const CONNECTIONS_PERCENT_WARN = 80;
 /** Flow control that lasts this share of the time lets next to no write through. */
 const STALLED_PERCENT = 90;
 
+/** The settings of a node that accepts writes. */
+export const WRITABLE = [
+  ['wsrep_reject_queries', 'NONE'],
+  ['read_only', 'OFF'],
+  ['transaction_read_only', 'OFF'],
+] as const;
+
 /** An outage if every node that could serve is set to refuse writes. */
 export function testWritable(nodes: readonly Node[]): Findings {
   const left = nodes.filter(({ state, known }) => state !== 'stopped' && known.wsrep_cluster_status !== 'non-Primary');
-  const settings = left.flatMap(({ known: { read_only = 'OFF', wsrep_reject_queries = 'NONE' } }) =>
-    read_only === 'OFF' ? (wsrep_reject_queries === 'NONE' ? [] : 'wsrep_reject_queries') : 'read_only',
+  const settings = left.flatMap(
+    ({ known }) => WRITABLE.find(([name, wanted]) => (known[name] ?? wanted) !== wanted)?.[0] ?? [],
   );
   if (left.length === 0 || settings.length < left.length) return [];
   return cause(`MariaDB refuses writes: ${[...new Set(settings)].join(' or ')} is set on ${nameNodes(left)}`, {

@@ -1,5 +1,6 @@
 import { matchesHost } from '../../inventory/index.ts';
 import type { Refusal } from '../contract/module.ts';
+import { refuseUnwritable } from '../shared/disk.ts';
 import type { Finding } from '../shared/findings.ts';
 import type { Repair } from '../shared/repairs.ts';
 import { formatBytes, patroniName, reportOn, type Cluster, type Server } from './cluster.ts';
@@ -63,7 +64,11 @@ function refuseSource(cluster: Cluster, primary: Server, target: string): Refusa
 function refuseRebuild(cluster: Cluster, target: string): Refusal | undefined {
   const { primary, missingPrimary } = cluster;
   if (primary === undefined) return refuseFor(missingPrimary);
-  return refuseTarget(cluster, primary, target) ?? refuseSource(cluster, primary, target);
+  return (
+    refuseTarget(cluster, primary, target) ??
+    refuseUnwritable(cluster.disks.filter(({ host }) => host.name === target)) ??
+    refuseSource(cluster, primary, target)
+  );
 }
 
 function refuseDrop(cluster: Cluster, slot: string): Refusal | undefined {

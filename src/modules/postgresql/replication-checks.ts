@@ -43,8 +43,12 @@ function explainDetached({ servers, setups, primary }: Cluster, name: string): F
   if (reportOn(setups, name)?.known.rebuilding === true)
     return cause(`The rebuild of ${name} is unfinished`, { repair });
   const { position = Infinity, restores = false } = reportOn(servers, name)?.known ?? {};
-  const isGone = !restores && position < (primary?.known['oldest-wal'] ?? 0);
-  return isGone && cause(`${name} can't catch up: the primary no longer has the WAL it needs`, { repair });
+  if (position >= (primary?.known['oldest-wal'] ?? 0)) return undefined;
+  const gone = 'the primary no longer has the WAL it needs';
+  if (!restores) return cause(`${name} can't catch up: ${gone}`, { repair });
+  return cause(`${name} can only catch up from the archive: ${gone}`, {
+    fix: `If its log shows no progress, type \`repair postgresql ${name}\`.`,
+  });
 }
 
 /** Patroni takes a `failover_priority` of 0 for `nofailover`. */

@@ -1,5 +1,5 @@
 import type { Check } from '../shared/checks.ts';
-import { diskCheck } from '../shared/disk.ts';
+import { diskCheck, testOutage } from '../shared/disk.ts';
 import { attempt, warn, type Finding } from '../shared/findings.ts';
 import { formatBytes, patroniName, type Cluster } from './cluster.ts';
 
@@ -29,13 +29,15 @@ function listLargeSlots({ primary }: Cluster): Slot[] {
 const describeSlot = ({ name, bytes }: Slot): string => `${name} is inactive and holds ${formatBytes(bytes)}`;
 const dropSlot = ({ name }: Slot) => ({ name: 'drop-slot', target: name });
 
+const listPrimaryDisks = ({ disks, primary }: Cluster) => disks.filter(({ host }) => host === primary?.host);
+
 /** Names the slot that fills the primary's disk, in what `disk` has found about that. */
 function blameSlot(cluster: Cluster, findings: Finding[]): Finding[] {
   const [slot] = listLargeSlots(cluster);
-  const disks = cluster.disks.filter(
-    ({ host, known: { used = 0 } }) => host === cluster.primary?.host && used >= DISK_PERCENT.warn,
+  const disks = listPrimaryDisks(cluster).filter(
+    ({ known }) => (known.used ?? 0) >= DISK_PERCENT.warn && known['read-only'] === undefined,
   );
-  const [full] = attempt(() => DISK_CHECK.assess({ ...cluster, disks }).findings);
+  const [full] = attempt(() => testOutage(disks) ?? DISK_CHECK.assess({ ...cluster, disks }).findings);
   if (slot === undefined || full === undefined) return findings;
   const blamed = { ...full, text: `${full.text}: slot ${describeSlot(slot)}`, repair: dropSlot(slot) };
   return [blamed, ...findings.filter(({ text }) => text !== full.text)];
@@ -69,7 +71,7 @@ export const SPACE_CHECKS: Check<Cluster>[] = [
     ...DISK_CHECK,
     assess(cluster) {
       const assessment = DISK_CHECK.assess(cluster);
-      const findings = attempt(() => assessment.findings);
+      const findings = attempt(() => [testOutage(listPrimaryDisks(cluster)), assessment.findings]);
       return { ...assessment, findings: blameSlot(cluster, findings) };
     },
   },

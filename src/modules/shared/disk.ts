@@ -1,6 +1,7 @@
 import { count } from '../../core/text.ts';
+import type { Refusal } from '../contract/module.ts';
 import { testEach, type Check } from './checks.ts';
-import { text, wholeNumber, type ReportOn } from './facts.ts';
+import { flag, text, wholeNumber, type ReportOn } from './facts.ts';
 import { cause, fail, warn, type Finding, type Findings } from './findings.ts';
 
 /** What `report_forecast` reports: the file system that will be full first. */
@@ -22,8 +23,11 @@ export function describeDaysLeft(days = Infinity): string {
 export const DISK = {
   key: 'disk',
   facts: {
-    /** Percent. */
+    /** This and the next are percent, rounded up. */
     used: wholeNumber,
+    'inodes-used': wholeNumber.default(0),
+    /** No space or inode is left, whereas a disk at 100% may still have gigabytes. */
+    exhausted: flag().optional(),
     forecast,
     'read-only': text.optional(),
     /** The mount point of a missing volume. */
@@ -49,24 +53,46 @@ export function testMounted({ label, facts: { unmounted, optional = '' } }: Disk
 }
 
 /** A disk that takes no more writes. Until it is completely full, it explains no other fault. */
-export function findUnwritable({ label, known: { used = 0, 'read-only': path } }: DiskReport): Finding | undefined {
+export function findUnwritable({ label, known }: DiskReport): Finding | undefined {
+  const { used = 0, 'inodes-used': inodes = 0, 'read-only': path } = known;
   if (path !== undefined) {
     return cause(`The disk of ${label} is read-only`, { fix: 'Check its file system, then mount it for writing.' });
   }
-  const fix = 'Free some space, or enlarge the disk.';
-  return used < 100 ? undefined : cause(`The disk of ${label} is ${used}% full`, { fix });
+  if (used >= 100)
+    return cause(`The disk of ${label} is ${used}% full`, { fix: 'Free some space, or enlarge the disk.' });
+  const fix = 'Delete some files, or enlarge the disk.';
+  return inodes < 100 ? undefined : cause(`The disk of ${label} has run out of inodes`, { fix });
+}
+
+const refusesWrites = ({ known }: DiskReport): boolean => known.exhausted ?? known['read-only'] !== undefined;
+
+/** An outage if none of these disks takes writes. A server may stay up then, and pass a test that writes nothing. */
+export function testOutage(disks: readonly DiskReport[]): Finding | undefined {
+  const [first] = disks.every(refusesWrites) ? disks.map(findUnwritable) : [];
+  return first && { ...first, isOutage: true };
+}
+
+/** For the safety rule of a repair that has to write to these disks. */
+export function refuseUnwritable(disks: readonly DiskReport[]): Refusal | undefined {
+  const [first] = disks.filter(refusesWrites).map(findUnwritable);
+  return first && { reason: `${first.text}.`, fix: first.fix ?? '' };
 }
 
 /** The check `disk` of a service. `percent` is from where it warns and fails; both limits are our own judgement. */
 export function diskCheck(service: string, percent = { warn: 85, fail: 95 }): Check<{ disks: DiskReport[] }> {
+  const testShare = (used: number, usage: string) =>
+    used >= percent.fail ? fail(usage) : used >= percent.warn && warn(usage);
   const testSpace = (disk: DiskReport): Findings => {
     const { label, facts } = disk;
     const unwritable = findUnwritable(disk);
     if (unwritable !== undefined) return unwritable;
     const { days = Infinity } = facts.forecast ?? {};
     const usage = `The disk of ${label} is ${facts.used}% full${describeDaysLeft(days)}`;
-    if (facts.used >= percent.fail) return fail(usage);
-    return (facts.used >= percent.warn || days < DAYS_LEFT_WARN) && warn(usage);
+    const inodes = facts['inodes-used'];
+    return [
+      testShare(facts.used, usage) || (days < DAYS_LEFT_WARN && warn(usage)),
+      testShare(inodes, `The disk of ${label} uses ${inodes}% of its inodes`),
+    ];
   };
   return {
     id: 'disk',

@@ -174,6 +174,16 @@ describeLong('incidents of MariaDB', () => {
     }
   });
 
+  it('is down while all transactions are read-only', async () => {
+    await everywhere('set global tx_read_only = 1');
+    try {
+      await expect(write('refused')).rejects.toThrow('READ ONLY');
+      await expectVerdict(real, /^down: MariaDB refuses writes: transaction_read_only is set on .*\[]$/);
+    } finally {
+      await everywhere('set global tx_read_only = 0');
+    }
+  });
+
   it('quotes an unknown error of a node that keeps crashing, and offers no repair', async () => {
     const file = '/etc/mysql/mariadb.conf.d/99-typo.cnf';
     await on(real.fleet, 'maria-03', `printf '[mysqld]\\nmax_conections=9\\n' >${file}; ! systemctl restart mariadb`);

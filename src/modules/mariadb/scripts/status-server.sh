@@ -14,6 +14,7 @@ STATUS_SQL="show global status where variable_name in ('wsrep_cluster_status', '
   'wsrep_replicated_bytes', 'wsrep_received_bytes', 'wsrep_desync_count', 'wsrep_last_committed', 'uptime',
   'threads_connected')"
 VARIABLES_SQL="show global variables where variable_name in ('wsrep_on', 'wsrep_desync', 'wsrep_reject_queries', 'read_only',
+  'tx_read_only', 'transaction_read_only',
   'version', 'datadir', 'binlog_format', 'innodb_autoinc_lock_mode', 'wsrep_cluster_name', 'wsrep_node_name', 'max_connections')"
 PROVIDER_SQL="show global variables like 'wsrep_provider_options'"
 FLOW_SQL="show global status where variable_name in ('wsrep_flow_control_paused_ns', 'wsrep_local_recv_queue',
@@ -31,6 +32,8 @@ ask() { ask_mariadb "$ADDRESS" "$MARIADB_PORT" '' <<<"$1"; }
 report_rows() {
   local name value
   while IFS=$'\t' read -r name value; do
+    # Its name before MariaDB 11.1.
+    if [[ $name == tx_read_only ]]; then name=transaction_read_only; fi
     fact_if_set "mariadb.${name,,}" "$value"
     case ${name,,} in
       threads_connected) USED=$value ;;

@@ -108,10 +108,13 @@ report_forecast() {
     END { if (first != "") printf "%d %s", fewest, first }' <<<"$1" 2>/dev/null)"
 }
 
-# report_data_disks <path>...: how full the fullest of their file systems is, in percent, and whether one is read-only. The paths
-# need not exist.
+# A file system may refuse writes while it still reports a few free blocks.
+UNUSABLE_BLOCKS=64
+
+# report_data_disks <path>...: how much of its space and inodes the fullest of their file systems uses, in percent, and whether one
+# is read-only or has nothing left. The paths need not exist.
 report_data_disks() {
-  local path usage used most='' all=''
+  local path usage used most='' all='' inodes=0 blocks files free
   for path; do
     path=$(nearest "$path")
     usage=$(df -Pk -- "$path") || return 0
@@ -119,10 +122,16 @@ report_data_disks() {
     if [[ ! $usage =~ \ ([0-9]+)%\  ]]; then return 0; fi
     used=$(number "${BASH_REMATCH[1]}") || return 0
     if ((used >= ${most:-0})); then most=$used; fi
+    read -r blocks files free < <(stat -f -c '%a %c %d' -- "$path") || return 0
+    # Btrfs reports no inodes.
+    used=$((files > 0 ? 100 - free * 100 / files : 0))
+    if ((used > inodes)); then inodes=$used; fi
+    if ((blocks < UNUSABLE_BLOCKS || (files > 0 && free == 0))); then fact disk.exhausted yes; fi
     read_file_system "$path"
     if is_read_only "$FS_OPTIONS"; then fact disk.read-only "$path"; fi
   done
   fact disk.used "$most"
+  fact disk.inodes-used "$inodes"
   report_forecast "$all"
 }
 
