@@ -51,6 +51,11 @@ const RAW =
 
 const OVERFLOW = 'document.documentElement.scrollWidth - document.documentElement.clientWidth';
 
+/** A button beside text is one line high, unless it was stretched or its label was broken. */
+const TALL_BUTTONS = `[...document.querySelectorAll('.with-accessory > .button')]
+  .filter((button) => button.offsetHeight > 2.8 * parseFloat(getComputedStyle(button).fontSize))
+  .map((button) => 'the button ' + button.textContent + ' is too tall')`;
+
 export function visit(page: Page): Visitor {
   page.setDefaultTimeout(TIMEOUT_MS);
   const panel = page.getByRole('button', { name: 'Simulate failures' });
@@ -116,7 +121,8 @@ export function visit(page: Page): Visitor {
     async flaws() {
       const texts = await page.locator('main .message-body, .thread .message-body, main .home, dialog').allInnerTexts();
       const wide = Number(await page.evaluate(OVERFLOW));
-      return [...texts.flatMap((text) => text.match(RAW) ?? []), ...(wide > 0 ? [`${wide} px too wide`] : [])];
+      const tall = await page.evaluate<string[]>(TALL_BUTTONS);
+      return [...texts.flatMap((text) => text.match(RAW) ?? []), ...tall, ...(wide > 0 ? [`${wide} px too wide`] : [])];
     },
   };
   return visitor;
