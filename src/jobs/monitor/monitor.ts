@@ -63,7 +63,9 @@ async function filterAlerting(
   // The inventory can't be deployed: it counts from when the hosts are.
   const management = await readManagement(store, module.name === 'inventory' ? 'base' : module.name);
   if (management !== 'adopted') return management === 'deployed' ? results : [];
-  return results.filter(({ check }) => !module.checks.some(({ id, isSetting }) => id === check && isSetting));
+  return results.filter(
+    ({ check, isOutage }) => isOutage ?? !module.checks.some(({ id, isSetting }) => id === check && isSetting),
+  );
 }
 
 /** Checks one module and updates its alerts and those of its hosts. */

@@ -47,7 +47,7 @@ function asAdopted(module: Module): Module {
       module
         .assess(inventory, answers)
         .map((result) =>
-          isPassing(result.answer) || isHealth(result.check)
+          isPassing(result.answer) || isHealth(result.check) || result.isOutage
             ? result
             : { ...result, answer: 'warn', isTolerated: true },
         ),

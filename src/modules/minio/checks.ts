@@ -1,4 +1,4 @@
-import { count } from '../../core/text.ts';
+import { count, listNames } from '../../core/text.ts';
 import { matchesHost } from '../../inventory/index.ts';
 import type { Refusal } from '../contract/module.ts';
 import { eachNodeIn, matchNodes, testEach, type Check } from '../shared/checks.ts';
@@ -201,6 +201,20 @@ const oneCluster: Check<Cluster> = {
   },
 };
 
+/** An outage if nodes work, but the S3 endpoint leads to none of them. */
+function testEndpoint({ servers, entries, resolvers, platform }: Cluster): Findings {
+  const name = s3Host(platform);
+  const addresses = resolvers.flatMap(({ known }) => known[`dns.${name}`]?.split(',') ?? []);
+  const named = servers.filter(({ host }) => addresses.includes(host.privateIp));
+  const working = servers.filter(({ known }) => known.write === '200');
+  const isDead = entries.every(({ problem, hostProblem }) => hostProblem !== undefined || problem?.answer === 'fail');
+  if (!isDead || working.length === 0 || named.some((server) => working.includes(server))) return undefined;
+  // The applications of an adopted cluster may use another name or port.
+  if (named.length === 0 && !servers.some(({ known }) => known.ours)) return undefined;
+  const fix = `Point its DNS records at ${listNames(servers.map(({ host }) => host.privateIp))}.`;
+  return cause(`${name} leads to no working node`, { isOutage: true, fix });
+}
+
 // Amazon S3 API: ListBuckets, Signature Version 4.
 const entry: Check<Cluster> = {
   id: 'entry',
@@ -210,7 +224,8 @@ const entry: Check<Cluster> = {
   isBeyondDeploy: true,
   isSetting: true,
   gates: ['failover'],
-  assess({ entries, platform }) {
+  assess(cluster) {
+    const { entries, platform } = cluster;
     const name = s3Host(platform);
     const { findings, value } = testEach(
       entries,
@@ -218,7 +233,7 @@ const entry: Check<Cluster> = {
         unsigned !== '403' &&
         fail(`${name} returned HTTP ${unsigned}, not 403, to an unsigned request from ${host.name}`),
     );
-    return { findings, value, passText: `${name} accepts signed requests only` };
+    return { findings: [testEndpoint(cluster), findings], value, passText: `${name} accepts signed requests only` };
   },
 };
 

@@ -36,6 +36,8 @@ const MINIO = {
     parity: wholeNumber,
     servers: groups(Peer).refine((peers) => peers.length > 0),
     healed: flag(),
+    /** We deployed it. */
+    ours: flag().optional(),
     'missing-drive': text.optional(),
     unowned: flag().optional(),
   },

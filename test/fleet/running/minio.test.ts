@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { minio } from '../../../src/modules/minio/index.ts';
 import { MINIO } from '../../helpers/conda.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { describeWithConda } from '../../helpers/tools.ts';
@@ -6,6 +7,7 @@ import { watchedWhile } from '../canary.ts';
 import { describeLong } from '../long.ts';
 import { SERVERS, servers } from '../minio/cluster.ts';
 import { command, measureMove, moveModule } from '../operator.ts';
+import { untilVerdict } from '../redis/verdict.ts';
 import { describeApplication } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
 import { expectAdopted, listFindings, readStarts } from './mariadb.ts';
@@ -25,6 +27,7 @@ const LAYOUTS = [
   {
     title: 'in containers, with an S3 name for only one node',
     start: CONTAINER,
+    drive: '/opt/keybuzz/minio/data',
     hasName: true,
     settings: ['dns-records: fail'],
     stop: 'docker stop storage',
@@ -33,6 +36,7 @@ const LAYOUTS = [
   {
     title: 'under systemd, without an S3 name',
     start: UNIT,
+    drive: '/data/minio',
     hasName: false,
     settings: ['entry: fail', 'dns-records: fail'],
     stop: 'systemctl stop storage',
@@ -53,7 +57,7 @@ describeWithConda(MINIO)('the real MinIO, started by someone else', () => {
       await real.close();
     });
 
-    describe.each(LAYOUTS)('$title', ({ start, hasName, settings, stop, remove }) => {
+    describe.each(LAYOUTS)('$title', ({ start, drive, hasName, settings, stop, remove }) => {
       beforeAll(async () => {
         const name = hasName
           ? `echo '${SERVERS['minio-01']} s3.keybuzz.io' >>/etc/hosts`
@@ -80,6 +84,18 @@ describeWithConda(MINIO)('the real MinIO, started by someone else', () => {
       it('takes an object through each node in validate', async () => {
         const { steps } = await command(real, 'validate minio');
         expect(steps[0]?.hosts.map(({ status }) => status)).toEqual(['ok', 'ok', 'ok']);
+      });
+
+      it('is down without inodes', async () => {
+        const limit = (inodes: string) => everywhere(`mount -o remount,nr_inodes=${inodes} ${drive}`);
+        await limit('20000');
+        await everywhere(`cd ${drive}; ! seq -f .fill-%g 20000 | xargs touch 2>/dev/null`);
+        try {
+          await untilVerdict(real, minio, /^down: The disk of minio-0. has run out of inodes/);
+        } finally {
+          await everywhere(`rm ${drive}/.fill-*`);
+          await limit('1m');
+        }
       });
 
       it('fails over within the outage that it reports', async () => {

@@ -1,39 +1,99 @@
 import { describe, expect, it } from '@jest/globals';
-import { findModule } from '../../../src/modules/index.ts';
+import { withAdopted } from '../../../src/modules/contract/adopted.ts';
+import { MODULES } from '../../../src/modules/index.ts';
 import { assessHealth } from '../../../src/presenters/run/health.ts';
 import { describeVerdict } from '../verdict.ts';
 import { faultyAnswers, type Fault } from '../answers.ts';
 import * as apps from '../apps/cluster.ts';
 import * as k3s from '../k3s/cluster.ts';
+import * as mariadb from '../mariadb/cluster.ts';
 import * as minio from '../minio/cluster.ts';
 import * as postgresql from '../postgresql/cluster.ts';
 import * as proxysql from '../proxysql/cluster.ts';
 import * as rabbitmq from '../rabbitmq/cluster.ts';
 import * as redis from '../redis/cluster.ts';
 
-const CLUSTERS = { apps, k3s, minio, postgresql, proxysql, rabbitmq, redis };
+const CLUSTERS = { apps, k3s, mariadb, minio, postgresql, proxysql, rabbitmq, redis };
 type Name = keyof typeof CLUSTERS;
 
 /** Changed facts, by a pattern of the hosts that report them. */
 type Changes = Record<string, Fault[1]>;
 
-function assess(name: Name, changes: Changes) {
-  const module = findModule(name);
+function assess(name: Name, changes: Changes, adopted: Name[] = []) {
+  const module = withAdopted(MODULES, adopted).find((one) => one.name === name);
   if (module === undefined) throw new Error(`There is no module ${name}.`);
   const healthy = CLUSTERS[name].healthy();
   const faults = Object.entries(changes).flatMap(([pattern, facts]) =>
     healthy.filter(({ host }) => new RegExp(pattern).test(host)).map(({ host }): Fault => [host, facts]),
   );
-  return { module, results: CLUSTERS[name].assessAnswers(faultyAnswers(healthy, faults)) };
+  return { module, results: module.assess(CLUSTERS[name].buildInventory(), faultyAnswers(healthy, faults)) };
 }
 
 const STOPPED = { amqp: 'stopped', broker: 'stopped', 'broker.startable': 'yes' };
 const FULL = { 'disk.used': '100' };
+const EXHAUSTED = { ...FULL, 'disk.exhausted': 'yes' };
+const IDLE_SLOT = { 'postgresql.idle-slots': 'name=cdc,bytes=2000000000' };
+const WAL_IS_GONE = {
+  master: { 'postgresql.replicas': 'name=db-slave-01,state=streaming,sync=sync,lag=0' },
+  'slave-02': { 'postgresql.position': '50331648' },
+};
+const REDIS_STOPPED = {
+  redis: 'stopped',
+  'redis.role': '',
+  'redis.written': '1000',
+  'sentinel.ip': redis.SERVERS['redis-01'],
+};
+const S3_ELSEWHERE = { entry: 'silent', 'dns.s3.keybuzz.io': '10.0.0.9' };
 const failEverywhere = (status: string) =>
   Object.fromEntries(Object.keys(k3s.WORKERS).map((worker) => [`way.${worker}.platform-api`, status]));
 
 describe('the verdict and its button', () => {
   it.each<[Name, string, Changes, RegExp]>([
+    ['redis', 'stopped nodes', { redis: REDIS_STOPPED }, /^down: Redis is stopped on all nodes \[repair redis]$/],
+    [
+      'redis',
+      'a last primary with old data',
+      { redis: REDIS_STOPPED, 'redis-03': { 'redis.written': '2000' } },
+      /^down: .*\[services redis-03]$/,
+    ],
+    [
+      'redis',
+      'an empty last primary',
+      { redis: REDIS_STOPPED, 'redis-01': { 'redis.written': '0' } },
+      /^down: .*\[services redis-02]$/,
+    ],
+    ['redis', 'stopped Sentinels too', { redis: { ...REDIS_STOPPED, sentinel: 'stopped' } }, /\[services redis-01]$/],
+    ['postgresql', 'a primary with little space', { master: FULL }, /^degraded: .* 100% full$/],
+    ['postgresql', 'a primary without space', { master: EXHAUSTED }, /^down: .* 100% full$/],
+    [
+      'postgresql',
+      'a slot that took all space',
+      { master: { ...EXHAUSTED, ...IDLE_SLOT } },
+      /^down: .*slot cdc.*\[repair postgresql cdc]$/,
+    ],
+    [
+      'postgresql',
+      'a slot on a read-only disk',
+      { master: { ...FULL, ...IDLE_SLOT, 'disk.read-only': '/data' } },
+      /^down: .* is read-only$/,
+    ],
+    ['postgresql', 'no space for a rebuild', { ...WAL_IS_GONE, 'db-slave-02': EXHAUSTED }, /can't catch up.* needs$/],
+    [
+      'postgresql',
+      'a replica with an archive',
+      { ...WAL_IS_GONE, 'db-slave-02': { 'postgresql.restores': 't' } },
+      /db-slave-02 can only catch up from the archive.* needs$/,
+    ],
+    ['mariadb', 'one node without space', { 'maria-01': EXHAUSTED }, /^degraded: .* 100% full$/],
+    ['mariadb', 'all nodes without space', { maria: EXHAUSTED }, /^down: .* 100% full$/],
+    ['minio', 'few inodes', { 'minio-01': { 'disk.inodes-used': '90' } }, /^healthy: .* uses 90% of its inodes/],
+    ['minio', 'no inodes', { minio: { 'disk.inodes-used': '100' } }, /^down: .* has run out of inodes$/],
+    [
+      'minio',
+      'a wrong S3 address',
+      { minio: { ...S3_ELSEWHERE, 'minio.ours': 'yes' } },
+      /^down: .* leads to no working node$/,
+    ],
     ['rabbitmq', 'stopped nodes', { queue: STOPPED }, /^down: RabbitMQ is stopped on .*\[repair rabbitmq]$/],
     [
       'rabbitmq',
@@ -108,5 +168,22 @@ describe('the verdict and its button', () => {
     const { module, results } = assess('redis', { 'redis-0[23]': FULL });
     const failed = module.checks.filter((_, at) => results[at]?.answer === 'fail');
     expect(failed.flatMap(({ gates }) => gates)).toContain('failover');
+  });
+});
+
+describe('the S3 name of an adopted MinIO', () => {
+  it.each<[string, Changes, RegExp]>([
+    ['may lead elsewhere', { minio: S3_ELSEWHERE }, /^healthy/],
+    [
+      'must not lead only to a stopped node',
+      {
+        minio: { entry: 'stopped', 'dns.s3.keybuzz.io': minio.SERVERS['minio-01'] },
+        'minio-01': { minio: 'stopped', 'minio.write': '' },
+      },
+      /^down: .* leads to no working node \[services minio-01]$/,
+    ],
+  ])('%s', (_, changes, wanted) => {
+    const { module, results } = assess('minio', changes, ['minio']);
+    expect(describeVerdict(module, results)).toMatch(wanted);
   });
 });

@@ -68,6 +68,7 @@ report_node() {
   run_python health.report "$ADDRESS" "$API_PORT" &
   report_info
   report_directories
+  if [[ -e $NODES_FILE ]]; then fact minio.ours yes; fi
   if is_unbroken finished; then fact minio.healed yes; else fact minio.healed no; fi
 }
 
