@@ -29,8 +29,9 @@ frontend fe_postgresql_replicas from keybuzz-tcp
     default_backend be_postgresql_replicas
 
 END
+  # With GET, HAProxy hangs up before the body, and Patroni fills its log with tracebacks.
   for backend in "$WRITE_BACKEND /primary" 'be_postgresql_replicas /replica?lag=100MB'; do
-    printf 'backend %s from keybuzz-tcp\n    option httpchk GET %s\n' "${backend% *}" "${backend#* }"
+    printf 'backend %s from keybuzz-tcp\n    option httpchk OPTIONS %s\n' "${backend% *}" "${backend#* }"
     cat <<END
     http-check expect status 200
     retries 0

@@ -17,7 +17,12 @@ report_stopped() {
 # report_failed_start <facts>: Patroni keeps running when PostgreSQL can't start, and has the error in its log.
 report_failed_start() {
   if [[ $1 != *'patroni.patroni {"state": "start'* || $1 == *'::fact postgresql '* ]]; then return 0; fi
-  report_error postgresql "$(own_log | grep -aoE '(FATAL|PANIC): .*' | tail -n 1)"
+  # Health checks can add a thousand lines between two attempts. Errors of sessions are FATAL, too.
+  report_error postgresql "$(own_log 5000 | awk '
+    /INFO: starting / { is_starting = 1 }
+    / - accepting connections/ { is_starting = 0; error = "" }
+    is_starting && !/the database system is|terminating / && match($0, /(FATAL|PANIC): .*/) { error = substr($0, RSTART) }
+    END { print error }')"
 }
 
 # report_disk_size: to judge how much an inactive slot holds.

@@ -14,7 +14,7 @@ log_file() { sed -nE 's,^logfile "?(/var/log/redis/[a-z-]+\.log)"?$,\1,p' "/etc/
 
 # find_damage: prints why Redis could not load its data, unless it has got past that since.
 find_damage() {
-  { own_log && tail -n 40 -- "$(log_file redis)"; } 2>/dev/null |
+  { own_log 40 && tail -n 40 -- "$(log_file redis)"; } 2>/dev/null |
     awk -v damage="$DAMAGE" '$0 ~ damage { line = $0 } /Ready to accept connections/ { line = "" } END { print line }' || true
 }
 

@@ -25,12 +25,12 @@ has_failed() {
   fi
 }
 
-# own_log: prints the last lines that the service has written, without those of systemd about it.
+# own_log <number>: prints the last lines that the service has written, without those of systemd about it.
 own_log() {
   if [[ $RUNTIME == docker ]]; then
-    service_logs 40
+    service_logs "$1"
   else
-    journalctl --no-pager --quiet --boot --lines 40 --output cat "_SYSTEMD_UNIT=$SERVICE"
+    journalctl --no-pager --quiet --boot --lines "$1" --output cat "_SYSTEMD_UNIT=$SERVICE"
   fi
 }
 
@@ -45,7 +45,7 @@ report_error() {
 report_start_error() {
   local log line
   if ! has_failed; then return 0; fi
-  log=$({ own_log && tail -q -n 40 -- /dev/null "${@:3}"; } 2>/dev/null | tr -d '\0') || true
+  log=$({ own_log 40 && tail -q -n 40 -- /dev/null "${@:3}"; } 2>/dev/null | tr -d '\0') || true
   line=$(grep -aiE -- "${2:-$START_ERROR_WORDS}" <<<"$log" || grep -aiE -- "$START_ERROR_WORDS" <<<"$log") || return 0
   report_error "$1" "${line##*$'\n'}"
 }
