@@ -58,7 +58,7 @@ function assessReads(cluster: Cluster): Assessment {
 }
 
 export const PROXY_CHECKS: Check<Cluster>[] = [
-  // HAProxy checks GET /primary; our own measurement
+  // HAProxy checks /primary; our own measurement
   {
     id: 'write-entry',
     title: 'HAProxy routes writes to the primary',
@@ -69,7 +69,7 @@ export const PROXY_CHECKS: Check<Cluster>[] = [
     assess: (cluster) => assessWrites(cluster, 'write', 'HAProxy'),
   },
 
-  // HAProxy checks GET /replica; our own measurement
+  // HAProxy checks /replica; our own measurement
   {
     id: 'read-entry',
     title: 'HAProxy routes reads to a replica',
