@@ -92,7 +92,8 @@ describeLong('incidents of MariaDB', () => {
     '%s stops a node that waits for its cluster, and ignores SIGTERM',
     async (text) => {
       await on(real.fleet, 'maria-03', CUT_OFF_UNTIL_STOPPED);
-      expect(describeOutcome(await command(real, text))).toBe(HEALTHY);
+      expect(describeOutcome(await command(real, text))).toMatch(/^ok: \d+ pass$/);
+      await expectVerdict(real, 'healthy');
     },
   );
 
