@@ -56,6 +56,13 @@ const TALL_BUTTONS = `[...document.querySelectorAll('.with-accessory > .button')
   .filter((button) => button.offsetHeight > 2.8 * parseFloat(getComputedStyle(button).fontSize))
   .map((button) => 'the button ' + button.textContent + ' is too tall')`;
 
+async function listFlaws(page: Page): Promise<string[]> {
+  const texts = await page.locator('main .message-body, .thread .message-body, main .home, dialog').allInnerTexts();
+  const wide = Number(await page.evaluate(OVERFLOW));
+  const tall = await page.evaluate<string[]>(TALL_BUTTONS);
+  return [...texts.flatMap((text) => text.match(RAW) ?? []), ...tall, ...(wide > 0 ? [`${wide} px too wide`] : [])];
+}
+
 export function visit(page: Page): Visitor {
   page.setDefaultTimeout(TIMEOUT_MS);
   const panel = page.getByRole('button', { name: 'Simulate failures' });
@@ -118,12 +125,7 @@ export function visit(page: Page): Visitor {
       return page.getByLabel('Thread', { exact: true });
     },
     closeThread: () => page.getByRole('button', { name: 'Close thread' }).click(),
-    async flaws() {
-      const texts = await page.locator('main .message-body, .thread .message-body, main .home, dialog').allInnerTexts();
-      const wide = Number(await page.evaluate(OVERFLOW));
-      const tall = await page.evaluate<string[]>(TALL_BUTTONS);
-      return [...texts.flatMap((text) => text.match(RAW) ?? []), ...tall, ...(wide > 0 ? [`${wide} px too wide`] : [])];
-    },
+    flaws: () => listFlaws(page),
   };
   return visitor;
 }
