@@ -114,7 +114,7 @@ UNUSABLE_BLOCKS=64
 # report_data_disks <path>...: how much of its space and inodes the fullest of their file systems uses, in percent, and whether one
 # is read-only or has nothing left. The paths need not exist.
 report_data_disks() {
-  local path usage used most='' all='' inodes=0 blocks files free
+  local path usage used most='' all='' inodes=0 counts blocks files free
   for path; do
     path=$(nearest "$path")
     usage=$(df -Pk -- "$path") || return 0
@@ -122,7 +122,8 @@ report_data_disks() {
     if [[ ! $usage =~ \ ([0-9]+)%\  ]]; then return 0; fi
     used=$(number "${BASH_REMATCH[1]}") || return 0
     if ((used >= ${most:-0})); then most=$used; fi
-    read -r blocks files free < <(stat -f -c '%a %c %d' -- "$path") || return 0
+    read -ra counts < <(stat -f -c '%a %c %d' -- "$path") || return 0
+    blocks=$(number "${counts[0]}") && files=$(number "${counts[1]}") && free=$(number "${counts[2]}") || return 0
     # Btrfs reports no inodes.
     used=$((files > 0 ? 100 - free * 100 / files : 0))
     if ((used > inodes)); then inodes=$used; fi
