@@ -51,7 +51,8 @@ function turnsIn(recent: string): number {
 }
 
 function isAlarm(previous: Watch | undefined, recent: string, isFlapping: boolean, rule: AlarmRule): boolean {
-  if (isFlapping) return true;
+  // A good answer starts no alarm: the alert would have no cause to name.
+  if (isFlapping) return previous?.isAlarming === true || recent.endsWith('1');
   if (previous?.isAlarming === true) return recent.slice(-rule.bad).includes('1') || recent.length < rule.bad;
   return Array.from(recent.slice(-rule.of)).filter((bit) => bit === '1').length >= rule.bad;
 }

@@ -2,7 +2,7 @@ import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { reduceAlerts, type AlertInput } from '../../../src/jobs/alerts/reduce.ts';
 import { CHECK_RULE } from '../../../src/jobs/alerts/alarm-rules.ts';
-import { alarming, newSubject, type SubjectState } from '../../../src/jobs/alerts/state.ts';
+import { alarming, newSubject } from '../../../src/jobs/alerts/state.ts';
 import { at, observation, person, play, type Answer } from '../../helpers/played-alerts.ts';
 
 const answer = fc.constantFrom<Answer>('pass', 'warn', 'fail', 'unknown');
@@ -125,7 +125,7 @@ describe('With any sequence of answers and decisions', () => {
         for (const input of all) {
           const { state: next, events } = reduceAlerts(state, input);
           const types = events.map(({ type }) => type);
-          if (input.type === 'observed' && input.suppressedBy !== '' && !hasSteadyTurns(state)) {
+          if (input.type === 'observed' && input.suppressedBy !== '') {
             expect(types).not.toContain('opened');
           }
           if (types.includes('escalated')) {
@@ -138,8 +138,3 @@ describe('With any sequence of answers and decisions', () => {
     );
   });
 });
-
-/** Good answers count during a suppression, too: after many changes, one can make the check flap. */
-function hasSteadyTurns({ watches }: SubjectState): boolean {
-  return Object.values(watches).some(({ recent }) => recent.includes('10') || recent.includes('01'));
-}

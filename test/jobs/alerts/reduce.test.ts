@@ -36,6 +36,12 @@ describe('An alert', () => {
     expect(isBad({ answer: 'warn' })).toBe(false);
   });
 
+  it('opens with the third blip, not with the good answer after the second', () => {
+    const blip: Answer[] = ['pass', 'fail', ...times(3, 'pass')];
+    expect(types(observed([...blip, ...blip]))).toEqual([]);
+    expect(types(observed([...blip, ...blip, 'fail']))).toEqual(['opened']);
+  });
+
   it('stays open while a check flaps, and is resolved once it is steady', () => {
     const flapping = Array.from({ length: 60 }, (_, index): Answer => (index % 2 === 0 ? 'fail' : 'pass'));
     const reported = types(observed([...flapping, ...times(20, 'pass')]));
