@@ -230,7 +230,7 @@ function endedMessage(alert: Alert): Message {
   }
   const what = isFromAlertmanager(alert.subject)
     ? headline
-    : headline.replace(/ (?:(?:is|are) (?:down|unreachable|stopped)|keeps restarting|has failed)/, '');
+    : headline.replace(/ (?:(?:is|are) (?:down|not responding|unreachable|stopped)|keeps restarting|has failed)/, '');
   return { mark: 'healthy', title: say`${bold(`Resolved after ${lasted}`)}: ${what}` };
 }
 

@@ -38,8 +38,9 @@ type Checked = Pick<Module, 'checks' | 'title'>;
 /** "Redis is down on redis-01 and redis-02"; of several services the module's own, or else the first. */
 function stoppedSentence(title: string, stopped: readonly StoppedService[]): string {
   const named = stopped.some(({ service }) => service === title) ? title : stopped[0]?.service;
-  const hosts = new Set(stopped.filter(({ service }) => service === named).map(({ host }) => host));
-  return `${named} is down on ${listNames([...hosts])}`;
+  const nodes = stopped.filter(({ service }) => service === named);
+  const state = nodes.every(({ isHung }) => isHung) ? 'not responding' : 'down';
+  return `${named} is ${state} on ${listNames([...new Set(nodes.map(({ host }) => host))])}`;
 }
 
 /** Of "/ is 97% full (redis-02); /var is 96% full (redis-03)" only the worst problem. */

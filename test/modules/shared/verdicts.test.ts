@@ -134,7 +134,12 @@ describe('the verdict and its button', () => {
     ],
     ['rabbitmq', 'one node left that has not paused', { 'queue-0[12]': STOPPED }, /^down: .* queue-01 and queue-02/],
     ['postgresql', 'no PgBouncer', { haproxy: { pooler: 'stopped' } }, /^down: PgBouncer .*\[deploy postgresql]$/],
-    ['postgresql', 'a hung PgBouncer', { 'haproxy-01': { pooler: 'silent' } }, /^degraded: .*\[services haproxy-01]$/],
+    [
+      'postgresql',
+      'a hung PgBouncer',
+      { 'haproxy-01': { pooler: 'silent' } },
+      /^degraded: PgBouncer is not responding on haproxy-01 \[services haproxy-01]$/,
+    ],
     [
       'redis',
       'a read-only disk that keeps it from starting',
