@@ -12,7 +12,7 @@ async function check(history: Sample[]) {
   const { facts } = await runShell(
     `scratch_directory; DISK_HISTORY=$SCRATCH_DIRECTORY/disk
     ${history.map(([hours, free]) => `echo $((EPOCHSECONDS - ${hours * 3600})) ${free} >>$DISK_HISTORY-data`).join('\n')}
-    df() { echo '/dev/sdb 7000 3500 3500 50% /data'; }
+    df() { echo '1% 7000 3500 3500 50% /data'; }
     report_data_disks /tmp
     fact samples "$(wc -l <$DISK_HISTORY-data)"`,
     { needs: ['lib.sh', 'preflight.sh'], mode: 'read' },

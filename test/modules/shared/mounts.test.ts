@@ -127,4 +127,14 @@ describe('the volumes of a data directory', () => {
     expect([ran.facts['disk.read-only'], ran.exitCode]).toEqual([path, path === undefined ? 0 : 69]);
     expect(ran.facts['disk.used']).toMatch(/^\d+$/);
   });
+
+  it.each([
+    ['room in its last percent', '100% 9 9000 900 100%', '100', undefined],
+    ['no space', '4% 900 9000 12 100%', '4', 'yes'],
+    ['no inodes left', '100% 0 900 900 50%', '100', 'yes'],
+    ['no limit on inodes', '- 0 900 900 50%', '0', undefined],
+  ])('knows whether a disk with %s takes writes', async (_, usage, inodes, exhausted) => {
+    const { facts } = await run('', `df() { echo '${usage} /'; }; report_data_disks /usr`);
+    expect([facts['disk.inodes-used'], facts['disk.exhausted']]).toEqual([inodes, exhausted]);
+  });
 });

@@ -3,7 +3,8 @@
 #
 # Purpose: report the health of this worker's kubelet and ingress, on the ports that the load balancers use.
 
-tls_answers() { timeout 3 openssl s_client -connect "$1:443" </dev/null >/dev/null 2>&1; }
+# The certificate is not verified, and loading the authorities would cost more than the handshake.
+tls_answers() { timeout 3 openssl s_client -no-CAfile -connect "$1:443" </dev/null >/dev/null 2>&1; }
 
 main() {
   if [[ -e /etc/kubernetes/kubelet.conf ]]; then report_data_disks /var/lib/kubelet; else report_data_disks "$K3S_DATA"; fi

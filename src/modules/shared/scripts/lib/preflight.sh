@@ -109,25 +109,23 @@ report_forecast() {
 }
 
 # A file system may refuse writes while it still reports a few free blocks.
-UNUSABLE_BLOCKS=64
+UNUSABLE_KIB=256
 
 # report_data_disks <path>...: how much of its space and inodes the fullest of their file systems uses, in percent, and whether one
 # is read-only or has nothing left. The paths need not exist.
 report_data_disks() {
-  local path usage used most='' all='' inodes=0 counts blocks files free
+  local path usage columns used free most='' all='' inodes=0
   for path; do
     path=$(nearest "$path")
-    usage=$(df -Pk -- "$path") || return 0
+    # The last three columns are those of df -P, for the forecast.
+    usage=$(df -k --output=ipcent,iavail,used,avail,pcent,target -- "$path") || return 0
     all+=$usage$'\n'
-    if [[ ! $usage =~ \ ([0-9]+)%\  ]]; then return 0; fi
-    used=$(number "${BASH_REMATCH[1]}") || return 0
+    read -ra columns <<<"${usage##*$'\n'}"
+    free=$(number "${columns[3]}") && used=$(number "${columns[4]%\%}") || return 0
     if ((used >= ${most:-0})); then most=$used; fi
-    read -ra counts < <(stat -f -c '%a %c %d' -- "$path") || return 0
-    blocks=$(number "${counts[0]}") && files=$(number "${counts[1]}") && free=$(number "${counts[2]}") || return 0
     # Btrfs reports no inodes.
-    used=$((files > 0 ? 100 - free * 100 / files : 0))
-    if ((used > inodes)); then inodes=$used; fi
-    if ((blocks < UNUSABLE_BLOCKS || (files > 0 && free == 0))); then fact disk.exhausted yes; fi
+    if used=$(number "${columns[0]%\%}") && ((used > inodes)); then inodes=$used; fi
+    if ((free < UNUSABLE_KIB)) || [[ ${columns[0]} == 100% && ${columns[1]} == 0 ]]; then fact disk.exhausted yes; fi
     read_file_system "$path"
     if is_read_only "$FS_OPTIONS"; then fact disk.read-only "$path"; fi
   done
