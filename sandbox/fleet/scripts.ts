@@ -2,7 +2,7 @@ import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { listSecrets } from '../../src/modules/contract/secrets.ts';
 import { assembleScript, findModule } from '../../src/modules/index.ts';
-import { buildAssignments } from '../../src/ssh/protocol/transport.ts';
+import { buildAssignments, buildLoader } from '../../src/ssh/protocol/transport.ts';
 import type { Call, ChangeLine } from './world.ts';
 
 /** The name of the module's script that a host received: `redis/deploy-server.sh`; undefined if it is none of ours. */
@@ -35,7 +35,7 @@ function renderFile({ script, inputs }: Call, printer: string): string {
   // Printing a file needs no Python, which the demo's machine may lack.
   const input = variables + own.replace(/^require_python$/m, '').replace(/main .*\n$/, printInstead(printer));
   const env = { PATH: process.env.PATH, KEYBUZZ_MODE: 'check' };
-  const { status, stdout } = spawnSync('bash', ['-s'], { input, env, encoding: 'utf8' });
+  const { status, stdout } = spawnSync('bash', ['--norc', '-c', buildLoader(input)], { input, env, encoding: 'utf8' });
   const text = status === 0 ? stdout : '';
   texts.set(key, text);
   return text;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { listLibraries, loadLibrary, resolveNeeds } from '../../src/modules/shared/assemble-script.ts';
 import { createLineReader, type ProtocolLine } from '../../src/ssh/protocol/lines.ts';
 import type { Inputs } from '../../src/ssh/protocol/target.ts';
-import { buildAssignments } from '../../src/ssh/protocol/transport.ts';
+import { buildAssignments, buildLoader } from '../../src/ssh/protocol/transport.ts';
 
 const MODULES = join(import.meta.dirname, '../../src/modules');
 
@@ -44,7 +44,7 @@ export function loadFunctions(script: string): string {
   return readFileSync(join(MODULES, script.replace('/', '/scripts/')), 'utf8').replace(/^main "\$@".*$/m, '');
 }
 
-/** Runs a body as the worker runs a script: in real bash, on stdin, as one group, inputs and secrets as unexported variables. */
+/** Runs a body as the worker runs a script: in real bash, on stdin, inputs and secrets as unexported variables. */
 export async function runShell(body: string, options: RunOptions = {}): Promise<Ran> {
   const { mode = 'apply', needs = ['lib.sh'], secrets = {}, inputs = {}, args = [], module = '', path } = options;
   const shared = resolveNeeds(needs, module).map(loadLibrary);
@@ -52,9 +52,12 @@ export async function runShell(body: string, options: RunOptions = {}): Promise<
   const main = `main() {\n${body}\n}\nmain "$@" </dev/null`;
   // The history of the machine's own disks would carry over from one test to the next.
   const isolation = 'DISK_HISTORY=/nonexistent/disk';
-  const text = `{\nexec 2>&1\n${[assignments, ...shared, isolation, main].join('\n')}\n}\n`;
+  const text = ['exec 2>&1', assignments, ...shared, isolation, main].join('\n');
   const env = { PATH: path ?? process.env.PATH ?? '', KEYBUZZ_MODE: mode };
-  const child = spawn('bash', ['-s', '--', ...args], { env, stdio: ['pipe', 'pipe', 'inherit'] });
+  const child = spawn('bash', ['--norc', '-c', buildLoader(text), 'bash', ...args], {
+    env,
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
   let output = '';
   child.stdout.setEncoding('utf8').on('data', (part: string) => (output += part));
   child.stdin.end(text);

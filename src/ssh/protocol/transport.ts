@@ -112,9 +112,13 @@ export function wrap(text: string, args: readonly string[] = []): Transport {
     `printf '\\nKEYBUZZ %s\\n' ${nonce}`,
     text,
   ].join('\n');
-  const run = `LC_ALL=C read -r -N ${Buffer.byteLength(stdin)} KEYBUZZ_TEXT && eval "$KEYBUZZ_TEXT"`;
   // -p: ignore BASH_ENV, and functions and options in the environment.
-  return { command: `bash --norc -p -c ${quote(run)}`, stdin, marker: `\nKEYBUZZ ${nonce}\n` };
+  return { command: `bash --norc -p -c ${quote(buildLoader(stdin))}`, stdin, marker: `\nKEYBUZZ ${nonce}\n` };
+}
+
+/** The command for `bash -c` that reads this text from stdin and runs it. `bash -s` would read it byte by byte. */
+export function buildLoader(text: string): string {
+  return `LC_ALL=C read -r -N ${Buffer.byteLength(text)} KEYBUZZ_TEXT && eval "$KEYBUZZ_TEXT"`;
 }
 
 /** Concatenates files of src/ssh/scripts. */
