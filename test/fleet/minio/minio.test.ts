@@ -13,6 +13,7 @@ import { describeApplication } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
 import { CANARIES, on, openMinio, s3, servers, UNIT, PROBE_HOST, type MinioDeployment } from './cluster.ts';
 import { DRIVE, FAULTS, FIXTURES } from './faults.ts';
+import { expectHealed } from './healed.ts';
 
 /** These hosts have one file system each, so the checks warn that MinIO shares it and that it is nearly full. */
 const HEALTHY = 'ok: 8 pass, 2 warn';
@@ -138,7 +139,8 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
 
   async function expectMoved(moved: Moved): Promise<void> {
     expect(moved.outcome).toMatch(/^ok/);
-    expect(moved.checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass', rejoin: 'pass', heal: 'pass' });
+    expect(moved.checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass', rejoin: 'pass' });
+    await expectHealed(real, moved);
     expect(moved.facts).toMatchObject({ lost: '0', 'lost-by-all': '0', node: 'minio-03' });
     expect(Number(moved.facts.acknowledged)).toBeGreaterThan(WRITES_MIN);
     for (const host of [...servers, PROBE_HOST]) expect(await on(real, host, 'ls -A /run/systemd/system')).toBe('');

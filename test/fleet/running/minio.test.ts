@@ -5,6 +5,7 @@ import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { describeWithConda } from '../../helpers/tools.ts';
 import { watchedWhile } from '../canary.ts';
 import { describeLong } from '../long.ts';
+import { expectHealed } from '../minio/healed.ts';
 import { SERVERS, servers } from '../minio/cluster.ts';
 import { command, measureMove, moveModule } from '../operator.ts';
 import { untilVerdict } from '../redis/verdict.ts';
@@ -101,14 +102,16 @@ describeWithConda(MINIO)('the real MinIO, started by someone else', () => {
       it('fails over within the outage that it reports', async () => {
         const moved = await moveModule(real, 'failover', 'minio');
         expect(moved.outcome).toMatch(/^ok/);
-        expect(moved.checks).toMatchObject({ leave: 'pass', 'lost-writes': 'pass', heal: 'pass' });
+        expect(moved.checks).toMatchObject({ leave: 'pass', 'lost-writes': 'pass' });
+        await expectHealed(real, moved);
       });
 
       it('has every object on two more nodes after a drill and a restart', async () => {
         await witnessed(await describeApplication(real, 'minio'), async () => {
           const moved = await measureMove(real, 'drill', 'minio');
           expect(moved.outcome).toMatch(/^ok/);
-          expect(moved.checks).toMatchObject({ takeover: 'pass', 'lost-writes': 'pass', heal: 'pass' });
+          expect(moved.checks).toMatchObject({ takeover: 'pass', 'lost-writes': 'pass' });
+          await expectHealed(real, moved);
           expect(describeOutcome(await command(real, 'restart minio-03 storage'))).toMatch(/^ok/);
           expect(await listFindings(real, 'minio')).toEqual([...settings, 'end-of-life: warn']);
           await real.sh('minio-02', stop);

@@ -131,6 +131,6 @@ report_heal() {
   if ((GONE == 0)); then
     check heal pass "$took" "all $HEALED objects are complete"
   else
-    check heal warn "$took" "$HEALED objects are complete, $GONE gone: deleted during the heal, or damaged beyond repair"
+    check heal warn "$took" "$HEALED objects are complete, $GONE gone: never fully uploaded, deleted during the heal, or damaged beyond repair"
   fi
 }
