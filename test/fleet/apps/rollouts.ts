@@ -1,4 +1,4 @@
-import { afterEach, describe, expect, it } from '@jest/globals';
+import { afterAll, afterEach, describe, expect, it } from '@jest/globals';
 import { loadInventory } from '../../../src/inventory/index.ts';
 import { createApps } from '../../../src/modules/apps/index.ts';
 import { until } from '../host/process.ts';
@@ -48,6 +48,8 @@ export function describeRollouts(open: () => AppsDeployment): void {
       await open().kubectl('-n keybuzz delete resourcequota,hpa --all');
     });
 
+    afterAll(pinGood);
+
     it('replaces the pods of a good version without dropping a request', async () => {
       const real = open();
       await pinGood();
@@ -76,21 +78,26 @@ export function describeRollouts(open: () => AppsDeployment): void {
       expect(await real.listPods(API)).toEqual(onEachWorker('1.1.0'));
     });
 
-    it('names the quota that blocks a pod, and does not "roll back" to the version that failed earlier', async () => {
-      const real = open();
-      await scale(1);
-      await real.kubectl('-n keybuzz create quota few --hard=pods=3');
-      await pinGood();
-      await untilPods(3);
-      const { outcome } = await real.attempt('deploy apps');
-      expect(outcome).toMatch(/its version did not change, so nothing was rolled back\. Cause: .*exceeded quota: few/);
-      expect(await real.kubectl(`-n keybuzz get deployment/${API} -o jsonpath={..image}`)).toContain(':1.1.0@');
-      await real.kubectl('-n keybuzz delete quota few');
-      // A ReplicaSet retries ever more slowly, unless it is changed.
-      await scale(1);
-      await scale(2);
-      await real.kubectl(`-n keybuzz wait deployment/${API} --for=jsonpath={.status.readyReplicas}=2 --timeout=120s`);
-    });
+    itLong(
+      'names the quota that blocks a pod, and does not "roll back" to the version that failed earlier',
+      async () => {
+        const real = open();
+        await scale(1);
+        await real.kubectl('-n keybuzz create quota few --hard=pods=3');
+        await pinGood();
+        await untilPods(3);
+        const { outcome } = await real.attempt('deploy apps');
+        expect(outcome).toMatch(
+          /its version did not change, so nothing was rolled back\. Cause: .*exceeded quota: few/,
+        );
+        expect(await real.kubectl(`-n keybuzz get deployment/${API} -o jsonpath={..image}`)).toContain(':1.1.0@');
+        await real.kubectl('-n keybuzz delete quota few');
+        // A ReplicaSet retries ever more slowly, unless it is changed.
+        await scale(1);
+        await scale(2);
+        await real.kubectl(`-n keybuzz wait deployment/${API} --for=jsonpath={.status.readyReplicas}=2 --timeout=120s`);
+      },
+    );
 
     itLong('goes back when the new version gets ready and exits 25 s later, and keeps the old pods', async () => {
       const real = open();

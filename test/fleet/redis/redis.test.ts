@@ -107,7 +107,7 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     module: redis,
     faults: FAULTS,
     fixtures: FIXTURES,
-    inCi: ['a replica without its append-only file', 'a HAProxy host without network'],
+    inCi: ['a replica without its append-only file', 'a Sentinel stopped'],
     open: () => ({ fleet: real.fleet, ask: () => real.ask(redis), resolveHost }),
   });
 
@@ -184,7 +184,7 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     await expectWhole(before);
   });
 
-  it('refuses to reboot a host while another node is down', async () => {
+  itLong('refuses to reboot a host while another node is down', async () => {
     const [primary, replica] = [await findRedisPrimary(real), await resolveHost('replica')];
     await real.fleet.exec(replica, 'systemctl stop redis-server');
     expect(describeOutcome(await command(real, `reboot ${primary}`))).toContain(
@@ -198,7 +198,7 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     );
   });
 
-  it("saves a replica's role that is only in memory, without a restart", async () => {
+  itLong("saves a replica's role that is only in memory, without a restart", async () => {
     const replica = await resolveHost('replica');
     const before = await real.starts(servers);
     await real.fleet.exec(replica, 'sed -i /^replicaof/d /etc/redis/redis.conf');

@@ -192,13 +192,14 @@ describe('Redis in containers, as the running fleet has it', () => {
     expect(await outcome('deploy redis')).toMatch(/^ok/);
   });
 
-  it('is not restarted while its volume is missing, and status warns that it would boot without it', () =>
+  itLong('is not restarted while its volume is missing, and status warns that it would boot without it', () =>
     expectVolumeWatched(real, redis, {
       host: 'redis-03',
       service: 'redis',
       unit: 'docker.service',
       directory: '/opt/keybuzz',
-    }));
+    }),
+  );
 
   it('is listed by services, and has a log', () => real.expectListedWithLog('redis-01', 'redis'));
 
