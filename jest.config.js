@@ -1,7 +1,7 @@
 import { availableParallelism } from 'node:os';
 
 /** Folders of the suites that `npm test` skips: slow, or they need more than Node and redis-server. */
-const SUITES = { browser: ['browser'], chaos: ['attack', 'chaos', 'scale'], fleet: ['fleet'] };
+const SUITES = { flow: ['flow'], browser: ['browser'], chaos: ['attack', 'chaos', 'scale'], fleet: ['fleet'] };
 
 const suite = process.env.KEYBUZZ_SUITE;
 const slow = `(${Object.values(SUITES).flat().join('|')})`;
@@ -21,6 +21,6 @@ export default {
   testEnvironment: `<rootDir>/test/jest/${suite === 'fleet' ? 'fleet-environment' : 'environment'}.js`,
   testTimeout: suite === 'fleet' ? 1_200_000 : 120_000,
   // Most test files mostly wait, but those of a suite start many processes.
-  maxWorkers: suite === undefined ? 2 * availableParallelism() : suite === 'chaos' ? 3 : 1,
+  maxWorkers: suite === undefined ? 2 * availableParallelism() : ['flow', 'chaos'].includes(suite) ? 3 : 1,
   reporters: ['default', ...(suite === undefined ? ['<rootDir>/test/jest/left-out.js'] : [])],
 };

@@ -1,5 +1,6 @@
 const LEFT_OUT = `
 Not run here, each needs more time or more than Node and redis-server:
+  npm run test:flow      whole tasks on simulated hosts: deploy, restart, reboot, repair
   npm run test:browser   the demo's page in Chromium
   npm run test:chaos     crashes, attacks, floods, large fleets
   npm run test:fleet     every module on real Debian hosts (root on Debian)
