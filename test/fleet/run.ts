@@ -1,13 +1,14 @@
 import { spawn, type StdioOptions } from 'node:child_process';
 import { once } from 'node:events';
+import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, relative } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { installForFleet } from '../helpers/conda.ts';
 import { chooseHosts, defaultHosts } from './host/inventory.ts';
-import { areUp, bringUp, takeDown, type Progress } from './host/lifecycle.ts';
-import { hasNamespace, inNamespace } from './host/network.ts';
+import { areUp, bringUp, knownHosts, takeDown, type Progress } from './host/lifecycle.ts';
+import { inNamespace } from './host/network.ts';
 import { must, withNiceness } from './host/process.ts';
 import { codeDir, fleetSettings, type FleetSettings } from './host/settings.ts';
 import { IN_CI, longestFirst, runInShards, formatSummary } from './shards.ts';
@@ -50,15 +51,17 @@ async function failedIn(report: string): Promise<string> {
 }
 
 /** Starts a fleet for the duration of `work`. */
-async function withFleet<T>(settings: FleetSettings, kept: boolean, progress: Progress, work: () => Promise<T>) {
-  const keep = kept || hasNamespace(settings.name);
+async function withFleet<T>(settings: FleetSettings, keep: boolean, progress: Progress, work: () => Promise<T>) {
+  const wasRunning = knownHosts(settings).some((host) => areUp(settings, [host]));
+  // A run that was killed leaves its namespace behind, and disks in the middle of a test.
+  if (!wasRunning && existsSync(settings.dir)) await takeDown(settings, progress);
   // Each test file boots its own hosts. A fleet that is kept gets some hosts to look at.
   const hosts = keep ? chooseHosts({ hosts: defaultHosts }) : [];
   try {
     if (!areUp(settings, hosts)) await bringUp(settings, hosts, progress);
     return await work();
   } finally {
-    if (!keep) await takeDown(settings, progress);
+    if (!keep && !wasRunning) await takeDown(settings, progress);
   }
 }
 
