@@ -148,7 +148,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
   }
 
   describe('when a node leaves or something is broken', () => {
-    it('keeps every object when, after a drill, the drive of another node is wiped', async () => {
+    itLong('keeps every object when, after a drill, the drive of another node is wiped', async () => {
       await expectToSurviveWipe(async () => {
         const before = await real.starts(['minio-01', 'minio-02'], UNIT);
         const moved = await measureMove(real, 'drill', 'minio');
@@ -164,7 +164,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
       expect(moved.checks).toMatchObject({ leave: 'pass' });
     });
 
-    itLong('keeps serving without a killed node, within the outage that it reports', async () => {
+    it('keeps serving without a killed node, within the outage that it reports', async () => {
       await expectMoved(await moveModule(real, 'drill', 'minio'));
     });
 
