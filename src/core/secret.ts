@@ -1,3 +1,4 @@
+import { createHmac } from 'node:crypto';
 import { inspect } from 'node:util';
 
 const PLACEHOLDER = '[REDACTED]';
@@ -91,4 +92,9 @@ const URL_PASSWORD = /(:\/\/[^\s:/]{0,100}:)\S{1,200}(?=@)/g;
 /** Replaces what looks like a password in the log of another program. It can't find one without a label. */
 export function redactPasswords(text: string): string {
   return text.replace(LABELLED_PASSWORD, `$1${PLACEHOLDER}`).replace(URL_PASSWORD, `$1${PLACEHOLDER}`);
+}
+
+/** The secret for one scope, from which those of others can't be told. backup/scripts/lib/passwords.py does the same. */
+export function deriveSecret(secret: Secret, scope: string): Secret {
+  return new Secret(secret.name, `scoped${createHmac('sha256', secret.reveal()).update(scope).digest('hex')}`);
 }

@@ -3,9 +3,9 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Fleet } from './host/fleet.ts';
 
-/** Matches every canary, but not the search command itself. */
-const PATTERN = '[c]anary[A-Z][a-z]+Password';
-const CANARY = /canary[A-Z][a-z]+Password/;
+/** Matches every canary and derived secret, but not the search command itself. */
+const PATTERN = '[c]anary[A-Z][a-z]+Password|scoped[0-9a-f]{32}';
+const CANARY = /canary[A-Z][a-z]+Password|scoped[0-9a-f]{32}/;
 
 /**
  * Prints mode and path of each file with a canary that was written since the host's first boot. Reads in chunks,

@@ -1,6 +1,6 @@
 import { ConfigError, DefectError } from '../../core/errors.ts';
 import { sha256 } from '../../core/hash.ts';
-import { createRedact, redactPasswords, Secret, type Redact } from '../../core/secret.ts';
+import { createRedact, deriveSecret, redactPasswords, Secret, type Redact } from '../../core/secret.ts';
 import type { Hetzner } from '../../hetzner/index.ts';
 import { hostNamed, type Inventory } from '../../inventory/index.ts';
 import type { Module } from '../../modules/contract/module.ts';
@@ -152,7 +152,7 @@ function missingCredential(
 export async function loadScriptCall(
   context: WorkerContext,
   moduleName: string,
-  step: Pick<ScriptStep, 'script' | 'scriptHash' | 'of' | 'redactsAll'> & { inputs: Inputs },
+  step: Pick<ScriptStep, 'script' | 'scriptHash' | 'of' | 'secretScope' | 'redactsAll'> & { inputs: Inputs },
   fallback?: Fallback,
 ): Promise<ScriptCall> {
   const module = getModule(context, step.of ?? moduleName);
@@ -164,7 +164,7 @@ export async function loadScriptCall(
   );
   const secrets = listSecrets(script.text).map(({ name, isOptional }) => {
     const secret = known.get(name);
-    if (secret !== undefined) return secret;
+    if (secret !== undefined) return step.secretScope === undefined ? secret : deriveSecret(secret, step.secretScope);
     if (step.of !== undefined || (isOptional && known.size > 0)) return new Secret(name, '');
     throw missingCredential(module, name, known);
   });
@@ -175,5 +175,6 @@ export async function loadScriptCall(
     const redact = createRedact(await context.credentials.loadAll(context.modules.flatMap((one) => one.credentials)));
     return { script, inputs, secrets, redact: (text) => redactPasswords(redact(text)) };
   }
-  return { script, inputs, secrets, redact: createRedact([...known.values()].filter(isHidden)) };
+  const derived = step.secretScope === undefined ? [] : secrets;
+  return { script, inputs, secrets, redact: createRedact([...known.values(), ...derived].filter(isHidden)) };
 }

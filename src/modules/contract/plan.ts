@@ -38,6 +38,8 @@ export const ScriptStep = z.object({
   work: z.array(HostWork),
   /** For a step in the plan of another module: whose credentials it gets, ours or imported. They are empty if there are none. */
   of: z.string().optional(),
+  /** It gets secrets that are derived for this name, and of no use elsewhere: see `deriveSecret`. */
+  secretScope: z.string().optional(),
   timeoutSeconds: z.number().int().positive(),
   /**
    * Clean-up: also runs when an earlier step failed, its outcome is unknown, or the run was cancelled, before the run
