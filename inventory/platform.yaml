@@ -53,6 +53,10 @@
 # vault-01: [{ address: 'https://localhost:8200/v1/sys/health', status: 200 }]
 #urls: {}
 
+# Sources that are not backed up, such as analytics-db-01.
+#backup:
+#  exclude: []
+
 #downloads:
 #  base: ''
 #  pins: {}

@@ -44,7 +44,23 @@ rules:
     verbs: [status, services, inventory, plan, runs, logs, alerts, audit, totp]
   # Day-to-day work on all modules.
   - who: [operator]
-    verbs: [deploy, validate, repair, failover, restart, lock, unlock, ack, silence, unsilence, freeze, unfreeze]
+    verbs:
+      [
+        deploy,
+        validate,
+        backup,
+        restore,
+        repair,
+        failover,
+        restart,
+        lock,
+        unlock,
+        ack,
+        silence,
+        unsilence,
+        freeze,
+        unfreeze,
+      ]
   # Work that can lose data or redundancy, or that decides which hosts to trust (enroll). unlock --force belongs here:
   # if the previous holder is still running, two runs can change the same cluster.
   - who: [admin]

@@ -9,10 +9,16 @@ const reveal = (element: { scrollIntoView: () => void }) => element.scrollIntoVi
 /** Takes a screenshot of the page. */
 type TakeScreenshot = (name: string) => Promise<void>;
 
+async function deploy(visitor: Visitor, module: string): Promise<void> {
+  await visitor.actAs('Olga');
+  await visitor.ask(`/keybuzz deploy ${module}`, ['Anne']);
+  await visitor.newest(`Deployed ${module}`).waitFor();
+}
+
 /** The first five steps of the page's tour, with screenshots. */
 async function playSteps(visitor: Visitor, takeScreenshot: TakeScreenshot): Promise<void> {
   const { page, newest } = visitor;
-  const reach = (step: number) => page.getByLabel('Tour').getByText(`${step}/6`).waitFor();
+  const reach = (step: number) => page.getByLabel('Tour').getByText(`${step}/9`).waitFor();
   await visitor.type('/keybuzz status redis');
   await newest('Redis is not deployed yet').waitFor();
   await takeScreenshot('status');
@@ -48,7 +54,7 @@ async function playSteps(visitor: Visitor, takeScreenshot: TakeScreenshot): Prom
   await reach(6);
 }
 
-/** The last step: a node is killed, one alert reports it, and its fix resolves it. */
+/** The sixth step: a node is killed, one alert reports it, and its fix resolves it. */
 async function playAlert(visitor: Visitor, takeScreenshot: TakeScreenshot): Promise<void> {
   const { page, newest } = visitor;
   await visitor.actAs('Olga');
@@ -72,6 +78,30 @@ async function playAlert(visitor: Visitor, takeScreenshot: TakeScreenshot): Prom
   await takeScreenshot('resolved');
   const alerts = await page.locator('main .message', { hasText: /Resolved after|is down on/ }).count();
   if (alerts !== 1) throw new Error(`One node was killed, but #ops has ${alerts} alerts.`);
+}
+
+/** The last three steps: backups, a restore test and a restore. */
+async function playBackups(visitor: Visitor, takeScreenshot: TakeScreenshot): Promise<void> {
+  const { page, newest } = visitor;
+  const confirm = async (name: string, button: string) => {
+    await visitor.actAs(name);
+    await visitor.press('keybuzz_confirm');
+    await page.getByRole('dialog').getByRole('textbox').fill('postgresql');
+    await visitor.answer(button);
+  };
+  for (const module of ['postgresql', 'backup']) await deploy(visitor, module);
+  await visitor.actAs('Olga');
+  await visitor.type('/keybuzz status backup');
+  await newest('Backups are healthy').waitFor();
+  await visitor.type('/keybuzz validate backup postgresql');
+  await newest('Restore test of postgresql passed').waitFor();
+  await takeScreenshot('backups');
+  await visitor.type('/keybuzz restore postgresql');
+  await confirm('Anne', 'Approve');
+  await newest('1 more approval needed').waitFor();
+  await confirm('Aldo', 'Restore postgresql');
+  await newest('Restored postgresql').waitFor();
+  await takeScreenshot('restore');
   await page.getByRole('button', { name: 'Done', exact: true }).click();
 }
 
@@ -85,11 +115,7 @@ async function playModules(visitor: Visitor, takeScreenshot: TakeScreenshot): Pr
   await thread.getByText('Write outage').waitFor();
   await takeScreenshot('failover');
   await visitor.closeThread();
-  for (const module of ['minio', 'lb']) {
-    await visitor.actAs('Olga');
-    await visitor.ask(`/keybuzz deploy ${module}`, ['Anne']);
-    await newest(`Deployed ${module}`).waitFor();
-  }
+  for (const module of ['minio', 'lb']) await deploy(visitor, module);
   await visitor.type('/keybuzz validate');
   const checklist = newest('Platform checklist');
   await checklist.waitFor();
@@ -133,6 +159,7 @@ export async function playTour(browser: Browser, url: string, directory: string)
   };
   await playSteps(visitor, takeScreenshot);
   await playAlert(visitor, takeScreenshot);
+  await playBackups(visitor, takeScreenshot);
   await playModules(visitor, takeScreenshot);
   await playHome(visitor, takeScreenshot);
   return paths;

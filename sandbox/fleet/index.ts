@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { generateSshKey } from '../ssh-key.ts';
 import { APPS_SCRIPTS } from './apps.ts';
+import { BACKUP_SCRIPTS } from './backup.ts';
 import { BASE_DEPLOYED, BASE_SCRIPTS } from './base.ts';
 import { createRuns, type Runs } from './detached.ts';
 import { K3S_SCRIPTS } from './k3s.ts';
@@ -65,6 +66,7 @@ export const SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>> = {
   ...PROXYSQL_SCRIPTS,
   ...K3S_SCRIPTS,
   ...APPS_SCRIPTS,
+  ...BACKUP_SCRIPTS,
   ...SERVICES_SCRIPTS,
 };
 

@@ -1,6 +1,7 @@
 import {
   facts,
   listInput,
+  refuse,
   textInput,
   type Call,
   type Container,
@@ -55,11 +56,6 @@ function list(call: Call): ScriptResult {
   });
   return facts([...urls, ...lines, ['services', lines.length]]);
 }
-
-const refuse = (reason: string, fix: string): ScriptResult => ({
-  lines: [`::fact reason ${reason}`, `::fact fix ${fix}`],
-  exitCode: 69,
-});
 
 /** The container or unit with the name that a person typed. */
 export function findNamed(host: SimulatedHost, wanted: string): Container | undefined {

@@ -152,9 +152,14 @@ export function facts(pairs: readonly (readonly [string, string | number])[]): S
   };
 }
 
+/** Ends a script before it has changed anything. */
+export function refuse(reason: string, fix: string, exitCode = 69): ScriptResult {
+  return { lines: [`::fact reason ${reason}`, `::fact fix ${fix}`], exitCode };
+}
+
 /** Fails like preflight.sh when the disk is full. */
 export function failDiskFull(host: SimulatedHost, path: string): ScriptResult {
   const reason = `Not enough disk space for ${path}: 12 MiB (0%) free, 1024 MiB and 5% needed (simulated fleet).`;
   const fix = `Free some space on the disk of ${host.name} or enlarge it, then try again.`;
-  return { lines: [`::fact reason ${reason}`, `::fact fix ${fix}`], exitCode: 69 };
+  return refuse(reason, fix);
 }

@@ -215,6 +215,9 @@ const Settings = section({
   k3s: section({ pods: network.default('10.42.0.0/16'), services: network.default('10.43.0.0/16') }).prefault({}),
   apps: Apps,
   urls: named(/^[a-z0-9][a-z0-9.-]*$/, list(Url), 'List URLs by the name of their host, such as vault-01.').default({}),
+  backup: section({
+    exclude: list(text(/^[a-z0-9][a-z0-9.-]*$/, 'Write the name of a source, such as analytics-db-01.'), 0).default([]),
+  }).prefault({}),
   downloads: Downloads.prefault({}),
 });
 

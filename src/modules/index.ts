@@ -1,4 +1,5 @@
 import { createApps } from './apps/index.ts';
+import { createBackup } from './backup/index.ts';
 import { createBase } from './base/index.ts';
 import type { Module } from './contract/module.ts';
 import { createInventory } from './inventory/index.ts';
@@ -10,15 +11,16 @@ const byNumber = (a: Module, b: Module) => a.number - b.number;
 
 /** Every module, sorted by number: these services, the platform below them, and the applications on top. */
 export function createModules(services: readonly Module[]): Module[] {
+  const backup = createBackup(services);
   const platform = [
     createInventory(services),
     // Also the applications' lock: changing a host of K3s moves their pods.
-    createBase([...services, { locks: ['apps'] }]),
+    createBase([...services, backup, { locks: ['apps'] }]),
     ...services,
     // createBase does not get this one: it has no hosts of its own.
     lb,
   ];
-  return [...platform, createApps(platform.map(({ name }) => name)), hostServices].sort(byNumber);
+  return [...platform, createApps(platform.map(({ name }) => name)), backup, hostServices].sort(byNumber);
 }
 
 export const MODULES: readonly Module[] = createModules(Object.values(services).sort(byNumber));

@@ -1,6 +1,7 @@
 import type { RunState } from '../jobs/run/state.ts';
 import { findModule } from '../modules/index.ts';
 import { hostServices } from '../modules/services/index.ts';
+import { findOverview, withBackups } from './backups-message.ts';
 import type { Message } from './message/message.ts';
 import { checklistMessage } from './run/checklist-message.ts';
 import { runMessage } from './run/messages.ts';
@@ -19,5 +20,7 @@ export function answerMessage(state: RunState, withChecks = false): Message {
   if (module === hostServices && step !== undefined) return servicesMessage(step);
   if (plan.verb !== 'status' || module === undefined || step === undefined) return runMessage(state);
   if (withChecks && step.isAbsent !== true) return checksMessage(module, step.checks);
-  return statusMessage(module, { ...step, runId });
+  const status = statusMessage(module, { ...step, runId });
+  const backups = step.isAbsent === true ? undefined : findOverview(step.checks);
+  return backups === undefined ? status : withBackups(status, backups, plan.subject);
 }

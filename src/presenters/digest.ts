@@ -1,10 +1,12 @@
 import { count } from '../core/text.ts';
 import type { SubjectState } from '../jobs/alerts/state.ts';
 import type { RunState } from '../jobs/run/state.ts';
+import { BACKUP } from '../modules/backup/index.ts';
 import type { CheckResult } from '../modules/contract/checks.ts';
 import type { Module } from '../modules/contract/module.ts';
 import { isChange } from '../modules/contract/plan.ts';
 import { causeOfAlert } from './alert-messages.ts';
+import { findOverview, summarizeBackups } from './backups-message.ts';
 import type { Message, Part } from './message/message.ts';
 import { summarizePlatform, type Platform, type PlatformFacts } from './platform.ts';
 import { bold, link, mark, say, time, type Text } from './message/rich-text.ts';
@@ -35,6 +37,8 @@ export interface Digest {
   /** "MariaDB: no failover in 90 days". */
   due: string[];
   changes: RunState[];
+  /** One line about them; none until the monitor has checked them. */
+  backups: string[];
 }
 
 const DAY_MS = 24 * 3_600_000;
@@ -42,10 +46,10 @@ const DAY_MS = 24 * 3_600_000;
 /** Certificates, backups, software and failovers that need work soon. */
 function listDue({ modules, latestResults, monitored, proofs }: DigestFacts): string[] {
   const upkeep = modules.flatMap(({ name, title, checks }) => {
-    const results = latestResults.find(({ module }) => module === name)?.results ?? [];
+    const results = latestResults.find(({ module, isAbsent }) => module === name && !isAbsent)?.results ?? [];
     const isDue = ({ check, answer }: CheckResult) =>
       answer !== 'pass' && checks.some(({ id, upkeep: topic }) => id === check && topic !== undefined);
-    return results.filter(isDue).map(({ text }) => `${title}: ${text}`);
+    return [...new Set(results.filter(isDue).map(({ text }) => `${title}: ${text}`))];
   });
   const untested = proofs.flatMap(({ check, answer, text }) => {
     const module = modules.find(({ name }) => check === `failover-${name}`);
@@ -53,6 +57,14 @@ function listDue({ modules, latestResults, monitored, proofs }: DigestFacts): st
     return answer === 'pass' || !isShown ? [] : [`${module.title}: ${text}`];
   });
   return [...upkeep, ...untested];
+}
+
+function describeBackups({ latestResults }: DigestFacts): string[] {
+  const latest = latestResults.find(({ module }) => module === BACKUP);
+  if (latest === undefined) return [];
+  if (latest.isAbsent === true || latest.lacksHosts === true) return ['Backups: not deployed yet'];
+  const overview = findOverview(latest.results);
+  return [overview === undefined ? 'Backups: status unknown' : summarizeBackups(overview)];
 }
 
 /** The digest, from stored results alone. */
@@ -66,6 +78,7 @@ export function buildDigest(facts: DigestFacts): Digest {
     unreviewed: [...unreviewed],
     alerts: subjects.filter(({ alert, silence }) => alert !== undefined && !alert.acknowledged && !silence),
     due: listDue(facts),
+    backups: describeBackups(facts),
     changes: newest.filter((run) => isRecent(run) && !run.previewOnly && run.plan.steps.some(isChange)),
   };
 }
@@ -85,7 +98,7 @@ const list = (title: string, lines: readonly Text[]): Part[] =>
 
 /** The daily message. `formatLink`: the address of a run's or an alert's message; empty when there is none. */
 export function digestMessage(digest: Digest, formatLink: (id: string) => string): Message {
-  const { platform, approvals, paused, unreviewed, alerts, due, changes } = digest;
+  const { platform, approvals, paused, unreviewed, alerts, due, changes, backups } = digest;
   const needed: Text[] = [
     ...approvals.map((run): Text => {
       const what = link(formatLink(run.runId), `Approve ${chooseWords(run).noun}`);
@@ -126,6 +139,7 @@ export function digestMessage(digest: Digest, formatLink: (id: string) => string
           return say`${link(formatLink(run.runId), run.command)}, ${run.person.name}: ${how}`;
         }),
       ),
+      ...backups.map((line): Part => ({ kind: 'note', text: [line] })),
       ...(isQuiet && healthy === modules.length ? [] : [{ kind: 'note', text: [status] } as const]),
     ],
   };

@@ -31,7 +31,7 @@ describe('the page of the demo', () => {
     await page.getByRole('button', { name: 'Tour' }).click();
     await visitor.type('/keybuzz status redis');
     await visitor.newest('Redis is not deployed yet').waitFor();
-    await page.getByText('2/6 Plan a deploy').waitFor();
+    await page.getByText('2/9 Plan a deploy').waitFor();
     await page.getByRole('button', { name: 'Skip tour' }).click();
   }, 120_000);
 
@@ -106,7 +106,7 @@ describe('the page of the demo', () => {
 
   it("shows the platform's checklist, each line with its evidence", async () => {
     await visitor.type('/keybuzz validate');
-    const checklist = visitor.newest(/Platform checklist: \d+ of 19 passed/);
+    const checklist = visitor.newest(/Platform checklist: \d+ of 20 passed/);
     await checklist.waitFor();
     const text = await checklist.innerText();
     expect(text).toMatch(/RabbitMQ: 13 of 13 checks passed/);

@@ -93,7 +93,7 @@ describe('deploy all and validate: the eleven modules on 25 real hosts, driven b
       expect(first.pause?.reason).toContain('redis-02');
       expect(await listApprovalRequests(first)).toBe(1);
       expect(listStages(first.plan).map(({ module }) => module)).toEqual(
-        MODULES.filter(({ partOf }) => !partOf).map(({ name }) => name),
+        MODULES.filter(({ partOf, isDeployedAlone }) => !partOf && !isDeployedAlone).map(({ name }) => name),
       );
       for (const host of real.hosts) {
         expect(await real.on(host, 'systemctl is-active docker fail2ban')).toBe('active\nactive');
@@ -159,10 +159,7 @@ describe('deploy all and validate: the eleven modules on 25 real hosts, driven b
     ['Base', 'Base system on all hosts', 'warn', /^10 of 10 checks passed; ./],
     ['Base', 'Private network', 'pass', ALL_PASSED],
     ['Base', 'Internal DNS', 'pass', /resolves on all/],
-    [
-      ...(['Base', 'Credentials', 'pass'] as const),
-      /0700; (?=.*postgresql\.env)(?=.*redis\.env)(?=.*rabbitmq\.env)(?=.*minio\.env)(?=.*mariadb\.env)(?=.*proxysql\.env)(?=.*k3s\.env)(?=.*apps\.env).* 0600, complete/,
-    ],
+    ['Base', 'Credentials', 'fail', /^backup\.env is missing \(/],
     ['Stateful', 'PostgreSQL', 'warn', /^(\d+) of \1 checks passed; ./],
     ['Stateful', 'Redis', 'pass', ALL_PASSED],
     ['Stateful', 'HAProxy tracks the primary', 'pass', /^Each HAProxy tracks /],
@@ -172,6 +169,7 @@ describe('deploy all and validate: the eleven modules on 25 real hosts, driven b
       ...(['Stateful', 'MariaDB and ProxySQL', 'pass'] as const),
       /^MariaDB: (\d+) of \1 checks passed; ProxySQL: (\d+) of \2 checks passed$/,
     ],
+    ['Stateful', 'Backups', 'unknown', /^not in the inventory$/],
     ['Stateless', 'K3s', 'pass', ALL_PASSED],
     ['Stateless', 'Ingress', 'pass', /./],
     ['Load balancers', 'HAProxy', 'pass', healthy('lb-haproxy (10.0.0.10)')],
@@ -183,7 +181,7 @@ describe('deploy all and validate: the eleven modules on 25 real hosts, driven b
   ];
 
   it(
-    'validates every line with evidence: only the untested failovers fail',
+    'validates every line with evidence: only backups and failovers are missing',
     async () => {
       const { state, lines } = await validate();
       expect(lines.map(({ section, title, answer }) => [section, title, answer])).toEqual(
@@ -196,7 +194,7 @@ describe('deploy all and validate: the eleven modules on 25 real hosts, driven b
   );
 
   it(
-    'completes the checklist after a failover of each service',
+    'lacks only the backups and their credentials after a failover of each service',
     async () => {
       const moved = new Map<string, string>();
       for (const module of ['postgresql', 'redis', 'rabbitmq', 'k3s']) {
@@ -210,7 +208,7 @@ describe('deploy all and validate: the eleven modules on 25 real hosts, driven b
       for (const [at, runId] of [...moved.values()].entries()) {
         expect(proven[at]?.evidence).toMatch(new RegExp(`failover today: outage [\\d.]+s \\(run ${runId}\\)`));
       }
-      expect(buildChecklist(state)).toMatchObject({ isComplete: true, passing: LINES.length, blocking: [] });
+      expect(buildChecklist(state)).toMatchObject({ isComplete: false, passing: LINES.length - 2, blocking: [] });
     },
     DEPLOY_MS,
   );
@@ -224,7 +222,7 @@ describe('deploy all and validate: the eleven modules on 25 real hosts, driven b
       expect(refused).toContain('Deploy base first.');
       const { state } = await validate();
       const others = MODULES.map(({ name }) => name).filter(
-        (name) => !['inventory', 'base', 'lb', 'services'].includes(name),
+        (name) => !['inventory', 'base', 'lb', 'backup', 'services'].includes(name),
       );
       expect(buildChecklist(state)?.blocking).toEqual([{ module: 'base', checks: ['services'], blocks: others }]);
       const overridden = await command(real, 'deploy redis --override fail2ban follows');

@@ -6,14 +6,14 @@ import { basename } from 'node:path';
  */
 export const IN_CI: readonly string[] = [
   'apps/apps',
-  'faults/fixed',
+  'postgresql/postgresql',
   'minio/minio',
   'mariadb/mariadb',
-  'postgresql/postgresql',
   'rabbitmq/rabbitmq',
   'redis/redis',
   'running/redis',
   'k3s/fake-k3s',
+  'faults/fixed',
   'base/base',
   'running/services',
   'platform/other-platform',

@@ -26,6 +26,9 @@ export const MINIO: CondaPackages = {
 /** The version that Debian 12 has. */
 export const OLD_CURL: CondaPackages = { name: 'curl', pins: ['curl=7.88.1'] };
 
+/** The version of the running fleet, which Debian 13 lacks. */
+export const OLD_POSTGRESQL: CondaPackages = { name: 'postgresql', pins: ['postgresql=16.14'] };
+
 /** Real Kubernetes, with a DNS server and an ingress controller. */
 export const KUBERNETES: CondaPackages = {
   name: 'kubernetes',
@@ -44,7 +47,7 @@ export const NODE: CondaPackages = { name: 'node', pins: ['nodejs=24.16.0'] };
 export const RUFF: CondaPackages = { name: 'ruff', pins: ['ruff=0.16.9'] };
 
 /** Everything that tests on booted hosts use. */
-const FOR_FLEET: readonly CondaPackages[] = [MINIO, KUBERNETES];
+const FOR_FLEET: readonly CondaPackages[] = [MINIO, KUBERNETES, OLD_POSTGRESQL];
 
 const CACHE = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'keybuzz-tests');
 const computeSha256 = (data: string | Buffer) => createHash('sha256').update(data).digest('hex');

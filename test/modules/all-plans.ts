@@ -1,3 +1,4 @@
+import { planRestore, planWithSource } from '../../src/commands/planning/backups.ts';
 import { planEnroll, planRequest, type ModuleRequest, type PlanSources } from '../../src/commands/planning/plan.ts';
 import { planPower } from '../../src/commands/planning/power.ts';
 import { planLogs, planRestart, planServices } from '../../src/commands/planning/services.ts';
@@ -12,10 +13,13 @@ const ADOPTABLE = MODULES.filter(({ adoption }) => adoption !== undefined).map((
 const deployed: PlanSources = { inventory, modules: MODULES };
 const adopted: PlanSources = { ...deployed, modules: withAdopted(MODULES, ADOPTABLE) };
 
+const TAKES_SOURCE = ['status', 'validate', 'backup'];
+
 function planVerbs(module: Module, sources: PlanSources): Plan[] {
   return listVerbs(module)
     .filter((verb) => verb !== 'plan')
-    .map((verb) => planRequest({ verb, module: module.name }, sources).plan);
+    .map((verb) => ({ verb, module: module.name, source: '' }))
+    .map((request) => (TAKES_SOURCE.includes(request.verb) ? planWithSource : planRequest)(request, sources).plan);
 }
 
 function planOnHosts(sources: PlanSources): Plan[] {
@@ -39,6 +43,9 @@ function planTheRest(): Plan[] {
     planServices('redis-01', deployed),
     planLogs({ host: 'redis-01', service: 'redis-server' }, deployed),
     planEnroll('redis-01', deployed),
+    planRestore('postgresql', { at: 1_764_349_230, isCopy: false }, deployed),
+    planRestore('temporal-db-01', { at: undefined, isCopy: false }, deployed),
+    planRestore('postgresql', { at: undefined, isCopy: true }, deployed),
   ].map(({ plan }) => plan);
 }
 

@@ -58,6 +58,7 @@ describe('a module that is added to the list', () => {
     const lines = buildChecklist(run.state, modules)?.lines;
     expect(lines?.filter(({ section }) => section === 'Stateful')).toMatchObject([
       { title: 'Qdrant', answer: 'pass', evidence: '1 of 1 check passed' },
+      { title: 'Backups' },
     ]);
   });
 

@@ -56,7 +56,9 @@ describe.each(MODULES.map((module) => [module.name, module] as const))('module %
   });
 
   it('gives scripts only hosts and credentials that it declares', () => {
-    const hosts = module.hosts(inventory).map((host) => host.name);
+    // The hosts of its sources are not those of `backup`, or its runs would suppress their alerts.
+    const sources = module.name === 'backup' ? MODULES.flatMap(({ backups }) => backups?.(inventory) ?? []) : [];
+    const hosts = [...module.hosts(inventory), ...sources.flatMap((source) => source.hosts)].map((host) => host.name);
     const credentials = module.credentials.map((credential) => credential.name);
     const scripts = [...allSteps(module).filter((step) => step.kind === 'script'), ...module.probes(inventory)];
     for (const script of scripts) {

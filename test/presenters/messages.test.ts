@@ -151,6 +151,7 @@ describe('messages', () => {
       paused: [],
       unreviewed: [],
       alerts: [subject],
+      backups: [],
       due: ['K3s: certificates expire in 21 days', 'MariaDB: no failover in 90 days'],
       changes: [{ ...stateAfter(DONE), runId: 'lb', command: 'deploy lb' }],
     };

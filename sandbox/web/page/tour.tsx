@@ -5,6 +5,18 @@ import { useWorkspace } from './workspace.ts';
 /** `done` is in the message that shows that the step has worked. */
 type Step = readonly [title: string, text: string, done?: string];
 
+const RESTORES: Step[] = [
+  [
+    'Test a restore',
+    '`/keybuzz status backup` shows how much you would lose now. Then type `/keybuzz validate backup postgresql`.',
+    'Restore test of postgresql passed',
+  ],
+  [
+    'Restore PostgreSQL',
+    'Type `/keybuzz restore postgresql`, with `--at 1m` to go back a minute. Two other people must approve it.',
+  ],
+];
+
 const FROM_NOTHING: Step[] = [
   ['Check a service', 'Type `/keybuzz status redis` in #ops. Redis is not deployed yet.', 'Redis is not deployed yet'],
   [
@@ -26,7 +38,14 @@ const FROM_NOTHING: Step[] = [
   [
     'Get an alert',
     'Under Simulate failures, kill RabbitMQ on queue-02. Click Plan a fix in the alert and approve it as someone else.',
+    'Deployed rabbitmq',
   ],
+  [
+    'Set up backups',
+    'Type `/keybuzz deploy postgresql`, then `/keybuzz deploy backup`. Approve each as someone else.',
+    'Deployed backup',
+  ],
+  ...RESTORES,
 ];
 
 const FIRST_DAY: Step[] = [
@@ -55,7 +74,17 @@ const FIRST_DAY: Step[] = [
     'Type `/keybuzz failover redis` again. The result shows for how long writes stopped.',
     'Failed over redis',
   ],
-  ['Get an alert', 'Under Simulate failures, stop Qdrant on vector-db-01. Restart it from the alert.'],
+  [
+    'Get an alert',
+    'Under Simulate failures, stop Qdrant on vector-db-01. Restart it from the alert.',
+    'Restarted qdrant',
+  ],
+  [
+    'Set up backups',
+    'Type `/keybuzz adopt postgresql`, then `/keybuzz deploy backup`. Approve each as someone else.',
+    'Deployed backup',
+  ],
+  ...RESTORES,
 ];
 
 const STEPS = location.hash === '#first-day' ? FIRST_DAY : FROM_NOTHING;

@@ -36,3 +36,16 @@ export function momentBefore(word: string, nowMs: number): number | undefined {
   const ms = TIME.test(plain) ? Date.parse(plain.toUpperCase()) : NaN;
   return Number.isNaN(ms) ? undefined : ms;
 }
+
+/** Like `momentBefore`, in whole seconds. Throws CommandError unless it is a valid time in the past. */
+export function readPastTime(word: string, nowMs: number): number {
+  const ms = momentBefore(word, nowMs);
+  // Date.parse takes 30 February for a day in March.
+  const day = word.slice(0, 10);
+  const isValid = ms !== undefined && (!day.includes('-') || new Date(day).toISOString().startsWith(day));
+  if (isValid && ms <= nowMs) return Math.floor(ms / 1000);
+  throw new CommandError(`\`${word}\` is ${isValid ? 'in the future' : 'not a valid time'}.`, {
+    code: 'KEYBUZZ_COMMAND_INVALID',
+    fix: 'Use 10m for 10 min ago, or a time with its zone, such as 2025-11-28T18:00:30+01:00.',
+  });
+}

@@ -13,6 +13,12 @@ export const MODULE_OR_ALL: Parameter = {
   summary: `the name of a module, or ${ALL}`,
 };
 export const HOST: Parameter = { name: 'host', kind: 'host', summary: 'the name of a host' };
+export const SOURCE: Parameter = {
+  name: 'source',
+  kind: 'word',
+  takesHost: true,
+  summary: 'a source of backups, such as postgresql',
+};
 export const RUN: Parameter = { name: 'run', kind: 'run', summary: 'a run ID such as lusab-babad' };
 export const LOCK: Parameter = { name: 'lock', kind: 'lock', summary: 'the name of a lock' };
 export const ALERT: Parameter = {

@@ -10,6 +10,7 @@ import {
   type Step,
   targetsOfStep,
 } from '../../modules/contract/plan.ts';
+import { isUnused } from '../../modules/shared/roles.ts';
 import { checksStep } from '../../modules/shared/steps.ts';
 import type { AccessRequest } from '../policy/rules.ts';
 
@@ -128,7 +129,7 @@ export function planAll(
   sources: PlanSources,
   override: string | undefined,
 ): { plan: Plan; requests: AccessRequest[] } {
-  const ordered = sortByRequirements(sources.modules.filter(hasStage));
+  const ordered = sortByRequirements(sources.modules.filter((module) => hasStage(module) && !module.isDeployedAlone));
   const staged = ordered.map((module) =>
     canDeploy(module) ? deployStage(module, sources, override) : checkStage(module, override),
   );
@@ -144,7 +145,9 @@ export function planAll(
 
 /** `validate`: every module's checks, and what only the worker knows. */
 export function planChecklist({ modules, inventory }: PlanSources): { plan: Plan; requests: AccessRequest[] } {
-  const staged = sortByRequirements(modules.filter(hasStage)).map((module) =>
+  // What `deploy all` can do without must not make the whole checklist fail for lack of hosts.
+  const isLeftOut = ({ isDeployedAlone, roles = {} }: Module) => isDeployedAlone && isUnused(roles, inventory);
+  const staged = sortByRequirements(modules.filter((module) => hasStage(module) && !isLeftOut(module))).map((module) =>
     buildStage(module, [checksStep('checks', 'Check health', [], 0)]),
   );
   const failoverHistory: Staged = {

@@ -5,6 +5,7 @@ import { lockNames } from '../planning/lock-names.ts';
 import { access } from './access.ts';
 import * as alerts from './alerts.ts';
 import { audit } from './audit.ts';
+import { backup, restore } from './backups.ts';
 import * as decisions from './decisions.ts';
 import * as freeze from './freeze.ts';
 import { help } from './help.ts';
@@ -36,6 +37,8 @@ export const VERBS: readonly Verb[] = [
   modules.failover,
   modules.drill,
   modules.validate,
+  backup,
+  restore,
   decisions.resume,
   decisions.abandon,
   services,

@@ -1,5 +1,6 @@
-import { BREAK_GLASS_FLAGS, MODULE, MODULE_OR_ALL, optional } from '../grammar/parameters.ts';
+import { BREAK_GLASS_FLAGS, MODULE, MODULE_OR_ALL, optional, SOURCE } from '../grammar/parameters.ts';
 import type { Flag } from '../grammar/spec.ts';
+import { planWithSource } from '../planning/backups.ts';
 import { planRequest } from '../planning/plan.ts';
 import { plannedVerb } from './planned-verb.ts';
 
@@ -77,9 +78,9 @@ export const validate = plannedVerb({
   summary: 'Test a module, or run the platform checklist',
   risk: 'safe',
   readsAs: 'status',
-  parameters: { module: optional(MODULE) },
-  examples: ['validate', 'validate redis'],
-  plan: ({ module }, sources) => planRequest({ verb: 'validate', module }, sources),
+  parameters: { module: optional(MODULE), source: optional(SOURCE) },
+  examples: ['validate', 'validate redis', 'validate backup postgresql'],
+  plan: ({ module, source }, sources) => planWithSource({ verb: 'validate', module, source }, sources),
 });
 
 export const adopt = plannedVerb({

@@ -27,7 +27,7 @@ type PlannedDefinition<P extends Readonly<Record<string, Parameter>>, F extends 
   'prepare'
 > & {
   /** Pure. Throws CommandError for an invalid request, ConfigError when the inventory lacks hosts. */
-  plan: (args: Args<P, F>, sources: PlanSources) => PlannedRun;
+  plan: (args: Args<P, F>, sources: PlanSources, nowMs: number) => PlannedRun;
 };
 
 /** The descriptor of a command that starts a run; only the plan differs between them. */
@@ -42,7 +42,8 @@ export function plannedVerb<P extends Readonly<Record<string, Parameter>>, F ext
     async prepare(context, args, text) {
       const modules = withAdopted(context.modules, await context.engine.adopted());
       const breakGlass = 'break-glass' in flags ? { breakGlass: readBreakGlass(descriptor, args) } : {};
-      return preparePlanned(context, { planned: plan(args, { ...context, modules }), text, ...breakGlass });
+      const planned = plan(args, { ...context, modules }, context.engine.nowMs());
+      return preparePlanned(context, { planned, text, ...breakGlass });
     },
   });
   return descriptor;

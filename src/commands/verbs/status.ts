@@ -1,7 +1,7 @@
 import { listCheckedHosts, hostsOfModule, type Module } from '../../modules/contract/module.ts';
 import { summarizePlatform } from '../../presenters/platform.ts';
-import { MODULE, optional } from '../grammar/parameters.ts';
-import { planRequest } from '../planning/plan.ts';
+import { MODULE, optional, SOURCE } from '../grammar/parameters.ts';
+import { planWithSource } from '../planning/backups.ts';
 import { authorise, type RequestContext } from '../policy/request-context.ts';
 import { mayRun, type AccessRequest, type Actor } from '../policy/rules.ts';
 import type { Policy } from '../policy/schema.ts';
@@ -46,11 +46,11 @@ export const status = verb({
   name: 'status',
   summary: 'Check a module, or the whole platform',
   risk: 'none',
-  parameters: { module: optional(MODULE) },
-  examples: ['status', 'status redis'],
-  prepare(context, { module }, text) {
+  parameters: { module: optional(MODULE), source: optional(SOURCE) },
+  examples: ['status', 'status redis', 'status backup'],
+  prepare(context, { module, source }, text) {
     if (module === '') return preparePlatform(context);
-    const planned = planRequest({ verb: 'status', module }, context);
+    const planned = planWithSource({ verb: 'status', module, source }, context);
     return preparePlanned(context, { planned, text, what: `check ${module}` });
   },
 });

@@ -69,6 +69,27 @@ export const HostService = z.object({
 });
 export type HostService = z.infer<typeof HostService>;
 
+/** What could be restored. Times are seconds since 1970. */
+export const BackupOverview = z.object({
+  sources: z.array(
+    z.object({
+      name: z.string(),
+      /** The worst answer of its checks, and what that one has found and advises. */
+      answer: Answer,
+      problem: z.string(),
+      /** How much would be lost if its hosts were lost now; left out: everything, or it is unknown. */
+      lossSeconds: z.number().optional(),
+      newest: z.object({ at: z.number(), bytes: z.number() }).optional(),
+      /** Left out unless the last restore test passed. */
+      testedAt: z.number().optional(),
+      /** From when until when it can be restored, oldest first. */
+      windows: z.array(z.tuple([z.number(), z.number()])),
+    }),
+  ),
+  notBackedUp: z.array(z.string()),
+});
+export type BackupOverview = z.infer<typeof BackupOverview>;
+
 /** How many of all are fine. */
 export const Count = z.object({ ok: z.number(), of: z.number() });
 export type Count = z.infer<typeof Count>;
@@ -112,6 +133,8 @@ export const CheckResult = z.object({
   isTolerated: z.literal(true).optional(),
   /** What the module `services` has found, by host. */
   services: z.record(z.string(), z.array(HostService)).optional(),
+  /** What the module `backup` has found. */
+  backups: BackupOverview.optional(),
 });
 export type CheckResult = z.infer<typeof CheckResult>;
 

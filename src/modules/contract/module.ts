@@ -1,5 +1,6 @@
 import { ConfigError } from '../../core/errors.ts';
 import type { Host, Inventory, Selector } from '../../inventory/index.ts';
+import type { BackupSource } from './backups.ts';
 import type { CheckResult, CheckSpec, HostAnswer, NamedRepair } from './checks.ts';
 import type { DesiredCloud } from './cloud.ts';
 import type { HostWork, Step } from './plan.ts';
@@ -144,6 +145,10 @@ export interface Module {
    * base/status-service.sh. Left out when the module installs no service on hosts.
    */
   traces?: readonly string[];
+  /** What the module `backup` backs up for it. */
+  backups?: (inventory: Inventory) => BackupSource[];
+  /** `deploy all` leaves it out: it can only be planned once the other modules run. */
+  isDeployedAlone?: true;
   /** For modules that offer `adopt`. */
   adoption?: Adoption;
   /** Set by `withAdopted`. */

@@ -1,5 +1,6 @@
+import { listNames } from '../../core/text.ts';
 import type { Check } from '../shared/checks.ts';
-import { attempt, fail, unknown, warn, type Findings } from '../shared/findings.ts';
+import { attempt, cause, fail, unknown, type Findings } from '../shared/findings.ts';
 import { onePrimaryCheck } from '../shared/primary.ts';
 import type { Cluster, Server } from './cluster.ts';
 import { PROXY_CHECKS } from './proxy-checks.ts';
@@ -9,12 +10,20 @@ import { SPACE_CHECKS } from './space-checks.ts';
 import { STORE_CHECKS } from './store-checks.ts';
 import { WRITE_CHECKS } from './write-checks.ts';
 
-/** Hours since WAL was last archived, from which `backup` warns. */
-const ARCHIVED_HOURS_MAX = 26;
+const ONE_PRIMARY = onePrimaryCheck(
+  'PostgreSQL',
+  'exactly one of the three nodes is not in recovery; stopped nodes do not count',
+);
 
-/** "12 min" or "3 h". */
-function formatAge(seconds: number): string {
-  return seconds < 3600 ? `${Math.floor(seconds / 60)} min` : `${Math.floor(seconds / 3600)} h`;
+function testRestore({ setups, primary }: Cluster): Findings {
+  const hosts = setups.filter(({ known }) => known.restoring).map(({ host }) => host.name);
+  const [target] = hosts;
+  if (target === undefined) return undefined;
+  const next = primary === undefined ? 'restore again' : 'repair each of these nodes';
+  return cause(`A restore is unfinished on ${listNames(hosts)}`, {
+    fix: `Resume its run. If that was abandoned, ${next}.`,
+    ...(primary && { repair: { name: 'rebuild', target } }),
+  });
 }
 
 function testVectors({ host: { name }, facts, known }: Server): Findings {
@@ -27,8 +36,12 @@ function testVectors({ host: { name }, facts, known }: Server): Findings {
 export const CHECKS: Check<Cluster>[] = [
   // postgresql.org/docs, Recovery Information Functions: pg_is_in_recovery
   {
-    ...onePrimaryCheck('PostgreSQL', 'exactly one of the three nodes is not in recovery; stopped nodes do not count'),
+    ...ONE_PRIMARY,
     isBeyondDeploy: true,
+    assess(cluster) {
+      const assessment = ONE_PRIMARY.assess(cluster);
+      return { ...assessment, findings: [testRestore(cluster), assessment.findings] };
+    },
   },
   ...REPLICATION_CHECKS,
   ...STORE_CHECKS,
@@ -55,25 +68,15 @@ export const CHECKS: Check<Cluster>[] = [
 
   // postgresql.org/docs, The Cumulative Statistics System: pg_stat_archiver
   {
-    id: 'backup',
-    title: 'Backups are up to date',
-    failure: 'PostgreSQL has no up-to-date backup',
-    criterion: `the primary archives its WAL, the last within ${ARCHIVED_HOURS_MAX} h; no archive is a warning`,
-    upkeep: 'backups',
+    id: 'archiver',
+    title: 'No WAL waits for a failing archive',
+    failure: 'WAL archiving is failing, which fills the disk',
+    criterion: "the primary's archive_command, if it has one, succeeded the last time; our backups don't use it",
     isBeyondDeploy: true,
     assess({ primary, primaryName, missingPrimary }) {
       if (primary === undefined) return { findings: missingPrimary, value: '-' };
-      const { facts, known } = primary;
-      const seconds = known['archived-seconds-ago'];
-      const age = seconds === undefined ? 'none' : formatAge(seconds);
-      const passText = `The last WAL was archived ${age} ago`;
-      const findings = attempt(() => {
-        if (facts.archive === 'off') return warn(`There is no backup: WAL archiving is off on ${primaryName}`);
-        if (facts.archive === 'failing') return fail(`WAL archiving is failing on ${primaryName}`);
-        if (seconds === undefined) return warn(`${primaryName} has not archived any WAL yet`);
-        return seconds >= ARCHIVED_HOURS_MAX * 3600 && warn(passText);
-      });
-      return { findings, value: known.archive === undefined ? '-' : age.replace(' ', ''), passText };
+      const { archive } = primary.facts;
+      return { findings: archive === 'failing' && fail(`WAL archiving is failing on ${primaryName}`), value: archive };
     },
   },
 ];

@@ -40,8 +40,6 @@ const POSTGRESQL = {
     vector: flag('1', '0'),
     distance: text,
     archive: z.enum(['on', 'off', 'failing']),
-    /** Missing until WAL has been archived. */
-    'archived-seconds-ago': wholeNumber,
     /** How far its WAL goes, in bytes. */
     position: wholeNumber,
     /** Where the WAL that a primary still has begins. */
@@ -97,6 +95,8 @@ const SETUP = {
     'detached-unit': defects,
     /** A rebuild has stopped Patroni, and not started it again. */
     rebuilding: flag().optional(),
+    /** A restore has moved its data aside, and not replaced it yet. */
+    restoring: flag().optional(),
   },
 };
 
@@ -189,10 +189,4 @@ export function patroniName({ patronis }: Cluster, host: Host): string {
 /** The one of these reports that is about this host. */
 export function reportOn<One extends { host: Host }>(reports: readonly One[], name: string): One | undefined {
   return reports.find(({ host }) => host.name === name);
-}
-
-/** "16 kB", "272 MB", "1.2 GB". */
-export function formatBytes(bytes: number): string {
-  if (bytes >= 1024 ** 3) return `${(bytes / 1024 ** 3).toFixed(1)} GB`;
-  return bytes >= 1024 ** 2 ? `${Math.round(bytes / 1024 ** 2)} MB` : `${Math.round(bytes / 1024)} kB`;
 }

@@ -1,6 +1,8 @@
 import { defineCluster } from '../shared/define-cluster.ts';
+import { backupInputs } from '../shared/inputs.ts';
 import { haproxyRole, SERVER_COUNT } from '../shared/roles.ts';
 import { removalTask, ROLLING, type Installation } from '../shared/steps.ts';
+import { listBackupSources } from './backups.ts';
 import { CHECKS } from './checks.ts';
 import { readCluster } from './cluster.ts';
 import { installEtcd, listEndpoints, migrateToEtcd, replaceLostPrimary, testEndpoints } from './operations.ts';
@@ -18,7 +20,7 @@ const PATRONI: Installation = {
   port: 5432,
   units: ['patroni.service'],
   data: [`${HOME}/data`, `${HOME}/raft`],
-  files: [PASSWORD_FILE],
+  files: [PASSWORD_FILE, '/var/lib/keybuzz/postgresql.restore', '/var/lib/keybuzz/postgresql.layout'],
 };
 
 const ETCD: Installation = {
@@ -65,7 +67,8 @@ export const postgresql = defineCluster({
     { name: 'ETCD_PASSWORD', bytes: 32, files: [PATRONI.config] },
     { name: 'ETCD_ROOT_PASSWORD', bytes: 32, files: [] },
   ],
-  inputs: ({ platform: { network, postgresql: settings } }) => ({
+  inputs: ({ hosts, platform: { network, postgresql: settings } }) => ({
+    ...backupInputs({ hosts }),
     CLUSTER: settings.cluster,
     NETWORK: network,
     // Also the name of the applications' user.
@@ -85,7 +88,6 @@ export const postgresql = defineCluster({
     facts: [
       { label: 'Primary', check: 'one-primary' },
       { label: 'Replicas', check: 'replicas', counts: 'streaming' },
-      { label: 'Last backup', check: 'backup' },
       { label: 'HAProxy', check: 'write-entry', counts: 'route to the primary' },
     ],
     works: 'Reads and writes work',
@@ -146,6 +148,7 @@ export const postgresql = defineCluster({
 
   operations: { 'failover --emergency': replaceLostPrimary, migrate: migrateToEtcd },
   repairs: REPAIRS,
+  backups: listBackupSources,
 
   remove: ({ servers, proxies }) => [
     removalTask({

@@ -1,9 +1,10 @@
+import { formatBytes } from '../../core/text.ts';
 import { matchesHost } from '../../inventory/index.ts';
 import type { Refusal } from '../contract/module.ts';
 import { refuseUnwritable } from '../shared/disk.ts';
 import type { Finding } from '../shared/findings.ts';
 import type { Repair } from '../shared/repairs.ts';
-import { formatBytes, patroniName, reportOn, type Cluster, type Server } from './cluster.ts';
+import { patroniName, reportOn, type Cluster, type Server } from './cluster.ts';
 import { findLeader, listDetached } from './replication-checks.ts';
 import { findSlotOwner } from './space-checks.ts';
 import { listStores, testEtcdSpace } from './store-checks.ts';

@@ -1,10 +1,14 @@
+import { formatBytes } from '../../core/text.ts';
 import type { Check } from '../shared/checks.ts';
 import { diskCheck, testOutage } from '../shared/disk.ts';
 import { attempt, warn, type Finding } from '../shared/findings.ts';
-import { formatBytes, patroniName, type Cluster } from './cluster.ts';
+import { patroniName, type Cluster } from './cluster.ts';
 
 /** An inactive slot may hold less WAL than this, in bytes and in percent of the disk. */
 const SLOT_MAX = { bytes: 1024 ** 3, percent: 10 };
+
+/** Dropping it leaves a gap in the backups, so that is only offered when the disk fills up. */
+const BACKUP_SLOT = 'keybuzz_backup';
 
 const DISK_PERCENT = { warn: 85, fail: 95 };
 const DISK_CHECK = diskCheck('PostgreSQL', DISK_PERCENT);
@@ -58,7 +62,7 @@ export const SPACE_CHECKS: Check<Cluster>[] = [
       return {
         findings: listLargeSlots(cluster).map((slot) => ({
           ...warn(`Slot ${describeSlot(slot)}`),
-          repair: dropSlot(slot),
+          ...(slot.name === BACKUP_SLOT ? { fix: 'Type `status backup`.' } : { repair: dropSlot(slot) }),
         })),
         value: String(slots.length),
         passText: slots[0] === undefined ? 'No slot is inactive' : `Slot ${describeSlot(slots[0])}`,

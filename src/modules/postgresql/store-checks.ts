@@ -1,10 +1,11 @@
+import { formatBytes } from '../../core/text.ts';
 import { matchesHost } from '../../inventory/index.ts';
 import { matchNodes, testEach, type Check } from '../shared/checks.ts';
 import { quote, type Report } from '../shared/facts.ts';
 import { cause, fail, unknown, warn, type Assessment, type Finding, type Findings } from '../shared/findings.ts';
 import { testNetwork } from '../shared/network.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
-import { formatBytes, type Cluster, type Etcd, type Raft, type Setup } from './cluster.ts';
+import { type Cluster, type Etcd, type Raft, type Setup } from './cluster.ts';
 
 /** Where Patroni keeps its state: `raft` inside Patroni itself, or `etcd3`, an etcd on each server. */
 const STORES = ['raft', 'etcd3'] as const;

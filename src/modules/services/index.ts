@@ -6,7 +6,7 @@ import { readFleet } from './state.ts';
 /** Whatever runs on each host, with or without a module of its own. */
 export const hostServices = defineModule({
   name: SERVICES_MODULE,
-  number: 12,
+  number: 13,
   title: 'Services',
   isPlural: true,
   partOf: 'base',

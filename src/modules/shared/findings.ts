@@ -77,6 +77,7 @@ export interface Assessment {
   outsiders?: readonly string[];
   faulty?: CheckResult['faulty'];
   services?: CheckResult['services'];
+  backups?: CheckResult['backups'];
 }
 
 /** Most severe first: a fault counts even when another host doesn't answer. */
@@ -90,7 +91,7 @@ function rank({ answer, isCause, isOutage }: Finding): number {
 
 /** The most severe finding decides the answer. What several hosts report is listed once. */
 export function toCheckResult({ id, title }: { id: string; title: string }, assessment: Assessment): CheckResult {
-  const { value, passText = title, outsiders = [], faulty = [], services } = assessment;
+  const { value, passText = title, outsiders = [], faulty = [], services, backups } = assessment;
   const findings = flatten(assessment.findings).sort((a, b) => rank(a) - rank(b));
   const once = findings.filter((finding, at) => findings.findIndex(({ text }) => text === finding.text) === at);
   const stopped = once.flatMap((finding) => finding.stopped ?? []);
@@ -111,5 +112,6 @@ export function toCheckResult({ id, title }: { id: string; title: string }, asse
     ...(findings.some(({ isOutage }) => isOutage) && { isOutage: true }),
     ...pickExplanation({ fix, repair }),
     ...(services && { services }),
+    ...(backups && { backups }),
   };
 }

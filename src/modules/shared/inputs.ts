@@ -1,4 +1,4 @@
-import type { Host, Platform } from '../../inventory/index.ts';
+import { select, type Host, type Inventory, type Platform } from '../../inventory/index.ts';
 import type { Inputs } from '../contract/plan.ts';
 
 /** `name=address` of each host, or with a port `name=address:port`. */
@@ -18,6 +18,11 @@ export function clusterInputs({ servers, proxies }: { servers: readonly Host[]; 
     SEED: servers[0]?.name ?? '',
     ...(proxies && { PROXIES: withAddresses(proxies), PROXY_ADDRESSES: addresses(proxies) }),
   };
+}
+
+/** BACKUP_ADDRESS, that of the backup host; empty on a platform without one. */
+export function backupInputs(inventory: Pick<Inventory, 'hosts'>): Inputs {
+  return { BACKUP_ADDRESS: select(inventory, { role: 'backup' })[0]?.privateIp ?? '' };
 }
 
 /** A program that no package repository offers, pinned by checksum: hosts accept only this file, from any server. */

@@ -29,6 +29,7 @@ export function changeCount(changes: readonly Change[]): string {
 const VERBS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   package: { '': 'Install' },
   artifact: { '': 'Install' },
+  software: { '': 'Back up the software of' },
   file: { removed: 'Remove', '': 'Write' },
   credential: { '': 'Import' },
   module: { adopted: 'Adopt', released: 'Release' },

@@ -87,7 +87,7 @@ function findEvidence(state: RunState, check: string): Finding {
 /** What one module contributes to a line; `unknown` when the run didn't check that module. */
 function findInModule(state: RunState, module: Module, { section, checks }: ModuleLine): Finding {
   const step = findStep(state, module.name);
-  if (step === undefined) return { answer: 'unknown', evidence: 'not part of this version' };
+  if (step === undefined) return { answer: 'unknown', evidence: 'not in the inventory' };
   return section === 'failovers' ? findEvidence(state, `failover-${module.name}`) : findChecks(step, module, checks);
 }
 

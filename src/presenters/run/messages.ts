@@ -10,6 +10,7 @@ import { needsDeploy } from '../../modules/contract/remedy.ts';
 import { isAlways, isChange } from '../../modules/contract/plan.ts';
 import type { Action } from '../message/actions.ts';
 import { adoptionResult } from './adoption.ts';
+import { backupResult, describeBackups } from './backup-result.ts';
 import { remedyActions } from './remedy-actions.ts';
 import { changeCount } from './changes.ts';
 import { measuredResult } from './failover-result.ts';
@@ -115,7 +116,7 @@ function withReason(title: Text, reason: string): Text {
 /** Failed preflight checks in a message; `status` shows them all. */
 const CHECKS_SHOWN = 3;
 
-/** Where a repair has moved a node's old data. */
+/** Where a repair or restore has moved a node's old data. */
 function describeKeptData({ steps }: RunState): Text[] {
   return steps
     .flatMap(({ hosts }) => hosts)
@@ -137,7 +138,7 @@ function doneTitle(state: RunState): Message {
     const { mark = 'healthy', title } = measured;
     return { mark, title };
   }
-  const lines = [...describeOutages(state), ...describeKeptData(state)];
+  const lines = [...describeOutages(state), ...describeBackups(state), ...describeKeptData(state)];
   const cost = lines.length === 0 ? {} : { lines };
   const writeProblem = findWriteProblem(state);
   if (writeProblem !== undefined) {
@@ -214,7 +215,7 @@ function endedMessage(state: RunState): Message {
     default: {
       if (state.plan.verb === 'adopt') return adoptionResult(state);
       if (state.plan.steps.some((step) => step.kind === 'enroll' && step.onlyNew)) return enrolledMessage(state);
-      if (!previewOnly) return doneTitle(state);
+      if (!previewOnly) return backupResult(state) ?? doneTitle(state);
       const changes = preview?.changes ?? [];
       const title = changes.length === 0 ? `${state.plan.subject} is up to date` : `Planned ${words.noun}`;
       return {
@@ -228,7 +229,7 @@ function endedMessage(state: RunState): Message {
 /** "Can't deploy redis: the disk of redis-02 is full". Of several failed preflight checks the first are listed below it. */
 function refusal(state: RunState): Pick<Message, 'title' | 'lines'> {
   const { reason = '', fix = '' } = state.ending ?? {};
-  const title = [bold(`Can't ${state.plan.title}`)];
+  const title = [bold(`Can't ${state.plan.title.replace(/^backup /, 'back up ')}`)];
   const failed = [...new Set(unmet(state)?.results.map(({ text }) => firstProblem(text)))];
   const next: Text = [`Nothing was changed. ${fix}`.trim()];
   if (failed.length < 2) return { title: withReason(title, failed[0] ?? reason), lines: [next] };

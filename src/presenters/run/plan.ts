@@ -73,6 +73,13 @@ export function planMessage(state: RunState, withDiff = false): Message {
   };
 }
 
+/** The time that a restore goes back to, which only the backup host knows for sure. */
+function restoredLines({ preview }: RunState): Text[] {
+  return (preview?.changes ?? [])
+    .filter(({ kind }) => kind === 'copy')
+    .map(({ target, detail }) => [`${target} is ${detail}`]);
+}
+
 /** Who is asked to answer: a user group, or some people. */
 export interface Approvers {
   mention: Text;
@@ -135,6 +142,7 @@ export function approvalMessage(state: RunState, approvers: Approvers): Message 
     notification: [`${question} ${changes}${approvers.isAlone ? '' : `, requested by ${requester.name}`}`],
     lines: [
       ...(approvers.isAlone ? [] : [join([say`Requested by ${person(requester)}`, ...more], ' · ')]),
+      ...restoredLines(state),
       ...conflictLines(state),
       ...(plan.override === undefined ? [] : [[`Failed preflight checks ignored: ${plan.override.reason}`]]),
     ],
@@ -207,6 +215,7 @@ export function confirmMessage(state: RunState, isUnreviewed: boolean): Message 
   const effects = [...new Set(steps.flatMap(({ effect }) => effect ?? []))];
   const lines = [
     ...effects.map((effect): Text => [bold(effect)]),
+    ...restoredLines(state),
     ...steps.map((step): Text => [`• ${step.title} (${count(targetsOfStep(step).length, 'host')})`]),
   ];
   const [title = [changeCount(approval?.changes ?? [])], ...rest] = isUnreviewed ? [[question], ...lines] : lines;

@@ -21,6 +21,15 @@ const WORDS: Readonly<Record<string, (what: string) => RunWords>> = {
       `Kill the primary of ${what}`,
     ),
   validate: (what) => words(`validation of ${what}`, `Validating ${what}`, `Validated ${what}`, `Validate ${what}`),
+  backup: (what) => words(`backup of ${what}`, `Backing up ${what}`, `Backed up ${what}`, `Back up ${what}`),
+  'validate backup': (what) =>
+    words(
+      `restore test of ${what}`,
+      `Testing the restore of ${what}`,
+      `Restore test of ${what} passed`,
+      `Test the restore of ${what}`,
+    ),
+  restore: (what) => words(`restore of ${what}`, `Restoring ${what}`, `Restored ${what}`, `Restore ${what}`),
   adopt: (what) => words(`adoption of ${what}`, `Adopting ${what}`, `Adopted ${what}`, `Adopt ${what}`),
   undo: (what) => words(`release of ${what}`, `Releasing ${what}`, `Released ${what}`, `Release ${what}`),
   repair: (what) => words(`repair of ${what}`, `Repairing ${what}`, `Repaired ${what}`, `Repair ${what}`),
@@ -41,11 +50,11 @@ function words(noun: string, doing: string, done: string, start: string): RunWor
 
 /** The words for a run of any verb. */
 export function chooseWords(state: Pick<RunState, 'plan'>): RunWords {
-  const { subject } = state.plan;
+  const { subject, module } = state.plan;
   const isUndo = state.plan.steps.some((step) => step.kind === 'adopt' && step.isUndo);
   const withFlag = isUndo ? 'undo' : state.plan.verb;
   const [verb = ''] = withFlag.split(' ');
-  const known = WORDS[withFlag] ?? WORDS[verb];
+  const known = WORDS[`${verb} ${module}`] ?? WORDS[withFlag] ?? WORDS[verb];
   return known?.(subject) ?? words(`${verb} of ${subject}`, `Running ${verb}`, `Finished ${verb}`, `Run ${verb}`);
 }
 

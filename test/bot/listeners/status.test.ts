@@ -42,9 +42,9 @@ const listTexts = (blocks: unknown): string[] =>
 describe('/keybuzz status', () => {
   it('shows the state of every module, and a button for the one that needs attention', async () => {
     const answer = await answerTo('operator');
-    expect(answer.text).toMatch(/^9 of 11 services need attention: RabbitMQ, /);
+    expect(answer.text).toMatch(/^10 of 12 services need attention: RabbitMQ, /);
     expect(listTexts(answer.blocks)).toEqual([
-      '*9 of 11 services need attention*',
+      '*10 of 12 services need attention*',
       ':warning: *RabbitMQ is degraded*: RabbitMQ is down on queue-02',
       expect.stringMatching(/^:grey_question: \*Inventory, .*: status unknown\*: monitoring is off$/),
       ':white_check_mark: *Healthy*: Redis\\n:white_circle: *Not deployed*: MinIO',

@@ -3,6 +3,7 @@ import { parse } from '../../../src/commands/grammar/parse.ts';
 import { formatUsage } from '../../../src/commands/grammar/spec.ts';
 import { buildGrammar, VERBS } from '../../../src/commands/verbs/index.ts';
 import { CommandError } from '../../../src/core/errors.ts';
+import { MODULES } from '../../../src/modules/index.ts';
 import { inventory, modules } from '../fakes.ts';
 
 const grammar = buildGrammar(inventory.hosts, modules);
@@ -28,9 +29,10 @@ function catchError(text: string): CommandError {
 describe('the descriptors', () => {
   it('name every command once, each with valid examples', () => {
     expect(new Set(NAMES).size).toBe(NAMES.length);
+    const whole = buildGrammar(inventory.hosts, MODULES);
     for (const { name, examples } of VERBS) {
       expect(examples.length).toBeGreaterThan(0);
-      for (const example of examples) expect(read(example).verb).toBe(name);
+      for (const example of examples) expect(parse(example, whole).verb.name).toBe(name);
     }
   });
 
@@ -155,7 +157,7 @@ describe('parse', () => {
     ['deploy redis --override', '`--override` needs a reason', 'Usage: deploy <module|all>'],
     ['deploy redis --override ""', '`--override` needs a reason', ''],
     ['failover all', 'Unknown module `all`', ''],
-    ['validate redis now', 'Unexpected argument `now`', 'Usage: validate'],
+    ['validate redis one now', 'Unexpected argument `now`', 'Usage: validate'],
     ['drill', '`drill` needs', '`postgresql`, `redis`'],
     ['approve', '`approve` needs a run ID', 'Usage: approve <run>'],
     ['approve ???', 'is not a run ID', 'Type `runs`'],

@@ -67,11 +67,8 @@ describe('a platform with its own domain, network and cluster names', () => {
   });
 
   itLong('deploys PostgreSQL under its name, and passes its checks', async () => {
-    // As with the default platform: RAFT is deprecated, and nothing makes backups.
-    expect(await deploy('postgresql', { user: 'shop', database: 'shop' })).toEqual([
-      'dcs-supported warn',
-      'backup warn',
-    ]);
+    // As with the default platform: RAFT is deprecated.
+    expect(await deploy('postgresql', { user: 'shop', database: 'shop' })).toEqual(['dcs-supported warn']);
     const psql = `PGPASSWORD=${postgresql.CANARIES.APP_PASSWORD} psql -XAtq -U shop -h 172.20.0.11`;
     expect((await real.fleet.exec('db-master-01', `${psql} -c 'show cluster_name'`)).stdout).toBe('shop-db\n');
   });

@@ -77,7 +77,7 @@ export const FAULTS: readonly InjectedFault[] = [
       connections: 'fail',
       writes: 'fail',
       slots: 'fail',
-      backup: 'fail',
+      archiver: 'fail',
     },
   },
   {
@@ -151,7 +151,7 @@ export const FIXTURES: readonly Fixture[] = [
     because: 'needs Patroni in a container',
   },
   {
-    check: 'backup',
+    check: 'archiver',
     test: 'test/modules/postgresql/assess.test.ts',
     because: 'archiving starts with a restart of all nodes',
   },

@@ -34,7 +34,7 @@ export async function expectStatus(real: Movable, ...wanted: (string | RegExp)[]
 /** Runs a command while the witness writes. It must end without a failed check. */
 export async function expectRepair(real: Movable, text: string): Promise<void> {
   await witnessed(await describeApplication(real, 'postgresql'), async () => {
-    expect(describeOutcome(await command(real, text))).toMatch(/^ok: \d+ pass, \d+ warn$/);
+    expect(describeOutcome(await command(real, text))).toMatch(/^ok: \d+ pass(?:, \d+ warn)?$/);
   });
 }
 

@@ -3,12 +3,14 @@ import type { RunState } from '../../../src/jobs/index.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
+import { ONLY_CLUSTER, STORE, succeed } from '../backup/backups.ts';
+import { expectDropUndone } from '../backup/point-in-time.ts';
 import { filesWithCanary, watchedWhile } from '../canary.ts';
 import { expectNoHangingConnection } from '../cut-off.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { isLong, itLong } from '../long.ts';
-import { command, moveModule, interrupt, resume, type Movable, type Moved } from '../operator.ts';
+import { command, moveModule, interrupt, openMovable, resume, type Movable, type Moved } from '../operator.ts';
 import { previewWith } from '../preview-with.ts';
 import { planSteps } from '../../modules/operations.ts';
 import { startStreams, stopStreams, STREAMS } from './barman.ts';
@@ -18,7 +20,8 @@ import {
   CANARIES,
   resolveHost,
   findPrimary,
-  openPostgresql,
+  CREDENTIALS,
+  HOSTS,
   PROXIES,
   SERVERS,
   streamingFrom,
@@ -36,7 +39,7 @@ const deployed = [...servers, ...Object.keys(PROXIES)];
 const OWN_TABLES = 'select count(*) from pg_tables where tableowner = current_user';
 
 /** RAFT is deprecated, and nothing is backed up yet: the two checks that only ever warn here. */
-const HEALTHY = 'ok: 19 pass, 2 warn';
+const HEALTHY = 'ok: 20 pass, 1 warn';
 
 /** The module with only this step in its plans. */
 function onlyStep(id: string): Module {
@@ -50,7 +53,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
   let real: Movable;
 
   beforeAll(async () => {
-    real = await openPostgresql();
+    real = await openMovable([...HOSTS, STORE], { credentials: CREDENTIALS, platform: ONLY_CLUSTER });
   });
 
   afterAll(async () => {
@@ -266,6 +269,11 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
 
   itLong('leaves no client hanging that connects while HAProxy loses the primary', async () => {
     await expectNoHangingConnection(real.fleet, await findPrimary(real), 5432);
+  });
+
+  it('is backed up, and gets back every row from before a DROP TABLE that follows a failover', async () => {
+    await succeed(real, 'deploy backup');
+    await expectDropUndone(real, () => succeed(real, 'failover postgresql'));
   });
 
   itLong('removes the module after two approvals, keeps the data, and has nothing to do a second time', async () => {

@@ -55,10 +55,8 @@ export const readStarts = (real: Pick<InProcess, 'fleet'>): Promise<string[]> =>
     ),
   );
 
-/** What does not pass, as `check: answer`; no backup is made on these hosts. */
+/** What does not pass, as `check: answer`. */
 export async function notPassing(real: InProcess): Promise<string[]> {
   const results = await real.status(ON_ETCD);
-  return results
-    .filter(({ check, answer }) => answer !== 'pass' && check !== 'backup')
-    .map(({ check, answer }) => `${check}: ${answer}`);
+  return results.filter(({ answer }) => answer !== 'pass').map(({ check, answer }) => `${check}: ${answer}`);
 }

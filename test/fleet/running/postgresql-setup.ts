@@ -1,3 +1,4 @@
+import type { RealOptions } from '../deployment.ts';
 import { until } from '../host/process.ts';
 import { CANARIES, PROXIES, SERVERS } from '../postgresql/cluster.ts';
 import { DOCKER_RUN, IMAGE, openRunningFleet, type RunningFleet } from './running-fleet.ts';
@@ -163,9 +164,9 @@ export interface RunningPostgresql extends RunningFleet {
 }
 
 /** Hosts with Docker, and the fleet's credentials file. */
-export function openHosts(): Promise<RunningFleet> {
+export function openHosts(more: readonly string[] = [], options: RealOptions = {}): Promise<RunningFleet> {
   const credentials = `POSTGRES_SUPERUSER=kb_admin\nPOSTGRES_SUPERPASS=${PASSWORD}\nPOSTGRES_DB=shop\n`;
-  return openRunningFleet(HOSTS, { 'postgres.env': credentials });
+  return openRunningFleet([...HOSTS, ...more], { 'postgres.env': credentials }, options);
 }
 
 /** Starts the cluster, with a table `orders` of one row in the database `shop`. */

@@ -54,7 +54,7 @@ async function expectMove(verb: 'failover' | 'drill', service?: string): Promise
 }
 
 describe('PostgreSQL in the containers of the running fleet', () => {
-  const FINDINGS = ['synchronous-replica: fail', 'dcs-supported: warn', 'password: fail', 'unit: fail', 'backup: warn'];
+  const FINDINGS = ['synchronous-replica: fail', 'dcs-supported: warn', 'password: fail', 'unit: fail'];
 
   beforeAll(async () => {
     real = await openRunningPostgresql(CONTAINERS);
@@ -142,7 +142,7 @@ describeLong('PostgreSQL in the later native layout', () => {
 
   it('is adopted, and has a true status', async () => {
     expect(describeOutcome(await command(real, 'adopt postgresql'))).toMatch(/^ok/);
-    expect(await settledFindings()).toEqual(['synchronous-replica: fail', 'dcs-supported: warn', 'backup: warn']);
+    expect(await settledFindings()).toEqual(['synchronous-replica: fail', 'dcs-supported: warn']);
   });
 
   it('passes the write test of validate', expectWriteTestToPass);

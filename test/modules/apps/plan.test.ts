@@ -24,8 +24,8 @@ const objects = buildManifests(buildInventory().platform).flatMap(
 );
 
 describe('the plan of apps', () => {
-  it('is refused until every other module is valid', () => {
-    const others = MODULES.map(({ name }) => name).filter((name) => name !== 'apps' && name !== 'services');
+  it('is refused until every module below it is valid', () => {
+    const others = MODULES.map(({ name }) => name).filter((name) => !['apps', 'backup', 'services'].includes(name));
     expect([...(findModule('apps')?.requires ?? [])].sort()).toEqual(others.sort());
   });
 

@@ -17,7 +17,7 @@ import { FAULTS, SILENT_POSTGRESQL } from './faults.ts';
 const NOT_ASSESSED = /^(?:store|etcd|postgresql\.(?:version|directory|position|oldest-wal)|(?:write|read)\.up)$/;
 
 /** Facts that only count on the primary. */
-const OF_PRIMARY = /^postgresql\.(?:archive|archived-seconds-ago|vector|distance|synchronous|oldest)$/;
+const OF_PRIMARY = /^postgresql\.(?:archive|vector|distance|synchronous|oldest)$/;
 
 describe('the checks of postgresql', () => {
   it('passes a healthy cluster, but warns about RAFT', () => {
@@ -113,7 +113,7 @@ describe('the checks of postgresql', () => {
   it('reports a reason shared by several unreachable hosts only once', () => {
     const text = 'no answer in 20 s';
     const results = assessAnswers(withSilence('db-master-01', 'db-slave-01'));
-    for (const check of ['one-primary', 'not-paused', 'write-entry', 'pgvector', 'disk', 'backup']) {
+    for (const check of ['one-primary', 'not-paused', 'write-entry', 'pgvector', 'disk', 'archiver']) {
       expect(results.find((result) => result.check === check)).toMatchObject({ answer: 'unknown', text });
     }
   });

@@ -30,7 +30,7 @@ export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
       'pooler: fail',
       'pgvector: fail',
       'slots: fail',
-      'backup: fail',
+      'archiver: fail',
     ],
   ],
   [
@@ -53,7 +53,7 @@ export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
       'pooler: fail',
       'pgvector: fail',
       'slots: fail',
-      'backup: fail',
+      'archiver: fail',
     ],
   ],
   [
@@ -189,13 +189,8 @@ export const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
   ['a wrong distance', [['db-master-01', { 'postgresql.distance': '4' }]], ['pgvector: fail']],
   ['a nearly full disk', [['db-slave-02', { 'disk.used': '85' }]], ['disk: warn']],
   ['a full disk', [['db-slave-02', { 'disk.used': '95' }]], ['disk: fail']],
-  [
-    'no WAL archive',
-    [['db-master-01', { 'postgresql.archive': 'off', 'postgresql.archived-seconds-ago': '' }]],
-    ['backup: warn'],
-  ],
-  ['failing WAL archiving', [['db-master-01', { 'postgresql.archive': 'failing' }]], ['backup: fail']],
-  ['an old WAL archive', [['db-master-01', { 'postgresql.archived-seconds-ago': '93600' }]], ['backup: warn']],
+  ['no WAL archive', [['db-master-01', { 'postgresql.archive': 'off' }]], []],
+  ['failing WAL archiving', [['db-master-01', { 'postgresql.archive': 'failing' }]], ['archiver: fail']],
   [
     'a stopped replica',
     [

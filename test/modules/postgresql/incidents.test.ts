@@ -13,6 +13,7 @@ const WAL_GONE: Fault[] = [
   [BROKEN, { 'postgresql.position': '50331648', 'postgresql.timeline': '' }],
 ];
 
+const restoring = (host: string): Fault => [host, { restoring: 'yes', patroni: 'stopped', postgresql: 'stopped' }];
 const slot = (name: string, megabytes: number): Fault => [
   PRIMARY,
   { 'postgresql.idle-slots': `name=${name},bytes=${megabytes * MB}` },
@@ -79,6 +80,25 @@ describe('incidents of PostgreSQL', () => {
     const { command, fix } = findRemedy(postgresql, results);
     expect(`${state}: ${cause}`).toContain(headline);
     expect(command ?? fix ?? 'nothing').toContain(remedy);
+  });
+
+  it.each<[string, Fault[]]>([
+    [
+      'down: A restore is unfinished on db-master-01, db-slave-01 and db-slave-02',
+      [
+        ...[PRIMARY, OTHER, BROKEN].map(restoring),
+        ['haproxy-01', { write: 'silent' }],
+        ['haproxy-02', { write: 'silent' }],
+      ],
+    ],
+    ['degraded: A restore is unfinished on db-slave-02', [restoring(BROKEN)]],
+  ])('%s, which no deploy or repair would finish', (headline, faults) => {
+    const results = assessAnswers(withFaults(...faults));
+    const { state, cause } = assessHealth(postgresql, { results, unreachable: [] });
+    const { command = '', fix } = findRemedy(postgresql, results);
+    expect(`${state}: ${cause}`).toBe(headline);
+    expect(fix).toContain('Resume its run');
+    expect(command).not.toMatch(/deploy|repair/);
   });
 
   it.each<[string, Fault[]]>([

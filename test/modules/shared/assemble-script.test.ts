@@ -28,8 +28,9 @@ function listMissingFields(text: string): string[] {
 
 /** The libraries that a script of this module may need. */
 function withinReach(module: string): string[] {
-  const requires = MODULES_BY_NAME.get(module)?.requires ?? [];
+  const { requires = [], backups } = MODULES_BY_NAME.get(module) ?? {};
   return libraries.filter((path) => {
+    if (backups !== undefined && path === 'backup/scripts/lib/transfer.sh') return true;
     const [owner = ''] = path.split('/');
     return [module, 'shared'].includes(owner) || (requires.includes(owner) && !path.endsWith('/node.sh'));
   });

@@ -81,9 +81,9 @@ describe('the checklist', () => {
       section: 'Stateful',
       title: 'MinIO',
       answer: 'unknown',
-      evidence: 'not part of this version',
+      evidence: 'not in the inventory',
     });
-    expect(findLine(state, 'Failovers tested', 'K3s master')?.evidence).toBe('not part of this version');
+    expect(findLine(state, 'Failovers tested', 'K3s master')?.evidence).toBe('not in the inventory');
     expect([buildChecklist(state)?.isComplete, worstOfRun(state)]).toEqual([false, 'unknown']);
   });
 

@@ -14,6 +14,7 @@ COPY_SECONDS=1500
 no_cluster() { printf '# Written by keybuzz: clusters are made by Patroni.\ncreate_main_cluster = false\n'; }
 
 preflight_data() {
+  if [[ -e $RESTORE_FILE ]]; then refuse "A restore is unfinished on $HOST." "See status postgresql."; fi
   PATRONI_STATE=$(read_file_state "$PATRONI_FILE" patroni '^# Written by keybuzz')
   if [[ $PATRONI_STATE == foreign ]]; then
     refuse "$PATRONI_FILE was not written by KeyBuzz." \

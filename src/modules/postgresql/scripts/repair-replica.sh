@@ -14,6 +14,7 @@ find_data() {
     DATA=$(service_file "$DIRECTORY") || refuse "The data of PostgreSQL is not on a volume of its container." "$BY_HAND"
     require_service "$PATRONI_PORT"
     if [[ -f $REBUILD_FILE ]] && holds "$REBUILD_FILE" "$DATA"; then return 0; fi
+    if [[ -e $RESTORE_FILE && -e $DATA/$PLACEHOLDER ]]; then return 0; fi
     # Patroni's file could name any directory.
     if [[ ! -f $DATA/PG_VERSION || -O $DATA ]]; then refuse "$DATA has no data of PostgreSQL." "See logs $HOST $SERVICE."; fi
     require_room
@@ -76,7 +77,7 @@ main() {
   if listens "$POSTGRES_PORT"; then fail "PostgreSQL is still running without Patroni." "Stop it on the host, then resume the run."; fi
   move_data
   control_service start
-  rm -- "$REBUILD_FILE"
+  rm -f -- "$REBUILD_FILE" "$RESTORE_FILE"
 }
 
 main "$@" </dev/null

@@ -32,7 +32,8 @@ main() {
   log_in_as "$SUPERUSER" POSTGRES_PASSWORD
   active=$(ask_slot active) || refuse "PostgreSQL on this host is not responding." "See status postgresql."
   if [[ $active == t ]]; then refuse "The slot $SLOT is in use again." "See slots in status postgresql."; fi
-  remove_setting
+  # Backups need their slot again, and a new one holds no old WAL.
+  if [[ $SLOT != "$BACKUP_USER" ]]; then remove_setting; fi
   if [[ -z $active ]]; then return 0; fi
   change slot "$SLOT" dropped
   if ! applying; then return 0; fi

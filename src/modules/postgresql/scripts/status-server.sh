@@ -105,6 +105,7 @@ main() {
   report_services
   report_raft
   if [[ -e $REBUILD_FILE ]]; then fact rebuilding yes; fi
+  if [[ -e $RESTORE_FILE ]]; then fact restoring yes; fi
   fact_if_set store "$(read_store)"
   fact detached-unit "$(detached_unit || printf none)"
   report_disks

@@ -3,10 +3,18 @@
 #
 # Purpose: what all nodes of the PostgreSQL cluster share: Patroni's dynamic settings and password verifiers.
 
+# backup_rules: prints the first lines of pg_hba.conf; none on a platform without a backup host.
+backup_rules() {
+  if [[ -z ${BACKUP_ADDRESS:-} ]]; then return 0; fi
+  printf 'host all,replication %s %s\n' "$BACKUP_USER" "$BACKUP_ADDRESS/32 scram-sha-256" "$BACKUP_USER" 'all reject'
+}
+
 # cluster_settings: prints them as JSON, which is also YAML. Patroni requires loop_wait + 2 * retry_timeout <= ttl. The
 # superuser may connect from members only, applications from the private network.
 cluster_settings() {
-  local address rules=('local all postgres peer' 'local all all scram-sha-256')
+  local address rules
+  mapfile -t rules < <(backup_rules)
+  rules+=('local all postgres peer' 'local all all scram-sha-256')
   # Patroni reads its own PostgreSQL's position over this connection, to detect when a rewind is needed.
   rules+=("host replication $REPLICATION_USER 127.0.0.1/32 scram-sha-256")
   for address in "${SERVER_ADDRESSES[@]}"; do

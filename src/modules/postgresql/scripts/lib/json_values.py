@@ -33,3 +33,13 @@ def print_differences(wanted):
     """Prints `name value` for each wanted setting that differs from those on stdin."""
     for path, value in find_differences(json.loads(wanted), json.load(sys.stdin)):
         print(".".join(path), json.dumps(value))
+
+
+def print_backup_settings(role, slot_limit, rules):
+    """Prints what backups need of Patroni's settings, which are on stdin. A new pg_hba would replace the nodes' own."""
+    wanted = {"use_slots": True}
+    if slot_limit:
+        wanted["parameters"] = {"max_slot_wal_keep_size": slot_limit}
+    if present := json.load(sys.stdin).get("postgresql", {}).get("pg_hba"):
+        wanted["pg_hba"] = rules.splitlines() + [rule for rule in present if role not in rule.split()]
+    print(json.dumps({"slots": {role: {"type": "physical"}}, "postgresql": wanted}))

@@ -15,7 +15,7 @@ read_patroni_file() {
   read -r _ pid < <(list_listeners "$PATRONI_PORT") || return 1
   mapfile -d '' command <"/proc/$pid/cmdline" || return 1
   if [[ ${command[0]:-} != *python* ]]; then return 1; fi
-  PATRONI_PYTHON=("${command[0]}")
+  PATRONI_COMMAND=("${command[@]}") PATRONI_PYTHON=("${command[0]}")
   # A process chooses its own command line, so that runs only where the process runs, and as its user. It may be root in a
   # container that we don't know as one, such as a pod.
   if [[ -z $CONTAINER ]]; then

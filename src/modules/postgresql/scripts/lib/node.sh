@@ -17,7 +17,7 @@ TRANSACTION_SECONDS=15
 # The best candidate first.
 STREAMS_SQL="select application_name from pg_stat_replication where state = 'streaming'
   order by sync_state in ('sync', 'quorum') desc, pg_wal_lsn_diff(pg_current_wal_lsn(), replay_lsn)"
-LONG_SQL="select count(*) from pg_stat_activity where backend_type = 'client backend'
+LONG_SQL="select count(*) from pg_stat_activity where backend_type = 'client backend' and usename <> '$BACKUP_USER'
   and xact_start < now() - interval '$TRANSACTION_SECONDS s' and pid <> pg_backend_pid()"
 
 # require_rows <statement>: sets ROWS to the result, or refuses.

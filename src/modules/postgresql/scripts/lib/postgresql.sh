@@ -16,11 +16,16 @@ PATRONI_UNIT=patroni.service
 PATRONI_FILE=/etc/patroni/config.yml
 # Names the data directory while a rebuild keeps Patroni stopped.
 REBUILD_FILE=/var/lib/keybuzz/postgresql.rebuild
+# Exists while a restore keeps this node without data.
+RESTORE_FILE=/var/lib/keybuzz/postgresql.restore
+# In a data directory that is otherwise empty, it keeps Patroni and Docker's image from creating a cluster, even after a reboot.
+PLACEHOLDER=keybuzz-restore-in-progress
 POOLER_UNIT=pgbouncer.service
 FRAGMENT=30-postgresql.cfg
 WRITE_BACKEND=be_postgresql_primary
 SUPERUSER=postgres
 REPLICATION_USER=replicator
+BACKUP_USER=keybuzz_backup
 PATRONI_USER=keybuzz
 # The user and database for the endpoints. Only the credentials of an adopted cluster have these names.
 CLIENT_USER=${APP_USER:-$DATABASE}

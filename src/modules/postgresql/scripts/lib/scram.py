@@ -2,11 +2,12 @@
 
 import hashlib
 import hmac
+import json
 import os
 import sys
 from base64 import b64decode, b64encode
 
-from script import SECRETS
+from script import SECRETS, parse_pairs
 
 ROUNDS = 4096
 # The server chooses their number, and no deadline can interrupt them.
@@ -49,3 +50,14 @@ def renew_verifier(secret):
     password = os.fsencode(SECRETS[secret])
     if not is_verifier_for(password, sys.stdin.read().strip()):
         print(make_verifier(password, os.urandom(16), ROUNDS))
+
+
+def print_resets(*pairs):
+    """Prints SQL for each `role=name of its secret` whose verifier, in the JSON on stdin, is for another password."""
+    verifiers = json.load(sys.stdin)
+    for role, secret in parse_pairs(pairs).items():
+        password, stored = os.fsencode(SECRETS[secret]), verifiers.get(role) or ""
+        old_style = "md5" + hashlib.md5(password + role.encode()).hexdigest()
+        if password and role in verifiers and stored != old_style and not is_verifier_for(password, stored):
+            name = role.replace('"', '""')
+            print(f"alter role \"{name}\" password '{make_verifier(password, os.urandom(16), ROUNDS)}'")

@@ -21,7 +21,6 @@ select 'replicas', string_agg(format('name=%s,state=%s,sync=%s,lag=%s',
   from pg_stat_replication where not pg_is_in_recovery() and state <> 'backup';
 select 'archive', case when current_setting('archive_mode') = 'off' then 'off'
   when last_failed_time > coalesce(last_archived_time, '-infinity') then 'failing' else 'on' end from pg_stat_archiver;
-select 'archived-seconds-ago', extract(epoch from now() - last_archived_time)::bigint from pg_stat_archiver;
 select 'position', case when pg_is_in_recovery() then greatest(pg_last_wal_receive_lsn(), pg_last_wal_replay_lsn())
   else pg_current_wal_lsn() end - '0/0';
 select 'restores', current_setting('restore_command', true) <> '';

@@ -1,0 +1,68 @@
+import { CommandError } from '../../core/errors.ts';
+import { BACKUP, restoreSteps, type RestoreRequest } from '../../modules/backup/index.ts';
+import { listSources, type Source } from '../../modules/backup/sources.ts';
+import { targetsOfStep, type Plan } from '../../modules/contract/plan.ts';
+import { suggestion } from '../grammar/suggest.ts';
+import { planRequest, type PlannedRun, type PlanSources } from './plan.ts';
+
+/** Throws CommandError unless it is a source that is backed up. */
+function findSource(name: string, { modules, inventory }: PlanSources): Source {
+  const sources = listSources(modules, inventory);
+  const source = sources.find((one) => one.name === name);
+  if (source !== undefined) return source;
+  const code = 'KEYBUZZ_SOURCE_UNKNOWN';
+  const cluster = sources.find(({ hosts }) => hosts.some((host) => host.name === name));
+  if (cluster !== undefined) {
+    throw new CommandError(`${name} is backed up as a part of its cluster.`, { code, fix: `Use \`${cluster.name}\`.` });
+  }
+  const fix = inventory.platform.backup.exclude.includes(name)
+    ? 'Remove it from backup.exclude in platform.yaml, then type `deploy backup`.'
+    : suggestion(
+        name,
+        sources.map((one) => one.name),
+      );
+  throw new CommandError(`\`${name}\` is not backed up.`, { code, fix });
+}
+
+/**
+ * `status`, `validate` or `backup` of a module. Only the module `backup` takes a source; empty: all of them. Its jobs take
+ * no lock, so they hold up no other run and suppress no alert. Throws CommandError.
+ */
+export function planWithSource(
+  request: { verb: string; module: string; source: string },
+  sources: PlanSources,
+): PlannedRun {
+  const { verb, module, source } = request;
+  if (module !== BACKUP) {
+    if (source === '') return planRequest({ verb, module }, sources);
+    const fix = `Type \`${verb} ${module}\`.`;
+    throw new CommandError(`Unexpected argument \`${source}\`.`, { code: 'KEYBUZZ_COMMAND_INVALID', fix });
+  }
+  const target = source === '' ? '' : findSource(source, sources).name;
+  const { plan, requests } = planRequest({ verb, module, target }, sources);
+  if (verb === 'status') return { plan: { ...plan, subject: target || BACKUP }, requests };
+  const title = verb === 'backup' ? `backup ${target || 'all'}` : plan.title;
+  return { plan: { ...plan, title, subject: target || 'all sources', locks: [], isRefusable: true }, requests };
+}
+
+/** The plan of `restore`. It needs the rights and approvals of both `backup` and the source's module. Throws CommandError. */
+export function planRestore(name: string, request: Omit<RestoreRequest, 'source'>, sources: PlanSources): PlannedRun {
+  const source = findSource(name, sources);
+  const steps = restoreSteps(sources.inventory, { ...request, source });
+  const cluster = request.isCopy ? undefined : sources.modules.find((module) => module.name === source.name);
+  const approvalModules = [BACKUP, source.module];
+  const plan: Plan = {
+    title: `restore ${name}${request.isCopy ? ' --copy' : ''}`,
+    verb: 'restore',
+    subject: request.isCopy ? `a copy of ${name}` : name,
+    module: cluster?.name ?? BACKUP,
+    steps,
+    // Not the cluster's other locks: HAProxy's would hold up the failover of other clusters.
+    locks: request.isCopy ? [] : [BACKUP, ...(cluster === undefined ? [] : [cluster.name])],
+    ...(!request.isCopy && cluster === undefined && { host: { name, goesDown: false } }),
+    isRefusable: true,
+    approvalModules,
+  };
+  const targets = [...new Set([...steps.flatMap(targetsOfStep), ...source.hosts.map((host) => host.name)])].sort();
+  return { plan, requests: approvalModules.map((module) => ({ verb: 'restore', module, targets })) };
+}

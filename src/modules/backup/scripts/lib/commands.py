@@ -1,0 +1,120 @@
+"""What KeyBuzz's scripts do on the backup host. `mode` is KEYBUZZ_MODE, and `at` a time in seconds, or empty."""
+
+import json
+import shutil
+import subprocess
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+
+from jobs import DRIVERS
+from scratch import Scratch
+from script import check, fact, fail, progress, protocol_line
+from store import VOLUME, BackupError, find_source, format_time, is_running, list_sources, locked, quote, run
+
+JOBS = {"backup": "backed up", "restore-test": "restored into a scratch copy, and compared"}
+
+
+@contextmanager
+def explaining():
+    try:
+        yield
+    except BackupError as error:
+        fail(error.reason, error.fix)
+    except OSError as error:
+        fail(f"The backup host reports {quote(error)}.", "Fix the cause, then try again.")
+
+
+def describe(source):
+    return {
+        **DRIVERS[source.kind].describe(source),
+        "now": time.time(),
+        "addresses": source.addresses,
+        "isBackingUp": is_running(source.unit("backup")),
+        "lastBackup": source.read_result("backup"),
+        "lastTest": source.read_result("restore-test"),
+    }
+
+
+def report_status():
+    sources = list_sources()
+    with ThreadPoolExecutor() as pool:
+        for source, state in zip(sources, pool.map(describe, sources), strict=True):
+            fact(f"source.{source.name}.state", json.dumps(state))
+    if VOLUME.exists():
+        fact("free-bytes", shutil.disk_usage(VOLUME).free)
+
+
+def run_job(job, source):
+    """Starts the timer's own unit, or waits for it if it is running. A failure is a result: it pauses no run."""
+    started = time.time()
+    subprocess.run(["systemctl", "start", source.unit(job)], check=False)
+    result = source.read_result(job)
+    if result is None or result["at"] < started:
+        result = {"reason": "Its job left no result.", "fix": "Type `status backup` to check the backup volume."}
+    if "reason" in result:
+        check(f"{job}.{source.name}", "fail", "failed", f"{source.name}: {result['reason']} {result['fix']}")
+        return
+    notes = {"Not compared": result.get("notCompared"), "Not backed up": result.get("notBackedUp")}
+    text = ". ".join([result["text"], *(f"{title}: {names}" for title, names in notes.items() if names)])
+    answer = "warn" if result.get("notCompared") else "pass"
+    check(f"{job}.{source.name}", answer, f"{time.time() - started:.0f}s", f"{source.name}: {text}")
+
+
+@explaining()
+def run_jobs(mode, job, *names):
+    for done, source in enumerate([find_source(name) for name in names]):
+        protocol_line("change", job, source.name, JOBS[job])
+        if mode == "apply":
+            progress(f"{done}/{len(names)}", source.name)
+            run_job(job, source)
+
+
+@explaining()
+def run_missing_jobs(mode, *names):
+    """Those that have never run, or failed the last time."""
+    known = {source.name: source for source in list_sources()}
+    for done, name in enumerate(names):
+        for job, change in JOBS.items():
+            if name in known and "text" in (known[name].read_result(job) or {}):
+                continue
+            protocol_line("change", job, name, change)
+            if mode == "apply":
+                progress(f"{done}/{len(names)}", name)
+                run_job(job, known[name])
+
+
+@explaining()
+def make_copy(mode, name, purpose, at):
+    source, moment = find_source(name), int(at) if at else None
+    driver, is_copy = DRIVERS[source.kind], purpose == "kept"
+    reached = driver.plan_restore(source, moment, is_copy)
+    when = "the start of this run" if reached is None else format_time(reached)
+    effect = "kept for 24 h, in place of an earlier copy" if is_copy else "all later writes are lost"
+    protocol_line("change", "copy", name, f"restored as of {when}; {effect}")
+    if mode != "apply":
+        return
+    scratch = Scratch(source, purpose)
+    with locked(f"{name}.copy"):
+        Scratch(source, "kept").remove()
+        if not is_copy:
+            check("copy", "pass", "checked", driver.serve_copy(source, moment))
+            return
+        try:
+            text, command = driver.keep_copy(source, moment)
+        except BackupError as error:
+            scratch.remove()
+            check("copy", "fail", "failed", f"{error.reason} {error.fix}")
+        else:
+            check("copy", "pass", "kept", text)
+            fact("open-copy", command)
+
+
+@explaining()
+def remove_copy(name):
+    Scratch(find_source(name), "restore").remove()
+
+
+@explaining()
+def start_backup(name):
+    run("systemctl", "start", "--no-block", find_source(name).unit("backup"))

@@ -1,0 +1,74 @@
+"""What the backup host's systemd units run: `jobs.py <job> <source>`. It needs no KeyBuzz.
+
+A driver has these functions, which take a source and raise BackupError. A `moment` is None for the last write.
+
+    back_up, test_restore          return the job's result, with a `text` for people
+    describe                       returns the state of the backups, read from their files: see state.ts
+    stream, keep_up                run all the time, and every minute
+    plan_restore(moment, is_copy)  returns the time that would be reached; None for the present
+    keep_copy(moment)              returns a sentence about the copy, and the command that opens it
+    serve_copy(moment)             returns that sentence, once the source's hosts can fetch the checked copy
+"""
+
+import os
+import sys
+import time
+
+import pg_driver
+from scratch import remove_expired
+from store import BackupError, find_source, quote, write_json
+
+DRIVERS = {"postgresql": pg_driver}
+
+RECONNECT_SECONDS = 3
+
+
+def record(source, job, work):
+    """Saves the result, for the status."""
+    try:
+        result = work(source)
+    except BackupError as error:
+        result = {"reason": error.reason, "fix": error.fix}
+    except OSError as error:
+        result = {"reason": f"The backup host reports {quote(error)}.", "fix": "Fix the cause, then try again."}
+    print(result.get("reason") or result["text"])
+    write_json(source.home / f"{job}.json", {**result, "at": time.time()})
+
+
+def record_crash(source, job):
+    """For a job that was killed or timed out, so that its earlier result doesn't stand for it."""
+    result = {"reason": "Its job ended without a result.", "fix": f"See journalctl -u {source.unit(job)}."}
+    write_json(source.home / f"{job}.json", {**result, "at": time.time()})
+
+
+def keep_streaming(source, driver):
+    """Starts over by itself: a unit that restarts during each failover would alert as a crashing service."""
+    try:
+        driver.stream(source)
+    except BackupError as error:
+        print(error.reason)
+    time.sleep(RECONNECT_SECONDS)
+    os.execv(sys.executable, sys.orig_argv)
+
+
+def main(job, name, ending=None):
+    """systemd calls it again after a backup or restore test, with its SERVICE_RESULT as `ending`."""
+    source = find_source(name)
+    driver = DRIVERS[source.kind]
+    if ending is not None:
+        if ending != "success":
+            record_crash(source, job)
+    elif job == "stream":
+        keep_streaming(source, driver)
+    elif job == "upkeep":
+        remove_expired(source)
+        driver.keep_up(source)
+    else:
+        record(source, job, {"backup": driver.back_up, "restore-test": driver.test_restore}[job])
+
+
+if __name__ == "__main__":
+    try:
+        main(*sys.argv[1:])
+    except BackupError as failure:
+        sys.exit(failure.reason)

@@ -1,0 +1,158 @@
+"""Where backups, settings and results are kept on the backup host. Times are seconds since 1970."""
+
+import fcntl
+import json
+import os
+import shutil
+import subprocess
+import time
+from contextlib import contextmanager
+from dataclasses import dataclass
+from datetime import datetime
+from pathlib import Path
+from zoneinfo import ZoneInfo
+
+VOLUME = Path("/opt/keybuzz/backup")
+SETTINGS = Path("/etc/keybuzz-backup")
+LOCKS = Path("/run/keybuzz-backup")
+
+DAY = 86400
+
+
+class BackupError(Exception):
+    """Why something can't be done, and what would work: both in sentences."""
+
+    def __init__(self, reason, fix):
+        super().__init__(reason)
+        self.reason, self.fix = reason, fix
+
+
+@dataclass(frozen=True)
+class Source:
+    """Something that is backed up. `kind` names its driver, and `addresses` are those of its hosts."""
+
+    name: str
+    kind: str
+    addresses: list[str]
+
+    @property
+    def home(self):
+        return VOLUME / "sources" / self.name
+
+    def locate_secret(self, name):
+        return SETTINGS / f"{self.name}.{name}"
+
+    def unit(self, job):
+        return f"keybuzz-{job}@{self.name}.service"
+
+    def read_result(self, job):
+        """Returns `at` of the job's last run, with `text` if it succeeded, and `reason` and `fix` otherwise."""
+        return read_json(self.home / f"{job}.json")
+
+
+def read_settings():
+    return read_json(SETTINGS / "settings.json") or {"sources": []}
+
+
+def list_sources():
+    return [Source(**source) for source in read_settings()["sources"]]
+
+
+def find_source(name):
+    for source in list_sources():
+        if source.name == name:
+            return source
+    raise BackupError(f"Backups of {name} are not set up.", "Type `deploy backup` first.")
+
+
+def read_json(path):
+    """Returns None if there is no such file."""
+    try:
+        return json.loads(path.read_text())
+    except FileNotFoundError:
+        return None
+
+
+def write_file(path, text):
+    """Replaces the file whole or not at all."""
+    path.parent.mkdir(parents=True, exist_ok=True)
+    temporary = path.with_name(f".{path.name}.{os.getpid()}")
+    try:
+        with open(temporary, "w") as file:
+            file.write(text)
+            file.flush()
+            os.fsync(file)
+        temporary.replace(path)
+    finally:
+        temporary.unlink(missing_ok=True)
+
+
+def write_json(path, value):
+    write_file(path, json.dumps(value))
+
+
+@contextmanager
+def locked(name, mode=fcntl.LOCK_EX):
+    """Waits for the lock of this name. With LOCK_NB in `mode`, raises BlockingIOError instead."""
+    LOCKS.mkdir(mode=0o700, exist_ok=True)
+    with open(LOCKS / name, "w") as file:
+        fcntl.flock(file, mode)
+        yield
+
+
+def run(*command, **options):
+    """Returns the program's output. Raises BackupError with its last line if it fails."""
+    done = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False, **options)
+    if done.returncode == 0:
+        return done.stdout
+    lines = (done.stdout + done.stderr).strip().splitlines() or [f"status {done.returncode}"]
+    print(*(f" {line}" for line in lines[-40:]), sep="\n", flush=True)
+    raise BackupError(f"{Path(command[0]).name} failed: {quote(lines[-1])}.", "Fix the cause, then try again.")
+
+
+def quote(text):
+    """A program's own words, shortened."""
+    return f"“{' '.join(str(text).split())[:200].rstrip('.')}”"
+
+
+def is_running(unit):
+    return run("systemctl", "show", "--value", "-p", "ActiveState", unit).strip() not in ("inactive", "failed")
+
+
+def wait_for(seconds, condition):
+    """Polls until the condition returns something true, and returns that; None on timeout."""
+    end = time.monotonic() + seconds
+    while not (result := condition()):
+        if time.monotonic() > end:
+            return None
+        time.sleep(0.2)
+    return result
+
+
+def require_room(size, what):
+    """Leaves 5% of the volume for the streams."""
+    usage = shutil.disk_usage(VOLUME)
+    needed = size + usage.total // 20
+    if usage.free < needed:
+        raise BackupError(
+            f"The backup volume has no room for {what}: {usage.free >> 20} MiB free, {needed >> 20} MiB needed.",
+            f"Enlarge the volume of {VOLUME}, then try again.",
+        )
+
+
+def to_local(moment):
+    return datetime.fromtimestamp(int(moment), ZoneInfo(read_settings()["timeZone"]))
+
+
+def format_time(moment):
+    """Such as `30 Dec 11:37:05 CET`."""
+    return to_local(moment).strftime("%-d %b %H:%M:%S %Z")
+
+
+def format_flag(moment):
+    """What to type to restore to that time."""
+    return f"`--at {to_local(moment).isoformat()}`"
+
+
+def count(number, noun):
+    return f"{number:,} {noun}{'' if number == 1 else 's'}"

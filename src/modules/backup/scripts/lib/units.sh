@@ -1,0 +1,43 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2034 # used by the scripts that need this one
+# Purpose: the systemd units of the backup host.
+
+VOLUME=/opt/keybuzz/backup
+SETTINGS_DIRECTORY=/etc/keybuzz-backup
+PROGRAM_DIRECTORY=/usr/local/lib/keybuzz-backup
+RECEIVER_UNIT=restic-rest-server.service
+
+# list_units <source>...: prints those that must be active.
+list_units() {
+  local source
+  for source; do printf '%s\n' "keybuzz-stream@$source.service" keybuzz-{backup,restore-test,upkeep}"@$source.timer"; done
+}
+
+# job_unit <job> <description> <more lines>...
+job_unit() {
+  cat <<END
+# Written by keybuzz.
+[Unit]
+Description=$2
+Wants=network-online.target
+After=network-online.target
+RequiresMountsFor=$VOLUME
+StartLimitIntervalSec=0
+
+[Service]
+ExecStartPre=install -d -o barman -m 0700 /run/keybuzz-barman
+ExecStart=/usr/bin/python3 -u $PROGRAM_DIRECTORY/jobs.py $1 %i
+END
+  printf '%s\n' "${@:3}"
+}
+
+# recorded_unit <job> <description> <more lines>...: for a job that leaves a result, even if it is killed.
+recorded_unit() {
+  job_unit "$1" "$2" Type=oneshot TimeoutStartSec=12h \
+    "ExecStopPost=/usr/bin/python3 $PROGRAM_DIRECTORY/jobs.py $1 %i \$SERVICE_RESULT" "${@:3}"
+}
+
+# timer_unit <calendar event>
+timer_unit() {
+  printf '%s\n' '# Written by keybuzz.' '[Timer]' "OnCalendar=$1" AccuracySec=1s Persistent=true '' '[Install]' WantedBy=timers.target
+}

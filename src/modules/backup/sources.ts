@@ -1,0 +1,49 @@
+import { ConfigError } from '../../core/errors.ts';
+import { select, type Inventory, type Selector } from '../../inventory/index.ts';
+import type { BackupSource } from '../contract/backups.ts';
+import type { Module } from '../contract/module.ts';
+
+/** A source, with the name of the module that defines it. */
+export type Source = BackupSource & { module: string };
+
+type Owner = Pick<Module, 'name' | 'backups'>;
+
+/** Data that no source covers, by the hosts that have it. */
+const UNCOVERED: Readonly<Record<string, Selector>> = {
+  MariaDB: { subrole: 'mariadb' },
+  Redis: { role: 'redis' },
+  RabbitMQ: { role: 'queue' },
+  MinIO: { subrole: 'minio' },
+  'Kubernetes and its volumes': { subrole: 'worker' },
+  Vault: { subrole: 'vault' },
+  Qdrant: { subrole: 'qdrant' },
+  mail: { role: 'mail' },
+  'KeyBuzz itself': {},
+  'the files of other hosts': {},
+};
+
+function listAll(modules: readonly Owner[], inventory: Inventory): Source[] {
+  return modules.flatMap(({ name, backups }) => backups?.(inventory).map((one) => ({ ...one, module: name })) ?? []);
+}
+
+/** The sources that are backed up: all but those in `backup.exclude`. */
+export function listSources(modules: readonly Owner[], inventory: Inventory): Source[] {
+  return listAll(modules, inventory).filter(({ name }) => !inventory.platform.backup.exclude.includes(name));
+}
+
+/** Throws ConfigError when `backup.exclude` names something that is no source. */
+export function assertExclusionsKnown(modules: readonly Owner[], inventory: Inventory): void {
+  const names = listAll(modules, inventory).map(({ name }) => name);
+  const unknown = inventory.platform.backup.exclude.find((name) => !names.includes(name));
+  if (unknown === undefined) return;
+  throw new ConfigError(`backup.exclude in platform.yaml names ${unknown}, which is not a source of backups.`, {
+    code: 'KEYBUZZ_PLATFORM_INVALID',
+    fix: `Choose from ${names.join(', ')}.`,
+  });
+}
+
+/** What this platform has no backup of, as people call it. */
+export function listUncovered(inventory: Inventory): string[] {
+  const present = Object.entries(UNCOVERED).filter(([, hosts]) => select(inventory, hosts).length > 0);
+  return [...inventory.platform.backup.exclude, ...present.map(([name]) => name)];
+}

@@ -1,0 +1,19 @@
+import type { Host } from '../../inventory/index.ts';
+import type { Step } from './plan.ts';
+
+/** Something that is backed up and restored as a whole: a cluster, which has its module's name, or a standalone host. */
+export interface BackupSource {
+  name: string;
+  /** Its driver on the backup host: see backup/scripts/lib/jobs.py. */
+  kind: string;
+  hosts: readonly Host[];
+  /** In `deploy backup`: let the backup host read it. */
+  access: Step[];
+  /** In `restore`: fetch the checked copy, while the service still runs. If one fails, the run ends. */
+  fetch: Step[];
+  /** Then put it in place of the data. If one fails, the run is paused. */
+  replace: Step[];
+}
+
+/** The time limit of a step that moves all of a source's data. */
+export const TRANSFER_SECONDS = 12 * 3600;

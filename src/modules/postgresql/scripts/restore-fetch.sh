@@ -1,0 +1,86 @@
+#!/usr/bin/env bash
+# needs: lib.sh source.sh backup/transfer.sh
+#
+# Purpose: make sure that this host can take the restored data, and on SEED fetch it. PostgreSQL keeps running.
+# Secrets: TRANSFER_PASSWORD
+# Changes: the directory <data directory>.restore.
+
+preflight() {
+  local entry
+  require_stoppable
+  require_volumes "$DATA"
+  for entry in "$DATA" ${RAFT_PATH:+"$RAFT_PATH"}; do
+    # The server could name any directory.
+    if [[ $OWNER == 0:* || (-e $entry && $(stat -c %u -- "$entry") != "${OWNER%:*}") ]]; then
+      refuse "$entry does not belong to the user of PostgreSQL." "Correct its owner, then try again."
+    fi
+  done
+  if [[ -L $DATA/pg_wal ]] || has_mount "$DATA/pg_wal"; then
+    refuse "$DATA/pg_wal is stored outside the data directory." "Use --copy, then pg_dump."
+  fi
+  read_file_system "$(nearest "$DATA")"
+  if is_read_only "$FS_OPTIONS"; then refuse "The file system of $DATA is read-only." "Remount it, or check its disk."; fi
+  if [[ $HOST == "$SEED" && -n ${RUNNING_STORE:-} && -n $(patroni_setting tags.nofailover) ]]; then
+    refuse "$HOST gets the restored data, but has the tag nofailover." "Remove it from Patroni's file, then try again."
+  fi
+  require_room 64
+}
+
+# require_room <MiB>: beside the old data. A volume that is the data directory must be empty, so the old data leaves it.
+require_room() {
+  local old
+  if ! is_mounted "$DATA"; then
+    require_space "$DATA" "$1"
+    return 0
+  fi
+  old=$(number "$(du -sm -- "$DATA" | cut -f 1)") || refuse "Can't tell the size of $DATA." "See the log for the cause."
+  require_space "${DATA%/*}" "$((old + $1))"
+  if (($1 > old)); then require_space "$DATA" "$(($1 - old))"; fi
+}
+
+require_fit() {
+  local size version
+  scratch_directory
+  fetch_copy megabytes "$SCRATCH_DIRECTORY"
+  fetch_copy data/PG_VERSION "$SCRATCH_DIRECTORY"
+  size=$(number_input "$(<"$SCRATCH_DIRECTORY/megabytes")")
+  version=$(number_input "$(<"$SCRATCH_DIRECTORY/PG_VERSION")")
+  if [[ $version != "$MAJOR" ]]; then
+    refuse "The backup is of PostgreSQL $version, and $HOST has $MAJOR." "Install that version, or use --copy, then pg_dump."
+  fi
+  require_room "$((size + size / 10))"
+}
+
+# WAL has no settings, so those of the backup may be a week old. A cluster that was created anew has worse ones. The control file
+# begins with the system identifier.
+keep_settings() {
+  if cmp -s -n 8 -- {"$DATA","$1"}/global/pg_control; then
+    find "$DATA" -maxdepth 1 -regextype egrep -regex '.*\.(conf|crt|key|pem|dynamic\.json)' -exec cp -a -t "$1" -- {} +
+  fi
+  # A paused Patroni would not start PostgreSQL.
+  if [[ -f $1/patroni.dynamic.json && ! -L $1/patroni.dynamic.json ]]; then
+    sed -i 's/"pause": true/"pause": false/' "$1/patroni.dynamic.json"
+  fi
+}
+
+main() {
+  find_layout
+  preflight
+  ensure_packages rsync
+  if [[ $HOST == "$SEED" ]]; then change directory "$DATA.restore" "filled from the backup host"; fi
+  if ! applying; then return 0; fi
+  printf '%s\n' "$(print_layout)" >"$LAYOUT_FILE"
+  rm -rf -- "$DATA.restore"
+  require_fit
+  if [[ $HOST != "$SEED" ]]; then return 0; fi
+  install -d -m 0700 -- "$DATA.restore"
+  SCRATCH+=("$DATA.restore")
+  fetch_copy data/ "$DATA.restore" --perms --chmod=D700,F600
+  fetch_copy verifiers.json "$DATA.restore"
+  keep_settings "$DATA.restore"
+  chown -Rh -- "$OWNER" "$DATA.restore"
+  sync -f -- "$DATA.restore"
+  SCRATCH=("$SCRATCH_DIRECTORY")
+}
+
+main "$@" </dev/null

@@ -1,0 +1,61 @@
+import { formatAge, formatBytes } from '../core/text.ts';
+import { gravestAnswer } from '../jobs/run/results.ts';
+import type { BackupOverview, CheckResult } from '../modules/contract/checks.ts';
+import { paragraph, type Message } from './message/message.ts';
+import { bold, join, mark, quoted, say, time, type Text } from './message/rich-text.ts';
+import { ANSWER_MARKS } from './run/checklist-message.ts';
+
+type Source = BackupOverview['sources'][number];
+
+const at = (seconds: number) => time(new Date(seconds * 1000).toISOString());
+
+/** Times are whole seconds, so a stream that has everything may look a second behind. */
+function describeLoss(seconds = Infinity): string {
+  if (seconds === Infinity) return 'would lose everything';
+  return `would lose ${seconds <= 1 ? 'nothing' : formatAge(seconds)}`;
+}
+
+function sourceLines({ name, answer, problem, lossSeconds, newest, testedAt }: Source): Text[] {
+  const facts = [
+    [describeLoss(lossSeconds)],
+    ...(newest === undefined ? [] : [say`full backup ${at(newest.at)}, ${formatBytes(newest.bytes)}`]),
+    testedAt === undefined ? ['restore not proven'] : say`restore tested ${at(testedAt)}`,
+  ];
+  return [
+    say`${mark(ANSWER_MARKS[answer])} ${bold(name)}: ${join(facts, ' · ')}`,
+    ...(problem === '' ? [] : [quoted(problem)]),
+  ];
+}
+
+function describeAttention(sources: readonly Source[]): string {
+  const bad = sources.filter(({ answer }) => answer !== 'pass').length;
+  return bad === 0 ? '' : `${bad} of ${sources.length} ${bad === 1 ? 'needs' : 'need'} attention`;
+}
+
+/** What the results of the module `backup` say could be restored; undefined if its host could not be checked. */
+export function findOverview(results: readonly CheckResult[]): BackupOverview | undefined {
+  return results.find(({ backups, answer }) => backups !== undefined && answer !== 'unknown')?.backups;
+}
+
+/** For the digest: "Backups: would lose 4 s · all restores tested". */
+export function summarizeBackups({ sources }: BackupOverview): string {
+  const loss = describeLoss(Math.max(...sources.map(({ lossSeconds = Infinity }) => lossSeconds)));
+  return `Backups: ${describeAttention(sources) || `${loss} · all restores tested`}`;
+}
+
+/** Adds a line for each source to the module's usual `status`. If `subject` names one, its restorable times, too. */
+export function withBackups(status: Message, { sources, notBackedUp }: BackupOverview, subject: string): Message {
+  const chosen = sources.find(({ name }) => name === subject);
+  const attention = describeAttention(sources);
+  const windows = chosen?.windows.map(([from, until]) => say`• Restorable from ${at(from)} until ${at(until)}`) ?? [];
+  const onlyWarns = status.mark === 'healthy' && gravestAnswer(sources.map(({ answer }) => answer)) === 'warn';
+  return {
+    ...status,
+    ...(onlyWarns && { mark: 'degraded', title: [bold(`Backups: ${attention}`)] }),
+    parts: [
+      ...paragraph(...(chosen === undefined ? sources : [chosen]).flatMap(sourceLines), ...windows),
+      { kind: 'note', text: ['There is no off-site copy: if the backup host is lost, so are the backups.'] },
+      { kind: 'note', text: [`Not backed up: ${notBackedUp.join(', ')}`] },
+    ],
+  };
+}

@@ -1,0 +1,47 @@
+import { afterAll, beforeAll, describe, expect } from '@jest/globals';
+import { SERVERS } from '../postgresql/cluster.ts';
+import { CONTAINERS, openHosts, startPostgresql } from '../running/postgresql-setup.ts';
+import { INSTALL_DOCKER } from '../running/running-fleet.ts';
+import { CREDENTIALS, ONLY_CLUSTER, STORE, succeed, VOLUME } from './backups.ts';
+import { describeLostSlot, describeRestore, describeStream, type Cluster } from './cluster-faults.ts';
+
+const RESTIC = `restic -r ${VOLUME}/pushed/postgresql -p /etc/keybuzz-backup/postgresql.transfer --no-lock`;
+
+describe('backups of an adopted PostgreSQL cluster in containers', () => {
+  let cluster: Cluster;
+
+  beforeAll(async () => {
+    const hosts = await openHosts([STORE], { credentials: CREDENTIALS, platform: ONLY_CLUSTER });
+    const real = await startPostgresql(hosts, CONTAINERS);
+
+    /** Test hosts all have the same image, so the backup host loads the saved one in their place. */
+    async function rebuildNode([host, address]: [string, string]): Promise<void> {
+      const saved = (tag: string, path: string) => `${RESTIC} dump --host ${host} --tag ${tag} latest ${path}`;
+      expect(await real.sh(STORE, `${saved('image', 'image.tar')} | docker load`)).toMatch(/^Loaded image/);
+      const settings = await real.sh(
+        STORE,
+        `${saved('software', '/var/lib/keybuzz/software/configuration.tar')} | tar -xO`,
+      );
+      expect(CONTAINERS.server(host, address)).toContain(settings);
+      expect(settings).toContain(host);
+      await real.fleet.reset(host);
+      await real.sh(host, `${INSTALL_DOCKER}\n${CONTAINERS.server(host, address)}`);
+    }
+
+    cluster = {
+      real,
+      admin: (host, sql) => real.sql(host, sql, 'postgres'),
+      async rebuild() {
+        await Promise.all(Object.entries(SERVERS).map(rebuildNode));
+        await real.primary();
+      },
+    };
+    await succeed(real, 'adopt postgresql');
+  });
+
+  afterAll(() => cluster.real.close());
+
+  describeStream(() => cluster);
+  describeLostSlot(() => cluster);
+  describeRestore(() => cluster);
+});
