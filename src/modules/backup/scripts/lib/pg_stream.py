@@ -26,7 +26,6 @@ streaming_archiver = on
 streaming_archiver_name = {role}
 slot_name = {role}
 compression = pygzip
-compression_level = 1
 path_prefix = {tools}
 """
 
