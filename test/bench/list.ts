@@ -1,5 +1,6 @@
 import { bench as ack } from './ack.ts';
 import { ALERT_BENCHES } from './alerts.ts';
+import { bench as backup } from './backup.ts';
 import type { Bench } from './bench.ts';
 import { bench as engine } from './engine/engine.ts';
 import { DRILL_BENCHES } from './failover/drills.ts';
@@ -17,6 +18,7 @@ export const BENCHES: readonly Bench[] = [
   status,
   matrix,
   redeploy,
+  backup,
   ack,
   engine,
   load,
