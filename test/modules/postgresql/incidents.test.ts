@@ -13,7 +13,10 @@ const WAL_GONE: Fault[] = [
   [BROKEN, { 'postgresql.position': '50331648', 'postgresql.timeline': '' }],
 ];
 
-const restoring = (host: string): Fault => [host, { restoring: 'yes', patroni: 'stopped', postgresql: 'stopped' }];
+const restoring = (host: string): Fault => [
+  host,
+  { restoring: 'yes', postgresql: 'stopped', 'postgresql.recovery': '' },
+];
 const slot = (name: string, megabytes: number): Fault => [
   PRIMARY,
   { 'postgresql.idle-slots': `name=${name},bytes=${megabytes * MB}` },
@@ -52,6 +55,11 @@ describe('incidents of PostgreSQL', () => {
     ["degraded: db-slave-02 is cut off: it can't reach", [[BROKEN, { 'network.cut-off': '7000' }]], 'port 7000'],
     ["degraded: db-slave-02 can't catch up", WAL_GONE, `repair postgresql ${BROKEN}`],
     [
+      'degraded: A restore is unfinished on db-slave-02',
+      [...WAL_GONE, restoring(BROKEN)],
+      `repair postgresql ${BROKEN}`,
+    ],
+    [
       'degraded: The rebuild of db-slave-02 is unfinished',
       [...WAL_GONE, [BROKEN, { rebuilding: 'yes', patroni: 'stopped' }]],
       `repair postgresql ${BROKEN}`,
@@ -82,21 +90,12 @@ describe('incidents of PostgreSQL', () => {
     expect(command ?? fix ?? 'nothing').toContain(remedy);
   });
 
-  it.each<[string, Fault[]]>([
-    [
-      'down: A restore is unfinished on db-master-01, db-slave-01 and db-slave-02',
-      [
-        ...[PRIMARY, OTHER, BROKEN].map(restoring),
-        ['haproxy-01', { write: 'silent' }],
-        ['haproxy-02', { write: 'silent' }],
-      ],
-    ],
-    ['degraded: A restore is unfinished on db-slave-02', [restoring(BROKEN)]],
-  ])('%s, which no deploy or repair would finish', (headline, faults) => {
-    const results = assessAnswers(withFaults(...faults));
+  it('offers no deploy or repair while a restore has left all nodes without data', () => {
+    const proxies = ['haproxy-01', 'haproxy-02'].map((host): Fault => [host, { write: 'silent' }]);
+    const results = assessAnswers(withFaults(...[PRIMARY, OTHER, BROKEN].map(restoring), ...proxies));
     const { state, cause } = assessHealth(postgresql, { results, unreachable: [] });
     const { command = '', fix } = findRemedy(postgresql, results);
-    expect(`${state}: ${cause}`).toBe(headline);
+    expect(`${state}: ${cause}`).toBe('down: A restore is unfinished on db-master-01, db-slave-01 and db-slave-02');
     expect(fix).toContain('Resume its run');
     expect(command).not.toMatch(/deploy|repair/);
   });
