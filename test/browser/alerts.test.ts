@@ -33,7 +33,8 @@ describe('alerts and the home tab, on the page of the demo', () => {
     const alert = visitor.newest('RabbitMQ is down on queue-02');
     await alert.getByText('Queues still work').waitFor();
     const thread = await visitor.openThread('RabbitMQ is down on queue-02');
-    await thread.getByText(/\d+ of 13 checks failed/).waitFor();
+    // If the node dies during a round, some checks fail a round later, which would void the next test's acknowledgement.
+    await thread.getByText('12 of 13 checks failed').waitFor();
     expect(await visitor.flaws()).toEqual([]);
     await visitor.closeThread();
   });
@@ -41,7 +42,8 @@ describe('alerts and the home tab, on the page of the demo', () => {
   it('can be acknowledged, and silenced for an hour', async () => {
     await visitor.press('keybuzz_alert_ack');
     await visitor.newest('is on it').waitFor();
-    await visitor.page.locator('main [data-action=keybuzz_alert_ack]').waitFor({ state: 'detached' });
+    const unacknowledged = visitor.page.locator('main .message:has([data-action=keybuzz_alert_ack])');
+    expect(await unacknowledged.allInnerTexts()).toEqual([]);
     await visitor.choose('Silence for 1 hour');
     await visitor.newest('Silenced until').waitFor();
     await endSilence();
