@@ -19,7 +19,7 @@ function sourceLines({ name, answer, problem, lossSeconds, newest, testedAt }: S
   const facts = [
     [describeLoss(lossSeconds)],
     ...(newest === undefined ? [] : [say`full backup ${at(newest.at)}, ${formatBytes(newest.bytes)}`]),
-    testedAt === undefined ? ['restore not proven'] : say`restore tested ${at(testedAt)}`,
+    testedAt === undefined ? ['needs a restore test'] : say`restore tested ${at(testedAt)}`,
   ];
   return [
     say`${mark(ANSWER_MARKS[answer])} ${bold(name)}: ${join(facts, ' · ')}`,
