@@ -26,7 +26,7 @@ clear_store() {
   local scope
   scope=$(patroni_setting scope)
   printf '%s\n' "$scope" 'Yes I am aware' |
-    service_run 30 "${PATRONI_PYTHON[@]}" -c 'from patroni.ctl import ctl; ctl()' -c "${PATRONI_COMMAND[-1]}" remove "$scope" >/dev/null
+    showing_errors service_run 30 "${PATRONI_PYTHON[@]}" -c 'from patroni.ctl import ctl; ctl()' -c "${PATRONI_COMMAND[-1]}" remove "$scope" >/dev/null
 }
 
 prepare_node() {

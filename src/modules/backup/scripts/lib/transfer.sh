@@ -16,7 +16,7 @@ is_pushed() {
 }
 
 # in_service <program> [<argument>...]: as root, where the service is installed.
-in_service() { service_run 600 ${CONTAINER:+--user root} "$@"; }
+in_service() { showing_errors service_run 600 ${CONTAINER:+--user root} "$@"; }
 
 # list_software <program or directory>...: prints their files, the libraries that they need, a shell, locales and time zones.
 list_software() {

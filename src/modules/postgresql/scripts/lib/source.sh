@@ -19,7 +19,7 @@ ask_admin() {
     ask_own_sql postgres
   else
     # shellcheck disable=SC2016 # for that shell
-    service_run 20 --user postgres sh -c \
+    showing_errors service_run 20 --user postgres sh -c \
       'cd / && PGPASSWORD=${POSTGRES_PASSWORD:-} exec psql -XAtqw -v ON_ERROR_STOP=1 postgres "${POSTGRES_USER:-postgres}"'
   fi
 }
@@ -74,7 +74,7 @@ find_layout() {
 as_owner() {
   local user=$OWNER
   if [[ -z $CONTAINER ]]; then user=$(id -nu "${OWNER%:*}"); fi
-  (cd / && service_run "$1" --user "$user" "${@:2}")
+  (cd / && showing_errors service_run "$1" --user "$user" "${@:2}")
 }
 
 # move_entries <from> <to> [<test of find>...]: can be repeated after a crash, also between two file systems.

@@ -37,6 +37,14 @@ protocol_line() { printf '::%s\n' "${1//$'\n'/ }"; }
 # show_reply <text>: puts a reply in the log, indented for the same reason.
 show_reply() { printf ' %s\n' "${1//$'\n'/$'\n' }"; }
 
+# showing_errors <command...>: the same for what the command prints on stderr.
+showing_errors() {
+  local errors status=0
+  { errors=$("$@" 2>&1 >&3 3>&-) || status=$?; } 3>&1
+  if [[ -n $errors ]]; then show_reply "$errors" >&2; fi
+  return "$status"
+}
+
 fact() { protocol_line "fact $1 $2"; }
 
 progress() { protocol_line "progress $1 $2"; }
