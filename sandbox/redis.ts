@@ -1,9 +1,10 @@
 import { spawn, spawnSync } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
+import { randomInt } from 'node:crypto';
+import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
 import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -15,7 +16,6 @@ const CACHE_DIRECTORY = fileURLToPath(new URL('../.cache/bin', import.meta.url))
 const DEBIAN_PROGRAM = '/usr/bin/redis-check-rdb';
 
 const START_DEADLINE_MS = 10_000;
-const START_ATTEMPTS = 5;
 
 /** A private redis-server on a free loopback port, with the settings that the bot requires. */
 export interface PrivateRedis {
@@ -30,14 +30,25 @@ export interface PrivateRedis {
   restart(): Promise<void>;
 }
 
-/** A port that is free on every loopback address. Another process could still take it before the caller does. */
+/** Below those that Linux and macOS hand out by themselves. */
+const PORTS = [20_000, 32_768] as const;
+
+/**
+ * A TCP port that is free on every loopback address. Until this process ends, no other caller gets it, so a server may
+ * start late or restart: the UDP port of the same number is the reservation.
+ */
 export async function freePort(): Promise<number> {
-  const server = createServer();
-  server.listen(0, '0.0.0.0');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  await once(server, 'close');
+  const port = randomInt(...PORTS);
+  const [reservation, server] = [createSocket('udp4').unref(), createServer()];
+  try {
+    await once(reservation.bind(port, '127.0.0.1'), 'listening');
+    await once(server.listen(port, '0.0.0.0'), 'listening');
+  } catch (error) {
+    reservation.close();
+    if ((error as NodeJS.ErrnoException).code !== 'EADDRINUSE') throw error;
+    return freePort();
+  }
+  await once(server.close(), 'close');
   return port;
 }
 
@@ -147,12 +158,8 @@ export async function startPrivateRedis(
 ): Promise<PrivateRedis> {
   const program = findRedisServer(say);
   const directory = mkdtempSync(join(tmpdir(), 'keybuzz-redis-'));
-  let port = 0;
-  let child: ChildProcess | undefined;
-  for (let attempt = 0; child === undefined && attempt < START_ATTEMPTS; attempt += 1) {
-    port = await freePort();
-    child = await spawnRedis(program, directory, port, more);
-  }
+  const port = await freePort();
+  const child = await spawnRedis(program, directory, port, more);
   if (child === undefined) {
     rmSync(directory, { recursive: true, force: true });
     throw new Error(`Could not start ${program}. Run it by hand to see why.`);

@@ -155,8 +155,11 @@ async function openSetup(kind: Kind, workerFile: string) {
     bots: webhooks.ports.map((port) => ({ KEYBUZZ_HTTP: `127.0.0.1:${port}` })),
     openRedis: kind === 'one Redis' ? startRedis : openGuarded,
     environment: { KEYBUZZ_WEBHOOK_TOKEN: webhooks.token, KEYBUZZ_MONITOR: 'chaos', KEYBUZZ_MONITOR_MS: MONITOR_MS },
+  }).catch(async (error: unknown) => {
+    // Otherwise jest reports the leak instead of this error.
+    await hosts.close();
+    throw error;
   });
-  await shard.prepare(drawCalmScenario(0));
   return { hosts, shard, webhooks, guardedRedis };
 }
 
@@ -169,6 +172,7 @@ export async function playConcurrency(kind: Kind, forMs: number): Promise<Concur
   const worker = await bundle(join(import.meta.dirname, '../worker.ts'));
   const { hosts, shard, webhooks, guardedRedis } = await openSetup(kind, worker.file);
   try {
+    await shard.prepare(drawCalmScenario(0));
     const over = new AbortController();
     const { signal } = over;
     const views = Array.from({ length: STREAMS }, (_, at): Shard => {
