@@ -47,7 +47,10 @@ export function summarizeBackups({ sources }: BackupOverview): string {
 export function withBackups(status: Message, { sources, notBackedUp }: BackupOverview, subject: string): Message {
   const chosen = sources.find(({ name }) => name === subject);
   const attention = describeAttention(sources);
-  const windows = chosen?.windows.map(([from, until]) => say`• Restorable from ${at(from)} until ${at(until)}`) ?? [];
+  const windows =
+    chosen?.windows.map(([from, until]) =>
+      from === until ? say`• Backup of ${at(from)}` : say`• Restorable from ${at(from)} until ${at(until)}`,
+    ) ?? [];
   const onlyWarns = status.mark === 'healthy' && gravestAnswer(sources.map(({ answer }) => answer)) === 'warn';
   return {
     ...status,

@@ -1,4 +1,4 @@
-import { CREDENTIALS, ONLY_CLUSTER, sh, STORE, succeed, VOLUME } from '../fleet/backup/backups.ts';
+import { CREDENTIALS, onlySources, sh, STORE, succeed, VOLUME } from '../fleet/backup/backups.ts';
 import { until } from '../fleet/host/process.ts';
 import { openMovable, type Movable } from '../fleet/operator.ts';
 import {
@@ -112,7 +112,7 @@ export const bench: Bench = {
   async run({ rounds, progress }): Promise<Figure[]> {
     const real = await openMovable([...HOSTS, STORE], {
       credentials: { ...POSTGRESQL, ...CREDENTIALS },
-      platform: ONLY_CLUSTER,
+      platform: onlySources('postgresql'),
     });
     try {
       progress('deploys postgresql with 2 GB, and backup');

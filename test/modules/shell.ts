@@ -36,7 +36,7 @@ export interface RunOptions {
 
 /** The `needs` of a module's script, such as `redis/deploy-server.sh`. */
 export function listNeeds(script: string): string[] {
-  return listLibraries(script).map((path) => path.replace('/scripts/lib', ''));
+  return listLibraries(script).map((path) => path.replace(/\/.*\//, '/'));
 }
 
 /** The functions of a module's script, `redis/deploy-server.sh`, without its last line, which would run it. */

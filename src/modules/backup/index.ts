@@ -1,5 +1,5 @@
 import type { Inventory } from '../../inventory/index.ts';
-import { TRANSFER_SECONDS } from '../contract/backups.ts';
+import { SCHEDULES, TRANSFER_SECONDS } from '../contract/backups.ts';
 import type { Module } from '../contract/module.ts';
 import type { Step } from '../contract/plan.ts';
 import { defineModule, type Tasks } from '../shared/define-module.ts';
@@ -15,6 +15,13 @@ const SETTINGS = '/etc/keybuzz-backup';
 
 const ROLES = { stores: { hosts: { role: 'backup' }, count: 1, ports: { backup: ['8000', '8873'] } } };
 
+function sourceInputs(sources: readonly Source[]) {
+  return {
+    SOURCES: sources.map(({ name }) => name),
+    STREAMED: sources.filter(({ stream }) => stream !== undefined).map(({ name }) => name),
+  };
+}
+
 function deploy({ stores, platform }: Site<'stores'>, sources: readonly Source[]): Task[] {
   const { timeZone } = platform.hosts;
   const listed = sources.map(({ name, kind, hosts }) => ({
@@ -29,7 +36,11 @@ function deploy({ stores, platform }: Site<'stores'>, sources: readonly Source[]
       risk: 'safe',
       script: 'deploy-host.sh',
       on: stores,
-      inputs: { SETTINGS: JSON.stringify({ timeZone, sources: listed }), TIME_ZONE: timeZone },
+      inputs: {
+        SETTINGS: JSON.stringify({ timeZone, sources: listed }),
+        CALENDARS: sources.map(({ schedule }) => SCHEDULES[schedule].calendar),
+        TIME_ZONE: timeZone,
+      },
       timeoutSeconds: 900,
     },
     // A host's name may be no valid ID.
@@ -82,6 +93,12 @@ export function restoreSteps(inventory: Inventory, { source, at, isCopy }: Resto
     timeoutSeconds: TRANSFER_SECONDS,
   });
   if (isCopy) return [copy];
+  const last = onStore({
+    id: 'last',
+    title: 'Back up what still runs',
+    script: 'last-backup.sh',
+    timeoutSeconds: TRANSFER_SECONDS,
+  });
   return [
     copy,
     ...source.fetch,
@@ -92,6 +109,7 @@ export function restoreSteps(inventory: Inventory, { source, at, isCopy }: Resto
       timeoutSeconds: 2400,
       always: true,
     }),
+    ...(source.stream === undefined ? [last] : []),
     ...source.replace,
     onStore({ id: 'backup', title: 'Start a new backup', script: 'restart-backups.sh', timeoutSeconds: 60 }),
   ];
@@ -111,7 +129,7 @@ export function createBackup(modules: readonly Module[]): Module {
       { name: 'BACKUP_PASSWORD', bytes: 32, files: [] },
       { name: 'TRANSFER_PASSWORD', bytes: 32, files: [] },
     ],
-    inputs: (site) => ({ SOURCES: listSources(modules, site).map(({ name }) => name) }),
+    inputs: (site) => sourceInputs(listSources(modules, site)),
     status: ({ stores }) => [{ script: 'status-host.sh', on: stores, timeoutSeconds: 45 }],
     checks: CHECKS,
     read: (site, answers) => readBackups(site, listSources(modules, site), answers),

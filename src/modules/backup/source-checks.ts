@@ -5,8 +5,8 @@ import type { SourceState } from './state.ts';
 
 const DAY = 86_400;
 
-/** All limits are our own judgement, in seconds or as a share. Full backups and restore tests are weekly. */
-const BACKUP_AGE = { warn: 10.5 * DAY, fail: 14 * DAY };
+/** All limits are our own judgement, in seconds or as a share. Restore tests are weekly. */
+const BACKUP_INTERVALS = { warn: 1.5, fail: 2 };
 const TEST_AGE = { warn: 8 * DAY, fail: 15 * DAY };
 const STREAM_LAG = { warn: 60, fail: 300 };
 const SLOT_SHARE = { warn: 0.5, fail: 0.8 };
@@ -18,7 +18,7 @@ function grade(value: number, limits: { warn: number; fail: number }, text: stri
 
 const withoutStop = (sentence: string): string => sentence.replace(/\.$/, '');
 
-function testAge({ name, now, backups, lastBackup, isBackingUp }: SourceState): Findings {
+function testAge({ name, now, backups, lastBackup, isBackingUp, intervalSeconds }: SourceState): Findings {
   const { reason, fix = `Type \`backup ${name}\`.` } = lastBackup ?? {};
   const failure = reason === undefined ? '' : `: ${withoutStop(reason)}`;
   const newest = backups.at(-1);
@@ -27,20 +27,27 @@ function testAge({ name, now, backups, lastBackup, isBackingUp }: SourceState): 
   }
   const age = now - newest.at;
   return (
-    grade(age, BACKUP_AGE, `The newest full backup of ${name} is ${formatAge(age)} old${failure}`, fix) ||
+    grade(
+      age / intervalSeconds,
+      BACKUP_INTERVALS,
+      `The newest full backup of ${name} is ${formatAge(age)} old${failure}`,
+      fix,
+    ) ||
     (failure !== '' && { ...warn(`The last backup of ${name} failed${failure}`), fix })
   );
 }
 
-function testStream({ name, now, stream: { until, error } }: SourceState): Findings {
+function testStream({ name, now, stream }: SourceState): Findings {
+  if (stream === null) return undefined;
+  const { until, error } = stream;
   const why = error === undefined ? '' : `: ${withoutStop(error)}`;
   if (until === null) return fail(`The WAL of ${name} is not streaming${why}`);
   return grade(now - until, STREAM_LAG, `The WAL of ${name} is ${formatAge(now - until)} behind${why}`);
 }
 
-function testGaps({ name, isBackingUp, stream: { gap } }: SourceState): Findings {
-  if (gap === 'none') return undefined;
-  if (gap === 'older') {
+function testGaps({ name, isBackingUp, stream }: SourceState): Findings {
+  if (stream === null || stream.gap === 'none') return undefined;
+  if (stream.gap === 'older') {
     const fix = `Type \`status backup ${name}\` for the times that can be restored.`;
     return { ...warn(`The older WAL of ${name} has a gap`), fix };
   }
@@ -51,7 +58,9 @@ function testGaps({ name, isBackingUp, stream: { gap } }: SourceState): Findings
 }
 
 /** Without a primary there is nothing that a slot could fill, and `streaming` alerts. */
-function testSlot({ name, stream: { error, isLost, heldBytes, limitBytes } }: SourceState): Findings {
+function testSlot({ name, stream }: SourceState): Findings {
+  if (stream === null) return undefined;
+  const { error, isLost, heldBytes, limitBytes } = stream;
   if (error !== undefined) return warn(`Can't check the backup slot of ${name}: ${withoutStop(error)}`);
   if (heldBytes === undefined || limitBytes === undefined) return unknown(`${name} did not report its backup slot`);
   if (isLost) return fail(`The backup slot of ${name} is lost`);

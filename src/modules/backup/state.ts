@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { SCHEDULES } from '../contract/backups.ts';
 import type { HostAnswer } from '../contract/checks.ts';
 import { DISK, type DiskReport } from '../shared/disk.ts';
 import { json, readReport, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
@@ -39,14 +40,14 @@ const SourceState = z.object({
   windows: z.array(z.tuple([moment, moment])),
   /** The last backup with data, if the newest has none. */
   lastFilledAt: moment.nullable(),
-  stream: Stream,
+  stream: Stream.nullable(),
   isBackingUp: z.boolean(),
   lastBackup: JobResult.nullable(),
   lastTest: JobResult.nullable(),
 });
 
 /** What the backup host has of a source. */
-export type SourceState = z.infer<typeof SourceState> & { name: string };
+export type SourceState = z.infer<typeof SourceState> & { name: string; intervalSeconds: number };
 
 const HOST = {
   facts: {
@@ -68,13 +69,14 @@ export interface Backups {
 /** Parses what status-host.sh has reported about these sources. */
 export function readBackups(site: Site<'stores'>, sources: readonly Source[], answers: readonly HostAnswer[]): Backups {
   const [store] = site.stores;
-  const readSource = ({ name, hosts }: Source): SourceReport => {
+  const readSource = ({ name, hosts, schedule }: Source): SourceReport => {
     const { known, problem } = readReport(
       { key: `source.${name}`, facts: { state: json(SourceState) } },
       store,
       answers,
     );
-    if (known.state !== undefined) return { name, hosts, state: { ...known.state, name } };
+    if (known.state !== undefined)
+      return { name, hosts, state: { ...known.state, name, intervalSeconds: SCHEDULES[schedule].seconds } };
     return { name, hosts, problem: problem ?? fail(`Backups of ${name} are not set up`) };
   };
   return {

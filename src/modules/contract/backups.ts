@@ -1,12 +1,21 @@
 import type { Host } from '../../inventory/index.ts';
 import type { Step } from './plan.ts';
 
+/** When a source is backed up: a calendar event of systemd, and the interval in seconds. */
+export const SCHEDULES = {
+  hourly: { calendar: '*:00', seconds: 3600 },
+  weekly: { calendar: 'Sat 01:00', seconds: 7 * 86_400 },
+};
+
 /** Something that is backed up and restored as a whole: a cluster, which has its module's name, or a standalone host. */
 export interface BackupSource {
   name: string;
   /** Its driver on the backup host: see backup/scripts/lib/jobs.py. */
   kind: string;
   hosts: readonly Host[];
+  schedule: keyof typeof SCHEDULES;
+  /** What carries its writes to the backup host between two backups, such as `WAL`. */
+  stream?: string;
   /** In `deploy backup`: let the backup host read it. */
   access: Step[];
   /** In `restore`: fetch the checked copy, while the service still runs. If one fails, the run ends. */

@@ -50,6 +50,8 @@ function defineSource(name: string, hosts: readonly Host[], inventory: Inventory
     name,
     kind: 'postgresql',
     hosts,
+    schedule: 'weekly',
+    stream: 'WAL',
     access: expand({
       id: 'access',
       title: `Set up access to ${name}`,

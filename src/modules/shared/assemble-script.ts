@@ -63,7 +63,7 @@ function readNeeds(path: string): string[] {
   return [...load(path).matchAll(IMPORT_LINE)]
     .map(([, name]) => pathOfLibrary(`${name}.py`, findOwner(path)))
     .filter(exists)
-    .map((imported) => imported.replace('/scripts/lib', ''));
+    .map((imported) => `${findOwner(imported)}/${basename(imported)}`);
 }
 
 /** A library as shell. A Python file becomes an entry of PYTHON_FILES, for scripts/lib/python.sh. */
@@ -72,14 +72,14 @@ export function loadLibrary(path: string): string {
 }
 
 /**
- * Path below src/modules of a library that a script of `module` needs: in the module's own `scripts/lib/`, else in
- * `shared/scripts/lib/`. `mariadb/accounts.sh` names a library of another module.
+ * Path below src/modules of a library that a script of `module` needs: in the module's own `scripts/lib/` or its
+ * `drivers/`, else in `shared/scripts/lib/`. `mariadb/accounts.sh` names a library of another module.
  */
 function pathOfLibrary(library: string, module: string): string {
   if (!LIBRARY_NAME.test(library)) throw defect(`A script of ${module} needs ${library}, which is not a library.`);
-  if (library.includes('/')) return library.replace('/', '/scripts/lib/');
-  const own = `${module}/scripts/lib/${library}`;
-  return exists(own) ? own : `shared/scripts/lib/${library}`;
+  const [owner, name] = library.includes('/') ? [findOwner(library), basename(library)] : [module, library];
+  const own = [`${owner}/scripts/lib/${name}`, `${owner}/scripts/lib/drivers/${name}`];
+  return own.find(exists) ?? `shared/scripts/lib/${name}`;
 }
 
 function findOwner(path: string): string {

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect } from '@jest/globals';
 import { SERVERS } from '../postgresql/cluster.ts';
 import { CONTAINERS, openHosts, startPostgresql } from '../running/postgresql-setup.ts';
 import { INSTALL_DOCKER } from '../running/running-fleet.ts';
-import { CREDENTIALS, ONLY_CLUSTER, STORE, succeed, VOLUME } from './backups.ts';
+import { CREDENTIALS, onlySources, STORE, succeed, VOLUME } from './backups.ts';
 import { describeLostSlot, describeRestore, describeStream, type Cluster } from './cluster-faults.ts';
 
 const RESTIC = `restic -r ${VOLUME}/pushed/postgresql -p /etc/keybuzz-backup/postgresql.transfer --no-lock`;
@@ -11,7 +11,7 @@ describe('backups of an adopted PostgreSQL cluster in containers', () => {
   let cluster: Cluster;
 
   beforeAll(async () => {
-    const hosts = await openHosts([STORE], { credentials: CREDENTIALS, platform: ONLY_CLUSTER });
+    const hosts = await openHosts([STORE], { credentials: CREDENTIALS, platform: onlySources('postgresql') });
     const real = await startPostgresql(hosts, CONTAINERS);
 
     /** Test hosts all have the same image, so the backup host loads the saved one in their place. */

@@ -1,6 +1,9 @@
 import type { RunState } from '../../../src/jobs/index.ts';
 import { measured } from '../../../src/jobs/run/results.ts';
+import { listSources } from '../../../src/modules/backup/sources.ts';
 import type { CheckResult } from '../../../src/modules/contract/checks.ts';
+import { MODULES } from '../../../src/modules/index.ts';
+import { inventory } from '../../commands/fakes.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
 import { command, runStatus, type Movable } from '../operator.ts';
@@ -8,8 +11,13 @@ import { command, runStatus, type Movable } from '../operator.ts';
 export const STORE = 'backup-01';
 export const VOLUME = '/opt/keybuzz/backup';
 
-/** A platform.yaml for fleets without the standalone hosts. */
-export const ONLY_CLUSTER = 'backup: { exclude: [temporal-db-01, analytics-db-01] }';
+/** A platform.yaml for a fleet that only has the hosts of these sources. */
+export function onlySources(...names: string[]): string {
+  const exclude = listSources(MODULES, inventory)
+    .map(({ name }) => name)
+    .filter((name) => !names.includes(name));
+  return `backup:\n  exclude: ${JSON.stringify(exclude)}\n`;
+}
 
 export const CREDENTIALS = {
   'backup.env':

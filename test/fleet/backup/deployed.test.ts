@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { openMovable } from '../operator.ts';
 import { CANARIES, CREDENTIALS as POSTGRESQL, HOSTS } from '../postgresql/cluster.ts';
-import { attempt, CREDENTIALS, markTime, ONLY_CLUSTER, sh, STORE, succeed } from './backups.ts';
+import { attempt, CREDENTIALS, markTime, onlySources, sh, STORE, succeed } from './backups.ts';
 import {
   awaitWhole,
   describeLostSlot,
@@ -17,7 +17,7 @@ describe('backups of a deployed PostgreSQL cluster', () => {
 
   beforeAll(async () => {
     const credentials = { ...POSTGRESQL, ...CREDENTIALS };
-    const real = await openMovable([...HOSTS, STORE], { credentials, platform: ONLY_CLUSTER });
+    const real = await openMovable([...HOSTS, STORE], { credentials, platform: onlySources('postgresql') });
     cluster = {
       real,
       admin: (host, sql) => sh(real, host, `runuser -u postgres -- psql -XAtqc "${sql}"`),

@@ -6,7 +6,7 @@ import { ensureImage } from '../host/image.ts';
 import { must, until } from '../host/process.ts';
 import { fleetSettings } from '../host/settings.ts';
 import { IMAGE, openRunningFleet, type RunningFleet } from '../running/running-fleet.ts';
-import { CREDENTIALS, STORE } from './backups.ts';
+import { CREDENTIALS, onlySources, STORE } from './backups.ts';
 
 /** Debian's PostgreSQL 17. */
 export const NATIVE = 'temporal-db-01';
@@ -46,7 +46,7 @@ async function shareOldPostgresql(): Promise<void> {
 /** Both standalone hosts, and an empty backup host. */
 export async function openStandalone(): Promise<Standalone> {
   await shareOldPostgresql();
-  const options = { credentials: CREDENTIALS, platform: 'backup: { exclude: [postgresql] }' };
+  const options = { credentials: CREDENTIALS, platform: onlySources('temporal-db-01', 'analytics-db-01') };
   const real = await openRunningFleet([NATIVE, CONTAINER, STORE], {}, options);
   const sql = (host: string, statements: string) => {
     const client = host === NATIVE ? 'runuser -u postgres -- psql' : 'docker exec -i postgres psql -U analytics';

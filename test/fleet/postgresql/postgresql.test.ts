@@ -3,7 +3,7 @@ import type { RunState } from '../../../src/jobs/index.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
-import { ONLY_CLUSTER, STORE, succeed } from '../backup/backups.ts';
+import { onlySources, STORE, succeed } from '../backup/backups.ts';
 import { expectDropUndone } from '../backup/point-in-time.ts';
 import { filesWithCanary, watchedWhile } from '../canary.ts';
 import { expectNoHangingConnection } from '../cut-off.ts';
@@ -53,7 +53,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
   let real: Movable;
 
   beforeAll(async () => {
-    real = await openMovable([...HOSTS, STORE], { credentials: CREDENTIALS, platform: ONLY_CLUSTER });
+    real = await openMovable([...HOSTS, STORE], { credentials: CREDENTIALS, platform: onlySources('postgresql') });
   });
 
   afterAll(async () => {

@@ -2,7 +2,7 @@
 # needs: lib.sh system.sh preflight.sh services.sh units.sh python.sh passwords.py jobs.py
 #
 # Purpose: install the tools, settings and units of the backup host. start-jobs.sh starts the jobs.
-# Inputs: SETTINGS (JSON, for store.py), SOURCES (names), TIME_ZONE.
+# Inputs: SETTINGS (JSON, for store.py), SOURCES (names), CALENDARS (when each is backed up), TIME_ZONE.
 # Secrets: BACKUP_PASSWORD TRANSFER_PASSWORD
 # Changes: see docs/backups.md.
 
@@ -43,13 +43,14 @@ deploy_program() {
 ensure_unit() { ensure_file "/etc/systemd/system/keybuzz-$1" 0644 root:root "${@:2}"; }
 
 deploy_units() {
+  local index
   ensure_unit stream@.service job_unit stream 'Stream the changes of %i' Restart=always RestartSec=3 '' '[Install]' WantedBy=multi-user.target
   ensure_unit upkeep@.service job_unit upkeep 'Look after the backups of %i' Type=oneshot TimeoutStartSec=1h
   ensure_unit backup@.service recorded_unit backup 'Back up %i'
   ensure_unit restore-test@.service recorded_unit restore-test 'Test the restore of %i' '' '[Unit]' 'After=keybuzz-backup@%i.service'
   ensure_unit upkeep@.timer timer_unit minutely
-  ensure_unit backup@.timer timer_unit "Sat 01:00 $TIME_ZONE"
-  # A day later, so that it replays a day's WAL.
+  for index in "${!SOURCES[@]}"; do ensure_unit "backup@${SOURCES[index]}.timer" timer_unit "${CALENDARS[index]} $TIME_ZONE"; done
+  # A day after the weekly backups, so that it replays a day's WAL.
   ensure_unit restore-test@.timer timer_unit "Sun 03:00 $TIME_ZONE"
 }
 

@@ -7,7 +7,7 @@
 
 main() {
   local unit units
-  mapfile -t units < <(list_units "${SOURCES[@]}")
+  mapfile -t units < <(list_units)
   for unit in /etc/systemd/system/*.wants/keybuzz-{stream,backup,restore-test,upkeep}@*; do
     if [[ -L $unit && " ${units[*]} " != *" ${unit##*/} "* ]]; then stop_for_good "${unit##*/}"; fi
   done

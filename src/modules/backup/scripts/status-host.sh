@@ -6,7 +6,7 @@
 
 main() {
   local units
-  mapfile -t units < <(list_units "${SOURCES[@]}")
+  mapfile -t units < <(list_units)
   fact stopped-units "$(systemctl show -p Id,ActiveState,UnitFileState "$RECEIVER_UNIT" "${units[@]}" |
     awk -v RS= '!/ActiveState=activ/ || !/UnitFileState=enabled/' | sed -n 's/^Id=//p')"
   report_data_disks "$VOLUME"

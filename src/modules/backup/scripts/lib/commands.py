@@ -118,3 +118,8 @@ def remove_copy(name):
 @explaining()
 def start_backup(name):
     run("systemctl", "start", "--no-block", find_source(name).unit("backup"))
+
+
+@explaining()
+def try_backup(name):
+    subprocess.run(["systemctl", "start", find_source(name).unit("backup")], check=False)

@@ -4,7 +4,7 @@ A driver has these functions, which take a source and raise BackupError. A `mome
 
     back_up, test_restore          return the job's result, with a `text` for people
     describe                       returns the state of the backups, read from their files: see state.ts
-    stream, keep_up                run all the time, and every minute
+    stream, keep_up                only with a stream: run all the time, and every minute
     plan_restore(moment, is_copy)  returns the time that would be reached; None for the present
     keep_copy(moment)              returns a sentence about the copy, and the command that opens it
     serve_copy(moment)             returns that sentence, once the source's hosts can fetch the checked copy
@@ -64,6 +64,7 @@ def main(job, name, ending=None):
         remove_expired(source)
         driver.keep_up(source)
     else:
+        remove_expired(source)
         record(source, job, {"backup": driver.back_up, "restore-test": driver.test_restore}[job])
 
 

@@ -52,19 +52,21 @@ def find_software(source, version):
 
 
 class Scratch:
-    """`purpose` is test, restore or kept. Its programs see the directory `work` as /copy."""
+    """`purpose` is backup, test, restore or kept. Its programs see the directory `work` as /copy."""
 
     def __init__(self, source, purpose):
         self.source, self.name = source, f"{source.name}.{purpose}"
         self.directory = COPIES / self.name
         self.work, self.log = self.directory / "work", self.directory / "log"
+        self.dump = self.work / "dump"
         self.unit = f"keybuzz-copy-{self.name}.service"
 
-    def create(self, software):
+    def create(self, software=None):
         self.remove()
         self.work.mkdir(parents=True)
-        restic(self.source, "restore", software, "--target", self.directory / "root")
-        (self.directory / "root").chmod(0o755)
+        if software is not None:
+            restic(self.source, "restore", software, "--target", self.directory / "root")
+            (self.directory / "root").chmod(0o755)
 
     def hand_over(self):
         """Lets its programs change what is in the directories of `work`."""

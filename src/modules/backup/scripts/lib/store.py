@@ -42,6 +42,10 @@ class Source:
     def locate_secret(self, name):
         return SETTINGS / f"{self.name}.{name}"
 
+    def read_password(self):
+        """That of its user keybuzz_backup."""
+        return self.locate_secret("pgpass").read_text().strip().rpartition(":")[2]
+
     def unit(self, job):
         return f"keybuzz-{job}@{self.name}.service"
 
@@ -102,7 +106,10 @@ def locked(name, mode=fcntl.LOCK_EX):
 
 def run(*command, **options):
     """Returns the program's output. Raises BackupError with its last line if it fails."""
-    done = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False, **options)
+    try:
+        done = subprocess.run(command, capture_output=True, text=True, errors="replace", check=False, **options)
+    except subprocess.TimeoutExpired as late:
+        raise BackupError(f"{Path(command[0]).name} timed out.", "Check the network, then try again.") from late
     if done.returncode == 0:
         return done.stdout
     lines = (done.stdout + done.stderr).strip().splitlines() or [f"status {done.returncode}"]
@@ -152,6 +159,10 @@ def format_time(moment):
 def format_flag(moment):
     """What to type to restore to that time."""
     return f"`--at {to_local(moment).isoformat()}`"
+
+
+def format_size(size):
+    return f"{size >> 20:,} MB" if size >> 20 else f"{max(1, size >> 10)} kB"
 
 
 def count(number, noun):

@@ -1,16 +1,18 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this one
 # Purpose: the systemd units of the backup host.
+# Inputs: SOURCES (names), STREAMED (those with a stream).
 
 VOLUME=/opt/keybuzz/backup
 SETTINGS_DIRECTORY=/etc/keybuzz-backup
 PROGRAM_DIRECTORY=/usr/local/lib/keybuzz-backup
 RECEIVER_UNIT=restic-rest-server.service
 
-# list_units <source>...: prints those that must be active.
+# list_units: prints those that must be active.
 list_units() {
   local source
-  for source; do printf '%s\n' "keybuzz-stream@$source.service" keybuzz-{backup,restore-test,upkeep}"@$source.timer"; done
+  for source in "${STREAMED[@]}"; do printf '%s\n' "keybuzz-stream@$source.service" "keybuzz-upkeep@$source.timer"; done
+  for source in "${SOURCES[@]}"; do printf '%s\n' keybuzz-{backup,restore-test}"@$source.timer"; done
 }
 
 # job_unit <job> <description> <more lines>...

@@ -158,7 +158,7 @@ def serve_copy(source, moment):
     check_copy(copy, ["heap"])
     text = describe_copy(copy)
     with copy.connect() as session:
-        password = source.locate_secret("pgpass").read_text().strip().rpartition(":")[2]
+        password = source.read_password()
         session.rows(f"alter role {ROLE} password %s", encrypt_password(password, ROLE, session.link, "scram-sha-256"))
         session.rows(f"comment on role {ROLE} is %s", f"restore {uuid.uuid4()}")
         write_json(copy.work / "verifiers.json", dict(session.rows("select rolname, rolpassword from pg_authid")))

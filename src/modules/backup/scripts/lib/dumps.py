@@ -1,0 +1,146 @@
+"""The driver of a source that is dumped into files, which go into restic. jobs.py lists what a driver does."""
+
+import fcntl
+import time
+from abc import ABC, abstractmethod
+from contextlib import suppress
+
+from scratch import Scratch, find_software
+from snapshots import Repository
+from store import DAY, BackupError, format_flag, format_size, format_time, locked, require_room
+
+# All backups are kept for the first time, and each day's last for the second.
+KEPT_DAYS = (2, 14)
+
+LISTED_MAX = 20
+
+
+def list_expired(snapshots, tested, now):
+    """`tested` is the ID of the one that last passed its test. It is kept, as are the two newest."""
+    daily = {snapshot.at // DAY: snapshot for snapshot in snapshots}.values()
+    return [one for one in snapshots[:-2] if one.id != tested and one.at < now - KEPT_DAYS[one in daily] * DAY]
+
+
+def find_last_filled(snapshots):
+    """Returns the last snapshot with data if the newest has none; usually None."""
+    filled = [snapshot for snapshot in snapshots if snapshot.notes["items"] > 0]
+    return filled[-1] if filled and filled[-1] != snapshots[-1] else None
+
+
+def choose_snapshot(source, snapshots, moment):
+    """Returns that of exactly this time, or for None the newest. Raises BackupError with those that would work."""
+    if not snapshots:
+        raise BackupError(f"There is no backup of {source.name}.", f"Type `backup {source.name}` to take one.")
+    if moment is None:
+        if filled := find_last_filled(snapshots):
+            fix = f"Use {format_flag(filled.at)} for the last one with data."
+            raise BackupError(f"The newest backup of {source.name} is empty.", fix)
+        return snapshots[-1]
+    earlier = [snapshot for snapshot in snapshots if snapshot.at <= moment]
+    if earlier and earlier[-1].at == moment:
+        return earlier[-1]
+    nearest = snapshots[max(0, len(earlier) - 2) : len(earlier) + 1]
+    raise BackupError(
+        f"{source.name} can only be restored to the time of a backup.",
+        f"The nearest: {', '.join(format_flag(snapshot.at) for snapshot in nearest)}.",
+    )
+
+
+class DumpDriver(ABC):
+    open_repository = Repository
+
+    @abstractmethod
+    def dump(self, source, directory):
+        """Writes all data into the empty directory, or raises BackupError. Returns the snapshot's notes.
+
+        `software` among them is the version for its scratch copies, as the source's hosts have pushed it.
+        """
+
+    @abstractmethod
+    def check_copy(self, scratch, snapshot):
+        """Starts the copy from the files in `scratch.dump` and checks it, without the source, which may be down.
+
+        Returns `text`: what was compared. Optional: `notCompared`, `notBackedUp`, and the `command` that opens it.
+        """
+
+    def back_up(self, source):
+        """A dump that is cut off becomes no snapshot."""
+        repository, scratch = self.open_repository(source), Scratch(source, "backup")
+        repository.create()
+        self.apply_retention(source)
+        scratch.create()
+        try:
+            require_room(self.estimate_room(repository.list_snapshots()), "a backup")
+            notes = {"at": int(time.time()), **self.dump(source, scratch.work)}
+            with locked(f"{source.name}.repository"):
+                return {"text": f"backup of {format_size(repository.save(scratch.work, notes))}"}
+        finally:
+            scratch.remove()
+
+    def estimate_room(self, snapshots):
+        """Bytes for a dump like the last of these, and for what is made of it."""
+        return 2 * snapshots[-1].size if snapshots else 0
+
+    def apply_retention(self, source):
+        """Deletes nothing while the newest backups are in doubt, or one is being copied."""
+        repository, test = self.open_repository(source), source.read_result("restore-test") or {}
+        snapshots = repository.list_snapshots()
+        if "backup" not in test or find_last_filled(snapshots):
+            return
+        with suppress(BlockingIOError), locked(f"{source.name}.retention", fcntl.LOCK_EX | fcntl.LOCK_NB):
+            if expired := list_expired(snapshots, test["backup"], time.time()):
+                repository.forget(expired)
+
+    def choose(self, source, moment):
+        return choose_snapshot(source, self.open_repository(source).list_snapshots(), moment)
+
+    def check_needs(self, source, snapshot):
+        """Returns the software for its scratch copy, if it needs any."""
+        require_room(self.estimate_room([snapshot]), "a copy")
+        return find_software(source, snapshot.notes["software"]) if "software" in snapshot.notes else None
+
+    def make_copy(self, scratch, snapshot):
+        source = scratch.source
+        scratch.create(self.check_needs(source, snapshot))
+        with locked(f"{source.name}.retention", fcntl.LOCK_SH):
+            self.open_repository(source).restore(snapshot, scratch.dump)
+        return self.check_copy(scratch, snapshot)
+
+    def test_restore(self, source):
+        repository, scratch = self.open_repository(source), Scratch(source, "test")
+        newest = choose_snapshot(source, repository.list_snapshots()[-1:], None)
+        with locked(f"{source.name}.retention", fcntl.LOCK_SH), locked(f"{source.name}.repository"):
+            repository.check()
+        try:
+            return {**self.make_copy(scratch, newest), "backup": newest.id}
+        finally:
+            scratch.remove()
+
+    def plan_restore(self, source, moment, _is_copy):
+        snapshot = self.choose(source, moment)
+        self.check_needs(source, snapshot)
+        return snapshot.at
+
+    def keep_copy(self, source, moment):
+        snapshot = self.choose(source, moment)
+        command = self.make_copy(Scratch(source, "kept"), snapshot)["command"]
+        return f"It has the data of {format_time(snapshot.at)}", command
+
+    def serve_copy(self, source, moment):
+        """The source's hosts find the files in `dump/`."""
+        snapshot, scratch = self.choose(source, moment), Scratch(source, "restore")
+        self.make_copy(scratch, snapshot)
+        scratch.stop()
+        scratch.hand_over()
+        scratch.serve()
+        return f"It has the data of {format_time(snapshot.at)}"
+
+    def describe(self, source):
+        snapshots = self.open_repository(source).list_snapshots()
+        filled = find_last_filled(snapshots)
+        return {
+            "backups": [{"at": snapshot.at, "bytes": snapshot.size} for snapshot in snapshots[-2:]],
+            "windows": [[snapshot.at, snapshot.at] for snapshot in snapshots[-LISTED_MAX:]],
+            "lastFilledAt": filled and filled.at,
+            "stream": None,
+        }

@@ -1,0 +1,86 @@
+"""The backups of a source that are snapshots in a restic repository."""
+
+import json
+import os
+from dataclasses import asdict, dataclass
+from urllib.parse import quote, unquote
+
+from store import read_json, run, write_json
+
+# restic's own message for a refused login comes at once, but it retries a lost connection for 15 min.
+LIST_SECONDS = 120
+
+
+@dataclass(frozen=True)
+class Snapshot:
+    """It has the data of the time `at`. `notes` are its driver's; their `items` counts rows, keys or the like."""
+
+    id: str
+    at: int
+    size: int
+    notes: dict
+
+
+def parse_snapshot(listed):
+    """Returns None for one that we did not make."""
+    for tag in listed.get("tags", []):
+        if tag.startswith("keybuzz="):
+            notes = json.loads(unquote(tag.partition("=")[2]))
+            return Snapshot(listed["id"], notes.pop("at"), notes.pop("size"), notes)
+    return None
+
+
+def measure(directory):
+    return sum(os.lstat(f"{parent}/{name}").st_size for parent, _, names in os.walk(directory) for name in names)
+
+
+class Repository:
+    """On the backup volume. Like Barman's files, it has no password."""
+
+    def __init__(self, source):
+        self.source, self.directory = source, source.home / "restic"
+        self.catalog = source.home / "snapshots.json"
+
+    def restic(self, *arguments, **options):
+        return run("restic", "--repo", self.directory, "--insecure-no-password", "--no-cache", *arguments, **options)
+
+    def create(self):
+        if not (self.directory / "config").exists():
+            self.restic("init")
+
+    def list_ids(self):
+        return {path.name for path in self.directory.glob("snapshots/*")}
+
+    def list_snapshots(self):
+        """Oldest first. Each call of restic costs a second, so the catalog says what is in the files that exist."""
+        ids = self.list_ids()
+        return [Snapshot(**known) for known in read_json(self.catalog) or [] if known["id"] in ids]
+
+    def fetch_snapshots(self):
+        """The same, from restic itself."""
+        listed = json.loads(self.restic("snapshots", "--no-lock", "--json", timeout=LIST_SECONDS))
+        return sorted(filter(None, map(parse_snapshot, listed)), key=lambda snapshot: snapshot.at)
+
+    def update_catalog(self):
+        write_json(self.catalog, [asdict(snapshot) for snapshot in self.fetch_snapshots()])
+
+    def save(self, directory, notes):
+        """Adds the directory's files as a snapshot, and returns their size. `notes` include `at`."""
+        size = measure(directory)
+        tag = "keybuzz=" + quote(json.dumps({**notes, "size": size}))
+        # A job that was killed has left its lock.
+        self.restic("unlock")
+        self.restic("backup", "--quiet", "--ignore-ctime", "--tag", tag, ".", cwd=directory)
+        self.update_catalog()
+        return size
+
+    def restore(self, snapshot, directory):
+        self.restic("restore", "--quiet", "--no-lock", snapshot.id, "--target", directory)
+
+    def check(self):
+        """Only reading all data finds a flipped byte."""
+        self.restic("check", "--quiet", "--no-lock", "--read-data")
+
+    def forget(self, snapshots):
+        self.restic("unlock")
+        self.restic("forget", "--quiet", "--prune", *(snapshot.id for snapshot in snapshots))
