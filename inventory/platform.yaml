@@ -53,7 +53,7 @@
 # vault-01: [{ address: 'https://localhost:8200/v1/sys/health', status: 200 }]
 #urls: {}
 
-# Sources that are not backed up, such as analytics-db-01.
+# offSite is the restic repository for the off-site copy. exclude lists sources that are not backed up.
 #backup:
 #  exclude: []
 

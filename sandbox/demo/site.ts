@@ -69,6 +69,7 @@ export function createSite(logins: readonly string[] = []): Site {
   const locate = (name: string) => join(directory, name);
   const key = generateSshKey();
   writeFileSync(locate('servers.tsv'), formatInventory(inventory));
+  writeFileSync(locate('platform.yaml'), stringify({ backup: { offSite: 'rest:https://backups.example.com/demo' } }));
   writeFileSync(locate('policy.yaml'), stringify(policyFor(logins)));
   writeFileSync(locate('id_ed25519'), key.private, { mode: 0o600 });
   mkdirSync(locate('credentials'), { mode: 0o700 });

@@ -17,6 +17,12 @@ interface Source {
   runs: Record<Job, number[]>;
 }
 
+/** The sources without a stream: their size, and what their restore test finds. */
+const DUMPED: Readonly<Record<string, { megabytes: number; tested: string }>> = {
+  keybuzz: { megabytes: 14, tested: "the copy's inventory loads, and the logs of its 412 runs are intact" },
+  'off-site': { megabytes: 7900, tested: 'all of its data is intact; 100 restored files equal those on the volume' },
+};
+
 const stores = new WeakMap<SimulatedHost, Source[]>();
 
 const listSources = ({ host }: Call): Source[] => stores.get(host) ?? [];
@@ -35,7 +41,7 @@ function formatTime(seconds: number): string {
 /** Made up, but always the same for a source. */
 function measure(name: string) {
   const tables = name === 'postgresql' ? 212 : 3 * name.length;
-  return { tables, rows: tables * 22_643, megabytes: tables * 9 };
+  return { tables, rows: tables * 22_643, megabytes: DUMPED[name]?.megabytes ?? tables * 9 };
 }
 
 /** Announces the changes; only a script that applies them prints `lines`, and does `then`. */
@@ -47,7 +53,7 @@ function change({ mode }: Call, changes: string[], { lines = [], then }: Partial
 
 function deployHost(call: Call): ScriptResult {
   const file = (path: string): ChangeLine => ['file', path, contentHash(call.host, path)];
-  const { then, ...result } = deployment(call, [
+  const result = deployment(call, [
     {
       text: 'installing Barman and restic',
       changes: [
@@ -66,7 +72,21 @@ function deployHost(call: Call): ScriptResult {
       ],
     },
   ]);
-  if (then === undefined) return result;
+  return withSources(call, result);
+}
+
+function deployOrchestrator(call: Call): ScriptResult {
+  const sheet = '/etc/keybuzz-backup/repositories.ini';
+  const changes: ChangeLine[] = [
+    ['package', 'restic', 'newest, predicted', '0.18.0-1'],
+    ['file', sheet, contentHash(call.host, sheet)],
+  ];
+  return withSources(call, deployment(call, [{ text: 'installing restic', changes }]));
+}
+
+/** Once it is deployed, the host has the sources of its settings. */
+function withSources(call: Call, { then, ...result }: ScriptResult): ScriptResult {
+  if (then === undefined || stores.has(call.host)) return result;
   const settings = JSON.parse(textInput(call, 'SETTINGS')) as { sources: Omit<Source, 'runs'>[] };
   const sources = settings.sources.map((source) => ({ ...source, runs: { backup: [], 'restore-test': [] } }));
   return {
@@ -80,8 +100,11 @@ function deployHost(call: Call): ScriptResult {
 
 function describeJob(job: Job, name: string): string {
   const { tables, rows, megabytes } = measure(name);
-  if (job === 'backup') return `full backup of ${megabytes.toLocaleString('en')} MB`;
-  return `the copy has the same ${tables} tables with ${rows.toLocaleString('en')} rows as the primary at ${formatTime(nowSeconds())}`;
+  if (job === 'backup') return `${name in DUMPED ? '' : 'full '}backup of ${megabytes.toLocaleString('en')} MB`;
+  return (
+    DUMPED[name]?.tested ??
+    `the copy has the same ${tables} tables with ${rows.toLocaleString('en')} rows as the primary at ${formatTime(nowSeconds())}`
+  );
 }
 
 function runJobs(call: Call, jobs: readonly (readonly [Job, string])[], more: string[] = []): ScriptResult {
@@ -99,8 +122,8 @@ const listUnstarted = (call: Call) =>
   listInput(call, 'SOURCES').filter((name) => !findSource(call, name)?.runs.backup.length);
 
 const listUnits = (name: string) => [
-  `keybuzz-stream@${name}.service`,
-  ...[...Object.keys(JOBS), 'upkeep'].map((job) => `keybuzz-${job}@${name}.timer`),
+  ...(name in DUMPED ? [] : [`keybuzz-stream@${name}.service`, `keybuzz-upkeep@${name}.timer`]),
+  ...Object.keys(JOBS).map((job) => `keybuzz-${job}@${name}.timer`),
 ];
 
 function startJobs(call: Call): ScriptResult {
@@ -118,6 +141,8 @@ function runJob(call: Call): ScriptResult {
 
 function describeSource({ name, addresses, runs }: Source): string {
   const now = nowSeconds();
+  // The hourly timer.
+  if (name in DUMPED && (runs.backup.at(-1) ?? now) < now - 3600) runs.backup.push(now);
   const lastResult = (job: Job) => runs[job].map((at) => ({ at })).at(-1) ?? null;
   return JSON.stringify({
     now,
@@ -129,6 +154,8 @@ function describeSource({ name, addresses, runs }: Source): string {
     isBackingUp: false,
     lastBackup: lastResult('backup'),
     lastTest: lastResult('restore-test'),
+    confirmedAt: now,
+    ...(name in DUMPED && { stream: null, windows: runs.backup.map((at) => [at, at]) }),
   });
 }
 
@@ -159,6 +186,14 @@ function makeCopy(call: Call): ScriptResult {
       `::check copy pass ${isKept ? 'kept' : 'checked'} Its last commit is from ${formatTime(moment)} (simulated)`,
       ...(isKept ? [`::fact open-copy psql -h ${VOLUME}/copies/${name}.kept/work/run postgres postgres`] : []),
     ],
+  });
+}
+
+function restoreVolume(call: Call): ScriptResult {
+  const when = formatTime(findSource(call, 'off-site')?.runs.backup.at(-1) ?? 0);
+  if (listUnstarted(call).length > 0) return refuseUnknown('off-site');
+  return change(call, [`directory ${VOLUME} restored as of ${when}; its backups are kept in before-restore-<date>`], {
+    lines: [2000, `::check copy pass checked It has the backups of ${when} (simulated)`],
   });
 }
 
@@ -225,6 +260,9 @@ function startServer(call: Call): ScriptResult {
 /** Simulates the scripts of the backup module, and those that it runs on the hosts of its sources. */
 export const BACKUP_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>> = {
   'backup/deploy-host.sh': deployHost,
+  'backup/deploy-orchestrator.sh': deployOrchestrator,
+  'backup/status-orchestrator.sh': statusHost,
+  'backup/restore-volume.sh': restoreVolume,
   'backup/start-jobs.sh': startJobs,
   'backup/run-job.sh': runJob,
   'backup/status-host.sh': statusHost,

@@ -216,6 +216,10 @@ const Settings = section({
   apps: Apps,
   urls: named(/^[a-z0-9][a-z0-9.-]*$/, list(Url), 'List URLs by the name of their host, such as vault-01.').default({}),
   backup: section({
+    offSite: text(
+      /^(?:(?:rest|s3|b2|azure|rclone):[\w.:/-]+|sftp:[\w@.:/-]+)$/,
+      'Write a repository of restic without its login, such as rest:https://backups.example.com/keybuzz.',
+    ).optional(),
     exclude: list(text(/^[a-z0-9][a-z0-9.-]*$/, 'Write the name of a source, such as analytics-db-01.'), 0).default([]),
   }).prefault({}),
   downloads: Downloads.prefault({}),

@@ -1,5 +1,6 @@
 import { formatAge, formatBytes } from '../core/text.ts';
 import { gravestAnswer } from '../jobs/run/results.ts';
+import { OFF_SITE } from '../modules/backup/sources.ts';
 import type { BackupOverview, CheckResult } from '../modules/contract/checks.ts';
 import { paragraph, type Message } from './message/message.ts';
 import { bold, join, mark, quoted, say, time, type Text } from './message/rich-text.ts';
@@ -17,7 +18,7 @@ function describeLoss(seconds = Infinity): string {
 
 function sourceLines({ name, answer, problem, lossSeconds, newest, testedAt }: Source): Text[] {
   const facts = [
-    [describeLoss(lossSeconds)],
+    ...(name === OFF_SITE ? [] : [[describeLoss(lossSeconds)]]),
     ...(newest === undefined ? [] : [say`full backup ${at(newest.at)}, ${formatBytes(newest.bytes)}`]),
     testedAt === undefined ? ['needs a restore test'] : say`restore tested ${at(testedAt)}`,
   ];
@@ -25,6 +26,12 @@ function sourceLines({ name, answer, problem, lossSeconds, newest, testedAt }: S
     say`${mark(ANSWER_MARKS[answer])} ${bold(name)}: ${join(facts, ' · ')}`,
     ...(problem === '' ? [] : [quoted(problem)]),
   ];
+}
+
+function describeOffSite(sources: readonly Source[]): string {
+  const age = sources.find(({ name }) => name === OFF_SITE)?.lossSeconds;
+  if (age === undefined) return 'There is no off-site copy: if the backup host is lost, so are the backups.';
+  return `If the backup host is lost, too, so are the backups of the last ${formatAge(age)}.`;
 }
 
 function describeAttention(sources: readonly Source[]): string {
@@ -57,7 +64,7 @@ export function withBackups(status: Message, { sources, notBackedUp }: BackupOve
     ...(onlyWarns && { mark: 'degraded', title: [bold(`Backups: ${attention}`)] }),
     parts: [
       ...paragraph(...(chosen === undefined ? sources : [chosen]).flatMap(sourceLines), ...windows),
-      { kind: 'note', text: ['There is no off-site copy: if the backup host is lost, so are the backups.'] },
+      { kind: 'note', text: [describeOffSite(sources)] },
       { kind: 'note', text: [`Not backed up: ${notBackedUp.join(', ')}`] },
     ],
   };

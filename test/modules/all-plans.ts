@@ -7,6 +7,7 @@ import { listVerbs, type Module } from '../../src/modules/contract/module.ts';
 import type { Plan } from '../../src/modules/contract/plan.ts';
 import { MODULES } from '../../src/modules/index.ts';
 import { inventory } from '../commands/fakes.ts';
+import { inventory as withOffSite } from './backup/store.ts';
 
 const ADOPTABLE = MODULES.filter(({ adoption }) => adoption !== undefined).map(({ name }) => name);
 
@@ -44,6 +45,7 @@ function planTheRest(): Plan[] {
     planLogs({ host: 'redis-01', service: 'redis-server' }, deployed),
     planEnroll('redis-01', deployed),
     planRestore('postgresql', { at: 1_764_349_230, isCopy: false }, deployed),
+    planRestore('off-site', { at: undefined, isCopy: false }, { ...deployed, inventory: withOffSite }),
     planRestore('temporal-db-01', { at: undefined, isCopy: false }, deployed),
     planRestore('postgresql', { at: undefined, isCopy: true }, deployed),
   ].map(({ plan }) => plan);

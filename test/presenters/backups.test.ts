@@ -25,8 +25,13 @@ describe('status backup', () => {
       {},
       /Backups are healthy.*would lose nothing · full backup <.*1.0 GB · restore tested </,
     ],
-    ['a warning in its title', behind(180), /Backups: 1 of 3 needs attention.*would lose 3 min.*is 3 min behind/],
-    ['that all is lost without a backup', { backups: [], windows: [] }, /would lose everything.*has no backup/],
+    [
+      'what the off-site copy lacks',
+      { source: 'off-site', windows: [[NOW - 2880, NOW - 2880]] },
+      /lost, too, so are the backups of the last 48 min/,
+    ],
+    ['a warning in its title', behind(180), /Backups: 1 of 5 needs attention.*would lose 3 min.*is 3 min behind/],
+    ['that all is lost without a backup', { backups: [], windows: [] }, /would lose everything.*There is no backup/],
     [
       'why a restore test failed',
       { lastTest: jobResult(0, { reason: 'The copy differs.' }) },
@@ -59,7 +64,7 @@ describe('status backup', () => {
 describe("the digest's line about backups", () => {
   it.each<[string, { results: CheckResult[]; isAbsent?: true }]>([
     ['would lose 4 s · all restores tested', { results: assessFault(behind(4)) }],
-    ['1 of 3 needs attention', { results: assessFault({ lastTest: null }) }],
+    ['1 of 5 needs attention', { results: assessFault({ lastTest: null }) }],
     ['status unknown', { results: assessUnreachable() }],
     ['not deployed yet', { results: [], isAbsent: true }],
   ])('reads "Backups: %s"', (line, latest) => {

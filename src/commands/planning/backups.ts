@@ -1,9 +1,18 @@
 import { CommandError } from '../../core/errors.ts';
 import { BACKUP, restoreSteps, type RestoreRequest } from '../../modules/backup/index.ts';
-import { listSources, type Source } from '../../modules/backup/sources.ts';
+import { listSources, OFF_SITE, OWN_STATE, type Source } from '../../modules/backup/sources.ts';
 import { targetsOfStep, type Plan } from '../../modules/contract/plan.ts';
 import { suggestion } from '../grammar/suggest.ts';
 import { planRequest, type PlannedRun, type PlanSources } from './plan.ts';
+
+/** They show or need the recovery sheet, so they make no run: see src/cli/recovery.ts. */
+export const RECOVERY_COMMANDS = ['backup key', `restore ${OWN_STATE}`];
+
+function refuseRecovery(command: string): void {
+  if (!RECOVERY_COMMANDS.includes(command)) return;
+  const fix = `As root on the orchestrator, run keybuzz ${command}.`;
+  throw new CommandError(`\`${command}\` only works in a terminal.`, { code: 'KEYBUZZ_COMMAND_INVALID', fix });
+}
 
 /** Throws CommandError unless it is a source that is backed up. */
 function findSource(name: string, { modules, inventory }: PlanSources): Source {
@@ -11,7 +20,10 @@ function findSource(name: string, { modules, inventory }: PlanSources): Source {
   const source = sources.find((one) => one.name === name);
   if (source !== undefined) return source;
   const code = 'KEYBUZZ_SOURCE_UNKNOWN';
-  const cluster = sources.find(({ hosts }) => hosts.some((host) => host.name === name));
+  if (name === OFF_SITE && inventory.platform.backup.offSite === undefined) {
+    throw new CommandError('There is no off-site copy.', { code, fix: 'Set backup.offSite in platform.yaml.' });
+  }
+  const cluster = sources.find(({ module, hosts }) => module !== BACKUP && hosts.some((host) => host.name === name));
   if (cluster !== undefined) {
     throw new CommandError(`${name} is backed up as a part of its cluster.`, { code, fix: `Use \`${cluster.name}\`.` });
   }
@@ -38,6 +50,7 @@ export function planWithSource(
     const fix = `Type \`${verb} ${module}\`.`;
     throw new CommandError(`Unexpected argument \`${source}\`.`, { code: 'KEYBUZZ_COMMAND_INVALID', fix });
   }
+  refuseRecovery(`${verb} ${source}`);
   const target = source === '' ? '' : findSource(source, sources).name;
   const { plan, requests } = planRequest({ verb, module, target }, sources);
   if (verb === 'status') return { plan: { ...plan, subject: target || BACKUP }, requests };
@@ -47,10 +60,11 @@ export function planWithSource(
 
 /** The plan of `restore`. It needs the rights and approvals of both `backup` and the source's module. Throws CommandError. */
 export function planRestore(name: string, request: Omit<RestoreRequest, 'source'>, sources: PlanSources): PlannedRun {
+  refuseRecovery(`restore ${name}`);
   const source = findSource(name, sources);
-  const steps = restoreSteps(sources.inventory, { ...request, source });
+  const steps = restoreSteps(sources.modules, sources.inventory, { ...request, source });
   const cluster = request.isCopy ? undefined : sources.modules.find((module) => module.name === source.name);
-  const approvalModules = [BACKUP, source.module];
+  const approvalModules = [...new Set([BACKUP, source.module])];
   const plan: Plan = {
     title: `restore ${name}${request.isCopy ? ' --copy' : ''}`,
     verb: 'restore',
@@ -59,7 +73,7 @@ export function planRestore(name: string, request: Omit<RestoreRequest, 'source'
     steps,
     // Not the cluster's other locks: HAProxy's would hold up the failover of other clusters.
     locks: request.isCopy ? [] : [BACKUP, ...(cluster === undefined ? [] : [cluster.name])],
-    ...(!request.isCopy && cluster === undefined && { host: { name, goesDown: false } }),
+    ...(!request.isCopy && cluster === undefined && { host: { name: source.hosts[0]?.name ?? name, goesDown: false } }),
     isRefusable: true,
     approvalModules,
   };

@@ -4,6 +4,7 @@ import type { Check } from '../shared/checks.ts';
 import { diskCheck } from '../shared/disk.ts';
 import { attempt, fail, SEVERITY, type Finding, type Findings } from '../shared/findings.ts';
 import { SOURCE_CHECKS } from './source-checks.ts';
+import { OFF_SITE } from './sources.ts';
 import type { Backups, SourceReport, SourceState } from './state.ts';
 
 const DISK_CHECK = diskCheck('backup', { warn: 80, fail: 95 });
@@ -16,7 +17,9 @@ function testSource(source: SourceReport, test: (state: SourceState) => Findings
 }
 
 function summarizeSource(source: SourceReport): BackupOverview['sources'][number] {
-  const findings = SOURCE_CHECKS.flatMap(({ test }) => testSource(source, test));
+  const findings = SOURCE_CHECKS.filter(({ only = source }) => only.name === source.name).flatMap(({ test }) =>
+    testSource(source, test),
+  );
   const [worst] = SEVERITY.flatMap((answer) => findings.filter((one) => one.answer === answer));
   const problem = worst === undefined ? '' : `${worst.text}. ${worst.fix ?? ''}`.trim();
   const summary = { name: source.name, answer: worst?.answer ?? ('pass' as const), problem };
@@ -39,23 +42,24 @@ function summarize(backups: Backups): BackupOverview {
   return { sources: backups.sources.map(summarizeSource), notBackedUp: [...backups.uncovered, ...missed] };
 }
 
-function testJobs({ host: { label, facts }, sources }: Backups): Findings {
-  const stopped = facts['stopped-units'];
+function testUnits({ label, facts: { 'stopped-units': stopped } }: Backups['host']): Findings {
+  const are = stopped.length === 1 ? 'is' : 'are';
+  return stopped.length > 0 && fail(`${listNames(stopped)} ${are} stopped or disabled on ${label}`);
+}
+
+function testJobs({ host, orchestrators, sources }: Backups): Findings {
   const testAddresses = (source: SourceReport) =>
     testSource(source, ({ name, addresses }) => {
       const isSame = source.hosts.every(({ privateIp }) => addresses.includes(privateIp));
       return !isSame && fail(`The hosts of ${name} have changed since its backups were set up`);
     });
-  const are = stopped.length === 1 ? 'is' : 'are';
-  return [
-    stopped.length > 0 && fail(`${listNames(stopped)} ${are} stopped or disabled on ${label}`),
-    sources.map(testAddresses),
-  ];
+  return [[host, ...orchestrators].map((report) => attempt(() => testUnits(report))), sources.map(testAddresses)];
 }
 
 /** The weekly jobs of all sources run at the same time. */
 function testRoom(backups: Backups): Findings {
-  const needed = 2 * listStates(backups).reduce((sum, { backups: own }) => sum + (own.at(-1)?.bytes ?? 0), 0);
+  const stored = listStates(backups).filter(({ name }) => name !== OFF_SITE);
+  const needed = 2 * stored.reduce((sum, { backups: own }) => sum + (own.at(-1)?.bytes ?? 0), 0);
   if (needed === 0 || backups.host.facts['free-bytes'] >= needed) return undefined;
   const text = `${backups.host.label} lacks the ${formatBytes(needed)} for the next backups and their restore tests`;
   return { ...fail(text), fix: 'Enlarge the backup volume.' };
@@ -70,20 +74,22 @@ export const CHECKS: Check<Backups>[] = [
     criterion: 'the stream and the timers of each source are active and enabled, for the hosts of the inventory',
     isVital: true,
     assess(backups) {
-      const stopped = backups.host.known['stopped-units'] ?? [];
+      const stopped = [backups.host, ...backups.orchestrators].flatMap(({ known }) => known['stopped-units'] ?? []);
       const scheduled = listStates(backups).filter(({ name }) => !stopped.some((unit) => unit.includes(`@${name}.`)));
       return {
-        findings: attempt(() => testJobs(backups)),
+        findings: testJobs(backups),
         value: { ok: scheduled.length, of: backups.sources.length },
         backups: summarize(backups),
       };
     },
   },
 
-  ...SOURCE_CHECKS.map(({ test, ...spec }): Check<Backups> => ({
+  ...SOURCE_CHECKS.map(({ test, only, ...spec }): Check<Backups> => ({
     ...spec,
     upkeep: 'backups',
-    assess({ sources }) {
+    assess(backups) {
+      const sources = backups.sources.filter(({ name }) => only === undefined || name === only.name);
+      if (only !== undefined && sources.length === 0) return { findings: only.otherwise, value: 'none' };
       const findings = sources.map((source) => testSource(source, test));
       return { findings, value: { ok: findings.filter(({ length }) => length === 0).length, of: sources.length } };
     },

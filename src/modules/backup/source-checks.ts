@@ -1,39 +1,60 @@
 import { formatAge, formatBytes } from '../../core/text.ts';
 import type { CheckSpec } from '../contract/checks.ts';
 import { fail, unknown, warn, type Finding, type Findings } from '../shared/findings.ts';
+import { OFF_SITE, OWN_STATE } from './sources.ts';
 import type { SourceState } from './state.ts';
 
 const DAY = 86_400;
 
 /** All limits are our own judgement, in seconds or as a share. Restore tests are weekly. */
-const BACKUP_INTERVALS = { warn: 1.5, fail: 2 };
 const TEST_AGE = { warn: 8 * DAY, fail: 15 * DAY };
 const STREAM_LAG = { warn: 60, fail: 300 };
+const OFF_SITE_AGE = { warn: 3 * 3600, fail: 26 * 3600 };
+const SHEET_AGE = { warn: 180 * DAY, fail: Infinity };
 const SLOT_SHARE = { warn: 0.5, fail: 0.8 };
 
-function grade(value: number, limits: { warn: number; fail: number }, text: string, fix?: string): Finding | false {
+type Limits = Record<'warn' | 'fail', number>;
+
+function grade(value: number, limits: Limits, text: string, fix?: string): Finding | false {
   if (value < limits.warn) return false;
   return { ...(value < limits.fail ? warn(text) : fail(text)), ...(fix !== undefined && { fix }) };
 }
 
 const withoutStop = (sentence: string): string => sentence.replace(/\.$/, '');
 
-function testAge({ name, now, backups, lastBackup, isBackingUp, intervalSeconds }: SourceState): Findings {
+/** `what` is such as `backup of redis`. */
+function testAge({ name, now, backups, lastBackup, isBackingUp }: SourceState, what: string, limits: Limits): Findings {
   const { reason, fix = `Type \`backup ${name}\`.` } = lastBackup ?? {};
   const failure = reason === undefined ? '' : `: ${withoutStop(reason)}`;
   const newest = backups.at(-1);
   if (newest === undefined) {
-    return { ...fail(`${name} has no backup${failure}`), fix: isBackingUp ? 'Wait for the one that is running.' : fix };
+    return { ...fail(`There is no ${what}${failure}`), fix: isBackingUp ? 'Wait for the one that is running.' : fix };
   }
   const age = now - newest.at;
   return (
-    grade(
-      age / intervalSeconds,
-      BACKUP_INTERVALS,
-      `The newest full backup of ${name} is ${formatAge(age)} old${failure}`,
-      fix,
-    ) ||
-    (failure !== '' && { ...warn(`The last backup of ${name} failed${failure}`), fix })
+    grade(age, limits, `The newest ${what} is ${formatAge(age)} old${failure}`, fix) ||
+    (failure !== '' && { ...warn(`The last ${what} failed${failure}`), fix })
+  );
+}
+
+function testSchedule(source: SourceState): Findings {
+  const { name, intervalSeconds } = source;
+  const limits = { warn: 1.5 * intervalSeconds, fail: 2 * intervalSeconds };
+  return name !== OFF_SITE && testAge(source, `backup of ${name}`, limits);
+}
+
+function testSheet({ now, confirmedAt = null }: SourceState): Findings {
+  const confirm = 'run keybuzz backup key --confirm';
+  if (confirmedAt === null) {
+    const fix = `As root on the orchestrator, run keybuzz backup key. Store the sheet outside the fleet, then ${confirm}.`;
+    return { ...fail('Nobody has confirmed the current recovery sheet'), fix };
+  }
+  const age = now - confirmedAt;
+  return grade(
+    age,
+    SHEET_AGE,
+    `The recovery sheet was last confirmed ${formatAge(age)} ago`,
+    `As root on the orchestrator, ${confirm}.`,
   );
 }
 
@@ -89,14 +110,20 @@ function testSize({ name, now, backups: [previous, newest], lastFilledAt }: Sour
   return warn(`The backup of ${name} has shrunk from ${formatBytes(previous.bytes)} to ${formatBytes(newest.bytes)}`);
 }
 
+interface SourceCheck extends CheckSpec {
+  test: (source: SourceState) => Findings;
+  /** The one source that it judges, and what it finds if the platform lacks that. */
+  only?: { name: string; otherwise: Finding };
+}
+
 /** The checks that judge each source by itself. */
-export const SOURCE_CHECKS: (CheckSpec & { test: (source: SourceState) => Findings })[] = [
+export const SOURCE_CHECKS: SourceCheck[] = [
   {
     id: 'fresh',
     title: 'Backups are up to date',
     failure: 'A backup is missing or too old',
     criterion: 'each source has a finished full backup; it warns at 1.5 intervals and fails at 2',
-    test: testAge,
+    test: testSchedule,
   },
   // postgresql.org/docs, The Cumulative Statistics System: pg_stat_replication
   {
@@ -134,5 +161,28 @@ export const SOURCE_CHECKS: (CheckSpec & { test: (source: SourceState) => Findin
     failure: 'A backup is empty',
     criterion: 'the newest backup has data if an earlier one has; half the size of the previous is a warning',
     test: testSize,
+  },
+  {
+    id: 'off-site',
+    title: 'The off-site copy is up to date',
+    failure: 'The off-site copy is missing or too old',
+    criterion: 'it is less than 3 h old (fails at 26 h); if none is set up, that is a warning',
+    test: (source) => testAge(source, 'off-site copy', OFF_SITE_AGE),
+    only: {
+      name: OFF_SITE,
+      otherwise: {
+        ...warn('There is no off-site copy: if the backup host is lost, so are the backups'),
+        fix: 'Set backup.offSite in platform.yaml.',
+      },
+    },
+  },
+  {
+    id: 'key',
+    title: 'The recovery sheet is confirmed',
+    failure: 'The recovery sheet is not confirmed',
+    criterion: 'a person has entered the current sheet, and it opened the repositories; it warns after 180 days',
+    isBeyondDeploy: true,
+    test: testSheet,
+    only: { name: OWN_STATE, otherwise: warn('There is no recovery sheet, as KeyBuzz itself is not backed up') },
   },
 ];

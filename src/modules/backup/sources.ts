@@ -1,7 +1,13 @@
 import { ConfigError } from '../../core/errors.ts';
-import { select, type Inventory, type Selector } from '../../inventory/index.ts';
+import { select, type Host, type Inventory, type Selector } from '../../inventory/index.ts';
 import type { BackupSource } from '../contract/backups.ts';
 import type { Module } from '../contract/module.ts';
+
+/** KeyBuzz's own state. The backup host must not be able to read it, so its jobs run on the orchestrator. */
+export const OWN_STATE = 'keybuzz';
+
+/** The copy of the backup volume. */
+export const OFF_SITE = 'off-site';
 
 /** A source, with the name of the module that defines it. */
 export type Source = BackupSource & { module: string };
@@ -18,12 +24,34 @@ const UNCOVERED: Readonly<Record<string, Selector>> = {
   Vault: { subrole: 'vault' },
   Qdrant: { subrole: 'qdrant' },
   mail: { role: 'mail' },
-  'KeyBuzz itself': {},
   'the files of other hosts': {},
 };
 
+/** The off-site copy comes last, so that it has the others' backups. */
 function listAll(modules: readonly Owner[], inventory: Inventory): Source[] {
-  return modules.flatMap(({ name, backups }) => backups?.(inventory).map((one) => ({ ...one, module: name })) ?? []);
+  const own = (name: string, role: string, schedule: Source['schedule']): Source[] =>
+    select(inventory, { role })
+      .slice(0, 1)
+      .map((host) => ({
+        name,
+        kind: name,
+        module: 'backup',
+        hosts: [host],
+        schedule,
+        access: [],
+        fetch: [],
+        replace: [],
+      }));
+  return [
+    ...modules.flatMap(({ name, backups }) => backups?.(inventory).map((one) => ({ ...one, module: name })) ?? []),
+    ...own(OWN_STATE, 'orchestrator', 'hourly'),
+    ...(inventory.platform.backup.offSite === undefined ? [] : own(OFF_SITE, 'backup', 'afterHourly')),
+  ];
+}
+
+/** The orchestrator, if KeyBuzz's own state is among these sources. */
+export function listOrchestrators(sources: readonly Source[]): readonly Host[] {
+  return sources.find(({ name }) => name === OWN_STATE)?.hosts ?? [];
 }
 
 /** The sources that are backed up: all but those in `backup.exclude`. */

@@ -2,10 +2,10 @@ import * as z from 'zod';
 import { SCHEDULES } from '../contract/backups.ts';
 import type { HostAnswer } from '../contract/checks.ts';
 import { DISK, type DiskReport } from '../shared/disk.ts';
-import { json, readReport, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
+import { json, readReport, readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
 import { fail, type Finding } from '../shared/findings.ts';
 import type { Site } from '../shared/roles.ts';
-import { listUncovered, type Source } from './sources.ts';
+import { listOrchestrators, listUncovered, OWN_STATE, type Source } from './sources.ts';
 
 /** Seconds since 1970, by the backup host's clock. */
 const moment = z.number().min(0).max(1e10);
@@ -41,6 +41,8 @@ const SourceState = z.object({
   /** The last backup with data, if the newest has none. */
   lastFilledAt: moment.nullable(),
   stream: Stream.nullable(),
+  /** Only for KeyBuzz's own state: when somebody last entered the current recovery sheet. */
+  confirmedAt: moment.nullish(),
   isBackingUp: z.boolean(),
   lastBackup: JobResult.nullable(),
   lastTest: JobResult.nullable(),
@@ -61,18 +63,19 @@ export type SourceReport = Pick<Source, 'name' | 'hosts'> & ({ state: SourceStat
 
 export interface Backups {
   host: ReportOn<typeof HOST>;
+  orchestrators: ReportOn<typeof HOST>[];
   disks: DiskReport[];
   sources: SourceReport[];
   uncovered: string[];
 }
 
-/** Parses what status-host.sh has reported about these sources. */
+/** Parses what the status scripts have reported about these sources. */
 export function readBackups(site: Site<'stores'>, sources: readonly Source[], answers: readonly HostAnswer[]): Backups {
   const [store] = site.stores;
   const readSource = ({ name, hosts, schedule }: Source): SourceReport => {
     const { known, problem } = readReport(
       { key: `source.${name}`, facts: { state: json(SourceState) } },
-      store,
+      name === OWN_STATE ? (hosts[0] ?? store) : store,
       answers,
     );
     if (known.state !== undefined)
@@ -81,6 +84,7 @@ export function readBackups(site: Site<'stores'>, sources: readonly Source[], an
   };
   return {
     host: readReport(HOST, store, answers),
+    orchestrators: readReports(HOST, listOrchestrators(sources), answers),
     disks: [readReport(DISK, store, answers)],
     sources: sources.map(readSource),
     uncovered: listUncovered(site),

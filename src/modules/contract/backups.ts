@@ -4,6 +4,7 @@ import type { Step } from './plan.ts';
 /** When a source is backed up: a calendar event of systemd, and the interval in seconds. */
 export const SCHEDULES = {
   hourly: { calendar: '*:00', seconds: 3600 },
+  afterHourly: { calendar: '*:15', seconds: 3600 },
   weekly: { calendar: 'Sat 01:00', seconds: 7 * 86_400 },
 };
 

@@ -41,6 +41,9 @@ describe('planning backups and restores', () => {
   it.each([
     ['backup postgersql', /is not backed up.*postgresql/],
     ['status backup vault-01', /`vault-01` is not backed up/],
+    ['backup key', /only works in a terminal/],
+    ['restore keybuzz', /only works in a terminal/],
+    ['restore off-site', /There is no off-site copy. Set backup.offSite/],
     ['restore all', /`all` is not backed up/],
     ['restore db-slave-01', /a part of its cluster. Use `postgresql`/],
     ['validate redis postgresql', /Unexpected argument `postgresql`/],

@@ -45,7 +45,7 @@ export function describeStream(get: () => Cluster): void {
     const before = await readStarts();
     await ask(real, "create table notes as select 'first' as note, '[1,2]'::vector as place");
     expect(await watchedWhile(real.fleet, [FIRST, STORE], () => succeed(real, 'deploy backup'))).toEqual([]);
-    expect(await attempt(real, 'status backup')).toBe('ok: 8 pass');
+    expect(await attempt(real, 'status backup')).toBe('ok: 8 pass, 2 warn');
     expect(hasCanary(real.slack.wire() + real.logs() + dumpRedis(real.redis.port), [])).toBe(false);
     expect(await readStarts()).toEqual(before);
     expect(await attempt(real, 'deploy backup')).toBe('ok: Nothing to change.');
@@ -61,7 +61,7 @@ export function describeStream(get: () => Cluster): void {
       expect(await sh(real, STORE, 'systemctl show -p NRestarts keybuzz-stream@postgresql')).toBe('NRestarts=0');
     });
     await succeed(real, 'validate backup');
-    expect(await attempt(real, 'status backup')).toBe('ok: 8 pass');
+    expect(await attempt(real, 'status backup')).toBe('ok: 8 pass, 2 warn');
   });
 
   it('follows the new primary within 2 min of a cut cable, and refuses to restore while that node is away', async () => {

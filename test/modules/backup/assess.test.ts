@@ -11,6 +11,8 @@ const sized = (...sizes: number[]): Fault => ({ backups: sizes.map((bytes) => ({
 describe('the checks of backup', () => {
   it.each<[string, number, number, (value: number) => Fault]>([
     ['fresh', 10.5 * DAY, 14 * DAY, (age) => ({ backups: [{ at: NOW - age, bytes: GB }] })],
+    ['fresh', 5400, 7200, (age) => ({ source: 'keybuzz', backups: [{ at: NOW - age, bytes: GB }] })],
+    ['off-site', 3 * 3600, 26 * 3600, (age) => ({ source: 'off-site', backups: [{ at: NOW - age, bytes: GB }] })],
     ['streaming', 60, 300, (lag) => ({ stream: { until: NOW - lag } })],
     ['slot', 50, 80, (percent) => ({ stream: { heldBytes: percent * GB } })],
     ['tested', 8 * DAY, 15 * DAY, (age) => ({ lastTest: jobResult(age) })],
@@ -38,21 +40,27 @@ describe('the checks of backup', () => {
     ['a table that was not compared', 'tested: warn', { lastTest: jobResult(0, { notCompared: 'shop.orders' }) }],
     ['a backup of half the size', 'size: warn', sized(2 * GB, GB)],
     ['an empty backup after one with data', 'size: fail', { lastFilledAt: NOW - 9 * DAY }],
-    ['no room for a backup and a copy', 'disk: fail', { facts: { 'free-bytes': String(6 * GB - 1) } }],
+    ['a sheet that was never confirmed', 'key: fail', { source: 'keybuzz', confirmedAt: null }],
+    ['a sheet that was confirmed long ago', 'key: warn', { source: 'keybuzz', confirmedAt: NOW - 180 * DAY }],
+    ['no room for a backup and a copy', 'disk: fail', { facts: { 'free-bytes': String(8 * GB - 1) } }],
   ])('reports %s as %s', (_title, expected, fault) => {
     expect(notPassing(fault)).toBe(expected);
   });
 
   it('passes with just over half the size, and with just enough room', () => {
-    expect(notPassing({ ...sized(2 * GB - 1, GB), facts: { 'free-bytes': String(6 * GB) } })).toBe('');
+    expect(notPassing({ ...sized(2 * GB - 1, GB), facts: { 'free-bytes': String(8 * GB) } })).toBe('');
   });
 
-  it('knows nothing while the backup host is unreachable', () => {
+  it('knows nothing while its hosts are unreachable', () => {
     expect(assessUnreachable().filter(({ answer }) => answer !== 'unknown')).toEqual([]);
   });
 
   it("passes no check of a source whose state can't be read", () => {
     const results = assessFault({ facts: { 'source.postgresql.state': '{"now":' } });
-    expect(results.filter(({ answer }) => answer === 'pass').map(({ check }) => check)).toEqual(['disk']);
+    expect(results.filter(({ answer }) => answer === 'pass').map(({ check }) => check)).toEqual([
+      'off-site',
+      'key',
+      'disk',
+    ]);
   });
 });

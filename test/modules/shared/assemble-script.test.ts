@@ -102,7 +102,9 @@ describe('every script', () => {
 
   it.each(scripts)('%s gives its secrets to no program as an argument or in the environment', (path) => {
     const lines = assembleScript(path).text.split('\n');
-    expect(lines.filter((line) => /\bexport\b.*PASSWORD|redis-cli/.test(line) && !line.startsWith('#'))).toEqual([]);
+    // --askpass reads it from stdin, and the socket of a scratch copy needs none.
+    const passing = /\bexport\b.*PASSWORD|redis-cli(?!.*--askpass| -s )/;
+    expect(lines.filter((line) => passing.test(line) && !line.startsWith('#'))).toEqual([]);
   });
 });
 

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh units.sh python.sh passwords.py jobs.py
+# needs: lib.sh system.sh preflight.sh services.sh program.sh
 #
 # Purpose: install the tools, settings and units of the backup host. start-jobs.sh starts the jobs.
-# Inputs: SETTINGS (JSON, for store.py), SOURCES (names), CALENDARS (when each is backed up), TIME_ZONE.
-# Secrets: BACKUP_PASSWORD TRANSFER_PASSWORD
+# Inputs: those of program.sh.
+# Secrets: BACKUP_PASSWORD TRANSFER_PASSWORD OFF_SITE_KEY OFF_SITE_USER? OFF_SITE_PASSWORD?
 # Changes: see docs/backups.md.
 
 preflight() {
@@ -20,38 +20,18 @@ preflight() {
 
 deploy_directories() {
   ensure_user keybuzz-copy /nonexistent
-  ensure_dir "$VOLUME" 0755 root:root
   ensure_dir "$VOLUME/sources" 0750 root:barman
   ensure_dir "$VOLUME/barman" 0700 barman:barman
-  ensure_dir "$VOLUME/copies" 0700 root:root
   ensure_dir "$VOLUME/pushed" 0700 restic-rest-server:restic-rest-server
 }
 
-# ensure_file without the diff, which would show a password or bury the rest of the plan.
-ensure_quietly() { DIFF_LINES_MAX=0 ensure_file "$@"; }
-
-deploy_program() {
-  local file
-  ensure_dir "$SETTINGS_DIRECTORY" 0755 root:root
-  ensure_dir "$PROGRAM_DIRECTORY" 0755 root:root
-  while read -r file; do
-    ensure_quietly "$PROGRAM_DIRECTORY/$file" 0644 root:root printf %s "${PYTHON_FILES[$file]}"
-  done < <(printf '%s\n' "${!PYTHON_FILES[@]}" | sort)
-  ensure_file "$SETTINGS_DIRECTORY/settings.json" 0644 root:root printf %s "$SETTINGS"
-}
-
-ensure_unit() { ensure_file "/etc/systemd/system/keybuzz-$1" 0644 root:root "${@:2}"; }
-
 deploy_units() {
-  local index
-  ensure_unit stream@.service job_unit stream 'Stream the changes of %i' Restart=always RestartSec=3 '' '[Install]' WantedBy=multi-user.target
-  ensure_unit upkeep@.service job_unit upkeep 'Look after the backups of %i' Type=oneshot TimeoutStartSec=1h
-  ensure_unit backup@.service recorded_unit backup 'Back up %i'
-  ensure_unit restore-test@.service recorded_unit restore-test 'Test the restore of %i' '' '[Unit]' 'After=keybuzz-backup@%i.service'
+  local locks='ExecStartPre=install -d -o barman -m 0700 /run/keybuzz-barman'
+  ensure_unit stream@.service job_unit stream 'Stream the changes of %i' "$locks" Restart=always RestartSec=3 \
+    '' '[Install]' WantedBy=multi-user.target
+  ensure_unit upkeep@.service job_unit upkeep 'Look after the backups of %i' "$locks" Type=oneshot TimeoutStartSec=1h
   ensure_unit upkeep@.timer timer_unit minutely
-  for index in "${!SOURCES[@]}"; do ensure_unit "backup@${SOURCES[index]}.timer" timer_unit "${CALENDARS[index]} $TIME_ZONE"; done
-  # A day after the weekly backups, so that it replays a day's WAL.
-  ensure_unit restore-test@.timer timer_unit "Sun 03:00 $TIME_ZONE"
+  deploy_jobs "$locks"
 }
 
 receiver_settings() {
@@ -80,7 +60,7 @@ deploy_receiver() {
   action=$(read_pending "$RECEIVER_UNIT")
   note_pending "$RECEIVER_UNIT" restart
   ensure_file /etc/default/restic-rest-server 0644 root:root receiver_settings
-  ensure_quietly "$SETTINGS_DIRECTORY/htpasswd" 0640 root:restic-rest-server run_python passwords.print_htpasswd "${SOURCES[@]}"
+  ensure_quietly "$SETTINGS_DIRECTORY/htpasswd" 0640 root:restic-rest-server run_python passwords.print_htpasswd keybuzz "${SOURCES[@]}"
   if ((CHANGES > before)); then action=restart; fi
   ensure_drop_in "$RECEIVER_UNIT"
   ensure_mount_dependency "$RECEIVER_UNIT" "$VOLUME"
@@ -94,9 +74,11 @@ main() {
   progress 1/3 "installing Barman and restic"
   ensure_packages barman postgresql-client-17 restic restic-rest-server
   progress 2/3 "writing the settings"
+  deploy_program ''
   deploy_directories
-  deploy_program
-  for source in "${SOURCES[@]}"; do deploy_source "$source"; done
+  for source in "${SOURCES[@]}"; do
+    if [[ $source != off-site ]]; then deploy_source "$source"; fi
+  done
   deploy_units
   deploy_receiver
   progress 3/3 "done"

@@ -5,10 +5,7 @@
 # Inputs: SOURCES (names).
 
 main() {
-  local units
-  mapfile -t units < <(list_units)
-  fact stopped-units "$(systemctl show -p Id,ActiveState,UnitFileState "$RECEIVER_UNIT" "${units[@]}" |
-    awk -v RS= '!/ActiveState=activ/ || !/UnitFileState=enabled/' | sed -n 's/^Id=//p')"
+  { echo "$RECEIVER_UNIT" && list_units; } | report_stopped
   report_data_disks "$VOLUME"
   report_volumes "$VOLUME"
   run_python commands.report_status

@@ -72,11 +72,12 @@ def run_jobs(mode, job, *names):
 
 @explaining()
 def run_missing_jobs(mode, *names):
-    """Those that have never run, or failed the last time."""
+    """Those that have never run or failed the last time, and both if the backups are gone."""
     known = {source.name: source for source in list_sources()}
     for done, name in enumerate(names):
+        has_backups = name in known and describe(known[name])["backups"]
         for job, change in JOBS.items():
-            if name in known and "text" in (known[name].read_result(job) or {}):
+            if has_backups and "text" in (known[name].read_result(job) or {}):
                 continue
             protocol_line("change", job, name, change)
             if mode == "apply":
@@ -123,3 +124,20 @@ def start_backup(name):
 @explaining()
 def try_backup(name):
     subprocess.run(["systemctl", "start", find_source(name).unit("backup")], check=False)
+
+
+@explaining()
+def restore_volume(mode, at):
+    """A new host can only open the off-site copy once it has its tools."""
+    if mode != "apply" and all(source.name != "off-site" for source in list_sources()):
+        protocol_line("change", "directory", VOLUME, "filled from the off-site copy, predicted")
+        return
+    source = find_source("off-site")
+    snapshot = DRIVERS[source.kind].choose(source, int(at) if at else None)
+    when = format_time(snapshot.at)
+    protocol_line(
+        "change", "directory", VOLUME, f"restored as of {when}; its backups are kept in before-restore-<date>"
+    )
+    if mode == "apply":
+        fact("kept-data", DRIVERS[source.kind].fetch_volume(source, snapshot))
+        check("copy", "pass", "checked", f"It has the backups of {when}")

@@ -70,7 +70,8 @@ class DumpDriver(ABC):
         self.apply_retention(source)
         scratch.create()
         try:
-            require_room(self.estimate_room(repository.list_snapshots()), "a backup")
+            if size := self.estimate_room(repository.list_snapshots()):
+                require_room(size, "a backup")
             notes = {"at": int(time.time()), **self.dump(source, scratch.work)}
             with locked(f"{source.name}.repository"):
                 return {"text": f"backup of {format_size(repository.save(scratch.work, notes))}"}

@@ -15,10 +15,16 @@ import sys
 import time
 
 import pg_driver
+from off_site import OffSiteDriver
+from own_state import OwnStateDriver
 from scratch import remove_expired
 from store import BackupError, find_source, quote, write_json
 
-DRIVERS = {"postgresql": pg_driver}
+DRIVERS = {
+    "postgresql": pg_driver,
+    "keybuzz": OwnStateDriver(),
+    "off-site": OffSiteDriver(),
+}
 
 RECONNECT_SECONDS = 3
 

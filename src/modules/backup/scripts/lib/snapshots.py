@@ -74,8 +74,8 @@ class Repository:
         self.update_catalog()
         return size
 
-    def restore(self, snapshot, directory):
-        self.restic("restore", "--quiet", "--no-lock", snapshot.id, "--target", directory)
+    def restore(self, snapshot, directory, *options):
+        self.restic("restore", "--quiet", "--no-lock", snapshot.id, "--target", directory, *options)
 
     def check(self):
         """Only reading all data finds a flipped byte."""

@@ -3,6 +3,7 @@
 import fcntl
 import json
 import os
+import re
 import shutil
 import subprocess
 import time
@@ -112,9 +113,12 @@ def run(*command, **options):
         raise BackupError(f"{Path(command[0]).name} timed out.", "Check the network, then try again.") from late
     if done.returncode == 0:
         return done.stdout
-    lines = (done.stdout + done.stderr).strip().splitlines() or [f"status {done.returncode}"]
+    # Without the login in a URL.
+    lines = re.sub(r"//\S*@", "//", done.stdout + done.stderr).strip().splitlines() or [f"status {done.returncode}"]
     print(*(f" {line}" for line in lines[-40:]), sep="\n", flush=True)
-    raise BackupError(f"{Path(command[0]).name} failed: {quote(lines[-1])}.", "Fix the cause, then try again.")
+    # restic adds advice.
+    cause = next((line[7:] for line in lines if line.startswith("Fatal: ")), lines[-1])
+    raise BackupError(f"{Path(command[0]).name} failed: {quote(cause)}.", "Fix the cause, then try again.")
 
 
 def quote(text):

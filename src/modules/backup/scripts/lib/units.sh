@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this one
-# Purpose: the systemd units of the backup host.
+# Purpose: the systemd units that take and test backups.
 # Inputs: SOURCES (names), STREAMED (those with a stream).
 
 VOLUME=/opt/keybuzz/backup
@@ -15,6 +15,12 @@ list_units() {
   for source in "${SOURCES[@]}"; do printf '%s\n' keybuzz-{backup,restore-test}"@$source.timer"; done
 }
 
+# report_stopped: names the units on stdin that are stopped or disabled.
+report_stopped() {
+  fact stopped-units "$(xargs systemctl show -p Id,ActiveState,UnitFileState |
+    awk -v RS= '!/ActiveState=activ/ || !/UnitFileState=enabled/' | sed -n 's/^Id=//p')"
+}
+
 # job_unit <job> <description> <more lines>...
 job_unit() {
   cat <<END
@@ -27,7 +33,6 @@ RequiresMountsFor=$VOLUME
 StartLimitIntervalSec=0
 
 [Service]
-ExecStartPre=install -d -o barman -m 0700 /run/keybuzz-barman
 ExecStart=/usr/bin/python3 -u $PROGRAM_DIRECTORY/jobs.py $1 %i
 END
   printf '%s\n' "${@:3}"

@@ -1,0 +1,143 @@
+"""The off-site copy: a source whose data is the backup volume."""
+
+import fcntl
+import filecmp
+import json
+import os
+import random
+import shutil
+import time
+import uuid
+from contextlib import ExitStack
+
+from dumps import DumpDriver, choose_snapshot
+from remote import RemoteRepository
+from scratch import Scratch
+from store import DAY, VOLUME, BackupError, count, format_flag, list_sources, locked, require_room, run, write_file
+
+# With their owners, whose numbers may differ on a new host. `sources` comes first: it says how far the WAL reaches.
+DIRECTORIES = {"sources": "root:barman", "barman": "barman:", "pushed": "restic-rest-server:"}
+
+# Of restic and Barman: what refers to other files, or moves on to them, is taken before those.
+ORDER = ("snapshots", "index", "meta", "streaming")
+
+VOLUME_ID = VOLUME / "sources/volume-id"
+
+SAMPLE_FILES = 100
+
+# A restore test reads a larger copy in this many weekly parts.
+READ_WHOLE_BYTES = 10 << 30
+PARTS = 4
+
+
+def link_tree(origin, target):
+    """Keeps the files as they are now, while the jobs go on. Returns their number."""
+    target.mkdir(mode=origin.stat().st_mode & 0o777)
+    seen, files = {"locks"} if (origin / "snapshots").is_dir() else set(), 0
+    names = set(os.listdir(origin)) - seen
+    while names:
+        pending, names = sorted(names, key=lambda name: ORDER.index(name) if name in ORDER else len(ORDER)), set()
+        seen.update(pending)
+        for name in pending:
+            try:
+                files += link_entry(origin / name, target / name)
+            except FileNotFoundError:
+                # It may have been renamed.
+                names = set(os.listdir(origin)) - seen
+    return files
+
+
+def link_entry(origin, target):
+    if origin.is_dir() and not origin.is_symlink():
+        return link_tree(origin, target)
+    # A segment that is being written could get a hole during a slow upload.
+    (shutil.copy2 if origin.suffix == ".partial" else os.link)(origin, target, follow_symlinks=False)
+    return 1
+
+
+def is_unchanged(name, snapshot):
+    try:
+        return (VOLUME / name).stat().st_mtime < snapshot.at
+    except FileNotFoundError:
+        return False
+
+
+class OffSiteRepository(RemoteRepository):
+    def check(self):
+        self.require()
+        parts = PARTS if self.list_snapshots()[-1].size > READ_WHOLE_BYTES else 1
+        week = int(time.time()) // (7 * DAY)
+        self.restic("check", "--quiet", "--no-lock", f"--read-data-subset={week % parts + 1}/{parts}")
+
+
+class OffSiteDriver(DumpDriver):
+    open_repository = OffSiteRepository
+
+    def estimate_room(self, _snapshots):
+        return 0
+
+    def dump(self, source, directory):
+        if not VOLUME_ID.exists():
+            write_file(VOLUME_ID, str(uuid.uuid4()))
+        with ExitStack() as locks:
+            for other in list_sources():
+                locks.enter_context(locked(f"{other.name}.retention", fcntl.LOCK_SH))
+            files = sum(link_tree(VOLUME / name, directory / name) for name in DIRECTORIES)
+        shutil.rmtree(directory / "sources" / source.name, ignore_errors=True)
+        return {"items": files, "volume": VOLUME_ID.read_text()}
+
+    def make_copy(self, scratch, snapshot):
+        """Of some files only: the volume has no room for itself."""
+        repository = self.open_repository(scratch.source)
+        nodes = map(json.loads, repository.restic("ls", "--no-lock", "--json", snapshot.id).splitlines())
+        names = [node["path"][1:] for node in nodes if node.get("type") == "file" and node["size"] < 32 << 20]
+        sample = random.sample(names, min(len(names), SAMPLE_FILES))
+        scratch.create()
+        repository.restore(snapshot, scratch.dump, *(f"--include=/{name}" for name in sample))
+        return self.check_copy(scratch, snapshot)
+
+    def check_copy(self, scratch, snapshot):
+        compared = 0
+        for name in (path.relative_to(scratch.dump) for path in scratch.dump.rglob("*") if path.is_file()):
+            if filecmp.cmpfiles(scratch.dump, VOLUME, [name], shallow=False)[0]:
+                compared += 1
+            elif is_unchanged(name, snapshot):
+                raise BackupError(f"{VOLUME / name} differs from its off-site copy.", "Check the backup volume.")
+        read = "all" if snapshot.size <= READ_WHOLE_BYTES else "this week's quarter"
+        return {"text": f"{read} of its data is intact; {count(compared, 'restored file')} equal those on the volume"}
+
+    def choose(self, source, moment):
+        """A backup host that was reinstalled or emptied goes on copying what little it has."""
+        repository = self.open_repository(source)
+        repository.require()
+        snapshots = repository.fetch_snapshots()
+        chosen = choose_snapshot(source, snapshots, moment)
+        others = [one for one in snapshots if one.notes["volume"] != chosen.notes["volume"]]
+        if moment is None and others:
+            raise BackupError(
+                "The off-site copy has more than one backup volume.",
+                f"Use {format_flag(others[-1].at)} for the earlier one, or {format_flag(chosen.at)} for the latest.",
+            )
+        require_room(chosen.size, "the off-site copy")
+        return chosen
+
+    def fetch_volume(self, source, snapshot):
+        """Puts the snapshot in place of the backups, and stops their units. Returns the directory with the old ones."""
+        scratch = Scratch(source, "restore")
+        scratch.create()
+        try:
+            self.open_repository(source).restore(snapshot, scratch.dump)
+            for name, owner in DIRECTORIES.items():
+                run("chown", "-Rh", owner, scratch.dump / name)
+            jobs = ("stream", "upkeep", "backup", "restore-test")
+            run("systemctl", "stop", "restic-rest-server.service", *(f"keybuzz-{job}@*" for job in jobs))
+            kept = VOLUME / time.strftime("before-restore-%Y%m%dT%H%M%SZ", time.gmtime())
+            kept.mkdir(mode=0o700)
+            for name in DIRECTORIES:
+                if (VOLUME / name).exists():
+                    (VOLUME / name).rename(kept / name)
+                (scratch.dump / name).rename(VOLUME / name)
+            os.sync()
+            return kept
+        finally:
+            scratch.remove()
