@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { parse } from '../commands/grammar/parse.ts';
 import { buildGrammar } from '../commands/index.ts';
 import { openCommands } from '../commands/open.ts';
+import { RECOVERY_COMMANDS } from '../commands/planning/backups.ts';
 import { loadPartialConfig, loadTerminalConfig } from '../config/index.ts';
 import { CommandError, explainError } from '../core/errors.ts';
 import { projectFile } from '../core/project-file.ts';
@@ -68,6 +69,17 @@ async function runDoctor(args: readonly string[]): Promise<number> {
   return exit;
 }
 
+async function runRecovery(args: readonly string[]): Promise<number> {
+  const recovery = await import('./recovery.ts');
+  const lines = await recovery.runRecovery(
+    args.filter((word) => word !== '--json'),
+    writeError,
+  );
+  const document = jsonOfReply({ kind: 'recovery', lines }, EXIT.ok);
+  writeLine(args.includes('--json') ? printableJson(JSON.stringify(document, undefined, 2)) : lines.join('\n'));
+  return EXIT.ok;
+}
+
 async function run(args: readonly string[]): Promise<number> {
   const [word] = args;
   const name = PROCESSES.find((one) => one === word);
@@ -78,6 +90,7 @@ async function run(args: readonly string[]): Promise<number> {
     return processes[name]();
   }
   if (word === 'doctor') return runDoctor(args.slice(1));
+  if (RECOVERY_COMMANDS.includes(args.slice(0, 2).join(' '))) return runRecovery(args);
   if (word === undefined || word === '--help' || word === '-h') {
     writeLine(renderMessage(usageMessage(), detectStyle(process.stdout)).join('\n'));
   } else if (word === '--version' || word === '-v') writeLine(version());

@@ -15,7 +15,14 @@ import {
   tryStat,
 } from './environment.ts';
 import { listAddresses, type RedisEndpoint } from './redis-url.ts';
-import { BotVariables, CommandVariables, SharedVariables, WorkerVariables, type LOG_LEVELS } from './variables.ts';
+import {
+  BotVariables,
+  CommandVariables,
+  DEFAULT_REDIS_URL,
+  SharedVariables,
+  WorkerVariables,
+  type LOG_LEVELS,
+} from './variables.ts';
 
 export interface SharedConfig {
   redis: RedisEndpoint;
@@ -165,6 +172,16 @@ export function loadTerminalConfig(env: Environment = process.env): TerminalConf
   const shared = readShared(reading);
   const command = readCommand(reading);
   return finish(reading, shared && command && { ...shared, ...command, login: findLogin(reading.env) });
+}
+
+/** For the commands that work without an inventory and a policy. Throws ConfigError. */
+export function loadRecoveryConfig(env: Environment = process.env): { login: string; redisUrl: string } {
+  const reading = startReading(env);
+  const valid = readVariables(reading, SharedVariables.pick({ REDIS_URL: true }));
+  return finish(
+    reading,
+    valid && { login: findLogin(reading.env), redisUrl: reading.env.REDIS_URL ?? DEFAULT_REDIS_URL },
+  );
 }
 
 function without(env: Record<string, string>, names: readonly string[]): Record<string, string> {

@@ -71,11 +71,13 @@ const timeOfDay = z
   })
   .refine((time) => time === undefined || isZone(time.zone), 'has an unknown time zone');
 
+export const DEFAULT_REDIS_URL = 'redis://127.0.0.1:6379/0';
+
 export const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent'] as const;
 
 /** Variables that every process reads. */
 export const SharedVariables = z.object({
-  REDIS_URL: redisUrl.prefault('redis://127.0.0.1:6379/0'),
+  REDIS_URL: redisUrl.prefault(DEFAULT_REDIS_URL),
   KEYBUZZ_REDIS_PREFIX: z
     .string()
     .regex(/^[A-Za-z0-9_-]{1,40}$/, 'is not a word of at most 40 letters, digits, - and _')

@@ -8,7 +8,7 @@ export interface JsonReply {
   format: 1;
   /** The exit code, for scripts that lose it in a pipe. */
   exit: number;
-  reply: Reply | Diagnosis;
+  reply: Reply | Diagnosis | { kind: 'recovery'; lines: string[] };
 }
 
 /** The same for a command that was refused or failed before it had an answer. */
@@ -19,7 +19,7 @@ export interface JsonFailure {
 }
 
 /** The document for a reply; that of `validate` has its checklist. */
-export function jsonOfReply(reply: Reply | Diagnosis, exit: number): JsonReply {
+export function jsonOfReply(reply: JsonReply['reply'], exit: number): JsonReply {
   const checklist = reply.kind === 'started' || reply.kind === 'run' ? buildChecklist(reply.state) : undefined;
   return { format: 1, exit, reply: checklist === undefined ? reply : ({ ...reply, checklist } as Reply) };
 }

@@ -33,7 +33,12 @@ export function usageMessage(): Message {
       'keybuzz <command>, as in Slack. `keybuzz help all` lists every command, `keybuzz help deploy` explains one.',
     ],
     parts: [
-      table('COMMAND', [...tasks, ['keybuzz doctor', 'Check the setup of KeyBuzz']]),
+      table('COMMAND', [
+        ...tasks,
+        ['keybuzz doctor', 'Check the setup of KeyBuzz'],
+        ['keybuzz backup key', 'Print the recovery sheet (as root)'],
+        ['keybuzz restore keybuzz', 'Bring KeyBuzz back with that sheet (as root)'],
+      ]),
       table('OPTION', OPTIONS),
       table('PROCESS', processes),
       { kind: 'lines', lines: [[EXIT_CODES]] },

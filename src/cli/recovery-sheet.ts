@@ -1,0 +1,109 @@
+import { execFile } from 'node:child_process';
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { isDeepStrictEqual, promisify } from 'node:util';
+import { CommandError, ExternalError, RefusedError } from '../core/errors.ts';
+import { sha256 } from '../core/hash.ts';
+import { OFF_SITE, OWN_STATE } from '../modules/backup/sources.ts';
+
+/** `deploy backup` writes the first, and its checks read the second. */
+const SHEET_FILE = '/etc/keybuzz-backup/repositories.ini';
+const CONFIRMED_FILE = '/etc/keybuzz/confirmed-sheet.json';
+
+/** restic itself retries a lost connection for 15 min. */
+const OPEN_MS = 30_000;
+
+/** Not ours, where another RESTIC_PASSWORD_FILE would override the sheet. */
+const ENVIRONMENT = { PATH: '/usr/local/bin:/usr/bin:/bin', HOME: '/root' };
+
+/** The environment with which restic opens it. */
+export type Repository = Record<string, string>;
+
+/** KeyBuzz's own backups on the backup host, and the off-site copy. */
+export interface Sheet {
+  own: Repository;
+  offSite: Repository | undefined;
+}
+
+const SETTING = /^(RESTIC_REPOSITORY|RESTIC_PASSWORD|(?:AWS|AZURE|B2)_[A-Z_]+)=(\S*)$/;
+
+function invalid(what: string): CommandError {
+  const fix = 'Enter the whole sheet, as `keybuzz backup key` printed it.';
+  return new CommandError(`The recovery sheet ${what}.`, { code: 'KEYBUZZ_SHEET_INVALID', fix });
+}
+
+/** Throws CommandError, which names a line but never its text. */
+export function parseSheet(text: string): Sheet {
+  const sections = new Map<string, Repository>();
+  let section: Repository | undefined;
+  for (const [index, line] of text
+    .split('\n')
+    .map((one) => one.trim())
+    .entries()) {
+    const [, name, value = ''] = SETTING.exec(line) ?? [];
+    if (line === `[${OWN_STATE}]` || line === `[${OFF_SITE}]`) sections.set(line.slice(1, -1), (section = {}));
+    else if (section !== undefined && name !== undefined) section[name] = value;
+    else if (line !== '' && !line.startsWith('#')) throw invalid(`is invalid in line ${index + 1}`);
+  }
+  for (const [name, repository] of sections) {
+    const missing = ['RESTIC_REPOSITORY', 'RESTIC_PASSWORD'].find((variable) => !repository[variable]);
+    if (missing !== undefined) throw invalid(`has no ${missing} under [${name}]`);
+  }
+  const own = sections.get(OWN_STATE);
+  if (own === undefined) throw invalid(`has no [${OWN_STATE}]`);
+  return { own, offSite: sections.get(OFF_SITE) };
+}
+
+/** Returns a program's output. Throws ExternalError with its own words. */
+export async function runProgram(program: string, args: string[], variables = {}, timeout = 0): Promise<string> {
+  try {
+    const options = { env: { ...ENVIRONMENT, ...variables }, maxBuffer: Infinity, timeout };
+    return (await promisify(execFile)(program, args, options)).stdout;
+  } catch (error) {
+    const { code, killed, stderr = '' } = error as { code: unknown; killed?: boolean; stderr?: string };
+    const words = /Fatal: (.*)/.exec(stderr)?.[1] ?? stderr.trim().split('\n').at(-1);
+    const failure = killed ? 'timed out' : `failed: “${words?.replace(/\/\/\S*@/g, '//')}”`;
+    throw new ExternalError(`${program} ${code === 'ENOENT' ? 'is not installed' : failure}.`, {
+      code: 'KEYBUZZ_PROGRAM_FAILED',
+      fix: code === 'ENOENT' ? `Run apt install ${program}, then try again.` : 'Fix the cause, then try again.',
+    });
+  }
+}
+
+/** Runs a command of restic that only reads. */
+export function restic(repository: Repository, args: string[], timeoutMs = 0): Promise<string> {
+  return runProgram('restic', ['--no-lock', '--no-cache', ...args], repository, timeoutMs);
+}
+
+/** Throws ExternalError unless it responds and accepts the key. */
+export async function requireOpen(repository: Repository): Promise<void> {
+  await restic(repository, ['cat', 'config'], OPEN_MS);
+}
+
+function readSheetFile(): string {
+  if (existsSync(SHEET_FILE)) return readFileSync(SHEET_FILE, 'utf8');
+  const fix = 'Type `deploy backup`, then try again on the orchestrator.';
+  throw new RefusedError('This host has no recovery sheet.', { code: 'KEYBUZZ_SHEET_MISSING', fix });
+}
+
+/** The lines of `backup key`. Throws RefusedError before `deploy backup`. */
+export function printSheet(): string[] {
+  return [
+    '# KeyBuzz recovery sheet. It opens all backups and credentials: keep it safe, outside the fleet.',
+    '# To check your copy: keybuzz backup key --confirm',
+    '# To use it: "Everything is lost" in docs/backups.md',
+    '',
+    ...readSheetFile().trim().split('\n'),
+  ];
+}
+
+/** Records that a person's copy of the sheet opens the repositories. Throws CommandError or ExternalError. */
+export async function confirmSheet(sheet: Sheet): Promise<string[]> {
+  const current = readSheetFile();
+  if (!isDeepStrictEqual(sheet, parseSheet(current))) throw invalid('differs from the current one');
+  await requireOpen(sheet.own);
+  if (sheet.offSite !== undefined) await requireOpen(sheet.offSite);
+  const confirmed = JSON.stringify({ at: Math.floor(Date.now() / 1000), hash: sha256(current) });
+  writeFileSync(`${CONFIRMED_FILE}.new`, confirmed, { flush: true });
+  renameSync(`${CONFIRMED_FILE}.new`, CONFIRMED_FILE);
+  return [`Your recovery sheet opens KeyBuzz's backups${sheet.offSite === undefined ? '' : ' and the off-site copy'}.`];
+}

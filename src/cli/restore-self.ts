@@ -1,0 +1,137 @@
+import { spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import * as z from 'zod';
+import { parseRedisUrl } from '../config/redis-url.ts';
+import { ExternalError, RefusedError } from '../core/errors.ts';
+import { formatAge } from '../core/text.ts';
+import { requireEmptyRedis, restoreState } from '../jobs/restore-state.ts';
+import { OWN_STATE } from '../modules/backup/sources.ts';
+import { requireOpen, restic, runProgram, type Repository, type Sheet } from './recovery-sheet.ts';
+
+/** What own_state.py backs up. */
+const FILES = ['/etc/keybuzz', '/etc/systemd/system/keybuzz.service', '/usr/local/bin/keybuzz'];
+
+/** See snapshots.py. */
+const TAG = 'keybuzz=';
+const Notes = z.object({ at: z.number(), database: z.number().default(0), prefix: z.string().default('') });
+const Listed = z.array(z.object({ id: z.hex(), tags: z.array(z.string()).default([]) }));
+
+export interface RestoreSelfRequest {
+  /** The empty database to fill. It replaces the one in the restored keybuzz.env. */
+  redisUrl: string;
+  /** Seconds since 1970: take no later backup. */
+  at: number;
+  askForSheet: () => Promise<Sheet>;
+  showProgress: (line: string) => void;
+}
+
+/** Restores the newest snapshot up to this time, with these options of restic. Returns its notes. */
+async function fetchNewest(repository: Repository, at: number, options: string[]) {
+  await requireOpen(repository);
+  const snapshots = Listed.parse(JSON.parse(await restic(repository, ['snapshots', '--json']))).flatMap(
+    ({ id, tags }) =>
+      tags
+        .filter((tag) => tag.startsWith(TAG))
+        .map((tag) => ({ id, ...Notes.parse(JSON.parse(decodeURIComponent(tag.slice(TAG.length)))) })),
+  );
+  const newest = snapshots.sort((one, other) => one.at - other.at).findLast((one) => one.at <= at);
+  if (newest === undefined) {
+    const fix = 'Choose another time with `--at`.';
+    throw new ExternalError('There is no backup up to that time.', { code: 'KEYBUZZ_BACKUP_MISSING', fix });
+  }
+  await restic(repository, ['restore', newest.id, ...options]);
+  return newest;
+}
+
+/** From the backup host, which has the newest, or else from the off-site copy of its repository. */
+async function fetchBackup({ at, askForSheet, showProgress }: RestoreSelfRequest, directory: string) {
+  const { own, offSite } = await askForSheet();
+  const target = ['--target', directory];
+  try {
+    showProgress('Fetching the backup from the backup host');
+    return await fetchNewest(own, at, target);
+  } catch (error) {
+    if (!(error instanceof ExternalError) || offSite === undefined) throw error;
+    showProgress(`${error.message} Fetching it from the off-site copy`);
+  }
+  const path = `/pushed/${OWN_STATE}`;
+  const copy = await fetchNewest(offSite, at, [...target, '--include', path]);
+  if (!existsSync(join(directory, path, 'config'))) {
+    throw new ExternalError('That off-site copy has no backup of KeyBuzz.', {
+      code: 'KEYBUZZ_BACKUP_MISSING',
+      fix: `Try \`--at ${new Date((copy.at - 1) * 1000).toISOString().replace('.000', '')}\` or earlier.`,
+    });
+  }
+  return fetchNewest({ ...own, RESTIC_REPOSITORY: join(directory, path) }, at, target);
+}
+
+/** Calls `use` while a scratch server has the directory's dump.rdb. */
+async function withScratchRedis<T>(directory: string, use: (socket: string) => Promise<T>): Promise<T> {
+  const socket = join(directory, 'redis.sock');
+  const server = spawn('redis-server', ['--port', '0', '--unixsocket', socket, '--dir', directory, '--save', '']);
+  try {
+    for await (const line of createInterface({ input: server.stdout })) {
+      if (/ready to accept connections/i.test(line)) return await use(socket);
+    }
+    const fix = 'Install a Redis that is at least as new as the old one, or choose another backup with `--at`.';
+    throw new ExternalError("Redis can't load the backup.", { code: 'KEYBUZZ_BACKUP_INVALID', fix });
+  } finally {
+    server.kill('SIGKILL');
+  }
+}
+
+/** Returns the new names of those that were there. */
+async function restoreFiles(archive: string, redisUrl: string): Promise<string[]> {
+  const suffix = `.before-restore-${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}`;
+  const present = FILES.filter((path) => existsSync(path));
+  for (const path of present) await rename(path, path + suffix);
+  await runProgram('tar', ['-C', '/', '-xpf', archive]);
+  const file = '/etc/keybuzz/keybuzz.env';
+  const others = (await readFile(file, 'utf8')).replace(/^REDIS_URL=.*\n?/gm, '');
+  await writeFile(file, `REDIS_URL='${redisUrl.replaceAll("'", '%27')}'\n${others}`);
+  await runProgram('systemctl', ['daemon-reload']);
+  return present.map((path) => path + suffix);
+}
+
+async function preflight(): Promise<void> {
+  const refuse = (reason: string, fix: string) => new RefusedError(reason, { code: 'KEYBUZZ_RESTORE_REFUSED', fix });
+  const state = await runProgram('systemctl', ['show', '--value', '-p', 'ActiveState', 'keybuzz.service']);
+  if (!['inactive', 'failed'].includes(state.trim())) {
+    throw refuse('KeyBuzz is running.', 'Run systemctl stop keybuzz, then try again.');
+  }
+  await runProgram('id', ['keybuzz']).catch(() => {
+    throw refuse('The user keybuzz is missing.', 'Run useradd --system --create-home keybuzz, then try again.');
+  });
+  await runProgram('restic', ['version']);
+  await runProgram('redis-server', ['--version']);
+}
+
+/**
+ * `restore keybuzz`: brings back its files and its Redis, and returns the lines of the result. Redis comes last, so a
+ * restore that was cut off can be repeated. Throws KeybuzzError.
+ */
+export async function restoreSelf(request: RestoreSelfRequest): Promise<string[]> {
+  const target = parseRedisUrl(request.redisUrl);
+  await preflight();
+  await requireEmptyRedis(target);
+  // /tmp may be in memory.
+  const directory = await mkdtemp('/var/tmp/keybuzz-restore-');
+  try {
+    const { at, database, prefix } = await fetchBackup(request, directory);
+    return await withScratchRedis(directory, async (socket) => {
+      const kept = await restoreFiles(join(directory, 'files.tar'), request.redisUrl);
+      const abandoned = await restoreState({ socket, database, prefix }, target);
+      return [
+        `Restored KeyBuzz as of ${formatAge(Date.now() / 1000 - at)} ago, with a change freeze.`,
+        ...(abandoned.length === 0 ? [] : [`Unfinished then, now abandoned: ${abandoned.join(', ')}`]),
+        ...kept.map((path) => `Kept: ${path}`),
+        'Start it: systemctl enable --now keybuzz',
+      ];
+    });
+  } finally {
+    await rm(directory, { recursive: true });
+  }
+}

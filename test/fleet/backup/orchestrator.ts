@@ -1,0 +1,138 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { RunState } from '../../../src/jobs/index.ts';
+import { newestOfRun } from '../../../src/presenters/run/results.ts';
+import { openFleet, type Fleet } from '../host/fleet.ts';
+import { initPid } from '../host/host.ts';
+import { must } from '../host/process.ts';
+import { fleetSettings } from '../host/settings.ts';
+import { describeRun, onlySources, sh, STORE } from './backups.ts';
+
+const ROOT = join(import.meta.dirname, '../../..');
+
+export const ORCHESTRATOR = 'install-01';
+/** It stands in for a store outside the fleet. */
+export const FAR_STORE = 'vault-01';
+const FAR_PASSWORD = 'canary/Off@Site%Password';
+
+const INSTALL = 'apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qqy --no-install-recommends install';
+
+/** So that a test does the same at any time of day. */
+const HOLD_TIMERS = `mkdir -p /etc/systemd/system/keybuzz-backup@.timer.d
+printf '[Timer]\\nOnCalendar=\\nOnCalendar=2099-01-01\\n' >/etc/systemd/system/keybuzz-backup@.timer.d/test.conf`;
+
+/** What `git clone` and `npm ci` leave that the program needs. */
+const PROGRAM = [
+  ...['dist', 'src', 'inventory', 'package.json', 'manifest.json'],
+  ...['ssh2', 'asn1', 'bcrypt-pbkdf', 'safer-buffer', 'tweetnacl'].map((name) => `node_modules/${name}`),
+];
+
+const START_FAR_STORE = `${INSTALL} restic-rest-server
+mkdir /srv/far
+echo "far:{SHA}$(printf %s '${FAR_PASSWORD}' | openssl sha1 -binary | base64)" >/srv/far/.htpasswd
+systemd-run --unit far restic-rest-server --append-only --path /srv/far --listen :8100`;
+
+/** The first block of code in a page of docs/ that contains this text. */
+function readBlock(page: string, text: string): string {
+  const blocks = readFileSync(join(ROOT, 'docs', page), 'utf8').matchAll(/^```\w*\n(.*?)^```/gms);
+  const block = [...blocks].find(([, code]) => code?.includes(text))?.[1];
+  if (block === undefined) throw new Error(`No code in ${page} has ${text}.`);
+  return block.replaceAll('apt install', INSTALL).replace(/^.*(?:git clone|npm ci).*\n/gm, '');
+}
+
+const write = (path: string, text: string) => `cat >${path} <<'END'\n${text.trimEnd()}\nEND`;
+const firstDay = (text: string) => readBlock('first-day.md', text);
+
+/** Slack is out of reach, so only the terminal works. */
+function configure({ sshKeyFile, knownHostsFile }: Fleet, platform: string): string {
+  const secrets = firstDay('SLACK_BOT_TOKEN=')
+    .replaceAll('…', 'none')
+    .replace(/^HCLOUD.*/m, 'KEYBUZZ_MONITOR=off');
+  const settings = firstDay('KEYBUZZ_POLICY=').replace('<password>', 'old').replace(/<ID.*/, 'C0OPS');
+  return [
+    firstDay('requirepass').replace('<password>', 'old'),
+    'useradd --system --create-home keybuzz',
+    'mkdir -p -m 700 /etc/keybuzz/{credentials,import} && cd /etc/keybuzz && cp -r /opt/keybuzz-bot/inventory .',
+    write('id_ed25519', readFileSync(sshKeyFile, 'utf8')),
+    write('inventory/known_hosts', readFileSync(knownHostsFile, 'utf8')),
+    write('inventory/policy.yaml', firstDay('self: confirm')),
+    write('inventory/platform.yaml', platform),
+    write('keybuzz.env', settings.replace(/<output.*/, 'k'.repeat(32))),
+    write('secrets.env', secrets),
+    write('credentials/backup.env', `OFF_SITE_USER=far\nOFF_SITE_PASSWORD='${FAR_PASSWORD}'`),
+    'chmod 600 credentials/backup.env',
+    write('/etc/systemd/system/keybuzz.service', firstDay('[Unit]')),
+    write('/usr/local/bin/keybuzz', firstDay('#!/bin/sh')),
+    firstDay('chmod 755'),
+  ].join('\n');
+}
+
+async function prepareHosts(fleet: Fleet): Promise<void> {
+  for (const host of [ORCHESTRATOR, STORE]) await sh({ fleet }, host, HOLD_TIMERS);
+  const root = `/proc/${initPid(fleetSettings(), ORCHESTRATOR)}/root`;
+  await must(['install', process.execPath, `${root}/usr/local/bin/node`]);
+  await must(['mkdir', `${root}/opt/keybuzz-bot`]);
+  await must(['env', '-C', ROOT, 'cp', '-rL', '--parents', ...PROGRAM, `${root}/opt/keybuzz-bot`]);
+}
+
+/** A fleet in which KeyBuzz itself runs on install-01, installed as the docs say. */
+export interface Orchestrated {
+  fleet: Fleet;
+  /** Runs bash on install-01 as root. Returns its output and errors, however it ends. */
+  asRoot(script: string, input?: string): Promise<string>;
+  /** Types a command as Olga, and approves it. Returns `describeRun`, or the error. */
+  type(text: string): Promise<string>;
+  /** The same for a command that must end well, with no failed result. */
+  succeed(text: string): Promise<void>;
+  /** The checks of `status backup` that don't pass: `fail key: …`. */
+  listProblems(): Promise<string>;
+  /** Brings KeyBuzz back on an empty install-01, with the commands of docs/backups.md. Returns their output. */
+  recover(sheet: string): Promise<string>;
+}
+
+function operate(fleet: Fleet): Orchestrated {
+  async function asRoot(script: string, input = ''): Promise<string> {
+    return (await fleet.exec(ORCHESTRATOR, `set -e; { ${script}\n} 2>&1 <<'INPUT'\n${input}\nINPUT`)).stdout.trim();
+  }
+  async function run(text: string): Promise<RunState | string> {
+    const { stdout } = await fleet.exec(ORCHESTRATOR, `SUDO_USER=olga keybuzz ${text} --json`);
+    const { state } = (JSON.parse(stdout) as { reply?: { state?: RunState } }).reply ?? {};
+    return state?.status === 'waiting-approval' ? run(`approve ${state.runId}`) : (state ?? stdout);
+  }
+  async function type(text: string): Promise<string> {
+    const result = await run(text);
+    return typeof result === 'string' ? result : describeRun(result);
+  }
+  return {
+    fleet,
+    asRoot,
+    type,
+    async succeed(text) {
+      const result = await type(text);
+      if (!/^ok:.*(?:\npass .*)*$/.test(result)) throw new Error(`${text}: ${result}`);
+    },
+    async listProblems() {
+      const state = await run('status backup');
+      if (typeof state === 'string') return state;
+      const problems = newestOfRun(state).results.filter(({ answer }) => answer !== 'pass');
+      return problems.map(({ answer, check, text }) => `${answer} ${check}: ${text}`).join('\n');
+    },
+    async recover(sheet) {
+      await prepareHosts(fleet);
+      const script = readBlock('backups.md', 'restore keybuzz').replace(/restore keybuzz$/m, '$& <&3');
+      return asRoot(`exec 3<&0 </dev/null\n${script}`, sheet);
+    },
+  };
+}
+
+/** Also boots the backup host and the far store. Backups are not deployed yet. `settings` go into platform.yaml. */
+export async function openOrchestrated(hosts: string[], sources: string[], settings = ''): Promise<Orchestrated> {
+  const fleet = await openFleet({ hosts: [...new Set([ORCHESTRATOR, STORE, FAR_STORE, ...hosts])], isFresh: true });
+  const platform = `${onlySources('keybuzz', ...sources)}  offSite: rest:http://10.0.0.150:8100/copy\n${settings}`;
+  await prepareHosts(fleet);
+  await Promise.all([
+    sh({ fleet }, FAR_STORE, START_FAR_STORE),
+    sh({ fleet }, ORCHESTRATOR, configure(fleet, platform)),
+  ]);
+  return operate(fleet);
+}

@@ -1,0 +1,146 @@
+import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { itLong } from '../long.ts';
+import { sh, STORE, VOLUME } from './backups.ts';
+import { FAR_STORE, openOrchestrated, ORCHESTRATOR, type Orchestrated } from './orchestrator.ts';
+
+const LIST_FILES = `find /etc/keybuzz /usr/local/bin/keybuzz -type f ! -name keybuzz.env \
+  -exec stat -c '%n %a %U' {} + -exec sha256sum {} + | sort`;
+
+/** Flips a byte in the largest pack of a repository; the second time, back. */
+const flipByte = (repository: string) => `python3 - "$(ls -S ${repository}/data/*/* | head -1)" <<'END'
+import sys
+with open(sys.argv[1], "r+b") as file:
+    byte = file.read(100)[99]
+    file.seek(99)
+    file.write(bytes([byte ^ 1]))
+END`;
+
+/** With all that a host knows about the first repository in its settings. */
+const FORGET_ALL = `export $(sed -n 2,3p /etc/keybuzz-backup/repositories.ini)
+ids=$(restic list snapshots --quiet)
+restic forget $ids 2>&1 || true`;
+
+let real: Orchestrated;
+let sheet: string;
+
+beforeAll(async () => {
+  real = await openOrchestrated([], []);
+  await real.succeed('deploy backup');
+  sheet = await real.asRoot('keybuzz backup key');
+});
+
+afterAll(() => real.fleet.close());
+
+describe('the recovery sheet', () => {
+  it('is only shown to root, and the backup host lacks the key of KeyBuzz', async () => {
+    expect(await real.asRoot('SUDO_USER=olga keybuzz backup key')).toMatch(/^Only root can use/);
+    const [own, offSite] = [...sheet.matchAll(/^RESTIC_PASSWORD=(.*)/gm)].map(([, key]) => key);
+    const find = (key = '') => sh(real, STORE, `grep -rlF ${key} /etc /opt /var/lib/keybuzz /var/log || true`);
+    expect([await find(own), await find(offSite)]).toEqual(['', '/etc/keybuzz-backup/repositories.ini']);
+  });
+
+  it('fails its check until somebody has entered it without a typo', async () => {
+    expect(await real.asRoot('keybuzz backup key --confirm', `${sheet}x`)).toContain('differs from the current one');
+    expect(await real.listProblems()).toMatch(/^fail key: Nobody has confirmed.*$/);
+    expect(await real.asRoot('keybuzz backup key --confirm', sheet)).toContain('and the off-site copy');
+    expect(await real.listProblems()).toBe('');
+  });
+});
+
+describe('the backups of KeyBuzz and the off-site copy', () => {
+  itLong('need no second deploy', async () => {
+    expect(await real.type('deploy backup')).toBe('ok: Nothing to change.');
+  });
+
+  itLong.each([
+    ['keybuzz', STORE, `${VOLUME}/pushed/keybuzz`],
+    ['off-site', FAR_STORE, '/srv/far/copy'],
+  ])('fail the restore test of %s after a flipped byte', async (source, host, repository) => {
+    await sh(real, host, flipByte(repository));
+    expect(await real.type(`validate backup ${source}`)).toMatch(/^fail .*repository contains errors/m);
+    expect(await real.listProblems()).toMatch(/^fail tested: .*$/);
+    await sh(real, host, flipByte(repository));
+    await real.succeed(`validate backup ${source}`);
+  });
+
+  itLong("fail the restore test if a run's log is missing", async () => {
+    const redis = 'REDISCLI_AUTH=old redis-cli';
+    const log = `{keybuzz}:run:${await real.asRoot(`${redis} zrange '{keybuzz}:runs' 0 0`)}:log`;
+    await real.asRoot(
+      `${redis} rename ${log} hidden; systemctl start keybuzz-backup@keybuzz; ${redis} rename hidden ${log}`,
+    );
+    expect(await real.type('validate backup keybuzz')).toContain('The audit log of the copy is not intact');
+  });
+
+  itLong("don't silently miss credentials in another directory", async () => {
+    await real.asRoot('echo KEYBUZZ_CREDENTIALS=/opt/credentials >>/etc/keybuzz/secrets.env');
+    expect(await real.type('backup keybuzz')).toContain('KEYBUZZ_CREDENTIALS is not in /etc/keybuzz');
+    await real.asRoot("sed -i '$d' /etc/keybuzz/secrets.env");
+  });
+
+  itLong('find their Redis through Sentinel', async () => {
+    await real.asRoot(`printf 'sentinel monitor own 127.0.0.1 6379 1\\nrequirepass old\\n' >/tmp/sentinel.conf
+systemd-run --unit sentinel -p Type=notify redis-server /tmp/sentinel.conf --sentinel --supervised systemd
+echo REDIS_URL=redis+sentinel://:old@127.0.0.1:1,127.0.0.1/own >>/etc/keybuzz/secrets.env`);
+    await real.succeed('backup keybuzz');
+    await real.succeed('validate backup keybuzz');
+    await real.asRoot("sed -i '$d' /etc/keybuzz/secrets.env; systemctl stop sentinel");
+  });
+
+  itLong('say why the far store is out of reach, without its password', async () => {
+    await sh(real, FAR_STORE, 'sed -i s/^far/other/ /srv/far/.htpasswd; systemctl restart far');
+    expect(await real.type('backup off-site')).not.toContain('canary');
+    expect(await real.listProblems()).toMatch(/^warn off-site: The last off-site copy failed.*401.*$/);
+    await sh(real, FAR_STORE, 'sed -i s/^other/far/ /srv/far/.htpasswd; systemctl restart far');
+  });
+});
+
+describe('after a loss', () => {
+  it('the sheet alone brings back install-01 and backup-01, and no old run continues', async () => {
+    const [, waiting] =
+      /approve (\S+)/.exec(await real.asRoot(`SUDO_USER=olga keybuzz restart ${STORE} restic-rest-server`)) ?? [];
+    await real.succeed('backup all');
+    const files = await real.asRoot(LIST_FILES);
+    const snapshots = await sh(real, STORE, `ls ${VOLUME}/pushed/keybuzz/snapshots`);
+    for (const host of [ORCHESTRATOR, STORE]) expect(await sh(real, host, FORGET_ALL)).toContain('403');
+    await Promise.all([real.fleet.reset(ORCHESTRATOR), real.fleet.reset(STORE)]);
+
+    expect(await real.recover(sheet)).toMatch(/from the off-site copy\nRestored KeyBuzz as of/);
+    expect(await real.asRoot(LIST_FILES)).toBe(files);
+    expect(await real.type(`runs ${waiting}`)).toMatch(/^abandoned: KeyBuzz was restored/);
+    expect(await real.type('restore off-site')).toContain('root started a change freeze');
+    await real.type('unfreeze');
+    await real.succeed('restore off-site');
+    expect(await sh(real, STORE, `ls ${VOLUME}/pushed/keybuzz/snapshots`)).toContain(snapshots.slice(0, 64));
+  });
+
+  itLong('a deploy makes all checks pass again', async () => {
+    await real.succeed('deploy backup');
+    expect(await real.listProblems()).toBe('');
+  });
+
+  itLong('KeyBuzz comes back from the backup host, but never over a running one or its data', async () => {
+    expect(await real.asRoot('keybuzz restore keybuzz', sheet)).toContain('KeyBuzz is running');
+    expect(await real.asRoot('systemctl stop keybuzz; keybuzz restore keybuzz', sheet)).toContain('is not empty');
+    await real.asRoot("sed -i '/^REDIS_URL/s|/0|/1|' /etc/keybuzz/keybuzz.env");
+    expect(await real.asRoot('keybuzz restore keybuzz; systemctl start keybuzz', sheet)).toMatch(
+      /from the backup host\nRestored KeyBuzz.*Kept: \/etc\/keybuzz.before-restore-/s,
+    );
+    await real.type('unfreeze');
+    await real.succeed('backup all');
+    await real.succeed('validate backup');
+  });
+
+  itLong("the copy of an emptied backup volume doesn't pass for the old one", async () => {
+    const list = () => sh(real, STORE, `ls ${VOLUME}/pushed/keybuzz/snapshots`);
+    const snapshots = (await list()).split('\n');
+    await sh(real, STORE, `rm -r ${VOLUME}/{sources,pushed}/*; systemctl start keybuzz-backup@off-site`);
+    expect(await real.listProblems()).toContain('fail fresh: There is no backup of keybuzz');
+    const [, at] = /more than one backup volume. Use `(.*?)`/.exec(await real.type('restore off-site')) ?? [];
+    await real.succeed(`restore off-site ${at}`);
+    expect(snapshots).toEqual(expect.arrayContaining((await list()).split('\n')));
+    await sh(real, STORE, `test -s ${VOLUME}/before-restore-*/sources/volume-id`);
+    await real.succeed('deploy backup');
+    expect(await real.listProblems()).toBe('');
+  });
+});
