@@ -148,7 +148,7 @@ function describeSource({ name, addresses, runs }: Source): string {
     now,
     addresses,
     backups: runs.backup.slice(-2).map((at) => ({ at, bytes: measure(name).megabytes * MB })),
-    windows: runs.backup.slice(0, 1).map((from) => [from, now]),
+    windows: runs.backup.slice(0, 1).map((from) => [from, Math.max(now, from + 1)]),
     lastFilledAt: null,
     stream: { until: now, gap: 'none', isLost: false, heldBytes: 16 * MB, limitBytes: 20_480 * MB },
     isBackingUp: false,
