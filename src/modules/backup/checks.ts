@@ -89,7 +89,8 @@ export const CHECKS: Check<Backups>[] = [
     upkeep: 'backups',
     assess(backups) {
       const sources = backups.sources.filter(({ name }) => only === undefined || name === only.name);
-      if (only !== undefined && sources.length === 0) return { findings: only.otherwise, value: 'none' };
+      if (only !== undefined && sources.length === 0)
+        return { findings: backups.host.problem ?? only.otherwise, value: 'none' };
       const findings = sources.map((source) => testSource(source, test));
       return { findings, value: { ok: findings.filter(({ length }) => length === 0).length, of: sources.length } };
     },
