@@ -23,7 +23,11 @@ printf '[Timer]\\nOnCalendar=\\nOnCalendar=2099-01-01\\n' >/etc/systemd/system/k
 
 /** What `git clone` and `npm ci` leave that the program needs. */
 const PROGRAM = [
-  ...['dist', 'src', 'inventory', 'package.json', 'manifest.json'],
+  'dist',
+  'src',
+  'inventory',
+  'package.json',
+  'manifest.json',
   ...['ssh2', 'asn1', 'bcrypt-pbkdf', 'safer-buffer', 'tweetnacl'].map((name) => `node_modules/${name}`),
 ];
 
