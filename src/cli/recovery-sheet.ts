@@ -81,7 +81,7 @@ export async function requireOpen(repository: Repository): Promise<void> {
 
 function readSheetFile(): string {
   if (existsSync(SHEET_FILE)) return readFileSync(SHEET_FILE, 'utf8');
-  const fix = 'Type `deploy backup`, then try again on the orchestrator.';
+  const fix = '`deploy backup` puts it on the orchestrator, unless backup.exclude names keybuzz.';
   throw new RefusedError('This host has no recovery sheet.', { code: 'KEYBUZZ_SHEET_MISSING', fix });
 }
 

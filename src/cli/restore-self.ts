@@ -8,6 +8,7 @@ import { parseRedisUrl } from '../config/redis-url.ts';
 import { ExternalError, RefusedError } from '../core/errors.ts';
 import { formatAge } from '../core/text.ts';
 import { requireEmptyRedis, restoreState } from '../jobs/restore-state.ts';
+import { parseJson } from '../jobs/store/verify-chain.ts';
 import { OWN_STATE } from '../modules/backup/sources.ts';
 import { requireOpen, restic, runProgram, type Repository, type Sheet } from './recovery-sheet.ts';
 
@@ -15,8 +16,13 @@ import { requireOpen, restic, runProgram, type Repository, type Sheet } from './
 const FILES = ['/etc/keybuzz', '/etc/systemd/system/keybuzz.service', '/usr/local/bin/keybuzz'];
 
 /** See snapshots.py. */
-const TAG = 'keybuzz=';
-const Notes = z.object({ at: z.number(), database: z.number().default(0), prefix: z.string().default('') });
+const TAG = 'keybuzz';
+const Notes = z.object({
+  at: z.number(),
+  identity: z.string(),
+  database: z.number().default(0),
+  prefix: z.string().default(''),
+});
 const Listed = z.array(z.object({ id: z.hex(), tags: z.array(z.string()).default([]) }));
 
 export interface RestoreSelfRequest {
@@ -28,44 +34,53 @@ export interface RestoreSelfRequest {
   showProgress: (line: string) => void;
 }
 
-/** Restores the newest snapshot up to this time, with these options of restic. Returns its notes. */
-async function fetchNewest(repository: Repository, at: number, options: string[]) {
+const refuse = (reason: string, fix: string) => new RefusedError(reason, { code: 'KEYBUZZ_RESTORE_REFUSED', fix });
+const formatFlag = (seconds: number) => `\`--at ${new Date(seconds * 1000).toISOString().replace('.000', '')}\``;
+
+/** The snapshots up to this time, oldest first, and the newest of them. Those that we did not make are left out. */
+async function listSnapshots(repository: Repository, at: number) {
   await requireOpen(repository);
-  const snapshots = Listed.parse(JSON.parse(await restic(repository, ['snapshots', '--json']))).flatMap(
-    ({ id, tags }) =>
-      tags
-        .filter((tag) => tag.startsWith(TAG))
-        .map((tag) => ({ id, ...Notes.parse(JSON.parse(decodeURIComponent(tag.slice(TAG.length)))) })),
-  );
-  const newest = snapshots.sort((one, other) => one.at - other.at).findLast((one) => one.at <= at);
-  if (newest === undefined) {
-    const fix = 'Choose another time with `--at`.';
-    throw new ExternalError('There is no backup up to that time.', { code: 'KEYBUZZ_BACKUP_MISSING', fix });
+  const all = Listed.parse(JSON.parse(await restic(repository, ['snapshots', '--json'])))
+    .flatMap(({ id, tags: [tag = ''] }) => {
+      const { data } = Notes.safeParse(parseJson(new URLSearchParams(tag).get(TAG) ?? ''));
+      return data === undefined || data.at > at ? [] : [{ id, ...data }];
+    })
+    .sort((one, other) => one.at - other.at);
+  const newest = all.at(-1);
+  if (newest !== undefined) return { all, newest };
+  const fix = 'Choose another time with `--at`.';
+  throw new ExternalError('There is no backup up to that time.', { code: 'KEYBUZZ_BACKUP_MISSING', fix });
+}
+
+/** Returns its notes. The timer also backs up a Redis that has lost its data, and that is not what people want back. */
+async function fetchNewest(repository: Repository, at: number, directory: string) {
+  const { all, newest } = await listSnapshots(repository, at);
+  const predecessor = all[all.findIndex(({ identity }) => identity === newest.identity) - 1];
+  if (at === Infinity && predecessor !== undefined) {
+    const fix = `Use ${formatFlag(predecessor.at)} for the old data, or ${formatFlag(newest.at)} for the new.`;
+    throw refuse("KeyBuzz's Redis was emptied, and both its old and new data are backed up.", fix);
   }
-  await restic(repository, ['restore', newest.id, ...options]);
+  await restic(repository, ['restore', newest.id, '--target', directory]);
   return newest;
 }
 
 /** From the backup host, which has the newest, or else from the off-site copy of its repository. */
 async function fetchBackup({ at, askForSheet, showProgress }: RestoreSelfRequest, directory: string) {
   const { own, offSite } = await askForSheet();
-  const target = ['--target', directory];
   try {
     showProgress('Fetching the backup from the backup host');
-    return await fetchNewest(own, at, target);
+    return await fetchNewest(own, at, directory);
   } catch (error) {
     if (!(error instanceof ExternalError) || offSite === undefined) throw error;
     showProgress(`${error.message} Fetching it from the off-site copy`);
   }
   const path = `/pushed/${OWN_STATE}`;
-  const copy = await fetchNewest(offSite, at, [...target, '--include', path]);
+  const { newest } = await listSnapshots(offSite, at);
+  await restic(offSite, ['restore', newest.id, '--target', directory, '--include', path]);
   if (!existsSync(join(directory, path, 'config'))) {
-    throw new ExternalError('That off-site copy has no backup of KeyBuzz.', {
-      code: 'KEYBUZZ_BACKUP_MISSING',
-      fix: `Try \`--at ${new Date((copy.at - 1) * 1000).toISOString().replace('.000', '')}\` or earlier.`,
-    });
+    throw refuse('That off-site copy has no backup of KeyBuzz.', `Try ${formatFlag(newest.at - 1)} or earlier.`);
   }
-  return fetchNewest({ ...own, RESTIC_REPOSITORY: join(directory, path) }, at, target);
+  return fetchNewest({ ...own, RESTIC_REPOSITORY: join(directory, path) }, at, directory);
 }
 
 /** Calls `use` while a scratch server has the directory's dump.rdb. */
@@ -97,7 +112,6 @@ async function restoreFiles(archive: string, redisUrl: string): Promise<string[]
 }
 
 async function preflight(): Promise<void> {
-  const refuse = (reason: string, fix: string) => new RefusedError(reason, { code: 'KEYBUZZ_RESTORE_REFUSED', fix });
   const state = await runProgram('systemctl', ['show', '--value', '-p', 'ActiveState', 'keybuzz.service']);
   if (!['inactive', 'failed'].includes(state.trim())) {
     throw refuse('KeyBuzz is running.', 'Run systemctl stop keybuzz, then try again.');

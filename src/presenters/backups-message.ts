@@ -17,6 +17,8 @@ function describeLoss(seconds = Infinity): string {
 }
 
 function sourceLines({ name, answer, problem, lossSeconds, newest, testedAt }: Source): Text[] {
+  if (answer === 'unknown' && newest === undefined)
+    return [say`${mark(ANSWER_MARKS[answer])} ${bold(name)}: ${quoted(problem)}`];
   const facts = [
     ...(name === OFF_SITE ? [] : [[describeLoss(lossSeconds)]]),
     ...(newest === undefined ? [] : [say`full backup ${at(newest.at)}, ${formatBytes(newest.bytes)}`]),
@@ -41,12 +43,13 @@ function describeAttention(sources: readonly Source[]): string {
 
 /** What the results of the module `backup` say could be restored; undefined if its host could not be checked. */
 export function findOverview(results: readonly CheckResult[]): BackupOverview | undefined {
-  return results.find(({ backups, answer }) => backups !== undefined && answer !== 'unknown')?.backups;
+  return results.find(({ backups }) => backups !== undefined)?.backups;
 }
 
 /** For the digest: "Backups: would lose 4 s · all restores tested". */
 export function summarizeBackups({ sources }: BackupOverview): string {
-  const loss = describeLoss(Math.max(...sources.map(({ lossSeconds = Infinity }) => lossSeconds)));
+  const local = sources.filter(({ name }) => name !== OFF_SITE);
+  const loss = describeLoss(Math.max(...local.map(({ lossSeconds = Infinity }) => lossSeconds)));
   return `Backups: ${describeAttention(sources) || `${loss} · all restores tested`}`;
 }
 

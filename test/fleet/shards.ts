@@ -14,6 +14,7 @@ export const IN_CI: readonly string[] = [
   'running/redis',
   'k3s/fake-k3s',
   'faults/fixed',
+  'backup/recovery',
   'base/base',
   'running/services',
   'platform/other-platform',

@@ -183,6 +183,12 @@ export const SOURCE_CHECKS: SourceCheck[] = [
     criterion: 'a person has entered the current sheet, and it opened the repositories; it warns after 180 days',
     isBeyondDeploy: true,
     test: testSheet,
-    only: { name: OWN_STATE, otherwise: warn('There is no recovery sheet, as KeyBuzz itself is not backed up') },
+    only: {
+      name: OWN_STATE,
+      otherwise: {
+        ...warn('There is no recovery sheet, as KeyBuzz itself is not backed up'),
+        fix: 'Keep its credentials outside the fleet: only backup.env opens the off-site copy.',
+      },
+    },
   },
 ];

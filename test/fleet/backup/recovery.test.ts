@@ -15,9 +15,10 @@ with open(sys.argv[1], "r+b") as file:
     file.write(bytes([byte ^ 1]))
 END`;
 
-/** With all that a host knows about the first repository in its settings. */
-const FORGET_ALL = `export $(sed -n 2,3p /etc/keybuzz-backup/repositories.ini)
+/** What an intruder can do to the first repository in a host's settings: add junk, and try to delete. */
+const VANDALIZE = `export $(sed -n 2,3p /etc/keybuzz-backup/repositories.ini)
 ids=$(restic list snapshots --quiet)
+restic backup --quiet --tag keybuzz=%x /etc/hostname
 restic forget $ids 2>&1 || true`;
 
 let real: Orchestrated;
@@ -87,6 +88,12 @@ echo REDIS_URL=redis+sentinel://:old@127.0.0.1:1,127.0.0.1/own >>/etc/keybuzz/se
     await real.asRoot("sed -i '$d' /etc/keybuzz/secrets.env; systemctl stop sentinel");
   });
 
+  itLong('put no empty repository in place of one that has vanished', async () => {
+    await sh(real, FAR_STORE, 'mv /srv/far/copy /srv/gone');
+    expect(await real.type('backup off-site')).toMatch(/^fail .*If it is gone for good/m);
+    await sh(real, FAR_STORE, 'mv -T /srv/gone /srv/far/copy');
+  });
+
   itLong('say why the far store is out of reach, without its password', async () => {
     await sh(real, FAR_STORE, 'sed -i s/^far/other/ /srv/far/.htpasswd; systemctl restart far');
     expect(await real.type('backup off-site')).not.toContain('canary');
@@ -102,7 +109,7 @@ describe('after a loss', () => {
     await real.succeed('backup all');
     const files = await real.asRoot(LIST_FILES);
     const snapshots = await sh(real, STORE, `ls ${VOLUME}/pushed/keybuzz/snapshots`);
-    for (const host of [ORCHESTRATOR, STORE]) expect(await sh(real, host, FORGET_ALL)).toContain('403');
+    for (const host of [ORCHESTRATOR, STORE]) expect(await sh(real, host, VANDALIZE)).toContain('403');
     await Promise.all([real.fleet.reset(ORCHESTRATOR), real.fleet.reset(STORE)]);
 
     expect(await real.recover(sheet)).toMatch(/from the off-site copy\nRestored KeyBuzz as of/);
@@ -136,11 +143,32 @@ describe('after a loss', () => {
     const snapshots = (await list()).split('\n');
     await sh(real, STORE, `rm -r ${VOLUME}/{sources,pushed}/*; systemctl start keybuzz-backup@off-site`);
     expect(await real.listProblems()).toContain('fail fresh: There is no backup of keybuzz');
-    const [, at] = /more than one backup volume. Use `(.*?)`/.exec(await real.type('restore off-site')) ?? [];
+    const [, at] = /that the newest lacks. Use `(.*?)`/.exec(await real.type('restore off-site')) ?? [];
     await real.succeed(`restore off-site ${at}`);
     expect(snapshots).toEqual(expect.arrayContaining((await list()).split('\n')));
     await sh(real, STORE, `test -s ${VOLUME}/before-restore-*/sources/volume-id`);
     await real.succeed('deploy backup');
     expect(await real.listProblems()).toBe('');
+  });
+
+  itLong("nor does the backup of KeyBuzz's emptied Redis", async () => {
+    const flush =
+      'systemctl stop keybuzz; REDISCLI_AUTH=$(tail -1 /etc/redis/redis.conf | cut -d" " -f2) redis-cli flushall';
+    await real.asRoot(`${flush}; systemctl start keybuzz`);
+    await real.succeed('backup keybuzz');
+    expect(await real.listProblems()).toMatch(/^fail size: /);
+    const [, at] =
+      /was emptied.*?Use `(.*?)`/s.exec(await real.asRoot(`${flush}; keybuzz restore keybuzz`, sheet)) ?? [];
+    expect(await real.asRoot(`keybuzz restore keybuzz ${at}; systemctl start keybuzz`, sheet)).toContain('Restored');
+    await real.type('unfreeze');
+    await real.succeed('backup keybuzz');
+    expect(await real.listProblems()).not.toContain('fail');
+  });
+
+  itLong('a deploy fills a new off-site store at once, and asks for the new sheet', async () => {
+    await real.asRoot("sed -i 's|/copy$|/second|' /etc/keybuzz/inventory/platform.yaml; systemctl restart keybuzz");
+    await real.succeed('deploy backup');
+    await sh(real, FAR_STORE, 'ls /srv/far/second/snapshots/*');
+    expect(await real.listProblems()).toMatch(/^fail key: .*$/);
   });
 });

@@ -1,6 +1,7 @@
 """A restic repository on another host. It is encrypted, and refuses deletes."""
 
 import os
+import zlib
 from configparser import ConfigParser
 
 from snapshots import Repository
@@ -13,13 +14,17 @@ OPEN_SECONDS = 30
 
 
 class RemoteRepository(Repository):
-    def read_environment(self):
+    def __init__(self, source):
+        super().__init__(source)
         parser = ConfigParser(interpolation=None)
         parser.read(REPOSITORIES)
-        return {name.upper(): value for name, value in parser[self.source.name].items()}
+        self.environment = {name.upper(): value for name, value in parser[source.name].items()}
+        # A new address has none of the old one's backups.
+        address = self.environment["RESTIC_REPOSITORY"].rpartition("@")[2]
+        self.catalog = source.home / f"snapshots-{zlib.crc32(address.encode()):x}.json"
 
     def restic(self, *arguments, **options):
-        environment = {**os.environ, **self.read_environment(), "RESTIC_CACHE_DIR": "/var/cache/keybuzz-backup"}
+        environment = {**os.environ, **self.environment, "RESTIC_CACHE_DIR": "/var/cache/keybuzz-backup"}
         return run("restic", *arguments, env=environment, **options)
 
     def require(self):
@@ -30,11 +35,13 @@ class RemoteRepository(Repository):
         try:
             self.require()
         except BackupError as error:
+            # An empty one in its place would hide the loss.
+            if self.list_snapshots():
+                raise BackupError(error.reason, "Fix the cause. If it is gone for good, use another address.") from None
             try:
                 self.restic("init", timeout=OPEN_SECONDS)
             except BackupError:
                 raise error from None
-            self.update_catalog()
 
     def list_ids(self):
         """As of the last backup."""

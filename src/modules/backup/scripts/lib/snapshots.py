@@ -22,12 +22,20 @@ class Snapshot:
 
 
 def parse_snapshot(listed):
-    """Returns None for one that we did not make."""
-    for tag in listed.get("tags", []):
-        if tag.startswith("keybuzz="):
-            notes = json.loads(unquote(tag.partition("=")[2]))
-            return Snapshot(listed["id"], notes.pop("at"), notes.pop("size"), notes)
-    return None
+    """Returns None for one that we did not make. A hacked host may have added anything."""
+    try:
+        notes = json.loads(unquote(listed["tags"][0].removeprefix("keybuzz=")))
+        at, size, items = (int(notes.pop(name)) for name in ("at", "size", "items"))
+    except (ArithmeticError, AttributeError, LookupError, TypeError, ValueError):
+        return None
+    return Snapshot(listed["id"], at, size, {**notes, "items": items})
+
+
+def find_predecessor(snapshots):
+    """Returns the last one from before the data was created anew, with another `identity` in its notes; or None."""
+    identities = [snapshot.notes.get("identity") for snapshot in snapshots]
+    first = identities.index(identities[-1]) if identities else 0
+    return snapshots[first - 1] if first > 0 else None
 
 
 def measure(directory):

@@ -13,7 +13,20 @@ from contextlib import ExitStack
 from dumps import DumpDriver, choose_snapshot
 from remote import RemoteRepository
 from scratch import Scratch
-from store import DAY, VOLUME, BackupError, count, format_flag, list_sources, locked, require_room, run, write_file
+from snapshots import find_predecessor
+from store import (
+    DAY,
+    VOLUME,
+    BackupError,
+    count,
+    format_flag,
+    format_size,
+    list_sources,
+    locked,
+    require_room,
+    run,
+    write_file,
+)
 
 # With their owners, whose numbers may differ on a new host. `sources` comes first: it says how far the WAL reaches.
 DIRECTORIES = {"sources": "root:barman", "barman": "barman:", "pushed": "restic-rest-server:"}
@@ -55,6 +68,27 @@ def link_entry(origin, target):
     return 1
 
 
+def drop_stale_segments(directory):
+    """A segment may have been finished after its beginning was copied."""
+    for partial in directory.glob("barman/*/streaming/*.partial"):
+        if partial.with_suffix("").exists() or any(partial.parents[1].glob(f"wals/*/{partial.stem}")):
+            partial.unlink()
+
+
+def list_contents(directory):
+    """The sources that have a backup in it."""
+    series = {path.parts[-4].rpartition("-")[0] for path in directory.glob("barman/*/base/*/data")}
+    dumped = {path.parts[-4] for path in directory.glob("sources/*/restic/snapshots/*")}
+    return sorted(series | dumped)
+
+
+def find_fuller(snapshots):
+    """Returns the last snapshot with backups that the newest has lost; usually None."""
+    contents = [set(str(snapshot.notes.get("contents")).split()) for snapshot in snapshots]
+    fuller = [snapshot for snapshot, own in zip(snapshots, contents, strict=True) if own - contents[-1]]
+    return fuller[-1] if fuller else find_predecessor(snapshots)
+
+
 def is_unchanged(name, snapshot):
     try:
         return (VOLUME / name).stat().st_mtime < snapshot.at
@@ -84,7 +118,8 @@ class OffSiteDriver(DumpDriver):
                 locks.enter_context(locked(f"{other.name}.retention", fcntl.LOCK_SH))
             files = sum(link_tree(VOLUME / name, directory / name) for name in DIRECTORIES)
         shutil.rmtree(directory / "sources" / source.name, ignore_errors=True)
-        return {"items": files, "volume": VOLUME_ID.read_text()}
+        drop_stale_segments(directory)
+        return {"items": files, "identity": VOLUME_ID.read_text(), "contents": " ".join(list_contents(directory))}
 
     def make_copy(self, scratch, snapshot):
         """Of some files only: the volume has no room for itself."""
@@ -112,13 +147,11 @@ class OffSiteDriver(DumpDriver):
         repository.require()
         snapshots = repository.fetch_snapshots()
         chosen = choose_snapshot(source, snapshots, moment)
-        others = [one for one in snapshots if one.notes["volume"] != chosen.notes["volume"]]
-        if moment is None and others:
-            raise BackupError(
-                "The off-site copy has more than one backup volume.",
-                f"Use {format_flag(others[-1].at)} for the earlier one, or {format_flag(chosen.at)} for the latest.",
-            )
-        require_room(chosen.size, "the off-site copy")
+        if moment is None and (fuller := find_fuller(snapshots)):
+            older, newest = (f"{format_flag(one.at)} ({format_size(one.size)})" for one in (fuller, chosen))
+            fix = f"Use {older} for that one, or {newest} for the newest."
+            raise BackupError("An earlier off-site copy has backups that the newest lacks.", fix)
+        require_room(chosen.size - Scratch(source, "restore").measure(), "the off-site copy")
         return chosen
 
     def fetch_volume(self, source, snapshot):
@@ -129,6 +162,9 @@ class OffSiteDriver(DumpDriver):
             self.open_repository(source).restore(snapshot, scratch.dump)
             for name, owner in DIRECTORIES.items():
                 run("chown", "-Rh", owner, scratch.dump / name)
+            # Until the next restore test, nothing expires, however old the copy is.
+            for result in scratch.dump.glob("sources/*/restore-test.json"):
+                result.unlink()
             jobs = ("stream", "upkeep", "backup", "restore-test")
             run("systemctl", "stop", "restic-rest-server.service", *(f"keybuzz-{job}@*" for job in jobs))
             kept = VOLUME / time.strftime("before-restore-%Y%m%dT%H%M%SZ", time.gmtime())

@@ -8,6 +8,7 @@ import json
 import os
 import re
 import subprocess
+import time
 from base64 import b64encode
 from contextlib import suppress
 from http.client import HTTPConnection, HTTPException
@@ -16,14 +17,17 @@ from urllib.parse import unquote, urlsplit
 
 from dumps import DumpDriver
 from remote import REPOSITORIES, RemoteRepository
-from store import BackupError, count, is_running, quote, read_json, run, wait_for, write_json
+from snapshots import find_predecessor
+from store import DAY, BackupError, count, is_running, quote, read_json, run, wait_for, write_json
 
 # As in docs/first-day.md.
 HOME = Path("/etc/keybuzz")
 FILES = (HOME, Path("/etc/systemd/system/keybuzz.service"), Path("/usr/local/bin/keybuzz"))
 PROGRAM = "/opt/keybuzz-bot/dist/cli.js"
 
-PATH_VARIABLES = [f"KEYBUZZ_{name}" for name in ("INVENTORY", "POLICY", "KNOWN_HOSTS", "CREDENTIALS", "SSH_KEY")]
+PATH_VARIABLES = [f"KEYBUZZ_{name}" for name in ("INVENTORY", "POLICY", "KNOWN_HOSTS", "CREDENTIALS")]
+# Not set with an SSH agent.
+KEY_VARIABLE = "KEYBUZZ_SSH_KEY"
 
 # Like that in src/config/redis-url.ts.
 REDIS_URL = re.compile(r"([a-z+]+)://(?:([^:]*):?(.*)@)?([^@/]+)/?(.*)")
@@ -54,15 +58,19 @@ def find_primary(sentinels, name, password):
 
 
 def save_redis(path):
-    """Returns the number of KeyBuzz's database."""
+    """Returns the snapshot's notes about it. Its first run tells a Redis from one that was emptied."""
     scheme, user, password, hosts, rest = REDIS_URL.fullmatch(os.getenv("REDIS_URL") or "redis://127.0.0.1").groups("")
     if scheme == "redis+sentinel":
         name, _, rest = rest.partition("/")
         address = find_primary(hosts.split(","), name, password)
     else:
         address = format_address(hosts, 6379) + (["--tls"] if scheme == "rediss" else [])
-    call_redis(password, 1800, *address, *(["--user", unquote(user)] if user else []), "--rdb", path)
-    return int(rest or 0)
+    database, prefix = rest or "0", os.getenv("KEYBUZZ_REDIS_PREFIX") or "keybuzz"
+    options = [*address, "-n", database, *(["--user", unquote(user)] if user else [])]
+    call_redis(password, 1800, *options, "--rdb", path)
+    first = call_redis(password, 10, *options, "zrange", f"{{{prefix}}}:runs", "0", "0").strip()
+    keys = re.search(r"(\d+) keys read", run("redis-check-rdb", path))
+    return {"items": int(keys[1]), "identity": first, "database": int(database), "prefix": prefix}
 
 
 def verify_logs(scratch, notes):
@@ -88,33 +96,27 @@ def verify_logs(scratch, notes):
 class PushedRepository(RemoteRepository):
     def list_ids(self):
         """Those that the backup host has now. If it is down, its own checks say so."""
-        url = urlsplit(self.read_environment()["RESTIC_REPOSITORY"].removeprefix("rest:"))
+        url = urlsplit(self.environment["RESTIC_REPOSITORY"].removeprefix("rest:"))
         login = b64encode(f"{url.username}:{url.password}".encode()).decode()
         connection = HTTPConnection(url.hostname, url.port, timeout=5)
-        try:
+        with suppress(OSError, HTTPException):
             connection.request("GET", f"{url.path}/snapshots/", headers={"Authorization": f"Basic {login}"})
-            return set(re.findall(r"[0-9a-f]{64}", connection.getresponse().read(64 << 20).decode("latin-1")))
-        except (OSError, HTTPException):
-            return super().list_ids()
+            if (response := connection.getresponse()).status in (200, 404):
+                return set(re.findall(r"[0-9a-f]{64}", response.read(64 << 20).decode("latin-1")))
+        return super().list_ids()
 
 
 class OwnStateDriver(DumpDriver):
     open_repository = PushedRepository
 
     def dump(self, _source, directory):
-        for name in PATH_VARIABLES:
+        for name in PATH_VARIABLES + ([KEY_VARIABLE] if os.getenv(KEY_VARIABLE) else []):
             if not Path(os.path.normpath(os.getenv(name, "/"))).is_relative_to(HOME):
                 raise BackupError(f"{name} is not in {HOME}, so a backup would miss it.", "Move it there.")
-        database = save_redis(directory / "dump.rdb")
-        keys = re.search(r"(\d+) keys read", run("redis-check-rdb", directory / "dump.rdb"))
+        notes = save_redis(directory / "dump.rdb")
         # tar knows owners by their names.
         run("tar", "-C", "/", "-chf", directory / "files.tar", *(path.relative_to("/") for path in FILES))
-        return {
-            "items": int(keys[1]),
-            "database": database,
-            "prefix": os.getenv("KEYBUZZ_REDIS_PREFIX") or "keybuzz",
-            "inventory": os.environ["KEYBUZZ_INVENTORY"],
-        }
+        return {**notes, "inventory": os.environ["KEYBUZZ_INVENTORY"]}
 
     def check_copy(self, scratch, snapshot):
         run("tar", "-C", scratch.work, "-xf", scratch.dump / "files.tar")
@@ -127,13 +129,22 @@ class OwnStateDriver(DumpDriver):
             raise BackupError("The audit log of the copy is not intact.", "Type `audit verify`.")
         if verified["runs"] == 0:
             raise BackupError("The copy has no runs.", f"Check REDIS_URL in {HOME}/keybuzz.env.")
-        return {"text": f"the copy's inventory loads, and the logs of its {count(verified['runs'], 'run')} are intact"}
+        return {
+            "text": f"the copy's inventory loads, and the logs of its {count(verified['runs'], 'run')} are intact",
+            "notBackedUp": "" if os.getenv(KEY_VARIABLE) else "the key of its SSH agent",
+        }
 
     def describe(self, source):
         """With the time of `backup key --confirm`, unless the recovery sheet has changed since."""
         confirmed = read_json(HOME / "confirmed-sheet.json") or {}
         is_current = confirmed.get("hash") == hashlib.sha256(REPOSITORIES.read_bytes()).hexdigest()
-        return {**super().describe(source), "confirmedAt": confirmed["at"] if is_current else None}
+        lost = find_predecessor(self.open_repository(source).list_snapshots())
+        return {
+            **super().describe(source),
+            # These backups never expire, but the alert must.
+            "lastFilledAt": lost.at if lost and lost.at > time.time() - 14 * DAY else None,
+            "confirmedAt": confirmed["at"] if is_current else None,
+        }
 
 
 def is_loaded(scratch):
