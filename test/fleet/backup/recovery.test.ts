@@ -154,7 +154,7 @@ describe('after a loss', () => {
   itLong("nor does the backup of KeyBuzz's emptied Redis", async () => {
     const flush =
       'systemctl stop keybuzz; REDISCLI_AUTH=$(tail -1 /etc/redis/redis.conf | cut -d" " -f2) redis-cli flushall';
-    await real.asRoot(`${flush}; systemctl start keybuzz`);
+    await real.asRoot(`${flush}; systemctl start keybuzz-backup@keybuzz; systemctl start keybuzz`);
     await real.succeed('backup keybuzz');
     expect(await real.listProblems()).toMatch(/^fail size: /);
     const [, at] =

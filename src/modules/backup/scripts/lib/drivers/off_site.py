@@ -138,6 +138,8 @@ class OffSiteDriver(DumpDriver):
                 compared += 1
             elif is_unchanged(name, snapshot):
                 raise BackupError(f"{VOLUME / name} differs from its off-site copy.", "Check the backup volume.")
+        if compared == 0:
+            raise BackupError("No restored file matches the backup volume.", "Type `backup off-site`, then try again.")
         read = "all" if snapshot.size <= READ_WHOLE_BYTES else "this week's quarter"
         return {"text": f"{read} of its data is intact; {count(compared, 'restored file')} equal those on the volume"}
 

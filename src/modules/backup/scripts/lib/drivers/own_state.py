@@ -69,6 +69,8 @@ def save_redis(path):
     options = [*address, "-n", database, *(["--user", unquote(user)] if user else [])]
     call_redis(password, 1800, *options, "--rdb", path)
     first = call_redis(password, 10, *options, "zrange", f"{{{prefix}}}:runs", "0", "0").strip()
+    if not first:
+        raise BackupError("KeyBuzz's Redis has no runs.", "If it has lost its data, type `restore keybuzz`.")
     keys = re.search(r"(\d+) keys read", run("redis-check-rdb", path))
     return {"items": int(keys[1]), "identity": first, "database": int(database), "prefix": prefix}
 
@@ -127,8 +129,6 @@ class OwnStateDriver(DumpDriver):
         verified = verify_logs(scratch, snapshot.notes)
         if verified["faults"]:
             raise BackupError("The audit log of the copy is not intact.", "Type `audit verify`.")
-        if verified["runs"] == 0:
-            raise BackupError("The copy has no runs.", f"Check REDIS_URL in {HOME}/keybuzz.env.")
         return {
             "text": f"the copy's inventory loads, and the logs of its {count(verified['runs'], 'run')} are intact",
             "notBackedUp": "" if os.getenv(KEY_VARIABLE) else "the key of its SSH agent",
