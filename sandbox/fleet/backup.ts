@@ -19,8 +19,8 @@ interface Source {
 
 /** The sources without a stream: their size, and what their restore test finds. */
 const DUMPED: Readonly<Record<string, { megabytes: number; tested: string }>> = {
-  keybuzz: { megabytes: 14, tested: "the copy's inventory loads, and the logs of its 412 runs are intact" },
-  'off-site': { megabytes: 7900, tested: 'all of its data is intact; 100 restored files equal those on the volume' },
+  keybuzz: { megabytes: 14, tested: "the copy's inventory loads, and its audit log is intact (412 runs)" },
+  'off-site': { megabytes: 7900, tested: 'all of its data is intact; a sample of 100 files matches the volume' },
 };
 
 const stores = new WeakMap<SimulatedHost, Source[]>();

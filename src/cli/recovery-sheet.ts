@@ -12,7 +12,7 @@ const CONFIRMED_FILE = '/etc/keybuzz/confirmed-sheet.json';
 /** restic itself retries a lost connection for 15 min. */
 const OPEN_MS = 30_000;
 
-/** Not ours, where another RESTIC_PASSWORD_FILE would override the sheet. */
+/** Nothing is inherited: a RESTIC_PASSWORD_FILE would override the sheet. */
 const ENVIRONMENT = { PATH: '/usr/local/bin:/usr/bin:/bin', HOME: '/root' };
 
 /** The environment with which restic opens it. */

@@ -14,7 +14,7 @@ export async function runRecovery(args: readonly string[], showProgress: (line: 
   const command = args.slice(0, 2).join(' ');
   // People who may only run `sudo keybuzz` must not get all credentials.
   if (login !== 'root') {
-    const fix = 'Log in as root, or run sudo su - first.';
+    const fix = 'Log in as root, or run `sudo su -` first.';
     throw new RefusedError(`Only root can use \`${command}\`.`, { code: 'KEYBUZZ_NOT_ROOT', fix });
   }
   async function askForSheet(): Promise<Sheet> {

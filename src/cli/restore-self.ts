@@ -139,8 +139,8 @@ export async function restoreSelf(request: RestoreSelfRequest): Promise<string[]
       const kept = await restoreFiles(join(directory, 'files.tar'), request.redisUrl);
       const abandoned = await restoreState({ socket, database, prefix }, target);
       return [
-        `Restored KeyBuzz as of ${formatAge(Date.now() / 1000 - at)} ago, with a change freeze.`,
-        ...(abandoned.length === 0 ? [] : [`Unfinished then, now abandoned: ${abandoned.join(', ')}`]),
+        `Restored KeyBuzz as of ${formatAge(Date.now() / 1000 - at)} ago. A change freeze is on.`,
+        ...(abandoned.length === 0 ? [] : [`Unfinished runs were abandoned: ${abandoned.join(', ')}`]),
         ...kept.map((path) => `Kept: ${path}`),
         'Start it: systemctl enable --now keybuzz',
       ];

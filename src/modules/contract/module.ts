@@ -15,7 +15,7 @@ export interface Probe extends HostWork {
 export interface CredentialSpec {
   name: string;
   of?: string;
-  /** A deploy creates it from this many random bytes, in hex. Left out: people provide it, or adopted services. */
+  /** A deploy creates it from this many random bytes, in hex. Left out: an operator provides it, or `adopt` imports it. */
   bytes?: number;
   /**
    * Where `adopt` finds it below KEYBUZZ_IMPORT: `redis.env:REDIS_PASSWORD`. Left out: an adopted service may lack it, and

@@ -9,8 +9,8 @@ from scratch import Scratch, find_software
 from snapshots import Repository
 from store import DAY, BackupError, format_flag, format_size, format_time, locked, require_room
 
-# All backups are kept for the first time, and each day's last for the second.
-KEPT_DAYS = (2, 14)
+KEEP_ALL_DAYS = 2
+KEEP_DAILY_DAYS = 14
 
 LISTED_MAX = 20
 
@@ -18,7 +18,11 @@ LISTED_MAX = 20
 def list_expired(snapshots, tested, now):
     """`tested` is the ID of the one that last passed its test. It is kept, as are the two newest."""
     daily = {snapshot.at // DAY: snapshot for snapshot in snapshots}.values()
-    return [one for one in snapshots[:-2] if one.id != tested and one.at < now - KEPT_DAYS[one in daily] * DAY]
+    return [
+        one
+        for one in snapshots[:-2]
+        if one.id != tested and one.at < now - (KEEP_DAILY_DAYS if one in daily else KEEP_ALL_DAYS) * DAY
+    ]
 
 
 def find_last_filled(snapshots):
@@ -42,7 +46,7 @@ def choose_snapshot(source, snapshots, moment):
     nearest = snapshots[max(0, len(earlier) - 2) : len(earlier) + 1]
     raise BackupError(
         f"{source.name} can only be restored to the time of a backup.",
-        f"The nearest: {', '.join(format_flag(snapshot.at) for snapshot in nearest)}.",
+        f"Use one of {', '.join(format_flag(snapshot.at) for snapshot in nearest)}.",
     )
 
 

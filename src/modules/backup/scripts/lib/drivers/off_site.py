@@ -141,7 +141,7 @@ class OffSiteDriver(DumpDriver):
         if compared == 0:
             raise BackupError("No restored file matches the backup volume.", "Type `backup off-site`, then try again.")
         read = "all" if snapshot.size <= READ_WHOLE_BYTES else "this week's quarter"
-        return {"text": f"{read} of its data is intact; {count(compared, 'restored file')} equal those on the volume"}
+        return {"text": f"{read} of its data is intact; a sample of {count(compared, 'file')} matches the volume"}
 
     def choose(self, source, moment):
         """A backup host that was reinstalled or emptied goes on copying what little it has."""

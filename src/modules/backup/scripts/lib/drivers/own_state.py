@@ -130,7 +130,7 @@ class OwnStateDriver(DumpDriver):
         if verified["faults"]:
             raise BackupError("The audit log of the copy is not intact.", "Type `audit verify`.")
         return {
-            "text": f"the copy's inventory loads, and the logs of its {count(verified['runs'], 'run')} are intact",
+            "text": f"the copy's inventory loads, and its audit log is intact ({count(verified['runs'], 'run')})",
             "notBackedUp": "" if os.getenv(KEY_VARIABLE) else "the key of its SSH agent",
         }
 
