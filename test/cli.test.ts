@@ -1,3 +1,4 @@
+import { execSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -42,6 +43,14 @@ describe('keybuzz without a configuration', () => {
     const { code, stdout } = await runCli(['stauts', '--json']);
     expect(code).toBe(2);
     expect(JSON.parse(stdout)).toMatchObject({ exit: 2, error: { code: 'KEYBUZZ_COMMAND_UNKNOWN' } });
+  });
+
+  it.each(['--json', '2>&1'])('gives a slow reader all of its output with %s, although the pipe is full', (option) => {
+    const path = `/${'x'.repeat(100_000)}/policy.yaml`;
+    const env = { PATH: process.env.PATH, KEYBUZZ_POLICY: path };
+    const output = execSync(`node dist/cli.js runs ${option} | dd bs=1 status=none`, { env, encoding: 'utf8' });
+    expect(output.length).toBeGreaterThan(path.length);
+    expect(output.at(-1)).toBe('\n');
   });
 
   const broken = { REDIS_URL: 'http://x', LOG_LEVEL: 'loud', KEYBUZZ_POLICY: '/nowhere/policy.yaml' };

@@ -26,6 +26,11 @@ function writeError(text: string): void {
   process.stderr.write(`${escapeLines(text).join('\n')}\n`);
 }
 
+/** Waits until everything is written: `process.exit` would drop what didn't fit into a pipe. */
+async function flush(stream: NodeJS.WriteStream): Promise<void> {
+  if (stream.writableLength > 0) await new Promise((resolve) => stream.write('', resolve));
+}
+
 function version(): string {
   const manifest = JSON.parse(readFileSync(projectFile('package.json'), 'utf8')) as { version: string };
   return manifest.version;
@@ -109,8 +114,7 @@ function reportError(error: unknown, args: readonly string[]): number {
 
 // The reader of a pipe may exit first (`keybuzz runs | head -1`).
 process.stdout.on('error', () => process.exit(EXIT.failed));
-try {
-  process.exit(await run(process.argv.slice(2)));
-} catch (error) {
-  process.exit(reportError(error, process.argv.slice(2)));
-}
+const words = process.argv.slice(2);
+const exitCode = await run(words).catch((error: unknown) => reportError(error, words));
+await Promise.all([flush(process.stdout), flush(process.stderr)]);
+process.exit(exitCode);
