@@ -6,7 +6,7 @@ import { until } from '../host/process.ts';
 import { command, runStatus, type Movable } from '../operator.ts';
 import { SERVERS } from '../postgresql/cluster.ts';
 import { attempt, awaitAnswer, listKept, markTime, readSource, sh, STORE, succeed } from './backups.ts';
-import { killWorkerAt, reach, restoreDespite, startRestore, type Faults } from './crashes.ts';
+import { cancelRestore, killWorkerAt, restoreDespite, startRestore, type Faults } from './crashes.ts';
 import { ask, expectDropUndone } from './point-in-time.ts';
 
 export const NODES = Object.keys(SERVERS);
@@ -181,12 +181,17 @@ export function describeRestore(get: () => Cluster): void {
     expect(await admin(FIRST, 'select pg_postmaster_start_time()')).toBe(before);
   });
 
+  it('still names the old data when a second restore follows one that was cancelled', async () => {
+    const { real } = get();
+    await succeed(real, 'backup postgresql');
+    const kept = listKept(await cancelRestore(real, 'postgresql', 'stop'));
+    expect(listKept(await succeed(real, 'restore postgresql'))).toEqual(kept);
+    await awaitWhole(get());
+  });
+
   it('offers to repair the replicas when a restore is cancelled halfway', async () => {
     const { real } = get();
-    const run = await startRestore(real, 'postgresql');
-    await reach(real, run, 'start');
-    await real.slack.person('operator').command('#ops', '/keybuzz', `cancel ${run.runId}`);
-    expect(describeOutcome(await real.when(run, hasStopped))).toMatch(/^cancelled/);
+    await cancelRestore(real, 'postgresql', 'start');
     for (const target of NODES.slice(1)) {
       expect((await runStatus(real, 'postgresql'))[0]).toMatchObject({ answer: 'fail', repair: { target } });
       await succeed(real, `repair postgresql ${target}`);

@@ -24,6 +24,16 @@ export async function reach(real: Movable, run: RunState, step: string): Promise
   if (!hasBegun(resumed)) throw new Error(`Before the step ${step}: ${describeOutcome(resumed)}`);
 }
 
+/** Starts a restore, and cancels it during this step. */
+export async function cancelRestore(real: Movable, target: string, step: string): Promise<RunState> {
+  const run = await startRestore(real, target);
+  await reach(real, run, step);
+  await real.slack.person('operator').command('#ops', '/keybuzz', `cancel ${run.runId}`);
+  const cancelled = await real.when(run, hasStopped);
+  expect(describeOutcome(cancelled)).toMatch(/^cancelled/);
+  return cancelled;
+}
+
 /** At each of these steps, the worker is killed and a new one starts. */
 export function killWorkerAt(real: Movable, steps: string[]): Faults {
   const killWorker = async () => {

@@ -5,11 +5,18 @@
 # Changes: moves the data to <data directory>.before-restore-<date>. The data directory is locked meanwhile, so that no reboot
 #          starts MariaDB on half of its files; that of SEED until it has the restored data.
 
+IS_DATA=('!' '(' -name lost+found -o -name grastate.dat -o -name '*.cnf' -o -name '*.pem' -o -name '*.key' -o -name '*.crt' ')')
+
+# A cancelled restore may have moved the data already.
+is_moved() { [[ -d $KEPT && -z $(find "$DIRECTORY" -mindepth 1 -maxdepth 1 "${IS_DATA[@]}") ]]; }
+
 begin_move() {
-  KEPT=$DIRECTORY.before-restore-$(date -u +%Y%m%dT%H%M%SZ)
-  mkdir -m "$MODE" -- "$KEPT"
-  chown --reference="$DIRECTORY" -- "$KEPT"
-  if [[ -f $DIRECTORY/grastate.dat ]]; then cp -a -- "$DIRECTORY/grastate.dat" "$KEPT"; fi
+  if ! is_moved; then
+    KEPT=$DIRECTORY.before-restore-$(date -u +%Y%m%dT%H%M%SZ)
+    mkdir -m "$MODE" -- "$KEPT"
+    chown --reference="$DIRECTORY" -- "$KEPT"
+    if [[ -f $DIRECTORY/grastate.dat ]]; then cp -a -- "$DIRECTORY/grastate.dat" "$KEPT"; fi
+  fi
   chmod 00000 -- "$DIRECTORY"
   sync -f -- "$KEPT" "$DIRECTORY"
   save_phase moving
@@ -18,7 +25,7 @@ begin_move() {
 # A container's data directory is found by its grastate.dat.
 finish_move() {
   write_grastate "$NO_UUID:-1" 0
-  move_entries "$DIRECTORY" "$KEPT" ! -name lost+found ! -name grastate.dat ! -name '*.cnf' ! -name '*.pem' ! -name '*.key' ! -name '*.crt'
+  move_entries "$DIRECTORY" "$KEPT" "${IS_DATA[@]}"
   sync -f -- "$KEPT" "$DIRECTORY"
   save_phase empty
 }

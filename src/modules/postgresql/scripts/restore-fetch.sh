@@ -86,6 +86,7 @@ main() {
   if [[ $HOST == "$SEED" ]]; then change directory "$DATA.restore" "filled from the backup host"; fi
   if ! applying; then return 0; fi
   printf '%s\n' "$(print_layout)" >"$LAYOUT_FILE"
+  sync -- "$LAYOUT_FILE"
   rm -rf -- "$DATA.restore"
   require_fit
   require_software

@@ -20,11 +20,9 @@ stop_server() {
   if ! wait_for 300 is_closed; then fail "PostgreSQL is still running on $HOST." "Stop it on the host, then resume the run."; fi
 }
 
-# RESTORE_FILE names the directory until the move is finished, so that a second try doesn't split the data.
+# move_data <directory>
 move_data() {
-  local kept
-  if [[ ! -s $RESTORE_FILE ]]; then printf '%s\n' "$DATA.before-restore-$(date -u +%Y%m%dT%H%M%SZ)" >"$RESTORE_FILE"; fi
-  kept=$(<"$RESTORE_FILE")
+  local kept=$1
   install -d -m 0700 -o "${OWNER%:*}" -g "${OWNER#*:}" -- "$DATA" "$kept"
   install -m 0644 /dev/null "$DATA/$PLACEHOLDER"
   sync -- "$RESTORE_FILE" "$DATA"
@@ -36,7 +34,25 @@ move_data() {
     move_entries "$RAFT_PATH" "$kept/patroni-raft" -type f
   fi
   sync -f -- "$kept"
-  : >"$RESTORE_FILE"
+}
+
+# RESTORE_FILE names the directory, followed by "|moved" once it has all of the data. So a second try neither splits the old data,
+# nor overwrites it with what Patroni or an abandoned restore has left behind.
+keep_data() {
+  local kept='' state='' now
+  now=$(date -u +%Y%m%dT%H%M%SZ)
+  if [[ -f $RESTORE_FILE ]]; then IFS='|' read -r kept state <<<"$(<"$RESTORE_FILE")"; fi
+  if [[ ! -d $kept || (-n $state && -d $DATA/global) ]]; then
+    kept=$DATA.before-restore-$now state=''
+    printf '%s' "$kept" >"$RESTORE_FILE"
+  fi
+  if [[ -z $state ]]; then
+    move_data "$kept"
+    printf '|moved' >>"$RESTORE_FILE"
+    sync -- "$RESTORE_FILE"
+  else
+    move_data "$kept/leftovers-$now"
+  fi
   fact kept-data "$kept"
 }
 
@@ -46,7 +62,7 @@ main() {
   change directory "$DATA" "kept as ${DATA##*/}.before-restore-<date>"
   if ! applying; then return 0; fi
   stop_server
-  move_data
+  keep_data
 }
 
 main "$@" </dev/null

@@ -1,9 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
-import { describeOutcome, hasStopped } from '../../../helpers/slack/runs.ts';
 import { CANARIES, HEALTHY, servers, SMALL_CACHE } from '../../mariadb/cluster.ts';
 import { openMovable } from '../../operator.ts';
-import { attempt, CREDENTIALS, onlySources, sh, STORE, succeed } from '../backups.ts';
-import { reach, startRestore } from '../crashes.ts';
+import { attempt, CREDENTIALS, listKept, onlySources, sh, STORE, succeed } from '../backups.ts';
+import { cancelRestore } from '../crashes.ts';
 import { postponeTimer } from '../hourly.ts';
 import { FAR_LOGIN, START_FAR_STORE } from '../orchestrator.ts';
 import { awaitStream, describeBinlog, describeStream, expectBinlogExpires } from './binlog.ts';
@@ -47,13 +46,10 @@ describe('backups of a deployed MariaDB cluster', () => {
     const data = await readData(cluster);
     await askRoot(cluster, "drop user mysql@localhost; alter user root@localhost identified by 'as in a container'");
     const at = await takeBackup(cluster);
-    const run = await startRestore(real, `mariadb ${at}`);
-    await reach(real, run, 'stop');
-    await real.slack.person('operator').command('#ops', '/keybuzz', `cancel ${run.runId}`);
-    expect(describeOutcome(await real.when(run, hasStopped))).toMatch(/^cancelled/);
+    const kept = listKept(await cancelRestore(real, `mariadb ${at}`, 'stop'));
     for (const verb of ['deploy', 'repair'])
       expect(await attempt(real, `${verb} mariadb`)).toMatch(/^refused.*restore/s);
-    await succeed(real, `restore mariadb ${at}`);
+    expect(listKept(await succeed(real, `restore mariadb ${at}`))).toEqual(kept);
     await expectRestored(cluster, data);
   });
 

@@ -1,11 +1,11 @@
 import { expect, it } from '@jest/globals';
 import { hasTouched } from '../../../../src/jobs/run/next-action.ts';
-import { describeOutcome, hasStopped } from '../../../helpers/slack/runs.ts';
+import { describeOutcome } from '../../../helpers/slack/runs.ts';
 import { until } from '../../host/process.ts';
 import { command, runStatus, type Movable } from '../../operator.ts';
 import { SERVERS } from '../../redis/moves.ts';
 import { attempt, listKept, sh, STORE, succeed } from '../backups.ts';
-import { killWorkerAt, reach, restoreDespite, startRestore, type Faults } from '../crashes.ts';
+import { cancelRestore, killWorkerAt, restoreDespite, type Faults } from '../crashes.ts';
 import { ask, awaitWhole, backUp, client, NODES, read, type Cluster } from './cluster.ts';
 
 const ADDRESSES = Object.values(SERVERS);
@@ -85,10 +85,7 @@ export function describeOutages(get: () => Cluster): void {
     const { real } = get();
     const [before, at] = [await read(real), await backUp(real)];
     await ask(real, 'set late too-late');
-    const run = await startRestore(real, `redis ${at}`);
-    await reach(real, run, 'stop');
-    await real.slack.person('operator').command('#ops', '/keybuzz', `cancel ${run.runId}`);
-    expect(describeOutcome(await real.when(run, hasStopped))).toMatch(/^cancelled/);
+    await cancelRestore(real, `redis ${at}`, 'stop');
     await real.fleet.kill('redis-02');
     await real.fleet.boot('redis-02');
     expect((await runStatus(real, 'redis'))[0]?.text).toContain('A restore is unfinished');

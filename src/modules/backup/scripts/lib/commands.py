@@ -176,5 +176,7 @@ def restore_volume(mode, at):
         "change", "directory", VOLUME, f"restored as of {when}; its backups are kept in before-restore-<date>"
     )
     if mode == "apply":
-        fact("kept-data", DRIVERS[source.kind].fetch_volume(source, snapshot))
+        DRIVERS[source.kind].fetch_volume(source, snapshot)
+        # After a second try, the newest of these only has what the first try restored.
+        fact("kept-data", ", ".join(sorted(map(str, VOLUME.glob("before-restore-*")))))
         check("copy", "pass", "checked", f"It has the backups of {when}")

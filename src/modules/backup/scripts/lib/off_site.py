@@ -157,7 +157,7 @@ class OffSiteDriver(DumpDriver):
         return chosen
 
     def fetch_volume(self, source, snapshot):
-        """Puts the snapshot in place of the backups, and stops their units. Returns the directory with the old ones."""
+        """Puts the snapshot in place of the backups, which move to before-restore-<date>, and stops their units."""
         scratch = Scratch(source, "restore")
         scratch.create()
         try:
@@ -176,6 +176,5 @@ class OffSiteDriver(DumpDriver):
                     (VOLUME / name).rename(kept / name)
                 (scratch.dump / name).rename(VOLUME / name)
             os.sync()
-            return kept
         finally:
             scratch.remove()
