@@ -191,6 +191,7 @@ export function describeRestore(get: () => Cluster): void {
 
   it('offers to repair the replicas when a restore is cancelled halfway', async () => {
     const { real } = get();
+    await succeed(real, 'backup postgresql');
     await cancelRestore(real, 'postgresql', 'start');
     for (const target of NODES.slice(1)) {
       expect((await runStatus(real, 'postgresql'))[0]).toMatchObject({ answer: 'fail', repair: { target } });
