@@ -47,6 +47,14 @@ describe('the data of a removed service', () => {
     expect(await moveAside(mount)).toMatchObject({ exitCode: 0, changes: [] });
   });
 
+  it('is reported with every directory that has a part of it', async () => {
+    const report = async () => (await runShell(`report_kept ${root}/data.removed-`, { needs })).facts['kept-data'];
+    expect(await report()).toBeUndefined();
+    const parts = [`${root}/data.removed-1`, `${root}/data.removed-2`];
+    for (const part of parts) mkdirSync(part);
+    expect(await report()).toBe(parts.join(', '));
+  });
+
   it('is no sign of an installed service, and no new service gets its volume', async () => {
     await moveAside('data');
     const traces = `${loadFunctions('base/status-service.sh')}\nTRACES=(${root}/data); main`;

@@ -24,7 +24,7 @@ set_aside() {
     fail "Could not move the data to $kept." "See the log for the cause, then resume."
   fi
   sync -f -- "$kept"
-  fact kept-data "$kept"
+  report_kept "$DIRECTORY.damaged-"
 }
 
 main() {

@@ -58,7 +58,6 @@ move_data() {
   find "$DATA" -mindepth 1 -maxdepth 1 -exec mv -t "$kept" -- {} + ||
     fail "Could not move the data to $kept." "See the log for the cause, then resume the run."
   chown -h --reference="$DATA" -- "$kept"
-  fact kept-data "$kept"
 }
 
 main() {
@@ -76,6 +75,7 @@ main() {
   service_stop
   if listens "$POSTGRES_PORT"; then fail "PostgreSQL is still running without Patroni." "Stop it on the host, then resume the run."; fi
   move_data
+  report_kept "$DATA.removed-"
   control_service start
   rm -f -- "$REBUILD_FILE" "$RESTORE_FILE"
 }

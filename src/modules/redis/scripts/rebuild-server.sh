@@ -43,10 +43,11 @@ set_aside() {
   change directory "$directory" "its files are kept in damaged-<date> there"
   if ! applying; then return 0; fi
   service_stop
-  if ((${#files[@]} == 0)); then return 0; fi
-  kept=$directory/damaged-$(date -u +%Y%m%dT%H%M%SZ)
-  { mkdir -- "$kept" && mv -t "$kept" -- "${files[@]}"; } || fail "Could not move the files into $kept." "See the log for the cause."
-  fact kept-data "$kept"
+  if ((${#files[@]} > 0)); then
+    kept=$directory/damaged-$(date -u +%Y%m%dT%H%M%SZ)
+    { mkdir -- "$kept" && mv -t "$kept" -- "${files[@]}"; } || fail "Could not move the files into $kept." "See the log for the cause."
+  fi
+  report_kept "$directory/damaged-"
 }
 
 copy() {

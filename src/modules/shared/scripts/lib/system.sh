@@ -288,6 +288,15 @@ move_aside() {
   fact "kept-${1##*/}" "$kept"
 }
 
+# report_kept <path up to the date>: names every such directory, since a repair that was cut off has left some data in an earlier one.
+report_kept() {
+  local path kept=''
+  for path in "$1"*; do
+    if [[ -d $path ]]; then kept+=${kept:+, }$path; fi
+  done
+  if [[ -n $kept ]]; then fact kept-data "$kept"; fi
+}
+
 # When a script is cut off between writing a configuration and the reload, the next one finds the file unchanged and
 # would never reload. So the action that a unit needs is noted before its files change, in /run: a reboot makes it obsolete.
 PENDING=/run/keybuzz-pending
