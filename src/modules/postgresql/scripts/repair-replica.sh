@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh layout.sh
+# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh layout.sh services/patroni.sh
 #
 # Purpose: start this host's replica with an empty data directory, so that Patroni copies the primary's data. Patroni's own
 #          reinit would delete the old data.
@@ -72,7 +72,7 @@ main() {
   change service "$SERVICE" restart
   if ! applying; then return 0; fi
   printf '%s\n' "$DATA" >"$REBUILD_FILE"
-  service_stop
+  stop_patroni "$PATRONI_PORT" "$RAFT_PORT"
   if listens "$POSTGRES_PORT"; then fail "PostgreSQL is still running without Patroni." "Stop it on the host, then resume the run."; fi
   move_data
   report_kept "$DATA.removed-"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh list.sh
+# needs: lib.sh system.sh preflight.sh services.sh list.sh patroni.sh
 #
 # Purpose: restart a service, or start it if it is stopped, and report whether it stays up.
 # Inputs: SERVICE_NAME (of a container or unit)
@@ -36,6 +36,12 @@ report_starting_node() {
   if ! listens "$port"; then fact starts "$port"; fi
 }
 
+# restart_safely <,port...>
+restart_safely() {
+  if [[ $1, == *,8008,* && $1, == *,7000,* ]]; then stop_patroni 8008 7000; fi
+  service_restart
+}
+
 main() {
   local listed ports action=restart
   use_named "$SERVICE_NAME"
@@ -55,7 +61,7 @@ main() {
   change service "$SERVICE" "$action"
   if ! applying; then return 0; fi
   # A service that is still broken is a result: a failure would pause the run, which keeps its locks.
-  if (service_restart) >/dev/null && { is_oneshot || ! wait_for "$WATCH_SECONDS" has_crashed "$(main_pid)"; }; then
+  if (restart_safely "$ports") >/dev/null && { is_oneshot || ! wait_for "$WATCH_SECONDS" has_crashed "$(main_pid)"; }; then
     check started pass yes "$SERVICE has started"
   else
     check started fail no "$SERVICE did not stay up. See its log for the cause"
