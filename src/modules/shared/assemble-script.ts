@@ -86,7 +86,8 @@ export function loadLibrary(path: string): string {
 function pathOfLibrary(library: string, module: string): string {
   if (!LIBRARY_NAME.test(library)) throw defect(`A script of ${module} needs ${library}, which is not a library.`);
   const [owner, name] = library.includes('/') ? [findOwner(library), basename(library)] : [module, library];
-  return listOwnLibraries(owner).find((path) => basename(path) === name) ?? `shared/scripts/lib/${name}`;
+  const paths = [owner, 'shared'].flatMap(listOwnLibraries);
+  return paths.find((path) => basename(path) === name) ?? `shared/scripts/lib/${name}`;
 }
 
 function listOwnLibraries(module: string): string[] {

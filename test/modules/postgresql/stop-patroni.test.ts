@@ -19,7 +19,7 @@ describeWithPython()('stopping Patroni for a restart', () => {
     await once(peer.listen(0, '127.0.0.3'), 'listening');
     const { port } = peer.address() as AddressInfo;
     const script = `ss() { echo '${connections}'; }; service_stop() { fact stopped yes; }; stop_patroni ${port} 7000`;
-    const result = await runShell(script, { needs: ['lib.sh', 'services/patroni.sh'] }).finally(() => peer.close());
+    const result = await runShell(script, { needs: ['lib.sh', 'patroni.sh'] }).finally(() => peer.close());
     expect({ ...result, requests }).toMatchObject({ exitCode: 0, facts: { stopped: 'yes' }, requests: expected });
   });
 });

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh layout.sh services/patroni.sh
+# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh layout.sh patroni.sh
 #
 # Purpose: start this host's replica with an empty data directory, so that Patroni copies the primary's data. Patroni's own
 #          reinit would delete the old data.
