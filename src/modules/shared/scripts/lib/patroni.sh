@@ -27,7 +27,7 @@ has_new_heartbeat() {
 stop_patroni() {
   local peer heartbeat
   peer=$(find_raft_peer "$2")
-  service_stop || return
+  service_stop
   if [[ -n $peer ]] && heartbeat=$(read_heartbeat "$peer" "$1"); then
     # A cluster that has stalled needs this node back all the more.
     wait_for "$HEARTBEAT_SECONDS" has_new_heartbeat "$peer" "$1" "$heartbeat" || true
