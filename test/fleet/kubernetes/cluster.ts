@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { join } from 'node:path';
 import { install, KUBERNETES } from '../../helpers/conda.ts';
@@ -7,6 +7,7 @@ import { ensureImage } from '../host/image.ts';
 import { withLock } from '../host/lock.ts';
 import { must } from '../host/process.ts';
 import { fleetSettings } from '../host/settings.ts';
+import { quoted, shell, shellFile } from '../shell.ts';
 
 const FIRST = 'k8s-master-01';
 
@@ -28,9 +29,6 @@ export interface Cluster {
   push(name: string, tag: string, script: string): Promise<string>;
 }
 
-/** A word for the shell. */
-const quoted = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`;
-
 /** Copies conda-forge's programs to where hosts see them: /srv/repo/kubernetes. */
 async function sharePrograms(): Promise<void> {
   const { repo } = await ensureImage(fleetSettings(), () => undefined);
@@ -42,16 +40,9 @@ async function sharePrograms(): Promise<void> {
   });
 }
 
-async function shell(fleet: Fleet, host: string, command: string): Promise<string> {
-  const { stdout, stderr, exitCode } = await fleet.exec(host, command);
-  if (exitCode !== 0) throw new Error(`Exit ${exitCode} on ${host}: ${stdout.slice(-2000)}${stderr.slice(-2000)}`);
-  return stdout.trim();
-}
-
 /** Runs a script of this folder on a host. */
 function script(fleet: Fleet, host: string, file: string, ...args: string[]): Promise<string> {
-  const text = readFileSync(join(import.meta.dirname, file), 'utf8');
-  return shell(fleet, host, `set -- ${args.map(quoted).join(' ')}\n${text}`);
+  return shellFile(fleet, host, join(import.meta.dirname, file), args);
 }
 
 /** The cluster that runs on the fleet's hosts. */
