@@ -8,6 +8,7 @@
 #  timeZone: Europe/Paris
 #  resolvers: [185.12.64.1, 185.12.64.2]
 #  sshFrom: []
+#  manualRestart: []
 #  sysctl: {}
 #  sshd: {}
 

@@ -69,6 +69,7 @@ rules:
         enroll,
         adopt,
         restart,
+        update,
         reboot,
         reboot --hard,
         drill,

@@ -49,6 +49,7 @@ export function createPower(machines: ReadonlyMap<string, Machine>): Power {
     host.bootId = randomUUID();
     host.bootedMs = Date.now();
     host.isRebooting = false;
+    if (host.updates === 'installed') delete host.updates;
     await open();
   }
 

@@ -30,7 +30,7 @@ const unit = (name: string, ports: number[]): Container => ({ name: `${name}.ser
 const modulePorts = ({ deployed }: SimulatedHost) => UNITS.filter(([script]) => deployed.has(script));
 
 /** A container on a module's port takes the place of its unit. */
-function findServices(host: SimulatedHost): Container[] {
+export function findServices(host: SimulatedHost): Container[] {
   const { containers = [] } = host;
   const units = new Map<string, number[]>([['ssh', [22]]]);
   for (const [, name, port] of modulePorts(host)) {

@@ -37,8 +37,9 @@ type Decision = { action: Action; wait?: string } | { wait: string } | undefined
 type Decide = (current: CurrentBalancer | undefined, project: Project) => Decision;
 
 /** The change that a drain or restore makes, for people. */
-export function describeTargetChange(work: Extract<BalancerWork, { do: 'drain' | 'restore' }>): CloudChange {
-  const detail = work.do === 'drain' ? 'target removed: its connections drop' : 'target added again';
+export function describeTargetChange(work: Extract<BalancerWork, { target: string }>): CloudChange {
+  const detail =
+    work.do === 'drain' || work.do === 'leave' ? 'target removed: its connections drop' : 'target added again';
   return { kind: 'target', target: work.target, detail };
 }
 
@@ -61,18 +62,19 @@ function decideReconcile(work: Extract<BalancerWork, { do: 'reconcile' }>): Deci
 }
 
 /** Why a target can't be removed now; empty if it can. */
-export function whyNotDrain(current: CurrentBalancer | undefined, serverId: number): string {
+export function whyNotDrain(how: 'drain' | 'leave', current: CurrentBalancer | undefined, serverId: number): string {
   if (current === undefined) return 'it does not exist';
-  const ports = portsWithoutPeer(current, `server ${serverId}`);
+  const listPorts = how === 'drain' ? portsWithoutPeer : portsServedOnlyBy;
+  const ports = listPorts(current, `server ${serverId}`);
   return ports.length === 0 ? '' : `there is no other healthy target for port ${ports.join(', ')}`;
 }
 
-function decideDrain(work: Extract<BalancerWork, { do: 'drain' }>): Decide {
+function decideDrain(work: Extract<BalancerWork, { do: 'drain' | 'leave' }>): Decide {
   return (current, project) => {
     const serverId = findServerId(work, project);
     const target = current?.targets.find((one) => one.serverId === serverId);
     if (current !== undefined && target === undefined) return undefined;
-    const reason = whyNotDrain(current, serverId);
+    const reason = whyNotDrain(work.do, current, serverId);
     if (reason !== '' || target === undefined) {
       throw refuse(
         `Can't remove ${work.target} from ${work.balancer.name}: ${reason}.`,
@@ -83,13 +85,16 @@ function decideDrain(work: Extract<BalancerWork, { do: 'drain' }>): Decide {
   };
 }
 
-function decideRestore(work: Extract<BalancerWork, { do: 'restore' }>): Decide {
+function decideRestore(work: Extract<BalancerWork, { do: 'restore' | 'rejoin' }>): Decide {
   return (current, project) => {
     const serverId = findServerId(work, project);
     const target = current?.targets.find((one) => one.serverId === serverId);
     if (current === undefined) throw refuse(`${work.balancer.name} no longer exists.`, 'Run `deploy lb` to create it.');
     if (target === undefined) return { action: { do: 'add-target', host: work.target, serverId } };
-    const unhealthy = current.services.filter(({ listenPort }) => target.health.get(listenPort) !== 'healthy');
+    const unused = work.do === 'rejoin' ? portsWithoutPeer(current, target.key) : [];
+    const unhealthy = current.services.filter(
+      ({ listenPort }) => !unused.includes(listenPort) && target.health.get(listenPort) !== 'healthy',
+    );
     if (unhealthy.length === 0) return undefined;
     const ports = unhealthy.map(({ listenPort }) => `${listenPort} is ${target.health.get(listenPort) ?? 'unknown'}`);
     return { wait: `${work.target} is back in ${work.balancer.name}, but port ${ports.join(', ')}` };
@@ -98,7 +103,7 @@ function decideRestore(work: Extract<BalancerWork, { do: 'restore' }>): Decide {
 
 function deciderFor(work: BalancerWork): Decide {
   if (work.do === 'reconcile') return decideReconcile(work);
-  return work.do === 'drain' ? decideDrain(work) : decideRestore(work);
+  return work.do === 'drain' || work.do === 'leave' ? decideDrain(work) : decideRestore(work);
 }
 
 /**

@@ -61,16 +61,20 @@ function previewReconcile(
   return { changes, notes, obstacles: findObstacles(balancer, current, difference) };
 }
 
-function previewDrain(work: Extract<ProjectWork, { do: 'drain' }>, project: Project): CloudPreview {
+const NOTHING: CloudPreview = { changes: [], notes: [], obstacles: [] };
+
+function previewDrain(work: Extract<ProjectWork, { do: 'drain' | 'leave' }>, project: Project): CloudPreview {
   const { balancer, target } = work;
   const current = project.balancers.find(({ name }) => name === balancer.name);
+  if (work.do === 'leave' && current === undefined) return NOTHING;
   const { targets } = resolveOrThrow(balancer, project);
   const serverId = targets.find(({ host }) => host === target)?.serverId ?? 0;
-  const why = whyNotDrain(current, serverId);
+  const found = current?.targets.find((one) => one.serverId === serverId);
+  if (work.do === 'leave' && ![...(found?.health.values() ?? [])].includes('healthy')) return NOTHING;
+  const why = whyNotDrain(work.do, current, serverId);
   const fix = 'Fix the other targets first. `status lb` shows them.';
   const obstacles = why === '' ? [] : [{ reason: `Can't remove ${target} from ${balancer.name}: ${why}`, fix }];
-  const isThere = current?.targets.some((one) => one.serverId === serverId) === true;
-  return { changes: isThere ? [describeTargetChange(work)] : [], notes: [], obstacles };
+  return { changes: found === undefined ? [] : [describeTargetChange(work)], notes: [], obstacles };
 }
 
 async function preview(api: ApiSession, work: ProjectWork): Promise<CloudPreview> {
@@ -81,7 +85,10 @@ async function preview(api: ApiSession, work: ProjectWork): Promise<CloudPreview
     }
     case 'restore':
       return { changes: [describeTargetChange(work)], notes: [], obstacles: [] };
+    case 'rejoin':
+      return NOTHING;
     case 'drain':
+    case 'leave':
       return previewDrain(work, await readProject(api));
     case 'reconcile':
       return previewReconcile(work, await readProject(api));

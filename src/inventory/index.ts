@@ -25,12 +25,16 @@ export function loadInventory(file: string): Inventory {
     });
   }
   const inventory = parseInventory(content, file, loadPlatform(file));
-  const unknown = Object.keys(inventory.platform.urls).filter((name) => hostNamed(inventory, name) === undefined);
-  if (unknown.length === 0) return inventory;
-  throw new ConfigError(`platform.yaml has urls for ${unknown.join(', ')}, which KeyBuzz doesn't manage.`, {
-    code: 'KEYBUZZ_PLATFORM_INVALID',
-    fix: `Use a HOSTNAME of ${file}.`,
-  });
+  const { urls, hosts } = inventory.platform;
+  for (const [setting, names] of Object.entries({ urls: Object.keys(urls), manualRestart: hosts.manualRestart })) {
+    const unknown = names.filter((name) => hostNamed(inventory, name) === undefined);
+    if (unknown.length === 0) continue;
+    throw new ConfigError(`platform.yaml has ${setting} for ${unknown.join(', ')}, which KeyBuzz doesn't manage.`, {
+      code: 'KEYBUZZ_PLATFORM_INVALID',
+      fix: `Use a HOSTNAME of ${file}.`,
+    });
+  }
+  return inventory;
 }
 
 /** The matching hosts, in the order of the file. An empty selector matches all. */

@@ -117,6 +117,7 @@ const Hosts = section({
     text((value) => isIPv4(value) || isNetwork(value), 'Write an address or a network, such as 203.0.113.0/24.'),
     0,
   ).default([]),
+  manualRestart: list(text(/^[a-z0-9][a-z0-9.-]*$/, 'Write the name of a host, such as vault-01.'), 0).default([]),
   sysctl: overriding(SYSCTL, /^[a-z]+(?:\.[\w-]+)+$/, 'vm.swappiness: 10'),
   sshd: overriding(SSHD, sshdKeyword, 'MaxAuthTries: 3, spelt as in man sshd_config, but not Match or Include'),
 });

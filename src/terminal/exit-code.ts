@@ -4,6 +4,7 @@ import type { RunState } from '../jobs/index.ts';
 import { needsAttention } from '../presenters/platform.ts';
 import { hasLostWrites } from '../presenters/run/restart-result.ts';
 import { worstOfRun } from '../presenters/run/results.ts';
+import { listMissed } from '../presenters/run/rolling.ts';
 
 /** Exit codes of the operator verbs; docs/terminal.md has them for people. */
 export const EXIT = {
@@ -42,7 +43,7 @@ export function exitCodeOfRun(state: RunState): number {
   if (state.status === 'waiting-approval') return isRejected(state) ? EXIT.refused : EXIT.waiting;
   switch (state.ending?.ending) {
     case 'ok':
-      return isHealthy(state) && !hasLostWrites(state) ? EXIT.ok : EXIT.failed;
+      return isHealthy(state) && !hasLostWrites(state) && listMissed(state).length === 0 ? EXIT.ok : EXIT.failed;
     case 'rejected':
     case 'expired':
     case 'refused':

@@ -1,6 +1,8 @@
 import { formatDuration } from '../core/text.ts';
 import type { RunState, StepState } from '../jobs/index.ts';
-import { isChange } from '../modules/contract/plan.ts';
+import { nameHost } from '../jobs/run/preview.ts';
+import { listTurns } from '../jobs/run/turns.ts';
+import { isChange, isRolling } from '../modules/contract/plan.ts';
 import { answerMessage } from '../presenters/answer-message.ts';
 import type { Action } from '../presenters/message/actions.ts';
 import type { Message } from '../presenters/message/message.ts';
@@ -32,6 +34,16 @@ function stepLines(before: StepState | undefined, after: StepState, style: Style
   return [
     `${paint(signs[status], colours[status], style)} ${clip(escapeControl(`${title}${took}${detail}`), style.columns - 2)}`,
   ];
+}
+
+/** The hosts of a rolling run whose turn has ended since the last state, each on a line. */
+function turnLines(before: RunState, after: RunState, style: Style): string[] {
+  const earlier = listTurns(before);
+  return listTurns(after).flatMap(({ host, status, problem }, at) => {
+    if (status === earlier[at]?.status || (status !== 'done' && status !== 'failed')) return [];
+    if (problem === undefined) return [`${paint('✓', 'green', style)} ${host}`];
+    return [`${paint('✗', 'red', style)} ${clip(escapeControl(nameHost(host, problem.reason)), style.columns - 2)}`];
+  });
 }
 
 /** True for a run whose result is the answer to a question: `status redis`, `plan redis`. */
@@ -73,7 +85,7 @@ function planAnswer(state: RunState, withDiff: boolean): Message {
     ...planMessage(state, withDiff),
     lines: [[describeRisk(state)]],
     actions: [
-      { id: 'retry', value: command.replace(/^plan/, 'deploy'), label: 'Apply' },
+      { id: 'retry', value: state.plan.title, label: 'Apply' },
       ...(withDiff ? [] : diffAction(state, command)),
     ],
   };
@@ -103,7 +115,9 @@ export function progressLines(before: RunState, after: RunState, options: Follow
   const shown = messages.map((message) => renderMessage(message, style));
   if (isQuestion(after)) return shown.flat();
   return [
-    ...steps.flatMap((step, at) => stepLines(before.steps[at], step, style)),
+    ...(isRolling(after.plan)
+      ? turnLines(before, after, style)
+      : steps.flatMap((step, at) => stepLines(before.steps[at], step, style))),
     ...shown.flatMap((lines) => ['', ...lines]),
   ];
 }
@@ -111,5 +125,5 @@ export function progressLines(before: RunState, after: RunState, options: Follow
 /** What the run does now, for a line that is replaced by the next one. */
 export function currentLine(state: RunState, style: Style): string {
   const { title, lines: [detail = title] = [] } = runMessage(state);
-  return `${paint('›', 'cyan', style)} ${clip(plainLine(detail, style), style.columns - 3)}`;
+  return `${paint('›', 'cyan', style)} ${clip(plainLine(isRolling(state.plan) ? title : detail, style), style.columns - 3)}`;
 }

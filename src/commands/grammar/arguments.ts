@@ -87,13 +87,19 @@ function modulesFor({ takesAll }: Parameter, { modules }: Pick<KnownNames, 'modu
   return [...modules, ...(takesAll === true ? [ALL] : [])];
 }
 
+function readModule(parameter: Parameter, word: string, names: KnownNames, spec: Spec): string {
+  const known = [...modulesFor(parameter, names), ...(parameter.choices ?? [])];
+  if (parameter.takesHost !== true) return pick(word, known, 'module', spec);
+  return pick(word, [...known, ...names.hosts.map(({ name }) => name)], 'module or host', spec);
+}
+
 function readOne(parameter: Parameter, { text: word }: Word, { verbs, names }: Known, spec: Spec): string {
   const isHost = parameter.takesHost === true && meansHost(word, names);
   switch (isHost ? 'host' : parameter.kind) {
     case 'topic':
       return pick(word, [...verbs.map(({ name }) => name), ...modulesFor(parameter, names)], 'command or module', spec);
     case 'module':
-      return pick(word, modulesFor(parameter, names), 'module', spec);
+      return readModule(parameter, word, names, spec);
     case 'host':
       return parameter.takesAll === true && word.toLowerCase() === ALL ? ALL : readManagedHost(word, names, spec);
     case 'run':

@@ -13,6 +13,12 @@ export const MODULE_OR_ALL: Parameter = {
   summary: `the name of a module, or ${ALL}`,
 };
 export const HOST: Parameter = { name: 'host', kind: 'host', summary: 'the name of a host' };
+export const MODULE_HOST_OR_ALL: Parameter = {
+  ...MODULE_OR_ALL,
+  name: `module|host|${ALL}`,
+  takesHost: true,
+  summary: `the name of a module or host, or ${ALL}`,
+};
 export const SOURCE: Parameter = {
   name: 'source',
   kind: 'word',
@@ -32,6 +38,11 @@ export const PERSON: Parameter = {
   summary: 'a person: a key of people in policy.yaml, @name or login:<name>',
 };
 export const REASON: Parameter = { name: 'reason...', kind: 'text', summary: 'a reason' };
+
+export const ALL_PACKAGES = {
+  kind: 'switch',
+  summary: 'update every package, not only those with a security update',
+} as const satisfies Flag;
 
 /** For commands that may need a one-time code. */
 export const CODE = {

@@ -19,7 +19,7 @@ export interface Parameter {
   takesAll?: true;
   /** A parameter of another kind that also accepts a host, by any of its names. */
   takesHost?: true;
-  /** The accepted words of a `choice`. */
+  /** The accepted words of a `choice`; those that a module parameter accepts as well. */
   choices?: readonly string[];
 }
 

@@ -45,26 +45,27 @@ export function checksAround(module: Module, host: Pick<Host, 'name'>, work: str
   };
 }
 
-/** What these modules must do after a restart or reboot, before their checks can pass again. */
-function catchUpSteps(modules: readonly Module[], restarted: Restarted, { inventory }: PlanSources): Step[] {
-  return modules.flatMap((module) => module.catchUp?.(inventory, restarted) ?? []);
-}
-
 /** Puts the work of a restart or reboot into the life cycle of the host's nodes: leave, work, rejoin, catch up. */
 export function withLifeCycle(work: Step[], restarted: Restarted, sources: PlanSources): Step[] {
-  const modules = modulesOn({ name: restarted.host }, sources);
+  const clusters = modulesOn({ name: restarted.host }, sources).filter((module) => module.cloud === undefined);
+  // Even if the inventory has no hosts for some of the other load balancers.
+  const balancers = sources.modules.filter((module) => module.cloud !== undefined);
+  const listSteps = (part: 'leave' | 'rejoin' | 'catchUp', modules: readonly Module[]) =>
+    modules.flatMap((module) =>
+      (module[part]?.(sources.inventory, restarted) ?? []).map((step) => ({ ...step, onlyFor: module.name })),
+    );
   // ProxySQL moves its clients before MariaDB stops.
-  const dependentsFirst = modules.toReversed();
+  const dependentsFirst = clusters.toReversed();
   return [
-    ...dependentsFirst.flatMap((module) => module.leave?.(sources.inventory, restarted) ?? []),
+    ...listSteps('leave', [...balancers, ...dependentsFirst]),
     ...work,
-    ...dependentsFirst.flatMap((module) => module.rejoin?.(sources.inventory, restarted) ?? []),
-    ...catchUpSteps(modules, restarted, sources),
+    ...listSteps('rejoin', [...dependentsFirst, ...balancers]),
+    ...listSteps('catchUp', clusters),
   ];
 }
 
 /** Refuses to reboot a node that an adopted cluster would not survive without, or would not get back. */
-function rebootRequirement({ name, roles, checks, isAdopted }: Module, host: Host): Step[] {
+export function rebootRequirement({ name, roles, checks, isAdopted }: Module, host: Host): Step[] {
   const isServer = roles?.servers !== undefined && select({ hosts: [host] }, roles.servers.hosts).length > 0;
   const must = listGating(checks, 'reboot');
   if (isAdopted !== true || !isServer || must.length === 0) return [];
@@ -72,8 +73,8 @@ function rebootRequirement({ name, roles, checks, isAdopted }: Module, host: Hos
   return [{ ...step, of: name, isRequirement: true, isStrict: true }];
 }
 
-/** Reboots over SSH, once the host's nodes have left. Waiting for the boot is clean-up, so that a resume goes on waiting. */
-function rebootSteps(host: Host, sources: PlanSources): Step[] {
+/** Reboots over SSH. Waiting for the boot is clean-up, so that a resume goes on waiting. */
+export function rebootSteps(host: Host): Step[] {
   const { name } = host;
   const base = { name: 'base', inputs: { REBOOT_FILE: '/run/keybuzz-reboot' } };
   const task = { on: [host], of: base.name, timeoutSeconds: POWER_TIMEOUT_SECONDS };
@@ -99,11 +100,7 @@ function rebootSteps(host: Host, sources: PlanSources): Step[] {
       unreachableFix: `If the host comes back, resume the run. If it hangs, abandon the run and use ${reset}.`,
     },
   ];
-  return withLifeCycle(
-    work.map((one) => expandTask(one, base)),
-    { host: name },
-    sources,
-  );
+  return work.map((one) => expandTask(one, base));
 }
 
 /** Resets the server at Hetzner, whatever runs on it. */
@@ -118,7 +115,7 @@ function resetSteps({ name, privateIp }: Host, modules: readonly Module[], sourc
     work: [{ do: 'power', host: name, address: privateIp, partOf, bootScript: BOOT_SCRIPT }],
     timeoutSeconds: POWER_TIMEOUT_SECONDS,
   };
-  return [reset, ...catchUpSteps(modules, { host: name }, sources)];
+  return [reset, ...modules.flatMap((module) => module.catchUp?.(sources.inventory, { host: name }) ?? [])];
 }
 
 /**
@@ -144,7 +141,7 @@ export function planPower(
   const steps = [
     ...required,
     ...checks.map(({ before }) => before),
-    ...(isHard ? resetSteps(host, modules, sources) : rebootSteps(host, sources)),
+    ...(isHard ? resetSteps(host, modules, sources) : withLifeCycle(rebootSteps(host), { host: name }, sources)),
     ...checks.map(({ after }) => after),
   ];
   const flag = isHard ? ' --hard' : '';

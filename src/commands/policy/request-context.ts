@@ -6,6 +6,7 @@ import type { Module } from '../../modules/contract/module.ts';
 import {
   highestRisk,
   isChange,
+  isRolling,
   type Plan,
   type Step,
   listStages,
@@ -87,9 +88,19 @@ export function authorise(context: RequestContext, requests: readonly AccessRequ
   return { what, because: [...new Set(requests.map((request) => explainGrant(policy, actor, request)))].join('; ') };
 }
 
+/** What the policy must allow for a rolling plan: work on each of its modules, with the hosts that have a turn. */
+export function listRollingRequests(plan: Plan): AccessRequest[] {
+  const turns = listStages(plan).flatMap(({ turn }) => turn ?? []);
+  return (plan.approvalModules ?? []).map((module) => {
+    const members = turns.filter(({ clusters }) => clusters.includes(module));
+    return { verb: plan.verb, module, targets: (members.length > 0 ? members : turns).map(({ host }) => host) };
+  });
+}
+
 /** What the policy must allow for a run: work on each module it changes, or what a read-only run reads. */
 function listAccessRequests({ plan }: RunState): AccessRequest[] {
   const { verb, module: about } = plan;
+  if (isRolling(plan)) return listRollingRequests(plan);
   const stages = listStages(plan).map((stage) => ({ module: stage.module, steps: stepsOfStage(plan, stage) }));
   const changing = stages.filter(({ steps }) => steps.some(isChange));
   if (changing.length > 0)

@@ -1,9 +1,10 @@
 import { listedHosts, select } from '../../inventory/index.ts';
 import { parseFilter } from '../grammar/arguments.ts';
-import { BREAK_GLASS_FLAGS, HOST } from '../grammar/parameters.ts';
+import { ALL_PACKAGES, BREAK_GLASS_FLAGS, HOST, MODULE_HOST_OR_ALL } from '../grammar/parameters.ts';
 import type { Flag } from '../grammar/spec.ts';
 import { planEnroll } from '../planning/plan.ts';
 import { planPower } from '../planning/power.ts';
+import { planUpdate } from '../planning/rollout.ts';
 import { authorise } from '../policy/request-context.ts';
 import { plannedVerb } from './planned-verb.ts';
 import { verb } from './verb.ts';
@@ -59,4 +60,14 @@ export const reboot = plannedVerb({
   flags: { hard: HARD, ...BREAK_GLASS_FLAGS },
   examples: ['reboot redis-02', 'reboot redis-02 --hard'],
   plan: ({ host, hard }, sources) => planPower({ host, isHard: hard === true }, sources),
+});
+
+export const update = plannedVerb({
+  name: 'update',
+  summary: 'Install security updates, node by node',
+  risk: 'disruptive',
+  parameters: { target: MODULE_HOST_OR_ALL },
+  flags: { 'all-packages': ALL_PACKAGES, ...BREAK_GLASS_FLAGS },
+  examples: ['update all', 'update redis', 'update redis-02 --all-packages'],
+  plan: (args, sources) => planUpdate(args, sources),
 });

@@ -44,6 +44,7 @@ export const VERBS: readonly Verb[] = [
   services,
   restart,
   hosts.reboot,
+  hosts.update,
   locks.lock,
   locks.unlock,
   freeze.freeze,

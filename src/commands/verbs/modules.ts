@@ -1,8 +1,20 @@
-import { BREAK_GLASS_FLAGS, MODULE, MODULE_OR_ALL, optional, SOURCE } from '../grammar/parameters.ts';
+import {
+  ALL_PACKAGES,
+  BREAK_GLASS_FLAGS,
+  MODULE,
+  MODULE_HOST_OR_ALL,
+  MODULE_OR_ALL,
+  optional,
+  shown,
+  SOURCE,
+  usageError,
+} from '../grammar/parameters.ts';
 import type { Flag } from '../grammar/spec.ts';
 import { planWithSource } from '../planning/backups.ts';
 import { planRequest } from '../planning/plan.ts';
+import { planUpdate } from '../planning/rollout.ts';
 import { plannedVerb } from './planned-verb.ts';
+import type { Verb } from './verb.ts';
 
 const PRUNE = { kind: 'switch', summary: "also remove what KeyBuzz didn't set up (lb)" } as const satisfies Flag;
 
@@ -17,19 +29,32 @@ const EMERGENCY = {
   summary: 'the host of a lost primary: power it off, then promote the most recent replica (postgresql)',
 } as const satisfies Flag;
 
-export const plan = plannedVerb({
+export const plan: Verb = plannedVerb({
   name: 'plan',
-  summary: 'Show what a deploy would change',
+  summary: 'Show what a deploy or update would change',
   risk: 'none',
-  parameters: { module: MODULE_OR_ALL },
-  flags: { prune: PRUNE },
-  examples: ['plan redis', 'plan all'],
-  plan: ({ module, prune }, sources) => planRequest({ verb: 'plan', module, prune }, sources),
+  parameters: {
+    module: { ...MODULE_OR_ALL, name: `${MODULE_OR_ALL.name}|update`, choices: ['update'] },
+    target: optional(MODULE_HOST_OR_ALL),
+  },
+  flags: { prune: PRUNE, 'all-packages': ALL_PACKAGES },
+  examples: ['plan redis', 'plan all', 'plan update all'],
+  plan({ module, prune, ...args }, sources) {
+    const extra = module === 'update' ? prune && '--prune' : args.target || (args['all-packages'] && '--all-packages');
+    if (extra !== undefined) throw usageError(`Unexpected argument ${shown(extra)}.`, plan, 'Leave it out.');
+    if (module !== 'update') return planRequest({ verb: 'plan', module, prune }, sources);
+    if (args.target === '') {
+      throw usageError(`\`plan update\` needs ${MODULE_HOST_OR_ALL.summary}.`, plan, 'Try `plan update all`.');
+    }
+    const planned = planUpdate(args, sources);
+    const requests = planned.requests.map((request) => ({ ...request, verb: 'plan', isRead: true as const }));
+    return { ...planned, previewOnly: true, requests };
+  },
 });
 
 export const deploy = plannedVerb({
   name: 'deploy',
-  summary: 'Install or update a module',
+  summary: 'Install or reconfigure a module',
   risk: 'disruptive',
   parameters: { module: MODULE_OR_ALL },
   flags: { prune: PRUNE, override: OVERRIDE, ...BREAK_GLASS_FLAGS },

@@ -1,7 +1,9 @@
-import { BREAK_GLASS_FLAGS, HOST, optional } from '../grammar/parameters.ts';
+import { hostNamed } from '../../inventory/index.ts';
+import { BREAK_GLASS_FLAGS, HOST, optional, usageError } from '../grammar/parameters.ts';
+import { planRollingRestart } from '../planning/rollout.ts';
 import { planRestart, planServices } from '../planning/services.ts';
 import { plannedVerb, preparePlanned } from './planned-verb.ts';
-import { verb } from './verb.ts';
+import { verb, type Verb } from './verb.ts';
 
 export const services = verb({
   name: 'services',
@@ -15,12 +17,25 @@ export const services = verb({
   },
 });
 
-export const restart = plannedVerb({
+export const restart: Verb = plannedVerb({
   name: 'restart',
-  summary: 'Restart a service, or start a stopped one',
+  summary: 'Restart a service, or a module node by node',
   risk: 'disruptive',
-  parameters: { host: HOST, service: { name: 'service', kind: 'word', summary: 'the name of a container or unit' } },
+  parameters: {
+    target: { name: 'module|host', kind: 'module', takesHost: true, summary: 'the name of a module or host' },
+    service: optional({ name: 'service', kind: 'word', summary: "the name of the host's container or unit" }),
+  },
   flags: BREAK_GLASS_FLAGS,
-  examples: ['restart redis-02 redis-sentinel'],
-  plan: planRestart,
+  examples: ['restart redis-02 redis-sentinel', 'restart redis'],
+  plan({ target, service }, sources) {
+    const module = sources.modules.find(({ name }) => name === target);
+    if (service === '') {
+      if (module !== undefined) return planRollingRestart(module, sources);
+      const fix = `Type \`services ${target}\` to list them.`;
+      throw usageError(`\`restart ${target}\` needs the name of a container or unit.`, restart, fix);
+    }
+    if (hostNamed(sources.inventory, target) !== undefined) return planRestart({ host: target, service }, sources);
+    const fix = `Name the host of ${service}, or type \`restart ${target}\` for all nodes.`;
+    throw usageError(`${target} is a module, not a host.`, restart, fix);
+  },
 });

@@ -1,9 +1,10 @@
 import { CommandError } from '../../core/errors.ts';
 import { type Module, hostsOfModule } from '../../modules/contract/module.ts';
-import { type Plan, type Step, listStages, stepsOfStage } from '../../modules/contract/plan.ts';
+import { type Plan, type Step, isRolling, listStages, stepsOfStage } from '../../modules/contract/plan.ts';
 import type { SubjectState } from '../alerts/state.ts';
 import { describeHolder, type Holder } from '../locks/locks.ts';
 import { isRequirement } from '../run/next-action.ts';
+import { listTurns } from '../run/turns.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
 import { openLog } from '../store/run-log.ts';
 
@@ -32,15 +33,17 @@ function findSuppressedModules(lock: string, modules: readonly Module[]): Module
 }
 
 /**
- * The plan that a run is carrying out. Undefined for a paused run, though it keeps its locks, and for one that has
+ * The plan that a run is carrying out, or one for each host that has its turn. None for a paused run, though it keeps its locks, and for one that has
  * ended or lost its log: the sweep will release its locks.
  */
-async function readRunningPlan(context: WorkerContext, run: string): Promise<Plan | undefined> {
+async function readRunningPlans(context: WorkerContext, run: string): Promise<Plan[]> {
   try {
-    const { plan, status } = await openLog(context.store, run).refresh();
-    return status === 'paused' || status === 'ended' ? undefined : plan;
+    const state = await openLog(context.store, run).refresh();
+    if (state.status === 'paused' || state.status === 'ended') return [];
+    if (!isRolling(state.plan)) return [state.plan];
+    return listTurns(state).flatMap(({ status, run: own }) => (status === 'running' ? [own.plan] : []));
   } catch (error) {
-    if (error instanceof CommandError) return undefined;
+    if (error instanceof CommandError) return [];
     throw error;
   }
 }
@@ -61,21 +64,27 @@ function suppressionOfPlan(context: WorkerContext, plan: Plan, lock: string): Om
   return { modules, hosts, turnedOff: plan.host?.goesDown === true ? hosts : [] };
 }
 
-async function readSuppression(context: WorkerContext, holder: Holder): Promise<Suppression> {
+function listSuppressions(context: WorkerContext, holder: Holder, plans: readonly Plan[]): Suppression[] {
   const { lock, run, owner, reason } = holder;
   if (run === '') {
     const modules = findSuppressedModules(lock, context.modules);
     const hosts = modules.flatMap((module) => hostsOfModule(module, context.inventory));
-    return { modules, hosts, turnedOff: [], why: `${owner} has locked ${lock} (${reason})` };
+    return [{ modules, hosts, turnedOff: [], why: `${owner} has locked ${lock} (${reason})` }];
   }
-  const plan = await readRunningPlan(context, run);
-  if (plan === undefined) return { modules: [], hosts: [], turnedOff: [], why: '' };
-  return { ...suppressionOfPlan(context, plan, lock), why: `${describeHolder(holder)} is running` };
+  return plans.map((plan) => ({
+    ...suppressionOfPlan(context, plan, lock),
+    why: `${describeHolder(holder)} is running`,
+  }));
 }
 
 /** Suppressions by maintenance locks and running changes: each covers its module, not others with the same lock. */
 export async function readSuppressions(context: WorkerContext): Promise<Suppressions> {
-  const found = await Promise.all((await context.locks.list()).map((holder) => readSuppression(context, holder)));
+  const holders = await context.locks.list();
+  const found: Suppression[] = [];
+  for (const run of new Set(holders.map((holder) => holder.run))) {
+    const plans = run === '' ? [] : await readRunningPlans(context, run);
+    found.push(...holders.flatMap((holder) => (holder.run === run ? listSuppressions(context, holder, plans) : [])));
+  }
   return {
     modules: new Map(found.flatMap(({ modules, why }) => modules.map(({ name }) => [name, why] as const))),
     hosts: new Set(found.flatMap(({ hosts }) => hosts)),

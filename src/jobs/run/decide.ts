@@ -1,8 +1,9 @@
+import { isDeepStrictEqual } from 'node:util';
 import {
   hasSeveralStages,
   isChange,
   isCoveredByCleanUp,
-  isMeasurement,
+  isRolling,
   type Stage,
   stageOfStep,
   stepsOfStage,
@@ -10,8 +11,8 @@ import {
   type Step,
 } from '../../modules/contract/plan.ts';
 import { changesOfStage, currentStage, decidePreconditions, holdsStageLocks } from './preconditions.ts';
-import { joinFixes, joinReasons } from './preview.ts';
-import { stepsOfMeasurement } from './results.ts';
+import { decideStep } from './decide-step.ts';
+import { decideRolling } from './rolling.ts';
 import {
   end,
   hasTouched,
@@ -23,7 +24,7 @@ import {
   WAIT,
   type NextAction,
 } from './next-action.ts';
-import type { RunState, StepState, HostState } from './state.ts';
+import type { RunState, StepState } from './state.ts';
 
 function isWorking(state: RunState): boolean {
   return state.steps.some((step) => step.hosts.some((host) => step.status === 'running' && host.status === 'running'));
@@ -121,6 +122,7 @@ export function decide(state: RunState, nowMs: number): NextAction {
   if (state.abandon !== undefined && (state.status === 'paused' || !isWorking(state))) {
     return end(state, 'abandoned', `Abandoned by ${state.abandon.person.name}.`);
   }
+  if (isRolling(state.plan)) return decideRolling(state, nowMs);
   if (state.cancel !== undefined && !isWorking(state)) return decideCancel(state, state.cancel.person);
   if (state.status === 'paused') return WAIT;
   const failure = decideFailure(state);
@@ -139,78 +141,8 @@ export function decide(state: RunState, nowMs: number): NextAction {
 
 export type { NextAction };
 
-/** True while the host's work in this attempt has not begun. */
-function isDue(host: HostState, attempt: number): boolean {
-  return (
-    host.status === 'pending' || (host.attempt < attempt && (host.status === 'failed' || host.status === 'unknown'))
-  );
-}
-
-const getName = ({ host }: HostState) => host;
-
-/** False for a host that the step leaves out, because the preview shows no change on it. */
-function isSelected(state: RunState, step: Step, { host }: HostState): boolean {
-  const isShown = () =>
-    (state.preview?.changes ?? []).some((change) => change.step === step.id && change.host === host);
-  if (isMeasurement(step)) {
-    const hosts = stepsOfMeasurement(state, step.measures).flatMap(({ progress }) => progress.hosts);
-    // A measurement that has begun must be stopped.
-    return isShown() || hosts.some(({ attempt }) => attempt > 0);
-  }
-  const onlyChanged = step.kind === 'enroll' || (step.kind === 'script' && step.onlyChanged === true);
-  return !onlyChanged || isShown();
-}
-
-/** Which hosts of a script step to work on now; empty: the step is over. */
-function nextHosts(state: RunState, step: Step, progress: StepState): { hosts: string[]; gate: boolean } {
-  const { attempt } = state;
-  const running = progress.hosts.filter((host) => host.status === 'running').map(getName);
-  const hasFailed = progress.hosts.some(
-    (host) => host.attempt === attempt && (host.status === 'failed' || host.status === 'unknown'),
-  );
-  const due = hasFailed
-    ? []
-    : progress.hosts.filter((host) => isSelected(state, step, host) && isDue(host, attempt)).map(getName);
-  const isFirst = progress.hosts.every((host) => host.status !== 'ok');
-  const order = step.kind === 'script' ? step.order : 'together';
-  const isOneAtATime = order === 'one-by-one' || (order === 'first-then-rest' && isFirst);
-  if (isOneAtATime && running.length > 0) return { hosts: running, gate: false };
-  const gate = !isFirst && running.length === 0 && step.kind === 'script' && step.gateSeconds > 0;
-  return { hosts: [...running, ...(isOneAtATime ? due.slice(0, 1) : due)], gate: gate && due.length > 0 };
-}
-
-function finishStep(progress: StepState): NextAction {
-  const worst =
-    progress.hosts.find((host) => host.status === 'unknown') ?? progress.hosts.find((host) => host.status === 'failed');
-  const bad = progress.hosts.filter((host) => isBad(host));
-  const worstFirst = worst === undefined ? [] : [worst, ...bad.filter((host) => host !== worst)];
-  return {
-    do: 'append',
-    body: {
-      type: 'step.finished',
-      step: progress.id,
-      outcome: worst?.status === 'unknown' ? 'unknown' : worst === undefined ? 'ok' : 'failed',
-      reason: joinReasons(worstFirst),
-      fix: joinFixes(worstFirst),
-    },
-  };
-}
-
-/** The next action of a pending or running step. */
-function decideStep(state: RunState, step: Step, progress: StepState): NextAction {
-  if (progress.status === 'pending') {
-    return { do: 'append', body: { type: 'step.started', step: step.id, attempt: state.attempt } };
-  }
-  if (step.kind === 'checks') return { do: 'ask-checks', step: step.id };
-  if (step.kind === 'failover-history') return { do: 'read-failover-history', step: step.id };
-  if (step.kind === 'script' && step.gateSeconds > 0 && progress.baseline === undefined) {
-    return { do: 'baseline', step: step.id };
-  }
-  const { hosts, gate } = nextHosts(state, step, progress);
-  if (hosts.length === 0) return finishStep(progress);
-  if (state.cancel !== undefined && !isAlways(step)) {
-    const running = progress.hosts.filter((host) => host.status === 'running').map(getName);
-    return { do: 'work', step: step.id, hosts: running, gate: false };
-  }
-  return { do: 'work', step: step.id, hosts, gate };
+/** True while this is the run's next action, or one of them. */
+export function isNext(state: RunState, action: NextAction, nowMs: number): boolean {
+  const next = decide(state, nowMs);
+  return (next.do === 'together' ? next.actions : [next]).some((one) => isDeepStrictEqual(one, action));
 }

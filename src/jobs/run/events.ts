@@ -87,6 +87,28 @@ const ENDINGS = ['ok', 'failed', 'rejected', 'expired', 'refused', 'cancelled', 
 export const Ending = z.enum(ENDINGS);
 export type Ending = z.infer<typeof Ending>;
 
+/** What a rolling run does with a host whose turn has come. */
+export const TurnDecision = z.discriminatedUnion('is', [
+  z.object({
+    is: z.literal('started'),
+    /** What is left of its approved changes, and how it has to leave its clusters now. */
+    changes: z.array(Change),
+    /** IDs of the steps that it doesn't need. */
+    skipped: z.array(z.string()),
+    /** Why measurements are among those. */
+    unmeasured: z.array(Problem),
+  }),
+  /** It has become a primary since the plan, so the replicas go first. */
+  z.object({ is: z.literal('deferred') }),
+  z.object({ is: z.literal('up-to-date') }),
+  z.object({ is: z.enum(['left-out', 'frozen']), reason: z.string(), fix: z.string() }),
+]);
+export type TurnDecision = z.infer<typeof TurnDecision>;
+
+/** Something that a run leaves undone on a host, and why. */
+export const Remark = z.object({ host: z.string(), text: z.string() });
+export type Remark = z.infer<typeof Remark>;
+
 const stepHost = { step: z.string(), host: z.string(), attempt: z.number().int().positive() };
 
 /** The bodies of a run's events, by type. Events only say what happened; `reduce` knows what it means. */
@@ -121,6 +143,7 @@ export const EventBody = z.discriminatedUnion('type', [
     problems: z.array(Problem),
     /** Hosts that the run goes on without. */
     leftOut: z.array(Problem).optional(),
+    remarks: z.array(Remark).optional(),
     /** Which of its plan's repairs the run carries out. */
     repair: NamedRepair.optional(),
   }),
@@ -151,6 +174,7 @@ export const EventBody = z.discriminatedUnion('type', [
   z.object({ type: z.literal('locks.waiting'), lock: z.string(), holder: z.string(), since: z.string() }),
   z.object({ type: z.literal('locks.taken'), fences: z.array(Fence) }),
   z.object({ type: z.literal('locks.released') }),
+  z.object({ type: z.literal('turn.decided'), host: z.string(), decision: TurnDecision }),
   z.object({ type: z.literal('step.started'), step: z.string(), attempt: z.number().int().positive() }),
   /** Checks that passed before a rolling step began: what must pass again before its next host. */
   z.object({ type: z.literal('step.baseline'), step: z.string(), passing: z.array(z.string()) }),

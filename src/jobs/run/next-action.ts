@@ -15,6 +15,10 @@ export type NextAction =
   | { do: 'baseline'; step: string }
   /** Start or continue the step's work on these hosts; with `gate` the baseline must pass again first. */
   | { do: 'work'; step: string; hosts: string[]; gate: boolean }
+  /** Decide a host's turn. The answer is outdated once `finishedPeers` has changed. */
+  | { do: 'decide-turn'; host: string; finishedPeers: number }
+  /** The actions of different hosts, of which some may be under way already. */
+  | { do: 'together'; actions: NextAction[] }
   | { do: 'ask-checks'; step: string }
   | { do: 'read-failover-history'; step: string };
 

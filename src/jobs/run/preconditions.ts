@@ -51,7 +51,7 @@ export function remindAtMs(
 }
 
 /** Requests, awaits or voids the approval. Undefined: none is needed, or it covers the changes. */
-function decideApproval(state: RunState, nowMs: number): NextAction | undefined {
+export function decideApproval(state: RunState, nowMs: number): NextAction | undefined {
   const { approval, preview, gate } = state;
   if (preview === undefined || gate.approvals === 0) return undefined;
   switch (approval?.decision) {
@@ -76,6 +76,7 @@ function decideApproval(state: RunState, nowMs: number): NextAction | undefined 
         const late = 'The approval expired before the run could start';
         return { do: 'append', body: { type: 'approval.voided', approval: approval.id, reason: late } };
       }
+      if (preview.hash === approval.previewHash) return undefined;
       const unapproved = unapprovedChanges(preview.changes, approval.changes);
       if (unapproved.length === 0) return undefined;
       const reason = describeUnapproved(state, unapproved);

@@ -34,6 +34,11 @@ export function hashPreview(changes: readonly Change[]): string {
   return hashJson(sortChanges(changes));
 }
 
+/** True for a change by which a node hands its role over to another. */
+export function isHandover({ kind }: Change): boolean {
+  return kind === 'primary' || kind === 'writer';
+}
+
 function isPackageRemoval({ kind, detail }: Change): boolean {
   return kind === 'package' && detail === 'removed';
 }

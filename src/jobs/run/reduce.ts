@@ -195,6 +195,14 @@ function applyStepEvent(state: RunState, event: RunEvent, body: StepEvent): Part
   }
 }
 
+function applyTurn(state: RunState, { host, decision }: Body<'turn.decided'>): Partial<RunState> {
+  const skipped = decision.is === 'started' ? decision.skipped : [];
+  return {
+    turns: { ...state.turns, [host]: { ...decision, attempt: state.attempt } },
+    steps: state.steps.map((step) => (skipped.includes(step.id) ? { ...step, status: 'ok' } : step)),
+  };
+}
+
 function change(state: RunState, event: RunEvent): Partial<RunState> {
   const { body } = event;
   switch (body.type) {
@@ -225,6 +233,8 @@ function change(state: RunState, event: RunEvent): Partial<RunState> {
     case 'checks.answered':
     case 'step.finished':
       return applyStepEvent(state, event, body);
+    case 'turn.decided':
+      return applyTurn(state, body);
     case 'host.started':
     case 'host.progress':
     case 'host.noted':

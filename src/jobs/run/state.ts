@@ -12,6 +12,8 @@ import type {
   Outcome,
   Person,
   Problem,
+  Remark,
+  TurnDecision,
 } from './events.ts';
 
 /** Where a run stands; everything anyone sees is drawn from `RunState`. */
@@ -111,6 +113,7 @@ export interface RunState {
         problems: Problem[];
         repair?: NamedRepair | undefined;
         leftOut?: Problem[] | undefined;
+        remarks?: Remark[] | undefined;
         at: string;
         attempt: number;
         locked: boolean;
@@ -123,6 +126,8 @@ export interface RunState {
   fences: Fence[];
   waitingFor: { lock: string; holder: string; since: string } | undefined;
   steps: StepState[];
+  /** Of a rolling run, by host: the newest decision, with the run's attempt at that time. */
+  turns?: Record<string, TurnDecision & { attempt: number }>;
   cancel: { person: Person; at: string } | undefined;
   abandon: { person: Person; at: string } | undefined;
   /** Why it is paused or how it ended; undefined while neither. */

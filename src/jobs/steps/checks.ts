@@ -183,6 +183,21 @@ export async function askChecks(context: WorkerContext, request: CheckRequest, s
   return (await askProbes(context, request, signal)).answers;
 }
 
+/** Runs a module's checks. */
+export type Checker = (module: Module) => Promise<Answers>;
+
+/** A checker that asks the hosts of each module only once, however many guards of a preview need their answers. */
+export function createChecker(context: WorkerContext, signal: AbortSignal): Checker {
+  const asked = new Map<string, Promise<ProbeAnswers>>();
+  return async (module) => {
+    const asking = asked.get(module.name) ?? askProbes(context, { module }, signal);
+    asked.set(module.name, asking);
+    const { answers, reports } = await asking;
+    // An adopted module assesses the same reports differently.
+    return { ...answers, results: module.assess(context.inventory, reports) };
+  };
+}
+
 /** Ids of the checks that passed, without a warning: what must pass again afterwards. */
 export function listPassing(results: readonly CheckResult[]): string[] {
   return results.filter(({ answer }) => answer === 'pass').map(({ check }) => check);

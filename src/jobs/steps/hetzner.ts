@@ -1,6 +1,6 @@
 import { RefusedError } from '../../core/errors.ts';
 import type { CloudChange, CloudPreview } from '../../hetzner/index.ts';
-import { getPlace, type CloudWork } from '../../modules/contract/cloud.ts';
+import { getPlace, isLifeCycle, type CloudWork } from '../../modules/contract/cloud.ts';
 import type { HetznerStep } from '../../modules/contract/plan.ts';
 import type { Change } from '../run/events.ts';
 import { nameHost, toProblem, type Preview } from '../run/preview.ts';
@@ -19,9 +19,9 @@ function findWork(step: HetznerStep, place: string): CloudWork {
 
 const toChange = (step: HetznerStep, host: string, change: CloudChange): Change => ({ host, step: step.id, ...change });
 
-/** Without a Hetzner project, DNS records are managed elsewhere. */
+/** Without a Hetzner project, DNS records and load balancers are managed elsewhere. */
 const isManagedElsewhere = ({ hetzner }: WorkerContext, work: CloudWork): boolean =>
-  work.do === 'records' && hetzner === undefined;
+  (work.do === 'records' || isLifeCycle(work)) && hetzner === undefined;
 
 async function previewWork(
   context: WorkerContext,
@@ -57,7 +57,9 @@ export async function previewAtHetzner(
   } catch (error) {
     signal.throwIfAborted();
     if (isRedisUnreachable(error)) throw error;
-    return { changes: [], diffs: [], problems: [toProblem(step.id, host, error)], isUnreachable: true };
+    const problem = toProblem(step.id, host, error);
+    const outcome = step.work.some(isLifeCycle) ? { problems: [], leftOut: problem } : { problems: [problem] };
+    return { changes: [], diffs: [], ...outcome, isUnreachable: true };
   }
 }
 
@@ -95,7 +97,8 @@ export async function workAtHetzner(
     const isApproved = async (change: CloudChange) => {
       const now = await log.refresh();
       requireLocks(host, now, state);
-      return wasShown(now, toChange(step, host, change));
+      // It follows from the host's reboot, and can't do anything else.
+      return step.work.some(isLifeCycle) || wasShown(now, toChange(step, host, change));
     };
     const preconditions = { isApproved, timeoutMs: step.timeoutSeconds * 1000 };
     const work = findWork(step, host);

@@ -12,6 +12,7 @@ import {
 import type { EventBody } from '../run/events.ts';
 import { removedPackages } from '../run/preview.ts';
 import type { HostState, RunState } from '../run/state.ts';
+import { getInputs } from '../run/turns.ts';
 import { createKeys } from '../store/keys.ts';
 import { withRedisErrors } from '../store/redis.ts';
 import { awaitEarlierWork } from './await-earlier-steps.ts';
@@ -218,7 +219,7 @@ async function finish(context: WorkerContext, task: HostTask, attempt: number, r
  */
 export async function workOnHost(context: WorkerContext, task: HostTask): Promise<void> {
   const state = await task.log.newest();
-  const inputs = task.step.work.find((work) => work.host === task.host)?.inputs ?? {};
+  const inputs = getInputs(state, task.step, task.host);
   const call = await loadScriptCall(context, moduleOfStep(state.plan, task.step.id), { ...task.step, inputs });
   const started = await begin(context, task, state);
   if (started === undefined) return;

@@ -1,5 +1,5 @@
+import { setMaxListeners } from 'node:events';
 import { hostname } from 'node:os';
-import { isDeepStrictEqual } from 'node:util';
 import PQueue from 'p-queue';
 import { ConfigError, ExternalError, KeybuzzError, explainError } from '../../core/errors.ts';
 import type { CheckResult } from '../../modules/contract/checks.ts';
@@ -7,7 +7,7 @@ import { isChange, type Step, moduleOfStep } from '../../modules/contract/plan.t
 import { readProofs } from '../audit/failover-history.ts';
 import { withAdopted } from '../../modules/contract/adopted.ts';
 import { readAdopted } from '../store/adopted.ts';
-import { decide, type NextAction } from '../run/decide.ts';
+import { decide, isNext, type NextAction } from '../run/decide.ts';
 import type { EventBody } from '../run/events.ts';
 import { currentStage } from '../run/preconditions.ts';
 import type { RunState } from '../run/state.ts';
@@ -50,7 +50,7 @@ function findFollowUp({ store }: WorkerContext, state: RunState): EventBody | un
 async function acquireLocks(job: RunJob, state: RunState): Promise<boolean> {
   const { locks } = job.context;
   const why = { owner: state.person.name, reason: state.command };
-  const acquired = await locks.acquire(state.runId, currentStage(state)?.locks ?? [], why);
+  const acquired = await locks.acquire(state.runId, currentStage(state)?.locks ?? state.plan.locks, why);
   if (acquired.taken) {
     const after = await appendIf(job, 'acquire-locks', { type: 'locks.taken', fences: acquired.fences });
     // Give them back if another worker has finished the run or this stage since the decision.
@@ -138,15 +138,43 @@ async function work(job: RunJob, state: RunState, next: ActionOf<'work'>): Promi
 /** Performs a read-only action and logs its result, unless the run has moved on meanwhile. */
 async function performAndLog({ context, log, signal }: RunJob, state: RunState, next: ReadAction): Promise<void> {
   const bodies = await performRead(context, state, next, signal);
-  await log.append((newest) =>
-    isDeepStrictEqual(decide(newest, context.store.clock.nowMs()), next) ? bodies : undefined,
-  );
+  await log.append((newest) => (isNext(newest, next, context.store.clock.nowMs()) ? bodies : undefined));
 }
 
 /** Id of the current stage's first change step; empty when there is none. */
 function firstChange(state: RunState): string {
   const ids = currentStage(state)?.steps ?? [];
   return state.plan.steps.find((step) => ids.includes(step.id) && isChange(step))?.id ?? '';
+}
+
+/** Performs the actions of several hosts, and starts each new one as soon as it is due, for as long as there are any. */
+async function doTogether(job: RunJob, first: RunState): Promise<void> {
+  const running = new Map<string, Promise<string>>();
+  const stop = new AbortController();
+  const shared = { ...job, signal: AbortSignal.any([job.signal, stop.signal]) };
+  setMaxListeners(0, shared.signal);
+  try {
+    for (let state = first; ; state = await job.log.refresh()) {
+      const next = decide(state, job.context.store.clock.nowMs());
+      if (next.do === 'append') {
+        await doNext(job, state, next);
+        continue;
+      }
+      if (next.do !== 'together') return;
+      for (const action of next.actions) {
+        const key = 'step' in action ? action.step : JSON.stringify(action);
+        if (!running.has(key))
+          running.set(
+            key,
+            doNext(shared, state, action).then(() => key),
+          );
+      }
+      running.delete(await Promise.race(running.values()));
+    }
+  } finally {
+    stop.abort();
+    await Promise.allSettled(running.values());
+  }
 }
 
 /** Performs one action. False: there is nothing more to do now. */
@@ -157,7 +185,11 @@ async function doNext(job: RunJob, state: RunState, next: NextAction): Promise<b
     case 'append':
       await job.log.append((newest) => findFollowUp(job.context, newest));
       return true;
+    case 'together':
+      await doTogether(job, state);
+      return true;
     case 'preview':
+    case 'decide-turn':
     case 'ask-checks':
       await performAndLog(job, state, next);
       return true;

@@ -1,4 +1,4 @@
-import { isChange, stageOfStep, stepsOfStage, isAlways } from '../../modules/contract/plan.ts';
+import { isChange, isRolling, stageOfStep, stepsOfStage, isAlways } from '../../modules/contract/plan.ts';
 import type { ChangeFreeze } from '../approvals/change-freeze.ts';
 import type { EventBody } from '../run/events.ts';
 import { end, hasTouched, pauseRun, type NextAction } from '../run/next-action.ts';
@@ -16,7 +16,8 @@ function freezeDecision(state: RunState, stepId: string, changeFreeze: ChangeFre
   const step = state.plan.steps.find(({ id }) => id === stepId);
   if (state.breakGlass !== undefined || step === undefined || !isChange(step) || isAlways(step)) return undefined;
   if (!hasTouched(state)) return end(state, 'refused', reason, `${fix} Then start it again: \`${state.command}\`.`);
-  if (by === 'window') return undefined;
+  // A rolling run asks before each turn.
+  if (by === 'window' || isRolling(state.plan)) return undefined;
   const stage = stageOfStep(state.plan, stepId);
   const hasCleanUp = stage !== undefined && stepsOfStage(state.plan, stage).some(isAlways);
   if (hasCleanUp && hasTouched(state, stage)) return undefined;

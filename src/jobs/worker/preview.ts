@@ -6,9 +6,9 @@ import {
   BOT_ITSELF,
   isChange,
   isMeasurement,
+  isRolling,
   listModules,
   type HetznerStep,
-  type Inputs,
   type ScriptStep,
   moduleOfStep,
   stageOfStep,
@@ -16,124 +16,59 @@ import {
   type ChecksStep,
 } from '../../modules/contract/plan.ts';
 import { withAdopted } from '../../modules/contract/adopted.ts';
-import { portsIn } from '../../modules/contract/services.ts';
-import { runRead, type ScriptResult } from '../../ssh/index.ts';
 import type { Change, EventBody, Problem } from '../run/events.ts';
 import { currentStage } from '../run/preconditions.ts';
 import { hashPreview, sortProblems, toProblem, unapprovedChanges, type Preview } from '../run/preview.ts';
-import { chooseHosts, type Candidate } from '../run/choose-hosts.ts';
+import { chooseHosts } from '../run/choose-hosts.ts';
 import type { NextAction } from '../run/next-action.ts';
 import type { RunState } from '../run/state.ts';
-import { askUntilPassing, collectFacts, isAbsent, notPassing, listPassing, sentenceOfChecks } from '../steps/checks.ts';
-import { previewAtHetzner } from '../steps/hetzner.ts';
-import { collectChanges, problemOfResult } from '../steps/host-task.ts';
-import { previewLocal, type LocalStep } from '../steps/local-action.ts';
-import { refuseLockout } from '../steps/sshd-trial.ts';
 import {
-  HOSTS_AT_ONCE,
-  loadScriptCall,
-  OUTPUT_BYTES_MAX,
-  getSshTarget,
-  type WorkerContext,
-  getModule,
-} from '../steps/worker-context.ts';
+  askChecks,
+  askUntilPassing,
+  createChecker,
+  isAbsent,
+  notPassing,
+  listPassing,
+  sentenceOfChecks,
+} from '../steps/checks.ts';
+import { previewAtHetzner } from '../steps/hetzner.ts';
+import { previewLocal, type LocalStep } from '../steps/local-action.ts';
+import { HOSTS_AT_ONCE, type WorkerContext, getModule } from '../steps/worker-context.ts';
 import { readAdopted } from '../store/adopted.ts';
 import { readManagement } from '../audit/management.ts';
 import { isRedisUnreachable } from '../store/redis.ts';
-import { guardDeploy, guardStart } from './futile-guard.ts';
 import { guardRepair, isPartOf } from './repair-guard.ts';
-import { guardHandover, guardRestart } from './restart-guard.ts';
+import { previewScript, type PreviewJob } from './preview-script.ts';
+import { decideTurn, previewRolling } from './preview-turns.ts';
+import { findLostPeer } from './restart-guard.ts';
 
-/** A script whose check mode takes longer than this is faulty. */
-const CHECK_MODE_SECONDS_MAX = 120;
 const DIFFS_MAX = 60;
 
 /** How long a reboot waits for a node that it may have brought back. */
 const START_SECONDS = 60;
 
-/** The kinds of change by which a node hands its role over to another. */
-const HANDOVERS = ['primary', 'writer'];
-
-/** Why a host's preview can't be trusted; empty when it can. */
-function findProblems(step: ScriptStep, host: string, result: ScriptResult): Problem[] {
-  if (result.outcome === 'ok' && result.malformed.length === 0) return [];
-  return [{ host, step: step.id, ...problemOfResult(step, host, result) }];
-}
-
-async function previewScript(
-  context: WorkerContext,
-  state: RunState,
-  at: { step: ScriptStep; host: string; inputs: Inputs; isNew: boolean },
-  signal: AbortSignal,
-): Promise<Candidate> {
-  const { step, host, inputs, isNew } = at;
-  try {
-    const call = await loadScriptCall(
-      context,
-      moduleOfStep(state.plan, step.id),
-      { ...step, inputs },
-      isNew ? 'generated' : undefined,
-    );
-    const result = await runRead(context.pool, getSshTarget(context, host), {
-      ...call,
-      mode: 'check',
-      timeoutSeconds: CHECK_MODE_SECONDS_MAX,
-      outputBytesMax: OUTPUT_BYTES_MAX,
-      signal,
-    });
-    const facts = collectFacts(result.lines);
-    await refuseLockout(context, { host, inputs, facts }, signal);
-    const { interrupts, starts } = facts;
-    if ('out-of-service' in facts)
-      await guardDeploy(context, getModule(context, moduleOfStep(state.plan, step.id)), signal);
-    if (starts !== undefined) await guardStart(context, { host, ports: portsIn(starts) }, signal);
-    if (interrupts !== undefined) await guardRestart(context, { host, ports: portsIn(interrupts) }, signal);
-    const found = collectChanges(step.id, host, result);
-    // A module's own plans have preflight checks for this; a step in another plan has none.
-    if (step.of !== undefined && found.changes.some(({ kind }) => HANDOVERS.includes(kind))) {
-      await guardHandover(context, getModule(context, step.of), host, signal);
-    }
-    return {
-      ...found,
-      problems: findProblems(step, host, result),
-      isUnreachable: result.outcome === 'unknown',
-      ...(step.onlyChanged === true ? { step: step.id, rank: facts.rank } : {}),
-      ...(facts.leaves === undefined ? {} : { leavesIn: step.id }),
-    };
-  } catch (error) {
-    signal.throwIfAborted();
-    if (isRedisUnreachable(error)) throw error;
-    return { changes: [], diffs: [], problems: [toProblem(step.id, host, error)], isUnreachable: false };
-  }
-}
-
 /** Every change step with each host that it is not done on. */
-function remaining(state: RunState): { step: ScriptStep | HetznerStep | LocalStep; host: string; inputs: Inputs }[] {
+function remaining(state: RunState): { step: ScriptStep | HetznerStep | LocalStep; host: string }[] {
   return state.plan.steps.filter(isChange).flatMap((step) => {
     if (step.kind === 'checks' || step.kind === 'failover-history') return [];
     const progress = state.steps.find(({ id }) => id === step.id);
     if (progress?.status === 'ok') return [];
     const done = progress?.hosts.filter((host) => host.status === 'ok') ?? [];
-    const work = step.kind === 'script' ? step.work : hostsOfStep(step).map((host) => ({ host, inputs: {} }));
-    return work
-      .filter(({ host }) => !done.some((finished) => finished.host === host))
-      .map(({ host, inputs }) => ({ step, host, inputs }));
+    return hostsOfStep(step)
+      .filter((host) => !done.some((finished) => finished.host === host))
+      .map((host) => ({ step, host }));
   });
 }
 
 /** Previews the measurements of the steps that take a node out. Leaves out those that have a problem or would void the approval. */
-async function previewMeasurements(
-  context: WorkerContext,
-  state: RunState,
-  others: readonly Preview[],
-  signal: AbortSignal,
-): Promise<Preview[]> {
-  const previews = remaining(state).map(async ({ step, host, inputs }): Promise<Preview[]> => {
+async function previewMeasurements(job: PreviewJob, others: readonly Preview[]): Promise<Preview[]> {
+  const { context, state } = job;
+  const previews = remaining(state).map(async ({ step, host }): Promise<Preview[]> => {
     if (!isMeasurement(step) || !others.some(({ leavesIn }) => leavesIn === step.measures)) return [];
     // Nobody has allowed test writes to a service that was neither deployed nor adopted.
     const module = step.of ?? moduleOfStep(state.plan, step.id);
     if ((await readManagement(context.store, module)) === 'unmanaged') return [];
-    const preview = await previewScript(context, state, { step, host, inputs, isNew: false }, signal);
+    const preview = await previewScript(job, { step, host });
     const { approval } = state;
     const isUnapproved =
       approval?.decision === 'approved' && unapprovedChanges(preview.changes, approval.changes).length > 0;
@@ -195,6 +130,8 @@ export async function takePreview(
   { locked, stage }: Extract<NextAction, { do: 'preview' }>,
   signal: AbortSignal,
 ): Promise<EventBody> {
+  const job = { context, state, check: createChecker(context, signal), signal };
+  if (isRolling(state.plan)) return previewRolling(job);
   const queue = new PQueue({ concurrency: HOSTS_AT_ONCE });
   const { repair, refusals } = await previewRepair(context, state, signal);
   const pending = remaining(state)
@@ -204,22 +141,17 @@ export async function takePreview(
     );
   const installed = await installedBy(context, state);
   const candidates = await Promise.all(
-    pending.map(({ step, host, inputs }) =>
+    pending.map(({ step, host }) =>
       queue.add(() =>
         step.kind === 'script'
-          ? previewScript(
-              context,
-              state,
-              { step, host, inputs, isNew: installed.includes(moduleOfStep(state.plan, step.id)) },
-              signal,
-            )
+          ? previewScript(job, { step, host, isNew: installed.includes(moduleOfStep(state.plan, step.id)) })
           : step.kind === 'hetzner'
             ? previewAtHetzner(context, state, { step, host }, signal)
             : previewLocal(context, state, { step, host }, signal),
       ),
     ),
   );
-  const measurements = await previewMeasurements(context, state, candidates, signal);
+  const measurements = await previewMeasurements(job, candidates);
   // Previews that we aborted ourselves say nothing about their hosts.
   signal.throwIfAborted();
   const previews = [...chooseHosts(candidates), ...measurements];
@@ -244,7 +176,7 @@ export async function takePreview(
 }
 
 /** Actions that change nothing on any host. */
-export type ReadAction = Extract<NextAction, { do: 'preview' | 'ask-checks' }>;
+export type ReadAction = Extract<NextAction, { do: 'preview' | 'decide-turn' | 'ask-checks' }>;
 
 /** What to do about failed checks. */
 function suggestFix(step: ChecksStep, module: Module, failing: readonly CheckResult[]): string {
@@ -286,6 +218,12 @@ async function runChecks(
   signal: AbortSignal,
 ): Promise<EventBody[]> {
   const module = getModule(context, step.of ?? moduleOfStep(state.plan, step.id));
+  if (step.without !== undefined) {
+    const reason = findLostPeer(step.without, await askChecks(context, { module }, signal));
+    const finished = { type: 'step.finished', step: step.id, outcome: 'ok', reason: '', fix: '' } as const;
+    const fix = `${step.without} was not stopped. Type \`status ${module.name}\` to see what is wrong.`;
+    return [reason === undefined ? finished : { ...finished, outcome: 'failed', reason, fix }];
+  }
   const before = state.steps.find(({ id }) => id === step.asBefore)?.checks ?? [];
   const must = [...new Set([...step.must, ...listPassing(before)])];
   const current = await asItIsNow(context, module);
@@ -325,6 +263,7 @@ export async function performRead(
   signal: AbortSignal,
 ): Promise<EventBody[]> {
   if (next.do === 'preview') return [await takePreview(context, state, next, signal)];
+  if (next.do === 'decide-turn') return decideTurn(context, state, next.host, signal);
   const step = state.plan.steps.find(({ id }) => id === next.step);
   return step?.kind === 'checks' ? runChecks(context, state, step, signal) : [];
 }

@@ -5,7 +5,7 @@ import { findCausal, findOutages, listGating, type CheckResult } from '../../mod
 import type { Module } from '../../modules/contract/module.ts';
 import { adviseOn } from '../../modules/contract/remedy.ts';
 import { roleServing } from '../../modules/contract/services.ts';
-import { askChecks, notPassing, sentenceOfChecks, type Answers } from '../steps/checks.ts';
+import { notPassing, sentenceOfChecks, type Answers, type Checker } from '../steps/checks.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
 import { readAdopted } from '../store/adopted.ts';
 import { readManagement } from '../audit/management.ts';
@@ -123,10 +123,10 @@ export async function requireSpare(
 }
 
 /** Throws RefusedError when what a restart or reboot would stop on these ports is a node that its cluster can't spare now. */
-export async function guardRestart(context: WorkerContext, service: Service, signal: AbortSignal): Promise<void> {
+export async function guardRestart(context: WorkerContext, service: Service, check: Checker): Promise<void> {
   for (const module of context.modules) {
     if (roleServing(module, context.inventory, service) === undefined) continue;
-    await requireSpare(context, module, service, await askChecks(context, { module }, signal));
+    await requireSpare(context, module, service, await check(module));
   }
 }
 
@@ -135,10 +135,10 @@ export async function guardHandover(
   context: WorkerContext,
   deployed: Module,
   host: string,
-  signal: AbortSignal,
+  check: Checker,
 ): Promise<void> {
   const [module = deployed] = withAdopted([deployed], await readAdopted(context.store));
-  const answers = await askChecks(context, { module }, signal);
+  const answers = await check(module);
   // A node that is down explains all the rest, in the same words as guardRestart.
   const servers = module.roles?.servers === undefined ? [] : select(context.inventory, module.roles.servers.hosts);
   const peers = servers.map(({ name }) => name).filter((name) => name !== host);
@@ -147,4 +147,23 @@ export async function guardHandover(
   if (failing.length === 0) return;
   const fix = `${module.title} would have to fail over first. Type \`status ${module.name}\` to see what is wrong.`;
   throw explainRefusal(module, answers.results, failing, fix);
+}
+
+/** Throws RefusedError when a cluster is degraded. Unlike a restart, a rolling run is no repair, so it touches none of its hosts. */
+export function requireHealthy(module: Module, { results }: Answers): void {
+  const gates = notPassing(results, [
+    ...listGating(module.checks, 'restart'),
+    ...listGating(module.checks, 'failover'),
+  ]);
+  const stopped = results.filter((result) => result.stopped !== undefined);
+  const failing = [...new Set([...stopped, ...gates])];
+  if (failing.length === 0) return;
+  throw explainRefusal(module, results, failing.slice(0, 1), `Type \`status ${module.name}\` to see what is wrong.`);
+}
+
+/** Why a module can't do without this host, which has already left it; undefined while all its other hosts are up. */
+export function findLostPeer(host: string, { results, hosts }: Answers): string | undefined {
+  const down = results.flatMap((result) => result.stopped ?? []).find((one) => one.host !== host);
+  if (down !== undefined) return `${down.service} is down on ${down.host}.`;
+  return hosts.find((one) => one.host !== host && one.outcome !== 'ok')?.reason;
 }

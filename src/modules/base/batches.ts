@@ -5,13 +5,13 @@ import type { Role } from '../contract/module.ts';
 export const BATCH_HOSTS_MAX = 10;
 
 /** Hosts that belong to no module, but of which only some may be down at once. */
-const OTHERS: readonly Selector[] = [{ role: 'mail', subrole: 'mx' }];
+export const OTHER_GROUPS: readonly Selector[] = [{ role: 'mail', subrole: 'mx' }];
 
 /** One in this many hosts of a group may be changed at once, but always one: 1 of 3 nodes, 1 of 5 workers, 2 of 8. */
 const GROUP_SHARE = 4;
 
 /** Changed first, as a trial: reserve and build servers run nothing that people use. */
-const CANARIES: readonly Selector[] = [{ subrole: 'reserve' }, { role: 'dev' }];
+export const CANARIES: readonly Selector[] = [{ subrole: 'reserve' }, { role: 'dev' }];
 
 type Kind = 'canary' | 'standalone' | 'member';
 
@@ -20,7 +20,7 @@ type Kind = 'canary' | 'standalone' | 'member';
  * and the orchestrator, where the bot runs, last and alone.
  */
 export function splitIntoBatches(inventory: Inventory, roles: readonly Role[]): Host[][] {
-  const groups = [...roles.map(({ hosts }) => hosts), ...OTHERS].map((selector) => select(inventory, selector));
+  const groups = [...roles.map(({ hosts }) => hosts), ...OTHER_GROUPS].map((selector) => select(inventory, selector));
   const findGroups = (host: Host) => groups.filter((group) => group.includes(host));
   const canaries = CANARIES.flatMap((selector) => select(inventory, selector));
   const classify = (host: Host): Kind =>

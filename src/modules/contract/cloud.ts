@@ -97,6 +97,10 @@ export const CloudWork = z.discriminatedUnion('do', [
   z.object({ do: z.literal('drain'), balancer: DesiredBalancer, target: z.string() }),
   /** Put the target back and wait until all of its ports are healthy. */
   z.object({ do: z.literal('restore'), balancer: DesiredBalancer, target: z.string() }),
+  /** Like `drain`, before the host stops. Nothing happens unless it is a healthy target. */
+  z.object({ do: z.literal('leave'), balancer: DesiredBalancer, target: z.string() }),
+  /** Like `restore`, after `leave`. It only waits for the ports that other targets serve. */
+  z.object({ do: z.literal('rejoin'), balancer: DesiredBalancer, target: z.string() }),
   /** Write DNS records, if their zone is in our project. */
   z.object({ do: z.literal('records'), zone: z.string(), records: z.array(DesiredRecord) }),
   PowerWork,
@@ -114,4 +118,9 @@ export const HETZNER = 'hetzner';
 export function getPlace(work: CloudWork): string {
   if (work.do === 'power' || work.do === 'fence') return work.host;
   return work.do === 'records' ? work.zone : work.balancer.name;
+}
+
+/** True for work around a host's reboot, which can also do without Hetzner. */
+export function isLifeCycle(work: CloudWork): boolean {
+  return work.do === 'leave' || work.do === 'rejoin';
 }

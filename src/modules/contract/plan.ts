@@ -1,5 +1,5 @@
 import * as z from 'zod';
-import { CloudWork, getPlace } from './cloud.ts';
+import { CloudWork, getPlace, isLifeCycle } from './cloud.ts';
 
 /** What a step may break, from nothing to data. Order matters, see `riskAtLeast`. */
 export const RISKS = ['none', 'safe', 'disruptive', 'destructive'] as const;
@@ -22,6 +22,11 @@ const stepBase = {
   risk: Risk,
   /** What users of the service notice, for disruptive and destructive steps: "HAProxy reloads". */
   effect: z.string().optional(),
+  /**
+   * In a host's turn it is skipped unless the host needs this: `packages`, a `restart` of services, a `reboot`, or to leave the
+   * module of this name.
+   */
+  onlyFor: z.string().optional(),
 };
 
 /** A script on some hosts. `change` runs detached on the host and survives the worker; `read` runs on an SSH channel. */
@@ -57,6 +62,8 @@ export const ScriptStep = z.object({
    * hosts that report the fact `rank`, the preview shows only one: see `chooseHosts`.
    */
   onlyChanged: z.boolean().optional(),
+  /** In a host's turn it gets the input APPROVED: `<kind> <target> <detail>` of each change that it may make. */
+  getsApproved: z.boolean().optional(),
   /** Earlier steps find out what it has to do, so the rest is previewed again before it; new changes need a new approval. */
   isPlannedAgain: z.boolean().optional(),
   /** It is only previewed if the worker chooses this repair; with `isOnTarget`, only on the host that needs it. */
@@ -101,6 +108,8 @@ export const ChecksStep = z.object({
   hosts: z.array(z.string()).optional(),
   /** ID of an earlier step with the same checks: those that passed then must pass again. */
   asBefore: z.string().optional(),
+  /** A host that is about to stop. Instead of any check, the module's other hosts must be up. */
+  without: z.string().optional(),
   /** Runs before its stage is previewed. When it fails and nothing was changed yet, the run is refused. */
   isRequirement: z.boolean().optional(),
   /** The settings of an adopted module count in full. Otherwise they only warn in a plan that changes something. */
@@ -155,6 +164,19 @@ export const Step = z.discriminatedUnion('kind', [
 ]);
 export type Step = z.infer<typeof Step>;
 
+/** Where a host's stage stands in a rolling plan: see jobs/run/rolling.ts. */
+const Turn = z.object({
+  host: z.string(),
+  /** It starts once all turns of lower phases are over. */
+  phase: z.number().int(),
+  /** Hosts that share one never have their turn at the same time. Most are names of modules. */
+  clusters: z.array(z.string()),
+  /** ID of the step whose preview shows all that the host needs. */
+  survey: z.string(),
+  /** ID of a harmless step that doesn't wait for the turn. */
+  preparation: z.string().optional(),
+});
+
 /** A part of a plan that belongs to one module: its steps are consecutive, and its locks are held only for them. */
 export const Stage = z.object({
   /** Unique in its plan: a module may have several stages. */
@@ -169,6 +191,8 @@ export const Stage = z.object({
   /** IDs of its steps. */
   steps: z.array(z.string()),
   locks: z.array(z.string()),
+  /** In a rolling plan, each stage has one. */
+  turn: Turn.optional(),
 });
 export type Stage = z.infer<typeof Stage>;
 
@@ -221,6 +245,11 @@ export function listStages(plan: Plan): readonly Stage[] {
 /** True when the run goes through more than one stage. */
 export function hasSeveralStages(plan: Plan): boolean {
   return listStages(plan).length > 1;
+}
+
+/** True for a plan with a stage for each host, of which several run at the same time. */
+export function isRolling(plan: Plan): boolean {
+  return plan.stages?.[0]?.turn !== undefined;
 }
 
 export function stageOfStep(plan: Plan, stepId: string): Stage | undefined {
@@ -298,9 +327,9 @@ export function hostsOfStep(step: Step): string[] {
   }
 }
 
-/** What a person needs permission for. DNS records are not included: they follow from the hosts they belong to. */
+/** What a person needs permission for. Not what follows from work on a host: its DNS records, its place in a load balancer. */
 export function targetsOfStep(step: Step): string[] {
   if (step.kind === 'adopt') return [];
   if (step.kind !== 'hetzner') return hostsOfStep(step);
-  return step.work.filter((work) => work.do !== 'records').map(getPlace);
+  return step.work.filter((work) => work.do !== 'records' && !isLifeCycle(work)).map(getPlace);
 }

@@ -100,23 +100,33 @@ function requireHosts(inventory: Inventory, selector: Selector, what: string): H
   });
 }
 
+function describeBalancer(balancer: LoadBalancer & Purpose, inventory: Inventory): DesiredBalancer {
+  const { name, address, summaryCheck, algorithm, isPublic, services, targets } = balancer;
+  return {
+    name,
+    address,
+    summaryCheck,
+    type: TYPE,
+    algorithm,
+    isPublic,
+    services: services.map(buildService),
+    targets: requireHosts(inventory, targets, `behind ${name}`).map((host) => ({
+      host: host.name,
+      address: host.privateIp,
+    })),
+  };
+}
+
 /** Every load balancer with its targets. Throws ConfigError when one has none. */
 export function listDesiredBalancers(inventory: Inventory): DesiredBalancer[] {
-  return listBalancers(inventory.platform).map(
-    ({ name, address, summaryCheck, algorithm, isPublic, services, targets }) => ({
-      name,
-      address,
-      summaryCheck,
-      type: TYPE,
-      algorithm,
-      isPublic,
-      services: services.map(buildService),
-      targets: requireHosts(inventory, targets, `behind ${name}`).map((host) => ({
-        host: host.name,
-        address: host.privateIp,
-      })),
-    }),
-  );
+  return listBalancers(inventory.platform).map((balancer) => describeBalancer(balancer, inventory));
+}
+
+/** The load balancers that should have this host as a target. */
+export function listBalancersOf(host: string, inventory: Inventory): DesiredBalancer[] {
+  return listBalancers(inventory.platform)
+    .filter(({ targets }) => select(inventory, targets).some(({ name }) => name === host))
+    .map((balancer) => describeBalancer(balancer, inventory));
 }
 
 /** The hosts with DNS records: MinIO's. Throws ConfigError when there are none. */

@@ -4,7 +4,7 @@ import { findProbeHost } from '../shared/roles.ts';
 import { checksStep } from '../shared/steps.ts';
 import { listDesiredBalancers, describeCloud, hostsInDns, listBalancers } from './balancers.ts';
 import { CHECKS } from './checks.ts';
-import { deploySteps, failoverSteps } from './operations.ts';
+import { deploySteps, failoverSteps, lifeCycleSteps } from './operations.ts';
 import { readBalancers } from './state.ts';
 
 /** Module 10: the load balancers at Hetzner, and MinIO's DNS records if their zone is there, too. */
@@ -44,6 +44,9 @@ export const lb = defineModule({
     { section: 'balancers', title: 'MariaDB', checks: ['lb-mariadb'] },
     { section: 'balancers', title: 'Public', checks: ['lb-public'] },
   ],
+
+  leave: (site, restarted) => lifeCycleSteps('leave', site, restarted),
+  rejoin: (site, restarted) => lifeCycleSteps('rejoin', site, restarted),
 
   operations: {
     deploy: (site) => deploySteps(site, false),

@@ -1,9 +1,10 @@
 import type { Inventory } from '../../inventory/index.ts';
 import type { CloudWork, DesiredBalancer } from '../contract/cloud.ts';
+import type { Restarted } from '../contract/module.ts';
 import type { HetznerStep, Step } from '../contract/plan.ts';
 import { dnsRecordsStep } from '../shared/dns-records.ts';
 import { checksStep } from '../shared/steps.ts';
-import { listDesiredBalancers, hostsInDns } from './balancers.ts';
+import { listBalancersOf, listDesiredBalancers, hostsInDns } from './balancers.ts';
 import { DEPLOYED, SERVING } from './checks.ts';
 
 /** A new target is healthy after three checks, 3 s apart, but first Hetzner has to apply the change. */
@@ -64,4 +65,18 @@ export function failoverSteps(inventory: Inventory): Step[] {
     }),
     checksStep('after', 'Wait until all targets are healthy', SERVING, HEALTHY_SECONDS),
   ];
+}
+
+/**
+ * Takes a host out of its load balancers before it goes down, or puts it back. Not for the restart of one service: that would
+ * also drop the connections to all others.
+ */
+export function lifeCycleSteps(how: 'leave' | 'rejoin', inventory: Inventory, { host, service }: Restarted): Step[] {
+  const work = listBalancersOf(host, inventory).map((balancer): CloudWork => ({ do: how, balancer, target: host }));
+  if (work.length === 0 || service !== undefined) return [];
+  const details =
+    how === 'leave'
+      ? { title: 'Leave the load balancer' }
+      : { title: 'Rejoin the load balancer', timeoutSeconds: HEALTHY_SECONDS, always: true };
+  return [hetznerStep({ id: `${how}-lb`, risk: 'disruptive', work, ...details })];
 }

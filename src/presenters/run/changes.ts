@@ -2,9 +2,10 @@ import { count } from '../../core/text.ts';
 import type { Change } from '../../jobs/run/events.ts';
 import { BOT_ITSELF } from '../../modules/contract/plan.ts';
 import { code, join, say, type Text } from '../message/rich-text.ts';
+import { capitalise } from './words.ts';
 
 /** Values by key; keys in the order of their first value. */
-function groupBy<T>(values: Iterable<T>, toKey: (value: T) => string): Map<string, T[]> {
+export function groupBy<T>(values: Iterable<T>, toKey: (value: T) => string): Map<string, T[]> {
   const groups = new Map<string, T[]>();
   for (const value of values) {
     const key = toKey(value);
@@ -28,6 +29,7 @@ export function changeCount(changes: readonly Change[]): string {
 /** What changes of a kind do, by the first word of their detail; '' is for any other detail. */
 const VERBS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   package: { '': 'Install' },
+  update: { '': 'Update' },
   artifact: { '': 'Install' },
   software: { '': 'Back up the software of' },
   file: { removed: 'Remove', '': 'Write' },
@@ -75,12 +77,31 @@ function fileLines(verb: string, paths: readonly string[]): Text[] {
   );
 }
 
+/** More versions are only counted: the attached file has all. */
+const VERSIONS_MAX = 12;
+
+/** Packages by their versions: "`redis-server`, `redis-tools`: 8.0.2-3 to 8.0.2-4". */
+export function listUpdates(changes: readonly Change[]): Text[] {
+  const versions = [...groupBy(changes, ({ detail }) => detail)];
+  const names = (some: readonly Change[]) => [...new Set(some.map(({ target }) => target))];
+  const more = names(versions.slice(VERSIONS_MAX).flatMap(([, same]) => same));
+  return [
+    ...versions.slice(0, VERSIONS_MAX).map(([detail, same]) => say`${listed(names(same))}: ${detail}`),
+    ...(more.length === 0 ? [] : [[count(more.length, 'more package')]]),
+  ];
+}
+
+/** A change of the host itself doesn't name it, so that hosts with the same changes form one group. */
+const isOfHost = ({ host, target }: Change) => host === target;
+
 /** One host's changes, a line for each verb, in the order in which they are made. */
-function linesOfHost(changes: readonly Change[]): Text[] {
+function linesOfHost(changes: readonly Change[], isShared: boolean): Text[] {
   const byVerb = groupBy(changes, (change) => chooseVerb(change) ?? `${change.kind} ${change.target}`);
   return [...byVerb].flatMap(([verb, those]): Text[] => {
     const [first] = those;
     if (first === undefined) return [];
+    if (first.kind === 'update') return listUpdates(those).map((line) => say`${verb} ${line}`);
+    if (isOfHost(first) && isShared) return [[capitalise(first.detail)]];
     if (chooseVerb(first) === undefined) return those.map(({ target, detail }) => say`${code(target)}: ${detail}`);
     const targets = [...new Set(those.map(({ target }) => target))];
     return first.kind === 'file' ? fileLines(verb, targets) : [say`${verb} ${listed(targets)}`];
@@ -100,10 +121,16 @@ export function groupChanges(changes: readonly Change[]): ChangeGroup[] {
   const byHost = groupBy(changes, ({ host }) => host);
   const alike = groupBy(byHost, ([, those]) =>
     // Without the details of what has a verb: the content of a file differs with the host's address.
-    JSON.stringify(those.map((change) => [change.kind, change.target, chooseVerb(change) ?? change.detail])),
+    JSON.stringify(
+      those.map((change) => [
+        change.kind,
+        isOfHost(change) || change.target,
+        change.kind === 'update' ? change.detail : (chooseVerb(change) ?? change.detail),
+      ]),
+    ),
   );
   return [...alike.values()].map((hosts) => {
     const [, those] = hosts[0] ?? ['', []];
-    return { hosts: hosts.map(([host]) => host), changes: those.length, lines: linesOfHost(those) };
+    return { hosts: hosts.map(([host]) => host), changes: those.length, lines: linesOfHost(those, hosts.length > 1) };
   });
 }

@@ -2,12 +2,15 @@ import { count, formatDuration } from '../../core/text.ts';
 import { hasTouched } from '../../jobs/run/next-action.ts';
 import type { RunEvent } from '../../jobs/run/events.ts';
 import type { RunState, StepState } from '../../jobs/run/state.ts';
+import { listTurns, type Turn } from '../../jobs/run/turns.ts';
+import { isRolling } from '../../modules/contract/plan.ts';
 import { paragraph, type Message } from '../message/message.ts';
 import { bold, code, person, say, time, type Text } from '../message/rich-text.ts';
 import { checklistMessage } from './checklist-message.ts';
 import { planMessage } from './plan.ts';
 import { runMessage } from './messages.ts';
 import { STATUS_WORDS } from './progress.ts';
+import { TURN_WORDS } from './rolling.ts';
 
 function stepRow(step: StepState): Text[] {
   const { title, status, startedAt = '', endedAt = '', hosts } = step;
@@ -18,6 +21,14 @@ function stepRow(step: StepState): Text[] {
     [STATUS_WORDS[status]],
     [Number.isNaN(lastedMs) ? '' : formatDuration(lastedMs)],
     [bad[0] ?? step.reason],
+  ];
+}
+
+function turnRow({ host, status, problem, next }: Turn): Text[] {
+  return [
+    [host],
+    [TURN_WORDS[status].toLowerCase()],
+    [problem?.reason ?? (status === 'running' ? (next?.step.title ?? '') : '')],
   ];
 }
 
@@ -46,7 +57,9 @@ export function runDetails(state: RunState, events: readonly RunEvent[]): Messag
       ...(message.parts ?? []),
       ...plan,
       ...(checklistMessage(state)?.parts ?? []),
-      { kind: 'table', columns: ['STEP', 'STATUS', 'TIME', ''], rows: state.steps.map(stepRow) },
+      isRolling(state.plan)
+        ? { kind: 'table', columns: ['HOST', 'STATUS', ''], rows: listTurns(state).map(turnRow) }
+        : { kind: 'table', columns: ['STEP', 'STATUS', 'TIME', ''], rows: state.steps.map(stepRow) },
       ...paragraph([bold('Log')]),
       { kind: 'table', columns: ['', 'AT', 'EVENT', ''], rows: shown.map(eventRow) },
       { kind: 'note', text: say`Newest hash of the log: ${code(state.head.slice(0, 12))}` },

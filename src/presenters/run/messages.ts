@@ -4,10 +4,11 @@ import { firstProblem } from './health.ts';
 import { hasTouched } from '../../jobs/run/next-action.ts';
 import { mainSteps, needsCleanUp, plannedSteps, unmet } from '../../jobs/run/results.ts';
 import type { RunState } from '../../jobs/run/state.ts';
+import { listTurns } from '../../jobs/run/turns.ts';
 import { findModule } from '../../modules/index.ts';
 import { findCausal } from '../../modules/contract/checks.ts';
 import { needsDeploy } from '../../modules/contract/remedy.ts';
-import { isAlways, isChange } from '../../modules/contract/plan.ts';
+import { isAlways, isChange, isRolling } from '../../modules/contract/plan.ts';
 import type { Action } from '../message/actions.ts';
 import { adoptionResult } from './adoption.ts';
 import { backupResult, describeBackups } from './backup-result.ts';
@@ -20,6 +21,7 @@ import { bold, code, join, person, say, time, type Text } from '../message/rich-
 import { cleanupLines, hostProgress, stepDetail, whatIsDone, workMs } from './progress.ts';
 import { capitalise, tooFewApprovals, chooseWords } from './words.ts';
 import { describeOutages, findWriteProblem } from './restart-result.ts';
+import { describePause, describeProgress, describeWork, leftOutParts, rollingResult } from './rolling.ts';
 import { newestOfRun, worstOfRun } from './results.ts';
 
 /** "Requested by Olga · approved by Marc · `gomaz-zihos`". */
@@ -36,18 +38,23 @@ function footer(state: RunState): Part {
   return { kind: 'note', text: join(parts, ' · ') };
 }
 
-function cancelAction(state: RunState): Action[] {
-  if (state.cancel !== undefined || !state.plan.steps.some(isChange)) return [];
+function describeCancel(state: RunState): string {
+  if (isRolling(state.plan))
+    return 'Running steps finish, and their hosts rejoin their clusters. No other host starts.';
   const busy = [...hostProgress(state)].filter(([, progress]) => progress === 'running').map(([host]) => host);
   const cleanup = state.plan.steps.filter(isAlways).map(({ title }) => title);
-  const text = [
+  return [
     busy.length === 0
       ? 'Nothing was started yet.'
       : `${listNames(busy)} ${busy.length === 1 ? 'finishes its' : 'finish their'} current step.`,
     'Nothing new starts.',
     ...(cleanup.length === 0 || busy.length === 0 ? [] : [`Clean-up follows: ${cleanup.join(', ')}.`]),
   ].join(' ');
-  const confirm = { question: `Cancel ${chooseWords(state).noun}?`, text, yes: 'Cancel run' };
+}
+
+function cancelAction(state: RunState): Action[] {
+  if (state.cancel !== undefined || !state.plan.steps.some(isChange)) return [];
+  const confirm = { question: `Cancel ${chooseWords(state).noun}?`, text: describeCancel(state), yes: 'Cancel run' };
   return [{ id: 'cancel', value: state.runId, label: 'Cancel run', confirm }];
 }
 
@@ -70,11 +77,15 @@ function workingMessage(state: RunState): Message {
         title: say`${bold(`${capitalise(words.noun)} is waiting`)} for ${state.waitingFor.holder} to finish`,
       };
     case 'running': {
+      const doing = state.cancel === undefined ? words.doing : `Cancelling ${words.noun}`;
+      if (isRolling(state.plan)) {
+        const { summary, lines } = describeProgress(state);
+        return { mark: 'working', ...common, title: say`${bold(doing)} · ${summary}`, lines };
+      }
       const { steps } = state;
       const at = steps.findIndex(({ status }) => status === 'running');
       const step = steps[at];
       const where = step === undefined ? '' : `step ${at + 1} of ${steps.length}`;
-      const doing = state.cancel === undefined ? words.doing : `Cancelling ${words.noun}`;
       const detail = step === undefined ? '' : stepDetail(step);
       return {
         mark: 'working',
@@ -158,6 +169,21 @@ function doneTitle(state: RunState): Message {
     title: say`${bold(words.done)} in ${formatDuration(workMs(state))} · ${changeCount(changes)}`,
     ...cost,
   };
+}
+
+/** The end of a rolling run; undefined where it is like that of any other. */
+function rollingEnd(state: RunState): Message | undefined {
+  const { ending: { ending } = {}, plan, preview, previewOnly, cancel } = state;
+  if (!isRolling(plan)) return undefined;
+  if (ending === 'ok') return previewOnly && preview?.changes.length !== 0 ? undefined : rollingResult(state);
+  if (ending === 'refused' && listTurns(state).every(({ status }) => status !== 'waiting')) {
+    const title = say`${bold(`Can't ${plan.title}`)}: nothing was changed`;
+    return { mark: 'failed', title, parts: leftOutParts(state), actions: afterRefusal(state) };
+  }
+  if (!hasTouched(state)) return undefined;
+  const { noun } = chooseWords(state);
+  const title = cancel ? say`${bold(`Cancelled ${noun}`)} by ${person(cancel.person)}` : [bold(`Abandoned ${noun}`)];
+  return { mark: 'stopped', title, ...describeWork(state) };
 }
 
 /** How a run ended, in one line, with what people must know about its hosts below it. */
@@ -259,13 +285,17 @@ export function runMessage(state: RunState): Message {
     const title = [bold(`${capitalise(chooseWords(state).noun)} is paused`)];
     return { mark: 'degraded', title: withReason(title, state.pause?.reason ?? ''), parts: [footer(state)] };
   }
-  return state.status === 'ended' ? endedMessage(state) : workingMessage(state);
+  if (state.status !== 'ended') return workingMessage(state);
+  const message = rollingEnd(state);
+  if (message === undefined) return endedMessage(state);
+  // Its thread has the whole result.
+  return hasTouched(state) ? { ...message, lines: [], parts: [], actions: [] } : message;
 }
 
 /** The last message of a run that changed something: an edit notifies nobody, this does. */
 export function resultMessage(state: RunState): Message {
-  const measured = state.ending?.ending === 'ok' ? measuredResult(state) : undefined;
-  return { ...(measured ?? endedMessage(state)), to: [person(state.person)] };
+  const special = rollingEnd(state) ?? (state.ending?.ending === 'ok' ? measuredResult(state) : undefined);
+  return { ...(special ?? endedMessage(state)), to: [person(state.person)] };
 }
 
 /** True for hosts of steps that have started: later steps say nothing about them yet. */
@@ -273,9 +303,7 @@ function hasBegun({ steps }: RunState, name: string): boolean {
   return steps.some(({ startedAt, hosts }) => startedAt !== undefined && hosts.some(({ host }) => host === name));
 }
 
-/** What becomes of the hosts' work, for people to decide: resume or abandon. */
-export function pausedMessage(state: RunState): Message {
-  const words = chooseWords(state);
+function describePausedStep(state: RunState): Pick<Message, 'lines' | 'parts' | 'actions'> {
   const { reason = '', fix = '' } = state.pause ?? {};
   const running = mainSteps(state)
     .map(({ progress }) => progress)
@@ -290,7 +318,6 @@ export function pausedMessage(state: RunState): Message {
   });
   const unsure = hosts.filter(([, one]) => one === 'unknown').map(([host]) => host);
   const left = hosts.filter(([, one]) => one !== 'done').map(([host]) => host);
-  const hasOutput = state.steps.some((step) => step.hosts.some(({ attempt }) => attempt > 0));
   const held = state.fences.map(({ lock }) => lock);
   const locks =
     held.length === 0 ? '' : ` and releases ${held.length === 1 ? 'the lock' : 'the locks'} on ${listNames(held)}`;
@@ -304,19 +331,31 @@ export function pausedMessage(state: RunState): Message {
         ? say`${bold('Resume')} tries again.`
         : say`${bold('Resume')} ${unsure.length === 0 ? '' : `checks ${listNames(unsure)} first, then `}finishes ${listNames(left)}.`;
   return {
-    mark: 'degraded',
-    title: [bold(`${capitalise(words.noun)} is paused: needs attention`)],
-    to: [person(state.person)],
-    notification: [`${capitalise(words.noun)} is paused. ${reason.replace(/\.$/, '')}`],
     lines: [[`${reason.replace(/\.$/, '')}${during}.`], [isUntouched ? `Nothing was changed. ${fix}`.trim() : fix]],
     parts: [
       ...(isUntouched || known.length === 0 ? [] : paragraph([bold('What is known')], ...known)),
       ...paragraph(...describeOutages(state), ...cleanupLines(state)),
       ...paragraph(resumes, say`${bold('Abandon')} leaves all hosts as they are${locks}.`),
     ],
+  };
+}
+
+/** What becomes of the hosts' work, for people to decide: resume or abandon. */
+export function pausedMessage(state: RunState): Message {
+  const words = chooseWords(state);
+  const { reason = '' } = state.pause ?? {};
+  const { actions = [], ...details } = isRolling(state.plan) ? describePause(state) : describePausedStep(state);
+  const hasOutput = state.steps.some((step) => step.hosts.some(({ attempt }) => attempt > 0));
+  return {
+    mark: 'degraded',
+    title: [bold(`${capitalise(words.noun)} is paused: needs attention`)],
+    to: [person(state.person)],
+    notification: [`${capitalise(words.noun)} is paused. ${reason.replace(/\.$/, '')}`],
+    ...details,
     actions: [
       { id: 'resume', value: state.runId, label: 'Resume', style: 'primary' },
       { id: 'abandon', value: state.runId, label: 'Abandon', style: 'danger' },
+      ...actions,
       ...(hasOutput ? [{ id: 'logs', value: state.runId, label: 'Show log' } as const] : []),
     ],
   };

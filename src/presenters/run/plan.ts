@@ -1,24 +1,31 @@
-import { andMore, count } from '../../core/text.ts';
+import { andMore, count, listNames } from '../../core/text.ts';
 import type { Change } from '../../jobs/run/events.ts';
 import { isSamePerson } from '../../jobs/run/reduce.ts';
 import { plannedSteps } from '../../jobs/run/results.ts';
 import type { RunState } from '../../jobs/run/state.ts';
-import { hostsOfStep, riskAtLeast, targetsOfStep, type Step } from '../../modules/contract/plan.ts';
+import { hostsOfStep, isRolling, riskAtLeast, targetsOfStep, type Step } from '../../modules/contract/plan.ts';
 import type { Action } from '../message/actions.ts';
 import { adoptionFindings } from './adoption.ts';
-import { changeCount, groupChanges } from './changes.ts';
+import { changeCount, groupBy, groupChanges } from './changes.ts';
 import { conflictLines, hostKeyParts } from './host-keys.ts';
 import { paragraph, type Fact, type Message, type Part } from '../message/message.ts';
 import { bold, join, person, say, time, type Text } from '../message/rich-text.ts';
 import { describePassed } from './results.ts';
+import { estimateTime, leftOutParts, listMissed, summarizeTurns } from './rolling.ts';
 import { capitalise, tooFewApprovals, chooseWords } from './words.ts';
 
 /** A diff of at most this many lines is shown in the message; a longer one is attached as a file. */
 const INLINE_LINES_MAX = 20;
 
-/** The diffs of a plan as one text; empty without any. */
+/** The diffs and package versions of a plan as one text; empty without any. */
 export function joinDiffs({ preview }: Pick<RunState, 'preview'>): string {
-  return (preview?.diffs ?? []).map(({ host, text }) => `# ${host}\n${text.trimEnd()}\n`).join('\n');
+  const updates = (preview?.changes ?? []).filter(({ kind }) => kind === 'update');
+  // The message itself has room for a few.
+  const lists = [...groupBy(updates.length > 6 ? updates : [], ({ host }) => host)].map(([host, own]) => ({
+    host,
+    text: own.map(({ target, detail }) => `${target} ${detail}`).join('\n'),
+  }));
+  return [...(preview?.diffs ?? []), ...lists].map(({ host, text }) => `# ${host}\n${text.trimEnd()}\n`).join('\n');
 }
 
 /** Whether the diffs are so long that they belong in a file. */
@@ -64,6 +71,7 @@ export function planMessage(state: RunState, withDiff = false): Message {
     notification: [`Plan for ${state.plan.title}: ${changeCount(changes)}`],
     parts: [
       ...paragraph(...problemLines(state)),
+      ...(isRolling(state.plan) ? [...paragraph([summarizeTurns(state)]), ...leftOutParts(state)] : []),
       ...adoptionFindings(state),
       ...(state.plan.verb === 'enroll' ? hostKeyParts(state) : changeParts(state)),
       ...(diff === '' || (isDiffLong(state) && !withDiff)
@@ -98,6 +106,14 @@ function preflight(state: RunState): Fact[] {
     .flatMap(({ progress }) => progress.checks);
   if (required.length === 0) return [];
   return [{ label: 'Preflight', value: [describePassed(required)] }];
+}
+
+function rollingFacts(state: RunState): Fact[] {
+  const leftOut = listMissed(state).map(({ host }) => host);
+  return [
+    { label: 'Time', value: [capitalise(estimateTime(state))] },
+    ...(leftOut.length === 0 ? [] : [{ label: 'Left out', value: [listNames(leftOut)] }]),
+  ];
 }
 
 function answerActions(state: RunState, { isAlone, isSelfAllowed, needsCode }: Approvers): Action[] {
@@ -152,7 +168,7 @@ export function approvalMessage(state: RunState, approvers: Approvers): Message 
         facts: [
           { label: 'Changes', value: [changes.replace(/ changes?( on|$)/, '$1')] },
           { label: 'Risk', value: [describeRisk(state)] },
-          ...preflight(state),
+          ...(isRolling(plan) ? rollingFacts(state) : preflight(state)),
           { label: 'Expires', value: [time(approval?.expiresAt ?? '')] },
         ],
       },

@@ -1,9 +1,11 @@
+import { listNames } from '../../core/text.ts';
 import { hasTouched, isBad } from '../../jobs/run/next-action.ts';
 import { mainSteps, measured, plannedSteps, stepsOfMeasurement, type PlannedStep } from '../../jobs/run/results.ts';
 import type { RunState, StepState } from '../../jobs/run/state.ts';
 import type { CheckResult } from '../../modules/contract/checks.ts';
 import { isMeasurement } from '../../modules/contract/plan.ts';
 import type { Text } from '../message/rich-text.ts';
+import { groupBy } from './changes.ts';
 import { describeLeftovers, describeLosses, formatValue } from './failover-result.ts';
 
 /** Why these steps of a measurement have no result; undefined if none was due. */
@@ -39,6 +41,33 @@ export function describeOutages(state: RunState): Text[] {
   if (!hasTouched(state)) return [];
   const lines = mainSteps(state).flatMap((planned) => describeOutage(state, planned));
   return [...lines.map((line) => [line]), ...describeLeftovers(state)];
+}
+
+/** The same for the turns of a rolling run: for each service the worst of them, and those that were not measured. */
+export function describeLongestPauses(turns: readonly RunState[]): Text[] {
+  const departures = turns.flatMap((run) =>
+    mainSteps(run).flatMap(({ step, progress }) => {
+      if (step.kind !== 'script' || step.of === undefined || progress.startedAt === undefined) return [];
+      const steps = stepsOfMeasurement(run, step.id).map((one) => one.progress);
+      const results = measured(steps);
+      const missing = results.length === 0 ? explainMissing(run, steps) : undefined;
+      return [{ module: step.of, host: run.plan.host?.name ?? '', results, missing }];
+    }),
+  );
+  return [...groupBy(departures, ({ module }) => module)].flatMap(([module, own]): Text[] => {
+    const find = (id: string) => own.flatMap(({ results }) => results.filter(({ check }) => check === id));
+    const [longest] = find('outage').sort((a, b) => Number.parseFloat(b.value) - Number.parseFloat(a.value));
+    const lost = find('lost-writes').filter(({ answer }) => answer !== 'pass');
+    const losses = (lost.length === 0 ? [find('lost-writes')[0]] : lost).map(describeLosses).join(', ');
+    const unmeasured = own.filter(({ missing }) => missing !== undefined);
+    const hosts = listNames(unmeasured.map(({ host }) => host));
+    return [
+      ...(longest
+        ? [[`Test writes to ${module}: longest pause ${formatValue(longest).toLowerCase()}, ${losses}`]]
+        : []),
+      ...(hosts ? [[`The outage of ${module} was not measured for ${hosts}. ${unmeasured[0]?.missing}`]] : []),
+    ];
+  });
 }
 
 function listResults(state: RunState): CheckResult[] {

@@ -36,6 +36,7 @@ const WORDS: Readonly<Record<string, (what: string) => RunWords>> = {
   migrate: (what) => words(`migration of ${what}`, `Migrating ${what}`, `Migrated ${what}`, `Migrate ${what}`),
   remove: (what) => words(`removal of ${what}`, `Removing ${what}`, `Removed ${what}`, `Remove ${what}`),
   restart: (what) => words(`restart of ${what}`, `Restarting ${what}`, `Restarted ${what}`, `Restart ${what}`),
+  update: (what) => words(`update of ${what}`, `Updating ${what}`, `Updated ${what}`, `Update ${what}`),
   reboot: (what) => words(`reboot of ${what}`, `Rebooting ${what}`, `Rebooted ${what}`, `Reboot ${what}`),
   'reboot --hard': (what) =>
     words(`hard reset of ${what}`, `Hard-resetting ${what}`, `Hard-reset ${what}`, `Hard-reset ${what}`),

@@ -33,7 +33,7 @@ main() {
   change host "$HOST" rebooted
   if ! applying; then
     report_next_sshd
-    fact interrupts "$(ss -Hltn | awk '{ sub(/.*:/, "", $4); printf ",%s", $4 }')"
+    fact interrupts "$(list_open_ports)"
     return 0
   fi
   abort_galera_start mariadb.service

@@ -32,6 +32,9 @@ list_listeners() {
 # listens <port>: succeeds when a process listens on the TCP port.
 listens() { [[ -n $(list_listeners "$1") ]]; }
 
+# list_open_ports: prints `,port...` of all TCP listeners.
+list_open_ports() { ss -Hltn | awk '{ sub(/.*:/, "", $4); printf ",%s", $4 }'; }
+
 # port_state <address> <port>: prints open, closed (connection refused) or silent.
 port_state() {
   local error

@@ -144,10 +144,10 @@ plan_packages() {
   if ((${#APT_DIFF[@]} > 0)); then printf '| %s\n' "${APT_DIFF[@]}"; fi
 }
 
-# update_package_lists: returns 1 and sets APT_ERROR if another try may help. Ends the script if a repository is unusable.
+# update_package_lists [<option>...]: returns 1 and sets APT_ERROR if another try may help. Ends the script if a repository is unusable.
 update_package_lists() {
   local output status=0 unusable="E: (The repository|Repository) '([^']+) (In)?Release' ([^"$'\n'"]+)"
-  output=$(apt-get update -q -y 2>&1) || status=$?
+  output=$(apt-get update -q -y "$@" 2>&1) || status=$?
   printf '%s\n' "$output"
   if ((status == 0)); then return 0; fi
   if [[ $output =~ $unusable ]]; then

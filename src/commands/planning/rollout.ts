@@ -1,0 +1,190 @@
+import { CommandError } from '../../core/errors.ts';
+import { select, type Host, type Selector } from '../../inventory/index.ts';
+import { CANARIES, OTHER_GROUPS } from '../../modules/base/batches.ts';
+import type { Module, Role } from '../../modules/contract/module.ts';
+import type { Inputs, Plan, Stage, Step } from '../../modules/contract/plan.ts';
+import { hostServices } from '../../modules/services/index.ts';
+import { findOrchestrator } from '../../modules/shared/roles.ts';
+import { checksStep, expandTask, type ScriptTask } from '../../modules/shared/steps.ts';
+import { ALL } from '../grammar/spec.ts';
+import { listRollingRequests } from '../policy/request-context.ts';
+import type { PlannedRun, PlanSources } from './plan.ts';
+import { checksAround, locksOn, modulesOn, rebootRequirement, rebootSteps, withLifeCycle } from './power.ts';
+
+/** For a download or an installation; a new kernel with modules that are built on the host takes longest. */
+const PACKAGES_SECONDS = 1800;
+const SERVICES_SECONDS = 900;
+
+const matches = (host: Host, selector: Selector) => select({ hosts: [host] }, selector).length > 0;
+
+const listRoles = ({ roles = {} }: Module): Role[] => Object.values(roles);
+
+/** The modules in which the host has a role, even if the inventory has too few hosts for KeyBuzz to check them. */
+function listClusters(host: Host, { modules }: PlanSources): Module[] {
+  return modules.filter((module) => listRoles(module).some(({ hosts }) => matches(host, hosts)));
+}
+
+function rebootIfNeeded(host: Host): Step[] {
+  const unreachableFix = `If it hangs, use \`reboot ${host.name} --hard\`. Once it is back, resume the run.`;
+  return rebootSteps(host).map((step) => ({
+    ...step,
+    title: step.title.replace(host.name, 'the host'),
+    ...(step.effect && { effect: 'hosts without a cluster are down while they reboot' }),
+    onlyFor: 'reboot',
+    unreachableFix,
+  }));
+}
+
+/** All steps that a host may need in its turn. `inputs` tell update-host.sh what to look for. */
+function listSteps(host: Host, inputs: Inputs, sources: PlanSources): Step[] {
+  const action = (id: string, title: string, task: Partial<ScriptTask>) =>
+    expandTask(
+      {
+        id,
+        title,
+        script: 'update-host.sh',
+        on: [host],
+        getsApproved: true,
+        timeoutSeconds: SERVICES_SECONDS,
+        ...task,
+      },
+      { name: hostServices.name, inputs: { ...inputs, ACTION: id } },
+    );
+  const clusters = listClusters(host, sources).filter((module) => modulesOn(host, sources).includes(module));
+  // Checking base would suppress its alerts for all hosts, for as long as any has its turn.
+  const checks = [...clusters, hostServices].map((module) => checksAround(module, host, 'work'));
+  // An installation takes long enough for another node to fail.
+  const lastLooks = clusters
+    .filter(({ leave }) => leave !== undefined)
+    .map(({ name }) => ({
+      ...checksStep(`peers-${name}`, `Check the other hosts of ${name}`, [], 0),
+      of: name,
+      without: host.name,
+      onlyFor: name,
+    }));
+  const forPackages = { onlyFor: 'packages', timeoutSeconds: PACKAGES_SECONDS };
+  const work = [
+    action('install', 'Install the packages', {
+      ...forPackages,
+      effect: 'Services restart, one node of a cluster at a time',
+    }),
+    ...lastLooks,
+    action('restart', 'Restart services, or prepare the reboot', { onlyFor: 'restart' }),
+    ...rebootIfNeeded(host),
+    action('finish', 'Start what was running before', { always: true }),
+  ];
+  return [
+    action('download', 'Download the packages', { ...forPackages, risk: 'safe' }),
+    ...clusters.flatMap((module) => rebootRequirement(module, host)).map((step) => ({ ...step, onlyFor: 'reboot' })),
+    ...checks.map(({ before }) => before),
+    ...withLifeCycle(work, { host: host.name }, sources),
+    ...checks.map(({ after }) => after),
+  ];
+}
+
+/** Puts a prefix on a step's ID, and on those of the steps that it refers to. */
+function withPrefix(step: Step, prefix: string): Step {
+  const renamed = { ...step, id: prefix + step.id };
+  if (renamed.kind === 'checks' && renamed.asBefore !== undefined) renamed.asBefore = prefix + renamed.asBefore;
+  if (renamed.kind === 'script' && renamed.measures !== undefined) renamed.measures = prefix + renamed.measures;
+  return renamed;
+}
+
+/** Reserve and build servers go first, as a trial. The orchestrator goes last, since it sends the test writes. */
+function findPhase(host: Host, { inventory }: PlanSources): number {
+  if (host === findOrchestrator(inventory)) return 2;
+  return CANARIES.some((selector) => matches(host, selector)) ? 0 : 1;
+}
+
+function planTurns(
+  command: Pick<Plan, 'title' | 'verb' | 'subject'>,
+  hosts: readonly Host[],
+  getInputs: (host: Host) => Inputs,
+  sources: PlanSources,
+): PlannedRun {
+  const locks = locksOn(hosts.flatMap((host) => modulesOn(host, sources)));
+  const turns = hosts
+    .map((host) => {
+      const groups = OTHER_GROUPS.filter((selector) => matches(host, selector)).map((one) =>
+        Object.values(one).join('-'),
+      );
+      const clusters = [...listClusters(host, sources).map(({ name }) => name), ...groups];
+      return { host, phase: findPhase(host, sources), clusters };
+    })
+    // Hosts that hold up the most others come first.
+    .sort((a, b) => a.phase - b.phase || b.clusters.length - a.clusters.length)
+    .map(({ host, ...place }, index) => {
+      const prefix = `${index + 1}-`;
+      const steps = listSteps(host, getInputs(host), sources).map((step) => withPrefix(step, prefix));
+      const preparation = command.verb === 'update' ? { preparation: `${prefix}download` } : {};
+      const stage: Stage = {
+        id: host.name,
+        module: hostServices.name,
+        title: host.name,
+        requires: [],
+        requiredChecks: [],
+        steps: steps.map(({ id }) => id),
+        locks,
+        turn: { host: host.name, ...place, survey: `${prefix}install`, ...preparation },
+      };
+      return { stage, steps };
+    });
+  const modules = hosts.flatMap((host) => listClusters(host, sources));
+  const plan: Plan = {
+    ...command,
+    module: hostServices.name,
+    steps: turns.flatMap(({ steps }) => steps),
+    stages: turns.map(({ stage }) => stage),
+    locks,
+    isJudgedByScripts: true,
+    approvalModules: [...new Set([...modules, hostServices].map(({ name }) => name))],
+  };
+  return { plan, requests: listRollingRequests(plan) };
+}
+
+/** The hosts on which a module runs something. Throws ConfigError when the inventory lacks them. */
+function listOwnHosts(module: Module, { inventory }: PlanSources): Host[] {
+  const hosts = module.hosts(inventory);
+  if (module.isPerHost === true) return hosts;
+  const roles = listRoles(module).filter(({ ports }) => ports !== undefined);
+  if (roles.length === 0) return hosts.filter((host) => host !== findOrchestrator(inventory));
+  return hosts.filter((host) => roles.some((role) => matches(host, role.hosts)));
+}
+
+/** Plans the update of a host, of a module's hosts, or of all. Only the preview shows what each of them needs. */
+export function planUpdate(
+  { target, 'all-packages': allPackages }: { target: string; 'all-packages'?: true | undefined },
+  sources: PlanSources,
+): PlannedRun {
+  const { inventory, modules } = sources;
+  const module = modules.find(({ name }) => name === target);
+  const hosts = module ? listOwnHosts(module, sources) : select(inventory, target === ALL ? {} : { name: target });
+  const getInputs = ({ name }: Host) => ({
+    PACKAGES: allPackages ? 'all' : 'security',
+    RESTARTS: name !== target && inventory.platform.hosts.manualRestart.includes(name) ? 'none' : 'outdated',
+    NODE_PORTS: [],
+  });
+  const title = `update ${target}${allPackages ? ' --all-packages' : ''}`;
+  return planTurns(
+    { title, verb: 'update', subject: target === ALL ? 'all hosts' : target },
+    hosts,
+    getInputs,
+    sources,
+  );
+}
+
+/** Plans the restart of every node of a cluster, but not of its HAProxy, which it shares. Throws CommandError for other modules. */
+export function planRollingRestart(module: Module, sources: PlanSources): PlannedRun {
+  const { name } = module;
+  const listPorts = (host: Host) =>
+    listRoles(module).flatMap(({ hosts, ports }) => (matches(host, hosts) ? (ports?.[name] ?? []) : []));
+  if (module.leave === undefined || module.roles === undefined) {
+    throw new CommandError(`${name} has no nodes to restart.`, {
+      code: 'KEYBUZZ_VERB_NOT_OFFERED',
+      fix: 'To restart a single service, type `restart <host> <service>`.',
+    });
+  }
+  const hosts = module.hosts(sources.inventory).filter((host) => listPorts(host).length > 0);
+  const getInputs = (host: Host) => ({ PACKAGES: 'none', RESTARTS: 'node', NODE_PORTS: listPorts(host) });
+  return planTurns({ title: `restart ${name}`, verb: 'restart', subject: name }, hosts, getInputs, sources);
+}

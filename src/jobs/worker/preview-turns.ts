@@ -1,0 +1,220 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import PQueue from 'p-queue';
+import { RefusedError } from '../../core/errors.ts';
+import { withAdopted } from '../../modules/contract/adopted.ts';
+import type { Module } from '../../modules/contract/module.ts';
+import { hostsOfStep, isAlways, isChange, isMeasurement, type Step } from '../../modules/contract/plan.ts';
+import { portsIn, roleServing } from '../../modules/contract/services.ts';
+import { readManagement } from '../audit/management.ts';
+import type { Change, EventBody, Problem, Remark, TurnDecision } from '../run/events.ts';
+import { isRequirement } from '../run/next-action.ts';
+import { hashPreview, isHandover, sortProblems, toProblem, type Preview } from '../run/preview.ts';
+import type { RunState } from '../run/state.ts';
+import { listPeers, listTurns, type Turn } from '../run/turns.ts';
+import { askChecks, collectFacts, createChecker, notPassing, sentenceOfChecks } from '../steps/checks.ts';
+import { previewAtHetzner } from '../steps/hetzner.ts';
+import { getModule, HOSTS_AT_ONCE, type WorkerContext } from '../steps/worker-context.ts';
+import { readAdopted } from '../store/adopted.ts';
+import { previewScript, type PreviewJob } from './preview-script.ts';
+import { requireHealthy } from './restart-guard.ts';
+
+/** How long a turn waits for its clusters, ms: a replica lags, or a pod starts, for a moment after the previous host. */
+const SETTLING_MS = 30_000;
+const ASK_AGAIN_MS = 2_000;
+
+/** What a host's turn would do now. */
+interface TurnPreview {
+  changes: Change[];
+  /** The steps that it needs. */
+  steps: Step[];
+  remarks: Remark[];
+  unmeasured: Problem[];
+  /** Why it can't start. */
+  problem: Problem | undefined;
+}
+
+/** The modules as they behave now, and those of them that KeyBuzz has deployed or adopted on this host. */
+async function readModules(
+  { modules, store }: WorkerContext,
+  turn: Turn,
+): Promise<{ all: Module[]; managed: Module[] }> {
+  const all = withAdopted(modules, await readAdopted(store));
+  const managed = [];
+  for (const module of all.filter(({ name }) => turn.clusters.includes(name))) {
+    if ((await readManagement(store, module.name)) !== 'unmanaged') managed.push(module);
+  }
+  return { all, managed };
+}
+
+/** What the host needs, in the words of `onlyFor`. A host that interrupts a cluster's service leaves all of its clusters. */
+function listNeeds(
+  { modules, inventory }: WorkerContext,
+  turn: Turn,
+  changes: readonly Change[],
+  facts: Record<string, string>,
+): string[] {
+  const interrupted = { host: turn.host, ports: portsIn(facts.interrupts) };
+  const isLeaving = modules.some((module) => roleServing(module, inventory, interrupted) !== undefined);
+  return [
+    ...(changes.some(({ kind }) => kind === 'update') ? ['packages'] : []),
+    ...(changes.some(({ kind, detail }) => kind === 'service' && detail === 'restart') ? ['restart'] : []),
+    ...('reboots' in facts ? ['restart', 'reboot'] : []),
+    ...(isLeaving ? modules.map(({ name }) => name) : []),
+  ];
+}
+
+/** Why the host's clusters can't spare it; undefined: they can. */
+async function askClusters(
+  { context, check }: PreviewJob,
+  turn: Turn,
+  managed: readonly Module[],
+  steps: readonly Step[],
+): Promise<Problem | undefined> {
+  try {
+    await Promise.all(
+      managed.filter(({ leave }) => leave).map(async (module) => requireHealthy(module, await check(module))),
+    );
+  } catch (error) {
+    if (error instanceof RefusedError) return { ...toProblem(turn.survey, turn.host, error), reason: error.message };
+    throw error;
+  }
+  for (const step of steps) {
+    if (step.kind !== 'checks' || !isRequirement(step)) continue;
+    const failing = notPassing((await check(getModule(context, step.of ?? ''))).results, step.must);
+    const fix = `Type \`status ${step.of}\` to see what is wrong.`;
+    if (failing.length > 0) return { host: turn.host, step: step.id, reason: sentenceOfChecks(failing), fix };
+  }
+  return undefined;
+}
+
+/** Previews those of the steps whose changes neither the survey shows nor the step that they undo. */
+function previewSteps(job: PreviewJob, steps: readonly Step[]): Promise<Preview[]> {
+  const previews = steps
+    .filter((step) => isChange(step) && !isAlways(step))
+    .flatMap((step) =>
+      hostsOfStep(step).flatMap((host) => {
+        if (step.kind === 'hetzner') return previewAtHetzner(job.context, job.state, { step, host }, job.signal);
+        return step.kind === 'script' && step.getsApproved !== true ? previewScript(job, { step, host }) : [];
+      }),
+    );
+  return Promise.all(previews);
+}
+
+async function previewTurn(job: PreviewJob, turn: Turn): Promise<TurnPreview> {
+  const { host, run } = turn;
+  const step = run.plan.steps.find(({ id }) => id === turn.survey);
+  if (step?.kind !== 'script') throw new Error(`The turn of ${host} has no survey`);
+  const survey = await previewScript(job, { step, host });
+  const remarks = survey.lines.flatMap((line) => (line.kind === 'check' ? [{ host, text: line.text }] : []));
+  const needs = listNeeds(job.context, turn, survey.changes, collectFacts(survey.lines));
+  const nothing = { changes: [], steps: [], remarks, unmeasured: [], problem: survey.problems[0] };
+  if (nothing.problem !== undefined || survey.changes.length + needs.length === 0) return nothing;
+
+  const { managed } = await readModules(job.context, turn);
+  const isManaged = (name?: string) => managed.some((module) => module.name === name);
+  const needed = run.plan.steps
+    .filter(({ onlyFor }) => onlyFor === undefined || needs.includes(onlyFor))
+    // Nobody has allowed test writes to any other module, and its nodes may never have been installed.
+    .filter((one) => (isMeasurement(one) || 'without' in one ? isManaged(one.of) : true));
+  const [refusal, previews] = await Promise.all([
+    askClusters(job, turn, managed, needed),
+    previewSteps(
+      job,
+      needed.filter((one) => !isMeasurement(one)),
+    ),
+  ]);
+  const problem = refusal ?? sortProblems(previews)[0] ?? previews.find(({ leftOut }) => leftOut)?.leftOut;
+  if (problem !== undefined) return { ...nothing, problem };
+
+  const steps = needed.filter(
+    (one) => !isMeasurement(one) || previews.some(({ leavesIn }) => leavesIn === one.measures),
+  );
+  const probes = await previewSteps(job, steps.filter(isMeasurement));
+  const all = [survey, ...previews, ...probes.filter(({ problems }) => problems.length === 0)];
+  return { ...nothing, changes: all.flatMap(({ changes }) => changes), steps, unmeasured: sortProblems(probes) };
+}
+
+/**
+ * Previews all turns of a rolling run; hosts with a problem are left out. Each change is listed under the host whose turn it is
+ * part of. Throws like `takePreview`.
+ */
+export async function previewRolling(job: PreviewJob): Promise<EventBody> {
+  const queue = new PQueue({ concurrency: HOSTS_AT_ONCE });
+  const previews = await queue.addAll(
+    listTurns(job.state).map((turn) => async () => ({ host: turn.host, ...(await previewTurn(job, turn)) })),
+  );
+  job.signal.throwIfAborted();
+  const changes = previews.flatMap(({ host, changes: own }) => own.map((change) => ({ ...change, host })));
+  return {
+    type: 'preview.taken',
+    attempt: job.state.attempt,
+    locked: false,
+    hash: hashPreview(changes),
+    changes,
+    diffs: [],
+    problems: [],
+    leftOut: previews.flatMap(({ host, problem }) => (problem === undefined ? [] : [{ ...problem, host }])),
+    remarks: previews.flatMap(({ remarks }) => remarks),
+  };
+}
+
+/** The results that the host's checks are compared with afterwards: for clusters, those by which they could spare it. */
+async function takeBaselines(
+  { context, check, signal }: PreviewJob,
+  turn: Turn,
+  ids: readonly string[],
+): Promise<EventBody[]> {
+  const { all } = await readModules(context, turn);
+  const events = turn.run.plan.steps.map(async (step): Promise<EventBody[]> => {
+    if (step.kind !== 'checks' || !ids.includes(step.id)) return [];
+    const module = getModule({ ...context, modules: all }, step.of ?? '');
+    const answers = await (step.hosts ? askChecks(context, { module, hosts: step.hosts }, signal) : check(module));
+    return [{ type: 'checks.answered', step: step.id, ...answers }];
+  });
+  return (await Promise.all(events)).flat();
+}
+
+/** Previews a host again when its turn has come, and returns the events that say what happens to it. Throws like `takePreview`. */
+export async function decideTurn(
+  context: WorkerContext,
+  state: RunState,
+  host: string,
+  signal: AbortSignal,
+): Promise<EventBody[]> {
+  const turns = listTurns(state);
+  const turn = turns.find((one) => one.host === host);
+  if (turn === undefined) throw new Error(`Run ${state.runId} has no turn for ${host}`);
+  const decided = (decision: TurnDecision): EventBody[] => [{ type: 'turn.decided', host, decision }];
+  const peers = listPeers(turn, turns);
+  const maySettle = peers.some(({ status }) => status === 'done') && peers.every(({ status }) => status !== 'left-out');
+  const deadlineMs = performance.now() + (maySettle ? SETTLING_MS : 0);
+  const { steps: planned } = turn.run.plan;
+  const baselineIds = planned.flatMap((step) => (step.kind === 'checks' ? (step.asBefore ?? []) : []));
+
+  for (;;) {
+    const job = { context, state, check: createChecker(context, signal), signal };
+    const [{ changes, steps, unmeasured, problem }, baselines] = await Promise.all([
+      previewTurn(job, turn),
+      takeBaselines(job, turn, baselineIds),
+    ]);
+    signal.throwIfAborted();
+    const freeze = state.breakGlass === undefined ? await context.changeFreeze() : undefined;
+    if (freeze !== undefined && freeze.by !== 'window') {
+      return decided({
+        is: 'frozen',
+        reason: freeze.reason,
+        fix: `${freeze.fix} Then type \`resume ${state.runId}\`.`,
+      });
+    }
+    if (problem !== undefined && performance.now() < deadlineMs) {
+      await delay(ASK_AGAIN_MS, undefined, { signal });
+      continue;
+    }
+    if (problem !== undefined) return decided({ is: 'left-out', reason: problem.reason, fix: problem.fix });
+    if (changes.length === 0) return decided({ is: 'up-to-date' });
+    const mayDefer = state.turns?.[host]?.is !== 'deferred' && peers.some(({ status }) => status === 'waiting');
+    if (mayDefer && changes.some(isHandover)) return decided({ is: 'deferred' });
+    const unneeded = planned.filter((step) => !steps.includes(step) || isRequirement(step)).map(({ id }) => id);
+    return [...baselines, ...decided({ is: 'started', changes, skipped: [...baselineIds, ...unneeded], unmeasured })];
+  }
+}

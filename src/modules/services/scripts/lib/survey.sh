@@ -1,0 +1,127 @@
+# shellcheck shell=bash
+# needs: list.sh upgrade.sh old_code.py
+#
+# Purpose: find out which services an update has to restart, or why it has to reboot the host.
+# Inputs: RESTARTS, NODE_PORTS, APPROVED.
+
+# `<kernel> <boot ID>` from before the last reboot for a new kernel.
+KERNEL_NOTE=/var/lib/keybuzz/update.kernel
+# The output of list_services for those that are running.
+RUNNING=''
+TO_RESTART=() REBOOT_CAUSE=''
+
+read_running() { RUNNING=$(list_services | awk '$3 == "running"'); }
+
+# ports_of <service>: prints `,port...`.
+ports_of() { awk -v name="$1" '$1 == name { printf "%s", $NF }' <<<"$RUNNING"; }
+
+# Prints the running containers, oldest first; for one that a unit runs, the unit.
+list_running_containers() { awk 'NF && $6 != "-" { print $1 }' <<<"$RUNNING" | tac; }
+
+# use_listed <name from list_services>: makes it the service; fails if it no longer exists.
+use_listed() {
+  # shellcheck disable=SC2034 # for services.sh
+  RUNTIME=systemd SERVICE=$1 CONTAINER=''
+  if [[ $1 == *.service ]]; then [[ $(systemctl show -p LoadState --value -- "$1") == loaded ]]; else use_container "$1"; fi
+}
+
+# is_approved <kind> <target> <detail>: everything is, until there is a plan.
+is_approved() { ((${#APPROVED[@]} == 0)) || grep -qxF -- "$*" < <(printf '%s\n' "${APPROVED[@]}"); }
+
+# Prints the newest installed kernel, unless the host runs it.
+find_new_kernel() {
+  local newest
+  newest=$({ find /boot -maxdepth 1 -name 'vmlinuz-*' | cut -d - -f 2- && uname -r; } | sort -V | tail -n 1)
+  if [[ $newest != "$(uname -r)" ]]; then printf '%s' "$newest"; fi
+}
+
+check_kernel() {
+  local kernel tried='' boot=''
+  kernel=$(find_new_kernel)
+  if [[ -z $kernel ]]; then return 0; fi
+  if [[ -s $KERNEL_NOTE ]]; then read -r tried boot <"$KERNEL_NOTE"; fi
+  if [[ $tried == "$kernel" && $boot != "$(</proc/sys/kernel/random/boot_id)" ]]; then
+    remark "Kernel $kernel is installed, but $(uname -r) was booted: check the boot loader"
+  else
+    REBOOT_CAUSE="kernel $kernel"
+  fi
+}
+
+# find_outdated: sets TO_RESTART and REBOOT_CAUSE for the time after UPDATES.
+find_outdated() {
+  local lines remedy name
+  local -a strays=()
+  lines=$(run_python old_code.find "${UPDATES[@]%% *}")
+  while read -r remedy name; do
+    case $remedy in
+      restart) TO_RESTART+=("$name") ;;
+      reboot) REBOOT_CAUSE=$name ;;
+      stray) strays+=("$name") ;;
+      *) ;;
+    esac
+  done <<<"$lines"
+  if [[ -e /run/reboot-required ]]; then REBOOT_CAUSE=$(head -n 1 /run/reboot-required.pkgs 2>/dev/null | grep .) || REBOOT_CAUSE='a package'; fi
+  for name in "${UPDATES[@]%% *}"; do
+    if [[ $name == linux-image-* || $name == *-microcode ]]; then REBOOT_CAUSE=$name; fi
+  done
+  check_kernel
+  if [[ -z $REBOOT_CAUSE ]] && ((${#strays[@]} > 0)); then remark "Old code keeps running outside of any service: ${strays[*]}"; fi
+  # Each container has a process of containerd.
+  if docker_runs && [[ " ${TO_RESTART[*]} " == *' '@(containerd|docker)'.service '* ]]; then
+    mapfile -t TO_RESTART < <({ printf '%s\n' "${TO_RESTART[@]}" docker.service && list_running_containers; } | awk '!seen[$0]++')
+  fi
+}
+
+# find_node: sets TO_RESTART to the services on NODE_PORTS.
+find_node() {
+  local name ports port
+  while read -r name _ _ _ _ _ ports; do
+    for port in "${NODE_PORTS[@]%%:*}"; do
+      if [[ $ports, != *",$port,"* || $name == containerd.service ]]; then continue; fi
+      TO_RESTART+=("$name")
+      break
+    done
+  done <<<"$RUNNING"
+  if ((${#TO_RESTART[@]} == 0)); then refuse "No node is running on $HOST." "See services $HOST."; fi
+}
+
+report_outdated() {
+  if [[ -n $REBOOT_CAUSE ]]; then
+    remark "A reboot is still needed for $REBOOT_CAUSE: update the host by its name"
+  elif ((${#TO_RESTART[@]} > 0)); then
+    remark "Old code keeps running in ${TO_RESTART[*]}: update the host by its name"
+  fi
+}
+
+report_images() {
+  local name image seconds
+  while read -r name image; do
+    seconds=$(number "$(seconds_since_date "$(ask_docker image inspect --format '{{.Created}}' "$image")")") || continue
+    remark "The image $name is not updated (age in days: $((seconds / 86400)))"
+  done < <(ask_docker ps --quiet | xargs -r timeout 10 docker inspect --format '{{.Config.Image}} {{.Image}}' | sort -u)
+}
+
+# require_return <service>: it can be started again once it has stopped.
+require_return() {
+  if ! use_listed "$1"; then return 0; fi
+  require_container_kept
+  require_startable
+}
+
+# plan_interruptions: prints the restarts, or the fact `reboots`, and the ports that they interrupt.
+plan_interruptions() {
+  local name ports=''
+  if [[ -n $REBOOT_CAUSE ]] && is_approved host "$HOST" rebooted; then
+    while read -r name; do require_return "$name"; done < <(list_running_containers)
+    fact reboots "$REBOOT_CAUSE"
+    ports=$(list_open_ports)
+  else
+    for name in "${TO_RESTART[@]}"; do
+      if ! is_approved service "$name" restart; then continue; fi
+      require_return "$name"
+      change service "$name" restart
+      ports+=$(ports_of "$name")
+    done
+  fi
+  fact_if_set interrupts "$ports"
+}

@@ -1,0 +1,237 @@
+import { count, formatDuration, listNames } from '../../core/text.ts';
+import type { Remark } from '../../jobs/run/events.ts';
+import { isHandover } from '../../jobs/run/preview.ts';
+import { measured, plannedSteps } from '../../jobs/run/results.ts';
+import { TURNS_AT_ONCE } from '../../jobs/run/rolling.ts';
+import type { RunState } from '../../jobs/run/state.ts';
+import { listTurns, type Turn, type TurnStatus } from '../../jobs/run/turns.ts';
+import { paragraph, type Message, type Part } from '../message/message.ts';
+import { bold, code, say, type Text } from '../message/rich-text.ts';
+import { groupBy, listUpdates } from './changes.ts';
+import { readableOutput } from './output.ts';
+import { describeLongestPauses, findWriteProblem } from './restart-result.ts';
+import { chooseWords } from './words.ts';
+
+/** What a turn takes on Hetzner's servers, by a rough guess. The hosts that are done correct it. */
+const GUESSED_SECONDS = { turn: 15, package: 3, restart: 20, reboot: 75 };
+
+const having = (turns: readonly Turn[], ...statuses: TurnStatus[]) =>
+  turns.filter(({ status }) => statuses.includes(status));
+
+const nameHosts = (items: readonly { host: string }[]) => listNames([...new Set(items.map(({ host }) => host))]);
+
+const sum = (numbers: readonly number[]) => numbers.reduce((total, number) => total + number, 0);
+
+const listMade = ({ steps }: RunState) => steps.flatMap(({ hosts }) => hosts.flatMap(({ changes }) => changes));
+
+function guessMs({ changes }: Turn): number {
+  const kinds = changes.map(({ kind }) => kind);
+  const { turn, restart, reboot } = GUESSED_SECONDS;
+  const packages = kinds.filter((kind) => kind === 'update').length * GUESSED_SECONDS.package;
+  return 1000 * (turn + packages + (kinds.includes('host') ? reboot : kinds.includes('service') ? restart : 0));
+}
+
+/** The time of a turn's steps so far, without its preparation. */
+function spentMs({ run, preparation }: Turn): number {
+  const steps = run.steps.filter(({ id, startedAt }) => id !== preparation && startedAt !== undefined);
+  return sum(steps.map(({ startedAt = '', endedAt = run.updatedAt }) => Date.parse(endedAt) - Date.parse(startedAt)));
+}
+
+/** "about 12 min" until all turns are over: each phase takes as long as its slowest cluster. */
+export function estimateTime(state: RunState): string {
+  const turns = listTurns(state);
+  const done = having(turns, 'done').filter(({ host }) => state.turns?.[host]?.attempt === state.attempt);
+  const pace = done.length === 0 ? 1 : sum(done.map(spentMs)) / sum(done.map(guessMs));
+  const leftMs = (some: readonly Turn[]) => sum(some.map((turn) => Math.max(0, pace * guessMs(turn) - spentMs(turn))));
+  const phases = [...groupBy(having(turns, 'waiting', 'running'), ({ phase }) => `${phase}`).values()].map((phase) => {
+    const queues = phase.flatMap((turn) => [
+      [turn],
+      ...turn.clusters.map((name) => phase.filter(({ clusters }) => clusters.includes(name))),
+    ]);
+    return Math.max(leftMs(phase) / TURNS_AT_ONCE, ...queues.map(leftMs));
+  });
+  return `about ${formatDuration(Math.max(1, Math.round(sum(phases) / 60_000)) * 60_000)}`;
+}
+
+/** "52 reboots · 3 failovers · about 40 min", for the plan. */
+export function summarizeTurns(state: RunState): string {
+  const changes = state.preview?.changes ?? [];
+  const reboots = changes.filter(({ kind }) => kind === 'host').length;
+  return `${count(reboots, 'reboot')} · ${count(changes.filter(isHandover).length, 'failover')} · ${estimateTime(state)}`;
+}
+
+function listSection(title: string, remarks: readonly Remark[]): Part[] {
+  const lines = [...groupBy(remarks, ({ text }) => text)].map(([text, same]) => say`• ${nameHosts(same)}: ${text}`);
+  return lines.length === 0 ? [] : paragraph([bold(title)], ...lines);
+}
+
+function listProblems(turns: readonly Turn[]): Remark[] {
+  return turns.map(({ host, problem: { reason, fix } = { reason: 'Cancelled.', fix: '' } }) => ({
+    host,
+    text: `${reason.replace(`${host}: `, '')} ${fix}`.trim(),
+  }));
+}
+
+/** What the run leaves undone, and why: hosts, then packages and the like. Nothing unless it is a rolling run. */
+export function leftOutParts(state: RunState): Part[] {
+  const turns = listTurns(state);
+  const found = turns.flatMap(({ host, run }) =>
+    run.steps
+      .flatMap(({ hosts }) => hosts.flatMap(({ checks }) => checks))
+      .flatMap(({ check, text }) => (check === 'remark' ? [{ host, text }] : [])),
+  );
+  return [
+    ...listSection('Unfinished', listProblems(having(turns, 'failed', 'unfinished'))),
+    ...listSection('Left out', listProblems(having(turns, 'left-out'))),
+    ...listSection('Notes', [...found, ...(state.preview?.remarks ?? [])]),
+  ];
+}
+
+/** The hosts that needed something and did not get it. */
+export function listMissed(state: RunState): Turn[] {
+  return having(listTurns(state), 'failed', 'unfinished', 'left-out');
+}
+
+export const TURN_WORDS: Readonly<Record<TurnStatus, string>> = {
+  running: 'Running',
+  failed: 'Failed',
+  unfinished: 'Unfinished',
+  done: 'Done',
+  waiting: 'Not started',
+  'left-out': 'Left out',
+  'up-to-date': 'Up to date',
+};
+
+function listByStatus(turns: readonly Turn[], ...statuses: TurnStatus[]): Text[] {
+  return statuses
+    .filter((status) => having(turns, status).length > 0)
+    .map((status) => [`${TURN_WORDS[status]}: ${nameHosts(having(turns, status))}`]);
+}
+
+/** "12 of 52 hosts done · about 9 min left", and where each host stands. */
+export function describeProgress(state: RunState): { summary: string; lines: Text[] } {
+  const turns = listTurns(state);
+  const total = turns.length - having(turns, 'left-out', 'up-to-date').length;
+  const timeLeft = state.cancel === undefined ? ` · ${estimateTime(state)} left` : '';
+  const busy = turns.filter(({ next }) => next?.progress.status === 'running');
+  const steps = [...groupBy(busy, ({ next }) => next?.step.title ?? '')];
+  const others = turns.filter((turn) => !busy.includes(turn));
+  return {
+    summary: `${having(turns, 'done').length} of ${count(total, 'host')} done${timeLeft}`,
+    lines: [
+      ...steps.map(([title, same]) => say`• ${nameHosts(same)}: ${title}`),
+      ...listByStatus(others, 'failed', 'unfinished', 'done', 'waiting', 'left-out', 'up-to-date'),
+    ],
+  };
+}
+
+/** What was installed, restarted and rebooted, what that cost, and what is left, however the run ended. */
+export function describeWork(state: RunState): Pick<Message, 'lines' | 'parts' | 'actions'> {
+  const turns = listTurns(state);
+  const made = listMade(state);
+  const updates = made.filter(({ kind }) => kind === 'update');
+  const hostsWith = (label: string, changes: typeof made): Text[] =>
+    changes.length === 0 ? [] : [[`${label} ${nameHosts(changes)}`]];
+  const isComplete = having(turns, 'done', 'up-to-date').length === turns.length;
+  return {
+    lines: [
+      ...hostsWith(
+        'Rebooted',
+        made.filter(({ kind }) => kind === 'host'),
+      ),
+      ...hostsWith(
+        'Restarted services on',
+        made.filter(({ kind, detail }) => kind === 'service' && detail === 'restart'),
+      ),
+      ...hostsWith('Failed over from', made.filter(isHandover)),
+      ...describeLongestPauses(turns.map(({ run }) => run)),
+      ...listByStatus(turns, 'waiting'),
+    ],
+    parts: [
+      ...leftOutParts(state),
+      ...(updates.length === 0
+        ? []
+        : paragraph([bold('Installed')], ...listUpdates(updates).map((line) => say`• ${line}`))),
+    ],
+    actions:
+      isComplete || state.plan.verb !== 'update'
+        ? []
+        : [{ id: 'retry', value: state.plan.title, label: 'Update the rest' }],
+  };
+}
+
+/** The result of a run that came to its end, or of a plan without changes. */
+export function rollingResult(state: RunState): Message {
+  const turns = listTurns(state);
+  const missed = listMissed(state);
+  const done = having(turns, 'done');
+  if (done.length + missed.length === 0) {
+    return {
+      mark: 'healthy',
+      title: [
+        bold(`Nothing to ${state.plan.verb} on ${turns.length === 1 ? nameHosts(turns) : count(turns.length, 'host')}`),
+      ],
+      parts: leftOutParts(state),
+    };
+  }
+  const subject = done.length === 1 ? nameHosts(done) : count(done.length, 'host');
+  const words = chooseWords({
+    plan: { ...state.plan, subject: state.plan.verb === 'update' ? subject : `${state.plan.subject} on ${subject}` },
+  });
+  const problem =
+    findWriteProblem(state) ??
+    (missed.length > 0
+      ? `not ${nameHosts(missed)}`
+      : measured(state.steps).find(({ answer }) => answer === 'fail')?.text);
+  if (problem !== undefined)
+    return { mark: 'degraded', title: [bold(`${words.done}, but ${problem}`)], ...describeWork(state) };
+  const startMs = Math.min(...state.steps.flatMap(({ startedAt }) => (startedAt ? Date.parse(startedAt) : [])));
+  const title = say`${bold(words.done)} in ${formatDuration(Date.parse(state.updatedAt) - startMs)}`;
+  return { mark: 'healthy', title, ...describeWork(state) };
+}
+
+/** The end of a failed step's output, and the versions to go back to. */
+function failureParts({ host, run }: Turn): Part[] {
+  const failed = run.steps.flatMap(({ hosts }) => hosts).find(({ status }) => status === 'failed');
+  const log = failed?.tail.filter((line) => !line.startsWith('::')).slice(-12) ?? [];
+  const versions = listMade(run).flatMap(({ kind, target, detail }) =>
+    kind === 'update' && detail.includes(' to ') ? `${target}=${detail.split(' ')[0]}` : [],
+  );
+  return [
+    ...(log.length === 0 ? [] : [{ kind: 'output', text: readableOutput(log.join('\n')), keep: 'end' } as const]),
+    ...(versions.length === 0 ? [] : paragraph(say`Old versions of ${host}: ${code(versions.join(' '))}`)),
+  ];
+}
+
+/** Why a rolling run is paused, and what people can do about it, besides resuming and abandoning it. */
+export function describePause(state: RunState): Required<Pick<Message, 'lines' | 'parts' | 'actions'>> {
+  const turns = listTurns(state);
+  const failed = having(turns, 'failed');
+  const lost = failed.filter(({ run }) =>
+    plannedSteps(run).some(({ step, progress }) => 'isRepeated' in step && progress.status !== 'ok'),
+  );
+  const isLocked = state.fences.length > 0;
+  const first = failed.length === 0 ? '' : `brings ${nameHosts(failed)} back, then `;
+  return {
+    lines: [[state.pause?.reason ?? ''], [state.pause?.fix ?? '']],
+    parts: [
+      ...failed.slice(0, 3).flatMap(failureParts),
+      ...paragraph(...listByStatus(turns, 'failed', 'unfinished', 'done', 'waiting', 'left-out')),
+      ...paragraph(...describeLongestPauses(turns.map(({ run }) => run))),
+      ...paragraph(
+        say`${bold('Resume')} ${first}continues with the hosts that were not started.`,
+        say`${bold('Abandon')} leaves all hosts as they are${isLocked ? ' and releases the locks' : ''}.`,
+        [
+          isLocked
+            ? 'Other runs have to wait, because a step may still be running.'
+            : 'Other runs can start meanwhile.',
+        ],
+      ),
+    ],
+    actions: (isLocked ? [] : lost).map(({ host }) => ({
+      id: 'retry',
+      value: `reboot ${host} --hard`,
+      label: `Hard-reset ${host}`,
+    })),
+  };
+}
