@@ -39,6 +39,7 @@ export interface Digest {
   changes: RunState[];
   /** One line about them; none until the monitor has checked them. */
   backups: string[];
+  updates?: CheckResult['updates'];
 }
 
 const DAY_MS = 24 * 3_600_000;
@@ -79,6 +80,7 @@ export function buildDigest(facts: DigestFacts): Digest {
     alerts: subjects.filter(({ alert, silence }) => alert !== undefined && !alert.acknowledged && !silence),
     due: listDue(facts),
     backups: describeBackups(facts),
+    updates: facts.latestResults.flatMap(({ results }) => results).find(({ updates }) => updates)?.updates,
     changes: newest.filter((run) => isRecent(run) && !run.previewOnly && run.plan.steps.some(isChange)),
   };
 }
@@ -95,6 +97,13 @@ const ENDINGS = {
 
 const list = (title: string, lines: readonly Text[]): Part[] =>
   lines.length === 0 ? [] : [{ kind: 'lines', lines: [[bold(title)], ...lines.map((line) => say`• ${line}`)] }];
+
+function updateParts({ updates }: Digest): Part[] {
+  if (updates === undefined) return [];
+  const wait = updates.days < 1 ? 'less than a day' : `up to ${count(updates.days, 'day')}`;
+  const text = [`Security updates have been waiting on ${count(updates.hosts, 'host')} for ${wait}`];
+  return [{ kind: 'row', text, action: { id: 'retry', value: 'plan update all', label: 'Plan update' } }];
+}
 
 /** The daily message. `formatLink`: the address of a run's or an alert's message; empty when there is none. */
 export function digestMessage(digest: Digest, formatLink: (id: string) => string): Message {
@@ -128,6 +137,7 @@ export function digestMessage(digest: Digest, formatLink: (id: string) => string
     title: [isQuiet ? title : bold(title)],
     lines: needed,
     parts: [
+      ...updateParts(digest),
       ...list(
         'Due soon',
         due.map((one): Text => [one]),

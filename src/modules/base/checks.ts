@@ -23,6 +23,18 @@ function expectSettings(actual: Settings, wanted: Settings): Findings {
   return Object.entries(wanted).map(([name, value]) => expectSetting(name, () => actual[name], value));
 }
 
+/** Adds what the digest says about security updates. */
+function withWaitingHosts(check: Check<Fleet>): Check<Fleet> {
+  return {
+    ...check,
+    assess(fleet) {
+      const days = fleet.hosts.flatMap(({ known }) => known['updates.days'] ?? []);
+      const updates = days.length === 0 ? undefined : { hosts: days.length, days: Math.max(...days) };
+      return { ...check.assess(fleet), updates };
+    },
+  };
+}
+
 /** What the platform's document asks for in module 2. */
 export const CHECKS: Check<Fleet>[] = [
   // docs.docker.com, JSON File logging driver: options count for new containers after a restart
@@ -188,22 +200,24 @@ export const CHECKS: Check<Fleet>[] = [
     },
   }),
   // wiki.debian.org, UnattendedUpgrades
-  eachHost({
-    id: 'updates',
-    title: 'Security updates are installed',
-    failure: 'Security updates are missing',
-    criterion: `none waits for more than ${UPDATES_DAYS_MAX} days or for a module to install it; otherwise a warning`,
-    isBeyondDeploy: true,
-    passText: (hosts) => `None overdue on ${hosts}`,
-    test({ facts }) {
-      const { 'updates.security': waiting, 'updates.turn': lastRun, 'updates.held': held = '' } = facts;
-      return [
-        isOverdue(facts['updates.lists']) && warn('Package lists are out of date'),
-        held !== '' && warn(`Security updates that need their module: ${held}`),
-        waiting > 0 &&
-          isOverdue(lastRun) &&
-          warn('Security updates are waiting, but unattended-upgrades has not run for days'),
-      ];
-    },
-  }),
+  withWaitingHosts(
+    eachHost({
+      id: 'updates',
+      title: 'Security updates are installed',
+      failure: 'Security updates are missing',
+      criterion: `none waits for more than ${UPDATES_DAYS_MAX} days or for a module to install it; otherwise a warning`,
+      isBeyondDeploy: true,
+      passText: (hosts) => `None overdue on ${hosts}`,
+      test({ facts }) {
+        const { 'updates.security': waiting, 'updates.turn': lastRun, 'updates.held': held = '' } = facts;
+        return [
+          isOverdue(facts['updates.lists']) && warn('Package lists are out of date'),
+          held !== '' && warn(`Security updates that need a rolling update: ${held}`),
+          waiting > 0 &&
+            isOverdue(lastRun) &&
+            warn('Security updates are waiting, but unattended-upgrades has not run for days'),
+        ];
+      },
+    }),
+  ),
 ];

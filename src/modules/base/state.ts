@@ -46,6 +46,7 @@ const HOST = {
     'disk.read-only': text.optional(),
     'updates.security': integer,
     'updates.held': text.optional(),
+    'updates.days': integer.optional(),
     /** Days since the package lists were updated; negative: never. */
     'updates.lists': integer,
     /** Days since unattended-upgrades ran; negative: never. */

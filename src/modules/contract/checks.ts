@@ -135,6 +135,8 @@ export const CheckResult = z.object({
   services: z.record(z.string(), z.array(HostService)).optional(),
   /** What the module `backup` has found. */
   backups: BackupOverview.optional(),
+  /** How many hosts have security updates waiting, and for how many days the first of them has; left out: none. */
+  updates: z.object({ hosts: z.number(), days: z.number() }).optional(),
 });
 export type CheckResult = z.infer<typeof CheckResult>;
 

@@ -78,6 +78,7 @@ export interface Assessment {
   faulty?: CheckResult['faulty'];
   services?: CheckResult['services'];
   backups?: CheckResult['backups'];
+  updates?: CheckResult['updates'];
 }
 
 /** Most severe first: a fault counts even when another host doesn't answer. */
@@ -91,7 +92,7 @@ function rank({ answer, isCause, isOutage }: Finding): number {
 
 /** The most severe finding decides the answer. What several hosts report is listed once. */
 export function toCheckResult({ id, title }: { id: string; title: string }, assessment: Assessment): CheckResult {
-  const { value, passText = title, outsiders = [], faulty = [], services, backups } = assessment;
+  const { value, passText = title, outsiders = [], faulty = [], services, backups, updates } = assessment;
   const findings = flatten(assessment.findings).sort((a, b) => rank(a) - rank(b));
   const once = findings.filter((finding, at) => findings.findIndex(({ text }) => text === finding.text) === at);
   const stopped = once.flatMap((finding) => finding.stopped ?? []);
@@ -113,5 +114,6 @@ export function toCheckResult({ id, title }: { id: string; title: string }, asse
     ...pickExplanation({ fix, repair }),
     ...(services && { services }),
     ...(backups && { backups }),
+    ...(updates && { updates }),
   };
 }

@@ -1,4 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
+import { buildDigest, digestMessage } from '../../../src/presenters/digest.ts';
 import { answersWith, assess, HEALTHY, notPassing } from './fleet.ts';
 
 /** Each fault on one host, and the one check that must notice it. */
@@ -49,6 +50,17 @@ describe('assessing the base of 52 hosts', () => {
     expect(notPassing(answers)).toEqual([noticed]);
     const [check] = noticed.split(':');
     expect(assess(answers).find((result) => result.check === check)?.text).toContain('(redis-02)');
+  });
+
+  it('tells the digest how many hosts have been waiting for security updates, and for how long', () => {
+    const results = assess(answersWith({ 'redis-02': { 'updates.days': '9' }, 'crm-01': { 'updates.days': '0' } }));
+    const now = new Date().toISOString();
+    const latestResults = [{ module: 'base', at: now, unreachable: [], problem: '', results }];
+    const empty = { modules: [], monitored: [], subjects: [], newest: [], open: [], unreviewed: [], proofs: [] };
+    expect(digestMessage(buildDigest({ ...empty, now, latestResults }), () => '').parts?.[0]).toMatchObject({
+      text: ['Security updates have been waiting on 2 hosts for up to 9 days'],
+      action: { value: 'plan update all' },
+    });
   });
 
   it('stays short when many hosts have the same fault', () => {

@@ -141,9 +141,10 @@ END`,
     const report = () => run(`APT_NOTE=${note} APT_INPUTS=(${status}); report_updates`);
     const three = { 'updates.security': '3', 'updates.held': 'redis-server' };
     expect((await report()).facts).toMatchObject(three);
+    await run(`touch -d '-50 hours' ${note}.since`);
     fake('apt-get', 'true');
     // apt's answer is cached until one of its inputs changes.
-    expect((await report()).facts).toMatchObject(three);
+    expect((await report()).facts).toMatchObject({ ...three, 'updates.days': '2' });
     writeFileSync(status, 'Package: libc7\n');
     expect((await report()).facts).toMatchObject({ 'updates.security': '0', 'updates.held': '' });
     expect((await report()).facts).toMatchObject({ 'updates.security': '0', 'updates.held': '' });

@@ -177,6 +177,16 @@ waiting_updates() {
   if printf '%s\n%s\n' "$inputs" "$names" >"$APT_NOTE.$BASHPID"; then mv -f -- "$APT_NOTE.$BASHPID" "$APT_NOTE"; fi 2>/dev/null || true
 }
 
+# Apt doesn't know when an update was released, so this counts from the first check since the boot that found any.
+report_wait() {
+  if [[ -e $APT_NOTE.since ]]; then
+    fact updates.days "$(days_since "$APT_NOTE.since")"
+  else
+    touch -- "$APT_NOTE.since" 2>/dev/null || true
+    fact updates.days 0
+  fi
+}
+
 report_updates() {
   local package names pattern count=0
   local -a held=()
@@ -188,6 +198,7 @@ report_updates() {
     done
     fact updates.security "$count"
     fact updates.held "${held[*]:0:3}"
+    if ((count > 0)); then report_wait; else rm -f -- "$APT_NOTE.since"; fi
   fi
   fact updates.lists "$(days_since /var/lib/apt/lists /var/lib/apt/periodic/update-{,success-}stamp)"
   fact updates.turn "$(days_since /var/lib/apt/periodic/{upgrade,unattended-upgrades}-stamp)"

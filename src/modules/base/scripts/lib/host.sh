@@ -168,7 +168,7 @@ ensure_resolver() {
   fi
 }
 
-# The modules update these one node at a time: an unattended update would restart them whatever state the cluster is in.
+# `update` installs these one node at a time: an unattended update would restart them whatever state the cluster is in.
 HELD_BACK=(postgresql patroni etcd pgbouncer redis rabbitmq-server erlang mariadb galera proxysql haproxy docker containerd)
 
 apt_periodic_config() {
