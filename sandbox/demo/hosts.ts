@@ -154,6 +154,7 @@ function hostFaults(fleet: Fleet): FaultSpec[] {
 /** Starts simulations of all 52 hosts of the platform. The site's key can log in to them. */
 export async function openHosts(site: Site, isRunning: boolean): Promise<DemoHosts> {
   const fleet = await startFleet({ hosts: site.hosts, authorizedKey: site.publicKey });
+  for (const host of fleet.world.values()) host.updates = 'offered';
   if (isRunning) startRunningFleet(fleet.world, site);
   else {
     await openCredentials(site.credentialsDirectory).save(rabbitmq.name, rabbitmq.credentials, 'generated');

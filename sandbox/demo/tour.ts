@@ -3,6 +3,9 @@ import { join } from 'node:path';
 import type { Browser } from 'playwright-core';
 import { DESK, PHONE, visit, type Visitor } from '../web/visitor.ts';
 
+/** Eight Kubernetes nodes reboot one after the other. */
+const UPDATE_MS = 180_000;
+
 /** Scrolls the top of an element into view. */
 const reveal = (element: { scrollIntoView: () => void }) => element.scrollIntoView();
 
@@ -18,7 +21,7 @@ async function deploy(visitor: Visitor, module: string): Promise<void> {
 /** The first five steps of the page's tour, with screenshots. */
 async function playSteps(visitor: Visitor, takeScreenshot: TakeScreenshot): Promise<void> {
   const { page, newest } = visitor;
-  const reach = (step: number) => page.getByLabel('Tour').getByText(`${step}/9`).waitFor();
+  const reach = (step: number) => page.getByLabel('Tour').getByText(`${step}/10`).waitFor();
   await visitor.type('/keybuzz status redis');
   await newest('Redis is not deployed yet').waitFor();
   await takeScreenshot('status');
@@ -80,7 +83,7 @@ async function playAlert(visitor: Visitor, takeScreenshot: TakeScreenshot): Prom
   if (alerts !== 1) throw new Error(`One node was killed, but #ops has ${alerts} alerts.`);
 }
 
-/** The last three steps: backups, a restore test and a restore. */
+/** The next three steps: backups, a restore test and a restore. */
 async function playBackups(visitor: Visitor, takeScreenshot: TakeScreenshot): Promise<void> {
   const { page, newest } = visitor;
   const confirm = async (name: string, button: string) => {
@@ -102,6 +105,20 @@ async function playBackups(visitor: Visitor, takeScreenshot: TakeScreenshot): Pr
   await confirm('Aldo', 'Restore postgresql');
   await newest('Restored postgresql').waitFor();
   await takeScreenshot('restore');
+}
+
+/** The last step. */
+async function playUpdate(visitor: Visitor, takeScreenshot: TakeScreenshot): Promise<void> {
+  const { page, newest } = visitor;
+  await visitor.actAs('Olga');
+  await visitor.ask('/keybuzz update all', ['Anne']);
+  await page.getByText(/\d\d of 52 hosts done/).waitFor();
+  await takeScreenshot('update');
+  await newest('Updated 52 hosts').waitFor({ timeout: UPDATE_MS });
+  const thread = await visitor.openThread('Updated 52 hosts');
+  await thread.getByText('Test writes to redis').waitFor();
+  await takeScreenshot('updated');
+  await visitor.closeThread();
   await page.getByRole('button', { name: 'Done', exact: true }).click();
 }
 
@@ -160,6 +177,7 @@ export async function playTour(browser: Browser, url: string, directory: string)
   await playSteps(visitor, takeScreenshot);
   await playAlert(visitor, takeScreenshot);
   await playBackups(visitor, takeScreenshot);
+  await playUpdate(visitor, takeScreenshot);
   await playModules(visitor, takeScreenshot);
   await playHome(visitor, takeScreenshot);
   return paths;

@@ -38,6 +38,6 @@ export function updateHost(call: Call): ScriptResult {
     case 'restart':
       return { lines: [200, ...restartNode(call)], exitCode: 0 };
     default:
-      return { lines: [100], exitCode: 0 };
+      return { lines: [], exitCode: 0 };
   }
 }

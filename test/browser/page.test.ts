@@ -31,7 +31,7 @@ describe('the page of the demo', () => {
     await page.getByRole('button', { name: 'Tour' }).click();
     await visitor.type('/keybuzz status redis');
     await visitor.newest('Redis is not deployed yet').waitFor();
-    await page.getByText('2/9 Plan a deploy').waitFor();
+    await page.getByText('2/10 Plan a deploy').waitFor();
     await page.getByRole('button', { name: 'Skip tour' }).click();
   }, 120_000);
 

@@ -5,7 +5,7 @@ import { useWorkspace } from './workspace.ts';
 /** `done` is in the message that shows that the step has worked. */
 type Step = readonly [title: string, text: string, done?: string];
 
-const RESTORES: Step[] = [
+const LAST_STEPS: Step[] = [
   [
     'Test a restore',
     '`/keybuzz status backup` shows how much you would lose now. Then type `/keybuzz validate backup postgresql`.',
@@ -14,7 +14,9 @@ const RESTORES: Step[] = [
   [
     'Restore PostgreSQL',
     'Type `/keybuzz restore postgresql`, with `--at 1m` to go back a minute. Two other people must approve it.',
+    'Restored postgresql',
   ],
+  ['Update all hosts', 'Type `/keybuzz update all`, and approve it as someone else. One message follows all 52 hosts.'],
 ];
 
 const FROM_NOTHING: Step[] = [
@@ -45,7 +47,7 @@ const FROM_NOTHING: Step[] = [
     'Type `/keybuzz deploy postgresql`, then `/keybuzz deploy backup`. Approve each as someone else.',
     'Deployed backup',
   ],
-  ...RESTORES,
+  ...LAST_STEPS,
 ];
 
 const FIRST_DAY: Step[] = [
@@ -84,7 +86,7 @@ const FIRST_DAY: Step[] = [
     'Type `/keybuzz adopt postgresql`, then `/keybuzz deploy backup`. Approve each as someone else.',
     'Deployed backup',
   ],
-  ...RESTORES,
+  ...LAST_STEPS,
 ];
 
 const STEPS = location.hash === '#first-day' ? FIRST_DAY : FROM_NOTHING;
