@@ -17,6 +17,7 @@ export const IN_CI: readonly string[] = [
   'backup/recovery',
   'base/base',
   'running/services',
+  'update/host',
   'platform/other-platform',
   'running/ports',
   'running/hostile',

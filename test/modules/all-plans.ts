@@ -1,6 +1,7 @@
 import { planRestore, planWithSource } from '../../src/commands/planning/backups.ts';
 import { planEnroll, planRequest, type ModuleRequest, type PlanSources } from '../../src/commands/planning/plan.ts';
 import { planPower } from '../../src/commands/planning/power.ts';
+import { planUpdate } from '../../src/commands/planning/rollout.ts';
 import { planLogs, planRestart, planServices } from '../../src/commands/planning/services.ts';
 import { withAdopted } from '../../src/modules/contract/adopted.ts';
 import { listVerbs, type Module } from '../../src/modules/contract/module.ts';
@@ -41,6 +42,7 @@ function planTheRest(): Plan[] {
   return [
     ...requests.map((request) => planRequest(request, deployed)),
     planPower({ host: 'db-master-01', isHard: true }, deployed),
+    planUpdate({ target: 'redis' }, deployed),
     planServices('redis-01', deployed),
     planLogs({ host: 'redis-01', service: 'redis-server' }, deployed),
     planEnroll('redis-01', deployed),

@@ -1,7 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import type { RunState } from '../../../src/jobs/index.ts';
 import { listTurns } from '../../../src/jobs/run/turns.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
-import { command, openMovable, type Movable } from '../operator.ts';
+import { approved, command, openMovable, type Movable } from '../operator.ts';
 import { deploy, findRedisPrimary, HOSTS, SERVERS } from '../redis/moves.ts';
 import { shell } from '../shell.ts';
 import { describeApplication } from '../witness/application.ts';
@@ -18,7 +19,7 @@ describe('a deployed Redis, node by node', () => {
   const listPids = async () => (await onNodes('pidof redis-server redis-sentinel')).join(' ').split(' ');
 
   beforeAll(async () => {
-    real = await openMovable(HOSTS);
+    real = await openMovable(HOSTS, { environment: { KEYBUZZ_LEASE_MS: '2000' } });
     expect(describeOutcome(await deploy(real))).toMatch(/^ok/);
   });
 
@@ -41,14 +42,33 @@ describe('a deployed Redis, node by node', () => {
     expect(describeOutcome(await command(real, 'update redis'))).toBe('ok: Nothing to change.');
   });
 
+  it('reboots its primary once although the worker is killed at each step', async () => {
+    const host = await findRedisPrimary(real);
+    await offerUpdates(real.fleet, [host], ['libssl3t64']);
+    await shell(real.fleet, host, 'touch /run/reboot-required');
+    const countStarted = ({ steps }: RunState) => steps.filter(({ startedAt }) => startedAt !== undefined).length;
+    const run = await witnessed(await describeApplication(real, 'redis'), async () => {
+      let state = await approved(real, `update ${host}`);
+      for (let started = 0; (state.ending ?? state.pause) === undefined; started = countStarted(state)) {
+        state = await real.when(state, (now) => countStarted(now) > started || (now.ending ?? now.pause) !== undefined);
+        await real.worker.end('SIGKILL');
+        real.worker = await real.start('worker');
+      }
+      return state;
+    });
+    expect(listTurns(run).map(({ status, problem }) => problem?.reason ?? status)).toEqual(['done']);
+    expect(await shell(real.fleet, host, 'journalctl -q --list-boots | wc -l')).toBe('2');
+    expect(describeOutcome(await command(real, `update ${host}`))).toBe('ok: Nothing to change.');
+  });
+
   it('pauses at the first replica when the new version does not start, and then counts as degraded', async () => {
-    const edit = `[ ! -f usr/bin/redis-check-rdb ] || printf '#!/bin/sh\\necho Bad build; exit 1\\n' >usr/bin/redis-check-rdb`;
+    const edit = `[ ! -f usr/bin/redis-check-rdb ] || cp /usr/bin/false usr/bin/redis-check-rdb`;
     await offerUpdates(real.fleet, NODES, ['redis-server'], { suffix: '+bad', edit });
     const primary = await findRedisPrimary(real);
     const first = NODES.find((host) => host !== primary);
     const paused = await witnessed(await describeApplication(real, 'redis'), () => command(real, 'update redis'));
     expect(describeOutcome(paused)).toMatch(new RegExp(`^paused: ${first}: redis-\\w+.service did not`));
-    expect(real.slack.wire()).toMatch(/Bad build.*Old versions of redis-0.*redis-server=5:8[^ ]*\+t1/);
+    expect(real.slack.wire()).toMatch(/Main process exited.*Old versions of redis-0.*redis-server=5:8[^ ]*\+t1/);
     const versions = await onNodes('dpkg-query -W redis-server');
     expect(NODES.filter((_, at) => versions[at]?.endsWith('+bad'))).toEqual([first]);
 

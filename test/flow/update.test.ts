@@ -1,0 +1,175 @@
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
+import { BASE_DEPLOYED } from '../../sandbox/fleet/base.ts';
+import { listNodes, setPrimary } from '../../sandbox/fleet/failover.ts';
+import type { SimulatedHost } from '../../sandbox/fleet/world.ts';
+import { startHetznerSandbox, type HetznerSandbox } from '../../sandbox/hetzner/index.ts';
+import { loadInventory } from '../../src/inventory/index.ts';
+import type { RunState } from '../../src/jobs/index.ts';
+import { listTurns, type TurnStatus } from '../../src/jobs/run/turns.ts';
+import { MODULES } from '../../src/modules/index.ts';
+import { exitCodeOfRun } from '../../src/terminal/exit-code.ts';
+import { listMade } from '../fleet/update/results.ts';
+import { openPlatform, type Platform, type Setup } from '../helpers/platform.ts';
+import { describeOutcome, hasStopped } from '../helpers/slack/runs.ts';
+
+const NODES = ['db-master-01', 'db-slave-01', 'db-slave-02'] as const;
+const [PRIMARY, FIRST, SECOND] = NODES;
+const SERVER = 'postgresql/deploy-server.sh';
+
+const having = (run: RunState, wanted: TurnStatus) =>
+  listTurns(run).flatMap(({ host, status }) => (status === wanted ? host : []));
+
+describe('an update, from the slash command to its result', () => {
+  let platform: Platform;
+  let setup: Setup;
+  let hetzner: HetznerSandbox;
+  let downsBefore: ReadonlyMap<string, number>;
+
+  function host(name: string): SimulatedHost {
+    const found = platform.fleet.world.get(name);
+    if (found === undefined) throw new Error(`no ${name}`);
+    return found;
+  }
+
+  const offer = (...names: string[]) => names.forEach((name) => (host(name).updates = 'offered'));
+  const countDowns = (name: string) => (platform.fleet.power.downs.get(name) ?? 0) - (downsBefore.get(name) ?? 0);
+  const plan = async (text: string) => setup.when(await setup.run('operator', text), hasStopped);
+  const decide = async (run: RunState, decision: 'approve' | 'resume', person = 'approver') =>
+    setup.when(await setup.decide(person, run, decision), hasStopped);
+  const play = async (text: string) => decide(await plan(text), 'approve');
+
+  /** Updates PostgreSQL, and does something while its first replica has left and installs its packages. */
+  async function disturb(meanwhile: (run: RunState) => unknown): Promise<RunState> {
+    const held = new AbortController();
+    host(FIRST).held = held.signal;
+    const run = await setup.decide('approver', await plan('update postgresql'), 'approve');
+    await setup.when(run, ({ steps }) =>
+      steps.some(({ id, hosts }) => id.endsWith('install') && hosts[0]?.status === 'running'),
+    );
+    await meanwhile(run);
+    held.abort();
+    delete host(FIRST).held;
+    return setup.when(run, hasStopped);
+  }
+
+  beforeAll(async () => {
+    platform = await openPlatform(MODULES);
+  });
+
+  afterAll(async () => {
+    await platform.close();
+  });
+
+  beforeEach(async () => {
+    const { world, power } = platform.fleet;
+    const servers = loadInventory(platform.inventoryFile).hosts.map(({ name, privateIp }) => ({ name, privateIp }));
+    hetzner = await startHetznerSandbox({ servers, zones: ['keybuzz.io'], actionMs: 10, onPower: power.touch });
+    for (const one of world.values()) {
+      Object.assign(one, { deployed: new Set(BASE_DEPLOYED), isKilled: false, updates: undefined });
+    }
+    setPrimary(world, SERVER, host(PRIMARY));
+    downsBefore = new Map(power.downs);
+    setup = await platform.openSetup(hetzner);
+    await setup.openBot();
+    await play('deploy postgresql');
+  });
+
+  afterEach(async () => {
+    await setup.close();
+    await hetzner.close();
+  });
+
+  it('is one message, without an approval, when nothing is pending', async () => {
+    const run = await plan('update all');
+    const message = await setup.reportedInFull(run.runId);
+    expect([message.text, message.reply_count, run.approval]).toEqual([
+      'Nothing to update on 52 hosts',
+      undefined,
+      undefined,
+    ]);
+  });
+
+  it('keeps its approval and fails over once when the primary has moved since the plan', async () => {
+    offer(...NODES);
+    const planned = await plan('update postgresql');
+    setPrimary(platform.fleet.world, SERVER, host(FIRST));
+    const run = await decide(planned, 'approve');
+    const events = await setup.engine.events(run.runId);
+    const order = events.flatMap(({ body }) =>
+      body.type === 'turn.decided' && body.decision.is === 'started' ? body.host : [],
+    );
+    expect(order).toEqual([SECOND, PRIMARY, FIRST]);
+    expect(listMade(run).filter((change) => change.startsWith('primary'))).toHaveLength(1);
+    expect(setup.slack.wire()).toMatch(/Updated 3 hosts.*Test writes to postgresql: longest pause.*libssl3t64/);
+  });
+
+  it('leaves out and names the hosts of a degraded cluster, and updates the others', async () => {
+    offer(...NODES, 'crm-01');
+    host(SECOND).isKilled = true;
+    const run = await play('update all');
+    expect([having(run, 'done'), having(run, 'left-out'), exitCodeOfRun(run)]).toEqual([['crm-01'], NODES, 1]);
+    expect(NODES.map((name) => host(name).updates)).toEqual(['offered', 'offered', 'offered']);
+    expect(setup.slack.wire()).toContain('Updated crm-01, but not db-master-01, db-slave-01 and db-slave-02');
+  });
+
+  it('brings the node back without stopping it when a second one fails', async () => {
+    offer(...NODES);
+    const run = await disturb(() => (host(SECOND).isKilled = true));
+    expect(describeOutcome(run)).toMatch(/^paused: .*down on db-slave-02.*db-slave-01 was not stopped/);
+    expect(run.steps.filter(({ id, status }) => id.endsWith('rejoin-postgresql') && status === 'ok')).toHaveLength(1);
+    expect(NODES.map(countDowns)).toEqual([0, 0, 0]);
+    expect(listNodes(platform.fleet, SERVER)[0]?.name).toBe(PRIMARY);
+  });
+
+  it('brings the node back after a cancel, and does only the rest next time', async () => {
+    offer(FIRST, SECOND);
+    const run = await disturb(({ runId, person }) =>
+      setup.engine.cancel({ runId, person, via: 'terminal', interaction: 'cancel' }),
+    );
+    expect([run.ending?.ending, having(run, 'unfinished'), having(run, 'waiting')]).toEqual([
+      'cancelled',
+      [FIRST],
+      [SECOND],
+    ]);
+    expect(run.steps.filter(({ id, status }) => id.endsWith('rejoin-postgresql') && status === 'ok')).toHaveLength(1);
+    const { changes = [] } = (await plan('plan update postgresql')).preview ?? {};
+    const listHosts = (wanted: string) => [...new Set(changes.flatMap((one) => (one.kind === wanted ? one.host : [])))];
+    expect([listHosts('update'), listHosts('host')]).toEqual([[SECOND], [FIRST, SECOND]]);
+  });
+
+  it('finishes the host and pauses in a change freeze', async () => {
+    offer(FIRST, SECOND);
+    const run = await disturb(() => setup.type('olga', 'freeze', 'an incident'));
+    expect([run.status, having(run, 'done'), having(run, 'waiting')]).toEqual(['paused', [FIRST], [SECOND]]);
+    await setup.type('olga', 'unfreeze');
+    expect(having(await decide(run, 'resume', 'operator'), 'done')).toEqual([FIRST, SECOND]);
+  });
+
+  it.each(['update', 'reboot'])('takes a proxy out of its load balancer for its %s', async (verb) => {
+    await play('deploy lb');
+    offer('haproxy-01');
+    const run = await play(`${verb} haproxy-01`);
+    expect(listMade(run).filter((change) => !change.startsWith('update'))).toEqual([
+      'target haproxy-01 target removed: its connections drop',
+      'host haproxy-01 rebooted',
+      'target haproxy-01 target added again',
+    ]);
+    expect([run.ending?.ending, hetzner.balancer('lb-haproxy')?.targets.length]).toEqual(['ok', 2]);
+  });
+
+  it('offers a hard reset of a host that does not come back, and never reboots it twice', async () => {
+    offer(FIRST, SECOND);
+    host(FIRST).isStuck = true;
+    const paused = await play('update postgresql');
+    expect([paused.status, having(paused, 'failed'), countDowns(SECOND)]).toEqual(['paused', [FIRST], 0]);
+    expect(JSON.stringify(await setup.withButton(paused, 'resume'))).toContain(`Hard-reset ${FIRST}`);
+    host(FIRST).isStuck = false;
+    const reset = await decide(await play(`reboot ${FIRST} --hard`), 'approve', 'approver2');
+    expect(reset.ending?.ending).toBe('ok');
+    const run = await decide(paused, 'resume', 'operator');
+    expect([having(run, 'done'), NODES.map(countDowns)]).toEqual([
+      [FIRST, SECOND],
+      [0, 1, 1],
+    ]);
+  });
+});
