@@ -26,7 +26,6 @@ import { REDIS_BACKUP_SCRIPTS } from './sources/redis.ts';
 import { readProgram } from './ssh/shell.ts';
 import { startSshServer } from './ssh/ssh-server.ts';
 import type { SshServer } from './ssh/ssh-server.ts';
-import { updateHost } from './update.ts';
 import type { Call, ScriptResult, SimulatedHost, World } from './world.ts';
 
 export interface FleetOptions {
@@ -79,7 +78,6 @@ export const SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>> = {
   ...MINIO_BACKUP_SCRIPTS,
   ...K3S_BACKUP_SCRIPTS,
   ...SERVICES_SCRIPTS,
-  'services/update-host.sh': updateHost,
 };
 
 interface Stage {

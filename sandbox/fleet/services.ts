@@ -1,5 +1,6 @@
 import {
   facts,
+  failDiskFull,
   listInput,
   refuse,
   textInput,
@@ -30,7 +31,7 @@ const unit = (name: string, ports: number[]): Container => ({ name: `${name}.ser
 const modulePorts = ({ deployed }: SimulatedHost) => UNITS.filter(([script]) => deployed.has(script));
 
 /** A container on a module's port takes the place of its unit. */
-export function findServices(host: SimulatedHost): Container[] {
+function findServices(host: SimulatedHost): Container[] {
   const { containers = [] } = host;
   const units = new Map<string, number[]>([['ssh', [22]]]);
   for (const [, name, port] of modulePorts(host)) {
@@ -99,9 +100,50 @@ function readLog({ name, log = [`${name} has started (simulated fleet)`] }: Cont
   return { lines: log.map((line) => ` ${line}`), exitCode: 0 };
 }
 
+const UPDATES = [
+  '::change update libssl3t64 3.5.1-1 to 3.5.1-1+deb13u1',
+  '::change update linux-image-amd64 6.12.43-1 to 6.12.48-1',
+];
+
+function restartNode(call: Call): string[] {
+  const wanted = listInput(call, 'NODE_PORTS').map(Number);
+  const services = findServices(call.host).filter(({ ports }) => ports.some((port) => wanted.includes(port)));
+  return [
+    ...services.map(({ name }) => `::change service ${name} restart`),
+    `::fact interrupts ${services.flatMap(({ ports }) => ports).join() || '-'}`,
+  ];
+}
+
+function planUpdate(call: Call): string[] {
+  const { host } = call;
+  const restarts = textInput(call, 'RESTARTS');
+  if (restarts === 'node') return restartNode(call);
+  if (host.updates === undefined) return [];
+  const reboot =
+    restarts === 'none'
+      ? ['::check remark warn - A reboot is still needed for linux-image-amd64: update the host by its name']
+      : ['::fact reboots linux-image-amd64', `::fact interrupts ${listOpenPorts(host).join()}`];
+  return [...(host.updates === 'offered' ? UPDATES : []), ...reboot];
+}
+
+function updateHost(call: Call): ScriptResult {
+  const { host, mode } = call;
+  if (host.isDiskFull) return failDiskFull(host, '/usr');
+  if (mode === 'check') return { lines: planUpdate(call), exitCode: 0 };
+  switch (textInput(call, 'ACTION')) {
+    case 'install':
+      return { lines: [500, ...UPDATES], exitCode: 0, then: () => void (host.updates = 'installed') };
+    case 'restart':
+      return { lines: [200, ...restartNode(call)], exitCode: 0 };
+    default:
+      return { lines: [], exitCode: 0 };
+  }
+}
+
 /** The scripts of the module `services`. */
 export const SERVICES_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>> = {
   'services/status-host.sh': list,
   'services/status-log.sh': (call) => withNamed(call, readLog),
   'services/restart-service.sh': (call) => withNamed(call, (service) => restart(call, service)),
+  'services/update-host.sh': updateHost,
 };

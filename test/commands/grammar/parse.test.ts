@@ -39,7 +39,7 @@ describe('the descriptors', () => {
   it.each([
     ['logs', 'logs <run|host> [<step|service> [<host>]]'],
     ['runs', 'runs [<run>] [--open] [--limit <n>]'],
-    ['plan', 'plan <module|all> [--prune]'],
+    ['plan', 'plan <module|all|update> [<module|host|all>] [--prune] [--all-packages]'],
     ['deploy', 'deploy <module|all> [--prune] [--override <reason...>] [--code <..>] [--break-glass <reason...>]'],
     ['lock', 'lock [<lock> <reason...>]'],
     ['unlock', 'unlock <lock> [--force <reason...>]'],

@@ -95,7 +95,7 @@ describe('an update of a host without a module', () => {
       'dpkg was interrupted',
       'touch /var/lib/dpkg/updates/0001',
       'dpkg --configure -a',
-      /interrupted.*dpkg --configure -a/,
+      /did not finish.*dpkg --configure -a/,
     ],
     [
       '/boot is full',

@@ -16,7 +16,7 @@ remark() { check remark warn - "$1"; }
 require_sound_dpkg() {
   wait_for_apt 60
   if dpkg_is_unfinished && apt_is_idle; then
-    refuse "An earlier package installation was interrupted." "Run dpkg --configure -a on the host, then try again."
+    refuse "dpkg did not finish an earlier installation." "Run dpkg --configure -a on the host, then try again."
   fi
 }
 
