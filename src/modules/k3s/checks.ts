@@ -1,7 +1,7 @@
 import { count } from '../../core/text.ts';
 import { eachNodeIn, matchNodes, testEach, testPeers, type Check } from '../shared/checks.ts';
 import { diskCheck } from '../shared/disk.ts';
-import { attempt, cause, fail, warn, type Assessment, type Findings } from '../shared/findings.ts';
+import { compareVersions, attempt, cause, fail, warn, type Assessment, type Findings } from '../shared/findings.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import { API, type Cluster, type Node, type Workload } from './cluster.ts';
 import { INGRESS_NAMESPACE, PROBE_NAMESPACE, SYSTEM_NAMESPACE } from './constants.ts';
@@ -268,7 +268,7 @@ const versions: Check<Cluster> = {
   id: 'versions',
   title: 'All nodes run the pinned version',
   failure: 'Not all K3s nodes run the pinned version',
-  criterion: 'all nodes run the same version; if it is not the pinned one, a warning',
+  criterion: 'all nodes run the same version; if it is not the pinned one, or only patch releases differ, a warning',
   assess(cluster) {
     const { pinnedVersion, isKubeadm } = cluster;
     const running = new Set<string>();
@@ -281,7 +281,7 @@ const versions: Check<Cluster> = {
     return {
       findings: [
         findings,
-        running.size > 1 && fail(`Nodes run different versions: ${value}`),
+        compareVersions(running, `Nodes run different versions: ${value}`),
         isUnpinned && warn(`All nodes run ${value}, but ${pinnedVersion} is pinned`),
       ],
       value,

@@ -1,7 +1,7 @@
 import { count, listNames } from '../../core/text.ts';
 import { eachNodeIn, matchNodes, testEach, testPeers, type Check } from '../shared/checks.ts';
 import { diskCheck } from '../shared/disk.ts';
-import { attempt, cause, fail, warn, type Findings } from '../shared/findings.ts';
+import { compareVersions, attempt, cause, fail, warn, type Findings } from '../shared/findings.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import type { Cluster, Haproxy, Server } from './cluster.ts';
 import { ALARMS_CHECK, BACKLOG_CHECK } from './load-checks.ts';
@@ -235,7 +235,8 @@ export const CHECKS: Check<Cluster>[] = [
     id: 'feature-flags',
     title: 'One version, all feature flags on',
     failure: 'RabbitMQ versions differ, or a feature flag is off',
-    criterion: 'all nodes run the same version; a stable feature flag that is off is a warning, as it blocks upgrades',
+    criterion:
+      'all nodes run the same version; different patch releases, or a stable feature flag that is off, are a warning',
     isBeyondDeploy: true,
     assess({ servers }) {
       const versions = new Set<string>();
@@ -248,7 +249,7 @@ export const CHECKS: Check<Cluster>[] = [
       );
       const value = [...versions].join(',') || 'unknown';
       return {
-        findings: [findings, versions.size > 1 && fail(`The nodes run different versions: ${value}`)],
+        findings: [findings, compareVersions(versions, `The nodes run different versions: ${value}`)],
         value,
         passText: `All nodes run ${value} with every stable feature flag on`,
       };

@@ -117,3 +117,9 @@ export function toCheckResult({ id, title }: { id: string; title: string }, asse
     ...(updates && { updates }),
   };
 }
+
+/** Nodes with different versions. Patch releases work together, and differ during every rolling update, so they only warn. */
+export function compareVersions(versions: ReadonlySet<string>, text: string): Findings {
+  const series = new Set([...versions].map((version) => version.split('.', 2).join('.')));
+  return versions.size > 1 && (series.size > 1 ? fail : warn)(text);
+}
