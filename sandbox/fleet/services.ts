@@ -118,7 +118,8 @@ function planUpdate(call: Call): string[] {
   const { host } = call;
   const restarts = textInput(call, 'RESTARTS');
   if (restarts === 'node') return restartNode(call);
-  if (host.updates === undefined) return [];
+  if (host.updates === undefined)
+    return host.isOut ? [`::change rejoin ${host.name} brought back after an unfinished run`] : [];
   const reboot =
     restarts === 'none'
       ? ['::check remark warn - A reboot is still needed for linux-image-amd64: update the host by its name']
@@ -134,7 +135,9 @@ function updateHost(call: Call): ScriptResult {
     case 'install':
       return { lines: [500, ...UPDATES], exitCode: 0, then: () => void (host.updates = 'installed') };
     case 'restart':
-      return { lines: [200, ...restartNode(call)], exitCode: 0 };
+      return { lines: [200, ...restartNode(call)], exitCode: 0, then: () => void (host.isOut = true) };
+    case 'finish':
+      return { lines: [], exitCode: 0, then: () => void (host.isOut = false) };
     default:
       return { lines: [], exitCode: 0 };
   }

@@ -44,6 +44,8 @@ export interface SimulatedHost {
   /** Reboots it in a moment, as its own `systemctl reboot` would. */
   reboot?: () => void;
   isRebooting?: boolean;
+  /** An update has stopped its services, and has not seen them run again. */
+  isOut?: boolean;
   /** Security updates are on offer, or installed and waiting for a reboot. Left out: it is up to date. */
   updates?: 'offered' | 'installed';
   /** It doesn't come up again after a reboot or reset. */

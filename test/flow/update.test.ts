@@ -82,9 +82,9 @@ describe('an update, from the slash command to its result', () => {
   it('is one message, without an approval, when nothing is pending', async () => {
     const run = await plan('update all');
     const message = await setup.reportedInFull(run.runId);
-    expect([message.text, message.reply_count, run.approval]).toEqual([
+    expect([message.text, setup.slack.wire().includes(`thread_ts=${message.ts}`), run.approval]).toEqual([
       'Nothing to update on 52 hosts',
-      undefined,
+      false,
       undefined,
     ]);
   });
@@ -155,6 +155,30 @@ describe('an update, from the slash command to its result', () => {
       'target haproxy-01 target added again',
     ]);
     expect([run.ending?.ending, hetzner.balancer('lb-haproxy')?.targets.length]).toEqual(['ok', 2]);
+  });
+
+  it('does not stop a node that has become the primary during its installation', async () => {
+    offer(FIRST);
+    const run = await disturb(() => setPrimary(platform.fleet.world, SERVER, host(FIRST)));
+    expect([run.pause?.reason, countDowns(FIRST)]).toEqual([`${FIRST} has become the primary of PostgreSQL.`, 0]);
+  });
+
+  it('neither waits for a locked cluster nor takes its lock', async () => {
+    offer(FIRST, 'crm-01');
+    await setup.type('olga', 'lock', 'postgresql', 'by hand');
+    const run = await play('update all');
+    expect([having(run, 'done'), having(run, 'left-out')]).toEqual([['crm-01'], [FIRST]]);
+  });
+
+  it('brings back a proxy that an abandoned run has left out of its load balancer', async () => {
+    await play('deploy lb');
+    offer('haproxy-01');
+    host('haproxy-01').isStuck = true;
+    await setup.decide('operator', await play('update haproxy-01'), 'abandon');
+    host('haproxy-01').isStuck = false;
+    platform.fleet.power.touch('haproxy-01', 'on');
+    await platform.fleet.power.settled();
+    expect(listMade(await play('update haproxy-01'))).toEqual(['target haproxy-01 target added again']);
   });
 
   it('offers a hard reset of a host that does not come back, and never reboots it twice', async () => {

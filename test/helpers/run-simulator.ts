@@ -1,4 +1,4 @@
-import { decide, type NextAction } from '../../src/jobs/run/decide.ts';
+import { decide, listDueLocks, type NextAction } from '../../src/jobs/run/decide.ts';
 import type { EventBody, Problem, RunEvent } from '../../src/jobs/run/events.ts';
 import { currentStage } from '../../src/jobs/run/preconditions.ts';
 import { hashPreview } from '../../src/jobs/run/preview.ts';
@@ -62,7 +62,7 @@ export class RunSimulator {
   }
 
   lock(): void {
-    const locks = currentStage(this.state)?.locks ?? [];
+    const locks = listDueLocks(this.state);
     this.append({ type: 'locks.taken', fences: locks.map((lock) => ({ lock, number: 7 })) });
   }
 

@@ -1,6 +1,7 @@
 import { CommandError } from '../../core/errors.ts';
 import { select, type Host, type Selector } from '../../inventory/index.ts';
 import { CANARIES, OTHER_GROUPS } from '../../modules/base/batches.ts';
+import { listGating, ONE_PRIMARY } from '../../modules/contract/checks.ts';
 import type { Module, Role } from '../../modules/contract/module.ts';
 import type { Inputs, Plan, Stage, Step } from '../../modules/contract/plan.ts';
 import { hostServices } from '../../modules/services/index.ts';
@@ -14,6 +15,9 @@ import { checksAround, locksOn, modulesOn, rebootRequirement, rebootSteps, withL
 /** For a download or an installation; a new kernel with modules that are built on the host takes longest. */
 const PACKAGES_SECONDS = 1800;
 const SERVICES_SECONDS = 900;
+
+/** For the replicas to follow a new primary. */
+const REPLICATION_SECONDS = 300;
 
 const matches = (host: Host, selector: Selector) => select({ hosts: [host] }, selector).length > 0;
 
@@ -35,6 +39,13 @@ function rebootIfNeeded(host: Host): Step[] {
   }));
 }
 
+/** An installation takes long enough for a cluster to change. Only a replica still passes all checks once it has left. */
+function lastLook({ name, checks }: Module, host: Host): Step {
+  const must = checks.some(({ id }) => id === ONE_PRIMARY) ? listGating(checks, 'restart') : [];
+  const step = checksStep(`peers-${name}`, `Check that ${name} can still spare it`, must, REPLICATION_SECONDS);
+  return { ...step, of: name, without: host.name, onlyFor: name };
+}
+
 /** All steps that a host may need in its turn. `inputs` tell update-host.sh what to look for. */
 function listSteps(host: Host, inputs: Inputs, sources: PlanSources): Step[] {
   const action = (id: string, title: string, task: Partial<ScriptTask>) =>
@@ -53,15 +64,7 @@ function listSteps(host: Host, inputs: Inputs, sources: PlanSources): Step[] {
   const clusters = listClusters(host, sources).filter((module) => modulesOn(host, sources).includes(module));
   // Checking base would suppress its alerts for all hosts, for as long as any has its turn.
   const checks = [...clusters, hostServices].map((module) => checksAround(module, host, 'work'));
-  // An installation takes long enough for another node to fail.
-  const lastLooks = clusters
-    .filter(({ leave }) => leave !== undefined)
-    .map(({ name }) => ({
-      ...checksStep(`peers-${name}`, `Check the other hosts of ${name}`, [], 0),
-      of: name,
-      without: host.name,
-      onlyFor: name,
-    }));
+  const lastLooks = clusters.filter(({ leave }) => leave !== undefined).map((module) => lastLook(module, host));
   const forPackages = { onlyFor: 'packages', timeoutSeconds: PACKAGES_SECONDS };
   const work = [
     action('install', 'Install the packages', {
@@ -69,9 +72,9 @@ function listSteps(host: Host, inputs: Inputs, sources: PlanSources): Step[] {
       effect: 'Services restart, one node of a cluster at a time',
     }),
     ...lastLooks,
-    action('restart', 'Restart services, or prepare the reboot', { onlyFor: 'restart' }),
+    action('restart', 'Restart services, or prepare the reboot', { onlyFor: 'restart', redactsAll: true }),
     ...rebootIfNeeded(host),
-    action('finish', 'Start what was running before', { always: true }),
+    action('finish', 'Start what was running before', { always: true, redactsAll: true }),
   ];
   return [
     action('download', 'Download the packages', { ...forPackages, risk: 'safe' }),
@@ -124,7 +127,7 @@ function planTurns(
         requires: [],
         requiredChecks: [],
         steps: steps.map(({ id }) => id),
-        locks,
+        locks: locksOn(modulesOn(host, sources)),
         turn: { host: host.name, ...place, survey: `${prefix}install`, ...preparation },
       };
       return { stage, steps };

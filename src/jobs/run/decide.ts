@@ -12,7 +12,8 @@ import {
 } from '../../modules/contract/plan.ts';
 import { changesOfStage, currentStage, decidePreconditions, holdsStageLocks } from './preconditions.ts';
 import { decideStep } from './decide-step.ts';
-import { decideRolling } from './rolling.ts';
+import { decideRolling, listNeededLocks } from './rolling.ts';
+import { listTurns } from './turns.ts';
 import {
   end,
   hasTouched,
@@ -145,4 +146,9 @@ export type { NextAction };
 export function isNext(state: RunState, action: NextAction, nowMs: number): boolean {
   const next = decide(state, nowMs);
   return (next.do === 'together' ? next.actions : [next]).some((one) => isDeepStrictEqual(one, action));
+}
+
+/** The locks to take when the next action is `acquire-locks`. */
+export function listDueLocks(state: RunState): string[] {
+  return isRolling(state.plan) ? listNeededLocks(listTurns(state)) : (currentStage(state)?.locks ?? []);
 }

@@ -1,9 +1,7 @@
-import { isChange } from '../../modules/contract/plan.ts';
 import { decideStep } from './decide-step.ts';
 import { end, holdsOrAwaitsLocks, WAIT, type NextAction } from './next-action.ts';
 import { decideApproval } from './preconditions.ts';
 import { isHandover, joinFixes, joinReasons } from './preview.ts';
-import { mainSteps } from './results.ts';
 import type { RunState } from './state.ts';
 import { listPeers, listTurns, type Turn } from './turns.ts';
 
@@ -11,6 +9,18 @@ import { listPeers, listTurns, type Turn } from './turns.ts';
 export const TURNS_AT_ONCE = 10;
 
 const isOver = ({ status }: Turn) => status !== 'waiting' && status !== 'running';
+
+/** The turns of the current phase that are not over. */
+function listDue(turns: readonly Turn[]): Turn[] {
+  const open = turns.filter((turn) => !isOver(turn));
+  const phase = Math.min(...open.map((turn) => turn.phase));
+  return open.filter((turn) => turn.phase === phase);
+}
+
+/** The locks that a rolling run needs now, sorted. A cluster that is left out can be repaired meanwhile. */
+export function listNeededLocks(turns: readonly Turn[]): string[] {
+  return [...new Set(listDue(turns).flatMap(({ run }) => run.plan.locks))].sort();
+}
 
 function explain(turns: readonly Turn[]): { reason: string; fix: string } {
   const problems = turns.flatMap(({ host, problem }) => (problem === undefined ? [] : [{ ...problem, host }]));
@@ -31,14 +41,12 @@ function findObstacle(state: RunState, turns: readonly Turn[]): { reason: string
 
 /** The waiting turns that may start now. Primaries go last, so that each cluster fails over only once. */
 function chooseTurns(state: RunState, turns: readonly Turn[]): Turn[] {
-  const open = turns.filter((turn) => !isOver(turn));
-  const phase = Math.min(...open.map((turn) => turn.phase));
   const rank = ({ host, status, changes }: Turn) => {
     if (status === 'running') return 0;
     if (state.turns?.[host]?.is === 'deferred') return 3;
     return changes.some(isHandover) ? 2 : 1;
   };
-  const queue = open.filter((turn) => turn.phase === phase).sort((a, b) => rank(a) - rank(b));
+  const queue = listDue(turns).sort((a, b) => rank(a) - rank(b));
   return queue
     .filter((turn, index) => listPeers(turn, queue.slice(0, index)).length === 0)
     .slice(0, TURNS_AT_ONCE)
@@ -60,14 +68,11 @@ function listActions(state: RunState, turns: readonly Turn[], mayStart: boolean)
   ];
 }
 
-/** The locks of a whole fleet would block the repair that people are asked for. They only stay for work that may still run. */
-function pause(state: RunState, turns: readonly Turn[], obstacle: { reason: string; fix: string }): NextAction {
-  const mayStillRun = turns
-    .filter(({ status }) => status === 'failed')
-    .flatMap(({ run }) => mainSteps(run))
-    .some(({ step, progress }) => isChange(step) && progress.status === 'unknown');
-  if (holdsOrAwaitsLocks(state) && !mayStillRun) return { do: 'release-locks' };
-  return { do: 'append', body: { type: 'run.paused', ...obstacle } };
+/** The locks of a whole fleet would block the repair that people are asked for. */
+function pause(state: RunState, obstacle: { reason: string; fix: string }): NextAction {
+  return holdsOrAwaitsLocks(state)
+    ? { do: 'release-locks' }
+    : { do: 'append', body: { type: 'run.paused', ...obstacle } };
 }
 
 /** A run that could do nothing of what was needed is refused. */
@@ -89,11 +94,15 @@ export function decideRolling(state: RunState, nowMs: number): NextAction {
   if (preview === undefined && cancel === undefined) return { do: 'preview', locked: false };
   const turns = listTurns(state);
   const obstacle = findObstacle(state, turns);
-  const actions = state.previewOnly ? [] : listActions(state, turns, cancel === undefined && obstacle === undefined);
+  const mayStart = cancel === undefined && obstacle === undefined;
+  const actions = state.previewOnly ? [] : listActions(state, turns, mayStart);
   if (actions.length === 0) {
     if (cancel !== undefined) return end(state, 'cancelled', `Cancelled by ${cancel.person.name}.`);
-    return obstacle === undefined ? finish(state, turns) : pause(state, turns, obstacle);
+    return obstacle === undefined ? finish(state, turns) : pause(state, obstacle);
   }
   if (state.fences.length === 0) return decideApproval(state, nowMs) ?? { do: 'acquire-locks' };
+  const isHeld = (name: string) => state.fences.some(({ lock }) => lock === name);
+  // A run takes all its locks at once.
+  if (mayStart && !listNeededLocks(turns).every(isHeld)) return { do: 'release-locks' };
   return actions.find((action) => action.do === 'append') ?? { do: 'together', actions };
 }

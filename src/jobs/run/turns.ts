@@ -83,7 +83,7 @@ function listChanges({ turns, preview }: RunState, host: string): Change[] {
 export function listTurns(state: RunState): Turn[] {
   const { plan, preview } = state;
   let end = 0;
-  return listStages(plan).flatMap(({ turn, steps }) => {
+  return listStages(plan).flatMap(({ turn, steps, locks }) => {
     const start = end;
     end += steps.length;
     if (turn === undefined) return [];
@@ -94,6 +94,7 @@ export function listTurns(state: RunState): Turn[] {
       plan: {
         ...plan,
         stages: undefined,
+        locks,
         steps: plan.steps.slice(start, end),
         host: { name: turn.host, goesDown: true },
       },

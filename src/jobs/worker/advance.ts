@@ -7,7 +7,7 @@ import { isChange, type Step, moduleOfStep } from '../../modules/contract/plan.t
 import { readProofs } from '../audit/failover-history.ts';
 import { withAdopted } from '../../modules/contract/adopted.ts';
 import { readAdopted } from '../store/adopted.ts';
-import { decide, isNext, type NextAction } from '../run/decide.ts';
+import { decide, isNext, listDueLocks, type NextAction } from '../run/decide.ts';
 import type { EventBody } from '../run/events.ts';
 import { currentStage } from '../run/preconditions.ts';
 import type { RunState } from '../run/state.ts';
@@ -50,7 +50,7 @@ function findFollowUp({ store }: WorkerContext, state: RunState): EventBody | un
 async function acquireLocks(job: RunJob, state: RunState): Promise<boolean> {
   const { locks } = job.context;
   const why = { owner: state.person.name, reason: state.command };
-  const acquired = await locks.acquire(state.runId, currentStage(state)?.locks ?? state.plan.locks, why);
+  const acquired = await locks.acquire(state.runId, listDueLocks(state), why);
   if (acquired.taken) {
     const after = await appendIf(job, 'acquire-locks', { type: 'locks.taken', fences: acquired.fences });
     // Give them back if another worker has finished the run or this stage since the decision.

@@ -6,6 +6,7 @@ import type { Module } from '../../modules/contract/module.ts';
 import { hostsOfStep, isAlways, isChange, isMeasurement, type Step } from '../../modules/contract/plan.ts';
 import { portsIn, roleServing } from '../../modules/contract/services.ts';
 import { readManagement } from '../audit/management.ts';
+import type { Holder } from '../locks/locks.ts';
 import type { Change, EventBody, Problem, Remark, TurnDecision } from '../run/events.ts';
 import { isRequirement } from '../run/next-action.ts';
 import { hashPreview, isHandover, sortProblems, toProblem, type Preview } from '../run/preview.ts';
@@ -15,6 +16,7 @@ import { askChecks, collectFacts, createChecker, notPassing, sentenceOfChecks } 
 import { previewAtHetzner } from '../steps/hetzner.ts';
 import { getModule, HOSTS_AT_ONCE, type WorkerContext } from '../steps/worker-context.ts';
 import { readAdopted } from '../store/adopted.ts';
+import { openLog } from '../store/run-log.ts';
 import { previewScript, type PreviewJob } from './preview-script.ts';
 import { requireHealthy } from './restart-guard.ts';
 
@@ -100,6 +102,15 @@ function previewSteps(job: PreviewJob, steps: readonly Step[]): Promise<Preview[
   return Promise.all(previews);
 }
 
+/** The load balancers that a host returns to, after an earlier run has taken it out. Of others than ours, we can't know. */
+async function previewReturns(job: PreviewJob, steps: readonly Step[]): Promise<Preview[]> {
+  const step = steps.find((one) => one.kind === 'hetzner' && isAlways(one));
+  if (step?.kind !== 'hetzner' || (await readManagement(job.context.store, step.onlyFor ?? '')) === 'unmanaged')
+    return [];
+  const work = step.work.map((one) => (one.do === 'rejoin' ? { ...one, do: 'restore' as const } : one));
+  return previewSteps(job, [{ ...step, work, always: false }]);
+}
+
 async function previewTurn(job: PreviewJob, turn: Turn): Promise<TurnPreview> {
   const { host, run } = turn;
   const step = run.plan.steps.find(({ id }) => id === turn.survey);
@@ -112,8 +123,9 @@ async function previewTurn(job: PreviewJob, turn: Turn): Promise<TurnPreview> {
 
   const { managed } = await readModules(job.context, turn);
   const isManaged = (name?: string) => managed.some((module) => module.name === name);
+  const isStillOut = survey.changes.some(({ kind }) => kind === 'rejoin');
   const needed = run.plan.steps
-    .filter(({ onlyFor }) => onlyFor === undefined || needs.includes(onlyFor))
+    .filter((one) => one.onlyFor === undefined || needs.includes(one.onlyFor) || (isStillOut && isAlways(one)))
     // Nobody has allowed test writes to any other module, and its nodes may never have been installed.
     .filter((one) => (isMeasurement(one) || 'without' in one ? isManaged(one.of) : true));
   const [refusal, previews] = await Promise.all([
@@ -130,8 +142,18 @@ async function previewTurn(job: PreviewJob, turn: Turn): Promise<TurnPreview> {
     (one) => !isMeasurement(one) || previews.some(({ leavesIn }) => leavesIn === one.measures),
   );
   const probes = await previewSteps(job, steps.filter(isMeasurement));
-  const all = [survey, ...previews, ...probes.filter(({ problems }) => problems.length === 0)];
+  const returns = isStillOut ? await previewReturns(job, steps) : [];
+  const all = [survey, ...previews, ...returns, ...probes.filter(({ problems }) => problems.length === 0)];
   return { ...nothing, changes: all.flatMap(({ changes }) => changes), steps, unmeasured: sortProblems(probes) };
+}
+
+/** The locks of people and of paused runs. A run that waited for one would hold up all other clusters in its queues. */
+async function listLastingLocks({ locks, store }: WorkerContext): Promise<Holder[]> {
+  const lasting = [];
+  for (const holder of await locks.list()) {
+    if (holder.run === '' || (await openLog(store, holder.run).refresh()).status === 'paused') lasting.push(holder);
+  }
+  return lasting;
 }
 
 /**
@@ -140,8 +162,16 @@ async function previewTurn(job: PreviewJob, turn: Turn): Promise<TurnPreview> {
  */
 export async function previewRolling(job: PreviewJob): Promise<EventBody> {
   const queue = new PQueue({ concurrency: HOSTS_AT_ONCE });
+  const holders = await listLastingLocks(job.context);
   const previews = await queue.addAll(
-    listTurns(job.state).map((turn) => async () => ({ host: turn.host, ...(await previewTurn(job, turn)) })),
+    listTurns(job.state).map((turn) => async () => {
+      const preview = { host: turn.host, ...(await previewTurn(job, turn)) };
+      const holder = holders.find(({ lock }) => turn.run.plan.locks.includes(lock));
+      if (holder === undefined || preview.changes.length === 0) return preview;
+      const reason = `${holder.owner} has locked ${holder.lock} (${holder.reason}).`;
+      const fix = holder.run === '' ? 'Try again once it is unlocked.' : `Resume or abandon ${holder.run} first.`;
+      return { ...preview, changes: [], problem: { step: turn.survey, reason, fix } };
+    }),
   );
   job.signal.throwIfAborted();
   const changes = previews.flatMap(({ host, changes: own }) => own.map((change) => ({ ...change, host })));
@@ -186,7 +216,8 @@ export async function decideTurn(
   if (turn === undefined) throw new Error(`Run ${state.runId} has no turn for ${host}`);
   const decided = (decision: TurnDecision): EventBody[] => [{ type: 'turn.decided', host, decision }];
   const peers = listPeers(turn, turns);
-  const maySettle = peers.some(({ status }) => status === 'done') && peers.every(({ status }) => status !== 'left-out');
+  const maySettle =
+    peers.some(({ status }) => status === 'done') && peers.every((peer) => state.turns?.[peer.host]?.is !== 'left-out');
   const deadlineMs = performance.now() + (maySettle ? SETTLING_MS : 0);
   const { steps: planned } = turn.run.plan;
   const baselineIds = planned.flatMap((step) => (step.kind === 'checks' ? (step.asBefore ?? []) : []));

@@ -23,7 +23,6 @@ import { chooseHosts } from '../run/choose-hosts.ts';
 import type { NextAction } from '../run/next-action.ts';
 import type { RunState } from '../run/state.ts';
 import {
-  askChecks,
   askUntilPassing,
   createChecker,
   isAbsent,
@@ -40,7 +39,7 @@ import { isRedisUnreachable } from '../store/redis.ts';
 import { guardRepair, isPartOf } from './repair-guard.ts';
 import { previewScript, type PreviewJob } from './preview-script.ts';
 import { decideTurn, previewRolling } from './preview-turns.ts';
-import { findLostPeer } from './restart-guard.ts';
+import { findLateObstacle } from './restart-guard.ts';
 
 const DIFFS_MAX = 60;
 
@@ -219,7 +218,7 @@ async function runChecks(
 ): Promise<EventBody[]> {
   const module = getModule(context, step.of ?? moduleOfStep(state.plan, step.id));
   if (step.without !== undefined) {
-    const reason = findLostPeer(step.without, await askChecks(context, { module }, signal));
+    const reason = await findLateObstacle(context, { ...step, module, host: step.without }, signal);
     const finished = { type: 'step.finished', step: step.id, outcome: 'ok', reason: '', fix: '' } as const;
     const fix = `${step.without} was not stopped. Type \`status ${module.name}\` to see what is wrong.`;
     return [reason === undefined ? finished : { ...finished, outcome: 'failed', reason, fix }];

@@ -1,11 +1,18 @@
 import { RefusedError } from '../../core/errors.ts';
 import { select } from '../../inventory/index.ts';
 import { requireRepair, withAdopted } from '../../modules/contract/adopted.ts';
-import { findCausal, findOutages, listGating, type CheckResult } from '../../modules/contract/checks.ts';
+import { findCausal, findOutages, listGating, ONE_PRIMARY, type CheckResult } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import { adviseOn } from '../../modules/contract/remedy.ts';
 import { roleServing } from '../../modules/contract/services.ts';
-import { notPassing, sentenceOfChecks, type Answers, type Checker } from '../steps/checks.ts';
+import {
+  askChecks,
+  askUntilPassing,
+  notPassing,
+  sentenceOfChecks,
+  type Answers,
+  type Checker,
+} from '../steps/checks.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
 import { readAdopted } from '../store/adopted.ts';
 import { readManagement } from '../audit/management.ts';
@@ -161,9 +168,26 @@ export function requireHealthy(module: Module, { results }: Answers): void {
   throw explainRefusal(module, results, failing.slice(0, 1), `Type \`status ${module.name}\` to see what is wrong.`);
 }
 
-/** Why a module can't do without this host, which has already left it; undefined while all its other hosts are up. */
-export function findLostPeer(host: string, { results, hosts }: Answers): string | undefined {
+function findLostPeer(host: string, { results, hosts }: Answers): string | undefined {
   const down = results.flatMap((result) => result.stopped ?? []).find((one) => one.host !== host);
   if (down !== undefined) return `${down.service} is down on ${down.host}.`;
   return hosts.find((one) => one.host !== host && one.outcome !== 'ok')?.reason;
+}
+
+/** Why a host that has already left this module must not stop after all; undefined: it may. */
+export async function findLateObstacle(
+  context: WorkerContext,
+  request: { module: Module; host: string; must: readonly string[]; deadlineSeconds: number },
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { module, host, must } = request;
+  const first = await askChecks(context, { module }, signal);
+  const lost = findLostPeer(host, first);
+  if (lost !== undefined || areCausedBy(first.results, host)) return lost;
+  const isPassing = notPassing(first.results, must).length === 0;
+  const { results } = isPassing ? first : (await askUntilPassing(context, request, signal)).answers;
+  if (results.some(({ check, value }) => check === ONE_PRIMARY && value === host)) {
+    return `${host} has become the primary of ${module.title}.`;
+  }
+  return sentenceOfChecks(notPassing(results, must)) || undefined;
 }

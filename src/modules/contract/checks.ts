@@ -7,6 +7,9 @@ export type Answer = z.infer<typeof Answer>;
 /** A check passes with a warning, too. */
 export const isPassing = (answer: Answer): boolean => answer === 'pass' || answer === 'warn';
 
+/** The check of each module with a primary. While it passes, its value is the primary's host. */
+export const ONE_PRIMARY = 'one-primary';
+
 type Gate = 'failover' | 'restart' | 'reboot';
 
 /** A health check: what must be true. */

@@ -108,7 +108,7 @@ export const ChecksStep = z.object({
   hosts: z.array(z.string()).optional(),
   /** ID of an earlier step with the same checks: those that passed then must pass again. */
   asBefore: z.string().optional(),
-  /** A host that is about to stop. Instead of any check, the module's other hosts must be up. */
+  /** A host that is about to stop. It must not be the primary, and the module's other hosts must be up. */
   without: z.string().optional(),
   /** Runs before its stage is previewed. When it fails and nothing was changed yet, the run is refused. */
   isRequirement: z.boolean().optional(),

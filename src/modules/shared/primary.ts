@@ -1,3 +1,4 @@
+import { ONE_PRIMARY } from '../contract/checks.ts';
 import type { Check } from './checks.ts';
 import type { Report } from './facts.ts';
 import { fail, unknown, type Finding } from './findings.ts';
@@ -77,7 +78,7 @@ export function tally<Node extends Report<unknown>>(
 /** The check `one-primary` of a service. Its value is the primary's host name. */
 export function onePrimaryCheck(service: string, criterion: string): Check<Replicated<Report<unknown>>> {
   return {
-    id: 'one-primary',
+    id: ONE_PRIMARY,
     title: 'One primary',
     failure: `${service} does not have exactly one primary`,
     criterion,

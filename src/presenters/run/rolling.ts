@@ -1,10 +1,12 @@
 import { count, formatDuration, listNames } from '../../core/text.ts';
 import type { Remark } from '../../jobs/run/events.ts';
+import { isBad } from '../../jobs/run/next-action.ts';
 import { isHandover } from '../../jobs/run/preview.ts';
-import { measured, plannedSteps } from '../../jobs/run/results.ts';
+import { mainSteps, measured } from '../../jobs/run/results.ts';
 import { TURNS_AT_ONCE } from '../../jobs/run/rolling.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import { listTurns, type Turn, type TurnStatus } from '../../jobs/run/turns.ts';
+import { isMeasurement } from '../../modules/contract/plan.ts';
 import { paragraph, type Message, type Part } from '../message/message.ts';
 import { bold, code, say, type Text } from '../message/rich-text.ts';
 import { groupBy, listUpdates } from './changes.ts';
@@ -125,12 +127,18 @@ export function describeProgress(state: RunState): { summary: string; lines: Tex
   };
 }
 
+/** True for a host that has left a cluster, but never has test writes: a proxy or a Kubernetes node. */
+function isUnmeasured({ run }: Turn): boolean {
+  const hasLeft = mainSteps(run).some(({ step, progress }) => 'without' in step && progress.startedAt !== undefined);
+  return hasLeft && !run.plan.steps.some(isMeasurement);
+}
+
 /** What was installed, restarted and rebooted, what that cost, and what is left, however the run ended. */
 export function describeWork(state: RunState): Pick<Message, 'lines' | 'parts' | 'actions'> {
   const turns = listTurns(state);
   const made = listMade(state);
   const updates = made.filter(({ kind }) => kind === 'update');
-  const hostsWith = (label: string, changes: typeof made): Text[] =>
+  const hostsWith = (label: string, changes: readonly { host: string }[]): Text[] =>
     changes.length === 0 ? [] : [[`${label} ${nameHosts(changes)}`]];
   const isComplete = having(turns, 'done', 'up-to-date').length === turns.length;
   return {
@@ -145,6 +153,7 @@ export function describeWork(state: RunState): Pick<Message, 'lines' | 'parts' |
       ),
       ...hostsWith('Failed over from', made.filter(isHandover)),
       ...describeLongestPauses(turns.map(({ run }) => run)),
+      ...hostsWith('No test writes ran during the turn of', turns.filter(isUnmeasured)),
       ...listByStatus(turns, 'waiting'),
     ],
     parts: [
@@ -208,9 +217,10 @@ export function describePause(state: RunState): Required<Pick<Message, 'lines' |
   const turns = listTurns(state);
   const failed = having(turns, 'failed');
   const lost = failed.filter(({ run }) =>
-    plannedSteps(run).some(({ step, progress }) => 'isRepeated' in step && progress.status !== 'ok'),
+    mainSteps(run).some(({ step, progress }) =>
+      'isRepeated' in step ? isBad(progress) : step.kind === 'script' && progress.status === 'unknown',
+    ),
   );
-  const isLocked = state.fences.length > 0;
   const first = failed.length === 0 ? '' : `brings ${nameHosts(failed)} back, then `;
   return {
     lines: [[state.pause?.reason ?? ''], [state.pause?.fix ?? '']],
@@ -220,15 +230,13 @@ export function describePause(state: RunState): Required<Pick<Message, 'lines' |
       ...paragraph(...describeLongestPauses(turns.map(({ run }) => run))),
       ...paragraph(
         say`${bold('Resume')} ${first}continues with the hosts that were not started.`,
-        say`${bold('Abandon')} leaves all hosts as they are${isLocked ? ' and releases the locks' : ''}.`,
+        say`${bold('Abandon')} leaves all hosts as they are, even if they are drained or out of their load balancer.`,
         [
-          isLocked
-            ? 'Other runs have to wait, because a step may still be running.'
-            : 'Other runs can start meanwhile.',
+          `Other runs can start meanwhile${lost.length === 0 ? '' : `, but a step may still be running on ${nameHosts(lost)}`}.`,
         ],
       ),
     ],
-    actions: (isLocked ? [] : lost).map(({ host }) => ({
+    actions: lost.map(({ host }) => ({
       id: 'retry',
       value: `reboot ${host} --hard`,
       label: `Hard-reset ${host}`,

@@ -5,7 +5,7 @@ import { PROXIES, SERVERS } from '../redis/moves.ts';
 import { IMPORTS, startRedis } from '../running/redis-setup.ts';
 import { IMAGE, openRunningFleet, type RunningFleet } from '../running/running-fleet.ts';
 import { listOldCode, offerUpdates } from './offers.ts';
-import { BOOT_ID, listMade, rollWitnessed } from './results.ts';
+import { BOOT_ID, listMade, roll, rollWitnessed } from './results.ts';
 
 const MEMBERS = Object.keys({ ...SERVERS, ...PROXIES });
 const CONTAINERS = "docker ps --format '{{.Names}}' | sort";
@@ -19,6 +19,7 @@ describe('an update of an adopted Redis in containers, beside one without a rest
     real = await openRunningFleet(MEMBERS, IMPORTS);
     await startRedis(real);
     await onEach(`docker update --restart no bystander; docker create --name retired ${IMAGE} sleep infinity`);
+    await real.sh('haproxy-01', `docker run -d --network none --name ignores-signals ${IMAGE} sleep infinity`);
     for (const verb of ['adopt', 'deploy'])
       expect(describeOutcome(await command(real, `${verb} redis`))).toMatch(/^ok/);
   });
@@ -45,6 +46,14 @@ describe('an update of an adopted Redis in containers, beside one without a rest
     for (const host of MEMBERS) expect(await listOldCode(real.fleet, host)).toEqual([]);
     expect(real.slack.wire()).toContain('The image fleet is not updated');
     expect(describeOutcome(await command(real, 'update redis'))).toBe('ok: Nothing to change.');
+  });
+
+  it('does not run a job again that ends during the installation', async () => {
+    await real.sh('haproxy-01', `docker run -d --network none --name job ${IMAGE} sleep infinity`);
+    const edit = `printf '#!/bin/sh\\ndocker kill job' >DEBIAN/postinst; chmod +x DEBIAN/postinst`;
+    await offerUpdates(real.fleet, ['haproxy-01'], ['psmisc'], { edit });
+    await roll(real, 'update haproxy-01');
+    expect(await real.sh('haproxy-01', CONTAINERS)).not.toContain('job');
   });
 
   it('refuses a reboot that would delete a container', async () => {

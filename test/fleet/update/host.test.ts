@@ -76,6 +76,26 @@ describe('an update of a host without a module', () => {
     await sh('rm /boot/vmlinuz-99.0');
   });
 
+  itLong(
+    'plans the restart of dependent units, and pauses with a redacted log for one that does not stay up',
+    async () => {
+      const addUnit = (name: string, text: string) => `printf '${text}' >/etc/systemd/system/${name}.service`;
+      await sh(`printf '#!/bin/sh\\nmkdir /run/once && exec sleep infinity; echo password=Hunter2Secret; exit 1' >/opt/app
+      ${addUnit('app', '[Unit]\\nRequires=redis-server.service\\n[Service]\\nExecStart=sh /opt/app')}
+      systemctl start app; systemd-run --unit unrelated false`);
+      await offer('redis-server');
+      const paused = await command(real, UPDATE);
+      expect(paused.approval?.changes).toContainEqual(
+        expect.objectContaining({ target: 'app.service', detail: 'restart' }),
+      );
+      expect(describeOutcome(paused)).toMatch(/^paused: crm-01: app.service did not stay up/);
+      expect(real.slack.wire()).toContain('password=[REDACTED]');
+      expect(real.slack.wire()).not.toContain('Hunter2');
+      await real.decide('operator', paused, 'abandon');
+      expect(await outcome(UPDATE)).toBe('ok: Nothing to change.');
+    },
+  );
+
   itLong('leaves out a held package, a new major version, and an update that removes a package', async () => {
     await offer('jq');
     await offer('redis-server', { edit: `sed -i 's/5:8\\./5:9./g' DEBIAN/control` });

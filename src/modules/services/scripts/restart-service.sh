@@ -1,9 +1,25 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh list.sh restart.sh
+# needs: lib.sh system.sh preflight.sh services.sh list.sh patroni.sh
 #
 # Purpose: restart a service, or start it if it is stopped, and report whether it stays up.
 # Inputs: SERVICE_NAME (of a container or unit)
 # Changes: the service; no file.
+
+# Most services that can't start crash within this time.
+WATCH_SECONDS=3
+
+# Prints the service's main process, 0 without one.
+main_pid() {
+  if [[ $RUNTIME == docker ]]; then inspect_container "$SERVICE" '{{.State.Pid}}'; else systemctl show -p MainPID --value "$SERVICE"; fi
+}
+
+is_oneshot() { [[ $RUNTIME == systemd && $(systemctl show -p Type --value "$SERVICE") == oneshot ]]; }
+
+# has_crashed <its main process after the start>
+has_crashed() {
+  if [[ $(main_pid) != "$1" ]]; then return 0; fi
+  if [[ $RUNTIME == docker ]]; then [[ $1 == 0 ]]; else ! unit_is "$SERVICE" active; fi
+}
 
 # Whether such a node may start depends on its cluster, and it has no port yet that shows what it is.
 report_starting_node() {

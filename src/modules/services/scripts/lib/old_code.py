@@ -11,10 +11,12 @@ from typing import NamedTuple
 # On an overlay, only `/` may be left of a path.
 REPLACED = re.compile(r"/((usr|lib\w*|s?bin|opt)/.*)? \(deleted\)")
 # A restart would cut the host off from the network, or its services from each other.
-NEEDS_REBOOT = re.compile(r"(dbus|dbus-broker|networking|ifup@.*|NetworkManager)\.service")
+NEEDS_REBOOT = re.compile(r"(dbus|dbus-broker|networking|.*ifup@.*|dhcpcd.*|systemd-networkd|NetworkManager)\.service")
 # They end with a login, such as our own.
 LOGINS = re.compile(r"sshd.*|systemd|\(sd-pam\)|login|sudo|su|(ba|da|z)?sh|timeout|sleep|tail")
-PROPERTIES = "Id,Type,SubState,Transient,RefuseManualStop,FragmentPath,KillMode,InactiveExitTimestampMonotonic"
+PROPERTIES = (
+    "Id,Type,LoadState,SubState,Transient,RefuseManualStop,FragmentPath,KillMode,InactiveExitTimestampMonotonic"
+)
 
 
 class Process(NamedTuple):
@@ -115,7 +117,13 @@ def choose_remedy(process, unit):
     if unit and (unit["SubState"] == "start" or (unit["Transient"] == "yes" and process.unit.startswith("keybuzz-"))):
         return None
     is_left_over = unit and unit["KillMode"] == "process" and process.started + 1 < get_start(unit)
-    if not unit or is_left_over or unit["Transient"] == "yes" or unit["Type"] == "oneshot":
+    if (
+        not unit
+        or is_left_over
+        or unit["Transient"] == "yes"
+        or unit["Type"] == "oneshot"
+        or unit["LoadState"] != "loaded"
+    ):
         return None if LOGINS.fullmatch(process.name) else f"stray {process.name}"
     return f"{'reboot' if unit['RefuseManualStop'] == 'yes' else 'restart'} {process.unit}"
 

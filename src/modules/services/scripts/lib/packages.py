@@ -34,9 +34,8 @@ def list_installed():
 
 
 def read_pending():
-    """Yields each pending Update, and whether it or a version that it skips is a security update."""
+    """Yields each pending Update, with the releases that have it or a version that it skips."""
     releases = re.findall(r"^ *-?\d+ (.+)\n +release (.+)", run("apt-cache", "policy").stdout, re.MULTILINE)
-    security = {source for source, release in releases if "-security" in release.lower()}
     for block in re.split(r"\n(?=\S)", run("apt-cache", "policy", *list_installed()).stdout):
         found = re.match(r"(\S+):\n +Installed: (\S+)\n +Candidate: ([^\s(]+)\n", block)
         if not found:
@@ -45,7 +44,8 @@ def read_pending():
         # Versions are listed from the newest down, and the installed one has stars.
         _, is_newer, since = block.partition("\n *** ")[0].partition(f"\n     {update.new} ")
         if is_newer:
-            yield update, not security.isdisjoint(re.findall(r"^ {6,}-?\d+ (.+)", since, re.MULTILINE))
+            sources = re.findall(r"^ {6,}-?\d+ (.+)", since, re.MULTILINE)
+            yield update, " ".join(release.lower() for source, release in releases if source in sources)
 
 
 def is_major(update):
@@ -94,9 +94,9 @@ def choose(scope):
     """
     held = run("apt-mark", "showhold").stdout.split()
     wanted, others = [], []
-    for update, is_security in read_pending():
-        if scope == "security" and not is_security:
-            others.append(update)
+    for update, releases in read_pending():
+        if scope == "security" and "-security" not in releases:
+            others.append((update, releases))
         elif update.name in held:
             print("left-out", update.name, "it is on hold")
         else:
@@ -104,6 +104,10 @@ def choose(scope):
     chosen = accept([], wanted)
     for name, old, new in sorted(chosen):
         print("update", name, f"{old} to" if old else "new", new)
-    for update in others:
-        if update not in chosen:
+    for update, releases in others:
+        if update in chosen:
+            continue
+        if re.search(r"\bo=(debian|ubuntu)", releases):
             print("other", update.name)
+        else:
+            print("left-out", update.name, "its repository doesn't mark security updates, so it needs --all-packages")

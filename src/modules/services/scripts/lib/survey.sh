@@ -1,29 +1,12 @@
 # shellcheck shell=bash
-# needs: list.sh upgrade.sh old_code.py
+# needs: running.sh upgrade.sh old_code.py
 #
 # Purpose: find out which services an update has to restart, or why it has to reboot the host.
 # Inputs: RESTARTS, NODE_PORTS, APPROVED.
 
 # `<kernel> <boot ID>` from before the last reboot for a new kernel.
 KERNEL_NOTE=/var/lib/keybuzz/update.kernel
-# The output of list_services for those that are running.
-RUNNING=''
 TO_RESTART=() REBOOT_CAUSE=''
-
-read_running() { RUNNING=$(list_services | awk '$3 == "running"'); }
-
-# ports_of <service>: prints `,port...`.
-ports_of() { awk -v name="$1" '$1 == name { printf "%s", $NF }' <<<"$RUNNING"; }
-
-# Prints the running containers, oldest first; for one that a unit runs, the unit.
-list_running_containers() { awk 'NF && $6 != "-" { print $1 }' <<<"$RUNNING" | tac; }
-
-# use_listed <name from list_services>: makes it the service; fails if it no longer exists.
-use_listed() {
-  # shellcheck disable=SC2034 # for services.sh
-  RUNTIME=systemd SERVICE=$1 CONTAINER=''
-  if [[ $1 == *.service ]]; then [[ $(systemctl show -p LoadState --value -- "$1") == loaded ]]; else use_container "$1"; fi
-}
 
 # is_approved <kind> <target> <detail>: everything is, until there is a plan.
 is_approved() { ((${#APPROVED[@]} == 0)) || grep -qxF -- "$*" < <(printf '%s\n' "${APPROVED[@]}"); }
@@ -54,7 +37,7 @@ find_outdated() {
   lines=$(run_python old_code.find "${UPDATES[@]%% *}")
   while read -r remedy name; do
     case $remedy in
-      restart) TO_RESTART+=("$name") ;;
+      restart) add_restart "$name" ;;
       reboot) REBOOT_CAUSE=$name ;;
       stray) strays+=("$name") ;;
       *) ;;
@@ -66,10 +49,27 @@ find_outdated() {
   done
   check_kernel
   if [[ -z $REBOOT_CAUSE ]] && ((${#strays[@]} > 0)); then remark "Old code keeps running outside of any service: ${strays[*]}"; fi
-  # Each container has a process of containerd.
-  if docker_runs && [[ " ${TO_RESTART[*]} " == *' '@(containerd|docker)'.service '* ]]; then
-    mapfile -t TO_RESTART < <({ printf '%s\n' "${TO_RESTART[@]}" docker.service && list_running_containers; } | awk '!seen[$0]++')
-  fi
+}
+
+# list_dependents <unit>: prints the services that its restart takes with it.
+list_dependents() {
+  local unit
+  for unit in $(systemctl show -p RequiredBy,BoundBy,ConsistsOf --value -- "$1"); do
+    if [[ $unit == *.service ]] && unit_is "$unit" active; then printf '%s\n' "$unit"; fi
+  done
+  if ! docker_runs; then return 0; fi
+  # Each container has a process of containerd. Nothing tells which containers belong to a unit that runs Compose.
+  if [[ $1 == containerd.service ]]; then echo docker.service; fi
+  if [[ $1 == docker.service || $(systemctl show -p ExecStart -- "$1") == *docker[-\ ]compose* ]]; then list_running_containers; fi
+}
+
+# add_restart <service>: adds it and its dependents to TO_RESTART.
+add_restart() {
+  local name
+  if [[ " ${TO_RESTART[*]} " == *" $1 "* ]]; then return 0; fi
+  TO_RESTART+=("$1")
+  if [[ $1 != *.service ]]; then return 0; fi
+  while read -r name; do add_restart "$name"; done < <(list_dependents "$1")
 }
 
 # find_node: sets TO_RESTART to the services on NODE_PORTS.
@@ -77,9 +77,7 @@ find_node() {
   local name ports port
   while read -r name _ _ _ _ _ ports; do
     for port in "${NODE_PORTS[@]%%:*}"; do
-      if [[ $ports, != *",$port,"* || $name == containerd.service ]]; then continue; fi
-      TO_RESTART+=("$name")
-      break
+      if [[ $ports, == *",$port,"* && $name != containerd.service ]]; then add_restart "$name"; fi
     done
   done <<<"$RUNNING"
   if ((${#TO_RESTART[@]} == 0)); then refuse "No node is running on $HOST." "See services $HOST."; fi
@@ -110,14 +108,18 @@ require_return() {
 
 # plan_interruptions: prints the restarts, or the fact `reboots`, and the ports that they interrupt.
 plan_interruptions() {
-  local name ports=''
+  local name ports='' outdated=("${TO_RESTART[@]}")
   if [[ -n $REBOOT_CAUSE ]] && is_approved host "$HOST" rebooted; then
     while read -r name; do require_return "$name"; done < <(list_running_containers)
     fact reboots "$REBOOT_CAUSE"
     ports=$(list_open_ports)
   else
+    TO_RESTART=()
+    for name in "${outdated[@]}"; do
+      if is_approved service "$name" restart; then add_restart "$name"; fi
+    done
     for name in "${TO_RESTART[@]}"; do
-      if ! is_approved service "$name" restart; then continue; fi
+      if ! is_approved service "$name" restart; then refuse "$name would be restarted, which was not approved." "Try again for a new plan."; fi
       require_return "$name"
       change service "$name" restart
       ports+=$(ports_of "$name")

@@ -36,7 +36,7 @@ choose_updates() {
       *) ;;
     esac
   done <<<"$lines"
-  if ((${#others[@]} > 0)); then remark "Updates that are not marked as security updates need --all-packages"; fi
+  if ((${#others[@]} > 0)); then remark "Updates without a security fix need --all-packages"; fi
 }
 
 # read_approved_updates: sets UPDATES and UPGRADES to what is left of the approved ones. Refuses if apt would install others.

@@ -33,3 +33,6 @@ stop_patroni() {
     wait_for "$HEARTBEAT_SECONDS" has_new_heartbeat "$peer" "$1" "$heartbeat" || true
   fi
 }
+
+# stop_raft_node <the service's ports, as ,port...>: stop_patroni, if the service is a Patroni with RAFT.
+stop_raft_node() { if [[ $1, == *,8008,* && $1, == *,7000,* ]]; then stop_patroni 8008 7000; fi; }
