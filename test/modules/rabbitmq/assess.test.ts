@@ -93,6 +93,7 @@ const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [
   ['classic queues by default', everywhere({ 'vhost.type': 'classic' }), ['default-type: fail']],
   ['a feature flag that is off', [['queue-02', { 'broker.flags-off': 'khepri_db' }]], ['feature-flags: warn']],
   ['two versions', [['queue-02', { 'broker.rabbitmq_version': '3.13.7' }]], ['feature-flags: fail']],
+  ['a rolling update', [['queue-02', { 'broker.rabbitmq_version': '4.0.6' }]], ['feature-flags: warn']],
   ['a proxy that does not answer', [['haproxy-01', { entry: 'silent' }]], ['entry: fail']],
   ['a proxy of another cluster', [['haproxy-02', { 'entry.cluster': 'rabbit@elsewhere' }]], ['entry: fail']],
   ['a proxy with a server down', [['haproxy-02', { 'entry.up': 'queue-01,queue-02' }]], ['entry: fail']],
