@@ -1,3 +1,4 @@
+import type { Inventory } from '../../inventory/index.ts';
 import { defineModule } from '../shared/define-module.ts';
 import { listDnsRecords } from '../shared/dns-records.ts';
 import { findProbeHost } from '../shared/roles.ts';
@@ -6,6 +7,13 @@ import { listDesiredBalancers, describeCloud, hostsInDns, listBalancers } from '
 import { CHECKS } from './checks.ts';
 import { deploySteps, failoverSteps, lifeCycleSteps } from './operations.ts';
 import { readBalancers } from './state.ts';
+
+const describeRequests = (site: Inventory) => ({
+  ENDPOINTS: listBalancers(site.platform).flatMap(({ name, address, services }) =>
+    services.map(({ port, protocol }) => `${name} ${address} ${port} ${protocol}`),
+  ),
+  DNS_NAMES: listDnsRecords(hostsInDns(site), site.platform).map(({ name, zone }) => `${name}.${zone}`),
+});
 
 /** Module 10: the load balancers at Hetzner, and MinIO's DNS records if their zone is there, too. */
 export const lb = defineModule({
@@ -17,15 +25,16 @@ export const lb = defineModule({
     const names = new Set(listDesiredBalancers(site).flatMap(({ targets }) => targets.map(({ host }) => host)));
     return [...site.hosts.filter(({ name }) => names.has(name)), findProbeHost('lb', site)];
   },
-  inputs: (site) => ({
-    ENDPOINTS: listBalancers(site.platform).flatMap(({ name, address, services }) =>
-      services.map(({ port, protocol }) => `${name} ${address} ${port} ${protocol}`),
-    ),
-    DNS_NAMES: listDnsRecords(hostsInDns(site), site.platform).map(({ name, zone }) => `${name}.${zone}`),
-  }),
 
   // The orchestrator sends a request to every port of every load balancer, and resolves MinIO's names.
-  status: (site) => [{ script: 'status-host.sh', on: [findProbeHost('lb', site)], timeoutSeconds: 30 }],
+  status: (site) => [
+    {
+      script: 'status-host.sh',
+      on: [findProbeHost('lb', site)],
+      inputs: describeRequests(site),
+      timeoutSeconds: 30,
+    },
+  ],
   cloud: describeCloud,
   checks: CHECKS,
   read: readBalancers,

@@ -55,6 +55,12 @@ function play(run: RunSimulator, failing = ''): string[][] {
 }
 
 describe('a rolling run', () => {
+  it('can be planned for a platform that has only Redis', () => {
+    const hosts = redis.hosts(inventory);
+    const { plan } = planUpdate({ target: 'all' }, { ...SOURCES, inventory: { ...inventory, hosts } });
+    expect(listHosts(plan)).toHaveLength(hosts.length);
+  });
+
   it('takes different clusters at once, but one host of each, with a trial first and primaries last', () => {
     const moments = play(startUpdate('all'));
     const order = [...new Set(moments.flat())];
