@@ -11,6 +11,7 @@ import { bench as matrix } from './matrix.ts';
 import { bench as redeploy } from './redeploy/redeploy.ts';
 import { bench as scale } from './scale.ts';
 import { bench as status } from './status.ts';
+import { bench as update } from './update/update.ts';
 
 /** Every bench, in the order in which `npm run bench` runs them and docs/bench.md shows them. A new one adds its line. */
 export const BENCHES: readonly Bench[] = [
@@ -18,6 +19,7 @@ export const BENCHES: readonly Bench[] = [
   status,
   matrix,
   redeploy,
+  update,
   backup,
   ack,
   engine,

@@ -136,7 +136,7 @@ function withStdin({ command, stdin }: Job): string {
 }
 
 /** SSH options for all peers: the fleet's key, the pinned host keys, no prompts, and connection sharing. */
-function sshOptions(settings: FleetSettings, sharing: readonly string[]): string[] {
+export function sshOptions(settings: FleetSettings, sharing: readonly string[]): string[] {
   const said = [
     'BatchMode=yes',
     'IdentitiesOnly=yes',

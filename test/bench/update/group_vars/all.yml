@@ -1,0 +1,1 @@
+addresses: "{{ groups[cluster] | map('extract', hostvars, 'ansible_host') | list }}"

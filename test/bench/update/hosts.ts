@@ -1,0 +1,105 @@
+import { deepStrictEqual } from 'node:assert';
+import { readFile, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { CREDENTIALS as REDIS_CREDENTIALS, type RealDeployment } from '../../fleet/deployment.ts';
+import { SERVERS as MARIADB, SMALL_CACHE } from '../../fleet/mariadb/cluster.ts';
+import { openMovable, type Movable } from '../../fleet/operator.ts';
+import {
+  askServer,
+  CREDENTIALS,
+  findPrimary,
+  PROBE_HOST,
+  PROXIES,
+  SERVERS as POSTGRESQL,
+} from '../../fleet/postgresql/cluster.ts';
+import { findRedisPrimary, SERVERS as REDIS } from '../../fleet/redis/moves.ts';
+import { shell } from '../../fleet/shell.ts';
+import { listOldCode, offerUpdates } from '../../fleet/update/offers.ts';
+import { BOOT_ID } from '../../fleet/update/results.ts';
+
+const INVENTORY = join(import.meta.dirname, '../../../inventory/servers.tsv');
+
+/** The playbook's groups, and the package that is updated on each, along with the others from its source. */
+export const GROUPS = {
+  proxies: { hosts: Object.keys(PROXIES), updated: 'haproxy' },
+  postgresql: { hosts: Object.keys(POSTGRESQL), updated: 'postgresql-17' },
+  redis: { hosts: Object.keys(REDIS), updated: 'redis-server' },
+  mariadb: { hosts: Object.keys(MARIADB), updated: 'mariadb-server' },
+  bastion: { hosts: [PROBE_HOST], updated: 'gzip' },
+};
+
+/** The hosts of all groups. */
+export const HOSTS = Object.values(GROUPS).flatMap(({ hosts }) => hosts);
+
+/** Ansible can't reboot the host that it runs on. */
+const REBOOTED = HOSTS.filter((host) => host !== PROBE_HOST);
+
+/** Opens a deployment whose inventory has only these hosts. They are still empty. */
+export async function openHosts(directory: string): Promise<Movable> {
+  const [header = '', ...rows] = (await readFile(INVENTORY, 'utf8')).split('\n');
+  const kept = rows.filter((row) => HOSTS.includes(row.split('\t')[2] ?? ''));
+  const inventoryFile = join(directory, 'servers.tsv');
+  await writeFile(inventoryFile, `${[header, ...kept].join('\n')}\n`);
+  await writeFile(join(directory, 'platform.yaml'), SMALL_CACHE);
+  return openMovable(HOSTS, { inventoryFile, credentials: { ...CREDENTIALS, ...REDIS_CREDENTIALS } });
+}
+
+/** Installs what either side would install on its first run: tools for the playbook, and clients for the test writes. */
+export async function installTools({ fleet }: RealDeployment): Promise<void> {
+  const install = 'apt-get -q update && DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends';
+  await Promise.all(HOSTS.map((host) => shell(fleet, host, `${install} curl python3-apt`)));
+  await shell(fleet, PROBE_HOST, `${install} python3-pymysql python3-redis`);
+}
+
+/** Offers every host newer packages, and has it ask for a reboot. */
+export async function makeOutdated({ fleet }: RealDeployment): Promise<void> {
+  await Promise.all(HOSTS.map((host) => shell(fleet, host, 'rm -rf /srv/offers && apt-get clean')));
+  await Promise.all(Object.values(GROUPS).map(({ hosts, updated }) => offerUpdates(fleet, hosts, [updated])));
+  await Promise.all(REBOOTED.map((host) => shell(fleet, host, 'touch /run/reboot-required')));
+}
+
+/** What an update must leave behind, and what it must replace. */
+interface Expectation {
+  hosts: { host: string; packages: string[]; bootId: string }[];
+  /** The numbers that PostgreSQL and Sentinel raise with each new primary. */
+  terms: number[];
+}
+
+async function readTerms(real: RealDeployment): Promise<number[]> {
+  const timeline = await askServer(
+    real,
+    await findPrimary(real),
+    'select left(pg_walfile_name(pg_current_wal_lsn()), 8)',
+  );
+  const master = await real.askSentinel(await findRedisPrimary(real), 'sentinel master kb-redis-master');
+  return [Number.parseInt(timeline, 16), Number(/^config-epoch\n(\d+)/m.exec(master)?.[1])];
+}
+
+/** Lines of name and version. */
+const SHOW = "--show --showformat '${Package} ${Version}\\n'";
+
+/** Reads from the hosts what is installed and on offer. */
+export async function readExpectation(real: RealDeployment): Promise<Expectation> {
+  const offered = `for file in /srv/offers/pool/*/*.deb; do dpkg-deb ${SHOW} "$file" || exit; done`;
+  const newest = `set -o pipefail; { ${offered}; dpkg-query ${SHOW}; } | awk '!seen[$1]++'`;
+  const hosts = HOSTS.map(async (host) => ({
+    host,
+    packages: (await shell(real.fleet, host, newest)).split('\n').sort(),
+    bootId: await shell(real.fleet, host, BOOT_ID),
+  }));
+  return { hosts: await Promise.all(hosts), terms: await readTerms(real) };
+}
+
+/** Throws unless exactly the offered packages were installed, the hosts were rebooted, and each primary moved once. */
+export async function requireUpdated(real: RealDeployment, { hosts, terms }: Expectation): Promise<void> {
+  for (const { host, packages, bootId } of hosts) {
+    const found = {
+      host,
+      packages: (await shell(real.fleet, host, `dpkg-query ${SHOW}`)).split('\n').sort(),
+      isRebooted: (await shell(real.fleet, host, BOOT_ID)) !== bootId,
+      oldCode: await listOldCode(real.fleet, host),
+    };
+    deepStrictEqual(found, { host, packages, isRebooted: REBOOTED.includes(host), oldCode: [] });
+  }
+  deepStrictEqual({ terms: await readTerms(real) }, { terms: terms.map((term) => term + 1) });
+}
