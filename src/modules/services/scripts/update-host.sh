@@ -10,10 +10,14 @@ plan() {
   local name
   if [[ $PACKAGES != none ]]; then
     require_sound_dpkg
-    if ((${#APPROVED[@]} == 0)); then choose_updates; else read_approved_updates; fi
+    if ((${#APPROVED[@]} == 0)); then
+      choose_updates
+      report_images
+    else
+      read_approved_updates
+    fi
     require_installable
     print_updates
-    report_images
   fi
   read_running
   if [[ $RESTARTS == node ]]; then find_node; else find_outdated; fi
