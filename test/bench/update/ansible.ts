@@ -12,7 +12,7 @@ const PLAYBOOK = join(import.meta.dirname, 'playbook.yml');
 const TIMEOUT_MS = 1_200_000;
 
 /** Runs the playbook, with its files in `directory`. Throws if it fails. */
-export async function runPlaybook(directory: string): Promise<void> {
+export async function runPlaybook(directory: string, mariadbPassword: string): Promise<void> {
   const settings = fleetSettings();
   const inventory = join(directory, 'inventory');
   const groups = Object.entries(GROUPS).map(
@@ -23,7 +23,7 @@ export async function runPlaybook(directory: string): Promise<void> {
   // A master that we opened would not come back after a reboot.
   const sharing = ['ControlMaster=auto', 'ControlPersist=30m', `ControlPath=${join(directory, '%h')}`];
   const environment = [...ansible(undefined), `ANSIBLE_SSH_ARGS=${sshOptions(settings, sharing).join(' ')}`];
-  const passwords = JSON.stringify({ ...CANARIES, ...POSTGRESQL_CANARIES });
+  const passwords = JSON.stringify({ ...CANARIES, ...POSTGRESQL_CANARIES, MARIADB_PASSWORD: mariadbPassword });
   const playbook = ['ansible-playbook', '-i', inventory, '-f', `${HOSTS.length}`, '-e', passwords, PLAYBOOK];
   const { stdout, stderr, exitCode } = await run([...environment, ...playbook], { timeoutMs: TIMEOUT_MS });
   if (exitCode !== 0) throw new Error(`ansible-playbook: exit ${exitCode}: ${(stdout + stderr).slice(-5000)}`);

@@ -12,6 +12,7 @@ import {
   PROXIES,
   SERVERS as POSTGRESQL,
 } from '../../fleet/postgresql/cluster.ts';
+import { PROXIES as PROXYSQL } from '../../fleet/proxysql/cluster.ts';
 import { findRedisPrimary, SERVERS as REDIS } from '../../fleet/redis/moves.ts';
 import { shell } from '../../fleet/shell.ts';
 import { listOldCode, offerUpdates } from '../../fleet/update/offers.ts';
@@ -25,6 +26,7 @@ export const GROUPS = {
   postgresql: { hosts: Object.keys(POSTGRESQL), updated: 'postgresql-17' },
   redis: { hosts: Object.keys(REDIS), updated: 'redis-server' },
   mariadb: { hosts: Object.keys(MARIADB), updated: 'mariadb-server' },
+  proxysql: { hosts: Object.keys(PROXYSQL), updated: 'proxysql' },
   bastion: { hosts: [PROBE_HOST], updated: 'gzip' },
 };
 
@@ -49,6 +51,23 @@ export async function installTools({ fleet }: RealDeployment): Promise<void> {
   const install = 'apt-get -q update && DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends';
   await Promise.all(HOSTS.map((host) => shell(fleet, host, `${install} curl python3-apt`)));
   await shell(fleet, PROBE_HOST, `${install} python3-pymysql python3-redis`);
+}
+
+/** Makes each boot take this much longer, without using a processor: like the firmware and kernel of a server. */
+export async function delayBoots({ fleet }: RealDeployment, seconds: number): Promise<void> {
+  const script = `cat >/etc/systemd/system/firmware.service <<END
+[Unit]
+DefaultDependencies=no
+Before=sysinit.target
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=sh -c 'test -e /run/booted || sleep ${seconds}'
+[Install]
+WantedBy=sysinit.target
+END
+touch /run/booted && systemctl enable --now firmware`;
+  await Promise.all(REBOOTED.map((host) => shell(fleet, host, script)));
 }
 
 /** Offers every host newer packages, and has it ask for a reboot. */

@@ -1,21 +1,23 @@
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
+import { proxysql } from '../../../src/modules/proxysql/index.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
 import { until } from '../../fleet/host/process.ts';
 import { deployModule, type Movable } from '../../fleet/operator.ts';
 import { roll } from '../../fleet/update/results.ts';
+import { describeApplication } from '../../fleet/witness/application.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import type { Bench } from '../bench.ts';
 import { untilQuiet } from '../fanout/quiet.ts';
-import { computeRatios, computeSpread, shown, type Figure } from '../stats.ts';
+import { computeSpread, shown, type Figure } from '../stats.ts';
 import { runPlaybook } from './ansible.ts';
-import { HOSTS, installTools, makeOutdated, openHosts, readExpectation, requireUpdated } from './hosts.ts';
+import { delayBoots, HOSTS, installTools, makeOutdated, openHosts, readExpectation, requireUpdated } from './hosts.ts';
 
 /** An update may take this share of the playbook's time. */
 const SHARE_MAX = 0.5;
-/** A round takes minutes. Each side goes first once. */
-const ROUNDS_MAX = 2;
-const CLUSTERS = [postgresql, redis, mariadb];
+/** An assumption about Hetzner's servers. The test hosts are containers, which have neither firmware nor a kernel to start. */
+const BOOT_SECONDS = 30;
+const CLUSTERS = [postgresql, redis, mariadb, proxysql];
 
 async function untilHealthy(real: Movable): Promise<void> {
   for (const module of CLUSTERS) {
@@ -42,7 +44,7 @@ async function measure(real: Movable, update: () => Promise<unknown>): Promise<n
 export const bench: Bench = {
   name: 'update',
   hosts: HOSTS,
-  async run({ rounds, directory, progress }): Promise<Figure[]> {
+  async run({ directory, progress }): Promise<Figure[]> {
     const real = await openHosts(directory);
     try {
       await installTools(real);
@@ -51,25 +53,26 @@ export const bench: Bench = {
         const outcome = describeOutcome(await deployModule(real, name));
         if (!outcome.startsWith('ok')) throw new Error(`deploy ${name}: ${outcome}`);
       }
-      const ours = { name: 'keybuzz', update: () => roll(real, 'update all'), samples: [] as number[] };
-      const theirs = { name: 'ansible', update: () => runPlaybook(directory), samples: [] as number[] };
-      for (let round = 1; round <= Math.min(rounds, ROUNDS_MAX); round += 1) {
-        for (const { name, update, samples } of round % 2 === 1 ? [ours, theirs] : [theirs, ours]) {
-          const seconds = await measure(real, update);
-          samples.push(seconds);
-          progress(`round ${round}, ${name}: ${shown(seconds)} s`);
-        }
-      }
-      const ratios = computeRatios(ours.samples, theirs.samples);
-      return [
-        {
-          what: 'keybuzz: update all, from the command to its result in Slack',
-          unit: 's',
-          ...computeSpread(ours.samples),
-        },
-        { what: 'ansible-playbook, serial: 1', unit: 's', ...computeSpread(theirs.samples) },
-        { what: 'keybuzz / ansible-playbook', unit: 'x', target: SHARE_MAX, ...computeSpread(ratios) },
-      ];
+      const { password } = await describeApplication(real, 'proxysql');
+      const compare = async (boot: string): Promise<Figure[]> => {
+        const ours = await measure(real, () => roll(real, 'update all'));
+        progress(`${boot}, keybuzz: ${shown(ours)} s`);
+        const theirs = await measure(real, () => runPlaybook(directory, password));
+        progress(`${boot}, ansible: ${shown(theirs)} s`);
+        return [
+          { what: `${boot}: keybuzz update all`, unit: 's', ...computeSpread([ours]) },
+          { what: `${boot}: ansible-playbook, serial: 1`, unit: 's', ...computeSpread([theirs]) },
+          {
+            what: `${boot}: keybuzz / ansible-playbook`,
+            unit: 'x',
+            target: SHARE_MAX,
+            ...computeSpread([ours / theirs]),
+          },
+        ];
+      };
+      const quick = await compare('instant boot');
+      await delayBoots(real, BOOT_SECONDS);
+      return [...quick, ...(await compare(`boot of ${BOOT_SECONDS} s`))];
     } finally {
       await real.close();
     }
