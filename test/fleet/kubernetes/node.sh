@@ -42,23 +42,46 @@ copy_kernel_settings() {
   done
 }
 
+# What a reboot undoes.
+set_up_kernel() {
+  local address=$1 other
+  copy_kernel_settings
+  mount --make-rshared /
+  ln -s /dev/null /dev/kmsg
+  sysctl -w net.ipv4.ip_forward=1
+  ip route add 10.43.0.0/16 dev enp7s0
+  for other in "${@:2}"; do
+    if [[ $other != "$address" ]]; then ip route add "10.42.${other##*.}.0/24" via "$other"; fi
+  done
+}
+
+set_up_kernel_at_boot() {
+  { declare -f copy_kernel_settings set_up_kernel; echo "set_up_kernel $*"; } >/root/node-kernel.sh
+  cat >/etc/systemd/system/node-kernel.service <<END
+[Unit]
+Before=containerd.service kubelet.service
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=bash -e /root/node-kernel.sh
+[Install]
+WantedBy=multi-user.target
+END
+  systemctl enable --now node-kernel
+}
+
 prepare() {
-  local address=$1 registry=$2 other
+  local address=$1 registry=$2
   systemctl mask etcd.service docker-registry.service
   apt-get -q update
   apt-get -qy --no-install-recommends install containerd runc containernetworking-plugins iptables nftables conntrack curl
   ln -s "$programs"/{kubeadm,kubectl,kubelet} /usr/local/bin
   start_containerd "$address" "$registry"
-  copy_kernel_settings
-  mount --make-rshared /
-  ln -s /dev/null /dev/kmsg
+  set_up_kernel_at_boot "$address" "${@:3}"
   touch /etc/resolv.conf
-  sysctl -w net.ipv4.ip_forward=1
-  ip route add 10.43.0.0/16 dev enp7s0
-  for other in "${@:3}"; do
-    if [[ $other != "$address" ]]; then ip route add "10.42.${other##*.}.0/24" via "$other"; fi
-  done
   cat >/etc/systemd/system/kubelet.service <<END
+[Unit]
+After=containerd.service
 [Service]
 EnvironmentFile=-/var/lib/kubelet/kubeadm-flags.env
 ExecStart=/usr/local/bin/kubelet --bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf \\
@@ -131,9 +154,15 @@ join() {
 
 ingress() {
   printf '%s\n' "$1" >/root/traefik.kubeconfig
-  systemd-run --unit traefik --setenv KUBECONFIG=/root/traefik.kubeconfig "$programs/traefik" \
-    --global.checknewversion=false --entrypoints.http.address=:80 --entrypoints.https.address=:443 \
-    --entrypoints.https.http.tls=true --providers.kubernetesingress.ingressclass=nginx
+  cat >/etc/systemd/system/traefik.service <<END
+[Service]
+Environment=KUBECONFIG=/root/traefik.kubeconfig
+ExecStart=$programs/traefik --global.checknewversion=false --entrypoints.http.address=:80 --entrypoints.https.address=:443 \\
+  --entrypoints.https.http.tls=true --providers.kubernetesingress.ingressclass=nginx
+[Install]
+WantedBy=multi-user.target
+END
+  systemctl enable --now traefik
 }
 
 "$@" </dev/null

@@ -52,7 +52,13 @@ version: 0.1
 storage: {filesystem: {rootdirectory: /var/lib/docker-registry}}
 http: {addr: ":5000"}
 END
-  systemd-run --unit registry docker-registry serve /root/registry.yaml
+  cat >/etc/systemd/system/registry.service <<END
+[Service]
+ExecStart=docker-registry serve /root/registry.yaml
+[Install]
+WantedBy=multi-user.target
+END
+  systemctl enable --now registry
   curl -fsS --retry 60 --retry-delay 1 --retry-connrefused "$api/"
   version=$(kubeadm version -o short)
   for name in kube-apiserver kube-controller-manager kube-scheduler; do push "$name" "$version" null '' "$programs/$name"; done
