@@ -22,6 +22,7 @@ BUCKET = "keybuzz-probe"
 OBJECT_BYTES = 16384
 # Through each endpoint.
 WRITES_PER_SECOND = 5
+SLOW_WRITES_PER_SECOND = 2
 
 
 def build_curl(*options, body=b""):
@@ -99,10 +100,11 @@ class Driver(BaseDriver):
     def start_uploads(self, endpoint):
         # Unlike stdout, stderr is not buffered.
         report = ["-w", "%{stderr}%{http_code}\n"]
-        timing = ["--rate", f"{WRITES_PER_SECOND}/s", "--connect-timeout", "1", "--max-time", "3"]
+        rate = SLOW_WRITES_PER_SECOND if self.is_slow else WRITES_PER_SECOND
+        timing = ["--rate", f"{rate}/s", "--connect-timeout", "1", "--max-time", "3"]
         command = build_curl(*report, *timing, body=self.body.read_bytes())
         prefix = f"http://{self.endpoints[endpoint]}/{BUCKET}/{self.token}/{endpoint}"
-        numbers = range(int(self.settings["seconds"]) * WRITES_PER_SECOND)
+        numbers = range(int(self.settings["seconds"]) * rate)
         pipe = subprocess.PIPE
         curl = subprocess.Popen(command, stdin=pipe, stdout=subprocess.DEVNULL, stderr=pipe, text=True)
         with curl.stdin:

@@ -2,7 +2,8 @@
 # needs: system.sh python.sh write_probe.py
 #
 # Purpose: write through the real endpoints while a node leaves and rejoins, then report the outage and lost writes.
-# Inputs: ACTION (start, stop or verdict), ENDPOINTS (name=address of each), OUTAGE_SECONDS (the longest acceptable outage).
+# Inputs: ACTION (start, stop or verdict), ENDPOINTS (name=address of each), OUTAGE_SECONDS (the longest acceptable outage),
+#         NODE (only around a restart, reboot or update).
 # Changes: a transient unit and a directory in /run; only the verdict, one word, stays there.
 #
 # A module's write-probe.sh needs its driver.py (see writes.py), and sets
@@ -39,6 +40,7 @@ start_probe() {
   remove_probe
   umask 077
   mkdir "$PROBE_DIRECTORY"
+  if [[ -n ${NODE:-} ]]; then PROBE_SETTINGS+=(pace=slow); fi
   run_python write_probe.prepare "$PROBE_DIRECTORY" "${PROBE_ENDPOINTS[*]}" "${SERVERS[*]}" "${PROBE_SETTINGS[@]}"
   printf '%s' "${PYTHON_FILES['loader.py']}" >"$PROBE_DIRECTORY/loader.py"
   print_bundle >"$PROBE_DIRECTORY/bundle"

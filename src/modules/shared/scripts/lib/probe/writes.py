@@ -44,8 +44,16 @@ class BaseDriver(ABC):
     has_primary = False
     # Whether the clients of an endpoint that has closed its connections move to another.
     clients_move = False
-    # Seconds between two writes through one endpoint.
-    interval = 0.025
+
+    @property
+    def is_slow(self):
+        """Whether to write less often: an update can take many minutes, and every write is read back afterwards."""
+        return self.settings.get("pace") == "slow"
+
+    @property
+    def interval(self):
+        """Seconds between two writes through one endpoint."""
+        return 0.1 if self.is_slow else 0.025
 
     @abstractmethod
     def prepare(self) -> None:
