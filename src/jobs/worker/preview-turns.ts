@@ -126,8 +126,8 @@ async function previewTurn(job: PreviewJob, turn: Turn): Promise<TurnPreview> {
   const isStillOut = survey.changes.some(({ kind }) => kind === 'rejoin');
   const needed = run.plan.steps
     .filter((one) => one.onlyFor === undefined || needs.includes(one.onlyFor) || (isStillOut && isAlways(one)))
-    // Nobody has allowed test writes to any other module, and its nodes may never have been installed.
-    .filter((one) => (isMeasurement(one) || 'without' in one ? isManaged(one.of) : true));
+    // Nobody has allowed test writes to any other module.
+    .filter((one) => !isMeasurement(one) || isManaged(one.of));
   const [refusal, previews] = await Promise.all([
     askClusters(job, turn, managed, needed),
     previewSteps(
@@ -138,9 +138,11 @@ async function previewTurn(job: PreviewJob, turn: Turn): Promise<TurnPreview> {
   const problem = refusal ?? sortProblems(previews)[0] ?? previews.find(({ leftOut }) => leftOut)?.leftOut;
   if (problem !== undefined) return { ...nothing, problem };
 
-  const steps = needed.filter(
-    (one) => !isMeasurement(one) || previews.some(({ leavesIn }) => leavesIn === one.measures),
-  );
+  const leaving = needed.filter(({ id }) => previews.some(({ leavesIn }) => leavesIn === id));
+  const steps = needed
+    .filter((one) => !isMeasurement(one) || leaving.some(({ id }) => id === one.measures))
+    // The nodes of an unmanaged module may never have been installed, unless this one has a cluster to leave.
+    .filter((one) => !('without' in one) || isManaged(one.of) || leaving.some(({ onlyFor }) => onlyFor === one.of));
   const probes = await previewSteps(job, steps.filter(isMeasurement));
   const returns = isStillOut ? await previewReturns(job, steps) : [];
   const all = [survey, ...previews, ...returns, ...probes.filter(({ problems }) => problems.length === 0)];
@@ -218,7 +220,7 @@ export async function decideTurn(
   const peers = listPeers(turn, turns);
   const maySettle =
     peers.some(({ status }) => status === 'done') && peers.every((peer) => state.turns?.[peer.host]?.is !== 'left-out');
-  const deadlineMs = performance.now() + (maySettle ? SETTLING_MS : 0);
+  let deadlineMs: number | undefined;
   const { steps: planned } = turn.run.plan;
   const baselineIds = planned.flatMap((step) => (step.kind === 'checks' ? (step.asBefore ?? []) : []));
 
@@ -237,6 +239,8 @@ export async function decideTurn(
         fix: `${freeze.fix} Then type \`resume ${state.runId}\`.`,
       });
     }
+    // Counted from the first answer, so that a single check that times out doesn't leave a host out.
+    deadlineMs ??= performance.now() + (maySettle ? SETTLING_MS : ASK_AGAIN_MS);
     if (problem !== undefined && performance.now() < deadlineMs) {
       await delay(ASK_AGAIN_MS, undefined, { signal });
       continue;
