@@ -71,9 +71,9 @@ export interface WholePlatform extends Movable {
 }
 
 /** Writes servers.tsv with only these hosts, and a platform.yaml that points to the mirror. */
-async function writeInventory(directory: string, downloads: string): Promise<string> {
+async function writeInventory(directory: string, hosts: readonly string[], downloads: string): Promise<string> {
   const [header = '', ...rows] = (await readFile(join(ROOT, 'inventory/servers.tsv'), 'utf8')).split('\n');
-  const kept = rows.filter((row) => ROLES.includes(row.split('\t')[2] ?? ''));
+  const kept = rows.filter((row) => hosts.includes(row.split('\t')[2] ?? ''));
   const file = join(directory, 'servers.tsv');
   await writeFile(file, `${[header, ...kept].join('\n')}\n`);
   await writeFile(join(directory, 'platform.yaml'), `${downloads}apps:\n${APPS.join('')}`);
@@ -121,10 +121,23 @@ async function startNetworkServices(netns: string, hetzner: HetznerSandbox, clos
   }
 }
 
+/** What a test needs of the platform. */
+export interface PlatformOptions {
+  /** Hosts without a role in any module. */
+  otherHosts?: readonly string[];
+  /** Whether the test deploys base and K3s too, which is the default. */
+  deploysAll?: boolean;
+}
+
 /**
- * Opens the platform with empty hosts. K3s hosts get the fake's dependencies, and all hosts a route to the resolvers.
+ * Opens the platform with empty hosts. For `deploy all`, K3s hosts get the fake's dependencies, and all hosts a route
+ * to the resolvers.
  */
-export async function openWholePlatform(): Promise<WholePlatform> {
+export async function openWholePlatform({
+  otherHosts = [],
+  deploysAll = true,
+}: PlatformOptions = {}): Promise<WholePlatform> {
+  const hosts = [...ROLES, ...otherHosts];
   const closers: Closer[] = [];
   const close = async () => {
     for (const one of closers.reverse()) await one();
@@ -134,7 +147,7 @@ export async function openWholePlatform(): Promise<WholePlatform> {
     closers.push(() => mirror.close());
     const directory = await mkdtemp(join(tmpdir(), 'keybuzz-fleet-whole-'));
     closers.push(() => rm(directory, { recursive: true }));
-    const inventoryFile = await writeInventory(directory, mirror.downloads);
+    const inventoryFile = await writeInventory(directory, hosts, mirror.downloads);
     const inventory = loadInventory(inventoryFile);
     const servers = inventory.hosts.map(({ name, privateIp }) => ({ name, privateIp }));
     const addressByName = new Map(servers.map(({ name, privateIp }) => [name, privateIp]));
@@ -145,7 +158,7 @@ export async function openWholePlatform(): Promise<WholePlatform> {
     });
     closers.push(() => hetzner.close());
     const environment = { HCLOUD_TOKEN: hetzner.token, HCLOUD_ENDPOINT: hetzner.endpoint };
-    const real = await openMovable(ROLES, { inventoryFile, environment, hasBase: true });
+    const real = await openMovable(hosts, { inventoryFile, environment, hasBase: deploysAll });
     closers.push(() => real.close());
     await startNetworkServices(real.fleet.netns, hetzner, closers);
     const on = async (host: string, shell: string) => {
@@ -153,13 +166,15 @@ export async function openWholePlatform(): Promise<WholePlatform> {
       if (exitCode !== 0) throw new Error(`${shell} on ${host}: exit ${exitCode}: ${stdout}${stderr}`);
       return stdout.trim();
     };
-    await Promise.all(ROLES.map((host) => on(host, `ip route add ${RESOLVER_NETWORK} dev enp7s0`)));
-    for (const host of K3S_HOSTS) await on(host, `{ ${INSTALL_STAND_IN}; } >/dev/null 2>&1`);
+    if (deploysAll) {
+      await Promise.all(hosts.map((host) => on(host, `ip route add ${RESOLVER_NETWORK} dev enp7s0`)));
+      for (const host of K3S_HOSTS) await on(host, `{ ${INSTALL_STAND_IN}; } >/dev/null 2>&1`);
+    }
     const credential = async (module: string, name: string) => {
       const file = await readFile(join(real.credentialsDirectory, `${module}.env`), 'utf8');
       return new RegExp(`^${name}=(.+)$`, 'm').exec(file)?.[1] ?? '';
     };
-    return { ...real, hosts: ROLES, inventory, hetzner, on, credential, close };
+    return { ...real, hosts, inventory, hetzner, on, credential, close };
   } catch (error) {
     await close();
     throw error;
