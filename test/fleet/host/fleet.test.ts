@@ -130,6 +130,14 @@ describe('the fleet', () => {
     expect(await pings(redis1, redis3)).toBe(true);
   });
 
+  it("keeps the bridge's MAC address when hosts reboot", async () => {
+    const readBridge = () =>
+      execFileSync('ip', ['-n', fleet.netns, '-brief', 'link', 'show', 'br0'], { encoding: 'utf8' });
+    const before = readBridge();
+    for (const { name } of fleet.hosts) await fleet.reboot(name);
+    expect(readBridge()).toBe(before);
+  });
+
   it('shuts a host down cleanly, so that its services stop by themselves', async () => {
     const stopper = '-p ExecStop=\'/bin/sh -c "echo orderly >/var/lib/stopped"\'';
     await fleet.exec(redis2, `systemd-run --quiet --unit=fleet-stop ${stopper} sleep infinity`);

@@ -6,6 +6,9 @@ const installAddress = '10.0.0.250';
 /** Its address if install-01 itself is one of the hosts. */
 export const besideInstallAddress = '10.0.0.254';
 
+/** Without one, a bridge takes that of a port. It would change when that host reboots, and ARP caches would be stale. */
+const bridgeMac = '02:00:00:00:00:01';
+
 /** Whether the fleet's namespace exists. */
 export function hasNamespace(name: string): boolean {
   return existsSync(`/run/netns/${name}`);
@@ -37,7 +40,9 @@ export async function ensureNamespace(name: string, installIsBooted: boolean): P
   if (!hasNamespace(name)) await ip('netns', 'add', name);
   await ip('-n', name, 'link', 'set', 'lo', 'up');
   const bridge = await run(['ip', '-n', name, 'link', 'show', 'br0']);
-  if (bridge.exitCode !== 0) await ip('-n', name, 'link', 'add', 'br0', 'type', 'bridge', 'forward_delay', '0');
+  if (bridge.exitCode !== 0) {
+    await ip('-n', name, 'link', 'add', 'br0', 'address', bridgeMac, 'type', 'bridge', 'forward_delay', '0');
+  }
   await ip('-n', name, 'link', 'set', 'br0', 'up');
   const [own, other] = installIsBooted
     ? [besideInstallAddress, installAddress]

@@ -38,11 +38,7 @@ async function plugIn(pid: number, { addresses }: Application): Promise<void> {
   const address = addresses[0]?.host.replace(/\d+\.\d+$/, `250.${started}`) ?? '';
   const ip = (commands: string[], inside: string[] = []) =>
     must([...inside, 'ip', '-batch', '-'], { input: commands.join('\n') });
-  // A bridge takes the lowest MAC address of its ports, and a change would cut the worker off.
-  await ip([
-    `link add ${port} address fe:ff:ff:ff:ff:ff type veth peer name enp7s0 netns ${pid}`,
-    `link set ${port} master br0 up`,
-  ]);
+  await ip([`link add ${port} type veth peer name enp7s0 netns ${pid}`, `link set ${port} master br0 up`]);
   await ip([`address add ${address}/16 dev enp7s0`, 'link set enp7s0 up'], ['nsenter', '-n', '-t', `${pid}`]);
 }
 
