@@ -7,7 +7,7 @@ import type { Closer } from '../../src/jobs/index.ts';
 import { PROGRAM } from '../../src/modules/k3s/constants.ts';
 import { listBalancers } from '../../src/modules/lb/balancers.ts';
 import { SERVER_PIN } from '../../src/modules/minio/pin.ts';
-import { startBalancer } from './balancers.ts';
+import { startBalancer } from './platform/balancers.ts';
 import { startDns } from './host/dns.ts';
 import { startMirror } from './host/mirror.ts';
 import { run } from './host/process.ts';

@@ -1,7 +1,7 @@
 import { planRestore, planWithSource } from '../../src/commands/planning/backups.ts';
 import { planEnroll, planRequest, type ModuleRequest, type PlanSources } from '../../src/commands/planning/plan.ts';
 import { planPower } from '../../src/commands/planning/power.ts';
-import { planUpdate } from '../../src/commands/planning/rollout.ts';
+import { planUpdate } from '../../src/commands/planning/rolling.ts';
 import { planLogs, planRestart, planServices } from '../../src/commands/planning/services.ts';
 import { withAdopted } from '../../src/modules/contract/adopted.ts';
 import { listVerbs, type Module } from '../../src/modules/contract/module.ts';

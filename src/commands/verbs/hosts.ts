@@ -4,7 +4,7 @@ import { ALL_PACKAGES, BREAK_GLASS_FLAGS, HOST, MODULE_HOST_OR_ALL } from '../gr
 import type { Flag } from '../grammar/spec.ts';
 import { planEnroll } from '../planning/plan.ts';
 import { planPower } from '../planning/power.ts';
-import { planUpdate } from '../planning/rollout.ts';
+import { planUpdate } from '../planning/rolling.ts';
 import { authorise } from '../policy/request-context.ts';
 import { plannedVerb } from './planned-verb.ts';
 import { verb } from './verb.ts';

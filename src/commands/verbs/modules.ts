@@ -12,7 +12,7 @@ import {
 import type { Flag } from '../grammar/spec.ts';
 import { planWithSource } from '../planning/backups.ts';
 import { planRequest } from '../planning/plan.ts';
-import { planUpdate } from '../planning/rollout.ts';
+import { planUpdate } from '../planning/rolling.ts';
 import { plannedVerb } from './planned-verb.ts';
 import type { Verb } from './verb.ts';
 

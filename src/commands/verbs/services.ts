@@ -1,6 +1,6 @@
 import { hostNamed } from '../../inventory/index.ts';
 import { BREAK_GLASS_FLAGS, HOST, optional, usageError } from '../grammar/parameters.ts';
-import { planRollingRestart } from '../planning/rollout.ts';
+import { planRollingRestart } from '../planning/rolling.ts';
 import { planRestart, planServices } from '../planning/services.ts';
 import { plannedVerb, preparePlanned } from './planned-verb.ts';
 import { verb, type Verb } from './verb.ts';

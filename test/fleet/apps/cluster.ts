@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { DEFAULT_PLATFORM } from '../../../src/inventory/index.ts';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { isOver, describeOutcome } from '../../helpers/slack/runs.ts';
-import { startBalancer, type Balancer } from '../balancers.ts';
+import { startBalancer, type Balancer } from '../platform/balancers.ts';
 import { MASTERS } from '../k3s/cluster.ts';
 import { REGISTRY, startCluster, type Cluster } from '../kubernetes/cluster.ts';
 import { command, openMovable, type Movable } from '../operator.ts';

@@ -1,4 +1,4 @@
-import type { Balancer } from '../balancers.ts';
+import type { Balancer } from '../platform/balancers.ts';
 import type { InjectedFault } from '../injected.ts';
 import { KUBECTL } from '../kubernetes/cluster.ts';
 import { MASTER } from './cluster.ts';

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { listBalancers } from '../../../src/modules/lb/balancers.ts';
 import { describeOutcome, hasStopped } from '../../helpers/slack/runs.ts';
-import { startBalancer, type Balancer } from '../balancers.ts';
+import { startBalancer, type Balancer } from '../platform/balancers.ts';
 import { clusterOn } from '../kubernetes/cluster.ts';
 import { describeLong } from '../long.ts';
 import { SERVERS as MINIO_NODES } from '../minio/cluster.ts';

@@ -74,6 +74,7 @@ describe('a deployed Redis, node by node', () => {
 
     await real.decide('operator', paused, 'abandon');
     const again = await command(real, 'update redis');
-    expect(listTurns(again).flatMap(({ host, status }) => (status === 'left-out' ? host : []))).toEqual(NODES);
+    const leftOut = listTurns(again).flatMap(({ host, status }) => (status === 'left-out' ? host : []));
+    expect([again.ending?.ending, leftOut]).toEqual(['refused', NODES.filter((host) => host !== first)]);
   });
 });

@@ -4,7 +4,10 @@ import { shell } from '../shell.ts';
 import { listMade, rollWitnessed } from './results.ts';
 
 it.each([
-  ...[DEPLOYED.postgresql, DEPLOYED.mariadb, DEPLOYED.rabbitmq, DEPLOYED.minio].map((one) => ({ ...one, how: 'deployed' })),
+  ...[DEPLOYED.postgresql, DEPLOYED.mariadb, DEPLOYED.rabbitmq, DEPLOYED.minio].map((one) => ({
+    ...one,
+    how: 'deployed',
+  })),
   { ...ADOPTED.postgresql, how: 'adopted' },
 ])('restarts each node of the $how $name once, and loses no write', async (target) => {
   const { name, servers, service, preparation = 'true' } = target;

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { planRollingRestart, planUpdate } from '../../../src/commands/planning/rollout.ts';
+import { planRollingRestart, planUpdate } from '../../../src/commands/planning/rolling.ts';
 import type { NextAction } from '../../../src/jobs/run/decide.ts';
 import { listTurns } from '../../../src/jobs/run/turns.ts';
 import { listStages, type Plan } from '../../../src/modules/contract/plan.ts';

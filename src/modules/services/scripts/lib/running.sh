@@ -76,7 +76,7 @@ is_settled() { is_stable || service_is_down; }
 # fail_with_log <what the service did not do>: only for steps whose output is redacted like that of `logs`.
 fail_with_log() {
   service_logs 20 || true
-  fail "$SERVICE did not $1." "Fix it, then resume the run. To go on without it, mask the unit or remove the container."
+  fail "$SERVICE did not $1." "Fix it, then resume the run. To continue without it, mask the unit or remove the container."
 }
 
 # start_noted: starts all of them before it fails for one.

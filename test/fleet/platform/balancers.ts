@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';
-import { run } from './host/process.ts';
+import { run } from '../host/process.ts';
 
 /** Addresses of the hosts that a port's connections can go to. */
 export type Targets = (port: number) => readonly string[];

@@ -59,7 +59,7 @@ function listSteps(host: Host, inputs: Inputs, sources: PlanSources): Step[] {
         timeoutSeconds: SERVICES_SECONDS,
         ...task,
       },
-      { name: hostServices.name, inputs: { ...inputs, ACTION: id } },
+      { name: hostServices.name, inputs: { ...inputs, ACTION: id, APPROVED: [] } },
     );
   const clusters = listClusters(host, sources).filter((module) => modulesOn(host, sources).includes(module));
   // Checking base would suppress its alerts for all hosts, for as long as any has its turn.
