@@ -15,7 +15,9 @@ it.each([
   try {
     await Promise.all(Object.keys(servers).map((host) => shell(real.fleet, host, preparation)));
     await build();
-    const made = listMade(await rollWitnessed(real, name, `restart ${name}`));
+    // After any failover, the running fleet's PgBouncer waits 15 s before it reconnects.
+    const pauseSecondsMax = target.how === 'adopted' ? 20 : 10;
+    const made = listMade(await rollWitnessed(real, name, `restart ${name}`, pauseSecondsMax));
     expect(made.filter((change) => change === `service ${service} restart`)).toHaveLength(3);
     expect(made.filter((change) => change.startsWith('primary'))).toHaveLength(name === 'postgresql' ? 1 : 0);
   } finally {

@@ -22,15 +22,20 @@ export async function roll(real: RealDeployment, text: string): Promise<RunState
   throw new Error([`${text}: ${describeOutcome(run)}`, ...missed].join('\n'));
 }
 
-/** The same while the witness writes: it may lose nothing, and pause neither for 10 s nor for longer than the run reports. */
-export async function rollWitnessed(real: RealDeployment, module: WitnessedModule, text: string): Promise<RunState> {
+/** The same while the witness writes: it may lose nothing, and pause no longer than the limit or than the run reports. */
+export async function rollWitnessed(
+  real: RealDeployment,
+  module: WitnessedModule,
+  text: string,
+  pauseSecondsMax = 10,
+): Promise<RunState> {
   return witnessed(
     await describeApplication(real, module),
     () => roll(real, text),
     ({ steps }) => {
       const outages = steps.flatMap(({ hosts }) => hosts.map(({ facts }) => Number(facts['outage-seconds'] ?? 0)));
       // The witness tolerates one second more.
-      return { outageSeconds: Math.min(9, Math.max(...outages)) };
+      return { outageSeconds: Math.min(pauseSecondsMax - 1, Math.max(...outages)) };
     },
   );
 }
