@@ -112,7 +112,10 @@ async function playUpdate(visitor: Visitor, takeScreenshot: TakeScreenshot): Pro
   const { page, newest } = visitor;
   await visitor.actAs('Olga');
   await visitor.ask('/keybuzz update all', ['Anne']);
-  await page.getByText(/\d\d of 52 hosts done/).waitFor();
+  await page
+    .getByText(/\d\d of 52 hosts done/)
+    .first()
+    .waitFor();
   await takeScreenshot('update');
   await newest('Updated 52 hosts').waitFor({ timeout: UPDATE_MS });
   const thread = await visitor.openThread('Updated 52 hosts');
