@@ -68,11 +68,18 @@ every_endpoint_writes() {
   done
 }
 
+count_writes() { grep -sHc ' ok ' "$PROBE_DIRECTORY"/log-* || true; }
+
+# has_new_writes <earlier output of count_writes>: each endpoint has acknowledged another write since.
+has_new_writes() { ! grep -qxF -- "$1" <<<"$(count_writes)"; }
+
 # stop_probe: stops the writer, if there is one, and reports. As clean-up it must succeed
 # whatever was lost, so another step fails because of the verdict.
 stop_probe() {
   local end was_writing=false
   if ! applying; then return 0; fi
+  # A restarted node can be back before a slow proxy has followed the failover, and the rest of that pause counts, too.
+  if [[ -n ${NODE:-} ]] && unit_is "$PROBE_UNIT" active; then wait_for 30 has_new_writes "$(count_writes)" || true; fi
   read -r end _ </proc/uptime
   # The silence of a writer that has ended early would count as an outage.
   if systemctl is-active --quiet "$PROBE_UNIT"; then was_writing=true; fi
