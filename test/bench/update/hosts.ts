@@ -26,7 +26,7 @@ export const GROUPS = {
   postgresql: { hosts: Object.keys(POSTGRESQL), updated: 'postgresql-17' },
   redis: { hosts: Object.keys(REDIS), updated: 'redis-server' },
   mariadb: { hosts: Object.keys(MARIADB), updated: 'mariadb-server' },
-  proxysql: { hosts: Object.keys(PROXYSQL), updated: 'proxysql' },
+  proxysql: { hosts: Object.keys(PROXYSQL), updated: 'mariadb-client' },
   bastion: { hosts: [PROBE_HOST], updated: 'gzip' },
 };
 
