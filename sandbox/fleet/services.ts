@@ -122,7 +122,7 @@ function planUpdate(call: Call): string[] {
     return host.isOut ? [`::change rejoin ${host.name} brought back after an unfinished run`] : [];
   const reboot =
     restarts === 'none'
-      ? ['::check remark warn - A reboot is still needed for linux-image-amd64: update the host by its name']
+      ? [`::check remark warn - A reboot is still needed for linux-image-amd64: type update ${host.name}`]
       : ['::fact reboots linux-image-amd64', `::fact interrupts ${listOpenPorts(host).join()}`];
   return [...(host.updates === 'offered' ? UPDATES : []), ...reboot];
 }

@@ -85,9 +85,9 @@ find_node() {
 
 report_outdated() {
   if [[ -n $REBOOT_CAUSE ]]; then
-    remark "A reboot is still needed for $REBOOT_CAUSE: update the host by its name"
+    remark "A reboot is still needed for $REBOOT_CAUSE: type update $HOST"
   elif ((${#TO_RESTART[@]} > 0)); then
-    remark "Old code keeps running in ${TO_RESTART[*]}: update the host by its name"
+    remark "Old code keeps running in ${TO_RESTART[*]}: type update $HOST"
   fi
 }
 
