@@ -1,6 +1,7 @@
 import { deepStrictEqual } from 'node:assert';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { DEFAULT_PLATFORM } from '../../../src/inventory/index.ts';
 import { CREDENTIALS as REDIS_CREDENTIALS, type RealDeployment } from '../../fleet/deployment.ts';
 import { SERVERS as MARIADB, SMALL_CACHE } from '../../fleet/mariadb/cluster.ts';
 import { openMovable, type Movable } from '../../fleet/operator.ts';
@@ -51,6 +52,11 @@ export async function installTools({ fleet }: RealDeployment): Promise<void> {
   const install = 'apt-get -q update && DEBIAN_FRONTEND=noninteractive apt-get install -qy --no-install-recommends';
   await Promise.all(HOSTS.map((host) => shell(fleet, host, `${install} curl python3-apt`)));
   await shell(fleet, PROBE_HOST, `${install} python3-pymysql python3-redis`);
+}
+
+/** Without a host at this address, each of ProxySQL's checks would wait for its load balancer until it times out. */
+export async function occupyBalancerAddress({ fleet }: RealDeployment): Promise<void> {
+  await shell(fleet, PROBE_HOST, `ip address add ${DEFAULT_PLATFORM.loadBalancers.mariadb.address}/32 dev enp7s0`);
 }
 
 /** Makes each boot take this much longer, without using a processor: like the firmware and kernel of a server. */

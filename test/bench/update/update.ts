@@ -1,3 +1,4 @@
+import { cpus } from 'node:os';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { proxysql } from '../../../src/modules/proxysql/index.ts';
@@ -11,7 +12,16 @@ import type { Bench } from '../bench.ts';
 import { untilQuiet } from '../fanout/quiet.ts';
 import { computeSpread, shown, type Figure } from '../stats.ts';
 import { runPlaybook } from './ansible.ts';
-import { delayBoots, HOSTS, installTools, makeOutdated, openHosts, readExpectation, requireUpdated } from './hosts.ts';
+import {
+  delayBoots,
+  HOSTS,
+  installTools,
+  makeOutdated,
+  occupyBalancerAddress,
+  openHosts,
+  readExpectation,
+  requireUpdated,
+} from './hosts.ts';
 
 /** An update may take this share of the playbook's time. */
 const SHARE_MAX = 0.5;
@@ -27,17 +37,25 @@ async function untilHealthy(real: Movable): Promise<void> {
   }
 }
 
-/** Times an update of outdated hosts, in seconds. Throws unless it does all of its work. */
-async function measure(real: Movable, update: () => Promise<unknown>): Promise<number> {
+/** Of the whole machine, including the hosts. */
+const readCpuSeconds = () => cpus().reduce((sum, { times }) => sum + times.user + times.nice + times.sys, 0) / 1000;
+
+/** Times an update of outdated hosts. Throws unless it does all of its work. */
+async function measure(
+  real: Movable,
+  update: () => Promise<unknown>,
+): Promise<{ seconds: number; cpuSeconds: number }> {
   await makeOutdated(real);
   const expectation = await readExpectation(real);
   await untilQuiet();
   const start = performance.now();
+  const cpuBefore = readCpuSeconds();
   await update();
+  const cpuSeconds = readCpuSeconds() - cpuBefore;
   const seconds = (performance.now() - start) / 1000;
   await requireUpdated(real, expectation);
   await untilHealthy(real);
-  return seconds;
+  return { seconds, cpuSeconds };
 }
 
 /** Compares `update all` from Slack with a playbook that updates and reboots one host at a time. */
@@ -48,6 +66,7 @@ export const bench: Bench = {
     const real = await openHosts(directory);
     try {
       await installTools(real);
+      await occupyBalancerAddress(real);
       for (const { name } of CLUSTERS) {
         progress(`deploys ${name}`);
         const outcome = describeOutcome(await deployModule(real, name));
@@ -56,18 +75,20 @@ export const bench: Bench = {
       const { password } = await describeApplication(real, 'proxysql');
       const compare = async (boot: string): Promise<Figure[]> => {
         const ours = await measure(real, () => roll(real, 'update all'));
-        progress(`${boot}, keybuzz: ${shown(ours)} s`);
+        progress(`${boot}, keybuzz: ${shown(ours.seconds)} s`);
         const theirs = await measure(real, () => runPlaybook(directory, password));
-        progress(`${boot}, ansible: ${shown(theirs)} s`);
+        progress(`${boot}, ansible: ${shown(theirs.seconds)} s`);
         return [
-          { what: `${boot}: keybuzz update all`, unit: 's', ...computeSpread([ours]) },
-          { what: `${boot}: ansible-playbook, serial: 1`, unit: 's', ...computeSpread([theirs]) },
+          { what: `${boot}: keybuzz update all`, unit: 's', ...computeSpread([ours.seconds]) },
+          { what: `${boot}: ansible-playbook, serial: 1`, unit: 's', ...computeSpread([theirs.seconds]) },
           {
             what: `${boot}: keybuzz / ansible-playbook`,
             unit: 'x',
             target: SHARE_MAX,
-            ...computeSpread([ours / theirs]),
+            ...computeSpread([ours.seconds / theirs.seconds]),
           },
+          { what: `${boot}: CPU time with keybuzz`, unit: 's', ...computeSpread([ours.cpuSeconds]) },
+          { what: `${boot}: CPU time with ansible-playbook`, unit: 's', ...computeSpread([theirs.cpuSeconds]) },
         ];
       };
       const quick = await compare('instant boot');
