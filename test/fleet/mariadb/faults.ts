@@ -18,6 +18,9 @@ const untilIs = (name: string, value: string): string => until(`show global stat
 
 const SYNCED = untilIs('wsrep_local_state', '4');
 
+/** Counts a transaction as soon as it is sent to the other nodes, before its certification. */
+const SENT = sql("show global status like 'wsrep_replicated'");
+
 const RESTARTED = `systemctl restart mariadb && ${SYNCED}`;
 
 /** A session that runs this and stays open, in its own unit. */
@@ -144,8 +147,9 @@ export const FAULTS: readonly InjectedFault[] = [
       LOCKED,
       `${ELSEWHERE} -e "insert into kept (host) values (1); update one set n = 1"`,
       untilIs('wsrep_local_recv_queue', '[1-9]'),
+      `sent=$(${SENT})`,
       `{ ${sql('update erpnext.one set n = 2')} & }`,
-      until('show processlist', 'Waiting for certification'),
+      `until [ "$(${SENT})" != "$sent" ]; do sleep 0.05; done`,
       'systemctl stop hold && wait',
       sql('drop table erpnext.one'),
     ].join(' && '),
