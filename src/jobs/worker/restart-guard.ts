@@ -1,3 +1,4 @@
+import { setTimeout as delay } from 'node:timers/promises';
 import { RefusedError } from '../../core/errors.ts';
 import { select } from '../../inventory/index.ts';
 import { requireRepair, withAdopted } from '../../modules/contract/adopted.ts';
@@ -19,6 +20,10 @@ import { readManagement } from '../audit/management.ts';
 import { refuseFutile } from './futile-guard.ts';
 
 const code = 'KEYBUZZ_RESTART_UNSAFE';
+
+/** How long a proxy may take to notice that a node has left, ms. With HAProxy's defaults it takes 6 s. */
+const REROUTING_MS = 30_000;
+const ASK_AGAIN_MS = 1_000;
 
 interface Service {
   host: string;
@@ -174,6 +179,20 @@ function findLostPeer(host: string, { results, hosts }: Answers): string | undef
   return hosts.find((one) => one.host !== host && one.outcome !== 'ok')?.reason;
 }
 
+/** Runs the checks after a node has left. A proxy that still routes to it looks as if it hung, so it gets time to notice. */
+async function askOnceRerouted(context: WorkerContext, module: Module, signal: AbortSignal): Promise<Answers> {
+  const role = module.roles?.proxies;
+  const proxies = role === undefined ? [] : select(context.inventory, role.hosts).map(({ name }) => name);
+  const deadlineMs = performance.now() + REROUTING_MS;
+  for (;;) {
+    const answers = await askChecks(context, { module }, signal);
+    const stopped = answers.results.flatMap((result) => result.stopped ?? []);
+    const isRerouting = stopped.some(({ host, isHung }) => isHung && proxies.includes(host));
+    if (!isRerouting || performance.now() > deadlineMs) return answers;
+    await delay(ASK_AGAIN_MS, undefined, { signal });
+  }
+}
+
 /** Why a host that has already left this module must not stop after all; undefined: it may. */
 export async function findLateObstacle(
   context: WorkerContext,
@@ -181,7 +200,7 @@ export async function findLateObstacle(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { module, host, must } = request;
-  const first = await askChecks(context, { module }, signal);
+  const first = await askOnceRerouted(context, module, signal);
   const lost = findLostPeer(host, first);
   if (lost !== undefined || areCausedBy(first.results, host)) return lost;
   const isPassing = notPassing(first.results, must).length === 0;
