@@ -44,7 +44,7 @@ describe('an update of an adopted Redis in containers, beside one without a rest
     expect((await onEach('apt-get -s upgrade')).join()).not.toContain('Inst ');
     expect(listMade(run).filter((change) => change.startsWith('primary'))).toHaveLength(1);
     for (const host of MEMBERS) expect(await listOldCode(real.fleet, host)).toEqual([]);
-    expect(real.slack.wire()).toContain('The image fleet is not updated');
+    expect(real.slack.wire()).toMatch(/The image fleet is not updated: it is [\w ]+ days? old/);
     expect(describeOutcome(await command(real, 'update redis'))).toBe('ok: Nothing to change.');
   });
 
@@ -54,6 +54,18 @@ describe('an update of an adopted Redis in containers, beside one without a rest
     await offerUpdates(real.fleet, ['haproxy-01'], ['psmisc'], { edit });
     await roll(real, 'update haproxy-01');
     expect(await real.sh('haproxy-01', CONTAINERS)).not.toContain('job');
+  });
+
+  it('lets an adopted container finish saving before a reboot', async () => {
+    const slow = `bash -c 'trap "sleep 15; echo saved; exit" TERM; sleep infinity & wait'`;
+    await real.sh(
+      'haproxy-02',
+      `docker run -d --network none --restart unless-stopped --name slow ${IMAGE} ${slow}
+      echo 9 docker slow >>/var/lib/keybuzz/services; touch /run/reboot-required`,
+    );
+    await roll(real, 'update haproxy-02');
+    expect(await real.sh('haproxy-02', 'docker logs slow')).toContain('saved');
+    expect(await real.sh('haproxy-02', CONTAINERS)).toContain('slow');
   });
 
   it('refuses a reboot that would delete a container', async () => {

@@ -72,8 +72,17 @@ restart_services() {
 }
 
 prepare_reboot() {
+  local name job
+  local -a jobs=()
   printf '%s %s\n' "$(find_new_kernel)" "$(</proc/sys/kernel/random/boot_id)" >"$KERNEL_NOTE"
   if find_listener 8008; then stop_raft_node "$(ports_of "$SERVICE")"; fi
+  # The shutdown would kill a database that takes more than Docker's 10 s to save its data.
+  for name in $(list_running_containers); do
+    if ! use_listed "$name" || [[ $RUNTIME != docker ]] || ! is_adopted || ! is_up; then continue; fi
+    service_stop &
+    jobs+=("$!")
+  done
+  for job in "${jobs[@]}"; do wait "$job"; done
 }
 
 main() {

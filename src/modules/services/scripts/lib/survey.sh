@@ -92,10 +92,15 @@ report_outdated() {
 }
 
 report_images() {
-  local name image seconds
+  local name image seconds age
   while read -r name image; do
     seconds=$(number "$(seconds_since_date "$(ask_docker image inspect --format '{{.Created}}' "$image")")") || continue
-    remark "The image $name is not updated (age in days: $((seconds / 86400)))"
+    case $((seconds / 86400)) in
+      0) age='less than a day' ;;
+      1) age='1 day' ;;
+      *) age="$((seconds / 86400)) days" ;;
+    esac
+    remark "The image $name is not updated: it is $age old"
   done < <(ask_docker ps --quiet | xargs -r timeout 10 docker inspect --format '{{.Config.Image}} {{.Image}}' | sort -u)
 }
 
