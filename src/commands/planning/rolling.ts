@@ -176,18 +176,26 @@ export function planUpdate(
   );
 }
 
+/** The ports by which the host's node is found; none if it has no node. An adopted ProxySQL may serve its clients on any. */
+function listNodePorts({ name, roles = {}, adoption }: Module, host: Host): string[] {
+  return Object.entries(roles).flatMap(([role, { hosts, ports }]) => {
+    const own = ports?.[name];
+    if (own === undefined || !matches(host, hosts)) return [];
+    const adopted = (adoption?.ports[role] ?? []).map((port) => port.replace('?', ''));
+    return [...new Set([...own, ...adopted])];
+  });
+}
+
 /** Plans the restart of every node of a cluster, but not of its HAProxy, which it shares. Throws CommandError for other modules. */
 export function planRollingRestart(module: Module, sources: PlanSources): PlannedRun {
   const { name } = module;
-  const listPorts = (host: Host) =>
-    listRoles(module).flatMap(({ hosts, ports }) => (matches(host, hosts) ? (ports?.[name] ?? []) : []));
   if (module.leave === undefined || module.roles === undefined) {
     throw new CommandError(`${name} has no nodes to restart.`, {
       code: 'KEYBUZZ_VERB_NOT_OFFERED',
       fix: 'To restart a single service, type `restart <host> <service>`.',
     });
   }
-  const hosts = module.hosts(sources.inventory).filter((host) => listPorts(host).length > 0);
-  const getInputs = (host: Host) => ({ PACKAGES: 'none', RESTARTS: 'node', NODE_PORTS: listPorts(host) });
+  const hosts = module.hosts(sources.inventory).filter((host) => listNodePorts(module, host).length > 0);
+  const getInputs = (host: Host) => ({ PACKAGES: 'none', RESTARTS: 'node', NODE_PORTS: listNodePorts(module, host) });
   return planTurns({ title: `restart ${name}`, verb: 'restart', subject: name }, hosts, getInputs, sources);
 }

@@ -5,6 +5,7 @@ import { watchedWhile } from '../canary.ts';
 import { itLong } from '../long.ts';
 import { SERVERS, servers } from '../mariadb/cluster.ts';
 import { proxies } from '../proxysql/cluster.ts';
+import { listMade, roll } from '../update/results.ts';
 import { askRoot, expectAdopted, expectRefused, IMPORTS, startGalera } from './mariadb.ts';
 import { DOCKER_RUN, IMAGE, openRunningFleet, type RunningFleet } from './running-fleet.ts';
 
@@ -34,6 +35,10 @@ DEBIAN_FRONTEND=noninteractive apt-get -qqy --no-install-recommends install prox
 systemctl start proxysql
 ${configureProxy('mariadb')}`;
 
+/** Without them, the fake would have no writer after a restart. */
+const SAVE_HOSTGROUPS = `mariadb --skip-ssl -h 127.0.0.1 -P 6032 -uadmin -padmin -e "
+  insert into mysql_galera_hostgroups values (10, 20, 30, 40, 1, 1, 0, 0); load mysql servers to runtime; save mysql servers to disk"`;
+
 describe('ProxySQL, adopted without failover and played by our fake', () => {
   let real: RunningFleet;
 
@@ -41,21 +46,27 @@ describe('ProxySQL, adopted without failover and played by our fake', () => {
     await real.close();
   });
 
-  itLong('in a container, then as a unit on port 6033; MariaDB can be adopted after it', async () => {
-    real = await openRunningFleet([...servers, ...proxies], IMPORTS);
-    await startGalera(real);
-    await askRoot(real, 'maria-01', "create user monitor identified by 'monitor'");
-    const faults = ['admin', 'admin-closed', 'galera-hostgroups', 'one-writer'].map((check) => `${check}: fail`);
-    const adopt = () => expectAdopted(real, 'proxysql', proxies, [...faults, 'load-balancer: warn']);
-    for (const layout of [PROXY_CONTAINER, PROXY_UNIT]) {
-      await Promise.all(proxies.map((host) => real.sh(host, layout)));
-      expect(await watchedWhile(real.fleet, proxies, adopt)).toEqual([]);
-    }
-    for (const verb of ['failover', 'drill']) {
-      await expectRefused(real, `${verb} proxysql`, `\`${verb}\` is not tested on an adopted ProxySQL`);
-    }
-    await expectRefused(real, 'deploy proxysql', 'deploy proxysql: it was adopted');
-    await real.expectNoHarm();
-    await expectAdopted(real, 'mariadb', servers, ['restart-safe: fail']);
-  });
+  itLong(
+    'in a container, then as a unit on port 6033, which can be restarted; MariaDB can be adopted after it',
+    async () => {
+      real = await openRunningFleet([...servers, ...proxies], IMPORTS);
+      await startGalera(real);
+      await askRoot(real, 'maria-01', "create user monitor identified by 'monitor'");
+      const faults = ['admin', 'admin-closed', 'galera-hostgroups', 'one-writer'].map((check) => `${check}: fail`);
+      const adopt = () => expectAdopted(real, 'proxysql', proxies, [...faults, 'load-balancer: warn']);
+      for (const layout of [PROXY_CONTAINER, PROXY_UNIT]) {
+        await Promise.all(proxies.map((host) => real.sh(host, layout)));
+        expect(await watchedWhile(real.fleet, proxies, adopt)).toEqual([]);
+      }
+      for (const verb of ['failover', 'drill']) {
+        await expectRefused(real, `${verb} proxysql`, `\`${verb}\` is not tested on an adopted ProxySQL`);
+      }
+      await expectRefused(real, 'deploy proxysql', 'deploy proxysql: it was adopted');
+      await Promise.all(proxies.map((host) => real.sh(host, SAVE_HOSTGROUPS)));
+      const made = listMade(await roll(real, 'restart proxysql'));
+      expect(made).toEqual(proxies.map(() => 'service proxysql.service restart'));
+      await real.expectNoHarm();
+      await expectAdopted(real, 'mariadb', servers, ['restart-safe: fail']);
+    },
+  );
 });
