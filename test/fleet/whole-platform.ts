@@ -70,13 +70,13 @@ export interface WholePlatform extends Movable {
   credential(module: string, name: string): Promise<string>;
 }
 
-/** Writes servers.tsv with only these hosts, and a platform.yaml that points to the mirror. */
-async function writeInventory(directory: string, hosts: readonly string[], downloads: string): Promise<string> {
+/** Writes servers.tsv with only these hosts, and platform.yaml beside it. Returns the path of the former. */
+export async function writeInventory(directory: string, hosts: readonly string[], platform: string): Promise<string> {
   const [header = '', ...rows] = (await readFile(join(ROOT, 'inventory/servers.tsv'), 'utf8')).split('\n');
   const kept = rows.filter((row) => hosts.includes(row.split('\t')[2] ?? ''));
   const file = join(directory, 'servers.tsv');
   await writeFile(file, `${[header, ...kept].join('\n')}\n`);
-  await writeFile(join(directory, 'platform.yaml'), `${downloads}apps:\n${APPS.join('')}`);
+  await writeFile(join(directory, 'platform.yaml'), platform);
   return file;
 }
 
@@ -147,7 +147,7 @@ export async function openWholePlatform({
     closers.push(() => mirror.close());
     const directory = await mkdtemp(join(tmpdir(), 'keybuzz-fleet-whole-'));
     closers.push(() => rm(directory, { recursive: true }));
-    const inventoryFile = await writeInventory(directory, hosts, mirror.downloads);
+    const inventoryFile = await writeInventory(directory, hosts, `${mirror.downloads}apps:\n${APPS.join('')}`);
     const inventory = loadInventory(inventoryFile);
     const servers = inventory.hosts.map(({ name, privateIp }) => ({ name, privateIp }));
     const addressByName = new Map(servers.map(({ name, privateIp }) => [name, privateIp]));

@@ -205,7 +205,7 @@ export const CHECKS: Check<Fleet>[] = [
       id: 'updates',
       title: 'Security updates are installed',
       failure: 'Security updates are missing',
-      criterion: `none waits for more than ${UPDATES_DAYS_MAX} days or for a module to install it; otherwise a warning`,
+      criterion: `none waits for more than ${UPDATES_DAYS_MAX} days or for a rolling update; otherwise a warning`,
       isBeyondDeploy: true,
       passText: (hosts) => `None overdue on ${hosts}`,
       test({ facts }) {

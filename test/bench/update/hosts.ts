@@ -1,6 +1,4 @@
 import { deepStrictEqual } from 'node:assert';
-import { readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
 import { DEFAULT_PLATFORM } from '../../../src/inventory/index.ts';
 import { CREDENTIALS as REDIS_CREDENTIALS, type RealDeployment } from '../../fleet/deployment.ts';
 import { SERVERS as MARIADB, SMALL_CACHE } from '../../fleet/mariadb/cluster.ts';
@@ -18,8 +16,7 @@ import { findRedisPrimary, SERVERS as REDIS } from '../../fleet/redis/moves.ts';
 import { shell } from '../../fleet/shell.ts';
 import { listOldCode, offerUpdates } from '../../fleet/update/offers.ts';
 import { BOOT_ID } from '../../fleet/update/results.ts';
-
-const INVENTORY = join(import.meta.dirname, '../../../inventory/servers.tsv');
+import { writeInventory } from '../../fleet/whole-platform.ts';
 
 /** The playbook's groups, and the package that is updated on each, along with the others from its source. */
 export const GROUPS = {
@@ -39,11 +36,7 @@ const REBOOTED = HOSTS.filter((host) => host !== PROBE_HOST);
 
 /** Opens a deployment whose inventory has only these hosts. They are still empty. */
 export async function openHosts(directory: string): Promise<Movable> {
-  const [header = '', ...rows] = (await readFile(INVENTORY, 'utf8')).split('\n');
-  const kept = rows.filter((row) => HOSTS.includes(row.split('\t')[2] ?? ''));
-  const inventoryFile = join(directory, 'servers.tsv');
-  await writeFile(inventoryFile, `${[header, ...kept].join('\n')}\n`);
-  await writeFile(join(directory, 'platform.yaml'), SMALL_CACHE);
+  const inventoryFile = await writeInventory(directory, HOSTS, SMALL_CACHE);
   return openMovable(HOSTS, { inventoryFile, credentials: { ...CREDENTIALS, ...REDIS_CREDENTIALS } });
 }
 

@@ -11,7 +11,7 @@ import { openInProcess } from '../in-process.ts';
 import { planSteps } from '../../modules/operations.ts';
 
 /** The machine's own address when install-01 is one of the hosts. */
-const OWN_ADDRESS = '10.0.0.254';
+export const OWN_ADDRESS = '10.0.0.254';
 
 /** Another domain, and a resolver that the hosts can reach. */
 export const TEST_PLATFORM = parsePlatform(

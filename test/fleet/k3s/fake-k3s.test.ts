@@ -8,6 +8,7 @@ import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
 import { runStatus, command, moveModule, resume, type Moved } from '../operator.ts';
 import { runScript } from '../run-script.ts';
+import { listMade, roll } from '../update/results.ts';
 import { planSteps } from '../../modules/operations.ts';
 import { CANARIES, kubectl, MASTERS, NODES, on, openK3s, UNITS, WORKERS, type K3sDeployment } from './cluster.ts';
 import { FAULTS, FIXTURES } from './faults.ts';
@@ -175,6 +176,14 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
       await whole();
     },
   );
+
+  itLong('drains, restarts and uncordons each node once in a restart of the module', async () => {
+    await whole();
+    const made = listMade(await roll(real, 'restart k3s'));
+    expect(made.filter((change) => /^service k3s(-agent)?.service restart$/.test(change))).toHaveLength(NODES.length);
+    expect(made.filter((change) => change.includes('drained'))).toHaveLength(NODES.length);
+    expect(await kubectl(real, 'get --raw /api/v1/nodes')).not.toMatch(/"unschedulable": ?true/);
+  });
 
   describeFaults({
     module: k3s,

@@ -162,4 +162,11 @@ describe('an update of a host without a module', () => {
       [],
     ]);
   });
+
+  itLong("refuses an update that would replace RabbitMQ's cookie", async () => {
+    await sh(`systemctl mask rabbitmq-server; apt-get -qqy --no-install-recommends install rabbitmq-server
+      printf ABCDEFGHIJKLMNOPQRST >/var/lib/rabbitmq/.erlang.cookie`);
+    await offer('rabbitmq-server');
+    expect(await outcome(UPDATE)).toMatch(/^refused: .*would replace the weak Erlang cookie/);
+  });
 });
