@@ -13,15 +13,20 @@ const waitFor = (condition: string) => `timeout 120 bash <<'END'\nuntil ${condit
 
 const readFake = (path: string) => readFileSync(join(import.meta.dirname, '../host', path), 'utf8');
 
+const asAdmin = (client: string) => `${client} --skip-ssl -NB -h 127.0.0.1 -P 6032 -uadmin -padmin -e`;
+
+const chooseWriter = (admin: string) =>
+  `${admin} "insert into mysql_galera_hostgroups values (10, 20, 30, 40, 1, 1, 0, 0); load mysql servers to runtime"
+${waitFor(`${admin} 'select hostgroup_id from runtime_mysql_servers' | grep -q 20`)}`;
+
 /** All nodes are in one hostgroup. The fake only routes once Galera hostgroups have given it a writer. */
 const configureProxy = (client: string) => {
-  const admin = `${client} --skip-ssl -NB -h 127.0.0.1 -P 6032 -uadmin -padmin -e`;
+  const admin = asAdmin(client);
   const backends = Object.values(SERVERS).map((address) => `(10, '${address}')`);
   return `${waitFor(`${admin} 'select 1'`)}
 ${admin} "insert into mysql_servers (hostgroup_id, hostname) values ${backends.join()};
-  insert into mysql_users (username, default_hostgroup) values ('shop', 10); load mysql users to runtime;
-  insert into mysql_galera_hostgroups values (10, 20, 30, 40, 1, 1, 0, 0); load mysql servers to runtime"
-${waitFor(`${admin} 'select hostgroup_id from runtime_mysql_servers' | grep -q 20`)}
+  insert into mysql_users (username, default_hostgroup) values ('shop', 10); load mysql users to runtime"
+${chooseWriter(admin)}
 ${admin} "delete from mysql_galera_hostgroups; load mysql servers to runtime; save mysql servers to disk; save mysql users to disk"`;
 };
 
@@ -36,8 +41,8 @@ systemctl start proxysql
 ${configureProxy('mariadb')}`;
 
 /** Without them, the fake would have no writer after a restart. */
-const SAVE_HOSTGROUPS = `mariadb --skip-ssl -h 127.0.0.1 -P 6032 -uadmin -padmin -e "
-  insert into mysql_galera_hostgroups values (10, 20, 30, 40, 1, 1, 0, 0); load mysql servers to runtime; save mysql servers to disk"`;
+const SAVE_HOSTGROUPS = `${chooseWriter(asAdmin('mariadb'))}
+${asAdmin('mariadb')} 'save mysql servers to disk'`;
 
 describe('ProxySQL, adopted without failover and played by our fake', () => {
   let real: RunningFleet;
