@@ -263,7 +263,12 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
     const refused = await stopped('failover postgresql');
     expect(describeOutcome(refused)).toMatch(/for more than 15 s/);
     expect((await real.events(refused)).map(({ type }) => type)).not.toContain('approval.requested');
-    await on(leader, 'systemctl stop long');
+    // A sleeping backend would outlive its client.
+    await askServer(
+      real,
+      leader,
+      "select pg_terminate_backend(pid) from pg_stat_activity where wait_event = 'PgSleep'",
+    );
     expect(await findPrimary(real)).toBe(leader);
   });
 
