@@ -30,7 +30,8 @@ export async function rollWitnessed(
   pauseSecondsMax = 10,
 ): Promise<RunState> {
   return witnessed(
-    await describeApplication(real, module),
+    // Each turn of MinIO ends with a heal of all objects.
+    { ...(await describeApplication(real, module)), ...(module === 'minio' && { writeEveryMs: 400 }) },
     () => roll(real, text),
     ({ steps }) => {
       const outages = steps.flatMap(({ hosts }) => hosts.map(({ facts }) => Number(facts['outage-seconds'] ?? 0)));
