@@ -180,7 +180,7 @@ function findLostPeer(host: string, { results, hosts }: Answers): string | undef
 }
 
 /** Runs the checks after a node has left. A proxy that still routes to it looks as if it hung, so it gets time to notice. */
-async function askOnceRerouted(context: WorkerContext, module: Module, signal: AbortSignal): Promise<Answers> {
+async function askAfterRerouting(context: WorkerContext, module: Module, signal: AbortSignal): Promise<Answers> {
   const role = module.roles?.proxies;
   const proxies = role === undefined ? [] : select(context.inventory, role.hosts).map(({ name }) => name);
   const deadlineMs = performance.now() + REROUTING_MS;
@@ -200,7 +200,7 @@ export async function findLateObstacle(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { module, host, must } = request;
-  const first = await askOnceRerouted(context, module, signal);
+  const first = await askAfterRerouting(context, module, signal);
   const lost = findLostPeer(host, first);
   if (lost !== undefined || areCausedBy(first.results, host)) return lost;
   const isPassing = notPassing(first.results, must).length === 0;
