@@ -34,7 +34,7 @@ const VERBS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   software: { '': 'Back up the software of' },
   file: { removed: 'Remove', '': 'Write' },
   credential: { '': 'Import' },
-  module: { adopted: 'Adopt', released: 'Release' },
+  module: { adopted: 'Adopt', released: 'Forget the adoption of' },
   heal: { '': 'Heal all objects of' },
   manifest: { '': 'Apply' },
   object: { deleted: 'Delete' },

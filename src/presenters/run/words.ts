@@ -31,7 +31,13 @@ const WORDS: Readonly<Record<string, (what: string) => RunWords>> = {
     ),
   restore: (what) => words(`restore of ${what}`, `Restoring ${what}`, `Restored ${what}`, `Restore ${what}`),
   adopt: (what) => words(`adoption of ${what}`, `Adopting ${what}`, `Adopted ${what}`, `Adopt ${what}`),
-  undo: (what) => words(`release of ${what}`, `Releasing ${what}`, `Released ${what}`, `Release ${what}`),
+  undo: (what) =>
+    words(
+      `request to forget the adoption of ${what}`,
+      `Forgetting the adoption of ${what}`,
+      `Forgot the adoption of ${what}`,
+      `Forget the adoption of ${what}`,
+    ),
   repair: (what) => words(`repair of ${what}`, `Repairing ${what}`, `Repaired ${what}`, `Repair ${what}`),
   migrate: (what) => words(`migration of ${what}`, `Migrating ${what}`, `Migrated ${what}`, `Migrate ${what}`),
   remove: (what) => words(`removal of ${what}`, `Removing ${what}`, `Removed ${what}`, `Remove ${what}`),
