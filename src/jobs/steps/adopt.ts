@@ -1,6 +1,8 @@
 import { ConfigError } from '../../core/errors.ts';
 import { listNames } from '../../core/text.ts';
+import { importsCredentials } from '../../modules/contract/adopted.ts';
 import { findOutages } from '../../modules/contract/checks.ts';
+import type { Module } from '../../modules/contract/module.ts';
 import { BOT_ITSELF, type AdoptStep } from '../../modules/contract/plan.ts';
 import type { Change } from '../run/events.ts';
 import { toProblem, type Preview } from '../run/preview.ts';
@@ -15,16 +17,26 @@ async function findChanges(context: WorkerContext, step: AdoptStep): Promise<Cha
   const isAdopted = (await readAdopted(context.store)).includes(name);
   const adoption = { ...at, kind: 'module', target: name, detail: step.isUndo ? 'released' : 'adopted' };
   if (step.isUndo) return isAdopted ? [adoption] : [];
-  const imports = await context.credentials.listImports(name, credentials);
+  const imports = importsCredentials({ credentials }) ? await context.credentials.listImports(name, credentials) : [];
   return [
     ...imports.map(({ name: target, from }) => ({ ...at, kind: 'credential', target, detail: `copy from ${from}` })),
     ...(isAdopted ? [] : [adoption]),
   ];
 }
 
+/** Throws ConfigError when the service is stopped or unreachable everywhere. One that is only unhealthy can be adopted. */
+async function requireRunning(context: WorkerContext, module: Module, signal: AbortSignal): Promise<void> {
+  const { answers } = await askProbes(context, { module }, signal);
+  const outage = findOutages(module.checks, answers.results).find(
+    ({ answer, stopped = [] }) => answer === 'unknown' || stopped.length > 0,
+  );
+  if (outage === undefined) return;
+  const fix = `Type \`status ${module.name}\` to see what is wrong.`;
+  throw new ConfigError(sentenceOfChecks([outage]), { code: 'KEYBUZZ_NOT_RUNNING', fix });
+}
+
 /** Throws ConfigError when a service rejects the credentials, or can't be checked with them. */
-async function tryCredentials(context: WorkerContext, step: AdoptStep, signal: AbortSignal): Promise<void> {
-  const module = getModule(context, step.module);
+async function tryCredentials(context: WorkerContext, module: Module, signal: AbortSignal): Promise<void> {
   const { wrongPassword, answers } = await askProbes(context, { module }, signal);
   const code = 'KEYBUZZ_CREDENTIALS_INVALID';
   if (wrongPassword.length === 0) {
@@ -54,7 +66,9 @@ async function tryCredentials(context: WorkerContext, step: AdoptStep, signal: A
 export async function previewAdopt(context: WorkerContext, step: AdoptStep, signal: AbortSignal): Promise<Preview> {
   try {
     const changes = await findChanges(context, step);
-    if (!step.isUndo) await tryCredentials(context, step, signal);
+    const module = getModule(context, step.module);
+    const preflight = importsCredentials(module) ? tryCredentials : requireRunning;
+    if (!step.isUndo) await preflight(context, module, signal);
     return { changes, diffs: [], problems: [], isUnreachable: false };
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
@@ -66,7 +80,8 @@ export async function previewAdopt(context: WorkerContext, step: AdoptStep, sign
 export async function recordAdoption(context: WorkerContext, step: AdoptStep): Promise<Change[]> {
   const changes = await findChanges(context, step);
   const { name, credentials } = getModule(context, step.module);
-  if (!step.isUndo) await context.credentials.save(name, credentials, 'imported');
+  if (!step.isUndo && importsCredentials({ credentials }))
+    await context.credentials.save(name, credentials, 'imported');
   await setAdopted(context.store, name, !step.isUndo);
   return changes;
 }

@@ -2,6 +2,11 @@ import { isPassing } from './checks.ts';
 import type { Module, Operation } from './module.ts';
 import type { ChecksStep, Step } from './plan.ts';
 
+/** Whether `adopt` needs credentials of the running service. */
+export function importsCredentials({ credentials }: Pick<Module, 'credentials'>): boolean {
+  return credentials.some(({ importedFrom }) => importedFrom !== undefined);
+}
+
 /** The check that refuses to stop a node of an adopted module before its repair; none for other modules. */
 export function requireRepair({ name, adoption, isAdopted }: Module): ChecksStep[] {
   if (isAdopted !== true || adoption?.repair === undefined) return [];

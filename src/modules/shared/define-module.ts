@@ -1,4 +1,5 @@
 import { select, type Host, type Inventory } from '../../inventory/index.ts';
+import { importsCredentials } from '../contract/adopted.ts';
 import type { HostAnswer } from '../contract/checks.ts';
 import type { Adoption, Module, Operation, Restarted, Role } from '../contract/module.ts';
 import type { Inputs, Step } from '../contract/plan.ts';
@@ -49,7 +50,7 @@ export interface Definition<R extends string, State>
 }
 
 /** The steps of `adopt`, or of `adopt --undo`. They change no service. */
-function adoptionSteps(module: Pick<Module, 'name' | 'roles'>, ports: Adoption['ports'], isUndo: boolean): Operation {
+function adoptionSteps(module: Module, ports: Adoption['ports'], isUndo: boolean): Operation {
   const { name, roles = {} } = module;
   return (inventory) => {
     const portsByHost = new Map(
@@ -57,7 +58,7 @@ function adoptionSteps(module: Pick<Module, 'name' | 'roles'>, ports: Adoption['
         role in ports ? select(inventory, hosts).map((host) => [host, ports[role] ?? []] as const) : [],
       ),
     );
-    const services = expandTask(
+    const onHosts = expandTask(
       {
         id: 'services',
         title: isUndo ? 'Forget the services' : 'Record the services',
@@ -68,19 +69,22 @@ function adoptionSteps(module: Pick<Module, 'name' | 'roles'>, ports: Adoption['
       },
       { name, inputs: { ACTION: isUndo ? 'undo' : 'adopt' } },
     );
+    const services = portsByHost.size === 0 ? [] : [onHosts];
     const record = { kind: 'adopt', id: 'adopt', risk: 'disruptive', module: name, isUndo } as const;
     if (isUndo) {
       const effect = 'No service changes now, but deploy can change them later';
-      return [services, { ...record, title: 'Forget the adoption', effect }];
+      return [...services, { ...record, title: 'Forget the adoption', effect }];
     }
     return [
       { ...checksStep('checks', 'Check health', [], 0), isRequirement: true, isStrict: true },
-      services,
-      {
-        ...record,
-        title: 'Import the credentials',
-        effect: 'No service changes now, but failover can stop them later',
-      },
+      ...services,
+      importsCredentials(module)
+        ? {
+            ...record,
+            title: 'Import the credentials',
+            effect: 'No service changes now, but failover can stop them later',
+          }
+        : { ...record, title: 'Record the adoption', effect: 'Turns on alerts; nothing changes on the hosts' },
     ];
   };
 }
