@@ -17,10 +17,10 @@ const listViews = ({ apis }: Cluster) => apis.filter(({ problem }) => problem ==
 /** Each node as each of those masters lists it. */
 const listNodes = (cluster: Cluster): Node[] => listViews(cluster).flatMap((view) => view.nodes ?? []);
 
-const notForKubeadm = (reason: string): Assessment => ({
+const notApplicable = (reason: string): Assessment => ({
   findings: [],
   value: '-',
-  passText: `Does not apply to a kubeadm cluster: ${reason}`,
+  passText: `Does not apply: ${reason}`,
 });
 
 // kubernetes.io/docs/reference/using-api/health-checks: /readyz, which includes etcd.
@@ -148,7 +148,7 @@ const workloads: Check<Cluster> = {
   assess: (cluster) =>
     assessWorkloads(cluster, [SYSTEM_NAMESPACE, INGRESS_NAMESPACE], {
       [`${SYSTEM_NAMESPACE}/coredns`]: 1,
-      ...(!cluster.isKubeadm && { [`${INGRESS_NAMESPACE}/ingress-nginx-controller`]: cluster.workers.length }),
+      ...(!cluster.isForeign && { [`${INGRESS_NAMESPACE}/ingress-nginx-controller`]: cluster.workers.length }),
     }),
 };
 
@@ -161,7 +161,7 @@ const podNetwork: Check<Cluster> = {
   isBeyondDeploy: true,
   gates: ['failover'],
   assess(cluster) {
-    if (cluster.isKubeadm) return notForKubeadm('it has no probe of ours');
+    if (cluster.isForeign) return notApplicable('only a cluster that KeyBuzz deployed has the probe');
     const needed = { [`${PROBE_NAMESPACE}/probe`]: cluster.masters.length + cluster.workers.length };
     return {
       ...assessWorkloads(cluster, [PROBE_NAMESPACE], needed),
@@ -187,8 +187,8 @@ const ingress: Check<Cluster> = {
     'on every worker /healthz returns 200 on ports 80 and 10254, port 443 accepts TLS, and the kubelet is healthy',
   isVital: true,
   gates: ['failover'],
-  assess({ workers, isKubeadm }) {
-    const probes = isKubeadm ? [KUBELET_PROBE] : [KUBELET_PROBE, ...INGRESS_PROBES];
+  assess({ workers, isForeign }) {
+    const probes = isForeign ? [KUBELET_PROBE] : [KUBELET_PROBE, ...INGRESS_PROBES];
     const { findings, value, faulty } = testPeers(workers, ({ host, facts }) =>
       probes.map(({ fact, what, expected }) =>
         attempt(() => {
@@ -202,7 +202,7 @@ const ingress: Check<Cluster> = {
         }),
       ),
     );
-    const passText = isKubeadm
+    const passText = isForeign
       ? `The kubelet is healthy on all ${workers.length} workers; not checked: the cluster's own ingress`
       : `The ingress is healthy on all ${workers.length} workers`;
     return { findings, value, faulty, passText };
@@ -232,7 +232,7 @@ const certificates: Check<Cluster> = {
   },
 };
 
-/** Age at which the newest snapshot is too old: two scheduled ones (every 6 h) are missing. */
+/** Age at which the newest snapshot is too old: two scheduled ones (every 6 h) are missing, or one at K3s' default of 12 h. */
 const SNAPSHOT_HOURS_MAX = 13;
 
 // docs.k3s.io/cli/etcd-snapshot. The limit is our own choice, see README.md.
@@ -244,7 +244,7 @@ const snapshots: Check<Cluster> = {
   isBeyondDeploy: true,
   upkeep: 'backups',
   assess({ masters, isKubeadm }) {
-    if (isKubeadm) return notForKubeadm('it takes no snapshots');
+    if (isKubeadm) return notApplicable('kubeadm takes no snapshots');
     const ages: number[] = [];
     const { findings } = testEach(masters, ({ facts }) => {
       ages.push(facts['snapshot.hours']);
@@ -270,14 +270,14 @@ const versions: Check<Cluster> = {
   failure: 'Not all K3s nodes run the pinned version',
   criterion: 'all nodes run the same version; if it is not the pinned one, or only patch releases differ, a warning',
   assess(cluster) {
-    const { pinnedVersion, isKubeadm } = cluster;
+    const { pinnedVersion, isForeign } = cluster;
     const running = new Set<string>();
     const { findings } = testEach(cluster.apis, ({ facts }) => {
       for (const { version } of matchHosts(cluster, facts.nodes).ours) running.add(version);
       return [];
     });
     const value = [...running].sort().join(',') || 'unknown';
-    const isUnpinned = running.size === 1 && !running.has(pinnedVersion) && !isKubeadm;
+    const isUnpinned = running.size === 1 && !running.has(pinnedVersion) && !isForeign;
     return {
       findings: [
         findings,

@@ -51,6 +51,8 @@ const ETCD = {
 const MASTER = {
   facts: {
     distribution: text,
+    /** K3s' configuration file: ours, foreign or absent. */
+    config: text,
     /** Until its first certificate expires; negative once it has. */
     'cert.days': text.regex(/^-?\d{1,6}$/).transform(Number),
     /** Age of its newest etcd snapshot: infinite without one. One that is dated in the future doesn't count. */
@@ -65,14 +67,17 @@ const WORKER = { facts: { kubelet: text, 'ingress.http': text, 'ingress.health':
 export function readCluster(site: Site<'servers' | 'workers'>, answers: readonly HostAnswer[]) {
   const masters = readReports(MASTER, site.servers, answers);
   const distributions = masters.map(({ known }) => known.distribution);
+  const isKubeadm = distributions.includes('kubeadm') && !distributions.includes('k3s');
+  const isOurs = masters.some(({ known }) => known.config === 'ours');
   return {
     masters,
     workers: readReports(WORKER, site.workers, answers),
     apis: readReports(API, site.servers, answers),
     etcds: readReports(ETCD, site.servers, answers),
     disks: readReports(DISK, [...site.servers, ...site.workers], answers),
-    /** It was set up with kubeadm, so it has none of what `deploy k3s` adds. */
-    isKubeadm: distributions.includes('kubeadm') && !distributions.includes('k3s'),
+    isKubeadm,
+    /** Someone else set it up, so it has none of what `deploy k3s` adds. */
+    isForeign: isKubeadm || (distributions.includes('k3s') && !isOurs),
     pinnedVersion: (site.platform.downloads.pins[PROGRAM.name] ?? PROGRAM).version,
   };
 }

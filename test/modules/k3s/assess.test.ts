@@ -81,20 +81,37 @@ describe('the checks of k3s', () => {
     expect(notPassing(healthy())).toEqual([]);
   });
 
-  it('passes a healthy kubeadm cluster, which has nothing that deploy k3s adds', () => {
-    const own = { voter: 'none', version: 'v1.34.3' };
+  it.each([
+    ['kubeadm', 'absent', ''],
+    ['k3s', 'absent', '12'],
+    ['k3s', 'foreign', '12'],
+  ])(
+    'passes a healthy %s cluster (configuration: %s) with nothing that deploy k3s adds',
+    (distribution, config, hours) => {
+      const own = { version: 'v1.34.3', ...(distribution === 'kubeadm' && { voter: 'none' }) };
+      const master = {
+        distribution,
+        config,
+        'api.nodes': nodesText(Object.fromEntries([...masters, ...Object.keys(WORKERS)].map((name) => [name, own]))),
+        'api.workloads': 'kind=deployment,space=kube-system,name=coredns,wanted=2,ready=2',
+        'snapshot.hours': hours,
+      };
+      const worker = { 'ingress.http': '404', 'ingress.health': 'none' };
+      const answers = withFaults(
+        ...masters.map((host): Fault => [host, master]),
+        ...Object.keys(WORKERS).map((host): Fault => [host, worker]),
+      );
+      expect(notPassing(answers)).toEqual([]);
+    },
+  );
+
+  it('expects our probe as long as one master has our configuration', () => {
     const master = {
-      distribution: 'kubeadm',
-      'api.nodes': nodesText(Object.fromEntries([...masters, ...Object.keys(WORKERS)].map((name) => [name, own]))),
-      'api.workloads': 'kind=deployment,space=kube-system,name=coredns,wanted=2,ready=2',
-      'snapshot.hours': '',
+      distribution: 'k3s',
+      'api.workloads': workloadsText({ 'daemonset keybuzz-probe probe': [0, -1] }),
     };
-    const worker = { 'ingress.http': '404', 'ingress.health': 'none' };
-    const answers = withFaults(
-      ...masters.map((host): Fault => [host, master]),
-      ...Object.keys(WORKERS).map((host): Fault => [host, worker]),
-    );
-    expect(notPassing(answers)).toEqual([]);
+    const faults = masters.map((host, at): Fault => [host, { ...master, config: at === 0 ? 'ours' : 'foreign' }]);
+    expect(notPassing(withFaults(...faults))).toEqual(['pod-network: fail']);
   });
 
   it('knows nodes by their FQDN', () => {

@@ -24,6 +24,20 @@ const node = (name: string, conditions: Record<string, string>, own: object = {}
 });
 
 describeWithPython()('the shell of k3s', () => {
+  it.each([
+    ['server', '', '/tmp'],
+    ['server', 'data-dir: "/srv/k3s" # a volume', '/srv/k3s'],
+    ['server --data-dir /mnt/k3s', 'data-dir: /srv/k3s', '/mnt/k3s'],
+    ['agent --data-dir=/mnt/k3s', '', '/mnt/k3s'],
+    ['agent -d /mnt/k3s', '', '/mnt/k3s'],
+    ['server', '# Written by keybuzz.', '/opt/keybuzz/k3s/data'],
+  ])('finds the data of `k3s %s` with the configuration `%s`', async (words, config, data) => {
+    const body = `systemctl() { echo '{ argv[]=/usr/local/bin/k3s ${words} ; ignore_errors=no }'; }
+      K3S_DEFAULT_DATA=/tmp K3S_FILE=$(mktemp); echo '${config}' >"$K3S_FILE"
+      fact data "$(find_k3s_data)"; rm "$K3S_FILE"`;
+    expect((await runShell(body, { needs: K3S })).facts).toEqual({ data });
+  });
+
   it('reads nodes from JSON, whatever the messages of their conditions contain', async () => {
     const items = [
       node('k8s-master-01', { Ready: 'True', EtcdIsVoter: 'True' }),

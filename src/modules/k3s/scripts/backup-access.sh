@@ -62,8 +62,11 @@ END
 }
 
 main() {
-  local server=$K3S_DATA/server
-  if [[ ! -d $server ]]; then server=/var/lib/rancher/k3s/server; fi
+  local server
+  server=$(find_k3s_data)/server
+  if [[ $DISTRIBUTION == kubeadm ]]; then
+    refuse "This cluster was set up with kubeadm, and KeyBuzz can only back up K3s." "Add k3s to backup.exclude in platform.yaml."
+  fi
   if [[ $DISTRIBUTION != k3s || ! -d $server/db/etcd ]]; then
     refuse "$HOST has no K3s with embedded etcd." "Deploy k3s first, or add k3s to backup.exclude in platform.yaml."
   fi

@@ -45,37 +45,47 @@ report_etcd() {
   if [[ $(http_ask 127.0.0.1 "$ETCD_METRICS_PORT" GET /health </dev/null) == *NOSPACE* ]]; then fact etcd.out-of-space yes; fi
 }
 
+# print_certificate <file>: a certificate, or the client's certificate that is embedded in a kubeconfig.
+print_certificate() {
+  if [[ $1 == *.conf ]]; then awk '$1 == "client-certificate-data:" { print $2; exit }' "$1" | base64 -d; else cat "$1"; fi
+}
+
 # cert_days <file>...: days until the first of these certificates expires; nothing when there are none.
 cert_days() {
   local file date end first=''
   for file; do
     if [[ ! -e $file ]]; then continue; fi
-    date=$(openssl x509 -noout -enddate -in "$file" 2>/dev/null | cut -d = -f 2) || continue
+    date=$(print_certificate "$file" | openssl x509 -noout -enddate 2>/dev/null | cut -d = -f 2) || continue
     end=$(number "$(date -d "$date" +%s)") || return 0
     if [[ -z $first ]] || ((end < first)); then first=$end; fi
   done
   if [[ -n $first ]]; then printf '%s' "$(((first - EPOCHSECONDS) / 86400))"; fi
 }
 
-# snapshot_hours: age of this master's newest etcd snapshot, or `none`.
+# snapshot_hours <data directory>: age of this master's newest etcd snapshot, or `none`.
 snapshot_hours() {
-  local newest second
-  newest=$(find "$K3S_DATA/server/db/snapshots" -maxdepth 1 -type f -size +0 -printf '%T@\n' 2>/dev/null | sort -n | tail -n 1 || true)
+  local directory newest second
+  directory=$(read_k3s_path etcd-snapshot-dir)
+  newest=$(find "${directory:-$1/server/db/snapshots}" -maxdepth 1 -type f -size +0 -printf '%T@\n' 2>/dev/null | sort -n | tail -n 1 || true)
   if second=$(number "${newest%.*}"); then printf '%s' "$(((EPOCHSECONDS - second) / 3600))"; else printf none; fi
 }
 
 main() {
+  local data
   fact distribution "$DISTRIBUTION"
-  report_volumes "$K3S_DATA"
+  fact config "$(read_config_state)"
   report_api
   report_etcd
   if [[ $DISTRIBUTION == kubeadm ]]; then
+    report_volumes /var/lib/etcd /var/lib/kubelet
     report_data_disks /var/lib/etcd /var/lib/kubelet
-    fact_if_set cert.days "$(cert_days /etc/kubernetes/pki/{,etcd/}*.crt)"
+    fact_if_set cert.days "$(cert_days /etc/kubernetes/pki/{,etcd/}*.crt /etc/kubernetes/{admin,controller-manager,scheduler}.conf)"
   else
-    report_data_disks "$K3S_DATA"
-    fact_if_set cert.days "$(cert_days "$K3S_DATA"/server/tls/*.crt)"
-    fact snapshot.hours "$(snapshot_hours)"
+    data=$(find_k3s_data)
+    report_volumes "$data"
+    report_data_disks "$data"
+    fact_if_set cert.days "$(cert_days "$data"/server/tls/{,etcd/}*.crt)"
+    fact snapshot.hours "$(snapshot_hours "$data")"
   fi
 }
 

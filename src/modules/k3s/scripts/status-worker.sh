@@ -7,8 +7,10 @@
 tls_answers() { timeout 3 openssl s_client -no-CAfile -connect "$1:443" </dev/null >/dev/null 2>&1; }
 
 main() {
-  if [[ -e /etc/kubernetes/kubelet.conf ]]; then report_data_disks /var/lib/kubelet; else report_data_disks "$K3S_DATA"; fi
-  report_volumes "$K3S_DATA"
+  local data=/var/lib/kubelet
+  if [[ ! -e /etc/kubernetes/kubelet.conf ]]; then data=$(find_k3s_data); fi
+  report_data_disks "$data"
+  report_volumes "$data"
   run_python worker_status.report "kubelet=127.0.0.1:$KUBELET_HEALTH_PORT" "ingress.http=$ADDRESS:80" "ingress.health=$ADDRESS:10254"
   if tls_answers "$ADDRESS"; then fact ingress.tls yes; else fact ingress.tls no; fi
 }

@@ -8,7 +8,7 @@
 #          default. Stop removes them.
 
 PROBE_CHECK=api
-PROBE_SETTINGS=("master=$ADDRESS:$API_PORT" "tls=$K3S_DATA/server/tls")
+PROBE_SETTINGS=("master=$ADDRESS:$API_PORT" "tls=$(find_k3s_data)/server/tls")
 
 main() { run_write_probe k3s; }
 

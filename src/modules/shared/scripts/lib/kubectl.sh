@@ -13,9 +13,10 @@ find_cluster() {
   if [[ -x $K3S && -e $ADMIN_CONFIG ]]; then
     DISTRIBUTION=k3s
   elif [[ -e $KUBEADM_CONFIG ]]; then
-    # The API's certificate always has this name, but by default only the address of the public network.
-    DISTRIBUTION=kubeadm KUBECTL=(kubectl --kubeconfig "$KUBEADM_CONFIG" --tls-server-name=kubernetes) KUBECTL_COMMAND=kubectl
+    DISTRIBUTION=kubeadm KUBECTL=(kubectl --kubeconfig "$KUBEADM_CONFIG") KUBECTL_COMMAND=kubectl
   fi
+  # The API's certificate always has this name, but by default only the address of the public network.
+  KUBECTL+=(--tls-server-name=kubernetes)
 }
 find_cluster
 
