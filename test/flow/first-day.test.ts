@@ -76,4 +76,14 @@ describe('the first day with a running fleet', () => {
     expect(await approved('adopt redis --undo')).toMatchObject({ exit: 0 });
     expect(await setup.engine.adopted()).toEqual([]);
   });
+
+  it('adopts k3s without credentials, and then operates it but does not install it', async () => {
+    expect(await approved('adopt k3s')).toMatchObject({ exit: 0 });
+    expect(readdirSync(platform.site.credentialsDirectory)).not.toContain('k3s.env');
+    for (const text of ['deploy k3s', 'remove k3s']) expect(await type(text)).toMatchObject({ exit: 4 });
+    expect(await approved('restart k3s')).toMatchObject({ exit: 0 });
+    const { runId } = await type('adopt k3s --undo');
+    await setup.type('anne', 'approve', runId);
+    expect(readable(await setup.reportedInFull(runId))).toContain('Forgot the adoption of k3s');
+  });
 });

@@ -90,6 +90,8 @@ export const k3s = defineCluster({
   ],
   traces: ['6443', 'k3s.service', 'k3s-agent.service', '/opt/keybuzz/k3s/data'],
   backups: listBackupSources,
+  // The cluster is found each time, so there is no service to record. A master of kubeadm refuses a failover itself.
+  adoption: { ports: {}, canFailOver: true },
 
   deploy(site) {
     assertRoomForNodes(site);
