@@ -9,6 +9,8 @@ RUN npm run build
 RUN npm prune --omit=dev --ignore-scripts --no-audit --no-fund
 
 FROM node:24-bookworm-slim
+# For releases through Git.
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates git openssh-client && rm -rf /var/lib/apt/lists/*
 ENV NODE_ENV=production
 ENV KEYBUZZ_HTTP=127.0.0.1:9600
 WORKDIR /app

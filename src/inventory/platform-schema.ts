@@ -169,13 +169,30 @@ const App = section({
   host: domain.optional(),
 });
 
+const Git = section({
+  url: text(
+    /^(?:(?:https?|git|file):\/\/[\w.:-]*\/|ssh:\/\/\w[\w.:@-]*\/|\w[\w.@-]*:(?!\/\/)|\/)[\w./~%+-]+$/,
+    'Write an address such as git@git.example.org:ops/manifests.git, without a password.',
+  ),
+  branch: text(/^\w[\w./-]*$/, 'Write a branch such as main.').default('main'),
+  path: text(/^(?!.*\.\.)[\w.][\w./-]*$/, 'Write a folder of the repository, such as k8s.').default('.'),
+});
+
+const DEFAULT_APPS = {
+  'platform-api': App.parse({ port: 8080, health: '/healthz' }),
+  platform: App.parse({ port: 3000 }),
+};
+
+/** Apps by their names, and the setting `git`. */
 const Apps = named(
   /^[a-z](?:[a-z0-9-]{0,38}[a-z0-9])?$/,
-  App,
+  z.unknown(),
   'List apps by names of a-z, 0-9 and -, such as platform-api.',
 )
   .refine((apps) => Object.keys(apps).length > 0, { error: 'List at least one app, or leave this out.' })
-  .prefault({ 'platform-api': { port: 8080, health: '/healthz' }, platform: { port: 3000 } });
+  .transform((apps): unknown => apps)
+  .pipe(z.object({ git: Git.optional() }).catchall(App))
+  .default({});
 
 const Url = section({
   address: text(
@@ -229,6 +246,7 @@ const Settings = section({
 /** Fills in the defaults that follow from the domain and the network. */
 function deriveDefaults(settings: z.infer<typeof Settings>) {
   const { internal, mariadb } = settings.loadBalancers;
+  const { git, ...apps } = settings.apps;
   const at = (n: number) => nthAddress(settings.network, n);
   return {
     ...settings,
@@ -240,7 +258,8 @@ function deriveDefaults(settings: z.infer<typeof Settings>) {
         { name: 'lb-keybuzz-2', address: at(6) },
       ],
     },
-    apps: Object.entries(settings.apps).map(([app, own]) => ({
+    ...(git && { git }),
+    apps: Object.entries(Object.keys(apps).length > 0 ? apps : DEFAULT_APPS).map(([app, own]) => ({
       ...own,
       name: app,
       host: own.host ?? `${app}.${settings.domain}`,

@@ -50,6 +50,7 @@ const TREE: readonly string[] = [
   'ssh/known-hosts',
   'ssh/protocol',
   'hetzner',
+  'git',
   'modules/contract',
   'config',
   'process',

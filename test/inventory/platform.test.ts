@@ -53,6 +53,8 @@ describe('platform.yaml', () => {
     ['hosts:\n  resolvers: []', 'line 2, hosts/resolvers: [] is not valid. Write a list in [ ], with at least one'],
     ['minio: { drivesPerNode: 0 }', 'minio/drivesPerNode: 0 is not valid. Write a whole number from 1 to'],
     ['apps:\n  shop:\n    replicas: 3', 'line 2, apps/shop/port: is missing. Write a whole number from 1 to 65535.'],
+    ['apps:\n  git: { url: "ext::sh -c id" }', 'line 2, apps/git/url: "ext::sh -c id" is not valid'],
+    ['apps:\n  git: { url: /origin, path: ../etc }', 'line 2, apps/git/path: "../etc" is not valid'],
     ['apps:\n  shop:', 'line 2, apps/shop/port: is missing'],
     ['apps:\n  My App: { port: 80 }', 'line 2, apps/My App: is not a valid name. List apps by names of'],
     [

@@ -1,0 +1,39 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+
+/** A real repository with the branch main, and a colleague who pushes to it. */
+export function openOrigin() {
+  const directory = mkdtempSync(join(tmpdir(), 'keybuzz-origin-'));
+  const [url, clone] = [join(directory, 'origin.git'), join(directory, 'clone')];
+  const identity = ['-c', 'user.name=Colleague', '-c', 'user.email=colleague@example.org'];
+  const git = (cwd: string, ...args: string[]) =>
+    execFileSync('git', [...identity, ...args], { cwd, encoding: 'utf8', stdio: 'pipe' });
+  git(directory, 'init', '--bare', '--initial-branch=main', url);
+  git(directory, 'clone', url, clone);
+  git(clone, 'commit', '--allow-empty', '--message=Start');
+  git(clone, 'push', 'origin', 'HEAD:main');
+  const hook = join(url, 'hooks/pre-receive');
+  return {
+    url,
+    push(file: string, text: string): void {
+      git(clone, 'pull', '--ff-only', 'origin', 'main');
+      mkdirSync(dirname(join(clone, file)), { recursive: true });
+      writeFileSync(join(clone, file), text);
+      git(clone, 'add', file);
+      git(clone, 'commit', `--message=Edit ${file}`);
+      git(clone, 'push', 'origin', 'HEAD:main');
+    },
+    read: (file: string): string => git(url, 'show', `main:${file}`),
+    /** The newest commits in this format of `git log`, the newest first. */
+    log: (count: number, format = '%s'): string[] =>
+      git(url, 'log', '-z', `-${count}`, `--format=${format}`, 'main').split('\0').slice(0, -1),
+    /** Refuses all pushes until `unprotect`. */
+    protect: () => writeFileSync(hook, '#!/bin/sh\necho main is protected; exit 1\n', { mode: 0o755 }),
+    unprotect: () => rmSync(hook, { force: true }),
+    close: () => rmSync(directory, { recursive: true }),
+  };
+}
+
+export type Origin = ReturnType<typeof openOrigin>;
