@@ -1,231 +1,167 @@
+import { count } from '../../core/text.ts';
+import { nameVersion, splitName, type AppSummary, type ManifestImage } from '../contract/apps.ts';
 import { testEach, type Check } from '../shared/checks.ts';
-import {
-  attempt,
-  cause,
-  fail,
-  unknown,
-  warn,
-  type Assessment,
-  type Finding,
-  type Findings,
-} from '../shared/findings.ts';
-import { SECRET_KEYS } from './constants.ts';
-import { backEnds, type App } from './manifests.ts';
-import { toWayKey, type AppFacts, type Pod, type State } from './state.ts';
+import { cause, fail, unknown, warn, type Findings } from '../shared/findings.ts';
+import { NAMESPACE } from './constants.ts';
+import type { Certificate, State, TroubledPod } from './state.ts';
 
-/** Tests each app as each master reports it. The value counts, of the apps that any reports, those without findings. */
-function testApps<Item>(
-  apps: readonly App[],
-  { masters, toKey }: AppFacts<Item>,
-  test: (app: App, items: readonly Item[]) => Findings,
-): Assessment {
-  const isFine = new Map<App, boolean>();
-  const { findings } = testEach(masters, ({ facts }) =>
-    apps.map((app) =>
-      attempt(() => {
-        const items = facts[toKey(app)] ?? [];
-        const found = attempt(() => test(app, items));
-        isFine.set(app, isFine.get(app) !== false && found.length === 0);
-        return found;
-      }),
-    ),
-  );
-  return { findings, value: { ok: [...isFine.values()].filter(Boolean).length, of: isFine.size } };
-}
-
-// kubernetes.io/docs/concepts/workloads/controllers/deployment: Complete Deployment.
-const rollouts: Check<State> = {
-  id: 'rollouts',
-  title: 'All rollouts are complete',
-  failure: 'The rollout of an app is not complete',
-  criterion: 'every app has a Deployment with all of its pods ready, and all of them run its newest revision',
-  gates: ['failover'],
-  assess: ({ apps, deployments }) => ({
-    ...testApps(apps, deployments, ({ name }, [deployment]) => {
-      if (deployment === undefined) return fail(`${name} is not deployed`);
-      const { whole, ready, wanted } = deployment;
-      if (whole) return [];
-      if (ready < wanted) return fail(`${ready} of ${wanted} pods of ${name} are ready`);
-      return fail(`${name} still has pods of an old revision`);
-    }),
-    passText: 'All apps have all of their pods',
-  }),
-};
-
-/** With more restarts than this, something is wrong with a pod, even if it is ready. */
-const RESTARTS_MAX = 5;
+// The checks of every app in every namespace, whoever deployed it.
 
 /** A pod that is not ready for this long is not just starting. */
 const UNREADY_MINUTES_MAX = 5;
 
-function testPod({ name, reason, restarts, unready }: Pod): Findings {
-  const minutes = Math.floor(unready / 60);
-  if (reason !== 'none') return fail(`${name} is not running: ${reason || 'cause unknown'}`);
-  if (minutes >= UNREADY_MINUTES_MAX) return fail(`${name} has not been ready for ${minutes} min`);
-  return restarts > RESTARTS_MAX && warn(`${name} has restarted ${restarts} times`);
+/** The end of a log, from the first master that could read it. */
+function findLog({ excerpts }: State, title: string, app: string) {
+  return { app, text: excerpts.find((one) => one.title === title && one.text !== '')?.text ?? '' };
 }
+
+function testPod(state: State, pod: TroubledPod): Findings {
+  const { name, app, reason, exit } = pod;
+  const minutes = Math.floor(pod.unreadySeconds / 60);
+  const isOwn = state.apps.some((own) => app === `${NAMESPACE}/${own.name}`);
+  const advice = {
+    about: app || name,
+    ...(app !== '' && { fix: `Type \`status ${app}\` for its pods and warnings.` }),
+  };
+  if (pod.isCrashing || reason === 'CrashLoopBackOff') {
+    const text = `${name} keeps crashing (${exit})`;
+    return pod.isCrashing || isOwn ? { ...cause(text, advice), log: findLog(state, name, app) } : warn(text);
+  }
+  const isOverdue = minutes >= UNREADY_MINUTES_MAX;
+  if (reason === '') return isOverdue && { ...fail(`${name} has not been ready for ${minutes} min`), ...advice };
+  // The pods of others may well wait for a node, or for an image that is still being pushed.
+  const text = `${name} is not running: ${reason}`;
+  return isOverdue || isOwn ? { ...fail(text), ...advice } : warn(text);
+}
+
+const isCronJob = ({ kind }: AppSummary): boolean => kind === 'CronJob';
 
 // kubernetes.io/docs/concepts/workloads/pods/pod-lifecycle: Container states. The limits are our own choice.
 const pods: Check<State> = {
   id: 'pods',
   title: 'Pods start and stay up',
   failure: 'An app pod does not start or stay up',
-  criterion: `every pod of an app finds a node, starts without errors and is ready within ${UNREADY_MINUTES_MAX} min; more than ${RESTARTS_MAX} restarts are a warning`,
-  gates: ['failover'],
+  criterion: `in every namespace, pods are created, are ready within ${UNREADY_MINUTES_MAX} min, and none has 3 restarts with the last in the past 10 min`,
+  isBeyondDeploy: true,
   assess(state) {
-    const { apps, deployments } = state;
-    // The value counts the pods that are ready, as the first master that responds reports them.
-    const master = deployments.masters.find(({ problem }) => problem === undefined);
-    const counted = apps.flatMap((app) => master?.known[deployments.toKey(app)] ?? []);
-    const sum = (field: 'ready' | 'pods'): number => counted.reduce((total, each) => total + each[field], 0);
-    return {
-      findings: testApps(apps, state.pods, (_, troubled) => troubled.map(testPod)).findings,
-      value: { ok: sum('ready'), of: sum('pods') },
-      passText: 'No pod has a problem',
-    };
-  },
-};
-
-// kubernetes.io/docs/concepts/services-networking/endpoint-slices: Conditions.
-const endpoints: Check<State> = {
-  id: 'endpoints',
-  title: 'Every app has a ready endpoint',
-  failure: 'An app has no ready endpoint',
-  criterion: 'the Service of each app has at least one ready endpoint',
-  gates: ['failover'],
-  assess: (state) => ({
-    ...testApps(
-      state.apps,
-      state.endpoints,
-      ({ name }, [service]) => (service?.ready ?? 0) === 0 && fail(`${name} has no ready endpoint`),
-    ),
-    passText: 'All apps have ready endpoints',
-  }),
-};
-
-// kubernetes.io/docs/concepts/containers/images: Image names.
-const images: Check<State> = {
-  id: 'images',
-  title: 'All apps run their pinned image',
-  failure: 'An app does not run its pinned image',
-  criterion: 'each app runs the image that platform.yaml pins by its digest; otherwise a warning',
-  assess: ({ apps, deployments }) =>
-    testApps(apps, deployments, ({ name, image }, [deployment]) => {
-      if (!image.includes('@sha256:')) return warn(`apps.${name}.image in platform.yaml is not pinned`);
-      return deployment?.image !== image && warn(`${name} runs ${deployment?.image ?? 'no image'}, not ${image}`);
-    }),
-};
-
-// kubernetes.io/docs/concepts/scheduling-eviction/topology-spread-constraints.
-const spread: Check<State> = {
-  id: 'spread',
-  title: 'Pods are spread over several nodes',
-  failure: 'The pods of an app are not spread over several nodes',
-  criterion: 'the pods of each app run on at least two nodes; otherwise a warning',
-  assess: ({ apps, deployments }) => ({
-    ...testApps(apps, deployments, ({ name, replicas }, [deployment]) => {
-      const nodes = deployment?.nodes ?? 0;
-      if (replicas === 1 || nodes > 1) return [];
-      return warn(nodes === 1 ? `All pods of ${name} are on the same node` : `${name} has no pods`);
-    }),
-    passText: 'The pods of each app are on several nodes',
-  }),
-};
-
-// README.md: what all applications get.
-const configuration: Check<State> = {
-  id: 'configuration',
-  title: 'The configuration is complete',
-  failure: 'The configuration of the apps is incomplete',
-  criterion: 'the ConfigMap back-ends and the Secret credentials have every key that apps get',
-  assess({ configurations, platform }) {
-    const wanted = [
-      { fact: 'apps.configuration', what: 'ConfigMap back-ends', keys: Object.keys(backEnds(platform)) },
-      { fact: 'apps.secret', what: 'Secret credentials', keys: SECRET_KEYS },
-    ] as const;
-    const { findings } = testEach(configurations, ({ facts }) =>
-      wanted.map(({ fact, what, keys }) =>
-        attempt(() => {
-          const missing = keys.filter((key) => !facts[fact].includes(key));
-          return missing.length > 0 && fail(`Missing from the ${what}: ${missing.join(', ')}`);
-        }),
-      ),
-    );
-    const responding = configurations.filter(({ problem }) => problem === undefined);
-    const arePresent = wanted.flatMap(({ fact, keys }) =>
-      keys.map((key) => responding.some(({ known }) => known[fact]?.includes(key))),
-    );
+    const { findings } = testEach(state.clusters, ({ facts }) => [
+      facts.pods.map((pod) => testPod(state, pod)),
+      facts.apps
+        .filter((app) => app.failure !== '' && !isCronJob(app))
+        .map(({ name, failure, ready, wanted }) => ({
+          ...(ready < wanted ? fail : warn)(`${name} lacks pods: ${failure}`),
+          about: name,
+        })),
+    ]);
+    const sum = (pick: (app: AppSummary) => number) => (state.all ?? []).reduce((total, app) => total + pick(app), 0);
     return {
       findings,
-      value: { ok: arePresent.filter(Boolean).length, of: arePresent.length },
-      passText: 'The ConfigMap and the Secret have every key',
+      value: { ok: sum(({ ready, wanted }) => Math.min(ready, wanted)), of: sum(({ wanted }) => wanted) },
+      passText: 'No pod has a problem',
+      apps: state.all,
     };
   },
 };
 
-/** An app that fails every request through these ways. */
-function findOutage(state: State, ways: readonly string[], app: App): Findings {
-  const answers = state.requests.flatMap(({ known }) => ways.flatMap((way) => known[toWayKey(way, app)] ?? []));
-  const failure = answers.find((answer) => answer !== 'absent' && answer !== 'no-client');
-  if (failure === undefined || answers.includes('200')) return undefined;
-  const isOwnError =
-    failure.startsWith('5') &&
-    attempt(() => [rollouts, endpoints].map((check) => check.assess(state).findings)).length === 0;
-  return cause(
-    `${app.name} ${failure === 'none' ? 'is not responding' : `returns ${failure}`} at https://${app.host}`,
-    {
-      isOutage: true,
-      ...(isOwnError && { fix: 'Its pods are ready: look for the error in their logs.' }),
-    },
-  );
-}
-
-/** Assesses each master's HTTPS requests to every app, through these workers or load balancers (ways). */
-function assessWays(state: State, ways: readonly string[], whenClosed: (text: string) => Finding): Assessment {
-  const { apps, requests } = state;
-  const testAnswer = (way: string, app: App, answer = 'none'): Findings => {
-    const request = `https://${app.host} through ${way}`;
-    if (answer === 'no-client') return unknown('A master has no curl: deploy base to install it');
-    if (answer === 'absent') return whenClosed(`${way} accepts no connections on port 443`);
-    if (answer === 'none') return fail(`${request} is not responding`);
-    return answer !== '200' && fail(`${request} returns ${answer}, not 200`);
-  };
-  const reachable = requests.filter(({ problem }) => problem === undefined);
-  const routes = ways.flatMap((way) =>
-    apps.map((app) => testEach(reachable, ({ facts }) => testAnswer(way, app, facts[toWayKey(way, app)]))),
-  );
-  const working = routes.filter(({ findings }) => reachable.length > 0 && findings.length === 0);
-  return {
-    findings: [
-      requests.map(({ problem }) => problem),
-      routes.map(({ findings }) => findings),
-      apps.map((app) => findOutage(state, ways, app)),
-    ],
-    value: { ok: working.length, of: routes.length },
-    passText: `All apps respond through ${ways.join(', ')}`,
-  };
-}
-
-// kubernetes.io/docs/concepts/services-networking/ingress: Name based virtual hosting.
-const ingress: Check<State> = {
-  id: 'ingress',
-  title: 'Apps respond through every worker',
-  failure: 'An app does not respond through a worker',
-  criterion: 'every app returns 200 for its host name over HTTPS, through the ingress of each worker',
-  isVital: true,
-  gates: ['failover'],
-  assess: (state) => assessWays(state, state.workers, fail),
-};
-
-// The platform's document: ports 80 and 443 of the public load balancers route to the workers.
-const entry: Check<State> = {
-  id: 'entry',
-  title: 'Apps respond through every load balancer',
-  failure: 'An app does not respond through a load balancer',
-  criterion:
-    'every app returns 200 through each public load balancer; if port 443 is closed there, it is a warning, and lb fails',
+// kubernetes.io/docs/reference/kubernetes-api/workload-resources/cron-job-v1: CronJobStatus.
+const jobs: Check<State> = {
+  id: 'jobs',
+  title: 'CronJobs succeed',
+  failure: 'A CronJob has failed',
+  criterion: "the last due run of every CronJob that isn't suspended has succeeded",
   isBeyondDeploy: true,
-  assess: (state) => assessWays(state, state.balancers, warn),
+  assess(state) {
+    const { findings } = testEach(state.clusters, ({ facts }) =>
+      facts.apps
+        .filter((app) => isCronJob(app) && app.failure !== '')
+        .map(({ name, failure }) => ({
+          ...fail(`The last run of ${name} failed (${failure})`),
+          about: name,
+          log: findLog(state, name, name),
+        })),
+    );
+    const all = state.all?.filter(isCronJob) ?? [];
+    return {
+      findings,
+      value: { ok: all.filter(({ failure }) => failure === '').length, of: all.length },
+      passText: 'No CronJob has failed',
+    };
+  },
 };
 
-export const CHECKS: Check<State>[] = [rollouts, pods, endpoints, images, spread, configuration, ingress, entry];
+/** cert-manager renews a certificate of 90 days when 30 are left. */
+const CERTIFICATE_DAYS = { warn: 21, fail: 7 };
+
+function testCertificate(certificate: Certificate): Findings {
+  const { host, state } = certificate;
+  if (state === 'absent') return unknown('No worker or load balancer accepts connections on port 443');
+  if (!('days' in certificate)) return { ...fail(`The ingress serves no certificate for ${host}`), about: host };
+  if (state === 'uncovered') {
+    const fix = 'Put a certificate for that name into the Secret that its Ingress names.';
+    return { ...fail(`The certificate that the ingress serves doesn't cover ${host}`), about: host, fix };
+  }
+  const { days } = certificate;
+  const text = `The certificate of ${host} ${days < 0 ? 'has expired' : `expires in ${count(days, 'day')}`}`;
+  if (days < CERTIFICATE_DAYS.fail)
+    return { ...fail(text), about: host, fix: 'Renew it, or find out why its renewal fails.' };
+  return days < CERTIFICATE_DAYS.warn && warn(text);
+}
+
+// kubernetes.io/docs/concepts/services-networking/ingress: TLS. The limits are our own choice.
+const tls: Check<State> = {
+  id: 'tls',
+  title: 'No ingress certificate expires soon',
+  failure: 'An ingress certificate is wrong or expires soon',
+  criterion: `the certificate that the ingress serves for each host name covers it, and has ${CERTIFICATE_DAYS.warn} days left (fails below ${CERTIFICATE_DAYS.fail})`,
+  isBeyondDeploy: true,
+  upkeep: 'certificates',
+  assess({ clusters }) {
+    const { findings } = testEach(clusters, ({ facts }) => facts.certificates.map(testCertificate));
+    const served = clusters.flatMap(({ known }) => known.certificates ?? []);
+    const fewest = Math.min(...served.flatMap((one) => ('days' in one ? one.days : [])));
+    return Number.isFinite(fewest)
+      ? { findings, value: `${fewest}d`, passText: `The next one expires in ${count(fewest, 'day')}` }
+      : { findings, value: '-', passText: 'No Ingress uses TLS' };
+  },
+};
+
+/** The lines for an app. Those without a namespace count unless others name its own, or another app has its name. */
+function listLines(app: AppSummary, all: readonly AppSummary[], images: readonly ManifestImage[]): ManifestImage[] {
+  const { namespace, name } = splitName(app.name);
+  const named = images.filter((one) => one.kind === app.kind && one.name === name && one.container in app.images);
+  const own = named.filter((one) => one.namespace === namespace);
+  const hasNamesake = all.some((other) => other !== app && other.kind === app.kind && other.name.endsWith(`/${name}`));
+  return own.length > 0 || hasNamesake ? own : named.filter((one) => one.namespace === '');
+}
+
+function testDrift({ name, images }: AppSummary, lines: readonly ManifestImage[]): Findings {
+  return lines.map(({ container, image, file }) => {
+    const live = images[container] ?? '';
+    if (lines.some((one) => one.container === container && one.image === live)) return [];
+    const show = nameVersion(live) === nameVersion(image) ? String : nameVersion;
+    return warn(`${name} runs ${show(live)}, but ${file} in Git names ${show(image)}`);
+  });
+}
+
+// docs/apps.md: Through Git.
+const drift: Check<State> = {
+  id: 'drift',
+  title: 'Apps run the image that Git names',
+  failure: 'An app runs another image than Git names',
+  criterion: 'with apps.git in platform.yaml, each app runs the image of its manifest there; otherwise a warning',
+  isBeyondDeploy: true,
+  assess({ platform, clusters, git, all = [] }) {
+    const { images } = git;
+    const { findings } = testEach(clusters, ({ facts: { apps } }) =>
+      apps.map((app) => testDrift(app, listLines(app, apps, images ?? []))),
+    );
+    if (platform.git === undefined) {
+      return { findings, value: '-', passText: 'Does not apply: platform.yaml has no apps.git' };
+    }
+    if (images === undefined) return { findings: [findings, unknown(git.problem)], value: 'unknown' };
+    const compared = all.filter((app) => listLines(app, all, images).length > 0).length;
+    return { findings, value: String(compared), passText: `Compared ${count(compared, 'app')} with Git` };
+  },
+};
+
+export const CHECKS: Check<State>[] = [pods, jobs, tls, drift];

@@ -1,4 +1,12 @@
-export const NAMESPACE = 'keybuzz';
+import type { Roles } from '../contract/module.ts';
+
+/** The cluster's masters, for their API, and its workers, for their ingress. */
+export const ROLES = {
+  masters: { hosts: { role: 'k3s', subrole: 'master' }, count: 1, isMinimum: true },
+  workers: { hosts: { role: 'k3s', subrole: 'worker' }, count: 1, isMinimum: true },
+} satisfies Roles;
+
+export { OWN_NAMESPACE as NAMESPACE } from '../contract/apps.ts';
 
 /** Names of the ConfigMap and the Secret that every application gets, and of the Secret with their TLS certificate. */
 export const CONFIGURATION = 'back-ends';

@@ -6,16 +6,19 @@ import { formatManifest } from '../shared/kubernetes.ts';
 import type { Site } from '../shared/roles.ts';
 import { checksStep, TEST, type Task } from '../shared/steps.ts';
 import { CHECKS } from './checks.ts';
-import { CONFIGURATION, NAMESPACE, ROLLOUT_SECONDS } from './constants.ts';
+import { CONFIGURATION, NAMESPACE, ROLES, ROLLOUT_SECONDS } from './constants.ts';
 import { buildManifests, sharedManifest } from './manifests.ts';
-import { readState } from './state.ts';
+import { OWN_CHECKS } from './own-checks.ts';
+import { isPinned, readState } from './state.ts';
 
 type Cluster = Site<'masters' | 'workers'>;
 
-const ALL_CHECKS = CHECKS.map(({ id }) => id);
+const ALL_CHECKS = [...OWN_CHECKS, ...CHECKS];
+
+const listIds = (checks: typeof CHECKS) => checks.map(({ id }) => id);
 
 /** The checks that must pass before a drill, and again after it; it doesn't concern the load balancers. */
-const DRILL_CHECKS = listGating(CHECKS, 'failover');
+const DRILL_CHECKS = listGating(OWN_CHECKS, 'failover');
 
 /** Longest acceptable time without a response through a worker that isn't drained. */
 const OUTAGE_SECONDS = 5;
@@ -41,7 +44,8 @@ function deploy({ masters: [master], platform }: Cluster): Task[] {
       redactsAll: true,
       timeoutSeconds: 60 + platform.apps.length * 2 * ROLLOUT_SECONDS,
     },
-    checksStep('checks', 'Verify', ALL_CHECKS, 120),
+    // The apps of others must not pause it.
+    checksStep('checks', 'Verify', listIds(OWN_CHECKS), 120),
   ];
 }
 
@@ -79,7 +83,7 @@ function validate({ masters: [master], platform }: Cluster): Task[] {
       ...TEST,
       timeoutSeconds: platform.apps.length * 60,
     },
-    checksStep('checks', 'Verify', ALL_CHECKS, 0),
+    checksStep('checks', 'Verify', listIds(ALL_CHECKS), 0),
   ];
 }
 
@@ -97,7 +101,7 @@ function remove({ masters: [master] }: Cluster): Task[] {
   ];
 }
 
-/** Module 11: KeyBuzz' own applications on K3s. It requires all other modules. */
+/** Module 11: every app in the cluster. It deploys those of platform.yaml, which require all other modules. */
 export function createApps(requires: readonly string[]): Module {
   return defineModule({
     name: 'apps',
@@ -105,11 +109,7 @@ export function createApps(requires: readonly string[]): Module {
     title: 'Apps',
     isPlural: true,
     requires,
-    // K3s' masters, for their API, and its workers, for their ingress. The first master makes all changes.
-    roles: {
-      masters: { hosts: { role: 'k3s', subrole: 'master' }, count: 1, isMinimum: true },
-      workers: { hosts: { role: 'k3s', subrole: 'worker' }, count: 1, isMinimum: true },
-    },
+    roles: ROLES,
     credentials: [
       credential('SESSION_KEY'),
       credential('APP_PASSWORD', 'postgresql'),
@@ -126,9 +126,15 @@ export function createApps(requires: readonly string[]): Module {
 
     // Each master reports the state in its own API.
     status: ({ masters, platform }) => [
-      { script: 'status-apps.sh', on: masters, timeoutSeconds: 30 + platform.apps.length * 5 },
+      {
+        script: 'status-apps.sh',
+        on: masters,
+        inputs: { IS_PINNED: isPinned(platform) ? 'yes' : 'no' },
+        redactsAll: true,
+        timeoutSeconds: 45,
+      },
     ],
-    checks: CHECKS,
+    checks: ALL_CHECKS,
     read: readState,
     service: {
       facts: [
@@ -143,6 +149,7 @@ export function createApps(requires: readonly string[]): Module {
     },
     // Any Deployment counts: apps that someone else installed have neither our ConfigMap nor our labels.
     traces: [`${NAMESPACE}/configmap/${CONFIGURATION}`, `${NAMESPACE}/deployment/*`],
+    adoption: { ports: {}, canFailOver: false },
 
     operations: { deploy, drill, validate, remove },
   });

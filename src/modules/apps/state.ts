@@ -1,6 +1,8 @@
 import * as z from 'zod';
+import type { Platform } from '../../inventory/index.ts';
+import { AppSummary, GIT, ManifestImage, Pod, readExcerpts } from '../contract/apps.ts';
 import type { HostAnswer } from '../contract/checks.ts';
-import { flag, groups, readReport, readReports, text, wholeNumber, type Report } from '../shared/facts.ts';
+import { flag, groups, json, readReport, readReports, text, wholeNumber, type Report } from '../shared/facts.ts';
 import type { Site } from '../shared/roles.ts';
 import type { App } from './manifests.ts';
 
@@ -10,7 +12,6 @@ const Deployment = z.object({
   /** Numbers of pods. */
   wanted: wholeNumber,
   ready: wholeNumber,
-  pods: wholeNumber,
   /** On how many nodes they are. */
   nodes: wholeNumber,
   /** Its rollout is complete. */
@@ -18,16 +19,40 @@ const Deployment = z.object({
   image: text,
 });
 
-/** Only pods that are not ready or have restarted are reported. */
-const Pod = z.object({
-  name: text,
-  /** Why it doesn't run, or `none`. */
-  reason: text,
-  restarts: wholeNumber,
-  /** Seconds; negative when the clock of its node is ahead. */
-  unready: text.regex(/^-?\d{1,15}$/).transform(Number),
-});
-export type Pod = z.infer<typeof Pod>;
+/** The worst pod of an app that has a problem. `app` is empty for a pod that belongs to none. */
+const TroubledPod = Pod.extend({ app: text });
+export type TroubledPod = z.infer<typeof TroubledPod>;
+
+/** What the ingress serves for a host name. `absent`: nothing accepts the connection; `none`: the handshake fails. */
+const Certificate = z.union([
+  z.object({ host: text, state: z.enum(['absent', 'none']) }),
+  z.object({ host: text, state: z.enum(['covered', 'uncovered']), days: z.number() }),
+]);
+export type Certificate = z.infer<typeof Certificate>;
+
+const LISTS = {
+  apps: json(z.array(AppSummary)),
+  pods: json(z.array(TroubledPod)),
+  certificates: json(z.array(Certificate)),
+};
+
+/** Makes one fact of each list that is complete: see `report_list` in app_status.py. */
+function joinLists(answer: HostAnswer): HostAnswer {
+  const lists = Object.keys(LISTS).map((list): [string, string] => {
+    const items = Object.entries(answer.facts).flatMap(([key, item]) => (key.startsWith(`${list}.`) ? item : []));
+    return [list, answer.facts[list] === String(items.length) ? `[${items.join(',')}]` : ''];
+  });
+  return { ...answer, facts: { ...answer.facts, ...Object.fromEntries(lists) } };
+}
+
+/** The images that Git names, or else why they are unknown. */
+function readGit(answers: readonly HostAnswer[]) {
+  const { facts, reason = 'Git was not checked' } = answers.find(({ host }) => host === GIT) ?? {};
+  return { images: json(z.array(ManifestImage)).safeParse(facts?.images).data, problem: reason.replace(/\.$/, '') };
+}
+
+/** Whether platform.yaml has apps that could be deployed. */
+export const isPinned = ({ apps }: Platform): boolean => apps.some(({ image }) => image !== '');
 
 const Endpoints = z.object({ ready: wholeNumber });
 
@@ -43,9 +68,11 @@ export interface AppFacts<Item> {
 export const toWayKey = (way: string, { name }: App): string => `way.${way}.${name}`;
 
 /** The apps as the masters report them. */
-export function readState(site: Site<'masters' | 'workers'>, answers: readonly HostAnswer[]) {
+export function readState(site: Site<'masters' | 'workers'>, reported: readonly HostAnswer[]) {
   const { platform } = site;
-  const { apps } = platform;
+  const answers = reported.map(joinLists);
+  const isDeployed = answers.some(({ facts }) => (facts['own.configuration'] ?? 'none') !== 'none');
+  const apps = isPinned(platform) || isDeployed ? platform.apps : [];
 
   /** These facts come from the API, though their names don't say so. */
   const readFromApi = <Shape extends z.ZodRawShape>(facts: Shape) =>
@@ -63,15 +90,21 @@ export function readState(site: Site<'masters' | 'workers'>, answers: readonly H
   const workers = site.workers.map(({ name }) => name);
   const balancers = platform.loadBalancers.public.map(({ name }) => name);
   const wayKeys = [...workers, ...balancers].flatMap((way) => apps.map((app) => toWayKey(way, app)));
+  const clusters = readFromApi(LISTS);
   return {
     platform,
+    clusters,
+    /** The apps of all namespaces, from the first master that has listed them. */
+    all: clusters.find(({ known }) => known.apps !== undefined)?.known.apps,
+    excerpts: answers.flatMap(({ facts }) => readExcerpts(facts)),
+    git: readGit(answers),
+    /** Those of platform.yaml; none if it only has the default list, which was never deployed. */
     apps,
     workers,
     balancers,
     deployments: readEachApp('deployment', Deployment),
-    pods: readEachApp('pods', Pod),
     endpoints: readEachApp('endpoints', Endpoints),
-    configurations: readFromApi({ 'apps.configuration': keys, 'apps.secret': keys }),
+    configurations: readFromApi({ 'own.configuration': keys, 'own.secret': keys }),
     requests: readReports({ facts: Object.fromEntries(wayKeys.map((key) => [key, text])) }, site.masters, answers),
   };
 }

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { AppSummary } from './apps.ts';
 
 const ANSWERS = ['pass', 'warn', 'fail', 'unknown'] as const;
 export const Answer = z.enum(ANSWERS);
@@ -116,6 +117,8 @@ export const Explanation = z.object({
   /** What a person has to do, in sentences. */
   fix: z.string().optional(),
   repair: NamedRepair.optional(),
+  /** The end of the log that shows why, and the full name of its app. Either may be empty. */
+  log: z.object({ app: z.string(), text: z.string() }).optional(),
   /** Of an unreachable host, a sentence for each module on it: "Redis still works." */
   impact: z.array(z.string()).optional(),
 });
@@ -130,12 +133,16 @@ export const CheckResult = z.object({
   ...Explanation.shape,
   /** The findings that `text` lists; left out with fewer than two. */
   findings: z.array(z.string()).optional(),
+  /** Failures that have nothing to do with each other, each `about` another app or host name; left out without any. */
+  separate: z.array(Explanation.extend({ about: z.string(), text: z.string() })).optional(),
   /** The hosts at fault, from checks that tell `restart` and `reboot` which ones can be spared; left out without any. */
   faulty: z.array(z.string()).optional(),
   /** A setting of an adopted module that did not pass. Its answer is `warn` here, so that it stops no change. */
   isTolerated: z.literal(true).optional(),
   /** What the module `services` has found, by host. */
   services: z.record(z.string(), z.array(HostService)).optional(),
+  /** What the module `apps` has found. */
+  apps: z.array(AppSummary).optional(),
   /** What the module `backup` has found. */
   backups: BackupOverview.optional(),
   /** How many hosts have security updates waiting, and for how many days the first of them has; left out: none. */
@@ -152,8 +159,8 @@ export function toValue(measured: string | Count): Pick<CheckResult, 'value' | '
 
 /** What explains a bad answer, without the keys that have no value. */
 export function pickExplanation(explanation: Explanation): Explanation {
-  const { count, stopped, cause, isOutage, isPartial, fix, repair, impact } = explanation;
-  const fields = Object.entries({ count, stopped, cause, isOutage, isPartial, fix, repair, impact });
+  const { count, stopped, cause, isOutage, isPartial, fix, repair, log, impact } = explanation;
+  const fields = Object.entries({ count, stopped, cause, isOutage, isPartial, fix, repair, log, impact });
   return Object.fromEntries(fields.filter(([, value]) => value !== undefined));
 }
 

@@ -9,6 +9,8 @@ import type { HostWork, Step } from './plan.ts';
 export interface Probe extends HostWork {
   script: string;
   timeoutSeconds: number;
+  /** As for a step. */
+  redactsAll?: boolean | undefined;
 }
 
 /** A credential in `<module>.env`, or in that of module `of`. */
@@ -49,6 +51,8 @@ export interface Adoption {
   ports: Readonly<Record<string, readonly string[]>>;
   /** `validate`, `failover` and `drill` were tested on adopted services; otherwise they are refused. */
   canFailOver: boolean;
+  /** It can be checked and adopted with any number of hosts in each role. Its operations still need the usual numbers. */
+  isAnySize?: true;
   /** The only thing that `deploy` does. Until `check` passes, no node is stopped. `purpose`: "repair its HAProxy". */
   repair?: { check: string; purpose: string; operation: Operation };
 }
@@ -118,6 +122,8 @@ export interface ServiceSummary {
 /** A module as the engine sees it: data and pure functions. `defineModule` and `defineCluster` make one. */
 export interface Module {
   name: string;
+  /** Other names that people may type for it. */
+  aliases?: readonly string[];
   /** Its number in the platform's list. */
   number: number;
   title: string;

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { GIT } from './apps.ts';
 import { CloudWork, getPlace, isLifeCycle } from './cloud.ts';
 
 /** What a step may break, from nothing to data. Order matters, see `riskAtLeast`. */
@@ -38,8 +39,11 @@ export const ScriptStep = z.object({
   script: z.string(),
   /** SHA-256 (hex) of the assembled script text, so that the plan's hash covers what will run. The planner adds it. */
   scriptHash: z.string(),
-  /** `first-then-rest`: the first host as a trial, then the others together. `one-by-one`: for members of a quorum. */
-  order: z.enum(['together', 'one-by-one', 'first-then-rest']),
+  /**
+   * `first-then-rest`: the first host as a trial, then the others together. `one-by-one`: for members of a quorum. `any`: only
+   * the first host that is reachable and doesn't exit with 75.
+   */
+  order: z.enum(['together', 'one-by-one', 'first-then-rest', 'any']),
   work: z.array(HostWork),
   /** For a step in the plan of another module: whose credentials it gets, ours or imported. They are empty if there are none. */
   of: z.string().optional(),
@@ -51,6 +55,8 @@ export const ScriptStep = z.object({
    * releases its locks. It must be harmless when there is nothing to clean up.
    */
   always: z.boolean().optional(),
+  /** Clean-up that only runs when the release of an app has failed: see jobs/run/release.ts. */
+  isRollback: z.boolean().optional(),
   /** A `read` that waits for something: it is repeated over new connections until it succeeds, for up to `timeoutSeconds`. */
   isRepeated: z.boolean().optional(),
   /** What to do when the host is unreachable, if there is better advice than the usual. */
@@ -135,6 +141,13 @@ export type ForceUnlockStep = z.infer<typeof ForceUnlockStep>;
 export const AdoptStep = z.object({ ...stepBase, kind: z.literal('adopt'), module: z.string(), isUndo: z.boolean() });
 export type AdoptStep = z.infer<typeof AdoptStep>;
 
+/** Commit the image of a release to Git; as its clean-up, the previous one. */
+export const GitStep = ScriptStep.pick({ always: true, isRollback: true }).extend({
+  ...stepBase,
+  kind: z.literal('git'),
+});
+export type GitStep = z.infer<typeof GitStep>;
+
 /** Report what only the worker knows: the credentials files, and the last successful failover of each primary. */
 const FailoverHistoryStep = z.object({ ...stepBase, kind: z.literal('failover-history') });
 
@@ -159,6 +172,7 @@ export const Step = z.discriminatedUnion('kind', [
   EnrollStep,
   ForceUnlockStep,
   AdoptStep,
+  GitStep,
   FailoverHistoryStep,
   HetznerStep,
 ]);
@@ -212,6 +226,8 @@ export const Plan = z.object({
   stages: z.array(Stage).optional(),
   /** The one host that it disturbs; left out: all hosts of its modules. */
   host: z.object({ name: z.string(), goesDown: z.boolean() }).optional(),
+  /** The one app that it is about. Its namespace is left out if only the cluster can tell. */
+  app: z.object({ name: z.string(), namespace: z.string().optional() }).optional(),
   /** A problem in its preview refuses the run instead of pausing it: the next try must start from new checks. */
   isRefusable: z.boolean().optional(),
   /** It installs software, so credentials that are missing may be generated, except for adopted modules. */
@@ -273,7 +289,7 @@ export function stepsOfStage(plan: Plan, stage: Stage): Step[] {
 
 /** True for clean-up steps, which run even after a failure or a cancel. */
 export function isAlways(step: Step | undefined): boolean {
-  return (step?.kind === 'script' || step?.kind === 'hetzner') && step.always === true;
+  return step !== undefined && 'always' in step && step.always === true;
 }
 
 /** True for a step that only measures another one. */
@@ -321,6 +337,8 @@ export function hostsOfStep(step: Step): string[] {
     case 'force-unlock':
     case 'adopt':
       return [BOT_ITSELF];
+    case 'git':
+      return [GIT];
     case 'checks':
     case 'failover-history':
       return [];
@@ -329,7 +347,7 @@ export function hostsOfStep(step: Step): string[] {
 
 /** What a person needs permission for. Not what follows from work on a host: its DNS records, its place in a load balancer. */
 export function targetsOfStep(step: Step): string[] {
-  if (step.kind === 'adopt') return [];
+  if (step.kind === 'adopt' || step.kind === 'git') return [];
   if (step.kind !== 'hetzner') return hostsOfStep(step);
   return step.work.filter((work) => work.do !== 'records' && !isLifeCycle(work)).map(getPlace);
 }

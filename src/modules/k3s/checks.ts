@@ -17,6 +17,8 @@ const listViews = ({ apis }: Cluster) => apis.filter(({ problem }) => problem ==
 /** Each node as each of those masters lists it. */
 const listNodes = (cluster: Cluster): Node[] => listViews(cluster).flatMap((view) => view.nodes ?? []);
 
+const NO_ETCD = 'this K3s keeps its data in SQLite or an external database';
+
 const notApplicable = (reason: string): Assessment => ({
   findings: [],
   value: '-',
@@ -28,11 +30,11 @@ const api = eachNode('apis', {
   id: 'api',
   title: 'The API is ready on all masters',
   failure: 'The API of a K3s master is not ready',
-  criterion: '/readyz returns 200 on each of the three masters',
+  criterion: '/readyz returns 200 on each master',
   isVital: true,
   gates: ['failover'],
   test: ({ host, facts }) => !facts.ready && fail(`The API of ${host.name} is not ready`),
-  passText: `The API is ready on all ${SERVER_COUNT} masters`,
+  passText: 'The API is ready on every master',
 });
 
 // kubernetes.io/docs/reference/node/node-status: Conditions.
@@ -84,10 +86,15 @@ const etcd: Check<Cluster> = {
   id: 'etcd',
   title: 'etcd is healthy',
   failure: 'etcd is unhealthy on the K3s masters',
-  criterion: 'etcd has one leader, and all three masters vote (EtcdIsVoter=True, none is a learner)',
+  criterion:
+    'etcd has one leader, and all masters vote (EtcdIsVoter=True, none is a learner); fewer than three are a warning',
   isBeyondDeploy: true,
   gates: ['failover', 'restart'],
   assess(cluster) {
+    const { length } = cluster.masters;
+    const tooFew =
+      length < SERVER_COUNT && warn(`With ${count(length, 'master')}, the API can't survive the loss of one`);
+    if (cluster.etcds.length === 0) return { ...notApplicable(NO_ETCD), findings: length === 1 && tooFew };
     const leaders: string[] = [];
     const members = testPeers(cluster.etcds, ({ host, label, facts }) => {
       const { 'has-leader': hasLeader, 'is-leader': isLeader, 'is-learner': isLearner } = facts;
@@ -101,13 +108,14 @@ const etcd: Check<Cluster> = {
     return {
       findings: [
         members.findings,
+        tooFew,
         leaders.length > 1 && fail(`etcd has several leaders: ${leaders.join(', ')}`),
         leaders.length === 0 && members.findings.length === 0 && fail('etcd has no leader'),
         testEach(cluster.apis, ({ facts }) => testVoters(cluster, facts.nodes)).findings,
       ],
       value,
       faulty: members.faulty,
-      passText: `All ${SERVER_COUNT} masters vote, and ${value} is the leader`,
+      passText: `All ${length} masters vote, and ${value} is the leader`,
     };
   },
 };
@@ -243,8 +251,9 @@ const snapshots: Check<Cluster> = {
   criterion: `the newest snapshot on any master is at most ${SNAPSHOT_HOURS_MAX} h old; otherwise a warning`,
   isBeyondDeploy: true,
   upkeep: 'backups',
-  assess({ masters, isKubeadm }) {
+  assess({ masters, etcds, isKubeadm }) {
     if (isKubeadm) return notApplicable('kubeadm takes no snapshots');
+    if (etcds.length === 0) return notApplicable(NO_ETCD);
     const ages: number[] = [];
     const { findings } = testEach(masters, ({ facts }) => {
       ages.push(facts['snapshot.hours']);

@@ -53,6 +53,8 @@ const MASTER = {
     distribution: text,
     /** K3s' configuration file: ours, foreign or absent. */
     config: text,
+    /** `other`: it runs without an etcd of its own. */
+    datastore: text.optional(),
     /** Until its first certificate expires; negative once it has. */
     'cert.days': text.regex(/^-?\d{1,6}$/).transform(Number),
     /** Age of its newest etcd snapshot: infinite without one. One that is dated in the future doesn't count. */
@@ -73,7 +75,11 @@ export function readCluster(site: Site<'servers' | 'workers'>, answers: readonly
     masters,
     workers: readReports(WORKER, site.workers, answers),
     apis: readReports(API, site.servers, answers),
-    etcds: readReports(ETCD, site.servers, answers),
+    /** None if K3s has another datastore. */
+    etcds:
+      masters.some(({ known }) => known.datastore === 'other') && !isOurs
+        ? []
+        : readReports(ETCD, site.servers, answers),
     disks: readReports(DISK, [...site.servers, ...site.workers], answers),
     isKubeadm,
     /** Someone else set it up, so it has none of what `deploy k3s` adds. */

@@ -25,6 +25,7 @@ const UNINSTALL = { script: 'remove-node.sh', risk: 'destructive', timeoutSecond
 /** Module 9: K3s with three masters, embedded etcd, and an ingress on every worker. */
 export const k3s = defineCluster({
   name: 'k3s',
+  aliases: ['kubernetes', 'k8s'],
   number: 9,
   title: 'K3s',
   roles: {
@@ -91,7 +92,7 @@ export const k3s = defineCluster({
   traces: ['6443', 'k3s.service', 'k3s-agent.service', '/opt/keybuzz/k3s/data'],
   backups: listBackupSources,
   // The cluster is found each time, so there is no service to record. A master of kubeadm refuses a failover itself.
-  adoption: { ports: {}, canFailOver: true },
+  adoption: { ports: {}, canFailOver: true, isAnySize: true },
 
   deploy(site) {
     assertRoomForNodes(site);

@@ -5,7 +5,7 @@ import type { Adoption, Module, Operation, Restarted, Role } from '../contract/m
 import type { Inputs, Step } from '../contract/plan.ts';
 import { runCheck, type Check } from './checks.ts';
 import { chooseRepair, listRepairTasks, withSafeRepair, type Repair } from './repairs.ts';
-import { findSite, listMembers, type Site } from './roles.ts';
+import { findSite, listMembers, withAnySize, type Site } from './roles.ts';
 import { checksStep, expandScript, expandTask, type HostScript, type Task } from './steps.ts';
 
 /** What a module does for a command, in order. `host` is the one that the command names, if any. */
@@ -93,12 +93,13 @@ function adoptionSteps(module: Module, ports: Adoption['ports'], isUndo: boolean
 export function defineModule<State, R extends string = never>(definition: Definition<R, State>): Module {
   const { hosts, inputs, status, read, repairs = [], adoption, leave, rejoin, catchUp, ...data } = definition;
   const { name, roles = {} as Record<R, Role> } = definition;
-  const siteIn = (inventory: Inventory) => findSite(name, roles, inventory);
+  const checkedRoles = adoption?.isAnySize ? withAnySize(roles) : roles;
+  const siteIn = (inventory: Inventory) => findSite(name, checkedRoles, inventory);
   const ownerAt = (site: Site<R>) => ({ name, inputs: inputs?.(site) ?? {} });
   const expand =
-    <Argument>(tasks: (site: Site<R>, argument: Argument) => Task[]) =>
+    <Argument>(tasks: (site: Site<R>, argument: Argument) => Task[], needed = checkedRoles) =>
     (inventory: Inventory, argument: Argument): Step[] => {
-      const site = siteIn(inventory);
+      const site = findSite(name, needed, inventory);
       return tasks(site, argument).map((task) => expandTask(task, ownerAt(site)));
     };
   const repairTasks: Tasks<R> = (site, target = '') => listRepairTasks(name, repairs, site, target);
@@ -109,7 +110,9 @@ export function defineModule<State, R extends string = never>(definition: Defini
     locks: [name],
     credentials: [],
     ...data,
-    operations: Object.fromEntries(Object.entries(operations).map(([command, tasks]) => [command, expand(tasks)])),
+    operations: Object.fromEntries(
+      Object.entries(operations).map(([command, tasks]) => [command, expand(tasks, roles)]),
+    ),
     ...(leave && { leave: expand(leave) }),
     ...(rejoin && { rejoin: expand(rejoin) }),
     ...(catchUp && { catchUp: expand(catchUp) }),
@@ -121,7 +124,8 @@ export function defineModule<State, R extends string = never>(definition: Defini
       const site = siteIn(inventory);
       return status(site).flatMap((call) => {
         const { script, work } = expandScript(call, ownerAt(site));
-        return work.map((share) => ({ ...share, script, timeoutSeconds: call.timeoutSeconds }));
+        const { timeoutSeconds, redactsAll } = call;
+        return work.map((share) => ({ ...share, script, timeoutSeconds, ...(redactsAll && { redactsAll }) }));
       });
     },
     assess(inventory, answers) {

@@ -23,6 +23,9 @@ export interface Finding {
   fix?: string;
   /** The module's repair that addresses it. */
   repair?: NamedRepair;
+  /** The app or host name whose failure it is. It alerts although another one already does. */
+  about?: string;
+  log?: CheckResult['log'];
   /** The name of the fact that the host did not report. */
   missingFact?: string;
 }
@@ -77,6 +80,7 @@ export interface Assessment {
   outsiders?: readonly string[];
   faulty?: CheckResult['faulty'];
   services?: CheckResult['services'];
+  apps?: CheckResult['apps'];
   backups?: CheckResult['backups'];
   updates?: CheckResult['updates'];
 }
@@ -90,13 +94,22 @@ function rank({ answer, isCause, isOutage }: Finding): number {
   return isOutage ? -2 : -1;
 }
 
+/** The first failure about each app or host name. */
+function listSeparate(findings: readonly Finding[]): NonNullable<CheckResult['separate']> {
+  return findings.flatMap(({ answer, about, text, fix, log }, at) => {
+    const isFirst = about !== undefined && findings.findIndex((one) => one.about === about) === at;
+    return isFirst && answer === 'fail' ? { about, text, ...pickExplanation({ cause: text, fix, log }) } : [];
+  });
+}
+
 /** The most severe finding decides the answer. What several hosts report is listed once. */
 export function toCheckResult({ id, title }: { id: string; title: string }, assessment: Assessment): CheckResult {
-  const { value, passText = title, outsiders = [], faulty = [], services, backups, updates } = assessment;
+  const { value, passText = title, outsiders = [], faulty = [], services, apps, backups, updates } = assessment;
   const findings = flatten(assessment.findings).sort((a, b) => rank(a) - rank(b));
   const once = findings.filter((finding, at) => findings.findIndex(({ text }) => text === finding.text) === at);
   const stopped = once.flatMap((finding) => finding.stopped ?? []);
   const texts = once.map(({ text }) => text);
+  const separate = listSeparate(once);
   const [worst] = findings;
   const { fix, repair } =
     findings.find((one) => one.answer === worst?.answer && (one.fix ?? one.repair) !== undefined) ?? {};
@@ -107,12 +120,14 @@ export function toCheckResult({ id, title }: { id: string; title: string }, asse
     ...toValue(value),
     text: worst === undefined ? passText + unchecked : texts.join('; '),
     ...(texts.length > 1 && { findings: texts }),
+    ...(separate.length > 0 && { separate }),
     ...(stopped.length > 0 && { stopped }),
     ...(faulty.length > 0 && { faulty }),
     ...(worst?.isCause && { cause: worst.text }),
     ...(findings.some(({ isOutage }) => isOutage) && { isOutage: true }),
-    ...pickExplanation({ fix, repair }),
+    ...pickExplanation({ fix, repair, log: worst?.log }),
     ...(services && { services }),
+    ...(apps && { apps }),
     ...(backups && { backups }),
     ...(updates && { updates }),
   };

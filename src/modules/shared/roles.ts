@@ -62,6 +62,12 @@ export function findSite<R extends string>(
   return { ...inventory, ...Object.fromEntries(members) } as Site<R>;
 }
 
+/** The same roles, for which one host each is enough. */
+export function withAnySize<R extends string>(roles: Readonly<Record<R, Role>>): Record<R, Role> {
+  const entries = Object.entries<Role>(roles).map(([name, role]) => [name, { ...role, count: 1, isMinimum: true }]);
+  return Object.fromEntries(entries) as Record<R, Role>;
+}
+
 /** The hosts of all roles; one that has two of them is listed twice. */
 export function listMembers<R extends string>(roles: Readonly<Record<R, Role>>, site: Site<R>): Host[] {
   return (Object.keys(roles) as R[]).flatMap((role) => site[role]);

@@ -12,6 +12,7 @@ export interface HostScript {
   /** Besides HOST, ADDRESS and the inputs of the module, which they override. */
   inputs?: Inputs | ((host: Host) => Inputs);
   timeoutSeconds: number;
+  redactsAll?: ScriptStep['redactsAll'];
 }
 
 /** A script step as a module writes it. By default it is a disruptive change on all of its hosts at once. */

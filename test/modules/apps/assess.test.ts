@@ -2,7 +2,9 @@ import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
 import { buildInventory as bareInventory, MASTERS } from '../k3s/cluster.ts';
 import {
+  appFact,
   deploymentFact,
+  listFact,
   everywhere,
   healthy,
   notPassing,
@@ -14,23 +16,30 @@ import {
 
 const ALL = assessAnswers(healthy()).map(({ check }) => check);
 
+const certificate = (state: string, days: number) =>
+  listFact('certificates', { host: 'shop.example.org', state, days });
+
 /** Each fault, reported by all masters, and exactly the checks that must notice it. */
 const FAULTS: [title: string, facts: Record<string, string>, noticed: string[]][] = [
   ['a rollout that goes on', deploymentFact('platform', { whole: 'no' }), ['rollouts: fail']],
   ['an image that is not there', podFact({ reason: 'ImagePullBackOff' }), ['pods: fail']],
-  ['a pod that has not been ready for 5 min', podFact({ unready: '300' }), ['pods: fail']],
-  ['no fault in a pod that is still starting', podFact({ unready: '299' }), []],
-  ['a pod that was restarted often', podFact({ restarts: '9' }), ['pods: warn']],
+  ['a pod that has not been ready for 5 min', podFact({ unreadySeconds: 300 }), ['pods: fail']],
+  ['no fault in a pod that is still starting', podFact({ unreadySeconds: 299 }), []],
+  ['pods that a quota blocks', appFact({ ready: 0, failure: 'exceeded quota' }), ['pods: fail']],
+  ['a failed CronJob', appFact({ kind: 'CronJob', failure: 'DeadlineExceeded' }), ['jobs: fail']],
+  ['a certificate with 20 days left', certificate('covered', 20), ['tls: warn']],
+  ['a certificate with 5 days left', certificate('covered', 5), ['tls: fail']],
+  ['a certificate for another name', certificate('uncovered', 90), ['tls: fail']],
+  ['a list of apps that is cut off', { ...appFact(), apps: '2' }, ['pods: unknown', 'jobs: unknown', 'drift: unknown']],
   ['a Service without endpoints', { 'endpoints.platform': 'ready=0' }, ['endpoints: fail']],
-  ['another image than the pinned one', deploymentFact('platform', { image: 'other:1.3.0' }), ['images: warn']],
+  ['an image without a digest', deploymentFact('platform', { image: 'other:1.3.0' }), ['images: warn']],
   ['pods on one node', deploymentFact('platform', { nodes: '1' }), ['spread: warn']],
-  ['a Secret without one of its keys', { 'apps.secret': 'APP_PASSWORD,SESSION_KEY' }, ['configuration: fail']],
-  ['no ConfigMap', { 'apps.configuration': 'none' }, ['configuration: fail']],
+  ['a Secret without one of its keys', { 'own.secret': 'APP_PASSWORD,SESSION_KEY' }, ['configuration: fail']],
+  ['no ConfigMap', { 'own.configuration': 'none' }, ['configuration: fail']],
   ['a name that answers 503', { 'way.k8s-worker-02.platform': '503' }, ['ingress: fail']],
   ['a worker on which nobody listens', { 'way.k8s-worker-02.platform': 'absent' }, ['ingress: fail']],
   ['a load balancer that leads nowhere', { 'way.lb-keybuzz-1.platform': 'none' }, ['entry: fail']],
   ['a load balancer that is not there', { 'way.lb-keybuzz-2.platform': 'absent' }, ['entry: warn']],
-  ['a master that can’t ask', { 'way.lb-keybuzz-2.platform': 'no-client' }, ['entry: unknown']],
 ];
 
 describe('assessing the applications', () => {
@@ -48,10 +57,10 @@ describe('assessing the applications', () => {
   });
 
   it('notices what a single master reports, and shows only once what all of them report', () => {
-    const waiting = podFact({ reason: 'CrashLoopBackOff' });
+    const waiting = podFact({ reason: 'ErrImagePull' });
     expect(notPassing(withFaults(['k8s-master-02', waiting]))).toEqual(['pods: fail']);
     const text = assessAnswers(everywhere(waiting)).find(({ check }) => check === 'pods')?.text;
-    expect(text).toBe('platform-api-0 is not running: CrashLoopBackOff');
+    expect(text).toBe('keybuzz/platform-api-0 is not running: ErrImagePull');
   });
 
   it.each([
@@ -62,12 +71,33 @@ describe('assessing the applications', () => {
     expect(assessAnswers(answers)[0]).toMatchObject({ check: 'rollouts', value: '1/2', text });
   });
 
-  it('warns when platform.yaml does not pin the images', () => {
-    expect(notPassing(healthy(), bareInventory())).toEqual(['images: warn']);
+  it('does not miss the default apps in a cluster that has others', () => {
+    const none = { 'own.configuration': 'none', 'deployment.platform': 'none' };
+    expect(notPassing(everywhere({ ...none, ...appFact() }), bareInventory())).toEqual([]);
+    expect(notPassing(everywhere({ ...none, ...appFact() }))).toContain('rollouts: fail');
+    expect(notPassing(everywhere({ ...none, ...appFact({ name: 'kube-system/coredns' }) }), bareInventory())).toContain(
+      'ingress: fail',
+    );
+  });
+
+  it.each([
+    ['shop', '1.8', []],
+    ['shop', '1.9', ['drift: warn']],
+    ['', '1.9', ['drift: warn']],
+    ['dev', '1.9', []],
+  ])('compares shop/api 1.8 with a manifest for the namespace "%s" and %s', (namespace, tag, noticed) => {
+    const inventory = bareInventory();
+    const platform = { ...inventory.platform, git: { url: '/origin', branch: 'main', path: '.' } };
+    const line = { file: 'a.yaml', kind: 'Deployment', namespace, name: 'api', container: 'web' };
+    const facts = { images: JSON.stringify([{ ...line, image: `registry.test/api:${tag}` }]) };
+    const answers = everywhere(appFact());
+    expect(notPassing(answers, { ...inventory, platform })).toEqual(['drift: unknown']);
+    answers.push({ host: 'git', outcome: 'ok', facts, checks: [], reason: '' });
+    expect(notPassing(answers, { ...inventory, platform })).toEqual(noticed);
   });
 
   it('does not pass when nothing was deployed', () => {
-    const none = ['deployment.platform', 'endpoints.platform', 'apps.configuration'].map((key) => [key, 'none']);
+    const none = ['deployment.platform', 'endpoints.platform', 'own.configuration'].map((key) => [key, 'none']);
     const failing = notPassing(everywhere(Object.fromEntries(none) as Record<string, string>));
     expect(failing).toEqual(
       expect.arrayContaining(['rollouts: fail', 'endpoints: fail', 'configuration: fail', 'spread: warn']),

@@ -2,6 +2,7 @@ import { DEFAULT_PLATFORM, type Inventory } from '../../../src/inventory/index.t
 import { createApps } from '../../../src/modules/apps/index.ts';
 import { SECRET_KEYS } from '../../../src/modules/apps/constants.ts';
 import { backEnds } from '../../../src/modules/apps/manifests.ts';
+import type { AppSummary, Pod } from '../../../src/modules/contract/apps.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { faultyAnswers, silentAnswers, type Fault } from '../answers.ts';
 import { buildInventory as clusterInventory, MASTERS, WORKERS } from '../k3s/cluster.ts';
@@ -23,14 +24,24 @@ const groupText = (fields: Record<string, string>): string =>
 
 /** The fact of an app's Deployment; `own` has changed fields. */
 export function deploymentFact(name: string, own: Record<string, string> = {}): Record<string, string> {
-  const fields = { wanted: '2', ready: '2', pods: '2', nodes: '2', whole: 'yes', image: imageText(name), ...own };
+  const fields = { wanted: '2', ready: '2', nodes: '2', whole: 'yes', image: imageText(name), ...own };
   return { [`deployment.${name}`]: groupText(fields) };
 }
 
-/** The fact of a pod of platform-api that has a problem. */
-export function podFact(own: Record<string, string>): Record<string, string> {
-  const fields = { name: 'platform-api-0', reason: 'none', restarts: '0', unready: '0', ...own };
-  return { 'pods.platform-api': groupText(fields) };
+/** The facts of a list with one item. */
+export const listFact = (key: string, item: object) => ({ [key]: '1', [`${key}.0`]: JSON.stringify(item) });
+
+/** The facts of a pod of platform-api that has a problem. */
+export function podFact(own: Partial<Pod>): Record<string, string> {
+  const state = { isReady: false, isCrashing: false, reason: '', exit: '', restarts: 0, unreadySeconds: 0 };
+  return listFact('pods', { name: 'keybuzz/platform-api-0', app: 'keybuzz/platform-api', node: '', ...state, ...own });
+}
+
+/** The facts of somebody else's app. */
+export function appFact(own: Partial<AppSummary> = {}): Record<string, string> {
+  const state = { ready: 2, wanted: 2, restarts: 0, owner: '', schedule: '', failure: '' };
+  const images = { web: 'registry.test/api:1.8' };
+  return listFact('apps', { name: 'shop/api', kind: 'Deployment', container: 'web', images, ...state, ...own });
 }
 
 /** Each master's answer when the applications are healthy. */
@@ -40,7 +51,7 @@ export function healthy(platform = DEFAULT_PLATFORM): HostAnswer[] {
     platform.apps.map(({ name }): [string, string] => [`way.${way}.${name}`, '200']),
   );
   const apps = platform.apps.flatMap(({ name }) =>
-    Object.entries({ ...deploymentFact(name), [`pods.${name}`]: 'none', [`endpoints.${name}`]: 'ready=2' }),
+    Object.entries({ ...deploymentFact(name), [`endpoints.${name}`]: 'ready=2' }),
   );
   return Object.keys(MASTERS).map((host) => ({
     host,
@@ -49,9 +60,12 @@ export function healthy(platform = DEFAULT_PLATFORM): HostAnswer[] {
     reason: '',
     facts: {
       api: 'answers',
+      apps: '0',
+      pods: '0',
+      certificates: '0',
       ...Object.fromEntries(apps),
-      'apps.configuration': Object.keys(backEnds(platform)).join(','),
-      'apps.secret': SECRET_KEYS.join(','),
+      'own.configuration': Object.keys(backEnds(platform)).join(','),
+      'own.secret': SECRET_KEYS.join(','),
       ...Object.fromEntries(ways),
     },
   }));

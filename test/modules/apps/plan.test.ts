@@ -110,10 +110,10 @@ apps:
     ]);
   });
 
-  it('are checked through its load balancers, and an image without a digest is not pinned', () => {
-    expect(notPassing(healthy(platform), inventory)).toEqual(['images: warn']);
-    expect(assessAnswers(healthy(platform), inventory).map(({ text }) => text)).toEqual(
-      expect.arrayContaining(['apps.wiki.image in platform.yaml is not pinned', 'All apps respond through edge']),
+  it('are checked through its load balancers', () => {
+    expect(notPassing(healthy(platform), inventory)).toEqual([]);
+    expect(assessAnswers(healthy(platform), inventory).map(({ text }) => text)).toContain(
+      'All apps respond through edge',
     );
   });
 });

@@ -114,6 +114,12 @@ describe('the checks of k3s', () => {
     expect(notPassing(withFaults(...faults))).toEqual(['pod-network: fail']);
   });
 
+  it('misses etcd only where K3s has no other datastore', () => {
+    const master = { config: 'foreign', etcd: 'stopped' };
+    expect(notPassing(withFaults(...everywhere(master)))).toContain('etcd: fail');
+    expect(notPassing(withFaults(...everywhere({ ...master, datastore: 'other' })))).toEqual([]);
+  });
+
   it('knows nodes by their FQDN', () => {
     const listed = nodesText({}).replace(/name=[\w-]+/g, '$&.keybuzz.io');
     expect(notPassing(withFaults(...everywhere({ 'api.nodes': listed })))).toEqual([]);

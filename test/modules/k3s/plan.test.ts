@@ -94,13 +94,14 @@ describe('the plan of k3s', () => {
     ['a master is missing', 'k8s-master-02', undefined, /3 hosts with role k3s, subrole master \(it has 2\)/],
     ['a worker is missing', 'k8s-worker-01', undefined, /at least 2 hosts with role k3s, subrole worker \(it has 1\)/],
     ['an extra host has the role', 'builder-01', { role: 'k3s', subrole: 'master' }, /\(it has 4\)/],
-  ])('refuses an inventory in which %s', (_, name, roles, message) => {
+  ])('only adopts a cluster in which %s', (_, name, roles, message) => {
     const inventory = buildInventory((host) => {
       if (host.name !== name) return host;
       return roles === undefined ? undefined : { ...host, ...roles };
     });
     expect(() => plan('deploy', inventory)).toThrow(ConfigError);
-    expect(() => k3s.probes(inventory)).toThrow(message);
+    expect(() => plan('drill', inventory)).toThrow(message);
+    expect(() => plan('adopt', inventory)).not.toThrow();
   });
 });
 

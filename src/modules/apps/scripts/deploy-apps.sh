@@ -26,28 +26,14 @@ secret_manifest() {
     "$APPS_NAMESPACE" "${data#, }"
 }
 
-# keep_scale <application> <manifest>: prints the manifest, with the current number of pods if an autoscaler sets that. Leaving
-# the field out would reset it to 1, unless the autoscaler has changed it before.
-keep_scale() {
-  local scalers replicas=''
-  if ! scalers=$(api_get "/apis/autoscaling/v2/namespaces/$APPS_NAMESPACE/horizontalpodautoscalers" "$ADDRESS"); then
-    # Without an API, a preview predicts that everything changes.
-    if applying; then return 1; fi
-    scalers='{"items": []}'
-  fi
-  scalers=$(printf '%s' "$scalers" | run_python workloads.print_scalers "$1") || return 1
-  if [[ -n $scalers ]]; then replicas=$(ask_app "$1" workloads.print_wanted) || return 1; fi
-  if [[ -n $replicas && $2 =~ ^(.*\"replicas\":)[0-9]+(.*)$ ]]; then
-    printf '%s' "${BASH_REMATCH[1]}$(number "$replicas")${BASH_REMATCH[2]}"
-  else
-    printf '%s' "$2"
-  fi
-}
-
 # deploy_app <application> <manifest> <seconds>
 deploy_app() {
   local manifest unfinished differs=yes
-  manifest=$(keep_scale "$1" "$2") || fail_to_compare "$1"
+  if ! manifest=$(printf '%s' "$2" | ask_app "$1" deploy.print_manifest); then
+    # Without an API, a preview predicts that everything changes.
+    if applying; then fail_to_compare "$1"; fi
+    manifest=$2
+  fi
   unfinished=$(unfinished_rollout "$1") || ! applying || fail_to_compare "$1"
   if ! plan_manifest "$1" "$APPS_NAMESPACE" "$manifest" "$2"; then
     if [[ -z $unfinished ]]; then return 0; fi

@@ -86,6 +86,8 @@ main() {
     report_data_disks "$data"
     fact_if_set cert.days "$(cert_days "$data"/server/tls/{,etcd/}*.crt)"
     fact snapshot.hours "$(snapshot_hours "$data")"
+    # K3s reaches SQLite and external databases through kine.
+    if [[ -S $data/server/kine.sock && ! -d $data/server/db/etcd/member ]]; then fact datastore other; fi
   fi
 }
 

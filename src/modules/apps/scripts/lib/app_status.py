@@ -1,73 +1,153 @@
-"""The facts of status-apps.sh that come from the API."""
+"""The facts of status-apps.sh, as state.ts reads them."""
 
-from datetime import datetime, timezone
+import json
+import sys
+from concurrent.futures import ThreadPoolExecutor
 
-from kube import find_condition, format_group, get, get_name, list_items, read_replies
-from script import fact
-from workloads import App, count_restarts, find_obstacle, is_ready
+import api
+from ingress import list_certificates, map_together, request
+from kube import find_condition, format_group, get, get_name, has_ended, is_leaving
+from logs import hide_values, read_last_words, report_excerpts, shorten
+from pods import count_restarts, count_unready_seconds, describe_exit, find_last_exit, find_obstacle, seconds_since
+from script import fact, parse_pairs
+from workloads import KINDS, get_full_name, group_pods, list_apps
 
-# A fact is cut at 16 KiB, so only so many pods of an application are reported.
-PODS_MAX = 20
-REPLIES_PER_APP = 4
-
-
-def count_unready_seconds(pod):
-    since = find_condition(pod, "Ready").get("lastTransitionTime") or get(pod, "metadata", "creationTimestamp")
-    if is_ready(pod) or not since:
-        return 0
-    return int((datetime.now(timezone.utc) - datetime.fromisoformat(since.replace("Z", "+00:00"))).total_seconds())
+# A pod keeps crashing if it has this many restarts, and the last was this recent.
+CRASHES_MIN, CRASH_SECONDS = 3, 600
+PODS_MAX = 100
+LOGS_MAX = 5
 
 
-def describe_pod(pod):
+def report_list(key, items):
+    """A fact for each, since one is cut at 16 KiB."""
+    for index, item in enumerate(items):
+        fact(f"{key}.{index}", json.dumps(item))
+    fact(key, len(items))
+
+
+def is_crashing(pod, ready_since):
+    """`ready_since` has a time by node: each reboot adds a restart to the pods that stay on it."""
+    ended = find_last_exit(pod)
+    at = ended.get("finishedAt") or ""
+    is_crash = ended.get("reason") != "Unknown" and at > ready_since.get(get(pod, "spec", "nodeName"), "")
+    return count_restarts(pod) >= CRASHES_MIN and is_crash and seconds_since(at) < CRASH_SECONDS
+
+
+def describe_pod(pod, kind, ready_since):
+    """As Pod in contract/apps.ts."""
+    reason = find_obstacle(pod)[0]
+    # A job's pod need not get ready.
+    is_working = kind in ("Job", "CronJob") and not reason
     return {
-        "name": get_name(pod),
-        "reason": find_obstacle(pod)[0],
+        "name": get_full_name(pod),
+        "node": get(pod, "spec", "nodeName", default=""),
+        "isReady": find_condition(pod, "Ready").get("status") == "True",
+        "isCrashing": is_crashing(pod, ready_since),
+        "reason": reason,
+        "exit": describe_exit(pod),
         "restarts": count_restarts(pod),
-        "unready": count_unready_seconds(pod),
+        "unreadySeconds": 0 if is_working else count_unready_seconds(pod),
     }
 
 
-def format_pods(app):
-    """The pods that are not ready or have restarted, the worst first."""
-    troubled = [describe_pod(pod) for pod in app.pods if not is_ready(pod) or count_restarts(pod)]
-    troubled.sort(key=lambda pod: (bool(pod["reason"]), pod["unready"], pod["restarts"]), reverse=True)
-    return " ".join(format_group(**pod) for pod in troubled[:PODS_MAX]) or "none"
+def rank_pod(described):
+    """The worst has the highest."""
+    is_looping = described["reason"] == "CrashLoopBackOff"
+    return described["isCrashing"], is_looping, bool(described["reason"]), described["unreadySeconds"]
 
 
-def format_deployment(app):
-    if not app.deployment:
-        return "none"
-    containers = app.deployment["spec"]["template"]["spec"]["containers"]
-    container = next((one for one in containers if one["name"] == app.name), containers[0])
-    return format_group(
-        image=container.get("image"),
-        nodes=app.count_nodes(),
-        pods=len(app.pods),
-        ready=app.count("readyReplicas"),
-        wanted=app.wanted,
-        whole=app.is_complete(),
-    )
+def read_ready_since(nodes):
+    return {get_name(node): find_condition(node, "Ready").get("lastTransitionTime", "") for node in nodes}
 
 
-def count_ready_endpoints(slices):
-    endpoints = [endpoint for one in list_items(slices) for endpoint in get(one, "endpoints", default=[])]
-    return sum(get(endpoint, "conditions", "ready", default=True) is True for endpoint in endpoints)
+def list_troubled(groups, apps, nodes):
+    """The worst pod of each app or other controller, if it has a problem; the worst of all first."""
+    ready_since, known = read_ready_since(nodes), {(app.kind, app.full_name) for app in apps}
+    troubled = []
+    for (kind, name), pods in groups.items():
+        described = [describe_pod(pod, kind, ready_since) for pod in pods if not is_leaving(pod) and not has_ended(pod)]
+        bad = [{**pod, "app": name if (kind, name) in known else ""} for pod in described if any(rank_pod(pod))]
+        troubled += sorted(bad, key=rank_pod)[-1:] if kind else bad
+    return sorted(troubled, key=rank_pod, reverse=True)[:PODS_MAX]
+
+
+def summarize(app):
+    summary = app.summarize()
+    failure = summary["failure"]
+    return {**summary, "failure": failure and shorten(hide_values(failure, app.spec, app.namespace))}
+
+
+def read_excerpts(troubled, apps, pods):
+    """The end of the logs of the pods and CronJobs that were the last to begin failing, by their full names."""
+    crashed = [one for one in troubled if one["isCrashing"] or one["reason"] == "CrashLoopBackOff"]
+    names = [one["name"] for one in sorted(crashed, key=lambda one: one["restarts"])[:LOGS_MAX]]
+    chosen = {get_full_name(pod): pod for pod in pods if get_full_name(pod) in names}
+    cron_jobs = [app for app in apps if app.find_job_failure()]
+    cron_jobs.sort(key=lambda app: get(app.workload, "status", "lastSuccessfulTime", default=""))
+    for app in cron_jobs[-LOGS_MAX:]:
+        if failed := [pod for pod in app.all_pods if get(pod, "status", "phase") == "Failed"]:
+            chosen[app.full_name] = max(failed, key=lambda pod: pod["metadata"]["creationTimestamp"])
+    logs = map_together(lambda pod: read_last_words(pod, pod["spec"]["containers"][0]["name"]), chosen.values())
+    return dict(zip(chosen, logs, strict=True))
 
 
 def format_keys(resource):
     """The keys of a ConfigMap or a Secret, never its values."""
-    return ",".join(sorted(get(resource or {}, "data", default={}))) or "none"
+    return ",".join(sorted(get(resource, "data", default={}))) or "none"
 
 
-def report(*names):
-    """Reports on these applications. On stdin are the replies of get_all in status-apps.sh."""
-    *replies, configuration, secret = read_replies()
-    for name, start in zip(names, range(0, len(replies), REPLIES_PER_APP), strict=True):
-        *lists, slices = replies[start : start + REPLIES_PER_APP]
-        app = App(name, *lists)
-        fact(f"pods.{name}", format_pods(app))
-        fact(f"deployment.{name}", format_deployment(app))
-        if slices:
-            fact(f"endpoints.{name}", format_group(ready=count_ready_endpoints(slices)))
-    fact("apps.configuration", format_keys(configuration))
-    fact("apps.secret", format_keys(secret))
+def report_own(namespace, name, apps):
+    app = next((one for one in apps if (one.kind, one.namespace, one.name) == ("Deployment", namespace, name)), None)
+    state = app and format_group(
+        image=app.images[app.main_container],
+        nodes=app.count_nodes(),
+        ready=app.count("readyReplicas"),
+        wanted=app.wanted,
+        whole=app.is_complete(),
+    )
+    fact(f"deployment.{name}", state or "none")
+    slices = api.list_objects("endpointslices", namespace, labelSelector=f"kubernetes.io/service-name={name}")
+    endpoints = [endpoint for one in slices for endpoint in get(one, "endpoints", default=[])]
+    ready = sum(get(endpoint, "conditions", "ready", default=True) is True for endpoint in endpoints)
+    fact(f"endpoints.{name}", format_group(ready=ready))
+
+
+def report_cluster(namespace, own_names, ways):
+    objects = api.list_together([*KINDS, "pods", "jobs", "nodes", "ingresses"])
+    apps, groups = list_apps(objects), group_pods(objects["pods"], objects["jobs"])
+    for app in apps:
+        app.all_pods = groups.get((app.kind, app.full_name), [])
+        app.jobs = list(filter(app.controls, objects["jobs"])) if app.kind == "CronJob" else []
+    troubled = list_troubled(groups, apps, objects["nodes"])
+    report_list("apps", list(map(summarize, apps)))
+    report_list("pods", troubled)
+    report_excerpts(read_excerpts(troubled, apps, objects["pods"]))
+    report_list("certificates", list_certificates(ways, objects["ingresses"]))
+    for name in own_names:
+        report_own(namespace, name, apps)
+    fact("own.secret", format_keys(api.read("secrets", namespace, "credentials")))
+
+
+def report(namespace, is_pinned, no_api, *named_ways):
+    """`no_api` is why this master has none, if so. On stdin: `<name>=<URL>` for each of platform.yaml's apps."""
+    urls, ways = parse_pairs(sys.stdin.read().split()), parse_pairs(named_ways)
+    routes = [(way, name) for way in ways for name in urls]
+    with ThreadPoolExecutor(len(routes)) as pool:
+
+        def send_requests():
+            return {(way, name): pool.submit(request, [ways[way]], urls[name]) for way, name in routes}
+
+        # They also tell whether the apps work while the API doesn't.
+        requests = send_requests() if is_pinned == "yes" else {}
+        try:
+            if not no_api:
+                configuration = api.read("configmaps", namespace, "back-ends")
+                fact("own.configuration", format_keys(configuration))
+                if configuration and not requests:
+                    requests = send_requests()
+                report_cluster(namespace, urls, list(ways.values()))
+            fact("api", no_api or "answers")
+        except api.ApiError:
+            fact("api", "silent")
+        for (way, name), response in requests.items():
+            fact(f"way.{way}.{name}", response.result())

@@ -145,18 +145,24 @@ def format_field(kind, path, value):
     return re.sub(r"\s", "_", path.removeprefix(".")) + f": {shown}"
 
 
+def list_differences(before, after):
+    """The lines of a diff of two states of an object, without private values. `before` may be None."""
+    old, new = dict(flatten(before)), dict(flatten(after))
+    return [
+        sign + format_field(after["kind"], path, fields[path])
+        for path in sorted(old | new)
+        if old.get(path) != new.get(path)
+        for sign, fields in (("-", old), ("+", new))
+        if path in fields
+    ]
+
+
 def print_diff():
-    """Gets the objects before and after an apply, and prints the fields that differ, without private values."""
+    """Gets the objects before and after an apply, and prints the fields that differ."""
     before, after = read_objects()
     for name, resource in after.items():
-        old, new = dict(flatten(before.get(name))), dict(flatten(resource))
-        changed = sorted(path for path in old | new if old.get(path) != new.get(path))
-        if changed:
-            print("", name)
-        for path in changed:
-            for sign, fields in (("-", old), ("+", new)):
-                if path in fields:
-                    print(sign + format_field(resource["kind"], path, fields[path]))
+        if lines := list_differences(before.get(name), resource):
+            print(f" {name}", *lines, sep="\n")
 
 
 def print_own(manager):

@@ -15,7 +15,7 @@ read_config_state() {
 read_k3s_path() {
   local flag=--$1
   if [[ $1 == data-dir ]]; then flag+='|-d'; fi
-  if [[ $(systemctl show -P ExecStart k3s.service k3s-agent.service) =~ \ ($flag)[=\ ](/[^\ ]+) ]]; then
+  if [[ $(systemctl show -P ExecStart k3s.service k3s-agent.service 2>/dev/null) =~ \ ($flag)[=\ ](/[^\ ]+) ]]; then
     printf '%s' "${BASH_REMATCH[2]}"
   else
     sed -snE "s/^\"?$1\"?: *[\"']?([^\"' ]+).*/\1/p" "$K3S_FILE" "$K3S_FILE".d/*.y{a,}ml 2>/dev/null | tail -n 1 || true

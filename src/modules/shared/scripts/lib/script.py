@@ -16,6 +16,10 @@ def fact(key, value):
     protocol_line("fact", key, value)
 
 
+def change(kind, target, detail):
+    protocol_line("change", kind, target, detail)
+
+
 def progress(step, text):
     """`step` is such as `1/4`."""
     protocol_line("progress", step, text)
@@ -26,11 +30,16 @@ def check(check_id, answer, value, text):
     protocol_line("check", check_id, answer, one_word(value), text)
 
 
-def fail(reason, fix):
+def fail(reason, fix, exit_code=1):
     """Exits because something did not work."""
     fact("reason", reason)
     fact("fix", fix)
-    sys.exit(1)
+    sys.exit(exit_code)
+
+
+def refuse(reason, fix):
+    """Exits before any change."""
+    fail(reason, fix, 69)
 
 
 def one_word(value):
