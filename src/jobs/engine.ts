@@ -14,11 +14,12 @@ import {
   reviewEvent,
 } from './approvals/decisions.ts';
 import { type Totp, openTotp } from './approvals/totp.ts';
+import { readManagement } from './audit/management.ts';
 import { type Audit, openAudit } from './audit/search.ts';
 import { type MaintenanceLocks, openMaintenanceLocks } from './locks/maintenance.ts';
 import { type Digests, openDigests } from './outbox/daily-digest.ts';
 import { alertReports, consumeReports, runReports } from './outbox/outbox.ts';
-import type { RunEvent, EventBody } from './run/events.ts';
+import type { Management, RunEvent, EventBody } from './run/events.ts';
 import { applyEvent, reduce } from './run/reduce.ts';
 import { type StartRequest, checkRunId, deriveRunId } from './run/run-id.ts';
 import type { RunState } from './run/state.ts';
@@ -26,6 +27,7 @@ import { readAdopted } from './store/adopted.ts';
 import { tryAppend } from './store/append.ts';
 import { openIdempotencyKeys, staleInteraction } from './store/idempotency-keys.ts';
 import { createKeys } from './store/keys.ts';
+import { readKnownApps } from './store/known-apps.ts';
 import { type MessageRefs, openMessageRefs } from './store/message-refs.ts';
 import { consume, openQueues, type Queues } from './store/queues.ts';
 import { type SharedRateLimits, sharedRateLimits } from './store/rate-limiter.ts';
@@ -53,6 +55,9 @@ export interface Engine extends FreezeSwitch, MaintenanceLocks, SharedRateLimits
   unreviewed(): Promise<RunState[]>;
   /** Names of the adopted modules. */
   adopted(): Promise<string[]>;
+  management(module: string): Promise<Management>;
+  /** The full names of the apps when the cluster was last checked; none if it never was. */
+  knownApps(): Promise<string[]>;
   audit: Audit;
   totp: Totp;
   /** Throws CommandError when there is no such run. */
@@ -160,6 +165,14 @@ async function appendRequest(store: LogStore, request: StartRequest) {
   }
 }
 
+function platformMethods(store: LogStore): Pick<Engine, 'adopted' | 'management' | 'knownApps'> {
+  return {
+    adopted: () => readAdopted(store),
+    management: (module) => readManagement(store, module),
+    knownApps: () => readKnownApps(store),
+  };
+}
+
 /** Opens the engine for a bot or a terminal. */
 export function openEngine(options: EngineOptions): Engine {
   const { endpoint, prefix, sweepMs, warn } = options;
@@ -187,7 +200,7 @@ export function openEngine(options: EngineOptions): Engine {
     },
     ...decisionMethods(base, warn),
     unreviewed: async () => loadAll(await withRedisErrors(store.redis.zrange(keys.unreviewed, 0, '-1'))),
-    adopted: () => readAdopted(store),
+    ...platformMethods(store),
     audit: openAudit(store),
     ...openFreeze(store),
     totp: openTotp(store, options.totpKey),

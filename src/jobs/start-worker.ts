@@ -4,6 +4,7 @@ import type { Redis } from 'ioredis';
 import type { RedisEndpoint } from '../config/index.ts';
 import { explainError, RedisAccessError } from '../core/errors.ts';
 import type { Secret } from '../core/secret.ts';
+import { openRepository } from '../git/repository.ts';
 import { openHetzner } from '../hetzner/index.ts';
 import type { Inventory } from '../inventory/index.ts';
 import type { Module } from '../modules/contract/module.ts';
@@ -152,6 +153,7 @@ export async function startWorker(settings: WorkerSettings): Promise<StartedWork
     assemble: settings.assemble,
     credentials,
     hetzner: openProject(settings.hcloud),
+    git: settings.inventory.platform.git && openRepository(settings.inventory.platform.git),
     knownHostsFile: settings.knownHostsFile,
     userKnownHostsFile: settings.userKnownHostsFile,
     sshPort: ssh.port,
@@ -179,7 +181,7 @@ export async function startWorker(settings: WorkerSettings): Promise<StartedWork
     },
     async close() {
       await Promise.all([stop(), stopMonitor(), unwatch(), unwatchKnownHosts()]);
-      await pool.close();
+      await Promise.all([pool.close(), context.git?.close()]);
       await base.close();
     },
   };

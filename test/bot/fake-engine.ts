@@ -193,6 +193,8 @@ export function createFakeEngine(): FakeEngine {
     runs: () => Promise.resolve([]),
     output: () => Promise.resolve(''),
     adopted: () => Promise.resolve([]),
+    management: () => Promise.resolve('adopted'),
+    knownApps: () => Promise.resolve([]),
     hasWorker: () => Promise.resolve(true),
     watch: () => {
       throw new Error('not part of this test');

@@ -200,6 +200,8 @@ export function fakeEngine(): FakeEngine {
     firstBrokenEvent: () => Promise.resolve(undefined),
     runs: ({ limit }) => Promise.resolve([...logs.keys()].map(getState).reverse().slice(0, limit)),
     adopted: () => Promise.resolve([]),
+    management: () => Promise.resolve('adopted'),
+    knownApps: () => Promise.resolve([]),
     hasWorker: () => Promise.resolve(true),
     output: (runId, step, host) => Promise.resolve(`${runId} ${step} ${host}`),
     locks: () => Promise.resolve([...held.values()]),

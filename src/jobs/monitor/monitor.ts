@@ -3,12 +3,12 @@ import { Queue } from 'bullmq';
 import type { RedisEndpoint } from '../../config/index.ts';
 import { ConfigError, explainError } from '../../core/errors.ts';
 import type { Inventory } from '../../inventory/index.ts';
-import { pickExplanation, type CheckResult } from '../../modules/contract/checks.ts';
+import type { CheckResult } from '../../modules/contract/checks.ts';
 import { HETZNER } from '../../modules/contract/cloud.ts';
 import { listCheckedHosts, type Module } from '../../modules/contract/module.ts';
 import { SERVICES_MODULE } from '../../modules/contract/services.ts';
 import { saveLatestResults, writeMonitored, type Monitored } from '../alerts/latest-results.ts';
-import { CHECK_RULE, isSuspect, type Observation } from '../alerts/alarm-rules.ts';
+import { CHECK_RULE, isSuspect } from '../alerts/alarm-rules.ts';
 import { HOSTS_SUBJECT } from '../alerts/state.ts';
 import type { AlertStore } from '../alerts/store.ts';
 import { acquireLeaseOn } from '../locks/lease.ts';
@@ -21,6 +21,7 @@ import { withRedisErrors, isRedisUnreachable, openRedis } from '../store/redis.t
 import type { Closer } from '../store/types.ts';
 import { closeStaleAlerts } from './close-stale-alerts.ts';
 import { observeHosts } from './host-alerts.ts';
+import { listObservations } from './observations.ts';
 import { observeServices } from './service-alerts.ts';
 import { listExcusedHosts, readSuppressions } from './suppressions.ts';
 
@@ -44,15 +45,6 @@ const HOST_PACE = 0.75;
 const RECHECK_PACE = 1 / 12;
 /** A worker that is killed during a check blocks the module for this long. */
 const LEASE_MS = 5_000;
-
-const toObservation = ({ check, answer, value, text, ...rest }: CheckResult): Observation => ({
-  key: check,
-  answer,
-  value,
-  text,
-  ...pickExplanation(rest),
-  severity: answer === 'unknown' ? 'warning' : 'critical',
-});
 
 /** The results that may alert: none of a module that is not in our care, and no settings that someone else chose. */
 async function filterAlerting(
@@ -78,9 +70,9 @@ async function checkModule(
   const { store } = context;
   const suppressions = await readSuppressions(context);
   const probeAnswers = await askProbes(context, { module }, signal);
+  const { watches } = await alerts.subject(module.name);
   // What KeyBuzz never removes, such as a load balancer, has vanished if it was there before.
-  const isKept =
-    !('remove' in module.operations) && Object.keys((await alerts.subject(module.name)).watches).length > 0;
+  const isKept = !('remove' in module.operations) && Object.keys(watches).length > 0;
   const outcome = { problem: '', isAbsent: !isKept && (await isAbsent(context, module, probeAnswers, signal)) };
   await store.clock.sync();
   const at = new Date(store.clock.nowMs()).toISOString();
@@ -105,7 +97,7 @@ async function checkModule(
     at,
     isRecheck,
     rule: CHECK_RULE,
-    observations: results.map(toObservation),
+    observations: listObservations(results, watches),
     isWhole: true,
     unreachable: listExcusedHosts(module.name, {
       unreachable: unreachable.map(({ host }) => host),

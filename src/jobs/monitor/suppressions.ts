@@ -1,4 +1,5 @@
 import { CommandError } from '../../core/errors.ts';
+import { OWN_NAMESPACE } from '../../modules/contract/apps.ts';
 import { type Module, hostsOfModule } from '../../modules/contract/module.ts';
 import { type Plan, type Step, isRolling, listStages, stepsOfStage } from '../../modules/contract/plan.ts';
 import type { SubjectState } from '../alerts/state.ts';
@@ -59,6 +60,9 @@ function suppressionOfPlan(context: WorkerContext, plan: Plan, lock: string): Om
   const steps = held.flatMap((stage) => stepsOfStage(plan, stage));
   const names = new Set([...held.map(({ module }) => module), ...checkedBy(steps)]);
   const modules = context.modules.filter(({ name }) => names.has(name));
+  // Only the checks of platform.yaml's apps fail during a good rollout.
+  if (plan.app !== undefined)
+    return { modules: plan.app.namespace === OWN_NAMESPACE ? modules : [], hosts: [], turnedOff: [] };
   const hosts =
     plan.host === undefined ? modules.flatMap((module) => hostsOfModule(module, context.inventory)) : [plan.host.name];
   return { modules, hosts, turnedOff: plan.host?.goesDown === true ? hosts : [] };

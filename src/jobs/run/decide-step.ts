@@ -2,6 +2,7 @@ import { isLifeCycle } from '../../modules/contract/cloud.ts';
 import { isAlways, isMeasurement, type Step } from '../../modules/contract/plan.ts';
 import { isBad, type NextAction } from './next-action.ts';
 import { joinFixes, joinReasons } from './preview.ts';
+import { findStep, isConclusive, isRollback, needsRollback } from './release.ts';
 import { stepsOfMeasurement } from './results.ts';
 import type { HostState, RunState, StepState } from './state.ts';
 
@@ -18,6 +19,7 @@ const getName = ({ host }: HostState) => host;
 function isSelected(state: RunState, step: Step, { host }: HostState): boolean {
   const isShown = () =>
     (state.preview?.changes ?? []).some((change) => change.step === step.id && change.host === host);
+  if (isRollback(step)) return needsRollback(state, step);
   if (isMeasurement(step)) {
     const hosts = stepsOfMeasurement(state, step.measures).flatMap(({ progress }) => progress.hosts);
     // A measurement that has begun must be stopped.
@@ -31,8 +33,21 @@ function isSelected(state: RunState, step: Step, { host }: HostState): boolean {
   return !onlyChanged || isShown();
 }
 
+const isForAnyHost = (step: Step): boolean => step.kind === 'script' && step.order === 'any';
+
+/** The host to try now. The one of a release's rollout goes first if it has answered there, and last if it was lost. */
+function nextOfAny(state: RunState, step: Step, { hosts }: StepState): HostState[] {
+  const running = hosts.filter(({ status }) => status === 'running');
+  if (running.length > 0 || hosts.some(isConclusive)) return running;
+  const known = findStep(state, 'rollout')?.hosts.find(({ attempt }) => attempt > 0);
+  const rank = ({ host }: HostState) => (host === known?.host ? (isConclusive(known) ? -1 : 1) : 0);
+  const due = hosts.filter((host) => isSelected(state, step, host) && isDue(host, state.attempt));
+  return due.sort((a, b) => rank(a) - rank(b)).slice(0, 1);
+}
+
 /** Which hosts of a script step to work on now; empty: the step is over. */
 function nextHosts(state: RunState, step: Step, progress: StepState): { hosts: string[]; gate: boolean } {
+  if (isForAnyHost(step)) return { hosts: nextOfAny(state, step, progress).map(getName), gate: false };
   const { attempt } = state;
   const running = progress.hosts.filter((host) => host.status === 'running').map(getName);
   const hasFailed = progress.hosts.some(
@@ -49,10 +64,10 @@ function nextHosts(state: RunState, step: Step, progress: StepState): { hosts: s
   return { hosts: [...running, ...(isOneAtATime ? due.slice(0, 1) : due)], gate: gate && due.length > 0 };
 }
 
-function finishStep(progress: StepState): NextAction {
-  const worst =
-    progress.hosts.find((host) => host.status === 'unknown') ?? progress.hosts.find((host) => host.status === 'failed');
-  const bad = progress.hosts.filter((host) => isBad(host));
+function finishStep(step: Step, progress: StepState): NextAction {
+  const conclusive = isForAnyHost(step) ? progress.hosts.find(isConclusive) : undefined;
+  const bad = (conclusive === undefined ? progress.hosts : [conclusive]).filter(isBad);
+  const worst = bad.find((host) => host.status === 'unknown') ?? bad[0];
   const worstFirst = worst === undefined ? [] : [worst, ...bad.filter((host) => host !== worst)];
   return {
     do: 'append',
@@ -77,7 +92,7 @@ export function decideStep(state: RunState, step: Step, progress: StepState): Ne
     return { do: 'baseline', step: step.id };
   }
   const { hosts, gate } = nextHosts(state, step, progress);
-  if (hosts.length === 0) return finishStep(progress);
+  if (hosts.length === 0) return finishStep(step, progress);
   if (state.cancel !== undefined && !isAlways(step)) {
     const running = progress.hosts.filter((host) => host.status === 'running').map(getName);
     return { do: 'work', step: step.id, hosts: running, gate: false };

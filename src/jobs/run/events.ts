@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { Release } from '../../modules/contract/apps.ts';
 import { CheckResult, NamedRepair } from '../../modules/contract/checks.ts';
 import { Risk, Plan } from '../../modules/contract/plan.ts';
 
@@ -146,6 +147,7 @@ export const EventBody = z.discriminatedUnion('type', [
     remarks: z.array(Remark).optional(),
     /** Which of its plan's repairs the run carries out. */
     repair: NamedRepair.optional(),
+    release: Release.optional(),
   }),
   z.object({
     type: z.literal('approval.requested'),

@@ -1,5 +1,6 @@
 import { isChange, isMeasurement, type Stage, type Step } from '../../modules/contract/plan.ts';
 import type { Ending, EventBody } from './events.ts';
+import { isRollback } from './release.ts';
 import type { HostState, RunState, StepState } from './state.ts';
 
 /** What a worker does next with a run. */
@@ -67,7 +68,7 @@ export function isPassed(state: RunState, step: Step, progress: StepState): bool
   return progress.status === 'ok' || (isBad(progress) && isOnlyReported(state, step));
 }
 
-/** True for a step whose failure doesn't stop the run: a measurement, or the preflight checks of a plan-only run. */
+/** True for a step whose failure doesn't stop the run: a measurement, a revert in Git, or the preflight checks of a plan-only run. */
 export function isOnlyReported(state: RunState, step: Step): boolean {
-  return isMeasurement(step) || (state.previewOnly && isRequirement(step));
+  return isMeasurement(step) || (step.kind === 'git' && isRollback(step)) || (state.previewOnly && isRequirement(step));
 }

@@ -1,5 +1,6 @@
 import { ConfigError, KeybuzzError, explainError } from '../../core/errors.ts';
 import { hashJson } from '../../core/hash.ts';
+import { GIT } from '../../modules/contract/apps.ts';
 import { BOT_ITSELF } from '../../modules/contract/plan.ts';
 import type { Change, Diff, Problem } from './events.ts';
 
@@ -69,7 +70,9 @@ export function unapprovedChanges(changes: readonly Change[], approved: readonly
 
 /** Names the host in a sentence that doesn't: scripts don't know what their host is called. */
 export function nameHost(host: string, sentence: string): string {
-  return sentence === '' || host === BOT_ITSELF || sentence.includes(host) ? sentence : `${host}: ${sentence}`;
+  return sentence === '' || [BOT_ITSELF, GIT].includes(host) || sentence.includes(host)
+    ? sentence
+    : `${host}: ${sentence}`;
 }
 
 /** The code of a refusal about a whole cluster that ends the run: another command has to come first. */

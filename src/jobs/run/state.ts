@@ -1,3 +1,4 @@
+import type { Release } from '../../modules/contract/apps.ts';
 import type { CheckResult, NamedRepair } from '../../modules/contract/checks.ts';
 import type { Risk, Plan } from '../../modules/contract/plan.ts';
 import type {
@@ -112,6 +113,7 @@ export interface RunState {
         diffs: Diff[];
         problems: Problem[];
         repair?: NamedRepair | undefined;
+        release?: Release | undefined;
         leftOut?: Problem[] | undefined;
         remarks?: Remark[] | undefined;
         at: string;

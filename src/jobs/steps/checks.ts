@@ -1,6 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import PQueue from 'p-queue';
 import { explainError } from '../../core/errors.ts';
+import { APPS_MODULE } from '../../modules/contract/apps.ts';
 import { findOutages, type CheckResult, type HostAnswer } from '../../modules/contract/checks.ts';
 import { HETZNER } from '../../modules/contract/cloud.ts';
 import { type Module, type Probe, listCheckedHosts } from '../../modules/contract/module.ts';
@@ -8,7 +9,9 @@ import { runRead, type ProtocolLine, type ScriptResult } from '../../ssh/index.t
 import type { HostProblem } from '../run/events.ts';
 import { nameHost, joinReasons } from '../run/preview.ts';
 import { readAdopted } from '../store/adopted.ts';
+import { saveKnownApps } from '../store/known-apps.ts';
 import { isRedisUnreachable } from '../store/redis.ts';
+import { askGit } from './release.ts';
 import { lockoutFacts } from './sshd-trial.ts';
 import {
   HOSTS_AT_ONCE,
@@ -142,17 +145,22 @@ export async function askProbes(
   const probes = module.probes(inventory).filter(({ host }) => isIncluded(host));
   const asking = probes.map((probe) => queue.add(() => askHost(context, module, probe, signal)));
   const cloud = hosts === undefined ? askCloud(context, module, signal) : Promise.resolve([]);
-  const [replies, cloudAnswers] = await Promise.all([Promise.all(asking), cloud]);
+  const git = module.name === APPS_MODULE ? askGit(context) : Promise.resolve([]);
+  const [replies, cloudAnswers, gitAnswers] = await Promise.all([Promise.all(asking), cloud, git]);
   // Probes that we aborted ourselves say nothing about their hosts.
   signal.throwIfAborted();
   const assessed = { ...inventory, hosts: inventory.hosts.filter(({ name }) => isIncluded(name)) };
   const answers = [...replies.map(({ answer }) => answer), ...cloudAnswers];
+  const reports = [...answers, ...gitAnswers];
+  const results = module.assess(assessed, reports);
+  const apps = results.flatMap((result) => result.apps ?? []).map(({ name }) => name);
+  if (apps.length > 0) await saveKnownApps(context.store, apps);
   return {
     answers: {
-      results: module.assess(assessed, answers),
+      results,
       hosts: answers.map((answer) => ({ ...problemIn(answer), outcome: answer.outcome })),
     },
-    reports: answers,
+    reports,
     unreachable: replies.filter(({ isUnreachable }) => isUnreachable).map(({ answer }) => problemIn(answer)),
     unenrolled: replies.filter(({ isUnenrolled }) => isUnenrolled).map(({ answer }) => answer.host),
     wrongPassword: answers.flatMap(({ host, facts }) =>

@@ -3,6 +3,7 @@ import type { ScriptStep } from '../../modules/contract/plan.ts';
 import { type ProtocolLine, startDetached, type ScriptResult } from '../../ssh/index.ts';
 import type { EventBody, Change, Diff } from '../run/events.ts';
 import { nameHost } from '../run/preview.ts';
+import { isConclusive } from '../run/release.ts';
 import type { HostState, RunState } from '../run/state.ts';
 import type { RunLog } from '../store/run-log.ts';
 import { type WorkerContext, getSshTarget } from './worker-context.ts';
@@ -67,11 +68,13 @@ export function unknownResult(reason: string, fix: string, code: string): Script
 
 /** Why a step failed on a host, as a sentence that names the host, and what to do. Both are empty when it succeeded. */
 export function problemOfResult(
-  { unreachableFix }: ScriptStep,
+  { unreachableFix, order }: ScriptStep,
   host: string,
-  { outcome, reason, fix, malformed: [line] }: ScriptResult,
+  { outcome, exitCode, reason, fix, malformed: [line] }: ScriptResult,
 ): { reason: string; fix: string } {
   if (outcome === 'unknown') return { reason: nameHost(host, reason), fix: unreachableFix ?? fix };
+  // Any other host would have found the same.
+  if (outcome === 'failed' && order === 'any' && isConclusive({ exitCode })) return { reason, fix };
   if (outcome !== 'ok' || line === undefined) return { reason: nameHost(host, reason), fix };
   return { reason: `The script on ${host} printed an invalid line: ${line}`, fix: 'Report this bug in the module.' };
 }

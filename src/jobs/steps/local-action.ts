@@ -1,7 +1,7 @@
 import { HostError } from '../../core/errors.ts';
 import { sha256 } from '../../core/hash.ts';
 import { HetznerError, isLost } from '../../hetzner/index.ts';
-import type { AdoptStep, EnrollStep, ForceUnlockStep } from '../../modules/contract/plan.ts';
+import type { AdoptStep, EnrollStep, ForceUnlockStep, GitStep } from '../../modules/contract/plan.ts';
 import type { Change } from '../run/events.ts';
 import { toProblem, type Preview } from '../run/preview.ts';
 import type { RunState } from '../run/state.ts';
@@ -10,6 +10,7 @@ import type { RunLog } from '../store/run-log.ts';
 import { previewAdopt, recordAdoption } from './adopt.ts';
 import { writeApprovedKey, previewEnroll } from './enroll.ts';
 import { previewForceUnlock, forceUnlockApproved } from './force-unlock.ts';
+import { commitImage } from './release.ts';
 import type { WorkerContext } from './worker-context.ts';
 
 /** A step that the worker does itself, without a script on a host. */
@@ -26,7 +27,8 @@ export function previewLocal(
   return step.kind === 'enroll' ? previewEnroll(context, state, step, host) : previewForceUnlock(context, step);
 }
 
-function perform(context: WorkerContext, state: RunState, step: LocalStep, host: string): Promise<Change[]> {
+function perform(context: WorkerContext, state: RunState, step: LocalStep | GitStep, host: string): Promise<Change[]> {
+  if (step.kind === 'git') return commitImage(context, state, step);
   if (step.kind === 'adopt') return recordAdoption(context, step);
   return step.kind === 'enroll'
     ? writeApprovedKey(context, state, step, host)
@@ -80,10 +82,10 @@ export async function doLocally(
   });
 }
 
-/** Performs a step on the worker's own files or the bot's Redis. */
+/** Performs a step on the worker's own files, the bot's Redis or Git. */
 export async function workLocally(
   context: WorkerContext,
-  task: Omit<LocalTask, 'step'> & { step: LocalStep },
+  task: Omit<LocalTask, 'step'> & { step: LocalStep | GitStep },
 ): Promise<void> {
   const { step } = task;
   await doLocally({ ...task, step: step.id }, (state) => perform(context, state, step, task.host));

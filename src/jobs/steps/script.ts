@@ -27,6 +27,7 @@ import {
   unknownResult,
   type HostTask,
 } from './host-task.ts';
+import { loadReleaseInputs } from './release.ts';
 import {
   loadScriptCall,
   OUTPUT_BYTES_MAX,
@@ -219,7 +220,7 @@ async function finish(context: WorkerContext, task: HostTask, attempt: number, r
  */
 export async function workOnHost(context: WorkerContext, task: HostTask): Promise<void> {
   const state = await task.log.newest();
-  const inputs = getInputs(state, task.step, task.host);
+  const inputs = { ...getInputs(state, task.step, task.host), ...(await loadReleaseInputs(context, state, task.step)) };
   const call = await loadScriptCall(context, moduleOfStep(state.plan, task.step.id), { ...task.step, inputs });
   const started = await begin(context, task, state);
   if (started === undefined) return;

@@ -1,6 +1,7 @@
 import { ConfigError, DefectError } from '../../core/errors.ts';
 import { sha256 } from '../../core/hash.ts';
 import { createRedact, deriveSecret, redactPasswords, Secret, type Redact } from '../../core/secret.ts';
+import type { Repository } from '../../git/repository.ts';
 import type { Hetzner } from '../../hetzner/index.ts';
 import { hostNamed, type Inventory } from '../../inventory/index.ts';
 import type { Module } from '../../modules/contract/module.ts';
@@ -26,6 +27,8 @@ export interface WorkerContext {
   credentials: Credentials;
   /** Undefined: the worker has no token. */
   hetzner?: Hetzner | undefined;
+  /** Undefined: platform.yaml has no apps.git. */
+  git?: Repository | undefined;
   knownHostsFile: string;
   /** The ~/.ssh/known_hosts of the worker's user: `enroll` compares keys with it, nothing trusts it. */
   userKnownHostsFile?: string | undefined;
@@ -145,6 +148,9 @@ function missingCredential(
   });
 }
 
+/** Not a fact in JSON, which would break: the image `session:1.2` looks like a password. Scripts put no logs into one. */
+const TEXT_LINE = /(?<![^\n])(?!::fact \S+ \{")[^\n]+/g;
+
 /**
  * Loads what a script needs on one host. It gets only the credentials that it names; one with `?` is empty if the module's
  * file lacks it. Throws ConfigError when the script has changed since the plan, or a credential is missing, also in `fallback`.
@@ -173,7 +179,7 @@ export async function loadScriptCall(
   const inputs = { ...step.inputs, SECRET_NAMES: secrets.filter(isHidden).map(({ name }) => name) };
   if (step.redactsAll === true) {
     const redact = createRedact(await context.credentials.loadAll(context.modules.flatMap((one) => one.credentials)));
-    return { script, inputs, secrets, redact: (text) => redactPasswords(redact(text)) };
+    return { script, inputs, secrets, redact: (text) => redact(text).replace(TEXT_LINE, redactPasswords) };
   }
   const derived = step.secretScope === undefined ? [] : secrets;
   return { script, inputs, secrets, redact: createRedact([...known.values(), ...derived].filter(isHidden)) };

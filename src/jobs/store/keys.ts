@@ -50,6 +50,8 @@ export interface Keys {
   unreviewed: string;
   /** Set: names of the adopted modules. */
   adopted: string;
+  /** String: the full names of the cluster's apps, with spaces between them. */
+  knownApps: string;
   /** Hash: module -> when its adoption was undone (epoch ms). */
   released: string;
   /** Set: names of the modules that are known to be deployed by KeyBuzz. */
@@ -105,6 +107,7 @@ export function createKeys(prefix: string): Keys {
     totpTries: (person) => at('totp', person, 'tries'),
     unreviewed: at('unreviewed'),
     adopted: at('adopted'),
+    knownApps: at('known-apps'),
     released: at('released'),
     deployed: at('deployed'),
     latestResults: at('latest-results'),

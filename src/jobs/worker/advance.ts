@@ -122,7 +122,7 @@ async function work(job: RunJob, state: RunState, next: ActionOf<'work'>): Promi
       queue.add(async () => {
         signal.throwIfAborted();
         if (step.kind === 'script') await workOnHost(context, { log, step, host, signal });
-        if (step.kind === 'enroll' || step.kind === 'force-unlock' || step.kind === 'adopt')
+        if (step.kind === 'enroll' || step.kind === 'force-unlock' || step.kind === 'adopt' || step.kind === 'git')
           await workLocally(context, { log, step, host, signal });
         if (step.kind === 'hetzner') await workAtHetzner(context, { log, step, host, signal });
       }),

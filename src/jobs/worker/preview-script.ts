@@ -1,6 +1,6 @@
 import { moduleOfStep, type ScriptStep } from '../../modules/contract/plan.ts';
 import { portsIn } from '../../modules/contract/services.ts';
-import { runRead, type ProtocolLine, type ScriptResult } from '../../ssh/index.ts';
+import { runRead, type ScriptResult } from '../../ssh/index.ts';
 import type { Candidate } from '../run/choose-hosts.ts';
 import type { Problem } from '../run/events.ts';
 import { isHandover, toProblem } from '../run/preview.ts';
@@ -44,7 +44,7 @@ export interface PreviewJob {
 export async function previewScript(
   { context, state, check, signal }: PreviewJob,
   { step, host, isNew = false }: { step: ScriptStep; host: string; isNew?: boolean },
-): Promise<Candidate & { lines: readonly ProtocolLine[] }> {
+): Promise<Candidate & Pick<ScriptResult, 'lines' | 'exitCode'>> {
   const inputs = getInputs(state, step, host);
   try {
     const call = await loadScriptCall(
@@ -75,6 +75,7 @@ export async function previewScript(
     return {
       ...found,
       lines: result.lines,
+      exitCode: result.exitCode,
       problems: findProblems(step, host, result),
       isUnreachable: result.outcome === 'unknown',
       ...(step.onlyChanged === true ? { step: step.id, rank: facts.rank } : {}),
@@ -83,6 +84,13 @@ export async function previewScript(
   } catch (error) {
     signal.throwIfAborted();
     if (isRedisUnreachable(error)) throw error;
-    return { changes: [], diffs: [], lines: [], problems: [toProblem(step.id, host, error)], isUnreachable: false };
+    return {
+      changes: [],
+      diffs: [],
+      lines: [],
+      exitCode: null,
+      problems: [toProblem(step.id, host, error)],
+      isUnreachable: false,
+    };
   }
 }

@@ -36,6 +36,7 @@ import { HOSTS_AT_ONCE, type WorkerContext, getModule } from '../steps/worker-co
 import { readAdopted } from '../store/adopted.ts';
 import { readManagement } from '../audit/management.ts';
 import { isRedisUnreachable } from '../store/redis.ts';
+import { previewRelease } from './preview-release.ts';
 import { guardRepair, isPartOf } from './repair-guard.ts';
 import { previewScript, type PreviewJob } from './preview-script.ts';
 import { decideTurn, previewRolling } from './preview-turns.ts';
@@ -49,7 +50,7 @@ const START_SECONDS = 60;
 /** Every change step with each host that it is not done on. */
 function remaining(state: RunState): { step: ScriptStep | HetznerStep | LocalStep; host: string }[] {
   return state.plan.steps.filter(isChange).flatMap((step) => {
-    if (step.kind === 'checks' || step.kind === 'failover-history') return [];
+    if (step.kind === 'checks' || step.kind === 'failover-history' || step.kind === 'git') return [];
     const progress = state.steps.find(({ id }) => id === step.id);
     if (progress?.status === 'ok') return [];
     const done = progress?.hosts.filter((host) => host.status === 'ok') ?? [];
@@ -131,6 +132,18 @@ export async function takePreview(
 ): Promise<EventBody> {
   const job = { context, state, check: createChecker(context, signal), signal };
   if (isRolling(state.plan)) return previewRolling(job);
+  const takenFor = stage ?? currentStage(state)?.id;
+  const taken = {
+    type: 'preview.taken',
+    attempt: state.attempt,
+    locked,
+    ...(takenFor !== undefined && { stage: takenFor }),
+  } as const;
+  if (state.plan.app !== undefined) {
+    const preview = await previewRelease(job);
+    signal.throwIfAborted();
+    return { ...taken, hash: hashPreview(preview.changes), ...preview };
+  }
   const queue = new PQueue({ concurrency: HOSTS_AT_ONCE });
   const { repair, refusals } = await previewRepair(context, state, signal);
   const pending = remaining(state)
@@ -159,12 +172,8 @@ export async function takePreview(
   if (problems.length === 0 && !state.previewOnly) problems.push(...(await saveCredentials(context, installed)));
   const changes = [...previousChanges(state, stage), ...previews.flatMap((preview) => preview.changes)];
   const leftOut = previews.flatMap((preview) => preview.leftOut ?? []);
-  const takenFor = stage ?? currentStage(state)?.id;
   return {
-    type: 'preview.taken',
-    attempt: state.attempt,
-    locked,
-    ...(takenFor === undefined ? {} : { stage: takenFor }),
+    ...taken,
     hash: hashPreview(changes),
     changes,
     diffs: previews.flatMap((preview) => preview.diffs).slice(0, DIFFS_MAX),

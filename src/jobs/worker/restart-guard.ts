@@ -125,6 +125,10 @@ export async function requireSpare(
   refuseFutile(module, 'restart', answers.results);
   const stopped = answers.results.flatMap((result) => result.stopped ?? []);
   if (stopped.some(({ host, hasLeft }) => hasLeft && host === service.host)) return;
+  if (role !== undefined && peers.length + 1 < role.count) {
+    const fix = 'If you accept the outage, do it on the host.';
+    throw new RefusedError(`${module.title} has too few hosts to do without ${service.host}.`, { code, fix });
+  }
   requirePeers(module, service.host, peers, answers);
   requireWorkingPeer(module, service.host, peers, answers);
   // Proxies and workers hold no data and have no vote.

@@ -1,0 +1,35 @@
+import { pickExplanation, type CheckResult } from '../../modules/contract/checks.ts';
+import type { Observation } from '../alerts/alarm-rules.ts';
+import type { SubjectState } from '../alerts/state.ts';
+
+const toObservation = ({ check, answer, value, text, ...rest }: CheckResult): Observation => ({
+  key: check,
+  answer,
+  value,
+  text,
+  ...pickExplanation(rest),
+  severity: answer === 'unknown' ? 'warning' : 'critical',
+});
+
+const passing = (check: string): CheckResult => ({ check, answer: 'pass', value: '', text: '' });
+
+/**
+ * What a module's results mean for its alert. Each of a check's separate failures is watched as `<check>/<name>`, so that
+ * one that stays hides no other.
+ */
+export function listObservations(results: readonly CheckResult[], watches: SubjectState['watches']): Observation[] {
+  const split = results.flatMap((result): CheckResult[] => {
+    const { check, separate = [], stopped } = result;
+    const failures = separate.map(({ about, ...rest }): CheckResult => ({
+      check: `${check}/${about}`,
+      answer: 'fail',
+      value: '',
+      ...rest,
+    }));
+    const recovered = Object.entries(watches)
+      .filter(([key, { recent }]) => key.startsWith(`${check}/`) && recent.includes('1'))
+      .flatMap(([key]) => (failures.some((one) => one.check === key) ? [] : passing(key)));
+    return [separate.length === 0 || stopped !== undefined ? result : passing(check), ...failures, ...recovered];
+  });
+  return split.map(toObservation);
+}
