@@ -46,6 +46,7 @@
 #  services: 10.43.0.0/16
 
 # Before you can deploy an app, it needs `image: registry.example.org/name:tag@sha256:<64 digits>`.
+# To release through Git, add `git: { url: 'git@git.example.org:ops/manifests.git', branch: main, path: k8s }` (docs/apps.md).
 #apps:
 #  platform-api: { port: 8080, health: /healthz, replicas: 2, host: platform-api.keybuzz.io }
 #  platform: { port: 3000, health: /, replicas: 2, host: platform.keybuzz.io }

@@ -47,6 +47,8 @@ rules:
     verbs:
       [
         deploy,
+        release,
+        rollback,
         validate,
         backup,
         restore,

@@ -1,6 +1,6 @@
 import type { Reply } from '../presenters/reply.ts';
 import { format } from './grammar/format.ts';
-import { parse } from './grammar/parse.ts';
+import { parseWithApps } from './grammar/parse.ts';
 import type { Caller, ExecuteDeps } from './policy/request-context.ts';
 import { personOfLogin, personOfSlack } from './policy/rules.ts';
 import { buildGrammar } from './verbs/index.ts';
@@ -18,7 +18,7 @@ export function createExecute(deps: ExecuteDeps): Execute {
       identity.via === 'slack'
         ? personOfSlack(policy, identity.userId, identity.teamId, identity.homeTeam)
         : personOfLogin(policy, identity.login);
-    const { verb, values } = parse(text, grammar);
+    const { verb, values } = await parseWithApps(text, grammar, () => deps.engine.knownApps());
     const permitted = await verb.prepare({ ...deps, policy, actor, caller, grammar }, values, format(verb, values));
     return permitted.run();
   };

@@ -13,14 +13,16 @@ import {
   type SubjectState,
 } from '../jobs/alerts/state.ts';
 import type { RunState } from '../jobs/run/state.ts';
+import { APPS_MODULE } from '../modules/contract/apps.ts';
 import { findCausal, pickExplanation, type CheckResult } from '../modules/contract/checks.ts';
 import { findRemedy } from '../modules/contract/remedy.ts';
 import { findModule } from '../modules/index.ts';
 import { hostServices } from '../modules/services/index.ts';
+import { logActions } from './app-messages.ts';
 import type { Action } from './message/actions.ts';
 import { age } from './platform.ts';
 import { assessHealth, type Health } from './run/health.ts';
-import type { Fact, Message, Part } from './message/message.ts';
+import { paragraph, type Fact, type Message, type Part } from './message/message.ts';
 import { bold, code, join, link, mark, person, quoted, say, time, type Mark, type Text } from './message/rich-text.ts';
 import { remedyActions } from './run/remedy-actions.ts';
 import { serviceActions } from './services-message.ts';
@@ -47,6 +49,9 @@ const TITLES: Readonly<Record<string, string>> = {
   [KNOWN_HOSTS_SUBJECT]: 'known_hosts is invalid; the previous version still applies',
 };
 
+/** The modules whose failures have nothing to do with each other. */
+const COLLECTIONS = [hostServices.name, APPS_MODULE];
+
 const LISTED_MAX = 10;
 
 /** Critical ones first. */
@@ -58,7 +63,7 @@ function listAlarmingChecks(alert: Alert): CheckResult[] {
   const failing = open.filter(([, { isRecovering }]) => !isRecovering);
   const shown = [failing, open].find(({ length }) => length > 0) ?? Object.entries(alert.checks);
   // The newest failure leads: an old one must not hide it.
-  if (alert.subject === hostServices.name) shown.sort(([, a], [, b]) => b.since.localeCompare(a.since));
+  if (COLLECTIONS.includes(alert.subject)) shown.sort(([, a], [, b]) => b.since.localeCompare(a.since));
   if (isFromAlertmanager(alert.subject)) shown.sort(([, a], [, b]) => rank(a) - rank(b));
   return shown.map(([check, { answer, value, text, ...rest }]) => ({
     check,
@@ -128,6 +133,11 @@ function furtherAlerts(alert: Alert): Part[] {
   return others.length === 0 ? [] : [{ kind: 'lines', lines: listFirst(others.map(({ text }) => text)) }];
 }
 
+function logParts(alert: Alert): Part[] {
+  const { app = '', text = '' } = listAlarmingChecks(alert).find(({ log }) => log !== undefined)?.log ?? {};
+  return text === '' ? [] : [...paragraph([bold(`Log of ${app || 'the pod'}`)]), { kind: 'output', text, keep: 'end' }];
+}
+
 /** What an alert is about, in one sentence: the cause, not the checks that failed because of it. */
 export function causeOfAlert(alert: Alert): Cause {
   const { subject } = alert;
@@ -147,7 +157,7 @@ export function causeOfAlert(alert: Alert): Cause {
   const health: Health = assessHealth(module, { results: checks, unreachable: [] });
   const { state, cause } = health;
   const isNamed = cause.startsWith(module.title);
-  const outage = `${module.title} is down${findCausal(checks) === undefined ? '' : `: ${cause}`}`;
+  const outage = `${module.title} ${module.isPlural ? 'are' : 'is'} down${findCausal(checks) === undefined ? '' : `: ${cause}`}`;
   const headline = state === 'down' ? outage : isNamed ? cause : `${module.title}: ${cause}`;
   const meaning = `${consequence(module, health)} ${findRemedy(module, checks).fix ?? ''}`.trim();
   return { mark: state === 'down' ? 'down' : 'degraded', headline, consequence: meaning };
@@ -156,6 +166,9 @@ export function causeOfAlert(alert: Alert): Cause {
 function changeFact({ lastChange, alert }: AlertView): Fact[] {
   if (lastChange === undefined) return [];
   const { run } = lastChange;
+  const { app } = run.plan;
+  // Some app has always just been released.
+  if (app !== undefined && !listAlarmingChecks(alert).some(({ text }) => text.includes(app.name))) return [];
   const { openedAt } = alert;
   const { endedAt } = run;
   const when =
@@ -192,7 +205,7 @@ function offerFixes({ alert, isAdopted }: AlertView): Action[] {
     const list: Action = { id: 'retry', value: `services ${host}`, label: 'Logs and restart' };
     return checks[0]?.stopped?.flatMap(serviceActions) ?? [list];
   }
-  return remedyActions(module, checks, isAdopted === true);
+  return [...remedyActions(module, checks, isAdopted === true), ...logActions(checks)];
 }
 
 function offerActions(view: AlertView): Action[] {
@@ -230,7 +243,10 @@ function endedMessage(alert: Alert): Message {
   }
   const what = isFromAlertmanager(alert.subject)
     ? headline
-    : headline.replace(/ (?:(?:is|are) (?:down|not responding|unreachable|stopped)|keeps restarting|has failed)/, '');
+    : headline.replace(
+        / (?:(?:is|are) (?:down|not responding|unreachable|stopped)|keeps restarting|keeps crashing.*|has failed)/,
+        '',
+      );
   return { mark: 'healthy', title: say`${bold(`Resolved after ${lasted}`)}: ${what}` };
 }
 
@@ -246,6 +262,7 @@ export function alertMessage(view: AlertView): Message {
     lines: [...(meaning === '' ? [] : [quoted(meaning)]), ...peopleLines(view)],
     parts: [
       ...furtherAlerts(alert),
+      ...logParts(alert),
       { kind: 'facts', facts: [{ label: 'Since', value: [time(alert.openedAt)] }, ...changeFact(view)] },
     ],
     actions: offerActions(view),
@@ -255,8 +272,9 @@ export function alertMessage(view: AlertView): Message {
 /** The first reply: which checks failed, for whoever looks closer. */
 export function failedChecksMessage(alert: Alert): Message {
   const checks = listAlarmingChecks(alert);
-  if (alert.subject === hostServices.name) {
-    return { title: [count(checks.length, 'problem')], lines: checks.map(({ text }) => [text]) };
+  if (COLLECTIONS.includes(alert.subject)) {
+    const texts = [...new Set(checks.map(({ text }) => text))];
+    return { title: [count(texts.length, 'problem')], lines: texts.map((text) => [text]) };
   }
   const module = findModule(alert.subject);
   const all = module?.checks ?? [];
@@ -286,7 +304,7 @@ export function joinedMessage({ voided, subject, checks }: Alert): Message {
   };
 }
 
-/** A reply when something else fails while an alert of `services` or Alertmanager is open. */
+/** A reply when something else fails while an alert of `services`, `apps` or Alertmanager is open. */
 export function newFailureMessage(subject: string, failures: NonNullable<Alert['joins']>): Message {
   const [first, ...others] = failures.toSorted((a, b) => rank(a) - rank(b) || b.at.localeCompare(a.at));
   return {

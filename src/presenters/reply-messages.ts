@@ -9,6 +9,7 @@ import { platformMessage } from './platform-message.ts';
 import type { Reply, UsageLine } from './reply.ts';
 import { bold, code, command as typed, join, person, quoted, say, time, type Text } from './message/rich-text.ts';
 import { runDetails } from './run/details.ts';
+import { describeCancel } from './run/messages.ts';
 import { readableOutput } from './run/output.ts';
 
 type Of<Kind extends Reply['kind']> = Extract<Reply, { kind: Kind }>;
@@ -134,9 +135,12 @@ const DECIDED = {
   reviewed: 'Reviewed',
 } as const;
 
-function decidedMessage({ state: { command, status, approval }, decision }: Of<'decided'>): Message {
-  if (decision === 'cancelled' && status === 'running')
-    return { title: [`Cancelling ${command}`], lines: [['Running steps finish. Nothing new starts.']] };
+function decidedMessage({ state, decision }: Of<'decided'>): Message {
+  const { command, status, approval, plan } = state;
+  if (decision === 'cancelled' && status === 'running') {
+    const effect = plan.app === undefined ? 'Running steps finish. Nothing new starts.' : describeCancel(state);
+    return { title: [`Cancelling ${command}`], lines: [[effect]] };
+  }
   const missing = decision === 'approved' && approval !== undefined ? approval.needed - approval.given.length : 0;
   return {
     title: [`${DECIDED[decision]} ${command}`],

@@ -3,6 +3,7 @@ import type { StepState } from '../jobs/run/state.ts';
 import { isPassing, type Answer, type CheckResult, type CheckSpec } from '../modules/contract/checks.ts';
 import type { Module, ServiceSummary } from '../modules/contract/module.ts';
 import { findRemedy } from '../modules/contract/remedy.ts';
+import { logActions } from './app-messages.ts';
 import type { Action } from './message/actions.ts';
 import { ANSWER_MARKS } from './run/checklist-message.ts';
 import { assessHealth, type Health, type ModuleState } from './run/health.ts';
@@ -22,7 +23,7 @@ function factValue({ value, count: counted }: CheckResult, counts = ''): string 
 function listFacts({ facts }: ServiceSummary, results: readonly CheckResult[]): Fact[] {
   return facts.flatMap(({ label, check, counts }) => {
     const found = results.find((one) => one.check === check);
-    return found === undefined ? [] : [{ label, value: [factValue(found, counts)] }];
+    return found === undefined || found.value === '-' ? [] : [{ label, value: [factValue(found, counts)] }];
   });
 }
 
@@ -76,6 +77,7 @@ function nextActions(module: Shown, state: ModuleState, { runId, checks, managem
       const all = count(checks.length, 'check');
       return [
         ...fixes,
+        ...logActions(checks),
         { id: 'checks', value: runId, label: `Show ${all}`, typed: `All ${all}: keybuzz status ${value} --checks` },
       ];
     }

@@ -1,6 +1,7 @@
 import { formatDuration } from '../core/text.ts';
 import type { RunState, StepState } from '../jobs/index.ts';
 import { nameHost } from '../jobs/run/preview.ts';
+import { isRollback } from '../jobs/run/release.ts';
 import { listTurns } from '../jobs/run/turns.ts';
 import { isChange, isRolling } from '../modules/contract/plan.ts';
 import { answerMessage } from '../presenters/answer-message.ts';
@@ -48,7 +49,7 @@ function turnLines(before: RunState, after: RunState, style: Style): string[] {
 
 /** True for a run whose result is the answer to a question: `status redis`, `plan redis`. */
 export function isQuestion({ plan, previewOnly }: RunState): boolean {
-  return previewOnly || ['status', 'services', 'logs'].includes(plan.verb);
+  return previewOnly || ['status', 'services', 'apps', 'logs'].includes(plan.verb);
 }
 
 /** Offers the diff if the plan was shown without it. */
@@ -117,7 +118,9 @@ export function progressLines(before: RunState, after: RunState, options: Follow
   return [
     ...(isRolling(after.plan)
       ? turnLines(before, after, style)
-      : steps.flatMap((step, at) => stepLines(before.steps[at], step, style))),
+      : steps.flatMap((step, at) =>
+          isRollback(after.plan.steps[at]) ? [] : stepLines(before.steps[at], step, style),
+        )),
     ...shown.flatMap((lines) => ['', ...lines]),
   ];
 }

@@ -181,6 +181,7 @@ describe('help and access', () => {
       'plan',
       'runs',
       'logs',
+      'apps',
       'validate',
       'lock',
       'inventory',

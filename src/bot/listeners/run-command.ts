@@ -84,8 +84,8 @@ async function findRunChannel(
 
 /** Throws RefusedError for a forged click: one on a run's button in a channel where the run isn't reported. */
 async function assertOwnButton(engine: InteractionParts['engine'], { isClick, channel, text }: Interaction) {
-  // `logs <host> <service>` names no run.
-  const [, runId] = /^(?:approve|cancel|resume|abandon|logs(?= \S+$)) (\S+)/.exec(text) ?? [];
+  // `logs <host> <service>` and `logs <namespace>/<app>` name no run.
+  const [, runId] = /^(?:approve|cancel|resume|abandon|logs(?= [^\s/]+$)) (\S+)/.exec(text) ?? [];
   if (isClick !== true || channel === '' || runId === undefined) return;
   const reported = await findRunChannel(engine, await engine.run(runId));
   if (reported === '' || reported === channel) return;

@@ -1,5 +1,6 @@
 import { ExternalError } from '../../core/errors.ts';
 import { isFromAlertmanager, type Alert, type Engine, type SubjectState } from '../../jobs/index.ts';
+import { APPS_MODULE } from '../../modules/contract/apps.ts';
 import { listStages } from '../../modules/contract/plan.ts';
 import { findModule } from '../../modules/index.ts';
 import { hostServices } from '../../modules/services/index.ts';
@@ -81,7 +82,7 @@ function listNotes({ alert, subject, messageRefs }: Report, onCall: string): Not
   // Nobody needs to be called any more.
   if (acknowledged !== undefined) return evidence;
   // Their failures have nothing to do with each other, so each new one is news, and an edit notifies nobody.
-  const isCollection = alert.subject === hostServices.name || isFromAlertmanager(alert.subject);
+  const isCollection = [hostServices.name, APPS_MODULE].includes(alert.subject) || isFromAlertmanager(alert.subject);
   return [
     ...evidence,
     ...(isCollection && subject.silence === undefined ? announceJoins(alert, messageRefs) : []),

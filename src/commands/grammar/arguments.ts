@@ -1,18 +1,22 @@
 import type { CommandError } from '../../core/errors.ts';
 import { findHost, listedHosts, type Host, type Selector } from '../../inventory/index.ts';
 import {
+  isAppName,
   isLogin,
   isWord,
   readAlert,
+  readApp,
   readPerson,
   readRun,
+  readTag,
   readUntil,
   readWord,
   shown,
+  SOURCE,
   usageError,
 } from './parameters.ts';
 import { ALL, type Flag, type Parameter, type Spec, type Values } from './spec.ts';
-import { suggestion } from './suggest.ts';
+import { nearest, suggestion } from './suggest.ts';
 import { joinWords, splitWords, type Word } from './tokenizer.ts';
 
 /** The names that a command can refer to. */
@@ -21,7 +25,11 @@ export interface KnownNames {
   /** Hosts of other environments, which only filters accept. */
   otherHosts: readonly Host[];
   modules: readonly string[];
+  /** Modules by their other names. */
+  aliases?: ReadonlyMap<string, string>;
   locks: readonly string[];
+  /** The full names of the apps that were last seen. */
+  apps?: readonly string[];
 }
 
 /** Everything that a word can refer to. */
@@ -93,7 +101,34 @@ function readModule(parameter: Parameter, word: string, names: KnownNames, spec:
   return pick(word, [...known, ...names.hosts.map(({ name }) => name)], 'module or host', spec);
 }
 
-function readOne(parameter: Parameter, { text: word }: Word, { verbs, names }: Known, spec: Spec): string {
+/** True for the full or bare name of one of these apps. */
+export function isKnownApp(word: string, apps: readonly string[]): boolean {
+  return apps.some((app) => app === word || app.endsWith(`/${word}`));
+}
+
+/** Every name this short is near that of some module. */
+const SHORT_NAME_LENGTH = 3;
+
+/** Modules and hosts win. Once a cluster is known, any word that is no typo of theirs may be an app that is new. */
+function meansApp({ kind }: Parameter, word: string, names: KnownNames): boolean {
+  const { modules, apps = [] } = names;
+  if (word.includes('/')) return true;
+  const hosts = listedHosts(names);
+  if (modules.includes(word) || findHost({ hosts }, word) !== undefined || !isAppName(word)) return false;
+  if (isKnownApp(word, apps)) return true;
+  if (apps.length === 0 || kind !== 'module' || word === ALL || meansHost(word, names)) return false;
+  return (
+    word.length <= SHORT_NAME_LENGTH || nearest(word, [...modules, ...hosts.map(({ name }) => name)]) === undefined
+  );
+}
+
+/** The kinds of parameters that may be a module's name. */
+const MODULE_KINDS: readonly Parameter['kind'][] = ['module', 'topic', 'lock', 'alert'];
+
+function readOne(parameter: Parameter, { text }: Word, { verbs, names }: Known, spec: Spec): string {
+  const isModule = MODULE_KINDS.includes(parameter.kind) || parameter.name.startsWith(SOURCE.name);
+  const word = (isModule ? names.aliases?.get(text.toLowerCase()) : undefined) ?? text;
+  if (parameter.takesApp === true && meansApp(parameter, word.toLowerCase(), names)) return readApp(word, spec);
   const isHost = parameter.takesHost === true && meansHost(word, names);
   switch (isHost ? 'host' : parameter.kind) {
     case 'topic':
@@ -102,6 +137,10 @@ function readOne(parameter: Parameter, { text: word }: Word, { verbs, names }: K
       return readModule(parameter, word, names, spec);
     case 'host':
       return parameter.takesAll === true && word.toLowerCase() === ALL ? ALL : readManagedHost(word, names, spec);
+    case 'app':
+      return readApp(word, spec);
+    case 'tag':
+      return readTag(word, spec);
     case 'run':
       return readRun(word, spec);
     case 'lock':

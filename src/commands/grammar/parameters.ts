@@ -94,6 +94,24 @@ export function readWord(word: string, spec: Spec): string {
   throw usageError(`${shown(word)} is not a valid name or code.`, spec);
 }
 
+/** True for `name` or `namespace/name`, as Kubernetes allows them. */
+export function isAppName(word: string): boolean {
+  return /^(?:[a-z0-9][a-z0-9-]{0,62}\/)?[a-z0-9][a-z0-9.-]{0,252}$/i.test(word);
+}
+
+/** Only the form is checked; the cluster knows whether it exists. */
+export function readApp(word: string, spec: Spec): string {
+  if (isAppName(word)) return word.toLowerCase();
+  throw usageError(`${shown(word)} is not the name of an app.`, spec, 'Type `apps` to list them.');
+}
+
+/** The tag of an image, in its own case, with or without a digest (github.com/opencontainers/distribution-spec). */
+export function readTag(word: string, spec: Spec): string {
+  if (/^\w[\w.-]{0,127}(?:@sha256:[0-9a-f]{64})?$/.test(word)) return word;
+  const fix = "Use a tag such as 1.9, or 1.9@sha256:<64 digits>. A release can't change the image's repository.";
+  throw usageError(`${shown(word)} is not a valid tag.`, spec, fix);
+}
+
 /** A time or a duration. */
 export function readUntil(word: string, spec: Spec): string {
   const until = word.toLowerCase();

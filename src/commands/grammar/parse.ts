@@ -104,3 +104,19 @@ export function parse<V extends Spec>(text: string, grammar: Grammar<V>): Parsed
     throw new CommandError(error.message, { code: error.code, fix: `Did you mean \`${meant}\`?`, meant });
   }
 }
+
+/** Like `parse`, but before it rejects a command that takes an app, it loads their names and tries again. */
+export async function parseWithApps<V extends Spec>(
+  text: string,
+  grammar: Grammar<V>,
+  loadApps: () => Promise<string[]>,
+): Promise<Parsed<V>> {
+  try {
+    return parse(text, grammar);
+  } catch (error) {
+    const typed = tokenize(commandIn(normalise(text.slice(0, TEXT_LENGTH_MAX))))[0]?.text.toLowerCase();
+    const { parameters = {} } = grammar.verbs.find(({ name }) => name === typed) ?? {};
+    if (!Object.values(parameters).some(({ takesApp }) => takesApp)) throw error;
+    return parse(text, { ...grammar, names: { ...grammar.names, apps: await loadApps() } });
+  }
+}

@@ -5,7 +5,20 @@ export const ALL = 'all';
 
 /** The type of a parameter, which decides how its word is parsed. */
 export type ParameterKind =
-  'topic' | 'module' | 'host' | 'filter' | 'run' | 'lock' | 'alert' | 'until' | 'person' | 'choice' | 'word' | 'text';
+  | 'topic'
+  | 'module'
+  | 'host'
+  | 'app'
+  | 'tag'
+  | 'filter'
+  | 'run'
+  | 'lock'
+  | 'alert'
+  | 'until'
+  | 'person'
+  | 'choice'
+  | 'word'
+  | 'text';
 
 export interface Parameter {
   /** As the usage shows it. */
@@ -19,6 +32,8 @@ export interface Parameter {
   takesAll?: true;
   /** A parameter of another kind that also accepts a host, by any of its names. */
   takesHost?: true;
+  /** A parameter of another kind that also accepts an app. */
+  takesApp?: true;
   /** The accepted words of a `choice`; those that a module parameter accepts as well. */
   choices?: readonly string[];
 }

@@ -101,13 +101,19 @@ export function listRollingRequests(plan: Plan): AccessRequest[] {
 function listAccessRequests({ plan }: RunState): AccessRequest[] {
   const { verb, module: about } = plan;
   if (isRolling(plan)) return listRollingRequests(plan);
+  if (plan.app !== undefined)
+    return [{ verb, module: about, namespace: plan.app.namespace, targets: listTargets(plan, plan.steps) }];
   const stages = listStages(plan).map((stage) => ({ module: stage.module, steps: stepsOfStage(plan, stage) }));
   const changing = stages.filter(({ steps }) => steps.some(isChange));
   if (changing.length > 0)
     return changing.map(({ module, steps }) => ({ verb, module, targets: listTargets(plan, steps) }));
   const subject = { module: about, targets: listTargets(plan, plan.steps) };
   // The checklist belongs to no module; it is started with the right to `status`, too.
-  return [verb === 'status' || about === '' ? { verb: 'status', isRead: true, ...subject } : { verb, ...subject }];
+  return [
+    verb === 'status' || verb === 'apps' || about === ''
+      ? { verb: 'status', isRead: true, ...subject }
+      : { verb, ...subject },
+  ];
 }
 
 /** The steps that modules add to the restart or reboot of a host count as work on that host, wherever they run. */

@@ -22,6 +22,8 @@ export interface AccessRequest {
   isRead?: true;
   /** Empty: it has no module, so only a rule for all modules grants it. Undefined: a rule for any module does. */
   module: string | undefined;
+  /** Of the one app that it is about. */
+  namespace?: string | undefined;
   /** Names of the hosts it would touch. */
   targets: readonly string[];
 }
@@ -31,6 +33,7 @@ export interface ApprovalSubject {
   risk: Risk;
   module: string;
   verb: string;
+  namespace?: string | undefined;
 }
 
 export type Permission = { isAllowed: true } | { isAllowed: false; insteadOf: string[] };
@@ -80,6 +83,10 @@ function covers(patterns: readonly string[], name: string): boolean {
   return patterns.some((pattern) => matches(pattern, name));
 }
 
+function coversNamespace({ namespaces }: Pick<Override, 'namespaces'>, namespace: string | undefined): boolean {
+  return namespaces === undefined || (namespace !== undefined && covers(namespaces, namespace));
+}
+
 /** Display names of people and roles: `Olga Petit`, `operator`. */
 export function shownNames(policy: Policy, who: readonly string[]): string[] {
   return [...new Set(who)].map((name) => policy.people[name]?.name ?? (name === EVERYONE ? 'everyone' : name));
@@ -96,12 +103,18 @@ function coversHosts(rule: Policy['rules'][number], { module, targets }: AccessR
   return targets.every((target) => covers(rule.hosts, target));
 }
 
+/** What a rule for some namespaces can grant. The rest, such as `freeze` or `audit`, concerns everybody. */
+const APP_VERBS = ['status', 'logs', 'restart', 'release', 'rollback'];
+
 /** Everybody who may make the request by some rule: names of people and roles, or `everyone`. */
 function allowedBy(policy: Policy, request: AccessRequest): string[] {
   const { module } = request;
   return policy.rules
     .filter((rule) => rule.verbs.some((verb) => verb === '*' || verb === request.verb))
     .filter((rule) => module === undefined || rule.modules.includes('*') || covers(rule.modules, module))
+    .filter(
+      (rule) => (module === undefined && APP_VERBS.includes(request.verb)) || coversNamespace(rule, request.namespace),
+    )
     .filter((rule) => coversHosts(rule, request))
     .flatMap((rule) => rule.who);
 }
@@ -136,7 +149,7 @@ export function explainGrant(policy: Policy, actor: Actor, request: AccessReques
 function overrideApplies(override: Override, subject: ApprovalSubject): boolean {
   const isForModule = override.modules.includes('*') || covers(override.modules, subject.module);
   const isForVerb = override.verbs.some((verb) => verb === '*' || verb === subject.verb);
-  return override.risk === subject.risk && isForModule && isForVerb;
+  return override.risk === subject.risk && isForModule && isForVerb && coversNamespace(override, subject.namespace);
 }
 
 function requirementFor(policy: Policy, subject: ApprovalSubject): Requirement {
@@ -198,6 +211,7 @@ export function listApprovalSubjects(plan: Plan): ApprovalSubject[] {
     risk: highestRisk(stepsOfStage(plan, stage)),
     module: stage.module,
     verb,
+    namespace: plan.app?.namespace,
   }));
   const changing = subjects.filter(({ risk }) => risk !== 'none');
   return changing.length === 0 ? [{ risk: 'none', module: plan.module, verb }] : changing;

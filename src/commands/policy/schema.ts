@@ -52,6 +52,9 @@ const slackTeam = z.string().regex(/^[TE][A-Z0-9]{2,20}$/, 'should be a Slack wo
 /** Names or patterns in which `*` matches anything. */
 const patterns = z.array(z.string().regex(/^[a-z0-9*][a-z0-9*-]*$/, 'should be a name; * matches anything')).min(1);
 
+/** With them, a rule or override is only for commands on one app in these namespaces. */
+const namespaces = patterns.optional();
+
 const verbs = z
   .array(z.string().regex(/^(?:\*|[^*]+)$/, 'should be a command, or * for all of them'))
   .min(1, 'should name at least one');
@@ -72,6 +75,7 @@ const Rule = z.strictObject({
   verbs,
   modules: patterns.default(['*']),
   hosts: patterns.default(['*']),
+  namespaces,
 });
 
 const APPROVALS_MAX = 5;
@@ -90,6 +94,7 @@ export const Override = z.strictObject({
   risk: z.enum(RISKS),
   modules: patterns.default(['*']),
   verbs: verbs.default(['*']),
+  namespaces,
   approvals,
   by: z.array(z.string()).default([]),
   expiresAfter: duration.default(3600),
@@ -233,7 +238,11 @@ function missingApproverErrors(
   const isMeant = (verbs: readonly string[]) => verbs.includes(name) || verbs.includes('*');
   if (!rules.some(({ verbs }) => isMeant(verbs))) return [];
   const places = overrides
-    .map(({ risk, verbs, by }, index) => ({ isMeant: risk === 'disruptive' && isMeant(verbs), by, index }))
+    .map(({ risk, verbs, namespaces, by }, index) => ({
+      isMeant: risk === 'disruptive' && !namespaces && isMeant(verbs),
+      by,
+      index,
+    }))
     .filter((place) => place.isMeant)
     .map(({ by, index }) => ({ by, where: `approvals/overrides/${index}/by` }));
   const what = `should list who can approve \`${name}\`, which always needs an approval`;

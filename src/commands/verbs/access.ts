@@ -2,16 +2,19 @@ import { BusyError, RefusedError } from '../../core/errors.ts';
 import type { Explanation } from '../../presenters/reply.ts';
 import { format } from '../grammar/format.ts';
 import { optional, PERSON } from '../grammar/parameters.ts';
-import { parse } from '../grammar/parse.ts';
+import { parseWithApps } from '../grammar/parse.ts';
 import { authorise } from '../policy/request-context.ts';
 import { resolveUser } from '../policy/resolve-user.ts';
 import { usable } from './help.ts';
 import { readRequest } from './runs.ts';
 import { verb, type CommandContext } from './verb.ts';
 
+const parse = ({ grammar, engine }: CommandContext, text: string) =>
+  parseWithApps(text, grammar, () => engine.knownApps());
+
 /** Whether the context's actor could run a command now. Throws CommandError for an invalid command. */
 export async function explain(context: CommandContext, text: string): Promise<Explanation> {
-  const { verb: command, values } = parse(text, context.grammar);
+  const { verb: command, values } = await parse(context, text);
   try {
     const permitted = await command.prepare(context, values, format(command, values));
     await permitted.dryRun?.();
@@ -52,7 +55,7 @@ export const access = verb({
     return {
       ...granted,
       async run() {
-        const { verb: spec, values } = parse(command, context.grammar);
+        const { verb: spec, values } = await parse(context, command);
         const explanation = await explain({ ...context, actor }, command);
         // A refusal says "you" to the person whom it refuses.
         if (explanation.decision === 'refused' && !isThemselves) {

@@ -4,6 +4,7 @@ import type { Grammar } from '../grammar/parse.ts';
 import { lockNames } from '../planning/lock-names.ts';
 import { access } from './access.ts';
 import * as alerts from './alerts.ts';
+import { apps, release, rollback } from './apps.ts';
 import { audit } from './audit.ts';
 import { backup, restore } from './backups.ts';
 import * as decisions from './decisions.ts';
@@ -33,6 +34,9 @@ export const VERBS: readonly Verb[] = [
   alerts.ack,
   alerts.silence,
   alerts.unsilence,
+  apps,
+  release,
+  rollback,
   modules.repair,
   modules.failover,
   modules.drill,
@@ -66,9 +70,10 @@ export const POLICY_VERBS = VERBS.flatMap(({ policy }) => policy);
 /** All commands, with these hosts and modules as the known names. */
 export function buildGrammar(
   hosts: readonly Host[],
-  modules: readonly Pick<Module, 'name' | 'locks'>[],
+  modules: readonly Pick<Module, 'name' | 'aliases' | 'locks'>[],
   otherHosts: readonly Host[] = [],
 ): Grammar<Verb> {
-  const names = { hosts, otherHosts, modules: modules.map(({ name }) => name), locks: lockNames(modules) };
+  const aliases = new Map(modules.flatMap((module) => module.aliases?.map((one) => [one, module.name] as const) ?? []));
+  const names = { hosts, otherHosts, modules: modules.map(({ name }) => name), aliases, locks: lockNames(modules) };
   return { verbs: VERBS, help, names };
 }

@@ -6,7 +6,7 @@ import { withAdopted } from '../../modules/contract/adopted.ts';
 import type { Reply } from '../../presenters/reply.ts';
 import { format } from '../grammar/format.ts';
 import type { Args, Flag, Parameter, Values } from '../grammar/spec.ts';
-import { hashPlan, type PlannedRun, type PlanSources } from '../planning/plan.ts';
+import { hashPlan, type PlannedRun } from '../planning/plan.ts';
 import { withScriptHashes } from '../planning/script-hashes.ts';
 import { refuseWhileFrozen } from '../policy/change-freeze.ts';
 import { requireCode, takeCode, type GivenCode } from '../policy/one-time-codes.ts';
@@ -26,8 +26,8 @@ type PlannedDefinition<P extends Readonly<Record<string, Parameter>>, F extends 
   Definition<P, F>,
   'prepare'
 > & {
-  /** Pure. Throws CommandError for an invalid request, ConfigError when the inventory lacks hosts. */
-  plan: (args: Args<P, F>, sources: PlanSources, nowMs: number) => PlannedRun;
+  /** It changes nothing. Throws CommandError for an invalid request, ConfigError when the inventory lacks hosts. */
+  plan: (args: Args<P, F>, sources: RequestContext, nowMs: number) => PlannedRun | Promise<PlannedRun>;
 };
 
 /** The descriptor of a command that starts a run; only the plan differs between them. */
@@ -42,7 +42,7 @@ export function plannedVerb<P extends Readonly<Record<string, Parameter>>, F ext
     async prepare(context, args, text) {
       const modules = withAdopted(context.modules, await context.engine.adopted());
       const breakGlass = 'break-glass' in flags ? { breakGlass: readBreakGlass(descriptor, args) } : {};
-      const planned = plan(args, { ...context, modules }, context.engine.nowMs());
+      const planned = await plan(args, { ...context, modules }, context.engine.nowMs());
       return preparePlanned(context, { planned, text, ...breakGlass });
     },
   });

@@ -3,14 +3,16 @@ import { findHost, hostNamed } from '../../inventory/index.ts';
 import type { Engine } from '../../jobs/engine.ts';
 import type { HostState, RunState, StepState } from '../../jobs/run/state.ts';
 import { listModules, targetsOfStep } from '../../modules/contract/plan.ts';
-import { HOST, optional, RUN } from '../grammar/parameters.ts';
+import { isKnownApp } from '../grammar/arguments.ts';
+import { HOST, optional, RUN, shown, usageError } from '../grammar/parameters.ts';
 import type { Flag } from '../grammar/spec.ts';
 import { nearest, suggestion } from '../grammar/suggest.ts';
 import { planLogs } from '../planning/services.ts';
 import { authorise, type Granted, type RequestContext } from '../policy/request-context.ts';
 import type { AccessRequest } from '../policy/rules.ts';
+import { prepareAppRead } from './apps.ts';
 import { preparePlanned } from './planned-verb.ts';
-import { verb, type Permitted } from './verb.ts';
+import { verb, type Permitted, type Verb } from './verb.ts';
 
 const RECENT = 50;
 
@@ -91,7 +93,12 @@ function authoriseReading(context: RequestContext, run: RunState, name: string, 
   // Such a run contains the log of a service, which is only for those who may read it on that host.
   const { verb, module, steps } = run.plan;
   if (verb === 'logs') requests.push({ ...readRequest(verb), module, targets: steps.flatMap(targetsOfStep) });
-  return authorise(context, requests, what);
+  const namespace = run.plan.app?.namespace;
+  return authorise(
+    context,
+    requests.map((request) => ({ ...request, namespace })),
+    what,
+  );
 }
 
 const RUNS_SHOWN = 10;
@@ -136,12 +143,24 @@ function prepareServiceLog(
   return preparePlanned(context, { planned: planLogs({ host, service }, context), text, what: `read logs on ${host}` });
 }
 
-export const logs = verb({
+/** Two proquints, give or take a letter. */
+const RUN_SHAPE = /^[a-z]{4,6}-[a-z]{4,6}$/;
+
+/** Once a cluster is known, any word that is unlike a run ID may be an app. Throws CommandError if more follows an app. */
+async function meansApp(engine: Engine, word: string, next: string): Promise<boolean> {
+  const apps = await engine.knownApps();
+  const isApp = word.includes('/') || isKnownApp(word, apps);
+  if (next === '') return isApp || (apps.length > 0 && !RUN_SHAPE.test(word));
+  if (isApp) throw usageError(`Unexpected argument ${shown(next)}.`, logs, `Type \`logs ${word}\`.`);
+  return false;
+}
+
+export const logs: Verb = verb({
   name: 'logs',
-  summary: 'Read the log of a run or a service',
+  summary: 'Read the log of a run, a service or an app',
   risk: 'none',
   parameters: {
-    run: { ...RUN, name: 'run|host', takesHost: true, summary: `${RUN.summary}, or a host` },
+    run: { ...RUN, name: 'run|host|app', takesHost: true, takesApp: true, summary: `${RUN.summary}, a host or an app` },
     step: {
       name: 'step|service',
       kind: 'word',
@@ -150,11 +169,12 @@ export const logs = verb({
     },
     host: { ...HOST, kind: 'word', takesHost: true, isOptional: true },
   },
-  examples: ['logs lusab-babad', 'logs lusab-babad install redis-02', 'logs redis-02 redis-sentinel'],
+  examples: ['logs lusab-babad', 'logs lusab-babad install redis-02', 'logs redis-02 redis-sentinel', 'logs shop/api'],
   async prepare(context, { run: id, step, host }, text) {
     if (hostNamed(context.inventory, id) !== undefined) return prepareServiceLog(context, [id, step, host], text);
     const { engine } = context;
     authorise(context, [readRequest('logs')], 'read logs');
+    if (await meansApp(engine, id, step)) return prepareAppRead(context, 'logs', id);
     const state = await findRun(engine, id);
     return {
       ...authoriseReading(context, state, 'logs', `read the output of run ${state.runId}`),

@@ -1,7 +1,8 @@
 import { hostNamed } from '../../inventory/index.ts';
-import { BREAK_GLASS_FLAGS, HOST, optional, usageError } from '../grammar/parameters.ts';
+import { BREAK_GLASS_FLAGS, HOST, optional, shown, usageError } from '../grammar/parameters.ts';
 import { planRollingRestart } from '../planning/rolling.ts';
 import { planRestart, planServices } from '../planning/services.ts';
+import { planAppChange } from './apps.ts';
 import { plannedVerb, preparePlanned } from './planned-verb.ts';
 import { verb, type Verb } from './verb.ts';
 
@@ -19,22 +20,33 @@ export const services = verb({
 
 export const restart: Verb = plannedVerb({
   name: 'restart',
-  summary: 'Restart a service, or a module node by node',
+  summary: 'Restart a service, an app or a whole module',
   risk: 'disruptive',
   parameters: {
-    target: { name: 'module|host', kind: 'module', takesHost: true, summary: 'the name of a module or host' },
+    target: {
+      name: 'module|host|app',
+      kind: 'module',
+      takesHost: true,
+      takesApp: true,
+      summary: 'the name of a module, host or app',
+    },
     service: optional({ name: 'service', kind: 'word', summary: "the name of the host's container or unit" }),
   },
   flags: BREAK_GLASS_FLAGS,
-  examples: ['restart redis-02 redis-sentinel', 'restart redis'],
+  examples: ['restart redis-02 redis-sentinel', 'restart redis', 'restart shop/api'],
   plan({ target, service }, sources) {
     const module = sources.modules.find(({ name }) => name === target);
+    const isHost = hostNamed(sources.inventory, target) !== undefined;
+    if (module === undefined && !isHost) {
+      if (service === '') return planAppChange(sources, target, { verb: 'restart' });
+      throw usageError(`Unknown host ${shown(target)}.`, restart, `If it is an app, type \`restart ${target}\`.`);
+    }
     if (service === '') {
       if (module !== undefined) return planRollingRestart(module, sources);
       const fix = `Type \`services ${target}\` to list them.`;
       throw usageError(`\`restart ${target}\` needs the name of a container or unit.`, restart, fix);
     }
-    if (hostNamed(sources.inventory, target) !== undefined) return planRestart({ host: target, service }, sources);
+    if (isHost) return planRestart({ host: target, service }, sources);
     const fix = `Name the host of ${service}, or type \`restart ${target}\` for all nodes.`;
     throw usageError(`${target} is a module, not a host.`, restart, fix);
   },

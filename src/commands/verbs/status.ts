@@ -5,6 +5,7 @@ import { planWithSource } from '../planning/backups.ts';
 import { authorise, type RequestContext } from '../policy/request-context.ts';
 import { mayRun, type AccessRequest, type Actor } from '../policy/rules.ts';
 import type { Policy } from '../policy/schema.ts';
+import { prepareAppRead } from './apps.ts';
 import { preparePlanned } from './planned-verb.ts';
 import { verb, type Permitted } from './verb.ts';
 
@@ -44,12 +45,14 @@ function preparePlatform(context: RequestContext): Permitted {
 
 export const status = verb({
   name: 'status',
-  summary: 'Check a module, or the whole platform',
+  summary: 'Check a module, an app or the whole platform',
   risk: 'none',
-  parameters: { module: optional(MODULE), source: optional(SOURCE) },
-  examples: ['status', 'status redis', 'status backup'],
+  parameters: { module: optional({ ...MODULE, name: 'module|app', takesApp: true }), source: optional(SOURCE) },
+  examples: ['status', 'status redis', 'status backup', 'status shop/api'],
   prepare(context, { module, source }, text) {
     if (module === '') return preparePlatform(context);
+    const isApp = !context.modules.some(({ name }) => name === module);
+    if (isApp && source === '') return prepareAppRead(context, 'status', module);
     const planned = planWithSource({ verb: 'status', module, source }, context);
     return preparePlanned(context, { planned, text, what: `check ${module}` });
   },

@@ -16,10 +16,13 @@ export function groupBy<T>(values: Iterable<T>, toKey: (value: T) => string): Ma
   return groups;
 }
 
+/** Kinds of changes that are not made to a host. */
+const HOSTLESS = ['dns', 'app', 'commit'];
+
 /** "32 changes on 5 hosts", or "No changes". */
 export function changeCount(changes: readonly Change[]): string {
   const hosts = new Set(
-    changes.filter(({ host, kind }) => host !== BOT_ITSELF && kind !== 'dns').map(({ host }) => host),
+    changes.filter(({ host, kind }) => host !== BOT_ITSELF && !HOSTLESS.includes(kind)).map(({ host }) => host),
   );
   if (changes.length === 0) return 'No changes';
   const number = count(changes.length, 'change');

@@ -12,13 +12,14 @@ import { isAlways, isChange, isRolling } from '../../modules/contract/plan.ts';
 import type { Action } from '../message/actions.ts';
 import { adoptionResult } from './adoption.ts';
 import { backupResult, describeBackups } from './backup-result.ts';
+import { releaseResult } from './release.ts';
 import { remedyActions } from './remedy-actions.ts';
 import { changeCount } from './changes.ts';
 import { measuredResult } from './failover-result.ts';
 import { enrolledMessage } from './host-keys.ts';
 import { paragraph, type Message, type Part } from '../message/message.ts';
 import { bold, code, join, person, say, time, type Text } from '../message/rich-text.ts';
-import { cleanupLines, hostProgress, stepDetail, whatIsDone, workMs } from './progress.ts';
+import { cleanupLines, hostProgress, runningDetail, stepDetail, whatIsDone, workMs } from './progress.ts';
 import { capitalise, tooFewApprovals, chooseWords } from './words.ts';
 import { describeOutages, findWriteProblem } from './restart-result.ts';
 import { describePause, describeProgress, describeWork, leftOutParts, rollingResult } from './rolling.ts';
@@ -38,9 +39,11 @@ function footer(state: RunState): Part {
   return { kind: 'note', text: join(parts, ' · ') };
 }
 
-function describeCancel(state: RunState): string {
+/** What a cancel would stop, and what not. */
+export function describeCancel(state: RunState): string {
   if (isRolling(state.plan))
     return 'Running steps finish, and their hosts rejoin their clusters. No other host starts.';
+  if (state.plan.app !== undefined) return 'A rollout that has begun continues, and is rolled back only if it fails.';
   const busy = [...hostProgress(state)].filter(([, progress]) => progress === 'running').map(([host]) => host);
   const cleanup = state.plan.steps.filter(isAlways).map(({ title }) => title);
   return [
@@ -85,8 +88,9 @@ function workingMessage(state: RunState): Message {
       const { steps } = state;
       const at = steps.findIndex(({ status }) => status === 'running');
       const step = steps[at];
-      const where = step === undefined ? '' : `step ${at + 1} of ${steps.length}`;
-      const detail = step === undefined ? '' : stepDetail(step);
+      const isOnApp = state.plan.app !== undefined;
+      const where = step === undefined || isOnApp ? '' : `step ${at + 1} of ${steps.length}`;
+      const detail = step === undefined ? '' : (isOnApp ? runningDetail : stepDetail)(step);
       return {
         mark: 'working',
         ...common,
@@ -255,7 +259,7 @@ function endedMessage(state: RunState): Message {
 /** "Can't deploy redis: the disk of redis-02 is full". Of several failed preflight checks the first are listed below it. */
 function refusal(state: RunState): Pick<Message, 'title' | 'lines'> {
   const { reason = '', fix = '' } = state.ending ?? {};
-  const title = [bold(`Can't ${state.plan.title.replace(/^backup /, 'back up ')}`)];
+  const title = [bold(`Can't ${state.plan.title.replace(/^backup /, 'back up ').replace(/^rollback /, 'roll back ')}`)];
   const failed = [...new Set(unmet(state)?.results.map(({ text }) => firstProblem(text)))];
   const next: Text = [`Nothing was changed. ${fix}`.trim()];
   if (failed.length < 2) return { title: withReason(title, failed[0] ?? reason), lines: [next] };
@@ -266,6 +270,7 @@ function refusal(state: RunState): Pick<Message, 'title' | 'lines'> {
 
 /** What to do about failed preflight checks: deploy the module that they belong to, or try again. */
 function afterRefusal(state: RunState): Action[] {
+  if (state.plan.app !== undefined) return [];
   const { required = '', results = [] } = unmet(state) ?? {};
   const checked = findModule(required || state.plan.module);
   const isAdopted = state.steps.some(({ status, management }) => status === 'failed' && management === 'adopted');
@@ -286,6 +291,9 @@ export function runMessage(state: RunState): Message {
     return { mark: 'degraded', title: withReason(title, state.pause?.reason ?? ''), parts: [footer(state)] };
   }
   if (state.status !== 'ended') return workingMessage(state);
+  const release = releaseResult(state);
+  // A release may need no approval, so nothing else in the channel says whose it was.
+  if (release !== undefined) return { ...release, parts: [footer(state)], actions: [] };
   const message = rollingEnd(state);
   if (message === undefined) return endedMessage(state);
   // Its thread has the whole result.
@@ -294,7 +302,8 @@ export function runMessage(state: RunState): Message {
 
 /** The last message of a run that changed something: an edit notifies nobody, this does. */
 export function resultMessage(state: RunState): Message {
-  const special = rollingEnd(state) ?? (state.ending?.ending === 'ok' ? measuredResult(state) : undefined);
+  const special =
+    rollingEnd(state) ?? releaseResult(state) ?? (state.ending?.ending === 'ok' ? measuredResult(state) : undefined);
   return { ...(special ?? endedMessage(state)), to: [person(state.person)] };
 }
 

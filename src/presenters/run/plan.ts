@@ -10,6 +10,7 @@ import { changeCount, groupBy, groupChanges } from './changes.ts';
 import { conflictLines, hostKeyParts } from './host-keys.ts';
 import { paragraph, type Fact, type Message, type Part } from '../message/message.ts';
 import { bold, join, person, say, time, type Text } from '../message/rich-text.ts';
+import { releaseParts, summarizeRelease } from './release.ts';
 import { describePassed } from './results.ts';
 import { estimateTime, leftOutParts, listMissed, summarizeTurns } from './rolling.ts';
 import { capitalise, tooFewApprovals, chooseWords } from './words.ts';
@@ -55,6 +56,7 @@ function problemLines({ preview }: RunState): Text[] {
 }
 
 function changeParts(state: RunState): Part[] {
+  if (state.preview?.release !== undefined) return releaseParts(state, state.preview.release);
   return groupChanges(state.preview?.changes ?? []).flatMap(({ hosts, changes, lines }) => {
     const names = andMore(hosts.slice(0, 8).join(', '), hosts.length - 8);
     const each = hosts.length === 1 ? count(changes, 'change') : `${count(changes, 'change')} each`;
@@ -159,6 +161,7 @@ export function approvalMessage(state: RunState, approvers: Approvers): Message 
     lines: [
       ...(approvers.isAlone ? [] : [join([say`Requested by ${person(requester)}`, ...more], ' · ')]),
       ...restoredLines(state),
+      ...summarizeRelease(state),
       ...conflictLines(state),
       ...(plan.override === undefined ? [] : [[`Failed preflight checks ignored: ${plan.override.reason}`]]),
     ],

@@ -63,6 +63,11 @@ export function stepDetail({ hosts }: StepState): string {
   return [`${done} of ${count(hosts.length, 'host')} done`, ...named].join(', ');
 }
 
+/** The same for a step that only one of its hosts does. */
+export function runningDetail({ hosts }: StepState): string {
+  return hosts.find(({ status }) => status === 'running')?.progress?.text ?? '';
+}
+
 /** Milliseconds between two ISO times; 0 while one is missing. */
 function lengthMs(from: string | undefined, to: string | undefined): number {
   return from === undefined || to === undefined ? 0 : Date.parse(to) - Date.parse(from);

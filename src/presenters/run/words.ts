@@ -42,12 +42,15 @@ const WORDS: Readonly<Record<string, (what: string) => RunWords>> = {
   migrate: (what) => words(`migration of ${what}`, `Migrating ${what}`, `Migrated ${what}`, `Migrate ${what}`),
   remove: (what) => words(`removal of ${what}`, `Removing ${what}`, `Removed ${what}`, `Remove ${what}`),
   restart: (what) => words(`restart of ${what}`, `Restarting ${what}`, `Restarted ${what}`, `Restart ${what}`),
+  release: (what) => words(`release of ${what}`, `Releasing ${what}`, `Released ${what}`, `Release ${what}`),
+  rollback: (what) => words(`rollback of ${what}`, `Rolling back ${what}`, `Rolled back ${what}`, `Roll back ${what}`),
   update: (what) => words(`update of ${what}`, `Updating ${what}`, `Updated ${what}`, `Update ${what}`),
   reboot: (what) => words(`reboot of ${what}`, `Rebooting ${what}`, `Rebooted ${what}`, `Reboot ${what}`),
   'reboot --hard': (what) =>
     words(`hard reset of ${what}`, `Hard-resetting ${what}`, `Hard-reset ${what}`, `Hard-reset ${what}`),
   enroll: (what) => words(`enrollment of ${what}`, `Enrolling ${what}`, `Enrolled ${what}`, `Enroll ${what}`),
   unlock: (what) => words(`unlock of ${what}`, `Unlocking ${what}`, `Unlocked ${what}`, `Unlock ${what}`),
+  apps: () => words('list of the apps', 'Listing the apps', 'Listed the apps', 'List the apps'),
   status: (what) => words(`check of ${what}`, `Checking ${what}`, `Checked ${what}`, `Check ${what}`),
 };
 

@@ -37,7 +37,7 @@ describe('the descriptors', () => {
   });
 
   it.each([
-    ['logs', 'logs <run|host> [<step|service> [<host>]]'],
+    ['logs', 'logs <run|host|app> [<step|service> [<host>]]'],
     ['runs', 'runs [<run>] [--open] [--limit <n>]'],
     ['plan', 'plan <module|all|update> [<module|host|all>] [--prune] [--all-packages]'],
     ['deploy', 'deploy <module|all> [--prune] [--override <reason...>] [--code <..>] [--break-glass <reason...>]'],

@@ -1,0 +1,80 @@
+import { RefusedError } from '../../core/errors.ts';
+import type { ReleaseRequest } from '../../modules/apps/app-steps.ts';
+import { APPS_MODULE } from '../../modules/contract/apps.ts';
+import { BREAK_GLASS_FLAGS } from '../grammar/parameters.ts';
+import type { Flag, Parameter } from '../grammar/spec.ts';
+import { locateApp, planAppRead, planApps, planRelease } from '../planning/apps.ts';
+import type { PlannedRun } from '../planning/plan.ts';
+import { authorise, type RequestContext } from '../policy/request-context.ts';
+import { plannedVerb, preparePlanned } from './planned-verb.ts';
+import { verb, type Permitted } from './verb.ts';
+
+const APP: Parameter = { name: 'app', kind: 'app', summary: 'an app, such as api or shop/api' };
+
+const CONTAINER = {
+  kind: 'word',
+  summary: 'one of several containers; default: the one that is named like the app',
+} as const satisfies Flag;
+
+/** `status <app>` or `logs <app>`. */
+export async function prepareAppRead(
+  context: RequestContext,
+  name: 'status' | 'logs',
+  app: string,
+): Promise<Permitted> {
+  const planned = planAppRead(name, locateApp(app, await context.engine.knownApps(), false), context);
+  const what = `${name === 'status' ? 'check' : 'read the logs of'} ${app}`;
+  return preparePlanned(context, { planned, text: `${name} ${app}`, what });
+}
+
+/** Throws RefusedError while the apps are neither deployed nor adopted. */
+export async function planAppChange(
+  context: RequestContext,
+  app: string,
+  request: ReleaseRequest,
+): Promise<PlannedRun> {
+  const { engine, policy } = context;
+  const isNamespaceNeeded = policy.approvals.overrides.some(({ namespaces }) => namespaces !== undefined);
+  const planned = planRelease(request, locateApp(app, await engine.knownApps(), isNamespaceNeeded), context);
+  if ((await engine.management(APPS_MODULE)) !== 'unmanaged') return planned;
+  authorise(context, planned.requests, planned.plan.title);
+  throw new RefusedError(`Can't change ${app}: the apps are not adopted yet.`, {
+    code: 'KEYBUZZ_VERB_NOT_OFFERED',
+    fix: 'Type `adopt apps` first. It changes nothing in the cluster.',
+  });
+}
+
+export const apps = verb({
+  name: 'apps',
+  summary: 'List the apps of all namespaces',
+  risk: 'none',
+  // It shows no more than `status apps` finds.
+  policy: [],
+  readsAs: 'status',
+  examples: ['apps'],
+  prepare: (context, _, text) => preparePlanned(context, { planned: planApps(context), text, what: 'list the apps' }),
+});
+
+export const release = plannedVerb({
+  name: 'release',
+  summary: 'Release a new version of an app',
+  risk: 'disruptive',
+  parameters: { app: APP, tag: { name: 'tag', kind: 'tag', summary: 'the tag of an image, such as 1.9' } },
+  flags: { container: CONTAINER, ...BREAK_GLASS_FLAGS },
+  examples: ['release api 1.9', 'release shop/api 1.9 --container web'],
+  plan: ({ app, tag, container }, context) => planAppChange(context, app, { verb: 'release', tag, container }),
+});
+
+export const rollback = plannedVerb({
+  name: 'rollback',
+  summary: 'Go back to the previous version of an app',
+  risk: 'disruptive',
+  parameters: { app: APP },
+  flags: {
+    container: CONTAINER,
+    from: { kind: 'word', summary: 'only while it runs this tag, or a digest that starts with these 12 digits' },
+    ...BREAK_GLASS_FLAGS,
+  },
+  examples: ['rollback api', 'rollback shop/api --from 1.9'],
+  plan: ({ app, container, from }, context) => planAppChange(context, app, { verb: 'rollback', container, from }),
+});
