@@ -1,5 +1,7 @@
 import { openCredentials } from '../../src/jobs/steps/credentials.ts';
+import { k3s } from '../../src/modules/k3s/index.ts';
 import { rabbitmq } from '../../src/modules/rabbitmq/index.ts';
+import { addShop, getApps } from '../fleet/apps/cluster.ts';
 import { startFleet, type Fleet } from '../fleet/index.ts';
 import { dropWal } from '../fleet/postgresql.ts';
 import { tearRedisFile } from '../fleet/redis-damage.ts';
@@ -151,19 +153,41 @@ function hostFaults(fleet: Fleet): FaultSpec[] {
   ];
 }
 
+function appFault({ world }: Fleet): FaultSpec {
+  const name = 'shop/mailer';
+  return {
+    id: 'crash-pod',
+    group: 'Apps',
+    kind: 'push',
+    label: `Crash a pod of ${name}`,
+    hint: 'After `adopt apps`, an alert in #ops shows the end of its log. `restart mailer` replaces the pod.',
+    make: () => {
+      const app = getApps(world).get(name);
+      if (app !== undefined) app.isCrashing = true;
+      return undefined;
+    },
+  };
+}
+
 /** Starts simulations of all 52 hosts of the platform. The site's key can log in to them. */
 export async function openHosts(site: Site, isRunning: boolean): Promise<DemoHosts> {
   const fleet = await startFleet({ hosts: site.hosts, authorizedKey: site.publicKey });
   for (const host of fleet.world.values()) host.updates = 'offered';
   if (isRunning) startRunningFleet(fleet.world, site);
   else {
-    await openCredentials(site.credentialsDirectory).save(rabbitmq.name, rabbitmq.credentials, 'generated');
-    preinstall(fleet.world, rabbitmq);
+    for (const module of [rabbitmq, k3s]) {
+      await openCredentials(site.credentialsDirectory).save(module.name, module.credentials, 'generated');
+      preinstall(fleet.world, module);
+    }
+    addShop(fleet.world);
   }
   return {
     knownHosts: fleet.knownHosts,
     port: fleet.port,
-    faults: isRunning ? runningFaults(fleet.world) : [...serviceFaults(fleet), ...hostFaults(fleet)],
+    faults: [
+      ...(isRunning ? runningFaults(fleet.world) : [...serviceFaults(fleet), ...hostFaults(fleet)]),
+      appFault(fleet),
+    ],
     onPower: fleet.power.touch,
     close: fleet.close,
   };

@@ -1,8 +1,10 @@
 import { randomBytes } from 'node:crypto';
 import { appendFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { APPS_MODULE } from '../../src/modules/contract/apps.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import { MODULES } from '../../src/modules/index.ts';
+import { addShop } from '../fleet/apps/cluster.ts';
 import { SCRIPTS } from '../fleet/index.ts';
 import { killRedisPrimary } from '../fleet/redis-failover.ts';
 import type { World } from '../fleet/world.ts';
@@ -43,8 +45,9 @@ export function preinstall(world: World, module: Module): void {
 
 /** Starts every service that can be adopted in containers, and writes the credentials files of such a fleet. */
 export function startRunningFleet(world: World, { importDirectory }: Site): void {
-  const modules = MODULES.filter(({ adoption }) => adoption !== undefined);
+  const modules = MODULES.filter(({ name, adoption }) => adoption !== undefined && name !== APPS_MODULE);
   for (const module of modules) preinstall(world, module);
+  addShop(world);
   for (const host of world.values()) {
     const own = CONTAINERS.filter(([start]) => host.name.startsWith(start));
     host.containers = own.map(([, name, image, ...ports]) => ({ name, image, ports }));

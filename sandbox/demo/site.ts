@@ -39,6 +39,7 @@ const policyFor = (logins: readonly string[]) => ({
   approvals: {
     disruptive: { approvals: 1, by: ['operators'] },
     destructive: { approvals: 2, by: ['operators'] },
+    overrides: [{ risk: 'disruptive', namespaces: ['dev'], approvals: 0 }],
   },
 });
 

@@ -21,7 +21,7 @@ async function deploy(visitor: Visitor, module: string): Promise<void> {
 /** The first five steps of the page's tour, with screenshots. */
 async function playSteps(visitor: Visitor, takeScreenshot: TakeScreenshot): Promise<void> {
   const { page, newest } = visitor;
-  const reach = (step: number) => page.getByLabel('Tour').getByText(`${step}/10`).waitFor();
+  const reach = (step: number) => page.getByLabel('Tour').getByText(`${step}/14`).waitFor();
   await visitor.type('/keybuzz status redis');
   await newest('Redis is not deployed yet').waitFor();
   await takeScreenshot('status');
@@ -107,6 +107,51 @@ async function playBackups(visitor: Visitor, takeScreenshot: TakeScreenshot): Pr
   await takeScreenshot('restore');
 }
 
+/** Three more: the apps are adopted, a good release is taken back with its button, and a bad one goes back by itself. */
+async function playReleases(visitor: Visitor, takeScreenshot: TakeScreenshot): Promise<void> {
+  const { page, newest } = visitor;
+  for (const [typed, module] of Object.entries({ k8s: 'k3s', apps: 'apps' })) {
+    await visitor.ask(`/keybuzz adopt ${typed}`, ['Anne']);
+    await newest(`Adopted ${module}`).waitFor();
+    await visitor.actAs('Olga');
+  }
+  await visitor.type('/keybuzz apps');
+  await newest('5 apps in 3 namespaces').waitFor();
+  await takeScreenshot('apps');
+  await visitor.ask('/keybuzz release shop/api 1.9', ['Anne']);
+  const thread = await visitor.openThread('Released shop/api');
+  const rollBack = thread.getByRole('button', { name: 'Roll back' });
+  await rollBack.waitFor();
+  await takeScreenshot('release');
+  await rollBack.click();
+  await visitor.answer('Roll back');
+  await visitor.closeThread();
+  await page.locator('main [data-action=keybuzz_approve]').waitFor();
+  await visitor.actAs('Olga');
+  await visitor.press('keybuzz_approve', 'Approve');
+  await newest('Rolled back shop/api to 1.8').waitFor();
+  await visitor.type('/keybuzz release dev/api 2.0');
+  const failure = await visitor.openThread('failed and was rolled back');
+  await failure.getByText('does not exist').first().waitFor();
+  await takeScreenshot('rolled-back');
+  await visitor.closeThread();
+}
+
+/** A pod crashes, its alert shows the log, and a restart resolves it. */
+async function playCrash(visitor: Visitor, takeScreenshot: TakeScreenshot): Promise<void> {
+  const { newest } = visitor;
+  await visitor.trouble('crash-pod');
+  await newest('file already exists').waitFor();
+  await takeScreenshot('crash');
+  await visitor.type('/keybuzz status mailer');
+  await newest('shop/mailer is degraded').waitFor();
+  await visitor.press('keybuzz_logs');
+  await newest('Logs of shop/mailer').waitFor();
+  await visitor.ask('/keybuzz restart mailer', ['Anne']);
+  await newest('Restarted shop/mailer').waitFor();
+  await newest(/Resolved after.*mailer/).waitFor();
+}
+
 /** The last step. */
 async function playUpdate(visitor: Visitor, takeScreenshot: TakeScreenshot): Promise<void> {
   const { page, newest } = visitor;
@@ -180,6 +225,8 @@ export async function playTour(browser: Browser, url: string, directory: string)
   await playSteps(visitor, takeScreenshot);
   await playAlert(visitor, takeScreenshot);
   await playBackups(visitor, takeScreenshot);
+  await playReleases(visitor, takeScreenshot);
+  await playCrash(visitor, takeScreenshot);
   await playUpdate(visitor, takeScreenshot);
   await playModules(visitor, takeScreenshot);
   await playHome(visitor, takeScreenshot);

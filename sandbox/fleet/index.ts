@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import { generateSshKey } from '../ssh-key.ts';
-import { APPS_SCRIPTS } from './apps.ts';
+import { APPS_SCRIPTS } from './apps/index.ts';
 import { BACKUP_SCRIPTS } from './backup.ts';
 import { BASE_DEPLOYED, BASE_SCRIPTS } from './base.ts';
 import { createRuns, type Runs } from './detached.ts';

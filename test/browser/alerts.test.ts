@@ -23,7 +23,7 @@ describe('alerts and the home tab, on the page of the demo', () => {
 
   it('shows every service on the home tab', async () => {
     // A cause after its name would mean that it is not healthy.
-    await visitor.homeWith(/RabbitMQ(?!:)(.*: not deployed){8}/s);
+    await visitor.homeWith(/RabbitMQ(?!:)(.*: not deployed){6}/s);
     expect(await visitor.flaws()).toEqual([]);
     await visitor.openOps();
   }, 120_000);

@@ -31,7 +31,7 @@ describe('the page of the demo', () => {
     await page.getByRole('button', { name: 'Tour' }).click();
     await visitor.type('/keybuzz status redis');
     await visitor.newest('Redis is not deployed yet').waitFor();
-    await page.getByText('2/10 Plan a deploy').waitFor();
+    await page.getByText('2/14 Plan a deploy').waitFor();
     await page.getByRole('button', { name: 'Skip tour' }).click();
   }, 120_000);
 
@@ -115,6 +115,13 @@ describe('the page of the demo', () => {
     expect(text).toMatch(/Redis: drill today: outage \d+\.\d+s/);
     expect(text).toMatch(/PostgreSQL: no successful failover or drill yet/);
     expect(await visitor.flaws()).toEqual([]);
+  });
+
+  it("lists the apps, and doesn't take a CronJob's asterisks for bold", async () => {
+    await visitor.type('/keybuzz apps');
+    expect(await visitor.newest('5 apps in 3 namespaces').innerText()).toContain('0 3 ∗ ∗ ∗');
+    await visitor.type('/keybuzz status shop/invoices');
+    await visitor.newest('shop/invoices is healthy').waitFor();
   });
 
   it('shows no raw markup, and nothing wider than the page, on a desktop and a phone', async () => {

@@ -3,7 +3,7 @@ import type { Call, ScriptResult, SimulatedHost } from '../world.ts';
 
 const granted = new WeakSet<SimulatedHost>();
 
-/** Also without a deployed K3s, which the demo's tour leaves out. */
+/** Also without a deployed K3s. */
 function grantAccess(call: Call): ScriptResult {
   const changes = ['file /usr/local/sbin/keybuzz-push-k3s', 'service keybuzz-push-k3s.timer start'];
   return change(call, granted.has(call.host) ? [] : changes, { then: () => granted.add(call.host) });

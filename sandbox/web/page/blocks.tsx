@@ -112,7 +112,7 @@ const UNESCAPED: Readonly<Record<string, string>> = { '&lt;': '<\u2060', '&gt;':
  * creates links from plain text anyway. Unescape here, because the library does it before it parses the formatting. A
  * zero-width character in front of a line's indentation keeps the library from removing it. Some fonts have a white
  * circle of their own, so ask for the emoji. The library takes the minutes of 11:37:05 for one, so times get
- * characters that only look like colons.
+ * characters that only look like colons. The same goes for asterisks in code, which it takes for bold.
  */
 function readable<T>(blocks: T): T {
   const text = JSON.stringify(blocks, (key, value: unknown) => {
@@ -122,6 +122,7 @@ function readable<T>(blocks: T): T {
       .replaceAll(':white_circle:', '⚪\uFE0F')
       .replace(/&(?:lt|gt|amp);/g, (escaped) => UNESCAPED[escaped] ?? escaped)
       .replace(/( \d\d):(\d\d):(?=\d\d)/g, '$1\u2236$2\u2236')
+      .replace(/`[^`]+`/g, (code) => code.replaceAll('*', '\u2217'))
       .replace(/^ +/gm, (indent) => `\u2060${'\u00a0'.repeat(indent.length)}`);
   });
   return JSON.parse(text) as T;

@@ -16,6 +16,26 @@ const LAST_STEPS: Step[] = [
     'Type `/keybuzz restore postgresql`, with `--at 1m` to go back a minute. Two other people must approve it.',
     'Restored postgresql',
   ],
+  [
+    'Adopt the apps',
+    '`/keybuzz apps` lists them. Type `/keybuzz adopt k8s`, then `/keybuzz adopt apps`. Approve each as someone else.',
+    'Adopted apps',
+  ],
+  [
+    'Release an app',
+    'Type `/keybuzz release shop/api 1.9`, and approve it as someone else. `/keybuzz rollback shop/api` goes back.',
+    'Released shop/api',
+  ],
+  [
+    'Release a bad version',
+    'Type `/keybuzz release dev/api 2.0`: dev needs no approval. It crashes, and is rolled back.',
+    'failed and was rolled back',
+  ],
+  [
+    'Find out why a pod crashes',
+    'Under Simulate failures, crash a pod. Type `/keybuzz status mailer`, `/keybuzz logs mailer`, then `/keybuzz restart mailer`.',
+    'Restarted shop/mailer',
+  ],
   ['Update all hosts', 'Type `/keybuzz update all`, and approve it as someone else. One message follows all 52 hosts.'],
 ];
 

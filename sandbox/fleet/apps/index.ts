@@ -1,49 +1,64 @@
-import { simulateRemoval } from './failover.ts';
-import { contentHash, deployment, facts, listInput, textInput } from './world.ts';
-import type { Call, ChangeLine, ScriptResult } from './world.ts';
+import { NAMESPACE } from '../../../src/modules/apps/constants.ts';
+import { simulateRemoval } from '../failover.ts';
+import { contentHash, deployment, facts, listInput, textInput } from '../world.ts';
+import type { Call, ChangeLine, ScriptResult } from '../world.ts';
+import { addApp, getApps, hasApi, onApp } from './cluster.ts';
+import { recoverApp, releaseApp } from './release.ts';
+import { describeCluster, statusApp, statusLogs } from './status.ts';
 
 const DEPLOY = 'apps/deploy-apps.sh';
-const MASTER = 'k3s/deploy-server.sh';
 
-/** The Deployment of each application that was applied, by its name. */
-const deployed = new WeakMap<Call['world'], Map<string, { image: string; replicas: number }>>();
+const BACK_ENDS = [
+  ...['POSTGRES', 'REDIS', 'RABBITMQ', 'MARIADB'].flatMap((name) => [`${name}_HOST`, `${name}_PORT`]),
+  'POSTGRES_READ_PORT',
+  'PGBOUNCER_PORT',
+  'S3_ENDPOINT',
+];
 
-function readDeployments(call: Call) {
-  const [images, manifests] = [listInput(call, 'IMAGES'), listInput(call, 'MANIFESTS')];
-  return listInput(call, 'APPS').map((name, index) => {
-    const replicas = Number(/"replicas":(\d+)/.exec(manifests[index] ?? '')?.[1]);
-    return [name, { image: images[index] ?? '', replicas }] as const;
-  });
+const toFullName = (name: string): string => `${NAMESPACE}/${name}`;
+
+/** An app that exists keeps its image. */
+function addOwnApps(call: Call): void {
+  for (const [index, name] of listInput(call, 'APPS').map(toFullName).entries()) {
+    const read = (input: string) => listInput(call, input)[index] ?? '';
+    if (getApps(call.world).has(name)) continue;
+    addApp(call.world, name, {
+      wanted: Number(/"replicas":(\d+)/.exec(read('MANIFESTS'))?.[1]),
+      urls: { [`https://${read('APP_HOSTS')}/`]: '200' },
+      ...(read('IMAGES') !== '' && { image: read('IMAGES') }),
+    });
+  }
+}
+
+/** Adds to what a script changes, if it changes anything. */
+function andThen(result: ScriptResult, change: () => void): ScriptResult {
+  if (result.then === undefined) return result;
+  const then = () => {
+    result.then?.();
+    change();
+  };
+  return { ...result, then };
 }
 
 /** The manifests are in the cluster, whichever host applied them. */
 const isApplied = ({ world }: Call): boolean => [...world.values()].some((host) => host.deployed.has(DEPLOY));
 
 function deployApps(call: Call): ScriptResult {
-  const apps = readDeployments(call);
+  const apps = listInput(call, 'APPS');
   const manifest = (name: string): ChangeLine => ['manifest', name, contentHash(call.host, name)];
   const performance = deployment(call, [
     { text: 'writing the configuration', changes: [manifest('back-ends'), manifest('credentials')] },
-    ...apps.map(([name]) => ({ text: `rolling out ${name}`, changes: [manifest(name)] })),
+    ...apps.map((name) => ({ text: `rolling out ${name}`, changes: [manifest(name)] })),
   ]);
-  const { then } = performance;
-  if (then === undefined) return performance;
-  return {
-    ...performance,
-    then: () => {
-      then();
-      deployed.set(call.world, new Map(apps));
-    },
-  };
+  return andThen(performance, () => addOwnApps(call));
 }
 
 function describeApp({ world }: Call, name: string): [string, string][] {
-  const app = deployed.get(world)?.get(name);
-  const pods = app?.replicas ?? 0;
-  const state = `wanted=${pods},ready=${pods},pods=${pods},nodes=${Math.min(pods, 2)},whole=yes`;
+  const app = getApps(world).get(toFullName(name));
+  const pods = app?.wanted ?? 0;
+  const state = `wanted=${pods},ready=${pods},nodes=${Math.min(pods, 2)},whole=yes`;
   return [
     [`deployment.${name}`, app === undefined ? 'none' : `${state},image=${app.image}`],
-    [`pods.${name}`, 'none'],
     [`endpoints.${name}`, `ready=${pods}`],
   ];
 }
@@ -55,34 +70,15 @@ function statusApps(call: Call): ScriptResult {
   const ways = names.flatMap((way) =>
     apps.map((app): [string, string] => [`way.${way}.${app}`, isUp ? '200' : 'absent']),
   );
-  if (!call.host.deployed.has(MASTER) || call.host.isKilled) return facts([['api', 'stopped'], ...ways]);
-  if (!isUp) {
-    const keys = apps.flatMap((app) => [`deployment.${app}`, `pods.${app}`, `endpoints.${app}`]);
-    const none = [...keys, 'apps.configuration', 'apps.secret'].map((key): [string, string] => [key, 'none']);
-    return facts([['api', 'answers'], ...none, ...ways]);
-  }
-  return facts([
+  if (!hasApi(call)) return facts([['api', 'stopped'], ...ways]);
+  const { lines } = facts([
     ['api', 'answers'],
     ...apps.flatMap((app) => describeApp(call, app)),
-    [
-      'apps.configuration',
-      [
-        'POSTGRES_HOST',
-        'POSTGRES_PORT',
-        'POSTGRES_READ_PORT',
-        'PGBOUNCER_PORT',
-        'REDIS_HOST',
-        'REDIS_PORT',
-        'RABBITMQ_HOST',
-        'RABBITMQ_PORT',
-        'MARIADB_HOST',
-        'MARIADB_PORT',
-        'S3_ENDPOINT',
-      ].join(','),
-    ],
-    ['apps.secret', 'APP_PASSWORD,REDIS_PASSWORD,SESSION_KEY'],
+    ['own.configuration', isUp ? BACK_ENDS.join(',') : 'none'],
+    ['own.secret', isUp ? 'APP_PASSWORD,REDIS_PASSWORD,SESSION_KEY' : 'none'],
     ...ways,
   ]);
+  return { lines: [...lines, ...describeCluster(call.world)], exitCode: 0 };
 }
 
 function testApps(call: Call): ScriptResult {
@@ -105,17 +101,23 @@ function drillApps(call: Call): ScriptResult {
 }
 
 function removeApps(call: Call): ScriptResult {
-  const apps = [...(deployed.get(call.world)?.keys() ?? [])].sort();
+  const apps = listInput(call, 'APPS').toSorted();
   const kinds = ['ingress', 'poddisruptionbudget', 'deployment', 'service'];
   const objects = kinds.flatMap((kind) => apps.map((app) => `${kind}/${app}`));
   const changes = [...objects, 'configmap/back-ends', 'secret/credentials'].map((name) => `object ${name} deleted`);
-  return simulateRemoval(DEPLOY, changes)(call);
+  return andThen(simulateRemoval(DEPLOY, changes)(call), () => {
+    for (const name of apps) getApps(call.world).delete(toFullName(name));
+  });
 }
 
 /** Simulates the scripts of the apps module. */
 export const APPS_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResult>> = {
   [DEPLOY]: deployApps,
   'apps/status-apps.sh': statusApps,
+  'apps/status-app.sh': onApp(statusApp),
+  'apps/status-logs.sh': onApp(statusLogs),
+  'apps/release-app.sh': onApp(releaseApp),
+  'apps/recover-app.sh': onApp(recoverApp),
   'apps/test-apps.sh': testApps,
   'apps/drill-apps.sh': drillApps,
   'apps/uncordon-worker.sh': ({ mode }) => ({
