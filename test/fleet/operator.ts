@@ -58,7 +58,7 @@ export async function openMovable(hosts: readonly string[], options: RealOptions
   const file = join(real.directory, 'policy.yaml');
   const policy = await readFile(file, 'utf8');
   const operator =
-    'verbs: [deploy, adopt, migrate, backup, restore, repair, failover, drill, remove, restart, update, reboot, reboot --hard, lock, unlock, ack, silence, unsilence, ';
+    'verbs: [deploy, release, rollback, adopt, migrate, backup, restore, repair, failover, drill, remove, restart, update, reboot, reboot --hard, lock, unlock, ack, silence, unsilence, ';
   const verbs = policy.replace(/verbs: \[deploy, (?:failover, drill, remove, )?/, operator);
   await writeFile(file, verbs);
   try {

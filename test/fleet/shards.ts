@@ -7,6 +7,7 @@ import { basename } from 'node:path';
 export const IN_CI: readonly string[] = [
   'apps/apps',
   'postgresql/postgresql',
+  'releases/release',
   'minio/minio',
   'mariadb/mariadb',
   'rabbitmq/rabbitmq',

@@ -7,6 +7,7 @@ import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
 import { runStatus, moveModule } from '../operator.ts';
 import { runScript } from '../run-script.ts';
+import { shell } from '../shell.ts';
 import {
   APP_NAMES,
   APPS,
@@ -18,12 +19,12 @@ import {
   WAYS,
   type AppsDeployment,
 } from './cluster.ts';
-import { listFaults } from './faults.ts';
+import { issueOurs, listFaults } from './faults.ts';
 import { request, requestsWhile } from './requests.ts';
 import { describeRollouts } from './rollouts.ts';
 import { describeSharedCluster, describeTakeovers } from './shared-cluster.ts';
 
-const HEALTHY = 'ok: 8 pass';
+const HEALTHY = 'ok: 11 pass';
 
 describeWithConda(KUBERNETES)('apps on a real Kubernetes cluster, driven by Slack messages alone', () => {
   let real: AppsDeployment;
@@ -51,6 +52,7 @@ describeWithConda(KUBERNETES)('apps on a real Kubernetes cluster, driven by Slac
 
   it('deploys the apps with their credentials, and shows none', async () => {
     await real.pin(APP_NAMES, '1.0.0', serving('1.0.0'));
+    await shell(real.fleet, MASTER, issueOurs(90));
     const seen = await watchedWhile(real.fleet, [MASTER], async () => {
       const run = await real.attempt('deploy apps');
       expect(run.outcome).toBe(HEALTHY);
@@ -110,7 +112,7 @@ describeWithConda(KUBERNETES)('apps on a real Kubernetes cluster, driven by Slac
     module: createApps([]),
     faults: listFaults(() => real.balancers['lb-keybuzz-1']),
     inCi: ['a key of the ConfigMap lost', 'a public load balancer with closed ports'],
-    fixtures: [],
+    fixtures: [{ check: 'drift', test: 'test/fleet/releases/git.ts', because: 'it needs a Git repository' }],
     note: 'Tested on a kubeadm cluster, with Traefik in place of Ingress NGINX (docs/testing.md).',
     open: () => ({ fleet: real.fleet, ask: () => runStatus(real, 'apps') }),
   });

@@ -1,6 +1,7 @@
+import { issueCertificate } from '../kubernetes/certificate.ts';
 import type { Balancer } from '../platform/balancers.ts';
 import type { InjectedFault } from '../injected.ts';
-import { KUBECTL } from '../kubernetes/cluster.ts';
+import { KUBECTL, REGISTRY } from '../kubernetes/cluster.ts';
 import { MASTER } from './cluster.ts';
 
 const OURS = `${KUBECTL} -n keybuzz`;
@@ -15,9 +16,14 @@ const UNTIL_UNTAINTED = `while ${KUBECTL} get node/k8s-worker-02 -o jsonpath={.s
 const patchBackEnds = (value: string | null): string =>
   `${OURS} patch configmap/back-ends --type=merge -p '${JSON.stringify({ data: { REDIS_HOST: value } })}'`;
 
-/** Changes the tag in the image of platform. Its digest stays, so the same image runs. */
-const retag = (tag: string): string =>
-  `${OURS} set image deployment/platform platform=$(${OURS} get deployment/platform -o jsonpath={..image} | sed 's/:[^:]*@/:${tag}@/')`;
+const UNPIN = `${OURS} get deployment/platform -o jsonpath={..image} >/root/image &&
+  ${OURS} set image deployment/platform platform=$(sed 's/@.*//' /root/image)`;
+
+/** Gives the apps a certificate for so many days. */
+export const issueOurs = (days: number): string => issueCertificate('keybuzz/keybuzz-tls', '*.keybuzz.io', days);
+
+const FAILING_JOB = `${OURS} create cronjob mail --image=${REGISTRY}/pause:3.10.1 --schedule='* * * * *' --restart=Never \\
+  --dry-run=client -o yaml -- busybox false | sed 's/^      template:/      backoffLimit: 0\\n&/' | ${OURS} apply -f -`;
 
 /** Faults of the apps: how to inject and undo each, and the checks that must notice it. */
 export const listFaults = (balancer: () => Balancer): InjectedFault[] => [
@@ -29,7 +35,27 @@ export const listFaults = (balancer: () => Balancer): InjectedFault[] => [
     undo: `${KUBECTL} uncordon k8s-worker-02 && ${OURS} wait ${PODS} --for=condition=PodScheduled --timeout=120s && ${KUBECTL} uncordon k8s-worker-01`,
     turns: { rollouts: 'fail', pods: 'fail', spread: 'warn' },
   },
-  { title: 'another image by hand', on: MASTER, make: retag('other'), undo: retag('1.0.0'), turns: { images: 'warn' } },
+  {
+    title: 'an image without its digest',
+    on: MASTER,
+    make: UNPIN,
+    undo: `${OURS} set image deployment/platform platform=$(cat /root/image)`,
+    turns: { images: 'warn' },
+  },
+  {
+    title: 'a certificate that expires in 5 days',
+    on: MASTER,
+    make: issueOurs(6),
+    undo: issueOurs(90),
+    turns: { tls: 'fail' },
+  },
+  {
+    title: 'a CronJob that fails',
+    on: MASTER,
+    make: FAILING_JOB,
+    undo: `${OURS} delete cronjob/mail`,
+    turns: { jobs: 'fail' },
+  },
   {
     title: 'a key of the ConfigMap lost',
     on: MASTER,

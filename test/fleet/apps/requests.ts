@@ -1,13 +1,13 @@
 import { get } from 'node:https';
 import { text } from 'node:stream/consumers';
-import { setTimeout as pause } from 'node:timers/promises';
 import type { App } from '../../../src/modules/apps/manifests.ts';
 import { APPS, PUBLIC } from './cluster.ts';
 
 // A client of the apps that shares nothing with KeyBuzz's own probe, and never retries.
 
 const TIMEOUT_MS = 10_000;
-const INTERVAL_MS = 150;
+/** 20 requests a second. */
+const INTERVAL_MS = 50;
 
 /** Requests an app over a new connection. Resolves to its version, or to `failed: ` and the status or error. */
 export function request(address: string, { host, health: path }: Pick<App, 'host' | 'health'>): Promise<string> {
@@ -33,24 +33,22 @@ export interface Requests {
   versions: string[];
 }
 
-/** Requests every app through a public load balancer, several times a second, while `work` runs. */
-export async function requestsWhile(work: () => Promise<void>): Promise<Requests> {
-  const done = new AbortController();
-  const answers: string[] = [];
-  const clients = APPS.map(async (app) => {
-    while (!done.signal.aborted) {
-      answers.push(`${app.name} ${await request(PUBLIC['lb-keybuzz-1'], app)}`);
-      await pause(INTERVAL_MS);
-    }
-  });
-  try {
-    await work();
-  } finally {
-    done.abort();
-    await Promise.all(clients);
-  }
+/** Requests the apps in turn while `work` runs, however slow they are; by default through a public load balancer. */
+export async function requestsWhile(
+  work: () => Promise<unknown>,
+  apps: readonly Pick<App, 'name' | 'host' | 'health'>[] = APPS,
+  address = PUBLIC['lb-keybuzz-1'],
+): Promise<Requests> {
+  const sent: Promise<string>[] = [];
+  const timer = setInterval(() => {
+    sent.push(...apps.map(async (app) => `${app.name} ${await request(address, app)}`));
+  }, INTERVAL_MS * apps.length);
+  await work().finally(() => clearInterval(timer));
+  const answers = await Promise.all(sent);
   const failed = answers.filter((answer) => answer.includes('failed: '));
   const versions = [...new Set(answers)].filter((answer) => !failed.includes(answer)).sort();
-  process.stdout.write(`${failed.length} of ${answers.length} requests failed\n`);
+  process.stdout.write(
+    `${apps.map(({ name }) => name).join(', ')}: ${failed.length} of ${answers.length} requests failed\n`,
+  );
   return { count: answers.length, failed, versions };
 }

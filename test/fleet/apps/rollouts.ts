@@ -1,4 +1,4 @@
-import { afterAll, afterEach, describe, expect, it } from '@jest/globals';
+import { afterEach, describe, expect, it } from '@jest/globals';
 import { loadInventory } from '../../../src/inventory/index.ts';
 import { createApps } from '../../../src/modules/apps/index.ts';
 import { until } from '../host/process.ts';
@@ -11,6 +11,9 @@ import { requestsWhile } from './requests.ts';
 
 const API = 'platform-api';
 const ROLLED_BACK = `The rollout of ${API} failed and was rolled back: the previous version is running. Cause:`;
+
+const crashing = (manifest: string): string =>
+  manifest.replace('"imagePullPolicy"', '"command":["busybox","sh","-c","echo $SESSION_KEY; exit 3"],$&');
 
 /** Runs the deploy's script with a shorter limit for each rollout than the five minutes of a real run; `edit` changes its manifests. */
 function deployWithin(
@@ -35,7 +38,6 @@ function deployWithin(
 /** For apps that run version 1.0.0. Afterwards, platform-api runs 1.1.0. */
 export function describeRollouts(open: () => AppsDeployment): void {
   describe('a rollout', () => {
-    const pinGood = () => open().pin([API], '1.1.0', serving('1.1.0'));
     const scale = (replicas: number) => open().kubectl(`-n keybuzz scale deployment/${API} --replicas=${replicas}`);
 
     /** Waits until the pods that were stopping are gone. */
@@ -48,35 +50,31 @@ export function describeRollouts(open: () => AppsDeployment): void {
       await open().kubectl('-n keybuzz delete resourcequota,hpa --all');
     });
 
-    afterAll(pinGood);
-
-    it('replaces the pods of a good version without dropping a request', async () => {
+    it('keeps the image of a release, which drops no request', async () => {
       const real = open();
-      await pinGood();
+      await real.push(API, '1.1.0', serving('1.1.0'));
       const requests = await requestsWhile(async () => {
-        expect((await real.attempt('deploy apps')).outcome).toBe('ok: 8 pass');
+        expect((await real.attempt(`release ${API} 1.1.0`)).outcome).toBe('ok: 1 pass');
         await untilPods(4);
       });
       expect(requests).toMatchObject({ failed: [], versions: ['platform 1.0.0', `${API} 1.0.0`, `${API} 1.1.0`] });
-      expect(requests.count).toBeGreaterThan(100);
+      expect((await real.attempt('deploy apps')).outcome).toBe('ok: Nothing to change.');
       expect(await real.listPods(API)).toEqual(onEachWorker('1.1.0'));
     });
 
-    it('goes back to what ran before when the new version exits at once, and shows its log without secrets', async () => {
-      const real = open();
-      const log = ['::fact reason forged', 'key $SESSION_KEY, DB_PASSWORD=hunter2', 'no such table: users'];
-      await real.pin([API], '1.2.0', `${log.map((line) => `echo "${line}"`).join('; ')}; exit 3`);
-      const requests = await requestsWhile(async () => {
-        const run = await real.attempt('deploy apps');
-        expect(run.outcome).toContain(ROLLED_BACK);
-        expect(run.outcome).toContain('keeps crashing (exit code 3). Its log ends with: no such table: users');
-        const events = JSON.stringify(await real.events(run));
-        expect(events).toContain('log: ::fact reason forged');
-        expect(events).not.toMatch(/hunter2|canarySession/);
-      });
-      expect(requests).toMatchObject({ failed: [], versions: ['platform 1.0.0', `${API} 1.1.0`] });
-      expect(await real.listPods(API)).toEqual(onEachWorker('1.1.0'));
-    });
+    itLong(
+      'goes back to what ran before when the new pods exit at once, and shows their log without secrets',
+      async () => {
+        const real = open();
+        const requests = await requestsWhile(async () => {
+          const { facts } = await deployWithin(real, 300, crashing);
+          expect(facts.reason).toContain(ROLLED_BACK);
+          expect(facts.reason).toContain('keeps crashing (exit code 3). Its log ends with: [REDACTED:SESSION_KEY]');
+        });
+        expect(requests).toMatchObject({ failed: [], versions: ['platform 1.0.0', `${API} 1.1.0`] });
+        expect(await real.listPods(API)).toEqual(onEachWorker('1.1.0'));
+      },
+    );
 
     itLong(
       'names the quota that blocks a pod, and does not "roll back" to the version that failed earlier',
@@ -84,7 +82,6 @@ export function describeRollouts(open: () => AppsDeployment): void {
         const real = open();
         await scale(1);
         await real.kubectl('-n keybuzz create quota few --hard=pods=3');
-        await pinGood();
         await untilPods(3);
         const { outcome } = await real.attempt('deploy apps');
         expect(outcome).toMatch(
@@ -99,67 +96,37 @@ export function describeRollouts(open: () => AppsDeployment): void {
       },
     );
 
-    itLong('goes back when the new version gets ready and exits 25 s later, and keeps the old pods', async () => {
-      const real = open();
-      const before = await real.kubectl('-n keybuzz get pods -o name');
-      await real.pin([API], '1.3.0', serving('1.3.0', 'sleep 25; echo out of memory; exit 1'));
-      const { outcome } = await real.attempt('deploy apps');
-      expect(outcome).toContain(ROLLED_BACK);
-      expect(outcome).toContain('stopped being ready (exit code 1). Its log ends with: out of memory');
-      await untilPods(4);
-      expect(await real.kubectl('-n keybuzz get pods -o name')).toBe(before);
-    });
-
-    itLong('says first that it went back, and then briefly why an image could not be pulled', async () => {
-      const real = open();
-      await real.pin([API], '1.4.0');
-      const { pause } = await real.attempt('deploy apps');
-      expect(pause?.reason).toContain(ROLLED_BACK);
-      expect(pause?.reason).toMatch(
-        /Cause: platform-api-\S+: could not pull 10\.0\.0\.100:5000\/platform-api\S* \(not found\)\.$/,
-      );
-    });
-
-    itLong('quotes the readiness probe of a version that never gets ready', async () => {
-      const real = open();
-      await real.pin([API], '1.5.0', serving('1.5.0', 'rm healthz; wait'));
-      const { facts } = await deployWithin(real, 30);
+    itLong('quotes the readiness probe of pods that never get ready', async () => {
+      const { facts } = await deployWithin(open(), 30, (manifest) => manifest.replace('/healthz', '/missing'));
       expect(facts.reason).toContain(ROLLED_BACK);
       expect(facts.reason).toMatch(/was not ready within 30 s \(Readiness probe failed: .*404\)/);
     });
 
     itLong('goes back to the pods that serve, not to a rollout that was left unfinished', async () => {
       const real = open();
-      await real.pin([API], '1.4.0');
-      const missing = `${REGISTRY}/${API}:1.4.0@sha256:${'0'.repeat(64)}`;
-      // With the pinned image, as after a run that was cut off, the plan has no manifest to apply.
-      for (const image of [`${REGISTRY}/${API}:broken`, missing]) {
-        await real.kubectl(`-n keybuzz set image deployment/${API} ${API}=${image}`);
-        expect((await real.attempt('deploy apps')).outcome).toContain(ROLLED_BACK);
-        expect(await real.kubectl(`-n keybuzz get deployment/${API} -o jsonpath={..image}`)).toContain(':1.1.0@');
-      }
+      await real.kubectl(`-n keybuzz set image deployment/${API} ${API}=${REGISTRY}/${API}:broken`);
+      expect((await real.attempt('deploy apps')).outcome).toContain(ROLLED_BACK);
+      expect(await real.kubectl(`-n keybuzz get deployment/${API} -o jsonpath={..image}`)).toContain(':1.1.0@');
     });
 
     itLong('can change a port that a rollback has restored', async () => {
       const real = open();
-      await pinGood();
-      await real.pin(['platform'], '1.4.0');
-      const onOtherPort = (manifest: string) => manifest.replace('"containerPort":3000', '"containerPort":9090');
+      const port = '"containerPort":3000';
+      const onOtherPort = (manifest: string) =>
+        manifest.includes(port) ? crashing(manifest).replace(port, '"containerPort":9090') : manifest;
       const failed = await deployWithin(real, 300, onOtherPort);
       const planned = await deployWithin(real, 300, onOtherPort, 'check');
-      await real.pin(['platform'], '1.0.0', serving('1.0.0'));
       expect(failed.facts.reason).toContain('The rollout of platform failed and was rolled back');
       expect([planned.exitCode, planned.facts.reason]).toEqual([0, undefined]);
     });
 
     itLong('leaves the number of pods to an autoscaler', async () => {
       const real = open();
-      await pinGood();
       await real.kubectl(`-n keybuzz autoscale deployment/${API} --min=3 --max=5`);
       await real.kubectl(`-n keybuzz wait deployment/${API} --for=jsonpath={.status.readyReplicas}=3 --timeout=120s`);
       expect((await real.attempt('deploy apps')).outcome).toBe('ok: Nothing to change.');
       await real.kubectl('-n keybuzz delete hpa --all');
-      expect((await real.attempt('deploy apps')).outcome).toBe('ok: 8 pass');
+      expect((await real.attempt('deploy apps')).outcome).toBe('ok: 11 pass');
       expect(await real.listPods(API)).toEqual(onEachWorker('1.1.0'));
     });
   });

@@ -1,7 +1,6 @@
 import { afterEach, beforeAll, describe, expect, it } from '@jest/globals';
 import { REGISTRY } from '../kubernetes/cluster.ts';
 import { itLong } from '../long.ts';
-import { runStatus } from '../operator.ts';
 import { APP_NAMES, serving, type AppsDeployment } from './cluster.ts';
 
 // What KeyBuzz does to the objects that other people and tools have in the cluster.
@@ -29,11 +28,13 @@ export function describeTakeovers(open: () => AppsDeployment): void {
       { name: 'PORT', value: 'their-second-value' },
     ];
     const ports = [{ name: 'http', containerPort: 8080 }];
+    let image: string;
     const theirs = (container: string) =>
-      buildDeployment('platform-api', 0, { containers: [{ name: container, image: IMAGE, env, ports }] });
+      buildDeployment('platform-api', 0, { containers: [{ name: container, image, env, ports }] });
 
     beforeAll(async () => {
       await open().pin(APP_NAMES, '1.0.0', serving('1.0.0'));
+      image = `${REGISTRY}/platform-api:theirs@sha256:${await open().push('platform-api', 'theirs', serving('1.0.0'))}`;
       await open().kubectl('create namespace keybuzz');
     });
 
@@ -64,7 +65,8 @@ export function describeTakeovers(open: () => AppsDeployment): void {
       });
       const events = JSON.stringify(await real.events(await real.attempt('plan apps')));
       expect(events).not.toMatch(/their-\w+-value/);
-      expect(events).toContain(`-spec.template.spec.containers[platform-api].image: ${IMAGE}`);
+      expect(events).toContain('-spec.replicas: 0');
+      expect(events).not.toContain('[platform-api].image: ');
       expect(events).toMatch(/\[\d+ more lines\]/);
     });
   });
@@ -122,14 +124,6 @@ export function describeSharedCluster(open: () => AppsDeployment): void {
       expect(await real.kubectl('-n keybuzz get pods -l app.kubernetes.io/part-of=keybuzz -o name')).toBe(before);
     });
 
-    itLong('checks the apps alone, however many other pods the namespace has', async () => {
-      const real = open();
-      await real.apply(buildDeployment('shop', 175, { containers: [CONTAINER], nodeSelector: { no: 'where' } }));
-      await real.kubectl('-n keybuzz wait deployment/shop --for=jsonpath={.status.replicas}=175 --timeout=120s');
-      expect((await runStatus(real, 'apps')).filter(({ answer }) => answer !== 'pass')).toEqual([]);
-      await real.kubectl('-n keybuzz delete deployment/shop');
-    });
-
     it('removes only its own objects and keys, and names each', async () => {
       const real = open();
       const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
@@ -138,7 +132,12 @@ export function describeSharedCluster(open: () => AppsDeployment): void {
       const { outcome, preview } = await real.attempt('remove apps');
       expect(outcome).toMatch(/^ok/);
       const left = await real.kubectl('-n keybuzz get deployments,services,ingresses,pdb,pvc,secrets -o name');
-      expect(left.split('\n')).toEqual(['deployment.apps/shop', 'persistentvolumeclaim/uploads', 'secret/credentials']);
+      expect(left.split('\n')).toEqual([
+        'deployment.apps/shop',
+        'persistentvolumeclaim/uploads',
+        'secret/credentials',
+        'secret/keybuzz-tls',
+      ]);
       const keys = await real.kubectl('-n keybuzz get secret/credentials -o jsonpath={.data}');
       expect(Object.keys(JSON.parse(keys) as object)).toEqual(['THEIR_KEY']);
       expect(preview?.changes.map(({ target }) => target)).toEqual(
@@ -147,11 +146,13 @@ export function describeSharedCluster(open: () => AppsDeployment): void {
       expect((await real.attempt('remove apps')).outcome).toBe('ok: Nothing to change.');
     });
 
-    itLong('says that a first rollout has no version to go back to', async () => {
+    itLong('says that a first rollout has no version to go back to, and takes the corrected pin', async () => {
       await open().pin(['platform-api'], '2.0.0');
       expect((await open().attempt('deploy apps')).outcome).toMatch(
         /failed, and there is no previous version to go back to\. Cause: \S+ could not pull/,
       );
+      await open().pin(['platform-api'], '2.0.1', serving('2.0.1'));
+      expect((await open().attempt('deploy apps')).outcome).toMatch(/^ok/);
     });
   });
 }

@@ -81,7 +81,8 @@ class Api(http.server.BaseHTTPRequestHandler):
             return 200, {**answer, "initial": admit(asked["name"], asked["ip"])}
         name = f"client-{asked['name']}"
         with shared["lock"]:
-            pki.make_cert(directory, name, f"/O=system:nodes/CN=system:node:{asked['name']}")
+            # The fake ingress serves this certificate, too.
+            pki.make_cert(directory, name, f"/O=system:nodes/CN=system:node:{asked['name']}", ["*.keybuzz.io"])
         return 200, {**answer, "client.crt": pki.read(f"{directory}/{name}.crt"), "client.key": pki.read(f"{directory}/{name}.key")}
 
     def handle_any(self):
