@@ -9,6 +9,7 @@ import { bench as fanout } from './fanout/fanout.ts';
 import { bench as load } from './load/load.ts';
 import { bench as matrix } from './matrix.ts';
 import { bench as redeploy } from './redeploy/redeploy.ts';
+import { bench as release } from './release.ts';
 import { bench as scale } from './scale.ts';
 import { bench as status } from './status.ts';
 import { bench as update } from './update/update.ts';
@@ -20,6 +21,7 @@ export const BENCHES: readonly Bench[] = [
   matrix,
   redeploy,
   update,
+  release,
   backup,
   ack,
   engine,
