@@ -19,7 +19,7 @@ const HEADLINE_MAX = 60;
 /** Words that nobody would say during an incident, and what to write instead; `except` are files where one is right. */
 const WORDS: readonly { not: RegExp; write: string; except?: RegExp }[] = [
   { not: /\bslaves?\b/i, write: 'replica', except: /mariadb\/scripts\/backup-access/ },
-  { not: /\b[Mm]asters?\b/, write: 'primary', except: /modules\/(?:apps|k3s)\/|docs\/checks\.md/ },
+  { not: /\b[Mm]asters?\b/, write: 'primary', except: /modules\/(?:apps|k3s)\/|docs\/(?:apps|checks)\.md/ },
   { not: /\bleaders?\b/i, write: 'primary', except: /modules\/(?:k3s|postgresql|rabbitmq)\// },
   { not: /\bmembers?\b/, write: 'node' },
   { not: /\bpreview/i, write: 'plan' },
