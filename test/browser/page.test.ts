@@ -119,9 +119,9 @@ describe('the page of the demo', () => {
 
   it("lists the apps, and doesn't take a CronJob's asterisks for bold", async () => {
     await visitor.type('/keybuzz apps');
-    expect(await visitor.newest('5 apps in 3 namespaces').innerText()).toContain('0 3 ∗ ∗ ∗');
+    expect(await visitor.newest('5 apps in 3 namespaces').innerText()).toContain('shop/invoices · CronJob');
     await visitor.type('/keybuzz status shop/invoices');
-    await visitor.newest('shop/invoices is healthy').waitFor();
+    expect(await visitor.newest('shop/invoices is healthy').innerText()).toContain('0 3 ∗ ∗ ∗');
   });
 
   it('shows no raw markup, and nothing wider than the page, on a desktop and a phone', async () => {

@@ -10,7 +10,7 @@ from http import HTTPStatus
 import api
 from kube import get_name
 from logs import hide_values, shorten
-from manifests import find_owner, list_differences, unpack
+from manifests import find_owner, list_differences, read_containers, unpack
 from script import change, refuse
 from workloads import KINDS, get_full_name
 
@@ -97,9 +97,7 @@ def undo_file(app, changed, container, image):
     for one in changed:
         del one["metadata"]["resourceVersion"]
         if is_app(app, one):
-            next(each for each in one["spec"]["template"]["spec"]["containers"] if each["name"] == container)[
-                "image"
-            ] = image
+            read_containers(one)[container]["image"] = image
             # An autoscaler may have added pods since.
             one["spec"]["replicas"] = max(one["spec"]["replicas"], app.wanted)
     if changed:
