@@ -109,5 +109,5 @@ freeze:
 breakGlass: { by: [admin], upTo: disruptive }
 
 # What also needs a one-time code: approvals of these risks, and --break-glass. resetBy: who may reset the codes of others.
-# Set risks to [destructive] once KEYBUZZ_TOTP_KEY is set and everyone has used `totp enroll`. Before that, nobody could approve a removal.
+# Set risks to [destructive] once KEYBUZZ_TOTP_KEY is set and everyone has run `keybuzz totp enroll`. Before that, nobody could approve a removal.
 totp: { risks: [], breakGlass: true, resetBy: [admin] }

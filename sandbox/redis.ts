@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
+import { BOT_USER, listBotRules } from '../src/jobs/store/bot-user.ts';
 
 const CACHE_DIRECTORY = fileURLToPath(new URL('../.cache/bin', import.meta.url));
 
@@ -28,6 +29,14 @@ export interface PrivateRedis {
   kill(): Promise<void>;
   /** Stops it if it runs, then starts it with the same port and files. */
   restart(): Promise<void>;
+}
+
+/** The start of the bot's ACL entry. */
+export const BOT_LOGIN = [BOT_USER, 'on', '>sandbox-bot-password'];
+
+/** The same Redis for the bot, whose user can't write runs. */
+export function toBotUrl(url: string): string {
+  return url.replace(/\/\/(.*@)?/, `//${BOT_USER}:sandbox-bot-password@`);
 }
 
 /** Below those that Linux and macOS hand out by themselves. */
@@ -137,7 +146,8 @@ export async function spawnServing(
 function spawnRedis(program: string, directory: string, port: number, more: readonly string[]) {
   const durable = ['--appendonly', 'yes', '--appendfsync', 'always', '--maxmemory-policy', 'noeviction', '--save', ''];
   const place = ['--bind', '127.0.0.1', '--port', String(port), '--dir', directory, '--daemonize', 'no'];
-  return spawnServing(program, [...place, ...durable, ...more], 'Ready to accept connections');
+  const bot = ['--user', ...BOT_LOGIN, ...listBotRules('*')];
+  return spawnServing(program, [...place, ...durable, ...bot, ...more], 'Ready to accept connections');
 }
 
 /** Ends a process with a signal, unless it has already exited. */

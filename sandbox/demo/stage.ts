@@ -2,7 +2,7 @@ import { Redis } from 'ioredis';
 import { loadInventory } from '../../src/inventory/index.ts';
 import { markDeployed } from '../../src/jobs/audit/management.ts';
 import { startHetznerSandbox, type HetznerSandbox } from '../hetzner/index.ts';
-import { startPrivateRedis, type PrivateRedis } from '../redis.ts';
+import { startPrivateRedis, toBotUrl, type PrivateRedis } from '../redis.ts';
 import { startSlackSandbox, type SlackSandbox } from '../slack/index.ts';
 import { openHosts, type DemoHosts } from './hosts.ts';
 import { startProgram, startRestartable, type Restartable } from './program.ts';
@@ -108,7 +108,7 @@ export async function setStage(log: (line: string) => void, isRunning = false): 
     const startingBot = startProgram({
       name: 'bot',
       logFile: site.logFile('bot'),
-      environment: { ...shared, ...ofBot },
+      environment: { ...shared, ...ofBot, REDIS_URL: toBotUrl(redis.url) },
     });
     const startingWorker = startRestartable({
       name: 'worker',

@@ -120,6 +120,7 @@ export function deployment(call: Call, all: readonly Part[]): ScriptResult {
   const label = `simulated fleet: ${host.name} (${host.address}), nothing real is changed`;
   if (host.inherited !== undefined && !script.startsWith('base/')) {
     const lines = [
+      '::fact final true',
       '::fact reason Its port is in use by a container.',
       '::fact fix Adopt the module, instead of deploying it.',
     ];

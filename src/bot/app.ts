@@ -1,6 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import { App, type Receiver } from '@slack/bolt';
 import type { Logger } from 'pino';
+import type { ExecuteRemotely } from '../commands/remote.ts';
 import type { BotConfig } from '../config/index.ts';
 import { systemClock, type Clock } from '../core/clock.ts';
 import { KeybuzzError } from '../core/errors.ts';
@@ -15,7 +16,7 @@ import { slackError } from './connection/slack-errors.ts';
 import { openSockets, waitForSlack, type ConnectionHealth } from './connection/socket-mode.ts';
 import { registerListeners } from './listeners/index.ts';
 import { createModals } from './listeners/modals.ts';
-import { createInteractionHandler, type Execute } from './listeners/run-command.ts';
+import { createInteractionHandler } from './listeners/run-command.ts';
 import { createAlertReporter } from './reporters/alert.ts';
 import { createDigestReporter, type DigestReporterParts } from './reporters/digest.ts';
 import { createHomes, type Rights } from './reporters/home.ts';
@@ -24,7 +25,7 @@ import { createReporter } from './reporters/run.ts';
 export interface BotParts {
   config: Pick<BotConfig, 'slack' | 'opsChannel'> & Partial<Pick<BotConfig, 'digest'>>;
   engine: Engine;
-  execute: Execute;
+  execute: ExecuteRemotely;
   logger: Logger;
   /** Called whenever the connections to Slack change; for /readyz and /metrics. */
   onHealth?: (health: ConnectionHealth) => void;
@@ -44,8 +45,8 @@ export interface BotParts {
   alertWatch?: { everyMs: number };
 }
 
-/** How many interactions one process works on at once. */
-const INTERACTIONS_AT_ONCE = 5;
+/** Commands may wait for a worker, and each person must learn of that within seconds. */
+const INTERACTIONS_AT_ONCE = 100;
 /**
  * Reports mostly wait for Slack's rate limits, and the end of one run must not queue behind the notes of others: the
  * rate limits decide what goes first.
@@ -104,12 +105,13 @@ function rightsIn({ rights }: BotParts, { team }: Workspace) {
   const who = (userId: string) => ({ userId, teamId: team, homeTeam: team });
   return {
     mayUse: (userId: string, command: string) => rights?.mayUse(who(userId), command) ?? true,
+    maySee: (userId: string, run: RunState) => rights?.mayRead(who(userId)).run(run) ?? true,
     mayDecide: (userId: string, run: RunState) => rights?.mayDecide(who(userId), run) ?? true,
   };
 }
 
 /**
- * Connects to Slack, then records and executes interactions, and reports runs. Resolves when the bot is ready, so not
+ * Connects to Slack, then records and answers interactions, and reports runs. Resolves when the bot is ready, so not
  * while Slack is down; throws one ConfigError with all problems when the setup is wrong. The closer stops accepting
  * envelopes, lets current work finish, and leaves the rest in Redis for the next process.
  */
@@ -128,8 +130,8 @@ export async function startBot(given: BotParts): Promise<Closer> {
 
   const homes = createHomes({ engine, clients, clock, logger, workspace, rights: parts.rights });
   const modals = createModals(clients);
-  const { mayUse, mayDecide } = rightsIn(parts, workspace);
-  registerListeners(app, { engine, clients, responseUrls, logger, clock, modals, findApprovers, mayDecide }, homes);
+  const { mayUse, ...onRuns } = rightsIn(parts, workspace);
+  registerListeners(app, { engine, clients, responseUrls, logger, clock, modals, findApprovers, ...onRuns }, homes);
   guardAcks(app, { logger, nowMs: () => clock.nowMs(), ...(onAck === undefined ? {} : { onAck }) });
   await engine.prepareInteractions();
   const disconnect = await openSockets(socketParts, app);

@@ -18,6 +18,7 @@ import { checkDurability, openRedis } from '../jobs/store/redis.ts';
 import { assembleScript, MODULES } from '../modules/index.ts';
 import { createSshPool, findKnownKeys, loadKnownHosts, readPrivateKey, runRead } from '../ssh/index.ts';
 import { buildDiagnosis, type Diagnosis, type Finding } from '../terminal/doctor.ts';
+import { findIsolationGaps } from './isolation.ts';
 
 type Result = Omit<Finding, 'check'>;
 
@@ -62,6 +63,13 @@ function checkPolicy(shared: SharedConfig): Result {
     'Too few people can approve your runs.',
     'Set `self: confirm` under `approvals` in policy.yaml.',
   );
+}
+
+/** Only a warning: `keybuzz start` is enough for a trial. */
+async function checkIsolation(shared: SharedConfig): Promise<Result> {
+  const gaps = await findIsolationGaps(shared);
+  if (gaps.length === 0) return result('pass', 'The bot has its own Unix user and Redis user');
+  return result('warn', gaps.join(' '), 'Set it up as in docs/first-day.md.');
 }
 
 function checkKey({ ssh: { key } }: WorkerPart): Result {
@@ -189,6 +197,7 @@ export async function diagnose({ shared, slack, worker, faults }: PartialConfig)
     inventory: () => shared && result('pass', count(shared.inventory.hosts.length, 'host')),
     policy: () => shared && checkPolicy(shared),
     redis: () => shared && checkRedis(shared),
+    isolation: () => shared && checkIsolation(shared),
     slack: () => shared && slack && checkSlack(slack, shared),
     'ssh-key': () => worker && checkKey(worker),
     credentials: () => worker && checkCredentials(worker),

@@ -41,7 +41,10 @@ async function runVerb(args: readonly string[]): Promise<number> {
   const grammar = buildGrammar([], []);
   if (!grammar.verbs.some(({ name }) => name === args[0])) parse(args[0] ?? '', grammar);
   const config = loadTerminalConfig();
-  const caller = { identity: { via: 'terminal' as const, login: config.login }, channel: '' };
+  const caller = {
+    identity: { via: 'terminal' as const, login: config.login, loginUid: config.loginUid },
+    channel: '',
+  };
   const warn = (what: string, error: unknown) => writeError(`warning: ${what}: ${explainError(error)}`);
   const { engine, findApprovers, execute } = await openCommands({ config, warn });
   const stop = new AbortController();

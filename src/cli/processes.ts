@@ -2,15 +2,26 @@ import { hostname } from 'node:os';
 import type { ConnectionHealth } from '../bot/connection/socket-mode.ts';
 import { watchPolicy, windowFreeze } from '../commands/index.ts';
 import { openCommands, openConfiguredPolicy } from '../commands/open.ts';
-import { loadBotConfig, loadStartConfig, loadWorkerConfig, type SharedConfig } from '../config/index.ts';
+import { findLostRights } from '../commands/policy/run-rights.ts';
+import { createRemoteExecute } from '../commands/remote.ts';
+import {
+  loadBotConfig,
+  loadStartConfig,
+  loadWorkerConfig,
+  type BotConfig,
+  type SharedConfig,
+} from '../config/index.ts';
 import { RedisAccessError } from '../core/errors.ts';
 import { createRedact } from '../core/secret.ts';
 import { getSshPort } from '../inventory/index.ts';
+import { nameConnection } from '../jobs/bot-access.ts';
 import type { Engine } from '../jobs/index.ts';
+import { openCommandClient, type CommandClient } from '../jobs/store/command-channel.ts';
 import { assembleScript, MODULES } from '../modules/index.ts';
 import { serveHealth, type HealthOptions } from '../process/health.ts';
 import { openAll, openLog, runProcess, secretsIn, type Log } from '../process/lifecycle.ts';
 import { supervise } from '../process/supervise.ts';
+import { serveCommands } from './serve-commands.ts';
 
 async function openHealth(config: SharedConfig, answers: Omit<HealthOptions, 'host' | 'port'>) {
   if (config.http === undefined) return () => Promise.resolve();
@@ -31,6 +42,11 @@ async function checkRedisAccess(engine: Engine): Promise<void> {
   }
 }
 
+function connectToWorkers({ redis: endpoint, redisPrefix: prefix, workerSecrets: secrets }: BotConfig): CommandClient {
+  const name = nameConnection({ prefix, host: hostname(), uid: process.getuid?.() ?? 0, secrets });
+  return openCommandClient({ endpoint, prefix }, name);
+}
+
 /** Runs a bot until it is stopped; returns the exit code. Throws ConfigError. */
 export async function runBot(): Promise<number> {
   const config = loadBotConfig();
@@ -47,9 +63,11 @@ export async function runBot(): Promise<number> {
     const opened = await openCommands({ config, warn: warnOn(log) });
     ({ engine } = opened);
     await checkRedisAccess(engine);
+    const workers = connectToWorkers(config);
     const close = await startBot({
       config,
       ...opened,
+      execute: createRemoteExecute(workers),
       logger: log,
       onHealth: (health) => (connection = health),
     }).catch(async (error: unknown) => {
@@ -60,6 +78,7 @@ export async function runBot(): Promise<number> {
     isStarted = true;
     return async () => {
       for (const stop of [unwatch, close, () => opened.engine.close()]) await stop();
+      workers.close();
     };
   };
   const ready = async () => {
@@ -117,16 +136,23 @@ export async function runWorker(): Promise<number> {
       },
       knownHostsFile: ssh.knownHostsFile,
       userKnownHostsFile: ssh.userKnownHostsFile,
+      findLostRights: (state) => findLostRights(policyFile.current(), state),
       window: (nowMs) => windowFreeze(policyFile.current(), nowMs),
       watch: (alerts) => watchPolicy({ alerts, policyFile, machine: hostname(), warn: warnOn(log) }),
       warn: warnOn(log),
+      trace: (what, fields) => log.info(fields, what),
     });
     ping = () => started.ping();
     return started.close;
   };
   return runProcess({
     log,
-    open: () => openAll([() => openHealth(config, { role: 'worker', ready: () => ping() }), worker]),
+    open: () =>
+      openAll([
+        () => openHealth(config, { role: 'worker', ready: () => ping() }),
+        worker,
+        () => serveCommands(config, log),
+      ]),
   });
 }
 

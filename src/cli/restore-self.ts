@@ -13,7 +13,12 @@ import { OWN_STATE } from '../modules/backup/sources.ts';
 import { requireOpen, restic, runProgram, type Repository, type Sheet } from './recovery-sheet.ts';
 
 /** What own_state.py backs up. */
-const FILES = ['/etc/keybuzz', '/etc/systemd/system/keybuzz.service', '/usr/local/bin/keybuzz'];
+const FILES = [
+  '/etc/keybuzz',
+  '/etc/systemd/system/keybuzz.service',
+  '/etc/systemd/system/keybuzz-bot.service',
+  '/usr/local/bin/keybuzz',
+];
 
 /** See snapshots.py. */
 const TAG = 'keybuzz';
@@ -121,9 +126,10 @@ async function restoreFiles(archive: string, redisUrl: string): Promise<string[]
 }
 
 async function preflight(): Promise<void> {
-  const state = await runProgram('systemctl', ['show', '--value', '-p', 'ActiveState', 'keybuzz.service']);
-  if (!['inactive', 'failed'].includes(state.trim())) {
-    throw refuse('KeyBuzz is running.', 'Run systemctl stop keybuzz, then try again.');
+  for (const unit of ['keybuzz.service', 'keybuzz-bot.service']) {
+    const state = await runProgram('systemctl', ['show', '--value', '-p', 'ActiveState', unit]);
+    if (['inactive', 'failed'].includes(state.trim())) continue;
+    throw refuse('KeyBuzz is running.', 'Run systemctl stop keybuzz keybuzz-bot, then try again.');
   }
   await runProgram('id', ['keybuzz']).catch(() => {
     throw refuse('The user keybuzz is missing.', 'Run useradd --system --create-home keybuzz, then try again.');
@@ -151,7 +157,7 @@ export async function restoreSelf(request: RestoreSelfRequest): Promise<string[]
         `Restored KeyBuzz as of ${formatAge(Date.now() / 1000 - at)} ago. A change freeze is on.`,
         ...(abandoned.length === 0 ? [] : [`Unfinished runs were abandoned: ${abandoned.join(', ')}`]),
         ...kept.map((path) => `Kept: ${path}`),
-        'Start it: systemctl enable --now keybuzz',
+        'Start it: systemctl restart redis-server && systemctl enable --now keybuzz keybuzz-bot',
       ];
     });
   } finally {

@@ -1,26 +1,42 @@
+import { BusyError, RefusedError } from '../core/errors.ts';
 import type { Reply } from '../presenters/reply.ts';
 import { format } from './grammar/format.ts';
 import { parseWithApps } from './grammar/parse.ts';
-import type { Caller, ExecuteDeps } from './policy/request-context.ts';
-import { personOfLogin, personOfSlack } from './policy/rules.ts';
+import type { Caller, ExecuteDeps, Identity } from './policy/request-context.ts';
+import { personOfLogin, personOfSlack, type Actor } from './policy/rules.ts';
+import type { Policy } from './policy/schema.ts';
 import { buildGrammar } from './verbs/index.ts';
 
 /** Executes one command. Throws CommandError, RefusedError, ConfigError or ExternalError. */
 export type Execute = (text: string, caller: Caller) => Promise<Reply>;
 
-/** Slack and the terminal both run commands through this: parse, authorise, execute. */
+function findActor(policy: Policy, identity: Identity): Actor {
+  if (identity.via === 'slack') return personOfSlack(policy, identity.userId, identity.teamId, identity.homeTeam);
+  const { login, loginUid } = identity;
+  const actor = personOfLogin(policy, login);
+  return loginUid === undefined ? actor : { ...actor, person: { ...actor.person, loginUid } };
+}
+
+/** Slack and the terminal both run commands through this: parse, authorise, execute. Refusals go into the audit log. */
 export function createExecute(deps: ExecuteDeps): Execute {
   const grammar = buildGrammar(deps.inventory.hosts, deps.modules, deps.inventory.otherHosts);
   return async (text, caller) => {
     const policy = deps.policy();
-    const { identity } = caller;
-    const actor =
-      identity.via === 'slack'
-        ? personOfSlack(policy, identity.userId, identity.teamId, identity.homeTeam)
-        : personOfLogin(policy, identity.login);
+    const actor = findActor(policy, caller.identity);
     const { verb, values } = await parseWithApps(text, grammar, () => deps.engine.knownApps());
-    const permitted = await verb.prepare({ ...deps, policy, actor, caller, grammar }, values, format(verb, values));
-    return permitted.run();
+    const command = format(verb, values);
+    try {
+      const permitted = await verb.prepare({ ...deps, policy, actor, caller, grammar }, values, command);
+      return await permitted.run();
+    } catch (error) {
+      if (!(error instanceof RefusedError || error instanceof BusyError)) throw error;
+      const { person, via } = actor;
+      // The bot can read the audit log, and a refused code may still be valid.
+      const shown = verb.name === 'totp' ? command.replace(/ \d+$/, '') : command;
+      const entry = { type: 'command.refused', person, via, command: shown, reason: error.message } as const;
+      await deps.engine.record(entry, caller.interaction);
+      throw error;
+    }
   };
 }
 

@@ -15,10 +15,11 @@ import type { AlertPolicy } from './policy/schema.ts';
 import { POLICY_VERBS } from './verbs/index.ts';
 import { findApprovers, mayDecide, mayRead, mayUseCommand, type Readable, type SlackUser } from './visibility.ts';
 
-/** The engine and the command executor, which bot and terminal share. */
+/** The engine and the command executor, and what the policy lets people see. The bot executes nothing itself. */
 export interface Commands {
   engine: Engine;
   execute: Execute;
+  policy: PolicyFile['current'];
   /** Who is asked to approve a run. */
   findApprovers: (state: RunState) => Approvers;
   /** Who is notified of unacknowledged alerts. */
@@ -38,7 +39,7 @@ export interface Commands {
 }
 
 export interface OpenOptions {
-  config: SharedConfig & { totpKey: Secret | undefined };
+  config: SharedConfig & { totpKey?: Secret | undefined };
   /** Called for every failure that is retried later. */
   warn: (what: string, error: unknown) => void;
 }
@@ -63,6 +64,7 @@ export async function openCommands({ config, warn }: OpenOptions): Promise<Comma
   const hashScript = (script: string) => assembleScript(script).hash;
   return {
     engine,
+    policy,
     execute: createExecute({ engine, inventory, policy, modules: MODULES, hashScript }),
     findApprovers: (state) => findApprovers(policy(), state),
     alertPolicy: () => policy().alerts,

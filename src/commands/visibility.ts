@@ -5,7 +5,9 @@ import type { RunState } from '../jobs/run/state.ts';
 import type { Module } from '../modules/contract/module.ts';
 import { needsCode } from './policy/one-time-codes.ts';
 import { approversOfPlan, howToBeMapped, isSelfAllowed, mayRun, personOfSlack } from './policy/rules.ts';
+import { maySeeRun } from './policy/run-rights.ts';
 import type { Policy } from './policy/schema.ts';
+import { requestOnAlert } from './verbs/alerts.ts';
 import { mayUse } from './verbs/help.ts';
 import { buildGrammar } from './verbs/index.ts';
 import { statusRequests } from './verbs/status.ts';
@@ -22,8 +24,8 @@ export interface SlackUser {
 export interface Readable {
   /** Names of the modules whose state they may see. */
   modules: string[];
-  alerts: boolean;
-  runs: boolean;
+  alert: (subject: string) => boolean;
+  run: (state: RunState) => boolean;
   /** How they can be added to the policy; undefined when it lists them. */
   howToBeMapped: string | undefined;
 }
@@ -35,11 +37,10 @@ export function mayRead(
   sources: { modules: readonly Module[]; inventory: Inventory },
 ): Readable {
   const actor = personOfSlack(policy, userId, teamId, homeTeam);
-  const may = (verb: string) => mayRun(policy, actor, { verb, module: undefined, targets: [] }).isAllowed;
   return {
     modules: statusRequests(policy, actor, sources).map(({ module }) => module),
-    alerts: may('alerts'),
-    runs: may('runs'),
+    alert: (subject) => mayRun(policy, actor, requestOnAlert('alerts', subject, sources)).isAllowed,
+    run: (state) => maySeeRun(policy, actor, state).isAllowed,
     howToBeMapped: actor.isMapped ? undefined : howToBeMapped(actor),
   };
 }

@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import { KeybuzzError, configError, type ValidationError } from '../core/errors.ts';
@@ -38,14 +39,16 @@ export interface SharedConfig {
   logLevel: (typeof LOG_LEVELS)[number];
 }
 
-/** Processes that accept commands: bot and terminal. */
+/** Processes that execute commands: worker and terminal. */
 export interface CommandConfig extends SharedConfig {
   /** Encrypts the secrets of one-time codes; undefined: one-time codes are off. */
   totpKey: Secret | undefined;
 }
 
 /** The bot: Slack's tokens, no SSH key, no credentials. */
-export interface BotConfig extends CommandConfig {
+export interface BotConfig extends SharedConfig {
+  /** The variables with secrets of the worker that the bot was given, although it needs none. */
+  workerSecrets: string[];
   slack: { botToken: Secret; appToken: Secret; apiUrl: string };
   /** Bearer token for Alertmanager; undefined: its webhook is off. */
   webhookToken: Secret | undefined;
@@ -54,11 +57,13 @@ export interface BotConfig extends CommandConfig {
 }
 
 /** The worker: an SSH key and credentials, no Slack token. */
-export interface WorkerConfig extends SharedConfig, WorkerPart {}
+export interface WorkerConfig extends CommandConfig, WorkerPart {}
 
 /** The terminal: no SSH key, no Slack token. It knows the person by their login. */
 export interface TerminalConfig extends CommandConfig {
   login: string;
+  /** Who opened the session; 4294967295 outside of one, undefined if the system doesn't record it. */
+  loginUid: number | undefined;
 }
 
 /** `keybuzz start`: the environment of each process. */
@@ -67,8 +72,9 @@ export interface StartConfig {
   workerEnv: Record<string, string>;
 }
 
-const BOT_ONLY = Object.keys({ ...BotVariables.shape, ...CommandVariables.shape });
-const WORKER_ONLY = Object.keys(WorkerVariables.shape);
+const BOT_ONLY = Object.keys(BotVariables.shape);
+const WORKER_ONLY = Object.keys({ ...WorkerVariables.shape, ...CommandVariables.shape });
+const WORKER_SECRETS = ['HCLOUD_TOKEN', 'KEYBUZZ_TOTP_KEY', 'SSH_AUTH_SOCK'];
 
 /** The bot must work while the fleet's Redis is down, so it can't store its data there, not even through a proxy. */
 function checkRedis(reading: Reading, redis: RedisEndpoint, inventory: Inventory): void {
@@ -148,8 +154,8 @@ export function loadBotConfig(env: Environment = process.env): BotConfig {
   const reading = startReading(env);
   const shared = readShared(reading);
   const slack = readSlack(reading);
-  const command = readCommand(reading);
-  return finish(reading, shared && slack && command && { ...shared, ...slack, ...command });
+  const workerSecrets = WORKER_SECRETS.filter((name) => name in reading.env);
+  return finish(reading, shared && slack && { ...shared, ...slack, workerSecrets });
 }
 
 /** The worker's configuration. Throws one ConfigError that lists every fault. */
@@ -157,7 +163,8 @@ export function loadWorkerConfig(env: Environment = process.env): WorkerConfig {
   const reading = startReading(env);
   const shared = readShared(reading);
   const part = readWorker(reading);
-  return finish(reading, shared && part && { ...shared, ...part });
+  const command = readCommand(reading);
+  return finish(reading, shared && part && command && { ...shared, ...part, ...command });
 }
 
 /** The login name, also under sudo. SUDO_USER counts only for root: anybody else could have set it. */
@@ -166,12 +173,21 @@ function findLogin(env: Record<string, string>): string {
   return uid === 0 ? (env.SUDO_USER ?? username) : username;
 }
 
+/** Unlike SUDO_USER, it is set by the kernel, and `sudo` and `su` leave it alone. */
+function readLoginUid(): number | undefined {
+  const file = '/proc/self/loginuid';
+  return isReadable(file) ? Number(readFileSync(file, 'utf8')) : undefined;
+}
+
 /** The terminal's configuration. Throws one ConfigError that lists every fault. */
 export function loadTerminalConfig(env: Environment = process.env): TerminalConfig {
   const reading = startReading(env);
   const shared = readShared(reading);
   const command = readCommand(reading);
-  return finish(reading, shared && command && { ...shared, ...command, login: findLogin(reading.env) });
+  return finish(
+    reading,
+    shared && command && { ...shared, ...command, login: findLogin(reading.env), loginUid: readLoginUid() },
+  );
 }
 
 /** For the commands that work without an inventory and a policy. Throws ConfigError. */

@@ -104,7 +104,7 @@ export const BotVariables = z.object({
   SLACK_API_URL: url('https://slack.com/api/').transform((value) => (value.endsWith('/') ? value : `${value}/`)),
 });
 
-/** Variables of the processes that accept commands: bot and terminal. */
+/** Variables of the processes that execute commands: worker and terminal. */
 export const CommandVariables = z.object({
   KEYBUZZ_TOTP_KEY: secret('KEYBUZZ_TOTP_KEY', '', 32).optional(),
 });

@@ -15,6 +15,7 @@ import {
 } from './approvals/decisions.ts';
 import { type Totp, openTotp } from './approvals/totp.ts';
 import { readManagement } from './audit/management.ts';
+import { type AuditRecord, recordEntry } from './audit/record.ts';
 import { type Audit, openAudit } from './audit/search.ts';
 import { type MaintenanceLocks, openMaintenanceLocks } from './locks/maintenance.ts';
 import { type Digests, openDigests } from './outbox/daily-digest.ts';
@@ -59,6 +60,8 @@ export interface Engine extends FreezeSwitch, MaintenanceLocks, SharedRateLimits
   /** The full names of the apps when the cluster was last checked; none if it never was. */
   knownApps(): Promise<string[]>;
   audit: Audit;
+  /** Adds an entry to the audit log, once per interaction. */
+  record(entry: AuditRecord, interaction: string): Promise<void>;
   totp: Totp;
   /** Throws CommandError when there is no such run. */
   run(runId: string): Promise<RunState>;
@@ -254,11 +257,11 @@ function skipUnreadable(error: unknown, warn: EngineOptions['warn']): void {
   warn('could not read a run', error);
 }
 
-/** People's decisions on a run. */
+/** People's decisions. */
 function decisionMethods(
   { store, queues }: Base,
   warn: EngineOptions['warn'],
-): Pick<Engine, 'approve' | 'reject' | 'cancel' | 'resume' | 'abandon' | 'review'> {
+): Pick<Engine, 'approve' | 'reject' | 'cancel' | 'resume' | 'abandon' | 'review' | 'record'> {
   const idempotency = openIdempotencyKeys(store);
   async function decide(decision: Decision, propose: (state: RunState) => EventBody | undefined): Promise<RunState> {
     const log = openLog(store, checkRunId(decision.runId));
@@ -284,6 +287,7 @@ function decisionMethods(
     resume: (decision) => decide(decision, (state) => resumeEvent(state, decision)),
     abandon: (decision) => decide(decision, (state) => abandonEvent(state, decision)),
     review: (decision) => decide(decision, (state) => reviewEvent(state, decision)),
+    record: (entry, interaction) => recordEntry(store, entry, interaction),
   };
 }
 

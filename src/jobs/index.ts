@@ -1,7 +1,7 @@
 export { openEngine, type Engine } from './engine.ts';
 export type { LockInfo } from './locks/locks.ts';
 export type { AuditEntry } from './audit/search.ts';
-export type { Closer, Interaction } from './store/types.ts';
+export { type Closer, Interaction } from './store/types.ts';
 
 export type { Change, Diff, Ending, Outcome, Person, RunEvent } from './run/events.ts';
 export { applyEvent, reduce } from './run/reduce.ts';

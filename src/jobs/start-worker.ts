@@ -29,7 +29,7 @@ import type { Closer } from './store/types.ts';
 import { startAdvancing } from './worker/worker.ts';
 
 /** Settings of a worker process. Only workers have the SSH key and the modules' credentials. */
-export interface WorkerSettings {
+export interface WorkerSettings extends Pick<WorkerContext, 'trace' | 'findLostRights'> {
   endpoint: RedisEndpoint;
   prefix: string;
   inventory: Inventory;
@@ -165,6 +165,8 @@ export async function startWorker(settings: WorkerSettings): Promise<StartedWork
       return freeze === undefined ? settings.window?.(base.store.clock.nowMs()) : toChangeFreeze(freeze);
     },
     warn,
+    trace: settings.trace,
+    findLostRights: settings.findLostRights,
   };
   const stopMonitor = await monitorFor(context, settings).catch(async (error: unknown): Promise<never> => {
     await pool.close();

@@ -8,6 +8,7 @@ import {
   KNOWN_HOSTS_SUBJECT,
   MONITOR_SUBJECT,
   POLICY_SUBJECT,
+  TOTP_SUBJECT,
   type Alert,
   type AlertCheck,
   type SubjectState,
@@ -45,6 +46,7 @@ export interface AlertView {
 const TITLES: Readonly<Record<string, string>> = {
   [MONITOR_SUBJECT]: 'Monitoring has stopped',
   [FREEZE_SUBJECT]: 'Change freeze is on',
+  [TOTP_SUBJECT]: 'One-time codes are locked',
   [POLICY_SUBJECT]: 'policy.yaml is invalid; the previous version still applies',
   [KNOWN_HOSTS_SUBJECT]: 'known_hosts is invalid; the previous version still applies',
 };

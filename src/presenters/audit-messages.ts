@@ -1,16 +1,25 @@
 import { count } from '../core/text.ts';
 import type { Verified } from '../jobs/audit/verify.ts';
+import type { Person } from '../jobs/run/events.ts';
 import type { Message } from './message/message.ts';
 import type { Reply } from './reply.ts';
 import { bold, code, command, person, say, time, type Text } from './message/rich-text.ts';
 
 const ONLY_NEWEST: Text = ['Only the newest runs were searched'];
 
+/** The kernel's value for a process that belongs to no session. */
+const NO_LOGIN_UID = 4_294_967_295;
+
+function describeLogin({ loginUid }: Person): string {
+  if (loginUid === undefined) return '';
+  return loginUid === NO_LOGIN_UID ? ' (no login UID)' : ` (login UID ${loginUid})`;
+}
+
 /** Decisions, newest first. */
 export function auditMessage({ since, entries, more, isCut }: Extract<Reply, { kind: 'audit' }>): Message {
   const rows = entries.map(({ at, person: who, what, about, run, text }): Text[] => [
     [time(at)],
-    who === undefined ? [] : [person(who)],
+    who === undefined ? [] : [person(who), describeLogin(who)],
     [what],
     [about],
     run === '' ? [] : [code(run)],

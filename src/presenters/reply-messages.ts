@@ -157,8 +157,6 @@ function permissionMessage({ explanation }: Of<'permission'>): Message {
 function secretMessage({ uri, secret }: Of<'totp-enroll'>): Message {
   return {
     title: ['Enter this secret in your authenticator app. It is shown only once.'],
-    // A notification must not show the secret.
-    notification: ['Your new secret for one-time codes'],
     lines: [[code(secret)], [code(uri)], say`Then, within 10 minutes: ${typed('totp confirm <code>')}`],
   };
 }

@@ -4,10 +4,11 @@ import { pino } from 'pino';
 import { guardAcks } from '../../src/bot/connection/acks.ts';
 import { boltLogger } from '../../src/bot/connection/clients.ts';
 import { createResponseUrls } from '../../src/bot/connection/response-urls.ts';
+import type { ActionContext } from '../../src/bot/listeners/actions.ts';
 import { registerListeners } from '../../src/bot/listeners/index.ts';
 import { createModals } from '../../src/bot/listeners/modals.ts';
 import { systemClock } from '../../src/core/clock.ts';
-import type { Interaction } from '../../src/jobs/index.ts';
+import type { Engine, Interaction } from '../../src/jobs/index.ts';
 import { createFakeEngine } from '../bot/fake-engine.ts';
 import { RUN, WAITING } from '../bot/runs.ts';
 import { askAnne } from '../helpers/slack/approvers.ts';
@@ -30,7 +31,10 @@ export interface TestApp {
   reset(): void;
 }
 
-export async function openTestApp(): Promise<TestApp> {
+/** `given` replaces the run that waits for approval, and the rights to it. */
+export async function openTestApp(
+  given: Partial<Pick<ActionContext, 'mayDecide' | 'maySee'> & Pick<Engine, 'run'>> = {},
+): Promise<TestApp> {
   const logger = pino({ level: 'silent' });
   const recorded: Interaction[] = [];
   const sent: SlackCall[] = [];
@@ -59,7 +63,7 @@ export async function openTestApp(): Promise<TestApp> {
   const clients = { interactive: client, background: client, posting: client };
   const context = {
     engine: {
-      ...engine,
+      run: given.run ?? ((runId: string) => engine.run(runId)),
       persistInteraction: (interaction: Interaction) => {
         recorded.push(interaction);
         return Promise.resolve();
@@ -68,7 +72,8 @@ export async function openTestApp(): Promise<TestApp> {
     clients,
     modals: createModals(clients),
     findApprovers: askAnne,
-    mayDecide: () => true,
+    mayDecide: given.mayDecide ?? (() => true),
+    maySee: given.maySee ?? (() => true),
     responseUrls: createResponseUrls(systemClock),
     logger,
     clock: systemClock,

@@ -1,7 +1,6 @@
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import { startSlackSandbox, type Message, type SlackSandbox } from '../../sandbox/slack/index.ts';
-import type { Execute } from '../../src/bot/listeners/run-command.ts';
-import { createExecute } from '../../src/commands/index.ts';
+import { createExecute, type Execute } from '../../src/commands/index.ts';
 import { parsePolicy } from '../../src/commands/policy/schema.ts';
 import { openBot } from '../bot/bench.ts';
 import { createFakeEngine, type FakeEngine } from '../bot/fake-engine.ts';
@@ -28,7 +27,13 @@ function realExecute(engine: FakeEngine, decided: string[]): Execute {
     modules,
     hashScript,
     policy: () => policy,
-    engine: { ...watched, resume: record('resume'), abandon: record('abandon'), startRun: record('start') as never },
+    engine: {
+      ...watched,
+      nowMs: () => Date.UTC(2026, 0, 1),
+      resume: record('resume'),
+      abandon: record('abandon'),
+      startRun: record('start') as never,
+    },
   });
 }
 

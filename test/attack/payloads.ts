@@ -32,8 +32,8 @@ const command: Json = {
 const option = (value: string) => ({ text: { type: 'plain_text', text: value }, value });
 
 /** A click on a button, or on a choice of a menu. */
-function click(action: string, type = 'button'): Json {
-  const chosen = { value: 'lusab-babad lusab-babad-2', selected_option: option('silence redis-12 1h') };
+export function click(action: string, type = 'button', value = 'lusab-babad lusab-babad-2'): Json {
+  const chosen = { value, selected_option: option('silence redis-12 1h') };
   return {
     ...origin,
     type: 'block_actions',

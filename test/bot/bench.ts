@@ -3,7 +3,7 @@ import { pino } from 'pino';
 import { startSlackSandbox, type SlackSandbox } from '../../sandbox/slack/index.ts';
 import { startBot } from '../../src/bot/app.ts';
 import type { ConnectionHealth } from '../../src/bot/connection/socket-mode.ts';
-import type { Execute } from '../../src/bot/listeners/run-command.ts';
+import type { ExecuteRemotely } from '../../src/commands/remote.ts';
 import type { Clock } from '../../src/core/clock.ts';
 import { buildBotConfig, NO_LIMITS } from '../helpers/bot-settings.ts';
 import { askAnne } from '../helpers/slack/approvers.ts';
@@ -30,7 +30,7 @@ export async function openBot(
   given: Partial<{
     slack: SlackSandbox;
     engine: FakeEngine;
-    execute: Execute;
+    execute: ExecuteRemotely;
     opsChannel: string;
     botToken: string;
     clock: Clock;
@@ -43,11 +43,11 @@ export async function openBot(
   const latencies: number[] = [];
   const lines: string[] = [];
   let health: ConnectionHealth | undefined;
-  const execute: Execute = async (text, context) => {
+  const execute: ExecuteRemotely = async (text, context, waiting) => {
     const { identity, channel, thread, interaction } = context;
     const where = thread === undefined ? { channel } : { channel, thread };
     executed.push({ text, userId: identity.userId, teamId: identity.teamId, ...where, interaction });
-    if (given.execute !== undefined) return given.execute(text, context);
+    if (given.execute !== undefined) return given.execute(text, context, waiting);
     return Promise.resolve({ kind: 'help', title: 'What you can ask', lines: [], notes: [] });
   };
   const close = await startBot({

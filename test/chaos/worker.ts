@@ -1,3 +1,4 @@
+import { serveCommands } from '../../src/cli/serve-commands.ts';
 import { loadWorkerConfig } from '../../src/config/index.ts';
 import { createRedact } from '../../src/core/secret.ts';
 import { getSshPort } from '../../src/inventory/index.ts';
@@ -46,7 +47,8 @@ const code = await runProcess({
       unreachableMs: Number(process.env.KEYBUZZ_CHAOS_UNREACHABLE_MS ?? '3000'),
       warn: (what, err) => log.warn({ err }, what),
     });
-    return () => worker.close();
+    const stopServing = await serveCommands(config, log);
+    return () => stopServing().then(worker.close);
   },
 });
 process.exit(code);

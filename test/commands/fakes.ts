@@ -97,6 +97,7 @@ export const policy: Policy = parsePolicy(POLICY, 'policy.yaml', known);
 /** An engine in memory, without Redis, with what commands/ needs. */
 export interface FakeEngine extends Engine {
   started: StartRequest[];
+  requestApproval(runId: string): void;
   decisions: { what: string; decision: Decision & { reason?: string } }[];
 }
 
@@ -165,6 +166,10 @@ export function fakeEngine(): FakeEngine {
   return {
     started,
     decisions,
+    requestApproval(runId) {
+      const body = { type: 'approval.requested', approval: `${runId}-1`, previewHash: '', expiresAt: '2999' } as const;
+      logs.get(runId)?.push({ seq: 2, at: '2026-01-01T00:00:00.000Z', previous: 'h1', hash: 'h2', body });
+    },
     startRun(request) {
       const known_ = started.findIndex(({ interaction }) => interaction === request.interaction);
       if (known_ >= 0) return Promise.resolve({ state: getState(IDS[known_] ?? ''), duplicate: true });
@@ -186,7 +191,9 @@ export function fakeEngine(): FakeEngine {
       enroll: () => Promise.resolve({ uri: 'otpauth://totp/KeyBuzz', secret: 'GEZDGNBV' }),
       confirm: () => Promise.resolve(),
       forget: () => Promise.resolve(),
+      listLocked: unused,
     },
+    record: () => Promise.resolve(),
     audit: {
       entries: () => Promise.resolve({ entries: [], more: 0, isCut: false }),
       lines: () => Promise.resolve({ lines: [], isCut: false }),

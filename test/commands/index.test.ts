@@ -66,6 +66,7 @@ describe('a decision', () => {
   async function started(text = 'deploy redis') {
     const all = open();
     await all.slack('U0ANDRE', text);
+    all.engine.requestApproval('lusab-babad');
     return all;
   }
 
@@ -84,10 +85,12 @@ describe('a decision', () => {
   });
 
   it('is about the approval that the person saw', async () => {
-    const { engine, execute } = await started();
-    const identity = { via: 'slack' as const, userId: 'U0OLGA', teamId: 'T0' };
-    await execute('approve lusab-babad', { identity, channel: 'C0OPS', interaction: 'i', approval: 'lusab-babad-3' });
-    expect(engine.decisions[0]?.decision.approval).toBe('lusab-babad-3');
+    const { engine, slack } = await started();
+    expect((await catchError(slack('U0OLGA', 'approve lusab-babad lusab-babad-3'))).code).toBe(
+      'KEYBUZZ_APPROVAL_VOIDED',
+    );
+    await slack('U0OLGA', 'approve lusab-babad');
+    expect(engine.decisions).toMatchObject([{ decision: { approval: 'lusab-babad-1' } }]);
   });
 
   it('needs a reason to reject, and passes it on', async () => {

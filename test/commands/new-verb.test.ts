@@ -18,7 +18,7 @@ const uptime = verb({
   parameters: { host: HOST },
   examples: ['uptime redis-01'],
   prepare: (context, { host }, text) => ({
-    ...authorise(context, [{ verb: 'uptime', isRead: true, module: '', targets: [host] }], text),
+    ...authorise(context, [{ verb: 'uptime', module: '', targets: [host] }], text),
     run: () => ({ kind: 'inventory', title: text, hosts: [] }),
   }),
 });

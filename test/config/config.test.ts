@@ -235,8 +235,14 @@ describe('loadStartConfig', () => {
   it('gives each process only its own secrets', () => {
     const TOTP = { KEYBUZZ_TOTP_KEY: 'x'.repeat(32) };
     const { botEnv, workerEnv } = loadStartConfig({ ...SLACK, ...worker(), HCLOUD_TOKEN: 't', PATH: '/bin', ...TOTP });
-    expect(Object.keys(botEnv).sort()).toEqual(['KEYBUZZ_TOTP_KEY', 'PATH', 'SLACK_APP_TOKEN', 'SLACK_BOT_TOKEN']);
-    expect(Object.keys(workerEnv).sort()).toEqual(['HCLOUD_TOKEN', 'KEYBUZZ_CREDENTIALS', 'KEYBUZZ_SSH_KEY', 'PATH']);
+    expect(Object.keys(botEnv).sort()).toEqual(['PATH', 'SLACK_APP_TOKEN', 'SLACK_BOT_TOKEN']);
+    expect(Object.keys(workerEnv).sort()).toEqual([
+      'HCLOUD_TOKEN',
+      'KEYBUZZ_CREDENTIALS',
+      'KEYBUZZ_SSH_KEY',
+      'KEYBUZZ_TOTP_KEY',
+      'PATH',
+    ]);
   });
 
   it('gives the health endpoints different ports', () => {

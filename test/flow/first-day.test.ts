@@ -24,6 +24,11 @@ describe('the first day with a running fleet', () => {
   const approved = async (text: string) => setup.type('anne', 'approve', (await type(text)).runId);
   const runToEnding = async (text: string) => (await type(text)).reply?.state?.ending;
 
+  it('refuses a deploy over the containers, instead of pausing it', async () => {
+    const ending = await runToEnding('deploy redis --override no base');
+    expect(ending).toMatchObject({ ending: 'refused', fix: expect.stringContaining('Adopt the module') });
+  });
+
   it('ends an adoption that lacks its credentials, instead of pausing it', async () => {
     const file = join(platform.site.importDirectory, 'redis.env');
     renameSync(file, `${file}.away`);

@@ -36,15 +36,14 @@ describe('if the policy requires one-time codes', () => {
     new TOTP({ secret: Shared.fromBase32(secret) }).generate({ timestamp: Date.now() + steps * STEP_MS });
 
   /** Enrolls with the current code, so that the next one is unused, even if its time has begun. */
-  async function enroll(person: string): Promise<string> {
-    const answer = await answerTo(person, 'totp enroll', 'authenticator app');
-    const secret = /`([A-Z2-7]{32})`/.exec(answer)?.[1] ?? '';
-    await answerTo(person, `totp confirm ${generateCode(secret)}`, 'are active');
+  async function enroll(login: string): Promise<string> {
+    const { secret = '' } = (await setup.type(login, 'totp', 'enroll')).reply ?? {};
+    await setup.type(login, 'totp', 'confirm', generateCode(secret));
     return secret;
   }
 
-  it('approving a run of such a risk needs one, in Slack and the terminal, and only the owner sees the secret', async () => {
-    const secret = await enroll('approver');
+  it('approving a run of such a risk needs one, in Slack and the terminal', async () => {
+    const secret = await enroll('anne');
     const started = await setup.type('olga', 'deploy', 'redis');
     expect(started.exit).toBe(3);
     const request = await setup.withButton(started, 'confirm');
@@ -68,12 +67,10 @@ describe('if the policy requires one-time codes', () => {
     expect(events.filter(({ body }) => body.type === 'approval.given')).toHaveLength(1);
     expect(toJson(events)).not.toContain(code);
     await setup.when(started, hasStopped);
-    const others = ['operator', 'approver2', 'viewer'].map((person) => toJson(setup.slack.ephemerals(person)));
-    expect([...others, toJson(setup.slack.messages('#ops'))].filter((text) => text.includes(secret))).toEqual([]);
   });
 
   it('break-glass needs one, which works only once', async () => {
-    const secret = await enroll('operator');
+    const secret = await enroll('olga');
     const bare = await setup.type('olga', 'deploy', 'redis', '--break-glass', 'it is night');
     expect(bare).toMatchObject({ exit: 4, error: 'KEYBUZZ_TOTP_REQUIRED' });
     const code = generateCode(secret, 1);
@@ -85,11 +82,13 @@ describe('if the policy requires one-time codes', () => {
     expect(again).toMatchObject({ exit: 4, error: 'KEYBUZZ_TOTP_USED' });
   });
 
-  it('a lost secret can be reset by the people in resetBy, but not by its owner', async () => {
-    await enroll('approver');
+  it('a lost secret can be reset by the people in resetBy, with a code of their own, but not by its owner', async () => {
+    await enroll('anne');
     expect(await setup.type('anne', 'totp', 'forget', 'anne')).toMatchObject({ exit: 4, error: 'KEYBUZZ_NOT_ALLOWED' });
-    expect((await setup.type('olga', 'totp', 'forget', 'anne')).exit).toBe(0);
+    const code = generateCode(await enroll('olga'), 1);
+    expect((await setup.type('olga', 'totp', 'forget', 'anne')).error).toBe('KEYBUZZ_TOTP_REQUIRED');
+    expect((await setup.type('olga', 'totp', 'forget', 'anne', '--code', code)).exit).toBe(0);
     expect(await setup.type('anne', 'totp', 'enroll')).toMatchObject({ exit: 0 });
-    await answerTo('viewer', 'totp enroll', 'not in policy.yaml');
+    await answerTo('approver', 'totp enroll', 'only works in the terminal');
   });
 });

@@ -4,6 +4,7 @@ import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { toBotUrl } from '../../sandbox/redis.ts';
 import { startSlackSandbox, type SlackSandbox } from '../../sandbox/slack/index.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { openEngine, type Engine, type RunState } from '../../src/jobs/index.ts';
@@ -132,7 +133,6 @@ export async function openDeployment(options: DeploymentOptions): Promise<Deploy
   const shared: Record<string, string> = {
     PATH: process.env.PATH ?? '',
     TMPDIR: temporary,
-    REDIS_URL: redis.url,
     KEYBUZZ_INVENTORY: options.inventoryFile,
     KEYBUZZ_POLICY: policyFile,
     KEYBUZZ_SSH_PORT: `${options.sshPort ?? 22}`,
@@ -144,8 +144,14 @@ export async function openDeployment(options: DeploymentOptions): Promise<Deploy
     ...options.environment,
   };
   const own = {
-    bot: { SLACK_BOT_TOKEN: slack.botToken, SLACK_APP_TOKEN: slack.appToken, SLACK_API_URL: slack.apiUrl },
+    bot: {
+      REDIS_URL: toBotUrl(redis.url),
+      SLACK_BOT_TOKEN: slack.botToken,
+      SLACK_APP_TOKEN: slack.appToken,
+      SLACK_API_URL: slack.apiUrl,
+    },
     worker: {
+      REDIS_URL: redis.url,
       KEYBUZZ_SSH_KEY: options.sshKeyFile,
       KEYBUZZ_KNOWN_HOSTS: options.knownHostsFile,
       KEYBUZZ_CREDENTIALS: credentialsDirectory,

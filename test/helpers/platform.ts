@@ -3,11 +3,13 @@ import { pino } from 'pino';
 import { createSite, type Site } from '../../sandbox/demo/site.ts';
 import { startFleet, type Fleet } from '../../sandbox/fleet/index.ts';
 import type { HetznerSandbox } from '../../sandbox/hetzner/index.ts';
+import { toBotUrl } from '../../sandbox/redis.ts';
 import { startSlackSandbox, type Message, type SlackSandbox } from '../../sandbox/slack/index.ts';
 import { startBot } from '../../src/bot/app.ts';
 import { buildThread } from '../../src/bot/reporters/run-thread.ts';
-import { createExecute, type Execute } from '../../src/commands/index.ts';
+import { createExecute } from '../../src/commands/index.ts';
 import { parsePolicy } from '../../src/commands/policy/schema.ts';
+import { answerRequest, createRemoteExecute } from '../../src/commands/remote.ts';
 import { POLICY_VERBS } from '../../src/commands/verbs/index.ts';
 import { findApprovers } from '../../src/commands/visibility.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
@@ -15,6 +17,7 @@ import { Secret } from '../../src/core/secret.ts';
 import { loadInventory } from '../../src/inventory/index.ts';
 import { openEngine, type Closer, type Engine, type RunState } from '../../src/jobs/index.ts';
 import { startWorker, type WorkerSettings } from '../../src/jobs/start-worker.ts';
+import { openCommandClient, serveRequests } from '../../src/jobs/store/command-channel.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import { assembleScript } from '../../src/modules/index.ts';
 import type { JsonReply } from '../../src/terminal/json.ts';
@@ -37,6 +40,7 @@ approvals:
 breakGlass: { by: [everyone] }
 `;
 
+const logger = pino({ level: 'silent' });
 const PLAIN: Style = { columns: 100, isColour: false, timeZone: 'Europe/Paris' };
 const hashScript = (script: string) => assembleScript(script).hash;
 
@@ -52,7 +56,9 @@ export interface Typed {
   exit: number;
   runId: string;
   error: string | undefined;
-  reply: (Pick<Extract<JsonReply['reply'], { kind: 'started' }>, 'checklist'> & { state?: RunState }) | undefined;
+  reply:
+    | (Pick<Extract<JsonReply['reply'], { kind: 'started' }>, 'checklist'> & { state?: RunState; secret?: string })
+    | undefined;
 }
 
 /** A workspace, an engine and a worker, on a platform that several setups share. */
@@ -101,8 +107,6 @@ export async function openPlatform(modules: readonly Module[], morePolicy = ''):
   const fleet = await startFleet({ hosts, authorizedKey: site.publicKey });
   site.pinHosts(fleet.knownHosts);
   const endpoint = parseRedisUrl(redis.url);
-  const executeOn = (on: Engine): Execute =>
-    createExecute({ engine: on, inventory, policy: () => policy, modules, hashScript });
   const approvers = (state: RunState) => findApprovers(policy, state);
 
   async function openSetup(hetzner?: HetznerSandbox, monitor?: WorkerSettings['monitor']): Promise<Setup> {
@@ -131,6 +135,8 @@ export async function openPlatform(modules: readonly Module[], morePolicy = ''):
       });
     let worker = await open();
     closers.push(() => worker.close());
+    const execute = createExecute({ engine, inventory, policy: () => policy, modules, hashScript });
+    closers.push(serveRequests({ endpoint, prefix, ...PARTS }, (request) => answerRequest(execute, logger, request)));
     let typed = 0;
     const runs = followRuns({ slack, engine, defaultTimeoutMs: TIMEOUT_MS });
     return {
@@ -138,17 +144,20 @@ export async function openPlatform(modules: readonly Module[], morePolicy = ''):
       slack,
       engine,
       async openBot() {
-        const botEngine = openEngine({ endpoint, prefix, ...PARTS });
+        const asBot = { endpoint: parseRedisUrl(toBotUrl(redis.url)), prefix };
+        const botEngine = openEngine({ ...asBot, ...PARTS });
+        const workers = openCommandClient(asBot);
         const stop = await startBot({
           config: buildBotConfig(slack),
           engine: botEngine,
-          execute: executeOn(botEngine),
+          execute: createRemoteExecute(workers),
           findApprovers: approvers,
-          logger: pino({ level: 'silent' }),
+          logger,
           limits: NO_LIMITS,
         });
         const close = async () => {
           await stop();
+          workers.close();
           await botEngine.close();
         };
         closers.push(close);
@@ -156,7 +165,6 @@ export async function openPlatform(modules: readonly Module[], morePolicy = ''):
       },
       async type(login, ...args) {
         const written: string[] = [];
-        const execute = executeOn(engine);
         const interaction = `${prefix}-${(typed += 1)}`;
         const exit = await runTerminal([...args, '--json'], {
           execute: (text) => execute(text, { identity: { via: 'terminal', login }, channel: '', interaction }),

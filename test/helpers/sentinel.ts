@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Redis } from 'ioredis';
 import {
+  BOT_LOGIN,
   end,
   findRedisServer,
   freePort,
@@ -49,6 +50,7 @@ function sentinelConfig(port: number, directory: string, masterPort: number): st
     `sentinel down-after-milliseconds ${MASTER_NAME} ${DOWN_AFTER_MS}`,
     `sentinel failover-timeout ${MASTER_NAME} 10000`,
     `sentinel parallel-syncs ${MASTER_NAME} 1`,
+    `user ${BOT_LOGIN.join(' ')} +sentinel|get-master-addr-by-name +sentinel|sentinels`,
     '',
   ].join('\n');
 }

@@ -66,6 +66,18 @@ describe('keybuzz doctor', () => {
     expect([keys, readdirSync(real.credentialsDirectory)]).toEqual([[], []]);
   });
 
+  it("warns of a bot that shares the worker's users or secrets", async () => {
+    const shared = await openDeployment({ ...site, sshKeyFile: site.keyFile });
+    try {
+      await shared.start('bot', { REDIS_URL: shared.redis.url, HCLOUD_TOKEN: 'canary' });
+      expect(collectTexts(await diagnoseWith({ REDIS_URL: shared.redis.url }), 'warn').isolation).toMatch(
+        /can write runs.*no Unix user.*has HCLOUD_TOKEN.*no password.*no one-time code/,
+      );
+    } finally {
+      await shared.close();
+    }
+  });
+
   it('reports every failure at once', async () => {
     const diagnosis = await diagnoseWith({
       KEYBUZZ_POLICY: write('alone.yaml', ALONE),

@@ -17,6 +17,7 @@ export interface ActionContext extends ListenerContext {
   findApprovers: (state: RunState) => Approvers;
   /** Whether the run waits for this Slack user's approval. */
   mayDecide: (userId: string, run: RunState) => boolean;
+  maySee: (userId: string, run: RunState) => boolean;
 }
 
 type Arguments = SlackActionMiddlewareArgs<BlockAction> & AllMiddlewareArgs;
@@ -25,8 +26,7 @@ type Arguments = SlackActionMiddlewareArgs<BlockAction> & AllMiddlewareArgs;
 async function recordCommand(context: ActionContext, id: ActionId, click: Click): Promise<void> {
   const { triggerId: key, userId, teamId, channel, value } = click;
   if (click.responseUrl) context.responseUrls.remember(key, click.responseUrl);
-  // The approval's id goes with it: the click must not approve a plan that the person has not seen.
-  const text = id === 'approve' ? `approve ${value}` : toCommand({ id, value });
+  const text = toCommand({ id, value });
   const failure = await persistInteraction(context, {
     key,
     userId,
@@ -39,8 +39,7 @@ async function recordCommand(context: ActionContext, id: ActionId, click: Click)
 }
 
 /** All checks of a `status` run. */
-async function checksModal({ engine }: ActionContext, runId: string) {
-  const { plan, steps } = await engine.run(runId);
+function checksModal({ plan, steps }: RunState) {
   const module = findModule(plan.module);
   const results = steps.findLast(({ checks }) => checks.length > 0)?.checks ?? [];
   return module === undefined ? undefined : messageModal('Checks', checksMessage(module, results));
@@ -51,14 +50,15 @@ function planModal(run: RunState) {
   return messageModal(capitalise(run.plan.title), planMessage(run));
 }
 
-/** The form for an approval; it tells requesters when nobody else has reviewed their run. */
+/**
+ * The form for an approval; it tells requesters when nobody else has reviewed their run. Undefined if they can't approve:
+ * the command then gives the reason.
+ */
 function approvalModal(context: ActionContext, run: RunState, { value, userId }: Click) {
-  const { isAlone, isSelfAllowed, needsCode, mention } = context.findApprovers(run);
+  const { isAlone, isSelfAllowed, needsCode } = context.findApprovers(run);
   const isOwn = isSelfAllowed && run.person.slack === userId;
-  if (!isOwn && !context.mayDecide(userId, run)) {
-    return messageModal('Approve', { mark: 'failed', title: say`Only ${mention} can approve this` });
-  }
-  const isUnreviewed = isOwn && !isAlone && run.approval?.given.length === 0;
+  if (run.approval?.decision !== 'pending' || (!isOwn && !context.mayDecide(userId, run))) return undefined;
+  const isUnreviewed = isOwn && !isAlone && run.approval.given.length === 0;
   return confirmModal(value, run, { isUnreviewed, needsCode });
 }
 
@@ -76,14 +76,24 @@ async function modalFor(context: ActionContext, id: ActionId, click: Click) {
     case 'plan':
       return planModal(await context.engine.run(run));
     case 'checks':
-      return checksModal(context, value);
+      return checksModal(await context.engine.run(run));
     default:
       return undefined;
   }
 }
 
+/** True for a button that shows a part of a run that this person may not see. */
+async function isHidden(context: ActionContext, id: ActionId, { userId, value }: Click): Promise<boolean> {
+  return ['plan', 'checks', 'who'].includes(id) && !context.maySee(userId, await context.engine.run(value));
+}
+
 async function act(context: ActionContext, id: ActionId, click: Click): Promise<void> {
   try {
+    if (await isHidden(context, id, click)) {
+      // Refused and logged like the typed command.
+      await recordCommand(context, 'plan', click);
+      return;
+    }
     if (id === 'who') {
       const { mention } = context.findApprovers(await context.engine.run(click.value));
       await replyToClick(context, click, { title: say`${mention} can approve this` });

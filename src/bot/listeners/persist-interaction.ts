@@ -2,8 +2,7 @@ import type { Logger } from 'pino';
 import * as z from 'zod';
 import type { Clock } from '../../core/clock.ts';
 import { RedisReplyError, explainError } from '../../core/errors.ts';
-import { wellFormedText } from '../../core/text.ts';
-import type { Engine, Interaction } from '../../jobs/index.ts';
+import { type Engine, Interaction } from '../../jobs/index.ts';
 import type { SlackClients } from '../connection/clients.ts';
 import type { ResponseUrls } from '../connection/response-urls.ts';
 
@@ -19,41 +18,21 @@ export interface PersistContext {
   logger: Logger;
 }
 
-/** More than the parser accepts, so that a text that was cut here is still refused as too long. */
-const TEXT_CHARACTERS_MAX = 5000;
-
-const id = z.string().regex(/^[A-Z0-9]{0,40}$/);
-
-/** Validates an interaction: it is stored for a day, and its values become part of keys, logs and messages. */
-const ValidInteraction = z.object({
-  // Slack's ids are ASCII. `max` alone would count an emoji as one character.
-  key: z.string().regex(/^[!-~]{1,300}$/),
-  userId: id.min(2),
-  teamId: id,
-  channel: id,
-  thread: z
-    .string()
-    .regex(/^\d{1,20}\.\d{1,10}$/)
-    .optional(),
-  text: z.string().transform((text) => wellFormedText(text.slice(0, TEXT_CHARACTERS_MAX))),
-});
-
 /** The Redis write before an ack. A timeout has its own text, since the write may still succeed. */
 export async function persistInteraction(
   { engine, clock, logger }: PersistContext,
   interaction: Interaction,
 ): Promise<PersistFailure> {
-  const parsed = ValidInteraction.safeParse(interaction);
+  const parsed = Interaction.safeParse(interaction);
   if (!parsed.success) {
     logger.warn({ failure: z.prettifyError(parsed.error) }, "can't read an interaction");
     return { text: "Slack sent something that KeyBuzz can't read. Nothing was done." };
   }
-  const { text } = parsed.data;
   const deadline = new AbortController();
   const late = clock
     .sleep(PERSIST_DEADLINE_MS, deadline.signal)
     .then((): PersistFailure => ({ text: 'Not sure this was saved. Check `runs` before you try again.' }));
-  const written = engine.persistInteraction({ ...interaction, text }).then(
+  const written = engine.persistInteraction(parsed.data).then(
     (): PersistFailure => undefined,
     (error: unknown): PersistFailure => {
       logger.error({ err: error, user: interaction.userId }, 'interaction not recorded');

@@ -1,8 +1,10 @@
 import type { Logger } from 'pino';
+import { WAIT_MINUTES, type ExecuteRemotely } from '../../commands/remote.ts';
 import type { Clock } from '../../core/clock.ts';
 import { CommandError, ExternalError, KeybuzzError, RefusedError } from '../../core/errors.ts';
 import type { Engine, Interaction, RunState } from '../../jobs/index.ts';
 import { messageFor, type Message } from '../../presenters/message/message.ts';
+import { quoted } from '../../presenters/message/rich-text.ts';
 import { errorMessage, replyMessage } from '../../presenters/reply-messages.ts';
 import type { Reply } from '../../presenters/reply.ts';
 import type { SlackClients } from '../connection/clients.ts';
@@ -15,33 +17,10 @@ import { textOnly } from '../reporters/messages.ts';
 import type { MayUse } from '../reporters/private-reply.ts';
 import { slackMessage, type SlackMessage } from '../views/slack-message.ts';
 
-/** The person who gave the command, as identified by Slack. */
-export interface SlackIdentity {
-  via: 'slack';
-  userId: string;
-  teamId: string;
-  /** The bot's own workspace. */
-  homeTeam: string;
-}
-
-/** Executes one command text for one person; throws KeybuzzError. The same `interaction` never does anything twice. */
-export type Execute = (
-  text: string,
-  context: {
-    identity: SlackIdentity;
-    channel: string;
-    /** Ts of the thread it was typed in. */
-    thread?: string;
-    interaction: string;
-    /** Id of the approval on the clicked button, so that an old button can't decide a newer approval. */
-    approval?: string;
-  },
-) => Promise<Reply>;
-
 export interface InteractionParts {
   engine: Pick<Engine, 'run' | 'messageRefs' | 'alerts'>;
   rateLimits: RateLimits;
-  execute: Execute;
+  execute: ExecuteRemotely;
   workspace: Workspace;
   mayUse: MayUse;
   clients: SlackClients;
@@ -54,25 +33,6 @@ export interface InteractionParts {
 /** Bridges a short outage of Redis, so that the person gets an answer instead of an error. */
 const ATTEMPTS = 3;
 const PAUSE_MS = 1000;
-
-/**
- * A click on Approve carries the id of its approval, `approve <run> <approval>`; so does the form for a one-time code,
- * which adds the code. Separates the id from the command that a person would type. Throws RefusedError when the run has
- * a newer approval.
- */
-async function readClick(
-  engine: InteractionParts['engine'],
-  text: string,
-): Promise<{ text: string; approval?: string }> {
-  const [, runId, clicked, code = ''] = /^approve (\S+) (\S+)( --code \d+)?$/.exec(text) ?? [];
-  if (runId === undefined || clicked === undefined) return { text };
-  const { approval } = await engine.run(runId);
-  if (approval === undefined || approval.id === clicked) return { text: `approve ${runId}${code}`, approval: clicked };
-  throw new RefusedError('The plan has changed.', {
-    code: 'KEYBUZZ_PROMPT_OUTDATED',
-    fix: 'Review the new one.',
-  });
-}
 
 /** The channel where a run is reported; empty: nowhere yet. */
 async function findRunChannel(
@@ -115,29 +75,38 @@ async function isShown(
   }
 }
 
+function reportWait(parts: InteractionParts, interaction: Interaction): void {
+  const message = slackMessage({
+    mark: 'waiting',
+    title: ['No worker is responding'],
+    lines: [quoted(`Your command waits for ${WAIT_MINUTES} min. Check \`systemctl status keybuzz\` on its host.`)],
+  });
+  respond(parts, interaction, message).catch((err: unknown) => parts.logger.warn({ err }, "can't reply to the person"));
+}
+
 /**
- * Undefined when there is nothing to say. Throws only ExternalError, after which it can be repeated:
+ * Undefined when there is nothing to say. Throws only ExternalError, or because the bot stops. It can then be repeated:
  * everything here is idempotent by the interaction's key.
  */
 async function answerOnce(parts: InteractionParts, interaction: Interaction): Promise<Message | undefined> {
-  const { engine, execute, logger, workspace } = parts;
-  const { key, userId, teamId, channel, thread } = interaction;
+  const { engine, execute, logger, workspace, signal } = parts;
+  const { key, userId, teamId, channel, thread, text } = interaction;
   const where = thread === undefined ? { channel } : { channel, thread };
   try {
     await assertOwnButton(engine, interaction);
-    const { text, ...approval } = await readClick(engine, interaction.text);
-    const identity: SlackIdentity = {
-      via: 'slack',
+    const identity = {
+      via: 'slack' as const,
       userId,
       teamId: resolveTeam(workspace, teamId),
       homeTeam: workspace.team,
     };
-    const reply = await execute(text, { identity, ...where, interaction: key, ...approval });
+    const onWait = () => reportWait(parts, interaction);
+    const reply = await execute(text, { identity, ...where, interaction: key }, { onWait, signal });
     if (reply.kind === 'audit-export') await putExport(parts, interaction, reply);
     return (await isShown(engine, interaction, reply)) ? undefined : replyMessage(reply);
   } catch (error) {
-    if (error instanceof ExternalError) throw error;
-    const command = interaction.text.replace(/\s[`*_]*--code[\s=]+\S+/, '');
+    if (error instanceof ExternalError || error === signal.reason) throw error;
+    const command = text.replace(/\s[`*_]*--code[\s=]+\S+/, '');
     if (!(error instanceof KeybuzzError)) logger.error({ err: error, command }, 'command crashed');
     // A button can't carry a command that begins with formatting.
     return errorMessage(error, /^[a-z]/i.test(command) ? command : '');
@@ -209,7 +178,7 @@ async function respond(parts: InteractionParts, interaction: Interaction, messag
   }
 }
 
-/** The handler for `engine.consumeInteractions`: executes a command and shows the answer only to the person. */
+/** The handler for `engine.consumeInteractions`: has a worker execute a command, and shows the answer only to the person. */
 export function createInteractionHandler(parts: InteractionParts): (interaction: Interaction) => Promise<void> {
   return async (interaction) => {
     const message = await answer(parts, interaction);

@@ -1,5 +1,6 @@
 import { LRUCache } from 'lru-cache';
 import type { Logger } from 'pino';
+import type { Readable } from '../../commands/visibility.ts';
 import type { Clock } from '../../core/clock.ts';
 import { hashJson } from '../../core/hash.ts';
 import type { Closer, Engine, RunState } from '../../jobs/index.ts';
@@ -24,12 +25,7 @@ export interface Rights {
   /** Whether the run waits for this person's decision. */
   mayDecide(who: Who, run: RunState): boolean;
   /** What they may read: the tab shows nothing that `status`, `alerts` or `runs` would refuse them. */
-  mayRead(who: Who): {
-    modules: string[];
-    alerts: boolean;
-    runs: boolean;
-    howToBeMapped: string | undefined;
-  };
+  mayRead(who: Who): Readable;
   /** Whether they may use a command: private messages have no other buttons. */
   mayUse(who: Who, command: string): boolean;
 }
@@ -95,7 +91,7 @@ interface Viewer {
   shown: string;
 }
 
-const NOTHING = { modules: [], alerts: false, runs: false, howToBeMapped: undefined };
+const NOTHING: Readable = { modules: [], alert: () => false, run: () => false, howToBeMapped: undefined };
 
 /** One person's tab: what they may read, and what waits for them. */
 function homeFor(
@@ -107,10 +103,12 @@ function homeFor(
   const may = rights?.mayRead(who) ?? NOTHING;
   const mayUse = (command: string) => rights?.mayUse(who, command) === true;
   return {
-    waiting: waiting.filter(({ run }) => (run.status === 'paused' ? may.runs : rights?.mayDecide(who, run) === true)),
-    alerts: may.alerts ? alerts : [],
+    waiting: waiting.filter(({ run }) =>
+      run.status === 'paused' ? may.run(run) : rights?.mayDecide(who, run) === true,
+    ),
+    alerts: alerts.filter(({ subject }) => may.alert(subject)),
     services: services.filter(({ module }) => may.modules.includes(module)),
-    lastChange: may.runs ? lastChange : undefined,
+    lastChange: lastChange !== undefined && may.run(lastChange.run) ? lastChange : undefined,
     may: { deploy: mayUse('deploy'), failover: mayUse('failover'), acknowledge: mayUse('ack') },
     howToBeMapped: may.howToBeMapped,
   };

@@ -1,7 +1,7 @@
 import type { InputBlock, ModalView, PlainTextOption } from '@slack/types';
 import type { RunState } from '../../jobs/index.ts';
 import type { Message } from '../../presenters/message/message.ts';
-import { confirmMessage } from '../../presenters/run/plan.ts';
+import { confirmMessage, nameToConfirm } from '../../presenters/run/plan.ts';
 import { chooseWords } from '../../presenters/run/words.ts';
 import { plain } from './mrkdwn.ts';
 import { slackMessage } from './slack-message.ts';
@@ -178,9 +178,9 @@ export function confirmModal(
   { isUnreviewed, needsCode }: { isUnreviewed: boolean; needsCode: boolean },
 ): ModalView {
   const { start } = chooseWords(state);
-  const { approval, gate } = state;
+  const { approval } = state;
   const isLast = (approval?.given.length ?? 0) + 1 >= (approval?.needed ?? 1);
-  const name = gate.risk === 'destructive' ? state.plan.subject : '';
+  const name = nameToConfirm(state);
   const input = (id: string, label: string, maxLength: number): InputBlock => ({
     type: 'input',
     block_id: id,
@@ -207,11 +207,11 @@ export function confirmCommand(
   metadata: string,
   given: { name: string; code: string | undefined },
 ): { command: string } | { problem: string; field?: string } {
-  const [run = '', approval = '', ...words] = metadata.split(' ');
-  const name = words.join(' ');
+  const [run = '', approval = '', name = ''] = metadata.split(' ');
   const code = given.code?.replace(/\s+/g, '');
   if (given.name.trim().toLowerCase() !== name.toLowerCase()) return { problem: `Type ${name}` };
-  if (code === undefined) return { command: `approve ${run} ${approval}` };
+  const confirm = name === '' ? '' : ` --confirm ${name}`;
+  if (code === undefined) return { command: `approve ${run} ${approval}${confirm}` };
   if (!/^\d{6}$/.test(code)) return { problem: 'A one-time code has six digits', field: CONFIRM_MODAL.code };
-  return { command: `approve ${run} ${approval} --code ${code}` };
+  return { command: `approve ${run} ${approval} --code ${code}${confirm}` };
 }

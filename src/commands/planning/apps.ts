@@ -1,12 +1,12 @@
 import { readStep, releaseSteps, type AppTarget, type ReleaseRequest } from '../../modules/apps/app-steps.ts';
 import { APPS_MODULE, splitName } from '../../modules/contract/apps.ts';
-import { isChange, targetsOfStep, type Plan, type Step } from '../../modules/contract/plan.ts';
+import { isChange, type Plan, type Step } from '../../modules/contract/plan.ts';
 import { planRequest, type PlannedRun, type PlanSources } from './plan.ts';
 
 /** Lists the apps of all namespaces. */
 export function planApps(sources: PlanSources): PlannedRun {
-  const { plan, requests } = planRequest({ verb: 'status', module: APPS_MODULE }, sources);
-  return { plan: { ...plan, title: 'apps', verb: 'apps' }, requests };
+  const { plan } = planRequest({ verb: 'status', module: APPS_MODULE }, sources);
+  return { plan: { ...plan, title: 'apps', verb: 'apps' } };
 }
 
 /**
@@ -36,8 +36,7 @@ function planOnApp(verb: string, target: AppTarget, steps: Step[], tag = ''): Pl
     isRefusable: true,
     isJudgedByScripts: true,
   };
-  const targets = [...new Set(steps.flatMap(targetsOfStep))];
-  return { plan, requests: [{ verb, ...(isRead && { isRead }), module: APPS_MODULE, namespace, targets }] };
+  return { plan };
 }
 
 /** `status <app>` or `logs <app>`. */

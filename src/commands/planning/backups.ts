@@ -1,7 +1,7 @@
 import { CommandError } from '../../core/errors.ts';
 import { BACKUP, restoreSteps, type RestoreRequest } from '../../modules/backup/index.ts';
 import { listSources, OFF_SITE, OWN_STATE, type Source } from '../../modules/backup/sources.ts';
-import { targetsOfStep, type Plan } from '../../modules/contract/plan.ts';
+import { highestRisk, targetsOfStep, type Plan } from '../../modules/contract/plan.ts';
 import { suggestion } from '../grammar/suggest.ts';
 import { planRequest, type PlannedRun, type PlanSources } from './plan.ts';
 
@@ -52,10 +52,10 @@ export function planWithSource(
   }
   refuseRecovery(`${verb} ${source}`);
   const target = source === '' ? '' : findSource(source, sources).name;
-  const { plan, requests } = planRequest({ verb, module, target }, sources);
-  if (verb === 'status') return { plan: { ...plan, subject: target || BACKUP }, requests };
+  const { plan } = planRequest({ verb, module, target }, sources);
+  if (verb === 'status') return { plan: { ...plan, subject: target || BACKUP } };
   const title = verb === 'backup' ? `backup ${target || 'all'}` : plan.title;
-  return { plan: { ...plan, title, subject: target || 'all sources', locks: [], isRefusable: true }, requests };
+  return { plan: { ...plan, title, subject: target || 'all sources', locks: [], isRefusable: true } };
 }
 
 /** The plan of `restore`. It needs the rights and approvals of both `backup` and the source's module. Throws CommandError. */
@@ -64,7 +64,7 @@ export function planRestore(name: string, request: Omit<RestoreRequest, 'source'
   const source = findSource(name, sources);
   const steps = restoreSteps(sources.modules, sources.inventory, { ...request, source });
   const cluster = request.isCopy ? undefined : sources.modules.find((module) => module.name === source.name);
-  const approvalModules = [...new Set([BACKUP, source.module])];
+  const hosts = [...steps.flatMap(targetsOfStep), ...source.hosts.map((host) => host.name)];
   const plan: Plan = {
     title: `restore ${name}${request.isCopy ? ' --copy' : ''}`,
     verb: 'restore',
@@ -75,8 +75,8 @@ export function planRestore(name: string, request: Omit<RestoreRequest, 'source'
     locks: request.isCopy ? [] : [BACKUP, ...(cluster === undefined ? [] : [cluster.name])],
     ...(!request.isCopy && cluster === undefined && { host: { name: source.hosts[0]?.name ?? name, goesDown: false } }),
     isRefusable: true,
-    approvalModules,
+    // Even a copy, which touches none of the source's hosts, exposes its data.
+    scopes: [BACKUP, source.module].map((module) => ({ verb: 'restore', module, hosts, risk: highestRisk(steps) })),
   };
-  const targets = [...new Set([...steps.flatMap(targetsOfStep), ...source.hosts.map((host) => host.name)])].sort();
-  return { plan, requests: approvalModules.map((module) => ({ verb: 'restore', module, targets })) };
+  return { plan };
 }

@@ -1,7 +1,6 @@
 import { CommandError } from '../../core/errors.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import type { Plan, Step } from '../../modules/contract/plan.ts';
-import type { AccessRequest } from '../policy/rules.ts';
 import { describeMembership, locksOn, modulesOn } from './power.ts';
 import type { PlanSources } from './stages.ts';
 
@@ -29,7 +28,7 @@ export function planEmergency(
   lost: string,
   steps: readonly Step[],
   sources: PlanSources,
-): { plan: Plan; requests: AccessRequest[] } {
+): { plan: Plan } {
   refuseUnlessPossible(module, lost, steps);
   const affected = modulesOn({ name: lost }, sources);
   const locks = [...new Set([...locksOn(affected), ...module.locks])].sort();
@@ -45,9 +44,5 @@ export function planEmergency(
     host: { name: lost, goesDown: true },
     steps: steps.map(explained),
   };
-  const targets = module.hosts(sources.inventory).map(({ name }) => name);
-  return {
-    plan,
-    requests: [{ verb: 'failover', module: module.name, targets: [...new Set([lost, ...targets])].sort() }],
-  };
+  return { plan };
 }

@@ -5,18 +5,15 @@ import { isChange, type Plan, type Step } from '../../modules/contract/plan.ts';
 import { whatWorksOn } from '../../modules/contract/adopted.ts';
 import { checksStep } from '../../modules/shared/steps.ts';
 import { ALL } from '../grammar/spec.ts';
-import type { AccessRequest } from '../policy/rules.ts';
 import { planEmergency } from './emergency-failover.ts';
 import { KNOWN_HOSTS_LOCK, requestOnLock } from './lock-names.ts';
-import { planAll, planChecklist, requirementSteps, listTargets, type PlanSources } from './stages.ts';
+import { planAll, planChecklist, requirementSteps, type PlanSources } from './stages.ts';
 
-/** A plan, and what it would touch. */
+/** A plan, and whether to apply it. */
 export interface PlannedRun {
   plan: Plan;
   /** Show what would change and end there. */
   previewOnly?: true;
-  /** What the policy must allow: all of it. */
-  requests: AccessRequest[];
 }
 
 /** A command for one module or for all of them. */
@@ -100,13 +97,15 @@ export function planRequest(request: ModuleRequest, sources: PlanSources): Plann
   const preview = requested === 'plan' ? { previewOnly: true as const } : {};
   if (request.module === ALL) {
     if (flagIn(request) !== '') throw unsupportedFlag(request);
-    return { ...planAll(requested === 'plan' ? 'plan' : 'deploy', sources, override), ...preview };
+    return { ...planAll(sources, override), ...preview };
   }
   if (requested === 'validate' && request.module === '') return planChecklist(sources);
   const { inventory, modules } = sources;
   const module = findModule(request.module, modules);
   const verb = requested === 'plan' ? 'deploy' : requested;
   const steps = stepsFor(verb, request, module, sources);
+  // Throws if the inventory lacks them, which the steps of `status` don't notice.
+  module.hosts(inventory);
   if (emergency !== undefined) return planEmergency(module, emergency, steps, sources);
   const isRepair = verb === 'deploy' && module.isAdopted === true;
   const plan: Plan = {
@@ -121,11 +120,9 @@ export function planRequest(request: ModuleRequest, sources: PlanSources): Plann
     ...(verb === 'repair' ? { repairTarget: target } : {}),
     ...(isRepair ? { ifUnchanged: { reason: NOT_OURS, fix: whatWorksOn(module) } } : {}),
   };
-  const isRead = requested === 'plan' || requested === 'status' ? { isRead: true as const } : {};
   return {
     plan: override === undefined ? plan : { ...plan, override: { reason: override } },
     ...preview,
-    requests: [{ verb: requested, ...isRead, module: module.name, targets: listTargets(module, steps, inventory) }],
   };
 }
 
@@ -137,7 +134,7 @@ export function planEnroll(host: string, { inventory }: Pick<PlanSources, 'inven
   const steps: Step[] = [{ kind: 'enroll', id: 'enroll', title, risk: 'disruptive', hosts, onlyNew }];
   const subject = onlyNew ? 'all new hosts' : host;
   const plan: Plan = { title: `enroll ${host}`, verb: 'enroll', subject, module: '', steps, locks: [KNOWN_HOSTS_LOCK] };
-  return { plan, requests: [{ verb: 'enroll', module: '', targets: hosts }] };
+  return { plan };
 }
 
 /**
@@ -149,7 +146,7 @@ export function planForceUnlock(verb: string, lock: string, sources: PlanSources
   const title = `Unlock ${lock} by force`;
   const steps: Step[] = [{ kind: 'force-unlock', id: 'force-unlock', title, risk: 'disruptive', lock }];
   const plan: Plan = { title: `unlock ${lock} --force`, verb, subject: lock, module: request.module, steps, locks: [] };
-  return { plan, requests: [request] };
+  return { plan };
 }
 
 /** SHA-256 (hex) of a plan including its script hashes. An approval applies to this hash only. */

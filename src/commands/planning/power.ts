@@ -5,7 +5,6 @@ import { type Module, type Restarted, hostsOfModule } from '../../modules/contra
 import type { HetznerStep, Plan, Step } from '../../modules/contract/plan.ts';
 import { findOrchestrator } from '../../modules/shared/roles.ts';
 import { BOOT_SCRIPT, checksStep, expandTask, type ScriptTask } from '../../modules/shared/steps.ts';
-import type { AccessRequest } from '../policy/rules.ts';
 import type { PlanSources } from './stages.ts';
 
 /** For the host to stop its services, and for Hetzner to carry out the request. */
@@ -125,7 +124,7 @@ function resetSteps({ name, privateIp }: Host, modules: readonly Module[], sourc
 export function planPower(
   { host: name, isHard }: { host: string; isHard: boolean },
   sources: PlanSources,
-): { plan: Plan; requests: AccessRequest[] } {
+): { plan: Plan } {
   const { inventory } = sources;
   const host = hostNamed(inventory, name);
   if (host === undefined || findOrchestrator(inventory)?.name === name) {
@@ -156,5 +155,5 @@ export function planPower(
     host: { name, goesDown: true },
     isRefusable: !isHard,
   };
-  return { plan, requests: [{ verb, module: '', targets: [name] }] };
+  return { plan };
 }

@@ -8,7 +8,6 @@ import { hostServices } from '../../modules/services/index.ts';
 import { findOrchestrator } from '../../modules/shared/roles.ts';
 import { checksStep, expandTask, type ScriptTask } from '../../modules/shared/steps.ts';
 import { ALL } from '../grammar/spec.ts';
-import { listRollingRequests } from '../policy/request-context.ts';
 import type { PlannedRun, PlanSources } from './plan.ts';
 import { checksAround, locksOn, modulesOn, rebootRequirement, rebootSteps, withLifeCycle } from './power.ts';
 
@@ -132,7 +131,6 @@ function planTurns(
       };
       return { stage, steps };
     });
-  const modules = hosts.flatMap((host) => listClusters(host, sources));
   const plan: Plan = {
     ...command,
     module: hostServices.name,
@@ -140,9 +138,8 @@ function planTurns(
     stages: turns.map(({ stage }) => stage),
     locks,
     isJudgedByScripts: true,
-    approvalModules: [...new Set([...modules, hostServices].map(({ name }) => name))],
   };
-  return { plan, requests: listRollingRequests(plan) };
+  return { plan };
 }
 
 /** The hosts on which a module runs something. Throws ConfigError when the inventory lacks them. */

@@ -24,20 +24,16 @@ function serviceStep({ host, service }: Target, { inventory }: PlanSources, task
   return expandTask({ ...task, on }, { name: module, inputs: { SERVICE_NAME: service } });
 }
 
-function planRead(
-  { title, verb, subject }: Pick<Plan, 'title' | 'verb' | 'subject'>,
-  step: Step,
-  targets: string[],
-): PlannedRun {
+function planRead({ title, verb, subject }: Pick<Plan, 'title' | 'verb' | 'subject'>, step: Step): PlannedRun {
   const plan: Plan = { title, verb, subject, module, steps: [step], locks: [] };
-  return { plan, requests: [{ verb, isRead: true, module, targets }] };
+  return { plan };
 }
 
 /** Lists the services of a host; of all hosts when `host` is empty. */
 export function planServices(host: string, { inventory }: PlanSources): PlannedRun {
   const hosts = host === '' ? inventory.hosts.map(({ name }) => name) : [host];
   const command = { title: `services ${host}`.trim(), verb: 'services', subject: host || 'the platform' };
-  return planRead(command, { ...checksStep('checks', 'List the services', [], 0), hosts }, hosts);
+  return planRead(command, { ...checksStep('checks', 'List the services', [], 0), hosts });
 }
 
 /** Reads the end of a service's log. */
@@ -52,7 +48,7 @@ export function planLogs({ host, service }: Target, sources: PlanSources): Plann
     timeoutSeconds: 30,
     redactsAll: true,
   });
-  return planRead({ title: `logs ${host} ${service}`, verb: 'logs', subject: `${service} on ${host}` }, step, [host]);
+  return planRead({ title: `logs ${host} ${service}`, verb: 'logs', subject: `${service} on ${host}` }, step);
 }
 
 /**
@@ -87,8 +83,6 @@ export function planRestart({ host, service }: Target, sources: PlanSources): Pl
     isRefusable: true,
     // What else was wrong on the host is not the restart's fault. If anything gets worse, the run is paused.
     isJudgedByScripts: true,
-    // The service may be a node of any module on its host.
-    approvalModules: checked.map(({ name }) => name),
   };
-  return { plan, requests: checked.map(({ name }) => ({ verb: 'restart', module: name, targets: [host] })) };
+  return { plan };
 }

@@ -12,7 +12,6 @@ import {
 } from '../../modules/contract/plan.ts';
 import { isUnused } from '../../modules/shared/roles.ts';
 import { checksStep } from '../../modules/shared/steps.ts';
-import type { AccessRequest } from '../policy/rules.ts';
 
 /** What plans are made from. */
 export interface PlanSources {
@@ -25,12 +24,6 @@ const SETTLING_SECONDS = 60;
 
 /** Id of the step that reports what only the worker knows. */
 const FAILOVER_HISTORY = 'failover-history';
-
-/** Sorted names of all hosts that a module's plan checks or changes. */
-export function listTargets(module: Module, steps: readonly Step[], inventory: Inventory): string[] {
-  const hosts = [...module.hosts(inventory).map(({ name }) => name), ...steps.flatMap(targetsOfStep)];
-  return [...new Set(hosts)].sort();
-}
 
 /** The checks of a required module. Modules that are checked per host are only checked on the hosts of these steps. */
 function requirement(required: Module, steps: readonly Step[], override: string | undefined): ChecksStep {
@@ -124,27 +117,18 @@ function deployStage(module: Module, sources: PlanSources, override: string | un
 /**
  * `deploy all`: each module after those it requires. Throws DefectError for a circle, ConfigError for lacking hosts.
  */
-export function planAll(
-  verb: 'deploy' | 'plan',
-  sources: PlanSources,
-  override: string | undefined,
-): { plan: Plan; requests: AccessRequest[] } {
+export function planAll(sources: PlanSources, override: string | undefined): { plan: Plan } {
   const ordered = sortByRequirements(sources.modules.filter((module) => hasStage(module) && !module.isDeployedAlone));
   const staged = ordered.map((module) =>
     canDeploy(module) ? deployStage(module, sources, override) : checkStage(module, override),
   );
-  const requests = ordered.map((module, index) => {
-    const needed = canDeploy(module) ? verb : 'status';
-    const targets = listTargets(module, staged[index]?.steps ?? [], sources.inventory);
-    return { verb: needed, ...(needed === 'deploy' ? {} : { isRead: true as const }), module: module.name, targets };
-  });
   const command = { title: 'deploy all', verb: 'deploy', subject: 'all modules' };
   const plan: Plan = { ...planOfStages(command, staged), isInstallation: true };
-  return { plan: override === undefined ? plan : { ...plan, override: { reason: override } }, requests };
+  return { plan: override === undefined ? plan : { ...plan, override: { reason: override } } };
 }
 
 /** `validate`: every module's checks, and what only the worker knows. */
-export function planChecklist({ modules, inventory }: PlanSources): { plan: Plan; requests: AccessRequest[] } {
+export function planChecklist({ modules, inventory }: PlanSources): { plan: Plan } {
   // What `deploy all` can do without must not make the whole checklist fail for lack of hosts.
   const isLeftOut = ({ isDeployedAlone, roles = {} }: Module) => isDeployedAlone && isUnused(roles, inventory);
   const staged = sortByRequirements(modules.filter((module) => hasStage(module) && !isLeftOut(module))).map((module) =>
@@ -169,8 +153,6 @@ export function planChecklist({ modules, inventory }: PlanSources): { plan: Plan
       },
     ],
   };
-  const targets = inventory.hosts.map(({ name }) => name).sort();
-  const requests = [{ verb: 'status', isRead: true as const, module: '', targets }];
   const command = { title: 'validate', verb: 'validate', subject: 'the platform' };
-  return { plan: planOfStages(command, [...staged, failoverHistory]), requests };
+  return { plan: planOfStages(command, [...staged, failoverHistory]) };
 }

@@ -1,6 +1,6 @@
-import { approvalEvent, type Decision } from '../../jobs/approvals/decisions.ts';
 import { codeMissing } from '../../jobs/approvals/totp.ts';
 import type { RunState } from '../../jobs/run/state.ts';
+import { riskAtLeast } from '../../modules/contract/plan.ts';
 import type { RequestContext } from './request-context.ts';
 import type { Policy } from './schema.ts';
 
@@ -18,18 +18,12 @@ export function requireCode({ code, usage }: GivenCode): void {
 /** Uses up the code. Throws RefusedError when it is missing or wrong. */
 export async function takeCode({ engine, actor, caller }: RequestContext, given: GivenCode): Promise<void> {
   requireCode(given);
-  await engine.totp.check({ person: actor.person, code: given.code ?? '', interaction: caller.interaction });
+  // The bot chooses the interaction, and could otherwise use one code for many commands.
+  const interaction = `${caller.interaction} ${given.usage}`;
+  await engine.totp.check({ person: actor.person, via: actor.via, code: given.code ?? '', interaction });
 }
 
-/** Whether approving such a run needs a code. */
+/** Whether approving such a run needs a code. A risk includes the higher ones. */
 export function needsCode({ totp }: Policy, { gate }: Pick<RunState, 'gate'>): boolean {
-  return totp.risks.some((risk) => risk === gate.risk);
-}
-
-/**
- * True when this approval needs a code: the policy wants one, and the approval wasn't recorded before. Throws
- * RefusedError for an approval that is refused even with a code.
- */
-export function approvalNeedsCode({ policy, engine }: RequestContext, run: RunState, decision: Decision): boolean {
-  return needsCode(policy, run) && approvalEvent(run, decision, engine.nowMs()) !== undefined;
+  return totp.risks.some((risk) => riskAtLeast(gate.risk, risk));
 }

@@ -3,17 +3,7 @@ import type { Inventory } from '../../inventory/index.ts';
 import type { Engine } from '../../jobs/engine.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import type { Module } from '../../modules/contract/module.ts';
-import {
-  highestRisk,
-  isChange,
-  isRolling,
-  type Plan,
-  type Step,
-  listStages,
-  stepsOfStage,
-  BOT_ITSELF,
-  targetsOfStep,
-} from '../../modules/contract/plan.ts';
+import { highestRisk, type Plan } from '../../modules/contract/plan.ts';
 import {
   listApprovalSubjects,
   explainGrant,
@@ -26,6 +16,7 @@ import {
   type Permission,
   type AccessRequest,
 } from './rules.ts';
+import { listRequests, maySeeRun } from './run-rights.ts';
 import type { Policy } from './schema.ts';
 
 /** Who gives a command: a Slack user, or a login user at the terminal. */
@@ -37,7 +28,7 @@ export type Identity =
       /** The workspace the bot is installed in; left out: the user's own. */
       homeTeam?: string;
     }
-  | { via: 'terminal'; login: string };
+  | { via: 'terminal'; login: string; loginUid?: number | undefined };
 
 /** Who gave a command, and where. */
 export interface Caller {
@@ -48,8 +39,6 @@ export interface Caller {
   thread?: string;
   /** Unique per interaction, so that a second delivery has no effect. */
   interaction: string;
-  /** Id of the approval on the clicked button, so that an old button can't decide a newer approval. */
-  approval?: string;
 }
 
 export interface ExecuteDeps {
@@ -88,40 +77,11 @@ export function authorise(context: RequestContext, requests: readonly AccessRequ
   return { what, because: [...new Set(requests.map((request) => explainGrant(policy, actor, request)))].join('; ') };
 }
 
-/** What the policy must allow for a rolling plan: work on each of its modules, with the hosts that have a turn. */
-export function listRollingRequests(plan: Plan): AccessRequest[] {
-  const turns = listStages(plan).flatMap(({ turn }) => turn ?? []);
-  return (plan.approvalModules ?? []).map((module) => {
-    const members = turns.filter(({ clusters }) => clusters.includes(module));
-    return { verb: plan.verb, module, targets: (members.length > 0 ? members : turns).map(({ host }) => host) };
-  });
-}
-
-/** What the policy must allow for a run: work on each module it changes, or what a read-only run reads. */
-function listAccessRequests({ plan }: RunState): AccessRequest[] {
-  const { verb, module: about } = plan;
-  if (isRolling(plan)) return listRollingRequests(plan);
-  if (plan.app !== undefined)
-    return [{ verb, module: about, namespace: plan.app.namespace, targets: listTargets(plan, plan.steps) }];
-  const stages = listStages(plan).map((stage) => ({ module: stage.module, steps: stepsOfStage(plan, stage) }));
-  const changing = stages.filter(({ steps }) => steps.some(isChange));
-  if (changing.length > 0)
-    return changing.map(({ module, steps }) => ({ verb, module, targets: listTargets(plan, steps) }));
-  const subject = { module: about, targets: listTargets(plan, plan.steps) };
-  // The checklist belongs to no module; it is started with the right to `status`, too.
-  return [
-    verb === 'status' || verb === 'apps' || about === ''
-      ? { verb: 'status', isRead: true, ...subject }
-      : { verb, ...subject },
-  ];
-}
-
-/** The steps that modules add to the restart or reboot of a host count as work on that host, wherever they run. */
-function listTargets(plan: Plan, steps: readonly Step[]): string[] {
-  const targets = steps.flatMap((step) =>
-    plan.host !== undefined && step.kind === 'script' && step.of !== undefined ? [plan.host.name] : targetsOfStep(step),
-  );
-  return [...new Set(targets)].filter((host) => host !== BOT_ITSELF);
+/** Throws RefusedError unless the actor may see the plan and progress of this run. */
+export function authoriseSeeing(context: RequestContext, run: RunState): Granted {
+  const what = `see run ${run.runId}`;
+  refuseUnless(maySeeRun(context.policy, context.actor, run), context, what);
+  return { what, because: 'they can list, start or approve such a run' };
 }
 
 const decisionOn = ({ runId, plan }: RunState, verb: string): string => `${verb} run ${runId} (${plan.title})`;
@@ -139,10 +99,9 @@ export function authoriseVote(context: RequestContext, run: RunState, verb: stri
 /** Throws RefusedError unless the actor may start such a run, or a rule grants them this verb on it. */
 export function authoriseSteering(context: RequestContext, run: RunState, verb: string): Granted {
   const what = decisionOn(run, verb);
-  const requests = listAccessRequests(run);
-  const steering = requests.map((request) => ({ ...request, verb }));
+  const steering = listRequests(run, verb);
   if (mayRunAll(context.policy, context.actor, steering).isAllowed) return { what, because: 'a rule allows it' };
-  authorise(context, requests, what);
+  authorise(context, listRequests(run), what);
   return { what, because: 'they can start such a run' };
 }
 

@@ -1,6 +1,6 @@
 import { RefusedError } from '../../core/errors.ts';
 import type { Gate, Person } from '../../jobs/run/events.ts';
-import { highestRisk, type Risk, type Plan, listStages, stepsOfStage } from '../../modules/contract/plan.ts';
+import { highestRisk, type Risk, type Plan, listScopes } from '../../modules/contract/plan.ts';
 import { EVERYONE, peopleAmong, type Override, type Policy, type Requirement } from './schema.ts';
 
 /** Somebody in Slack or at the terminal, as the policy sees them. */
@@ -18,8 +18,6 @@ export interface Actor {
 export interface AccessRequest {
   /** A command as rules name it: `deploy`, `reboot --hard`. */
   verb: string;
-  /** It changes nothing: on install-01 even people who aren't in the policy may do it. */
-  isRead?: true;
   /** Empty: it has no module, so only a rule for all modules grants it. Undefined: a rule for any module does. */
   module: string | undefined;
   /** Of the one app that it is about. */
@@ -75,6 +73,7 @@ function isAmong(actor: Actor, who: readonly string[]): boolean {
 
 /** `redis-*` matches `redis-01`. */
 function matches(pattern: string, name: string): boolean {
+  if (!pattern.includes('*')) return pattern === name;
   const literals = pattern.split('*').map((part) => part.replace(/[^a-z0-9-]/g, '\\$&'));
   return new RegExp(`^${literals.join('.*')}$`).test(name);
 }
@@ -119,9 +118,16 @@ function allowedBy(policy: Policy, request: AccessRequest): string[] {
     .flatMap((rule) => rule.who);
 }
 
+/** What a login that isn't in the policy, such as root, may do: enough to see what is going on, but no logs. */
+const OPEN_VERBS = ['status', 'services', 'inventory', 'plan', 'runs', 'alerts'];
+
+function isOpenTo({ via, isMapped }: Actor, { verb }: AccessRequest): boolean {
+  return via === 'terminal' && !isMapped && OPEN_VERBS.includes(verb);
+}
+
 /** Whether the policy allows it, and if not, who may do it instead. One rule must cover all targets. */
 export function mayRun(policy: Policy, actor: Actor, request: AccessRequest): Permission {
-  if (actor.via === 'terminal' && request.isRead === true) return { isAllowed: true };
+  if (isOpenTo(actor, request)) return { isAllowed: true };
   const who = allowedBy(policy, request);
   return isAmong(actor, who) ? { isAllowed: true } : { isAllowed: false, insteadOf: shownNames(policy, who) };
 }
@@ -143,7 +149,7 @@ export function explainGrant(policy: Policy, actor: Actor, request: AccessReques
     const name = rule.who.find((one) => isAmong(actor, [one]));
     if (name !== undefined) return `rule ${index + 1} allows it for ${shownNames(policy, [name]).join('')}`;
   }
-  return actor.via === 'terminal' && request.isRead === true ? 'everyone on install-01 has read access' : '';
+  return isOpenTo(actor, request) ? 'logins outside the policy may see this' : '';
 }
 
 function overrideApplies(override: Override, subject: ApprovalSubject): boolean {
@@ -203,16 +209,8 @@ export function mayResetTotp(policy: Policy, actor: Actor): Permission {
 
 /** What an approval of a plan covers: each module that it changes. */
 export function listApprovalSubjects(plan: Plan): ApprovalSubject[] {
-  const { verb, approvalModules } = plan;
-  if (approvalModules !== undefined) {
-    return approvalModules.map((module) => ({ risk: highestRisk(plan.steps), module, verb }));
-  }
-  const subjects = listStages(plan).map((stage) => ({
-    risk: highestRisk(stepsOfStage(plan, stage)),
-    module: stage.module,
-    verb,
-    namespace: plan.app?.namespace,
-  }));
+  const { verb, app } = plan;
+  const subjects = listScopes(plan).map(({ risk, module }) => ({ risk, module, verb, namespace: app?.namespace }));
   const changing = subjects.filter(({ risk }) => risk !== 'none');
   return changing.length === 0 ? [{ risk: 'none', module: plan.module, verb }] : changing;
 }

@@ -32,7 +32,7 @@ const BreakGlassPolicy = z.strictObject({
 
 /** What needs a one-time code, on top of all other rules. */
 const TotpPolicy = z.strictObject({
-  /** Approving runs of these risks. */
+  /** Approving runs of these risks or higher ones, and using `--break-glass` for them. */
   risks: z.array(z.enum(['disruptive', 'destructive'])).default([]),
   /** Using `--break-glass`. */
   breakGlass: z.boolean().default(false),

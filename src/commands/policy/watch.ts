@@ -1,9 +1,12 @@
+import { listNames } from '../../core/text.ts';
 import { reportCondition, watchCondition, type ConditionWatch } from '../../jobs/alerts/condition-alerts.ts';
-import { FREEZE_SUBJECT, POLICY_SUBJECT } from '../../jobs/alerts/state.ts';
+import { FREEZE_SUBJECT, POLICY_SUBJECT, TOTP_SUBJECT } from '../../jobs/alerts/state.ts';
 import { freezeSentence } from '../../jobs/approvals/change-freeze.ts';
 import type { Engine } from '../../jobs/engine.ts';
 import type { Closer } from '../../jobs/store/types.ts';
 import { policyErrorSentence, type PolicyFile } from './file.ts';
+import { shownNames } from './rules.ts';
+import type { Policy } from './schema.ts';
 
 const EVERY_MS = 5_000;
 
@@ -30,6 +33,20 @@ const freezeWatch = ({ alerts, frozen }: PolicyAndFreezeWatch['engine']) => ({
 /** Reports the start or the end of a freeze at once. */
 export function reportFreeze(engine: PolicyAndFreezeWatch['engine']): Promise<void> {
   return reportCondition(freezeWatch(engine));
+}
+
+/** Alerts while somebody's one-time codes are locked: a thief may be guessing them. */
+export function watchCodes(
+  { alerts, totp }: Pick<Engine, 'alerts' | 'totp'>,
+  policy: () => Policy,
+  { warn, everyMs }: Pick<ConditionWatch, 'warn' | 'everyMs'>,
+): Closer {
+  async function look(): Promise<string> {
+    const locked = await totp.listLocked(Object.keys(policy().people));
+    const names = listNames(shownNames(policy(), locked));
+    return locked.length === 0 ? '' : `Too many wrong codes for ${names}. Type \`audit\` to see the attempts.`;
+  }
+  return watchCondition({ alerts, subject: TOTP_SUBJECT, name: 'codes', severity: 'critical', look, everyMs, warn });
 }
 
 /** Alerts while policy.yaml is invalid. */

@@ -5,8 +5,8 @@ import { optional, PERSON } from '../grammar/parameters.ts';
 import { parseWithApps } from '../grammar/parse.ts';
 import { authorise } from '../policy/request-context.ts';
 import { resolveUser } from '../policy/resolve-user.ts';
+import { AUDIT_REQUEST } from './audit.ts';
 import { usable } from './help.ts';
-import { readRequest } from './runs.ts';
 import { verb, type CommandContext } from './verb.ts';
 
 const parse = ({ grammar, engine }: CommandContext, text: string) =>
@@ -51,7 +51,7 @@ export const access = verb({
     const isThemselves = actor.person.id === context.actor.person.id;
     const granted = isThemselves
       ? { what: 'check their own access', because: 'everyone can' }
-      : authorise(context, [readRequest('audit')], 'check the access of others');
+      : authorise(context, [AUDIT_REQUEST], 'check the access of others');
     return {
       ...granted,
       async run() {

@@ -1,26 +1,38 @@
 import { HOSTS_SUBJECT } from '../../jobs/alerts/state.ts';
+import { hostsOfModule } from '../../modules/contract/module.ts';
 import type { Reply } from '../../presenters/reply.ts';
 import { secondsUntil } from '../grammar/durations.ts';
 import { ALERT, optional, REASON } from '../grammar/parameters.ts';
+import type { PlanSources } from '../planning/plan.ts';
 import { authorise, type Granted, type RequestContext } from '../policy/request-context.ts';
+import { mayRun, type AccessRequest } from '../policy/rules.ts';
 import { readRequest } from './runs.ts';
 import { verb } from './verb.ts';
 
-/** Acting on an alert takes the right to do so for its module or, if it has none, for all modules. */
-function authoriseOnAlert(context: RequestContext, name: string, alert: string): Granted {
+/** Seeing an alert or acting on it takes the right to do so for its module or, if it has none, for all modules. */
+export function requestOnAlert(name: string, alert: string, { modules, inventory }: PlanSources): AccessRequest {
   const subject = alert.replace(/-\d+$/, '');
-  const module = context.modules.find((one) => one.name === alert || one.name === subject);
-  const targets = module?.hosts(context.inventory).map((host) => host.name) ?? [];
-  return authorise(context, [{ verb: name, module: module?.name ?? '', targets }], `${name} ${alert}`);
+  const module = modules.find((one) => one.name === alert || one.name === subject);
+  return { verb: name, module: module?.name ?? '', targets: module ? hostsOfModule(module, inventory) : [] };
 }
 
-type Subject = Extract<Reply, { kind: 'alert' }>['subject'];
-type Did = Extract<Reply, { kind: 'alert' }>['did'];
-const alertReply = async (did: Did, subject: Promise<Subject>): Promise<Reply> => ({
-  kind: 'alert',
-  did,
-  subject: await subject,
-});
+function authoriseOnAlert(context: RequestContext, name: string, alert: string): Granted {
+  return authorise(context, [requestOnAlert(name, alert, context)], `${name} ${alert}`);
+}
+
+type AlertReply = Extract<Reply, { kind: 'alert' }>;
+
+/** Adds a decision to the audit log once it is made. */
+async function recordDecision(
+  { engine, actor: { person, via }, caller }: RequestContext,
+  command: string,
+  did: AlertReply['did'],
+  deciding: Promise<AlertReply['subject']>,
+): Promise<Reply> {
+  const subject = await deciding;
+  await engine.record({ type: 'alert.decided', person, via, command, reason: '' }, caller.interaction);
+  return { kind: 'alert', did, subject };
+}
 
 export const alerts = verb({
   name: 'alerts',
@@ -41,7 +53,10 @@ export const alerts = verb({
           module,
           at: latestResults.find((one) => one.module === module)?.at ?? '',
         }));
-        return { kind: 'alerts', subjects: open, asked };
+        const subjects = open.filter(
+          ({ subject }) => mayRun(context.policy, context.actor, requestOnAlert('alerts', subject, context)).isAllowed,
+        );
+        return { kind: 'alerts', subjects, asked };
       },
     };
   },
@@ -53,12 +68,12 @@ export const ack = verb({
   risk: 'safe',
   parameters: { alert: ALERT },
   examples: ['ack redis', 'ack redis-12'],
-  prepare(context, { alert }) {
+  prepare(context, { alert }, text) {
     const { engine, actor, caller } = context;
     const by = { person: actor.person, interaction: caller.interaction };
     return {
       ...authoriseOnAlert(context, 'ack', alert),
-      run: () => alertReply('ack', engine.alerts.acknowledge(alert, by)),
+      run: () => recordDecision(context, text, 'ack', engine.alerts.acknowledge(alert, by)),
     };
   },
 });
@@ -77,7 +92,7 @@ export const silence = verb({
     reason: optional(REASON),
   },
   examples: ['silence redis 1h', 'silence postgresql 2026-11-28T18:00Z the disks are being replaced'],
-  prepare(context, { alert, until, reason }) {
+  prepare(context, { alert, until, reason }, text) {
     const { engine, actor, caller, modules } = context;
     return {
       ...authoriseOnAlert(context, 'silence', alert),
@@ -85,7 +100,12 @@ export const silence = verb({
         const by = { person: actor.person, interaction: caller.interaction };
         const seconds = secondsUntil(until, engine.nowMs());
         const mayBeQuiet = [...modules.map(({ name }) => name), HOSTS_SUBJECT].includes(alert);
-        return alertReply('silence', engine.alerts.silence(alert, { ...by, seconds, reason, mayBeQuiet }));
+        return recordDecision(
+          context,
+          text,
+          'silence',
+          engine.alerts.silence(alert, { ...by, seconds, reason, mayBeQuiet }),
+        );
       },
     };
   },
@@ -97,12 +117,12 @@ export const unsilence = verb({
   risk: 'safe',
   parameters: { alert: ALERT },
   examples: ['unsilence redis'],
-  prepare(context, { alert }) {
+  prepare(context, { alert }, text) {
     const { engine, actor, caller } = context;
     const by = { person: actor.person, interaction: caller.interaction };
     return {
       ...authoriseOnAlert(context, 'unsilence', alert),
-      run: () => alertReply('unsilence', engine.alerts.unsilence(alert, by)),
+      run: () => recordDecision(context, text, 'unsilence', engine.alerts.unsilence(alert, by)),
     };
   },
 });

@@ -6,6 +6,7 @@ import type { Flag, Parameter } from '../grammar/spec.ts';
 import { locateApp, planAppRead, planApps, planRelease } from '../planning/apps.ts';
 import type { PlannedRun } from '../planning/plan.ts';
 import { authorise, type RequestContext } from '../policy/request-context.ts';
+import { listRequests } from '../policy/run-rights.ts';
 import { plannedVerb, preparePlanned } from './planned-verb.ts';
 import { verb, type Permitted } from './verb.ts';
 
@@ -37,7 +38,7 @@ export async function planAppChange(
   const isNamespaceNeeded = policy.approvals.overrides.some(({ namespaces }) => namespaces !== undefined);
   const planned = planRelease(request, locateApp(app, await engine.knownApps(), isNamespaceNeeded), context);
   if ((await engine.management(APPS_MODULE)) !== 'unmanaged') return planned;
-  authorise(context, planned.requests, planned.plan.title);
+  authorise(context, listRequests(planned), planned.plan.title);
   throw new RefusedError(`Can't change ${app}: the apps are not adopted yet.`, {
     code: 'KEYBUZZ_VERB_NOT_OFFERED',
     fix: 'Type `adopt apps` first. It changes nothing in the cluster.',

@@ -5,8 +5,10 @@ import { momentBefore } from '../grammar/durations.ts';
 import type { Args, Flag, Parameter } from '../grammar/spec.ts';
 import { suggestion } from '../grammar/suggest.ts';
 import { authorise } from '../policy/request-context.ts';
-import { readRequest } from './runs.ts';
 import { verb, type CommandContext } from './verb.ts';
+
+/** The audit log has the runs of all modules, so a rule for some of them is not enough. */
+export const AUDIT_REQUEST = { verb: 'audit', module: '', targets: [] };
 
 const DAYS_DEFAULT = '30d';
 const ENTRIES_SHOWN = 20;
@@ -82,7 +84,7 @@ export const audit = verb({
   prepare(context, args, text) {
     const store = context.engine.audit;
     return {
-      ...authorise(context, [readRequest('audit')], 'read the audit log'),
+      ...authorise(context, [AUDIT_REQUEST], 'read the audit log'),
       async run() {
         if (args.what === 'verify') return { kind: 'audit-verified', verified: await store.verify() };
         const query = buildQuery(context, args);

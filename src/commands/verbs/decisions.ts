@@ -1,3 +1,4 @@
+import { RefusedError } from '../../core/errors.ts';
 import {
   abandonEvent,
   approvalEvent,
@@ -9,13 +10,15 @@ import {
 } from '../../jobs/approvals/decisions.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import type { Reply } from '../../presenters/reply.ts';
+import { approveCommand, nameToConfirm } from '../../presenters/run/plan.ts';
 import { CODE, optional, REASON, RUN } from '../grammar/parameters.ts';
 import { refuseWhileFrozen } from '../policy/change-freeze.ts';
-import { approvalNeedsCode, requireCode, takeCode } from '../policy/one-time-codes.ts';
+import { needsCode, requireCode, takeCode } from '../policy/one-time-codes.ts';
 import { authorise, authoriseSteering, authoriseVote, type RequestContext } from '../policy/request-context.ts';
 import { isSelfAllowed } from '../policy/rules.ts';
+import type { Policy } from '../policy/schema.ts';
 import { readCode } from './planned-verb.ts';
-import { findRun, readRequest } from './runs.ts';
+import { findRun, listVisible, readRequest } from './runs.ts';
 import { verb, type Permitted, type Verb } from './verb.ts';
 
 const BY_APPROVALS = (name: string) => [{ name, grantedBy: 'approvals' as const, approval: 'never' as const }];
@@ -27,7 +30,6 @@ function buildDecision({ actor, caller, policy }: RequestContext, { runId, gate 
     person: actor.person,
     via: caller.identity.via,
     interaction: caller.interaction,
-    ...(caller.approval === undefined ? {} : { approval: caller.approval }),
   };
 }
 
@@ -44,28 +46,59 @@ async function refuseChangesWhileFrozen(context: RequestContext, run: RunState, 
   if (run.breakGlass === undefined) await refuseWhileFrozen(context, text, false);
 }
 
+/** Throws RefusedError unless the command shows that the person knows what they approve. */
+function requireConfirmation(
+  policy: Policy,
+  run: RunState,
+  given: { approval: string; confirm?: string | undefined },
+): void {
+  const command = `\`${approveCommand(run, needsCode(policy, run))}\``;
+  if (run.approval?.hasChanged === true && given.approval === '') {
+    const fix = `Review the new one, then type ${command}.`;
+    throw new RefusedError('The plan has changed.', { code: 'KEYBUZZ_APPROVAL_VOIDED', fix });
+  }
+  const name = nameToConfirm(run).toLowerCase();
+  if (name !== '' && given.confirm?.toLowerCase() !== name) {
+    throw new RefusedError(`\`${run.plan.title}\` is destructive: data or redundancy may be lost.`, {
+      code: 'KEYBUZZ_CONFIRMATION_REQUIRED',
+      fix: `To approve it, type ${command}.`,
+    });
+  }
+}
+
 export const approve: Verb = verb({
   name: 'approve',
   summary: 'Approve a run',
   risk: 'destructive',
   policy: BY_APPROVALS('approve'),
-  parameters: { run: RUN },
-  flags: { code: CODE },
-  examples: ['approve lusab-babad', 'approve lusab-babad --code 123456'],
+  parameters: {
+    run: RUN,
+    approval: optional({
+      name: 'approval',
+      kind: 'word',
+      summary: 'the ID of the new request, if the plan has changed',
+    }),
+  },
+  flags: { code: CODE, confirm: { kind: 'word', summary: 'for a destructive run: the name of what it is about' } },
+  examples: ['approve lusab-babad', 'approve lusab-babad --code 123456 --confirm minio'],
   async prepare(context, args, text): Promise<Permitted> {
     const { engine } = context;
-    const run = await findRun(engine, args.run);
+    const run = await findRun(context, args.run);
     const granted = authoriseVote(context, run, 'approve');
     await refuseChangesWhileFrozen(context, run, text);
-    const decision = buildDecision(context, run);
+    // Even without an ID, it must not decide a request that replaces this one meanwhile.
+    const decision = { ...buildDecision(context, run), approval: args.approval || (run.approval?.id ?? '') };
+    if (approvalEvent(run, decision, engine.nowMs()) === undefined) {
+      // It counts already. Nothing may be written without the checks below.
+      return { ...granted, run: () => ({ kind: 'decided', decision: 'approved', state: run }) };
+    }
+    requireConfirmation(context.policy, run, args);
+    const isCodeNeeded = needsCode(context.policy, run);
+    if (isCodeNeeded) requireCode(readCode(approve, args));
     return {
       ...granted,
-      dryRun() {
-        approvalEvent(run, decision, engine.nowMs());
-        if (approvalNeedsCode(context, run, decision)) requireCode(readCode(approve, args));
-      },
       async run() {
-        if (approvalNeedsCode(context, run, decision)) await takeCode(context, readCode(approve, args));
+        if (isCodeNeeded) await takeCode(context, readCode(approve, args));
         return decisionReply('approved', engine.approve(decision));
       },
     };
@@ -81,7 +114,7 @@ export const reject = verb({
   examples: ['reject lusab-babad wait for the backup to end'],
   async prepare(context, { run: id, reason }) {
     const { engine } = context;
-    const run = await findRun(engine, id);
+    const run = await findRun(context, id);
     const decision = { ...buildDecision(context, run), reason };
     return {
       ...authoriseVote(context, run, 'reject'),
@@ -99,7 +132,7 @@ export const cancel = verb({
   steers: true,
   examples: ['cancel lusab-babad'],
   async prepare(context, { run: id }) {
-    const run = await findRun(context.engine, id);
+    const run = await findRun(context, id);
     const decision = buildDecision(context, run);
     return {
       ...authoriseSteering(context, run, 'cancel'),
@@ -117,7 +150,7 @@ export const resume = verb({
   steers: true,
   examples: ['resume lusab-babad'],
   async prepare(context, { run: id }, text) {
-    const run = await findRun(context.engine, id);
+    const run = await findRun(context, id);
     const granted = authoriseSteering(context, run, 'resume');
     await refuseChangesWhileFrozen(context, run, text);
     const decision = buildDecision(context, run);
@@ -137,7 +170,7 @@ export const abandon = verb({
   steers: true,
   examples: ['abandon lusab-babad'],
   async prepare(context, { run: id }) {
-    const run = await findRun(context.engine, id);
+    const run = await findRun(context, id);
     const decision = buildDecision(context, run);
     return {
       ...authoriseSteering(context, run, 'abandon'),
@@ -162,9 +195,12 @@ export const review = verb({
     const { engine } = context;
     if (id === '') {
       const granted = authorise(context, [readRequest('runs')], 'list reviews');
-      return { ...granted, run: async () => ({ kind: 'reviews', runs: await engine.unreviewed() }) };
+      return {
+        ...granted,
+        run: async () => ({ kind: 'reviews', runs: listVisible(context, await engine.unreviewed()) }),
+      };
     }
-    const run = await findRun(engine, id);
+    const run = await findRun(context, id);
     const decision = { ...buildDecision(context, run), note };
     return {
       ...authoriseVote(context, run, 'review'),

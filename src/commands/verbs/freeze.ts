@@ -2,6 +2,7 @@ import { notFrozen } from '../../jobs/approvals/change-freeze.ts';
 import { optional, REASON } from '../grammar/parameters.ts';
 import { reportFreeze } from '../policy/watch.ts';
 import { authorise } from '../policy/request-context.ts';
+import { listVisible } from './runs.ts';
 import { verb } from './verb.ts';
 
 export const freeze = verb({
@@ -39,7 +40,7 @@ export const unfreeze = verb({
       async run() {
         await engine.unfreeze(actor.person, reason, caller.interaction);
         await reportFreeze(engine);
-        const open = await engine.runs({ limit: 50, openOnly: true });
+        const open = listVisible(context, await engine.runs({ limit: 50, openOnly: true }));
         const paused = open.filter(({ status }) => status === 'paused').map(({ runId }) => runId);
         return { kind: 'unfrozen', paused };
       },

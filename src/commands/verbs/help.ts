@@ -29,22 +29,21 @@ function isOffered(spec: Verb, modules: readonly Module[]): boolean {
 /** True when the policy lets them use it on this module, or on anything at all. Whoever may start a run may also steer it. */
 export function mayUse(
   { policy, actor, grammar }: Pick<CommandContext, 'policy' | 'actor' | 'grammar'>,
-  { policy: names, risk, steers }: Verb,
+  { policy: names, steers }: Verb,
   module?: string,
 ): boolean {
   const starting = grammar.verbs.flatMap((one) => one.policy).filter(({ approval }) => approval !== 'never');
-  const isRead = risk === 'none' ? { isRead: true as const } : {};
   return [...names, ...(steers === true ? starting : [])].some(({ name, grantedBy }) => {
     if (grantedBy === 'everyone') return true;
     if (grantedBy === 'approvals') return mayEverApprove(policy, actor);
-    return mayRun(policy, actor, { verb: name, ...isRead, module, targets: [] }).isAllowed;
+    return mayRun(policy, actor, { verb: name, module, targets: [] }).isAllowed;
   });
 }
 
 /** The same, or they may use the command without arguments, which only reads. */
 function mayUseOrRead(context: CommandContext, spec: Verb): boolean {
   const { policy, actor } = context;
-  const reading = { verb: spec.readsAs ?? '', isRead: true as const, module: undefined, targets: [] };
+  const reading = { verb: spec.readsAs ?? '', module: undefined, targets: [] };
   return mayUse(context, spec) || (spec.readsAs !== undefined && mayRun(policy, actor, reading).isAllowed);
 }
 

@@ -28,7 +28,7 @@ export const inventory = verb({
   },
   examples: ['inventory', 'inventory role=db', 'inventory stack=haproxy', 'inventory redis-01'],
   prepare(context, { filter }, text) {
-    const request = { verb: 'inventory', isRead: true as const, module: undefined, targets: [] };
+    const request = { verb: 'inventory', module: undefined, targets: [] };
     const hosts = select({ hosts: listedHosts(context.inventory) }, parseFilter(filter));
     const unmanaged = hosts.filter((host) => !context.inventory.hosts.includes(host)).map(({ name }) => name);
     return {

@@ -46,9 +46,7 @@ export const plan: Verb = plannedVerb({
     if (args.target === '') {
       throw usageError(`\`plan update\` needs ${MODULE_HOST_OR_ALL.summary}.`, plan, 'Try `plan update all`.');
     }
-    const planned = planUpdate(args, sources);
-    const requests = planned.requests.map((request) => ({ ...request, verb: 'plan', isRead: true as const }));
-    return { ...planned, previewOnly: true, requests };
+    return { ...planUpdate(args, sources), previewOnly: true };
   },
 });
 

@@ -7,9 +7,10 @@ import type { Reply } from '../../presenters/reply.ts';
 import { format } from '../grammar/format.ts';
 import type { Args, Flag, Parameter, Values } from '../grammar/spec.ts';
 import { hashPlan, type PlannedRun } from '../planning/plan.ts';
+import { withScopes } from '../planning/scopes.ts';
 import { withScriptHashes } from '../planning/script-hashes.ts';
 import { refuseWhileFrozen } from '../policy/change-freeze.ts';
-import { requireCode, takeCode, type GivenCode } from '../policy/one-time-codes.ts';
+import { needsCode, requireCode, takeCode, type GivenCode } from '../policy/one-time-codes.ts';
 import { authorise, authoriseBreakGlass, type RequestContext } from '../policy/request-context.ts';
 import {
   joinWithOr,
@@ -20,6 +21,7 @@ import {
   isAlone,
   shownNames,
 } from '../policy/rules.ts';
+import { listRequests } from '../policy/run-rights.ts';
 import { verb, type Definition, type Permitted, type Verb } from './verb.ts';
 
 type PlannedDefinition<P extends Readonly<Record<string, Parameter>>, F extends Readonly<Record<string, Flag>>> = Omit<
@@ -78,17 +80,20 @@ interface RunRequest {
 }
 
 /** Checks that the run is allowed and may start now. Throws RefusedError. */
-export async function preparePlanned(context: RequestContext, request: RunRequest): Promise<Permitted> {
-  const { planned, text, what = text, breakGlass } = request;
-  const { plan, previewOnly, requests } = planned;
-  const granted = authorise(context, requests, what);
+export async function preparePlanned(context: RequestContext, given: RunRequest): Promise<Permitted> {
+  const { text, what = text, breakGlass } = given;
+  const plan = withScopes(given.planned.plan, context);
+  const request = { ...given, planned: { ...given.planned, plan } };
+  const granted = authorise(context, listRequests(request.planned), what);
   if (breakGlass?.reason !== undefined) {
     const { reason, code } = breakGlass;
     authoriseBreakGlass(context, plan);
-    const needsCode = context.policy.totp.breakGlass;
-    if (needsCode) requireCode(code);
+    // Skipping the approval must not skip its code.
+    const isCodeNeeded =
+      context.policy.totp.breakGlass || needsCode(context.policy, { gate: gateFor(context.policy, plan) });
+    if (isCodeNeeded) requireCode(code);
     const run = async (): Promise<Reply> => {
-      if (needsCode) await takeCode(context, code);
+      if (isCodeNeeded) await takeCode(context, code);
       return startRun(context, request, reason);
     };
     const review = isAlone(context.policy, plan, context.actor.person) ? '' : ' Someone else must review it.';
@@ -96,7 +101,7 @@ export async function preparePlanned(context: RequestContext, request: RunReques
     return { ...granted, needs: { approvals: 0, sentence }, run };
   }
   const run = () => startRun(context, request, undefined);
-  if (previewOnly === true || !plan.steps.some(isChange)) return { ...granted, run };
+  if (request.planned.previewOnly === true || !plan.steps.some(isChange)) return { ...granted, run };
   await refuseWhileFrozen(context, text, breakGlass !== undefined);
   return { ...granted, needs: approvalsNeeded(context, plan), run };
 }
@@ -109,8 +114,10 @@ function shownTime(seconds: number): string {
 function approvalsNeeded({ policy }: RequestContext, plan: Plan): NonNullable<Permitted['needs']> {
   const { approvals, expiresAfterSeconds, isSelfAllowed } = gateFor(policy, plan);
   if (approvals === 0) return { approvals, sentence: 'No approval needed.' };
-  const by = listApprovalSubjects(plan).flatMap((subject) => listApprovers(policy, subject));
-  const needed = `${count(approvals, 'approval')} from ${joinWithOr(shownNames(policy, by))}`;
+  const lists = listApprovalSubjects(plan).map((subject) => listApprovers(policy, subject));
+  // An approver must be on each module's list.
+  const by = new Set(lists.map(String)).size === 1 ? lists.flat() : approversOfPlan(policy, plan);
+  const needed = `${count(approvals, 'approval')} from ${joinWithOr(shownNames(policy, by)) || 'people who may approve all its modules'}`;
   const sentence = `If it changes anything, it needs ${needed} within ${shownTime(expiresAfterSeconds)}.`;
   return { approvals, sentence: isSelfAllowed === true ? sentence : `${sentence} Nobody can approve their own run.` };
 }

@@ -2,27 +2,29 @@ import { CommandError } from '../../core/errors.ts';
 import { findHost, hostNamed } from '../../inventory/index.ts';
 import type { Engine } from '../../jobs/engine.ts';
 import type { HostState, RunState, StepState } from '../../jobs/run/state.ts';
-import { listModules, targetsOfStep } from '../../modules/contract/plan.ts';
 import { isKnownApp } from '../grammar/arguments.ts';
 import { HOST, optional, RUN, shown, usageError } from '../grammar/parameters.ts';
 import type { Flag } from '../grammar/spec.ts';
 import { nearest, suggestion } from '../grammar/suggest.ts';
 import { planLogs } from '../planning/services.ts';
-import { authorise, type Granted, type RequestContext } from '../policy/request-context.ts';
+import { authorise, authoriseSeeing, type RequestContext } from '../policy/request-context.ts';
 import type { AccessRequest } from '../policy/rules.ts';
+import { listRequests, maySeeRun } from '../policy/run-rights.ts';
 import { prepareAppRead } from './apps.ts';
 import { preparePlanned } from './planned-verb.ts';
 import { verb, type Permitted, type Verb } from './verb.ts';
 
 const RECENT = 50;
+const SEARCHED = 200;
 
 /** The run with this id. Throws CommandError that suggests a similar id, preferably of an open run. */
-export async function findRun(engine: Engine, id: string): Promise<RunState> {
+export async function findRun(context: RequestContext, id: string): Promise<RunState> {
+  const { engine } = context;
   try {
     return await engine.run(id);
   } catch (cause) {
     if (!(cause instanceof CommandError)) throw cause;
-    const recent = await engine.runs({ limit: RECENT, openOnly: false });
+    const recent = listVisible(context, await engine.runs({ limit: RECENT, openOnly: false }));
     const open = recent.filter(({ status }) => status !== 'ended').map(({ runId }) => runId);
     const all = recent.map(({ runId }) => runId);
     const near = nearest(id, open) ?? nearest(id, all);
@@ -83,22 +85,19 @@ export function chooseLog(state: RunState, step: string, host: string): { step: 
 
 /** A request to read something that belongs to no single module. */
 export function readRequest(name: string): AccessRequest {
-  return { verb: name, isRead: true, module: undefined, targets: [] };
+  return { verb: name, module: undefined, targets: [] };
 }
 
-/** Throws RefusedError unless they may read the runs of each module that this one is about. */
-function authoriseReading(context: RequestContext, run: RunState, name: string, what: string): Granted {
-  const modules = listModules(run.plan);
-  const requests = (modules.length === 0 ? [''] : modules).map((module) => ({ ...readRequest(name), module }));
-  // Such a run contains the log of a service, which is only for those who may read it on that host.
-  const { verb, module, steps } = run.plan;
-  if (verb === 'logs') requests.push({ ...readRequest(verb), module, targets: steps.flatMap(targetsOfStep) });
-  const namespace = run.plan.app?.namespace;
-  return authorise(
-    context,
-    requests.map((request) => ({ ...request, namespace })),
-    what,
-  );
+/** Those of these runs that the actor may see. */
+export function listVisible({ policy, actor }: RequestContext, states: readonly RunState[]): RunState[] {
+  return states.filter((state) => maySeeRun(policy, actor, state).isAllowed);
+}
+
+/** If other people's runs are among the newest, it looks further back. */
+async function listRuns(context: RequestContext, limit: number, openOnly: boolean): Promise<RunState[]> {
+  const newest = await context.engine.runs({ limit, openOnly });
+  if (listVisible(context, newest).length === newest.length) return newest;
+  return listVisible(context, await context.engine.runs({ limit: SEARCHED, openOnly })).slice(0, limit);
 }
 
 const RUNS_SHOWN = 10;
@@ -114,16 +113,16 @@ export const runs = verb({
   examples: ['runs', 'runs lusab-babad', 'runs --open', 'runs --limit 20'],
   async prepare(context, { run: id, open, limit = RUNS_SHOWN }) {
     const { engine } = context;
-    const granted = authorise(context, [readRequest('runs')], 'list runs');
     if (id === '') {
       return {
-        ...granted,
-        run: async () => ({ kind: 'runs', runs: await engine.runs({ limit, openOnly: open === true }) }),
+        ...authorise(context, [readRequest('runs')], 'list runs'),
+        run: async () => ({ kind: 'runs', runs: await listRuns(context, limit, open === true) }),
       };
     }
-    const state = await findRun(engine, id);
+    if (!context.actor.isMapped) authorise(context, [readRequest('runs')], 'see runs');
+    const state = await findRun(context, id);
     return {
-      ...authoriseReading(context, state, 'runs', `see run ${state.runId}`),
+      ...authoriseSeeing(context, state),
       run: async () => ({ kind: 'run', state, events: await engine.events(state.runId) }),
     };
   },
@@ -175,9 +174,9 @@ export const logs: Verb = verb({
     const { engine } = context;
     authorise(context, [readRequest('logs')], 'read logs');
     if (await meansApp(engine, id, step)) return prepareAppRead(context, 'logs', id);
-    const state = await findRun(engine, id);
+    const state = await findRun(context, id);
     return {
-      ...authoriseReading(context, state, 'logs', `read the output of run ${state.runId}`),
+      ...authorise(context, listRequests(state, 'logs'), `read the output of run ${state.runId}`),
       async run() {
         const chosen = chooseLog(state, findHost(context.inventory, step)?.name ?? step, host);
         return { kind: 'logs', state, ...chosen, text: await engine.output(state.runId, chosen.step, chosen.host) };

@@ -17,7 +17,6 @@ export function statusRequests(
 ): (AccessRequest & { module: string })[] {
   const requestOn = (module: Module) => ({
     verb: 'status',
-    isRead: true as const,
     module: module.name,
     targets: hostsOfModule(module, inventory),
   });
@@ -28,7 +27,7 @@ export function statusRequests(
 function preparePlatform(context: RequestContext): Permitted {
   const { engine, inventory } = context;
   const visible = statusRequests(context.policy, context.actor, context);
-  const wholePlatform = { verb: 'status', isRead: true as const, module: '', targets: [] };
+  const wholePlatform = { verb: 'status', module: '', targets: [] };
   const granted = authorise(context, visible.length > 0 ? visible : [wholePlatform], 'see the status of the platform');
   return {
     ...granted,

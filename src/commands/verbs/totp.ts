@@ -1,9 +1,12 @@
+import { RefusedError } from '../../core/errors.ts';
 import { CODE } from '../grammar/parameters.ts';
+import { requireCode, takeCode } from '../policy/one-time-codes.ts';
 import { authorise, authoriseTotpReset } from '../policy/request-context.ts';
 import { resolveUser } from '../policy/resolve-user.ts';
-import { verb } from './verb.ts';
+import { readCode } from './planned-verb.ts';
+import { verb, type Verb } from './verb.ts';
 
-export const totp = verb({
+export const totp: Verb = verb({
   name: 'totp',
   summary: 'Set up one-time codes, or reset lost ones',
   risk: 'safe',
@@ -22,16 +25,24 @@ export const totp = verb({
     },
   },
   flags: { code: CODE },
-  examples: ['totp enroll', 'totp confirm 123456', 'totp enroll --code 123456', 'totp forget tom'],
-  prepare(context, { what, word, code = '' }) {
+  examples: ['totp enroll', 'totp confirm 123456', 'totp enroll --code 123456', 'totp forget tom --code 123456'],
+  prepare(context, args, text) {
+    const { what, word, code = '' } = args;
     const { engine, actor, caller } = context;
-    const { person } = actor;
+    const { person, via } = actor;
     const { interaction } = caller;
+    // Whoever controls the bot or a Slack session could otherwise replace the secret.
+    if (via === 'slack' && what !== 'confirm') {
+      const fix = `On the host of KeyBuzz, run \`sudo keybuzz ${text}\`.`;
+      throw new RefusedError(`\`totp ${what}\` only works in the terminal.`, { code: 'KEYBUZZ_TERMINAL_ONLY', fix });
+    }
     if (what === 'forget') {
       const whose = resolveUser(context, word);
       return {
         ...authoriseTotpReset(context, whose),
+        dryRun: () => requireCode(readCode(totp, args)),
         async run() {
+          await takeCode(context, readCode(totp, args));
           await engine.totp.forget(whose.person, person, interaction);
           return { kind: 'totp', did: 'forget', person: whose.person };
         },
@@ -42,9 +53,9 @@ export const totp = verb({
       ...granted,
       async run() {
         if (what === 'enroll') {
-          return { kind: 'totp-enroll', person, ...(await engine.totp.enroll({ person, interaction, code })) };
+          return { kind: 'totp-enroll', person, ...(await engine.totp.enroll({ person, via, interaction, code })) };
         }
-        await engine.totp.confirm({ person, interaction, code: word });
+        await engine.totp.confirm({ person, via, interaction, code: word });
         return { kind: 'totp', did: 'confirm', person };
       },
     };

@@ -12,6 +12,7 @@ import {
   KNOWN_HOSTS_SUBJECT,
   MONITOR_SUBJECT,
   POLICY_SUBJECT,
+  TOTP_SUBJECT,
 } from './state.ts';
 
 const text = (charsMax: number) => z.string().transform((value) => value.slice(0, charsMax));
@@ -43,6 +44,7 @@ const RESERVED: readonly string[] = [
   HOSTS_SUBJECT,
   MONITOR_SUBJECT,
   POLICY_SUBJECT,
+  TOTP_SUBJECT,
   KNOWN_HOSTS_SUBJECT,
   FREEZE_SUBJECT,
 ];

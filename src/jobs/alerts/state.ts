@@ -8,6 +8,8 @@ export const HOSTS_SUBJECT = 'hosts';
 export const MONITOR_SUBJECT = 'monitor';
 /** An invalid policy.yaml. */
 export const POLICY_SUBJECT = 'policy';
+/** One-time codes that are locked. */
+export const TOTP_SUBJECT = 'totp';
 /** An invalid known_hosts. */
 export const KNOWN_HOSTS_SUBJECT = 'known-hosts';
 /** An active change freeze. */

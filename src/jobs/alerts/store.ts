@@ -99,7 +99,8 @@ async function write(
       keys.alertLog,
       keys.alertOutbox,
       keys.alert(id),
-      keys.idempotency(interaction ?? ''),
+      // Redis checks the rights to all keys of a script, and the bot has none to idempotency keys.
+      interaction === undefined ? keys.alertSubjects : keys.idempotency(interaction),
       before.subject,
       version,
       JSON.stringify(state),

@@ -10,7 +10,7 @@ export interface Decision {
   /** `slack` or `terminal`. */
   via: string;
   interaction: string;
-  /** The approval the person saw (on a button): no newer one is decided by it. Left out: the pending one. */
+  /** The approval the person saw: no newer one is decided by it. Left out: the pending one. */
   approval?: string;
   /** Requesters may approve this run themselves. */
   isSelfAllowed?: boolean;

@@ -14,9 +14,13 @@ const PARAMETERS = { issuer: 'KeyBuzz', algorithm: 'SHA1', digits: 6, period: 30
 const SECRET_BYTES = 20;
 /** Codes of the previous and the next step are valid, too: typing takes time, and clocks differ. */
 const SKEW_STEPS = 1;
-/** After this many wrong codes in TRIES_SECONDS, all codes of the person are refused until the time is over. */
+/**
+ * After each series of this many wrong codes, the person's codes are locked, each time twice as long: that leaves a thief
+ * 80 guesses in a year. Slack and the terminal count apart, so that a thief in Slack can't lock anybody out of both.
+ */
 const TRIES_MAX = 5;
-const TRIES_SECONDS = 15 * 60;
+const FIRST_LOCK_SECONDS = 15 * 60;
+const PLACES = ['slack', 'terminal'] as const;
 /** An enrollment must be confirmed within this time. */
 const PENDING_SECONDS = 10 * 60;
 /** Longer than any code is valid. */
@@ -24,7 +28,7 @@ const USED_SECONDS = 10 * 60;
 
 /**
  * Marks a code as used. From then on codes of its time step and earlier ones are refused, except the same code from the
- * same interaction, which may be retried. KEYS: used, tries. ARGV: step, interaction, TTL in seconds. Returns 1, or 0
+ * same interaction, which may be retried. KEYS: used, tries, locks. ARGV: step, interaction, TTL in seconds. Returns 1, or 0
  * when it was already used.
  */
 const USE = `
@@ -32,21 +36,24 @@ local used = redis.call('HMGET', KEYS[1], 'step', 'by')
 if used[1] and tonumber(used[1]) >= tonumber(ARGV[1]) and not (used[1] == ARGV[1] and used[2] == ARGV[2]) then return 0 end
 redis.call('HSET', KEYS[1], 'step', ARGV[1], 'by', ARGV[2])
 redis.call('EXPIRE', KEYS[1], ARGV[3])
-redis.call('DEL', KEYS[2])
+redis.call('DEL', unpack(KEYS, 2))
 return 1`;
 
 /**
- * Counts a try before its code is checked, so that parallel ones can't exceed the limit. KEYS: tries. ARGV: TTL in
- * seconds. Returns the number of tries.
+ * Counts a try before its code is checked, so that parallel ones can't exceed the limit. KEYS: tries, lock. ARGV:
+ * place, length of a series, seconds of the first lock. Returns 0, or for how many ms the codes are still locked.
  */
 const TRY = `
-local tries = redis.call('INCR', KEYS[1])
-if tries == 1 then redis.call('EXPIRE', KEYS[1], ARGV[1]) end
-return tries`;
+local locked = redis.call('PTTL', KEYS[2])
+if locked > 0 then return locked end
+local series = redis.call('HINCRBY', KEYS[1], ARGV[1], 1) / ARGV[2]
+if series % 1 == 0 then redis.call('SET', KEYS[2], '1', 'EX', ARGV[3] * 2 ^ (series - 1)) end
+return 0`;
 
 /** A code that a person typed, and the interaction it came with. */
 interface TypedCode {
   person: Person;
+  via: (typeof PLACES)[number];
   /** Empty: none was typed. */
   code: string;
   interaction: string;
@@ -65,6 +72,8 @@ export interface Totp {
   confirm(typed: TypedCode): Promise<void>;
   /** Deletes a lost secret; a repeated interaction deletes no newer one. Throws RefusedError when there is none. */
   forget(whose: Person, by: Person, interaction: string): Promise<void>;
+  /** Those of these people, by ID, whose codes are locked somewhere. */
+  listLocked(people: readonly string[]): Promise<string[]>;
 }
 
 function refuse(message: string, code: string, fix: string): RefusedError {
@@ -76,7 +85,7 @@ const notEnrolled = () =>
   refuse(
     'You have not set up one-time codes yet.',
     'KEYBUZZ_TOTP_NOT_ENROLLED',
-    'Type `totp enroll` to set them up, then try again.',
+    'Run `keybuzz totp enroll` in the terminal, then try again.',
   );
 
 /** The refusal of a command that needs a code but has none. */
@@ -94,20 +103,22 @@ function deferEncryption(key: Secret | undefined): () => Encryption {
     if (key !== undefined) return (opened ??= createEncryption(key));
     throw new ConfigError("Can't check one-time codes: KEYBUZZ_TOTP_KEY is not set.", {
       code: 'KEYBUZZ_TOTP_NO_KEY',
-      fix: 'Set it to the same random value for every bot, or type the command where it is set.',
+      fix: 'Set it to the same random value for every worker and the terminal.',
     });
   };
 }
 
 /** Checks a code and marks it as used. Throws RefusedError when it is wrong or was used, or after too many tries. */
-async function useCode(store: LogStore, base32: string, { person, code, interaction }: TypedCode): Promise<void> {
+async function useCode(store: LogStore, base32: string, { person, via, code, interaction }: TypedCode): Promise<void> {
   const { redis, clock, replicated } = store;
   const keys = createKeys(store.prefix);
   const [used, counter] = [keys.totpUsed(person.id), keys.totpTries(person.id)];
   if (!/^\d{6}$/.test(code)) throw refuse('A one-time code has 6 digits.', 'KEYBUZZ_TOTP_WRONG', AGAIN);
-  const tries = await withRedisErrors(redis.eval(TRY, 1, counter, TRIES_SECONDS));
-  if (Number(tries) > TRIES_MAX) {
-    const fix = `Try again in ${TRIES_SECONDS / 60} min. If someone else tried to use your codes, tell an admin.`;
+  const lock = (place: string) => keys.totpLock(person.id, place);
+  const lockedMs = await withRedisErrors(redis.eval(TRY, 2, counter, lock(via), via, TRIES_MAX, FIRST_LOCK_SECONDS));
+  if (lockedMs !== 0) {
+    const [minutes, elsewhere] = [Math.ceil(Number(lockedMs) / 60_000), via === 'slack' ? 'the terminal' : 'Slack'];
+    const fix = `Try again in ${minutes} min, or in ${elsewhere}. If someone else tried to use your codes, tell an admin.`;
     throw refuse('Too many wrong one-time codes.', 'KEYBUZZ_TOTP_LOCKED', fix);
   }
   await clock.sync();
@@ -115,7 +126,9 @@ async function useCode(store: LogStore, base32: string, { person, code, interact
   const delta = createGenerator(base32, '').validate({ token: code, timestamp: nowMs, window: SKEW_STEPS });
   if (delta === null) throw refuse('Wrong one-time code.', 'KEYBUZZ_TOTP_WRONG', AGAIN);
   const step = Math.floor(nowMs / 1000 / PARAMETERS.period) + delta;
-  const accepted = await withRedisErrors(redis.eval(USE, 2, used, counter, step, interaction, USED_SECONDS));
+  const accepted = await withRedisErrors(
+    redis.eval(USE, 4, used, counter, ...PLACES.map(lock), step, interaction, USED_SECONDS),
+  );
   if (replicated) await requireReplicas(redis);
   if (accepted === 0) throw refuse('This one-time code was already used.', 'KEYBUZZ_TOTP_USED', AGAIN);
 }
@@ -168,6 +181,11 @@ export function openTotp(store: LogStore, key: Secret | undefined): Totp {
         throw refuse(`${whose.name} has no one-time codes.`, 'KEYBUZZ_TOTP_NOT_ENROLLED', 'There is nothing to reset.');
       }, interaction);
       if (outcome === 'repeated' && (await isThere())) throw staleInteraction();
+    },
+    async listLocked(people) {
+      const countLocks = (person: string) => redis.exists(PLACES.map((via) => keys.totpLock(person, via)));
+      const locks = await withRedisErrors(Promise.all(people.map(countLocks)));
+      return people.filter((_, index) => locks[index] !== 0);
     },
   };
 }

@@ -24,6 +24,15 @@ export const AuditLogBody = z.discriminatedUnion('type', [
   z.object({ type: z.literal('lock.dropped'), person: Person, lock: z.string() }),
   z.object({ type: z.literal('totp.enrolled'), person: Person }),
   z.object({ type: z.literal('totp.forgotten'), person: Person, whose: Person }),
+  z.object({
+    type: z.enum(['command.refused', 'alert.decided']),
+    person: Person,
+    via: z.string(),
+    /** In its normal form, without codes. */
+    command: z.string(),
+    /** Why it was refused. */
+    reason: z.string(),
+  }),
   RunsEnded,
 ]);
 export type AuditLogBody = z.infer<typeof AuditLogBody>;

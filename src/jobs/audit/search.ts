@@ -42,7 +42,7 @@ export interface Audit {
   verify(): Promise<Verified>;
 }
 
-const AUDIT_VERBS: Record<AuditLogBody['type'], string> = {
+const AUDIT_VERBS: Record<Exclude<AuditLogBody, { command: string }>['type'], string> = {
   frozen: 'freeze',
   unfrozen: 'unfreeze',
   'lock.held': 'lock',
@@ -51,6 +51,14 @@ const AUDIT_VERBS: Record<AuditLogBody['type'], string> = {
   'totp.forgotten': 'totp',
   'runs.ended': '',
 };
+
+/** The verb behind an entry of the audit log, and the module or lock that it names. */
+function describeEntry(body: AuditLogBody): { verb: string; module: string } {
+  if (!('command' in body)) return { verb: AUDIT_VERBS[body.type], module: 'lock' in body ? body.lock : '' };
+  const [verb = '', about = ''] = body.command.split(' ');
+  // An alert's ID is its subject and a number.
+  return { verb, module: about.replace(/-\d+$/, '') };
+}
 
 /** The audit entry for an event of a run; undefined unless a person caused it or it is the run's end. */
 function toAuditEntry(run: string, command: string, { seq, at, body }: RunEvent): AuditEntry | undefined {
@@ -65,7 +73,7 @@ function toAuditEntry(run: string, command: string, { seq, at, body }: RunEvent)
 /** The same for the audit log, except for ends of runs: those are in the runs' own logs. */
 function auditLogEntry({ seq, at, body }: AuditLogEvent): AuditEntry | undefined {
   if (body.type === 'runs.ended') return undefined;
-  const about = 'lock' in body ? body.lock : 'whose' in body ? body.whose.name : '';
+  const about = 'command' in body ? body.command : 'whose' in body ? body.whose.name : describeEntry(body).module;
   return { at, run: '', seq, person: body.person, what: body.type, about, text: 'reason' in body ? body.reason : '' };
 }
 
@@ -73,8 +81,8 @@ const isInTime = ({ sinceMs, untilMs }: AuditQuery, at: string) =>
   Date.parse(at) >= sinceMs && Date.parse(at) <= untilMs;
 
 function isMatchingEntry(query: AuditQuery, { at, body }: AuditLogEvent): boolean {
-  const module = 'lock' in body ? body.lock : '';
-  const isVerb = query.verb === undefined || query.verb === AUDIT_VERBS[body.type];
+  const { verb, module } = describeEntry(body);
+  const isVerb = query.verb === undefined || query.verb === verb;
   const isModule = query.module === undefined || query.module === module;
   const isPerson = query.isMeant === undefined || ('person' in body && query.isMeant(body.person));
   return isVerb && isModule && isPerson && isInTime(query, at);

@@ -11,6 +11,8 @@ export const Person = z.object({
   name: z.string(),
   /** Slack user id, when known: Slack texts mention it. */
   slack: z.string().optional(),
+  /** In the terminal: the user who opened the session, by the kernel's record. Root can pose as any login. */
+  loginUid: z.number().int().optional(),
 });
 export type Person = z.infer<typeof Person>;
 

@@ -290,7 +290,10 @@ function withVote(state: RunState, approval: ApprovalState, vote: { person: Pers
 
 /** A new approval request with the changes it covers. */
 function freshApproval(state: RunState, body: Body<'approval.requested'>): ApprovalState {
+  const { approval: earlier } = state;
+  const hasChanged = earlier !== undefined && (earlier.hasChanged ?? earlier.previewHash !== body.previewHash);
   return {
+    ...(hasChanged && { hasChanged }),
     id: body.approval,
     previewHash: body.previewHash,
     changes: state.preview?.changes ?? [],

@@ -100,7 +100,9 @@ export function decideRolling(state: RunState, nowMs: number): NextAction {
     if (cancel !== undefined) return end(state, 'cancelled', `Cancelled by ${cancel.person.name}.`);
     return obstacle === undefined ? finish(state, turns) : pause(state, obstacle);
   }
-  if (state.fences.length === 0) return decideApproval(state, nowMs) ?? { do: 'acquire-locks' };
+  if (state.fences.length === 0 || state.approval?.decision === 'voided') {
+    return decideApproval(state, nowMs) ?? { do: 'acquire-locks' };
+  }
   const isHeld = (name: string) => state.fences.some(({ lock }) => lock === name);
   // A run takes all its locks at once.
   if (mayStart && !listNeededLocks(turns).every(isHeld)) return { do: 'release-locks' };

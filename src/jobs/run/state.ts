@@ -25,6 +25,8 @@ export interface ApprovalState {
   previewHash: string;
   /** The changes to approve. After a resume the approval still holds if it covers the remaining ones. */
   changes: Change[];
+  /** An earlier request of this run showed other changes. */
+  hasChanged?: true;
   needed: number;
   expiresAt: string;
   /** Approvers were reminded that it expires soon. */

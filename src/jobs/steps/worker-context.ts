@@ -10,6 +10,8 @@ import { listSecrets } from '../../modules/contract/secrets.ts';
 import type { AssembledScript, Inputs, SshPool, SshTarget } from '../../ssh/index.ts';
 import type { ChangeFreeze } from '../approvals/change-freeze.ts';
 import type { Locks } from '../locks/locks.ts';
+import type { LostRights } from '../run/lost-rights.ts';
+import type { RunState } from '../run/state.ts';
 import { createKeys } from '../store/keys.ts';
 import type { Queues } from '../store/queues.ts';
 import { withRedisErrors } from '../store/redis.ts';
@@ -38,9 +40,13 @@ export interface WorkerContext {
   leaseMs: number;
   /** A host that is unreachable for this long makes its work `unknown`, ms. */
   unreachableMs: number;
+  /** Checks the people behind a run against today's policy. Left out: there is no policy. */
+  findLostRights?: ((state: RunState) => LostRights) | undefined;
   /** The active change freeze; undefined: changes are allowed. */
   changeFreeze: () => Promise<ChangeFreeze | undefined>;
   warn: (what: string, error: unknown) => void;
+  /** Writes to the process's log, which nobody can change through Redis. */
+  trace?: ((what: string, fields: object) => void) | undefined;
 }
 
 /** The Hetzner project of the worker. Throws ConfigError when it has no token. */

@@ -14,6 +14,10 @@ export interface Keys {
   lease(runId: string): string;
   /** Hash: run id -> when it was last enqueued (epoch ms of the queue's job). */
   enqueued: string;
+  /** List with expiry: commands that bots have sent to the workers, as JSON. */
+  commands: string;
+  /** Pub/Sub channel: the SHA-256 of such a command, followed by its reply once there is one. */
+  replies: string;
   /** String with expiry: the worker that swept last. */
   sweep: string;
   /** String with expiry: the text of a previewed script, by its SHA-256; it contains no secrets. */
@@ -44,8 +48,12 @@ export interface Keys {
   totpPending(person: string): string;
   /** Hash with expiry: the time step of the last used code, and the interaction it came with. */
   totpUsed(person: string): string;
-  /** Number with expiry: tries since the last valid code. */
+  /** Hash: `slack` or `terminal` -> tries there since the last valid code. */
   totpTries(person: string): string;
+  /** String with expiry: the person's codes are refused in Slack, or in the terminal. */
+  totpLock(person: string, via: string): string;
+  /** Number with expiry: the person's refused commands within a day. */
+  refusals(person: string): string;
   /** Sorted set: ids of break-glass runs that need a review, by request time (epoch ms). */
   unreviewed: string;
   /** Set: names of the adopted modules. */
@@ -89,6 +97,8 @@ export function createKeys(prefix: string): Keys {
     outbox: at('outbox'),
     lease: (runId) => at('run', runId, 'lease'),
     enqueued: at('enqueued'),
+    commands: at('interaction', 'commands'),
+    replies: at('replies'),
     sweep: at('sweep'),
     script: (hash) => at('script', hash),
     output: (runId) => at('run', runId, 'output'),
@@ -105,6 +115,8 @@ export function createKeys(prefix: string): Keys {
     totpPending: (person) => at('totp', person, 'pending'),
     totpUsed: (person) => at('totp', person, 'used'),
     totpTries: (person) => at('totp', person, 'tries'),
+    totpLock: (person, via) => at('totp', person, 'lock', via),
+    refusals: (person) => at('refusals', person),
     unreviewed: at('unreviewed'),
     adopted: at('adopted'),
     knownApps: at('known-apps'),

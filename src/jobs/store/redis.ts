@@ -1,6 +1,7 @@
 import { Redis, type CommonRedisOptions } from 'ioredis';
 import type { RedisEndpoint } from '../../config/index.ts';
 import { ConfigError, ExternalError, RedisReplyError } from '../../core/errors.ts';
+import { BOT_USER } from './bot-user.ts';
 import { explainReplyError, explainSelectError } from './redis-replies.ts';
 
 /** Longer than any of our commands takes: an unreachable Redis must cause an error, not a hanging promise. */
@@ -12,9 +13,10 @@ const RETRY_DELAY_MAX_MS = 1_000;
 type RetryOptions = { maxRetriesPerRequest: number; commandTimeout: number } | { maxRetriesPerRequest: null };
 
 /** Connects, and keeps reconnecting: every process survives a restart of Redis. */
-function connect(endpoint: RedisEndpoint, retry: RetryOptions): Redis {
+function connect(endpoint: RedisEndpoint, retry: RetryOptions, name?: string): Redis {
   const shared = {
     ...retry,
+    ...(name === undefined ? {} : { connectionName: name }),
     db: endpoint.db,
     connectTimeout: CONNECT_TIMEOUT_MS,
     retryStrategy: (times: number) => Math.min(50 * 2 ** Math.min(times, 6), RETRY_DELAY_MAX_MS),
@@ -22,8 +24,12 @@ function connect(endpoint: RedisEndpoint, retry: RetryOptions): Redis {
     ...(endpoint.password === undefined ? {} : { password: endpoint.password.reveal() }),
   } satisfies CommonRedisOptions;
   const tls = endpoint.tls ? { tls: {} } : {};
-  // A Sentinel without a password accepts any.
-  const sentinelLogin = shared.password === undefined ? {} : { sentinelPassword: shared.password };
+  const sentinelLogin = {
+    // A Sentinel without a password accepts any.
+    ...(shared.password === undefined ? {} : { sentinelPassword: shared.password }),
+    // As a Sentinel's default user, the bot could send the workers to a Redis of its own.
+    ...(shared.username === BOT_USER ? { sentinelUsername: BOT_USER } : {}),
+  };
   const redis =
     endpoint.kind === 'single'
       ? new Redis({ ...shared, ...tls, host: endpoint.host, port: endpoint.port })
@@ -38,8 +44,8 @@ function connect(endpoint: RedisEndpoint, retry: RetryOptions): Redis {
 }
 
 /** A connection for short commands: each fails after a while instead of waiting for Redis to come back. */
-export function openRedis(endpoint: RedisEndpoint): Redis {
-  return connect(endpoint, { maxRetriesPerRequest: 3, commandTimeout: COMMAND_TIMEOUT_MS });
+export function openRedis(endpoint: RedisEndpoint, name?: string): Redis {
+  return connect(endpoint, { maxRetriesPerRequest: 3, commandTimeout: COMMAND_TIMEOUT_MS }, name);
 }
 
 /** A connection for BullMQ's blocking workers, which insist on unlimited retries. */

@@ -3,9 +3,17 @@ import { hostname } from 'node:os';
 import PQueue from 'p-queue';
 import { ConfigError, ExternalError, KeybuzzError, explainError } from '../../core/errors.ts';
 import type { CheckResult } from '../../modules/contract/checks.ts';
-import { isChange, type Step, moduleOfStep } from '../../modules/contract/plan.ts';
+import {
+  hostsOfStep,
+  isChange,
+  listStages,
+  type Step,
+  moduleOfStep,
+  stepsOfStage,
+} from '../../modules/contract/plan.ts';
 import { readProofs } from '../audit/failover-history.ts';
 import { withAdopted } from '../../modules/contract/adopted.ts';
+import { decideRights } from '../run/lost-rights.ts';
 import { readAdopted } from '../store/adopted.ts';
 import { decide, isNext, listDueLocks, type NextAction } from '../run/decide.ts';
 import type { EventBody } from '../run/events.ts';
@@ -35,14 +43,18 @@ function getStep(state: RunState, id: string): Step {
   return step;
 }
 
+function decideNext({ store, findLostRights }: WorkerContext, state: RunState): NextAction {
+  return (findLostRights && decideRights(state, findLostRights)) ?? decide(state, store.clock.nowMs());
+}
+
 /** Appends `bodies`, unless the next action of the run is no longer `action`. */
 function appendIf(job: RunJob, action: NextAction['do'], ...bodies: EventBody[]): Promise<RunState> {
-  return job.log.append((state) => (decide(state, job.context.store.clock.nowMs()).do === action ? bodies : undefined));
+  return job.log.append((state) => (decideNext(job.context, state).do === action ? bodies : undefined));
 }
 
 /** The event that follows from a state alone. It is written together with the events that led to that state. */
-function findFollowUp({ store }: WorkerContext, state: RunState): EventBody | undefined {
-  const next = decide(state, store.clock.nowMs());
+function findFollowUp(context: WorkerContext, state: RunState): EventBody | undefined {
+  const next = decideNext(context, state);
   return next.do === 'append' ? next.body : undefined;
 }
 
@@ -112,6 +124,26 @@ async function passGate(job: RunJob, state: RunState, step: Step): Promise<boole
   return false;
 }
 
+/** Leaves a record outside Redis of what is about to run, where, and for whom. */
+function trace({ context }: RunJob, state: RunState, what: string, { step, host }: { step: Step; host: string }): void {
+  const { runId: run, person, command } = state;
+  const script = step.kind === 'script' && { script: step.script, scriptHash: step.scriptHash };
+  context.trace?.(what, { run, person: person.id, command, step: step.id, host, ...script });
+}
+
+/** A preview runs scripts, too. */
+function traceRead(job: RunJob, state: RunState, next: ReadAction): void {
+  if (next.do === 'ask-checks') {
+    const step = getStep(state, next.step);
+    if (step.kind === 'checks') trace(job, state, 'step started', { step, host: step.hosts?.join(' ') ?? 'all' });
+    return;
+  }
+  const stage = listStages(state.plan).find(({ id }) => id === (next.do === 'preview' ? next.stage : next.host));
+  for (const step of stage === undefined ? state.plan.steps : stepsOfStage(state.plan, stage)) {
+    if (step.kind === 'script') trace(job, state, 'planning step', { step, host: hostsOfStep(step).join(' ') });
+  }
+}
+
 async function work(job: RunJob, state: RunState, next: ActionOf<'work'>): Promise<void> {
   const step = getStep(state, next.step);
   if (next.gate && !(await passGate(job, state, step))) return;
@@ -121,6 +153,7 @@ async function work(job: RunJob, state: RunState, next: ActionOf<'work'>): Promi
     next.hosts.map((host) =>
       queue.add(async () => {
         signal.throwIfAborted();
+        trace(job, state, 'step started', { step, host });
         if (step.kind === 'script') await workOnHost(context, { log, step, host, signal });
         if (step.kind === 'enroll' || step.kind === 'force-unlock' || step.kind === 'adopt' || step.kind === 'git')
           await workLocally(context, { log, step, host, signal });
@@ -155,7 +188,7 @@ async function doTogether(job: RunJob, first: RunState): Promise<void> {
   setMaxListeners(0, shared.signal);
   try {
     for (let state = first; ; state = await job.log.refresh()) {
-      const next = decide(state, job.context.store.clock.nowMs());
+      const next = decideNext(job.context, state);
       if (next.do === 'append') {
         await doNext(job, state, next);
         continue;
@@ -191,6 +224,7 @@ async function doNext(job: RunJob, state: RunState, next: NextAction): Promise<b
     case 'preview':
     case 'decide-turn':
     case 'ask-checks':
+      traceRead(job, state, next);
       await performAndLog(job, state, next);
       return true;
     case 'acquire-locks': {
@@ -240,7 +274,7 @@ export async function advance(context: WorkerContext, runId: string, signal: Abo
   let state = await log.refresh();
   try {
     for (;;) {
-      const hasActed = await doNext(job, state, decide(state, context.store.clock.nowMs()));
+      const hasActed = await doNext(job, state, decideNext(context, state));
       signal.throwIfAborted();
       // An append also reads what others wrote before it. Only without one does the log have to be read again.
       const known = await log.newest();

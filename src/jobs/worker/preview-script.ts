@@ -26,7 +26,8 @@ const CHECK_MODE_SECONDS_MAX = 120;
 /** Why a host's preview can't be trusted; empty when it can. */
 function findProblems(step: ScriptStep, host: string, result: ScriptResult): Problem[] {
   if (result.outcome === 'ok' && result.malformed.length === 0) return [];
-  return [{ host, step: step.id, ...problemOfResult(step, host, result) }];
+  const isFinal = 'final' in collectFacts(result.lines);
+  return [{ host, step: step.id, ...problemOfResult(step, host, result), ...(isFinal && { isFinal }) }];
 }
 
 /** What all steps of one preview share. */

@@ -210,6 +210,10 @@ export const Stage = z.object({
 });
 export type Stage = z.infer<typeof Stage>;
 
+/** What a plan does to one module, in the policy's terms. The module is empty for what belongs to none. */
+const Scope = z.object({ verb: z.string(), module: z.string(), hosts: z.array(z.string()), risk: Risk });
+export type Scope = z.infer<typeof Scope>;
+
 /** The ordered steps a command would take: pure data, made from command, module and inventory. */
 export const Plan = z.object({
   /** The command as a person types it: `deploy redis`. */
@@ -234,8 +238,8 @@ export const Plan = z.object({
   isInstallation: z.boolean().optional(),
   /** Its result is only what its own scripts measure; the checks of modules just guard it. */
   isJudgedByScripts: z.boolean().optional(),
-  /** The modules whose approval rules apply to all of it; left out: each module that it changes, for its own stage. */
-  approvalModules: z.array(z.string()).optional(),
+  /** All rights to a run follow from these: see commands/planning/scopes.ts. Left out: one for each stage. */
+  scopes: z.array(Scope).optional(),
   /** It repairs this host or slot; empty: whatever a check names. */
   repairTarget: z.string().optional(),
   /** Refuse the run like this if it would change nothing. */
@@ -350,4 +354,16 @@ export function targetsOfStep(step: Step): string[] {
   if (step.kind === 'adopt' || step.kind === 'git') return [];
   if (step.kind !== 'hetzner') return hostsOfStep(step);
   return step.work.filter((work) => work.do !== 'records' && !isLifeCycle(work)).map(getPlace);
+}
+
+/** What a stage does to its own module, on the hosts that its steps name. */
+export function scopeOfStage(plan: Plan, stage: Stage): Scope {
+  const steps = stepsOfStage(plan, stage);
+  const hosts = [...new Set(steps.flatMap(targetsOfStep))].filter((host) => host !== BOT_ITSELF);
+  return { verb: plan.verb, module: stage.module, hosts, risk: highestRisk(steps) };
+}
+
+/** All that a plan touches. */
+export function listScopes(plan: Plan): Scope[] {
+  return plan.scopes ?? listStages(plan).map((stage) => scopeOfStage(plan, stage));
 }

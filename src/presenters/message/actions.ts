@@ -6,9 +6,9 @@ const firstWord = (value: string): string => value.split(' ', 1).join('');
  */
 const COMMANDS = {
   /** `value` is the run and its approval, so that a click on an old message can't approve a newer plan. */
-  approve: (value: string) => `approve ${firstWord(value)}`,
+  approve: (value: string) => `approve ${value}`,
   /** Like `approve`, for what can lose data: its form wants the name of the module. */
-  confirm: (value: string) => `approve ${firstWord(value)}`,
+  confirm: (value: string) => `approve ${value}`,
   /** Who may approve a run. */
   who: (value: string) => `runs ${value}`,
   reject: (value: string) => `reject ${firstWord(value)} <reason>`,

@@ -118,11 +118,28 @@ function rollingFacts(state: RunState): Fact[] {
   ];
 }
 
+/** The name that people must type to approve a run that can lose data; empty for other runs. */
+export function nameToConfirm({ gate, plan }: Pick<RunState, 'gate' | 'plan'>): string {
+  return gate.risk === 'destructive' ? plan.subject.replace(/.* /, '') : '';
+}
+
+/** What to type to approve a run as it is now. */
+export function approveCommand(state: RunState, needsCode = false): string {
+  const name = nameToConfirm(state);
+  return [
+    `approve ${state.runId}`,
+    ...(state.approval?.hasChanged === true ? [state.approval.id] : []),
+    ...(needsCode ? ['--code <code>'] : []),
+    ...(name === '' ? [] : [`--confirm ${name}`]),
+  ].join(' ');
+}
+
 function answerActions(state: RunState, { isAlone, isSelfAllowed, needsCode }: Approvers): Action[] {
   const { approval, runId, gate } = state;
   const value = `${runId} ${approval?.id ?? ''}`.trim();
   const yes = isAlone ? 'Apply' : 'Approve';
-  const answer = { value, label: yes, style: 'primary' } as const;
+  const typed = `${yes}: keybuzz ${approveCommand(state, needsCode)}`;
+  const answer = { value, label: yes, typed, style: 'primary' } as const;
   const question = `${chooseWords(state).start} now?`;
   // Only a form can have fields, or say something else to the requester.
   const approve: Action =

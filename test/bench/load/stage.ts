@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { toBotUrl } from '../../../sandbox/redis.ts';
 import { generateSshKey } from '../../../sandbox/ssh-key.ts';
 import { parseRedisUrl } from '../../../src/config/redis-url.ts';
 import { hashJson } from '../../../src/core/hash.ts';
@@ -139,7 +140,7 @@ export async function openStage({ hosts: count, workers, bot, directory }: Stage
     if (bot !== undefined) {
       const { apiUrl, botToken, appToken } = slack;
       const tokens = { SLACK_BOT_TOKEN: botToken, SLACK_APP_TOKEN: appToken, SLACK_API_URL: apiUrl };
-      pids.bot = await run('bot', [join(ROOT, 'dist/cli.js'), 'bot'], tokens);
+      pids.bot = await run('bot', [join(ROOT, 'dist/cli.js'), 'bot'], { ...tokens, REDIS_URL: toBotUrl(redis.url) });
     }
     const start = async (plan: Plan, interaction: string) => {
       const { state } = await engine.startRun({

@@ -1,3 +1,4 @@
+import { serveCommands } from '../../../src/cli/serve-commands.ts';
 import { loadWorkerConfig } from '../../../src/config/index.ts';
 import { createRedact } from '../../../src/core/secret.ts';
 import { getSshPort } from '../../../src/inventory/index.ts';
@@ -32,7 +33,8 @@ const code = await runProcess({
       unreachableMs: 120_000,
       warn: (what, err) => log.warn({ err }, what),
     });
-    return () => worker.close();
+    const stopServing = await serveCommands(config, log);
+    return () => stopServing().then(worker.close);
   },
 });
 process.exit(code);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import type { Execute } from '../../../src/bot/listeners/run-command.ts';
+import type { Execute } from '../../../src/commands/index.ts';
 import { openBot } from '../bench.ts';
 import { createFakeEngine } from '../fake-engine.ts';
 import * as runs from '../runs.ts';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import type { Execute } from '../../../src/bot/listeners/run-command.ts';
+import type { Execute } from '../../../src/commands/index.ts';
 import { RedisReplyError, RefusedError } from '../../../src/core/errors.ts';
 import { openBot } from '../bench.ts';
 import { createFakeEngine } from '../fake-engine.ts';
@@ -114,12 +114,12 @@ describe('the buttons', () => {
     ];
     await Promise.all(clicks);
     await engine.idle();
-    expect(executed.map(({ text }) => text)).toEqual([`approve ${RUN}`, `approve ${RUN}`]);
+    expect(executed.map(({ text }) => text)).toEqual(Array(2).fill(`approve ${RUN} ${RUN}-2`));
     expect(new Set(executed.map(({ interaction }) => interaction)).size).toBe(2);
     expect(engine.recorded).toHaveLength(2);
   });
 
-  it('refuse a click on an outdated prompt', async () => {
+  it('of an outdated request name that request, not the new one', async () => {
     const { engine, executed, messageWith, slack, waitForReply } = await openBot();
     engine.append(RUN, ...runs.WAITING);
     const old = await messageWith('keybuzz_approve');
@@ -127,8 +127,8 @@ describe('the buttons', () => {
     engine.append(RUN, runs.previewed, { ...runs.prompted, approval: `${RUN}-5` } as never);
     await messageWith(`${RUN}-5`);
     await slack.person('approver').click(old, 'keybuzz_approve', { stale: true });
-    await waitForReply('approver', 'The plan has changed');
-    expect(executed).toEqual([]);
+    await waitForReply('approver', 'What you can ask');
+    expect(executed).toMatchObject([{ text: `approve ${RUN} ${RUN}-2` }]);
   });
 
   it('tell the person when a click could not be recorded', async () => {

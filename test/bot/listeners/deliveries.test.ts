@@ -29,7 +29,7 @@ describe('a bot connected to Slack', () => {
     await slack.waitFor(() => slack.modals('approver2').length === 0);
     await engine.idle();
     const texts = executed.map(({ text }) => text).sort();
-    expect(texts).toEqual([`approve ${RUN}`, 'deploy redis', `reject ${RUN} not now`, 'runs']);
+    expect(texts).toEqual([`approve ${RUN} ${RUN}-2`, 'deploy redis', `reject ${RUN} not now`, 'runs']);
     // The second copy finds its form already open and reports nothing.
     expect(JSON.stringify(slack.ephemerals('approver2'))).not.toContain("didn't open");
   });

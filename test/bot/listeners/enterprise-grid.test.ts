@@ -22,9 +22,9 @@ describe('on Enterprise Grid', () => {
     });
     engine.append(runs.RUN, ...runs.WAITING);
     await slack.person('approver').click(await messageWith('keybuzz_approve'), 'keybuzz_approve');
-    await slack.person('approver').command('#ops', '/keybuzz', `approve ${runs.RUN}`);
+    await slack.person('approver').command('#ops', '/keybuzz', `approve ${runs.RUN} ${runs.RUN}-2`);
     await engine.idle();
-    const same = { text: `approve ${runs.RUN}`, userId: 'U0APPROVER', teamId: 'T0KEYBUZZ' };
+    const same = { text: `approve ${runs.RUN} ${runs.RUN}-2`, userId: 'U0APPROVER', teamId: 'T0KEYBUZZ' };
     expect(executed).toMatchObject([same, same]);
   });
 });

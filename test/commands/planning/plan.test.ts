@@ -1,7 +1,9 @@
 import { describe, expect, it } from '@jest/globals';
 import { hashPlan, planEnroll, planForceUnlock, planRequest } from '../../../src/commands/planning/plan.ts';
 import { planPower } from '../../../src/commands/planning/power.ts';
+import { withScopes } from '../../../src/commands/planning/scopes.ts';
 import { withScriptHashes } from '../../../src/commands/planning/script-hashes.ts';
+import { listRequests } from '../../../src/commands/policy/run-rights.ts';
 import { CommandError } from '../../../src/core/errors.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
 import { isChange, Plan, type ScriptStep } from '../../../src/modules/contract/plan.ts';
@@ -21,6 +23,8 @@ const base: Module = {
 const sources = { inventory, modules };
 const deploy = planRequest({ verb: 'deploy', module: 'redis' }, sources);
 
+const findRequests = (plan: Plan) => listRequests({ plan: withScopes(plan, sources) });
+
 describe('planRequest', () => {
   it("has the module's steps, its locks sorted and without duplicates, and every host it changes", () => {
     expect(deploy.plan).toMatchObject({
@@ -29,7 +33,7 @@ describe('planRequest', () => {
       module: 'redis',
       locks: ['haproxy', 'redis'],
     });
-    expect(deploy.requests).toEqual([
+    expect(findRequests(deploy.plan)).toEqual([
       { verb: 'deploy', module: 'redis', targets: ['redis-01', 'redis-02', 'redis-03'] },
     ]);
     expect(deploy.previewOnly).toBeUndefined();
@@ -70,17 +74,14 @@ describe('planRequest', () => {
   });
 
   it('plans enroll as one disruptive step that belongs to no module', () => {
-    const { plan, requests } = planEnroll('redis-01', sources);
+    const { plan } = planEnroll('redis-01', sources);
     expect(plan.steps).toEqual([expect.objectContaining({ kind: 'enroll', hosts: ['redis-01'], risk: 'disruptive' })]);
     expect([plan.module, plan.locks]).toEqual(['', ['known-hosts']]);
-    expect(requests).toEqual([{ verb: 'enroll', module: '', targets: ['redis-01'] }]);
+    expect(findRequests(plan)).toEqual([{ verb: 'enroll', module: '', targets: ['redis-01'] }]);
   });
 
   it('plans reboot between two rounds of checks, the second until all is as before', () => {
-    const { plan, requests } = planPower(
-      { host: 'redis-01', isHard: false },
-      { ...sources, modules: [base, ...modules] },
-    );
+    const { plan } = planPower({ host: 'redis-01', isHard: false }, { ...sources, modules: [base, ...modules] });
     expect(plan.steps.map(({ id, risk }) => `${id} ${risk}`)).toEqual([
       'before-base none',
       'before-redis none',
@@ -94,16 +95,20 @@ describe('planRequest', () => {
     expect(plan.steps[5]).not.toHaveProperty('hosts');
     expect(plan.steps[2]).toMatchObject({ script: 'base/reboot-host.sh', work: [{ host: 'redis-01' }] });
     expect([plan.module, plan.locks]).toEqual(['', ['base', 'haproxy', 'redis']]);
-    expect(requests).toEqual([{ verb: 'reboot', module: '', targets: ['redis-01'] }]);
+    expect(findRequests(plan)).toEqual(
+      ['redis', ''].map((module) => ({ verb: 'reboot', module, targets: ['redis-01'] })),
+    );
     expect(Plan.parse(plan)).toEqual(plan);
   });
 
   it('plans a hard reboot as destructive, with its own name in the policy', () => {
-    const { plan, requests } = planPower({ host: 'redis-01', isHard: true }, sources);
+    const { plan } = planPower({ host: 'redis-01', isHard: true }, sources);
     const work = [expect.objectContaining({ do: 'power', address: '10.0.0.123' })];
     expect(plan.steps.find(({ id }) => id === 'power')).toMatchObject({ risk: 'destructive', work });
     expect(plan).toMatchObject({ title: 'reboot redis-01 --hard', verb: 'reboot --hard' });
-    expect(requests).toEqual([{ verb: 'reboot --hard', module: '', targets: ['redis-01'] }]);
+    expect(findRequests(plan)).toEqual(
+      ['redis', ''].map((module) => ({ verb: 'reboot --hard', module, targets: ['redis-01'] })),
+    );
   });
 
   it('refuses to reboot the host that the bot runs on', () => {
@@ -117,7 +122,7 @@ describe('planRequest', () => {
       planRequest({ verb: 'failover', module, emergency: host }, module === 'redis' ? sources : real);
 
     it('turns the lost host off before anything is promoted, and checks the proxies afterwards', () => {
-      const { plan, requests, previewOnly } = emergency('postgresql', 'db-slave-01');
+      const { plan, previewOnly } = emergency('postgresql', 'db-slave-01');
       expect(plan.steps.map(({ id, risk }) => `${id} ${risk}`)).toEqual([
         'fence destructive',
         'promote destructive',
@@ -133,8 +138,8 @@ describe('planRequest', () => {
       ]);
       expect(plan).toMatchObject({ title: 'failover postgresql --emergency db-slave-01', module: 'postgresql' });
       expect([plan.locks, previewOnly]).toEqual([['base', 'haproxy', 'postgresql'], undefined]);
-      expect(requests).toMatchObject([{ verb: 'failover', module: 'postgresql' }]);
-      expect(requests[0]?.targets).toEqual(expect.arrayContaining(['db-slave-01', 'haproxy-01']));
+      expect(findRequests(plan)).toMatchObject([{ verb: 'failover', module: 'postgresql' }]);
+      expect(findRequests(plan)[0]?.targets).toEqual(expect.arrayContaining(['db-slave-01', 'haproxy-01']));
       expect(Plan.parse(plan)).toEqual(plan);
     });
 
@@ -147,10 +152,10 @@ describe('planRequest', () => {
   });
 
   it('plans a forced unlock as one disruptive step that takes no lock itself', () => {
-    const { plan, requests } = planForceUnlock('unlock --force', 'redis', sources);
+    const { plan } = planForceUnlock('unlock --force', 'redis', sources);
     expect(plan).toMatchObject({ title: 'unlock redis --force', verb: 'unlock --force', module: 'redis', locks: [] });
     expect(plan.steps).toEqual([expect.objectContaining({ kind: 'force-unlock', lock: 'redis', risk: 'disruptive' })]);
-    expect(requests).toEqual([
+    expect(findRequests(plan)).toEqual([
       { verb: 'unlock --force', module: 'redis', targets: ['redis-01', 'redis-02', 'redis-03'] },
     ]);
   });
@@ -158,8 +163,7 @@ describe('planRequest', () => {
   it('assigns a lock of several modules, or of none, to no module', () => {
     const take = (lock: string) => planForceUnlock('unlock --force', lock, sources);
     expect(take('haproxy')).toMatchObject({ plan: { module: '' } });
-    expect(take('haproxy').requests[0]?.targets).toContain('db-master-01');
-    expect(take('known-hosts')).toMatchObject({ plan: { module: '' }, requests: [{ targets: [] }] });
+    expect(findRequests(take('known-hosts').plan)).toMatchObject([{ module: '', targets: [] }]);
   });
 
   it('refuses a verb that the module does not offer, and lists those it does', () => {

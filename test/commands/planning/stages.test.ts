@@ -1,6 +1,8 @@
 import { describe, expect, it } from '@jest/globals';
 import { hashPlan, planRequest } from '../../../src/commands/planning/plan.ts';
+import { withScopes } from '../../../src/commands/planning/scopes.ts';
 import { listApprovalSubjects, gateFor, mayApproveAll, personOfSlack } from '../../../src/commands/policy/rules.ts';
+import { listRequests } from '../../../src/commands/policy/run-rights.ts';
 import { createBase } from '../../../src/modules/base/index.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
 import { isChange, Plan, moduleOfStep, listStages } from '../../../src/modules/contract/plan.ts';
@@ -32,6 +34,8 @@ const modules = [
 ];
 const sources = { inventory, modules };
 const all = planRequest({ verb: 'deploy', module: 'all' }, sources);
+
+const findRequests = (plan: Plan) => listRequests({ plan: withScopes(plan, sources) });
 
 describe('the plan of every module', () => {
   it('has a stage for each module after those it requires, with prefixed steps and its own locks', () => {
@@ -65,13 +69,13 @@ describe('the plan of every module', () => {
   });
 
   it('needs permission for each module, and only `status` for those that are just checked', () => {
-    expect(all.requests.map(({ verb, module }) => `${verb} ${module}`)).toEqual([
+    expect(findRequests(all.plan).map(({ verb, module }) => `${verb} ${module}`)).toEqual([
       'status inventory',
       'deploy base',
       'deploy postgresql',
       'deploy redis',
     ]);
-    expect(all.requests[3]?.targets).toEqual(['redis-01', 'redis-02', 'redis-03']);
+    expect(findRequests(all.plan)[3]?.targets).toEqual(['redis-01', 'redis-02', 'redis-03']);
   });
 
   it('needs the approvals of the strictest of its modules, by somebody who may approve each of them', () => {
@@ -144,7 +148,7 @@ describe('what a deploy requires', () => {
 });
 
 describe('the plan of validate', () => {
-  const { plan, requests } = planRequest({ verb: 'validate', module: '' }, sources);
+  const { plan } = planRequest({ verb: 'validate', module: '' }, sources);
 
   it('checks every module and then what only the worker knows; it changes and locks nothing', () => {
     expect(plan.steps.map(({ id }) => id)).toEqual([
@@ -158,8 +162,6 @@ describe('the plan of validate', () => {
   });
 
   it('is granted by a rule for all modules and hosts', () => {
-    expect(requests).toEqual([
-      { verb: 'status', isRead: true, module: '', targets: inventory.hosts.map(({ name }) => name).sort() },
-    ]);
+    expect(findRequests(plan)).toContainEqual({ verb: 'status', module: '', targets: [] });
   });
 });

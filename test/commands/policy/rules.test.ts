@@ -85,11 +85,11 @@ describe('mayRun', () => {
     for (const verb of ['freeze', 'unfreeze', 'silence', 'lock', 'unlock --force']) expect(mayRob(verb)).toBe(false);
   });
 
-  it('lets strangers read at the terminal, but not in Slack', () => {
+  it('lets strangers see the status at the terminal, but not in Slack', () => {
     const request = { verb: 'status', module: 'redis', targets: ['redis-01'] };
     const allowed = (actor: Actor, read: object) => mayRun(policy, actor, { ...request, ...read }).isAllowed;
-    expect([allowed(root, { isRead: true }), allowed(root, {})]).toEqual([true, false]);
-    expect(allowed(stranger, { isRead: true })).toBe(false);
+    expect(['status', 'logs', 'audit', 'cancel'].filter((verb) => allowed(root, { verb }))).toEqual(['status']);
+    expect(allowed(stranger, {})).toBe(false);
   });
 
   it('includes all people of the policy in `everyone`, but no stranger', () => {

@@ -100,7 +100,7 @@ const SCENES: { circumstances: Circumstances; commands: readonly string[] }[] = 
   { circumstances: { name: 'expired', run: { command: DEPLOY, is: 'expired' } }, commands: ABOUT_RUNS },
   {
     circumstances: { name: 'removal pending', run: { command: REMOVE, is: 'pending' } },
-    commands: [...ABOUT_RUNS, `approve ${RUN} --code 123456`],
+    commands: [...ABOUT_RUNS, `approve ${RUN} --code 123456 --confirm redis`],
   },
   { circumstances: { name: 'drill pending', run: { command: DRILL, is: 'pending' } }, commands: ABOUT_RUNS },
   { circumstances: { name: 'paused', run: { command: DEPLOY, is: 'paused' } }, commands: ABOUT_RUNS },

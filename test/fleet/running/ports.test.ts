@@ -37,8 +37,8 @@ describe('a port that belongs to a container', () => {
     until(`${host}: port 6379`, 30_000, async () => (await real.sh(host, 'ss -Hltn sport = 6379')) !== '' || undefined);
 
   it('is not free when the container is stopped, restarting or published: deploy changes nothing', async () => {
-    const { status, preview } = await command(real, 'deploy redis --override hosts without base');
-    expect(status).toBe('paused');
+    const { ending, preview } = await command(real, 'deploy redis --override hosts without base');
+    expect(ending?.ending).toBe('refused');
     expect(preview?.problems.map(({ reason }) => reason)).toEqual([
       'redis-01: The container redis (exited) may need port 6379.',
       expect.stringMatching(/^redis-02: The container crashing \((restarting|running)\) may need port 6379\.$/),

@@ -43,7 +43,12 @@ describe('one-time codes, on a real Redis', () => {
 
   const codeAt = (secret: string, atMs: number) =>
     new TOTP({ secret: Shared.fromBase32(secret) }).generate({ timestamp: atMs });
-  const typed = (code: string, interaction = `i${(interactions += 1)}`) => ({ person: OLGA, code, interaction });
+  const typed = (code: string, interaction = `i${(interactions += 1)}`) => ({
+    person: OLGA,
+    via: 'slack' as const,
+    code,
+    interaction,
+  });
 
   /** Olga's secret, enrolled and confirmed long before now. */
   async function enrolled(): Promise<string> {
@@ -94,17 +99,32 @@ describe('one-time codes, on a real Redis', () => {
     expect(outcomes.filter(({ status }) => status === 'fulfilled')).toHaveLength(1);
   });
 
-  it('are all refused after five wrong ones until the time is over', async () => {
-    const secret = await enrolled();
-    const wrong = codeAt(secret, nowMs + 50 * STEP_MS);
+  /** Returns for how many minutes that locks them. */
+  async function guessFiveTimes(secret: string): Promise<number> {
+    const valid = [-1, 0, 1].map((steps) => codeAt(secret, nowMs + steps * STEP_MS));
+    const wrong = ['000000', '111111', '222222', '333333'].find((code) => !valid.includes(code)) ?? '';
     for (let tries = 0; tries < 5; tries += 1) {
       await expect(totp.check(typed(wrong))).rejects.toEqual(refusal('KEYBUZZ_TOTP_WRONG'));
     }
     await expect(totp.check(typed(codeAt(secret, nowMs)))).rejects.toEqual(refusal('KEYBUZZ_TOTP_LOCKED'));
-    const ttl = await base.store.redis.ttl(createKeys(prefix).totpTries(OLGA.id));
-    expect([ttl > 800, ttl <= 900]).toEqual([true, true]);
-    await base.store.redis.del(createKeys(prefix).totpTries(OLGA.id));
+    return Math.ceil((await base.store.redis.ttl(createKeys(prefix).totpLock(OLGA.id, 'slack'))) / 60);
+  }
+
+  it('are all refused after five wrong ones, each time for twice as long', async () => {
+    const secret = await enrolled();
+    for (const minutes of [15, 30, 60]) {
+      expect(await guessFiveTimes(secret)).toBe(minutes);
+      await base.store.redis.del(createKeys(prefix).totpLock(OLGA.id, 'slack'));
+    }
     await expect(totp.check(typed(codeAt(secret, nowMs)))).resolves.toBeUndefined();
+  });
+
+  it('that are locked in Slack still work in the terminal, which unlocks them', async () => {
+    const secret = await enrolled();
+    await guessFiveTimes(secret);
+    expect(await totp.listLocked([ANDRE.id, OLGA.id])).toEqual([OLGA.id]);
+    await totp.check({ ...typed(codeAt(secret, nowMs)), via: 'terminal' });
+    expect(await totp.listLocked([OLGA.id])).toEqual([]);
   });
 
   it('can be replaced with a valid code, or deleted by somebody else; the audit log has both', async () => {

@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { planRollingRestart, planUpdate } from '../../../src/commands/planning/rolling.ts';
+import { withScopes } from '../../../src/commands/planning/scopes.ts';
 import type { NextAction } from '../../../src/jobs/run/decide.ts';
 import { listTurns } from '../../../src/jobs/run/turns.ts';
 import { listStages, type Plan } from '../../../src/modules/contract/plan.ts';
@@ -101,8 +102,8 @@ describe('a rolling plan', () => {
   });
 
   it('needs the permission of every cluster on a host', () => {
-    const { requests } = planUpdate({ target: 'haproxy-01' }, SOURCES);
-    expect(requests.map(({ module }) => module)).toEqual(['postgresql', 'redis', 'rabbitmq', 'services']);
+    const { scopes = [] } = withScopes(planUpdate({ target: 'haproxy-01' }, SOURCES).plan, SOURCES);
+    expect(scopes.map(({ module }) => module)).toEqual(['postgresql', 'redis', 'rabbitmq', 'lb', 'services']);
   });
 
   it.each([

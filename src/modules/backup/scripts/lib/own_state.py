@@ -23,6 +23,8 @@ from store import DAY, BackupError, count, is_running, quote, read_json, run, wa
 # As in docs/first-day.md.
 HOME = Path("/etc/keybuzz")
 FILES = (HOME, Path("/etc/systemd/system/keybuzz.service"), Path("/usr/local/bin/keybuzz"))
+# The bot may run on another machine.
+BOT_UNIT = Path("/etc/systemd/system/keybuzz-bot.service")
 PROGRAM = "/opt/keybuzz-bot/dist/cli.js"
 
 PATH_VARIABLES = [f"KEYBUZZ_{name}" for name in ("INVENTORY", "POLICY", "KNOWN_HOSTS", "CREDENTIALS")]
@@ -116,8 +118,9 @@ class OwnStateDriver(DumpDriver):
             if not Path(os.path.normpath(os.getenv(name, "/"))).is_relative_to(HOME):
                 raise BackupError(f"{name} is not in {HOME}, so a backup would miss it.", "Move it there.")
         notes = save_redis(directory / "dump.rdb")
+        files = [*FILES, BOT_UNIT] if BOT_UNIT.exists() else FILES
         # tar knows owners by their names.
-        run("tar", "-C", "/", "-chf", directory / "files.tar", *(path.relative_to("/") for path in FILES))
+        run("tar", "-C", "/", "-chf", directory / "files.tar", *(path.relative_to("/") for path in files))
         return {**notes, "inventory": os.environ["KEYBUZZ_INVENTORY"]}
 
     def check_copy(self, scratch, snapshot):

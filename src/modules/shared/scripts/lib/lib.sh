@@ -65,6 +65,12 @@ refuse() {
   exit 69
 }
 
+# refuse_run <reason> <fix>: the same when another command has to come first. The run ends, instead of being paused.
+refuse_run() {
+  fact final true
+  refuse "$@"
+}
+
 # fail <reason> <fix>: ends the script because something did not work.
 fail() {
   fact reason "$(redact "$1")"

@@ -215,12 +215,12 @@ refuse_containers() {
   fi
   while read -r name state network image program ports; do
     if [[ " $ports " == *" $1 "* || ($network == host && "$name $image $program" == *"$2"* && $image != *exporter*) ]]; then
-      refuse "The container $name ($state) may need port $1." "$fix"
+      refuse_run "The container $name ($state) may need port $1." "$fix"
     fi
   done <<<"$containers"
   # A container with --rm doesn't exist while its unit is stopped.
   for unit in /etc/systemd/system/*"$2"*.service; do
-    if [[ $unit != *exporter* ]] && grep -qs 'docker run' "$unit"; then refuse "The container of ${unit##*/} may need port $1." "$fix"; fi
+    if [[ $unit != *exporter* ]] && grep -qs 'docker run' "$unit"; then refuse_run "The container of ${unit##*/} may need port $1." "$fix"; fi
   done
 }
 
@@ -229,15 +229,15 @@ require_port() {
   local program pid is_free=true
   if ! command -v ss >/dev/null; then refuse "The program ss is missing." "Run apt-get install iproute2, then try again."; fi
   if [[ -n $(adopted_service "$1") ]]; then
-    refuse "Port $1 belongs to an adopted service ($(adopted_service "$1"))." "Adopt the module, instead of deploying it."
+    refuse_run "Port $1 belongs to an adopted service ($(adopted_service "$1"))." "Adopt the module, instead of deploying it."
   fi
   while read -r program pid; do
     is_free=false
     if [[ $(read_cgroup "$pid") == */"$2" ]]; then continue; fi
     if find_listener "$1" && [[ -n $CONTAINER ]]; then
-      refuse "Port $1 is in use by the container $CONTAINER." "Adopt the module, instead of deploying it."
+      refuse_run "Port $1 is in use by the container $CONTAINER." "Adopt the module, instead of deploying it."
     fi
-    refuse "Port $1 is in use by $program (PID $pid), not by $2." "Adopt the module if that is its service. Otherwise free the port."
+    refuse_run "Port $1 is in use by $program (PID $pid), not by $2." "Adopt the module if that is its service. Otherwise free the port."
   done < <(list_listeners "$1")
   if $is_free; then refuse_containers "$1" "${2%%[-.]*}"; fi
 }

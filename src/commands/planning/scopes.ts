@@ -1,0 +1,79 @@
+import { select } from '../../inventory/index.ts';
+import { APPS_MODULE } from '../../modules/contract/apps.ts';
+import { hostsOfModule } from '../../modules/contract/module.ts';
+import {
+  hasSeveralStages,
+  isChange,
+  listStages,
+  scopeOfStage,
+  stepsOfStage,
+  targetsOfStep,
+  type Plan,
+  type Scope,
+  type Stage,
+} from '../../modules/contract/plan.ts';
+import { hostServices } from '../../modules/services/index.ts';
+import { modulesOn } from './power.ts';
+import type { PlanSources } from './stages.ts';
+
+/** The modules with a role on this host; with `isServing` only those that listen on a port there. */
+function listResidents(host: string, isServing: boolean, { inventory, modules }: PlanSources): string[] {
+  const hosts = select(inventory, { name: host });
+  return modules
+    .filter(({ roles = {} }) =>
+      Object.values(roles).some(
+        (role) => (!isServing || role.ports !== undefined) && select({ hosts }, role.hosts).length > 0,
+      ),
+    )
+    .map(({ name }) => name);
+}
+
+/** The modules that depend on a host, which a restart, a reboot or an update disturbs. */
+function listDisturbed(host: string, sources: PlanSources): string[] {
+  const users = modulesOn({ name: host }, sources).filter(({ isPerHost }) => isPerHost !== true);
+  return [...users.map(({ name }) => name), ...listResidents(host, false, sources)];
+}
+
+/**
+ * The modules whose host a module changes, as `base` and `backup` do. None if it only changes its own part of a shared
+ * host: its ports in an HAProxy, or the apps in Kubernetes.
+ */
+function listOwners(host: string, module: string, sources: PlanSources): string[] {
+  const serving = listResidents(host, true, sources);
+  return module === APPS_MODULE || serving.includes(module) ? [] : serving;
+}
+
+function listScopesOfStage(plan: Plan, stage: Stage, sources: PlanSources): Scope[] {
+  const steps = stepsOfStage(plan, stage);
+  const isStatus = plan.verb === 'apps' || (hasSeveralStages(plan) && !steps.some(isChange));
+  const own = { ...scopeOfStage(plan, stage), ...(isStatus && { verb: 'status' }) };
+  const on = (host: string, modules: string[]) => modules.map((module) => ({ ...own, module, hosts: [host] }));
+  const host = stage.turn?.host ?? plan.host?.name;
+  const disturbed = host === undefined ? [] : on(host, listDisturbed(host, sources));
+  const module = sources.modules.find(({ name }) => name === stage.module);
+
+  if (module === undefined || module.name === hostServices.name) {
+    // The steps that modules add to the work on a host count as work on that host, wherever they run.
+    if (host !== undefined) return [...disturbed, ...on(host, [stage.module])];
+    const checked = steps.flatMap((step) => (step.kind === 'checks' ? (step.hosts ?? []) : []));
+    return [{ ...own, hosts: [...own.hosts, ...checked] }];
+  }
+  const changed = new Set(steps.filter(isChange).flatMap(targetsOfStep));
+  return [
+    { ...own, hosts: [...own.hosts, ...(plan.app === undefined ? hostsOfModule(module, sources.inventory) : [])] },
+    ...disturbed,
+    ...[...changed].flatMap((one) => on(one, listOwners(one, module.name, sources))),
+  ];
+}
+
+/** Adds the scopes that follow from a plan's steps, so that no verb can forget a module whose hosts it touches. */
+export function withScopes(plan: Plan, sources: PlanSources): Plan {
+  const found = listStages(plan).flatMap((stage) => listScopesOfStage(plan, stage, sources));
+  const merged = new Map<string, Scope>();
+  for (const scope of [...(plan.scopes ?? []), ...found]) {
+    const key = `${scope.verb} ${scope.module} ${scope.risk}`;
+    const hosts = new Set([...(merged.get(key)?.hosts ?? []), ...scope.hosts]);
+    merged.set(key, { ...scope, hosts: [...hosts].sort() });
+  }
+  return { ...plan, scopes: [...merged.values()] };
+}

@@ -1,0 +1,39 @@
+import { hashJson } from '../../core/hash.ts';
+import type { LogStore } from '../store/append.ts';
+import { openIdempotencyKeys } from '../store/idempotency-keys.ts';
+import { createKeys } from '../store/keys.ts';
+import { withRedisErrors } from '../store/redis.ts';
+import { openAuditLog, type AuditLogBody } from './audit-log.ts';
+
+/** Refusals, and decisions about alerts: entries that change nothing else in the same write. */
+export type AuditRecord = Extract<AuditLogBody, { command: string }>;
+
+/** Per person and day; everyone outside the policy counts as one. The worker's log has them all. */
+const SLACK_REFUSALS_MAX = 100;
+const DAY_SECONDS = 24 * 3600;
+const TEXT_CHARACTERS_MAX = 300;
+
+/** KEYS: the counter. ARGV: its TTL in seconds. Returns the new count. */
+const COUNT = `
+local count = redis.call('INCR', KEYS[1])
+if count == 1 then redis.call('EXPIRE', KEYS[1], ARGV[1]) end
+return count`;
+
+async function countRefusal({ redis, prefix }: LogStore, person: string): Promise<number> {
+  const counter = createKeys(prefix).refusals(person.replace(/^slack:.*/, 'slack:'));
+  return Number(await withRedisErrors(redis.eval(COUNT, 1, counter, DAY_SECONDS)));
+}
+
+/** Adds an entry to the audit log, once per interaction. Throws ExternalError when Redis does not answer. */
+export async function recordEntry(store: LogStore, entry: AuditRecord, interaction: string): Promise<void> {
+  // The reason may be gone when it comes again, and it must not decide what the person has not seen.
+  await openIdempotencyKeys(store).note(interaction);
+  const isLimited = entry.type === 'command.refused' && entry.via === 'slack';
+  const number = isLimited ? await countRefusal(store, entry.person.id) : 0;
+  if (number > SLACK_REFUSALS_MAX) return;
+  const more = number === SLACK_REFUSALS_MAX ? " For up to a day, further refusals are only in the worker's log." : '';
+  const command = entry.command.slice(0, TEXT_CHARACTERS_MAX);
+  const body = { ...entry, command, reason: entry.reason.slice(0, TEXT_CHARACTERS_MAX) + more };
+  // The bot chooses the interaction, so that alone must not make an entry count as repeated.
+  await openAuditLog(store).enter(() => Promise.resolve({ body }), `audit ${hashJson([interaction, entry])}`);
+}

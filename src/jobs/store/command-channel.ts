@@ -1,0 +1,116 @@
+import { setTimeout as delay } from 'node:timers/promises';
+import type { RedisEndpoint } from '../../config/index.ts';
+import { sha256 } from '../../core/hash.ts';
+import { createKeys } from './keys.ts';
+import { openBlockingRedis, openRedis, withRedisErrors } from './redis.ts';
+import type { Closer } from './types.ts';
+
+// Requests go through a plain list, and replies through Pub/Sub. A worker must not consume a BullMQ queue that the bot
+// can write: a job names other keys, such as its parent's, and BullMQ changes them with the worker's rights.
+
+/** How often a worker reports that it is still working on a request. */
+const WORKING_EVERY_MS = 1000;
+/** The next request waits this long for the one before it, so that those that have piled up keep their order. */
+const HEAD_START_MS = 250;
+/** A request that its bot no longer repeats is dropped after this time. */
+const REQUEST_SECONDS = 15;
+
+/** Queues a request unless it is queued. KEYS: the list. ARGV: request, TTL in seconds. Returns 1 if it wasn't. */
+const SEND = `
+local isNew = not redis.call('LPOS', KEYS[1], ARGV[1])
+if isNew then redis.call('RPUSH', KEYS[1], ARGV[1]) end
+redis.call('EXPIRE', KEYS[1], ARGV[2])
+return isNew and 1 or 0`;
+
+interface ChannelOptions {
+  endpoint: RedisEndpoint;
+  prefix: string;
+}
+
+/** The bot's end of the channel. Every method throws ExternalError when Redis does not answer. */
+export interface CommandClient {
+  /** Queues a request for a worker. False: it was still queued. */
+  send(request: string): Promise<boolean>;
+  /** Takes a request out of the queue. False: a worker has taken it. */
+  withdraw(request: string): Promise<boolean>;
+  /** Calls the listener with the reply, or without one while a worker is on it. Returns the function that stops this. */
+  listen(request: string, listener: (reply?: string) => void): () => void;
+  close(): void;
+}
+
+/** `name` is how its connection appears in `CLIENT LIST`. */
+export function openCommandClient({ endpoint, prefix }: ChannelOptions, name?: string): CommandClient {
+  const { commands, replies } = createKeys(prefix);
+  const [redis, subscriber] = [openRedis(endpoint, name), openRedis(endpoint)];
+  const listeners = new Set<{ hash: string; listener: (reply?: string) => void }>();
+  subscriber.on('message', (_, message: string) => {
+    for (const { hash, listener } of listeners) {
+      if (message.startsWith(hash)) listener(message.slice(hash.length) || undefined);
+    }
+  });
+  return {
+    async send(request) {
+      await withRedisErrors(subscriber.subscribe(replies));
+      return (await withRedisErrors(redis.eval(SEND, 1, commands, request, REQUEST_SECONDS))) === 1;
+    },
+    withdraw: async (request) => (await withRedisErrors(redis.lrem(commands, 0, request))) > 0,
+    listen(request, listener) {
+      const entry = { hash: sha256(request), listener };
+      listeners.add(entry);
+      return () => void listeners.delete(entry);
+    },
+    close() {
+      redis.disconnect();
+      subscriber.disconnect();
+    },
+  };
+}
+
+/**
+ * The worker's end: hands each request to `handle`, and publishes its reply. A request is hostile text, and may come
+ * more than once.
+ */
+export function serveRequests(
+  { endpoint, prefix, warn }: ChannelOptions & { warn: (what: string, error: unknown) => void },
+  handle: (request: string) => Promise<string>,
+): Closer {
+  const { commands, replies } = createKeys(prefix);
+  const [redis, blocking] = [openRedis(endpoint), openBlockingRedis(endpoint)];
+  const active = new Map<string, Promise<unknown>>();
+  const stop = new AbortController();
+  const pause = (ms: number) => delay(ms, undefined, { ref: false });
+  const publish = (message: string) =>
+    redis.publish(replies, message).catch((error: unknown) => warn('could not reply to the bot', error));
+
+  async function takeNext(): Promise<void> {
+    const [, request] = (await blocking.blpop(commands, 0)) ?? [];
+    if (request === undefined) return;
+    const hash = sha256(request);
+    if (active.has(hash)) return;
+    const answering = handle(request)
+      .then((reply) => publish(hash + reply))
+      .catch((error: unknown) => warn('could not answer a command', error))
+      .finally(() => active.delete(hash));
+    active.set(hash, answering);
+    await Promise.race([answering, pause(HEAD_START_MS)]);
+  }
+
+  async function takeAll(): Promise<void> {
+    while (!stop.signal.aborted) {
+      await takeNext().catch(async (error: unknown) => {
+        if (!stop.signal.aborted) warn('could not take a command', error);
+        await pause(WORKING_EVERY_MS);
+      });
+    }
+  }
+
+  void takeAll();
+  const timer = setInterval(() => [...active.keys()].forEach((hash) => void publish(hash)), WORKING_EVERY_MS);
+  return async () => {
+    stop.abort();
+    blocking.disconnect();
+    await Promise.all(active.values());
+    clearInterval(timer);
+    redis.disconnect();
+  };
+}
