@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RunState } from '../../../src/jobs/index.ts';
+import { approveCommand } from '../../../src/presenters/run/plan.ts';
 import { newestOfRun } from '../../../src/presenters/run/results.ts';
 import { openFleet, type Fleet } from '../host/fleet.ts';
 import { initPid } from '../host/host.ts';
@@ -15,6 +16,8 @@ export const ORCHESTRATOR = 'install-01';
 export const FAR_STORE = 'vault-01';
 const FAR_PASSWORD = 'canary/Off@Site%Password';
 export const FAR_LOGIN = `OFF_SITE_USER=far\nOFF_SITE_PASSWORD='${FAR_PASSWORD}'`;
+
+export const TOTP_KEY = 'canary-totp-key-'.repeat(2);
 
 const INSTALL = 'apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qqy --no-install-recommends install';
 
@@ -51,25 +54,30 @@ function readBlock(page: string, text: string): string {
 const write = (path: string, text: string) => `cat >${path} <<'END'\n${text.trimEnd()}\nEND`;
 const firstDay = (text: string) => readBlock('first-day.md', text);
 
-/** Slack is out of reach, so only the terminal works. */
+/** Slack is out of reach, so only the terminal works. One-time codes are off. */
 function configure({ sshKeyFile, knownHostsFile }: Fleet, platform: string): string {
-  const secrets = firstDay('SLACK_BOT_TOKEN=')
-    .replaceAll('…', 'none')
-    .replace(/^HCLOUD.*/m, 'KEYBUZZ_MONITOR=off');
-  const settings = firstDay('KEYBUZZ_POLICY=').replace('<password>', 'old').replace(/<ID.*/, 'C0OPS');
+  const fillIn = (text: string) =>
+    firstDay(text)
+      .replace('<password>', 'old')
+      .replace('<bot password>', 'bot-password')
+      .replace(/<ID.*/, 'C0OPS')
+      .replace(/<output.*/, TOTP_KEY)
+      .replace(/^HCLOUD.*/m, 'KEYBUZZ_MONITOR=off')
+      .replaceAll('…', 'none');
   return [
-    firstDay('requirepass').replace('<password>', 'old'),
+    fillIn('requirepass'),
     'useradd --system --create-home keybuzz',
-    'mkdir -p -m 700 /etc/keybuzz/{credentials,import} && cd /etc/keybuzz && cp -r /opt/keybuzz-bot/inventory .',
+    'mkdir -p -m 700 /etc/keybuzz/{credentials,import,ssh} && cd /etc/keybuzz && cp -r /opt/keybuzz-bot/inventory .',
     write('id_ed25519', readFileSync(sshKeyFile, 'utf8')),
-    write('inventory/known_hosts', readFileSync(knownHostsFile, 'utf8')),
-    write('inventory/policy.yaml', firstDay('self: confirm')),
+    write('ssh/known_hosts', readFileSync(knownHostsFile, 'utf8')),
+    write('inventory/policy.yaml', firstDay('self: confirm').replace(/^totp:/m, '#$&')),
     write('inventory/platform.yaml', platform),
-    write('keybuzz.env', settings.replace(/<output.*/, 'k'.repeat(32))),
-    write('secrets.env', secrets),
+    write('keybuzz.env', fillIn('KEYBUZZ_TOTP_KEY=')),
+    write('bot.env', fillIn('SLACK_BOT_TOKEN=')),
     write('credentials/backup.env', FAR_LOGIN),
     'chmod 600 credentials/backup.env',
-    write('/etc/systemd/system/keybuzz.service', firstDay('[Unit]')),
+    write('/etc/systemd/system/keybuzz.service', firstDay('cli.js worker')),
+    write('/etc/systemd/system/keybuzz-bot.service', firstDay('cli.js bot')),
     write('/usr/local/bin/keybuzz', firstDay('#!/bin/sh')),
     firstDay('chmod 755'),
   ].join('\n');
@@ -107,7 +115,7 @@ function operate(fleet: Fleet): Orchestrated {
   async function run(text: string): Promise<RunState | string> {
     const { stdout } = await fleet.exec(ORCHESTRATOR, `SUDO_USER=olga keybuzz ${text} --json`);
     const { state } = (JSON.parse(stdout) as { reply?: { state?: RunState } }).reply ?? {};
-    return state?.status === 'waiting-approval' ? run(`approve ${state.runId}`) : (state ?? stdout);
+    return state?.status === 'waiting-approval' ? run(approveCommand(state)) : (state ?? stdout);
   }
   async function type(text: string): Promise<string> {
     const result = await run(text);

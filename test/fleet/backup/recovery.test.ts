@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { itLong } from '../long.ts';
+import { describeBotIsolation, readIsolation } from '../platform/bot-isolation.ts';
 import { sh, STORE, VOLUME } from './backups.ts';
 import { FAR_STORE, openOrchestrated, ORCHESTRATOR, type Orchestrated } from './orchestrator.ts';
 
@@ -31,6 +32,8 @@ beforeAll(async () => {
 });
 
 afterAll(() => real.fleet.close());
+
+describeBotIsolation(() => real);
 
 describe('the recovery sheet', () => {
   it('is only shown to root, and the backup host lacks the key of KeyBuzz', async () => {
@@ -74,18 +77,18 @@ describe('the backups of KeyBuzz and the off-site copy', () => {
   });
 
   itLong("don't silently miss credentials in another directory", async () => {
-    await real.asRoot('echo KEYBUZZ_CREDENTIALS=/opt/credentials >>/etc/keybuzz/secrets.env');
+    await real.asRoot('echo KEYBUZZ_CREDENTIALS=/opt/credentials >>/etc/keybuzz/keybuzz.env');
     expect(await real.type('backup keybuzz')).toContain('KEYBUZZ_CREDENTIALS is not in /etc/keybuzz');
-    await real.asRoot("sed -i '$d' /etc/keybuzz/secrets.env");
+    await real.asRoot("sed -i '$d' /etc/keybuzz/keybuzz.env");
   });
 
   itLong('find their Redis through Sentinel', async () => {
     await real.asRoot(`printf 'sentinel monitor own 127.0.0.1 6379 1\\nrequirepass old\\n' >/tmp/sentinel.conf
 systemd-run --unit sentinel -p Type=notify redis-server /tmp/sentinel.conf --sentinel --supervised systemd
-echo REDIS_URL=redis+sentinel://:old@127.0.0.1:1,127.0.0.1/own >>/etc/keybuzz/secrets.env`);
+echo REDIS_URL=redis+sentinel://:old@127.0.0.1:1,127.0.0.1/own >>/etc/keybuzz/keybuzz.env`);
     await real.succeed('backup keybuzz');
     await real.succeed('validate backup keybuzz');
-    await real.asRoot("sed -i '$d' /etc/keybuzz/secrets.env; systemctl stop sentinel");
+    await real.asRoot("sed -i '$d' /etc/keybuzz/keybuzz.env; systemctl stop sentinel");
   });
 
   itLong('put no empty repository in place of one that has vanished', async () => {
@@ -122,6 +125,10 @@ describe('after a loss', () => {
     expect(await sh(real, STORE, `ls ${VOLUME}/pushed/keybuzz/snapshots`)).toContain(snapshots.slice(0, 64));
   });
 
+  it('the bot is as isolated as before', async () => {
+    expect(await readIsolation(real)).toMatch(/^pass/);
+  });
+
   itLong('a deploy makes all checks pass again', async () => {
     await real.succeed('deploy backup');
     expect(await real.listProblems()).toBe('');
@@ -129,7 +136,9 @@ describe('after a loss', () => {
 
   itLong('KeyBuzz comes back from the backup host, but never over a running one or its data', async () => {
     expect(await real.asRoot('keybuzz restore keybuzz', sheet)).toContain('KeyBuzz is running');
-    expect(await real.asRoot('systemctl stop keybuzz; keybuzz restore keybuzz', sheet)).toContain('is not empty');
+    expect(await real.asRoot('systemctl stop keybuzz keybuzz-bot; keybuzz restore keybuzz', sheet)).toContain(
+      'is not empty',
+    );
     await real.asRoot("sed -i '/^REDIS_URL/s|/0|/1|' /etc/keybuzz/keybuzz.env");
     expect(await real.asRoot('keybuzz restore keybuzz; systemctl start keybuzz', sheet)).toMatch(
       /from the backup host\nRestored KeyBuzz.*Kept: \/etc\/keybuzz.before-restore-/s,
@@ -154,7 +163,7 @@ describe('after a loss', () => {
 
   itLong("nor does the backup of KeyBuzz's emptied Redis", async () => {
     const flush =
-      'systemctl stop keybuzz; REDISCLI_AUTH=$(tail -1 /etc/redis/redis.conf | cut -d" " -f2) redis-cli flushall';
+      'systemctl stop keybuzz keybuzz-bot; REDISCLI_AUTH=$(tail -1 /etc/redis/redis.conf | cut -d" " -f2) redis-cli flushall';
     await real.asRoot('touch /etc/keybuzz/newest; systemctl start keybuzz-backup@keybuzz');
     await real.asRoot(`${flush}; systemctl start keybuzz-backup@keybuzz; systemctl start keybuzz`);
     await real.succeed('backup keybuzz');

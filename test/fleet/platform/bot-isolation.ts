@@ -1,0 +1,61 @@
+import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import type { Diagnosis } from '../../../src/terminal/doctor.ts';
+import { TOTP_KEY, type Orchestrated } from '../backup/orchestrator.ts';
+
+const POLICY = '/etc/keybuzz/inventory/policy.yaml';
+const TOKEN = 'canaryHetznerToken';
+
+/** The result of `doctor`'s check `isolation` with the policy of the docs: `pass: …`. */
+export async function readIsolation(real: Orchestrated): Promise<string> {
+  // Without the SSH key it doesn't wait for the hosts that aren't booted.
+  const output = await real.asRoot(`sed -i 's/^#totp:/totp:/' ${POLICY}
+sed 's/runuser/env -u KEYBUZZ_SSH_KEY -u SLACK_BOT_TOKEN &/' /usr/local/bin/keybuzz | sh -s doctor --json || true
+sed -i 's/^totp:/#totp:/' ${POLICY}`);
+  const found = (JSON.parse(output) as { reply: Diagnosis }).reply.checks.find(({ check }) => check === 'isolation');
+  return `${found?.answer}: ${found?.text}`;
+}
+
+/** The part of a hacked bot that needs real users and units. test/attack/hacked-bot.test.ts has the rest. */
+export function describeBotIsolation(getReal: () => Orchestrated): void {
+  /** Runs bash with the user, the mounts and the environment of a unit's process. */
+  const runAs = (unit: string, script: string) =>
+    getReal().asRoot(
+      `pid=$(systemctl show --value -p MainPID ${unit}); mapfile -d '' environment </proc/$pid/environ
+nsenter -t $pid -m -S $(stat -c %u /proc/$pid) -G $(stat -c %g /proc/$pid) env -i "\${environment[@]}" bash`,
+      script,
+    );
+
+  describe('a hacked bot, installed as the docs say', () => {
+    beforeAll(async () => {
+      await getReal().asRoot(`echo HCLOUD_TOKEN=${TOKEN} >>/etc/keybuzz/keybuzz.env; systemctl restart keybuzz`);
+      await getReal().type('services install-01');
+    });
+    afterAll(() => getReal().asRoot("sed -i '$d' /etc/keybuzz/keybuzz.env; systemctl restart keybuzz"));
+
+    it("finds none of the worker's secrets in any file or process", async () => {
+      const secrets = ['BEGIN OPENSSH PRIVATE KEY', TOKEN, TOTP_KEY, 'OFF_SITE_PASSWORD=', 'redis://:old@'];
+      const search = `grep -rahos -D skip -Ff - /etc /home /root /run /tmp /var/{log,tmp,lib/{redis,keybuzz*}} \
+/proc/[0-9]*/{environ,cmdline} <<<'${secrets.join('\n')}' | LC_ALL=C sort -u`;
+      expect((await runAs('keybuzz', search)).split('\n')).toEqual(secrets.toSorted());
+      expect(await runAs('keybuzz-bot', search)).toBe('');
+    });
+
+    it("can't write the policy, the inventory, the program or the units, nor signal the worker", async () => {
+      const script = `find /etc /opt /usr/local /var/lib /home ! -type l -writable 2>/dev/null
+kill -0 $(pgrep -u keybuzz node) 2>&1 | grep -o 'not permitted'`;
+      expect(await runAs('keybuzz-bot', script)).toBe('not permitted');
+    });
+
+    it("can't write to Redis what runs rely on, with its password or without", async () => {
+      const script = `redis-cli --no-auth-warning -u "$REDIS_URL" set {keybuzz}:freeze 1; redis-cli set {keybuzz}:freeze 1`;
+      expect(await runAs('keybuzz-bot', script)).toMatch(/^NOPERM .*\n+NOAUTH /);
+    });
+
+    it('is isolated according to doctor, until others than root can write the policy', async () => {
+      expect(await readIsolation(getReal())).toMatch(/^pass/);
+      await getReal().asRoot(`chown keybuzz ${POLICY}`);
+      expect(await readIsolation(getReal())).toBe(`warn: Not only root can write ${POLICY}.`);
+      await getReal().asRoot(`chown root ${POLICY}`);
+    });
+  });
+}
