@@ -14,7 +14,7 @@ function findActor(policy: Policy, identity: Identity): Actor {
   if (identity.via === 'slack') return personOfSlack(policy, identity.userId, identity.teamId, identity.homeTeam);
   const { login, loginUid } = identity;
   const actor = personOfLogin(policy, login);
-  return loginUid === undefined ? actor : { ...actor, person: { ...actor.person, loginUid } };
+  return { ...actor, person: { ...actor.person, login, ...(loginUid !== undefined && { loginUid }) } };
 }
 
 /** Slack and the terminal both run commands through this: parse, authorise, execute. Refusals go into the audit log. */
@@ -31,9 +31,7 @@ export function createExecute(deps: ExecuteDeps): Execute {
     } catch (error) {
       if (!(error instanceof RefusedError || error instanceof BusyError)) throw error;
       const { person, via } = actor;
-      // The bot can read the audit log, and a refused code may still be valid.
-      const shown = verb.name === 'totp' ? command.replace(/ \d+$/, '') : command;
-      const entry = { type: 'command.refused', person, via, command: shown, reason: error.message } as const;
+      const entry = { type: 'command.refused', person, via, command, reason: error.message } as const;
       await deps.engine.record(entry, caller.interaction);
       throw error;
     }

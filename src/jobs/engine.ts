@@ -156,13 +156,14 @@ const LOG_BROKEN = { code: 'KEYBUZZ_LOG_BROKEN', fix: "Nothing was started. Chec
 /** Appends run.requested under the first run id that is free or already belongs to this interaction. */
 async function appendRequest(store: LogStore, request: StartRequest) {
   const body: EventBody = { type: 'run.requested', ...request };
-  await store.clock.sync();
+  const [wasRefused] = await Promise.all([openIdempotencyKeys(store).isKnown(request.interaction), store.clock.sync()]);
   for (let round = 0; ; round += 1) {
     const runId = deriveRunId(request.interaction, round);
     const event = nextEvent(undefined, body, store.clock.nowMs());
     const state = applyEvent(runId, undefined, event);
-    if (await tryAppend(store, runId, [event], state)) return { state, duplicate: false };
+    if (!wasRefused && (await tryAppend(store, runId, [event], state))) return { state, duplicate: false };
     const existing = reduce(runId, await readEvents(store, runId));
+    if (existing === undefined && wasRefused) throw staleInteraction();
     if (existing === undefined) throw new DefectError(`Can't write to the empty log of run ${runId}.`, LOG_BROKEN);
     if (existing.interaction === request.interaction) return { state: existing, duplicate: true };
   }

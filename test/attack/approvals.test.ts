@@ -1,8 +1,10 @@
+import { Redis } from 'ioredis';
 import { existsSync, readFileSync } from 'node:fs';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import { BASE_DEPLOYED } from '../../sandbox/fleet/base.ts';
 import type { AuditEntry, RunState } from '../../src/jobs/index.ts';
 import { hasTouched } from '../../src/jobs/run/next-action.ts';
+import { createKeys } from '../../src/jobs/store/keys.ts';
 import { runCli } from '../helpers/cli.ts';
 import { readable } from '../helpers/slack/messages.ts';
 import { isOver } from '../helpers/slack/runs.ts';
@@ -26,25 +28,27 @@ beforeEach(() => site.writePolicy(POLICY));
 afterAll(() => site.close());
 
 describe('before a run starts', () => {
-  it.each(['deploy rabbitmq', 'restart redis'])(
-    '%s loses the approval of somebody whose account was removed',
-    async (text) => {
-      const run = await request(text);
-      await site.send(asSlackUser('U0APPROVER'), `approve ${run.runId}`);
-      site.writePolicy(POLICY.replace('[U0APPROVER]', '[]'));
-      const after = await site.follow(
-        site.type('aldo', `runs ${run.runId}`).finally(() => approveLate(run)),
-        hasNewRequest(run),
-      );
-      expect([after.status, hasTouched(after)]).toEqual(['waiting-approval', false]);
-      const voided = { type: 'approval.voided', reason: 'Anne may no longer approve this run' };
-      expect(await site.real.events(run)).toContainEqual(expect.objectContaining(voided));
-    },
-  );
-
-  /** The worker may have voided the request already. */
-  const approveLate = (run: RunState) =>
-    approve('aldo', run).catch((error: unknown) => expect(error).toEqual(refusal('KEYBUZZ_APPROVAL_VOIDED')));
+  it.each([
+    ['deploy rabbitmq', 'slack', ['[U0APPROVER]', '[]'], 'Anne may no longer approve this run'],
+    ['restart redis', 'terminal', ['logins: [anne]', 'logins: [anne2]'], 'Anne may no longer approve this run'],
+    [
+      'reboot redis-02',
+      'slack',
+      ['rules:', 'totp: { risks: [disruptive] }\nrules:'],
+      'policy.yaml now requires a one-time code',
+    ],
+  ])('%s loses an approval from %s after the edit %j', async (text, via, [before = '', after = ''], reason) => {
+    const run = await request(text);
+    for (const lock of ['redis', 'rabbitmq']) await site.type('olga', `lock ${lock} maintenance`);
+    await (via === 'slack' ? site.send(asSlackUser('U0APPROVER'), `approve ${run.runId}`) : approve('anne', run));
+    const approved = approve('aldo', run);
+    await approved;
+    site.writePolicy(POLICY.replace(before, after));
+    for (const lock of ['redis', 'rabbitmq']) await site.type('olga', `unlock ${lock}`);
+    const now = await site.follow(approved, hasNewRequest(run));
+    expect([now.status, hasTouched(now)]).toEqual(['waiting-approval', false]);
+    expect(await site.real.events(run)).toContainEqual(expect.objectContaining({ type: 'approval.voided', reason }));
+  });
 
   it.each([
     ['who: [olga, anne,', 'who: [anne,', '', 'Olga may no longer deploy rabbitmq.'],
@@ -59,6 +63,21 @@ describe('before a run starts', () => {
     await site.type('anne', 'unlock rabbitmq');
     expect((await site.follow(started, isOver)).ending).toMatchObject({ ending: 'refused', reason });
   });
+});
+
+it("a run that has ended doesn't keep its place in the queue of a lock", async () => {
+  const { runId } = await request('status redis');
+  const redis = new Redis(site.real.redis.url);
+  await redis.zadd(createKeys('keybuzz').lockQueue('rabbitmq'), 1, runId).finally(() => redis.disconnect());
+  expect((await request('deploy rabbitmq --break-glass now')).ending?.ending).toBe('ok');
+});
+
+it('a refused command starts no run when it is delivered again', async () => {
+  const caller = asSlackUser('U0OPERATOR');
+  await site.type('olga', 'freeze');
+  await expect(site.send(caller, 'deploy base')).rejects.toEqual(refusal('KEYBUZZ_FROZEN'));
+  await site.type('olga', 'unfreeze');
+  await expect(site.send(caller, 'deploy base')).rejects.toEqual(refusal('KEYBUZZ_OVERTAKEN'));
 });
 
 describe('a typed approval', () => {
@@ -102,7 +121,7 @@ describe('the audit log', () => {
       await expect(site.send(caller, text)).rejects.toThrow();
     await expect(site.type('victor', 'logs redis-01 redis')).rejects.toEqual(refusal('KEYBUZZ_NOT_ALLOWED'));
     const { entries } = await readAudit('--person victor');
-    expect(entries.map(({ about }) => about)).toEqual(['logs redis-01 redis', 'totp confirm', 'freeze']);
+    expect(entries.map(({ about }) => about)).toEqual(['logs redis-01 redis', 'totp confirm ******', 'freeze']);
     expect(entries[2]).toMatchObject({ what: 'command.refused', text: "You can't start a change freeze." });
   });
 
@@ -146,6 +165,15 @@ describe('the worker', () => {
         expect.objectContaining({ msg, host: expect.stringContaining('minio-02'), ...fields }),
       );
     }
+  });
+
+  it('executes no command that was withdrawn while it hung', async () => {
+    const late = JSON.stringify({ text: 'freeze', caller: asSlackUser('U0OPERATOR') });
+    process.kill(site.worker.pid, 'SIGSTOP');
+    await site.client.send(late);
+    await site.client.withdraw(late);
+    process.kill(site.worker.pid, 'SIGCONT');
+    expect(await site.send(asSlackUser('U0OPERATOR'), 'lock')).not.toHaveProperty('changeFreeze');
   });
 
   it('is missed within 5 s when it hangs, and the next one executes the commands that waited', async () => {

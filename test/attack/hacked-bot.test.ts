@@ -51,7 +51,7 @@ describe('a hacked bot', () => {
     const queues = ['advance', 'monitor'].map((name) => [name, `{keybuzz}:${name}:wait`] as const);
     const writable = new Set<string>();
     for (const [name, value] of [...named, ...queues]) {
-      if (/^(alert|digest|pag)|^(outbox|commands|messageRefs|rateLimit)$/.test(name)) continue;
+      if (/^(alert|digest|pag)|^(outbox|commands|commandWanted|messageRefs|rateLimit)$/.test(name)) continue;
       const key = typeof value === 'string' ? value : value(run.runId, 'slack');
       const attempts = [
         ['SET', key, '1'],
@@ -109,7 +109,7 @@ describe('a hacked bot', () => {
     const terminal = { ...asSlackUser('U0OPERATOR'), identity: { via: 'terminal', login: 'olga' } };
     await expect(site.send(terminal as never, 'totp enroll')).rejects.toEqual(refusal('KEYBUZZ_REQUEST_INVALID'));
     const forged = { ...asSlackUser('U0OPERATOR'), gate: { approvals: 0 }, plan: { steps: [] } } as SlackCaller;
-    await redis.rpush(keys.commands, '', '{', 'null', '{"text":{"__proto__":1}}');
+    for (const request of ['', '{', 'null', '{"text":{"__proto__":1}}']) await site.client.send(request);
     const { status, planHash } = await site.follow(site.send(forged, 'deploy redis'));
     expect([status, planHash]).toEqual(['waiting-approval', run.planHash]);
   });
@@ -149,6 +149,24 @@ describe('a hacked bot', () => {
     expect(JSON.stringify(alert)).toContain('Too many wrong codes for Aldo');
     const audit = await site.type('olga', 'audit --person aldo --verb approve');
     expect(audit).toMatchObject({ entries: Array(6).fill({ what: 'command.refused', about: `approve ${run.runId}` }) });
+  });
+
+  it("can't read a code that was typed in the wrong place in the terminal", async () => {
+    for (const text of [
+      `approve ${run.runId} 085422`,
+      'deploy redis --break-glass fire 085422',
+      'totp confirm 085422',
+    ]) {
+      await expect(site.type('anne', text)).rejects.toThrow();
+    }
+    expect(JSON.stringify(await redis.xrange(keys.auditLog, '-', '+'))).not.toContain(' 085422');
+  });
+
+  it("can't change a fence through the settings that all Lua scripts share", async () => {
+    await redis.eval('cjson.encode_number_precision(1)', 0);
+    const reply = await site.type('olga', 'lock k3s maintenance');
+    expect(reply).toMatchObject({ lock: { fence: Number(await redis.hget(keys.fences, 'k3s')) } });
+    await site.type('olga', 'unlock k3s');
   });
 
   it('has changed no host and no lock after all of this', async () => {

@@ -179,6 +179,15 @@ describe.each([
     await fc.assert(property, { examples, numRuns: examples.length + (IS_LONG ? 600 : 20), endOnFailure: true });
   }, 1_200_000);
 
+  it("can't read the logs of its hosts, nor approve a new key for one", async () => {
+    world = open(buildPolicy('postgresql', 'modules'), adopted);
+    await world.asOwner('enroll db-master-01');
+    for (const text of ['logs db-master-01 patroni', `approve ${RUN}`]) {
+      const message = expect.not.stringContaining('enroll');
+      expect(await asMallory('slack', text)).toMatchObject({ code: 'KEYBUZZ_NOT_ALLOWED', message });
+    }
+  });
+
   it.each(WAYS)('can still change, read and steer the others, by %s', async (way) => {
     world = open(buildPolicy('postgresql', 'modules'), adopted);
     expect(await asMallory(way, 'failover redis')).toMatchObject({ state: { gate: { approvals: 1 } } });

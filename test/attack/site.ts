@@ -66,6 +66,7 @@ export async function openSite(policy: string) {
     real,
     fleet,
     worker,
+    client,
     engine,
     environment,
     writePolicy,

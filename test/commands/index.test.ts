@@ -57,7 +57,7 @@ describe('a command that starts a run', () => {
     await terminal('olga', 'deploy redis');
     expect(engine.started[0]).toMatchObject({ person: { id: 'olga' }, origin: { via: 'terminal', channel: '' } });
     await terminal('root', 'status redis');
-    expect(engine.started[1]?.person).toEqual({ id: 'login:root', name: 'root' });
+    expect(engine.started[1]?.person).toEqual({ id: 'login:root', name: 'root', login: 'root' });
     expect((await catchError(terminal('root', 'deploy redis'))).fix).toContain('`logins: [root]`');
   });
 });

@@ -1,4 +1,4 @@
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, jest } from '@jest/globals';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import { Redis } from 'ioredis';
 import { pino } from 'pino';
 import type { Execute } from '../../src/commands/index.ts';
@@ -21,7 +21,8 @@ describe('a command that the bot sends to a worker', () => {
   let redis: Redis;
   let prefix: string;
   let client: CommandClient;
-  const onWait = jest.fn();
+  let waits: number;
+  const onWait = () => (waits += 1);
 
   beforeAll(async () => {
     server = await startRedis();
@@ -30,7 +31,7 @@ describe('a command that the bot sends to a worker', () => {
   beforeEach(() => {
     prefix = freshPrefix();
     client = openCommandClient({ endpoint: parseRedisUrl(server.url), prefix });
-    onWait.mockClear();
+    waits = 0;
   });
   afterEach(() => client.close());
   afterAll(async () => {
@@ -55,14 +56,13 @@ describe('a command that the bot sends to a worker', () => {
 
   it('is withdrawn when no worker takes it, so that none executes it later', async () => {
     await expect(send(() => Promise.resolve())).rejects.toThrow('Nothing was done');
-    expect([onWait.mock.calls.length, await redis.llen(createKeys(prefix).commands)]).toEqual([1, 0]);
+    expect([waits, await redis.llen(createKeys(prefix).commands)]).toEqual([1, 0]);
   });
 
   it('has an unknown result when a worker took it and died', async () => {
-    const takeOnce = jest.fn(() => Promise.resolve());
-    takeOnce.mockImplementationOnce(async () => {
-      await redis.lpop(createKeys(prefix).commands);
-    });
+    async function takeOnce(): Promise<void> {
+      if (waits === 0) await redis.lpop(createKeys(prefix).commands);
+    }
     await expect(send(takeOnce)).rejects.toThrow('Not sure this was done');
   });
 

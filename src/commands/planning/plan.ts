@@ -1,12 +1,13 @@
 import { CommandError, RefusedError, type KeybuzzError } from '../../core/errors.ts';
 import { hashJson as hashOfValue } from '../../core/hash.ts';
+import { KNOWN_HOSTS_LOCK } from '../../jobs/locks/names.ts';
 import { listVerbs, type Module } from '../../modules/contract/module.ts';
 import { isChange, type Plan, type Step } from '../../modules/contract/plan.ts';
 import { whatWorksOn } from '../../modules/contract/adopted.ts';
 import { checksStep } from '../../modules/shared/steps.ts';
 import { ALL } from '../grammar/spec.ts';
 import { planEmergency } from './emergency-failover.ts';
-import { KNOWN_HOSTS_LOCK, requestOnLock } from './lock-names.ts';
+import { requestOnLock } from './lock-names.ts';
 import { planAll, planChecklist, requirementSteps, type PlanSources } from './stages.ts';
 
 /** A plan, and whether to apply it. */

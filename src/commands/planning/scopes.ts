@@ -48,6 +48,8 @@ function listScopesOfStage(plan: Plan, stage: Stage, sources: PlanSources): Scop
   const isStatus = plan.verb === 'apps' || (hasSeveralStages(plan) && !steps.some(isChange));
   const own = { ...scopeOfStage(plan, stage), ...(isStatus && { verb: 'status' }) };
   const on = (host: string, modules: string[]) => modules.map((module) => ({ ...own, module, hosts: [host] }));
+  const ofOwners = (hosts: string[]) =>
+    [...new Set(hosts)].flatMap((one) => on(one, listOwners(one, stage.module, sources)));
   const host = stage.turn?.host ?? plan.host?.name;
   const disturbed = host === undefined ? [] : on(host, listDisturbed(host, sources));
   const module = sources.modules.find(({ name }) => name === stage.module);
@@ -56,13 +58,14 @@ function listScopesOfStage(plan: Plan, stage: Stage, sources: PlanSources): Scop
     // The steps that modules add to the work on a host count as work on that host, wherever they run.
     if (host !== undefined) return [...disturbed, ...on(host, [stage.module])];
     const checked = steps.flatMap((step) => (step.kind === 'checks' ? (step.hosts ?? []) : []));
-    return [{ ...own, hosts: [...own.hosts, ...checked] }];
+    // A log shows a module's data, and a replaced key gets its passwords.
+    const exposed = steps.filter((step) => step.kind !== 'enroll' || !step.onlyNew).flatMap(targetsOfStep);
+    return [{ ...own, hosts: [...own.hosts, ...checked] }, ...ofOwners(exposed)];
   }
-  const changed = new Set(steps.filter(isChange).flatMap(targetsOfStep));
   return [
     { ...own, hosts: [...own.hosts, ...(plan.app === undefined ? hostsOfModule(module, sources.inventory) : [])] },
     ...disturbed,
-    ...[...changed].flatMap((one) => on(one, listOwners(one, module.name, sources))),
+    ...ofOwners(steps.filter(isChange).flatMap(targetsOfStep)),
   ];
 }
 

@@ -1,8 +1,5 @@
 import { codeMissing } from '../../jobs/approvals/totp.ts';
-import type { RunState } from '../../jobs/run/state.ts';
-import { riskAtLeast } from '../../modules/contract/plan.ts';
 import type { RequestContext } from './request-context.ts';
-import type { Policy } from './schema.ts';
 
 /** The code that somebody typed, and how to type the command with one. */
 export interface GivenCode {
@@ -21,9 +18,4 @@ export async function takeCode({ engine, actor, caller }: RequestContext, given:
   // The bot chooses the interaction, and could otherwise use one code for many commands.
   const interaction = `${caller.interaction} ${given.usage}`;
   await engine.totp.check({ person: actor.person, via: actor.via, code: given.code ?? '', interaction });
-}
-
-/** Whether approving such a run needs a code. A risk includes the higher ones. */
-export function needsCode({ totp }: Policy, { gate }: Pick<RunState, 'gate'>): boolean {
-  return totp.risks.some((risk) => riskAtLeast(gate.risk, risk));
 }

@@ -84,21 +84,23 @@ export function authoriseSeeing(context: RequestContext, run: RunState): Granted
   return { what, because: 'they can list, start or approve such a run' };
 }
 
-const decisionOn = ({ runId, plan }: RunState, verb: string): string => `${verb} run ${runId} (${plan.title})`;
+function decisionOn({ policy, actor }: RequestContext, run: RunState, verb: string): string {
+  return `${verb} run ${run.runId}${maySeeRun(policy, actor, run).isAllowed ? ` (${run.plan.title})` : ''}`;
+}
 
 /**
  * Throws RefusedError unless the policy lets the actor approve runs of this risk. Rejecting them and reviewing
  * break-glass runs takes the same right.
  */
 export function authoriseVote(context: RequestContext, run: RunState, verb: string): Granted {
-  const what = decisionOn(run, verb);
+  const what = decisionOn(context, run, verb);
   refuseUnless(mayApproveAll(context.policy, context.actor, listApprovalSubjects(run.plan)), context, what);
   return { what, because: `they can approve runs with the risk ${run.gate.risk}` };
 }
 
 /** Throws RefusedError unless the actor may start such a run, or a rule grants them this verb on it. */
 export function authoriseSteering(context: RequestContext, run: RunState, verb: string): Granted {
-  const what = decisionOn(run, verb);
+  const what = decisionOn(context, run, verb);
   const steering = listRequests(run, verb);
   if (mayRunAll(context.policy, context.actor, steering).isAllowed) return { what, because: 'a rule allows it' };
   authorise(context, listRequests(run), what);

@@ -1,6 +1,6 @@
 import { RefusedError } from '../../core/errors.ts';
 import type { Gate, Person } from '../../jobs/run/events.ts';
-import { highestRisk, type Risk, type Plan, listScopes } from '../../modules/contract/plan.ts';
+import { highestRisk, type Risk, type Plan, listScopes, riskAtLeast } from '../../modules/contract/plan.ts';
 import { EVERYONE, peopleAmong, type Override, type Policy, type Requirement } from './schema.ts';
 
 /** Somebody in Slack or at the terminal, as the policy sees them. */
@@ -230,6 +230,11 @@ export function gateFor(policy: Policy, plan: Plan): Gate {
     risk: highestRisk(plan.steps),
     expiresAfterSeconds: Math.min(...needs.map(({ expiresAfter }) => expiresAfter)),
   };
+}
+
+/** Whether approving such a run needs a code. A risk includes the higher ones. */
+export function needsCode({ totp }: Policy, { gate }: { gate: Gate }): boolean {
+  return totp.risks.some((risk) => riskAtLeast(gate.risk, risk));
 }
 
 /** True when they may approve anything at all. */

@@ -9,6 +9,7 @@ import {
   mayApproveAll,
   mayBreakGlass,
   mayRunAll,
+  needsCode,
   type AccessRequest,
   type Actor,
   type Permission,
@@ -43,7 +44,7 @@ export function maySeeRun(policy: Policy, actor: Actor, run: RunState): Permissi
 /** Somebody in a run's log, as the policy sees them today. Removing the account that they used removes them. */
 function findActor({ people }: Policy, person: Person, via: string): Actor {
   const { slack = [], logins = [], roles = [] } = people[person.id] ?? {};
-  const isMapped = via === 'slack' ? slack.includes(person.slack ?? '') : logins.length > 0;
+  const isMapped = via === 'slack' ? slack.includes(person.slack ?? '') : logins.includes(person.login ?? '');
   return { person, isMapped, roles: isMapped ? roles : [], via: via === 'slack' ? via : 'terminal' };
 }
 
@@ -60,16 +61,18 @@ function findLostRequest(policy: Policy, run: RunState): string | undefined {
     : `${person.name} may no longer use --break-glass for it`;
 }
 
+function findLostApproval(policy: Policy, run: RunState): string | undefined {
+  for (const { person, via, hasCode } of run.approval?.given ?? []) {
+    const { isAllowed } = mayApproveAll(policy, findActor(policy, person, via), listApprovalSubjects(run.plan));
+    const isOwn = person.id === run.person.id;
+    if (!isAllowed || (isOwn && !isSelfAllowed(policy, run.gate)))
+      return `${person.name} may no longer approve this run`;
+    if (hasCode !== true && needsCode(policy, run)) return 'policy.yaml now requires a one-time code';
+  }
+  return undefined;
+}
+
 /** Checks everyone behind a run against today's policy. */
 export function findLostRights(policy: Policy, run: RunState): LostRights {
-  const subjects = listApprovalSubjects(run.plan);
-  const invalid = run.approval?.given.find(
-    ({ person, via }) =>
-      !mayApproveAll(policy, findActor(policy, person, via), subjects).isAllowed ||
-      (person.id === run.person.id && !isSelfAllowed(policy, run.gate)),
-  );
-  return {
-    request: findLostRequest(policy, run),
-    approval: invalid && `${invalid.person.name} may no longer approve this run`,
-  };
+  return { request: findLostRequest(policy, run), approval: findLostApproval(policy, run) };
 }

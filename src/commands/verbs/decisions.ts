@@ -11,11 +11,11 @@ import {
 import type { RunState } from '../../jobs/run/state.ts';
 import type { Reply } from '../../presenters/reply.ts';
 import { approveCommand, nameToConfirm } from '../../presenters/run/plan.ts';
-import { CODE, optional, REASON, RUN } from '../grammar/parameters.ts';
+import { CODE, optional, REASON, RUN, usageError } from '../grammar/parameters.ts';
 import { refuseWhileFrozen } from '../policy/change-freeze.ts';
-import { needsCode, requireCode, takeCode } from '../policy/one-time-codes.ts';
+import { requireCode, takeCode } from '../policy/one-time-codes.ts';
 import { authorise, authoriseSteering, authoriseVote, type RequestContext } from '../policy/request-context.ts';
-import { isSelfAllowed } from '../policy/rules.ts';
+import { isSelfAllowed, needsCode } from '../policy/rules.ts';
 import type { Policy } from '../policy/schema.ts';
 import { readCode } from './planned-verb.ts';
 import { findRun, listVisible, readRequest } from './runs.ts';
@@ -85,6 +85,10 @@ export const approve: Verb = verb({
     const { engine } = context;
     const run = await findRun(context, args.run);
     const granted = authoriseVote(context, run, 'approve');
+    if (args.approval !== '' && !/-\d+$/.test(args.approval)) {
+      const fix = `Type \`${approveCommand(run, needsCode(context.policy, run))}\`.`;
+      throw usageError('Only the ID of an approval request can follow the run.', approve, fix);
+    }
     await refuseChangesWhileFrozen(context, run, text);
     // Even without an ID, it must not decide a request that replaces this one meanwhile.
     const decision = { ...buildDecision(context, run), approval: args.approval || (run.approval?.id ?? '') };
@@ -99,7 +103,7 @@ export const approve: Verb = verb({
       ...granted,
       async run() {
         if (isCodeNeeded) await takeCode(context, readCode(approve, args));
-        return decisionReply('approved', engine.approve(decision));
+        return decisionReply('approved', engine.approve({ ...decision, hasCode: isCodeNeeded }));
       },
     };
   },

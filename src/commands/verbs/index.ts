@@ -1,7 +1,7 @@
 import type { Host } from '../../inventory/index.ts';
+import { lockNames } from '../../jobs/locks/names.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import type { Grammar } from '../grammar/parse.ts';
-import { lockNames } from '../planning/lock-names.ts';
 import { access } from './access.ts';
 import * as alerts from './alerts.ts';
 import { apps, release, rollback } from './apps.ts';

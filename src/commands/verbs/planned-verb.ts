@@ -10,7 +10,7 @@ import { hashPlan, type PlannedRun } from '../planning/plan.ts';
 import { withScopes } from '../planning/scopes.ts';
 import { withScriptHashes } from '../planning/script-hashes.ts';
 import { refuseWhileFrozen } from '../policy/change-freeze.ts';
-import { needsCode, requireCode, takeCode, type GivenCode } from '../policy/one-time-codes.ts';
+import { requireCode, takeCode, type GivenCode } from '../policy/one-time-codes.ts';
 import { authorise, authoriseBreakGlass, type RequestContext } from '../policy/request-context.ts';
 import {
   joinWithOr,
@@ -19,6 +19,7 @@ import {
   approversOfPlan,
   gateFor,
   isAlone,
+  needsCode,
   shownNames,
 } from '../policy/rules.ts';
 import { listRequests } from '../policy/run-rights.ts';

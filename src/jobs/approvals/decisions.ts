@@ -14,6 +14,8 @@ export interface Decision {
   approval?: string;
   /** Requesters may approve this run themselves. */
   isSelfAllowed?: boolean;
+  /** It came with a valid one-time code. */
+  hasCode?: boolean;
 }
 
 function refused(code: string, message: string, fix: string): RefusedError {
@@ -77,8 +79,15 @@ export function approvalEvent(state: RunState, decision: Decision, nowMs: number
   if (decision.isSelfAllowed !== true && isSamePerson(decision.person, state.person)) {
     throw refused('KEYBUZZ_SELF_APPROVAL', "You can't approve your own run.", ASK_APPROVER);
   }
-  const { person, via, interaction } = decision;
-  return { type: 'approval.given', approval: state.approval?.id ?? '', person, via, interaction };
+  const { person, via, interaction, hasCode } = decision;
+  return {
+    type: 'approval.given',
+    approval: state.approval?.id ?? '',
+    person,
+    via,
+    interaction,
+    ...(hasCode && { hasCode }),
+  };
 }
 
 /** The event of a rejection; undefined when this person, or this interaction, rejected already. Throws RefusedError. */

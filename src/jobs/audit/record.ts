@@ -19,6 +19,9 @@ local count = redis.call('INCR', KEYS[1])
 if count == 1 then redis.call('EXPIRE', KEYS[1], ARGV[1]) end
 return count`;
 
+/** The bot can read the audit log, and a one-time code in the wrong place is still valid. */
+const tidy = (text: string) => text.replace(/\b\d{6}\b/g, '******').slice(0, TEXT_CHARACTERS_MAX);
+
 async function countRefusal({ redis, prefix }: LogStore, person: string): Promise<number> {
   const counter = createKeys(prefix).refusals(person.replace(/^slack:.*/, 'slack:'));
   return Number(await withRedisErrors(redis.eval(COUNT, 1, counter, DAY_SECONDS)));
@@ -32,8 +35,8 @@ export async function recordEntry(store: LogStore, entry: AuditRecord, interacti
   const number = isLimited ? await countRefusal(store, entry.person.id) : 0;
   if (number > SLACK_REFUSALS_MAX) return;
   const more = number === SLACK_REFUSALS_MAX ? " For up to a day, further refusals are only in the worker's log." : '';
-  const command = entry.command.slice(0, TEXT_CHARACTERS_MAX);
-  const body = { ...entry, command, reason: entry.reason.slice(0, TEXT_CHARACTERS_MAX) + more };
+  const command = tidy(entry.command);
+  const body = { ...entry, command, reason: tidy(entry.reason) + more };
   // The bot chooses the interaction, so that alone must not make an entry count as repeated.
-  await openAuditLog(store).enter(() => Promise.resolve({ body }), `audit ${hashJson([interaction, entry])}`);
+  await openAuditLog(store).enter(() => Promise.resolve({ body }), `audit ${hashJson([interaction, body])}`);
 }

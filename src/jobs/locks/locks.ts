@@ -38,6 +38,12 @@ export const Holder = z.object({
 });
 export type Holder = z.infer<typeof Holder>;
 
+/** All users of Redis share the settings of cjson, so the bot could make it round a fence up by years. */
+const ENCODE_HOLDER = `
+local function encodeHolder(names, fence, since)
+  return string.format('{"fence":%d,"since":%d,', fence, since) .. cjson.encode(names):sub(2)
+end`;
+
 /**
  * Acquires all locks or none. A run that has to wait keeps its place: the same timestamp in every queue, so that two
  * runs can never wait for each other. The fencing token is the last one plus 1 or Redis's clock in ms, whichever is
@@ -45,7 +51,7 @@ export type Holder = z.infer<typeof Holder>;
  * KEYS: locks, fences, queue of each lock. ARGV: run, owner, reason, lock names.
  * Returns {1, fence, ...} in the order of the names, or {0, holder JSON or '', lock, first run in the queue}.
  */
-const ACQUIRE = `
+const ACQUIRE = `${ENCODE_HOLDER}
 local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local blocked = nil
@@ -73,7 +79,7 @@ for i = 4, #ARGV do
   else
     local fence = math.max(tonumber(redis.call('HGET', KEYS[2], ARGV[i]) or '0') + 1, now)
     redis.call('HSET', KEYS[2], ARGV[i], string.format('%d', fence))
-    redis.call('HSET', KEYS[1], ARGV[i], cjson.encode({run = ARGV[1], owner = ARGV[2], reason = ARGV[3], fence = fence, since = now}))
+    redis.call('HSET', KEYS[1], ARGV[i], encodeHolder({run = ARGV[1], owner = ARGV[2], reason = ARGV[3]}, fence, now))
     table.insert(taken, fence)
   end
 end
@@ -103,7 +109,7 @@ return woken`;
  * owner, reason, TTL of the idempotency key in seconds. Returns the holder's JSON, also when it is somebody else; nil
  * when the lock is free but the interaction was already handled: it must have been released since.
  */
-const ACQUIRE_FOR_PERSON = `
+const ACQUIRE_FOR_PERSON = `${ENCODE_HOLDER}
 local isAgain = not redis.call('SET', KEYS[3], '1', 'NX', 'EX', ARGV[5])
 local holder = redis.call('HGET', KEYS[1], ARGV[1])
 if holder then return holder end
@@ -112,7 +118,7 @@ local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local fence = math.max(tonumber(redis.call('HGET', KEYS[2], ARGV[1]) or '0') + 1, now)
 redis.call('HSET', KEYS[2], ARGV[1], string.format('%d', fence))
-local taken = cjson.encode({run = '', ownerId = ARGV[2], owner = ARGV[3], reason = ARGV[4], fence = fence, since = now})
+local taken = encodeHolder({run = '', ownerId = ARGV[2], owner = ARGV[3], reason = ARGV[4]}, fence, now)
 redis.call('HSET', KEYS[1], ARGV[1], taken)
 return taken`;
 

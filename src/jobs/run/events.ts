@@ -11,6 +11,8 @@ export const Person = z.object({
   name: z.string(),
   /** Slack user id, when known: Slack texts mention it. */
   slack: z.string().optional(),
+  /** In the terminal: their login. */
+  login: z.string().optional(),
   /** In the terminal: the user who opened the session, by the kernel's record. Root can pose as any login. */
   loginUid: z.number().int().optional(),
 });
@@ -162,6 +164,7 @@ export const EventBody = z.discriminatedUnion('type', [
     approval: z.string(),
     person: Person,
     via: z.string(),
+    hasCode: z.boolean().optional(),
     interaction: z.string(),
   }),
   z.object({

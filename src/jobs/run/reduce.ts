@@ -279,7 +279,7 @@ export function isSamePerson(one: Person, other: Person): boolean {
 }
 
 /** Counts an approval once per person, and the requester's only if the policy allowed it. */
-function withVote(state: RunState, approval: ApprovalState, vote: { person: Person; at: string; via: string }) {
+function withVote(state: RunState, approval: ApprovalState, vote: ApprovalState['given'][number]) {
   const counted =
     (state.gate.isSelfAllowed === true || !isSamePerson(vote.person, state.person)) &&
     !approval.given.some((earlier) => isSamePerson(earlier.person, vote.person));
@@ -322,7 +322,12 @@ function applyApprovalEvent(
   if (approval?.id !== body.approval || !(isPending || canVoid)) return {};
   switch (body.type) {
     case 'approval.given': {
-      const decided = withVote(state, approval, { person: body.person, at: event.at, via: body.via });
+      const decided = withVote(state, approval, {
+        person: body.person,
+        at: event.at,
+        via: body.via,
+        hasCode: body.hasCode,
+      });
       return { approval: decided, status: decided.decision === 'approved' ? 'waiting-locks' : state.status };
     }
     case 'approval.rejected':

@@ -32,7 +32,7 @@ export interface ApprovalState {
   /** Approvers were reminded that it expires soon. */
   isReminded: boolean;
   decision: 'pending' | 'approved' | 'rejected' | 'expired' | 'voided';
-  given: { person: Person; at: string; via: string }[];
+  given: { person: Person; at: string; via: string; hasCode?: boolean | undefined }[];
   /** Who rejected, and why; or why it was voided. */
   rejectedBy: Person | undefined;
   reason: string;

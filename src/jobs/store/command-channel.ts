@@ -15,11 +15,15 @@ const HEAD_START_MS = 250;
 /** A request that its bot no longer repeats is dropped after this time. */
 const REQUEST_SECONDS = 15;
 
-/** Queues a request unless it is queued. KEYS: the list. ARGV: request, TTL in seconds. Returns 1 if it wasn't. */
+/**
+ * Queues a request unless it is queued. KEYS: the list, the mark that it is wanted. ARGV: request, TTL in seconds.
+ * Returns 1 if it wasn't queued.
+ */
 const SEND = `
 local isNew = not redis.call('LPOS', KEYS[1], ARGV[1])
 if isNew then redis.call('RPUSH', KEYS[1], ARGV[1]) end
 redis.call('EXPIRE', KEYS[1], ARGV[2])
+redis.call('SET', KEYS[2], '1', 'EX', ARGV[2])
 return isNew and 1 or 0`;
 
 interface ChannelOptions {
@@ -40,7 +44,8 @@ export interface CommandClient {
 
 /** `name` is how its connection appears in `CLIENT LIST`. */
 export function openCommandClient({ endpoint, prefix }: ChannelOptions, name?: string): CommandClient {
-  const { commands, replies } = createKeys(prefix);
+  const keys = createKeys(prefix);
+  const { commands, replies } = keys;
   const [redis, subscriber] = [openRedis(endpoint, name), openRedis(endpoint)];
   const listeners = new Set<{ hash: string; listener: (reply?: string) => void }>();
   subscriber.on('message', (_, message: string) => {
@@ -51,9 +56,13 @@ export function openCommandClient({ endpoint, prefix }: ChannelOptions, name?: s
   return {
     async send(request) {
       await withRedisErrors(subscriber.subscribe(replies));
-      return (await withRedisErrors(redis.eval(SEND, 1, commands, request, REQUEST_SECONDS))) === 1;
+      const wanted = keys.commandWanted(sha256(request));
+      return (await withRedisErrors(redis.eval(SEND, 2, commands, wanted, request, REQUEST_SECONDS))) === 1;
     },
-    withdraw: async (request) => (await withRedisErrors(redis.lrem(commands, 0, request))) > 0,
+    async withdraw(request) {
+      await withRedisErrors(redis.del(keys.commandWanted(sha256(request))));
+      return (await withRedisErrors(redis.lrem(commands, 0, request))) > 0;
+    },
     listen(request, listener) {
       const entry = { hash: sha256(request), listener };
       listeners.add(entry);
@@ -74,7 +83,8 @@ export function serveRequests(
   { endpoint, prefix, warn }: ChannelOptions & { warn: (what: string, error: unknown) => void },
   handle: (request: string) => Promise<string>,
 ): Closer {
-  const { commands, replies } = createKeys(prefix);
+  const keys = createKeys(prefix);
+  const { commands, replies } = keys;
   const [redis, blocking] = [openRedis(endpoint), openBlockingRedis(endpoint)];
   const active = new Map<string, Promise<unknown>>();
   const stop = new AbortController();
@@ -86,7 +96,8 @@ export function serveRequests(
     const [, request] = (await blocking.blpop(commands, 0)) ?? [];
     if (request === undefined) return;
     const hash = sha256(request);
-    if (active.has(hash)) return;
+    // A worker that was paused may have received it long ago.
+    if (active.has(hash) || (await blocking.exists(keys.commandWanted(hash))) === 0) return;
     const answering = handle(request)
       .then((reply) => publish(hash + reply))
       .catch((error: unknown) => warn('could not answer a command', error))

@@ -16,6 +16,8 @@ export interface Keys {
   enqueued: string;
   /** List with expiry: commands that bots have sent to the workers, as JSON. */
   commands: string;
+  /** String with expiry: a bot still waits for the command with this SHA-256. */
+  commandWanted(hash: string): string;
   /** Pub/Sub channel: the SHA-256 of such a command, followed by its reply once there is one. */
   replies: string;
   /** String with expiry: the worker that swept last. */
@@ -98,6 +100,7 @@ export function createKeys(prefix: string): Keys {
     lease: (runId) => at('run', runId, 'lease'),
     enqueued: at('enqueued'),
     commands: at('interaction', 'commands'),
+    commandWanted: (hash) => at('interaction', 'wanted', hash),
     replies: at('replies'),
     sweep: at('sweep'),
     script: (hash) => at('script', hash),

@@ -58,7 +58,7 @@ function findFollowUp(context: WorkerContext, state: RunState): EventBody | unde
   return next.do === 'append' ? next.body : undefined;
 }
 
-/** True when the run has its locks now; false when it waits for them in the queue. */
+/** False when the run waits for its locks in the queue. */
 async function acquireLocks(job: RunJob, state: RunState): Promise<boolean> {
   const { locks } = job.context;
   const why = { owner: state.person.name, reason: state.command };
@@ -76,7 +76,11 @@ async function acquireLocks(job: RunJob, state: RunState): Promise<boolean> {
   }
   const { lock, holder, since } = acquired;
   if (state.waitingFor?.lock !== lock || state.waitingFor.holder !== holder) {
-    await appendIf(job, 'acquire-locks', { type: 'locks.waiting', lock, holder, since });
+    const after = await appendIf(job, 'acquire-locks', { type: 'locks.waiting', lock, holder, since });
+    if (after.waitingFor !== undefined) return false;
+    // It was cancelled or lost its rights meanwhile. A place that its log doesn't know of would block the queue.
+    for (const runId of await locks.release(state.runId, state.plan.locks, [])) await job.context.queues.enqueue(runId);
+    return true;
   }
   return false;
 }

@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events';
 import type { RedisEndpoint } from '../../config/index.ts';
 import { enterEnds } from '../audit/audit-log.ts';
 import { acquireLease } from '../locks/lease.ts';
+import { lockNames } from '../locks/names.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
 import { createKeys } from '../store/keys.ts';
 import { openConsumer } from '../store/queues.ts';
@@ -49,10 +50,11 @@ async function sweepRuns({ store, queues }: WorkerContext): Promise<void> {
     if (leases[index] === null) await queues.enqueue(runId, lastEnqueued);
 }
 
-/** Releases locks of ended runs: a worker that dies between taking a lock and logging it leaves one behind. */
+/** Releases the locks of ended runs, and their places in queues: a worker may die between taking one and logging it. */
 async function sweepLocks(context: WorkerContext): Promise<void> {
-  const { store, locks, queues } = context;
-  for (const { lock, run, fence } of await locks.list()) {
+  const { store, locks, queues, modules } = context;
+  const heads = lockNames(modules).map(async (lock) => ({ lock, run: (await locks.queue(lock))[0] ?? '', fence: 0 }));
+  for (const { lock, run, fence } of [...(await Promise.all(heads)), ...(await locks.list())]) {
     if (run === '' || !(await readEnd(store, run)).isEnded) continue;
     for (const waiting of await locks.release(run, [lock], [{ lock, number: fence }])) await queues.enqueue(waiting);
   }

@@ -85,10 +85,10 @@ describe('the backups of KeyBuzz and the off-site copy', () => {
   itLong('find their Redis through Sentinel', async () => {
     await real.asRoot(`printf 'sentinel monitor own 127.0.0.1 6379 1\\nrequirepass old\\n' >/tmp/sentinel.conf
 systemd-run --unit sentinel -p Type=notify redis-server /tmp/sentinel.conf --sentinel --supervised systemd
-echo REDIS_URL=redis+sentinel://:old@127.0.0.1:1,127.0.0.1/own >>/etc/keybuzz/keybuzz.env`);
+echo REDIS_URL=redis+sentinel://:old@127.0.0.1:1,127.0.0.1/own >/etc/keybuzz/secrets.env`);
     await real.succeed('backup keybuzz');
     await real.succeed('validate backup keybuzz');
-    await real.asRoot("sed -i '$d' /etc/keybuzz/keybuzz.env; systemctl stop sentinel");
+    await real.asRoot('rm /etc/keybuzz/secrets.env; systemctl stop sentinel');
   });
 
   itLong('put no empty repository in place of one that has vanished', async () => {

@@ -34,8 +34,10 @@ nsenter -t $pid -m -S $(stat -c %u /proc/$pid) -G $(stat -c %g /proc/$pid) env -
 
     it("finds none of the worker's secrets in any file or process", async () => {
       const secrets = ['BEGIN OPENSSH PRIVATE KEY', TOKEN, TOTP_KEY, 'OFF_SITE_PASSWORD=', 'redis://:old@'];
-      const search = `grep -rahos -D skip -Ff - /etc /home /root /run /tmp /var/{log,tmp,lib/{redis,keybuzz*}} \
-/proc/[0-9]*/{environ,cmdline} <<<'${secrets.join('\n')}' | LC_ALL=C sort -u`;
+      // Otherwise it would find its own command line.
+      const patterns = secrets.map((secret) => secret.replace(/./, '[$&]'));
+      const search = `grep -rahos -D skip -f - /etc /home /root /run /tmp /var/{log,tmp,lib/{redis,keybuzz*}} \
+/proc/[0-9]*/{environ,cmdline} <<<'${patterns.join('\n')}' | LC_ALL=C sort -u`;
       expect((await runAs('keybuzz', search)).split('\n')).toEqual(secrets.toSorted());
       expect(await runAs('keybuzz-bot', search)).toBe('');
     });
