@@ -55,7 +55,8 @@ function list(call: Call): ScriptResult {
     const fields = [name, runtime, getState(host, service), restarts, stoppedSeconds, image, ports.join() || '-'];
     return [`service.${at + 1}`, fields.join(' ')] as const;
   });
-  return facts([...urls, ...lines, ['services', lines.length]]);
+  const adopted = [...(host.inherited?.adoptedPorts ?? [])].join();
+  return facts([...urls, ...lines, ['services', lines.length], ['adopted', adopted]]);
 }
 
 /** The container or unit with the name that a person typed. */

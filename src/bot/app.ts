@@ -5,7 +5,8 @@ import type { ExecuteRemotely } from '../commands/remote.ts';
 import type { BotConfig } from '../config/index.ts';
 import { systemClock, type Clock } from '../core/clock.ts';
 import { KeybuzzError } from '../core/errors.ts';
-import { type AlertRules, type Closer, type Engine, type RunState, watchMonitor } from '../jobs/index.ts';
+import type { Closer, Engine, RunState } from '../jobs/index.ts';
+import type { Text } from '../presenters/message/rich-text.ts';
 import type { Approvers } from '../presenters/run/plan.ts';
 import { guardAcks, NOT_RECORDED } from './connection/acks.ts';
 import { boltLogger, createClients, type SlackClients } from './connection/clients.ts';
@@ -33,16 +34,16 @@ export interface BotParts {
   onAck?: (latencyMs: number) => void;
   clock?: Clock;
   limits?: RateLimitSettings;
-  /** Who is notified of unacknowledged alerts; may throw ConfigError. */
-  alertPolicy?: () => AlertRules;
+  /** Called once Slack has responded. */
+  onWorkspace?: (workspace: Workspace) => void;
+  /** Whom an unacknowledged alert of this subject mentions; left out: nobody. */
+  findOnCall?: (subject: string) => Text;
   /** Reads the digest that is posted daily; left out: none is. */
   gatherDigest?: DigestReporterParts['gather'];
   /** Who is asked to approve a run. */
   findApprovers: (state: RunState) => Approvers;
   /** What to show to whom; left out: home tabs are empty, and private replies have all buttons. */
   rights?: Rights;
-  /** How often silences and escalations of alerts are checked, ms. */
-  alertWatch?: { everyMs: number };
 }
 
 /** Commands may wait for a worker, and each person must learn of that within seconds. */
@@ -75,6 +76,7 @@ async function openApp(parts: BotParts): Promise<Opened> {
   const { botToken, apiUrl } = config.slack;
   const clients = createClients({ token: botToken, apiUrl, logger: log });
   const workspace = await checkSlack(clients.background, config.opsChannel);
+  parts.onWorkspace?.(workspace);
   const app = new App({
     token: botToken.reveal(),
     receiver: NO_RECEIVER,
@@ -156,7 +158,7 @@ export async function startBot(given: BotParts): Promise<Closer> {
   const reportAlert = createAlertReporter({
     ...reporting,
     workspaceUrl: workspace.url,
-    onCall: () => parts.alertPolicy?.().onCall ?? '',
+    findOnCall: parts.findOnCall ?? (() => []),
   });
   const { gatherDigest: gather } = parts;
   const closers = [
@@ -170,7 +172,6 @@ export async function startBot(given: BotParts): Promise<Closer> {
         ]),
     engine.alerts.consume(reportAlert, { concurrency: ALERTS_AT_ONCE, gaveUp: logGivenUp(logger, 'alert') }),
     homes.close,
-    watchMonitor({ engine, logger, rules: parts.alertPolicy, ...parts.alertWatch }),
     engine.consumeInteractions(handleInteraction, { concurrency: INTERACTIONS_AT_ONCE }),
     engine.consumeReports(report, { concurrency: REPORTS_AT_ONCE, gaveUp: logGivenUp(logger, 'run') }),
   ];

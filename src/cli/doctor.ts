@@ -12,6 +12,7 @@ import { createRedact } from '../core/secret.ts';
 import { count, listNames } from '../core/text.ts';
 import { isLost, HetznerError, openHetzner } from '../hetzner/index.ts';
 import { getSshPort } from '../inventory/index.ts';
+import { openPagerState } from '../jobs/alerts/pager-state.ts';
 import { openCredentials } from '../jobs/steps/credentials.ts';
 import { HOSTS_AT_ONCE, getSshTarget } from '../jobs/steps/worker-context.ts';
 import { checkDurability, openRedis } from '../jobs/store/redis.ts';
@@ -46,6 +47,20 @@ async function checkSlack(slack: BotConfig['slack'], { opsChannel }: SharedConfi
   }
   if (opsChannel !== undefined) return result('pass', 'Both tokens work, the bot is in the ops channel');
   return result('warn', 'Both tokens work, but alerts have no channel.', 'Set KEYBUZZ_OPS_CHANNEL.');
+}
+
+/** Reads what the bot has recorded: a request from here would wake somebody, or hide that the bot is gone. */
+async function checkPaging(shared: SharedConfig): Promise<Result> {
+  const redis = openRedis(shared.redis);
+  try {
+    const warning = await openPagerState({ redis, prefix: shared.redisPrefix }).warning();
+    return warning === '' ? result('pass', 'On, no failed request') : result('warn', warning, 'See docs/paging.md.');
+  } catch (error) {
+    if (!(error instanceof ExternalError)) throw error;
+    return result('unknown', 'Not checked: needs Redis');
+  } finally {
+    redis.disconnect();
+  }
 }
 
 /** A valid policy can still stop the very first run, when nobody but its requester could approve it. */
@@ -199,6 +214,7 @@ export async function diagnose({ shared, slack, worker, faults }: PartialConfig)
     redis: () => shared && checkRedis(shared),
     isolation: () => shared && checkIsolation(shared),
     slack: () => shared && slack && checkSlack(slack, shared),
+    paging: () => shared && checkPaging(shared),
     'ssh-key': () => worker && checkKey(worker),
     credentials: () => worker && checkCredentials(worker),
     import: () => worker && checkImport(worker),

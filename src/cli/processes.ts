@@ -1,4 +1,5 @@
 import { hostname } from 'node:os';
+import { join } from 'node:path';
 import type { ConnectionHealth } from '../bot/connection/socket-mode.ts';
 import { watchPolicy, windowFreeze } from '../commands/index.ts';
 import { openCommands, openConfiguredPolicy } from '../commands/open.ts';
@@ -52,6 +53,7 @@ export async function runBot(): Promise<number> {
   const config = loadBotConfig();
   // Imported late: Bolt and BullMQ load slowly, and an invalid configuration should be reported at once.
   const { startBot } = await import('../bot/app.ts');
+  const { startWatchdog } = await import('../bot/watchdog/index.ts');
   const { alertmanagerWebhook } = await import('../jobs/index.ts');
   const { assessRejection } = await import('../bot/connection/unhandled-rejections.ts');
   const { connectionMetrics } = await import('../bot/connection/socket-mode.ts');
@@ -64,20 +66,26 @@ export async function runBot(): Promise<number> {
     ({ engine } = opened);
     await checkRedisAccess(engine);
     const workers = connectToWorkers(config);
+    let slackUrl = '';
+    const rules = opened.alertPolicy;
+    const stopWatchdog = startWatchdog({ config, engine, logger: log, rules, workspaceUrl: () => slackUrl });
     const close = await startBot({
       config,
       ...opened,
       execute: createRemoteExecute(workers),
       logger: log,
       onHealth: (health) => (connection = health),
+      onWorkspace: ({ url }) => (slackUrl = url),
     }).catch(async (error: unknown) => {
+      await stopWatchdog();
       await opened.engine.close();
       throw error;
     });
     const unwatch = opened.watch(hostname());
     isStarted = true;
     return async () => {
-      for (const stop of [unwatch, close, () => opened.engine.close()]) await stop();
+      await Promise.all([unwatch(), stopWatchdog(), close()]);
+      await opened.engine.close();
       workers.close();
     };
   };
@@ -127,6 +135,7 @@ export async function runWorker(): Promise<number> {
       hcloud,
       monitor,
       importDirectory,
+      installationFile: join(credentialsDirectory, `${prefix}.installation-id`),
       modules: MODULES,
       assemble: assembleScript,
       ssh: {

@@ -29,6 +29,7 @@ export async function gatherDigest(
     open,
     unreviewed,
     proofs,
+    pagerWarning: await alerts.pager.warning(),
     modules: modules.map((module) => ({ ...module, hosts: listCheckedHosts(module, inventory) })),
   });
 }

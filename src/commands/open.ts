@@ -6,9 +6,11 @@ import type { RunState } from '../jobs/run/state.ts';
 import type { Closer } from '../jobs/store/types.ts';
 import { assembleScript, MODULES } from '../modules/index.ts';
 import type { Digest } from '../presenters/digest.ts';
+import type { Text } from '../presenters/message/rich-text.ts';
 import type { Approvers } from '../presenters/run/plan.ts';
 import { gatherDigest } from './digest.ts';
 import { createExecute, type Execute } from './index.ts';
+import { findOnCall } from './on-call.ts';
 import { watchPolicyAndFreeze } from './policy/watch.ts';
 import { openPolicy, type PolicyFile } from './policy/file.ts';
 import type { AlertPolicy } from './policy/schema.ts';
@@ -22,8 +24,10 @@ export interface Commands {
   policy: PolicyFile['current'];
   /** Who is asked to approve a run. */
   findApprovers: (state: RunState) => Approvers;
-  /** Who is notified of unacknowledged alerts. */
+  /** What happens to unacknowledged alerts. */
   alertPolicy: () => AlertPolicy;
+  /** Whom an unacknowledged alert of this subject mentions. */
+  findOnCall: (subject: string) => Text;
   /** The current digest. Throws ExternalError when Redis is unreachable. */
   gatherDigest: () => Promise<Digest>;
   /** Alerts while policy.yaml on this machine is invalid or changes are frozen, until closed. */
@@ -68,6 +72,7 @@ export async function openCommands({ config, warn }: OpenOptions): Promise<Comma
     execute: createExecute({ engine, inventory, policy, modules: MODULES, hashScript }),
     findApprovers: (state) => findApprovers(policy(), state),
     alertPolicy: () => policy().alerts,
+    findOnCall: (subject) => findOnCall(policy(), subject, { modules: MODULES, inventory }),
     gatherDigest: () => gatherDigest(engine, { modules: MODULES, inventory }),
     watch: (machine) => watchPolicyAndFreeze({ engine, policyFile, machine, warn }),
     rights: {

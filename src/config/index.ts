@@ -52,6 +52,8 @@ export interface BotConfig extends SharedConfig {
   slack: { botToken: Secret; appToken: Secret; apiUrl: string };
   /** Bearer token for Alertmanager; undefined: its webhook is off. */
   webhookToken: Secret | undefined;
+  /** Where pages and heartbeats are posted; undefined: nowhere. */
+  paging: { pageUrl: Secret | undefined; heartbeatUrl: Secret | undefined; heartbeatMs: number };
   /** Time of the daily digest (`08:00`) and its IANA time zone; undefined: no digest. */
   digest: { at: string; zone: string } | undefined;
 }
@@ -118,13 +120,18 @@ function readShared(reading: Reading): SharedConfig | undefined {
   };
 }
 
-function readSlack(reading: Reading): Pick<BotConfig, 'slack' | 'webhookToken' | 'digest'> | undefined {
+function readSlack(reading: Reading): Pick<BotConfig, 'slack' | 'webhookToken' | 'paging' | 'digest'> | undefined {
   const found = readVariables(reading, BotVariables);
   if (found === undefined) return undefined;
   const { SLACK_BOT_TOKEN: botToken, SLACK_APP_TOKEN: appToken, SLACK_API_URL: apiUrl } = found;
+  const { KEYBUZZ_PAGE_URL: pageUrl, KEYBUZZ_HEARTBEAT_URL: heartbeatUrl, KEYBUZZ_HEARTBEAT_MS: heartbeatMs } = found;
+  if (pageUrl !== undefined && pageUrl.reveal() === heartbeatUrl?.reveal()) {
+    addFault(reading, 'KEYBUZZ_PAGE_URL', 'is the same as KEYBUZZ_HEARTBEAT_URL');
+  }
   return {
     slack: { botToken, appToken, apiUrl },
     webhookToken: found.KEYBUZZ_WEBHOOK_TOKEN,
+    paging: { pageUrl, heartbeatUrl, heartbeatMs },
     digest: found.KEYBUZZ_DIGEST_AT,
   };
 }

@@ -34,6 +34,11 @@ const shippedFile = (name: string) =>
 const url = (fallback: string) =>
   z.url({ protocol: /^https?$/, error: 'is not an http or https URL' }).prefault(fallback);
 
+const secretUrl = (name: string) =>
+  z
+    .url({ protocol: /^https?$/, error: 'is not an http or https URL' })
+    .transform((value) => new Secret(name, new URL(value).href));
+
 const redisUrl = z.string().transform((value, context): RedisEndpoint => {
   try {
     return parseRedisUrl(value);
@@ -100,6 +105,9 @@ export const BotVariables = z.object({
   SLACK_BOT_TOKEN: secret('SLACK_BOT_TOKEN', 'xoxb-'),
   SLACK_APP_TOKEN: secret('SLACK_APP_TOKEN', 'xapp-'),
   KEYBUZZ_WEBHOOK_TOKEN: secret('KEYBUZZ_WEBHOOK_TOKEN', '', 20).optional(),
+  KEYBUZZ_PAGE_URL: secretUrl('KEYBUZZ_PAGE_URL').optional(),
+  KEYBUZZ_HEARTBEAT_URL: secretUrl('KEYBUZZ_HEARTBEAT_URL').optional(),
+  KEYBUZZ_HEARTBEAT_MS: integer(15_000, 86_400_000).prefault('60000'),
   KEYBUZZ_DIGEST_AT: timeOfDay.prefault('08:00'),
   SLACK_API_URL: url('https://slack.com/api/').transform((value) => (value.endsWith('/') ? value : `${value}/`)),
 });
@@ -148,6 +156,9 @@ export const VARIABLE_FIXES: Record<string, string> = {
   KEYBUZZ_MONITOR: 'Use all, off, or modules such as redis,postgresql.',
   KEYBUZZ_MONITOR_MS: 'Use milliseconds, such as 30000.',
   KEYBUZZ_WEBHOOK_TOKEN: 'Use a random string of at least 20 characters, or leave it out to turn off webhooks.',
+  KEYBUZZ_PAGE_URL: 'Use a URL that raises an alarm at once (see docs/paging.md), or leave it out.',
+  KEYBUZZ_HEARTBEAT_URL: 'Use a URL that raises an alarm when requests stop (see docs/paging.md), or leave it out.',
+  KEYBUZZ_HEARTBEAT_MS: 'Use milliseconds, such as 60000.',
   KEYBUZZ_DIGEST_AT: 'Use 08:00, 08:00 Europe/Paris, or off.',
   KEYBUZZ_TOTP_KEY: 'Use a random string of at least 32 characters (openssl rand -base64 32), or leave it out.',
   HCLOUD_TOKEN: 'Copy a token of the Hetzner Cloud project, or leave it out.',

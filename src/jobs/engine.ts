@@ -242,7 +242,7 @@ export function openEngine(options: EngineOptions): Engine {
     alerts: assembleAlerts(store, openAlerts(store, queues, warn), (handle, options) =>
       consumeReports({ ...reporting, kind: alertReports(prefix, queues), ...options }, handle),
     ),
-    digests: openDigests(endpoint, store, warn),
+    digests: openDigests(endpoint, store, warn, sweepMs),
     nowMs: () => store.clock.nowMs(),
     ping: () => withRedisErrors(store.redis.ping()).then(() => undefined),
     close: base.close,

@@ -10,13 +10,14 @@ export type { ApprovalState, HostState, ProgressStatus, RunState, StepState } fr
 
 export { alertmanagerWebhook } from './alerts/alertmanager.ts';
 export type { AlertReport } from './alerts/alerts.ts';
-export { watchCondition } from './alerts/condition-alerts.ts';
+export { reportCondition, watchCondition } from './alerts/condition-alerts.ts';
 export type { LatestResults, Monitored } from './alerts/latest-results.ts';
 export { isFromAlertmanager } from './alerts/state.ts';
-export { watchMonitor, type AlertRules } from './alerts/monitor-watchdog.ts';
+export { isRecent, watchMonitor, type AlertRules } from './alerts/monitor-watchdog.ts';
 export type { Observation } from './alerts/alarm-rules.ts';
 export {
   HOSTS_SUBJECT,
+  PAGING_SUBJECT,
   POLICY_SUBJECT,
   findSeverity,
   type Alert,

@@ -3,6 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { Redis } from 'ioredis';
 import type { RedisEndpoint } from '../config/index.ts';
 import { explainError, RedisAccessError } from '../core/errors.ts';
+import { repeat } from '../core/repeat.ts';
 import type { Secret } from '../core/secret.ts';
 import { openRepository } from '../git/repository.ts';
 import { openHetzner } from '../hetzner/index.ts';
@@ -20,6 +21,7 @@ import { watchCondition, type ConditionWatch } from './alerts/condition-alerts.t
 import { KNOWN_HOSTS_SUBJECT } from './alerts/state.ts';
 import { readFreeze, toChangeFreeze, type ChangeFreeze } from './approvals/change-freeze.ts';
 import { openBase, processName } from './engine.ts';
+import { checkInstallation } from './installation.ts';
 import { openLocks } from './locks/locks.ts';
 import { startMonitor } from './monitor/monitor.ts';
 import { openCredentials, type Credentials } from './steps/credentials.ts';
@@ -40,6 +42,8 @@ export interface WorkerSettings extends Pick<WorkerContext, 'trace' | 'findLostR
   knownHostsFile: string;
   userKnownHostsFile?: string | undefined;
   credentialsDirectory: string;
+  /** Holds the installation ID. Left out: a loss of Redis's data is only noticed while this worker runs. */
+  installationFile?: string;
   /** Has the credentials files of the running fleet, for `adopt`. */
   importDirectory?: string;
   /** Without a token nothing at Hetzner is read or changed. */
@@ -85,10 +89,10 @@ async function openCheckedCredentials(settings: WorkerSettings): Promise<Credent
   return credentials;
 }
 
-async function monitorFor(context: WorkerContext, { endpoint, monitor }: WorkerSettings): Promise<Closer> {
+async function monitorFor(context: WorkerContext, { endpoint, monitor, sweepMs }: WorkerSettings): Promise<Closer> {
   if (monitor === undefined) return () => Promise.resolve();
   const alerts = openAlerts(context.store, context.queues, context.warn);
-  return startMonitor(context, alerts, { endpoint, ...monitor });
+  return startMonitor(context, alerts, { endpoint, sweepMs, ...monitor });
 }
 
 /** Alerts while known_hosts is invalid. */
@@ -121,6 +125,22 @@ async function waitForRedis(redis: Redis, { sweepMs, warn }: WorkerSettings): Pr
   }
 }
 
+/** Connects to Redis once it responds, and checks that it saves every write and still has its data. */
+async function openDatabase(settings: WorkerSettings) {
+  const { endpoint, prefix, sweepMs, warn, installationFile: file } = settings;
+  const base = openBase({ endpoint, prefix, sweepMs, warn });
+  const { store, queues } = base;
+  const reporter = alertReporter(store, openAlerts(store, queues, warn));
+  try {
+    await waitForRedis(store.redis, settings);
+    await checkDurability(store.redis);
+    return { base, reporter, checkData: await checkInstallation({ store, alerts: reporter, file, warn }) };
+  } catch (error) {
+    await base.close();
+    throw error;
+  }
+}
+
 /**
  * Starts a worker once Redis responds. Throws ConfigError when known_hosts or the SSH key is invalid or Redis could
  * lose a log, ExternalError when Redis refuses us.
@@ -130,14 +150,7 @@ export async function startWorker(settings: WorkerSettings): Promise<StartedWork
   const knownHosts = openKnownHosts(settings.knownHostsFile);
   if (ssh.keyFile !== undefined) readPrivateKey(ssh.keyFile);
   const credentials = await openCheckedCredentials(settings);
-  const base = openBase({ endpoint, prefix, sweepMs, warn });
-  try {
-    await waitForRedis(base.store.redis, settings);
-    await checkDurability(base.store.redis);
-  } catch (error) {
-    await base.close();
-    throw error;
-  }
+  const { base, reporter, checkData } = await openDatabase(settings);
   const pool = createSshPool({
     ...(ssh.keyFile === undefined ? {} : { keyFile: ssh.keyFile }),
     ...(ssh.agentSocket === undefined ? {} : { agentSocket: ssh.agentSocket }),
@@ -161,6 +174,7 @@ export async function startWorker(settings: WorkerSettings): Promise<StartedWork
     leaseMs: settings.leaseMs,
     unreachableMs: settings.unreachableMs,
     async changeFreeze() {
+      await checkData();
       const freeze = await readFreeze(base.store);
       return freeze === undefined ? settings.window?.(base.store.clock.nowMs()) : toChangeFreeze(freeze);
     },
@@ -173,7 +187,7 @@ export async function startWorker(settings: WorkerSettings): Promise<StartedWork
     await base.close();
     throw error;
   });
-  const reporter = alertReporter(base.store, openAlerts(base.store, base.queues, warn));
+  const unwatchData = repeat(sweepMs, checkData, (error) => warn('could not check the installation ID', error));
   const unwatch = settings.watch?.(reporter) ?? (() => Promise.resolve());
   const unwatchKnownHosts = watchKnownHosts(knownHosts, { alerts: reporter, everyMs: sweepMs, warn });
   const stop = await startAdvancing(context, { endpoint, concurrency: RUNS_AT_ONCE, sweepMs });
@@ -182,7 +196,7 @@ export async function startWorker(settings: WorkerSettings): Promise<StartedWork
       await withRedisErrors(base.store.redis.ping());
     },
     async close() {
-      await Promise.all([stop(), stopMonitor(), unwatch(), unwatchKnownHosts()]);
+      await Promise.all([stop(), stopMonitor(), unwatchData(), unwatch(), unwatchKnownHosts()]);
       await Promise.all([pool.close(), context.git?.close()]);
       await base.close();
     },

@@ -1,13 +1,18 @@
 import { count, formatDuration, listNames } from '../core/text.ts';
 import {
+  ADOPTION_SUBJECT,
   alarming,
+  DATABASE_SUBJECT,
+  DISK_SUBJECT,
   findSeverity,
   FREEZE_SUBJECT,
   HOSTS_SUBJECT,
   isFromAlertmanager,
   KNOWN_HOSTS_SUBJECT,
   MONITOR_SUBJECT,
+  PAGING_SUBJECT,
   POLICY_SUBJECT,
+  TEST_SUBJECT,
   TOTP_SUBJECT,
   type Alert,
   type AlertCheck,
@@ -45,6 +50,11 @@ export interface AlertView {
 
 const TITLES: Readonly<Record<string, string>> = {
   [MONITOR_SUBJECT]: 'Monitoring has stopped',
+  [DATABASE_SUBJECT]: "KeyBuzz's database has lost its data",
+  [ADOPTION_SUBJECT]: "An adoption is missing in KeyBuzz's database",
+  [DISK_SUBJECT]: "A disk of KeyBuzz's host is almost full or read-only",
+  [PAGING_SUBJECT]: 'Paging is broken',
+  [TEST_SUBJECT]: 'Test alert',
   [FREEZE_SUBJECT]: 'Change freeze is on',
   [TOTP_SUBJECT]: 'One-time codes are locked',
   [POLICY_SUBJECT]: 'policy.yaml is invalid; the previous version still applies',
@@ -316,9 +326,9 @@ export function newFailureMessage(subject: string, failures: NonNullable<Alert['
   };
 }
 
-/** A reply when nobody has acknowledged the alert; `onCall` is a Slack user group, empty: nobody is mentioned. */
-export function escalationMessage(alert: Alert, onCall: string): Message {
-  const whom: Text = onCall === '' ? [] : [{ kind: 'group', id: onCall }, ' '];
+/** A reply when nobody has acknowledged the alert; it mentions those on call. */
+export function escalationMessage(alert: Alert, onCall: Text): Message {
+  const whom: Text = onCall.length === 0 ? [] : [...onCall, ' '];
   return {
     mark: 'down',
     title: say`${whom}${causeOfAlert(alert).headline} since ${time(alert.alarmedAt)}, not acknowledged`,

@@ -7,7 +7,7 @@ import type { Module } from '../modules/contract/module.ts';
 import { isChange } from '../modules/contract/plan.ts';
 import { causeOfAlert } from './alert-messages.ts';
 import { findOverview, summarizeBackups } from './backups-message.ts';
-import type { Message, Part } from './message/message.ts';
+import { paragraph, type Message, type Part } from './message/message.ts';
 import { summarizePlatform, type Platform, type PlatformFacts } from './platform.ts';
 import { bold, link, mark, say, time, type Text } from './message/rich-text.ts';
 import { chooseWords } from './run/words.ts';
@@ -24,6 +24,8 @@ export interface DigestFacts extends Omit<PlatformFacts, 'modules'> {
   unreviewed: readonly RunState[];
   /** The `failover-<module>` checks of modules with a primary. */
   proofs: readonly CheckResult[];
+  /** Why nobody may be woken; empty when paging works. */
+  pagerWarning?: string;
 }
 
 /** The daily summary: what needs people, what is due soon, and what has changed. */
@@ -39,6 +41,7 @@ export interface Digest {
   changes: RunState[];
   /** One line about them; none until the monitor has checked them. */
   backups: string[];
+  pagerWarning?: string | undefined;
   updates?: CheckResult['updates'];
 }
 
@@ -79,6 +82,7 @@ export function buildDigest(facts: DigestFacts): Digest {
     unreviewed: [...unreviewed],
     alerts: subjects.filter(({ alert, silence }) => alert !== undefined && !alert.acknowledged && !silence),
     due: listDue(facts),
+    pagerWarning: facts.pagerWarning,
     backups: describeBackups(facts),
     updates: facts.latestResults.flatMap(({ results }) => results).find(({ updates }) => updates)?.updates,
     changes: newest.filter((run) => isRecent(run) && !run.previewOnly && run.plan.steps.some(isChange)),
@@ -107,7 +111,7 @@ function updateParts({ updates }: Digest): Part[] {
 
 /** The daily message. `formatLink`: the address of a run's or an alert's message; empty when there is none. */
 export function digestMessage(digest: Digest, formatLink: (id: string) => string): Message {
-  const { platform, approvals, paused, unreviewed, alerts, due, changes, backups } = digest;
+  const { platform, approvals, paused, unreviewed, alerts, due, changes, backups, pagerWarning } = digest;
   const needed: Text[] = [
     ...approvals.map((run): Text => {
       const what = link(formatLink(run.runId), `Approve ${chooseWords(run).noun}`);
@@ -137,6 +141,7 @@ export function digestMessage(digest: Digest, formatLink: (id: string) => string
     title: [isQuiet ? title : bold(title)],
     lines: needed,
     parts: [
+      ...(pagerWarning ? paragraph(say`${mark('degraded')} ${pagerWarning}`) : []),
       ...updateParts(digest),
       ...list(
         'Due soon',

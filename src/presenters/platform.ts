@@ -141,9 +141,9 @@ export function groupModules({ modules }: Platform): (Assessment & { modules: Mo
 /** Results are old after this many check intervals. */
 const OLD_AFTER_INTERVALS = 3;
 
-/** True when newer results are overdue, or the time can't be read. */
+/** True when newer results are overdue, or the time is in the future or can't be read. */
 function isOld({ at }: Pick<LatestResults, 'at'>, { everyMs }: Pick<Monitored, 'everyMs'>, now: string): boolean {
-  return !(Date.parse(now) - Date.parse(at) <= OLD_AFTER_INTERVALS * everyMs);
+  return !(Math.abs(Date.parse(now) - Date.parse(at)) <= OLD_AFTER_INTERVALS * everyMs);
 }
 
 /** How long ago in the largest unit that fits: "3 h", "2 days"; "?" when a time can't be read. */

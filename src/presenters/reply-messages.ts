@@ -197,7 +197,7 @@ export function replyMessage(reply: Reply): Message {
     case 'alerts':
       return alertsMessage(reply.subjects, reply.asked);
     case 'alert':
-      return { title: alertLine(reply.subject) };
+      return { title: alertLine(reply.subject), lines: reply.warning ? [[reply.warning]] : [] };
     case 'platform':
       return platformMessage(reply.platform);
     case 'logs':

@@ -44,7 +44,7 @@ export type Reply =
   | { kind: 'unlocked'; lock: string }
   /** Open alerts and silences, the oldest first; `asked`: when each module was last checked, empty: never. */
   | { kind: 'alerts'; subjects: SubjectState[]; asked: { module: string; at: string }[] }
-  | { kind: 'alert'; did: 'ack' | 'silence' | 'unsilence'; subject: SubjectState }
+  | { kind: 'alert'; did: 'ack' | 'silence' | 'unsilence' | 'test'; subject: SubjectState; warning?: string }
   /** The state of the modules that the person may see. */
   | { kind: 'platform'; platform: Platform }
   | { kind: 'logs'; state: RunState; step: string; host: string; text: string }

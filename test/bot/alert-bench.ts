@@ -5,7 +5,8 @@ import type { LimitMode } from '../../sandbox/slack/limits.ts';
 import { startBot, type BotParts } from '../../src/bot/app.ts';
 import { SLACK_LIMITS } from '../../src/bot/connection/rate-limits.ts';
 import { createExecute } from '../../src/commands/index.ts';
-import { parsePolicy } from '../../src/commands/policy/schema.ts';
+import { findOnCall } from '../../src/commands/on-call.ts';
+import { parsePolicy, type AlertPolicy } from '../../src/commands/policy/schema.ts';
 import { POLICY_VERBS } from '../../src/commands/verbs/index.ts';
 import { findApprovers, mayDecide, mayRead, mayUseCommand } from '../../src/commands/visibility.ts';
 import { gatherDigest } from '../../src/commands/digest.ts';
@@ -13,7 +14,7 @@ import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { openAlerts } from '../../src/jobs/alerts/alerts.ts';
 import { CHECK_RULE, type Observation } from '../../src/jobs/alerts/alarm-rules.ts';
 import { openBase } from '../../src/jobs/engine.ts';
-import { openEngine, type DigestTime, type Engine } from '../../src/jobs/index.ts';
+import { openEngine, watchMonitor, type DigestTime, type Engine } from '../../src/jobs/index.ts';
 import { assembleScript, MODULES } from '../../src/modules/index.ts';
 import { inventory } from '../commands/fakes.ts';
 import { until as untilGiven } from '../fleet/host/process.ts';
@@ -55,13 +56,16 @@ type Answer = Observation['answer'];
 export async function openAlertBench(
   redis: PrivateRedis,
   {
+    alertRules,
     digest,
     limits = 'off',
     workspace = {},
     engineParts = {},
     ...given
   }: Partial<
-    Pick<BotParts, 'alertPolicy' | 'alertWatch' | 'clock'> & {
+    Pick<BotParts, 'clock'> & {
+      /** In place of the policy's own. */
+      alertRules: Partial<AlertPolicy>;
       digest: DigestTime;
       limits: LimitMode;
       workspace: SandboxOptions;
@@ -85,11 +89,13 @@ export async function openAlertBench(
     verbs: POLICY_VERBS,
   };
   const policy = parsePolicy(POLICY, 'policy.yaml', names);
+  Object.assign(policy.alerts, alertRules);
   const base = openBase(parts);
   closers.push(base.close);
   await base.store.clock.sync();
   const store = openAlerts(base.store, base.queues, parts.warn);
   const log: string[] = [];
+  const logger = pino({ level: 'warn' }, { write: (line: string) => void log.push(line) });
 
   const startOne = async () => {
     const engine = { ...openEngine(parts), ...engineParts };
@@ -99,8 +105,8 @@ export async function openAlertBench(
       engine,
       execute: createExecute({ engine, inventory, policy: () => policy, modules: MODULES, hashScript }),
       findApprovers: (state) => findApprovers(policy, state),
-      logger: pino({ level: 'warn' }, { write: (line: string) => void log.push(line) }),
-      alertWatch: { everyMs: 100 },
+      findOnCall: (subject) => findOnCall(policy, subject, { modules: MODULES, inventory }),
+      logger,
       limits: limits === 'off' ? NO_LIMITS : SLACK_LIMITS,
       rights: {
         mayDecide: (who, state) => mayDecide(policy, who, state),
@@ -110,7 +116,9 @@ export async function openAlertBench(
       ...(digest === undefined ? {} : { gatherDigest: () => gatherDigest(engine, { modules: MODULES, inventory }) }),
       ...given,
     });
+    const unwatch = watchMonitor({ engine, logger, rules: () => policy.alerts, everyMs: 100 });
     const close = async () => {
+      await unwatch();
       await stop();
       await engine.close();
     };

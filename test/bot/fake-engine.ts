@@ -120,6 +120,8 @@ const quietAlerts: Engine['alerts'] = {
   unsilence: unused,
   tick: () => Promise.resolve(),
   latestResults: () => Promise.resolve([]),
+  pager: { register: unused, record: unused, warning: () => Promise.resolve('') },
+  checkWritable: unused,
   monitored: () => Promise.resolve([]),
   consume: () => () => Promise.resolve(),
   messageRefs: { load: () => Promise.resolve({}), save: () => Promise.resolve(), claim: () => Promise.resolve(true) },

@@ -54,7 +54,7 @@ describeWith(PROGRAM)('with a real Alertmanager, Slack', () => {
 
   beforeAll(async () => {
     redis = await startRedis();
-    bench = await openAlertBench(redis, { alertPolicy: () => RULES });
+    bench = await openAlertBench(redis, { alertRules: RULES });
     const webhooks = [alertmanagerWebhook(new Secret('KEYBUZZ_WEBHOOK_TOKEN', TOKEN), () => bench.engine.alerts)];
     health = await serveHealth({ host: '127.0.0.1', port: 0, role: 'bot', ready: () => Promise.resolve(), webhooks });
     directory = await mkdtemp(join(tmpdir(), 'keybuzz-alertmanager-'));

@@ -133,6 +133,8 @@ function fakeAlerts(): Engine['alerts'] {
       return Promise.resolve(newSubject(name));
     },
     latestResults: () => Promise.resolve([]),
+    pager: { register: unused, record: unused, warning: () => Promise.resolve('') },
+    checkWritable: unused,
     monitored: () => Promise.resolve([{ module: 'redis', everyMs: 30_000 }]),
     messageRefs: { load: unused, save: unused, claim: unused },
   };

@@ -57,6 +57,17 @@ describe('loadBotConfig', () => {
     expect(Object.keys(config)).not.toEqual(expect.arrayContaining(['ssh']));
   });
 
+  it.each([
+    { KEYBUZZ_PAGE_URL: 'ftp://example.com/canary' },
+    { KEYBUZZ_HEARTBEAT_URL: 'canary' },
+    { KEYBUZZ_PAGE_URL: 'https://example.com/canary', KEYBUZZ_HEARTBEAT_URL: 'https://EXAMPLE.com:443/canary' },
+    { KEYBUZZ_HEARTBEAT_MS: '14999' },
+  ])('refuses %j, and names the variable but not its value', (variables) => {
+    const errors = listErrors(() => loadBotConfig({ ...SLACK, ...variables })).join();
+    for (const name of Object.keys(variables)) expect(errors).toContain(name);
+    expect(errors).not.toContain('canary');
+  });
+
   it('never prints a secret', () => {
     const config = loadBotConfig({ ...SLACK, REDIS_URL: 'redis://:hunter2hunter2@127.0.0.1' });
     const shown = `${JSON.stringify(config)} ${inspect(config, { depth: 9 })}`;

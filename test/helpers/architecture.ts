@@ -17,6 +17,7 @@ const SCRIPTS_MAX = 25;
 const TREE: readonly string[] = [
   'cli',
   'bot',
+  'bot/watchdog',
   'bot/listeners',
   'bot/reporters',
   'bot/connection',

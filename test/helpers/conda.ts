@@ -44,6 +44,9 @@ export const KUBERNETES: CondaPackages = {
 /** The version of the Dockerfile. */
 export const NODE: CondaPackages = { name: 'node', pins: ['nodejs=24.16.0'] };
 
+/** Older versions can't replace a delayed message. */
+export const NTFY: CondaPackages = { name: 'ntfy', pins: ['ntfy=2.21.0'] };
+
 export const RUFF: CondaPackages = { name: 'ruff', pins: ['ruff=0.16.9'] };
 
 /** Everything that tests on booted hosts use. */

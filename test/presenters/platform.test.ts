@@ -115,3 +115,7 @@ describe('The platform', () => {
     expect(platform).toMatchObject({ hosts: { reachable: 2, all: 2 }, checkedAt: at });
   });
 });
+
+it('A result from the future makes no module healthy', () => {
+  expect(tell(heard({ at: '2026-03-03T08:00:00.000Z' })).modules[0]?.state).toBe('unknown');
+});

@@ -69,6 +69,10 @@ describe('The webhook of Alertmanager', () => {
     expect(report?.observations[0]?.text).toMatch(/^DiskFull on k8s-worker-01 \(\/data\): /);
   });
 
+  it('ignores the Watchdog, which always fires', () => {
+    expect(readAlertmanager(JSON.parse(payload(firing({ alertname: 'Watchdog' }))))).toEqual([]);
+  });
+
   it("prefixes subjects, so that external alerts can't pass for our own", () => {
     const subjects = ['redis', 'hosts', 'monitor', '../x', '', 'É'].map(
       (module) => readAlertmanager(JSON.parse(payload(firing({ module }))))[0]?.subject,

@@ -108,4 +108,13 @@ describe('keybuzz doctor', () => {
       'ssh-login',
     ]);
   });
+
+  it('warns while the bot has no paging URL, or its last request failed', async () => {
+    const readWarning = async () => collectTexts(await diagnoseWith({ KEYBUZZ_SSH_KEY: '' }), 'warn').paging;
+    expect(await readWarning()).toMatch(/^Paging is off/);
+    await real.alerts.pager.register(['KEYBUZZ_PAGE_URL']);
+    expect(await readWarning()).toBeUndefined();
+    await real.alerts.pager.record('KEYBUZZ_PAGE_URL', 'timeout');
+    expect(await readWarning()).toBe('The last request to KEYBUZZ_PAGE_URL failed (timeout).');
+  });
 });

@@ -4,6 +4,7 @@ import { APPS_MODULE } from '../../modules/contract/apps.ts';
 import { listStages } from '../../modules/contract/plan.ts';
 import { findModule } from '../../modules/index.ts';
 import { hostServices } from '../../modules/services/index.ts';
+import type { Text } from '../../presenters/message/rich-text.ts';
 import { GONE, slackRefusal } from '../connection/slack-errors.ts';
 import {
   alertMessage,
@@ -36,8 +37,8 @@ export interface AlertReporterParts extends Omit<PostingParts, 'engine'>, Editin
   opsChannel: string | undefined;
   /** URL of the workspace, with a slash at its end; empty when it isn't known. */
   workspaceUrl: string;
-  /** The user group on call; empty: nobody is mentioned. */
-  onCall: () => string;
+  /** Whom an unacknowledged alert of this subject mentions. */
+  findOnCall: (subject: string) => Text;
   signal: AbortSignal;
 }
 
@@ -74,7 +75,7 @@ function announceJoins({ subject, joins = [] }: Alert, messageRefs: MessageRefFi
 }
 
 /** The notes of an alert's thread, oldest first; of several missed ones of a kind only the newest. */
-function listNotes({ alert, subject, messageRefs }: Report, onCall: string): Note[] {
+function listNotes({ alert, subject, messageRefs }: Report, onCall: Text): Note[] {
   const { voided, escalatedAt, resolvedAt, acknowledged } = alert;
   if (resolvedAt !== undefined) return [];
   const note = (key: string, message: Message): Note => ({ key, message, isBroadcast: false });
@@ -146,7 +147,7 @@ async function editRoot(report: Report): Promise<Next> {
 
 async function putNextNote(report: Report): Promise<Next> {
   const { parts, alert, messageRefs, save, channel } = report;
-  const note = listNotes(report, parts.onCall()).find((one) => isDue(messageRefs, one));
+  const note = listNotes(report, parts.findOnCall(alert.subject)).find((one) => isDue(messageRefs, one));
   if (note === undefined) return { kind: 'done' };
   const place = { parts: posting(report), about: alert.id, messageRefs, save, channel, threadTs: messageRefs.ts ?? '' };
   const result = await putNote(place, note);
@@ -172,7 +173,7 @@ async function proceed(report: Report): Promise<Next> {
 function createLastChangeFinder({ engine, workspaceUrl, clock }: AlertReporterParts) {
   let read: { atMs: number; runs: Awaited<ReturnType<Engine['runs']>> } | undefined;
   return async (module: string, maxAgeMs: number): Promise<LastChange | undefined> => {
-    if (read === undefined || clock.nowMs() - read.atMs > maxAgeMs) {
+    if (read === undefined || Math.abs(clock.nowMs() - read.atMs) > maxAgeMs) {
       read = { atMs: clock.nowMs(), runs: await engine.runs({ limit: RUNS_READ_MAX, openOnly: false }) };
     }
     const run = read.runs.find(

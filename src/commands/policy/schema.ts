@@ -2,6 +2,7 @@ import * as z from 'zod';
 import { configError, type ValidationError } from '../../core/errors.ts';
 import { readYaml } from '../../core/yaml-lines.ts';
 import { count } from '../../core/text.ts';
+import { isFromAlertmanager, OWN_SUBJECTS } from '../../jobs/alerts/state.ts';
 import { RISKS, type Risk } from '../../modules/contract/plan.ts';
 import { DURATION, durationSeconds } from '../grammar/durations.ts';
 import { LOGIN } from '../grammar/parameters.ts';
@@ -13,14 +14,24 @@ const duration = z.string().regex(DURATION, 'should be a duration such as 30m, 1
 
 const slackGroup = z.string().regex(/^S[A-Z0-9]{2,20}$/, 'should be a Slack user group ID such as S0614TZR7');
 
+/** Tells a Slack user group from a person or role. */
+export const isSlackGroup = (name: string): boolean => slackGroup.safeParse(name).success;
+
+/** Without `*`, which would match nothing here. */
+const plainNames = z.array(z.string().regex(/^[\w-]+$/, 'should be a name'));
+
 /** What happens to alerts that stay open. */
 export const AlertPolicy = z.strictObject({
   /** The people on call are mentioned after this time without an acknowledgement. */
   escalateAfter: duration.prefault('15m'),
   /** An alert that Alertmanager has not repeated for this long is closed. By default it repeats every 4 h. */
   expireAfter: duration.prefault('5h'),
-  /** The Slack user group that is on call; left out: nobody is mentioned. */
-  onCall: slackGroup.optional(),
+  /** People, roles and Slack user groups, or one of them; left out: everybody who may acknowledge the alert. */
+  onCall: z.preprocess((value) => [value].flat(), plainNames).optional(),
+  /** An alert that can't wait until morning pages after this time without an acknowledgement. */
+  pageAfter: duration.prefault('5m'),
+  /** Subjects whose alerts page even if nothing is down. */
+  pageFor: plainNames.default([]),
 });
 export type AlertPolicy = z.infer<typeof AlertPolicy>;
 
@@ -251,6 +262,16 @@ function missingApproverErrors(
     .map(({ where }) => ({ where, what, fix: 'List people or roles.' }));
 }
 
+function alertErrors(policy: Policy, { modules }: KnownNames): ValidationError[] {
+  const { onCall = [], pageFor } = policy.alerts;
+  const callable = [...listPrincipals(policy), ...onCall.filter(isSlackGroup)];
+  const subjects = [...modules, ...OWN_SUBJECTS, ...pageFor.filter(isFromAlertmanager)];
+  return [
+    ...unknownNames('alerts/onCall', onCall, callable, 'person, role or Slack user group'),
+    ...unknownNames('alerts/pageFor', pageFor, subjects, 'alert'),
+  ];
+}
+
 /** Errors that only show when the sections of the policy are compared. */
 function referenceErrors(policy: Policy, known: KnownNames): ValidationError[] {
   const people = Object.keys(policy.people);
@@ -274,6 +295,7 @@ function referenceErrors(policy: Policy, known: KnownNames): ValidationError[] {
     errors.push(...unknownNames(`rules/${index}/modules`, rule.modules, known.modules, 'module'));
     errors.push(...unknownNames(`rules/${index}/hosts`, rule.hosts, known.hosts, 'host'));
   }
+  errors.push(...alertErrors(policy, known));
   errors.push(...unknownNames('breakGlass/by', policy.breakGlass.by, who, 'person or role'));
   errors.push(...unknownNames('totp/resetBy', policy.totp.resetBy, who, 'person or role'));
   for (const risk of RISKS) {

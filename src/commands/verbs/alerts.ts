@@ -1,4 +1,4 @@
-import { HOSTS_SUBJECT } from '../../jobs/alerts/state.ts';
+import { HOSTS_SUBJECT, TEST_SUBJECT } from '../../jobs/alerts/state.ts';
 import { hostsOfModule } from '../../modules/contract/module.ts';
 import type { Reply } from '../../presenters/reply.ts';
 import { secondsUntil } from '../grammar/durations.ts';
@@ -7,7 +7,7 @@ import type { PlanSources } from '../planning/plan.ts';
 import { authorise, type Granted, type RequestContext } from '../policy/request-context.ts';
 import { mayRun, type AccessRequest } from '../policy/rules.ts';
 import { readRequest } from './runs.ts';
-import { verb } from './verb.ts';
+import { verb, type Permitted } from './verb.ts';
 
 /** Seeing an alert or acting on it takes the right to do so for its module or, if it has none, for all modules. */
 export function requestOnAlert(name: string, alert: string, { modules, inventory }: PlanSources): AccessRequest {
@@ -34,12 +34,29 @@ async function recordDecision(
   return { kind: 'alert', did, subject };
 }
 
+/** It wakes people, so it is only for those who may end it. */
+function prepareTest(context: RequestContext): Permitted {
+  const { alerts: store } = context.engine;
+  return {
+    ...authorise(context, [requestOnAlert('ack', TEST_SUBJECT, context)], 'open a test alert'),
+    async run() {
+      const text = `${context.actor.person.name} is testing paging. Acknowledge this alert to end it.`;
+      const observation = { key: 'test', answer: 'fail', value: '', text, severity: 'critical' } as const;
+      await store.report(TEST_SUBJECT, { observations: [observation], isWhole: true });
+      const [subject, warning] = await Promise.all([store.subject(TEST_SUBJECT), store.pager.warning()]);
+      return { kind: 'alert', did: 'test', subject, warning };
+    },
+  };
+}
+
 export const alerts = verb({
   name: 'alerts',
   summary: 'List open alerts',
   risk: 'none',
-  examples: ['alerts'],
-  prepare(context) {
+  flags: { test: { kind: 'switch', summary: 'Open an alert that pages at once' } },
+  examples: ['alerts', 'alerts --test'],
+  prepare(context, { test }) {
+    if (test) return prepareTest(context);
     const { alerts: store } = context.engine;
     return {
       ...authorise(context, [readRequest('alerts')], 'list alerts'),

@@ -67,7 +67,7 @@ function shortened(observation: Observation) {
 /** True when the same answer was counted just before. */
 function isDuplicate(previous: Watch, bad: boolean, at: string, { apartMs }: AlarmRule): boolean {
   const isSame = previous.recent.at(-1) === (bad ? '1' : '0');
-  return isSame && Date.parse(at) - Date.parse(previous.countedAt) < apartMs;
+  return isSame && Math.abs(Date.parse(at) - Date.parse(previous.countedAt)) < apartMs;
 }
 
 /** The watch after an answer that counts. */

@@ -102,6 +102,8 @@ export function readAlertmanager(body: unknown): ReportedAlerts[] {
   }
   const bySubject = new Map<string, Observation[]>();
   for (const alert of parsed.data.alerts) {
+    // It always fires, to show that Alertmanager works.
+    if (alert.labels.alertname === 'Watchdog') continue;
     const subject = chooseSubject(alert.labels);
     bySubject.set(subject, [...(bySubject.get(subject) ?? []), toObservation(alert)]);
   }

@@ -1,12 +1,15 @@
 import { CommandError, RefusedError } from '../../core/errors.ts';
 import type { Person } from '../run/events.ts';
 import { openIdempotencyKeys, staleInteraction } from '../store/idempotency-keys.ts';
+import { createKeys } from '../store/keys.ts';
 import type { Queues } from '../store/queues.ts';
+import { withRedisErrors } from '../store/redis.ts';
 import type { LogStore } from '../store/run-log.ts';
 import type { Closer, ReportOptions } from '../store/types.ts';
 import { readMonitored, readLatestResults, type Monitored, type LatestResults } from './latest-results.ts';
 import { REPORTED_RULE, type Observation } from './alarm-rules.ts';
-import { isFromAlertmanager, type SubjectState, type Alert, type AlertEvent } from './state.ts';
+import { openPagerState, type PagerState } from './pager-state.ts';
+import { isFromAlertmanager, TEST_SUBJECT, type SubjectState, type Alert, type AlertEvent } from './state.ts';
 import { openAlertStore, type AlertStore } from './store.ts';
 
 const LIST_ALERTS = 'Type `alerts` to list them.';
@@ -83,6 +86,9 @@ function alertMethods(store: AlertStore, logs: LogStore): AlertMethods {
         if (isFromAlertmanager(subject) && Object.keys(watches).length > 0) {
           await store.apply(subject, { type: 'expire', at: now(), afterMs: expireAfterMs });
         }
+        if (subject === TEST_SUBJECT && alert?.acknowledged !== undefined) {
+          await store.apply(subject, { type: 'forget', at: now(), keys: Object.keys(watches), why: '' });
+        }
         if (alert !== undefined || silence !== undefined) {
           await store.apply(subject, { type: 'tick', at: now(), escalateAfterMs });
         }
@@ -122,6 +128,10 @@ export function assembleAlerts(store: LogStore, alerts: AlertStore, consume: Ale
     ...alertMethods(alerts, store),
     latestResults: () => readLatestResults(store),
     monitored: () => readMonitored(store),
+    pager: openPagerState(store),
+    async checkWritable() {
+      await withRedisErrors(store.redis.set(createKeys(store.prefix).alertProbe, '', 'XX'));
+    },
     consume,
     messageRefs: alerts.messageRefs,
   };
@@ -171,6 +181,9 @@ export interface Alerts {
   latestResults(): Promise<LatestResults[]>;
   /** The monitored modules and their intervals. */
   monitored(): Promise<Monitored[]>;
+  pager: PagerState;
+  /** Throws ExternalError unless Redis accepts writes: one that is full or read-only still responds to PING. */
+  checkWritable(): Promise<void>;
   /** Like `consumeReports`, with the id of each alert that has changed. */
   consume(handler: (id: string) => Promise<void>, options: ReportOptions): Closer;
   /** References to the Slack messages of each alert. */

@@ -1,3 +1,4 @@
+import { repeat } from '../../core/repeat.ts';
 import type { Closer } from '../store/types.ts';
 import type { Alerts } from './alerts.ts';
 import type { Severity } from './state.ts';
@@ -72,15 +73,5 @@ function createLook(watch: ConditionWatch): () => Promise<void> {
  * under one name: it is reported once.
  */
 export function watchCondition(watch: ConditionWatch): Closer {
-  const look = createLook(watch);
-  let turn: Promise<void> | undefined;
-  const timer = setInterval(() => {
-    turn ??= look()
-      .catch((error: unknown) => watch.warn(`could not watch ${watch.subject}`, error))
-      .finally(() => (turn = undefined));
-  }, watch.everyMs);
-  return async () => {
-    clearInterval(timer);
-    await turn;
-  };
+  return repeat(watch.everyMs, createLook(watch), (error) => watch.warn(`could not watch ${watch.subject}`, error));
 }

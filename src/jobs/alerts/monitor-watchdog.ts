@@ -1,5 +1,5 @@
 import type { Logger } from 'pino';
-import { explainError } from '../../core/errors.ts';
+import { repeat } from '../../core/repeat.ts';
 import { isRedisUnreachable } from '../store/redis.ts';
 import type { Closer } from '../store/types.ts';
 import type { Alerts } from './alerts.ts';
@@ -7,25 +7,24 @@ import type { Monitored, LatestResults } from './latest-results.ts';
 import type { Observation } from './alarm-rules.ts';
 import { MONITOR_SUBJECT } from './state.ts';
 
-/** When an alert is escalated and to whom, and when it expires. */
+/** When an alert is escalated, pages somebody, and expires. */
 export interface AlertRules {
   /** Seconds without an acknowledgement. */
   escalateAfter: number;
   /** Seconds in which Alertmanager has not repeated it. */
   expireAfter: number;
-  /** The Slack user group on call. */
-  onCall?: string | undefined;
+  /** Seconds without an acknowledgement. */
+  pageAfter: number;
+  /** Subjects that page even if nothing is down. */
+  pageFor: readonly string[];
 }
 
 interface MonitorWatchdogOptions {
   engine: { alerts: Alerts; nowMs(): number };
   logger: Logger;
-  rules: (() => AlertRules) | undefined;
-  everyMs?: number;
+  rules: () => Pick<AlertRules, 'escalateAfter' | 'expireAfter'>;
+  everyMs: number;
 }
-
-const EVERY_MS = 5_000;
-const DEFAULT_RULES: AlertRules = { escalateAfter: 15 * 60, expireAfter: 5 * 3600 };
 
 /** The last reported answer for each module. */
 type Known = Readonly<Record<string, { answer: string }>>;
@@ -40,6 +39,15 @@ const LOOKS_MISSED = 5;
 /** Shorter pauses can make no module overdue that was checked in time. */
 const PROCESS_PAUSE_MS_MIN = 30_000;
 
+const overdueAfterMs = ({ everyMs }: Monitored) => Math.max(INTERVALS_MISSED * everyMs, OVERDUE_MS_MIN);
+
+/** Whether the module was checked in time. Results from the future don't count: the clock was set back since. */
+export function isRecent(monitored: Monitored, latestResults: readonly LatestResults[], nowMs: number): boolean {
+  return latestResults.some(
+    ({ module, at }) => module === monitored.module && Math.abs(nowMs - Date.parse(at)) <= overdueAfterMs(monitored),
+  );
+}
+
 /**
  * Whether each monitored module is still checked. `sinceMs`: since when it should be, as nothing can be overdue before.
  * `known`: what was last reported; a module that was overdue then stays so until it is checked.
@@ -49,11 +57,11 @@ function monitorObservations(
   latestResults: readonly LatestResults[],
   { nowMs, sinceMs, known }: { nowMs: number; sinceMs: ReadonlyMap<string, number>; known: Known },
 ): Observation[] {
-  return monitored.map(({ module, everyMs }) => {
+  return monitored.map((one) => {
+    const { module } = one;
     const latest = latestResults.find((results) => results.module === module);
-    const limitMs = Math.max(INTERVALS_MISSED * everyMs, OVERDUE_MS_MIN);
-    const isOld = latest === undefined || nowMs - Date.parse(latest.at) > limitMs;
-    const hasHadTime = nowMs - (sinceMs.get(module) ?? nowMs) > limitMs;
+    const isOld = !isRecent(one, latestResults, nowMs);
+    const hasHadTime = nowMs - (sinceMs.get(module) ?? nowMs) > overdueAfterMs(one);
     const isOverdue = isOld && (hasHadTime || known[module]?.answer === 'fail');
     const problem = latest?.problem ?? '';
     const text = isOverdue
@@ -75,23 +83,23 @@ function hasChanged(observations: readonly Observation[], known: Known): boolean
  * Ends silences, escalates alerts, and is the monitor's dead man's switch: workers check the modules, so it is the bot
  * that reports when none does. Several bots may run it at once.
  */
-export function watchMonitor({ engine, logger, rules, everyMs = EVERY_MS }: MonitorWatchdogOptions): Closer {
+export function watchMonitor({ engine, logger, rules, everyMs }: MonitorWatchdogOptions): Closer {
   const { alerts } = engine;
   // Per module: a worker may start to monitor more of them at any time.
   let sinceMs: ReadonlyMap<string, number> = new Map();
   let lookedMs: number | undefined;
-  let logged = '';
 
-  /** After an outage or a pause, every module gets its full time again. */
+  /** After an outage, a pause or a jump of the clock, every module gets its full time again. */
   const restartLimits = (): void => {
     sinceMs = new Map();
   };
 
   async function look(): Promise<void> {
-    const { escalateAfter, expireAfter } = readRules();
+    const { escalateAfter, expireAfter } = rules();
     await alerts.tick({ escalateAfterMs: escalateAfter * 1000, expireAfterMs: expireAfter * 1000 });
     const nowMs = engine.nowMs();
-    if (nowMs - (lookedMs ?? nowMs) > Math.max(LOOKS_MISSED * everyMs, PROCESS_PAUSE_MS_MIN)) restartLimits();
+    const gapMs = Math.abs(nowMs - (lookedMs ?? nowMs));
+    if (gapMs > Math.max(LOOKS_MISSED * everyMs, PROCESS_PAUSE_MS_MIN)) restartLimits();
     lookedMs = nowMs;
     const [monitored, latestResults] = await Promise.all([alerts.monitored(), alerts.latestResults()]);
     sinceMs = new Map(monitored.map(({ module }) => [module, sinceMs.get(module) ?? nowMs]));
@@ -100,34 +108,14 @@ export function watchMonitor({ engine, logger, rules, everyMs = EVERY_MS }: Moni
     if (hasChanged(observations, known)) await alerts.report(MONITOR_SUBJECT, { observations, isWhole: true });
   }
 
-  /** An invalid policy must not keep alerts from being escalated. */
-  function readRules(): AlertRules {
-    try {
-      return rules?.() ?? DEFAULT_RULES;
-    } catch {
-      return DEFAULT_RULES;
-    }
+  function noteOutage(error: unknown): never {
+    if (isRedisUnreachable(error)) restartLimits();
+    throw error;
   }
 
-  let looking: Promise<void> | undefined;
-  const timer = setInterval(() => {
-    looking ??= look()
-      .then(() => {
-        logged = '';
-      })
-      .catch((error: unknown) => {
-        if (isRedisUnreachable(error)) restartLimits();
-        // Log an error once, not every few seconds as long as it lasts.
-        const sentence = explainError(error);
-        if (sentence !== logged) logger.warn({ err: error }, 'alerts could not be updated');
-        logged = sentence;
-      })
-      .finally(() => {
-        looking = undefined;
-      });
-  }, everyMs);
-  return async () => {
-    clearInterval(timer);
-    await looking;
-  };
+  return repeat(
+    everyMs,
+    () => look().catch(noteOutage),
+    (err) => logger.warn({ err }, 'alerts could not be updated'),
+  );
 }

@@ -31,6 +31,8 @@ export type AlertInput =
   | { type: 'tick'; at: string; escalateAfterMs: number };
 
 const JOINS_KEPT = 100;
+/** A time that is further ahead than this was taken before the clock was set back. */
+const AHEAD_MS_MAX = 60_000;
 
 type Observed = Extract<AlertInput, { type: 'observed' }>;
 
@@ -258,6 +260,7 @@ function tick(draft: Draft, escalateAfterMs: number): void {
   if (silence !== undefined && Date.parse(silence.until) <= nowMs) endSilence(draft, 'time limit');
   const { alert } = draft.state;
   if (alert === undefined || alert.acknowledged !== undefined || draft.state.silence !== undefined) return;
+  if (Date.parse(alert.alarmedAt) - nowMs > AHEAD_MS_MAX) setAlert(draft, { ...alert, alarmedAt: at });
   if (isEscalated(alert) || nowMs - Date.parse(alert.alarmedAt) < escalateAfterMs) return;
   setAlert(draft, { ...alert, escalatedAt: [...alert.escalatedAt, at] });
   addEvent(draft, 'escalated', '');

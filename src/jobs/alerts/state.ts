@@ -14,10 +14,33 @@ export const TOTP_SUBJECT = 'totp';
 export const KNOWN_HOSTS_SUBJECT = 'known-hosts';
 /** An active change freeze. */
 export const FREEZE_SUBJECT = 'freeze';
+/** KeyBuzz's Redis has lost its data. */
+export const DATABASE_SUBJECT = 'database';
+/** Adoptions that hosts have recorded, but Redis lacks. */
+export const ADOPTION_SUBJECT = 'adoption';
+/** The orchestrator's disks, while `base` is not deployed. */
+export const DISK_SUBJECT = 'disk';
+/** A refused page or heartbeat. */
+export const PAGING_SUBJECT = 'paging';
+/** The alert of `alerts --test`. */
+export const TEST_SUBJECT = 'test';
 /** Alerts of Alertmanager that have no label to group them by. */
 export const ALERTMANAGER_SUBJECT = 'alertmanager';
 /** Keeps Alertmanager's other subjects apart from those of the modules. */
 export const ALERTMANAGER_PREFIX = 'am-';
+
+/** The subjects besides modules and Alertmanager's that `alerts.pageFor` may name. */
+export const OWN_SUBJECTS = [
+  HOSTS_SUBJECT,
+  MONITOR_SUBJECT,
+  POLICY_SUBJECT,
+  KNOWN_HOSTS_SUBJECT,
+  FREEZE_SUBJECT,
+  DATABASE_SUBJECT,
+  ADOPTION_SUBJECT,
+  DISK_SUBJECT,
+  TOTP_SUBJECT,
+];
 
 /** Whether Alertmanager reports the alerts of this subject. */
 export function isFromAlertmanager(subject: string): boolean {

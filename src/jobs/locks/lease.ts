@@ -18,6 +18,19 @@ const RELEASE = `
 if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) end
 return 0`;
 
+/** The most that KEYBUZZ_LEASE_MS and KEYBUZZ_SWEEP_MS allow. */
+const CLAIM_MS_MAX = 600_000;
+
+/** KEYS: the claim. ARGV: worker, ms. */
+const CLAIM = `
+if redis.call('PTTL', KEYS[1]) > ${CLAIM_MS_MAX} then redis.call('DEL', KEYS[1]) end
+return redis.call('SET', KEYS[1], ARGV[1], 'PX', ARGV[2], 'NX')`;
+
+/** Takes a key for this long, unless another worker has it. A claim from before the clock was set back doesn't count. */
+export async function tryClaim(redis: Redis, key: string, worker: string, forMs: number): Promise<boolean> {
+  return (await withRedisErrors(redis.eval(CLAIM, 1, key, worker, forMs))) === 'OK';
+}
+
 /** A lease only avoids duplicate work: what two workers do at once, the log and the hosts accept only once. */
 interface Lease {
   /** Aborts when the lease is lost: another worker continues the run. */
@@ -41,7 +54,7 @@ export async function acquireLeaseOn(
   worker: string,
   leaseMs: number,
 ): Promise<Lease | undefined> {
-  if ((await withRedisErrors(redis.set(key, worker, 'PX', leaseMs, 'NX'))) !== 'OK') return undefined;
+  if (!(await tryClaim(redis, key, worker, leaseMs))) return undefined;
   const lost = new AbortController();
   const renewal = setInterval(() => {
     redis.eval(EXTEND, 1, key, worker, leaseMs).then(

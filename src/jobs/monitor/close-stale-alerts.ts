@@ -4,6 +4,7 @@ import { readLatestResults, type Monitored } from '../alerts/latest-results.ts';
 import { HOSTS_SUBJECT, type SubjectState } from '../alerts/state.ts';
 import type { AlertStore } from '../alerts/store.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
+import { SOURCE_MODULES } from './own-alerts.ts';
 
 /** The hosts that a module probes; none when the inventory lacks its roles. */
 function probedHosts(module: Module, { inventory }: WorkerContext): string[] {
@@ -41,10 +42,11 @@ export async function closeStaleAlerts(
   for (const state of await alerts.subjects()) {
     const { subject, watches } = state;
     const keys = Object.keys(watches);
+    const source = SOURCE_MODULES[subject] ?? subject;
     if (subject === HOSTS_SUBJECT) {
       const gone = keys.filter((host) => !hosts.has(host));
       await close(state, gone, 'This host is no longer monitored');
-    } else if (known.has(subject) && !monitoredNames.has(subject)) {
+    } else if (known.has(source) && !monitoredNames.has(source)) {
       await close(state, keys, 'This module is no longer monitored');
     }
   }

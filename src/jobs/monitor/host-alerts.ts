@@ -1,5 +1,5 @@
 import { hostNamed } from '../../inventory/index.ts';
-import { findOutages } from '../../modules/contract/checks.ts';
+import { findOutages, type Explanation } from '../../modules/contract/checks.ts';
 import { HETZNER } from '../../modules/contract/cloud.ts';
 import { listCheckedHosts } from '../../modules/contract/module.ts';
 import type { AlarmRule, Observation } from '../alerts/alarm-rules.ts';
@@ -13,19 +13,28 @@ import type { WorkerContext } from '../steps/worker-context.ts';
 /** An alert doesn't wait longer than this for Hetzner. */
 const POWER_MS = 3_000;
 
-/** For each module with a node or proxy on an unreachable host, a sentence: "Redis still works." */
-async function describeImpact(context: WorkerContext, host: string, all: readonly LatestResults[]): Promise<string[]> {
-  const sentences = context.modules.map(async (module) => {
+/** For each module with a node or proxy on an unreachable host, a sentence: "Redis still works." An outage: one of them doesn't. */
+async function describeImpact(
+  context: WorkerContext,
+  host: string,
+  all: readonly LatestResults[],
+): Promise<Explanation> {
+  const reading = context.modules.map(async (module) => {
     const { name, title, checks, roles, service, isPlural } = module;
     if (!roles || !service || !listCheckedHosts(module, context.inventory).includes(host)) return [];
     if ((await readManagement(context.store, name)) === 'unmanaged') return [];
     const latest = all.find((one) => one.module === name && one.unreachable.some((other) => other.host === host));
     const outages = findOutages(checks, latest?.results ?? []);
     const [is, works] = isPlural ? ['are', 'work'] : ['is', 'works'];
-    if (outages.some(({ answer }) => answer === 'fail')) return `${title} ${is} down.`;
-    return latest === undefined || outages.length > 0 ? `${title} may be down.` : `${title} still ${works}.`;
+    const isOutage = outages.length > 0;
+    if (outages.some(({ answer }) => answer === 'fail')) return { isOutage, text: `${title} ${is} down.` };
+    return { isOutage, text: latest === undefined || isOutage ? `${title} may be down.` : `${title} still ${works}.` };
   });
-  return (await Promise.all(sentences)).flat();
+  const impacts = (await Promise.all(reading)).flat();
+  return {
+    impact: impacts.map(({ text }) => text),
+    ...(impacts.some(({ isOutage }) => isOutage) && { isOutage: true }),
+  };
 }
 
 /** `off` or `running` at Hetzner, else `unreachable`. Read once, before the alert opens: requests are limited by the hour. */
@@ -59,7 +68,7 @@ export async function observeHosts(
     const failure = { key: host, answer: 'fail', severity: 'critical' } as const;
     if (fix !== undefined) return [{ ...failure, value: 'refused', text: `${reason} ${fix}` }];
     const value = await readPower(context, host, watches[host]);
-    return [{ ...failure, value, text: reason, impact: await describeImpact(context, host, latest) }];
+    return [{ ...failure, value, text: reason, ...(await describeImpact(context, host, latest)) }];
   }
 
   const hosts = answers.hosts.map(({ host }) => host).filter((host) => host !== HETZNER);

@@ -1,5 +1,4 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import { Queue } from 'bullmq';
 import type { RedisEndpoint } from '../../config/index.ts';
 import { ConfigError, explainError } from '../../core/errors.ts';
 import type { Inventory } from '../../inventory/index.ts';
@@ -7,7 +6,7 @@ import type { CheckResult } from '../../modules/contract/checks.ts';
 import { HETZNER } from '../../modules/contract/cloud.ts';
 import { listCheckedHosts, type Module } from '../../modules/contract/module.ts';
 import { SERVICES_MODULE } from '../../modules/contract/services.ts';
-import { saveLatestResults, writeMonitored, type Monitored } from '../alerts/latest-results.ts';
+import { saveLatestResults, type Monitored } from '../alerts/latest-results.ts';
 import { CHECK_RULE, isSuspect } from '../alerts/alarm-rules.ts';
 import { HOSTS_SUBJECT } from '../alerts/state.ts';
 import type { AlertStore } from '../alerts/store.ts';
@@ -17,16 +16,19 @@ import type { WorkerContext } from '../steps/worker-context.ts';
 import { createKeys } from '../store/keys.ts';
 import { readManagement } from '../audit/management.ts';
 import { consume } from '../store/queues.ts';
-import { withRedisErrors, isRedisUnreachable, openRedis } from '../store/redis.ts';
+import { isRedisUnreachable } from '../store/redis.ts';
 import type { Closer } from '../store/types.ts';
 import { closeStaleAlerts } from './close-stale-alerts.ts';
 import { observeHosts } from './host-alerts.ts';
 import { listObservations } from './observations.ts';
+import { observeSelf } from './own-alerts.ts';
+import { keepSchedule } from './schedule.ts';
 import { observeServices } from './service-alerts.ts';
 import { listExcusedHosts, readSuppressions } from './suppressions.ts';
 
 interface MonitorOptions {
   endpoint: RedisEndpoint;
+  sweepMs: number;
   /** Interval between two checks of a module, ms. */
   everyMs: number;
   /** Names of the modules to monitor; undefined: all. */
@@ -87,6 +89,7 @@ async function checkModule(
     isUnenrolled,
     ...outcome,
   });
+  await observeSelf(context, alerts, { module, reports: probeAnswers.reports, at });
   const rule = { ...CHECK_RULE, apartMs: HOST_PACE * everyMs * (isRecheck ? RECHECK_PACE : 1) };
   const hosts = await observeHosts(context, alerts, probeAnswers, { at, rule, busy: suppressions.hosts });
   if (module.name === SERVICES_MODULE)
@@ -205,29 +208,6 @@ export function listMonitored({ modules, inventory, everyMs, only }: Choice): Mo
     }));
 }
 
-/** Writes the schedule to Redis. All workers share it: each job goes to one of them. */
-async function schedule(endpoint: RedisEndpoint, prefix: string, monitored: readonly Monitored[]): Promise<void> {
-  const connection = openRedis(endpoint);
-  const queue = new Queue<Monitored>('monitor', { connection, prefix: `{${prefix}}` });
-  queue.on('error', () => undefined);
-  try {
-    const template = { name: 'ask', opts: { attempts: 1, removeOnComplete: true, removeOnFail: { count: 50 } } };
-    for (const data of monitored) {
-      const { module, everyMs: every } = data;
-      const known = await withRedisErrors(queue.getJobScheduler(module));
-      // An unchanged schedule is left alone: restarting workers must not postpone its next job.
-      if (known?.every === every) continue;
-      await withRedisErrors(queue.upsertJobScheduler(module, { every }, { ...template, data }));
-    }
-    for (const { key } of await withRedisErrors(queue.getJobSchedulers())) {
-      if (!monitored.some(({ module }) => module === key)) await withRedisErrors(queue.removeJobScheduler(key));
-    }
-  } finally {
-    await queue.close();
-    connection.disconnect();
-  }
-}
-
 /**
  * Starts checking the modules periodically; with none to monitor, removes the schedule. Closes the alerts of what is no
  * longer monitored. All workers should have the same settings. The closer aborts running checks; they are repeated
@@ -241,13 +221,12 @@ export async function startMonitor(
   const { endpoint } = options;
   const { store } = context;
   const monitored = listMonitored({ ...context, ...options });
-  await schedule(endpoint, store.prefix, monitored);
-  await writeMonitored(store, monitored);
+  const stopScheduling = await keepSchedule(context, monitored, options.sweepMs);
   // Unreadable alerts must not stop the monitor.
   await closeStaleAlerts(context, alerts, monitored).catch((error: unknown) =>
     context.warn('could not close old alerts', error),
   );
-  if (monitored.length === 0) return () => Promise.resolve();
+  if (monitored.length === 0) return stopScheduling;
   const stop = new AbortController();
   const close = consume<Monitored>(endpoint, store.prefix, {
     name: 'monitor',
@@ -263,6 +242,6 @@ export async function startMonitor(
   });
   return async () => {
     stop.abort();
-    await close();
+    await Promise.all([close(), stopScheduling()]);
   };
 }

@@ -1,6 +1,5 @@
-import { setTimeout as delay } from 'node:timers/promises';
 import type { RedisEndpoint } from '../../config/index.ts';
-import { localTime } from '../../core/clock.ts';
+import { localTime, systemClock } from '../../core/clock.ts';
 import type { CheckResult } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import { readProofs } from '../audit/failover-history.ts';
@@ -19,6 +18,10 @@ const EARLY_MS = 2 * 3_600_000;
 /** With pauses from 1 s, doubling each time: retries go on for more than two hours. */
 const ATTEMPTS = 14;
 const SCHEDULER = 'daily';
+/** A next digest that is further away was scheduled before the clock was set back. */
+const AHEAD_MS_MAX = 2 * 24 * 3_600_000;
+/** The schedule is checked once in this many sweeps. */
+const SWEEPS_TO_CHECK = 12;
 
 /** The day whose digest is due now or was due last, `2026-11-28` in its zone. Two hours early counts as due. */
 export function dueDay(nowMs: number, { at, zone }: DigestTime): string {
@@ -28,8 +31,13 @@ export function dueDay(nowMs: number, { at, zone }: DigestTime): string {
   return new Date(Date.parse(`${day}T00:00:00Z`) - 24 * 3_600_000).toISOString().slice(0, 10);
 }
 
-/** Writes the schedule to Redis. All bots share it: each job goes to one of them. */
-async function schedule(endpoint: RedisEndpoint, prefix: string, time: DigestTime | undefined): Promise<void> {
+/** Writes the schedule to Redis, with `ifLost` only if none works. All bots share it: each job goes to one of them. */
+async function schedule(
+  endpoint: RedisEndpoint,
+  prefix: string,
+  time: DigestTime | undefined,
+  ifLost: boolean,
+): Promise<void> {
   const { Queue } = await import('../store/bullmq.ts');
   const connection = openRedis(endpoint);
   const queue = new Queue('digest', { connection, prefix: `{${prefix}}` });
@@ -43,7 +51,9 @@ async function schedule(endpoint: RedisEndpoint, prefix: string, time: DigestTim
     const pattern = `${minute} ${hour} * * *`;
     const known = await withRedisErrors(queue.getJobScheduler(SCHEDULER));
     // An unchanged schedule is left alone: a restarting bot must not postpone a digest that is overdue.
-    if (known?.pattern === pattern && known.tz === time.zone) return;
+    const isSame = known?.pattern === pattern && known.tz === time.zone;
+    const isLost = known?.next === undefined || known.next - Date.now() > AHEAD_MS_MAX;
+    if (!isLost && (isSame || ifLost)) return;
     const opts = { attempts: ATTEMPTS, backoff: { type: 'exponential', delay: 1000 }, removeOnFail: { count: 50 } };
     await withRedisErrors(queue.upsertJobScheduler(SCHEDULER, { pattern, tz: time.zone }, { name: 'digest', opts }));
   } finally {
@@ -57,22 +67,25 @@ export function openDigests(
   endpoint: RedisEndpoint,
   store: LogStore,
   warn: (what: string, error: unknown) => void,
+  sweepMs: number,
 ): Digests {
   const { redis, prefix, replicated, clock } = store;
   const keys = createKeys(prefix);
 
-  /** Retries until it succeeds: Redis may be unreachable when the bot starts. */
-  async function scheduleWithRetries(time: DigestTime | undefined, stop: AbortSignal): Promise<void> {
+  /** Redis may be unreachable when the bot starts, and may lose the schedule later. */
+  async function keepSchedule(time: DigestTime | undefined, stop: AbortSignal): Promise<void> {
+    let isWritten = false;
     while (!stop.aborted) {
       try {
         // BullMQ would wait for its first connection forever, and hold up the bot's shutdown.
         await withRedisErrors(redis.ping());
-        await schedule(endpoint, prefix, time);
-        return;
+        await schedule(endpoint, prefix, time, isWritten);
+        if (time === undefined) return;
+        isWritten = true;
       } catch (error) {
         warn('could not schedule the digest', error);
-        await delay(5_000, undefined, { signal: stop }).catch(() => undefined);
       }
+      await systemClock.sleep(isWritten ? SWEEPS_TO_CHECK * sweepMs : sweepMs, stop);
     }
   }
 
@@ -80,7 +93,7 @@ export function openDigests(
     proofs: (modules) => readProofs(store, modules),
     consume(time, handle) {
       const stop = new AbortController();
-      const scheduled = scheduleWithRetries(time, stop.signal);
+      const scheduled = keepSchedule(time, stop.signal);
       const close =
         time === undefined
           ? () => Promise.resolve()

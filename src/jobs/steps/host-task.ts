@@ -104,7 +104,7 @@ export async function startUntilAnswered(
         ...unknownResult('', '', 'KEYBUZZ_FENCED'),
         outcome: 'failed',
         reason: `${task.host} refused the step: a newer run has the lock ${started.lock} (fence ${started.newest}).`,
-        fix: 'Type `lock` to see who has it now.',
+        fix: `Type \`lock\` to see who has it now. If no other run does, delete /var/lib/keybuzz/fences/${started.lock} on ${task.host}, then resume.`,
       };
     }
     const answer = unknownResult(started.reason, started.fix, started.code);

@@ -20,6 +20,8 @@ export interface Keys {
   commandWanted(hash: string): string;
   /** Pub/Sub channel: the SHA-256 of such a command, followed by its reply once there is one. */
   replies: string;
+  /** Set: the installation IDs that workers have in their files. */
+  installationIds: string;
   /** String with expiry: the worker that swept last. */
   sweep: string;
   /** String with expiry: the text of a previewed script, by its SHA-256; it contains no secrets. */
@@ -82,6 +84,10 @@ export interface Keys {
   alertLog: string;
   /** Hash: alert id -> its newest unreported version. */
   alertOutbox: string;
+  /** Hash: variable of a paging URL -> why its last POST failed, or empty. */
+  alertPager: string;
+  /** Never exists: an attempt to overwrite it shows whether Redis accepts writes. */
+  alertProbe: string;
   /** Hash with expiry: what the bot posted for an alert. */
   alertMessageRefs(id: string): string;
   /** Hash with expiry: what the bot posted as the digest of a day. */
@@ -102,6 +108,7 @@ export function createKeys(prefix: string): Keys {
     commands: at('interaction', 'commands'),
     commandWanted: (hash) => at('interaction', 'wanted', hash),
     replies: at('replies'),
+    installationIds: at('installation-ids'),
     sweep: at('sweep'),
     script: (hash) => at('script', hash),
     output: (runId) => at('run', runId, 'output'),
@@ -133,6 +140,8 @@ export function createKeys(prefix: string): Keys {
     alert: (id) => at('alert', id),
     alertLog: at('alert-log'),
     alertOutbox: at('alert-outbox'),
+    alertPager: at('alert-pager'),
+    alertProbe: at('alert-probe'),
     alertMessageRefs: (id) => at('alert', id, 'message-refs'),
     digestMessageRefs: (day) => at('digest', day, 'message-refs'),
   };

@@ -165,6 +165,8 @@ export async function openConsumer<T>(endpoint: RedisEndpoint, prefix: string, c
   const worker = new Worker<T>(consumer.name, (job) => handle(job.data), options);
   worker.on('failed', (_job, error) => consumer.failed(error));
   worker.on('error', () => undefined);
+  // Nobody looks for the jobs of a dead process until this key expires, which takes a day if the clock was set back by one.
+  connection.pexpire(worker.toKey('stalled-check'), STALLED_CHECK_MS, 'LT').catch(() => undefined);
   async function close(): Promise<void> {
     const closed = worker.close();
     await Promise.allSettled(handling);

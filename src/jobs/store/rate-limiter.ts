@@ -4,6 +4,7 @@ import type { LogStore } from './run-log.ts';
 
 /**
  * Sliding-window rate limit by Redis's clock. Counts the call and returns 0, or returns the ms until one is allowed.
+ * After the clock was set back, calls from the future count as made now.
  * KEYS: the window. ARGV: number of calls, window in ms, a unique name for the call.
  */
 const THROTTLE = `
@@ -11,6 +12,7 @@ local time = redis.call('TIME')
 local now = time[1] * 1000 + math.floor(time[2] / 1000)
 local max, per = tonumber(ARGV[1]), tonumber(ARGV[2])
 redis.call('ZREMRANGEBYSCORE', KEYS[1], '-inf', now - per)
+for _, call in ipairs(redis.call('ZRANGEBYSCORE', KEYS[1], now + 1, '+inf')) do redis.call('ZADD', KEYS[1], now, call) end
 local spent = redis.call('ZCARD', KEYS[1])
 if spent < max then
   redis.call('ZADD', KEYS[1], now, ARGV[3])

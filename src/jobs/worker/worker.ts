@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import type { RedisEndpoint } from '../../config/index.ts';
 import { enterEnds } from '../audit/audit-log.ts';
-import { acquireLease } from '../locks/lease.ts';
+import { acquireLease, tryClaim } from '../locks/lease.ts';
 import { lockNames } from '../locks/names.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
 import { createKeys } from '../store/keys.ts';
@@ -63,8 +63,7 @@ async function sweepLocks(context: WorkerContext): Promise<void> {
 async function sweep(context: WorkerContext, sweepMs: number): Promise<void> {
   const { store, worker } = context;
   const shareMs = Math.max(1, Math.floor(sweepMs * SWEEP_SHARE));
-  const claimed = await withRedisErrors(store.redis.set(createKeys(store.prefix).sweep, worker, 'PX', shareMs, 'NX'));
-  if (claimed !== 'OK') return;
+  if (!(await tryClaim(store.redis, createKeys(store.prefix).sweep, worker, shareMs))) return;
   await sweepRuns(context);
   await sweepLocks(context);
   await enterEnds(context.store);

@@ -191,8 +191,7 @@ describe("Slack's limit of posts to a channel", () => {
 
 describe('An alert that nobody acknowledges', () => {
   it('mentions the people on call in its thread, once', async () => {
-    const alertPolicy = () => ({ escalateAfter: 1, expireAfter: 3600, onCall: 'S0ONCALL' });
-    bench = await openAlertBench(redis, { alertPolicy });
+    bench = await openAlertBench(redis, { alertRules: { escalateAfter: 1, onCall: ['S0ONCALL'] } });
     await bench.repeatedly(3, 'redis', { 'one-primary': 'fail' });
     const opened = await bench.message('redis-1');
     await noteWith(opened, '<!subteam^S0ONCALL>');
@@ -201,11 +200,22 @@ describe('An alert that nobody acknowledges', () => {
   });
 });
 
+describe('`alerts --test`', () => {
+  it('is for those who may acknowledge, and opens an alert that ends when one of them does', async () => {
+    bench = await openAlertBench(redis);
+    const { slack } = bench;
+    for (const [who, reply] of Object.entries({ viewer: "can't open a test alert", operator: 'Paging is off' })) {
+      await slack.person(who).command('#ops', '/keybuzz', 'alerts --test');
+      await slack.waitFor(() => slack.ephemerals(who).some((one) => readable(one).includes(reply)));
+    }
+    await slack.person('operator').click(await bench.message('test-1'), 'keybuzz_alert_ack');
+    await bench.message('test-1', (text) => text.includes('Resolved after'));
+  });
+});
+
 describe('An alert that was escalated and acknowledged while no bot ran', () => {
   it('calls nobody', async () => {
-    bench = await openAlertBench(redis, {
-      alertPolicy: () => ({ escalateAfter: 1, expireAfter: 3600, onCall: 'S0ONCALL' }),
-    });
+    bench = await openAlertBench(redis, { alertRules: { escalateAfter: 1 } });
     await bench.closeBot();
     await bench.repeatedly(3, 'redis', { 'one-primary': 'fail' });
     const at = new Date(bench.engine.nowMs()).toISOString();

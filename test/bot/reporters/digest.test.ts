@@ -67,6 +67,7 @@ describe('The daily digest', () => {
     await turn.come();
     await turn.over();
     expect(digests()).toHaveLength(1);
+    expect(readable(digests()[0])).toContain('Paging is off');
     expect(readable(digests()[0])).toContain(`0 of ${MODULES.filter(({ partOf }) => !partOf).length} services healthy`);
   });
 

@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { until } from '../host/process.ts';
 import { itLong } from '../long.ts';
 import { describeBotIsolation, readIsolation } from '../platform/bot-isolation.ts';
 import { sh, STORE, VOLUME } from './backups.ts';
@@ -166,6 +167,13 @@ describe('after a loss', () => {
       'systemctl stop keybuzz keybuzz-bot; REDISCLI_AUTH=$(tail -1 /etc/redis/redis.conf | cut -d" " -f2) redis-cli flushall';
     await real.asRoot('touch /etc/keybuzz/newest; systemctl start keybuzz-backup@keybuzz');
     await real.asRoot(`${flush}; systemctl start keybuzz-backup@keybuzz; systemctl start keybuzz`);
+    await until(
+      'the freeze',
+      60_000,
+      async () => (await real.type('alerts')).includes('lost its data') || undefined,
+      1000,
+    );
+    await real.type('unfreeze');
     await real.succeed('backup keybuzz');
     expect(await real.listProblems()).toMatch(/^fail size: /);
     await real.succeed('backup off-site');

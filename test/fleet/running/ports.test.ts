@@ -46,7 +46,7 @@ describe('a port that belongs to a container', () => {
       'haproxy-01: The container old (exited) may need port 6379.',
       'haproxy-02: The container of haproxy-docker.service may need port 6379.',
     ]);
-    expect(readdirSync(real.credentialsDirectory)).toEqual([]);
+    expect(readdirSync(real.credentialsDirectory)).toEqual(['keybuzz.installation-id']);
   });
 
   it.each([

@@ -1,4 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { Redis } from 'ioredis';
+import { createKeys } from '../../../src/jobs/store/keys.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { watchedWhile } from '../canary.ts';
@@ -114,6 +116,20 @@ describe('Redis in containers, as the running fleet has it', () => {
       }
     });
     expect(await starts(MEMBERS)).toEqual(before);
+  });
+
+  itLong("alerts when KeyBuzz's database lacks the adoption that the hosts have recorded", async () => {
+    const client = new Redis(real.redis.port);
+    const { adopted } = createKeys('keybuzz');
+    const monitor = await real.start('worker', { KEYBUZZ_MONITOR: 'services', KEYBUZZ_MONITOR_MS: '1000' });
+    try {
+      await client.srem(adopted, 'redis');
+      const alert = await until('the alert', 120_000, async () => (await real.alerts.subject('adoption')).alert);
+      expect(Object.keys(alert.checks)).toEqual(['redis']);
+    } finally {
+      await monitor.end('SIGTERM');
+      await client.sadd(adopted, 'redis').finally(() => client.disconnect());
+    }
   });
 
   itLong('changes nothing when HAProxy rejects the repaired file', async () => {

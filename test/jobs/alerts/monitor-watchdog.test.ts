@@ -36,7 +36,8 @@ beforeEach(() => {
       Promise.resolve(void at.reported.push(...observations)),
   } as unknown as Engine['alerts'];
   const engine = { alerts, nowMs: () => at.nowMs };
-  close = watchMonitor({ engine, logger: pino({ level: 'silent' }), rules: undefined, everyMs: 5 });
+  const rules = () => ({ escalateAfter: 900, expireAfter: 3600 });
+  close = watchMonitor({ engine, logger: pino({ level: 'silent' }), rules, everyMs: 5 });
 });
 
 afterEach(async () => {
@@ -135,4 +136,14 @@ it('an overdue module stays overdue during an outage of Redis, until it is check
   check();
   await until('its end', 10_000, () => at.reported.length > 0 || undefined, 5);
   expect(at.reported[0]).toMatchObject({ key: 'redis', answer: 'pass' });
+});
+
+it('a result from the future is overdue after the clock was set back', async () => {
+  at.nowMs = 24 * 60 * MINUTE_MS;
+  check();
+  await looked();
+  at.nowMs = 0;
+  await looked();
+  await pass(MINUTE_MS + SECOND_MS);
+  expect(at.reported[0]).toMatchObject({ key: 'redis', answer: 'fail' });
 });

@@ -111,6 +111,7 @@ describe('a worker, a Redis and hosts that answer over SSH', () => {
       status: 'failed',
       changes: [],
       reason: expect.stringContaining(`a newer run has the lock redis (fence ${newest})`) as unknown,
+      fix: expect.stringContaining('delete /var/lib/keybuzz/fences/redis on ') as unknown,
     });
   });
 });

@@ -46,4 +46,11 @@ describe('the lease on a run', () => {
     expect(await redis.get(key)).toBe('two');
     expect(await acquireLease(redis, where, LEASE_MS)).toBeUndefined();
   });
+
+  it('is free when it was taken before the clock was set back by a day', async () => {
+    await redis.set(key, 'dead', 'PX', 86_400_000);
+    const lease = await acquireLease(redis, where, LEASE_MS);
+    await lease?.release();
+    expect(lease).toBeDefined();
+  });
 });

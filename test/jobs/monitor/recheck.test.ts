@@ -113,5 +113,6 @@ describe('the alert of an unreachable host', () => {
       commands: expect.arrayContaining(['reboot redis-02 --hard']),
     });
     expect(requests).toBe(1);
+    expect((await alerts.subject(HOSTS_SUBJECT)).alert?.checks['redis-02']?.isOutage).toBe(result.isOutage);
   });
 });

@@ -114,4 +114,12 @@ describe('The daily digest in Redis', () => {
     await becomes([]);
     expect(await queue.getDelayedCount()).toBe(0);
   });
+
+  it('is scheduled again after Redis has lost its data', async () => {
+    closers.push(engine.digests.consume(PARIS, () => Promise.resolve()));
+    const scheduled = () => until('the schedule', 10_000, async () => (await queue.getDelayed())[0]);
+    await scheduled();
+    await redis.flushall();
+    await scheduled();
+  });
 });

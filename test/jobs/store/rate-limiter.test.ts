@@ -1,14 +1,17 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { Redis } from 'ioredis';
 import { parseRedisUrl } from '../../../src/config/redis-url.ts';
 import { openEngine, type Engine } from '../../../src/jobs/index.ts';
+import { createKeys } from '../../../src/jobs/store/keys.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 
+const prefix = freshPrefix();
 let redis: PrivateRedis;
 let bots: Engine[];
 
 beforeAll(async () => {
   redis = await startRedis();
-  const shared = { endpoint: parseRedisUrl(redis.url), prefix: freshPrefix(), sweepMs: 1000, warn: () => undefined };
+  const shared = { endpoint: parseRedisUrl(redis.url), prefix, sweepMs: 1000, warn: () => undefined };
   bots = [openEngine(shared), openEngine(shared)];
 });
 
@@ -42,5 +45,12 @@ describe('a rate limit that several bots share', () => {
     expect(await bots[0]?.throttle('seconds', limit)).toBe(0);
     // Ends when a call is allowed; otherwise jest's timeout applies.
     while ((await bots[1]?.throttle('seconds', limit)) !== 0) await bots[1]?.ping();
+  });
+
+  it('waits for one window after the clock was set back by a day', async () => {
+    const client = new Redis(redis.port);
+    await client.zadd(createKeys(prefix).rateLimit('posts'), Date.now() + 86_400_000, 'call');
+    client.disconnect();
+    expect(await bots[0]?.throttle('posts', { max: 1, perMs: 1000 })).toBe(1000);
   });
 });

@@ -28,6 +28,7 @@ main() {
     if [[ -n $line ]]; then fact "service.$((count += 1))" "$line"; fi
   done <<<"$all"
   fact services "$count"
+  if [[ -s $ADOPTED_SERVICES ]]; then fact adopted "$(cut -d ' ' -f 1 "$ADOPTED_SERVICES" | paste -sd ,)"; fi
   wait
 }
 

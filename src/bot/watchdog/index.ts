@@ -1,0 +1,47 @@
+import type { BotConfig } from '../../config/index.ts';
+import { repeat } from '../../core/repeat.ts';
+import { createRedact } from '../../core/secret.ts';
+import { watchMonitor, type Closer } from '../../jobs/index.ts';
+import type { Message } from '../../presenters/message/message.ts';
+import { secretsIn } from '../../process/lifecycle.ts';
+import { boltLogger, createClients } from '../connection/clients.ts';
+import { slackError } from '../connection/slack-errors.ts';
+import { slackMessage } from '../views/slack-message.ts';
+import { createDatabaseWatch } from './database.ts';
+import { createPager, type PagerParts } from './pager.ts';
+
+const EVERY_MS = 5_000;
+
+interface WatchdogParts extends Pick<PagerParts, 'engine' | 'rules' | 'workspaceUrl' | 'logger'> {
+  config: BotConfig;
+}
+
+/** Without the shared rate limits and message refs, which are in Redis. */
+async function postDirectly({ config, logger }: WatchdogParts, message: Message): Promise<void> {
+  const { slack, opsChannel: channel } = config;
+  if (channel === undefined) return;
+  const { posting } = createClients({ token: slack.botToken, apiUrl: slack.apiUrl, logger: boltLogger(logger) });
+  await posting.chat.postMessage({ channel, ...slackMessage(message) }).catch((error: unknown) => {
+    throw slackError('confirm a message', error);
+  });
+}
+
+/** Watches the monitor and Redis, and sends pages and heartbeats. None of these waits for another, or for Slack. */
+export function startWatchdog(parts: WatchdogParts): Closer {
+  const { config, engine, logger, rules } = parts;
+  const monotonicMs = () => performance.now();
+  const page = createPager({ ...parts, paging: config.paging, redact: createRedact(secretsIn(config)), monotonicMs });
+  const watchDatabase = createDatabaseWatch({
+    probe: () => engine.alerts.checkWritable(),
+    post: (message) => postDirectly(parts, message),
+    monotonicMs,
+  });
+  const closers = [
+    watchMonitor({ engine, logger, rules, everyMs: EVERY_MS }),
+    repeat(EVERY_MS, page, (err) => logger.warn({ err }, 'could not send a page or heartbeat')),
+    repeat(EVERY_MS, watchDatabase, (err) => logger.warn({ err }, 'could not post the state of Redis')),
+  ];
+  return async () => {
+    await Promise.all(closers.map((close) => close()));
+  };
+}

@@ -1,0 +1,89 @@
+import type { Logger } from 'pino';
+import type { BotConfig } from '../../config/index.ts';
+import type { Redact, Secret } from '../../core/secret.ts';
+import {
+  isRecent,
+  PAGING_SUBJECT,
+  reportCondition,
+  type Alert,
+  type AlertRules,
+  type Engine,
+} from '../../jobs/index.ts';
+import { BACKUP } from '../../modules/backup/index.ts';
+import { formatPage, listDueAlerts } from '../../presenters/page.ts';
+import { linkTo } from '../reporters/messages.ts';
+import { postText } from './post.ts';
+
+const PAGE_EVERY_MS = 5 * 60_000;
+const RETRY_MS = 30_000;
+
+export interface PagerParts {
+  engine: Pick<Engine, 'alerts' | 'throttle' | 'nowMs'>;
+  paging: BotConfig['paging'];
+  rules: () => AlertRules;
+  /** Empty until Slack was reached. */
+  workspaceUrl: () => string;
+  redact: Redact;
+  logger: Logger;
+  /** A clock that never jumps. */
+  monotonicMs: () => number;
+}
+
+function reportRefusal({ engine: { alerts } }: PagerParts, variable: string, text: string): Promise<void> {
+  return reportCondition({ alerts, subject: PAGING_SUBJECT, name: variable, severity: 'warning', look: () => text });
+}
+
+/** Returns a function that posts to the URL once an interval over all bots, and sooner after a failure. */
+function createSender(parts: PagerParts, url: Secret, everyMs: number): (text: string) => Promise<void> {
+  const { engine, logger, monotonicMs } = parts;
+  const { name: variable } = url;
+  let retryAtMs: number | undefined;
+  return async (text) => {
+    const isRetry = retryAtMs !== undefined;
+    if (monotonicMs() < (retryAtMs ?? 0)) return;
+    const waitMs = await engine.throttle(variable, { max: 1, perMs: everyMs });
+    if (waitMs > 0 && !isRetry) return;
+
+    const { failure, isRefused } = await postText(url, text);
+    retryAtMs = failure === '' ? undefined : monotonicMs() + RETRY_MS;
+    if (failure !== '' && !isRetry) logger.warn({ variable, failure }, 'could not post to a paging URL');
+    await engine.alerts.pager.record(variable, failure);
+    const refusal = `${variable} is refused (${failure}). Correct it, restart the bot, then type \`alerts --test\`.`;
+    if (isRefused || failure === '') await reportRefusal(parts, variable, isRefused ? refusal : '');
+  };
+}
+
+/** False when nothing is monitored: an emptied Redis without a worker looks just like that. */
+async function isMonitoring({ engine }: PagerParts): Promise<boolean> {
+  const [monitored, latestResults] = await Promise.all([engine.alerts.monitored(), engine.alerts.latestResults()]);
+  return monitored.length > 0 && monitored.every((one) => isRecent(one, latestResults, engine.nowMs()));
+}
+
+async function buildPage({ engine, workspaceUrl, redact }: PagerParts, due: readonly Alert[]): Promise<string> {
+  const linked = due.map(async (alert) => ({
+    alert,
+    link: await linkTo(engine.alerts, workspaceUrl(), { runId: alert.id }),
+  }));
+  return formatPage(await Promise.all(linked), engine.nowMs(), redact);
+}
+
+/**
+ * Returns a function that sends the current state: a page while an alert is due, otherwise a heartbeat while monitoring
+ * works. If a page is lost, the missing heartbeat wakes somebody. It throws ExternalError when Redis is unreachable.
+ */
+export function createPager(parts: PagerParts): () => Promise<void> {
+  const { engine, rules } = parts;
+  const { alerts } = engine;
+  const { pageUrl, heartbeatUrl, heartbeatMs } = parts.paging;
+  const variables = [pageUrl, heartbeatUrl].flatMap((url) => url?.name ?? []);
+  const sendPage = pageUrl && createSender(parts, pageUrl, PAGE_EVERY_MS);
+  const sendHeartbeat = heartbeatUrl && createSender(parts, heartbeatUrl, heartbeatMs);
+  return async () => {
+    for (const unset of await alerts.pager.register(variables)) await reportRefusal(parts, unset, '');
+    if (variables.length === 0) return;
+    const [subjects, { watches: backups }] = await Promise.all([alerts.open(), alerts.subject(BACKUP)]);
+    const due = listDueAlerts({ subjects, backups, rules: rules(), nowMs: engine.nowMs() });
+    if (due.length > 0) await sendPage?.(await buildPage(parts, due));
+    else if (await isMonitoring(parts)) await sendHeartbeat?.('');
+  };
+}

@@ -1,0 +1,70 @@
+import { listNames } from '../../core/text.ts';
+import { select, type Inventory } from '../../inventory/index.ts';
+import type { HostAnswer } from '../../modules/contract/checks.ts';
+import type { Module } from '../../modules/contract/module.ts';
+import { portsIn, SERVICES_MODULE } from '../../modules/contract/services.ts';
+import { CHECK_RULE, REPORTED_RULE, type Observation } from '../alerts/alarm-rules.ts';
+import { ADOPTION_SUBJECT, DISK_SUBJECT } from '../alerts/state.ts';
+import type { AlertStore } from '../alerts/store.ts';
+import { readManagement } from '../audit/management.ts';
+import type { WorkerContext } from '../steps/worker-context.ts';
+import { readAdopted } from '../store/adopted.ts';
+
+/** The module whose reports each of these subjects follows from. */
+export const SOURCE_MODULES: Readonly<Record<string, string>> = {
+  [DISK_SUBJECT]: 'base',
+  [ADOPTION_SUBJECT]: SERVICES_MODULE,
+};
+
+/** One check of a module by the monitor. */
+interface Round {
+  module: Module;
+  reports: readonly HostAnswer[];
+  at: string;
+}
+
+/** The hosts on which `adopt` has recorded a service of the module. */
+function listRecords({ roles = {}, adoption }: Module, inventory: Inventory, reports: Round['reports']): string[] {
+  return Object.entries(roles).flatMap(([role, { hosts }]) => {
+    const ports = portsIn(adoption?.ports[role]?.join());
+    const names = select(inventory, hosts).map(({ name }) => name);
+    return reports
+      .filter(({ host, facts }) => names.includes(host) && portsIn(facts.adopted).some((port) => ports.includes(port)))
+      .map(({ host }) => host);
+  });
+}
+
+/** The modules that are adopted according to their hosts, but not according to Redis. */
+async function observeAdoptions({ store, modules, inventory }: WorkerContext, { reports }: Round) {
+  const adopted = await readAdopted(store);
+  return modules.flatMap((module): Observation[] => {
+    const { name, title } = module;
+    const hosts = adopted.includes(name) ? [] : listRecords(module, inventory, reports);
+    if (hosts.length === 0) return [];
+    const text = `${title} was adopted on ${listNames(hosts)}, but raises no alerts now. Type \`adopt ${name}\`.`;
+    return [{ key: name, answer: 'fail', value: '', text, severity: 'critical' }];
+  });
+}
+
+/** The orchestrator's disks, unless `base` alerts about them. */
+async function observeDisks({ store, inventory }: WorkerContext, { module, reports }: Round): Promise<Observation[]> {
+  if ((await readManagement(store, module.name)) === 'deployed') return [];
+  return module
+    .assess({ ...inventory, hosts: select(inventory, { role: 'orchestrator' }) }, reports)
+    .filter(({ check, answer }) => check === 'disk' && answer === 'fail')
+    .map(({ check, answer, value, text }) => ({ key: check, answer, value, text, severity: 'critical' }));
+}
+
+/** Updates the alerts about KeyBuzz itself that follow from a module's reports, whether that is deployed or not. */
+export async function observeSelf(context: WorkerContext, alerts: AlertStore, round: Round): Promise<void> {
+  const input = { type: 'observed', at: round.at, isWhole: true, unreachable: [], suppressedBy: '' } as const;
+  if (round.module.name === SOURCE_MODULES[DISK_SUBJECT]) {
+    const observations = await observeDisks(context, round);
+    await alerts.apply(DISK_SUBJECT, { ...input, observations, rule: REPORTED_RULE });
+  }
+  if (round.module.name === SOURCE_MODULES[ADOPTION_SUBJECT]) {
+    const observations = await observeAdoptions(context, round);
+    // Not at once: `adopt` writes to the hosts before it writes to Redis.
+    await alerts.apply(ADOPTION_SUBJECT, { ...input, observations, rule: CHECK_RULE });
+  }
+}

@@ -1,0 +1,98 @@
+import { isIP } from 'node:net';
+import { redactPasswords, type Redact } from '../core/secret.ts';
+import { count, safeText, wellFormedText } from '../core/text.ts';
+import { isBad } from '../jobs/alerts/alarm-rules.ts';
+import type { AlertRules } from '../jobs/alerts/monitor-watchdog.ts';
+import {
+  alarming,
+  DATABASE_SUBJECT,
+  findSeverity,
+  HOSTS_SUBJECT,
+  isFromAlertmanager,
+  MONITOR_SUBJECT,
+  silenceAt,
+  TEST_SUBJECT,
+  type Alert,
+  type SubjectState,
+} from '../jobs/alerts/state.ts';
+import { BACKUP } from '../modules/backup/index.ts';
+import { SERVICES_MODULE } from '../modules/contract/services.ts';
+import { findModule } from '../modules/index.ts';
+import { causeOfAlert } from './alert-messages.ts';
+import { age } from './platform.ts';
+
+const DAY_MS = 24 * 3_600_000;
+/** The checks of the backups and their restore tests. */
+const BACKUP_CHECKS = ['fresh', 'tested'];
+
+const PAGE_BYTES_MAX = 1000;
+/** Even at three bytes each, one alert fits in a page. */
+const HEADLINE_CHARS_MAX = 200;
+
+/** Everything that decides whether to page. */
+export interface PageFacts {
+  subjects: readonly SubjectState[];
+  /** The checks of `backup`, which has no alert of its own while its host is unreachable. */
+  backups: SubjectState['watches'];
+  rules: Pick<AlertRules, 'pageAfter' | 'pageFor'>;
+  nowMs: number;
+}
+
+/** Whether it can't wait until morning. Severity doesn't tell: each of our failed checks is critical. */
+function isUrgent(alert: Alert, { backups, rules, nowMs }: PageFacts): boolean {
+  const { subject } = alert;
+  if ([MONITOR_SUBJECT, DATABASE_SUBJECT, ...rules.pageFor].includes(subject)) return true;
+  if (isFromAlertmanager(subject)) return findSeverity(alert) === 'critical';
+  const failedBackups = BACKUP_CHECKS.flatMap((check) => backups[check] ?? []).filter(
+    (watch) => isBad(watch) && nowMs - Date.parse(watch.since) >= DAY_MS,
+  );
+  if (subject === HOSTS_SUBJECT) {
+    return alarming(alert).some(
+      ([host, { isOutage }]) => isOutage === true || failedBackups.some(({ heldBy }) => heldBy === host),
+    );
+  }
+  return causeOfAlert(alert).mark === 'down' || (subject === BACKUP && failedBackups.length > 0);
+}
+
+/** The alerts that should wake somebody now. */
+export function listDueAlerts(facts: PageFacts): Alert[] {
+  const { subjects, rules, nowMs } = facts;
+  return subjects.flatMap((state) => {
+    const { alert, suppressedBy } = state;
+    if (alert === undefined || alert.acknowledged || silenceAt(state, nowMs) || suppressedBy !== '') return [];
+    const hasWaited = nowMs - Date.parse(alert.alarmedAt) >= rules.pageAfter * 1000;
+    return alert.subject === TEST_SUBJECT || (hasWaited && isUrgent(alert, facts)) ? [alert] : [];
+  });
+}
+
+/** That of a module lacks the cause, which may quote a host's log. */
+function chooseHeadline(alert: Alert): string {
+  const { mark, headline } = causeOfAlert(alert);
+  const module = findModule(alert.subject);
+  if (module !== undefined && module.name !== SERVICES_MODULE) {
+    return `${module.title} ${module.isPlural ? 'are' : 'is'} ${mark === 'down' ? 'down' : 'degraded'}`;
+  }
+  const impacts = new Set(alarming(alert).flatMap(([, { impact = [] }]) => impact));
+  return [...impacts, headline].join(' ');
+}
+
+function hideAddresses(text: string): string {
+  return text
+    .replace(/\w+:\/\/\S+|\d{1,3}(?:\.\d{1,3}){3}/g, '[address]')
+    .replace(/[\da-f:]+[\da-f]/gi, (word) => (isIP(word) === 0 ? word : '[address]'));
+}
+
+/** One page for all due alerts, for a service outside the platform. `link` leads to Slack, or is empty. */
+export function formatPage(due: readonly { alert: Alert; link: string }[], nowMs: number, redact: Redact): string {
+  const entries = due.map(({ alert, link }) => {
+    const headline = safeText(hideAddresses(redactPasswords(redact(chooseHeadline(alert)))).replace(/\s+/g, ' '));
+    const lasted = age(alert.openedAt, new Date(nowMs).toISOString());
+    const summary = `${wellFormedText(headline.slice(0, HEADLINE_CHARS_MAX))} (for ${lasted})`;
+    return `${summary}\nkeybuzz ack ${alert.id}\n${link}`.trim();
+  });
+  for (let shown = entries.length; ; shown -= 1) {
+    const rest = shown < entries.length ? [`and ${count(entries.length - shown, 'more alert')}`] : [];
+    const text = [...entries.slice(0, shown), ...rest].join('\n\n');
+    if (Buffer.byteLength(text) <= PAGE_BYTES_MAX) return text;
+  }
+}
