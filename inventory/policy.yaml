@@ -96,7 +96,7 @@ approvals:
   overrides:
     - { risk: disruptive, modules: [redis], verbs: [drill], approvals: 1, by: [admin], expiresAfter: 30m }
 
-# After this time without an acknowledgement, an alert mentions the Slack user group on call. Add it: onCall: S0614TZR7
+# After this time without an acknowledgement, an alert mentions everyone who may acknowledge it. For fewer: onCall: [olga]
 alerts: { escalateAfter: 15m }
 
 # Change freezes: no change can start during these times.
