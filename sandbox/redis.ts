@@ -165,8 +165,8 @@ export async function end(child: ChildProcess, signal: NodeJS.Signals): Promise<
 export async function startPrivateRedis(
   say?: (line: string) => void,
   more: readonly string[] = [],
+  program = findRedisServer(say),
 ): Promise<PrivateRedis> {
-  const program = findRedisServer(say);
   const directory = mkdtempSync(join(tmpdir(), 'keybuzz-redis-'));
   const port = await freePort();
   const child = await spawnRedis(program, directory, port, more);

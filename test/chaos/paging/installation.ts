@@ -1,11 +1,11 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Redis } from 'ioredis';
 import { preinstall } from '../../../sandbox/demo/running-fleet.ts';
 import { createSite } from '../../../sandbox/demo/site.ts';
 import { startFleet } from '../../../sandbox/fleet/index.ts';
-import { end, findRedisServer, freePort, spawnServing, type PrivateRedis } from '../../../sandbox/redis.ts';
+import { findRedisServer, startPrivateRedis, type PrivateRedis } from '../../../sandbox/redis.ts';
 import { markDeployed } from '../../../src/jobs/audit/management.ts';
 import { openCredentials } from '../../../src/jobs/steps/credentials.ts';
 import { redis as redisModule } from '../../../src/modules/redis/index.ts';
@@ -58,26 +58,13 @@ export function cleanUpClocks(): void {
 }
 
 /** A Redis on a small disk that only it sees. After a restart it is empty. */
-async function startRedisOn(disk: string, variables: Record<string, string>): Promise<PrivateRedis> {
-  mkdirSync(disk);
-  const port = await freePort();
-  const mount = ['--mount', 'sh', '-c', 'mount -t tmpfs -o size=32m tmpfs "$0" && exec env "$@"', disk];
-  const assignments = Object.entries(variables).map(([name, value]) => `${name}=${value}`);
-  const place = ['--bind', '127.0.0.1', '--port', `${port}`, '--dir', disk];
-  const durable = ['--appendonly', 'yes', '--appendfsync', 'always', '--save', ''];
-  const command = [...mount, ...assignments, findRedisServer(), ...place, ...durable];
-  async function start() {
-    const started = await spawnServing('unshare', command, 'Ready to accept connections');
-    if (started === undefined) throw new Error('Redis did not start. This test needs root.');
-    return started;
-  }
-  let child = await start();
-  const kill = () => end(child, 'SIGKILL');
-  const restart = async () => {
-    await kill();
-    child = await start();
-  };
-  return { url: `redis://127.0.0.1:${port}`, port, pid: child.pid ?? 0, kill, stop: kill, restart };
+function startRedisOn(disk: string, variables: Record<string, string>): Promise<PrivateRedis> {
+  const assignments = Object.entries(variables).map(([name, value]) => `${name}='${value}'`);
+  const script = `#!/usr/bin/env -S unshare --mount sh -e
+mount --mkdir -t tmpfs -o size=32m tmpfs '${disk}'
+exec env ${assignments.join(' ')} '${findRedisServer()}' "$@"`;
+  writeFileSync(`${disk}.sh`, script, { mode: 0o700 });
+  return startPrivateRedis(undefined, ['--dir', disk], `${disk}.sh`);
 }
 
 /** What people get. Each wait fails after the deadline. */

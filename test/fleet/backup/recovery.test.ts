@@ -167,12 +167,7 @@ describe('after a loss', () => {
       'systemctl stop keybuzz keybuzz-bot; REDISCLI_AUTH=$(tail -1 /etc/redis/redis.conf | cut -d" " -f2) redis-cli flushall';
     await real.asRoot('touch /etc/keybuzz/newest; systemctl start keybuzz-backup@keybuzz');
     await real.asRoot(`${flush}; systemctl start keybuzz-backup@keybuzz; systemctl start keybuzz`);
-    await until(
-      'the freeze',
-      60_000,
-      async () => (await real.type('alerts')).includes('lost its data') || undefined,
-      1000,
-    );
+    await until('the alert', 60_000, async () => (await real.type('alerts')).includes('database-1') || undefined);
     await real.type('unfreeze');
     await real.succeed('backup keybuzz');
     expect(await real.listProblems()).toMatch(/^fail size: /);
