@@ -164,7 +164,7 @@ describe('after a loss', () => {
 
   itLong("nor does the backup of KeyBuzz's emptied Redis", async () => {
     const flush =
-      'systemctl stop keybuzz keybuzz-bot; REDISCLI_AUTH=$(tail -1 /etc/redis/redis.conf | cut -d" " -f2) redis-cli flushall';
+      'systemctl stop keybuzz keybuzz-bot; REDISCLI_AUTH=$(grep ^requirepass /etc/redis/redis.conf | cut -d" " -f2) redis-cli flushall';
     await real.asRoot('touch /etc/keybuzz/newest; systemctl start keybuzz-backup@keybuzz');
     await real.asRoot(`${flush}; systemctl start keybuzz-backup@keybuzz; systemctl start keybuzz`);
     await until('the alert', 60_000, async () => (await real.type('alerts')).includes('database-1') || undefined);

@@ -174,7 +174,14 @@ describe('the audit, on a real Redis', () => {
     it("are entered by a worker's sweep", async () => {
       const run = await ended();
       const locks = openLocks(redis, prefix);
-      const context = { ...base, locks, worker: 'w', leaseMs: 1000, warn: () => undefined } as unknown as WorkerContext;
+      const context = {
+        ...base,
+        locks,
+        modules: [],
+        worker: 'w',
+        leaseMs: 1000,
+        warn: () => undefined,
+      } as unknown as WorkerContext;
       const endpoint = parseRedisUrl(server.url);
       const stop = await startAdvancing(context, { endpoint, concurrency: 1, sweepMs: 50 });
       const entered = async () => (await openAuditLog(base.store).events()).length > 0;
