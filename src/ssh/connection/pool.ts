@@ -23,7 +23,7 @@ export interface SshPoolOptions extends Pick<ConnectOptions, 'keyFile' | 'agentS
   keepAliveMs?: number;
   /** Unanswered keep-alives after which the connection counts as lost. Default 3. */
   keepAliveMisses?: number;
-  /** Closes connections that are unused for this long. Default 60 s. */
+  /** Closes connections that are unused for this long. Default 1 h, so that they last from one check to the next. */
   idleCloseMs?: number;
   /** Concurrent channels per connection. Default 3. */
   channelsMax?: number;
@@ -53,7 +53,7 @@ function withDefaults(options: SshPoolOptions) {
     connectTimeoutMs: options.connectTimeoutMs ?? 10_000,
     keepAliveMs: options.keepAliveMs ?? 5_000,
     keepAliveMisses: options.keepAliveMisses ?? 3,
-    idleCloseMs: options.idleCloseMs ?? 60_000,
+    idleCloseMs: options.idleCloseMs ?? 3_600_000,
     channelsMax: options.channelsMax ?? CHANNELS_MAX,
     pollsMax: Math.max(1, Math.min(POLLS_MAX, (options.channelsMax ?? CHANNELS_MAX) - 1)),
     keyFile: options.keyFile,

@@ -1,3 +1,4 @@
+import { mock } from 'node:test';
 import { afterEach, describe, expect, it } from '@jest/globals';
 import { createSshPool, type SshPool, type SshPoolOptions } from '../../../src/ssh/index.ts';
 import { until } from '../../fleet/host/process.ts';
@@ -142,6 +143,20 @@ describe('the pool', () => {
     pool = createSshPool({ keyFile: started.keyFile, knownHosts: () => started.knownHosts });
     expect(await pool.exec(started.target, request)).toMatchObject({ kind: 'refused' });
     expect(started.seen.connections).toBe(2);
+  });
+
+  it('logs in once for checks that are minutes apart', async () => {
+    const { server, pool } = await open(answerAtOnce);
+    mock.timers.enable({ apis: ['setTimeout'] });
+    try {
+      for (const minutes of [2, 2, 20, 0]) {
+        await pool.exec(server.target, request);
+        mock.timers.tick(minutes * 60_000);
+      }
+    } finally {
+      mock.timers.reset();
+    }
+    expect(server.seen.connections).toBe(1);
   });
 
   it('closes an idle connection', async () => {
