@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { RedisEndpoint } from '../config/index.ts';
-import { DefectError } from '../core/errors.ts';
+import { CommandError, DefectError } from '../core/errors.ts';
 import type { Secret } from '../core/secret.ts';
 import { type Alerts, assembleAlerts, openAlerts } from './alerts/alerts.ts';
 import { type FreezeSwitch, openFreeze } from './approvals/change-freeze.ts';
@@ -254,6 +254,8 @@ export function openEngine(options: EngineOptions): Engine {
  * Redis must not look like an empty list.
  */
 function skipUnreadable(error: unknown, warn: EngineOptions['warn']): void {
+  // It has expired since it was listed.
+  if (error instanceof CommandError) return;
   if (!(error instanceof DefectError)) throw error;
   warn('could not read a run', error);
 }

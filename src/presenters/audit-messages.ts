@@ -5,8 +5,6 @@ import type { Message } from './message/message.ts';
 import type { Reply } from './reply.ts';
 import { bold, code, command, person, say, time, type Text } from './message/rich-text.ts';
 
-const ONLY_NEWEST: Text = ['Only the newest runs were searched'];
-
 /** The kernel's value for a process that belongs to no session. */
 const NO_LOGIN_UID = 4_294_967_295;
 
@@ -16,7 +14,7 @@ function describeLogin({ loginUid }: Person): string {
 }
 
 /** Decisions, newest first. */
-export function auditMessage({ since, entries, more, isCut }: Extract<Reply, { kind: 'audit' }>): Message {
+export function auditMessage({ since, entries, more }: Extract<Reply, { kind: 'audit' }>): Message {
   const rows = entries.map(({ at, person: who, what, about, run, text }): Text[] => [
     [time(at)],
     who === undefined ? [] : [person(who), describeLogin(who)],
@@ -33,22 +31,18 @@ export function auditMessage({ since, entries, more, isCut }: Extract<Reply, { k
       ...(more === 0
         ? []
         : [{ kind: 'note', text: say`${more} more: narrow it down, or use ${command('audit export')}` } as const]),
-      ...(isCut ? [{ kind: 'note', text: ONLY_NEWEST } as const] : []),
     ],
   };
 }
 
 /** Whether all logs are intact. */
-export function verifiedMessage({ runs, events, entries, auditLogHead, faults, isCut }: Verified): Message {
+export function verifiedMessage({ runs, events, entries, auditLogHead, faults }: Verified): Message {
   const checked = `${count(runs, 'run')}, ${count(events, 'event')} and ${count(entries, 'entry', 'entries')} of the audit log`;
   return {
     ...(faults.length === 0
       ? { mark: 'healthy', title: say`${bold('Audit log is intact')}: ${checked}` }
       : { mark: 'failed', title: say`${bold(`${count(faults.length, 'log')} changed`)}: ${checked}` }),
     lines: faults.map(({ run, text }) => say`${run === '' ? 'Audit log' : code(run)}: ${text}`),
-    parts: [
-      { kind: 'note', text: say`Newest hash of the audit log: ${code(auditLogHead || 'none')}` },
-      ...(isCut ? [{ kind: 'note', text: ONLY_NEWEST } as const] : []),
-    ],
+    parts: [{ kind: 'note', text: say`Newest hash of the audit log: ${code(auditLogHead || 'none')}` }],
   };
 }

@@ -64,8 +64,8 @@ export type Reply =
   | { kind: 'frozen'; freeze: Freeze }
   /** `paused`: ids of runs that wait for somebody to resume them. */
   | { kind: 'unfrozen'; paused: string[] }
-  /** Decisions, newest first; `more`: how many follow, `isCut`: older runs were not searched. */
-  | { kind: 'audit'; since: string; entries: AuditEntry[]; more: number; isCut: boolean }
+  /** Decisions, newest first; `more`: how many follow. */
+  | { kind: 'audit'; since: string; entries: AuditEntry[]; more: number }
   /** One event per line, as JSON. `isCut`: there are more than fit into one export. */
   | { kind: 'audit-export'; title: string; since: string; lines: string[]; isCut: boolean }
   | { kind: 'audit-verified'; verified: Verified }

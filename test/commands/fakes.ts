@@ -197,7 +197,7 @@ export function fakeEngine(): FakeEngine {
     },
     record: () => Promise.resolve(),
     audit: {
-      entries: () => Promise.resolve({ entries: [], more: 0, isCut: false }),
+      entries: () => Promise.resolve({ entries: [], more: 0 }),
       lines: () => Promise.resolve({ lines: [], isCut: false }),
       verify: unused,
     },

@@ -36,6 +36,7 @@ const TREE: readonly string[] = [
   'modules/shared',
   'jobs',
   'jobs/worker',
+  'jobs/retention',
   'jobs/monitor',
   'jobs/steps',
   'jobs/approvals',

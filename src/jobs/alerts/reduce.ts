@@ -33,6 +33,7 @@ export type AlertInput =
 const JOINS_KEPT = 100;
 /** A time that is further ahead than this was taken before the clock was set back. */
 const AHEAD_MS_MAX = 60_000;
+const RESOLVED_CHECKS_KEPT = 100;
 
 type Observed = Extract<AlertInput, { type: 'observed' }>;
 
@@ -66,6 +67,16 @@ function setAlert(draft: Draft, alert: Alert): void {
 /** True once the alert was escalated; what joins it then can escalate it again. */
 function isEscalated({ escalatedAt, alarmedAt }: Alert): boolean {
   return (escalatedAt.at(-1) ?? '') >= alarmedAt;
+}
+
+/** An alert may stay open for months, while pods with ever new names join and leave it. */
+function dropOldChecks(checks: Alert['checks']): Alert['checks'] {
+  const times = Object.values(checks).flatMap(({ resolvedAt }) => resolvedAt ?? []);
+  const limit = times.sort().at(-RESOLVED_CHECKS_KEPT - 1);
+  if (limit === undefined) return checks;
+  return Object.fromEntries(
+    Object.entries(checks).filter(([, { resolvedAt }]) => resolvedAt === undefined || resolvedAt > limit),
+  );
 }
 
 /** A check starts to alarm: it opens an alert, or joins the open one. */
@@ -109,7 +120,7 @@ function joinAlert(draft: Draft, key: string, watch: Watch): void {
     ...(at === open.openedAt ? {} : { joins }),
     alarmedAt: isNewAlarm ? at : open.alarmedAt,
     voided: [...open.voided, ...voided],
-    checks: { ...open.checks, [key]: check },
+    checks: { ...dropOldChecks(open.checks), [key]: check },
   });
   addEvent(draft, 'joined', key, text);
   if (acknowledged !== undefined) addEvent(draft, 'voided', acknowledged.person.name, key);

@@ -1,4 +1,5 @@
 import { CommandError, DefectError } from '../../core/errors.ts';
+import { KEPT_DAYS } from '../run/expiry.ts';
 import { IDEMPOTENCY_SECONDS, openIdempotencyKeys } from '../store/idempotency-keys.ts';
 import { createKeys } from '../store/keys.ts';
 import { openMessageRefs, type MessageRefs } from '../store/message-refs.ts';
@@ -9,15 +10,16 @@ import { reduceAlerts, type AlertInput, type Reduced } from './reduce.ts';
 import { Alert, AlertEvent, newSubject, SubjectState } from './state.ts';
 
 /** How long a resolved alert and the references to its messages are stored. */
-const KEPT_SECONDS = 30 * 24 * 3600;
+const KEPT_SECONDS = KEPT_DAYS * 24 * 3600;
 /** Approximate number of alert events that are stored. */
 const LOG_LENGTH = 50_000;
 
 /**
  * Compare-and-set write of one subject, with the alert that changed and its events.
- * KEYS: subjects, versions, log, outbox, the alert, idempotency key. ARGV: subject, expected version, its JSON, alert
- * id or '', alert JSON, TTL of the alert in seconds (0: none), length of the log, TTL of the idempotency key in seconds
- * (0: no interaction), then each event's JSON. Returns 1, or 0 when another writer was first.
+ * KEYS: subjects, versions, log, outbox, the alert, idempotency key, the alert's message refs.
+ * ARGV: subject, expected version, its JSON, alert id or '', alert JSON, TTL of the alert in seconds (0: none), length
+ * of the log, TTL of the idempotency key in seconds (0: no interaction), then each event's JSON. Returns 1, or 0 when
+ * another writer was first.
  */
 const WRITE = `
 if (redis.call('HGET', KEYS[2], ARGV[1]) or '0') ~= ARGV[2] then return 0 end
@@ -26,7 +28,10 @@ redis.call('HSET', KEYS[1], ARGV[1], ARGV[3])
 local version = redis.call('HINCRBY', KEYS[2], ARGV[1], 1)
 if ARGV[4] ~= '' then
   redis.call('SET', KEYS[5], ARGV[5])
-  if ARGV[6] ~= '0' then redis.call('EXPIRE', KEYS[5], ARGV[6]) end
+  if ARGV[6] ~= '0' then
+    redis.call('EXPIRE', KEYS[5], ARGV[6])
+    redis.call('EXPIRE', KEYS[7], ARGV[6])
+  end
   redis.call('HSET', KEYS[4], ARGV[4], version)
 end
 for i = 9, #ARGV do redis.call('XADD', KEYS[3], 'MAXLEN', '~', ARGV[7], '*', 'event', ARGV[i]) end
@@ -78,7 +83,9 @@ function createTurns() {
   return <T>(subject: string, work: () => Promise<T>): Promise<T> => {
     const turn = (last.get(subject) ?? Promise.resolve()).then(work, work);
     last.set(subject, turn);
-    return turn;
+    return turn.finally(() => {
+      if (last.get(subject) === turn) last.delete(subject);
+    });
   };
 }
 
@@ -93,7 +100,7 @@ async function write(
   const taken = await withRedisErrors(
     redis.eval(
       WRITE,
-      6,
+      7,
       keys.alertSubjects,
       keys.alertVersions,
       keys.alertLog,
@@ -101,6 +108,7 @@ async function write(
       keys.alert(id),
       // Redis checks the rights to all keys of a script, and the bot has none to idempotency keys.
       interaction === undefined ? keys.alertSubjects : keys.idempotency(interaction),
+      keys.alertMessageRefs(id),
       before.subject,
       version,
       JSON.stringify(state),
@@ -160,7 +168,7 @@ export function openAlertStore(store: LogStore, enqueue: (id: string) => void): 
       replicated,
       toKey: (id) => keys.alertMessageRefs(id),
       // As long as the alert: the message of one that was silenced for a month is still edited afterwards.
-      expiry: { with: (id) => keys.alert(id) },
+      expiry: { seconds: KEPT_SECONDS, with: (id) => keys.alert(id) },
     }),
   };
 }

@@ -7,12 +7,20 @@ import type { LogStore } from '../store/append.ts';
 import { IDEMPOTENCY_SECONDS, openIdempotencyKeys } from '../store/idempotency-keys.ts';
 import { createKeys } from '../store/keys.ts';
 import { withRedisErrors, requireReplicas } from '../store/redis.ts';
-import { parseJson, type WrittenEvent } from '../store/verify-chain.ts';
+import { parseWritten, type WrittenEvent } from '../store/verify-chain.ts';
 
 /** The last event of each run that has ended: shows if its log is cut later. */
 export const RunsEnded = z.object({
   type: z.literal('runs.ended'),
-  runs: z.array(z.object({ run: z.string(), seq: z.number().int().positive(), hash: z.string() })),
+  runs: z.array(
+    z.object({
+      run: z.string(),
+      seq: z.number().int().positive(),
+      hash: z.string(),
+      /** When (epoch ms) a read-only run is deleted. Left out: its log must stay. */
+      expiresMs: z.number().optional(),
+    }),
+  ),
 });
 export type RunsEnded = z.infer<typeof RunsEnded>;
 
@@ -83,12 +91,13 @@ interface AuditLog {
   enter(propose: () => Promise<Proposed | undefined>, interaction?: string): Promise<'done' | 'repeated'>;
   /** All entries, oldest first. Throws DefectError when one can't be read. */
   events(): Promise<AuditLogEvent[]>;
-  /** The same as written, not validated. */
-  written(): Promise<WrittenEvent[]>;
+  /** The same as written, not validated. Reads a page at a time. */
+  written(): AsyncIterable<WrittenEvent>;
 }
 
-function parseEntry(text: string | undefined): AuditLogEvent {
-  const parsed = AuditLogEvent.safeParse(parseJson(text));
+/** Throws DefectError when it is not an entry of ours. */
+export function parseEntry(written: WrittenEvent): AuditLogEvent {
+  const parsed = AuditLogEvent.safeParse(written);
   if (parsed.success) return parsed.data;
   throw new DefectError("Can't read an entry of the audit log.", {
     code: 'KEYBUZZ_AUDIT_LOG_BROKEN',
@@ -97,11 +106,30 @@ function parseEntry(text: string | undefined): AuditLogEvent {
   });
 }
 
+const PAGE_LENGTH = 200;
+
+async function* readPages(redis: LogStore['redis'], key: string): AsyncGenerator<WrittenEvent> {
+  for (let from = '-'; ;) {
+    const page = await withRedisErrors(redis.xrange(key, from, '+', 'COUNT', PAGE_LENGTH));
+    for (const [id, fields] of page) {
+      from = `(${id}`;
+      yield parseWritten(fields[1]);
+    }
+    if (page.length < PAGE_LENGTH) return;
+  }
+}
+
+/** Parses a note of `ends`; none if it is malformed. */
+export function parseEnd(note: string): RunsEnded['runs'] {
+  const [, run, seq, hash, expiry] = /^(\S+) (\d+) ([0-9a-f]{64})(?: (\d+))?$/.exec(note) ?? [];
+  if (run === undefined || hash === undefined) return [];
+  return [{ run, seq: Number(seq), hash, ...(expiry === undefined ? {} : { expiresMs: Number(expiry) }) }];
+}
+
 /** Opens the audit log of a prefix. Every method throws ExternalError when Redis does not answer. */
 export function openAuditLog({ redis, prefix, clock, replicated }: LogStore): AuditLog {
   const { auditLog: key } = createKeys(prefix);
   const idempotency = openIdempotencyKeys({ redis, prefix });
-  const all = () => withRedisErrors(redis.xrange(key, '-', '+'));
 
   /** Returns the result of ENTER. */
   async function write(last: { seq: number; hash: string }, { body, effect }: Proposed, interaction?: string) {
@@ -154,12 +182,12 @@ export function openAuditLog({ redis, prefix, clock, replicated }: LogStore): Au
       interaction === undefined
         ? enter(propose)
         : idempotency.rememberRefusal(interaction, () => enter(propose, interaction)),
-    events: async () => (await all()).map(([, fields]) => parseEntry(fields[1])),
-    written: async () =>
-      (await all()).map(([, fields]) => {
-        const event = parseJson(fields[1]);
-        return typeof event === 'object' && event !== null ? (event as WrittenEvent) : {};
-      }),
+    async events() {
+      const events = [];
+      for await (const written of readPages(redis, key)) events.push(parseEntry(written));
+      return events;
+    },
+    written: () => readPages(redis, key),
   };
 }
 
@@ -173,10 +201,7 @@ export async function enterEnds(store: LogStore): Promise<void> {
     const notes = await withRedisErrors(store.redis.srandmember(key, ENDS_AT_ONCE));
     if (notes.length === 0) return undefined;
     // Malformed notes are removed, too: they would come up in every sweep.
-    const runs = notes.flatMap((note) => {
-      const [, run, seq, hash] = /^(\S+) (\d+) ([0-9a-f]{64})$/.exec(note) ?? [];
-      return run === undefined || hash === undefined ? [] : [{ run, seq: Number(seq), hash }];
-    });
+    const runs = notes.flatMap(parseEnd);
     return { body: { type: 'runs.ended', runs }, effect: { key, command: 'SREM', args: notes } };
   });
 }

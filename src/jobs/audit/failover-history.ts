@@ -2,6 +2,7 @@ import { ExternalError } from '../../core/errors.ts';
 import { count } from '../../core/text.ts';
 import type { CheckResult } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
+import { DAY_MS } from '../run/expiry.ts';
 import type { RunState } from '../run/state.ts';
 import { createKeys } from '../store/keys.ts';
 import { withRedisErrors } from '../store/redis.ts';
@@ -50,8 +51,6 @@ export async function readProofs(store: LogStore, modules: readonly Module[]): P
 
 /** Days after which a proof is old. */
 const PROOF_DAYS_MAX = 30;
-
-const DAY_MS = 24 * 3_600_000;
 
 /** A successful failover or drill, none of whose measurements was bad or unknown. */
 interface Proof {

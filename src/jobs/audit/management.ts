@@ -1,3 +1,4 @@
+import { LRUCache } from 'lru-cache';
 import { ExternalError } from '../../core/errors.ts';
 import { isChange, listStages, stepsOfStage } from '../../modules/contract/plan.ts';
 import type { Management } from '../run/events.ts';
@@ -18,10 +19,11 @@ function deployedBy(state: RunState): string[] {
 }
 
 /** By store and run, once it can't change any more: the monitor would otherwise read every plan at every check. */
-const finished = new WeakMap<LogStore, Map<string, string[]>>();
+const finished = new WeakMap<LogStore, LRUCache<string, string[]>>();
+const FINISHED_KEPT = 10_000;
 
 async function readDeployedBy(store: LogStore, runId: string): Promise<string[]> {
-  const known = finished.get(store) ?? new Map<string, string[]>();
+  const known = finished.get(store) ?? new LRUCache<string, string[]>({ max: FINISHED_KEPT });
   finished.set(store, known);
   const modules = known.get(runId);
   if (modules !== undefined) return modules;

@@ -1,10 +1,12 @@
 import { listModules } from '../../modules/contract/plan.ts';
-import type { Person, RunEvent } from '../run/events.ts';
+import { RunEvent, type Person } from '../run/events.ts';
 import type { LogStore } from '../store/append.ts';
-import { readEvents } from '../store/run-log.ts';
-import { readWritten, type WrittenEvent } from '../store/verify-chain.ts';
-import { openAuditLog, type AuditLogBody, type AuditLogEvent } from './audit-log.ts';
-import { inBatches, newestRuns, verify, type Verified } from './verify.ts';
+import { createKeys } from '../store/keys.ts';
+import { readEntries } from '../store/log-entries.ts';
+import { withRedisErrors } from '../store/redis.ts';
+import { parseWritten, type WrittenEvent } from '../store/verify-chain.ts';
+import { openAuditLog, parseEnd, parseEntry, RunsEnded, type AuditLogBody, type AuditLogEvent } from './audit-log.ts';
+import { verify, type Verified } from './verify.ts';
 
 /** Filters of a search; one that is left out matches everything. */
 export interface AuditQuery {
@@ -36,7 +38,7 @@ export interface AuditEntry {
 /** Searches, exports and verifies what was decided. Throws ExternalError when Redis does not answer. */
 export interface Audit {
   /** Newest first, at most `limit`; `more`: how many were left out. */
-  entries(query: AuditQuery, limit: number): Promise<{ entries: AuditEntry[]; more: number; isCut: boolean }>;
+  entries(query: AuditQuery, limit: number): Promise<{ entries: AuditEntry[]; more: number }>;
   /** Events of matching runs, then matching entries of the audit log, as JSON lines of at most `bytesMax` in all. */
   lines(query: AuditQuery, bytesMax: number): Promise<{ lines: string[]; isCut: boolean }>;
   verify(): Promise<Verified>;
@@ -96,75 +98,86 @@ function isMatchingRun({ verb, module }: AuditQuery, first: RunEvent | undefined
   return isVerb && (module === undefined || listModules(plan).includes(module));
 }
 
-export function openAudit(store: LogStore): Audit {
-  const auditLog = openAuditLog(store);
-
-  /** Matching runs with their events. `verify` reports the logs that can't be read. */
-  async function matching(query: AuditQuery) {
-    const { ids, isCut } = await newestRuns(store);
-    const read = await inBatches(ids, async (run) => {
-      const events = await readEvents(store, run).catch((error: unknown) => emptyIfBroken(error));
-      const last = events.at(-1);
-      const matchesQuery =
-        last !== undefined && isMatchingRun(query, events[0]) && Date.parse(last.at) >= query.sinceMs;
-      return matchesQuery ? [{ run, events }] : [];
-    });
-    return { runs: read.flat(), isCut };
+/** The runs that may have events in the time range, newest first: also older ones that were still going on in it. */
+async function listRuns(store: LogStore, { sinceMs, untilMs }: AuditQuery): Promise<string[]> {
+  const { redis } = store;
+  const keys = createKeys(store.prefix);
+  // In the order in which a run passes through them, so that none slips through.
+  const active = new Set([
+    ...(await withRedisErrors(redis.zrange(keys.open, 0, '-1'))),
+    ...(await withRedisErrors(redis.smembers(keys.ends))).flatMap(parseEnd).map(({ run }) => run),
+  ]);
+  for await (const { at, body } of openAuditLog(store).written()) {
+    if (Date.parse(String(at)) < sinceMs) continue;
+    for (const { run } of RunsEnded.safeParse(body).data?.runs ?? []) active.add(run);
   }
+  const within = await withRedisErrors(redis.zrevrangebyscore(keys.runs, untilMs, sinceMs));
+  const before = await withRedisErrors(redis.zrevrangebyscore(keys.runs, `(${sinceMs}`, '-inf'));
+  return [...within, ...before.filter((run) => active.has(run))];
+}
 
+/** Matching runs, one at a time, with their matching events and their whole log. `verify` reports unreadable events. */
+async function* findRuns(store: LogStore, query: AuditQuery) {
+  const { isMeant } = query;
+  for (const run of await listRuns(store, query)) {
+    const entries = await readEntries(store, run);
+    const first = RunEvent.safeParse(parseWritten(entries[0]?.json)).data;
+    if (!isMatchingRun(query, first)) continue;
+    const written = entries.map(({ json }) => parseWritten(json));
+    const events = written
+      .flatMap((event) => RunEvent.safeParse(event).data ?? [])
+      .filter(({ at }) => isInTime(query, at))
+      .filter(({ body }) => isMeant === undefined || ('person' in body && isMeant(body.person)));
+    const command = first?.body.type === 'run.requested' ? first.body.command : '';
+    if (events.length > 0) yield { run, command, events, written };
+  }
+}
+
+/** Matching entries of the audit log, oldest first. */
+async function* findEntries(store: LogStore, query: AuditQuery) {
+  for await (const written of openAuditLog(store).written()) {
+    const event = parseEntry(written);
+    if (isMatchingEntry(query, event)) yield { event, written };
+  }
+}
+
+/** The lines of an export, in pieces that must not be cut. */
+async function* exportLines(store: LogStore, query: AuditQuery): AsyncGenerator<string[]> {
+  for await (const { run, written } of findRuns(store, query))
+    yield written.map((event) => formatExportLine(run, event));
+  for await (const { written } of findEntries(store, query)) yield [formatExportLine('', written)];
+}
+
+/** Opens the audit of a prefix. It reads one log at a time, and keeps only what it returns. */
+export function openAudit(store: LogStore): Audit {
   return {
     async entries(query, limit) {
-      const { runs, isCut } = await matching(query);
-      const { isMeant: matchesPerson } = query;
-      const ofRuns = runs.flatMap(({ run, events }) => {
-        const [first] = events;
-        const command = first?.body.type === 'run.requested' ? first.body.command : '';
-        return events.flatMap((event) => toAuditEntry(run, command, event) ?? []);
-      });
-      const fromRuns = ofRuns.filter(
-        ({ at, person }) =>
-          isInTime(query, at) && (matchesPerson === undefined || (person !== undefined && matchesPerson(person))),
-      );
-      const matchingEntries = (await auditLog.events()).filter((event) => isMatchingEntry(query, event));
-      const others = matchingEntries.flatMap((event) => auditLogEntry(event) ?? []);
-      const all = [...fromRuns, ...others].sort((a, b) => b.at.localeCompare(a.at) || b.seq - a.seq);
-      return { entries: all.slice(0, limit), more: Math.max(0, all.length - limit), isCut };
+      const entries: AuditEntry[] = [];
+      let more = 0;
+      const add = (entry: AuditEntry | undefined) => {
+        if (entry === undefined) return;
+        entries.push(entry);
+        entries.sort((a, b) => b.at.localeCompare(a.at) || b.seq - a.seq);
+        more += entries.splice(limit).length;
+      };
+      for await (const { run, command, events } of findRuns(store, query)) {
+        for (const event of events) add(toAuditEntry(run, command, event));
+      }
+      for await (const { event } of findEntries(store, query)) add(auditLogEntry(event));
+      return { entries, more };
     },
     async lines(query, bytesMax) {
-      const { runs, isCut } = await matching(query);
-      const { isMeant: matchesPerson } = query;
       const lines: string[] = [];
-      let [bytes, isFull] = [0, false];
-      const add = (more: readonly string[]) => {
-        const size = more.reduce((sum, line) => sum + Buffer.byteLength(line) + 1, 0);
-        if (isFull || bytes + size > bytesMax) isFull = true;
-        else {
-          lines.push(...more);
-          bytes += size;
-        }
-      };
-      for (const { run, events } of runs) {
-        const own = events.filter(({ at }) => isInTime(query, at));
-        const isMatching =
-          matchesPerson === undefined || own.some(({ body }) => 'person' in body && matchesPerson(body.person));
-        if (own.length > 0 && isMatching)
-          add((await readWritten(store, run)).map((event) => formatExportLine(run, event)));
+      let bytes = 0;
+      for await (const piece of exportLines(store, query)) {
+        bytes += piece.reduce((sum, line) => sum + Buffer.byteLength(line) + 1, 0);
+        if (bytes > bytesMax) return { lines, isCut: true };
+        lines.push(...piece);
       }
-      const matchingEntries = new Set(
-        (await auditLog.events()).filter((e) => isMatchingEntry(query, e)).map(({ seq }) => seq),
-      );
-      const written = (await auditLog.written()).filter(({ seq }) => matchingEntries.has(Number(seq)));
-      add(written.map((event) => formatExportLine('', event)));
-      return { lines, isCut: isCut || isFull };
+      return { lines, isCut: false };
     },
     verify: () => verify(store),
   };
-}
-
-/** Treats a broken log as empty, so that it doesn't hide the others. An unreachable Redis is still an error. */
-function emptyIfBroken(error: unknown): RunEvent[] {
-  if (error instanceof Error && 'code' in error && error.code === 'KEYBUZZ_LOG_BROKEN') return [];
-  throw error;
 }
 
 /** Entries of the audit log have `auditLog: true` instead of a run. */

@@ -1,8 +1,9 @@
+import { DAY_MS } from '../run/expiry.ts';
 import type { LogStore } from '../store/append.ts';
 import { createKeys } from '../store/keys.ts';
 import { withRedisErrors } from '../store/redis.ts';
 import { readEnd } from '../store/run-log.ts';
-import { firstBrokenEvent, readWritten, type WrittenEvent } from '../store/verify-chain.ts';
+import { firstBrokenEvent, isLinked, readWritten, type WrittenEvent } from '../store/verify-chain.ts';
 import { openAuditLog, RunsEnded } from './audit-log.ts';
 
 interface AuditFault {
@@ -20,12 +21,10 @@ export interface Verified {
   /** SHA-256 of the audit log's newest entry; empty: it has none. */
   auditLogHead: string;
   faults: AuditFault[];
-  /** Only the newest runs were checked. */
-  isCut: boolean;
 }
 
-/** A search or verification reads this many runs, the newest. */
-const RUNS_READ_MAX = 5000;
+/** A read-only run may be missing this long before it expires: the clock may have been ahead, and corrected since. */
+const CLOCK_ERROR_MS = 2 * DAY_MS;
 /** Logs that are read at the same time. */
 const LOGS_AT_ONCE = 16;
 const FAULTS_MAX = 100;
@@ -39,10 +38,8 @@ export async function inBatches<T, R>(items: readonly T[], work: (item: T) => Pr
   return results;
 }
 
-/** Ids of runs, the newest first. */
-export async function newestRuns({ redis, prefix }: LogStore): Promise<{ ids: string[]; isCut: boolean }> {
-  const ids = await withRedisErrors(redis.zrange(createKeys(prefix).runs, 0, `${RUNS_READ_MAX}`, 'REV'));
-  return { ids: ids.slice(0, RUNS_READ_MAX), isCut: ids.length > RUNS_READ_MAX };
+async function isListed({ redis, prefix }: LogStore, run: string): Promise<boolean> {
+  return (await withRedisErrors(redis.zscore(createKeys(prefix).runs, run))) !== null;
 }
 
 /** Ids of the runs that have a log, listed or not. */
@@ -61,9 +58,10 @@ async function loggedRuns({ redis, prefix }: LogStore): Promise<Set<string>> {
 
 type End = RunsEnded['runs'][number];
 
-/** Whether a run's log still has the last event that the audit log knows. */
-function faultOfEnd(run: string, written: readonly WrittenEvent[], end: End | undefined): AuditFault[] {
-  if (end === undefined || written[end.seq - 1]?.hash === end.hash) return [];
+/** Whether a run's log still has each end that the audit log knows: a later entry must not override an earlier one. */
+function faultOfEnd(run: string, written: readonly WrittenEvent[], ends: readonly End[] = []): AuditFault[] {
+  const end = ends.findLast(({ seq, hash }) => written[seq - 1]?.hash !== hash);
+  if (end === undefined) return [];
   const isCut = written.length < end.seq;
   const text = isCut
     ? `the end of its log is missing: ${written.length} of ${end.seq} events are left`
@@ -71,21 +69,25 @@ function faultOfEnd(run: string, written: readonly WrittenEvent[], end: End | un
   return [{ run, kind: isCut ? 'cut' : 'changed', text }];
 }
 
-/** Verifies the hash chain of the audit log, and reads the newest known end of each run from it. */
+/** Verifies the hash chain of the audit log, and reads from it the ends of the runs that have not expired. */
 async function verifyAuditLog(store: LogStore) {
-  const written = await openAuditLog(store).written();
-  const broken = firstBrokenEvent(written);
-  const text = `entry ${broken} was changed, or the one before it is missing`;
-  const faults: AuditFault[] = broken === undefined ? [] : [{ run: '', kind: 'changed', text }];
-  const ended = written.flatMap(({ body }) => RunsEnded.safeParse(body).data ?? []);
-  const ends = ended.flatMap(({ runs }) => runs).sort((a, b) => a.seq - b.seq);
-  const head = written.at(-1)?.hash;
-  return {
-    entries: written.length - ended.length,
-    head: typeof head === 'string' ? head : '',
-    ends: new Map(ends.map((end) => [end.run, end])),
-    faults,
-  };
+  await store.clock.sync();
+  const isKept = ({ expiresMs = Infinity }: End) => expiresMs > store.clock.nowMs() + CLOCK_ERROR_MS;
+  const ends = new Map<string, End[]>();
+  const faults: AuditFault[] = [];
+  let entries = 0;
+  let last: WrittenEvent | undefined;
+  for await (const event of openAuditLog(store).written()) {
+    if (faults.length === 0 && !isLinked(event, last)) {
+      const text = `entry ${Number(last?.seq ?? 0) + 1} was changed, or the one before it is missing`;
+      faults.push({ run: '', kind: 'changed', text });
+    }
+    last = event;
+    const ended = RunsEnded.safeParse(event.body).data;
+    if (ended === undefined) entries += 1;
+    else for (const end of ended.runs.filter(isKept)) ends.set(end.run, [...(ends.get(end.run) ?? []), end]);
+  }
+  return { entries, head: typeof last?.hash === 'string' ? last.hash : '', ends, faults };
 }
 
 /** Runs that have a log but are missing from the list of runs. */
@@ -94,8 +96,7 @@ async function hiddenRuns(store: LogStore, ids: readonly string[]): Promise<Audi
   const faults: AuditFault[] = [];
   for (const run of await loggedRuns(store)) {
     // It may be a new run: its first event and its place in the list are one write.
-    const isKnown =
-      listed.has(run) || (await withRedisErrors(store.redis.zscore(createKeys(store.prefix).runs, run))) !== null;
+    const isKnown = listed.has(run) || (await isListed(store, run));
     if (!isKnown && (await readEnd(store, run)).seq > 0) {
       faults.push({ run, kind: 'not-listed', text: 'it has a log, but is missing from the list of runs' });
     }
@@ -105,7 +106,7 @@ async function hiddenRuns(store: LogStore, ids: readonly string[]): Promise<Audi
 
 /** Recomputes every hash chain, compares the logs with the list of runs, and ended runs with the audit log. */
 export async function verify(store: LogStore): Promise<Verified> {
-  const { ids, isCut } = await newestRuns(store);
+  const ids = await withRedisErrors(store.redis.zrange(createKeys(store.prefix).runs, 0, '-1', 'REV'));
   // Read before the logs: runs may end meanwhile.
   const auditLog = await verifyAuditLog(store);
   const { faults } = auditLog;
@@ -114,25 +115,24 @@ export async function verify(store: LogStore): Promise<Verified> {
     const written = await readWritten(store, run);
     events += written.length;
     const broken = firstBrokenEvent(written);
-    if (written.length === 0) faults.push({ run, kind: 'no-log', text: 'its log is missing' });
+    // It may have expired since it was listed.
+    if (written.length === 0 && (auditLog.ends.has(run) || (await isListed(store, run))))
+      faults.push({ run, kind: 'no-log', text: 'its log is missing' });
     if (broken !== undefined) {
       faults.push({ run, kind: 'changed', text: `event ${broken} was changed, or the one before it is missing` });
     } else if (written.length > 0) faults.push(...faultOfEnd(run, written, auditLog.ends.get(run)));
   });
-  if (!isCut) {
-    faults.push(...(await hiddenRuns(store, ids)));
-    const listed = new Set(ids);
-    for (const run of auditLog.ends.keys()) {
-      if (!listed.has(run) && (await readEnd(store, run)).seq === 0)
-        faults.push({ run, kind: 'no-log', text: 'its log is missing, and so is its place in the list of runs' });
-    }
+  faults.push(...(await hiddenRuns(store, ids)));
+  const listed = new Set(ids);
+  for (const run of auditLog.ends.keys()) {
+    if (!listed.has(run) && (await readEnd(store, run)).seq === 0)
+      faults.push({ run, kind: 'no-log', text: 'its log is missing, and so is its place in the list of runs' });
   }
   return {
     runs: ids.length,
     events,
     entries: auditLog.entries,
     auditLogHead: auditLog.head,
-    isCut,
     faults: faults.slice(0, FAULTS_MAX),
   };
 }

@@ -82,7 +82,7 @@ export async function observeServices(
       .map((key): Observation => ({ key, answer: 'pass', value: '', text: '', severity: 'critical' }));
     return [...failures, ...recovered];
   });
-  await alerts.apply(SERVICES_MODULE, {
+  const { state } = await alerts.apply(SERVICES_MODULE, {
     type: 'observed',
     at,
     rule: CHECK_RULE,
@@ -91,6 +91,9 @@ export async function observeServices(
     unreachable: [],
     suppressedBy: '',
   });
-  const keys = Object.keys(watches).filter((key) => !answers.hosts.some(({ host }) => host === parseHost(key)));
+  const isOver = (key: string) => state.watches[key]?.isAlarming === false && !state.watches[key].recent.includes('1');
+  const keys = Object.keys(watches).filter(
+    (key) => isOver(key) || !answers.hosts.some(({ host }) => host === parseHost(key)),
+  );
   if (keys.length > 0) await alerts.apply(SERVICES_MODULE, { type: 'forget', at, keys, why: '' });
 }

@@ -1,3 +1,4 @@
+import { LRUCache } from 'lru-cache';
 import { RefusedError } from '../../core/errors.ts';
 
 /** Longest pause between two tries of a failed report. The pause doubles each time. */
@@ -6,6 +7,9 @@ const PAUSE_MS_MAX = 30_000;
 /** A refusal, unlike an outage, lasts until somebody changes something: it is retried less often, then given up. */
 const REFUSED_PAUSE_MS_MAX = 5 * 60_000;
 const REFUSALS_MAX = 8;
+
+/** This process never learns that another one has sent a report, or that its run has expired. */
+const FAILURES_KEPT = 10_000;
 
 interface Failure {
   /** The newest event of the failed report. */
@@ -32,7 +36,7 @@ export function createReportRetries(
   firstPauseMs: number,
   nowMs: () => number = () => performance.now(),
 ): ReportRetries {
-  const failures = new Map<string, Failure>();
+  const failures = new LRUCache<string, Failure>({ max: FAILURES_KEPT });
   const isGivenUp = ({ refusals }: Failure) => refusals >= REFUSALS_MAX;
   return {
     isDue(runId, seq) {

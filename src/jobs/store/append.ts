@@ -1,5 +1,6 @@
 import type { Redis } from 'ioredis';
 import type { RunEvent } from '../run/events.ts';
+import { DAY_MS, findExpiry } from '../run/expiry.ts';
 import { remindAtMs } from '../run/preconditions.ts';
 import type { RunState } from '../run/state.ts';
 import { createKeys } from './keys.ts';
@@ -23,24 +24,26 @@ export interface LogStore {
  * writer expects; an outdated worker gets 0. As a second safeguard Redis refuses an id that is already taken. That
  * error is thrown, like any other (full, read-only): only a defect combines the right hash with a taken number. Redis
  * fails before the first entry or not at all, since it checks its memory when a script starts, and the numbers rise.
- * KEYS: log, runs, open, outbox, runs of this verb and module, unreviewed, ends. ARGV: previous hash, run id,
- * requested-at ms, due ms or '' (ended), whether it needs a review (1, 0 or ''), then seq, event JSON and hash of each
- * event. Returns 2 when the run had no unreported events before, otherwise 1.
+ * KEYS: log, runs, open, outbox, runs of this verb and module, unreviewed, ends, retention. ARGV: previous hash, run id,
+ * requested-at ms, due ms or '' (ended), whether it needs a review (1, 0 or ''), for an ended run its note in `ends` and
+ * when to compress it, then seq, event JSON and hash of each event. Returns 2 when the run had no unreported events
+ * before, otherwise 1.
  */
 const APPEND = `
 local newest = redis.call('XREVRANGE', KEYS[1], '+', '-', 'COUNT', 1)[1]
 local head = newest and newest[2][4] or ''
 if head ~= ARGV[1] then return 0 end
-for i = 6, #ARGV, 3 do
+for i = 8, #ARGV, 3 do
   redis.call('XADD', KEYS[1], ARGV[i] .. '-0', 'event', ARGV[i + 1], 'hash', ARGV[i + 2])
 end
-if ARGV[6] == '1' then
+if ARGV[8] == '1' then
   redis.call('ZADD', KEYS[2], ARGV[3], ARGV[2])
   redis.call('ZADD', KEYS[5], ARGV[3], ARGV[2])
 end
 if ARGV[4] == '' then
   redis.call('ZREM', KEYS[3], ARGV[2])
-  redis.call('SADD', KEYS[7], ARGV[2] .. ' ' .. ARGV[#ARGV - 2] .. ' ' .. ARGV[#ARGV])
+  redis.call('SADD', KEYS[7], ARGV[6])
+  redis.call('ZADD', KEYS[8], ARGV[7], ARGV[2])
 else
   redis.call('ZADD', KEYS[3], ARGV[4], ARGV[2])
 end
@@ -64,6 +67,12 @@ function toReview({ breakGlass, review }: RunState): '1' | '0' | '' {
   return review === undefined ? '1' : '0';
 }
 
+/** The run's note in `ends`; empty until it has ended. */
+function formatEnd(state: RunState): string {
+  const { runId, seq, head, endedAt } = state;
+  return endedAt === undefined ? '' : `${runId} ${seq} ${head} ${findExpiry(state, Date.parse(endedAt)) ?? ''}`.trim();
+}
+
 /**
  * Appends consecutive events; false when another writer was first. `after` is the resulting state. Only the first
  * unreported event wakes the reporter: it checks for newer ones before it finishes.
@@ -78,7 +87,7 @@ export async function tryAppend(
   const taken = await withRedisErrors(
     store.redis.eval(
       APPEND,
-      7,
+      8,
       keys.log(runId),
       keys.runs,
       keys.open,
@@ -86,11 +95,14 @@ export async function tryAppend(
       keys.runsByCommand(after.plan.verb, after.plan.module),
       keys.unreviewed,
       keys.ends,
+      keys.retention,
       events[0]?.previous ?? '',
       runId,
       Date.parse(after.requestedAt),
       dueMs(after) ?? '',
       toReview(after),
+      formatEnd(after),
+      store.clock.nowMs() + DAY_MS,
       ...events.flatMap((event) => [event.seq, JSON.stringify(event), event.hash]),
     ),
   );

@@ -40,8 +40,10 @@ export interface Keys {
   lockQueue(lock: string): string;
   /** Stream: what people decided outside of runs, and how runs ended, each entry with the hash of the one before. */
   auditLog: string;
-  /** Set: `<run> <sequence> <hash>` of an ended run's newest event, until it is in the audit log. */
+  /** Set: `<run> <sequence> <hash> [<expiry>]` of an ended run's newest event, until it is in the audit log. */
   ends: string;
+  /** Sorted set of ended runs by when (epoch ms) they are compressed or deleted. */
+  retention: string;
   /** String with expiry: an interaction that changed something outside of the logs of runs, or was refused. */
   idempotency(interaction: string): string;
   /** String: the active change freeze, as JSON. */
@@ -64,6 +66,10 @@ export interface Keys {
   adopted: string;
   /** String: the full names of the cluster's apps, with spaces between them. */
   knownApps: string;
+  /** String: what the monitor last saw of the Hetzner project, as JSON. */
+  hetznerSnapshot: string;
+  /** Sorted set, bounded: the actions that runs have requested from Hetzner, as JSON, by time (epoch ms). */
+  hetznerIntents: string;
   /** Hash: module -> when its adoption was undone (epoch ms). */
   released: string;
   /** Set: names of the modules that are known to be deployed by KeyBuzz. */
@@ -119,6 +125,7 @@ export function createKeys(prefix: string): Keys {
     lockQueue: (lock) => at('lock', lock, 'queue'),
     auditLog: at('audit'),
     ends: at('ends'),
+    retention: at('retention'),
     idempotency: (interaction) => at('idempotency', interaction),
     freeze: at('freeze'),
     totp: at('totp'),
@@ -130,6 +137,8 @@ export function createKeys(prefix: string): Keys {
     unreviewed: at('unreviewed'),
     adopted: at('adopted'),
     knownApps: at('known-apps'),
+    hetznerSnapshot: at('hetzner', 'snapshot'),
+    hetznerIntents: at('hetzner', 'intents'),
     released: at('released'),
     deployed: at('deployed'),
     latestResults: at('latest-results'),

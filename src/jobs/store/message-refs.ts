@@ -21,20 +21,24 @@ if (redis.call('HGET', KEYS[1], ARGV[1]) or '') ~= ARGV[2] then return 0 end
 redis.call('HSET', KEYS[1], ARGV[1], ARGV[3])
 return 1`;
 
+/** What TTL returns for a missing key. */
+const NO_KEY = -2;
+
 interface MessageRefsOptions {
   redis: Redis;
   replicated: boolean;
   /** The Redis key for an id. Throws for an invalid id. */
   toKey: (id: string) => string;
-  /** Expires this long after the last write, or together with another key. Left out: never. */
-  expiry?: { seconds: number } | { with: (id: string) => string };
+  /** Expires this long after the last write, or together with another key if that exists. Left out: never. */
+  expiry?: { seconds: number; with?: (id: string) => string };
 }
 
 export function openMessageRefs({ redis, replicated, toKey, expiry }: MessageRefsOptions): MessageRefs {
   const finishWrite = async (id: string): Promise<void> => {
     if (expiry !== undefined) {
-      const seconds = 'seconds' in expiry ? expiry.seconds : await withRedisErrors(redis.ttl(expiry.with(id)));
-      await withRedisErrors(seconds > 0 ? redis.expire(toKey(id), seconds) : redis.persist(toKey(id)));
+      const ttl = expiry.with === undefined ? NO_KEY : await withRedisErrors(redis.ttl(expiry.with(id)));
+      const seconds = ttl === NO_KEY ? expiry.seconds : ttl;
+      await withRedisErrors(seconds >= 0 ? redis.expire(toKey(id), seconds) : redis.persist(toKey(id)));
     }
     // If a failover of Redis lost this, the message would be posted twice.
     if (replicated) await requireReplicas(redis);

@@ -53,11 +53,20 @@ export interface Queues {
   report(runId: string): Promise<void>;
   /** The same for an alert. */
   reportAlert(id: string): Promise<void>;
+  /** Drops reports that have waited this long, as they do without a bot. The next bot finds them in the outboxes. */
+  dropReports(ageMs: number): Promise<void>;
   /** Loads BullMQ: otherwise the first interaction waits for it, longer than an ack to Slack may take. */
   prepareInteractions(): Promise<void>;
   /** Durable once it resolves; the same key is stored once. */
   persistInteraction(interaction: Interaction): Promise<void>;
   close(): Promise<void>;
+}
+
+async function dropWaiting(queues: readonly Promise<Queue>[], ageMs: number): Promise<void> {
+  for (const queue of await Promise.all(queues)) {
+    // Each `clean` adds to the queue's event stream, which only a new job trims.
+    if ((await withRedisErrors(queue.getWaitingCount())) > 0) await withRedisErrors(queue.clean(ageMs, 0, 'wait'));
+  }
 }
 
 /** The producing side. Jobs have 1 attempt by default: the sweeps decide what is retried, and when, not the queue. */
@@ -107,6 +116,7 @@ export function openQueues(endpoint: RedisEndpoint, prefix: string): Queues {
     },
     report: (runId) => enqueueReport('report', runId),
     reportAlert: (id) => enqueueReport('alert', id),
+    dropReports: (ageMs) => dropWaiting([getQueue('report'), getQueue('alert')], ageMs),
     async prepareInteractions() {
       await getQueue('interaction');
     },

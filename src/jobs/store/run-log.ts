@@ -3,10 +3,12 @@ import { CommandError, DefectError } from '../../core/errors.ts';
 import { hashJson } from '../../core/hash.ts';
 import { wellFormed } from '../../core/text.ts';
 import { EventBody, RunEvent } from '../run/events.ts';
+import { KEPT_DAYS } from '../run/expiry.ts';
 import { applyEvent } from '../run/reduce.ts';
 import type { RunState } from '../run/state.ts';
 import { tryAppend, type LogStore } from './append.ts';
 import { createKeys } from './keys.ts';
+import { readEntries, type LogEntry } from './log-entries.ts';
 import { withRedisErrors } from './redis.ts';
 import { parseJson } from './verify-chain.ts';
 
@@ -36,10 +38,10 @@ export interface RunLog {
 }
 
 /** Parses a stream entry; throws DefectError when it is not an event of ours. */
-function parseEntry(runId: string, entry: Entry): RunEvent {
-  const parsed = RunEvent.safeParse(parseJson(entry[1][1]));
+function parseEntry(runId: string, entry: LogEntry): RunEvent {
+  const parsed = RunEvent.safeParse(parseJson(entry.json));
   if (parsed.success) return parsed.data;
-  throw new DefectError(`Can't read entry ${entry[0]} in the log of run ${runId}.`, {
+  throw new DefectError(`Can't read entry ${entry.seq}-0 in the log of run ${runId}.`, {
     code: 'KEYBUZZ_LOG_BROKEN',
     fix: 'Update this process: a newer version may have written it. Otherwise compare the log with a backup.',
     cause: parsed.error,
@@ -54,13 +56,6 @@ function assertReadable(body: EventBody): EventBody {
     fix: 'The log of this process has the details.',
     cause: parsed.error,
   });
-}
-
-/** An entry of the stream: its id, and the fields `event` (JSON) and `hash`. */
-type Entry = [id: string, fields: string[]];
-
-async function readEntries(store: LogStore, runId: string, from: number): Promise<Entry[]> {
-  return withRedisErrors(store.redis.xrange(createKeys(store.prefix).log(runId), `${from}-0`, '+'));
 }
 
 /** All events, oldest first. */
@@ -103,7 +98,7 @@ export function nextEvent(state: RunState | undefined, body: EventBody, nowMs: n
 function unknownRun(runId: string): CommandError {
   return new CommandError(`There is no run ${runId}.`, {
     code: 'KEYBUZZ_RUN_UNKNOWN',
-    fix: 'Type `runs` to list them.',
+    fix: `Read-only runs are kept for ${KEPT_DAYS} days. Type \`runs\` to list the runs.`,
   });
 }
 
@@ -155,9 +150,9 @@ export function openLog(store: LogStore, runId: string, follow: Follow = () => u
     await store.clock.sync();
     const entries = await readEntries(store, runId, state?.seq ?? 1);
     if (state !== undefined) {
-      const [, known] = entries.shift() ?? [];
+      const known = entries.shift();
       // Redis was restored from an older backup: its log counts, not what we remember.
-      if (known?.[3] !== state.head) {
+      if (known?.hash !== state.head) {
         state = undefined;
         return read();
       }

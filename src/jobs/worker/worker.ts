@@ -3,6 +3,7 @@ import type { RedisEndpoint } from '../../config/index.ts';
 import { enterEnds } from '../audit/audit-log.ts';
 import { acquireLease, tryClaim } from '../locks/lease.ts';
 import { lockNames } from '../locks/names.ts';
+import { startPruning } from '../retention/pruning.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
 import { createKeys } from '../store/keys.ts';
 import { openConsumer } from '../store/queues.ts';
@@ -108,10 +109,11 @@ export async function startAdvancing(
   const timer = setInterval(() => {
     sweep(context, sweepMs).catch((error: unknown) => context.warn('could not look for waiting runs', error));
   }, sweepMs);
+  const stopPruning = startPruning(context, sweepMs);
   return async () => {
     clearInterval(timer);
     stop.abort();
-    await close();
+    await Promise.all([close(), stopPruning()]);
     await Promise.allSettled(active);
   };
 }

@@ -86,7 +86,7 @@ describe('the audit, on a real Redis', () => {
     await engine.freeze(OLGA, '', 'turn-2');
     await engine.unfreeze(OLGA, '', 'turn-3');
     const before = await engine.audit.verify();
-    expect(before).toMatchObject({ runs: 5, events: 8, entries: 2, faults: [], isCut: false });
+    expect(before).toMatchObject({ runs: 5, events: 8, entries: 2, faults: [] });
 
     await redis.xdel(keys.log(cut ?? ''), '1-0');
     const [entry] = await redis.xrange(keys.log(changed ?? ''), '2-0', '2-0');

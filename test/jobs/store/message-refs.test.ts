@@ -49,7 +49,7 @@ describe('message refs', () => {
 
   it('expire no sooner than what they are about, which may stay open forever', async () => {
     const about = (id: string) => `${prefix}:about:${id}`;
-    const memory = openMessageRefs({ redis, replicated: false, toKey, expiry: { with: about } });
+    const memory = openMessageRefs({ redis, replicated: false, toKey, expiry: { seconds: 1, with: about } });
     await redis.set(about('e'), 'open');
     await redis.hset(toKey('e'), { root: '1.2' });
     await redis.expire(toKey('e'), 5);

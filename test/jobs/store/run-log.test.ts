@@ -182,7 +182,7 @@ describe('the run log', () => {
   it('says what to type when there is no such run', async () => {
     await expect(openLog(store, 'nobod-babad').refresh()).rejects.toMatchObject({
       code: 'KEYBUZZ_RUN_UNKNOWN',
-      fix: 'Type `runs` to list them.',
+      fix: 'Read-only runs are kept for 30 days. Type `runs` to list the runs.',
     });
   });
 });

@@ -1,0 +1,35 @@
+import { openAlerts } from '../alerts/alerts.ts';
+import { DAY_MS } from '../run/expiry.ts';
+import type { WorkerContext } from '../steps/worker-context.ts';
+import type { Closer } from '../store/types.ts';
+import { pruneAlerts } from './alerts.ts';
+import { pruneRuns } from './runs.ts';
+
+const SWEEPS_APART = 60;
+
+/** Keeps Redis small. It has its own timer, so that a backlog does not hold up the sweep. */
+export function startPruning(
+  { store, queues, warn }: Pick<WorkerContext, 'store' | 'queues' | 'warn'>,
+  sweepMs: number,
+): Closer {
+  const alerts = openAlerts(store, queues, warn);
+  const stop = new AbortController();
+
+  async function prune(): Promise<void> {
+    await pruneRuns(store, stop.signal);
+    await pruneAlerts(store, alerts);
+    await queues.dropReports(DAY_MS);
+  }
+
+  let pruning: Promise<void> | undefined;
+  const timer = setInterval(() => {
+    pruning ??= prune()
+      .catch((error: unknown) => warn('could not remove expired data', error))
+      .finally(() => (pruning = undefined));
+  }, SWEEPS_APART * sweepMs);
+  return async () => {
+    clearInterval(timer);
+    stop.abort();
+    await pruning;
+  };
+}
