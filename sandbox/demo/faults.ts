@@ -74,6 +74,17 @@ function ofHetzner({ hetzner }: Stage): FaultSpec[] {
       },
     },
     {
+      id: 'hetzner-intruder',
+      group,
+      kind: 'push',
+      label: 'Reset the root password of backup-01',
+      hint: 'No run did this, so an alert opens in #ops. Acknowledge it to close it.',
+      make: () => {
+        hetzner.addAction('reset_password', { type: 'server', id: hetzner.server('backup-01').id });
+        return undefined;
+      },
+    },
+    {
       id: 'hetzner-502',
       group,
       kind: 'switch',

@@ -36,10 +36,13 @@ const MONITOR_MS = '2000';
 /** Slow enough to see an action run and a target become healthy. */
 const HETZNER_PACE = { actionMs: 600, healthMs: 2_500 };
 
+/** Requests an hour: the demo's monitor checks 15 times as often as a real one. */
+const HETZNER_LIMIT = 15 * 3600;
+
 /** A simulated Hetzner project with the inventory's servers and no load balancers yet. */
 function openProject({ inventoryFile }: Site, { onPower }: DemoHosts): Promise<HetznerSandbox> {
   const servers = loadInventory(inventoryFile).hosts.map(({ name, privateIp }) => ({ name, privateIp }));
-  return startHetznerSandbox({ servers, zones: ['keybuzz.io'], ...HETZNER_PACE, onPower });
+  return startHetznerSandbox({ servers, zones: ['keybuzz.io'], ...HETZNER_PACE, limit: HETZNER_LIMIT, onPower });
 }
 
 /** Whoever started the demo is Olga in a terminal, too. policy.yaml only accepts plain login names. */

@@ -1,4 +1,5 @@
 import type { AddressInfo } from 'node:net';
+import { finishDueActions, startAction } from './actions.ts';
 import { createFaults, type Disturb, type Fault } from './faults.ts';
 import { checkBackends, setSilent, type Backend } from './health.ts';
 import { listen, type Exchange } from './http.ts';
@@ -46,6 +47,8 @@ export interface HetznerSandbox {
   server: (name: string) => Server;
   /** Makes a server stop answering on these ports; none: it answers on all. */
   silence: (server: string, ports: (number | 'everything')[]) => void;
+  /** Lists an action, without any effect, as if somebody else had requested it. */
+  addAction: (command: string, on: { type: string; id: number }) => void;
   close: () => Promise<void>;
 }
 
@@ -68,6 +71,7 @@ function fill(world: World, options: HetznerSandboxOptions): number {
       labels,
       status: 'running',
       isDeaf: false,
+      isProtected: true,
       publicIp,
       privateNet,
       ...silence,
@@ -128,6 +132,10 @@ export async function startHetznerSandbox(options: HetznerSandboxOptions): Promi
     disturb: faults.disturb,
     balancer: (name) => [...world.balancers.values()].find((one) => one.name === name),
     silence: (name, ports) => setSilent(world, server(name), ports),
+    addAction(command, on) {
+      finishDueActions(world);
+      startAction(world, command, on, () => undefined).status = 'success';
+    },
     close: () =>
       new Promise((resolve) => {
         for (const timer of timers) clearTimeout(timer);

@@ -7,6 +7,8 @@ export interface Server {
   status: 'running' | 'off';
   /** Its system ignores ACPI signals: the action succeeds, but nothing happens. */
   isDeaf: boolean;
+  /** Against deletion and rebuild. */
+  isProtected: boolean;
   publicIp: string | null;
   privateNet: { network: number; ip: string; aliasIps: string[] }[];
   /** Ports on which it doesn't answer, or `everything`. */
@@ -94,6 +96,7 @@ export interface World {
   servers: Map<number, Server>;
   networks: Map<number, Network>;
   balancers: Map<number, Balancer>;
+  firewalls: Map<number, { id: number; name: string }>;
   zones: Map<number, Zone>;
   actions: Map<number, Action>;
   /** How long an action takes. */
@@ -150,6 +153,7 @@ export function createWorld(options: Pick<World, 'nowMs' | 'actionMs' | 'healthM
     servers: new Map(),
     networks: new Map(),
     balancers: new Map(),
+    firewalls: new Map(),
     zones: new Map(),
     actions: new Map(),
     takeId: () => (last += 1),

@@ -4,7 +4,7 @@ import { createBalancer, deleteBalancer, findBalancer, updateBalancer } from './
 import { page } from './lists.ts';
 import { ApiFault, notFound, TYPES, type Action, type World } from './model.ts';
 import { actOnServer, findServer } from './servers.ts';
-import { showBalancer, showNetwork, showServer, showType } from './show.ts';
+import { showBalancer, showFirewall, showNetwork, showServer, showType } from './show.ts';
 import { actOnRrset, createRrset, findRrset, findZone, showRrset, showZone } from './zones.ts';
 
 /** A request with the parameters of its path. */
@@ -39,10 +39,12 @@ function listActions({ world, query }: RouteRequest): Answer {
   return ok(page(found, { key: 'actions', query }, (one) => showAction(world, one)));
 }
 
-function actionsOn({ world, query }: RouteRequest, type: 'load_balancer' | 'server', id: number): Answer {
+function actionsOn({ world, query }: RouteRequest, type: 'load_balancer' | 'server' | 'firewall', id?: number): Answer {
   const wanted = query.getAll('status');
   const found = [...world.actions.values()].filter(({ resources, status }) => {
-    const isOnResource = resources.some((resource) => resource.type === type && resource.id === id);
+    const isOnResource = resources.some(
+      (resource) => resource.type === type && (id === undefined || resource.id === id),
+    );
     return isOnResource && (wanted.length === 0 || wanted.includes(status));
   });
   const named = found.map((one) => ({ name: '', ...one }));
@@ -134,9 +136,12 @@ const ROUTES: [method: string, path: string, handler: Handler][] = [
       return started(world, actOnBalancer(request.parts.command ?? '', { world, balancer, body }));
     },
   ],
+  ['GET', '/firewalls', routeList('firewalls', (world) => world.firewalls.values(), showFirewall)],
+  ['GET', '/firewalls/actions', (request) => actionsOn(request, 'firewall')],
   ['GET', '/networks', routeList('networks', (world) => world.networks.values(), showNetwork)],
   ['GET', '/networks/:id', one(getNetworks, 'network', showNetwork)],
   ['GET', '/servers', routeList('servers', (world) => world.servers.values(), showServer)],
+  ['GET', '/servers/actions', (request) => actionsOn(request, 'server')],
   ['GET', '/servers/:id', one(getServers, 'server', showServer)],
   [
     'GET',

@@ -101,7 +101,7 @@ export function showServer(world: World, server: Server): object {
     outgoing_traffic: 0,
     ingoing_traffic: 0,
     included_traffic: 0,
-    protection: { delete: false, rebuild: false },
+    protection: { delete: server.isProtected, rebuild: server.isProtected },
     volumes: [],
     load_balancers: balancers.map(({ id }) => id),
     primary_disk_size: 80,
@@ -146,4 +146,8 @@ export function showNetwork(world: World, network: Network): object {
     created: '2026-01-01T00:00:00Z',
     expose_routes_to_vswitch: false,
   };
+}
+
+export function showFirewall(_: World, firewall: { id: number; name: string }): object {
+  return { ...firewall, created: new Date(0).toISOString(), labels: {}, rules: [], applied_to: [] };
 }

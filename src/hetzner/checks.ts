@@ -4,7 +4,7 @@ import { describeNeed } from './describe-changes.ts';
 import { describeRecord, type RecordAction } from './dns.ts';
 import { reconcile, type Action, type Difference } from './reconcile.ts';
 import { resolve, type Resolved } from './resolve-ids.ts';
-import { buildResult, noFindings, type CloudCheck, assessServers } from './server-checks.ts';
+import { buildResult, noFindings, type CloudCheck, assessProtection, assessServers } from './server-checks.ts';
 
 interface Comparison {
   desired: DesiredBalancer;
@@ -166,6 +166,7 @@ export function assess(
     assessActions(all, 'public', ['enable-public', 'disable-public'], 'All public interfaces are correct'),
     assessHealth(all),
     assessServers(desired, project),
+    assessProtection(desired, project),
     assessRecords(desired, records),
     ...[...summaries].map((id) => assessSummary(id, all)),
   ];

@@ -3,7 +3,7 @@ import { Client } from 'hcloud-js';
 import type { z } from 'zod';
 import type { Secret } from '../core/secret.ts';
 import { suggestFix, HetznerError, isLost } from './errors.ts';
-import { ActionAnswer, ErrorAnswer, PageAnswer } from './schemas.ts';
+import { ActionAnswer, ErrorAnswer, PageAnswer, type Intent } from './schemas.ts';
 
 export interface HetznerSettings {
   token: Secret;
@@ -15,6 +15,8 @@ export interface HetznerSettings {
   pollMs: number;
   /** Timeout for a read with its retries, and for an action to finish, ms. */
   apiTimeoutMs: number;
+  /** Awaited before each request for an action on a server. */
+  announce?: ((intent: Intent) => Promise<void>) | undefined;
 }
 
 /** Shared by all sessions. */

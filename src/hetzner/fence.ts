@@ -34,7 +34,8 @@ export async function previewFence(api: ApiSession, work: FenceWork, boot: Boot 
   return { changes: server.status === 'off' ? [] : [describeFence(work, server)], notes, obstacles };
 }
 
-type FenceContext = FencePreconditions & { work: FenceWork; retryMs: number; startMs: number };
+type FenceContext = FencePreconditions &
+  Pick<HetznerSettings, 'announce'> & { work: FenceWork; retryMs: number; startMs: number };
 
 /** Retries until the server is off and has no running action. Returns the changes made. */
 async function waitUntilOff(api: ApiSession, context: FenceContext): Promise<CloudChange[]> {
@@ -45,7 +46,8 @@ async function waitUntilOff(api: ApiSession, context: FenceContext): Promise<Clo
   let isLast = false;
   for (let pauseMs = retryMs; ; pauseMs = Math.min(1.5 * pauseMs, PAUSE_MS_MAX)) {
     const server = await findServer(api, work);
-    const isBusy = (await fetchActions(api, server.id)).some(({ status }) => status === 'running');
+    const actions = await fetchActions(api, server.id);
+    const isBusy = actions.some(({ status }) => status === 'running');
     if (server.status === 'off' && !isBusy) return changes;
     // Even if all responses are slow, power off is requested at least once.
     const isUnderWay = isBusy || changes.length > 0;
@@ -58,6 +60,7 @@ async function waitUntilOff(api: ApiSession, context: FenceContext): Promise<Clo
       const change = describeFence(work, server);
       if (!(await context.isApproved(change))) throw unapproved(work.host, change);
       changes[0] = change;
+      await context.announce?.({ server: server.id, command: 'stop_server', after: actions[0]?.id ?? 0 });
       problem = await transientProblem(() => api.act(({ servers }) => servers.actions.powerOff(integer(server.id))));
     }
     await api.pause(pauseMs);
@@ -92,9 +95,9 @@ export async function applyFence(
   api: ApiSession,
   work: FenceWork,
   preconditions: FencePreconditions,
-  { retryMs }: Pick<HetznerSettings, 'retryMs'>,
+  { retryMs, announce }: Pick<HetznerSettings, 'retryMs' | 'announce'>,
 ): Promise<CloudChange[]> {
-  const context: FenceContext = { ...preconditions, work, retryMs, startMs: performance.now() };
+  const context: FenceContext = { ...preconditions, work, retryMs, announce, startMs: performance.now() };
   const changes = await waitUntilOff(api, context);
   await waitUntilUnreachable(api, context);
   const { id, status } = await findServer(api, work);

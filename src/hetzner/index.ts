@@ -1,4 +1,5 @@
 import type { DesiredCloud, FenceWork, PowerWork, ProjectWork } from '../modules/contract/cloud.ts';
+import { readActivity, type Activity, type Snapshot } from './activity.ts';
 import { describeTargetChange, resolveOrThrow, whyNotDrain, applyToBalancer, type Preconditions } from './apply.ts';
 import { assess } from './checks.ts';
 import {
@@ -22,6 +23,8 @@ export interface Hetzner {
   /** A read that shows whether the token works. */
   countServers(): Promise<number>;
   ask(desired: DesiredCloud, signal: AbortSignal): Promise<CloudCheck[]>;
+  /** What was done to servers and firewalls since an earlier snapshot. */
+  readActivity(before: Snapshot | undefined, signal: AbortSignal): Promise<Activity>;
   preview(work: ProjectWork, signal: AbortSignal): Promise<CloudPreview>;
   /**
    * Makes the changes that are still missing; safe to repeat. Throws RefusedError before a change that is not approved.
@@ -130,6 +133,7 @@ export function openHetzner(settings: HetznerSettings): Hetzner {
         const text = rateLimit === undefined ? 'Available' : `Available, ${value} requests left this hour`;
         return [{ id: 'api', answer: 'pass', value, text }, ...assess(desired, project, records)];
       }),
+    readActivity: (before, signal) => withApi(signal, (api) => readActivity(api, before)),
     preview: (work, signal) => withApi(signal, (api) => preview(api, work)),
     apply: (work, preconditions, signal) =>
       withApi(signal, (api) => {
@@ -144,7 +148,9 @@ export function openHetzner(settings: HetznerSettings): Hetzner {
   };
 }
 
+export { describeActivity, findIntended, Snapshot, type Activity } from './activity.ts';
 export type { HetznerSettings } from './client.ts';
 export type { CloudChange, CloudPreview } from './describe-changes.ts';
 export { HetznerError, isLost } from './errors.ts';
 export type { Boot, PowerNote } from './power.ts';
+export { Intent } from './schemas.ts';

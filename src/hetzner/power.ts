@@ -121,7 +121,8 @@ export async function previewPower(
   return { changes: [describePower(work, server, seen)], notes, obstacles };
 }
 
-type PowerContext = PowerPreconditions & { work: PowerWork; server: ServerAnswer; retryMs: number };
+type PowerContext = PowerPreconditions &
+  Pick<HetznerSettings, 'announce'> & { work: PowerWork; server: ServerAnswer; retryMs: number };
 
 /** Stores the state before the first request, so that a restarted worker does not reboot the host again. */
 async function writeNote(api: ApiSession, { boot, note, nowMs, server, work }: PowerContext) {
@@ -156,7 +157,8 @@ async function waitUntilDone(
   for (let pauseMs = retryMs; ; pauseMs = Math.min(1.5 * pauseMs, PAUSE_MS_MAX)) {
     // Checked before the requests: if this process is paused during one, it still gets one more attempt.
     const isLast = performance.now() - startMs > timeoutMs;
-    const newActions = (await fetchActions(api, server.id)).filter(
+    const actions = await fetchActions(api, server.id);
+    const newActions = actions.filter(
       ({ id, command, status }) => id > note.newestAction && command === wanted && status !== 'error',
     );
     if (newActions.some(({ status }) => status === 'success')) return true;
@@ -164,6 +166,7 @@ async function waitUntilDone(
     const isSettling = newActions.length === 0 && performance.now() < retryAtMs;
     if (newActions.length === 0 && !isSettling) {
       if (!(await context.isApproved(change))) throw unapproved(work.host, change);
+      await context.announce?.({ server: server.id, command: wanted, after: actions[0]?.id ?? 0 });
       problem = await transientProblem(() =>
         api.act(({ servers }) => servers.actions[ACTIONS[note.action].method](integer(server.id))),
       );
@@ -219,9 +222,9 @@ export async function applyPower(
   api: ApiSession,
   work: PowerWork,
   preconditions: PowerPreconditions,
-  { retryMs }: Pick<HetznerSettings, 'retryMs'>,
+  { retryMs, announce }: Pick<HetznerSettings, 'retryMs' | 'announce'>,
 ): Promise<CloudChange[]> {
-  const context: PowerContext = { ...preconditions, work, retryMs, server: await findServer(api, work) };
+  const context: PowerContext = { ...preconditions, work, retryMs, announce, server: await findServer(api, work) };
   const { note, isOurs } =
     preconditions.noted === undefined ? await writeNote(api, context) : { note: preconditions.noted, isOurs: false };
   const isDone = await waitUntilDone(api, context, note, isOurs);

@@ -4,6 +4,24 @@ import * as z from 'zod';
 
 const id = z.number().int().positive();
 
+/** Hetzner leaves out what is not set, or sends null. */
+const withDefault = <T>(schema: z.ZodType<T>, fallback: T) => schema.nullish().transform((value) => value ?? fallback);
+
+/** A list without the entries that we can't read: one odd resource must not block the work on all others. */
+const readable = <T>(schema: z.ZodType<T>) =>
+  withDefault(z.array(z.unknown()), []).transform((entries) =>
+    entries.flatMap((entry) => schema.safeParse(entry).data ?? []),
+  );
+
+export const NamedAnswer = z.object({ id, name: z.string() });
+
+export const ListedAction = z.object({
+  id,
+  command: z.string(),
+  resources: readable(z.object({ id, type: z.string() })),
+});
+export type ListedAction = z.infer<typeof ListedAction>;
+
 export const ActionAnswer = z.object({
   id,
   command: z.string(),
@@ -12,13 +30,15 @@ export const ActionAnswer = z.object({
 });
 export type ActionAnswer = z.infer<typeof ActionAnswer>;
 
-const health = z
-  .array(
-    z.object({ listen_port: z.number().int(), status: z.enum(['healthy', 'unhealthy', 'unknown']).catch('unknown') }),
-  )
-  .default([]);
+/** An action that a run is about to request: the server's first one with this command whose ID is above `after`. */
+export const Intent = z.object({ server: z.number(), command: z.string(), after: z.number() });
+export type Intent = z.infer<typeof Intent>;
 
-const serverTarget = { use_private_ip: z.boolean().default(false), health_status: health };
+const health = readable(
+  z.object({ listen_port: z.number().int(), status: z.enum(['healthy', 'unhealthy', 'unknown']).catch('unknown') }),
+);
+
+const serverTarget = { use_private_ip: withDefault(z.boolean(), false), health_status: health };
 
 export const TargetAnswer = z.discriminatedUnion('type', [
   z.object({ type: z.literal('server'), server: z.object({ id }), ...serverTarget }),
@@ -40,11 +60,11 @@ export const ServiceAnswer = z.object({
     retries: z.number().int(),
     http: z
       .object({
-        path: z.string().default('/'),
-        tls: z.boolean().default(false),
-        status_codes: z.array(z.string()).default(['2??', '3??']),
+        path: withDefault(z.string(), '/'),
+        tls: withDefault(z.boolean(), false),
+        status_codes: withDefault(z.array(z.string()), ['2??', '3??']),
       })
-      .optional(),
+      .nullish(),
   }),
 });
 export type ServiceAnswer = z.infer<typeof ServiceAnswer>;
@@ -53,11 +73,11 @@ export const BalancerAnswer = z.object({
   id,
   name: z.string(),
   public_net: z.object({ enabled: z.boolean() }),
-  private_net: z.array(z.object({ network: id, ip: z.string() })),
+  private_net: readable(z.object({ network: id, ip: z.string() })),
   load_balancer_type: z.object({ name: z.string(), max_services: z.number().int(), max_targets: z.number().int() }),
-  algorithm: z.object({ type: z.enum(['round_robin', 'least_connections']) }),
-  services: z.array(ServiceAnswer),
-  targets: z.array(TargetAnswer),
+  algorithm: z.object({ type: z.string() }),
+  services: readable(ServiceAnswer),
+  targets: readable(TargetAnswer),
 });
 export type BalancerAnswer = z.infer<typeof BalancerAnswer>;
 
@@ -65,7 +85,8 @@ export const ServerAnswer = z.object({
   id,
   name: z.string(),
   status: z.string(),
-  private_net: z.array(z.object({ network: id, ip: z.string(), alias_ips: z.array(z.string()).default([]) })),
+  protection: z.object({ delete: z.boolean(), rebuild: z.boolean() }).catch({ delete: false, rebuild: false }),
+  private_net: readable(z.object({ network: id, ip: z.string(), alias_ips: readable(z.string()) })),
 });
 export type ServerAnswer = z.infer<typeof ServerAnswer>;
 
@@ -73,7 +94,7 @@ export const NetworkAnswer = z.object({
   id,
   name: z.string(),
   ip_range: z.string(),
-  subnets: z.array(z.object({ type: z.string(), ip_range: z.string().optional(), network_zone: z.string() })),
+  subnets: readable(z.object({ type: z.string(), ip_range: z.string().optional(), network_zone: z.string() })),
 });
 export type NetworkAnswer = z.infer<typeof NetworkAnswer>;
 
@@ -81,7 +102,7 @@ export const ZoneAnswer = z.object({
   id,
   name: z.string(),
   mode: z.enum(['primary', 'secondary']),
-  authoritative_nameservers: z.object({ delegation_status: z.string().default('unknown') }),
+  authoritative_nameservers: z.object({ delegation_status: withDefault(z.string(), 'unknown') }),
 });
 export type ZoneAnswer = z.infer<typeof ZoneAnswer>;
 

@@ -46,6 +46,21 @@ export function assessServers(
   return buildResult('servers', { ...noFindings(), faults, warnings }, { value, text: 'Servers match the inventory' });
 }
 
+/** Warns about servers with data that one request could wipe. `servers` reports those that are missing. */
+export function assessProtection(
+  { serversWithData = [] }: DesiredCloud,
+  { servers }: Pick<Project, 'servers'>,
+): CloudCheck {
+  const all = servers.filter(({ name }) => serversWithData.includes(name));
+  const open = all.filter(({ protection }) => !protection.delete || !protection.rebuild).map(({ name }) => name);
+  const warning = `No delete and rebuild protection for ${open.join(', ')}. Turn it on in the Hetzner Console`;
+  return buildResult(
+    'protection',
+    { ...noFindings(), warnings: open.length === 0 ? [] : [warning] },
+    { value: { ok: all.length - open.length, of: all.length }, text: 'Servers with data are protected' },
+  );
+}
+
 /** A check result, as part of the answer of the host `hetzner`. */
 export type CloudCheck = HostAnswer['checks'][number];
 

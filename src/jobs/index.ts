@@ -12,7 +12,7 @@ export { alertmanagerWebhook } from './alerts/alertmanager.ts';
 export type { AlertReport } from './alerts/alerts.ts';
 export { reportCondition, watchCondition } from './alerts/condition-alerts.ts';
 export type { LatestResults, Monitored } from './alerts/latest-results.ts';
-export { isFromAlertmanager } from './alerts/state.ts';
+export { HETZNER_SUBJECT, isFromAlertmanager } from './alerts/state.ts';
 export { isRecent, watchMonitor, type AlertRules } from './alerts/monitor-watchdog.ts';
 export type { Observation } from './alerts/alarm-rules.ts';
 export {

@@ -23,9 +23,11 @@ import { readFreeze, toChangeFreeze, type ChangeFreeze } from './approvals/chang
 import { openBase, processName } from './engine.ts';
 import { checkInstallation } from './installation.ts';
 import { openLocks } from './locks/locks.ts';
+import { saveIntent } from './monitor/hetzner-alerts.ts';
 import { startMonitor } from './monitor/monitor.ts';
 import { openCredentials, type Credentials } from './steps/credentials.ts';
 import type { WorkerContext } from './steps/worker-context.ts';
+import type { LogStore } from './store/append.ts';
 import { withRedisErrors, checkDurability } from './store/redis.ts';
 import type { Closer } from './store/types.ts';
 import { startAdvancing } from './worker/worker.ts';
@@ -73,10 +75,10 @@ const RUNS_AT_ONCE = 20;
 /** Hetzner's slow actions take minutes. */
 const HETZNER_PACE = { retryMs: 500, pollMs: 500, apiTimeoutMs: 120_000 };
 
-function openProject(hcloud: WorkerSettings['hcloud']) {
+function openProject(hcloud: WorkerSettings['hcloud'], store: LogStore) {
   if (hcloud?.token === undefined) return undefined;
   const { token, endpoint, pace = HETZNER_PACE } = hcloud;
-  return openHetzner({ token, endpoint, ...pace });
+  return openHetzner({ token, endpoint, ...pace, announce: (intent) => saveIntent(store, intent) });
 }
 
 /** An invalid file is only a warning: it must not keep the worker from the other modules. */
@@ -165,7 +167,7 @@ export async function startWorker(settings: WorkerSettings): Promise<StartedWork
     modules: settings.modules,
     assemble: settings.assemble,
     credentials,
-    hetzner: openProject(settings.hcloud),
+    hetzner: openProject(settings.hcloud, base.store),
     git: settings.inventory.platform.git && openRepository(settings.inventory.platform.git),
     knownHostsFile: settings.knownHostsFile,
     userKnownHostsFile: settings.userKnownHostsFile,

@@ -6,6 +6,8 @@ import {
   DISK_SUBJECT,
   findSeverity,
   FREEZE_SUBJECT,
+  HETZNER_API_CHECK,
+  HETZNER_SUBJECT,
   HOSTS_SUBJECT,
   isFromAlertmanager,
   KNOWN_HOSTS_SUBJECT,
@@ -66,6 +68,9 @@ const COLLECTIONS = [hostServices.name, APPS_MODULE];
 
 const LISTED_MAX = 10;
 
+/** Whether its message lists everything that has joined it. */
+const isList = ({ subject }: Alert) => isFromAlertmanager(subject) || subject === HETZNER_SUBJECT;
+
 /** Critical ones first. */
 const rank = ({ severity }: Pick<AlertCheck, 'severity'>) => (severity === 'critical' ? 0 : 1);
 
@@ -76,7 +81,7 @@ function listAlarmingChecks(alert: Alert): CheckResult[] {
   const shown = [failing, open].find(({ length }) => length > 0) ?? Object.entries(alert.checks);
   // The newest failure leads: an old one must not hide it.
   if (COLLECTIONS.includes(alert.subject)) shown.sort(([, a], [, b]) => b.since.localeCompare(a.since));
-  if (isFromAlertmanager(alert.subject)) shown.sort(([, a], [, b]) => rank(a) - rank(b));
+  if (isList(alert)) shown.sort(([, a], [, b]) => rank(a) - rank(b));
   return shown.map(([check, { answer, value, text, ...rest }]) => ({
     check,
     answer,
@@ -133,15 +138,26 @@ function causeFromAlertmanager(alert: Alert, [first, ...others]: readonly CheckR
   return { mark: sign, headline: `${first?.text ?? ''}${more}`, consequence: '' };
 }
 
+function causeAtHetzner([first, ...others]: readonly CheckResult[]): Cause {
+  if (first?.check === HETZNER_API_CHECK)
+    return { mark: 'degraded', headline: "Can't check the actions at Hetzner", consequence: first.text };
+  const more = others.length === 0 ? '' : ` (and ${others.length} more)`;
+  return {
+    mark: 'degraded',
+    headline: `${first?.check ?? ''} at Hetzner, not by KeyBuzz${more}`,
+    consequence: "If it was planned, acknowledge this alert to close it. If not, replace the project's API tokens now.",
+  };
+}
+
 /** A line for each of the first texts, and one that counts the rest. */
 function listFirst(texts: readonly string[]): Text[] {
   const rest = texts.length > LISTED_MAX ? [`and ${texts.length - LISTED_MAX} more`] : [];
   return [...texts.slice(0, LISTED_MAX), ...rest].map((text) => [text]);
 }
 
-/** The alerts of Alertmanager that the headline only counts. */
+/** What the headline of a list only counts. */
 function furtherAlerts(alert: Alert): Part[] {
-  const [, ...others] = isFromAlertmanager(alert.subject) ? listAlarmingChecks(alert) : [];
+  const [, ...others] = isList(alert) ? listAlarmingChecks(alert) : [];
   return others.length === 0 ? [] : [{ kind: 'lines', lines: listFirst(others.map(({ text }) => text)) }];
 }
 
@@ -157,6 +173,7 @@ export function causeOfAlert(alert: Alert): Cause {
   const known = TITLES[subject];
   if (known !== undefined) return { mark: 'degraded', headline: known, consequence: checks[0]?.text ?? '' };
   if (subject === HOSTS_SUBJECT) return causeOfHosts(checks);
+  if (subject === HETZNER_SUBJECT) return causeAtHetzner(checks);
   if (isFromAlertmanager(subject)) return causeFromAlertmanager(alert, checks);
   if (subject === hostServices.name) {
     const others = checks.slice(1).map(({ check }) => check);

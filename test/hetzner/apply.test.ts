@@ -36,6 +36,7 @@ describe('deploy lb', () => {
         'public',
         'healthy',
         'servers',
+        'protection',
         'dns',
         'lb-internal',
         'lb-mariadb',

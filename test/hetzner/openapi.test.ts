@@ -76,6 +76,9 @@ suite(`every request and answer, against Hetzner's OpenAPI document${why}`, () =
       await until(() => sandbox.server('redis-02').status === 'off', 'it shuts down');
       expect(await statusAfter('poweron')).toBe('running');
       expect(await statusAfter('poweroff')).toBe('off');
+      sandbox.world.firewalls.set(7, { id: 7, name: 'internal' });
+      sandbox.addAction('set_firewall_rules', { type: 'firewall', id: 7 });
+      await project.hetzner.readActivity(undefined, new AbortController().signal);
       expect(sandbox.exchanges.flatMap((exchange) => findViolations(exchange)).slice(0, 5)).toEqual([]);
     } finally {
       await project.sandbox.close();

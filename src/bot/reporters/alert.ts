@@ -1,5 +1,5 @@
 import { ExternalError } from '../../core/errors.ts';
-import { isFromAlertmanager, type Alert, type Engine, type SubjectState } from '../../jobs/index.ts';
+import { HETZNER_SUBJECT, isFromAlertmanager, type Alert, type Engine, type SubjectState } from '../../jobs/index.ts';
 import { APPS_MODULE } from '../../modules/contract/apps.ts';
 import { listStages } from '../../modules/contract/plan.ts';
 import { findModule } from '../../modules/index.ts';
@@ -83,7 +83,8 @@ function listNotes({ alert, subject, messageRefs }: Report, onCall: Text): Note[
   // Nobody needs to be called any more.
   if (acknowledged !== undefined) return evidence;
   // Their failures have nothing to do with each other, so each new one is news, and an edit notifies nobody.
-  const isCollection = [hostServices.name, APPS_MODULE].includes(alert.subject) || isFromAlertmanager(alert.subject);
+  const isCollection =
+    [hostServices.name, APPS_MODULE, HETZNER_SUBJECT].includes(alert.subject) || isFromAlertmanager(alert.subject);
   return [
     ...evidence,
     ...(isCollection && subject.silence === undefined ? announceJoins(alert, messageRefs) : []),

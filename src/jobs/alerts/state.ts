@@ -4,6 +4,10 @@ import { Person } from '../run/events.ts';
 
 /** Unreachable hosts, whichever module probed them. */
 export const HOSTS_SUBJECT = 'hosts';
+/** Actions at Hetzner that no run made. */
+export const HETZNER_SUBJECT = 'hetzner';
+/** Its one check that is no action: whether they can be read. */
+export const HETZNER_API_CHECK = 'api';
 /** Modules that are no longer checked. */
 export const MONITOR_SUBJECT = 'monitor';
 /** An invalid policy.yaml. */
@@ -40,6 +44,7 @@ export const OWN_SUBJECTS = [
   ADOPTION_SUBJECT,
   DISK_SUBJECT,
   TOTP_SUBJECT,
+  HETZNER_SUBJECT,
 ];
 
 /** Whether Alertmanager reports the alerts of this subject. */

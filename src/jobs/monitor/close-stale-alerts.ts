@@ -1,7 +1,7 @@
 import { ConfigError } from '../../core/errors.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import { readLatestResults, type Monitored } from '../alerts/latest-results.ts';
-import { HOSTS_SUBJECT, type SubjectState } from '../alerts/state.ts';
+import { HETZNER_SUBJECT, HOSTS_SUBJECT, type SubjectState } from '../alerts/state.ts';
 import type { AlertStore } from '../alerts/store.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
 import { SOURCE_MODULES } from './own-alerts.ts';
@@ -34,6 +34,9 @@ export async function closeStaleAlerts(
   const hosts = new Set(
     modules.filter(({ name }) => monitoredNames.has(name)).flatMap((module) => probedHosts(module, context)),
   );
+  const isHetznerMonitored =
+    context.hetzner !== undefined &&
+    modules.some((module) => module.cloud !== undefined && monitoredNames.has(module.name));
   await store.clock.sync();
   const at = new Date(store.clock.nowMs()).toISOString();
   const close = async ({ subject }: SubjectState, keys: readonly string[], why: string) => {
@@ -46,6 +49,8 @@ export async function closeStaleAlerts(
     if (subject === HOSTS_SUBJECT) {
       const gone = keys.filter((host) => !hosts.has(host));
       await close(state, gone, 'This host is no longer monitored');
+    } else if (subject === HETZNER_SUBJECT && !isHetznerMonitored) {
+      await close(state, keys, 'Hetzner is no longer monitored');
     } else if (known.has(source) && !monitoredNames.has(source)) {
       await close(state, keys, 'This module is no longer monitored');
     }

@@ -19,6 +19,7 @@ import { consume } from '../store/queues.ts';
 import { isRedisUnreachable } from '../store/redis.ts';
 import type { Closer } from '../store/types.ts';
 import { closeStaleAlerts } from './close-stale-alerts.ts';
+import { observeHetzner } from './hetzner-alerts.ts';
 import { observeHosts } from './host-alerts.ts';
 import { listObservations } from './observations.ts';
 import { observeSelf } from './own-alerts.ts';
@@ -136,6 +137,20 @@ async function checkAndConfirm(
   }
 }
 
+/** Runs beside the module's checks, whether it is deployed or not. Never throws. */
+async function watchCloud(
+  context: WorkerContext,
+  alerts: AlertStore,
+  module: Module,
+  signal: AbortSignal,
+): Promise<void> {
+  try {
+    if (module.cloud !== undefined) await observeHetzner(context, alerts, module.name, signal);
+  } catch (error) {
+    if (!signal.aborted) context.warn('could not check the actions at Hetzner', error);
+  }
+}
+
 /** Checks one module, unless the previous check is still running. */
 export async function askOnce(
   context: WorkerContext,
@@ -150,6 +165,7 @@ export async function askOnce(
   const lease = await acquireLeaseOn(store.redis, createKeys(store.prefix).asking(module.name), worker, LEASE_MS);
   if (lease === undefined) return;
   const signal = AbortSignal.any([stop, lease.signal]);
+  const watching = watchCloud(context, alerts, module, signal);
   try {
     await checkAndConfirm(context, alerts, { module, everyMs: monitored.everyMs }, signal);
   } catch (error) {
@@ -170,6 +186,7 @@ export async function askOnce(
     });
     if (!lacksHosts) throw error;
   } finally {
+    await watching;
     await lease.release();
   }
 }

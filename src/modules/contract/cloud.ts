@@ -59,6 +59,8 @@ export const DesiredCloud = z.object({
   servers: z.array(z.object({ host: z.string(), address: z.string() })),
   /** Names of hosts in other environments: they may be in the project, or not. */
   otherServers: z.array(z.string()).optional(),
+  /** Names of the hosts that should have delete and rebuild protection. */
+  serversWithData: z.array(z.string()).optional(),
 });
 export type DesiredCloud = z.infer<typeof DesiredCloud>;
 

@@ -132,6 +132,11 @@ export function listBalancersOf(host: string, inventory: Inventory): DesiredBala
 /** The hosts with DNS records: MinIO's. Throws ConfigError when there are none. */
 export const hostsInDns = (inventory: Inventory): Host[] => requireHosts(inventory, MINIO, 'for DNS records');
 
+const DATA_ROLES = ['db', 'redis', 'queue', 'storage', 'vectordb', 'backup', 'security', 'mail', 'orchestrator'];
+
+const hasData = ({ role, subrole }: Host): boolean =>
+  DATA_ROLES.includes(role) || (role === 'k3s' && subrole === 'master');
+
 export function describeCloud(inventory: Inventory): DesiredCloud {
   const servers = inventory.hosts.map(({ name, privateIp }) => ({ host: name, address: privateIp }));
   const otherServers = (inventory.otherHosts ?? []).map(({ name }) => name);
@@ -140,5 +145,6 @@ export function describeCloud(inventory: Inventory): DesiredCloud {
     records: listDnsRecords(hostsInDns(inventory), inventory.platform),
     servers,
     otherServers,
+    serversWithData: inventory.hosts.filter(hasData).map(({ name }) => name),
   };
 }

@@ -121,6 +121,13 @@ const ASPECTS: Check<Balancers>[] = [
       'every host in servers.tsv has a server with its name and private address; an additional server is a warning',
     isBeyondDeploy: true,
   }),
+  fromHetzner({
+    id: 'protection',
+    title: 'Servers with data are protected',
+    failure: 'A server with data is not protected',
+    criterion: 'every server with data has delete and rebuild protection at Hetzner; one without is a warning',
+    isBeyondDeploy: true,
+  }),
   {
     id: 'dns',
     title: 'DNS names of MinIO are correct',

@@ -126,7 +126,7 @@ describe('the kill switch', () => {
     const auditLog = openAuditLog(base.store);
     const types = (await auditLog.events()).map(({ body }) => body.type);
     expect(types).toEqual(['frozen', 'lock.held', 'lock.dropped', 'unfrozen']);
-    const written = await auditLog.events();
+    const written: Record<string, unknown>[] = await auditLog.events();
     expect(firstBrokenEvent(written)).toBeUndefined();
     const changed = written.with(1, { ...written[1], at: '2020-01-01T00:00:00.000Z' });
     expect(firstBrokenEvent(changed)).toBe(2);

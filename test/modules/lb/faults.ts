@@ -125,7 +125,7 @@ function ofProject(at: () => Surroundings): InjectedFault[] {
   return [
     fault(
       'an invalid token',
-      answered(['api', 'exists', ...OF_BALANCERS, 'servers', 'dns', ...SUMMARIES], 'unknown'),
+      answered(['api', 'exists', ...OF_BALANCERS, 'servers', 'protection', 'dns', ...SUMMARIES], 'unknown'),
       altered(at, () => ({ token: 'of-somebody-else' })),
     ),
     fault(
@@ -183,6 +183,14 @@ function ofProject(at: () => Surroundings): InjectedFault[] {
 /** Faults in the project that somebody else causes, and exactly the checks that must notice each. */
 export const listFaults = (at: () => Surroundings): InjectedFault[] => [
   ...ofProject(at),
+  fault(
+    'a backup host without protection',
+    { protection: 'warn' },
+    altered(
+      () => at().project.server('backup-01'),
+      () => ({ isProtected: false }),
+    ),
+  ),
   ...ofSettings(at),
   ...ofTargets(at),
 ];

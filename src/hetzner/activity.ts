@@ -1,0 +1,121 @@
+import * as z from 'zod';
+import type { ApiSession } from './client.ts';
+import { ListedAction, NamedAnswer, type Intent } from './schemas.ts';
+
+/** What was seen of a project, to tell what is new the next time. */
+export const Snapshot = z.object({
+  /** ID of the newest action of each list; 0 if it had none. */
+  newest: z.object({ servers: z.number(), firewalls: z.number() }),
+  /** `server 42` -> its name. */
+  names: z.record(z.string(), z.string()),
+});
+export type Snapshot = z.infer<typeof Snapshot>;
+
+/** The project now, and its actions since an earlier snapshot, oldest first. */
+export interface Activity {
+  snapshot: Snapshot;
+  actions: ListedAction[];
+}
+
+const PAGE_LENGTH = 50;
+
+/** The newest actions, down to the page with this ID. Without an ID only the first page. */
+async function fetchNewer(api: ApiSession, list: string, after = Infinity): Promise<ListedAction[]> {
+  const actions: ListedAction[] = [];
+  for (let page = 1; ; page += 1) {
+    const path = `/${list}/actions?sort=id:desc&per_page=${PAGE_LENGTH}&page=${page}`;
+    const found = await api.read(path, 'actions', z.array(ListedAction));
+    actions.push(...found);
+    if (found.length < PAGE_LENGTH || found.some(({ id }) => id <= after)) return actions;
+  }
+}
+
+async function readKind(api: ApiSession, kind: 'server' | 'firewall', before: Snapshot | undefined) {
+  const list = `${kind}s` as const;
+  const after = before?.newest[list];
+  const actions = await fetchNewer(api, list, after);
+  const resources = await api.list(`/${list}`, list, NamedAnswer);
+  return {
+    newest: Math.max(after ?? 0, actions[0]?.id ?? 0),
+    actions: actions.filter(({ id }) => after !== undefined && id > after),
+    names: resources.map(({ id, name }) => [`${kind} ${id}`, name] as const),
+  };
+}
+
+/** Reads what was done to servers and firewalls since `before`; nothing without it. Five requests for up to 100 servers. */
+export async function readActivity(api: ApiSession, before: Snapshot | undefined): Promise<Activity> {
+  const [servers, firewalls] = await Promise.all([readKind(api, 'server', before), readKind(api, 'firewall', before)]);
+  // An action may be on both lists, or on two pages.
+  const byId = new Map([...servers.actions, ...firewalls.actions].map((action) => [action.id, action]));
+  return {
+    snapshot: {
+      newest: { servers: servers.newest, firewalls: firewalls.newest },
+      names: Object.fromEntries([...servers.names, ...firewalls.names]),
+    },
+    actions: [...byId.values()].sort((a, b) => a.id - b.id),
+  };
+}
+
+/** The one action that an intent accounts for, if it is among these. */
+export function findIntended(
+  { server, command, after }: Intent,
+  actions: readonly ListedAction[],
+): ListedAction | undefined {
+  return actions
+    .filter(({ resources }) => resources.some(({ type, id }) => type === 'server' && id === server))
+    .find((action) => action.command === command && action.id > after);
+}
+
+const LABELS = new Map([
+  ['create_server', 'Creation of'],
+  ['delete_server', 'Deletion of'],
+  ['rebuild_server', 'Rebuild of'],
+  ['enable_rescue', 'Rescue system for'],
+  ['reset_password', 'Root password reset of'],
+  ['request_console', 'Console access to'],
+  ['start_server', 'Power-on of'],
+  ['stop_server', 'Power-off of'],
+  ['shutdown_server', 'Shutdown of'],
+  ['reboot_server', 'Reboot of'],
+  ['reset_server', 'Hard reset of'],
+  ['change_protection', 'Protection change of'],
+  ['set_firewall_rules', 'Rule change of'],
+]);
+
+/** Names of servers on which others are expected to act. */
+export interface Expected {
+  /** Those of other environments. */
+  otherServers: readonly string[];
+  /** Kubernetes moves volumes between its nodes. */
+  kubernetesNodes: readonly string[];
+}
+
+function isRoutine(command: string, name: string, { otherServers, kubernetesNodes }: Expected): boolean {
+  // Hetzner's own daily backups.
+  if (command === 'create_image' || otherServers.includes(name)) return true;
+  return ['attach_volume', 'detach_volume', 'resize_volume'].includes(command) && kubernetesNodes.includes(name);
+}
+
+/** "Rebuild of backup-01" for each action that is not routine, and for what was deleted or renamed, which needs none. */
+export function describeActivity(before: Snapshot, { snapshot, actions }: Activity, expected: Expected): string[] {
+  const names = { ...snapshot.names, ...before.names };
+  const nameOf = (key: string) => {
+    const name = names[key];
+    return name === undefined ? key : key.startsWith('firewall') ? `firewall ${name}` : name;
+  };
+  const done = actions.flatMap(({ command, resources }) => {
+    const affected = resources
+      .filter(({ type }) => type === 'server' || type === 'firewall')
+      .map(({ type, id }) => nameOf(`${type} ${id}`));
+    const targets = affected.length === 0 ? ['an unknown resource'] : affected;
+    // A new server can take any free name.
+    if (command !== 'create_server' && targets.every((name) => isRoutine(command, name, expected))) return [];
+    return `${LABELS.get(command) ?? `Action ${command} on`} ${targets.join(' and ')}`;
+  });
+  const changed = Object.entries(before.names).flatMap(([key, name]) => {
+    const now = snapshot.names[key];
+    if (now === name || expected.otherServers.includes(nameOf(key))) return [];
+    return now === undefined ? `Deletion of ${nameOf(key)}` : `Renaming of ${nameOf(key)} to ${now}`;
+  });
+  return [...new Set([...done, ...changed])];
+}
