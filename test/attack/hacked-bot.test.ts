@@ -114,7 +114,7 @@ describe('a hacked bot', () => {
     expect([status, planHash]).toEqual(['waiting-approval', run.planHash]);
   });
 
-  it("can't make the worker change other keys through a job, since no worker consumes its queues", async () => {
+  it("can't hand the worker a forged job, since no worker consumes its queues", async () => {
     const admin = new Redis(site.real.redis.url);
     const clients = String(await admin.client('LIST').finally(() => admin.disconnect()));
     const queues = [...clients.matchAll(/ name=\{keybuzz\}:([\w=]+)/g)].map(([, name = '']) => atob(name));

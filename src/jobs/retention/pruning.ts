@@ -1,3 +1,4 @@
+import { repeat } from '../../core/repeat.ts';
 import { openAlerts } from '../alerts/alerts.ts';
 import { DAY_MS } from '../run/expiry.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
@@ -21,15 +22,9 @@ export function startPruning(
     await queues.dropReports(DAY_MS);
   }
 
-  let pruning: Promise<void> | undefined;
-  const timer = setInterval(() => {
-    pruning ??= prune()
-      .catch((error: unknown) => warn('could not remove expired data', error))
-      .finally(() => (pruning = undefined));
-  }, SWEEPS_APART * sweepMs);
-  return async () => {
-    clearInterval(timer);
+  const stopRepeating = repeat(SWEEPS_APART * sweepMs, prune, (error) => warn('could not remove expired data', error));
+  return () => {
     stop.abort();
-    await pruning;
+    return stopRepeating();
   };
 }

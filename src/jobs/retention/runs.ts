@@ -7,8 +7,9 @@ import { compressLog, readEntries } from '../store/log-entries.ts';
 import { withRedisErrors } from '../store/redis.ts';
 import { firstBrokenEvent, parseWritten } from '../store/verify-chain.ts';
 
-/** KEYS: log, output, message refs, outbox, runs, runs of its verb and module. ARGV: run id. */
+/** KEYS: log, output, message refs, outbox, runs, runs of its verb and module, first run. ARGV: run id. */
 const DELETE = `
+redis.call('SET', KEYS[7], redis.call('ZRANGE', KEYS[5], 0, 0)[1] or ARGV[1], 'NX')
 redis.call('HDEL', KEYS[4], ARGV[1])
 redis.call('DEL', KEYS[1], KEYS[2], KEYS[3])
 redis.call('ZREM', KEYS[5], ARGV[1])
@@ -17,7 +18,8 @@ redis.call('ZREM', KEYS[6], ARGV[1])`;
 async function deleteRun({ redis, prefix }: LogStore, runId: string, { verb, module }: Plan): Promise<void> {
   const keys = createKeys(prefix);
   const own = [keys.log(runId), keys.output(runId), keys.messageRefs(runId)];
-  await withRedisErrors(redis.eval(DELETE, 6, ...own, keys.outbox, keys.runs, keys.runsByCommand(verb, module), runId));
+  const shared = [keys.outbox, keys.runs, keys.runsByCommand(verb, module), keys.firstRun];
+  await withRedisErrors(redis.eval(DELETE, 7, ...own, ...shared, runId));
 }
 
 /** Deletes or compresses a run; only its own log decides which. Returns when (epoch ms) it is due again, if ever. */

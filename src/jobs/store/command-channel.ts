@@ -5,8 +5,8 @@ import { createKeys } from './keys.ts';
 import { openBlockingRedis, openRedis, withRedisErrors } from './redis.ts';
 import type { Closer } from './types.ts';
 
-// Requests go through a plain list, and replies through Pub/Sub. A worker must not consume a BullMQ queue that the bot
-// can write: a job names other keys, such as its parent's, and BullMQ changes them with the worker's rights.
+// Requests go through a plain list, and replies through Pub/Sub. Not through BullMQ: its scripts take the names of
+// other keys from a job, which the bot could forge, and would run with the worker's rights.
 
 /** How often a worker reports that it is still working on a request. */
 const WORKING_EVERY_MS = 1000;

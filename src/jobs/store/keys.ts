@@ -4,6 +4,8 @@ export interface Keys {
   log(runId: string): string;
   /** Sorted set of run ids by request time (epoch ms). */
   runs: string;
+  /** String: the ID of the very first run, once any has expired. Backups tell an emptied Redis by it. */
+  firstRun: string;
   /** Sorted set of the ids of one verb's runs on one module, by request time (epoch ms). */
   runsByCommand(verb: string, module: string): string;
   /** Sorted set of unfinished run ids by the time (epoch ms) from which the sweep looks after them. */
@@ -106,6 +108,7 @@ export function createKeys(prefix: string): Keys {
   return {
     log: (runId) => at('run', runId, 'log'),
     runs: at('runs'),
+    firstRun: at('first-run'),
     runsByCommand: (verb, module) => at('runs', verb, module),
     open: at('open'),
     outbox: at('outbox'),

@@ -51,7 +51,8 @@ describe('a read-only run', () => {
       await time.passDays(29.9);
       expect(await readEvents(time.store, run)).toHaveLength(2);
       await time.passDays(0.2);
-      expect([await listKeys(), await listFaults()]).toEqual([[time.keys.auditLog], []]);
+      expect([(await listKeys()).sort(), await listFaults()]).toEqual([[time.keys.auditLog, time.keys.firstRun], []]);
+      expect(await time.store.redis.get(time.keys.firstRun)).toBe(run);
     },
   );
 

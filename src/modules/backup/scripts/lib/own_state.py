@@ -70,7 +70,8 @@ def save_redis(path):
     database, prefix = rest or "0", os.getenv("KEYBUZZ_REDIS_PREFIX") or "keybuzz"
     options = [*address, "-n", database, *(["--user", unquote(user)] if user else [])]
     call_redis(password, 1800, *options, "--rdb", path)
-    first = call_redis(password, 10, *options, "zrange", f"{{{prefix}}}:runs", "0", "0").strip()
+    oldest = call_redis(password, 10, *options, "zrange", f"{{{prefix}}}:runs", "0", "0").strip()
+    first = call_redis(password, 10, *options, "get", f"{{{prefix}}}:first-run").strip() or oldest
     if not first:
         raise BackupError("KeyBuzz's Redis has no runs.", "If it has lost its data, type `restore keybuzz`.")
     keys = re.search(r"(\d+) keys read", run("redis-check-rdb", path))
