@@ -44,3 +44,28 @@ describe('the service that a drill or a failover stops', () => {
     },
   );
 });
+
+describe("an ordinary user's process", () => {
+  const host = `
+    ss() { echo 'LISTEN 0 1 *:6379 *:* users:(("a",pid=1 2",pid=9000001,fd=4),("redis",pid=9000002,fd=4))'; }
+    find_cgroup() { if [[ $1 == 9000001 ]]; then CGROUP=login; else CGROUP=/system.slice/redis.service; fi; }
+    pgrep() { echo 9000001; }
+    docker_runs() { false; }`;
+  const run = (body: string) =>
+    runShell(`${host}\n${body}`, {
+      needs: ['lib.sh', 'services.sh', 'mariadb/mariadb.sh'],
+      inputs: { DATABASE: 'shop' },
+    });
+
+  it('is not the service of its port, whatever it is named', async () => {
+    expect((await run('list_listeners 6379')).output).toBe('redis 9000002\n');
+  });
+
+  it('still keeps a deploy from using that port', async () => {
+    expect((await run('require_port 6379 redis.service')).facts.reason).toContain('(PID 9000001)');
+  });
+
+  it('is not taken for a copy of MariaDB', async () => {
+    expect((await run('is_copying || echo no')).output).toBe('no\n');
+  });
+});

@@ -66,7 +66,7 @@ ensure_timeouts() {
 
 # is_upgraded: after a copy (SST), Debian's start script runs mariadb-upgrade in the background. That alters the tables of users,
 # and deadlocks with a CREATE USER that Galera applies at the same moment.
-is_upgraded() { ! pgrep --exact debian-start >/dev/null; }
+is_upgraded() { ! process_runs --exact debian-start; }
 
 main() {
   local action

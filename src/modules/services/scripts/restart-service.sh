@@ -55,7 +55,7 @@ main() {
   if [[ $RUNTIME == systemd && $(systemctl show -p ExecStart "$SERVICE") =~ docker\ run(\ .*)?\ (-d|--detach)\  ]]; then
     refuse "$SERVICE starts a container that it doesn't supervise." "Restart the container by its own name."
   fi
-  ports=${listed##* }
+  ports=$(cut -d ' ' -f 7 <<<"$listed")
   if service_is_down; then action=start; else fact_if_set interrupts "$ports"; fi
   if ! applying; then report_starting_node; fi
   change service "$SERVICE" "$action"

@@ -13,7 +13,8 @@ list_sockets() {
     }
     {
       port = $5; sub(/.*:/, "", port); own = address($5); program = "kernel"; pid = 0
-      if (split($0, part, "\"") > 2) { program = part[2]; pid = substr(part[3], 6) + 0 }
+      if (split($0, part, "\"") > 2) program = part[2]
+      if (match($0, /",pid=[0-9]+,fd=[0-9]+\)/)) pid = substr($0, RSTART + 6) + 0
       if (own ~ /^(127\.|::1$)/ || $5 ~ /%lo:/) next
       # UFW lets in the replies to DHCP, DNS, NTP and syslog clients. Port 5355 is LLMNR, which comes with our own resolver.
       if ($1 == "udp" && (port == 68 || port == 546)) next

@@ -1,5 +1,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this file
+# needs: preflight.sh
+#
 # Purpose: query MariaDB, and find which Galera nodes run and a stopped node's position.
 
 MARIADB_PORT=3306
@@ -172,7 +174,7 @@ read_position() {
 is_restoring() { [[ $(stat -Lc %a -- "$1" 2>/dev/null) == 0 ]]; }
 
 # is_copying: this node sends or receives a full copy (SST). The process of its script is named bash.
-is_copying() { pgrep -f '^([^ ]*sh )?[^ ]*/wsrep_sst_' >/dev/null; }
+is_copying() { process_runs -f '^([^ ]*sh )?[^ ]*/wsrep_sst_'; }
 
 # is_repairable <data directory>: it is certain to be that of the service, which is a container or the package's unit.
 is_repairable() {

@@ -10,14 +10,13 @@ LOOP_RESTARTS=3 LOOP_SECONDS=60
 declare -A PORTS=() IMAGES=()
 
 read_ports() {
-  local address rest line port name
+  local address rest port name
   while read -r _ _ _ address rest; do
-    if [[ ! $rest =~ pid=([0-9]+) ]]; then continue; fi
-    while read -r line; do
-      if [[ $line =~ ^0::.*/docker[-/]([0-9a-f]{64}) || $line =~ ^0::.*/([^/]+\.service)$ ]]; then
-        PORTS[${BASH_REMATCH[1]}]+=",${address##*:}"
-      fi
-    done 2>/dev/null <"/proc/${BASH_REMATCH[1]}/cgroup" || true
+    if [[ ! $rest =~ $SOCKET_PROCESS ]]; then continue; fi
+    find_cgroup "${BASH_REMATCH[2]}"
+    if [[ $CGROUP =~ /docker[-/]([0-9a-f]{64}) || $CGROUP =~ $UNIT_CGROUP ]]; then
+      PORTS[${BASH_REMATCH[1]}]+=",${address##*:}"
+    fi
   done <<<"$1"
   # These are the published ports of its containers.
   PORTS[docker.service]=''
@@ -32,7 +31,7 @@ inspect_all() {
   # Exit code 1: one of them was removed meanwhile.
   # shellcheck disable=SC2086 # a list of IDs
   ask_docker container inspect --format '{{.Id}} {{slice .Name 1}} {{.State.Status}} {{.RestartCount}} {{.Config.Image}}
-    {{- ""}} {{.HostConfig.RestartPolicy.Name}}:{{.State.ExitCode}} {{.State.StartedAt}} {{.State.FinishedAt}}
+    {{- ""}} {{.HostConfig.RestartPolicy.Name}}:{{.State.ExitCode}} {{.State.StartedAt}} {{.State.FinishedAt}} {{.HostConfig.AutoRemove}}
     {{- ""}} {{range .HostConfig.PortBindings}}{{range .}},{{.HostPort}}{{end}}{{end}}' $ids || (($? == 1))
 }
 
@@ -55,13 +54,13 @@ is_looping() {
 has_containers() { compgen -G '/var/lib/docker/containers/*' >/dev/null; }
 
 print_containers() {
-  local all clients id name state restarts image policy started finished ports age
+  local all clients id name state restarts image policy started finished is_temporary ports age
   if ! all=$(inspect_all); then
     if has_containers; then printf 'docker.service systemd failed 0 0 - -\n'; fi
     return 0
   fi
-  clients=$(pgrep -af '^[^ ]*docker (run|start) ' || true)
-  while read -r id name state restarts image policy started finished ports; do
+  clients=$(pgrep --uid 0 -af '^[^ ]*docker (run|start) ' || true)
+  while read -r id name state restarts image policy started finished is_temporary ports; do
     if [[ -z $id ]]; then continue; fi
     ports+=${PORTS[$id]:-}${PORTS[$name]:-} age=0
     if [[ $clients == *"$name"* ]] && use_container "$name" && [[ $RUNTIME == systemd ]]; then
@@ -75,11 +74,11 @@ print_containers() {
       created/*) state=stopped ;;
       *) state=stopped age=$(seconds_since_date "$finished" || printf 0) ;;
     esac
-    printf '%s\n' "$name docker $state $restarts $age $image ${ports:--}"
+    printf '%s\n' "$name docker $state $restarts $age $image ${ports:--} $is_temporary"
   done <<<"$all"
 }
 
-# unit_states: prints `<unit> <state> <restarts> <seconds in that state>` of each, but Docker's and those of our own runs.
+# unit_states: prints `<unit> <state> <restarts> <seconds in that state> <is temporary>` of each, but Docker's and those of our own runs.
 unit_states() {
   local uptime
   read -r uptime _ </proc/uptime
@@ -97,21 +96,22 @@ unit_states() {
       else if (p["ActiveState"] == "inactive") state = is_daemon && (is_due || p["ExecMainStartTimestampMonotonic"] > 0) ? "stopped" : "exited"
       else if (p["SubState"] ~ /^auto-restart/ || (p["NRestarts"] >= restarts && age < seconds)) state = "restarting"
       else state = "running"
-      printf "%s %s %d %d\n", p["Id"], state, p["NRestarts"], age
+      is_temporary = p["UnitFileState"] == "transient" || p["TriggeredBy"] != "" ? "true" : "false"
+      printf "%s %s %d %d %s\n", p["Id"], state, p["NRestarts"], age, is_temporary
     }'
 }
 
-# list_services: prints `<name> <runtime> <state> <restarts> <seconds since it stopped> <image|-> <,port...|->` of each
-# container, and of each unit that listens, runs a container, or should run and doesn't. Call it in a subshell.
+# list_services: prints `<name> <runtime> <state> <restarts> <seconds since it stopped> <image|-> <,port...|-> <is temporary>`
+# of each container, and of each unit that listens, runs a container, or should run and doesn't. Call it in a subshell.
 list_services() {
-  local sockets units name state restarts age
+  local sockets units name state restarts age is_temporary
   sockets=$(ss -Hltnp)
   read_ports "$sockets"
   print_containers
   units=$(unit_states)
-  while read -r name state restarts age; do
+  while read -r name state restarts age is_temporary; do
     if [[ $state =~ ^(running|exited)$ && -z ${PORTS[$name]:-}${IMAGES[$name]:-} ]]; then continue; fi
-    printf '%s\n' "$name systemd $state $restarts $age ${IMAGES[$name]:--} ${PORTS[$name]:--}"
+    printf '%s\n' "$name systemd $state $restarts $age ${IMAGES[$name]:--} ${PORTS[$name]:--} $is_temporary"
   done <<<"$units"
 }
 

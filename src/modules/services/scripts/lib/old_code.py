@@ -13,7 +13,7 @@ REPLACED = re.compile(r"/((usr|lib\w*|s?bin|opt)/.*)? \(deleted\)")
 # A restart would cut the host off from the network, or its services from each other.
 NEEDS_REBOOT = re.compile(r"(dbus|dbus-broker|networking|.*ifup@.*|dhcpcd.*|systemd-networkd|NetworkManager)\.service")
 # They end with a login, such as our own.
-LOGINS = re.compile(r"sshd.*|systemd|\(sd-pam\)|login|sudo|su|(ba|da|z)?sh|timeout|sleep|tail")
+LOGINS = re.compile(r"sshd.*|systemd|\(sd-pam\)|login|sudo|su|(ba|da|z)?sh|timeout|sleep|tail|keybuzz-frames")
 PROPERTIES = (
     "Id,Type,LoadState,SubState,Transient,RefuseManualStop,FragmentPath,KillMode,InactiveExitTimestampMonotonic"
 )
@@ -27,6 +27,7 @@ class Process(NamedTuple):
     started: float
     command: str
     code: set[str]
+    is_root: bool
 
 
 def read(path):
@@ -54,6 +55,7 @@ def read_process(pid):
         int(fields.split()[19]) / os.sysconf("SC_CLK_TCK"),
         read(f"/proc/{pid}/cmdline"),
         {*code, os.readlink(f"/proc/{pid}/exe")},
+        "\nUid:\t0\t" in read(f"/proc/{pid}/status"),
     )
 
 
@@ -109,7 +111,7 @@ def choose_remedy(process, unit):
     """Returns the line for a process with old code; None if it will end by itself."""
     if process.pid == 1:
         return "restart systemd"
-    if process.name == "containerd-shim":
+    if process.name == "containerd-shim" and process.is_root:
         # A shim lives as long as its container, and a drain leaves some pods running.
         return "restart containerd.service" if "\0moby\0" in process.command else "reboot containerd"
     if unit and NEEDS_REBOOT.fullmatch(process.unit):

@@ -18,7 +18,7 @@ RUNNING=''
 read_running() { RUNNING=$(list_services | awk '$3 == "running"'); }
 
 # ports_of <service>: prints `,port...`.
-ports_of() { awk -v name="$1" '$1 == name { printf "%s", $NF }' <<<"$RUNNING"; }
+ports_of() { awk -v name="$1" '$1 == name { printf "%s", $7 }' <<<"$RUNNING"; }
 
 # Prints the running containers, oldest first; for one that a unit runs, the unit.
 list_running_containers() { awk 'NF && $6 != "-" { print $1 }' <<<"$RUNNING" | tac; }

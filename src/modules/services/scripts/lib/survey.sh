@@ -75,7 +75,7 @@ add_restart() {
 # find_node: sets TO_RESTART to the services on NODE_PORTS.
 find_node() {
   local name ports port
-  while read -r name _ _ _ _ _ ports; do
+  while read -r name _ _ _ _ _ ports _; do
     for port in "${NODE_PORTS[@]%%:*}"; do
       if [[ $ports, == *",$port,"* && $name != containerd.service ]]; then add_restart "$name"; fi
     done

@@ -17,14 +17,57 @@ require_host() {
   fi
 }
 
-# list_listeners <port>: prints `<program> <pid>` of each process that listens on the TCP port, one a line.
+# A process in the output of ss. It chooses its own name, such as `a",pid=1`, but ss ends that before a `)`.
+SOCKET_PROCESS='\("([^)]*)",pid=([0-9]+),fd=[0-9]+\)'
+
+# find_cgroup <pid>: sets CGROUP to its control group, without what a unit or container has named below its own. It is `login`
+# for what somebody has started in a session, as a user's unit or with cron, and empty when the process has ended.
+find_cgroup() {
+  local line login='' no_login=''
+  CGROUP=''
+  {
+    while read -r line; do
+      if [[ $line == 0::* ]]; then CGROUP=${line#0::}; fi
+    done <"/proc/$1/cgroup" || true
+    read -r login <"/proc/$1/loginuid" || true
+    read -r no_login </proc/1/loginuid || true
+  } 2>/dev/null
+  CGROUP=${CGROUP/.service\/*/.service}
+  CGROUP=${CGROUP/.scope\/*/.scope}
+  if [[ $CGROUP == /user.slice/* || ${login:-$no_login} != "$no_login" ]]; then CGROUP=login; fi
+}
+
+# read_cgroup <pid>: prints the same.
+read_cgroup() {
+  find_cgroup "$1"
+  printf '%s' "$CGROUP"
+}
+
+# is_of_user <pid>: an ordinary user has started it, so neither its name nor its port says what it is.
+is_of_user() {
+  find_cgroup "$1"
+  [[ $CGROUP == login ]] && ! grep -qs "^Uid:.$UID\b" "/proc/$1/status"
+}
+
+# process_runs <argument of pgrep>...: succeeds when a process matches that is not an ordinary user's.
+process_runs() {
+  local pid
+  for pid in $(pgrep "$@"); do
+    if ! is_of_user "$pid"; then return 0; fi
+  done
+  return 1
+}
+
+# list_listeners <port> [--all]: prints `<program> <pid>` of each process that listens on the TCP port, one a line; those of
+# ordinary users only with --all.
 list_listeners() {
-  local line seen='' process='\("([^"]+)",pid=([0-9]+)'
+  local line program pid seen=''
   while read -r line; do
-    while [[ $line =~ $process ]]; do
-      line=${line#*"${BASH_REMATCH[0]}"}
-      if [[ $seen != *"|${BASH_REMATCH[2]}|"* ]]; then printf '%s %s\n' "${BASH_REMATCH[1]}" "${BASH_REMATCH[2]}"; fi
-      seen+="|${BASH_REMATCH[2]}|"
+    while [[ $line =~ $SOCKET_PROCESS ]]; do
+      line=${line#*"${BASH_REMATCH[0]}"} program=${BASH_REMATCH[1]//[[:space:]]/_} pid=${BASH_REMATCH[2]}
+      if [[ $seen == *"|$pid|"* ]]; then continue; fi
+      seen+="|$pid|"
+      if [[ ${2:-} == --all ]] || ! is_of_user "$pid"; then printf '%s %s\n' "${program:--}" "$pid"; fi
     done
   done < <(ss -Hltnp "sport = :$1")
 }

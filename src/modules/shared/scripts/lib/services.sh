@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# needs: containers.sh
+# needs: preflight.sh containers.sh
 #
 # Purpose: find the service behind a port, a systemd unit or a Docker container, whoever started it; stop it, start it, and
 #          run its clients. The service_* functions act on the one that was found last.
@@ -12,15 +12,12 @@ STAY_STOPPED=zz-keybuzz-drill.conf
 RUNTIME_UNITS=/run/systemd/system
 # Docker's default of 10 s would kill a database that is shutting down.
 CONTAINER_STOP_SECONDS=300
-# A user can name a control group of their own, and systemctl would take `-H….service` as an option and `*.service` as a pattern.
+# systemctl would take `-H….service` as an option and `*.service` as a pattern.
 UNIT_CGROUP='/([A-Za-z0-9_][A-Za-z0-9_:.@\-]*\.service)$'
 
 # RUNTIME is systemd, docker or kubernetes; SERVICE is the name of the unit or container. CONTAINER is where its programs
 # are: a unit has one too if it runs `docker run`.
 RUNTIME='' SERVICE='' CONTAINER=''
-
-# read_cgroup <pid>: prints its control group; nothing when the process has ended.
-read_cgroup() { sed -n 's/^0:://p' "/proc/$1/cgroup" 2>/dev/null || true; }
 
 # use_container <ID or name>: makes it the service; or the unit that runs it, which would undo a `docker stop`.
 use_container() {
@@ -30,7 +27,7 @@ use_container() {
   RUNTIME=docker SERVICE=$CONTAINER
   # No `docker run` owns a detached container, though a failing unit may try one every few seconds.
   if [[ $(inspect_container "$1" '{{.Config.AttachStdout}}') != false ]]; then client+='|run .*--name[= ]'; fi
-  for pid in $(pgrep -f "^[^ ]*docker ($client)$CONTAINER( |\$)"); do
+  for pid in $(pgrep --uid 0 -f "^[^ ]*docker ($client)$CONTAINER( |\$)"); do
     if [[ $(read_cgroup "$pid") =~ $UNIT_CGROUP ]]; then RUNTIME=systemd SERVICE=${BASH_REMATCH[1]}; fi
   done
 }
@@ -195,7 +192,7 @@ require_stoppable() {
 require_service() {
   local program=''
   if ! find_listener "$1"; then
-    read -r program _ < <(list_listeners "$1") || true
+    read -r program _ < <(list_listeners "$1" --all) || true
     refuse "No systemd unit or Docker container is running on port $1 (found: ${program:-nothing})." "Run the service as one first."
   fi
   require_stoppable
@@ -238,7 +235,7 @@ require_port() {
       refuse_run "Port $1 is in use by the container $CONTAINER." "Adopt the module, instead of deploying it."
     fi
     refuse_run "Port $1 is in use by $program (PID $pid), not by $2." "Adopt the module if that is its service. Otherwise free the port."
-  done < <(list_listeners "$1")
+  done < <(list_listeners "$1" --all)
   if $is_free; then refuse_containers "$1" "${2%%[-.]*}"; fi
 }
 

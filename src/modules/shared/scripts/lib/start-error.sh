@@ -19,7 +19,7 @@ has_failed() {
   if [[ $unit == *SubState=@(start|running|condition|auto-restart)* && $unit != *'NRestarts=0 '* ]]; then
     # During the next attempt, only the journal knows how the last one ended. 9 and 15 are signals.
     [[ $(journalctl --quiet --boot --lines 1 --output cat --output-fields EXIT_STATUS "UNIT=$SERVICE" \
-      "MESSAGE_ID=$PROCESS_EXIT_MESSAGE" COMMAND=ExecStart) != @(''|0|9|15|137|143) ]]
+      "MESSAGE_ID=$PROCESS_EXIT_MESSAGE" COMMAND=ExecStart _PID=1) != @(''|0|9|15|137|143) ]]
   else
     [[ $unit == *Result=@(exit-code|core-dump|protocol)* && $unit != *ExecMainStatus=@(137|143)* ]]
   fi
