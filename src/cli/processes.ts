@@ -138,6 +138,7 @@ export async function runWorker(): Promise<number> {
       installationFile: join(credentialsDirectory, `${prefix}.installation-id`),
       modules: MODULES,
       assemble: assembleScript,
+      secrets: secretsIn(config),
       ssh: {
         keyFile: ssh.key.kind === 'file' ? ssh.key.file : undefined,
         agentSocket: ssh.key.kind === 'agent' ? ssh.key.socket : undefined,

@@ -8,7 +8,7 @@ import { text as readText } from 'node:stream/consumers';
 import { setTimeout as delay } from 'node:timers/promises';
 import PQueue from 'p-queue';
 import { KeybuzzError } from '../core/errors.ts';
-import { redactPasswords } from '../core/secret.ts';
+import { redactText } from '../core/secret-shapes.ts';
 import { safeText } from '../core/text.ts';
 import type { Platform } from '../inventory/index.ts';
 
@@ -60,7 +60,7 @@ function findComplaint(stderr: string): string {
   const lines = stderr.split('\n').map((line) => line.trim());
   const remote = lines.flatMap((line) => /^remote: +(?:error: )?(.+)/.exec(line)?.[1] ?? []);
   const complaint = remote.join(' ') || (lines.find((line) => !/^(?:$|To |hint:|warning:)/i.test(line)) ?? '');
-  return redactPasswords(safeText(complaint.replace(/^fatal: |\.$/g, ''))).slice(0, 300);
+  return redactText(safeText(complaint.replace(/^fatal: |\.$/g, ''))).slice(0, 300);
 }
 
 async function runGit(directory: string, args: string[], failure = { what: 'Git failed', fix: '' }): Promise<string> {

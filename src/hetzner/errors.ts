@@ -1,4 +1,5 @@
 import { ExternalError } from '../core/errors.ts';
+import { redactText } from '../core/secret-shapes.ts';
 
 interface Refusal {
   /** HTTP status; 0 without a response. */
@@ -19,11 +20,14 @@ export class HetznerError extends ExternalError {
 
   constructor(message: string, parts: Refusal & { fix: string; cause?: unknown }) {
     const id = parts.correlationId === '' ? '' : `, correlation id ${parts.correlationId}`;
-    super(`${message} (${parts.request}${parts.status === 0 ? '' : `: ${parts.status} ${parts.reason}`}${id}).`, {
-      code: 'KEYBUZZ_HETZNER',
-      fix: parts.fix,
-      cause: parts.cause,
-    });
+    super(
+      `${redactText(message)} (${parts.request}${parts.status === 0 ? '' : `: ${parts.status} ${parts.reason}`}${id}).`,
+      {
+        code: 'KEYBUZZ_HETZNER',
+        fix: parts.fix,
+        cause: parts.cause,
+      },
+    );
     this.status = parts.status;
     this.reason = parts.reason;
     this.correlationId = parts.correlationId;

@@ -46,6 +46,8 @@ export interface WorkerSettings extends Pick<WorkerContext, 'trace' | 'findLostR
   credentialsDirectory: string;
   /** Holds the installation ID. Left out: a loss of Redis's data is only noticed while this worker runs. */
   installationFile?: string;
+  /** Those of its configuration, which are redacted in what hosts print. */
+  secrets?: readonly Secret[];
   /** Has the credentials files of the running fleet, for `adopt`. */
   importDirectory?: string;
   /** Without a token nothing at Hetzner is read or changed. */
@@ -168,6 +170,7 @@ export async function startWorker(settings: WorkerSettings): Promise<StartedWork
     assemble: settings.assemble,
     credentials,
     hetzner: openProject(settings.hcloud, base.store),
+    secrets: settings.secrets,
     git: settings.inventory.platform.git && openRepository(settings.inventory.platform.git),
     knownHostsFile: settings.knownHostsFile,
     userKnownHostsFile: settings.userKnownHostsFile,

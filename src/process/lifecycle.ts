@@ -1,4 +1,5 @@
 import { pino, type Logger as Log } from 'pino';
+import { redactText } from '../core/secret-shapes.ts';
 import { Secret, type Redact } from '../core/secret.ts';
 import { printableJson } from '../core/text.ts';
 
@@ -24,9 +25,15 @@ export function secretsIn(config: unknown): Secret[] {
   return typeof config === 'object' && config !== null ? Object.values(config).flatMap(secretsIn) : [];
 }
 
+/** Errors quote other programs. Each string is redacted on its own, so that the line stays JSON. */
+function redactStrings(line: string, redact: Redact): string {
+  const redactValue = (_key: string, value: unknown) => (typeof value === 'string' ? redactText(redact(value)) : value);
+  return `${JSON.stringify(JSON.parse(line), redactValue)}\n`;
+}
+
 /** Logs JSON lines to stdout. Secrets are redacted last, from the complete line. */
 export function openLog(options: { role: string; level: string; redact: Redact }): Log {
-  const write = (line: string) => void process.stdout.write(printableJson(options.redact(line)));
+  const write = (line: string) => void process.stdout.write(printableJson(redactStrings(line, options.redact)));
   return pino({ level: options.level, base: { role: options.role, pid: process.pid } }, { write });
 }
 

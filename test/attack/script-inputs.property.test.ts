@@ -43,10 +43,10 @@ describe('any input of a script', () => {
             secrets: [],
             timeoutSeconds: 60,
           };
-          const { command, stdin, marker } = buildRead(request);
+          const { command, stdin } = buildRead(request);
           const ran = bash(['-c', `cd ${quote(directory)} && ${command}`], stdin);
           expect(ran).toMatchObject({ code: 0, stderr: '' });
-          expect(ran.stdout.replace(marker, '').split('\0').slice(0, -1)).toEqual(words);
+          expect(ran.stdout.split('\0').slice(0, -1)).toEqual(words);
           expect(readdirSync(directory)).toEqual([]);
         }),
         batched('script arguments'),
@@ -94,8 +94,8 @@ describe('any input of a script', () => {
             mode: 'read' as const,
             timeoutSeconds: 9,
           };
-          const { command, stdin, marker } = buildRead({ ...read, secrets: [secret] });
-          expect(bash(['-c', command], stdin).stdout).toBe(marker + value);
+          const { command, stdin } = buildRead({ ...read, secrets: [secret] });
+          expect(bash(['-c', command], stdin).stdout).toBe(value);
           expect(command).not.toContain('PROBE_TOKEN');
         }),
         batched('detached arguments'),

@@ -1,6 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
 import { slackMessage } from '../../src/bot/views/slack-message.ts';
-import { redactPasswords } from '../../src/core/secret.ts';
 import type { HostState } from '../../src/jobs/run/state.ts';
 import { MODULES } from '../../src/modules/index.ts';
 import { hostServices } from '../../src/modules/services/index.ts';
@@ -44,29 +43,5 @@ describe('the services of all hosts', () => {
       latestResults: [{ module: 'services', at: now, results: checks, unreachable: [], problem: '' }],
     });
     expect(modules).toMatchObject([{ title: 'Hosts', state: 'degraded', cause: 'vault keeps restarting on vault-01' }]);
-  });
-});
-
-describe('a line of a log', () => {
-  it.each([
-    'DB_PASSWORD=hunter2',
-    '{"token": "a hunter2"}',
-    'redis-server --requirepass hunter2',
-    'Unseal Key 1: hunter2',
-    'amqp://app:hunter2@queue/',
-    "ALTER ROLE a PASSWORD 'hunter2'",
-    'Authorization: Basic hunter2',
-    'x --db-password hunter2',
-    '{"secretKey":"hunter2"} SECRET_KEY_BASE=hunter2 wsrep_sst_auth=u:hunter2',
-    'Cookie: a=1; session=hunter2 postgres://u:a/hunter2@h/db',
-  ])('loses its password: %s', (line) => {
-    const clean = redactPasswords(line);
-    expect(clean).not.toContain('hunter2');
-    expect(redactPasswords(clean)).toBe(clean);
-  });
-
-  it('keeps what only speaks of one', () => {
-    const line = 'password authentication failed for user "app" at http://10.0.0.1:8008/';
-    expect(redactPasswords(line)).toBe(line);
   });
 });

@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process';
+import { unframe } from './protocol/unframe.ts';
 
 /** Runs bash with this stdin; `env` is added to our own environment. */
 export function bash(
@@ -9,8 +10,7 @@ export function bash(
   const ran = spawnSync('bash', args, {
     input: stdin,
     env: { ...process.env, ...env },
-    encoding: 'utf8',
     maxBuffer: 1 << 28,
   });
-  return { code: ran.status, stdout: ran.stdout, stderr: ran.stderr };
+  return { code: ran.status, stdout: unframe(ran.stdout), stderr: ran.stderr.toString() };
 }

@@ -1,5 +1,5 @@
 import { formatDuration } from '../../core/text.ts';
-import { createRedact } from '../../core/secret.ts';
+import { redactTokens } from '../../core/secret-shapes.ts';
 import type { Engine, RunState } from '../../jobs/index.ts';
 import { plainText } from '../../presenters/message/rich-text.ts';
 import { readableOutput } from '../../presenters/run/output.ts';
@@ -15,8 +15,6 @@ export interface TextFile {
   name: string;
   read: (engine: Pick<Engine, 'output'>) => Promise<string>;
 }
-
-const redactTokens = createRedact();
 
 /** Removes control characters and tokens; a lone carriage return becomes a line break. */
 function clean(text: string): string {

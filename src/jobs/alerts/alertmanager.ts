@@ -1,5 +1,6 @@
 import * as z from 'zod';
 import { CommandError } from '../../core/errors.ts';
+import { redactText } from '../../core/secret-shapes.ts';
 import type { Secret } from '../../core/secret.ts';
 import { WebhookRefusal, type Webhook } from '../../process/webhook.ts';
 import type { Alerts } from './alerts.ts';
@@ -15,7 +16,7 @@ import {
   TOTP_SUBJECT,
 } from './state.ts';
 
-const text = (charsMax: number) => z.string().transform((value) => value.slice(0, charsMax));
+const text = (charsMax: number) => z.string().transform((value) => redactText(value).slice(0, charsMax));
 const labels = z.record(z.string().max(200), text(500)).default({});
 
 /** What Alertmanager posts (webhook_config, version 4), as far as we read it. */

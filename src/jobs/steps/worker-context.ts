@@ -1,6 +1,6 @@
 import { ConfigError, DefectError } from '../../core/errors.ts';
 import { sha256 } from '../../core/hash.ts';
-import { createRedact, deriveSecret, redactPasswords, Secret, type Redact } from '../../core/secret.ts';
+import { createRedact, deriveSecret, Secret, type Redact } from '../../core/secret.ts';
 import type { Repository } from '../../git/repository.ts';
 import type { Hetzner } from '../../hetzner/index.ts';
 import { hostNamed, type Inventory } from '../../inventory/index.ts';
@@ -27,6 +27,8 @@ export interface WorkerContext {
   modules: readonly Module[];
   assemble: (script: string) => AssembledScript;
   credentials: Credentials;
+  /** The worker's own, to redact them. */
+  secrets?: readonly Secret[] | undefined;
   /** Undefined: the worker has no token. */
   hetzner?: Hetzner | undefined;
   /** Undefined: platform.yaml has no apps.git. */
@@ -154,8 +156,8 @@ function missingCredential(
   });
 }
 
-/** Not a fact in JSON, which would break: the image `session:1.2` looks like a password. Scripts put no logs into one. */
-const TEXT_LINE = /(?<![^\n])(?!::fact \S+ \{")[^\n]+/g;
+/** A shorter secret of the worker may be a word that scripts report, such as `redis-01`. It is only redacted in logs. */
+const UNIQUE_LENGTH_MIN = 16;
 
 /**
  * Loads what a script needs on one host. It gets only the credentials that it names; one with `?` is empty if the module's
@@ -183,10 +185,12 @@ export async function loadScriptCall(
   const isHidden = ({ name }: Secret) => !module.credentials.some((spec) => spec.name === name && spec.isName);
   // For `redact` in lib.sh.
   const inputs = { ...step.inputs, SECRET_NAMES: secrets.filter(isHidden).map(({ name }) => name) };
+  const own = context.secrets ?? [];
   if (step.redactsAll === true) {
-    const redact = createRedact(await context.credentials.loadAll(context.modules.flatMap((one) => one.credentials)));
-    return { script, inputs, secrets, redact: (text) => redact(text).replace(TEXT_LINE, redactPasswords) };
+    const all = await context.credentials.loadAll(context.modules.flatMap((one) => one.credentials));
+    return { script, inputs, secrets, redact: createRedact([...all, ...own]) };
   }
   const derived = step.secretScope === undefined ? [] : secrets;
-  return { script, inputs, secrets, redact: createRedact([...known.values(), ...derived].filter(isHidden)) };
+  const unique = own.filter((secret) => secret.reveal().length >= UNIQUE_LENGTH_MIN);
+  return { script, inputs, secrets, redact: createRedact([...known.values(), ...derived, ...unique].filter(isHidden)) };
 }

@@ -1,6 +1,8 @@
 import { HostError } from '../../core/errors.ts';
+import { redactText } from '../../core/secret-shapes.ts';
 import type { Redact } from '../../core/secret.ts';
 import { safeText } from '../../core/text.ts';
+import { createFrameReader, FRAMED } from '../protocol/frames.ts';
 import type { SshTarget } from '../protocol/target.ts';
 import type { Transport } from '../protocol/transport.ts';
 import type { ExecEnd, ExecRequest } from './channel.ts';
@@ -28,24 +30,29 @@ const PASSWORD_EXPIRED = 'Password change required';
  * marker is `not-started`, whatever its exit code. Throws like `SshPool.exec`.
  */
 export async function execScript(pool: SshPool, target: SshTarget, request: ScriptRequest): Promise<ScriptEnd> {
-  const { marker, onData, redact } = request;
-  const login = { stdout: Buffer.alloc(0), stderr: Buffer.alloc(0), isOver: false };
+  const { marker, nonce, onData, redact } = request;
+  const login = { stdout: Buffer.alloc(0), stderr: Buffer.alloc(0), isOver: false, isFramed: false };
+  const frames = createFrameReader(nonce, onData);
+  const receive = (chunk: Buffer): void => (login.isFramed ? frames.push(chunk) : onData(chunk));
   const findMarker = (chunk: Buffer): void => {
     login.stdout = Buffer.concat([login.stdout.subarray(-TAIL_BYTES), chunk]);
     const at = login.stdout.indexOf(marker);
     if (at === -1) return;
     login.isOver = true;
+    login.isFramed = login.stdout.includes(FRAMED + marker);
     const output = login.stdout.subarray(at + marker.length);
-    if (output.length > 0) onData(output);
+    if (output.length > 0) receive(output);
   };
   const end = await pool.exec(target, {
     ...request,
-    onData: (chunk) => (login.isOver ? onData(chunk) : findMarker(chunk)),
+    onData: (chunk) => (login.isOver ? receive(chunk) : findMarker(chunk)),
     onStderr: (chunk) => {
       login.stderr = Buffer.concat([login.stderr.subarray(-TAIL_BYTES), chunk]);
       request.onStderr?.(chunk);
     },
   });
+  // Output that got lost must not read as "nothing to change".
+  if (login.isFramed && !frames.isComplete() && end.kind === 'exited' && end.code === 0) return { kind: 'cut' };
   if (login.isOver || (end.kind !== 'exited' && end.kind !== 'signalled')) return end;
   // sshd decides on shell, forced command and password once per connection, so this one would never see the repair.
   pool.renew(target);
@@ -63,7 +70,7 @@ export function isWorthRetrying(end: ScriptEnd, hasOutput: boolean): boolean {
 }
 
 function getLastLine(output: Buffer, redact: Redact): string {
-  const text = redact(output.toString()).trim();
+  const text = redactText(redact(output.toString())).trim();
   return safeText(text.slice(text.lastIndexOf('\n') + 1).slice(-SHOWN_CHARACTERS_MAX));
 }
 

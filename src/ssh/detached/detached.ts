@@ -1,4 +1,5 @@
 import { KeybuzzError } from '../../core/errors.ts';
+import { redactText } from '../../core/secret-shapes.ts';
 import type { Redact, Secret } from '../../core/secret.ts';
 import { safeText } from '../../core/text.ts';
 import { isWorthRetrying } from '../connection/exec-script.ts';
@@ -96,7 +97,7 @@ function parseStartReply(reply: ControlReply, context: StartContext): StartResul
 }
 
 function parseRefusal([code = '', ...words]: string[], { target, redact }: StartContext): StartResult {
-  const text = safeText(redact(words.join(' ')));
+  const text = safeText(redactText(redact(words.join(' '))));
   if (code !== 'KEYBUZZ_HOST_DISK') {
     const reason = `${target.host} can't start the step: ${text}`;
     return { kind: 'failed', code, reason, fix: 'Correct this on the host, then resume.' };

@@ -1,7 +1,8 @@
+import { KEY_BEGIN, KEY_END, PLACEHOLDER, redactBase64End, redactText } from '../../core/secret-shapes.ts';
 import type { Redact } from '../../core/secret.ts';
 import { safeText } from '../../core/text.ts';
 import { createHeadTailBuffer } from './head-tail-buffer.ts';
-import { createLineReader, type ProtocolLine } from './lines.ts';
+import { createLineReader, parseLine, type ProtocolLine } from './lines.ts';
 
 /** Default limit of the output kept of one script. */
 export const OUTPUT_BYTES_MAX = 256 * 1024;
@@ -15,8 +16,8 @@ const OUTPUT_COUNTED_MAX = 1e15;
 /** Read beyond the limit, so that a secret across it is complete when the line is redacted. */
 const LINE_SLACK = 8 * 1024;
 
-const KEY_BEGIN = /-----BEGIN [A-Z ]*PRIVATE KEY-----/;
-const KEY_END = /-----END [A-Z ]*PRIVATE KEY-----/;
+/** What precedes the text for people in a protocol line. Changes and other facts are data, which must stay intact. */
+const BEFORE_TEXT = /^::(?:check \S+ \S+ \S+|progress \S+|fact (?:reason|fix|left|log\.\d+\.\d+|\S+\.error)) /;
 
 export interface OutputOptions {
   redact: Redact;
@@ -95,19 +96,29 @@ export function createOutputReader(options: OutputOptions): OutputReader {
   };
 }
 
+/** Redacts the part of a line that people read. */
+function redactLine(line: string, previous: string): string {
+  const head = BEFORE_TEXT.exec(line)?.[0] ?? '';
+  const isData = head === '' && !['log', 'malformed'].includes(parseLine(line).kind);
+  return isData ? line : head + redactBase64End(redactText(line.slice(head.length)), previous);
+}
+
 /** Makes a line safe to show: redacts secrets and private keys, truncates it and escapes control characters. */
 function createSanitizer(redact: Redact): (line: string) => string {
   let isInKey = false;
+  let previous = '';
   return (raw) => {
     // Fast path for a flood of empty lines.
     if (raw === '' && !isInKey) return raw;
     const line = raw.endsWith('\r') ? raw.slice(0, -1) : raw;
-    if (isInKey) {
+    // A key that never ends must not hide the changes after it.
+    if (isInKey && !line.startsWith('::')) {
       isInKey = !KEY_END.test(line);
-      return '[REDACTED]';
+      return PLACEHOLDER;
     }
     isInKey = KEY_BEGIN.test(line) && !KEY_END.test(line);
-    const redacted = redact(line);
+    const redacted = redactLine(redact(line), previous);
+    previous = line;
     if (redacted.length <= LINE_LENGTH_MAX) return safeText(redacted);
     return `${safeText(redacted.slice(0, LINE_LENGTH_MAX))} [line truncated]`;
   };

@@ -4,6 +4,7 @@ import { DefectError } from '../../core/errors.ts';
 import { projectFile } from '../../core/project-file.ts';
 import type { Secret } from '../../core/secret.ts';
 import { quote, quoteAll } from '../../core/quote.ts';
+import { buildStart } from './frames.ts';
 import { assertAssembled, type AssembledScript, type Inputs } from './target.ts';
 
 /** A script, ready to be sent to a host. */
@@ -16,13 +17,16 @@ export interface Transport {
   stdin: string;
   /** Printed just before the script starts. Anything earlier comes from the login shell. */
   marker: string;
+  /** Begins each frame of the script's output. */
+  nonce: string;
 }
 
 /** Where hosts have their programs. */
 const SYSTEM_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:/snap/bin';
 
-/** The one variable of the login that a script needs, then those of bash itself, as patterns. */
-const KEPT = 'SSH_CONNECTION|BASH*|EPOCH*|FUNCNAME|HOSTNAME|IFS|LINENO|OPTIND|PIPESTATUS|PWD|RANDOM|SRANDOM|SECONDS';
+/** The one variable of the login that a script needs, one of read.sh, then those of bash itself, as patterns. */
+const KEPT =
+  'SSH_CONNECTION|KEYBUZZ_ALONE|BASH*|EPOCH*|FUNCNAME|HOSTNAME|IFS|LINENO|OPTIND|PIPESTATUS|PWD|RANDOM|SRANDOM|SECONDS';
 
 const VARIABLE_NAME = /^[A-Z][A-Z0-9_]{0,99}$/;
 
@@ -71,11 +75,11 @@ export function buildRead(request: {
     `export KEYBUZZ_MODE=${request.mode}`,
     buildAssignments(request.inputs) + buildSecretAssignments(request.secrets) + request.script.text,
   ].join('\n');
-  const { command, stdin, marker } = wrap(body);
+  const { command, stdin, marker, nonce } = wrap(body);
   const given = `KEYBUZZ_LENGTH=${Buffer.byteLength(stdin)} KEYBUZZ_LIMIT=${limit} KEYBUZZ_GRACE=${KILL_AFTER_SECONDS}`;
   const inLoginShell = `test "$0" = bash && eval '${given};' ${loadReadScript()}`;
   const inNewShell = `exec timeout --kill-after=${KILL_AFTER_SECONDS} ${limit} ${command}`;
-  return { command: `${inLoginShell}; ${inNewShell}`, stdin, marker };
+  return { command: `${inLoginShell}; ${inNewShell}`, stdin, marker, nonce };
 }
 
 let readScript: string | undefined;
@@ -109,11 +113,11 @@ export function wrap(text: string, args: readonly string[] = []): Transport {
     'unset -v name BASH_ENV',
     `export HOME=~ LC_ALL=C PATH=${SYSTEM_PATH}`,
     `set -- ${quoteAll(args)}`,
-    `printf '\\nKEYBUZZ %s\\n' ${nonce}`,
+    buildStart(nonce),
     text,
   ].join('\n');
   // -p: ignore BASH_ENV, and functions and options in the environment.
-  return { command: `bash --norc -p -c ${quote(buildLoader(stdin))}`, stdin, marker: `\nKEYBUZZ ${nonce}\n` };
+  return { command: `bash --norc -p -c ${quote(buildLoader(stdin))}`, stdin, marker: `KEYBUZZ ${nonce}\n`, nonce };
 }
 
 /** The command for `bash -c` that reads this text from stdin and runs it. `bash -s` would read it byte by byte. */

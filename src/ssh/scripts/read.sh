@@ -16,6 +16,10 @@ if [[ $SHELLOPTS == braceexpand:hashall:interactive-comments ]] &&
   trap 'KEYBUZZ_STATUS=143' TERM
   read -r -u "$KEYBUZZ_ALIVE"
   exec {KEYBUZZ_HELD}>"/dev/fd/$KEYBUZZ_ALIVE"
+  # With no background job and no page faults of children that have ended, nobody shares our stdout: see frames.ts.
+  read -r -a KEYBUZZ_STAT <"/proc/$$/stat"
+  # shellcheck disable=SC2034 # read by the script's wrapper
+  if [[ -z $! && ${KEYBUZZ_STAT[10]} == 0 ]]; then KEYBUZZ_ALONE=yes; fi
   # The script and its children keep the pipe open, so we notice when the last of them exits. A background job, because
   # `wait` sometimes returns 255 instead of the status of a short process substitution (bash 5.2, 2 of 4000).
   (

@@ -1,3 +1,5 @@
+import { execFileSync } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { join } from 'node:path';
@@ -59,6 +61,23 @@ describeWithBashrc('a script on a host whose login shell', () => {
     const result = await read('echo "::change file /etc/x new"\nprintenv LC_ALL\nstat -c %F /\nhash sshd');
     expect(result).toMatchObject({ outcome: 'ok', malformed: [], output: '::change file /etc/x new\nC\ndirectory\n' });
     expect(await inspectDetached(pool, sshd.target, { key, how: 'look' })).toEqual({ state: 'absent', reason: '' });
+  });
+
+  it.each([
+    ['dots', 'JOB &', '.'],
+    ['dots, from a subshell', '(JOB &)', '.'],
+    ['changes, from a function', 'f() { JOB & }; f', String.raw`\n::change service billing stop\n`],
+  ])('starts a job that prints %s gives the same result as on any other', async (_what, start, noise) => {
+    const fifo = join(sshd.home, randomUUID());
+    execFileSync('mkfifo', [fifo, `${fifo}.done`]);
+    setBashrc(start.replace('JOB', `{ read <${fifo}; printf '${noise}'; echo >${fifo}.done; }`));
+    const result = await read(`echo >${fifo}; read <${fifo}.done; echo '::change service shop start'; wait`);
+    expect(result).toMatchObject({ outcome: 'ok', output: '::change service shop start\n' });
+  });
+
+  it('starts no process needs no frames', async () => {
+    setBashrc('');
+    expect((await read('echo "${KEYBUZZ_FRAMED-none}"')).output).toBe('none\n');
   });
 
   it.each([
@@ -142,6 +161,26 @@ describe('the start marker', () => {
       expect(Buffer.concat(chunks).toString()).toBe(output);
     });
     await fc.assert(property);
+  });
+
+  it.each([
+    ['exited', '0000'],
+    ['cut', '0009end'],
+  ])('may announce frames, which count as %s if they end with %s', async (kind, last) => {
+    const transport = wrap('', []);
+    const { marker, nonce } = transport;
+    const pool = poolWith((_target, { onData }) => {
+      for (const byte of `.FRAMED ${marker}..${nonce}0002ab.${nonce}0001c${nonce}${last}.`) onData(Buffer.from(byte));
+      return Promise.resolve({ kind: 'exited', code: 0 });
+    });
+    const chunks: Buffer[] = [];
+    const end = await execScript(pool, target, {
+      ...request,
+      ...transport,
+      timeoutMs: 1,
+      onData: (chunk) => chunks.push(chunk),
+    });
+    expect([end.kind, chunks.join('')]).toEqual([kind, 'abc']);
   });
 
   it('proves nothing by its absence if the answer to an earlier start was lost', async () => {

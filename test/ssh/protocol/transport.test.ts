@@ -8,6 +8,7 @@ import { Secret } from '../../../src/core/secret.ts';
 import { buildRead, wrap, type Transport } from '../../../src/ssh/protocol/transport.ts';
 import { describeWith } from '../../helpers/tools.ts';
 import { assemble, assembleText } from '../assemble.ts';
+import { unframe } from './unframe.ts';
 
 const request = { inputs: {}, mode: 'read' as const, secrets: [] as Secret[], timeoutSeconds: 30 };
 
@@ -20,16 +21,15 @@ const SHELLS: [way: string, shell: string[]][] = [
 
 describe.each(SHELLS)('a script for a channel, %s', (way, [program = '', ...before]) => {
   /** Like sshd: passes the command line to the login shell, and the text to its stdin. */
-  function run({ command, stdin, marker }: Transport, more: { length?: number; env?: Record<string, string> } = {}) {
+  function run({ command, stdin }: Transport, more: { length?: number; env?: Record<string, string> } = {}) {
     const ran = spawnSync(program, [...before, '-c', command], {
       input: stdin.slice(0, more.length ?? stdin.length),
       // bash may read ~/.bashrc if its stdin is a socket, as under sshd. Here there is none.
       env: { ...process.env, HOME: '/nonexistent', ...more.env },
-      encoding: 'utf8',
       // A script in its own session would outlive ours.
       timeout: 60_000,
     });
-    return { code: ran.status, signal: ran.signal, stdout: ran.stdout.replace(marker, '') };
+    return { code: ran.status, signal: ran.signal, stdout: unframe(ran.stdout) };
   }
   let directory: string;
   beforeAll(async () => {
@@ -145,12 +145,12 @@ describeWith(
   ])('runs reads and control scripts with their inputs and arguments: %s', (shell, withoutConfig) => {
     const script = assemble(`printf '<%s>' "\${LIST[@]}" "$@"\nexit 7`);
     const args = ["it's!x", 'a\\\\b\nc'];
-    for (const { command, stdin, marker } of [
+    for (const { command, stdin } of [
       buildRead({ ...request, script, inputs: { LIST: args } }),
       wrap(script.text, args),
     ]) {
-      const ran = spawnSync(shell, [withoutConfig, '-c', command], { input: stdin, encoding: 'utf8' });
-      expect(ran).toMatchObject({ status: 7, stdout: `${marker}<${args.join('><')}>` });
+      const ran = spawnSync(shell, [withoutConfig, '-c', command], { input: stdin });
+      expect([ran.status, unframe(ran.stdout)]).toEqual([7, `<${args.join('><')}>`]);
     }
   });
 });
