@@ -30,6 +30,7 @@ import { openIdempotencyKeys, staleInteraction } from './store/idempotency-keys.
 import { createKeys } from './store/keys.ts';
 import { readKnownApps } from './store/known-apps.ts';
 import { type MessageRefs, openMessageRefs } from './store/message-refs.ts';
+import { readOutput, withLogs } from './store/output.ts';
 import { consume, openQueues, type Queues } from './store/queues.ts';
 import { type SharedRateLimits, sharedRateLimits } from './store/rate-limiter.ts';
 import { openSharedClock } from './store/redis-clock.ts';
@@ -208,7 +209,7 @@ export function openEngine(options: EngineOptions): Engine {
     audit: openAudit(store),
     ...openFreeze(store),
     totp: openTotp(store, options.totpKey),
-    run: load,
+    run: async (runId) => withLogs(store, await load(runId)),
     events: async (runId) => readEvents(store, checkRunId(runId)),
     firstBrokenEvent: async (runId) => firstBrokenEvent(await readWritten(store, checkRunId(runId))),
     async runs({ limit, openOnly }) {
@@ -220,9 +221,7 @@ export function openEngine(options: EngineOptions): Engine {
       states.sort((a, b) => b.requestedAt.localeCompare(a.requestedAt));
       return states.slice(0, limit);
     },
-    async output(runId, step, host) {
-      return (await withRedisErrors(store.redis.hget(keys.output(checkRunId(runId)), `${step}.${host}`))) ?? '';
-    },
+    output: async (runId, step, host) => readOutput(store, { runId: checkRunId(runId), step, host }),
     ...openMaintenanceLocks(base, warn),
     watch: (runId, watching) => watchRun(store, checkRunId(runId), watching),
     hasWorker: () => queues.hasWorker(),

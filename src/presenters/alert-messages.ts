@@ -177,7 +177,8 @@ export function causeOfAlert(alert: Alert): Cause {
   if (isFromAlertmanager(subject)) return causeFromAlertmanager(alert, checks);
   if (subject === hostServices.name) {
     const others = checks.slice(1).map(({ check }) => check);
-    const consequence = others.length === 0 ? '' : `Also affected: ${listNames(others)}.`;
+    const also = others.length === 0 ? '' : `Also affected: ${listNames(others)}.`;
+    const consequence = `${also} ${checks.find(({ fix }) => fix !== undefined)?.fix ?? ''}`.trim();
     return { mark: 'degraded', headline: checks[0]?.text ?? '', consequence };
   }
   const module = findModule(subject);

@@ -167,11 +167,14 @@ function startedMessage({ state, warnings = [] }: Of<'started'>): Message {
 }
 
 function logsMessage({ state, step, host, text }: Of<'logs'>): Message {
-  const title = state.steps.find(({ id }) => id === step)?.title ?? step;
+  const { title = step, hosts = [] } = state.steps.find(({ id }) => id === step) ?? {};
+  const hasExpired = text === '' && hosts.some((one) => one.host === host && one.outputBytes > 0);
   return {
     title: say`${bold(host)}: ${title}`,
     parts:
-      text.trim() === '' ? paragraph(['No output']) : [{ kind: 'output', text: readableOutput(text), keep: 'end' }],
+      text.trim() === ''
+        ? paragraph([hasExpired ? 'This output has expired' : 'No output'])
+        : [{ kind: 'output', text: readableOutput(text), keep: 'end' }],
   };
 }
 

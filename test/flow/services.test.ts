@@ -1,5 +1,5 @@
 import { writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import { SCRIPTS } from '../../sandbox/fleet/index.ts';
 import type { Call, Container, ScriptResult, SimulatedHost } from '../../sandbox/fleet/world.ts';
@@ -7,12 +7,8 @@ import { createExecute, POLICY_VERBS } from '../../src/commands/index.ts';
 import { listApprovalSubjects } from '../../src/commands/policy/rules.ts';
 import { parsePolicy } from '../../src/commands/policy/schema.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
-import { openAlertStore } from '../../src/jobs/alerts/store.ts';
 import { openBase, type Base } from '../../src/jobs/engine.ts';
 import type { RunState } from '../../src/jobs/index.ts';
-import { openLocks } from '../../src/jobs/locks/locks.ts';
-import { askOnce } from '../../src/jobs/monitor/monitor.ts';
-import { openCredentials } from '../../src/jobs/steps/credentials.ts';
 import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';
 import { setAdopted } from '../../src/jobs/store/adopted.ts';
 import { createKeys } from '../../src/jobs/store/keys.ts';
@@ -25,11 +21,11 @@ import { alertMessage } from '../../src/presenters/alert-messages.ts';
 import { answerMessage } from '../../src/presenters/answer-message.ts';
 import { toCommand } from '../../src/presenters/message/actions.ts';
 import { resultMessage } from '../../src/presenters/run/messages.ts';
-import { createSshPool, openKnownHosts } from '../../src/ssh/index.ts';
 import { EXIT, exitCodeOfRun } from '../../src/terminal/exit-code.ts';
 import { startRedis, type PrivateRedis } from '../helpers/redis.ts';
 import { describeOutcome } from '../helpers/slack/runs.ts';
 import { openWorkerBench, type WorkerBench } from '../helpers/worker-bench.ts';
+import { monitor, openMonitorContext } from './monitored.ts';
 
 const HOSTS = ['redis-01', 'redis-02', 'redis-03', 'haproxy-01', 'haproxy-02'];
 const POLICY = parsePolicy(
@@ -74,20 +70,9 @@ let interactions = 0;
 beforeAll(async () => {
   server = await startRedis();
   bench = await openWorkerBench(server, [...HOSTS, 'install-01'], modules);
-  const { prefix, inventory, knownHostsFile, credentialsDirectory, fleet } = bench;
+  const { prefix } = bench;
   base = openBase({ endpoint: parseRedisUrl(server.url), prefix, sweepMs: 200, warn: () => undefined });
-  const keyFile = join(dirname(knownHostsFile), 'id_ed25519');
-  context = {
-    store: base.store,
-    inventory,
-    modules,
-    assemble: assembleScript,
-    sshPort: fleet.port,
-    worker: 'monitor',
-    locks: openLocks(base.store.redis, prefix),
-    credentials: openCredentials(credentialsDirectory),
-    pool: createSshPool({ keyFile, knownHosts: openKnownHosts(knownHostsFile).current }),
-  } as unknown as WorkerContext;
+  context = openMonitorContext(bench, base, modules);
   await context.credentials.save('redis', redis.credentials, 'generated');
   for (const name of HOSTS)
     getHost(name).deployed.add(`redis/deploy-${name.startsWith('redis') ? 'server' : 'proxy'}.sh`);
@@ -107,6 +92,7 @@ beforeEach(async () => {
     keys.adopted,
     keys.released,
     keys.deployed,
+    keys.seen,
     keys.alertSubjects,
     keys.runsByCommand('deploy', 'redis'),
   );
@@ -139,13 +125,7 @@ async function approve({ runId }: RunState): Promise<string> {
   return describeOutcome(await bench.reached(runId, 0, 'ended', 'paused'));
 }
 
-/** What is in a module's alert after enough checks to open one. */
-async function listAlarms(module: string, of = context): Promise<string[]> {
-  const alerts = openAlertStore(base.store, () => undefined);
-  for (let times = 0; times < 3; times += 1)
-    await askOnce(of, alerts, { module, everyMs: 0 }, new AbortController().signal);
-  return Object.keys((await alerts.subject(module)).alert?.checks ?? {});
-}
+const listAlarms = (module: string, of = context) => monitor(of, module);
 
 describe('restart', () => {
   it('stops no node before the repair, adopted or not, but other services of its hosts', async () => {

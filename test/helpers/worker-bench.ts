@@ -7,7 +7,7 @@ import { parsePolicy } from '../../src/commands/policy/schema.ts';
 import { POLICY_VERBS } from '../../src/commands/verbs/index.ts';
 import { loadInventory, type Inventory } from '../../src/inventory/index.ts';
 import { openEngine, type Closer, type Engine, type RunState } from '../../src/jobs/index.ts';
-import { startWorker } from '../../src/jobs/start-worker.ts';
+import { startWorker, type WorkerSettings } from '../../src/jobs/start-worker.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import { assembleScript } from '../../src/modules/index.ts';
 import { withRealHashes } from '../modules/operations.ts';
@@ -32,7 +32,7 @@ export interface WorkerBench {
   inventory: Inventory;
   credentialsDirectory: string;
   knownHostsFile: string;
-  startWorker(): Promise<{ close: Closer }>;
+  startWorker(settings?: Partial<WorkerSettings>): Promise<{ close: Closer }>;
   prefix: string;
   /** With `breakGlass`, no approval is needed. */
   start(command: ModuleRequest, breakGlass?: { reason: string }): Promise<string>;
@@ -89,7 +89,7 @@ export async function openWorkerBench(
     inventory,
     credentialsDirectory: site.credentialsDirectory,
     knownHostsFile: site.knownHostsFile,
-    async startWorker() {
+    async startWorker(settings) {
       const worker = await startWorker({
         ...common,
         inventory,
@@ -100,6 +100,7 @@ export async function openWorkerBench(
         credentialsDirectory: site.credentialsDirectory,
         leaseMs: 2_000,
         unreachableMs: 1_000,
+        ...settings,
       });
       closers.push(() => worker.close());
       return worker;

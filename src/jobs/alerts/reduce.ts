@@ -144,6 +144,8 @@ function updateCheck(draft: Draft, key: string, previous: Watch, watch: Watch): 
     turns: known.turns + turned,
     ...left,
   };
+  // A resolved alert is kept for longer than the log of an app may be.
+  if (!watch.isAlarming) delete check.log;
   // Repeated checks bring new evidence each time; only a new explanation is worth an edit.
   const isReworded = draft.isRepeated
     ? !isDeepStrictEqual(pickExplanation(previous), pickExplanation(watch))

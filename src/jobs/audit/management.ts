@@ -9,8 +9,8 @@ import { createKeys } from '../store/keys.ts';
 import { withRedisErrors } from '../store/redis.ts';
 import { openLog, type LogStore } from '../store/run-log.ts';
 
-/** The modules that a deploy has changed, or found up to date. */
-function deployedBy(state: RunState): string[] {
+/** The modules that a run has changed, or found up to date. */
+function listAffected(state: RunState): string[] {
   const { plan, previewOnly, ending } = state;
   return listStages(plan)
     .filter((stage) => !previewOnly && stepsOfStage(plan, stage).some(isChange))
@@ -18,39 +18,52 @@ function deployedBy(state: RunState): string[] {
     .map(({ module }) => module);
 }
 
+interface Effect {
+  modules: string[];
+  /** The time of the run's newest event, epoch ms. */
+  atMs: number;
+}
+
 /** By store and run, once it can't change any more: the monitor would otherwise read every plan at every check. */
-const finished = new WeakMap<LogStore, LRUCache<string, string[]>>();
+const finished = new WeakMap<LogStore, LRUCache<string, Effect>>();
 const FINISHED_KEPT = 10_000;
 
-async function readDeployedBy(store: LogStore, runId: string): Promise<string[]> {
-  const known = finished.get(store) ?? new LRUCache<string, string[]>({ max: FINISHED_KEPT });
+async function readEffect(store: LogStore, runId: string): Promise<Effect | undefined> {
+  const known = finished.get(store) ?? new LRUCache<string, Effect>({ max: FINISHED_KEPT });
   finished.set(store, known);
-  const modules = known.get(runId);
-  if (modules !== undefined) return modules;
+  if (known.has(runId)) return known.get(runId);
   try {
     const state = await openLog(store, runId).refresh();
+    const effect = { modules: listAffected(state), atMs: Date.parse(state.updatedAt) };
     const isFinal = state.previewOnly || (state.ending !== undefined && state.ending.ending !== 'failed');
-    if (isFinal) known.set(runId, deployedBy(state));
-    return deployedBy(state);
+    if (isFinal) known.set(runId, effect);
+    return effect;
   } catch (error) {
     if (error instanceof ExternalError) throw error;
     // One unreadable log must not stop the monitor.
-    return [];
+    return undefined;
   }
 }
 
-/** Looks for a deploy. What a former adoption left behind is no sign. */
-async function wasDeployed(store: LogStore, module: string): Promise<boolean> {
+/** When the verb last affected the module, epoch ms; 0: never. What a former adoption left behind doesn't count. */
+async function findLast(store: LogStore, verb: 'deploy' | 'remove', module: string): Promise<number> {
   const { redis } = store;
   const keys = createKeys(store.prefix);
   const releasedMs = await withRedisErrors(redis.hget(keys.released, module));
-  for (const about of [module, '']) {
-    const runs = await withRedisErrors(
-      redis.zrangebyscore(keys.runsByCommand('deploy', about), releasedMs ?? '-inf', '+inf'),
-    );
-    for (const runId of runs) if ((await readDeployedBy(store, runId)).includes(module)) return true;
-  }
-  return false;
+  const findAmong = async (runs: string): Promise<number> => {
+    for (const runId of await withRedisErrors(redis.zrevrangebyscore(runs, '+inf', releasedMs ?? '-inf'))) {
+      const effect = await readEffect(store, runId);
+      if (effect?.modules.includes(module) === true) return effect.atMs;
+    }
+    return 0;
+  };
+  return Math.max(await findAmong(keys.runsByCommand(verb, module)), await findAmong(keys.runsByCommand(verb, '')));
+}
+
+/** When `remove` took the module off its hosts, epoch ms; undefined: never, or it was deployed again. */
+export async function readRemoval(store: LogStore, module: string): Promise<number | undefined> {
+  const removedMs = await findLast(store, 'remove', module);
+  return removedMs > 0 && removedMs > (await findLast(store, 'deploy', module)) ? removedMs : undefined;
 }
 
 /** Records that KeyBuzz has deployed these modules. */
@@ -66,7 +79,13 @@ export async function readManagement(store: LogStore, module: string): Promise<M
   if ((await readAdopted(store)).includes(module)) return 'adopted';
   if ((await withRedisErrors(store.redis.sismember(createKeys(store.prefix).deployed, module))) === 1)
     return 'deployed';
-  if (!(await wasDeployed(store, module))) return 'unmanaged';
+  if ((await findLast(store, 'deploy', module)) === 0) return 'unmanaged';
   await markDeployed(store, module);
   return 'deployed';
+}
+
+/** True for a module that is adopted, or was deployed and not removed: if nothing of it is left, it is down. */
+export async function shouldExist(store: LogStore, module: string): Promise<boolean> {
+  const management = await readManagement(store, module);
+  return management === 'adopted' || (management === 'deployed' && (await readRemoval(store, module)) === undefined);
 }

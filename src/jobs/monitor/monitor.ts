@@ -2,6 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import type { RedisEndpoint } from '../../config/index.ts';
 import { ConfigError, explainError } from '../../core/errors.ts';
 import type { Inventory } from '../../inventory/index.ts';
+import { APPS_MODULE } from '../../modules/contract/apps.ts';
 import type { CheckResult } from '../../modules/contract/checks.ts';
 import { HETZNER } from '../../modules/contract/cloud.ts';
 import { listCheckedHosts, type Module } from '../../modules/contract/module.ts';
@@ -26,6 +27,7 @@ import { observeSelf } from './own-alerts.ts';
 import { keepSchedule } from './schedule.ts';
 import { observeServices } from './service-alerts.ts';
 import { listExcusedHosts, readSuppressions } from './suppressions.ts';
+import { observeGone, trackApps } from './vanished.ts';
 
 interface MonitorOptions {
   endpoint: RedisEndpoint;
@@ -72,11 +74,9 @@ async function checkModule(
 ): Promise<void> {
   const { store } = context;
   const suppressions = await readSuppressions(context);
-  const probeAnswers = await askProbes(context, { module }, signal);
+  const probeAnswers = await askProbes(context, { module, keepsLogs: true }, signal);
   const { watches } = await alerts.subject(module.name);
-  // What KeyBuzz never removes, such as a load balancer, has vanished if it was there before.
-  const isKept = !('remove' in module.operations) && Object.keys(watches).length > 0;
-  const outcome = { problem: '', isAbsent: !isKept && (await isAbsent(context, module, probeAnswers, signal)) };
+  const outcome = { problem: '', isAbsent: await isAbsent(context, module, probeAnswers, signal) };
   await store.clock.sync();
   const at = new Date(store.clock.nowMs()).toISOString();
   const { answers, unreachable, unenrolled } = probeAnswers;
@@ -96,12 +96,13 @@ async function checkModule(
   if (module.name === SERVICES_MODULE)
     return observeServices(context, alerts, probeAnswers, { at, busy: suppressions.hosts });
   const results = outcome.isAbsent ? [] : await filterAlerting(context, module, answers.results);
+  const gone = module.name === APPS_MODULE ? await trackApps(context, alerts, results, at) : [];
   await alerts.apply(module.name, {
     type: 'observed',
     at,
     isRecheck,
     rule: CHECK_RULE,
-    observations: listObservations(results, watches),
+    observations: [...listObservations(results, watches), ...gone.map(observeGone)],
     isWhole: true,
     unreachable: listExcusedHosts(module.name, {
       unreachable: unreachable.map(({ host }) => host),

@@ -5,6 +5,7 @@ import type { SubjectState } from '../alerts/state.ts';
 import type { AlertStore } from '../alerts/store.ts';
 import type { ProbeAnswers } from '../steps/checks.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
+import { observeGone, trackServices } from './vanished.ts';
 
 type Platform = Pick<WorkerContext, 'modules' | 'inventory'>;
 
@@ -57,24 +58,29 @@ function observeUrls({ modules, inventory }: Platform, host: string, reports: re
  * other. Nothing changes for unreachable hosts, which have their own alert, and for `busy` ones, where somebody is at work.
  */
 export async function observeServices(
-  platform: Platform,
-  alerts: Pick<AlertStore, 'subjects' | 'apply'>,
+  platform: WorkerContext,
+  alerts: AlertStore,
   { answers, reports, unreachable }: Pick<ProbeAnswers, 'answers' | 'reports' | 'unreachable'>,
   { at, busy }: { at: string; busy: ReadonlySet<string> },
 ): Promise<void> {
+  const lists = answers.results[0]?.services ?? {};
+  const gone = await trackServices(platform, alerts, (host) => (busy.has(host) ? undefined : lists[host]), at);
   const subjects = await alerts.subjects();
   const watches = subjects.find(({ subject }) => subject === SERVICES_MODULE)?.watches ?? {};
   const needsAlert = (service: HostService) =>
     watches[formatKey(service)]?.isAlarming === true || (!service.isStale && !isCovered(platform, subjects, service));
   const observations = answers.hosts.flatMap(({ host, reason }): Observation[] => {
     if (busy.has(host) || unreachable.some((one) => one.host === host)) return [];
-    const services = answers.results[0]?.services?.[host];
+    const services = lists[host];
     if (services === undefined) {
       const text = reason.replace(/\.$/, '') || `${host} did not report its services`;
       return [{ key: host, answer: 'unknown', value: '', text, severity: 'warning' }];
     }
     const failures = [
       ...services.filter(isDown).filter(needsAlert).map(describeFailure),
+      ...gone
+        .filter(({ service }) => service?.host === host && !isCovered(platform, subjects, service))
+        .map(observeGone),
       ...observeUrls(platform, host, reports),
     ];
     const recovered = Object.keys(watches)

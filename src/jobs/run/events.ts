@@ -204,7 +204,7 @@ export const EventBody = z.discriminatedUnion('type', [
     checks: z.array(CheckResult).optional(),
     /** `::fact` lines. */
     facts: z.record(z.string(), z.string()).optional(),
-    /** The last lines of its output, redacted. */
+    /** The last lines of its output, redacted; none if they may be from the log of a service. */
     tail: z.array(z.string()),
     outputBytes: z.number().int(),
     /** SHA-256 of the output, which is stored beside the log. */

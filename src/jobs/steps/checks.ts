@@ -1,3 +1,4 @@
+import { setMaxListeners } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
 import PQueue from 'p-queue';
 import { explainError } from '../../core/errors.ts';
@@ -6,11 +7,12 @@ import { findOutages, type CheckResult, type HostAnswer } from '../../modules/co
 import { HETZNER } from '../../modules/contract/cloud.ts';
 import { type Module, type Probe, listCheckedHosts } from '../../modules/contract/module.ts';
 import { runRead, type ProtocolLine, type ScriptResult } from '../../ssh/index.ts';
+import { shouldExist } from '../audit/management.ts';
 import type { HostProblem } from '../run/events.ts';
 import { nameHost, joinReasons } from '../run/preview.ts';
-import { readAdopted } from '../store/adopted.ts';
 import { saveKnownApps } from '../store/known-apps.ts';
 import { isRedisUnreachable } from '../store/redis.ts';
+import { redactResult, withoutLog } from './check-texts.ts';
 import { askGit } from './release.ts';
 import { lockoutFacts } from './sshd-trial.ts';
 import {
@@ -115,6 +117,8 @@ function problemIn({ host, reason, fix }: HostProblem): HostProblem {
 interface CheckRequest {
   module: Module;
   hosts?: readonly string[] | undefined;
+  /** Results keep the logs of apps, so they must not get into a run log. */
+  keepsLogs?: boolean;
 }
 
 /** The answers about a module, and its unreachable hosts. */
@@ -141,6 +145,8 @@ export async function askProbes(
   const { module, hosts } = request;
   const { inventory } = context;
   const isIncluded = (name: string) => hosts?.includes(name) ?? true;
+  // Each probe listens to it.
+  setMaxListeners(0, signal);
   const queue = new PQueue({ concurrency: HOSTS_AT_ONCE });
   const probes = module.probes(inventory).filter(({ host }) => isIncluded(host));
   const asking = probes.map((probe) => queue.add(() => askHost(context, module, probe, signal)));
@@ -152,12 +158,12 @@ export async function askProbes(
   const assessed = { ...inventory, hosts: inventory.hosts.filter(({ name }) => isIncluded(name)) };
   const answers = [...replies.map(({ answer }) => answer), ...cloudAnswers];
   const reports = [...answers, ...gitAnswers];
-  const results = module.assess(assessed, reports);
+  const results = module.assess(assessed, reports).map(redactResult);
   const apps = results.flatMap((result) => result.apps ?? []).map(({ name }) => name);
   if (apps.length > 0) await saveKnownApps(context.store, apps);
   return {
     answers: {
-      results,
+      results: request.keepsLogs === true ? results : results.map(withoutLog),
       hosts: answers.map((answer) => ({ ...problemIn(answer), outcome: answer.outcome })),
     },
     reports,
@@ -169,7 +175,7 @@ export async function askProbes(
   };
 }
 
-/** True when no host has the module's service installed, running or not. Asks hosts only if the module is down. */
+/** True when no host has the module's service installed, and none should. Asks hosts only if the module is down. */
 export async function isAbsent(
   context: WorkerContext,
   module: Module,
@@ -177,9 +183,9 @@ export async function isAbsent(
   signal: AbortSignal,
 ): Promise<boolean> {
   const { traces, checks } = module;
+  if (await shouldExist(context.store, module.name)) return false;
   if (module.cloud !== undefined) return results.some(({ check, count }) => check === 'exists' && count?.ok === 0);
   if (traces === undefined || unreachable.length > 0 || findOutages(checks, results).length === 0) return false;
-  if ((await readAdopted(context.store)).includes(module.name)) return false;
   const probe = { script: 'base/status-service.sh', inputs: { TRACES: traces }, timeoutSeconds: 20 };
   const hosts = listCheckedHosts(module, context.inventory);
   const replies = await Promise.all(hosts.map((host) => askHost(context, module, { ...probe, host }, signal)));
@@ -202,7 +208,7 @@ export function createChecker(context: WorkerContext, signal: AbortSignal): Chec
     asked.set(module.name, asking);
     const { answers, reports } = await asking;
     // An adopted module assesses the same reports differently.
-    return { ...answers, results: module.assess(context.inventory, reports) };
+    return { ...answers, results: module.assess(context.inventory, reports).map(redactResult) };
   };
 }
 

@@ -1,5 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { sha256 } from '../../core/hash.ts';
+import { isExcerpt } from '../../modules/contract/apps.ts';
 import { moduleOfStep } from '../../modules/contract/plan.ts';
 import {
   followDetached,
@@ -13,8 +14,7 @@ import type { EventBody } from '../run/events.ts';
 import { removedPackages } from '../run/preview.ts';
 import type { HostState, RunState } from '../run/state.ts';
 import { getInputs } from '../run/turns.ts';
-import { createKeys } from '../store/keys.ts';
-import { withRedisErrors } from '../store/redis.ts';
+import { getTail, saveOutput } from '../store/output.ts';
 import { awaitEarlierWork } from './await-earlier-steps.ts';
 import { collectFacts } from './checks.ts';
 import { confirmOnHost } from './confirm-new-connection.ts';
@@ -35,12 +35,6 @@ import {
   type ScriptCall,
   type WorkerContext,
 } from './worker-context.ts';
-
-const TAIL_LINES = 40;
-const TAIL_CHARACTERS_MAX = 300;
-
-/** How long output is stored after a run's last work, seconds; the log itself stays. */
-const OUTPUT_MEMORY_SECONDS = 90 * 24 * 3600;
 
 /** Timeout of each try of a repeated read: a host that is shutting down may keep connections open without answering. */
 const REPEATED_SECONDS = 10;
@@ -177,14 +171,10 @@ async function read(context: WorkerContext, task: HostTask, call: ScriptCall): P
 }
 
 async function finish(context: WorkerContext, task: HostTask, attempt: number, result: ScriptResult): Promise<void> {
-  const { store } = context;
-  const field = `${task.step.id}.${task.host}`;
-  const key = createKeys(store.prefix).output(task.log.runId);
   // Sent before the event with its hash, on the same connection, and awaited together with it.
-  const kept = [
-    withRedisErrors(store.redis.hset(key, field, result.output)),
-    withRedisErrors(store.redis.expire(key, OUTPUT_MEMORY_SECONDS)),
-  ];
+  const saved = saveOutput(context.store, { ...task, runId: task.log.runId }, result.output);
+  // Any script that fails may show the log of its service.
+  const mayHaveLogs = task.step.redactsAll === true || result.outcome !== 'ok';
   const isDefect = result.outcome === 'ok' && result.malformed.length > 0;
   const body: EventBody = {
     type: 'host.finished',
@@ -197,12 +187,8 @@ async function finish(context: WorkerContext, task: HostTask, attempt: number, r
     checks: result.lines.flatMap((line) =>
       line.kind === 'check' ? [{ check: line.id, answer: line.answer, value: line.value, text: line.text }] : [],
     ),
-    facts: collectFacts(result.lines),
-    tail: result.output
-      .split('\n')
-      .filter((line) => line !== '')
-      .slice(-TAIL_LINES)
-      .map((line) => line.slice(0, TAIL_CHARACTERS_MAX)),
+    facts: collectFacts(result.lines.filter((line) => line.kind === 'fact' && !isExcerpt(line.key))),
+    tail: mayHaveLogs ? [] : getTail(result.output),
     outputBytes: result.outputBytes,
     outputHash: sha256(result.output),
     ...problemOfResult(task.step, task.host, result),
@@ -211,7 +197,7 @@ async function finish(context: WorkerContext, task: HostTask, attempt: number, r
     const host = hostState(state, task);
     return host?.status === 'running' && host.attempt === attempt ? body : undefined;
   });
-  await Promise.all([...kept, appended]);
+  await Promise.all([saved, appended]);
 }
 
 /**

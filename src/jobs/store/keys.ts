@@ -30,6 +30,8 @@ export interface Keys {
   script(hash: string): string;
   /** Hash: `<step>.<host>` -> output of the newest attempt. */
   output(runId: string): string;
+  /** Hash with expiry: the same for steps that print logs of services or apps. */
+  serviceLogs(runId: string): string;
   /** Hash: what the bot posted for the run. */
   messageRefs(runId: string): string;
   /** Sorted set with expiry: calls counted against a rate limit that several processes share, by time (epoch ms of Redis). */
@@ -72,6 +74,8 @@ export interface Keys {
   hetznerSnapshot: string;
   /** Sorted set, bounded: the actions that runs have requested from Hetzner, as JSON, by time (epoch ms). */
   hetznerIntents: string;
+  /** Hash: module -> the services or apps that the monitor expects to see again, as JSON. */
+  seen: string;
   /** Hash: module -> when its adoption was undone (epoch ms). */
   released: string;
   /** Set: names of the modules that are known to be deployed by KeyBuzz. */
@@ -121,6 +125,7 @@ export function createKeys(prefix: string): Keys {
     sweep: at('sweep'),
     script: (hash) => at('script', hash),
     output: (runId) => at('run', runId, 'output'),
+    serviceLogs: (runId) => at('run', runId, 'service-logs'),
     messageRefs: (runId) => at('run', runId, 'message-refs'),
     rateLimit: (name) => at('rate-limit', name),
     locks: at('locks'),
@@ -142,6 +147,7 @@ export function createKeys(prefix: string): Keys {
     knownApps: at('known-apps'),
     hetznerSnapshot: at('hetzner', 'snapshot'),
     hetznerIntents: at('hetzner', 'intents'),
+    seen: at('seen'),
     released: at('released'),
     deployed: at('deployed'),
     latestResults: at('latest-results'),

@@ -1,5 +1,6 @@
 import type { RunState } from '../run/state.ts';
 import { createKeys } from './keys.ts';
+import { withLogs } from './output.ts';
 import { withRedisErrors } from './redis.ts';
 import { openLog, type LogStore } from './run-log.ts';
 
@@ -25,7 +26,7 @@ export async function* watchRun(
   reader.on('error', () => undefined);
   try {
     let state = await log.refresh();
-    yield state;
+    yield await withLogs(store, state);
     while (!isOver(state, untilWaiting) && !signal.aborted) {
       await withRedisErrors(
         reader.xread('BLOCK', BLOCK_MS, 'STREAMS', createKeys(store.prefix).log(runId), `${state.seq}-0`),
@@ -33,7 +34,7 @@ export async function* watchRun(
       const newer = await log.refresh();
       if (newer.seq === state.seq) continue;
       state = newer;
-      yield state;
+      yield await withLogs(store, state);
     }
   } finally {
     reader.disconnect();

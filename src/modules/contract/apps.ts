@@ -128,6 +128,9 @@ export function splitName(app: string): { namespace: string | undefined; name: s
   return { namespace, name };
 }
 
+/** Whether the fact with this key is part of a log. */
+export const isExcerpt = (key: string): boolean => /^log\.\d/.test(key);
+
 /** The logs among a script's facts: see `report_excerpts` in logs.py. */
 export function readExcerpts(facts: Readonly<Record<string, string>>): { title: string; text: string }[] {
   const listBelow = (key: string): string[] => {

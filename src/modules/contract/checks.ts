@@ -66,6 +66,8 @@ export const HostService = z.object({
   state: z.enum(['running', 'exited', 'restarting', 'paused', 'stopped', 'failed']),
   /** It has been down for more than a week. */
   isStale: z.boolean(),
+  /** It is meant to go away: a container with `--rm`, a transient unit, or one that a timer or socket starts. */
+  isTemporary: z.literal(true).optional(),
   /** Empty without a container. */
   image: z.string(),
   ports: z.array(z.number()),

@@ -61,7 +61,7 @@ export const ScriptStep = z.object({
   isRepeated: z.boolean().optional(),
   /** What to do when the host is unreachable, if there is better advice than the usual. */
   unreachableFix: z.string().optional(),
-  /** It prints text of other programs: all known credentials are redacted, and whatever looks like a password. */
+  /** It prints logs of services or apps: all known credentials are redacted, and its output is only kept for a day. */
   redactsAll: z.boolean().optional(),
   /**
    * Skip hosts for which the approved preview shows no change, so that no other host can become the target meanwhile. Of

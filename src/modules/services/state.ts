@@ -22,7 +22,7 @@ export interface Fleet {
 }
 
 function parseService(host: Host, line: string): HostService | undefined {
-  const [name, runtime, state = '', restarts, seconds, image, ports] = line.split(' ');
+  const [name, runtime, state = '', restarts, seconds, image, ports, isTemporary] = line.split(' ');
   return HostService.safeParse({
     host: host.name,
     name,
@@ -32,6 +32,7 @@ function parseService(host: Host, line: string): HostService | undefined {
     ports: portsIn(ports),
     image: image === '-' ? '' : image,
     isStale: ['stopped', 'failed'].includes(state) && Number(seconds) > STALE_SECONDS,
+    ...(isTemporary === 'true' && { isTemporary: true }),
   }).data;
 }
 

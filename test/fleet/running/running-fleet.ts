@@ -67,10 +67,7 @@ export async function openRunningFleet(
     async expectListedWithLog(host, name) {
       const listed = (await command(real, `services ${host}`)).steps[0]?.checks[0]?.services?.[host];
       expect(listed).toContainEqual(expect.objectContaining({ name, runtime: 'docker', state: 'running' }));
-      const events = await real.events(await command(real, `logs ${host} ${name}`));
-      const tail = events.flatMap((event) =>
-        event.type === 'host.finished' && event.outcome === 'ok' ? event.tail : [],
-      );
+      const tail = (await command(real, `logs ${host} ${name}`)).steps[0]?.hosts[0]?.tail ?? [];
       const log = await sh(host, `docker logs ${name} 2>&1 | sed 's/\\x1b[[0-9;]*m//g'`);
       expect(tail.filter((line) => line.trim() !== '' && log.includes(line.trim()))).not.toEqual([]);
     },

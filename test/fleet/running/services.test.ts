@@ -2,6 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { findMessages, messageWith, readable } from '../../helpers/slack/messages.ts';
 import { isOver, describeOutcome } from '../../helpers/slack/runs.ts';
+import { until } from '../host/process.ts';
 import { command } from '../operator.ts';
 import { DOCKER_RUN, IMAGE, openRunningFleet, type RunningFleet } from './running-fleet.ts';
 
@@ -23,6 +24,23 @@ WantedBy=multi-user.target
 EOF
 systemctl enable --now cache-docker
 until ss -Hltn | grep -q :7777; do sleep 0.1; done`;
+
+/** Listens on a port under the name that the second argument gives it. */
+const LISTEN = `perl -MIO::Socket -e '$s = IO::Socket::INET->new(LocalPort => shift, Listen => 1); $0 = shift; sleep'`;
+
+/** `as_user` starts a process where `systemd-run --user` would; the one in a unit has a login, like a job of cron. */
+const IMPOSTORS = `
+${DOCKER_RUN} --name shop ${IMAGE} sleep infinity
+docker kill shop
+group=/sys/fs/cgroup/user.slice/user-65534.slice/user@65534.service/app.slice/ssh.service
+mkdir -p $group
+as_user() { (echo $BASHPID >$group/cgroup.procs; exec setsid setpriv --reuid 65534 "$@") </dev/null &>/dev/null & }
+as_user bash -c 'exec -a "docker start -a shop" sleep 600'
+as_user ${LISTEN} 7001 redis-server
+as_user ${LISTEN} 7002 "a\\",pid=$(systemctl show -P MainPID ssh)"
+systemd-run --unit billing --uid nobody bash -c 'exec -a "docker start -a shop" sleep 600'
+systemd-run --unit jobs --expand-environment=no sh -c 'echo 65534 >/proc/self/loginuid; exec setpriv --reuid 65534 "$@"' sh ${LISTEN} 7003 job
+timeout 30 sh -c 'until [ $(ss -Hltn | grep -c ":700[123] ") = 3 ]; do sleep 0.1; done' `;
 
 describe('services of a host without a module', () => {
   let real: RunningFleet;
@@ -79,6 +97,25 @@ describe('services of a host without a module', () => {
     await real.sh(HOST, 'touch /srv/app/fixed');
     expect(describeOutcome(await command(real, `restart ${HOST} mailer`))).toBe('ok: 1 pass');
     await shown('Resolved after');
+  });
+
+  it("is not misled by the names, ports and units of an ordinary user's processes", async () => {
+    await real.sh(HOST, IMPOSTORS);
+    const listed = (await command(real, `services ${HOST}`)).steps[0]?.checks[0]?.services?.[HOST] ?? [];
+    expect(listed.filter(({ ports }) => ports.some((port) => port > 7000 && port < 7004))).toEqual([]);
+    expect(listed).toContainEqual(expect.objectContaining({ name: 'shop', state: 'stopped' }));
+    const { preview } = await command(real, `restart ${HOST} shop`);
+    expect(preview?.changes).toMatchObject([{ target: 'shop', detail: 'start' }]);
+  });
+
+  it('alerts about a container that was removed, unless it had --rm', async () => {
+    const posted = (text: string) =>
+      until(text, TIMEOUT_MS, () => Promise.resolve(real.slack.wire().includes(encodeURIComponent(text)) || undefined));
+    await real.sh(HOST, `docker run -d --rm --name once --network host ${IMAGE} sleep infinity; docker pause shop`);
+    await posted('shop is paused');
+    await real.sh(HOST, 'docker rm -f once; docker rm -f shop');
+    await posted(`shop is gone from ${HOST}`);
+    expect(real.slack.wire()).not.toMatch(/once%20(is%20|\(|%28)gone/);
   });
 
   it('notices an enabled daemon that never started, but does not restart a unit with docker run -d', async () => {

@@ -13,6 +13,7 @@ import { askOnce, listMonitored } from '../../../src/jobs/monitor/monitor.ts';
 import { startWorker } from '../../../src/jobs/start-worker.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
 import { markDeployed } from '../../../src/jobs/audit/management.ts';
+import { createKeys } from '../../../src/jobs/store/keys.ts';
 import { toValue } from '../../../src/modules/contract/checks.ts';
 import { listCheckedHosts } from '../../../src/modules/contract/module.ts';
 import { assembleScript, MODULES } from '../../../src/modules/index.ts';
@@ -57,7 +58,7 @@ beforeEach(async () => {
   engine = openEngine({ endpoint: parseRedisUrl(redis.url), prefix, sweepMs: 200, warn });
   closers.push(() => engine.close());
   const base = openBase({ endpoint: parseRedisUrl(redis.url), prefix, sweepMs: 200, warn });
-  await markDeployed(base.store, 'redis', 'lb').finally(base.close);
+  await markDeployed(base.store, 'redis').finally(base.close);
   for (const host of fleet.world.values()) {
     host.deployed.clear();
     if (host.name.startsWith('redis-')) host.deployed.add('redis/deploy-server.sh');
@@ -205,6 +206,8 @@ describe('The status of the platform', () => {
 describe('A module that is not deployed yet', () => {
   it('is distinguished from one that is down', async () => {
     for (const host of fleet.world.values()) host.deployed.clear();
+    const base = openBase({ endpoint: parseRedisUrl(redis.url), prefix, sweepMs: 200, warn: () => undefined });
+    await base.store.redis.del(createKeys(prefix).deployed).finally(base.close);
     await openWorker();
     expect(await untilGiven(latest, 'the latest results')).toMatchObject({ isAbsent: true });
     for (const host of fleet.world.values()) {
@@ -215,7 +218,7 @@ describe('A module that is not deployed yet', () => {
     expect(await untilGiven(isDown, 'a module that is down')).toBe(true);
   });
 
-  it('opens no alert, unless nobody can have removed what was there: load balancers', async () => {
+  it('opens no alert, but load balancers that were deployed and are gone do', async () => {
     const { store, close } = openBase({
       endpoint: parseRedisUrl(redis.url),
       prefix,
@@ -238,6 +241,7 @@ describe('A module that is not deployed yet', () => {
     const check = () => askOnce(context, alerts, { module: 'lb', everyMs: 1 }, new AbortController().signal);
     for (let times = 0; times < 3; times += 1) await check();
     expect(await readAlert('lb')).toBeUndefined();
+    await markDeployed(store, 'lb');
     count = 4;
     await check();
     count = 0;

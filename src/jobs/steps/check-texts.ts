@@ -1,0 +1,24 @@
+import { redactText } from '../../core/secret-shapes.ts';
+import type { CheckResult, Explanation } from '../../modules/contract/checks.ts';
+
+type Explained = Explanation & { text: string };
+
+/** Edits a result, and each of its separate failures. */
+function editEach(result: CheckResult, edit: (one: Explained) => Partial<Explanation>): CheckResult {
+  const separate = result.separate?.map((one) => ({ ...one, ...edit(one) }));
+  return { ...result, ...edit(result), ...(separate && { separate }) };
+}
+
+/** A check may quote any fact, and so any reply of a service. */
+export function redactResult(result: CheckResult): CheckResult {
+  const findings = result.findings?.map(redactText);
+  return editEach({ ...result, ...(findings && { findings }) }, ({ text, cause }) => ({
+    text: redactText(text),
+    ...(cause !== undefined && { cause: redactText(cause) }),
+  }));
+}
+
+/** For the run log, which must not contain the log of an app. */
+export function withoutLog(result: CheckResult): CheckResult {
+  return editEach(result, ({ log }) => (log === undefined ? {} : { log: { ...log, text: '' } }));
+}

@@ -1,0 +1,36 @@
+import { dirname, join } from 'node:path';
+import { openAlertStore } from '../../src/jobs/alerts/store.ts';
+import type { Base } from '../../src/jobs/engine.ts';
+import { openLocks } from '../../src/jobs/locks/locks.ts';
+import { askOnce } from '../../src/jobs/monitor/monitor.ts';
+import { openCredentials } from '../../src/jobs/steps/credentials.ts';
+import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';
+import type { Module } from '../../src/modules/contract/module.ts';
+import { assembleScript } from '../../src/modules/index.ts';
+import { createSshPool, openKnownHosts } from '../../src/ssh/index.ts';
+import type { WorkerBench } from '../helpers/worker-bench.ts';
+
+/** What the monitor needs of a worker. Close its pool. */
+export function openMonitorContext(bench: WorkerBench, { store }: Base, modules: readonly Module[]): WorkerContext {
+  const { prefix, inventory, knownHostsFile, credentialsDirectory, fleet } = bench;
+  const keyFile = join(dirname(knownHostsFile), 'id_ed25519');
+  return {
+    store,
+    inventory,
+    modules,
+    assemble: assembleScript,
+    sshPort: fleet.port,
+    worker: 'monitor',
+    locks: openLocks(store.redis, prefix),
+    credentials: openCredentials(credentialsDirectory),
+    pool: createSshPool({ keyFile, knownHosts: openKnownHosts(knownHostsFile).current }),
+  } as unknown as WorkerContext;
+}
+
+/** What is in a module's alert after enough checks to open or resolve one. */
+export async function monitor(context: WorkerContext, module: string): Promise<string[]> {
+  const alerts = openAlertStore(context.store, () => undefined);
+  for (let times = 0; times < 3; times += 1)
+    await askOnce(context, alerts, { module, everyMs: 0 }, new AbortController().signal);
+  return Object.keys((await alerts.subject(module)).alert?.checks ?? {});
+}
