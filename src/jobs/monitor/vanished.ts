@@ -90,8 +90,7 @@ function isExpected({ runtime, state, isStale, isTemporary }: HostService, wasSe
 /** A container isn't listed while Docker is down, or while a unit runs it. */
 function isHidden({ service }: Seen, listed: readonly HostService[]): boolean {
   if (service?.runtime !== 'docker') return false;
-  const mayRunIt = ({ runtime, image }: HostService) => runtime === 'systemd' && image === service.image;
-  return listed.some((one) => one.name === 'docker.service' || (service.state !== 'running' && mayRunIt(one)));
+  return listed.some(({ name, container }) => name === 'docker.service' || container === service.name);
 }
 
 function updateHost(before: readonly Seen[], listed: readonly HostService[], at: string): Seen[] {

@@ -68,6 +68,8 @@ export const HostService = z.object({
   isStale: z.boolean(),
   /** It is meant to go away: a container with `--rm`, a transient unit, or one that a timer or socket starts. */
   isTemporary: z.literal(true).optional(),
+  /** The name of the container that this unit runs. */
+  container: z.string().optional(),
   /** Empty without a container. */
   image: z.string(),
   ports: z.array(z.number()),

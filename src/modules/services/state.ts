@@ -22,7 +22,7 @@ export interface Fleet {
 }
 
 function parseService(host: Host, line: string): HostService | undefined {
-  const [name, runtime, state = '', restarts, seconds, image, ports, isTemporary] = line.split(' ');
+  const [name, runtime, state = '', restarts, seconds, image, ports, isTemporary, container] = line.split(' ');
   return HostService.safeParse({
     host: host.name,
     name,
@@ -33,6 +33,7 @@ function parseService(host: Host, line: string): HostService | undefined {
     image: image === '-' ? '' : image,
     isStale: ['stopped', 'failed'].includes(state) && Number(seconds) > STALE_SECONDS,
     ...(isTemporary === 'true' && { isTemporary: true }),
+    ...(container !== undefined && { container }),
   }).data;
 }
 

@@ -70,7 +70,14 @@ describe('services of a host without a module', () => {
     const listed = steps[0]?.checks[0]?.services?.[HOST]?.filter(({ name }) => name !== 'containerd.service');
     expect(listed).toMatchObject([
       { name: 'bystander', runtime: 'docker', state: 'running', image: 'fleet', restarts: 0 },
-      { name: 'cache-docker.service', runtime: 'systemd', state: 'running', image: 'fleet', ports: [7777] },
+      {
+        name: 'cache-docker.service',
+        runtime: 'systemd',
+        state: 'running',
+        image: 'fleet',
+        container: 'cache',
+        ports: [7777],
+      },
       { name: 'job', state: 'exited' },
       { name: 'Mailer', state: 'restarting' },
       { name: 'ssh.service', state: 'running', ports: [22] },
@@ -111,10 +118,11 @@ describe('services of a host without a module', () => {
   it('alerts about a container that was removed, unless it had --rm', async () => {
     const posted = (text: string) =>
       until(text, TIMEOUT_MS, () => Promise.resolve(real.slack.wire().includes(encodeURIComponent(text)) || undefined));
-    await real.sh(HOST, `docker run -d --rm --name once --network host ${IMAGE} sleep infinity; docker pause shop`);
-    await posted('shop is paused');
-    await real.sh(HOST, 'docker rm -f once; docker rm -f shop');
-    await posted(`shop is gone from ${HOST}`);
+    await real.sh(HOST, `docker run -d --rm --name once --network host ${IMAGE} sleep infinity`);
+    await real.sh(HOST, `${DOCKER_RUN} --name wiki ${IMAGE} sleep infinity; docker pause wiki`);
+    await posted('wiki is paused');
+    await real.sh(HOST, 'docker rm -f once; docker rm -f wiki');
+    await posted(`wiki is gone from ${HOST}`);
     expect(real.slack.wire()).not.toMatch(/once%20(is%20|\(|%28)gone/);
   });
 

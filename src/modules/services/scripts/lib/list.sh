@@ -6,8 +6,8 @@
 # Between two crashes a service looks fine: after this many restarts it has to stay up for so long.
 LOOP_RESTARTS=3 LOOP_SECONDS=60
 
-# PORTS: by unit, container ID or adopted name. IMAGES: by the unit that runs the container.
-declare -A PORTS=() IMAGES=()
+# PORTS: by unit, container ID or adopted name. IMAGES and CONTAINERS: by the unit that runs the container.
+declare -A PORTS=() IMAGES=() CONTAINERS=()
 
 read_ports() {
   local address rest port name
@@ -64,7 +64,7 @@ print_containers() {
     if [[ -z $id ]]; then continue; fi
     ports+=${PORTS[$id]:-}${PORTS[$name]:-} age=0
     if [[ $clients == *"$name"* ]] && use_container "$name" && [[ $RUNTIME == systemd ]]; then
-      PORTS[$SERVICE]+=$ports IMAGES[$SERVICE]=$image
+      PORTS[$SERVICE]+=$ports IMAGES[$SERVICE]=$image CONTAINERS[$SERVICE]=$name
       continue
     fi
     case $state/$policy in
@@ -101,8 +101,9 @@ unit_states() {
     }'
 }
 
-# list_services: prints `<name> <runtime> <state> <restarts> <seconds since it stopped> <image|-> <,port...|-> <is temporary>`
-# of each container, and of each unit that listens, runs a container, or should run and doesn't. Call it in a subshell.
+# list_services: prints `<name> <runtime> <state> <restarts> <seconds since it stopped> <image|-> <,port...|-> <is temporary>
+# [<container of a unit>]` of each container, and of each unit that listens, runs a container, or should run and doesn't.
+# Call it in a subshell.
 list_services() {
   local sockets units name state restarts age is_temporary
   sockets=$(ss -Hltnp)
@@ -111,7 +112,7 @@ list_services() {
   units=$(unit_states)
   while read -r name state restarts age is_temporary; do
     if [[ $state =~ ^(running|exited)$ && -z ${PORTS[$name]:-}${IMAGES[$name]:-} ]]; then continue; fi
-    printf '%s\n' "$name systemd $state $restarts $age ${IMAGES[$name]:--} ${PORTS[$name]:--} $is_temporary"
+    printf '%s\n' "$name systemd $state $restarts $age ${IMAGES[$name]:--} ${PORTS[$name]:--} $is_temporary ${CONTAINERS[$name]:-}"
   done <<<"$units"
 }
 
