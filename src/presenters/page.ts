@@ -1,5 +1,6 @@
 import { isIP } from 'node:net';
-import { redactPasswords, type Redact } from '../core/secret.ts';
+import { redactText } from '../core/secret-shapes.ts';
+import type { Redact } from '../core/secret.ts';
 import { count, safeText, wellFormedText } from '../core/text.ts';
 import { isBad } from '../jobs/alerts/alarm-rules.ts';
 import type { AlertRules } from '../jobs/alerts/monitor-watchdog.ts';
@@ -85,7 +86,7 @@ function hideAddresses(text: string): string {
 /** One page for all due alerts, for a service outside the platform. `link` leads to Slack, or is empty. */
 export function formatPage(due: readonly { alert: Alert; link: string }[], nowMs: number, redact: Redact): string {
   const entries = due.map(({ alert, link }) => {
-    const headline = safeText(hideAddresses(redactPasswords(redact(chooseHeadline(alert)))).replace(/\s+/g, ' '));
+    const headline = safeText(hideAddresses(redactText(redact(chooseHeadline(alert)))).replace(/\s+/g, ' '));
     const lasted = age(alert.openedAt, new Date(nowMs).toISOString());
     const summary = `${wellFormedText(headline.slice(0, HEADLINE_CHARS_MAX))} (for ${lasted})`;
     return `${summary}\nkeybuzz ack ${alert.id}\n${link}`.trim();

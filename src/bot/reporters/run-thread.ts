@@ -101,14 +101,21 @@ function applyToThread(notes: Notes, state: RunState, { seq, at, body }: RunEven
 
 /**
  * The whole thread of a run, in order: its plan, the request for an approval, and the result. It follows from the log
- * alone, so it includes what happened while no bot was running.
+ * alone, so it includes what happened while no bot was running. Only the logs of services come from `newest`.
  */
-export function buildThread(runId: string, events: readonly RunEvent[], findApprovers: FindApprovers): Note[] {
+export function buildThread(
+  runId: string,
+  events: readonly RunEvent[],
+  findApprovers: FindApprovers,
+  newest?: RunState,
+): Note[] {
   const notes: Notes = new Map();
   let state: RunState | undefined;
   for (const event of events) {
     state = applyEvent(runId, state, event);
-    applyToThread(notes, state, event, findApprovers);
+    const isCurrent = state.attempt === newest?.attempt && state.status === newest.status;
+    const showsLogs = isCurrent && ['run.paused', 'run.ended'].includes(event.body.type);
+    applyToThread(notes, showsLogs ? { ...state, steps: newest.steps } : state, event, findApprovers);
   }
   return [...notes.values()];
 }

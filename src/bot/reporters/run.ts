@@ -237,9 +237,12 @@ export function createReporter(parts: ReporterParts): (runId: string) => Promise
     };
     // Cached: a waiting report needs the thread again and again, and a log is long.
     let cached: { seq: number; thread: Note[] } | undefined;
-    const threadAt = async (seq: number) => {
+    const threadAt = async (state: RunState) => {
+      const { seq } = state;
       cached =
-        cached?.seq === seq ? cached : { seq, thread: buildThread(runId, await engine.events(runId), findApprovers) };
+        cached?.seq === seq
+          ? cached
+          : { seq, thread: buildThread(runId, await engine.events(runId), findApprovers, state) };
       return cached.thread;
     };
     for (;;) {
@@ -250,7 +253,7 @@ export function createReporter(parts: ReporterParts): (runId: string) => Promise
       if (state.origin.via === 'terminal' && (state.previewOnly || !state.plan.steps.some(isChange))) return;
       const channel = [messageRefs.channel, ...chooseChannels(state, parts.opsChannel)].find(Boolean);
       if (channel === undefined) return;
-      const thread = () => threadAt(state.seq);
+      const thread = () => threadAt(state);
       const next = await proceed({ parts, state, messageRefs, save, channel, thread });
       if (next.kind === 'done') {
         if (Number(messageRefs.noted ?? '0') < state.seq) await save({ noted: String(state.seq) });
