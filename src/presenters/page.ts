@@ -17,9 +17,10 @@ import {
   type SubjectState,
 } from '../jobs/alerts/state.ts';
 import { BACKUP } from '../modules/backup/index.ts';
+import { findOutages } from '../modules/contract/checks.ts';
 import { SERVICES_MODULE } from '../modules/contract/services.ts';
 import { findModule } from '../modules/index.ts';
-import { causeOfAlert } from './alert-messages.ts';
+import { causeOfAlert, listAlarmingChecks } from './alert-messages.ts';
 import { age } from './platform.ts';
 
 const DAY_MS = 24 * 3_600_000;
@@ -39,6 +40,13 @@ export interface PageFacts {
   nowMs: number;
 }
 
+/** Whether no check shows that the module still serves applications. */
+function mayBeDown(alert: Alert): boolean {
+  const module = findModule(alert.subject);
+  if (module === undefined || module.name === BACKUP) return false;
+  return findOutages(module.checks, listAlarmingChecks(alert)).length > 0;
+}
+
 /** Whether it can't wait until morning. Severity doesn't tell: each of our failed checks is critical. */
 function isUrgent(alert: Alert, { backups, rules, nowMs }: PageFacts): boolean {
   const { subject } = alert;
@@ -52,7 +60,7 @@ function isUrgent(alert: Alert, { backups, rules, nowMs }: PageFacts): boolean {
       ([host, { isOutage }]) => isOutage === true || failedBackups.some(({ heldBy }) => heldBy === host),
     );
   }
-  return causeOfAlert(alert).mark === 'down' || (subject === BACKUP && failedBackups.length > 0);
+  return causeOfAlert(alert).mark === 'down' || mayBeDown(alert) || (subject === BACKUP && failedBackups.length > 0);
 }
 
 /** The alerts that should wake somebody now. */
@@ -71,6 +79,7 @@ function chooseHeadline(alert: Alert): string {
   const { mark, headline } = causeOfAlert(alert);
   const module = findModule(alert.subject);
   if (module !== undefined && module.name !== SERVICES_MODULE) {
+    if (mark !== 'down' && mayBeDown(alert)) return `${module.title} may be down`;
     return `${module.title} ${module.isPlural ? 'are' : 'is'} ${mark === 'down' ? 'down' : 'degraded'}`;
   }
   const impacts = new Set(alarming(alert).flatMap(([, { impact = [] }]) => impact));

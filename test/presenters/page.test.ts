@@ -33,6 +33,9 @@ describe('An alert', () => {
   it.each<[string, Partial<Observation>, number | undefined]>([
     ['redis', DOWN, 5],
     ['redis', { stopped: [{ service: 'Redis', host: 'redis-02' }] }, undefined],
+    ['lb', { key: 'requests', answer: 'unknown', count: { ok: 0, of: 2 } }, 5],
+    ['lb', { key: 'requests', answer: 'unknown', count: { ok: 1, of: 2 } }, undefined],
+    ['backup', { key: 'jobs', answer: 'unknown', count: { ok: 0, of: 2 } }, undefined],
     ['hosts', DOWN, 5],
     ['hosts', {}, undefined],
     ['backup', { key: 'fresh' }, DAY],
@@ -63,6 +66,21 @@ describe('An alert', () => {
     expect(findFirstPage(play('redis', failure(DOWN), input))).toBeUndefined();
   });
 
+  it('opens for an outage that lasts, although a host is unreachable', () => {
+    const outage = { ...failure(DOWN), outages: ['one'], rule: CHECK_RULE, unreachable: ['k8s-master-01'] };
+    const playRounds = (length: number) => play('apps', ...Array.from({ length }, () => outage));
+    expect(playRounds(5).alert).toBeUndefined();
+    expect(findFirstPage(playRounds(6))).toBe(5);
+  });
+
+  it('stays acknowledged during a run, and pages if that leaves the module down', () => {
+    const outage = { ...failure(DOWN), outages: ['one'] };
+    const acknowledge = { type: 'acknowledge', at: at(0), person } as const;
+    const repair = [failure(), acknowledge, { ...outage, suppressedBy: 'repair redis is running' }];
+    expect(play('redis', ...repair, failure()).alert?.acknowledged).toBeDefined();
+    expect(findFirstPage(play('redis', ...repair, outage))).toBe(5);
+  });
+
   it('that opened before the clock was set back pages in time', () => {
     const tick = { type: 'tick', at: at(0), escalateAfterMs: 900_000 } as const;
     expect(findFirstPage(play('redis', failure(DOWN, DAY), tick))).toBe(5);
@@ -84,6 +102,10 @@ describe('A page', () => {
     expect(format(play('redis', failure({ ...DOWN, cause: 'a line of its log' })))).toBe(
       'Redis is down (for 7 min)\nkeybuzz ack redis-1\nhttps://slack.example/p1',
     );
+  });
+
+  it("says that a module may be down when it can't be checked", () => {
+    expect(format(play('redis', failure({ ...DOWN, answer: 'unknown' })))).toMatch(/^Redis may be down /);
   });
 
   it('has no secret, address or control character', () => {

@@ -15,6 +15,8 @@ export type AlertInput =
       rule: AlarmRule;
       /** It follows the previous check within seconds, so it doesn't add to how long a host has been unreachable. */
       isRecheck?: boolean;
+      /** The failed checks by which the module is down. */
+      outages?: readonly string[];
       /** Unreachable hosts of the subject. */
       unreachable: readonly string[];
       /** Why bad answers do not count; empty when they do. */
@@ -179,18 +181,28 @@ function resolve(draft: Draft): void {
 
 /**
  * The host that explains a bad answer: it became unreachable when the answer turned bad, or shortly before. What turns
- * bad or worse while the host is known to be down is a separate problem.
+ * bad or worse while the host is known to be down is a separate problem, and so is an outage that lasts.
  */
 function explainingHost(
   state: SubjectState,
   previous: Watch | undefined,
-  { answer }: Observation,
-  rule: AlarmRule,
+  { key, answer }: Observation,
+  { rule, outages = [] }: Observed,
 ): string {
   if (previous?.isAlarming === true) return '';
-  const isWorse = previous?.answer === 'unknown' && answer === 'fail';
+  const isWorse = (previous?.answer === 'unknown' && answer === 'fail') || outages.includes(key);
   if (previous !== undefined && previous.heldBy in state.unreachable && !isWorse) return previous.heldBy;
   return Object.entries(state.unreachable).find(([, answers]) => answers <= rule.bad)?.[0] ?? '';
+}
+
+/** Whoever acknowledged a degraded module has not seen it down, even if the same check says so. */
+function trackOutage(draft: Draft, { outages = [], suppressedBy }: Observed): void {
+  const { alert, watches } = draft.state;
+  if (alert === undefined || suppressedBy !== '') return;
+  const [outage] = Object.entries(watches).filter(([key, { isAlarming }]) => isAlarming && outages.includes(key));
+  const { isDown: wasDown, ...rest } = alert;
+  draft.state = { ...draft.state, alert: outage === undefined ? rest : { ...rest, isDown: true } };
+  if (outage !== undefined && !wasDown && alert.acknowledged !== undefined) joinAlert(draft, ...outage);
 }
 
 function observe(draft: Draft, input: Observed): void {
@@ -207,13 +219,14 @@ function observe(draft: Draft, input: Observed): void {
   for (const observation of observations) {
     const previous = draft.state.watches[observation.key];
     const bad = isBad(observation);
-    const heldBy = bad ? explainingHost(draft.state, previous, observation, rule) : '';
+    const heldBy = bad ? explainingHost(draft.state, previous, observation, input) : '';
     const isOnlyNoted = heldBy !== '' || (bad && suppressedBy !== '');
     const watch = isOnlyNoted ? noted(previous, observation, at, heldBy) : counted(previous, observation, at, rule);
     setWatch(draft, observation.key, watch);
   }
   const asked = new Set(observations.map(({ key }) => key));
   if (input.isWhole) forget(draft, (key) => !asked.has(key), '');
+  trackOutage(draft, input);
   resolve(draft);
 }
 

@@ -112,6 +112,8 @@ export const Alert = z.object({
   /** The failures that joined it after it had opened, newest last. */
   joins: z.array(z.object({ at: z.string(), text: z.string(), severity: Severity })).optional(),
   resolvedAt: z.string().optional(),
+  /** Its module was down at the newest check that was not suppressed. */
+  isDown: z.literal(true).optional(),
   acknowledged: Signed.optional(),
   /** Acknowledgements that ended because something new joined, newest last. */
   voided: z.array(z.object({ person: Person, at: z.string(), check: z.string() })),

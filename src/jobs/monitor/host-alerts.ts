@@ -66,9 +66,11 @@ export async function observeHosts(
     if (busy.has(host) || (unenrolled.includes(host) && !(host in watches))) return [];
     const { reason, fix } = problem;
     const failure = { key: host, answer: 'fail', severity: 'critical' } as const;
-    if (fix !== undefined) return [{ ...failure, value: 'refused', text: `${reason} ${fix}` }];
+    const impact = await describeImpact(context, host, latest);
+    if (fix !== undefined)
+      return [{ ...failure, value: 'refused', text: `${reason} ${fix}`, ...(impact.isOutage && impact) }];
     const value = await readPower(context, host, watches[host]);
-    return [{ ...failure, value, text: reason, ...(await describeImpact(context, host, latest)) }];
+    return [{ ...failure, value, text: reason, ...impact }];
   }
 
   const hosts = answers.hosts.map(({ host }) => host).filter((host) => host !== HETZNER);

@@ -3,7 +3,7 @@ import type { RedisEndpoint } from '../../config/index.ts';
 import { ConfigError, explainError } from '../../core/errors.ts';
 import type { Inventory } from '../../inventory/index.ts';
 import { APPS_MODULE } from '../../modules/contract/apps.ts';
-import type { CheckResult } from '../../modules/contract/checks.ts';
+import { findOutages, type CheckResult } from '../../modules/contract/checks.ts';
 import { HETZNER } from '../../modules/contract/cloud.ts';
 import { listCheckedHosts, type Module } from '../../modules/contract/module.ts';
 import { SERVICES_MODULE } from '../../modules/contract/services.ts';
@@ -104,6 +104,7 @@ async function checkModule(
     rule: CHECK_RULE,
     observations: [...listObservations(results, watches), ...gone.map(observeGone)],
     isWhole: true,
+    outages: findOutages(module.checks, results).flatMap(({ check, answer }) => (answer === 'fail' ? check : [])),
     unreachable: listExcusedHosts(module.name, {
       unreachable: unreachable.map(({ host }) => host),
       suppressions,

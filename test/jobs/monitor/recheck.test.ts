@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import { parseRedisUrl } from '../../../src/config/redis-url.ts';
-import { CHECK_RULE } from '../../../src/jobs/alerts/alarm-rules.ts';
+import { CHECK_RULE, REPORTED_RULE } from '../../../src/jobs/alerts/alarm-rules.ts';
 import { saveLatestResults } from '../../../src/jobs/alerts/latest-results.ts';
 import { HOSTS_SUBJECT } from '../../../src/jobs/alerts/state.ts';
 import { openAlertStore, type AlertStore } from '../../../src/jobs/alerts/store.ts';
@@ -15,7 +15,9 @@ import { redis } from '../../../src/modules/redis/index.ts';
 import { alertMessage } from '../../../src/presenters/alert-messages.ts';
 import { toCommand } from '../../../src/presenters/message/actions.ts';
 import { plainText } from '../../../src/presenters/message/rich-text.ts';
+import { listDueAlerts } from '../../../src/presenters/page.ts';
 import { inventory } from '../../commands/fakes.ts';
+import { person } from '../../helpers/played-alerts.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 
 const GOOD: CheckResult = { check: 'one-primary', answer: 'pass', value: '', text: '' };
@@ -59,7 +61,25 @@ async function readMessage(name: string) {
   return { text: plainText(notification), commands: actions.map(toCommand) };
 }
 
+async function listPagingSubjects(): Promise<string[]> {
+  const facts = { backups: {}, rules: { pageAfter: 300, pageFor: [] }, nowMs: Date.now() + 360_000 };
+  return listDueAlerts({ ...facts, subjects: await alerts.subjects() }).map(({ subject }) => subject);
+}
+
 describe('a round of the monitor', () => {
+  it('pages when an acknowledged check goes from degraded to down, until that is acknowledged', async () => {
+    const acknowledge = () => alerts.apply('redis', { type: 'acknowledge', at: new Date().toISOString(), person });
+    const check = redis.checks.find(({ isVital }) => isVital)?.id ?? '';
+    const runWithProxies = (ok: number) => runRound([{ ...BAD, check, count: { ok, of: 2 } }]);
+    await runWithProxies(1);
+    await acknowledge();
+    await runWithProxies(0);
+    expect(await listPagingSubjects()).toEqual(['redis']);
+    await acknowledge();
+    await runWithProxies(0);
+    expect(await listPagingSubjects()).toEqual([]);
+  });
+
   it('checks a healthy module once', async () => {
     expect(await runRound([GOOD])).toBe(1);
   });
@@ -85,6 +105,19 @@ describe('a round of the monitor', () => {
 });
 
 describe('the alert of an unreachable host', () => {
+  it.each<[CheckResult, string[]]>([
+    [GOOD, []],
+    [{ ...BAD, answer: 'unknown', isOutage: true }, ['hosts']],
+  ])('pages for a refused login only if its module may be down', async (result, paging) => {
+    const host = { host: 'redis-02', reason: 'It refused our key.', fix: 'Add it.', outcome: 'unknown' as const };
+    const answers = { results: [result], hosts: [host] };
+    const found = { unreachable: [host], unenrolled: [], reports: [], wrongPassword: [], answers };
+    const at = new Date().toISOString();
+    await saveLatestResults(base.store, { module: 'redis', at, results: [result], unreachable: [host], problem: '' });
+    await observeHosts(contextWith({ modules: MODULES }), alerts, found, { at, rule: REPORTED_RULE, busy: new Set() });
+    expect(await listPagingSubjects()).toEqual(paging);
+  });
+
   it.each([
     [GOOD, 'Redis still works.'],
     [{ ...BAD, isOutage: true as const }, 'Redis is down.'],
