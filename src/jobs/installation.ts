@@ -5,11 +5,10 @@ import { ConfigError, isMissing } from '../core/errors.ts';
 import { reportCondition, type ConditionWatch } from './alerts/condition-alerts.ts';
 import { DATABASE_SUBJECT } from './alerts/state.ts';
 import { openFreeze, readFreeze } from './approvals/change-freeze.ts';
+import { KEYBUZZ } from './audit/audit-log.ts';
 import { createKeys } from './store/keys.ts';
 import { withRedisErrors } from './store/redis.ts';
 import type { LogStore } from './store/run-log.ts';
-
-const KEYBUZZ = { id: 'system:keybuzz', name: 'KeyBuzz' };
 
 const LOSS =
   'Runs, locks, one-time codes and the audit log are gone, and modules raise no alerts. Changes are frozen. ' +

@@ -36,13 +36,18 @@ export function auditMessage({ since, entries, more }: Extract<Reply, { kind: 'a
 }
 
 /** Whether all logs are intact. */
-export function verifiedMessage({ runs, events, entries, auditLogHead, faults }: Verified): Message {
+export function verifiedMessage({ runs, events, entries, auditLogHead, lostAt, faults }: Verified): Message {
+  if (runs === 0 && auditLogHead === '' && faults.length === 0) {
+    const hint = say`Unless KeyBuzz was just installed, its database has lost its data.`;
+    return { mark: 'unknown', title: [bold('Audit log is empty')], lines: [hint] };
+  }
+  const loss = lostAt === undefined ? [] : [say`KeyBuzz's database lost its data on ${lostAt.slice(0, 10)}.`];
   const checked = `${count(runs, 'run')}, ${count(events, 'event')} and ${count(entries, 'entry', 'entries')} of the audit log`;
   return {
     ...(faults.length === 0
       ? { mark: 'healthy', title: say`${bold('Audit log is intact')}: ${checked}` }
       : { mark: 'failed', title: say`${bold(`${count(faults.length, 'log')} changed`)}: ${checked}` }),
-    lines: faults.map(({ run, text }) => say`${run === '' ? 'Audit log' : code(run)}: ${text}`),
+    lines: [...loss, ...faults.map(({ run, text }) => say`${run === '' ? 'Audit log' : code(run)}: ${text}`)],
     parts: [{ kind: 'note', text: say`Newest hash of the audit log: ${code(auditLogHead || 'none')}` }],
   };
 }

@@ -91,9 +91,10 @@ describe('When Redis loses its data', () => {
     await untilChecked();
     expect(await engine.alerts.monitored()).toHaveLength(1);
     expect((await opened('database')).headline).toBe("KeyBuzz's database has lost its data");
-    expect(await engine.audit.verify()).toMatchObject({ entries: 1 });
+    expect(await engine.audit.verify()).toMatchObject({ entries: 1, faults: [{ kind: 'lost' }] });
     await engine.unfreeze(person, '', 'unfreeze');
     await resolved('database');
+    expect(await engine.audit.verify()).toMatchObject({ faults: [], lostAt: expect.any(String) });
   });
 
   it('the first worker that starts freezes changes, and later ones do not', async () => {

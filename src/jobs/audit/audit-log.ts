@@ -9,6 +9,9 @@ import { createKeys } from '../store/keys.ts';
 import { withRedisErrors, requireReplicas } from '../store/redis.ts';
 import { parseWritten, type WrittenEvent } from '../store/verify-chain.ts';
 
+/** Who freezes changes when Redis has lost its data, and for no other reason. */
+export const KEYBUZZ = { id: 'system:keybuzz', name: 'KeyBuzz' };
+
 /** The last event of each run that has ended: shows if its log is cut later. */
 export const RunsEnded = z.object({
   type: z.literal('runs.ended'),

@@ -1,15 +1,17 @@
+import { count } from '../../core/text.ts';
+import { RunEvent } from '../run/events.ts';
 import { DAY_MS } from '../run/expiry.ts';
 import type { LogStore } from '../store/append.ts';
 import { createKeys } from '../store/keys.ts';
 import { withRedisErrors } from '../store/redis.ts';
 import { readEnd } from '../store/run-log.ts';
 import { firstBrokenEvent, isLinked, readWritten, type WrittenEvent } from '../store/verify-chain.ts';
-import { openAuditLog, RunsEnded } from './audit-log.ts';
+import { AuditLogBody, KEYBUZZ, openAuditLog, parseEnd, RunsEnded } from './audit-log.ts';
 
 interface AuditFault {
   /** Empty: the audit log. */
   run: string;
-  kind: 'changed' | 'cut' | 'no-log' | 'not-listed';
+  kind: 'changed' | 'cut' | 'lost' | 'no-log' | 'not-listed';
   text: string;
 }
 
@@ -20,6 +22,8 @@ export interface Verified {
   entries: number;
   /** SHA-256 of the audit log's newest entry; empty: it has none. */
   auditLogHead: string;
+  /** When a worker found that Redis had lost its data, ISO 8601, UTC. A fault until somebody ends that freeze. */
+  lostAt: string | undefined;
   faults: AuditFault[];
 }
 
@@ -76,6 +80,7 @@ async function verifyAuditLog(store: LogStore) {
   const ends = new Map<string, End[]>();
   const faults: AuditFault[] = [];
   let entries = 0;
+  let loss: { at: string; isAccepted: boolean } | undefined;
   let last: WrittenEvent | undefined;
   for await (const event of openAuditLog(store).written()) {
     if (faults.length === 0 && !isLinked(event, last)) {
@@ -83,11 +88,27 @@ async function verifyAuditLog(store: LogStore) {
       faults.push({ run: '', kind: 'changed', text });
     }
     last = event;
-    const ended = RunsEnded.safeParse(event.body).data;
-    if (ended === undefined) entries += 1;
-    else for (const end of ended.runs.filter(isKept)) ends.set(end.run, [...(ends.get(end.run) ?? []), end]);
+    const body = AuditLogBody.safeParse(event.body).data;
+    if (body?.type === 'frozen' && body.person.id === KEYBUZZ.id) loss = { at: String(event.at), isAccepted: false };
+    if (body?.type === 'unfrozen' && loss !== undefined) loss.isAccepted = true;
+    if (body?.type !== 'runs.ended') entries += 1;
+    else for (const end of body.runs.filter(isKept)) ends.set(end.run, [...(ends.get(end.run) ?? []), end]);
   }
-  return { entries, head: typeof last?.hash === 'string' ? last.hash : '', ends, faults };
+  if (loss?.isAccepted === false) faults.push({ run: '', kind: 'lost', text: 'all earlier runs and entries are gone' });
+  return { entries, lostAt: loss?.at, head: typeof last?.hash === 'string' ? last.hash : '', ends, faults };
+}
+
+/** An audit log that was cut or deleted still has an intact chain, but lacks the ends of runs. */
+async function findMissingEnds(store: LogStore, ended: readonly string[]): Promise<AuditFault[]> {
+  const missing = new Set(ended);
+  // In this order: a sweep may move a note to the audit log meanwhile.
+  const notes = await withRedisErrors(store.redis.smembers(createKeys(store.prefix).ends));
+  for (const { run } of notes.flatMap(parseEnd)) missing.delete(run);
+  for await (const { body } of openAuditLog(store).written()) {
+    for (const { run } of RunsEnded.safeParse(body).data?.runs ?? []) missing.delete(run);
+  }
+  if (missing.size === 0) return [];
+  return [{ run: '', kind: 'cut', text: `entries are missing: it lacks the end of ${count(missing.size, 'run')}` }];
 }
 
 /** Runs that have a log but are missing from the list of runs. */
@@ -110,10 +131,12 @@ export async function verify(store: LogStore): Promise<Verified> {
   // Read before the logs: runs may end meanwhile.
   const auditLog = await verifyAuditLog(store);
   const { faults } = auditLog;
+  const ended: string[] = [];
   let events = 0;
   await inBatches(ids, async (run) => {
     const written = await readWritten(store, run);
     events += written.length;
+    if (RunEvent.safeParse(written.at(-1)).data?.body.type === 'run.ended') ended.push(run);
     const broken = firstBrokenEvent(written);
     // It may have expired since it was listed.
     if (written.length === 0 && (auditLog.ends.has(run) || (await isListed(store, run))))
@@ -122,7 +145,7 @@ export async function verify(store: LogStore): Promise<Verified> {
       faults.push({ run, kind: 'changed', text: `event ${broken} was changed, or the one before it is missing` });
     } else if (written.length > 0) faults.push(...faultOfEnd(run, written, auditLog.ends.get(run)));
   });
-  faults.push(...(await hiddenRuns(store, ids)));
+  faults.push(...(await findMissingEnds(store, ended)), ...(await hiddenRuns(store, ids)));
   const listed = new Set(ids);
   for (const run of auditLog.ends.keys()) {
     if (!listed.has(run) && (await readEnd(store, run)).seq === 0)
@@ -133,6 +156,7 @@ export async function verify(store: LogStore): Promise<Verified> {
     events,
     entries: auditLog.entries,
     auditLogHead: auditLog.head,
+    lostAt: auditLog.lostAt,
     faults: faults.slice(0, FAULTS_MAX),
   };
 }

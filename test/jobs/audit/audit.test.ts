@@ -10,6 +10,8 @@ import { createKeys } from '../../../src/jobs/store/keys.ts';
 import { openRedis } from '../../../src/jobs/store/redis.ts';
 import { openLog } from '../../../src/jobs/store/run-log.ts';
 import { startAdvancing } from '../../../src/jobs/worker/worker.ts';
+import { verifiedMessage } from '../../../src/presenters/audit-messages.ts';
+import { plainText } from '../../../src/presenters/message/rich-text.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { ANDRE, changeStep, OLGA, buildPlan, requested } from '../../helpers/runs.ts';
 
@@ -112,6 +114,10 @@ describe('the audit, on a real Redis', () => {
     );
   });
 
+  it('does not call an empty database intact', async () => {
+    expect(plainText(verifiedMessage(await engine.audit.verify()).title)).toBe('Audit log is empty');
+  });
+
   describe('of runs that have ended', () => {
     let base: Base;
     beforeEach(() => {
@@ -149,6 +155,15 @@ describe('the audit, on a real Redis', () => {
           `${gone} no-log: its log is missing, and so is its place in the list of runs`,
         ].sort(),
       );
+    });
+
+    it.each([[['2-0']], [['1-0', '2-0']]])('finds an audit log without its last entries %j', async (ids) => {
+      await engine.freeze(OLGA, '', 'turn-5');
+      await ended();
+      expect(await reported()).toEqual([]);
+      await enterEnds(base.store);
+      await redis.xdel(createKeys(prefix).auditLog, ...ids);
+      expect(await reported()).toEqual([' cut: entries are missing: it lacks the end of 1 run']);
     });
 
     it('enters each run once, even if several workers do so at the same time', async () => {
