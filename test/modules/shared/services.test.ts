@@ -69,3 +69,17 @@ describe("an ordinary user's process", () => {
     expect((await run('is_copying || echo no')).output).toBe('no\n');
   });
 });
+
+describe('a server that was started by hand', () => {
+  it.each([
+    ['a system account, such as postgres', 'listens', 105],
+    ['an ordinary user', 'is ignored', 54321],
+  ])('as %s %s', async (_who, expected, uid) => {
+    const body = String.raw`
+      ss() { echo 'LISTEN 0 1 *:5432 *:* users:(("postgres",pid=9000001,fd=4))'; }
+      find_cgroup() { CGROUP=login; }
+      grep() { command grep "$1" "$2" <<<$'Uid:\t${uid}\t0'; }
+      if listens 5432; then echo listens; else echo is ignored; fi`;
+    expect((await runShell(body, { needs: ['lib.sh', 'preflight.sh'] })).output).toBe(`${expected}\n`);
+  });
+});

@@ -43,10 +43,11 @@ read_cgroup() {
   printf '%s' "$CGROUP"
 }
 
-# is_of_user <pid>: an ordinary user has started it, so neither its name nor its port says what it is.
+# is_of_user <pid>: an ordinary user has started it, so neither its name nor its port says what it is. A system account (below
+# 1000) is none: a repair must not take a database for stopped that an admin has started by hand.
 is_of_user() {
   find_cgroup "$1"
-  [[ $CGROUP == login ]] && ! grep -qs "^Uid:.$UID\b" "/proc/$1/status"
+  [[ $CGROUP == login ]] && ! grep -qsE "^Uid:.($UID|[0-9]{1,3})\b" "/proc/$1/status"
 }
 
 # process_runs <argument of pgrep>...: succeeds when a process matches that is not an ordinary user's.
