@@ -22,11 +22,14 @@ const PREFIXED_TOKEN = anyOf(
   /AGE-SECRET-KEY-1[A-Z0-9]+/,
 );
 
+/** An escape of JSON or of a URL also ends a word. */
+const WORD_START = anyOf(/(?<![\w-])/, /(?<=\\[nrt]|%[0-9A-F]{2})/);
+
 const TOKEN = new RegExp(
   [
-    String.raw`(?<![\w-])${PREFIXED_TOKEN}`,
+    WORD_START + PREFIXED_TOKEN,
     /\b(?:xox[abeoprs]|xapp)-[A-Za-z0-9-]{8,}/.source,
-    /hooks\.slack\.com\/(?:services|workflows|triggers)\/[\w/-]+/.source,
+    /hooks\.slack\.com\\?\/(?:services|workflows|triggers)(?:\\?\/[\w-]+)+/.source,
     `${KEY_BEGIN.source}[^]*?(?:${KEY_END.source}|$)`,
   ].join('|'),
   'g',
@@ -41,51 +44,74 @@ export function redactTokens(text: string): string {
 const PHRASE_NAME = anyOf(/pass(?:word|wd|phrase)?|pwd|secret|cookie|authorization/);
 const WORD_NAME = anyOf(
   /token|(?:_|\b)auth|session|[-?&]sig(?:nature)?/,
-  /(?:api|access|secret|private|encryption|[_-]|unseal )key(?: \d|_base)?/,
+  /_credentials|secret_id|sess(?:ion)?id/,
+  /(?:api|access|account|master|secret|private|encryption|[_-]|unseal )key(?: \d|_base)?/,
 );
 
-/** After a name, the colon of `shop/session: stopped` or of the image `session:1.2` assigns nothing. */
+/** After a name, the colon of `shop/session: stopped` or of `session:1.2` and `auth:8080` assigns nothing. */
 const OTHER_COLON = anyOf(
   /:(?<=\/[\w.-]{1,80}:)(?<!password:)/,
   /:(?:v?\d{1,4}\.\d|v\d{1,4}\b|latest\b)(?<!password:.{1,7})/,
+  /:(?<=(?:auth|session):)\d{2,5}(?![\w-])/,
 );
-const ASSIGNS = String.raw`(?!${OTHER_COLON})\\?["']?[ \t]{0,40}(?:=>|=(?!>)|:)[ \t]{0,40}`;
+const ASSIGNS = String.raw`(?!${OTHER_COLON})\\{0,7}["']?[ \t]{0,40}(?:=>|=(?!>)|:|%3D)[ \t]{0,40}`;
 
-const QUOTED = anyOf(/"(?:\\.|[^"\\\n])*"?/, /'[^'\n]*'?/);
+/** Between two arguments of a command, which may be printed as a list. */
+const GAP = /(?:["']?,?[ \t]{1,40}|["'],(?=["']))/.source;
+
+const QUOTED = anyOf(/"(?:\\.|[^"\\\n])*"?/, /'(?:''|[^'\n])*'?/);
 const WORD = /\S+/;
 /** Up to the next `name=`, or the end of the line. */
 const PHRASE = /\S(?:(?! [\w.-]{1,40}=)[^\n])*/;
 
-/** Our placeholders, and MariaDB's "(using password: YES)". */
-const NO_SECRET = anyOf(/["']?(?:\[REDACTED[:\w]{0,100}\]|<\w{1,100}>)(?!\w)/, /(?:YES|NO)\)/);
+/** Our placeholders, MariaDB's "(using password: YES)", and why a secret could not be read. */
+const NO_SECRET = anyOf(
+  /["']?(?:\[REDACTED[:\w]{0,100}\]|<\w{1,100}>)(?!\w)/,
+  /(?:YES|NO)\)/,
+  /no such file|permission denied|connection refused|context deadline exceeded/,
+);
 
 const after = (label: string, value: RegExp, flags = 'gi'): RegExp =>
   new RegExp(`(${label})(?!${NO_SECRET})(?:${QUOTED}|${value.source})`, flags);
 
+/** The value of an option of a program. */
+const afterOption = (program: string, option: string): RegExp =>
+  after(String.raw`\b(?:${program})[^\n]{0,200}?[ "'](?:${option})`, WORD, 'g');
+
 /** In each, the first group is the label, and the rest is the secret. */
 const LABELLED = [
-  /(:\/\/[^\s:/]{0,100}:)(?!(?:\[REDACTED[:\w]{0,100}\]|<\w{1,100}>)@)\S{1,200}(?=@(?!sha256:))/g,
+  /(:\\?\/\\?\/[^\s:/]{0,100}:)(?!(?:\[REDACTED[:\w]{0,100}\]|<\w{1,100}>)@|\d{2,5}\/[\w/.-]{0,200}\?)\S{1,200}(?=@(?!sha256:))/g,
+  /(https?:\/\/)[\w-]{20,200}(?=@)/g,
+  // The address of a MySQL database in Go.
+  /(\w:)(?!\[REDACTED)[^\s:]{1,100}(?=@(?:tcp|unix)\()/g,
+  // The whole line, even if it begins with a quote or a placeholder.
+  /((?<![\w./])cookie:[ \t]{0,40})\S[^\n]*/gi,
   after(`(?:cookie|authorization)${ASSIGNS}`, /\S[^\n]*/),
   after(`${PHRASE_NAME}${ASSIGNS}`, PHRASE),
-  after(`${WORD_NAME}${ASSIGNS}`, /(?:bearer )?\S+/),
-  after(String.raw`--[\w-]{0,40}(?:${PHRASE_NAME}|${WORD_NAME})["',]{0,2} `, WORD),
-  after(
-    /(?:requirepass|masterauth|sentinel-pass|auth-pass \S{1,80}|bearer|authorization\W{1,4}basic)["',]{0,2} /.source,
-    WORD,
-  ),
-  after(/(?:password|identified by)[ (](?=["'])/.source, WORD),
-  // As Redis's MONITOR shows it, with or without a user.
-  /("auth",? )"[^\n]*/gi,
+  after(`${WORD_NAME}${ASSIGNS}`, /(?:bearer |basic |\[ )?\S+/),
+  after('(?:PASSWORD|SECRET|TOKEN)_(?!FILE|PATH|NAME|URL|TTL)[A-Z0-9_]{1,40}=', WORD, 'g'),
+  after(`(?:${PHRASE_NAME}|${WORD_NAME})["'], ?["']?value${ASSIGNS}`, WORD),
+  /(<(?:password|secret|token)>)[^<\n]+(?=<\/)/gi,
+  after(String.raw`--[\w-]{0,40}(?:${PHRASE_NAME}|${WORD_NAME})${GAP}`, WORD),
   after(
     anyOf(
-      /\b(?:redis|valkey)-cli\b[^\n]{0,200}? (?:-a|AUTH) /,
-      /\b(?:mysql|mariadb|mariabackup)[^\n]{0,200}? -p/,
-      /\b(?:sshpass|docker login)\b[^\n]{0,200}? -p ?/,
-      /\b(?:curl|etcdctl)\b[^\n]{0,200}? (?:-[a-zA-Z]{0,5}u ?|--user[ =])/,
-    ),
+      /requirepass|masterauth|sentinel-pass|auth-pass \S{1,80}|auth_pass|stats auth/,
+      /bearer|authorization\W{1,4}basic/,
+    ) + GAP,
     WORD,
-    'g',
   ),
+  after(/(?:password|identified (?:with \w{1,40} )?by)[ (](?=["'])/.source, WORD),
+  // As Redis's MONITOR and the errors of its clients show it, with or without a user.
+  /(["']auth["'](?:,? |, ?"?args"?: ?\[ ?))["'][^\n]*/gi,
+  /(\bsetuser\b[^\n]{0,200}?[ "']>)[^\n]+/gi,
+  afterOption('redis-cli|valkey-cli', `(?:-a|AUTH)${GAP}`),
+  afterOption('mysql|mariadb|mariabackup', '-p'),
+  afterOption('sshpass|docker login', `-p${GAP}|-p(?!${GAP})`),
+  afterOption('curl|etcdctl', `(?:-[a-zA-Z]{0,5}u|--user)${GAP}|-[a-zA-Z]{0,5}u(?!${GAP})|--user=`),
+  afterOption('rabbitmqctl', String.raw`(?:add_user|change_password|authenticate_user) \S{1,80} `),
+  afterOption('mc alias', String.raw`http\S{1,200} \S{1,80} `),
+  // The last line of a key in a string of JSON.
+  new RegExp(String.raw`(\\n)[A-Za-z0-9+/=]+(?=\\n${KEY_END.source})`, 'g'),
 ];
 
 /** A line of a private key has 64 or 70 characters, a token of Hetzner 64. A public SSH key follows its type. */
@@ -94,10 +120,16 @@ const BASE64 = /(?<![A-Za-z0-9+/]|(?:ssh-(?:rsa|ed25519)|nistp\d{3}) )[A-Za-z0-9
 /** Hashes and IDs in hex are not. */
 const isMixedCase = (word: string): boolean => /[a-z]/.test(word) && /[A-Z]/.test(word);
 
+// eslint-disable-next-line no-control-regex -- a colour begins with ESC
+const COLOUR = /\x1b\[[0-9;]*m/g;
+
 /** Replaces whatever looks like a secret in text from outside. Only for text that people read: it may break data. */
 export function redactText(text: string): string {
-  const unlabelled = LABELLED.reduce((rest, pattern) => rest.replace(pattern, `$1${PLACEHOLDER}`), redactTokens(text));
-  return unlabelled.replace(BASE64, (word) => (isMixedCase(word) ? PLACEHOLDER : word));
+  // A colour may separate a secret from its label.
+  const plain = text.replace(COLOUR, '');
+  const unlabelled = LABELLED.reduce((rest, pattern) => rest.replace(pattern, `$1${PLACEHOLDER}`), redactTokens(plain));
+  const redacted = unlabelled.replace(BASE64, (word) => (isMixedCase(word) ? PLACEHOLDER : word));
+  return redacted === plain ? text : redacted;
 }
 
 /** Replaces the short last line of a run of base64 lines, which only the line before it gives away. */

@@ -8,6 +8,7 @@ import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { Secret } from '../../src/core/secret.ts';
 import { openBase, type Base } from '../../src/jobs/engine.ts';
 import type { RunState } from '../../src/jobs/index.ts';
+import { redactResult } from '../../src/jobs/steps/check-texts.ts';
 import { askChecks } from '../../src/jobs/steps/checks.ts';
 import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';
 import { setAdopted } from '../../src/jobs/store/adopted.ts';
@@ -195,6 +196,15 @@ describe('the log of a service or app', () => {
 });
 
 describe('the text of a check', () => {
+  it('hides a secret in the failure of an app, which the run log keeps', async () => {
+    addApp(bench.fleet.world, 'shop/api');
+    const { results } = await askChecks(context, { module: createApps([]) }, new AbortController().signal);
+    const failures = results
+      .map((result) => ({ ...result, apps: result.apps?.map((app) => ({ ...app, failure: 'denied: token=hunter2' })) }))
+      .flatMap((result) => redactResult(result).apps ?? []);
+    expect(failures).toMatchObject([{ failure: 'denied: token=[REDACTED]' }]);
+  });
+
   it('hides a secret in the fact that it quotes', async () => {
     setContainers({ name: 'token=hunter2', state: 'stopped' });
     const { results } = await askChecks(context, { module: hostServices }, new AbortController().signal);

@@ -12,7 +12,8 @@ function editEach(result: CheckResult, edit: (one: Explained) => Partial<Explana
 /** A check may quote any fact, and so any reply of a service. */
 export function redactResult(result: CheckResult): CheckResult {
   const findings = result.findings?.map(redactText);
-  return editEach({ ...result, ...(findings && { findings }) }, ({ text, cause }) => ({
+  const apps = result.apps?.map((app) => ({ ...app, failure: redactText(app.failure) }));
+  return editEach({ ...result, ...(findings && { findings }), ...(apps && { apps }) }, ({ text, cause }) => ({
     text: redactText(text),
     ...(cause !== undefined && { cause: redactText(cause) }),
   }));

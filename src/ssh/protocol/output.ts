@@ -100,7 +100,10 @@ export function createOutputReader(options: OutputOptions): OutputReader {
 function redactLine(line: string, previous: string): string {
   const head = BEFORE_TEXT.exec(line)?.[0] ?? '';
   const isData = head === '' && !['log', 'malformed'].includes(parseLine(line).kind);
-  return isData ? line : head + redactBase64End(redactText(line.slice(head.length)), previous);
+  if (isData) return line;
+  const redacted = head + redactBase64End(redactText(line.slice(head.length)), previous);
+  // Log text must not become a protocol line by losing its colours.
+  return redacted.startsWith('::') && !line.startsWith('::') ? ` ${redacted}` : redacted;
 }
 
 /** Makes a line safe to show: redacts secrets and private keys, truncates it and escapes control characters. */

@@ -52,6 +52,39 @@ describe('the output of any script', () => {
     `password="cut ${S}`,
     `password:1.2${S}`,
     `session:${S}`,
+    `\x1b[36mpassword\x1b[0m=${S}`,
+    `\x1b[32msk_live_${S}`,
+    String.raw`failed\nsk_live_${S}`,
+    `Bearer%20eyJhbGciOiJIUzI1NiJ9.e30.${S}`,
+    `next=%2F%3Fpassword%3D${S}`,
+    String.raw`https:\/\/hooks.slack.com\/services\/T1\/B1\/${S}`,
+    String.raw`postgres:\/\/app:${S}@db`,
+    String.raw`{\\\"password\\\":\\\"${S}\\\"}`,
+    `app:${S}@tcp(db:3306)/shop`,
+    `https://${S}@git.example.com/shop`,
+    `<password>${S}</password>`,
+    `{"name":"DB_PASSWORD","value":"${S}"}`,
+    `"token": [ "${S}" ]`,
+    `password='it''s ${S}'`,
+    `Cookie: "a"; other=${S}`,
+    `Cookie: eyJhbGciOiJIUzI1NiJ9.e30.abc; other=${S}`,
+    `args: [ 'AUTH', '${S}' ]`,
+    `command: { name: 'auth', args: [ '${S}' ] }`,
+    `["redis-cli","-a","${S}"]`,
+    `Command '['mysqldump', '-p${S}']' failed`,
+    `redis-cli -a  ${S}`,
+    `--password  ${S}`,
+    `requirepass\t${S}`,
+    `ACL SETUSER app on >${S}`,
+    `rabbitmqctl add_user app ${S}`,
+    `mc alias set local http://minio:9000 admin ${S}`,
+    `IDENTIFIED WITH ed25519 BY '${S}'`,
+    `stats auth admin:${S}`,
+    `auth_pass ${S}`,
+    `admin_credentials="admin:${S}"`,
+    `secret_id=${S} masterKey=${S} PHPSESSID=${S}`,
+    `DB_PASSWORD_PROD=${S}`,
+    String.raw`${'aB'.repeat(32)}\n${S}=\n-----END PRIVATE KEY-----`,
     `::check login fail 0 password=${S}`,
     `::progress 1/2 password=${S}`,
     `::fact reason password=${S}`,
@@ -67,6 +100,12 @@ describe('the output of any script', () => {
     'password authentication failed for user "app" at http://10.0.0.1:8008/',
     "Access denied for user 'app' (using password: YES)",
     'mysql -P3306 --port 3306',
+    'connect to auth:8080 failed',
+    'GET http://10.0.0.1:8080/users?mail=olga@example.com',
+    'cat: /run/secrets/password: No such file or directory',
+    'failed to get secret: connection refused',
+    'DB_PASSWORD_FILE=/run/secrets/db TOKEN_TTL=60',
+    'ssh://git@git.example.com/shop',
     'pulling session:1.2, session:latest and ghcr.io/shop/session:3f2a9c1',
     'shop/session: 2 of 3 pods are ready',
     `ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI${'aB'.repeat(22)} SHA256:${'aB'.repeat(22)}`,
@@ -91,6 +130,10 @@ describe('the output of any script', () => {
       }
     },
   );
+
+  it('stays log text when it loses its colours', () => {
+    expect(read(`\x1b[0m::change service shop token=${S}`).lines).toMatchObject([{ kind: 'log' }]);
+  });
 
   it('keeps the changes after a key that never ends', () => {
     const { lines } = read(' -----BEGIN PRIVATE KEY-----', '::change service shop start');
@@ -135,6 +178,9 @@ describe('redaction', () => {
     'pwd: a ',
     '/pwd:',
     'curl ',
+    'a:',
+    'TOKEN_',
+    'redis-cli", ',
     '-----BEGIN ',
   ];
 
