@@ -9,7 +9,7 @@ import { Origins } from './evaluation/origins.ts';
 import { allScripts } from './evaluation/scripts.ts';
 
 /** Set by bash, /etc/os-release, sshd or the unit of a step. */
-const ENVIRONMENT = /^(BASH_REMATCH|REPLY|EPOCHREALTIME|HOSTNAME|ID|PATH|HOME|SSH_CONNECTION|KEYBUZZ_\w+)$/;
+const ENVIRONMENT = /^(BASH_REMATCH|REPLY|EPOCHREALTIME|HOSTNAME|UID|ID|PATH|HOME|SSH_CONNECTION|KEYBUZZ_\w+)$/;
 
 const steps = [...ALL_PLANS.deployed, ...ALL_PLANS.adopted].flatMap((plan) => plan.steps);
 const calls: (HostWork & { script: string })[] = [
