@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { setTimeout as delay } from 'node:timers/promises';
+import { freePort } from '../redis.ts';
 import { generateSshKey } from '../ssh-key.ts';
 import { APPS_SCRIPTS } from './apps/index.ts';
 import { BACKUP_SCRIPTS } from './backup.ts';
@@ -113,14 +114,14 @@ async function perform({ world, host }: Stage, running: Running): Promise<number
 
 async function startHost(
   stage: Stage,
-  options: FleetOptions & { hostKey: string },
+  options: FleetOptions & { port: number; hostKey: string },
 ): Promise<{ server: SshServer; runs: Runs }> {
   const runs = createRuns(({ text, inputs, write, signal }) =>
     perform(stage, { text, inputs, write, signal, mode: 'apply' }),
   );
   const server = await startSshServer({
     address: stage.host.address,
-    port: options.port ?? 0,
+    port: options.port,
     hostKey: options.hostKey,
     authorizedKey: options.authorizedKey,
     isShellBroken: () => stage.host.isShellBroken === true,
@@ -153,7 +154,8 @@ export async function startFleet(options: FleetOptions): Promise<Fleet> {
   const lines = new Map<string, Line>();
   const machines = new Map<string, Machine>();
   const known: string[] = [];
-  let port = options.port ?? 0;
+  // A port that the system picks is only free on the first host's address.
+  const port = options.port ?? (await freePort());
   try {
     for (const host of world.values()) {
       const key = generateSshKey();
@@ -161,7 +163,6 @@ export async function startFleet(options: FleetOptions): Promise<Fleet> {
       servers.push(server);
       lines.set(host.name, server.line);
       machines.set(host.name, { host, runs, line: server.line });
-      port = server.port;
       const [type = '', keyBase64 = ''] = key.public.split(' ');
       known.push(`${host.name},${host.address} ${type} ${keyBase64}`);
     }
