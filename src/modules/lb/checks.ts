@@ -24,16 +24,23 @@ const PROBLEMS: Readonly<Record<string, string>> = {
   odd: 'responds in another protocol',
 };
 
-/** Whether none of a load balancer's ports responds, neither there nor on another one. */
-function isOut(balancer: string, ports: Balancers['ports']): boolean {
-  const own = ports.filter(({ name }) => name === balancer).map(({ port }) => port);
-  return !ports.some(({ port, outcome = 'answers' }) => own.includes(port) && outcome === 'answers');
+type Port = Balancers['ports'][number];
+
+/**
+ * Whether no other load balancer stands in for a dead port. If only the service behind a private one is down, that is an
+ * outage of its own module, which may be locked or silenced.
+ */
+function isOut(dead: Port, ports: readonly Port[]): boolean {
+  const responding = ports.filter(({ outcome = 'answers' }) => outcome === 'answers');
+  if (responding.some(({ port }) => port === dead.port)) return false;
+  return dead.isPublic || dead.isServed || !responding.some(({ name }) => name === dead.name);
 }
 
-function testPort({ name, port, outcome }: Balancers['ports'][number], ports: Balancers['ports']): Findings {
+function testPort(tested: Port, ports: readonly Port[]): Findings {
+  const { name, port, outcome } = tested;
   if (outcome === undefined) return unknown(`Port ${port} of ${name} was not checked`);
   const text = `${name} ${PROBLEMS[outcome] ?? outcome} on port ${port}`;
-  return outcome !== 'answers' && { ...fail(text), ...(isOut(name, ports) && { isOutage: true }) };
+  return outcome !== 'answers' && { ...fail(text), ...(isOut(tested, ports) && { isOutage: true }) };
 }
 
 function testRecord({ name, zone, addresses, resolved }: Balancers['records'][number]): Finding[] {

@@ -1,4 +1,4 @@
-import type { Inventory } from '../../inventory/index.ts';
+import { select, type Inventory } from '../../inventory/index.ts';
 import { defineModule } from '../shared/define-module.ts';
 import { listDnsRecords } from '../shared/dns-records.ts';
 import { findProbeHost } from '../shared/roles.ts';
@@ -9,8 +9,10 @@ import { deploySteps, failoverSteps, lifeCycleSteps } from './operations.ts';
 import { readBalancers } from './state.ts';
 
 const describeRequests = (site: Inventory) => ({
-  ENDPOINTS: listBalancers(site.platform).flatMap(({ name, address, services }) =>
-    services.map(({ port, protocol }) => `${name} ${address} ${port} ${protocol}`),
+  ENDPOINTS: listBalancers(site.platform).flatMap(({ name, address, services, isPublic, targets }) =>
+    [{ name, privateIp: address }, ...(isPublic ? [] : select(site, targets))].flatMap((one) =>
+      services.map(({ port, protocol }) => `${one.name} ${one.privateIp} ${port} ${protocol}`),
+    ),
   ),
   DNS_NAMES: listDnsRecords(hostsInDns(site), site.platform).map(({ name, zone }) => `${name}.${zone}`),
 });
@@ -26,7 +28,8 @@ export const lb = defineModule({
     return [...site.hosts.filter(({ name }) => names.has(name)), findProbeHost('lb', site)];
   },
 
-  // The orchestrator sends a request to every port of every load balancer, and resolves MinIO's names.
+  // The orchestrator sends a request to every port of every load balancer and of the private ones' targets, and
+  // resolves MinIO's names.
   status: (site) => [
     {
       script: 'status-host.sh',

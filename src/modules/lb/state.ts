@@ -1,4 +1,4 @@
-import type { Inventory } from '../../inventory/index.ts';
+import { select, type Inventory } from '../../inventory/index.ts';
 import type { HostAnswer } from '../contract/checks.ts';
 import { HETZNER, type DesiredRecord } from '../contract/cloud.ts';
 import { listDnsRecords } from '../shared/dns-records.ts';
@@ -12,8 +12,11 @@ export interface Balancers {
   hetzner: Pick<HostAnswer, 'checks' | 'reason'>;
   /** Why the orchestrator could not be checked. */
   problem: Finding | undefined;
-  /** Each port of each load balancer, with the outcome of the orchestrator's request. */
-  ports: { name: string; port: number; outcome: string | undefined }[];
+  /**
+   * Each port of each load balancer, with the outcome of the orchestrator's request. `isServed`: the service behind a
+   * private one responds on one of its targets.
+   */
+  ports: { name: string; port: number; outcome: string | undefined; isPublic: boolean; isServed: boolean }[];
   /** Each name, with the addresses that it resolves to on the orchestrator. */
   records: (DesiredRecord & { resolved: string[] })[];
 }
@@ -25,8 +28,14 @@ export function readBalancers(inventory: Inventory, answers: readonly HostAnswer
   return {
     hetzner: answers.findLast(({ host }) => host === HETZNER) ?? { checks: [], reason: '' },
     problem: readReport({ facts: {} }, orchestrator, answers).problem,
-    ports: listBalancers(inventory.platform).flatMap(({ name, services }) =>
-      services.map(({ port }) => ({ name, port, outcome: readFact('request', `${name}.${port}`) })),
+    ports: listBalancers(inventory.platform).flatMap(({ name, services, isPublic, targets }) =>
+      services.map(({ port }) => ({
+        name,
+        port,
+        outcome: readFact('request', `${name}.${port}`),
+        isPublic,
+        isServed: select(inventory, targets).some((host) => readFact('request', `${host.name}.${port}`) === 'answers'),
+      })),
     ),
     records: listDnsRecords(hostsInDns(inventory), inventory.platform).map((record) => ({
       ...record,

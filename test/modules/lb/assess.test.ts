@@ -53,9 +53,15 @@ describe('the checks of lb', () => {
   it.each([
     ['down', { 'request.lb-mariadb.3306': 'silent' }],
     ['degraded', { 'request.lb-keybuzz-1.80': 'silent', 'request.lb-keybuzz-1.443': 'silent' }],
-  ])('only find it down if no other load balancer stands in for a dead one: %s', (state, ports) => {
-    expect(describeVerdict(lb, lb.assess(inventory, [orchestrator(ports), cloud()]))).toMatch(`${state}: `);
-  });
+    ['down', { 'request.lb-keybuzz-1.443': 'refused', 'request.lb-keybuzz-2.443': 'refused' }],
+    ['down', { 'request.lb-haproxy.6379': 'refused', 'request.haproxy-02.6379': 'answers' }],
+    ['degraded', { 'request.lb-haproxy.6379': 'silent', 'request.haproxy-02.6379': 'silent' }],
+  ])(
+    'only find it down if nothing stands in for a dead port, and no other module explains it: %s with %j',
+    (state, ports) => {
+      expect(describeVerdict(lb, lb.assess(inventory, [orchestrator(ports), cloud()]))).toMatch(`${state}: `);
+    },
+  );
 
   it('are unknown when the orchestrator or Hetzner does not answer', () => {
     const silent: HostAnswer = { ...orchestrator(), outcome: 'unknown', facts: {}, reason: 'No route to install-01.' };

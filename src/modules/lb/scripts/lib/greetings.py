@@ -57,7 +57,7 @@ def greet(address, port, protocol):
 
 
 def report(*endpoints):
-    """Greets all at the same time. Each is `<load balancer> <address> <port> <protocol>`."""
+    """Greets all at the same time. Each is `<load balancer or host> <address> <port> <protocol>`."""
     with ThreadPoolExecutor(len(endpoints) or 1) as pool:
         results = {
             f"request.{name}.{port}": pool.submit(greet, address, port, protocol)
