@@ -75,7 +75,7 @@ const isList = ({ subject }: Alert) => isFromAlertmanager(subject) || subject ==
 const rank = ({ severity }: Pick<AlertCheck, 'severity'>) => (severity === 'critical' ? 0 : 1);
 
 /** The checks that fail now; without any, those that still alarm, or all of them once the alert is resolved. */
-export function listAlarmingChecks(alert: Alert): CheckResult[] {
+function listAlarmingChecks(alert: Alert): CheckResult[] {
   const open = alarming(alert);
   const failing = open.filter(([, { isRecovering }]) => !isRecovering);
   const shown = [failing, open].find(({ length }) => length > 0) ?? Object.entries(alert.checks);

@@ -17,15 +17,14 @@ import {
   type SubjectState,
 } from '../jobs/alerts/state.ts';
 import { BACKUP } from '../modules/backup/index.ts';
-import { findOutages } from '../modules/contract/checks.ts';
 import { SERVICES_MODULE } from '../modules/contract/services.ts';
 import { findModule } from '../modules/index.ts';
-import { causeOfAlert, listAlarmingChecks } from './alert-messages.ts';
+import { causeOfAlert } from './alert-messages.ts';
 import { age } from './platform.ts';
 
 const DAY_MS = 24 * 3_600_000;
-/** The checks of the backups and their restore tests. */
-const BACKUP_CHECKS = ['fresh', 'tested'];
+/** The checks that fail when data could not be restored. */
+const BACKUP_CHECKS = ['jobs', 'fresh', 'streaming', 'gaps', 'tested', 'size', 'off-site'];
 
 const PAGE_BYTES_MAX = 1000;
 /** Even at three bytes each, one alert fits in a page. */
@@ -40,37 +39,37 @@ export interface PageFacts {
   nowMs: number;
 }
 
-/** Whether no check shows that the module still serves applications. */
-function mayBeDown(alert: Alert): boolean {
-  const module = findModule(alert.subject);
-  if (module === undefined || module.name === BACKUP) return false;
-  return findOutages(module.checks, listAlarmingChecks(alert)).length > 0;
+/** Whether a backup has failed for a day, and this alert is the one that reports it. */
+function isAboutBackups(alert: Alert, { backups, nowMs }: PageFacts): boolean {
+  const hosts = alert.subject === HOSTS_SUBJECT ? alarming(alert).map(([host]) => host) : [];
+  return BACKUP_CHECKS.flatMap((check) => backups[check] ?? [])
+    .filter((watch) => isBad(watch) && nowMs - Date.parse(watch.since) >= DAY_MS)
+    .some(({ heldBy }) => alert.subject === BACKUP || hosts.includes(heldBy));
 }
 
-/** Whether it can't wait until morning. Severity doesn't tell: each of our failed checks is critical. */
-function isUrgent(alert: Alert, { backups, rules, nowMs }: PageFacts): boolean {
-  const { subject } = alert;
+/** Whether it can't wait until morning, and has waited long enough. Severity doesn't tell: each of our failed checks is critical. */
+function isDue(alert: Alert, facts: PageFacts): boolean {
+  const { rules, nowMs } = facts;
+  const { subject, openedAt, unattendedSince = openedAt, downSince } = alert;
+  if (subject === TEST_SUBJECT) return true;
+  const hasWaited = (since: string) => nowMs - Date.parse(since) >= rules.pageAfter * 1000;
+  // An alert stays open for a few checks after its cause is gone.
+  const failing = alarming(alert).flatMap(([, check]) => (check.isRecovering && !check.isFlapping ? [] : check));
+  if (failing.length === 0 || !hasWaited(unattendedSince)) return false;
   if ([MONITOR_SUBJECT, DATABASE_SUBJECT, ...rules.pageFor].includes(subject)) return true;
   if (isFromAlertmanager(subject)) return findSeverity(alert) === 'critical';
-  const failedBackups = BACKUP_CHECKS.flatMap((check) => backups[check] ?? []).filter(
-    (watch) => isBad(watch) && nowMs - Date.parse(watch.since) >= DAY_MS,
-  );
-  if (subject === HOSTS_SUBJECT) {
-    return alarming(alert).some(
-      ([host, { isOutage }]) => isOutage === true || failedBackups.some(({ heldBy }) => heldBy === host),
-    );
-  }
-  return causeOfAlert(alert).mark === 'down' || mayBeDown(alert) || (subject === BACKUP && failedBackups.length > 0);
+  if (isAboutBackups(alert, facts)) return true;
+  // No application depends on the backup jobs.
+  if (subject === BACKUP || downSince === undefined) return false;
+  return hasWaited(downSince) && failing.some(({ isOutage }) => isOutage);
 }
 
 /** The alerts that should wake somebody now. */
 export function listDueAlerts(facts: PageFacts): Alert[] {
-  const { subjects, rules, nowMs } = facts;
-  return subjects.flatMap((state) => {
+  return facts.subjects.flatMap((state) => {
     const { alert, suppressedBy } = state;
-    if (alert === undefined || alert.acknowledged || silenceAt(state, nowMs) || suppressedBy !== '') return [];
-    const hasWaited = nowMs - Date.parse(alert.alarmedAt) >= rules.pageAfter * 1000;
-    return alert.subject === TEST_SUBJECT || (hasWaited && isUrgent(alert, facts)) ? [alert] : [];
+    if (alert === undefined || alert.acknowledged || silenceAt(state, facts.nowMs) || suppressedBy !== '') return [];
+    return isDue(alert, facts) ? [alert] : [];
   });
 }
 
@@ -79,7 +78,7 @@ function chooseHeadline(alert: Alert): string {
   const { mark, headline } = causeOfAlert(alert);
   const module = findModule(alert.subject);
   if (module !== undefined && module.name !== SERVICES_MODULE) {
-    if (mark !== 'down' && mayBeDown(alert)) return `${module.title} may be down`;
+    if (mark !== 'down' && alert.downSince !== undefined) return `${module.title} may be down`;
     return `${module.title} ${module.isPlural ? 'are' : 'is'} ${mark === 'down' ? 'down' : 'degraded'}`;
   }
   const impacts = new Set(alarming(alert).flatMap(([, { impact = [] }]) => impact));

@@ -6,6 +6,7 @@ import { createSite } from '../../sandbox/demo/site.ts';
 import { startFleet, type Fleet } from '../../sandbox/fleet/index.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { loadInventory } from '../../src/inventory/index.ts';
+import { markDeployed } from '../../src/jobs/audit/management.ts';
 import { openEngine, type Closer, type Engine } from '../../src/jobs/index.ts';
 import { startWorker } from '../../src/jobs/start-worker.ts';
 import { createKeys } from '../../src/jobs/store/keys.ts';
@@ -132,7 +133,8 @@ it('Checks and sweeps go on after the clock was set back by a day', async () => 
   for (const key of claims) expect(await redis.pttl(key)).toBeLessThan(10_000);
 });
 
-it('A full disk alerts for install-01 alone while base is not deployed', async () => {
+it.each([[[]], [['base']]])('A full disk of install-01 has an alert of its own, with %j deployed', async (deployed) => {
+  for (const module of deployed) await markDeployed({ redis, prefix }, module);
   for (const host of fleet.world.values()) host.isDiskFull = true;
   await openWorker(['base']);
   expect((await opened('disk')).consequence).toBe('/ is 100% full (install-01)');

@@ -23,23 +23,32 @@ const failure = (check: Partial<Observation> = {}, minute = 0) =>
 const play = (subject: string, ...inputs: AlertInput[]) =>
   inputs.reduce((state, input) => reduceAlerts(state, input).state, newSubject(subject));
 
+const tick = (minute: number) => ({ type: 'tick', at: at(minute), escalateAfterMs: 900_000 }) as const;
+
+function pagesIn(minute: number, state: SubjectState, { watches: backups } = state): boolean {
+  const rules = { pageAfter: 300, pageFor: ['apps'] };
+  return listDueAlerts({ subjects: [state], backups, rules, nowMs: Date.parse(at(minute)) }).length > 0;
+}
+
 /** The first minute in which it pages. */
-function findFirstPage(state: SubjectState, { watches: backups } = state): number | undefined {
-  const facts = { subjects: [state], backups, rules: { pageAfter: 300, pageFor: ['apps'] } };
-  return [0, 4, 5, DAY - 1, DAY].find((minute) => listDueAlerts({ ...facts, nowMs: Date.parse(at(minute)) }).length);
+function findFirstPage(state: SubjectState, backup = state): number | undefined {
+  return [0, 4, 5, 60, 64, 65, DAY - 1, DAY].find((minute) => pagesIn(minute, state, backup));
 }
 
 describe('An alert', () => {
   it.each<[string, Partial<Observation>, number | undefined]>([
     ['redis', DOWN, 5],
     ['redis', { stopped: [{ service: 'Redis', host: 'redis-02' }] }, undefined],
-    ['lb', { key: 'requests', answer: 'unknown', count: { ok: 0, of: 2 } }, 5],
-    ['lb', { key: 'requests', answer: 'unknown', count: { ok: 1, of: 2 } }, undefined],
-    ['backup', { key: 'jobs', answer: 'unknown', count: { ok: 0, of: 2 } }, undefined],
+    ['redis', { ...DOWN, answer: 'unknown' }, 5],
+    ['backup', { ...DOWN, key: 'jobs' }, DAY],
     ['hosts', DOWN, 5],
     ['hosts', {}, undefined],
     ['backup', { key: 'fresh' }, DAY],
     ['backup', { key: 'tested' }, DAY],
+    ['backup', { key: 'streaming' }, DAY],
+    ['backup', { key: 'gaps' }, DAY],
+    ['backup', { key: 'size' }, DAY],
+    ['backup', { key: 'off-site' }, DAY],
     ['backup', { key: 'key' }, undefined],
     ['monitor', {}, 5],
     ['database', {}, 5],
@@ -67,23 +76,55 @@ describe('An alert', () => {
   });
 
   it('opens for an outage that lasts, although a host is unreachable', () => {
-    const outage = { ...failure(DOWN), outages: ['one'], rule: CHECK_RULE, unreachable: ['k8s-master-01'] };
+    const outage = { ...failure(DOWN), rule: CHECK_RULE, unreachable: ['k8s-master-01'] };
     const playRounds = (length: number) => play('apps', ...Array.from({ length }, () => outage));
     expect(playRounds(5).alert).toBeUndefined();
     expect(findFirstPage(playRounds(6))).toBe(5);
   });
 
   it('stays acknowledged during a run, and pages if that leaves the module down', () => {
-    const outage = { ...failure(DOWN), outages: ['one'] };
+    const outage = failure(DOWN);
     const acknowledge = { type: 'acknowledge', at: at(0), person } as const;
     const repair = [failure(), acknowledge, { ...outage, suppressedBy: 'repair redis is running' }];
     expect(play('redis', ...repair, failure()).alert?.acknowledged).toBeDefined();
     expect(findFirstPage(play('redis', ...repair, outage))).toBe(5);
   });
 
+  it.each(['redis', 'hosts'])('of %s that has long been open waits for its outage to last', (subject) => {
+    expect(findFirstPage(play(subject, failure(), failure(DOWN, 60)))).toBe(65);
+    expect(findFirstPage(play(subject, failure(), failure(DOWN, 60), failure({}, 61)))).toBeUndefined();
+  });
+
+  it.each([
+    ['is over, though it is still open', '1110', undefined],
+    ['comes back before it is resolved', '11101', 5],
+    ['flaps', '11101010', 5],
+  ])('whose outage %s', (_, answers, minute) => {
+    const inputs = Array.from(answers, (bit) => ({
+      ...failure(bit === '1' ? DOWN : { answer: 'pass' }),
+      rule: CHECK_RULE,
+    }));
+    const state = play('lb', ...inputs);
+    expect([state.alert?.id, findFirstPage(state)]).toEqual(['lb-1', minute]);
+  });
+
+  it('keeps paging when something joins it after its escalation', () => {
+    const warning = { ...failure({ key: 'other', severity: 'warning' }, 17), isWhole: false };
+    expect(pagesIn(18, play('am-node', failure(), tick(15), warning))).toBe(true);
+  });
+
+  it('gets its five minutes again when a new failure ends its acknowledgement', () => {
+    const other = { ...failure({ key: 'other' }, 60), isWhole: false };
+    expect(findFirstPage(play('am-node', failure(), { type: 'acknowledge', at: at(1), person }, other))).toBe(65);
+  });
+
   it('that opened before the clock was set back pages in time', () => {
-    const tick = { type: 'tick', at: at(0), escalateAfterMs: 900_000 } as const;
-    expect(findFirstPage(play('redis', failure(DOWN, DAY), tick))).toBe(5);
+    expect(findFirstPage(play('redis', failure(DOWN, DAY), tick(0)))).toBe(5);
+  });
+
+  it('that was silenced for an hour before the clock was set back pages after that hour', () => {
+    const silence = { type: 'silence', at: at(DAY), person, until: at(DAY + 60), reason: '' } as const;
+    expect(findFirstPage(play('redis', failure(DOWN, DAY), silence, tick(0), tick(60)))).toBe(65);
   });
 
   it('opens although its first failure was counted before the clock was set back', () => {

@@ -1,10 +1,13 @@
+import { once } from 'node:events';
 import { readdirSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { Redis } from 'ioredis';
 import { createSite, loopbackInventory, type Site } from '../../sandbox/demo/site.ts';
 import { startFleet, type Fleet } from '../../sandbox/fleet/index.ts';
 import { startHetznerSandbox, type HetznerSandbox } from '../../sandbox/hetzner/index.ts';
+import { freePort } from '../../sandbox/redis.ts';
 import { generateSshKey } from '../../sandbox/ssh-key.ts';
 import { diagnose } from '../../src/cli/doctor.ts';
 import { loadPartialConfig } from '../../src/config/index.ts';
@@ -116,5 +119,16 @@ describe('keybuzz doctor', () => {
     expect(await readWarning()).toBeUndefined();
     await real.alerts.pager.record('KEYBUZZ_PAGE_URL', 'timeout');
     expect(await readWarning()).toBe('The last request to KEYBUZZ_PAGE_URL failed (timeout).');
+  });
+
+  it('neither requests nor prints a paging URL', async () => {
+    let requests = 0;
+    const server = createServer((_, response) => response.end(String((requests += 1))));
+    const port = await freePort();
+    await once(server.listen(port, '127.0.0.1'), 'listening');
+    const url = `http://127.0.0.1:${port}/canary`;
+    const urls = { KEYBUZZ_HEARTBEAT_URL: url, KEYBUZZ_PAGE_URL: `${url}/fail` };
+    const diagnosis = await diagnoseWith({ ...urls, KEYBUZZ_SSH_KEY: '' }).finally(() => server.close());
+    expect([requests, JSON.stringify(diagnosis)]).toEqual([0, expect.not.stringContaining('canary')]);
   });
 });

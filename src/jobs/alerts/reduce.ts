@@ -2,7 +2,15 @@ import { isDeepStrictEqual } from 'node:util';
 import { pickExplanation } from '../../modules/contract/checks.ts';
 import type { Person } from '../run/events.ts';
 import { counted, isBad, noted, type AlarmRule, type Observation } from './alarm-rules.ts';
-import { alarming, silenceAt, type Alert, type AlertEvent, type SubjectState, type Watch } from './state.ts';
+import {
+  alarming,
+  HOSTS_SUBJECT,
+  silenceAt,
+  type Alert,
+  type AlertEvent,
+  type SubjectState,
+  type Watch,
+} from './state.ts';
 
 /** What can happen to a subject; `at` is ISO 8601, UTC. */
 export type AlertInput =
@@ -15,8 +23,6 @@ export type AlertInput =
       rule: AlarmRule;
       /** It follows the previous check within seconds, so it doesn't add to how long a host has been unreachable. */
       isRecheck?: boolean;
-      /** The failed checks by which the module is down. */
-      outages?: readonly string[];
       /** Unreachable hosts of the subject. */
       unreachable: readonly string[];
       /** Why bad answers do not count; empty when they do. */
@@ -121,6 +127,7 @@ function joinAlert(draft: Draft, key: string, watch: Watch): void {
     ...open,
     ...(at === open.openedAt ? {} : { joins }),
     alarmedAt: isNewAlarm ? at : open.alarmedAt,
+    ...(acknowledged !== undefined && { unattendedSince: at }),
     voided: [...open.voided, ...voided],
     checks: { ...dropOldChecks(open.checks), [key]: check },
   });
@@ -186,23 +193,28 @@ function resolve(draft: Draft): void {
 function explainingHost(
   state: SubjectState,
   previous: Watch | undefined,
-  { key, answer }: Observation,
-  { rule, outages = [] }: Observed,
+  { answer, isOutage }: Observation,
+  rule: AlarmRule,
 ): string {
   if (previous?.isAlarming === true) return '';
-  const isWorse = (previous?.answer === 'unknown' && answer === 'fail') || outages.includes(key);
+  const isWorse = answer === 'fail' && (previous?.answer === 'unknown' || isOutage === true);
   if (previous !== undefined && previous.heldBy in state.unreachable && !isWorse) return previous.heldBy;
   return Object.entries(state.unreachable).find(([, answers]) => answers <= rule.bad)?.[0] ?? '';
 }
 
-/** Whoever acknowledged a degraded module has not seen it down, even if the same check says so. */
-function trackOutage(draft: Draft, { outages = [], suppressedBy }: Observed): void {
-  const { alert, watches } = draft.state;
+/**
+ * Updates `downSince`. A new outage ends a module's acknowledgement: whoever saw it degraded has not seen it down, even if
+ * the same check says so.
+ */
+function trackOutage(draft: Draft): void {
+  const { subject, alert, watches, suppressedBy } = draft.state;
   if (alert === undefined || suppressedBy !== '') return;
-  const [outage] = Object.entries(watches).filter(([key, { isAlarming }]) => isAlarming && outages.includes(key));
-  const { isDown: wasDown, ...rest } = alert;
-  draft.state = { ...draft.state, alert: outage === undefined ? rest : { ...rest, isDown: true } };
-  if (outage !== undefined && !wasDown && alert.acknowledged !== undefined) joinAlert(draft, ...outage);
+  const { downSince, ...rest } = alert;
+  const isDown = alarming(alert).some(([, { isOutage }]) => isOutage);
+  draft.state = { ...draft.state, alert: isDown ? { ...rest, downSince: downSince ?? draft.at } : rest };
+  if (downSince !== undefined || alert.acknowledged === undefined || subject === HOSTS_SUBJECT) return;
+  const outage = Object.entries(watches).find(([, { isAlarming, isOutage }]) => isAlarming && isOutage);
+  if (outage !== undefined) joinAlert(draft, ...outage);
 }
 
 function observe(draft: Draft, input: Observed): void {
@@ -219,14 +231,14 @@ function observe(draft: Draft, input: Observed): void {
   for (const observation of observations) {
     const previous = draft.state.watches[observation.key];
     const bad = isBad(observation);
-    const heldBy = bad ? explainingHost(draft.state, previous, observation, input) : '';
+    const heldBy = bad ? explainingHost(draft.state, previous, observation, rule) : '';
     const isOnlyNoted = heldBy !== '' || (bad && suppressedBy !== '');
     const watch = isOnlyNoted ? noted(previous, observation, at, heldBy) : counted(previous, observation, at, rule);
     setWatch(draft, observation.key, watch);
   }
   const asked = new Set(observations.map(({ key }) => key));
   if (input.isWhole) forget(draft, (key) => !asked.has(key), '');
-  trackOutage(draft, input);
+  trackOutage(draft);
   resolve(draft);
 }
 
@@ -276,17 +288,35 @@ function endSilence(draft: Draft, who: string): void {
   if (silence === undefined) return;
   draft.state = state;
   addEvent(draft, 'unsilenced', who);
-  if (state.alert !== undefined) setAlert(draft, { ...state.alert, alarmedAt: draft.at });
+  if (state.alert !== undefined) setAlert(draft, { ...state.alert, alarmedAt: draft.at, unattendedSince: draft.at });
+}
+
+/** After the clock was set back, what lies in the future counts from now. */
+function followClock(draft: Draft): void {
+  const { at } = draft;
+  const { alert, silence } = draft.state;
+  const aheadMs = (time: string) => Date.parse(time) - Date.parse(at);
+  const correct = (time: string) => (aheadMs(time) > AHEAD_MS_MAX ? at : time);
+  if (silence !== undefined && aheadMs(silence.at) > AHEAD_MS_MAX) {
+    const until = new Date(Date.parse(silence.until) - aheadMs(silence.at)).toISOString();
+    draft.state = { ...draft.state, silence: { ...silence, at, until } };
+  }
+  if (alert === undefined) return;
+  const corrected = { ...alert, escalatedAt: alert.escalatedAt.map(correct) };
+  for (const field of ['openedAt', 'alarmedAt', 'downSince', 'unattendedSince'] as const) {
+    if (alert[field] !== undefined) corrected[field] = correct(alert[field]);
+  }
+  if (!isDeepStrictEqual(corrected, alert)) setAlert(draft, corrected);
 }
 
 function tick(draft: Draft, escalateAfterMs: number): void {
+  followClock(draft);
   const { at } = draft;
   const { silence } = draft.state;
   const nowMs = Date.parse(at);
   if (silence !== undefined && Date.parse(silence.until) <= nowMs) endSilence(draft, 'time limit');
   const { alert } = draft.state;
   if (alert === undefined || alert.acknowledged !== undefined || draft.state.silence !== undefined) return;
-  if (Date.parse(alert.alarmedAt) - nowMs > AHEAD_MS_MAX) setAlert(draft, { ...alert, alarmedAt: at });
   if (isEscalated(alert) || nowMs - Date.parse(alert.alarmedAt) < escalateAfterMs) return;
   setAlert(draft, { ...alert, escalatedAt: [...alert.escalatedAt, at] });
   addEvent(draft, 'escalated', '');

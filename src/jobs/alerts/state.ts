@@ -22,7 +22,7 @@ export const FREEZE_SUBJECT = 'freeze';
 export const DATABASE_SUBJECT = 'database';
 /** Adoptions that hosts have recorded, but Redis lacks. */
 export const ADOPTION_SUBJECT = 'adoption';
-/** The orchestrator's disks, while `base` is not deployed. */
+/** The orchestrator's disks. */
 export const DISK_SUBJECT = 'disk';
 /** A refused page or heartbeat. */
 export const PAGING_SUBJECT = 'paging';
@@ -112,8 +112,10 @@ export const Alert = z.object({
   /** The failures that joined it after it had opened, newest last. */
   joins: z.array(z.object({ at: z.string(), text: z.string(), severity: Severity })).optional(),
   resolvedAt: z.string().optional(),
-  /** Its module was down at the newest check that was not suppressed. */
-  isDown: z.literal(true).optional(),
+  /** Since when one of its checks has shown that a module is down, or may be. */
+  downSince: z.string().optional(),
+  /** When its newest acknowledgement or silence ended. */
+  unattendedSince: z.string().optional(),
   acknowledged: Signed.optional(),
   /** Acknowledgements that ended because something new joined, newest last. */
   voided: z.array(z.object({ person: Person, at: z.string(), check: z.string() })),

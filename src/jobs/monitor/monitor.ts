@@ -3,13 +3,13 @@ import type { RedisEndpoint } from '../../config/index.ts';
 import { ConfigError, explainError } from '../../core/errors.ts';
 import type { Inventory } from '../../inventory/index.ts';
 import { APPS_MODULE } from '../../modules/contract/apps.ts';
-import { findOutages, type CheckResult } from '../../modules/contract/checks.ts';
+import type { CheckResult } from '../../modules/contract/checks.ts';
 import { HETZNER } from '../../modules/contract/cloud.ts';
 import { listCheckedHosts, type Module } from '../../modules/contract/module.ts';
 import { SERVICES_MODULE } from '../../modules/contract/services.ts';
 import { saveLatestResults, type Monitored } from '../alerts/latest-results.ts';
 import { CHECK_RULE, isSuspect } from '../alerts/alarm-rules.ts';
-import { HOSTS_SUBJECT } from '../alerts/state.ts';
+import { HOSTS_SUBJECT, silenceAt } from '../alerts/state.ts';
 import type { AlertStore } from '../alerts/store.ts';
 import { acquireLeaseOn } from '../locks/lease.ts';
 import { askProbes, isAbsent } from '../steps/checks.ts';
@@ -97,16 +97,18 @@ async function checkModule(
     return observeServices(context, alerts, probeAnswers, { at, busy: suppressions.hosts });
   const results = outcome.isAbsent ? [] : await filterAlerting(context, module, answers.results);
   const gone = module.name === APPS_MODULE ? await trackApps(context, alerts, results, at) : [];
+  const observations = [...listObservations(module.checks, results, watches), ...gone.map(observeGone)];
+  // Whoever silenced the alert about one lost host must still learn that a whole module is gone.
+  const isHidden = silenceAt(hosts, Date.parse(at)) !== undefined && observations.some(({ isOutage }) => isOutage);
   await alerts.apply(module.name, {
     type: 'observed',
     at,
     isRecheck,
     rule: CHECK_RULE,
-    observations: [...listObservations(results, watches), ...gone.map(observeGone)],
+    observations,
     isWhole: true,
-    outages: findOutages(module.checks, results).flatMap(({ check, answer }) => (answer === 'fail' ? check : [])),
     unreachable: listExcusedHosts(module.name, {
-      unreachable: unreachable.map(({ host }) => host),
+      unreachable: isHidden ? [] : unreachable.map(({ host }) => host),
       suppressions,
       hosts,
     }),

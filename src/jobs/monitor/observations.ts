@@ -1,4 +1,4 @@
-import { pickExplanation, type CheckResult } from '../../modules/contract/checks.ts';
+import { findOutages, pickExplanation, type CheckResult, type CheckSpec } from '../../modules/contract/checks.ts';
 import type { Observation } from '../alerts/alarm-rules.ts';
 import type { SubjectState } from '../alerts/state.ts';
 
@@ -15,9 +15,13 @@ const passing = (check: string): CheckResult => ({ check, answer: 'pass', value:
 
 /**
  * What a module's results mean for its alert. Each of a check's separate failures is watched as `<check>/<name>`, so that
- * one that stays hides no other.
+ * one that stays hides no other. `isOutage` marks each by which the module is down, or may be.
  */
-export function listObservations(results: readonly CheckResult[], watches: SubjectState['watches']): Observation[] {
+export function listObservations(
+  checks: readonly CheckSpec[],
+  results: readonly CheckResult[],
+  watches: SubjectState['watches'],
+): Observation[] {
   const split = results.flatMap((result): CheckResult[] => {
     const { check, separate = [], stopped } = result;
     const failures = separate.map(({ about, ...rest }): CheckResult => ({
@@ -31,5 +35,6 @@ export function listObservations(results: readonly CheckResult[], watches: Subje
       .flatMap(([key]) => (failures.some((one) => one.check === key) ? [] : passing(key)));
     return [separate.length === 0 || stopped !== undefined ? result : passing(check), ...failures, ...recovered];
   });
-  return split.map(toObservation);
+  const outages = findOutages(checks, split);
+  return split.map((result) => toObservation(outages.includes(result) ? { ...result, isOutage: true } : result));
 }

@@ -6,7 +6,6 @@ import { portsIn, SERVICES_MODULE } from '../../modules/contract/services.ts';
 import { CHECK_RULE, REPORTED_RULE, type Observation } from '../alerts/alarm-rules.ts';
 import { ADOPTION_SUBJECT, DISK_SUBJECT } from '../alerts/state.ts';
 import type { AlertStore } from '../alerts/store.ts';
-import { readManagement } from '../audit/management.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
 import { readAdopted } from '../store/adopted.ts';
 
@@ -46,9 +45,8 @@ async function observeAdoptions({ store, modules, inventory }: WorkerContext, { 
   });
 }
 
-/** The orchestrator's disks, unless `base` alerts about them. */
-async function observeDisks({ store, inventory }: WorkerContext, { module, reports }: Round): Promise<Observation[]> {
-  if ((await readManagement(store, module.name)) === 'deployed') return [];
+/** The orchestrator's disks. The alert of `base` is not enough: it may be acknowledged or silenced for another host. */
+function observeDisks({ inventory }: WorkerContext, { module, reports }: Round): Observation[] {
   return module
     .assess({ ...inventory, hosts: select(inventory, { role: 'orchestrator' }) }, reports)
     .filter(({ check, answer }) => check === 'disk' && answer === 'fail')
@@ -59,7 +57,7 @@ async function observeDisks({ store, inventory }: WorkerContext, { module, repor
 export async function observeSelf(context: WorkerContext, alerts: AlertStore, round: Round): Promise<void> {
   const input = { type: 'observed', at: round.at, isWhole: true, unreachable: [], suppressedBy: '' } as const;
   if (round.module.name === SOURCE_MODULES[DISK_SUBJECT]) {
-    const observations = await observeDisks(context, round);
+    const observations = observeDisks(context, round);
     await alerts.apply(DISK_SUBJECT, { ...input, observations, rule: REPORTED_RULE });
   }
   if (round.module.name === SOURCE_MODULES[ADOPTION_SUBJECT]) {

@@ -11,6 +11,7 @@ import { parseRedisUrl } from '../../../src/config/redis-url.ts';
 import { createRedact, Secret } from '../../../src/core/secret.ts';
 import { saveLatestResults, writeMonitored } from '../../../src/jobs/alerts/latest-results.ts';
 import { openBase, openEngine, type Base, type Engine } from '../../../src/jobs/engine.ts';
+import { createKeys } from '../../../src/jobs/store/keys.ts';
 import { plainText } from '../../../src/presenters/message/rich-text.ts';
 import { observation, person } from '../../helpers/played-alerts.ts';
 import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
@@ -113,6 +114,24 @@ describe('The pager', () => {
     await engine.alerts.acknowledge('test', { person, interaction: 'ack' });
     await look();
     expect(requests.map(({ path }) => path)).toEqual(['/canary/fail', '/canary']);
+  });
+
+  it('sends no burst of pages after the clock was set back', async () => {
+    const look = openPager();
+    await reportTest('fail');
+    await look();
+    const sent = createKeys('test').rateLimit('KEYBUZZ_PAGE_URL');
+    const [call = ''] = await base.store.redis.zrange(sent, 0, '0');
+    await base.store.redis.zadd(sent, 'XX', Date.now() + 86_400_000, call);
+    await lookAt(look, 5, 10);
+    expect(requests).toHaveLength(1);
+    expect(Number(await base.store.redis.zscore(sent, call))).toBeCloseTo(Date.now(), -5);
+  });
+
+  it('logs a lost connection once, and tries again every 30 s', async () => {
+    respond = (response) => response.destroy();
+    await lookAt(openPager(), 0, 29, 30, 59);
+    expect([requests.length, log.length]).toEqual([2, 1]);
   });
 
   it.each([500, 429])('logs HTTP %d once, and tries again every 30 s', async (status) => {
