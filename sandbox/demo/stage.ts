@@ -5,6 +5,7 @@ import { startHetznerSandbox, type HetznerSandbox } from '../hetzner/index.ts';
 import { startPrivateRedis, toBotUrl, type PrivateRedis } from '../redis.ts';
 import { startSlackSandbox, type SlackSandbox } from '../slack/index.ts';
 import { openHosts, type DemoHosts } from './hosts.ts';
+import { openPhone } from './phone.ts';
 import { startProgram, startRestartable, type Restartable } from './program.ts';
 import { createSite, type Site } from './site.ts';
 
@@ -73,7 +74,7 @@ function botVariables({ apiUrl, botToken, appToken }: Stage['slack']): Record<st
   return { KEYBUZZ_OPS_CHANNEL: 'C0OPS', SLACK_API_URL: apiUrl, SLACK_BOT_TOKEN: botToken, SLACK_APP_TOKEN: appToken };
 }
 
-/** Starts hosts, Redis, Slack, bot and worker. `log` gets a line about each slow step. `isRunning`: see Options. */
+/** Starts hosts, Redis, Slack, bot and worker. `log` gets a line about each slow step, and pages. `isRunning`: see Options. */
 export async function setStage(log: (line: string) => void, isRunning = false): Promise<Stage> {
   const closers: (() => Promise<void> | void)[] = [];
   const close = async () => {
@@ -94,9 +95,11 @@ export async function setStage(log: (line: string) => void, isRunning = false): 
     if (!isRunning) await markPreinstalled(redis);
     const hetzner = await openProject(site, hosts);
     closers.push(hetzner.close);
+    const phone = await openPhone(log);
+    closers.push(phone.close);
 
     const shared = sharedVariables({ redis, site });
-    const ofBot = botVariables(slack);
+    const ofBot = { ...botVariables(slack), ...phone.variables };
     const ofWorker = {
       KEYBUZZ_KNOWN_HOSTS: site.knownHostsFile,
       KEYBUZZ_SSH_KEY: site.keyFile,

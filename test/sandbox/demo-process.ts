@@ -30,6 +30,8 @@ export interface Demo {
   url: string;
   /** Runs `keybuzz` in a terminal. */
   command: string;
+  /** What it has printed since it named its page. */
+  output: () => string;
   /** Presses Ctrl-C, and says what is left: {@link NOTHING_LEFT}. */
   close: () => Promise<object>;
 }
@@ -57,9 +59,12 @@ export async function startDemo(): Promise<Demo> {
     rmSync(directory, { recursive: true });
     throw new Error(`The demo ended. It said:\n${said}`);
   }
+  let output = '';
+  child.stdout.on('data', (chunk) => (output += String(chunk))).resume();
   return {
     url,
     command,
+    output: () => output,
     async close() {
       process.kill(-(child.pid ?? 0), 'SIGINT');
       const code = await ended;
