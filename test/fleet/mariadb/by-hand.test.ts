@@ -73,7 +73,7 @@ describe('mariadb that somebody else installed, its credentials imported', () =>
 
   it('refuses a deploy with the reason, and changes nothing', async () => {
     const refused = await real.when(await real.run('operator', 'deploy mariadb'), hasStopped);
-    expect(describeOutcome(refused)).toMatch(/maria-01: MariaDB on this host was not installed by KeyBuzz/);
+    expect(describeOutcome(refused)).toMatch(/^refused: maria-01: MariaDB on this host was not installed by KeyBuzz/);
   });
 
   it('is adopted without a restart, and stays healthy', async () => {

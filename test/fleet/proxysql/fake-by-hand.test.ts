@@ -102,7 +102,7 @@ describe('proxysql that somebody else installed, played by fake-proxysql, its cr
     const rules = async () => onHost(real, 'proxysql-01', `${ADMIN} -e 'select * from mysql_query_rules'`);
     const before = await rules();
     const refused = await real.when(await real.run('operator', 'deploy proxysql'), hasStopped);
-    expect(describeOutcome(refused)).toMatch(/ProxySQL on this host was not installed by KeyBuzz/);
+    expect(describeOutcome(refused)).toMatch(/^refused: .*ProxySQL on this host was not installed by KeyBuzz/);
     expect(await rules()).toBe(before);
   });
 });

@@ -83,7 +83,7 @@ describe('rabbitmq in the later native layout, with its own user and virtual hos
 
   it('refuses a deploy with the reason, and changes nothing', async () => {
     const refused = await real.when(await real.run('operator', 'deploy rabbitmq'), hasStopped);
-    expect(describeOutcome(refused)).toMatch(/queue-01: .*rabbitmq\.conf is not from KeyBuzz/);
+    expect(describeOutcome(refused)).toMatch(/^refused: queue-01: .*rabbitmq\.conf is not from KeyBuzz/);
   });
 
   it('is adopted without a restart', async () => {

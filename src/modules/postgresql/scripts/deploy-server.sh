@@ -17,7 +17,7 @@ preflight_data() {
   if [[ -e $RESTORE_FILE ]]; then refuse "A restore is unfinished on $HOST." "See status postgresql."; fi
   PATRONI_STATE=$(read_file_state "$PATRONI_FILE" patroni '^# Written by keybuzz')
   if [[ $PATRONI_STATE == foreign ]]; then
-    refuse "$PATRONI_FILE was not written by KeyBuzz." \
+    refuse_run "$PATRONI_FILE was not written by KeyBuzz." \
       "status, validate, failover and drill work with it as it is. To deploy it with KeyBuzz, move the file away."
   fi
   require_same_settings

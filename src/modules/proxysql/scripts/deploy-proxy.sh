@@ -36,7 +36,7 @@ preflight() {
   require_space "$PROXYSQL_DATA" 512
   require_mount "$PROXYSQL_DATA"
   if [[ $(read_file_state "$PROXYSQL_FILE" proxysql '^# Written by keybuzz') == foreign ]]; then
-    refuse "ProxySQL on this host was not installed by KeyBuzz." \
+    refuse_run "ProxySQL on this host was not installed by KeyBuzz." \
       "status, validate, failover and drill work with it as it is. To replace it, move $PROXYSQL_FILE and $PROXYSQL_DATA/proxysql.db away, then deploy."
   fi
 }

@@ -84,7 +84,7 @@ preflight_cluster() {
   PARTNER='' FORMER_NODE=no UNFINISHED=no
   RABBITMQ_STATE=$(read_file_state "$RABBITMQ_FILE" rabbitmq-server "$OURS")
   if [[ $RABBITMQ_STATE == foreign ]]; then
-    refuse "$RABBITMQ_FILE is not from KeyBuzz." \
+    refuse_run "$RABBITMQ_FILE is not from KeyBuzz." \
       "Adopt the module, instead of deploying it."
   fi
   IS_NEW=no

@@ -74,7 +74,7 @@ find_running() {
   case ${STATE[$program]:-} in
     answers)
       if [[ ${STATE[$program.password]:-} == yes ]]; then return 0; fi
-      refuse "$1 on this host has no password, so KeyBuzz did not deploy it." \
+      refuse_run "$1 on this host has no password, so KeyBuzz did not deploy it." \
         "Adopt redis. If you don't need its data, stop it (systemctl disable --now) and remove its files instead."
       ;;
     stopped) RUNNING=no ;;

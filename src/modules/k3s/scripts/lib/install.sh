@@ -42,7 +42,7 @@ preflight_node() {
   local port
   require_host "$ADDRESS"
   if [[ $(read_config_state) == foreign ]]; then
-    refuse "$K3S_FILE was not written by KeyBuzz." \
+    refuse_run "$K3S_FILE was not written by KeyBuzz." \
       "status, validate and drill work with this cluster as it is. To take it over, move the file away."
   fi
   if unit_is "$2" active; then

@@ -79,7 +79,7 @@ server_preflight() {
     return 0
   fi
   if listens "$MARIADB_PORT"; then
-    refuse "MariaDB on this host was not installed by KeyBuzz." \
+    refuse_run "MariaDB on this host was not installed by KeyBuzz." \
       "status, validate, failover and drill work with it as it is. To replace it, stop it and move its data aside, then deploy."
   fi
   if [[ -n $(foreign_cluster) ]]; then
