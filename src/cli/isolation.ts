@@ -16,10 +16,12 @@ async function findProcessGaps({ redis: endpoint, redisPrefix }: SharedConfig): 
   try {
     const bots = await listBots(redis, redisPrefix);
     if (bots.length === 0) gaps.add("No bot is running, so its users weren't checked.");
-    for (const { host, uid, secrets, mayForge } of bots) {
+    for (const { host, uid, secrets, seesProcesses, mayForge } of bots) {
       if (mayForge) gaps.add("The bot's Redis user can write runs.");
       // `doctor` runs as the worker's user.
       if (host === hostname() && [0, userInfo().uid].includes(uid)) gaps.add('The bot has no Unix user of its own.');
+      if (host === hostname() && seesProcesses)
+        gaps.add('The bot can read one-time codes that are typed in the terminal.');
       if (secrets.length > 0) gaps.add(`The bot's environment has ${secrets.join(', ')}.`);
     }
     if (await hasOpenUser(redis, redisPrefix)) gaps.add('Redis has no password.');

@@ -1,3 +1,4 @@
+import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import type { ConnectionHealth } from '../bot/connection/socket-mode.ts';
@@ -44,7 +45,13 @@ async function checkRedisAccess(engine: Engine): Promise<void> {
 }
 
 function connectToWorkers({ redis: endpoint, redisPrefix: prefix, workerSecrets: secrets }: BotConfig): CommandClient {
-  const name = nameConnection({ prefix, host: hostname(), uid: process.getuid?.() ?? 0, secrets });
+  const name = nameConnection({
+    prefix,
+    host: hostname(),
+    uid: process.getuid?.() ?? 0,
+    secrets,
+    seesProcesses: existsSync('/proc/1'),
+  });
   return openCommandClient({ endpoint, prefix }, name);
 }
 

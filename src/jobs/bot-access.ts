@@ -12,6 +12,8 @@ const BotProcess = z.object({
   uid: z.number(),
   /** The worker's secrets that it has, by variable. */
   secrets: z.array(z.string()),
+  /** Whether it sees the processes of other users. */
+  seesProcesses: z.boolean(),
 });
 export type BotProcess = z.infer<typeof BotProcess>;
 

@@ -43,9 +43,17 @@ nsenter -t $pid -m -S $(stat -c %u /proc/$pid) -G $(stat -c %g /proc/$pid) env -
     });
 
     it("can't write the policy, the inventory, the program or the units, nor signal the worker", async () => {
+      const worker = await getReal().asRoot('systemctl show --value -p MainPID keybuzz');
       const script = `find /etc /opt /usr/local /var/lib /home ! -type l -writable 2>/dev/null
-kill -0 $(pgrep -u keybuzz node) 2>&1 | grep -o 'not permitted'`;
+kill -0 ${worker} 2>&1 | grep -o 'not permitted'`;
       expect(await runAs('keybuzz-bot', script)).toBe('not permitted');
+    });
+
+    it("can't read a one-time code in the arguments of a command, in /proc or through systemd", async () => {
+      await getReal().asRoot('systemd-run --unit terminal sleep 424242');
+      const search = `{ cat /proc/[0-9]*/cmdline; systemctl status terminal; } 2>/dev/null | grep -ao 424242 | sort -u || true`;
+      expect([await runAs('keybuzz', search), await runAs('keybuzz-bot', search)]).toEqual(['424242', '']);
+      await getReal().asRoot('systemctl stop terminal');
     });
 
     it("can't write to Redis what runs rely on, with its password or without", async () => {
