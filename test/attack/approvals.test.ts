@@ -139,6 +139,8 @@ describe('the audit log', () => {
   it('has decisions about alerts, and who opened the session in the terminal', async () => {
     await site.type('anne', 'silence k3s 1h maintenance');
     await site.type('anne', 'unsilence k3s');
+    await site.type('anne', 'alerts --test');
+    expect((await readAudit('--verb alerts')).entries).toMatchObject([{ about: 'alerts --test' }]);
     const { entries } = await readAudit('--module k3s');
     expect(entries.map(({ about }) => about)).toEqual(['unsilence k3s', 'silence k3s 1h maintenance']);
 

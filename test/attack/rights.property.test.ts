@@ -51,12 +51,7 @@ function buildPolicy(module: string, by: 'modules' | 'hosts'): Policy {
     approvals: {
       disruptive: anybody,
       destructive: anybody,
-      overrides: ['safe', 'disruptive', 'destructive'].map((risk) => ({
-        risk,
-        modules: [module],
-        approvals: 2,
-        by: ['owner'],
-      })),
+      overrides: [{ risk: 'safe', modules: [module], approvals: 2, by: ['owner'] }],
     },
     breakGlass: { by: ['everyone'], upTo: 'destructive' },
   });
@@ -140,6 +135,11 @@ async function expectLockedOut(text: string, way: (typeof WAYS)[number]): Promis
   for (const { name, parameters } of VERBS.filter((verb) => 'run' in verb.parameters)) {
     const command = `${name} ${RUN}${'reason' in parameters ? ' no' : ''}`;
     expect([command, await asMallory(way, command)]).toEqual([command, refused]);
+  }
+  for (const lock of world.engine.started[0]?.plan.locks ?? []) {
+    world.engine.locks = () =>
+      Promise.resolve([{ lock, run: RUN, ownerId: '', owner: 'Owner', reason: text, since: '', fence: 1, queue: [] }]);
+    expect([lock, await asMallory(way, `unlock ${lock} --force mine`)]).toEqual([lock, refused]);
   }
   expect(await asMallory(way, 'runs')).toEqual({ kind: 'runs', runs: [] });
   expect(await asMallory(way, 'audit export')).toBeInstanceOf(RefusedError);

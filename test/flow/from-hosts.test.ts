@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import { addApp, getApps } from '../../sandbox/fleet/apps/cluster.ts';
 import type { Container } from '../../sandbox/fleet/world.ts';
-import { createExecute, POLICY_VERBS } from '../../src/commands/index.ts';
+import { createExecute, POLICY_VERBS, type Identity, type Reply } from '../../src/commands/index.ts';
 import { parsePolicy } from '../../src/commands/policy/schema.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { Secret } from '../../src/core/secret.ts';
@@ -82,12 +82,15 @@ function setContainers(...containers: Partial<Container>[]): void {
   Object.assign(bench.fleet.world.get('redis-01') ?? {}, { containers: all });
 }
 
+function execute(text: string, identity: Identity): Promise<Reply> {
+  const hashScript = (name: string) => assembleScript(name).hash;
+  const caller = { identity, channel: 'C1', interaction: randomUUID() };
+  return createExecute({ ...bench, modules, policy: () => POLICY, hashScript })(text, caller);
+}
+
 /** Takes a command to its end. */
 async function run(text: string): Promise<RunState> {
-  const hashScript = (name: string) => assembleScript(name).hash;
-  const execute = createExecute({ ...bench, modules, policy: () => POLICY, hashScript });
-  const identity = { via: 'slack', userId: 'U0OLGA', teamId: 'T1' } as const;
-  const reply = await execute(text, { identity, channel: 'C1', interaction: randomUUID() });
+  const reply = await execute(text, { via: 'slack', userId: 'U0OLGA', teamId: 'T1' });
   if (!('state' in reply)) throw new Error(`no run for ${text}`);
   const { runId, status } = await bench.reached(reply.state.runId, 0, 'ended', 'waiting-approval');
   if (status === 'waiting-approval') await bench.approve(runId);
@@ -166,6 +169,21 @@ describe('a deployed module that is gone', () => {
   });
 });
 
+describe('a module whose hosts are all gone', () => {
+  it('has an alert of its own only while the one about hosts is silenced', async () => {
+    await setAdopted(base.store, 'redis', true);
+    const names = HOSTS.filter((name) => /^(redis|haproxy)-/.test(name));
+    const reconnects = await Promise.all(names.map(async (name) => bench.fleet.lines.get(name)?.refuse()));
+    const check = async () => [...(await monitor(context, 'redis')), ...(await monitor(context, 'redis'))];
+    expect(await check()).toEqual([]);
+    const silence = { person: OLGA, interaction: randomUUID(), seconds: 3600, reason: '', mayBeQuiet: true };
+    await bench.engine.alerts.silence('hosts', silence);
+    await check();
+    for (const reconnect of reconnects) await reconnect?.();
+    expect((await bench.engine.alerts.subject('redis')).alert?.downSince).toBeDefined();
+  });
+});
+
 describe('the log of a service or app', () => {
   beforeEach(() => {
     setContainers({ log: ['listening with of-the-worker'] });
@@ -187,6 +205,18 @@ describe('the log of a service or app', () => {
     const { steps } = await run('status apps');
     const log = { app: 'shop/api', text: '' };
     expect(steps[0]?.checks.find(({ check }) => check === 'pods')).toMatchObject({ log, separate: [{ log }] });
+  });
+
+  it('is in no reply to a login outside the policy, which `--json` would print', async () => {
+    await setAdopted(base.store, 'apps', true);
+    await monitor(context, 'apps');
+    const { runId } = await run('deploy redis');
+    const output = /"(tail":\[|log":\{"app":"[^"]+","text":)"[^"]/;
+    const stored = [await bench.engine.alerts.open(), await bench.engine.run(runId), await bench.engine.events(runId)];
+    for (const one of stored) expect(JSON.stringify(one)).toMatch(output);
+    for (const text of ['alerts', 'status', 'runs', `runs ${runId}`]) {
+      expect(JSON.stringify(await execute(text, { via: 'terminal', login: 'stranger' }))).not.toMatch(output);
+    }
   });
 
   it("hides the worker's own secrets", async () => {

@@ -43,12 +43,14 @@ async function findRunChannel(
 }
 
 /** Throws RefusedError for a forged click: one on a run's button in a channel where the run isn't reported. */
-async function assertOwnButton(engine: InteractionParts['engine'], { isClick, channel, text }: Interaction) {
+async function assertOwnButton({ engine, logger }: InteractionParts, { isClick, channel, text, userId }: Interaction) {
   // `logs <host> <service>` and `logs <namespace>/<app>` name no run.
   const [, runId] = /^(?:approve|cancel|resume|abandon|logs(?= [^\s/]+$)) (\S+)/.exec(text) ?? [];
   if (isClick !== true || channel === '' || runId === undefined) return;
   const reported = await findRunChannel(engine, await engine.run(runId));
   if (reported === '' || reported === channel) return;
+  // The bot can't write to the audit log.
+  logger.warn({ user: userId, run: runId, channel }, 'forged click refused');
   throw new RefusedError(`Run ${runId} isn't reported in this channel.`, {
     code: 'KEYBUZZ_CLICK_FOREIGN',
     fix: `Type \`runs ${runId}\`.`,
@@ -93,7 +95,7 @@ async function answerOnce(parts: InteractionParts, interaction: Interaction): Pr
   const { key, userId, teamId, channel, thread, text } = interaction;
   const where = thread === undefined ? { channel } : { channel, thread };
   try {
-    await assertOwnButton(engine, interaction);
+    await assertOwnButton(parts, interaction);
     const identity = {
       via: 'slack' as const,
       userId,

@@ -2,7 +2,7 @@ import { CommandError, RefusedError, type KeybuzzError } from '../../core/errors
 import { hashJson as hashOfValue } from '../../core/hash.ts';
 import { KNOWN_HOSTS_LOCK } from '../../jobs/locks/names.ts';
 import { listVerbs, type Module } from '../../modules/contract/module.ts';
-import { isChange, type Plan, type Step } from '../../modules/contract/plan.ts';
+import { isChange, type Plan, type Scope, type Step } from '../../modules/contract/plan.ts';
 import { whatWorksOn } from '../../modules/contract/adopted.ts';
 import { checksStep } from '../../modules/shared/steps.ts';
 import { ALL } from '../grammar/spec.ts';
@@ -138,16 +138,27 @@ export function planEnroll(host: string, { inventory }: Pick<PlanSources, 'inven
   return { plan };
 }
 
+/** A run that holds a lock, and what it touches. */
+export interface Holding {
+  runId: string;
+  scopes: readonly Scope[];
+}
+
 /**
  * The plan that takes a lock from its holder; `verb` is the policy's name for that. It takes no lock itself, since the
- * holder may never release this one.
+ * holder may never release this one. If that is a run, the plan concerns all that this run touches.
  */
-export function planForceUnlock(verb: string, lock: string, sources: PlanSources): PlannedRun {
+export function planForceUnlock(verb: string, lock: string, sources: PlanSources, holder?: Holding): PlannedRun {
   const request = requestOnLock(verb, lock, sources);
   const title = `Unlock ${lock} by force`;
-  const steps: Step[] = [{ kind: 'force-unlock', id: 'force-unlock', title, risk: 'disruptive', lock }];
-  const plan: Plan = { title: `unlock ${lock} --force`, verb, subject: lock, module: request.module, steps, locks: [] };
-  return { plan };
+  const risk = 'disruptive';
+  const steps: Step[] = [
+    { kind: 'force-unlock', id: 'force-unlock', title, risk, lock, ...(holder && { run: holder.runId }) },
+  ];
+  const scopes = (holder?.scopes ?? []).map((scope): Scope => ({ ...scope, verb, risk }));
+  return {
+    plan: { title: `unlock ${lock} --force`, verb, subject: lock, module: request.module, steps, locks: [], scopes },
+  };
 }
 
 /** SHA-256 (hex) of a plan including its script hashes. An approval applies to this hash only. */

@@ -155,11 +155,25 @@ export function explainGrant(policy: Policy, actor: Actor, request: AccessReques
 function overrideApplies(override: Override, subject: ApprovalSubject): boolean {
   const isForModule = override.modules.includes('*') || covers(override.modules, subject.module);
   const isForVerb = override.verbs.some((verb) => verb === '*' || verb === subject.verb);
-  return override.risk === subject.risk && isForModule && isForVerb && coversNamespace(override, subject.namespace);
+  return isForModule && isForVerb && coversNamespace(override, subject.namespace);
 }
 
+/** True when whoever satisfies `one` also satisfies `other`. */
+function isAsStrict(policy: Policy, one: Requirement, other: Requirement): boolean {
+  const approvers = peopleAmong(policy, other.by);
+  const isNarrower = peopleAmong(policy, one.by).every((id) => approvers.includes(id));
+  return one.approvals > 0 && one.approvals >= other.approvals && (other.approvals === 0 || isNarrower);
+}
+
+/** A stricter override of a lower risk applies, too: otherwise `--hard` would get around the approvers of `reboot`. */
 function requirementFor(policy: Policy, subject: ApprovalSubject): Requirement {
-  return policy.approvals.overrides.find((one) => overrideApplies(one, subject)) ?? policy.approvals[subject.risk];
+  const general = policy.approvals[subject.risk];
+  const matching = policy.approvals.overrides.filter((one) => overrideApplies(one, subject));
+  return (
+    matching.find(({ risk }) => risk === subject.risk) ??
+    matching.find((one) => riskAtLeast(subject.risk, one.risk) && isAsStrict(policy, one, general)) ??
+    general
+  );
 }
 
 /** Everybody who may approve it: names of people and roles, or `everyone`. */

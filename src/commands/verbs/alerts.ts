@@ -1,4 +1,5 @@
 import { HOSTS_SUBJECT, TEST_SUBJECT } from '../../jobs/alerts/state.ts';
+import type { Explanation } from '../../modules/contract/checks.ts';
 import { hostsOfModule } from '../../modules/contract/module.ts';
 import type { Reply } from '../../presenters/reply.ts';
 import { secondsUntil } from '../grammar/durations.ts';
@@ -22,16 +23,24 @@ function authoriseOnAlert(context: RequestContext, name: string, alert: string):
 
 type AlertReply = Extract<Reply, { kind: 'alert' }>;
 
+/** `--json` prints a whole reply, and the log of an app is only for those who may use `logs`. */
+function withoutLogs(state: AlertReply['subject']): AlertReply['subject'] {
+  const clear = <T extends Explanation>(checks: Record<string, T>): Record<string, T> =>
+    Object.fromEntries(Object.entries(checks).map(([key, check]) => [key, { ...check, log: undefined }]));
+  const { watches, alert } = state;
+  return { ...state, watches: clear(watches), ...(alert && { alert: { ...alert, checks: clear(alert.checks) } }) };
+}
+
 /** Adds a decision to the audit log once it is made. */
 async function recordDecision(
   { engine, actor: { person, via }, caller }: RequestContext,
   command: string,
   did: AlertReply['did'],
   deciding: Promise<AlertReply['subject']>,
-): Promise<Reply> {
+): Promise<AlertReply> {
   const subject = await deciding;
   await engine.record({ type: 'alert.decided', person, via, command, reason: '' }, caller.interaction);
-  return { kind: 'alert', did, subject };
+  return { kind: 'alert', did, subject: withoutLogs(subject) };
 }
 
 /** It wakes people, so it is only for those who may end it. */
@@ -43,8 +52,8 @@ function prepareTest(context: RequestContext): Permitted {
       const text = `${context.actor.person.name} is testing paging. Acknowledge this alert to end it.`;
       const observation = { key: 'test', answer: 'fail', value: '', text, severity: 'critical' } as const;
       await store.report(TEST_SUBJECT, { observations: [observation], isWhole: true });
-      const [subject, warning] = await Promise.all([store.subject(TEST_SUBJECT), store.pager.warning()]);
-      return { kind: 'alert', did: 'test', subject, warning };
+      const reply = await recordDecision(context, 'alerts --test', 'test', store.subject(TEST_SUBJECT));
+      return { ...reply, warning: await store.pager.warning() };
     },
   };
 }
@@ -73,7 +82,7 @@ export const alerts = verb({
         const subjects = open.filter(
           ({ subject }) => mayRun(context.policy, context.actor, requestOnAlert('alerts', subject, context)).isAllowed,
         );
-        return { kind: 'alerts', subjects, asked };
+        return { kind: 'alerts', subjects: subjects.map(withoutLogs), asked };
       },
     };
   },

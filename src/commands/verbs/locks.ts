@@ -1,8 +1,10 @@
+import { CommandError, DefectError } from '../../core/errors.ts';
 import { heldBySomeoneElse } from '../../jobs/locks/locks.ts';
+import { listScopes } from '../../modules/contract/plan.ts';
 import { LOCK, optional, REASON } from '../grammar/parameters.ts';
 import type { Flag } from '../grammar/spec.ts';
 import { requestOnLock } from '../planning/lock-names.ts';
-import { planForceUnlock } from '../planning/plan.ts';
+import { planForceUnlock, type Holding } from '../planning/plan.ts';
 import { freezeNow } from '../policy/change-freeze.ts';
 import { authorise, type RequestContext } from '../policy/request-context.ts';
 import { preparePlanned } from './planned-verb.ts';
@@ -38,6 +40,18 @@ async function refuseIfHeld({ engine, actor }: RequestContext, lock: string): Pr
     throw heldBySomeoneElse(holder);
 }
 
+/** The run that holds a lock. One whose log is lost or broken counts as touching nothing, so that its lock can be freed. */
+async function findHoldingRun({ engine }: RequestContext, lock: string): Promise<Holding | undefined> {
+  const runId = (await engine.locks()).find((one) => one.lock === lock)?.run ?? '';
+  if (runId === '') return undefined;
+  try {
+    return { runId, scopes: listScopes((await engine.run(runId)).plan) };
+  } catch (error) {
+    if (!(error instanceof CommandError || error instanceof DefectError)) throw error;
+    return { runId, scopes: [] };
+  }
+}
+
 export const lock = verb({
   name: 'lock',
   summary: 'Block runs while you work on a module, or list locks',
@@ -68,9 +82,10 @@ export const unlock = verb({
   parameters: { lock: LOCK },
   flags: { force: FORCE },
   examples: ['unlock redis', 'unlock redis --force its worker is gone'],
-  prepare(context, { lock: name, force }, text) {
+  async prepare(context, { lock: name, force }, text) {
     if (force !== undefined) {
-      return preparePlanned(context, { planned: planForceUnlock(FORCE_UNLOCK, name, context), text });
+      const planned = planForceUnlock(FORCE_UNLOCK, name, context, await findHoldingRun(context, name));
+      return preparePlanned(context, { planned, text });
     }
     const { engine, actor, caller } = context;
     return {

@@ -1,14 +1,17 @@
 import { CommandError } from '../../core/errors.ts';
 import { findHost, hostNamed } from '../../inventory/index.ts';
 import type { Engine } from '../../jobs/engine.ts';
+import type { RunEvent } from '../../jobs/run/events.ts';
 import type { HostState, RunState, StepState } from '../../jobs/run/state.ts';
+import { withoutOutput } from '../../jobs/store/output.ts';
+import type { Reply } from '../../presenters/reply.ts';
 import { isKnownApp } from '../grammar/arguments.ts';
 import { HOST, optional, RUN, shown, usageError } from '../grammar/parameters.ts';
 import type { Flag } from '../grammar/spec.ts';
 import { nearest, suggestion } from '../grammar/suggest.ts';
 import { planLogs } from '../planning/services.ts';
 import { authorise, authoriseSeeing, type RequestContext } from '../policy/request-context.ts';
-import type { AccessRequest } from '../policy/rules.ts';
+import { mayRunAll, type AccessRequest } from '../policy/rules.ts';
 import { listRequests, maySeeRun } from '../policy/run-rights.ts';
 import { prepareAppRead } from './apps.ts';
 import { preparePlanned } from './planned-verb.ts';
@@ -88,9 +91,24 @@ export function readRequest(name: string): AccessRequest {
   return { verb: name, module: undefined, targets: [] };
 }
 
+/** `--json` prints a whole reply, so it must lack the output of hosts unless they may use `logs`. */
+function mayReadOutput({ policy, actor }: RequestContext, state: RunState): boolean {
+  return mayRunAll(policy, actor, listRequests(state, 'logs')).isAllowed;
+}
+
 /** Those of these runs that the actor may see. */
-export function listVisible({ policy, actor }: RequestContext, states: readonly RunState[]): RunState[] {
-  return states.filter((state) => maySeeRun(policy, actor, state).isAllowed);
+export function listVisible(context: RequestContext, states: readonly RunState[]): RunState[] {
+  return states
+    .filter((state) => maySeeRun(context.policy, context.actor, state).isAllowed)
+    .map((state) => (mayReadOutput(context, state) ? state : withoutOutput(state)));
+}
+
+async function showRun(context: RequestContext, state: RunState): Promise<Reply> {
+  const events = await context.engine.events(state.runId);
+  if (mayReadOutput(context, state)) return { kind: 'run', state, events };
+  const withoutTail = (event: RunEvent) =>
+    'tail' in event.body ? { ...event, body: { ...event.body, tail: [] } } : event;
+  return { kind: 'run', state: withoutOutput(state), events: events.map(withoutTail) };
 }
 
 /** If other people's runs are among the newest, it looks further back. */
@@ -112,7 +130,6 @@ export const runs = verb({
   flags: { open: OPEN, limit: LIMIT },
   examples: ['runs', 'runs lusab-babad', 'runs --open', 'runs --limit 20'],
   async prepare(context, { run: id, open, limit = RUNS_SHOWN }) {
-    const { engine } = context;
     if (id === '') {
       return {
         ...authorise(context, [readRequest('runs')], 'list runs'),
@@ -123,7 +140,7 @@ export const runs = verb({
     const state = await findRun(context, id);
     return {
       ...authoriseSeeing(context, state),
-      run: async () => ({ kind: 'run', state, events: await engine.events(state.runId) }),
+      run: () => showRun(context, state),
     };
   },
 });

@@ -20,9 +20,17 @@ async function findHolder(context: WorkerContext, lock: string): Promise<Holder 
   return (await context.locks.list()).find((holder) => holder.lock === lock);
 }
 
-/** Who would lose the lock; no change when nobody holds it. */
+const MOVED_FIX = 'Type `lock` to see who. Then try again if you still need it.';
+
+const describeMove = ({ lock }: ForceUnlockStep): string => `Someone else has the lock ${lock} now.`;
+
+/** Who would lose the lock; no change when nobody holds it. A run that has taken it since the request is a problem. */
 export async function previewForceUnlock(context: WorkerContext, step: ForceUnlockStep): Promise<Preview> {
   const holder = await findHolder(context, step.lock);
+  if (holder !== undefined && holder.run !== '' && holder.run !== step.run) {
+    const problem = { host: BOT_ITSELF, step: step.id, reason: describeMove(step), fix: MOVED_FIX, isFinal: true };
+    return { changes: [], diffs: [], problems: [problem], isUnreachable: false };
+  }
   const changes = holder === undefined ? [] : [describeChange(step, holder)];
   return { changes, diffs: [], problems: [], isUnreachable: false };
 }
@@ -80,10 +88,7 @@ export async function forceUnlockApproved(
   const isApproved = state.approval?.changes.some((shown) => shown.detail === change.detail) ?? true;
   const waiting = isApproved ? await context.locks.releaseHolder(holder) : undefined;
   if (waiting === undefined) {
-    throw new RefusedError(`Someone else has the lock ${step.lock} now.`, {
-      code: 'KEYBUZZ_LOCK_MOVED',
-      fix: 'Type `lock` to see who. Then try again if you still need it.',
-    });
+    throw new RefusedError(describeMove(step), { code: 'KEYBUZZ_LOCK_MOVED', fix: MOVED_FIX });
   }
   await notifyPreviousHolders(context, step.lock);
   for (const runId of waiting) await context.queues.enqueue(runId);

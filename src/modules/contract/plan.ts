@@ -134,7 +134,13 @@ export const EnrollStep = z.object({
 export type EnrollStep = z.infer<typeof EnrollStep>;
 
 /** Take a lock away from its holder, whom the preview names; a run must acquire its locks again before it continues. */
-export const ForceUnlockStep = z.object({ ...stepBase, kind: z.literal('force-unlock'), lock: z.string() });
+export const ForceUnlockStep = z.object({
+  ...stepBase,
+  kind: z.literal('force-unlock'),
+  lock: z.string(),
+  /** The only run that may lose it, since the plan has the scopes of that one. Left out: none. */
+  run: z.string().optional(),
+});
 export type ForceUnlockStep = z.infer<typeof ForceUnlockStep>;
 
 /** Import a module's credentials and mark it as adopted; with `isUndo`, remove the mark. */

@@ -3,6 +3,7 @@ import fc from 'fast-check';
 import { planForceUnlock } from '../../../src/commands/planning/plan.ts';
 import {
   gateFor,
+  listApprovers,
   mayApprove,
   mayEverApprove,
   mayRun,
@@ -144,6 +145,17 @@ describe('mayApprove', () => {
       isAllowed: false,
       insteadOf: ['admin'],
     });
+  });
+
+  it.each([
+    ['fewer people', { approvals: 1, by: ['olga'] }, ['olga']],
+    ['other people', { approvals: 2, by: ['rita', 'olga'] }, ['olga', 'ada']],
+    ['no approval', { approvals: 0, by: ['olga'] }, ['olga', 'ada']],
+  ])('applies an override to higher risks only if it is stricter: %s', (_, requirement, approvers) => {
+    const destructive = { approvals: 1, by: ['olga', 'ada'], expiresAfter: 60 };
+    const override = { ...destructive, ...requirement, risk: 'disruptive' as const, modules: ['redis'], verbs: ['*'] };
+    const approvals = { ...policy.approvals, destructive, overrides: [override] };
+    expect(listApprovers({ ...policy, approvals }, request('destructive', 'redis'))).toEqual(approvers);
   });
 
   it('never counts a stranger', () => {

@@ -71,7 +71,7 @@ describe('a run whose lock is taken away', () => {
   /** The approval to take the lock from its current holder. */
   async function approved(): Promise<RunState> {
     const state = await engine.run(await started('asked-force-unlock'));
-    const { changes } = await previewForceUnlock(context(base.store), STEP);
+    const { changes } = await previewForceUnlock(context(base.store), { ...STEP, run: victim });
     const decided = { decision: 'approved' as const, given: [], rejectedBy: undefined, reason: '', isReminded: false };
     return { ...state, approval: { id: 'a', previewHash: '', changes, needed: 1, expiresAt: '', ...decided } };
   }
@@ -95,6 +95,13 @@ describe('a run whose lock is taken away', () => {
 
   const lostIn = async (runId: string) =>
     (await engine.events(runId)).filter(({ body }) => body.type === 'locks.released').length;
+
+  it('must be the one for which the unlock was requested', async () => {
+    expect(await previewForceUnlock(context(base.store), { ...STEP, run: 'other' })).toMatchObject({
+      changes: [],
+      problems: [{ reason: 'Someone else has the lock redis now.', isFinal: true }],
+    });
+  });
 
   it('is told once', async () => {
     const state = await approved();
