@@ -7,6 +7,9 @@ import { measureFleet, type FleetFigures } from './fleet.ts';
 /** `npm run bench -- scale` measures fleets of 52, 520 and 5,200 hosts; this is a smaller version. */
 const [SMALL, LARGE] = [26, 260];
 
+/** V8 would double its young generation now and then: 25 MiB more, which no host accounts for. */
+const NODE_OPTIONS = ['--max-semi-space-size=4'];
+
 describe('a fleet ten times as large', () => {
   let directory: string;
   const figures: FleetFigures[] = [];
@@ -14,7 +17,7 @@ describe('a fleet ten times as large', () => {
     directory = mkdtempSync(join(tmpdir(), 'kb-scale-'));
     for (const hosts of [SMALL, LARGE]) {
       mkdirSync(join(directory, String(hosts)));
-      figures.push(await measureFleet(hosts, 2, join(directory, String(hosts))));
+      figures.push(await measureFleet(hosts, 2, join(directory, String(hosts)), NODE_OPTIONS));
     }
   }, 180_000);
   afterAll(() => rmSync(directory, { recursive: true, force: true }));

@@ -41,8 +41,13 @@ async function askOnce(stage: Stage): Promise<{ seconds: number; silent: number 
  * Checks a simulated fleet of this many hosts, each an SSH server with its own address, once cold and `rounds` times warm.
  * Engine, log, queue, pool and reads are the program's own, in a worker process of its own. `directory` is empty.
  */
-export async function measureFleet(hosts: number, rounds: number, directory: string): Promise<FleetFigures> {
-  const stage = await openStage({ hosts, workers: 1, bot: undefined, directory });
+export async function measureFleet(
+  hosts: number,
+  rounds: number,
+  directory: string,
+  nodeOptions: readonly string[] = [],
+): Promise<FleetFigures> {
+  const stage = await openStage({ hosts, workers: 1, bot: undefined, nodeOptions, directory });
   try {
     const [worker = 0] = stage.pids.workers;
     const memoryBeforeMib = readMemory(worker, 'VmRSS');

@@ -34,6 +34,8 @@ export interface StageOptions {
   workers: number;
   /** Adds a bot, and Slack's real rate limits. */
   bot: { hasLimits: boolean } | undefined;
+  /** Options of Node for the workers. */
+  nodeOptions?: readonly string[];
   /** Empty; everything is written below it. */
   directory: string;
 }
@@ -84,7 +86,13 @@ async function end(child: ChildProcess): Promise<void> {
 }
 
 /** Opens everything in order; what was opened is closed by `close`, in reverse. */
-export async function openStage({ hosts: count, workers, bot, directory }: StageOptions): Promise<Stage> {
+export async function openStage({
+  hosts: count,
+  workers,
+  bot,
+  nodeOptions = [],
+  directory,
+}: StageOptions): Promise<Stage> {
   const closers: (() => Promise<void>)[] = [];
   const close = async () => {
     for (const one of closers.splice(0).reverse()) await one();
@@ -128,7 +136,7 @@ export async function openStage({ hosts: count, workers, bot, directory }: Stage
     };
     const pids: Stage['pids'] = { bot: undefined, workers: [], redis: redis.pid };
     for (let index = 0; index < workers; index += 1) {
-      const worker = ['--import', 'tsx', join(import.meta.dirname, 'worker.ts')];
+      const worker = [...nodeOptions, '--import', 'tsx', join(import.meta.dirname, 'worker.ts')];
       const environment = {
         KEYBUZZ_SSH_KEY: at('id_ed25519'),
         KEYBUZZ_SSH_PORT: String(fleet.port),
