@@ -214,7 +214,7 @@ describe('the log of a service or app', () => {
     const output = /"(tail":\[|log":\{"app":"[^"]+","text":)"[^"]/;
     const stored = [await bench.engine.alerts.open(), await bench.engine.run(runId), await bench.engine.events(runId)];
     for (const one of stored) expect(JSON.stringify(one)).toMatch(output);
-    for (const text of ['alerts', 'status', 'runs', `runs ${runId}`]) {
+    for (const text of ['alerts', 'status', 'runs --limit 1', `runs ${runId}`]) {
       expect(JSON.stringify(await execute(text, { via: 'terminal', login: 'stranger' }))).not.toMatch(output);
     }
   });

@@ -114,7 +114,8 @@ async function showRun(context: RequestContext, state: RunState): Promise<Reply>
 /** If other people's runs are among the newest, it looks further back. */
 async function listRuns(context: RequestContext, limit: number, openOnly: boolean): Promise<RunState[]> {
   const newest = await context.engine.runs({ limit, openOnly });
-  if (listVisible(context, newest).length === newest.length) return newest;
+  const visible = listVisible(context, newest);
+  if (visible.length === newest.length) return visible;
   return listVisible(context, await context.engine.runs({ limit: SEARCHED, openOnly })).slice(0, limit);
 }
 
