@@ -51,8 +51,10 @@ kill -0 ${worker} 2>&1 | grep -o 'not permitted'`;
 
     it("can't read a one-time code in the arguments of a command, in /proc or through systemd", async () => {
       await getReal().asRoot('systemd-run --unit terminal sleep 424242');
-      const search = `{ cat /proc/[0-9]*/cmdline; systemctl status terminal; } 2>/dev/null | grep -ao 424242 | sort -u || true`;
-      expect([await runAs('keybuzz', search), await runAs('keybuzz-bot', search)]).toEqual(['424242', '']);
+      for (const source of ['cat /proc/[0-9]*/cmdline', 'systemctl status terminal']) {
+        const search = `${source} 2>/dev/null | grep -ao '[4]24242' | sort -u`;
+        expect([await runAs('keybuzz', search), await runAs('keybuzz-bot', search)]).toEqual(['424242', '']);
+      }
       await getReal().asRoot('systemctl stop terminal');
     });
 
