@@ -16,9 +16,11 @@ import { hostile, chooseParameters, TIMEOUT_MS, type Share } from './inputs.ts';
 const BATCH = 100;
 
 const batches = fc.array(hostile, { minLength: BATCH, maxLength: BATCH });
-const batched = (share: Share) => ({
+const batched = (share: Share): fc.Parameters<[string[]]> => ({
   ...chooseParameters(share),
-  numRuns: Math.ceil(chooseParameters(share).numRuns / BATCH),
+  // Text that looks like the start marker.
+  examples: [[['KEYBUZZ ', '\n']]],
+  numRuns: Math.ceil(chooseParameters(share).numRuns / BATCH) + 1,
 });
 
 /** Texts that a shell can represent: NUL is rejected, and lone surrogates become U+FFFD. */
