@@ -45,6 +45,14 @@ describe('ports in use when the firewall is switched on', () => {
     );
   });
 
+  it.each(['\n;/*/x a b c 9 ', '\ntcp a b c 1:9 ', 'a|/tmp/x|'])(
+    'get no rule from a process named %j',
+    async (name) => {
+      const { facts } = await check([socket('tcp', '0.0.0.0:8080', name)]);
+      expect(facts.fix).toContain('`ufw allow 8080/tcp`');
+    },
+  );
+
   it('pass once each has a rule, even a stricter one', async () => {
     const rules = [`allow tcp 80,2379 ${ANY} any 10.0.0.152`, `deny udp 51820 ${ANY} any ${ANY}`];
     expect((await check(listeners, { rules, rules6: ['allow tcp 81 ::/0 any ::/0'] })).exitCode).toBe(0);

@@ -11,9 +11,12 @@ list_sockets() {
       sub(/:[^:]*$/, "", text); sub(/%.*/, "", text); gsub(/[][]/, "", text); sub(/^::ffff:/, "", text)
       return text == "*" || text == "0.0.0.0" ? "any" : text == "::" ? "any6" : text
     }
-    {
+    function is_endpoint(text) { return text ~ /^[][0-9a-f.:*]+(%[^ ]+)?:([0-9]+|\*)$/ }
+    # Any user can put a line break or a command into the name of a process, and root will paste our rules.
+    $1 ~ /^(tcp|udp)$/ && is_endpoint($5) && is_endpoint($6) {
       port = $5; sub(/.*:/, "", port); own = address($5); program = "kernel"; pid = 0
-      if (split($0, part, "\"") > 2) program = part[2]
+      if (split($0, part, "\"") > 1) program = part[2]
+      gsub(/[^A-Za-z0-9._-]/, "_", program)
       if (match($0, /",pid=[0-9]+,fd=[0-9]+\)/)) pid = substr($0, RSTART + 6) + 0
       if (own ~ /^(127\.|::1$)/ || $5 ~ /%lo:/) next
       # UFW lets in the replies to DHCP, DNS, NTP and syslog clients. Port 5355 is LLMNR, which comes with our own resolver.
