@@ -28,12 +28,13 @@ const USED_SECONDS = 10 * 60;
 
 /**
  * Marks a code as used. From then on codes of its time step and earlier ones are refused, except the same code from the
- * same interaction, which may be retried. KEYS: used, tries, locks. ARGV: step, interaction, TTL in seconds. Returns 1, or 0
- * when it was already used.
+ * same interaction, which may be retried. A retry resets no tries, or a hacked bot could guess without limit.
+ * KEYS: used, tries, locks. ARGV: step, interaction, TTL in seconds. Returns 1, or 0 when it was already used.
  */
 const USE = `
 local used = redis.call('HMGET', KEYS[1], 'step', 'by')
-if used[1] and tonumber(used[1]) >= tonumber(ARGV[1]) and not (used[1] == ARGV[1] and used[2] == ARGV[2]) then return 0 end
+if used[1] == ARGV[1] and used[2] == ARGV[2] then return 1 end
+if used[1] and tonumber(used[1]) >= tonumber(ARGV[1]) then return 0 end
 redis.call('HSET', KEYS[1], 'step', ARGV[1], 'by', ARGV[2])
 redis.call('EXPIRE', KEYS[1], ARGV[3])
 redis.call('DEL', unpack(KEYS, 2))

@@ -119,6 +119,16 @@ describe('one-time codes, on a real Redis', () => {
     await expect(totp.check(typed(codeAt(secret, nowMs)))).resolves.toBeUndefined();
   });
 
+  it('are locked although a valid one is replayed between the guesses', async () => {
+    const secret = await enrolled();
+    const valid = typed(codeAt(secret, nowMs));
+    for (let guesses = 0; guesses < 3; guesses += 1) {
+      await totp.check(valid);
+      await expect(totp.check(typed(codeAt(secret, START_MS)))).rejects.toEqual(refusal('KEYBUZZ_TOTP_WRONG'));
+    }
+    expect(await totp.listLocked([OLGA.id])).toEqual([OLGA.id]);
+  });
+
   it('that are locked in Slack still work in the terminal, which unlocks them', async () => {
     const secret = await enrolled();
     await guessFiveTimes(secret);
