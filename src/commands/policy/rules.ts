@@ -181,9 +181,15 @@ export function listApprovers(policy: Policy, subject: ApprovalSubject): string[
   return requirementFor(policy, subject).by;
 }
 
+/** A module that needs no approval and names no approvers leaves the decision to those of the run's other modules. */
+function listDeciding(policy: Policy, subjects: readonly ApprovalSubject[]): readonly ApprovalSubject[] {
+  const deciding = subjects.filter((subject) => listApprovers(policy, subject).length > 0);
+  return deciding.length > 0 ? deciding : subjects;
+}
+
 /** Ids of the people whose approval of a plan counts. */
 export function approversOfPlan(policy: Policy, plan: Plan): string[] {
-  return listApprovalSubjects(plan)
+  return listDeciding(policy, listApprovalSubjects(plan))
     .map((subject) => peopleAmong(policy, listApprovers(policy, subject)))
     .reduce((all, some) => all.filter((id) => some.includes(id)));
 }
@@ -206,7 +212,7 @@ export function mayApprove(policy: Policy, actor: Actor, subject: ApprovalSubjec
 
 /** Like `mayApprove`, for several subjects: each must be allowed. */
 export function mayApproveAll(policy: Policy, actor: Actor, subjects: readonly ApprovalSubject[]): Permission {
-  return requireAll(subjects.map((subject) => mayApprove(policy, actor, subject)));
+  return requireAll(listDeciding(policy, subjects).map((subject) => mayApprove(policy, actor, subject)));
 }
 
 /** Whether they may use `--break-glass`. */

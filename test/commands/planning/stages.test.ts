@@ -1,7 +1,13 @@
 import { describe, expect, it } from '@jest/globals';
 import { hashPlan, planRequest } from '../../../src/commands/planning/plan.ts';
 import { withScopes } from '../../../src/commands/planning/scopes.ts';
-import { listApprovalSubjects, gateFor, mayApproveAll, personOfSlack } from '../../../src/commands/policy/rules.ts';
+import {
+  approversOfPlan,
+  listApprovalSubjects,
+  gateFor,
+  mayApproveAll,
+  personOfSlack,
+} from '../../../src/commands/policy/rules.ts';
 import { listRequests } from '../../../src/commands/policy/run-rights.ts';
 import { createBase } from '../../../src/modules/base/index.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
@@ -88,6 +94,16 @@ describe('the plan of every module', () => {
       isAllowed: false,
       insteadOf: ['admin'],
     });
+  });
+
+  it('can be approved although one of its modules needs no approval and names no approvers', () => {
+    const exempt = { modules: ['redis'], verbs: ['deploy'], approvals: 0, by: [], expiresAfter: 3600 };
+    const overrides = [{ ...exempt, risk: 'disruptive' as const }, ...policy.approvals.overrides];
+    const relaxed = { ...policy, approvals: { ...policy.approvals, overrides } };
+    expect(approversOfPlan(relaxed, all.plan)).toEqual(approversOfPlan(policy, all.plan));
+    const mayApprove = (user: string) =>
+      mayApproveAll(relaxed, personOfSlack(relaxed, user), listApprovalSubjects(all.plan)).isAllowed;
+    expect([mayApprove('U0ADA'), mayApprove('U0OLGA')]).toEqual([true, false]);
   });
 
   it('is previewed as exactly the plan that is deployed', () => {
