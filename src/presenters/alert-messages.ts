@@ -1,7 +1,6 @@
 import { count, formatDuration, listNames } from '../core/text.ts';
 import {
   ADOPTION_SUBJECT,
-  alarming,
   DATABASE_SUBJECT,
   DISK_SUBJECT,
   findSeverity,
@@ -21,11 +20,11 @@ import {
   type SubjectState,
 } from '../jobs/alerts/state.ts';
 import type { RunState } from '../jobs/run/state.ts';
-import { APPS_MODULE } from '../modules/contract/apps.ts';
-import { findCausal, pickExplanation, type CheckResult } from '../modules/contract/checks.ts';
+import { findCausal, type CheckResult } from '../modules/contract/checks.ts';
 import { findRemedy } from '../modules/contract/remedy.ts';
 import { findModule } from '../modules/index.ts';
 import { hostServices } from '../modules/services/index.ts';
+import { COLLECTIONS, isList, listAlarmingChecks, rank } from './alert-checks.ts';
 import { logActions } from './app-messages.ts';
 import type { Action } from './message/actions.ts';
 import { age } from './platform.ts';
@@ -63,33 +62,7 @@ const TITLES: Readonly<Record<string, string>> = {
   [KNOWN_HOSTS_SUBJECT]: 'known_hosts is invalid; the previous version still applies',
 };
 
-/** The modules whose failures have nothing to do with each other. */
-const COLLECTIONS = [hostServices.name, APPS_MODULE];
-
 const LISTED_MAX = 10;
-
-/** Whether its message lists everything that has joined it. */
-const isList = ({ subject }: Alert) => isFromAlertmanager(subject) || subject === HETZNER_SUBJECT;
-
-/** Critical ones first. */
-const rank = ({ severity }: Pick<AlertCheck, 'severity'>) => (severity === 'critical' ? 0 : 1);
-
-/** The checks that fail now; without any, those that still alarm, or all of them once the alert is resolved. */
-function listAlarmingChecks(alert: Alert): CheckResult[] {
-  const open = alarming(alert);
-  const failing = open.filter(([, { isRecovering }]) => !isRecovering);
-  const shown = [failing, open].find(({ length }) => length > 0) ?? Object.entries(alert.checks);
-  // The newest failure leads: an old one must not hide it.
-  if (COLLECTIONS.includes(alert.subject)) shown.sort(([, a], [, b]) => b.since.localeCompare(a.since));
-  if (isList(alert)) shown.sort(([, a], [, b]) => rank(a) - rank(b));
-  return shown.map(([check, { answer, value, text, ...rest }]) => ({
-    check,
-    answer,
-    value,
-    text,
-    ...pickExplanation(rest),
-  }));
-}
 
 interface Cause {
   mark: Mark;

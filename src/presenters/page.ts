@@ -6,6 +6,7 @@ import { isBad } from '../jobs/alerts/alarm-rules.ts';
 import type { AlertRules } from '../jobs/alerts/monitor-watchdog.ts';
 import {
   alarming,
+  checkOfWatch,
   DATABASE_SUBJECT,
   findSeverity,
   HOSTS_SUBJECT,
@@ -42,7 +43,8 @@ export interface PageFacts {
 /** Whether a backup has failed for a day, and this alert is the one that reports it. */
 function isAboutBackups(alert: Alert, { backups, nowMs }: PageFacts): boolean {
   const hosts = alert.subject === HOSTS_SUBJECT ? alarming(alert).map(([host]) => host) : [];
-  return BACKUP_CHECKS.flatMap((check) => backups[check] ?? [])
+  return Object.entries(backups)
+    .flatMap(([key, watch]) => (BACKUP_CHECKS.includes(checkOfWatch(key)) ? watch : []))
     .filter((watch) => isBad(watch) && nowMs - Date.parse(watch.since) >= DAY_MS)
     .some(({ heldBy }) => alert.subject === BACKUP || hosts.includes(heldBy));
 }

@@ -195,3 +195,8 @@ export function findSeverity(alert: Alert): Severity {
   const of = open.length > 0 ? open : Object.entries(alert.checks);
   return of.some(([, { severity }]) => severity === 'critical') ? 'critical' : 'warning';
 }
+
+/** The check that a watch belongs to: `fresh` for `fresh/redis`. */
+export function checkOfWatch(key: string): string {
+  return key.replace(/\/.*/, '');
+}

@@ -1,5 +1,5 @@
 import { findOutages, pickExplanation, type CheckResult, type CheckSpec } from '../../modules/contract/checks.ts';
-import type { Observation } from '../alerts/alarm-rules.ts';
+import { isBad, type Observation } from '../alerts/alarm-rules.ts';
 import type { SubjectState } from '../alerts/state.ts';
 
 const toObservation = ({ check, answer, value, text, ...rest }: CheckResult): Observation => ({
@@ -23,17 +23,21 @@ export function listObservations(
   watches: SubjectState['watches'],
 ): Observation[] {
   const split = results.flatMap((result): CheckResult[] => {
-    const { check, separate = [], stopped } = result;
+    const { check, answer, text, separate = [], stopped } = result;
     const failures = separate.map(({ about, ...rest }): CheckResult => ({
       check: `${check}/${about}`,
       answer: 'fail',
       value: '',
       ...rest,
     }));
-    const recovered = Object.entries(watches)
+    const former = Object.entries(watches)
       .filter(([key, { recent }]) => key.startsWith(`${check}/`) && recent.includes('1'))
-      .flatMap(([key]) => (failures.some((one) => one.check === key) ? [] : passing(key)));
-    return [separate.length === 0 || stopped !== undefined ? result : passing(check), ...failures, ...recovered];
+      .filter(([key]) => !failures.some((one) => one.check === key))
+      // A failure that could not be checked is not over.
+      .map(([key, watch]) =>
+        answer === 'unknown' && isBad(watch) ? { check: key, answer, value: '', text } : passing(key),
+      );
+    return [separate.length === 0 || stopped !== undefined ? result : passing(check), ...failures, ...former];
   });
   const outages = findOutages(checks, split);
   return split.map((result) => toObservation(outages.includes(result) ? { ...result, isOutage: true } : result));

@@ -91,7 +91,7 @@ export const CHECKS: Check<Backups>[] = [
       const sources = backups.sources.filter(({ name }) => only === undefined || name === only.name);
       if (only !== undefined && sources.length === 0)
         return { findings: backups.host.problem ?? only.otherwise, value: 'none' };
-      const findings = sources.map((source) => testSource(source, test));
+      const findings = sources.map((source) => testSource(source, test).map((one) => ({ ...one, about: source.name })));
       return { findings, value: { ok: findings.filter(({ length }) => length === 0).length, of: sources.length } };
     },
   })),

@@ -23,7 +23,7 @@ export interface Finding {
   fix?: string;
   /** The module's repair that addresses it. */
   repair?: NamedRepair;
-  /** The app or host name whose failure it is. It alerts although another one already does. */
+  /** The app, host name or backup source whose failure it is. It alerts although another one already does. */
   about?: string;
   log?: CheckResult['log'];
   /** The name of the fact that the host did not report. */
@@ -94,7 +94,7 @@ function rank({ answer, isCause, isOutage }: Finding): number {
   return isOutage ? -2 : -1;
 }
 
-/** The first failure about each app or host name. */
+/** The first failure about each app, host name or backup source. */
 function listSeparate(findings: readonly Finding[]): NonNullable<CheckResult['separate']> {
   return findings.flatMap(({ answer, about, text, fix, log }, at) => {
     const isFirst = about !== undefined && findings.findIndex((one) => one.about === about) === at;
