@@ -188,6 +188,14 @@ describe.each([
     }
   });
 
+  it("sees the alerts that can hide those of the others, but can't acknowledge them", async () => {
+    world = open(buildPolicy('postgresql', 'modules'), adopted);
+    const { alert: maySee } = mayRead(world.policy, MALLORY, { modules: MODULES, inventory });
+    const visible = ['redis', 'hosts', 'monitor', 'database'];
+    expect([...visible, 'postgresql', 'hetzner'].filter(maySee)).toEqual(visible);
+    expect(await asMallory('slack', 'ack hosts')).toMatchObject({ code: 'KEYBUZZ_NOT_ALLOWED' });
+  });
+
   it.each(WAYS)('can still change, read and steer the others, by %s', async (way) => {
     world = open(buildPolicy('postgresql', 'modules'), adopted);
     expect(await asMallory(way, 'failover redis')).toMatchObject({ state: { gate: { approvals: 1 } } });

@@ -1,4 +1,4 @@
-import { HOSTS_SUBJECT, TEST_SUBJECT } from '../../jobs/alerts/state.ts';
+import { DATABASE_SUBJECT, HOSTS_SUBJECT, MONITOR_SUBJECT, TEST_SUBJECT } from '../../jobs/alerts/state.ts';
 import type { Explanation } from '../../modules/contract/checks.ts';
 import { hostsOfModule } from '../../modules/contract/module.ts';
 import type { Reply } from '../../presenters/reply.ts';
@@ -10,9 +10,13 @@ import { mayRun, type AccessRequest } from '../policy/rules.ts';
 import { readRequest } from './runs.ts';
 import { verb, type Permitted } from './verb.ts';
 
+/** While one of these is open, a module may be down without an alert of its own. So whoever may see any alert sees them. */
+const SHARED_SUBJECTS = [HOSTS_SUBJECT, MONITOR_SUBJECT, DATABASE_SUBJECT];
+
 /** Seeing an alert or acting on it takes the right to do so for its module or, if it has none, for all modules. */
 export function requestOnAlert(name: string, alert: string, { modules, inventory }: PlanSources): AccessRequest {
   const subject = alert.replace(/-\d+$/, '');
+  if (name === 'alerts' && SHARED_SUBJECTS.includes(subject)) return readRequest(name);
   const module = modules.find((one) => one.name === alert || one.name === subject);
   return { verb: name, module: module?.name ?? '', targets: module ? hostsOfModule(module, inventory) : [] };
 }
