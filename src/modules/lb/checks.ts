@@ -31,9 +31,8 @@ type Port = Balancers['ports'][number];
  * outage of its own module, which may be locked or silenced.
  */
 function isOut(dead: Port, ports: readonly Port[]): boolean {
-  const responding = ports.filter(({ outcome = 'answers' }) => outcome === 'answers');
-  if (responding.some(({ port }) => port === dead.port)) return false;
-  return dead.isPublic || dead.isServed || !responding.some(({ name }) => name === dead.name);
+  if (ports.some(({ port, outcome = 'answers' }) => port === dead.port && outcome === 'answers')) return false;
+  return dead.isPublic || dead.isServed;
 }
 
 function testPort(tested: Port, ports: readonly Port[]): Findings {

@@ -51,7 +51,8 @@ describe('the checks of lb', () => {
   });
 
   it.each([
-    ['down', { 'request.lb-mariadb.3306': 'silent' }],
+    ['down', { 'request.lb-mariadb.3306': 'silent', 'request.proxysql-01.3306': 'answers' }],
+    ['degraded', { 'request.lb-mariadb.3306': 'silent', 'request.proxysql-01.3306': 'refused' }],
     ['degraded', { 'request.lb-keybuzz-1.80': 'silent', 'request.lb-keybuzz-1.443': 'silent' }],
     ['down', { 'request.lb-keybuzz-1.443': 'refused', 'request.lb-keybuzz-2.443': 'refused' }],
     ['down', { 'request.lb-haproxy.6379': 'refused', 'request.haproxy-02.6379': 'answers' }],
