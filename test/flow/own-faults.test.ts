@@ -47,6 +47,7 @@ afterAll(async () => {
   site.remove();
 });
 beforeEach(() => {
+  for (const host of fleet.world.values()) host.isShellBroken = false;
   prefix = freshPrefix();
   engine = openEngine(buildOptions());
 });
@@ -84,6 +85,12 @@ async function untilChecked(): Promise<void> {
   });
 }
 
+async function expectOpenWithout(host: string, subject: string): Promise<void> {
+  Object.assign(fleet.world.get(host) ?? {}, { isShellBroken: true });
+  await opened('hosts');
+  expect((await readAlert(subject))?.id).toBe(`${subject}-1`);
+}
+
 describe('When Redis loses its data', () => {
   it('running workers keep checking, freeze changes once, and alert until the freeze ends', async () => {
     await Promise.all([openWorker(['services']), openWorker(['services'], 'second')]);
@@ -116,6 +123,7 @@ describe('When Redis loses its data', () => {
     Object.assign(fleet.world.get('redis-01') ?? {}, { inherited: { adoptedPorts: new Set([26379]) } });
     await openWorker(['services']);
     expect((await opened('adoption')).consequence).toMatch(/^Redis was adopted on redis-01, .*`adopt redis`/);
+    await expectOpenWithout('redis-01', 'adoption');
     await redis.sadd(createKeys(prefix).adopted, 'redis');
     await resolved('adoption');
   });
@@ -138,6 +146,7 @@ it.each([[[]], [['base']]])('A full disk of install-01 has an alert of its own, 
   for (const host of fleet.world.values()) host.isDiskFull = true;
   await openWorker(['base']);
   expect((await opened('disk')).consequence).toBe('/ is 100% full (install-01)');
-  Object.assign(fleet.world.get('install-01') ?? {}, { isDiskFull: false });
+  await expectOpenWithout('install-01', 'disk');
+  Object.assign(fleet.world.get('install-01') ?? {}, { isDiskFull: false, isShellBroken: false });
   await resolved('disk');
 });

@@ -33,36 +33,47 @@ function listRecords({ roles = {}, adoption }: Module, inventory: Inventory, rep
   });
 }
 
-/** The modules that are adopted according to their hosts, but not according to Redis. */
-async function observeAdoptions({ store, modules, inventory }: WorkerContext, { reports }: Round) {
+const OBSERVED = { type: 'observed', unreachable: [], suppressedBy: '' } as const;
+
+/** Alerts for the modules that are adopted according to their hosts, but not according to Redis. */
+async function observeAdoptions(
+  { store, modules, inventory }: WorkerContext,
+  alerts: AlertStore,
+  { reports, at }: Round,
+): Promise<void> {
   const adopted = await readAdopted(store);
-  return modules.flatMap((module): Observation[] => {
+  const observations = modules.flatMap((module): Observation[] => {
     const { name, title } = module;
     const hosts = adopted.includes(name) ? [] : listRecords(module, inventory, reports);
     if (hosts.length === 0) return [];
     const text = `${title} was adopted on ${listNames(hosts)}, but raises no alerts now. Type \`adopt ${name}\`.`;
     return [{ key: name, answer: 'fail', value: '', text, severity: 'critical' }];
   });
+  // A host that could not be checked may still have its record.
+  const isWhole = reports.every(({ outcome }) => outcome === 'ok');
+  if (!isWhole) await alerts.apply(ADOPTION_SUBJECT, { type: 'forget', at, keys: adopted, why: '' });
+  // Not at once: `adopt` writes to the hosts before it writes to Redis.
+  await alerts.apply(ADOPTION_SUBJECT, { ...OBSERVED, at, isWhole, observations, rule: CHECK_RULE });
 }
 
 /** The orchestrator's disks. The alert of `base` is not enough: it may be acknowledged or silenced for another host. */
-function observeDisks({ inventory }: WorkerContext, { module, reports }: Round): Observation[] {
-  return module
+async function observeDisks(
+  { inventory }: WorkerContext,
+  alerts: AlertStore,
+  { module, reports, at }: Round,
+): Promise<void> {
+  const results = module
     .assess({ ...inventory, hosts: select(inventory, { role: 'orchestrator' }) }, reports)
-    .filter(({ check, answer }) => check === 'disk' && answer === 'fail')
-    .map(({ check, answer, value, text }) => ({ key: check, answer, value, text, severity: 'critical' }));
+    .filter(({ check }) => check === 'disk');
+  const observations = results
+    .filter(({ answer }) => answer === 'fail')
+    .map(({ check, answer, value, text }): Observation => ({ key: check, answer, value, text, severity: 'critical' }));
+  const isWhole = results.every(({ answer }) => answer !== 'unknown');
+  await alerts.apply(DISK_SUBJECT, { ...OBSERVED, at, isWhole, observations, rule: REPORTED_RULE });
 }
 
 /** Updates the alerts about KeyBuzz itself that follow from a module's reports, whether that is deployed or not. */
 export async function observeSelf(context: WorkerContext, alerts: AlertStore, round: Round): Promise<void> {
-  const input = { type: 'observed', at: round.at, isWhole: true, unreachable: [], suppressedBy: '' } as const;
-  if (round.module.name === SOURCE_MODULES[DISK_SUBJECT]) {
-    const observations = observeDisks(context, round);
-    await alerts.apply(DISK_SUBJECT, { ...input, observations, rule: REPORTED_RULE });
-  }
-  if (round.module.name === SOURCE_MODULES[ADOPTION_SUBJECT]) {
-    const observations = await observeAdoptions(context, round);
-    // Not at once: `adopt` writes to the hosts before it writes to Redis.
-    await alerts.apply(ADOPTION_SUBJECT, { ...input, observations, rule: CHECK_RULE });
-  }
+  if (round.module.name === SOURCE_MODULES[DISK_SUBJECT]) await observeDisks(context, alerts, round);
+  if (round.module.name === SOURCE_MODULES[ADOPTION_SUBJECT]) await observeAdoptions(context, alerts, round);
 }
