@@ -90,13 +90,17 @@ describe('a forged button', () => {
     expect(decided).toEqual([]);
   });
 
-  it.each(['keybuzz_cancel', 'keybuzz_approve'])("%s in another run's channel is refused", async (action) => {
-    const { slack, elsewhere, waitForReply, decided, engine } = await openBench();
-    await slack.person('operator').click(forged(elsewhere, RUN, action), action, { stale: true });
-    await waitForReply('operator', FOREIGN);
-    await engine.idle();
-    expect(decided).toEqual([]);
-  });
+  it.each(['keybuzz_cancel', 'keybuzz_approve'])(
+    "%s in another run's channel is refused and logged",
+    async (action) => {
+      const { slack, elsewhere, waitForReply, decided, engine, connection } = await openBench();
+      await slack.person('operator').click(forged(elsewhere, RUN, action), action, { stale: true });
+      await waitForReply('operator', FOREIGN);
+      expect(connection.log()).toContain(`"user":"U0OPERATOR","run":"${RUN}","channel":"C0OPSALERTS"`);
+      await engine.idle();
+      expect(decided).toEqual([]);
+    },
+  );
 
   it('with another action only does what that action allows', async () => {
     const { slack, request, waitForReply, decided, engine } = await openBench();
