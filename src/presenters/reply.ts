@@ -51,14 +51,23 @@ export type Reply =
   /**
    * A run was started; its report goes to the channel. `duplicate`: this interaction had already started it.
    * `warnings`: sentences about problems to expect; left out when there are none.
+   * `isOutputHidden`: the person may not read what the run's scripts print, neither now nor while they follow it.
    */
-  | { kind: 'started'; state: RunState; duplicate: boolean; warnings?: string[]; checklist?: Checklist }
+  | {
+      kind: 'started';
+      state: RunState;
+      duplicate: boolean;
+      warnings?: string[];
+      checklist?: Checklist;
+      isOutputHidden?: true;
+    }
   /** Why a person may do something now, or why not. */
   | { kind: 'permission'; person: Person; command: string; explanation: Explanation }
   | {
       kind: 'decided';
       state: RunState;
       decision: 'approved' | 'rejected' | 'cancelled' | 'resumed' | 'abandoned' | 'reviewed';
+      isOutputHidden?: true;
     }
   /** The freeze in force: perhaps an earlier one by somebody else. */
   | { kind: 'frozen'; freeze: Freeze }

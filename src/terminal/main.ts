@@ -1,6 +1,7 @@
 import { joinWords, type Reply } from '../commands/index.ts';
 import { printableJson } from '../core/text.ts';
 import type { Engine, RunState } from '../jobs/index.ts';
+import { withoutOutput } from '../presenters/run/output.ts';
 import { planMessage, type Approvers } from '../presenters/run/plan.ts';
 import { errorMessage, replyMessage } from '../presenters/reply-messages.ts';
 import { EXIT, exitCodeOfError, exitCodeOfReply, exitCodeOfRun } from './exit-code.ts';
@@ -44,11 +45,13 @@ function readOptions(args: readonly string[]): Options {
   };
 }
 
+type Followed = Extract<Reply, { kind: 'started' | 'decided' }>;
+
 /** The run to watch after a reply; undefined when there is nothing to wait for. */
-function runToFollow(reply: Reply): RunState | undefined {
-  if (reply.kind === 'started') return reply.state;
+function runToFollow(reply: Reply): Followed | undefined {
+  if (reply.kind === 'started') return reply;
   const goesOn = reply.kind === 'decided' && (reply.decision === 'approved' || reply.decision === 'resumed');
-  return goesOn ? reply.state : undefined;
+  return goesOn ? reply : undefined;
 }
 
 const NO_WORKER = `No worker is running, so this has to wait.
@@ -64,13 +67,13 @@ async function execute(terminal: Terminal, text: string): Promise<Reply> {
 
 async function follow(
   terminal: Terminal,
-  runId: string,
+  { state: { runId }, isOutputHidden }: Followed,
   show: (state: RunState) => void,
 ): Promise<RunState | undefined> {
   let last: RunState | undefined;
   for await (const state of terminal.engine.watch(runId, { signal: terminal.signal, untilWaiting: true })) {
-    show(state);
-    last = state;
+    last = isOutputHidden ? withoutOutput(state) : state;
+    show(last);
   }
   return last;
 }
@@ -83,19 +86,19 @@ function isSettled(state: RunState): boolean {
 const ERASE_LINE = '\r\u001B[K';
 
 /** Prints a run's progress until it ends or waits for people; returns the exit code. */
-async function followLive(terminal: Terminal, run: RunState, options: Options): Promise<number> {
+async function followLive(terminal: Terminal, run: Followed, options: Options): Promise<number> {
   const { style } = terminal;
   const isScreen = style.columns !== Infinity;
   const write = (lines: readonly string[], current = '') =>
     terminal.write(`${isScreen ? ERASE_LINE : ''}${lines.map((line) => `${line}\n`).join('')}${current}`);
-  let before = run;
-  const last = await follow(terminal, run.runId, (state) => {
+  let before = run.state;
+  const last = await follow(terminal, run, (state) => {
     const lines = progressLines(before, state, { ...options, style, approvers: terminal.findApprovers(state) });
     write(lines, isScreen && !isSettled(state) ? currentLine(state, style) : '');
     before = state;
   });
   if (last !== undefined && isSettled(last)) return exitCodeOfRun(last);
-  write([`The run continues without you. See it: keybuzz runs ${run.runId}`]);
+  write([`The run continues without you. See it: keybuzz runs ${run.state.runId}`]);
   return EXIT.detached;
 }
 
@@ -108,9 +111,9 @@ async function runJson(terminal: Terminal, options: Options): Promise<number> {
     const reply = await execute(terminal, options.commandText);
     const run = options.isDetached ? undefined : runToFollow(reply);
     if (run === undefined) return print(jsonOfReply(reply, exitCodeOfReply(reply)));
-    const last = (await follow(terminal, run.runId, () => undefined)) ?? run;
+    const last = (await follow(terminal, run, () => undefined)) ?? run.state;
     const exit = isSettled(last) ? exitCodeOfRun(last) : EXIT.detached;
-    return print(jsonOfReply({ ...reply, state: last } as Reply, exit));
+    return print(jsonOfReply({ ...run, state: last }, exit));
   } catch (error) {
     return print(jsonOfError(error, exitCodeOfError(error)));
   }
@@ -144,7 +147,7 @@ export async function runTerminal(args: readonly string[], terminal: Terminal): 
     const run = runToFollow(reply);
     if (run === undefined) return exitCodeOfReply(reply);
     if (!options.isDetached) return await followLive(terminal, run, options);
-    terminal.write(`See it: keybuzz runs ${run.runId}\n`);
+    terminal.write(`See it: keybuzz runs ${run.state.runId}\n`);
     return EXIT.ok;
   } catch (error) {
     for (const line of renderMessage(errorMessage(error), terminal.style)) terminal.writeError(`${line}\n`);

@@ -20,8 +20,8 @@ import { openWorkerBench, type WorkerBench } from '../helpers/worker-bench.ts';
 const [FIRST, SECOND] = ['k8s-master-01', 'k8s-master-02'];
 const HOSTS = [FIRST, SECOND, 'k8s-master-03', 'k8s-worker-01'];
 const POLICY = parsePolicy(
-  `people: { olga: { name: Olga, logins: [olga] }, anne: { name: Anne, logins: [anne] } }
-rules: [{ who: [everyone], verbs: ['*'] }]
+  `people: { olga: { name: Olga, logins: [olga] }, anne: { name: Anne, logins: [anne] }, aldo: { name: Aldo, logins: [aldo] } }
+rules: [{ who: [olga, anne], verbs: ['*'] }]
 approvals:
   disruptive: { approvals: 1, by: [everyone] }
   destructive: { approvals: 1, by: [everyone] }
@@ -116,6 +116,17 @@ describe('a release', () => {
     const result = /failed and was rolled back: 1\.8 is running.*keeps crashing.*column "currency"/s;
     expect(await type('release dev/api 2.0')).toEqual(printed(EXIT.failed, result));
     expect(await readNewestRun()).toMatchObject({ status: 'ended', ending: { ending: 'failed' } });
+  });
+
+  it('that crashes hides its log from an approver who may not use `logs`', async () => {
+    await type('release shop/api 2.0');
+    const { runId } = await readNewestRun();
+    for (const options of ['', ' --json', ' --json --detach']) {
+      const { output } = await type(`approve ${runId}${options}`, 'aldo');
+      expect(output).toContain('keeps crashing');
+      expect(output).not.toContain('currency');
+    }
+    expect((await type(`runs ${runId} --json`)).output).toContain('currency');
   });
 
   it.each([

@@ -3,7 +3,7 @@ import { findHost, hostNamed } from '../../inventory/index.ts';
 import type { Engine } from '../../jobs/engine.ts';
 import type { RunEvent } from '../../jobs/run/events.ts';
 import type { HostState, RunState, StepState } from '../../jobs/run/state.ts';
-import { withoutOutput } from '../../jobs/store/output.ts';
+import { withoutOutput } from '../../presenters/run/output.ts';
 import type { Reply } from '../../presenters/reply.ts';
 import { isKnownApp } from '../grammar/arguments.ts';
 import { HOST, optional, RUN, shown, usageError } from '../grammar/parameters.ts';
@@ -92,7 +92,7 @@ export function readRequest(name: string): AccessRequest {
 }
 
 /** `--json` prints a whole reply, so it must lack the output of hosts unless they may use `logs`. */
-function mayReadOutput({ policy, actor }: RequestContext, state: RunState): boolean {
+export function mayReadOutput({ policy, actor }: RequestContext, state: RunState): boolean {
   return mayRunAll(policy, actor, listRequests(state, 'logs')).isAllowed;
 }
 

@@ -68,13 +68,3 @@ export async function withLogs(store: LogStore, state: RunState): Promise<RunSta
   };
   return { ...state, steps: await Promise.all(state.steps.map(complete)) };
 }
-
-/** A run without anything that its scripts have printed for people. */
-export function withoutOutput(state: RunState): RunState {
-  const clear = (host: HostState): HostState => ({
-    ...host,
-    tail: [],
-    facts: Object.fromEntries(Object.entries(host.facts).filter(([key]) => !isExcerpt(key))),
-  });
-  return { ...state, steps: state.steps.map((step) => ({ ...step, hosts: step.hosts.map(clear) })) };
-}

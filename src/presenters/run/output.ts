@@ -1,3 +1,5 @@
+import type { HostState, RunState } from '../../jobs/run/state.ts';
+import { isExcerpt } from '../../modules/contract/apps.ts';
 import { parseLine, type ProtocolLine } from '../../ssh/protocol/lines.ts';
 
 function describeLine(line: ProtocolLine): string {
@@ -23,4 +25,14 @@ export function readableOutput(output: string): string {
     .split('\n')
     .map((line) => describeLine(parseLine(line)))
     .join('\n');
+}
+
+/** A run without anything that its scripts have printed for people. */
+export function withoutOutput(state: RunState): RunState {
+  const clear = (host: HostState): HostState => ({
+    ...host,
+    tail: [],
+    facts: Object.fromEntries(Object.entries(host.facts).filter(([key]) => !isExcerpt(key))),
+  });
+  return { ...state, steps: state.steps.map((step) => ({ ...step, hosts: step.hosts.map(clear) })) };
 }
