@@ -4,7 +4,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, it } from '@jest/globals';
+import { Redis } from 'ioredis';
 import { findRedisServer, freePort } from '../../../sandbox/redis.ts';
+import { until } from '../../fleet/host/process.ts';
 import { describeWithPython } from '../../helpers/tools.ts';
 import { loadFunctions, runShell, type Ran } from '../shell.ts';
 import { untilListening, usePorts } from './ports.ts';
@@ -179,6 +181,56 @@ describeWithPython()('redis.sh, with real Redis and Sentinel', () => {
     expect(await failOver(SECOND)).toMatchObject({ exitCode: 0, output: '' });
     const reason = `Sentinel may promote ${SECOND}:${ports.redis}, which HAProxy does not route to.`;
     expect(await failOver(THIRD)).toMatchObject({ exitCode: 69, facts: { reason } });
+  });
+
+  it('drains a second primary, but not the replica that Sentinel is promoting', async () => {
+    const login = [`requirepass ${secrets.REDIS_PASSWORD}`, `masterauth ${secrets.REDIS_PASSWORD}`];
+    await start(FIRST, 'redis', [...login, 'repl-diskless-sync-delay 0']);
+    await startRedis(SECOND, FIRST);
+    // It ignores Sentinel, which keeps the failover from ending.
+    await start(THIRD, 'redis', [
+      ...login,
+      'rename-command SLAVEOF ""',
+      'rename-command REPLICAOF ""',
+      'replica-priority 0',
+      `replicaof ${FIRST} ${ports.redis}`,
+      `replica-announce-ip ${THIRD}`,
+    ]);
+    const primary = new Redis(ports.redis, FIRST, { password: secrets.REDIS_PASSWORD });
+    await primary.wait(2, 0).finally(() => primary.disconnect());
+    await start(FIRST, 'sentinel', [
+      `requirepass ${secrets.SENTINEL_PASSWORD}`,
+      `sentinel monitor the-master ${FIRST} ${ports.redis} 2`,
+      `sentinel auth-pass the-master ${secrets.REDIS_PASSWORD}`,
+    ]);
+    const sentinel = new Redis(ports.sentinel, FIRST, { password: secrets.SENTINEL_PASSWORD });
+    const ask = (command: string) => sentinel.call('SENTINEL', command, 'the-master').then(String, String);
+    try {
+      await until(
+        'both replicas',
+        30_000,
+        async () => /(link-status,ok.*){2}/.exec(await ask('REPLICAS')) ?? undefined,
+      );
+      expect(await ask('FAILOVER')).toBe('OK');
+      await until(
+        'the promotion',
+        30_000,
+        async () => (await ask('GET-MASTER-ADDR-BY-NAME')).includes(SECOND) || undefined,
+      );
+    } finally {
+      sentinel.disconnect();
+    }
+    const script = `import updater
+def show(primary, *members):
+    print(*updater.list_to_drain("the-master", dict(zip(members, members)), primary))`;
+    const { facts } = await runShell(
+      `${usePorts(ports)}
+       PYTHON_FILES[drained.py]=$1
+       fact by-old "[$(run_python drained.show ${FIRST} ${FIRST} ${SECOND})]"
+       fact by-new "[$(run_python drained.show ${SECOND} ${FIRST} ${SECOND})]"`,
+      { needs: ['lib.sh', 'redis.sh', 'updater.py'], module: 'redis', secrets, args: [script] },
+    );
+    expect(facts).toEqual({ 'by-old': '[]', 'by-new': `[${FIRST}]` });
   });
 
   it('reports wrong credentials without showing a password', async () => {

@@ -30,12 +30,16 @@ def find_name(members):
 
 def list_peers(address, kind, name):
     """The SENTINELS or REPLICAS that a Sentinel knows. The state is down, up, or candidate: it may promote that one."""
+    return [describe_peer(record) for record in parse_peers(ask_sentinel(address, "SENTINEL", kind, name))]
+
+
+def parse_peers(reply):
     records = []
-    for key, value in list_pairs(ask_sentinel(address, "SENTINEL", kind, name)):
+    for key, value in list_pairs(reply):
         if key == "name" or not records:
             records.append({})
         records[-1][key] = value
-    return [describe_peer(record) for record in records if "flags" in record]
+    return [record for record in records if "flags" in record]
 
 
 def describe_peer(record):
@@ -58,6 +62,15 @@ def poll(ask, address, *words):
 
 def is_primary(address):
     return first(poll(ask_redis, address, "ROLE")) == "master"
+
+
+def is_promoted(address, name, members):
+    """Whether a failover that is still under way has made it the primary. Only the Sentinel that leads it knows."""
+    return is_primary(address) and any(
+        peer.get("ip") == address and "promoted" in peer["flags"]
+        for member in members
+        for peer in parse_peers(poll(ask_sentinel, member, "SENTINEL", "REPLICAS", name))
+    )
 
 
 def find_majority(name, members):

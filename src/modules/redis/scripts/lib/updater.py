@@ -14,7 +14,7 @@ from _socket import AF_UNIX, SHUT_WR, socket
 
 from resp import ask_redis
 from script import SECRETS, parse_pairs, uptime
-from sentinels import find_majority, is_primary, poll
+from sentinels import find_majority, is_primary, is_promoted, poll
 
 HAPROXY_SOCKET = "/run/haproxy-master.sock"
 # Bits of srv_admin_state.
@@ -45,6 +45,15 @@ def find_primary(name, addresses):
 
 def follows(address, primary):
     return address == primary or poll(ask_redis, address, "ROLE")[:2] == ["slave", primary]
+
+
+def list_to_drain(name, members, primary):
+    """Spares a replica that was just promoted: it would get no writes until our next start."""
+    return [
+        member
+        for member, address in members.items()
+        if not follows(address, primary) and not is_promoted(address, name, members.values())
+    ]
 
 
 def ask_haproxy(command):
@@ -95,7 +104,7 @@ def update(name, backend, members):
     primary, reason, to_drain = "", "", []
     try:
         primary = find_primary(name, list(members.values()))
-        to_drain = [member for member, address in members.items() if not follows(address, primary)]
+        to_drain = list_to_drain(name, members, primary)
     except UnknownError as error:
         reason = str(error)
     try:
