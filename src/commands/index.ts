@@ -1,6 +1,6 @@
 import { BusyError, RefusedError } from '../core/errors.ts';
-import { withoutOutput } from '../presenters/run/output.ts';
 import type { Reply } from '../presenters/reply.ts';
+import { withoutOutput } from '../presenters/run/output.ts';
 import { format } from './grammar/format.ts';
 import { parseWithApps } from './grammar/parse.ts';
 import type { Caller, ExecuteDeps, Identity, RequestContext } from './policy/request-context.ts';

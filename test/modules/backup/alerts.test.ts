@@ -35,7 +35,7 @@ describe('the alert of backup', () => {
   it("pages for one source although another's failure was acknowledged", () => {
     observe(0, assessFault({ source: 'keybuzz', backups: [] }));
     state = reduceAlerts(state, { type: 'acknowledge', at: at(1), person }).state;
-    // The first failure is still in the alert when the second joins it.
+    // The second source fails as the first recovers, so the same alert stays open.
     observe(2, assessFault({ backups: [] }));
     expect([pagesIn(DAY_MINUTES), pagesIn(DAY_MINUTES + 2)]).toEqual([false, true]);
   });
