@@ -9,7 +9,7 @@ import { command, resume } from '../operator.ts';
 
 const HOSTS = ['redis-01', 'redis-02', 'redis-03', 'haproxy-01', 'haproxy-02'];
 
-/** One deploy that hits one fault after another; each is undone, and the same run is resumed. */
+/** One deploy that hits one fault after another; each is undone, and a paused run is resumed. */
 describe('a deploy that hits faults on real hosts', () => {
   let real: RealDeployment;
   let worker: Started;
@@ -45,19 +45,19 @@ describe('a deploy that hits faults on real hosts', () => {
     expect(await readFile(real.knownHostsFile, 'utf8')).toContain('10.0.0.12');
   });
 
-  it('pauses before any change when another program holds a port, and names host, program and fix', async () => {
+  it('is refused before any change when another program holds a port, and names host, program and fix', async () => {
     // It keeps accepting connections, as the preflight checks connect to the port, too.
     const squat = 'systemd-run --unit=squatter systemd-socket-activate --accept -l 6379 /bin/cat';
     await real.fleet.exec('redis-02', `${squat}; until ss -ltn | grep -q :6379; do :; done`);
     run = await command(real, 'deploy redis');
-    expectPaused(/redis-02: Port 6379 .*systemd-socket.*free the port/);
+    expect(describeOutcome(run)).toMatch(/^refused: redis-02: Port 6379 .*systemd-socket.*free the port/);
     for (const host of HOSTS) expect((await real.fleet.exec(host, 'command -v redis-server')).exitCode).not.toBe(0);
     await real.fleet.exec('redis-02', 'systemctl stop squatter');
   });
 
-  it('pauses again when somebody has masked a unit', async () => {
+  it('pauses when somebody has masked a unit', async () => {
     await real.fleet.exec('redis-03', 'systemctl mask redis-sentinel');
-    run = await resume(real, run);
+    run = await command(real, 'deploy redis');
     expectPaused(/redis-03: redis-sentinel.service is masked/);
     await real.fleet.exec('redis-03', 'systemctl unmask redis-sentinel');
   });
