@@ -90,6 +90,8 @@ function statusHost(call: Call): ScriptResult {
     ['clock.zone', isDeployed ? textInput(call, 'TIME_ZONE') : 'Etc/UTC'],
     ...pairs('sysctl', 'default'),
     ['reboot', 'no'],
+    ['memory.total', 8 * 1024 ** 2],
+    ['memory.available', 5 * 1024 ** 2],
     ['disk', call.host.isDiskFull ? '100 /' : '31 /'],
     ['disk.inodes', '4 /'],
     ['updates.security', call.host.updates === 'offered' ? 2 : 0],

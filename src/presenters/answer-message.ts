@@ -3,6 +3,8 @@ import { findModule } from '../modules/index.ts';
 import { hostServices } from '../modules/services/index.ts';
 import { appMessage, appsMessage } from './app-messages.ts';
 import { findOverview, withBackups } from './backups-message.ts';
+import { diskMessage } from './disk-message.ts';
+import { hostMessage } from './host-message.ts';
 import type { Message } from './message/message.ts';
 import { checklistMessage } from './run/checklist-message.ts';
 import { runMessage } from './run/messages.ts';
@@ -15,6 +17,8 @@ export function answerMessage(state: RunState, withChecks = false): Message {
   if (plan.app !== undefined && ['status', 'logs'].includes(plan.verb)) return appMessage(state);
   if (plan.verb === 'logs') return serviceLogMessage(state);
   if (ending?.ending !== 'ok') return runMessage(state);
+  if (plan.membership !== undefined) return hostMessage(state);
+  if (plan.verb === 'disk') return diskMessage(state);
   const checklist = checklistMessage(state);
   if (checklist !== undefined) return checklist;
   const module = findModule(plan.module);

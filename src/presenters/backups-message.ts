@@ -1,5 +1,6 @@
 import { formatAge, formatBytes } from '../core/text.ts';
 import { gravestAnswer } from '../jobs/run/results.ts';
+import type { StepState } from '../jobs/run/state.ts';
 import { OFF_SITE } from '../modules/backup/sources.ts';
 import type { BackupOverview, CheckResult } from '../modules/contract/checks.ts';
 import { paragraph, type Message } from './message/message.ts';
@@ -44,6 +45,14 @@ function describeAttention(sources: readonly Source[]): string {
 /** What the results of the module `backup` say could be restored; undefined if its host could not be checked. */
 export function findOverview(results: readonly CheckResult[]): BackupOverview | undefined {
   return results.find(({ backups }) => backups !== undefined)?.backups;
+}
+
+/** When a source was last backed up, by the step that has checked the module `backup`. */
+export function describeLastBackup({ checks, isAbsent }: StepState, name: string): Text {
+  if (isAbsent === true) return ['backups are not deployed yet'];
+  const { newest, answer = 'unknown' } = findOverview(checks)?.sources.find((one) => one.name === name) ?? {};
+  if (newest === undefined) return [answer === 'unknown' ? answer : 'none yet'];
+  return say`${at(newest.at)}${answer === 'pass' ? '' : ', needs attention'}`;
 }
 
 /** For the digest: "Backups: would lose 4 s · all restores tested". */

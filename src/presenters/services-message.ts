@@ -37,14 +37,19 @@ function hostTable(services: readonly HostService[]): Part {
   return { kind: 'table', columns: ['SERVICE', 'STATE', 'RUNTIME', 'IMAGE', 'PORTS', 'RESTARTS'], rows };
 }
 
+/** The names of a host's running services, on one line. */
+export function listRunning(services: readonly HostService[]): string {
+  const names = services
+    .filter(({ name, state }) => state === 'running' && !SYSTEM_UNIT.test(name))
+    .map(({ name }) => name.replace(/\.service$/, ''));
+  return andMore(names.slice(0, NAMED_MAX).join(', '), names.length - NAMED_MAX) || 'only system services';
+}
+
 /** Hosts that run the same services share a line. */
 function overview(byHost: Readonly<Record<string, HostService[]>>): Part[] {
   const groups = new Map<string, string[]>();
   for (const [host, services] of Object.entries(byHost)) {
-    const names = services
-      .filter(({ name, state }) => state === 'running' && !SYSTEM_UNIT.test(name))
-      .map(({ name }) => name.replace(/\.service$/, ''));
-    const text = andMore(names.slice(0, NAMED_MAX).join(', '), names.length - NAMED_MAX) || 'only system services';
+    const text = listRunning(services);
     groups.set(text, [...(groups.get(text) ?? []), host]);
   }
   return paragraph(...[...groups].map(([text, hosts]) => say`${bold(hosts.join(', '))}: ${text}`));

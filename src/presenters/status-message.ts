@@ -1,5 +1,5 @@
 import { count } from '../core/text.ts';
-import type { StepState } from '../jobs/run/state.ts';
+import type { HostState, StepState } from '../jobs/run/state.ts';
 import { isPassing, type Answer, type CheckResult, type CheckSpec } from '../modules/contract/checks.ts';
 import type { Module, ServiceSummary } from '../modules/contract/module.ts';
 import { findRemedy } from '../modules/contract/remedy.ts';
@@ -41,7 +41,7 @@ export function withCause(verdict: string, cause: string): Text {
 }
 
 /** "Redis is degraded: Redis is not running on redis-01". */
-function stateTitle({ title, isPlural }: Pick<Module, 'title' | 'isPlural'>, { state, cause }: Health): Text {
+export function stateTitle({ title, isPlural }: Pick<Module, 'title' | 'isPlural'>, { state, cause }: Health): Text {
   const are = isPlural === true ? 'are' : 'is';
   switch (state) {
     case 'healthy':
@@ -111,13 +111,22 @@ function warningLines({ checks }: Shown, results: readonly CheckResult[]): Text[
     .map(({ text, fix }) => say`${mark(ANSWER_MARKS.warn)} ${quoted(fix === undefined ? text : `${text}. ${fix}`)}`);
 }
 
+/** True for a checked host that we can't log in to. */
+export function isUnreachable({ status, fix }: HostState): boolean {
+  return status === 'unknown' || fix !== '';
+}
+
+/** A module's state by what a step has found. */
+export function assessStatus(module: Shown, { checks, hosts, isAbsent }: Omit<StatusRun, 'runId'>): Health {
+  if (isAbsent === true) return { state: 'not-deployed', cause: '', isNodeDown: false };
+  return assessHealth(module, { results: checks, unreachable: hosts.filter(isUnreachable) });
+}
+
 /** The answer to `status redis`. */
 export function statusMessage(module: Shown, run: StatusRun): Message {
   const { checks, hosts, isAbsent = false } = run;
-  const unreachable = hosts.filter(({ status, fix }) => status === 'unknown' || fix !== '');
-  const health: Health = isAbsent
-    ? { state: 'not-deployed', cause: '', isNodeDown: false }
-    : assessHealth(module, { results: checks, unreachable });
+  const unreachable = hosts.filter(isUnreachable);
+  const health = assessStatus(module, run);
   const { state } = health;
   const isUnmanaged = run.management === 'unmanaged' && module.adoption === undefined;
   if (isUnmanaged && state === 'degraded' && unreachable.length === 0) return unmanagedMessage(module, run);

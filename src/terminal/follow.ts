@@ -49,7 +49,7 @@ function turnLines(before: RunState, after: RunState, style: Style): string[] {
 
 /** True for a run whose result is the answer to a question: `status redis`, `plan redis`. */
 export function isQuestion({ plan, previewOnly }: RunState): boolean {
-  return previewOnly || ['status', 'services', 'apps', 'logs'].includes(plan.verb);
+  return previewOnly || ['status', 'disk', 'services', 'apps', 'logs'].includes(plan.verb);
 }
 
 /** Offers the diff if the plan was shown without it. */

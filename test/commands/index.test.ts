@@ -186,6 +186,7 @@ describe('help and access', () => {
       'logs',
       'apps',
       'validate',
+      'disk',
       'lock',
       'inventory',
       'review',

@@ -44,6 +44,7 @@ describe('backups of an adopted PostgreSQL, from Slack', () => {
     expect(await readStatus('status backup postgresql')).toMatch(
       /Backups are healthy.*would lose nothing.*restore tested.*Restorable from.*Not backed up: /s,
     );
+    expect(await readStatus('status db-master-01')).toMatch(/PostgreSQL primary.*Last backup.*<!date/s);
   });
 
   it.each([

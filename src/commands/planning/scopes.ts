@@ -45,7 +45,7 @@ function listOwners(host: string, module: string, sources: PlanSources): string[
 
 function listScopesOfStage(plan: Plan, stage: Stage, sources: PlanSources): Scope[] {
   const steps = stepsOfStage(plan, stage);
-  const isStatus = plan.verb === 'apps' || (hasSeveralStages(plan) && !steps.some(isChange));
+  const isStatus = ['apps', 'disk'].includes(plan.verb) || (hasSeveralStages(plan) && !steps.some(isChange));
   const own = { ...scopeOfStage(plan, stage), ...(isStatus && { verb: 'status' }) };
   const on = (host: string, modules: string[]) => modules.map((module) => ({ ...own, module, hosts: [host] }));
   const ofOwners = (hosts: string[]) =>
@@ -53,15 +53,17 @@ function listScopesOfStage(plan: Plan, stage: Stage, sources: PlanSources): Scop
   const host = stage.turn?.host ?? plan.host?.name;
   const disturbed = host === undefined ? [] : on(host, listDisturbed(host, sources));
   const module = sources.modules.find(({ name }) => name === stage.module);
+  const checked = steps.flatMap((step) => (step.kind === 'checks' ? (step.hosts ?? []) : []));
 
   if (module === undefined || module.name === hostServices.name) {
     // The steps that modules add to the work on a host count as work on that host, wherever they run.
     if (host !== undefined) return [...disturbed, ...on(host, [stage.module])];
-    const checked = steps.flatMap((step) => (step.kind === 'checks' ? (step.hosts ?? []) : []));
     // A log shows a module's data, and a replaced key gets its passwords.
     const exposed = steps.filter((step) => step.kind !== 'enroll' || !step.onlyNew).flatMap(targetsOfStep);
     return [{ ...own, hosts: [...own.hosts, ...checked] }, ...ofOwners(exposed)];
   }
+  const isOnNamedHosts = steps.every((step) => step.kind === 'checks' && step.hosts !== undefined);
+  if (isOnNamedHosts && checked.length > 0) return [{ ...own, hosts: checked }];
   return [
     { ...own, hosts: [...own.hosts, ...(plan.app === undefined ? hostsOfModule(module, sources.inventory) : [])] },
     ...disturbed,

@@ -64,7 +64,7 @@ export function requirementSteps(
 }
 
 /** A module's steps as one stage of a longer plan; their ids and titles start with the module's name. */
-function buildStage(module: Module, steps: readonly Step[]): { stage: Stage; steps: Step[] } {
+export function buildStage(module: Module, steps: readonly Step[]): { stage: Stage; steps: Step[] } {
   const { name, title, requires } = module;
   const named = steps.map((step) => ({ ...step, id: `${name}-${step.id}`, title: `${name}: ${step.title}` }));
   const locks = steps.some(isChange) ? [...new Set(module.locks)].sort() : [];
@@ -77,7 +77,8 @@ function buildStage(module: Module, steps: readonly Step[]): { stage: Stage; ste
 
 type Staged = ReturnType<typeof buildStage>;
 
-function planOfStages(
+/** The plan of a command that goes through these stages. */
+export function planOfStages(
   { title, verb, subject }: Pick<Plan, 'title' | 'verb' | 'subject'>,
   staged: readonly Staged[],
 ): Plan {

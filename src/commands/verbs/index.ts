@@ -15,7 +15,7 @@ import * as locks from './locks.ts';
 import * as modules from './modules.ts';
 import * as runs from './runs.ts';
 import { restart, services } from './services.ts';
-import { status } from './status.ts';
+import { disk, status } from './status.ts';
 import { totp } from './totp.ts';
 import type { Verb } from './verb.ts';
 
@@ -45,6 +45,7 @@ export const VERBS: readonly Verb[] = [
   restore,
   decisions.resume,
   decisions.abandon,
+  disk,
   services,
   restart,
   hosts.reboot,

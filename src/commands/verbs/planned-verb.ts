@@ -19,6 +19,7 @@ import {
   approversOfPlan,
   gateFor,
   isAlone,
+  mayRunAll,
   needsCode,
   shownNames,
 } from '../policy/rules.ts';
@@ -68,6 +69,11 @@ function readBreakGlass(spec: Verb, args: Values): BreakGlass {
 export function readCode(spec: Verb, args: Values): GivenCode {
   const code = args.code === undefined ? undefined : String(args.code);
   return { code, usage: format(spec, args, { code: '<code>' }) };
+}
+
+/** Whether the rules let the person start a run of this plan. */
+export function mayStart(context: RequestContext, plan: Plan): boolean {
+  return mayRunAll(context.policy, context.actor, listRequests({ plan: withScopes(plan, context) })).isAllowed;
 }
 
 interface RunRequest {

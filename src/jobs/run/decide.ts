@@ -4,6 +4,7 @@ import {
   isChange,
   isCoveredByCleanUp,
   isRolling,
+  listStages,
   type Stage,
   stageOfStep,
   stepsOfStage,
@@ -12,6 +13,7 @@ import {
 } from '../../modules/contract/plan.ts';
 import { changesOfStage, currentStage, decidePreconditions, holdsStageLocks } from './preconditions.ts';
 import { decideStep } from './decide-step.ts';
+import { plannedSteps } from './results.ts';
 import { decideRolling, listNeededLocks } from './rolling.ts';
 import { listTurns } from './turns.ts';
 import {
@@ -114,6 +116,17 @@ function decideStage(state: RunState, stage: Stage, nowMs: number): NextAction |
   return undefined;
 }
 
+/** The checks that independent stages begin with, all at once: each of them may have to wait for the same dead host. */
+function decideOpeningChecks(state: RunState): NextAction | undefined {
+  if (state.plan.hasIndependentStages !== true) return undefined;
+  const opening = listStages(state.plan).map(({ steps }) => steps[0]);
+  const actions = plannedSteps(state)
+    .filter(({ step, progress }) => step.kind === 'checks' && opening.includes(step.id) && progress.status !== 'ok')
+    .map(({ step, progress }) => decideStep(state, step, progress));
+  if (actions.length === 0) return undefined;
+  return actions.find((action) => action.do === 'append') ?? { do: 'together', actions };
+}
+
 /**
  * Decides a run's next action from its state and the time alone. The caller performs it, appends what happened and asks
  * again. If two workers do the same thing at once, the log and the hosts accept it only once.
@@ -126,8 +139,8 @@ export function decide(state: RunState, nowMs: number): NextAction {
   if (isRolling(state.plan)) return decideRolling(state, nowMs);
   if (state.cancel !== undefined && !isWorking(state)) return decideCancel(state, state.cancel.person);
   if (state.status === 'paused') return WAIT;
-  const failure = decideFailure(state);
-  if (failure !== undefined) return failure;
+  const first = decideFailure(state) ?? decideOpeningChecks(state);
+  if (first !== undefined) return first;
   const stage = currentStage(state);
   if (stage !== undefined) {
     // These belong to a finished stage: other runs may use them before this stage gets its own.

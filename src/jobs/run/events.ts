@@ -219,6 +219,8 @@ export const EventBody = z.discriminatedUnion('type', [
     hosts: z.array(HostProblem.extend({ outcome: Outcome })),
     /** No host has the module's service installed. */
     isAbsent: z.boolean().optional(),
+    /** None of the checked hosts is enrolled. */
+    isUnenrolled: z.boolean().optional(),
     management: Management.optional(),
   }),
   z.object({

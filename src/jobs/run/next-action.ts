@@ -18,7 +18,7 @@ export type NextAction =
   | { do: 'work'; step: string; hosts: string[]; gate: boolean }
   /** Decide a host's turn. The answer is outdated once `finishedPeers` has changed. */
   | { do: 'decide-turn'; host: string; finishedPeers: number }
-  /** The actions of different hosts, of which some may be under way already. */
+  /** The actions of different hosts or stages, of which some may be under way already. */
   | { do: 'together'; actions: NextAction[] }
   | { do: 'ask-checks'; step: string }
   | { do: 'read-failover-history'; step: string };

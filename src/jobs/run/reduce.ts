@@ -187,6 +187,7 @@ function applyStepEvent(state: RunState, event: RunEvent, body: StepEvent): Part
       return withStep(state, body.step, () => ({
         checks: body.results,
         isAbsent: body.isAbsent,
+        isUnenrolled: body.isUnenrolled,
         management: body.management,
         hosts: body.hosts.map(checkedHost),
       }));

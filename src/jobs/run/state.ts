@@ -77,6 +77,8 @@ export interface StepState {
   checks: CheckResult[];
   /** No host has the module's service installed; left out: some have, or nobody looked. */
   isAbsent?: boolean | undefined;
+  /** None of the checked hosts is enrolled. */
+  isUnenrolled?: boolean | undefined;
   /** Of the checked module, if it can be adopted. */
   management?: Management | undefined;
   reason: string;

@@ -248,11 +248,19 @@ async function runChecks(
   const isUnreachable = failing.every(({ answer }) => answer === 'unknown');
   const loginFix = found.unreachable.find(({ fix }) => fix !== undefined)?.fix;
   const isMissing = !state.plan.steps.some(isChange) && (await isAbsent(context, module, found, signal));
+  const isUnenrolled = found.unenrolled.length > 0 && found.unenrolled.length === answers.hosts.length;
   // Hosts, like adoptable services, are there before KeyBuzz is.
   const mayBeUnmanaged = module.adoption !== undefined || module.name === 'base';
   const care = mayBeUnmanaged ? { management: await readManagement(context.store, module.name) } : {};
   return [
-    { type: 'checks.answered', step: step.id, ...answers, ...care, ...(isMissing ? { isAbsent: true } : {}) },
+    {
+      type: 'checks.answered',
+      step: step.id,
+      ...answers,
+      ...care,
+      ...(isMissing ? { isAbsent: true } : {}),
+      ...(isUnenrolled && { isUnenrolled }),
+    },
     {
       type: 'step.finished',
       step: step.id,

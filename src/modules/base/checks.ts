@@ -2,7 +2,7 @@ import type { Check } from '../shared/checks.ts';
 import { DAYS_LEFT_WARN, describeDaysLeft } from '../shared/disk.ts';
 import { eachHost, expectFact, expectSetting } from '../shared/each-host.ts';
 import { attempt, fail, unknown, warn, type Findings } from '../shared/findings.ts';
-import type { Fleet, Settings } from './state.ts';
+import { readVitals, type Fleet, type Settings } from './state.ts';
 
 /** Percent of a file system, or of its inodes, above which a check warns and fails. */
 const DISK_WARN = 85;
@@ -31,6 +31,16 @@ function withWaitingHosts(check: Check<Fleet>): Check<Fleet> {
       const days = fleet.hosts.flatMap(({ known }) => known['updates.days'] ?? []);
       const updates = days.length === 0 ? undefined : { hosts: days.length, days: Math.max(...days) };
       return { ...check.assess(fleet), updates };
+    },
+  };
+}
+
+function withVitals(check: Check<Fleet>): Check<Fleet> {
+  return {
+    ...check,
+    assess(fleet) {
+      const vitals = Object.fromEntries(fleet.hosts.map((report) => [report.host.name, readVitals(report)]));
+      return { ...check.assess(fleet), vitals };
     },
   };
 }
@@ -172,33 +182,35 @@ export const CHECKS: Check<Fleet>[] = [
     test: ({ facts }) => facts.reboot !== 'no' && warn(`Reboot pending: ${facts.reboot}`),
   }),
   // df(1)
-  eachHost({
-    id: 'disk',
-    title: 'Enough disk space',
-    failure: 'A disk is almost full or read-only',
-    criterion: `Docker's volume is mounted, and no file system has become read-only or uses more than ${DISK_MAX}% of its space or inodes; above ${DISK_WARN}% is a warning`,
-    isCause: true,
-    isBeyondDeploy: true,
-    passText: (hosts) => `At most ${DISK_WARN}% full on ${hosts}`,
-    test({ label, facts, known }) {
-      const { 'disk.unmounted': unmounted, 'disk.read-only': readOnly } = facts;
-      if (unmounted !== undefined) return fail(`${unmounted} is not mounted on ${label}`);
-      if (readOnly !== undefined) return fail(`${readOnly} is read-only`);
-      const { days = Infinity, path: filling } = facts['disk.forecast'] ?? {};
-      const usages = (['disk', 'disk.inodes'] as const).map((name) =>
-        attempt(() => {
-          const { percent, path } = facts[name];
-          const usage =
-            name === 'disk'
-              ? `${path} is ${percent}% full${path === filling ? describeDaysLeft(days) : ''}`
-              : `${path} uses ${percent}% of its inodes`;
-          return percent > DISK_MAX ? fail(usage) : percent > DISK_WARN && warn(usage);
-        }),
-      );
-      const isNamed = known.disk !== undefined && known.disk.path === filling && known.disk.percent > DISK_WARN;
-      return [usages, days < DAYS_LEFT_WARN && !isNamed && warn(`${filling} is filling up${describeDaysLeft(days)}`)];
-    },
-  }),
+  withVitals(
+    eachHost({
+      id: 'disk',
+      title: 'Enough disk space',
+      failure: 'A disk is almost full or read-only',
+      criterion: `Docker's volume is mounted, and no file system has become read-only or uses more than ${DISK_MAX}% of its space or inodes; above ${DISK_WARN}% is a warning`,
+      isCause: true,
+      isBeyondDeploy: true,
+      passText: (hosts) => `At most ${DISK_WARN}% full on ${hosts}`,
+      test({ label, facts, known }) {
+        const { 'disk.unmounted': unmounted, 'disk.read-only': readOnly } = facts;
+        if (unmounted !== undefined) return fail(`${unmounted} is not mounted on ${label}`);
+        if (readOnly !== undefined) return fail(`${readOnly} is read-only`);
+        const { days = Infinity, path: filling } = facts['disk.forecast'] ?? {};
+        const usages = (['disk', 'disk.inodes'] as const).map((name) =>
+          attempt(() => {
+            const { percent, path } = facts[name];
+            const usage =
+              name === 'disk'
+                ? `${path} is ${percent}% full${path === filling ? describeDaysLeft(days) : ''}`
+                : `${path} uses ${percent}% of its inodes`;
+            return percent > DISK_MAX ? fail(usage) : percent > DISK_WARN && warn(usage);
+          }),
+        );
+        const isNamed = known.disk !== undefined && known.disk.path === filling && known.disk.percent > DISK_WARN;
+        return [usages, days < DAYS_LEFT_WARN && !isNamed && warn(`${filling} is filling up${describeDaysLeft(days)}`)];
+      },
+    }),
+  ),
   // wiki.debian.org, UnattendedUpgrades
   withWaitingHosts(
     eachHost({

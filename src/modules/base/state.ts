@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import type { Inventory, Platform } from '../../inventory/index.ts';
-import type { HostAnswer } from '../contract/checks.ts';
+import type { HostAnswer, Vitals } from '../contract/checks.ts';
 import { forecast } from '../shared/disk.ts';
-import { groups, readReport, text, type ReportOn } from '../shared/facts.ts';
+import { groups, readReport, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
 
 const integer = text.regex(/^-?\d{1,15}$/).transform(Number);
 
@@ -39,6 +39,9 @@ const HOST = {
     'clock.offset': integer,
     'clock.zone': text.optional(),
     reboot: text,
+    /** This and the next are KiB. */
+    'memory.total': wholeNumber,
+    'memory.available': wholeNumber,
     disk: usage,
     'disk.inodes': usage,
     'disk.forecast': forecast,
@@ -74,5 +77,16 @@ export function readFleet({ hosts, platform }: Inventory, answers: readonly Host
       sysctl: readReport(settings('sysctl'), host, answers).facts,
     })),
     platform,
+  };
+}
+
+/** The figures that `status <host>` and `disk` show. */
+export function readVitals({ known }: ReportOn<typeof HOST>): Vitals {
+  const { disk, 'memory.total': total = 0, 'memory.available': available, 'updates.security': securityUpdates } = known;
+  const hasMemory = available !== undefined && available < total;
+  return {
+    ...(disk && { disk }),
+    ...(hasMemory && { memory: { percent: Math.round(100 * (1 - available / total)), totalBytes: total * 1024 } }),
+    ...(securityUpdates !== undefined && { securityUpdates }),
   };
 }

@@ -77,6 +77,15 @@ export const HostService = z.object({
 });
 export type HostService = z.infer<typeof HostService>;
 
+/** A host's figures at a glance. What it has not reported is left out. */
+export const Vitals = z.object({
+  /** Its fullest file system. */
+  disk: z.object({ percent: z.number(), path: z.string() }).optional(),
+  memory: z.object({ percent: z.number(), totalBytes: z.number() }).optional(),
+  securityUpdates: z.number().optional(),
+});
+export type Vitals = z.infer<typeof Vitals>;
+
 /** What could be restored. Times are seconds since 1970. */
 export const BackupOverview = z.object({
   sources: z.array(
@@ -143,6 +152,8 @@ export const CheckResult = z.object({
   faulty: z.array(z.string()).optional(),
   /** A setting of an adopted module that did not pass. Its answer is `warn` here, so that it stops no change. */
   isTolerated: z.literal(true).optional(),
+  /** What the module `base` has found, by host. */
+  vitals: z.record(z.string(), Vitals).optional(),
   /** What the module `services` has found, by host. */
   services: z.record(z.string(), z.array(HostService)).optional(),
   /** What the module `apps` has found. */

@@ -234,6 +234,10 @@ export const Plan = z.object({
   locks: z.array(z.string()),
   /** In order; every step belongs to one. Left out: the whole plan is one stage, see `listStages`. */
   stages: z.array(Stage).optional(),
+  /** No stage needs another, so the checks that they begin with all run first, at the same time. */
+  hasIndependentStages: z.boolean().optional(),
+  /** Of `status <host>`: the host's role by module, and the source of backups that has its data. */
+  membership: z.object({ roles: z.record(z.string(), z.string()), source: z.string().optional() }).optional(),
   /** The one host that it disturbs; left out: all hosts of its modules. */
   host: z.object({ name: z.string(), goesDown: z.boolean() }).optional(),
   /** The one app that it is about. Its namespace is left out if only the cluster can tell. */

@@ -4,6 +4,7 @@ import type { RunState } from '../../jobs/run/state.ts';
 import { isPassing, type Answer, type CheckResult } from '../../modules/contract/checks.ts';
 import { listStages } from '../../modules/contract/plan.ts';
 import { buildChecklist } from './checklist.ts';
+import { listHostResults } from './host-checks.ts';
 
 type RunSteps = Pick<RunState, 'plan' | 'steps'>;
 
@@ -35,6 +36,8 @@ function listRecovered(state: RunSteps): CheckResult[] {
 /** The newest answers of each module's checks, and whether the run has changed something since. */
 export function newestOfRun(state: RunSteps): { results: readonly CheckResult[]; isOutdated: boolean } {
   if (state.plan.isJudgedByScripts === true) return { results: measured(state.steps), isOutdated: false };
+  const ofHosts = listHostResults(state);
+  if (ofHosts !== undefined) return { results: ofHosts, isOutdated: false };
   const recovered = listRecovered(state);
   if (recovered.length > 0) return { results: recovered, isOutdated: false };
   const newest = stepsByStage(state).map(newestChecks);

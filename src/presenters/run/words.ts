@@ -51,6 +51,7 @@ const WORDS: Readonly<Record<string, (what: string) => RunWords>> = {
   enroll: (what) => words(`enrollment of ${what}`, `Enrolling ${what}`, `Enrolled ${what}`, `Enroll ${what}`),
   unlock: (what) => words(`unlock of ${what}`, `Unlocking ${what}`, `Unlocked ${what}`, `Unlock ${what}`),
   apps: () => words('list of the apps', 'Listing the apps', 'Listed the apps', 'List the apps'),
+  disk: () => words('check of the disks', 'Checking the disks', 'Checked the disks', 'Check the disks'),
   status: (what) => words(`check of ${what}`, `Checking ${what}`, `Checked ${what}`, `Check ${what}`),
 };
 

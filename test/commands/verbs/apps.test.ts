@@ -44,7 +44,7 @@ describe('a command on an app', () => {
   });
 
   it.each([
-    ['status reids', 'Unknown module `reids`.'],
+    ['status reids', 'Unknown module or host `reids`.'],
     ['release api other/api:1.9', 'is not a valid tag'],
     ['release api 1.9@sha256:abc', 'is not a valid tag'],
     ['logs ../secrets/x', 'is not the name of an app'],

@@ -1,3 +1,4 @@
+import { totalmem } from 'node:os';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { findMessages, messageWith, readable } from '../../helpers/slack/messages.ts';
@@ -82,6 +83,13 @@ describe('services of a host without a module', () => {
       { name: 'Mailer', state: 'restarting' },
       { name: 'ssh.service', state: 'running', ports: [22] },
     ]);
+  });
+
+  it("shows the host's disk, memory and services in its status", async () => {
+    const [base, services] = (await command(real, `status ${HOST}`)).steps;
+    const vitals = base?.checks.find(({ check }) => check === 'disk')?.vitals?.[HOST];
+    expect(vitals).toMatchObject({ disk: { path: expect.stringMatching(/^\//) }, memory: { totalBytes: totalmem() } });
+    expect(services?.checks[0]?.text).toBe(`Mailer keeps restarting on ${HOST}`);
   });
 
   it('refuses to restart Docker, and what does not exist', async () => {

@@ -30,6 +30,14 @@ report_swap() {
   fact swap.fstab "$entries"
 }
 
+report_memory() {
+  local name size
+  while read -r name size _; do
+    if [[ $name == MemTotal: ]]; then fact memory.total "$size"; fi
+    if [[ $name == MemAvailable: ]]; then fact memory.available "$size"; fi
+  done <<<"$(</proc/meminfo)"
+}
+
 report_resolver() {
   fact resolver "${STATES[systemd-resolved.service]}"
   fact resolver.servers "$(sed -n 's/^nameserver //p' /run/systemd/resolve/resolv.conf 2>/dev/null || true)"
@@ -210,6 +218,7 @@ main() {
   report_docker
   report_guards
   report_swap
+  report_memory
   report_firewall
   report_published_ports
   report_sshd

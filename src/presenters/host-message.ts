@@ -1,0 +1,139 @@
+import { formatBytes, listNames } from '../core/text.ts';
+import { groupChecks } from '../jobs/run/results.ts';
+import type { HostState, RunState } from '../jobs/run/state.ts';
+import { BACKUP } from '../modules/backup/index.ts';
+import { isPassing, ONE_PRIMARY, type HostService, type Vitals } from '../modules/contract/checks.ts';
+import { isDown, SERVICES_MODULE } from '../modules/contract/services.ts';
+import { describeLastBackup } from './backups-message.ts';
+import type { Action } from './message/actions.ts';
+import { paragraph, type Fact, type Message, type Part } from './message/message.ts';
+import { bold, mark, quoted, say, type Text } from './message/rich-text.ts';
+import { ANSWER_MARKS } from './run/checklist-message.ts';
+import { findChecked, findDiskResult, listOwnResults, listServed, type Served } from './run/host-checks.ts';
+import { worstOfRun } from './run/results.ts';
+import { listRunning, serviceActions } from './services-message.ts';
+import { assessStatus, consequence, isUnreachable, stateTitle } from './status-message.ts';
+
+const ROLE_NOUNS: Readonly<Record<string, string>> = { proxies: 'proxy', workers: 'worker' };
+
+/** The role that the host has now. It is only called a replica if the roles of all nodes are known. */
+function nameRole(host: string, { role, step }: Served): string {
+  const election = step.checks.find(({ check }) => check === ONE_PRIMARY);
+  if (role !== 'servers' || election === undefined) return ROLE_NOUNS[role] ?? 'node';
+  if (election.value.split(',').includes(host)) return 'primary';
+  const isStopped = step.checks.some(({ stopped = [] }) => stopped.some((one) => one.host === host));
+  return election.answer === 'pass' && !isStopped ? 'replica' : 'node';
+}
+
+function listRoles(state: RunState): Fact[] {
+  const roles = listServed(state).map((served) => `${served.module.title} ${nameRole(state.plan.subject, served)}`);
+  return roles.length === 0 ? [] : [{ label: 'Role', value: [roles.join(', ')] }];
+}
+
+function listVitals({ disk, memory, securityUpdates }: Vitals): Fact[] {
+  const values = {
+    Disk: disk && `${disk.path} is ${disk.percent}% full`,
+    Memory: memory && `${memory.percent}% of ${formatBytes(memory.totalBytes)} used`,
+    'Security updates': securityUpdates === undefined ? undefined : `${securityUpdates || 'none'} pending`,
+  };
+  return Object.entries(values).map(([label, value = 'unknown']) => ({ label, value: [value] }));
+}
+
+/** Nothing if the host has a backup that was not checked. */
+function listBackup(state: RunState): Fact[] {
+  const label = 'Last backup';
+  const source = state.plan.membership?.source;
+  if (source === undefined) return [{ label, value: ['not backed up'] }];
+  const step = findChecked(state, BACKUP);
+  return step === undefined ? [] : [{ label, value: describeLastBackup(step, source) }];
+}
+
+/** These facts between the host's roles and its backup, then the state of each module that it serves. */
+function describeHost(state: RunState, facts: readonly Fact[]): Part[] {
+  const modules = listServed(state).flatMap(({ module, step }): Text[] => {
+    const health = assessStatus(module, step);
+    return [say`${mark(health.state)} ${stateTitle(module, health)}`, quoted(consequence(module, health))];
+  });
+  return [{ kind: 'facts', facts: [...listRoles(state), ...facts, ...listBackup(state)] }, ...paragraph(...modules)];
+}
+
+function listUnhealthy(state: RunState): Served[] {
+  return listServed(state).filter(({ step }) => !step.isAbsent && step.checks.some(({ answer }) => !isPassing(answer)));
+}
+
+/** The status of one of the host's modules, an unhealthy one if there is any. */
+function offerModule(state: RunState): Action[] {
+  const [first] = [...listUnhealthy(state), ...listServed(state)];
+  return first === undefined ? [] : [{ id: 'status', value: first.module.name, label: `Check ${first.module.title}` }];
+}
+
+/** A host that refuses the login has a `fix`; a reset only helps one that is silent. */
+function unreachableMessage(state: RunState, { host, reason, fix }: HostState): Message {
+  const title = [bold(reason.replace(/\.$/, ''))];
+  if (findChecked(state, 'base')?.isUnenrolled === true) {
+    const enroll: Action = { id: 'retry', value: `enroll ${host}`, label: 'Enroll', style: 'primary' };
+    return { mark: 'unknown', title, parts: describeHost(state, []), actions: [enroll] };
+  }
+  const next: Action =
+    fix === ''
+      ? { id: 'retry', value: `reboot ${host} --hard`, label: 'Plan reset' }
+      : { id: 'retry', value: state.command, label: 'Check again' };
+  return {
+    mark: fix === '' ? 'down' : 'unknown',
+    title,
+    lines: [quoted(fix || 'Check power and network.')],
+    parts: describeHost(state, []),
+    actions: [next, ...offerModule(state)],
+  };
+}
+
+/** Unless every check of the host has failed to reach it, it is up. */
+function findUnreachable({ plan, steps }: RunState): HostState | undefined {
+  const tries = steps.flatMap(({ hosts }) => hosts).filter(({ host }) => host === plan.subject);
+  if (tries.some(({ status }) => status === 'ok')) return undefined;
+  return tries.find(isUnreachable);
+}
+
+function describeVerdict(state: RunState): Pick<Message, 'mark' | 'title'> {
+  const { subject: host } = state.plan;
+  const worst = worstOfRun(state);
+  if (isPassing(worst)) return { mark: 'healthy', title: [bold(`${host} is healthy`)] };
+  const isOwnFault = listOwnResults(state).some(({ answer }) => answer === worst);
+  const names = isOwnFault ? ['it'] : listUnhealthy(state).map(({ module }) => module.title);
+  const problem = worst === 'fail' ? `${names.length === 1 ? 'needs' : 'need'} attention` : "couldn't be fully checked";
+  return {
+    mark: worst === 'fail' ? 'degraded' : 'unknown',
+    title: [bold(`${host} is reachable, but ${listNames(names)} ${problem}`)],
+  };
+}
+
+/** What to do about a service that is down, else about pending updates, else the way to the host's logs. */
+function offerNext(host: string, services: readonly HostService[], { securityUpdates = 0 }: Vitals): Action[] {
+  const down = services.find((service) => isDown(service) && !service.isStale);
+  if (down !== undefined) return serviceActions({ host, service: down.name });
+  const list: Action = { id: 'retry', value: `services ${host}`, label: 'Logs and restart' };
+  const update: Action = { id: 'retry', value: `update ${host}`, label: 'Plan update' };
+  return securityUpdates === 0 ? [list] : [update, { ...list, isMinor: true }];
+}
+
+/** The answer to `status redis-01`. */
+export function hostMessage(state: RunState): Message {
+  const unreachable = findUnreachable(state);
+  if (unreachable !== undefined) return unreachableMessage(state, unreachable);
+
+  const { subject: host } = state.plan;
+  const vitals = findDiskResult(state)?.vitals?.[host] ?? {};
+  const services = findChecked(state, SERVICES_MODULE)?.checks[0]?.services?.[host];
+  const running = services === undefined ? [] : [{ label: 'Running', value: [listRunning(services)] }];
+  const problems = groupChecks(listOwnResults(state)).filter(({ answer }) => answer !== 'pass');
+  return {
+    ...describeVerdict(state),
+    lines: problems.map(({ answer, text }) => say`${mark(ANSWER_MARKS[answer])} ${text}`),
+    parts: describeHost(state, [...running, ...listVitals(vitals)]),
+    actions: [
+      ...offerNext(host, services ?? [], vitals),
+      ...offerModule(state),
+      { id: 'retry', value: `reboot ${host}`, label: 'Plan reboot', isMinor: true },
+    ],
+  };
+}

@@ -1,0 +1,54 @@
+import type { RunState, StepState } from '../../jobs/run/state.ts';
+import type { CheckResult } from '../../modules/contract/checks.ts';
+import type { Module } from '../../modules/contract/module.ts';
+import { moduleOfStep } from '../../modules/contract/plan.ts';
+import { SERVICES_MODULE } from '../../modules/contract/services.ts';
+import { findModule } from '../../modules/index.ts';
+
+type RunSteps = Pick<RunState, 'plan' | 'steps'>;
+
+/** A module that a host serves, in one of its roles, and the step that has checked it. */
+export interface Served {
+  module: Module;
+  role: string;
+  step: StepState;
+}
+
+/** The step of `status <host>` or `disk` that has checked this module, if any. */
+export function findChecked({ plan, steps }: RunSteps, module: string): StepState | undefined {
+  return steps.find(({ id }) => moduleOfStep(plan, id) === module);
+}
+
+/** The modules that `status <host>` has checked because the host serves them. */
+export function listServed(state: RunSteps): Served[] {
+  return Object.entries(state.plan.membership?.roles ?? {}).flatMap(([name, role]) => {
+    const [module, step] = [findModule(name), findChecked(state, name)];
+    return module === undefined || step === undefined ? [] : { module, role, step };
+  });
+}
+
+/** The results about the host itself. One that KeyBuzz has never deployed lacks its settings, which is no fault. */
+export function listOwnResults(state: RunSteps): CheckResult[] {
+  const { checks = [], management } = findChecked(state, 'base') ?? {};
+  const isAboutHealth = ({ check }: CheckResult) =>
+    findModule('base')?.checks.some(({ id, isBeyondDeploy }) => id === check && isBeyondDeploy);
+  return [
+    ...(management === 'unmanaged' ? checks.filter(isAboutHealth) : checks),
+    ...(findChecked(state, SERVICES_MODULE)?.checks ?? []),
+  ];
+}
+
+/** The result of the disk check, which also has the vitals of each host. */
+export function findDiskResult(state: RunSteps): CheckResult | undefined {
+  return findChecked(state, 'base')?.checks.find(({ vitals }) => vitals !== undefined);
+}
+
+/** The results that decide the verdict of `status <host>` or `disk`; undefined for other runs. */
+export function listHostResults(state: RunSteps): CheckResult[] | undefined {
+  if (state.plan.verb === 'disk') {
+    const disk = findDiskResult(state);
+    return disk && [disk];
+  }
+  if (state.plan.membership === undefined) return undefined;
+  return [...listOwnResults(state), ...listServed(state).flatMap(({ step }) => (step.isAbsent ? [] : step.checks))];
+}
