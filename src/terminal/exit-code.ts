@@ -1,6 +1,7 @@
 import type { Reply } from '../commands/index.ts';
 import { CommandError, ConfigError, RedisAccessError, RefusedError } from '../core/errors.ts';
 import type { RunState } from '../jobs/index.ts';
+import { hasMissedModule } from '../jobs/run/left-out.ts';
 import { needsAttention } from '../presenters/platform.ts';
 import { hasLostWrites } from '../presenters/run/restart-result.ts';
 import { worstOfRun } from '../presenters/run/results.ts';
@@ -33,6 +34,10 @@ function isHealthy(state: RunState): boolean {
   return worst === 'pass' || worst === 'warn';
 }
 
+function isComplete(state: RunState): boolean {
+  return listMissed(state).length === 0 && !hasMissedModule(state);
+}
+
 /** True between a rejection and the run's end, which a worker records later. */
 function isRejected({ approval }: RunState): boolean {
   return approval?.decision === 'rejected' || approval?.decision === 'expired';
@@ -43,7 +48,7 @@ export function exitCodeOfRun(state: RunState): number {
   if (state.status === 'waiting-approval') return isRejected(state) ? EXIT.refused : EXIT.waiting;
   switch (state.ending?.ending) {
     case 'ok':
-      return isHealthy(state) && !hasLostWrites(state) && listMissed(state).length === 0 ? EXIT.ok : EXIT.failed;
+      return isHealthy(state) && !hasLostWrites(state) && isComplete(state) ? EXIT.ok : EXIT.failed;
     case 'rejected':
     case 'expired':
     case 'refused':

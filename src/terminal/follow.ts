@@ -119,7 +119,9 @@ export function progressLines(before: RunState, after: RunState, options: Follow
     ...(isRolling(after.plan)
       ? turnLines(before, after, style)
       : steps.flatMap((step, at) =>
-          isRollback(after.plan.steps[at]) ? [] : stepLines(before.steps[at], step, style),
+          isRollback(after.plan.steps[at]) || (step.isAbsent === true && after.plan.verb === 'adopt')
+            ? []
+            : stepLines(before.steps[at], step, style),
         )),
     ...shown.flatMap((lines) => ['', ...lines]),
   ];

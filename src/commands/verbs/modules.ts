@@ -9,11 +9,13 @@ import {
   SOURCE,
   usageError,
 } from '../grammar/parameters.ts';
-import type { Flag } from '../grammar/spec.ts';
+import { ALL, type Flag } from '../grammar/spec.ts';
+import { planAdoptAll } from '../planning/adopt-all.ts';
 import { planWithSource } from '../planning/backups.ts';
 import { planRequest } from '../planning/plan.ts';
 import { planUpdate } from '../planning/rolling.ts';
-import { plannedVerb } from './planned-verb.ts';
+import { authorise } from '../policy/request-context.ts';
+import { mayStart, plannedVerb } from './planned-verb.ts';
 import type { Verb } from './verb.ts';
 
 const PRUNE = { kind: 'switch', summary: "also remove what KeyBuzz didn't set up (lb)" } as const satisfies Flag;
@@ -106,14 +108,22 @@ export const validate = plannedVerb({
   plan: ({ module, source }, sources) => planWithSource({ verb: 'validate', module, source }, sources),
 });
 
-export const adopt = plannedVerb({
+export const adopt: Verb = plannedVerb({
   name: 'adopt',
   summary: 'Take over a service that already runs',
   risk: 'disruptive',
-  parameters: { module: MODULE },
+  parameters: { module: MODULE_OR_ALL },
   flags: { undo: { kind: 'switch', summary: 'forget the adoption; the service keeps running' } },
-  examples: ['adopt redis', 'adopt redis --undo'],
-  plan: ({ module, undo }, sources) => planRequest({ verb: 'adopt', module, undo }, sources),
+  examples: ['adopt all', 'adopt redis', 'adopt redis --undo'],
+  async plan({ module, undo }, context) {
+    if (module !== ALL) return planRequest({ verb: 'adopt', module, undo }, context);
+    if (undo) throw usageError('`--undo` takes one module at a time.', adopt, 'Name it: `adopt <module> --undo`.');
+    authorise(context, [{ verb: 'adopt', module: undefined, targets: [] }], 'adopt modules');
+    const names = context.modules.map(({ name }) => name);
+    const management = await Promise.all(names.map((name) => context.engine.management(name)));
+    const managed = names.filter((_, at) => management[at] !== 'unmanaged');
+    return planAdoptAll({ ...context, managed, isAllowed: (one) => mayStart(context, one) });
+  },
 });
 
 export const migrate = plannedVerb({

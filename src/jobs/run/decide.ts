@@ -13,7 +13,7 @@ import {
 } from '../../modules/contract/plan.ts';
 import { changesOfStage, currentStage, decidePreconditions, holdsStageLocks } from './preconditions.ts';
 import { decideStep } from './decide-step.ts';
-import { plannedSteps } from './results.ts';
+import { mainSteps, plannedSteps } from './results.ts';
 import { decideRolling, listNeededLocks } from './rolling.ts';
 import { listTurns } from './turns.ts';
 import {
@@ -148,6 +148,8 @@ export function decide(state: RunState, nowMs: number): NextAction {
     const next = decideStage(state, stage, nowMs);
     if (next !== undefined) return next;
   }
+  const isAllLeftOut = state.plan.hasIndependentStages === true && mainSteps(state).length === 0;
+  if (isAllLeftOut) return end(state, 'refused', 'Every module was left out.');
   const isSkipped = hasSeveralStages(state.plan) || state.steps.some(({ status }) => status !== 'ok');
   const isUntouched = isSkipped && state.plan.steps.some(isChange) && !hasTouched(state);
   return end(state, 'ok', isUntouched ? 'Nothing to change.' : '');

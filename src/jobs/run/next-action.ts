@@ -1,7 +1,7 @@
-import { isChange, isMeasurement, type Stage, type Step } from '../../modules/contract/plan.ts';
-import type { Ending, EventBody } from './events.ts';
+import { isChange, isMeasurement, stageOfStep, type Stage, type Step } from '../../modules/contract/plan.ts';
+import type { Ending, EventBody, Problem } from './events.ts';
 import { isRollback } from './release.ts';
-import type { HostState, RunState, StepState } from './state.ts';
+import type { HostState, RunState, RunSteps, StepState } from './state.ts';
 
 /** What a worker does next with a run. */
 export type NextAction =
@@ -63,8 +63,15 @@ export function isRequirement(step: Step | undefined): boolean {
   return step?.kind === 'checks' && step.isRequirement === true;
 }
 
+/** Why the run goes on without the stage of this step; undefined: it doesn't. */
+export function findLeftOut({ plan, preview }: RunSteps, step: string): Problem | undefined {
+  if (plan.hasIndependentStages !== true) return undefined;
+  return preview?.leftOut?.find((problem) => stageOfStep(plan, problem.step)?.steps.includes(step));
+}
+
 /** True when nothing is left to do for a step. */
 export function isPassed(state: RunState, step: Step, progress: StepState): boolean {
+  if (findLeftOut(state, step.id) !== undefined) return true;
   return progress.status === 'ok' || (isBad(progress) && isOnlyReported(state, step));
 }
 

@@ -1,6 +1,7 @@
 import type { Answer, CheckResult } from '../../modules/contract/checks.ts';
 import { riskAtLeast, type Step, isAlways, isMeasurement } from '../../modules/contract/plan.ts';
-import type { RunState, StepState } from './state.ts';
+import { findLeftOut } from './next-action.ts';
+import type { RunState, RunSteps, StepState } from './state.ts';
 
 /** True when the step ran the module's checks; false when it has no results or its own scripts reported them. */
 function asksChecks(step: StepState): boolean {
@@ -75,9 +76,9 @@ export function stepsOfMeasurement(state: Pick<RunState, 'plan' | 'steps'>, id: 
   return plannedSteps(state).filter(({ step }) => isMeasurement(step) && step.measures === id);
 }
 
-/** The steps that tell how far a run has come, and why it stopped: all but measurements. */
-export function mainSteps(state: Pick<RunState, 'plan' | 'steps'>): PlannedStep[] {
-  return plannedSteps(state).filter(({ step }) => !isMeasurement(step));
+/** The steps that tell how far a run has come, and why it stopped: all but measurements and what was left out. */
+export function mainSteps(state: RunSteps): PlannedStep[] {
+  return plannedSteps(state).filter(({ step }) => !isMeasurement(step) && findLeftOut(state, step.id) === undefined);
 }
 
 /** True while clean-up steps are left: a resume then only repeats those. */

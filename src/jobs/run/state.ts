@@ -140,3 +140,6 @@ export interface RunState {
   pause: { reason: string; fix: string } | undefined;
   ending: { ending: Ending; reason: string; fix: string } | undefined;
 }
+
+/** What tells how far a run has come. */
+export type RunSteps = Pick<RunState, 'plan' | 'steps'> & Partial<Pick<RunState, 'preview'>>;

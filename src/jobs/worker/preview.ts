@@ -20,7 +20,8 @@ import type { Change, EventBody, Problem } from '../run/events.ts';
 import { currentStage } from '../run/preconditions.ts';
 import { hashPreview, sortProblems, toProblem, unapprovedChanges, type Preview } from '../run/preview.ts';
 import { chooseHosts } from '../run/choose-hosts.ts';
-import type { NextAction } from '../run/next-action.ts';
+import { leaveOutStages } from '../run/left-out.ts';
+import { findLeftOut, type NextAction } from '../run/next-action.ts';
 import type { RunState } from '../run/state.ts';
 import {
   askUntilPassing,
@@ -52,7 +53,7 @@ function remaining(state: RunState): { step: ScriptStep | HetznerStep | LocalSte
   return state.plan.steps.filter(isChange).flatMap((step) => {
     if (step.kind === 'checks' || step.kind === 'failover-history' || step.kind === 'git') return [];
     const progress = state.steps.find(({ id }) => id === step.id);
-    if (progress?.status === 'ok') return [];
+    if (progress?.status === 'ok' || findLeftOut(state, step.id) !== undefined) return [];
     const done = progress?.hosts.filter((host) => host.status === 'ok') ?? [];
     return hostsOfStep(step)
       .filter((host) => !done.some((finished) => finished.host === host))
@@ -167,11 +168,13 @@ export async function takePreview(
   // Previews that we aborted ourselves say nothing about their hosts.
   signal.throwIfAborted();
   const previews = [...chooseHosts(candidates), ...measurements];
-  const problems = [...refusals, ...sortProblems(previews)];
+  const { changes, problems, leftOut } = leaveOutStages(state, {
+    changes: [...previousChanges(state, stage), ...previews.flatMap((preview) => preview.changes)],
+    problems: [...refusals, ...sortProblems(previews)],
+    leftOut: previews.flatMap((preview) => preview.leftOut ?? []),
+  });
   // Only now is it certain that no host runs the service with other credentials.
   if (problems.length === 0 && !state.previewOnly) problems.push(...(await saveCredentials(context, installed)));
-  const changes = [...previousChanges(state, stage), ...previews.flatMap((preview) => preview.changes)];
-  const leftOut = previews.flatMap((preview) => preview.leftOut ?? []);
   return {
     ...taken,
     hash: hashPreview(changes),
@@ -247,7 +250,8 @@ async function runChecks(
   const failing = notPassing(answers.results, must);
   const isUnreachable = failing.every(({ answer }) => answer === 'unknown');
   const loginFix = found.unreachable.find(({ fix }) => fix !== undefined)?.fix;
-  const isMissing = !state.plan.steps.some(isChange) && (await isAbsent(context, module, found, signal));
+  const mayBeMissing = state.plan.hasIndependentStages === true || !state.plan.steps.some(isChange);
+  const isMissing = mayBeMissing && (await isAbsent(context, module, found, signal));
   const isUnenrolled = found.unenrolled.length > 0 && found.unenrolled.length === answers.hosts.length;
   // Hosts, like adoptable services, are there before KeyBuzz is.
   const mayBeUnmanaged = module.adoption !== undefined || module.name === 'base';

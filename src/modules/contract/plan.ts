@@ -220,6 +220,10 @@ export type Stage = z.infer<typeof Stage>;
 const Scope = z.object({ verb: z.string(), module: z.string(), hosts: z.array(z.string()), risk: Risk });
 export type Scope = z.infer<typeof Scope>;
 
+/** A module that a command for all of them goes without: why, and what to do about it. */
+const LeftOutModule = z.object({ module: z.string(), reason: z.string(), fix: z.string() });
+export type LeftOutModule = z.infer<typeof LeftOutModule>;
+
 /** The ordered steps a command would take: pure data, made from command, module and inventory. */
 export const Plan = z.object({
   /** The command as a person types it: `deploy redis`. */
@@ -234,8 +238,13 @@ export const Plan = z.object({
   locks: z.array(z.string()),
   /** In order; every step belongs to one. Left out: the whole plan is one stage, see `listStages`. */
   stages: z.array(Stage).optional(),
-  /** No stage needs another, so the checks that they begin with all run first, at the same time. */
+  /**
+   * No stage needs another. The checks that they begin with all run first, at the same time, and a stage whose preview has
+   * a problem is left out.
+   */
   hasIndependentStages: z.boolean().optional(),
+  /** The modules that got no stage. */
+  leftOut: z.array(LeftOutModule).optional(),
   /** Of `status <host>`: the host's role by module, and the source of backups that has its data. */
   membership: z.object({ roles: z.record(z.string(), z.string()), source: z.string().optional() }).optional(),
   /** The one host that it disturbs; left out: all hosts of its modules. */

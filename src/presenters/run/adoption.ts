@@ -1,9 +1,12 @@
 import { count } from '../../core/text.ts';
-import { groupChecks } from '../../jobs/run/results.ts';
+import { describeLeftOut, hasMissedModule, listLeftOutModules } from '../../jobs/run/left-out.ts';
+import { groupChecks, mainSteps } from '../../jobs/run/results.ts';
 import type { RunState } from '../../jobs/run/state.ts';
+import { isPassing } from '../../modules/contract/checks.ts';
+import { moduleOfStep } from '../../modules/contract/plan.ts';
 import { findModule } from '../../modules/index.ts';
-import { paragraph, type Message, type Part } from '../message/message.ts';
-import { bold, code, say, type Text } from '../message/rich-text.ts';
+import { paragraph, type Fact, type Message, type Part } from '../message/message.ts';
+import { bold, code, quoted, say, type Text } from '../message/rich-text.ts';
 import { newestOfRun } from './results.ts';
 import { chooseWords } from './words.ts';
 
@@ -27,16 +30,45 @@ export function adoptionFindings(state: RunState): Part[] {
   return paragraph([bold('What is wrong'), " · adopting doesn't fix it"], ...lines);
 }
 
-/** How a successful `adopt` ended, and what to do next. */
-export function adoptionResult(state: RunState): Message {
-  const { module } = state.plan;
-  const title = say`${bold(chooseWords(state).done)}: no service was changed`;
-  const problems = listProblems(state);
-  if (problems.length === 0) return { mark: 'healthy', title };
+/** The modules that `adopt all` goes without, each with its next step. */
+export function leftOutModules(state: RunState): Part[] {
+  const lines = describeLeftOut(listLeftOutModules(state)).map((line) => quoted(`• ${line}`));
+  return lines.length === 0 ? [] : paragraph([bold('Left out')], ...lines);
+}
+
+function listAdopted(state: RunState): string[] {
+  return mainSteps(state).flatMap(({ step }) => (step.kind === 'adopt' ? step.module : []));
+}
+
+/** For those who approve `adopt all`: what it has found. */
+export function adoptionFacts(state: RunState): Fact[] {
+  const { verb, module } = state.plan;
+  return verb === 'adopt' && module === '' ? [{ label: 'Modules', value: [listAdopted(state).join(', ')] }] : [];
+}
+
+/** What to do about a module's failed checks; nothing without any. */
+function adviseAfterAdoption({ plan, steps }: RunState, module: string): Text[] {
+  const failed = steps
+    .filter(({ id }) => moduleOfStep(plan, id) === module)
+    .flatMap(({ checks }) => checks.filter(({ answer }) => !isPassing(answer)));
+  if (failed.length === 0) return [];
   const repair = findModule(module)?.adoption?.repair;
   const next =
-    repair !== undefined && problems.some(({ checks }) => checks.some(({ check }) => check === repair.check))
+    repair !== undefined && failed.some(({ check }) => check === repair.check)
       ? say`Before the first failover, type ${code(`deploy ${module}`)} to ${repair.purpose}.`
       : say`Type ${code(`status ${module}`)} for details.`;
-  return { mark: 'degraded', title, lines: [say`Some checks fail. ${next}`] };
+  return [say`Some checks${module === plan.module ? '' : ` of ${module}`} fail. ${next}`];
+}
+
+/** How a successful `adopt` ended, and what to do next. */
+export function adoptionResult(state: RunState): Message {
+  const modules = listAdopted(state);
+  const { done } = chooseWords({ plan: { ...state.plan, subject: modules.join(', ') } });
+  const lines = modules.flatMap((module) => adviseAfterAdoption(state, module));
+  return {
+    mark: lines.length > 0 || hasMissedModule(state) ? 'degraded' : 'healthy',
+    title: say`${bold(done)}: no service was changed`,
+    lines,
+    parts: leftOutModules(state),
+  };
 }

@@ -1,11 +1,9 @@
-import type { RunState, StepState } from '../../jobs/run/state.ts';
+import type { RunSteps, StepState } from '../../jobs/run/state.ts';
 import type { CheckResult } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import { moduleOfStep } from '../../modules/contract/plan.ts';
 import { SERVICES_MODULE } from '../../modules/contract/services.ts';
 import { findModule } from '../../modules/index.ts';
-
-type RunSteps = Pick<RunState, 'plan' | 'steps'>;
 
 /** A module that a host serves, in one of its roles, and the step that has checked it. */
 export interface Served {

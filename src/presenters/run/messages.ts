@@ -10,7 +10,7 @@ import { findCausal } from '../../modules/contract/checks.ts';
 import { needsDeploy } from '../../modules/contract/remedy.ts';
 import { isAlways, isChange, isRolling } from '../../modules/contract/plan.ts';
 import type { Action } from '../message/actions.ts';
-import { adoptionResult } from './adoption.ts';
+import { adoptionResult, leftOutModules } from './adoption.ts';
 import { backupResult, describeBackups } from './backup-result.ts';
 import { releaseResult } from './release.ts';
 import { remedyActions } from './remedy-actions.ts';
@@ -220,6 +220,7 @@ function endedMessage(state: RunState): Message {
       return {
         mark: 'failed',
         ...refusal(state),
+        parts: leftOutModules(state),
         actions: afterRefusal(state),
       };
     case 'rejected':

@@ -1,11 +1,11 @@
 import { andMore, count, listNames } from '../../core/text.ts';
 import type { Change } from '../../jobs/run/events.ts';
 import { isSamePerson } from '../../jobs/run/reduce.ts';
-import { plannedSteps } from '../../jobs/run/results.ts';
+import { mainSteps } from '../../jobs/run/results.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import { hostsOfStep, isRolling, riskAtLeast, targetsOfStep, type Step } from '../../modules/contract/plan.ts';
 import type { Action } from '../message/actions.ts';
-import { adoptionFindings } from './adoption.ts';
+import { adoptionFacts, adoptionFindings, leftOutModules } from './adoption.ts';
 import { changeCount, groupBy, groupChanges } from './changes.ts';
 import { conflictLines, hostKeyParts } from './host-keys.ts';
 import { paragraph, type Fact, type Message, type Part } from '../message/message.ts';
@@ -74,6 +74,7 @@ export function planMessage(state: RunState, withDiff = false): Message {
     parts: [
       ...paragraph(...problemLines(state)),
       ...(isRolling(state.plan) ? [...paragraph([summarizeTurns(state)]), ...leftOutParts(state)] : []),
+      ...leftOutModules(state),
       ...adoptionFindings(state),
       ...(state.plan.verb === 'enroll' ? hostKeyParts(state) : changeParts(state)),
       ...(diff === '' || (isDiffLong(state) && !withDiff)
@@ -103,7 +104,7 @@ export interface Approvers {
 
 /** The results of the checks that had to pass before the plan: "10 of 10 checks passed". */
 function preflight(state: RunState): Fact[] {
-  const required = plannedSteps(state)
+  const required = mainSteps(state)
     .filter(({ step }) => step.kind === 'checks' && step.isRequirement === true)
     .flatMap(({ progress }) => progress.checks);
   if (required.length === 0) return [];
@@ -186,6 +187,7 @@ export function approvalMessage(state: RunState, approvers: Approvers): Message 
       {
         kind: 'facts',
         facts: [
+          ...adoptionFacts(state),
           { label: 'Changes', value: [changes.replace(/ changes?( on|$)/, '$1')] },
           { label: 'Risk', value: [describeRisk(state)] },
           ...(isRolling(plan) ? rollingFacts(state) : preflight(state)),

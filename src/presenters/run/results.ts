@@ -1,16 +1,16 @@
 import { count } from '../../core/text.ts';
+import { findLeftOut } from '../../jobs/run/next-action.ts';
 import { gravestAnswer, measured, newestChecks, plannedSteps } from '../../jobs/run/results.ts';
-import type { RunState } from '../../jobs/run/state.ts';
+import type { RunState, RunSteps } from '../../jobs/run/state.ts';
 import { isPassing, type Answer, type CheckResult } from '../../modules/contract/checks.ts';
 import { listStages } from '../../modules/contract/plan.ts';
 import { buildChecklist } from './checklist.ts';
 import { listHostResults } from './host-checks.ts';
 
-type RunSteps = Pick<RunState, 'plan' | 'steps'>;
-
 /** The run's steps, stage by stage. */
-function stepsByStage({ plan, steps }: RunSteps): (typeof steps)[] {
-  return listStages(plan).map((stage) => steps.filter(({ id }) => stage.steps.includes(id)));
+function stepsByStage(state: RunSteps): RunSteps['steps'][] {
+  const steps = state.steps.filter(({ id }) => findLeftOut(state, id) === undefined);
+  return listStages(state.plan).map((stage) => steps.filter(({ id }) => stage.steps.includes(id)));
 }
 
 /** "16 of 17 checks passed", the same in every message about these results. */
