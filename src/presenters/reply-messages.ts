@@ -8,6 +8,7 @@ import { paragraph, type Message, type Part } from './message/message.ts';
 import { platformMessage } from './platform-message.ts';
 import type { Reply, UsageLine } from './reply.ts';
 import { bold, code, command as typed, join, person, quoted, say, time, type Text } from './message/rich-text.ts';
+import { groupBy } from './run/changes.ts';
 import { runDetails } from './run/details.ts';
 import { describeCancel } from './run/messages.ts';
 import { readableOutput } from './run/output.ts';
@@ -21,9 +22,14 @@ const usageRows = (lines: readonly UsageLine[]): Part => ({
 });
 
 function helpMessage({ title, lines, notes }: Of<'help'>): Message {
+  const sections = [...groupBy(lines, ({ section = '' }) => section)].flatMap(([section, own]) =>
+    section === ''
+      ? usageRows(own)
+      : paragraph([bold(section)], ...own.map(({ usage, summary }) => say`• ${quoted(summary)}: ${typed(usage)}`)),
+  );
   return {
     title: [bold(title)],
-    parts: [usageRows(lines), ...notes.map((note): Part => ({ kind: 'note', text: quoted(note) }))],
+    parts: [...sections, ...notes.map((note): Part => ({ kind: 'note', text: quoted(note) }))],
   };
 }
 

@@ -13,6 +13,8 @@ import type { Platform } from './platform.ts';
 export interface UsageLine {
   usage: string;
   summary: string;
+  /** The heading that it has in a long list. */
+  section?: string;
 }
 
 /** What would happen to a command, and why. */

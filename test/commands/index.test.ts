@@ -177,19 +177,19 @@ describe('help and access', () => {
       return reply.kind === 'help' ? reply.lines.map(({ usage }) => usage.split(' ')[0]) : [];
     };
     expect(await shown('U0NOBODY', '')).toEqual([]);
-    expect(await shown('U0RITA', '')).toEqual(['status']);
+    expect(await shown('U0RITA', '')).toEqual(['status', 'status', 'apps']);
     expect(await shown('U0RITA', 'help all')).toEqual([
-      'help',
       'status',
+      'disk',
+      'apps',
+      'logs',
       'plan',
       'runs',
-      'logs',
-      'apps',
+      'review',
       'validate',
-      'disk',
       'lock',
       'inventory',
-      'review',
+      'help',
       'access',
     ]);
     expect(await shown('U0ADA', 'help all')).toEqual(

@@ -1,6 +1,8 @@
 import { describe, expect, it } from '@jest/globals';
 import { homeView } from '../../src/bot/views/home.ts';
 import { slackMessage } from '../../src/bot/views/slack-message.ts';
+import { parsePolicy } from '../../src/commands/policy/schema.ts';
+import { TASKS } from '../../src/commands/verbs/help.ts';
 import { CommandError, HostError } from '../../src/core/errors.ts';
 import type { Alert, SubjectState } from '../../src/jobs/index.ts';
 import { toValue, type CheckResult, type Count } from '../../src/modules/contract/checks.ts';
@@ -15,6 +17,7 @@ import { errorMessage, replyMessage } from '../../src/presenters/reply-messages.
 import { runMessage } from '../../src/presenters/run/messages.ts';
 import { statusMessage } from '../../src/presenters/status-message.ts';
 import { renderMessage } from '../../src/terminal/render-message.ts';
+import { known, POLICY } from '../commands/fakes.ts';
 import { open } from '../commands/slack-and-terminal.ts';
 import { ASKED, DONE, buildRequest, RUN, stateAfter } from './deploy-redis.ts';
 import { LAYOUTS, toLayout } from './layouts.ts';
@@ -160,8 +163,14 @@ describe('messages', () => {
   });
 
   it('Help looks as agreed', async () => {
-    const help = await open(MODULES).slack('U0ANDRE', 'help');
+    const mayDoAll = parsePolicy(POLICY.replace('verbs: [status,', "verbs: ['*', status,"), 'policy.yaml', known);
+    const help = await open(MODULES, mayDoAll).slack('U0ANDRE', 'help');
     expect(toLayout(slackMessage(replyMessage(help)))).toEqual(LAYOUTS.Help);
+  });
+
+  it("help's tasks fit on a phone: ten lines of 42 characters", () => {
+    expect(TASKS.length).toBeLessThanOrEqual(10);
+    expect(TASKS.filter(({ usage, summary }) => `${summary} · /keybuzz ${usage}`.length > 42)).toEqual([]);
   });
 
   it('Home tab looks as agreed', () => {

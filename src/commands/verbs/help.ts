@@ -14,8 +14,30 @@ const RISK_NOTES: Readonly<Record<Risk, string>> = {
   destructive: 'Destructive: data or redundancy may be lost.',
 };
 
+/** The sections of `help all`, by task. */
+const SECTIONS: Readonly<Record<string, readonly string[]>> = {
+  "See what's wrong": ['status', 'disk', 'services', 'apps', 'logs'],
+  'Handle alerts': ['alerts', 'ack', 'silence', 'unsilence'],
+  'Fix it': ['restart', 'repair', 'failover', 'reboot', 'rollback', 'restore'],
+  'Make a change': ['plan', 'deploy', 'release', 'update'],
+  'Approve and follow runs': ['runs', 'approve', 'reject', 'cancel', 'resume', 'abandon', 'review'],
+  'Back up and test': ['backup', 'validate', 'drill'],
+  'Hold changes back': ['lock', 'unlock', 'freeze', 'unfreeze'],
+  'Set up hosts and modules': ['inventory', 'enroll', 'adopt', 'migrate', 'remove'],
+};
+
+const getVerb = ({ usage }: UsageLine): string => usage.split(' ', 1).join('');
+
+function sortIntoSections(lines: readonly UsageLine[]): UsageLine[] {
+  const named = Object.values(SECTIONS).flat();
+  const others = lines.map(getVerb).filter((name) => !named.includes(name));
+  return Object.entries({ ...SECTIONS, Other: others }).flatMap(([section, names]) =>
+    names.flatMap((name) => lines.filter((line) => getVerb(line) === name)).map((line) => ({ ...line, section })),
+  );
+}
+
 const needsModule = ({ parameters }: Verb): boolean =>
-  Object.values(parameters).some(({ kind, isOptional }) => kind === 'module' && isOptional !== true);
+  Object.values(parameters).some(({ kind, isOptional, takesHost }) => kind === 'module' && !isOptional && !takesHost);
 
 function offers(module: Module, { name }: Verb): boolean {
   return listVerbs(module).includes(name);
@@ -86,29 +108,32 @@ function helpOnModule(context: CommandContext, module: Module): HelpReply {
   };
 }
 
-/** What people need most. */
+/** What people need most: first to look, then to act. Each must fit on one line of a phone. */
 export const TASKS: readonly UsageLine[] = [
-  { usage: 'status redis', summary: 'Check a service' },
-  { usage: 'deploy redis', summary: 'Deploy it (shows the plan first)' },
+  { usage: 'status', summary: "See what's wrong" },
+  { usage: 'alerts', summary: 'Handle alerts' },
+  { usage: 'status <host>', summary: 'Check a host' },
+  { usage: 'services <host>', summary: 'Find its logs' },
+  { usage: 'apps', summary: 'See the apps' },
+  { usage: 'restart redis', summary: 'Restart a module' },
+  { usage: 'failover redis', summary: 'Fail it over' },
+  { usage: 'deploy redis', summary: 'Deploy it' },
   { usage: 'approve <run>', summary: 'Approve a run' },
-  { usage: 'failover redis', summary: 'Fail over to a replica' },
-  { usage: 'ack rabbitmq', summary: 'Acknowledge an alert' },
 ];
 
-const MORE = '`help deploy` explains a command, `help redis` a service, `help all` lists everything you may use.';
+const MORE = '`help deploy` explains a command, `help redis` a module, `help all` lists everything you may use.';
 
 /** The most important commands, or all of them and the modules. */
 function overview(context: CommandContext, isWhole: boolean): HelpReply {
   const { actor, modules } = context;
   const commands = usable(context);
   const names = modules.map(({ name, title }) => `\`${name}\` (${title})`).join(', ');
-  const getFirstWord = ({ usage }: UsageLine) => usage.split(' ', 1)[0];
   return {
     kind: 'help',
     title: 'Commands',
     lines: isWhole
-      ? commands
-      : TASKS.filter((task) => commands.some((one) => getFirstWord(one) === getFirstWord(task))),
+      ? sortIntoSections(commands)
+      : TASKS.filter((task) => commands.some((one) => getVerb(one) === getVerb(task))),
     notes: [...(actor.isMapped ? [] : [howToBeMapped(actor)]), isWhole ? `Modules: ${names}.` : MORE],
   };
 }

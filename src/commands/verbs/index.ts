@@ -19,7 +19,7 @@ import { disk, status } from './status.ts';
 import { totp } from './totp.ts';
 import type { Verb } from './verb.ts';
 
-/** Every command, in the order in which help shows it. */
+/** Every command, in the order in which `access` shows it. */
 export const VERBS: readonly Verb[] = [
   help,
   status,
