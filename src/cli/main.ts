@@ -9,6 +9,7 @@ import { loadPartialConfig, loadTerminalConfig } from '../config/index.ts';
 import { CommandError, explainError } from '../core/errors.ts';
 import { projectFile } from '../core/project-file.ts';
 import { printableJson } from '../core/text.ts';
+import { completionScript } from '../terminal/completion.ts';
 import { doctorMessage, exitCodeOfDiagnosis } from '../terminal/doctor.ts';
 import { EXIT, exitCodeOfError } from '../terminal/exit-code.ts';
 import { jsonOfError, jsonOfReply } from '../terminal/json.ts';
@@ -102,6 +103,7 @@ async function run(args: readonly string[]): Promise<number> {
   if (word === undefined || word === '--help' || word === '-h') {
     writeLine(renderMessage(usageMessage(), detectStyle(process.stdout)).join('\n'));
   } else if (word === '--version' || word === '-v') writeLine(version());
+  else if (word === 'completion') writeLine(completionScript(args.slice(1)));
   else return runVerb(args);
   return EXIT.ok;
 }

@@ -9,7 +9,16 @@ const SUMMARIES = {
   start: 'Run one bot and one worker',
 } as const;
 
-const OPTIONS = [
+/** The commands that Slack doesn't have. */
+export const OWN_COMMANDS = [
+  ['keybuzz doctor', 'Check the setup of KeyBuzz'],
+  ['keybuzz backup key', 'Print the recovery sheet (as root)'],
+  ['keybuzz restore keybuzz', 'Bring KeyBuzz back with that sheet (as root)'],
+  ['keybuzz completion bash|zsh', 'Print the completion script for a shell'],
+] as const;
+
+/** The options that Slack doesn't have. */
+export const OPTIONS = [
   ['--checks', 'with `status <module>`: show all checks'],
   ['--diff', 'with `plan`, `deploy` or `runs <run>`: show the full diff'],
   ['--detach', "don't wait for the run to end"],
@@ -33,12 +42,7 @@ export function usageMessage(): Message {
       'keybuzz <command>, as in Slack. `keybuzz help all` lists every command, `keybuzz help deploy` explains one.',
     ],
     parts: [
-      table('COMMAND', [
-        ...tasks,
-        ['keybuzz doctor', 'Check the setup of KeyBuzz'],
-        ['keybuzz backup key', 'Print the recovery sheet (as root)'],
-        ['keybuzz restore keybuzz', 'Bring KeyBuzz back with that sheet (as root)'],
-      ]),
+      table('COMMAND', [...tasks, ...OWN_COMMANDS]),
       table('OPTION', OPTIONS),
       table('PROCESS', processes),
       { kind: 'lines', lines: [[EXIT_CODES]] },
