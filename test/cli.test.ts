@@ -38,7 +38,7 @@ describe('keybuzz without a configuration', () => {
     expect(await runCli(['stauts'])).toMatchObject({
       code: 2,
       stdout: '',
-      stderr: expect.stringContaining('`status`'),
+      stderr: expect.stringContaining('keybuzz status'),
     });
     const { code, stdout } = await runCli(['stauts', '--json']);
     expect(code).toBe(2);

@@ -1,8 +1,6 @@
 #!/usr/bin/env node
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { parse } from '../commands/grammar/parse.ts';
-import { buildGrammar } from '../commands/index.ts';
 import { openCommands } from '../commands/open.ts';
 import { RECOVERY_COMMANDS } from '../commands/planning/backups.ts';
 import { loadPartialConfig, loadTerminalConfig } from '../config/index.ts';
@@ -38,9 +36,6 @@ function version(): string {
 }
 
 async function runVerb(args: readonly string[]): Promise<number> {
-  // Reports an unknown verb before anything is opened.
-  const grammar = buildGrammar([], []);
-  if (!grammar.verbs.some(({ name }) => name === args[0])) parse(args[0] ?? '', grammar);
   const config = loadTerminalConfig();
   const caller = {
     identity: { via: 'terminal' as const, login: config.login, loginUid: config.loginUid },

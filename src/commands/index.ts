@@ -2,12 +2,14 @@ import { BusyError, RefusedError } from '../core/errors.ts';
 import type { Reply } from '../presenters/reply.ts';
 import { withoutOutput } from '../presenters/run/output.ts';
 import { format } from './grammar/format.ts';
-import { parseWithApps } from './grammar/parse.ts';
+import type { Parsed } from './grammar/parse.ts';
 import type { Caller, ExecuteDeps, Identity, RequestContext } from './policy/request-context.ts';
 import { personOfLogin, personOfSlack, type Actor } from './policy/rules.ts';
 import type { Policy } from './policy/schema.ts';
+import { resolveAndRun } from './resolver/index.ts';
 import { buildGrammar } from './verbs/index.ts';
 import { mayReadOutput } from './verbs/runs.ts';
+import type { CommandContext, Verb } from './verbs/verb.ts';
 
 /** Executes one command. Throws CommandError, RefusedError, ConfigError or ExternalError. */
 export type Execute = (text: string, caller: Caller) => Promise<Reply>;
@@ -25,25 +27,28 @@ function hideOutput(context: RequestContext, reply: Reply): Reply {
   return { ...reply, state: withoutOutput(reply.state), isOutputHidden: true };
 }
 
-/** Slack and the terminal both run commands through this: parse, authorise, execute. Refusals go into the audit log. */
+/** Authorises and executes a valid command. Refusals go into the audit log. */
+async function runCommand(context: CommandContext, { verb, values }: Parsed<Verb>): Promise<Reply> {
+  const command = format(verb, values);
+  try {
+    const permitted = await verb.prepare(context, values, command);
+    return hideOutput(context, await permitted.run());
+  } catch (error) {
+    if (!(error instanceof RefusedError || error instanceof BusyError)) throw error;
+    const { person, via } = context.actor;
+    const entry = { type: 'command.refused', person, via, command, reason: error.message } as const;
+    await context.engine.record(entry, context.caller.interaction);
+    throw error;
+  }
+}
+
+/** Slack and the terminal both run commands through this: resolve, authorise, execute. */
 export function createExecute(deps: ExecuteDeps): Execute {
   const grammar = buildGrammar(deps.inventory.hosts, deps.modules, deps.inventory.otherHosts);
   return async (text, caller) => {
     const policy = deps.policy();
     const actor = findActor(policy, caller.identity);
-    const { verb, values } = await parseWithApps(text, grammar, () => deps.engine.knownApps());
-    const command = format(verb, values);
-    const context = { ...deps, policy, actor, caller, grammar };
-    try {
-      const permitted = await verb.prepare(context, values, command);
-      return hideOutput(context, await permitted.run());
-    } catch (error) {
-      if (!(error instanceof RefusedError || error instanceof BusyError)) throw error;
-      const { person, via } = actor;
-      const entry = { type: 'command.refused', person, via, command, reason: error.message } as const;
-      await deps.engine.record(entry, caller.interaction);
-      throw error;
-    }
+    return resolveAndRun({ ...deps, policy, actor, caller, grammar }, text, runCommand);
   };
 }
 

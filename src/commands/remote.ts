@@ -42,8 +42,8 @@ const RESPONSE_BYTES_MAX = 24 * 1024 * 1024;
 
 function encodeError(error: KeybuzzError): string {
   const name = Object.entries(ERRORS).find(([, type]) => error instanceof type)?.[0];
-  const { message, code, fix, meant, group } = error;
-  return JSON.stringify({ error: { name, message, code, fix, meant, group } });
+  const { message, code, fix, choices, group } = error;
+  return JSON.stringify({ error: { name, message, code, fix, choices, group } });
 }
 
 function readRequest(request: string): z.infer<typeof Request> {

@@ -56,7 +56,8 @@ export function mayUseCommand(
   const verb = grammar.verbs.find((one) => one.name === name);
   const module = modules.find((one) => one.name === about)?.name;
   const actor = personOfSlack(policy, userId, teamId, homeTeam);
-  return verb !== undefined && mayUse({ policy, actor, grammar }, verb, module);
+  const reading = about === undefined ? grammar.verbs.find((one) => one.name === verb?.readsAs) : undefined;
+  return [verb, reading].some((one) => one !== undefined && mayUse({ policy, actor, grammar }, one, module));
 }
 
 /** Ids of the people whose approval is still missing; the requester only when nobody else is left to ask. */

@@ -1,12 +1,18 @@
 import { count } from './text.ts';
 
+/** A command that somebody may have meant, and what tells it from the others. */
+export interface Choice {
+  command: string;
+  summary: string;
+}
+
 interface ErrorParts {
   /** Stable, never reused, `KEYBUZZ_...`: the only thing code may branch on. */
   code: string;
   /** What the reader should do next, as a sentence. */
   fix: string;
-  /** The command that was probably meant: Slack has a button for it. */
-  meant?: string;
+  /** What was probably meant: Slack has a button for each. */
+  choices?: readonly Choice[];
   /** The Slack user group to ask: in Slack it takes the place of `fix`. */
   group?: string | undefined;
   /** The error underneath, kept for the log. */
@@ -20,7 +26,7 @@ interface ErrorParts {
 export class KeybuzzError extends Error {
   readonly code: string;
   readonly fix: string;
-  readonly meant: string | undefined;
+  readonly choices: readonly Choice[];
   readonly group: string | undefined;
 
   constructor(message: string, parts: ErrorParts) {
@@ -28,7 +34,7 @@ export class KeybuzzError extends Error {
     this.name = new.target.name;
     this.code = parts.code;
     this.fix = parts.fix;
-    this.meant = parts.meant;
+    this.choices = parts.choices ?? [];
     this.group = parts.group;
   }
 }

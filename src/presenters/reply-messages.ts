@@ -4,6 +4,7 @@ import type { LockInfo } from '../jobs/locks/locks.ts';
 import type { RunState } from '../jobs/run/state.ts';
 import { alertLine, alertsMessage } from './alert-messages.ts';
 import { auditMessage, verifiedMessage } from './audit-messages.ts';
+import { choiceRows, VALUE_CHARS_MAX } from './choices.ts';
 import { paragraph, type Message, type Part } from './message/message.ts';
 import { platformMessage } from './platform-message.ts';
 import type { Reply, UsageLine } from './reply.ts';
@@ -252,22 +253,19 @@ export function replyMessage(reply: Reply): Message {
   }
 }
 
-/** A button takes no longer command. */
-const VALUE_CHARS_MAX = 300;
-
 /**
  * What went wrong, why, and one next action. `command` is offered again if it may work later.
  */
 export function errorMessage(error: unknown, command = ''): Message {
   if (!(error instanceof KeybuzzError)) return { mark: 'failed', title: quoted(explainError(error)) };
-  const { message, fix, meant, group } = error;
+  const { message, fix, choices, group } = error;
   const mayPass = error instanceof ExternalError || error instanceof HostError || error instanceof BusyError;
-  const next = meant ?? (mayPass ? command : '');
-  const label = meant === undefined ? 'Try again' : 'Run it';
+  const next = mayPass ? command : '';
   return {
-    mark: 'failed',
+    mark: choices.length === 0 ? 'failed' : 'needs-answer',
     title: [bold(quoted(message.replace(/\.$/, '')))],
     lines: [group === undefined ? quoted(fix) : say`Ask ${{ kind: 'group', id: group }}`],
-    actions: next === '' || next.length > VALUE_CHARS_MAX ? [] : [{ id: 'retry', value: next, label }],
+    parts: choiceRows(choices),
+    actions: next === '' || next.length > VALUE_CHARS_MAX ? [] : [{ id: 'retry', value: next, label: 'Try again' }],
   };
 }

@@ -1,16 +1,14 @@
 import { andMore, count, listNames } from '../core/text.ts';
 import type { HostState, RunState, StepState } from '../jobs/run/state.ts';
 import type { HostService, StoppedService } from '../modules/contract/checks.ts';
-import { describeService, isDown, URLS_CHECK } from '../modules/contract/services.ts';
+import { describeService, isDown, isSystemUnit, URLS_CHECK } from '../modules/contract/services.ts';
+import { choiceRows } from './choices.ts';
 import type { Action } from './message/actions.ts';
 import { paragraph, type Message, type Part } from './message/message.ts';
 import { bold, command, mark, quoted, say, type Text } from './message/rich-text.ts';
 
 /** Most services to name for a host in the overview. */
 const NAMED_MAX = 8;
-
-/** Every host has them, so the overview leaves them out. */
-const SYSTEM_UNIT = /^(?:sshd?|containerd|systemd-.+)\.service$/;
 
 /** What to do about a container or unit that is down. */
 export function serviceActions({ host, service }: StoppedService): Action[] {
@@ -40,7 +38,7 @@ function hostTable(services: readonly HostService[]): Part {
 /** The names of a host's running services, on one line. */
 export function listRunning(services: readonly HostService[]): string {
   const names = services
-    .filter(({ name, state }) => state === 'running' && !SYSTEM_UNIT.test(name))
+    .filter((service) => service.state === 'running' && !isSystemUnit(service))
     .map(({ name }) => name.replace(/\.service$/, ''));
   return andMore(names.slice(0, NAMED_MAX).join(', '), names.length - NAMED_MAX) || 'only system services';
 }
@@ -93,16 +91,16 @@ export function servicesMessage({ checks, hosts }: Pick<StepState, 'checks' | 'h
 /** The answer to `logs <host> <service>`. */
 export function serviceLogMessage(state: RunState): Message {
   const { ending, reason = '', fix = '' } = state.ending ?? {};
+  const others = choiceRows(state.plan.alternatives ?? []);
   if (ending !== 'ok') {
     return {
       mark: 'failed',
       title: [bold(`Can't read the log of ${state.plan.subject}`)],
       lines: [quoted(`${reason} ${fix}`)],
+      parts: others,
     };
   }
   const text = (state.steps[0]?.hosts[0]?.tail ?? []).map((line) => line.replace(/^ /, '')).join('\n');
-  return {
-    title: [bold(`Log of ${state.plan.subject}`)],
-    parts: text.trim() === '' ? paragraph(['No output']) : [{ kind: 'output', text, keep: 'end' }],
-  };
+  const log: Part[] = text.trim() === '' ? paragraph(['No output']) : [{ kind: 'output', text, keep: 'end' }];
+  return { title: [bold(`Log of ${state.plan.subject}`)], parts: [...log, ...others] };
 }

@@ -1,5 +1,5 @@
 import type { Reply } from '../commands/index.ts';
-import { KeybuzzError, explainError } from '../core/errors.ts';
+import { KeybuzzError, explainError, type Choice } from '../core/errors.ts';
 import { buildChecklist } from '../presenters/run/checklist.ts';
 import type { Diagnosis } from './doctor.ts';
 
@@ -15,7 +15,7 @@ export interface JsonReply {
 export interface JsonFailure {
   format: 1;
   exit: number;
-  error: { code: string; message: string; fix: string };
+  error: { code: string; message: string; fix: string; choices?: readonly Choice[] };
 }
 
 /** The document for a reply; that of `validate` has its checklist. */
@@ -34,6 +34,7 @@ export function jsonOfError(error: unknown, exit: number): JsonFailure {
       code: known ? error.code : 'KEYBUZZ_DEFECT',
       message: known ? error.message : explainError(error),
       fix: known ? error.fix : '',
+      ...(known && error.choices.length > 0 && { choices: error.choices }),
     },
   };
 }

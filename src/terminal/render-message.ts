@@ -124,6 +124,15 @@ function offer(action: Action): string {
   return escapeControl(action.typed ?? `${action.label.replace('…', '')}: keybuzz ${toCommand(action)}`);
 }
 
+/** A row that starts with the command of its button, as one line that can be pasted into a shell. */
+function choiceLine(part: Part, style: Style): string | undefined {
+  if (part.kind !== 'row') return undefined;
+  const [command, summary = ''] = plainLine(part.text, style).split(' · ');
+  return command === `keybuzz ${toCommand(part.action)}`
+    ? `  ${command}  ${paint(`# ${summary}`, 'dim', style)}`
+    : undefined;
+}
+
 /** What to type next. */
 function nextLines(actions: readonly Action[], style: Style): string[] {
   const offers = actions.filter(({ isMinor }) => isMinor !== true).map(offer);
@@ -138,7 +147,9 @@ export function renderMessage({ mark, title, lines = [], parts = [], actions = [
   const indent = mark === undefined ? '' : '  ';
   const head = [`${sign}${paint(first, 'bold', style)}`, ...more.map((line) => `${indent}${line}`)];
   const below = lines.flatMap((line) => wrapped(line, style)).filter((line) => line !== '');
-  const blocks = [[...head, ...below], ...parts.map((part) => partLines(part, style)), nextLines(actions, style)];
+  const body = parts.filter((part) => choiceLine(part, style) === undefined).map((part) => partLines(part, style));
+  const choices = parts.flatMap((part) => choiceLine(part, style) ?? []);
+  const blocks = [[...head, ...below], ...body, choices, nextLines(actions, style)];
   return blocks
     .filter((block) => block.some((line) => line !== ''))
     .flatMap((block, at) => (at === 0 ? block : ['', ...block]));

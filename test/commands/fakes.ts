@@ -98,6 +98,7 @@ export const policy: Policy = parsePolicy(POLICY, 'policy.yaml', known);
 export interface FakeEngine extends Engine {
   started: StartRequest[];
   requestApproval(runId: string): void;
+  pause(runId: string): void;
   decisions: { what: string; decision: Decision & { reason?: string } }[];
 }
 
@@ -170,6 +171,10 @@ export function fakeEngine(): FakeEngine {
     decisions,
     requestApproval(runId) {
       const body = { type: 'approval.requested', approval: `${runId}-1`, previewHash: '', expiresAt: '2999' } as const;
+      logs.get(runId)?.push({ seq: 2, at: '2026-01-01T00:00:00.000Z', previous: 'h1', hash: 'h2', body });
+    },
+    pause(runId) {
+      const body = { type: 'run.paused', reason: '', fix: '' } as const;
       logs.get(runId)?.push({ seq: 2, at: '2026-01-01T00:00:00.000Z', previous: 'h1', hash: 'h2', body });
     },
     startRun(request) {

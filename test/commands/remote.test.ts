@@ -48,7 +48,12 @@ describe('a command that the bot sends to a worker', () => {
     );
 
   it.each([CommandError, ExternalError])('fails with the %p that the worker threw', async (type) => {
-    const parts = { code: 'KEYBUZZ_X', fix: 'Fix it.', meant: 'status', group: 'S1' };
+    const parts = {
+      code: 'KEYBUZZ_X',
+      fix: 'Fix it.',
+      choices: [{ command: 'status', summary: 'Check' }],
+      group: 'S1',
+    };
     const sent = send().finally(serve(() => Promise.reject(new type('No.', parts))));
     await expect(sent).rejects.toBeInstanceOf(type);
     await expect(sent).rejects.toMatchObject({ message: 'No.', ...parts });

@@ -24,6 +24,7 @@ const TREE: readonly string[] = [
   'bot/views',
   'terminal',
   'commands',
+  'commands/resolver',
   'commands/verbs',
   'commands/planning',
   'commands/policy',

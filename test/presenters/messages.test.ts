@@ -121,12 +121,15 @@ describe('messages', () => {
   });
 
   it.each([
-    ['a typo', 'Did you mean `status redis`?', { meant: 'status redis' }, 'Run it'],
+    ['a typo', 'Did you mean `status redis`?', { choices: [{ command: 'status redis', summary: 'Check' }] }, 'Run it'],
     ['a missing right', 'Ask <!subteam^S0614TZR7>', { group: 'S0614TZR7' }, undefined],
   ])('%s has its own next action', (_, fix, more, label) => {
     const message = errorMessage(new CommandError('No.', { code: 'KEYBUZZ_X', fix, ...more }), 'stauts redis');
     expect(JSON.stringify(slackMessage(message).blocks[0])).toContain(fix);
-    expect(message.actions?.map((action) => action.label)).toEqual(label === undefined ? [] : [label]);
+    const inRows = message.parts?.flatMap((part) => (part.kind === 'row' ? part.action : [])) ?? [];
+    expect([...inRows, ...(message.actions ?? [])].map((action) => action.label)).toEqual(
+      label === undefined ? [] : [label],
+    );
   });
 
   it('a run that lacks base offers to deploy it', () => {

@@ -127,7 +127,9 @@ const MODULE_KINDS: readonly Parameter['kind'][] = ['module', 'topic', 'lock', '
 
 function readOne(parameter: Parameter, { text }: Word, { verbs, names }: Known, spec: Spec): string {
   const isModule = MODULE_KINDS.includes(parameter.kind) || parameter.name.startsWith(SOURCE.name);
-  const word = (isModule ? names.aliases?.get(text.toLowerCase()) : undefined) ?? text;
+  // An app's own name wins over a module's other name.
+  const isApp = parameter.takesApp === true && isKnownApp(text.toLowerCase(), names.apps ?? []);
+  const word = (isModule && !isApp ? names.aliases?.get(text.toLowerCase()) : undefined) ?? text;
   if (parameter.takesApp === true && meansApp(parameter, word.toLowerCase(), names)) return readApp(word, spec);
   const isHost = parameter.takesHost === true && meansHost(word, names);
   switch (isHost ? 'host' : parameter.kind) {

@@ -1,4 +1,4 @@
-import { CommandError } from '../../core/errors.ts';
+import { CommandError, type Choice } from '../../core/errors.ts';
 import { readArguments, type KnownNames } from './arguments.ts';
 import { format } from './format.ts';
 import type { Spec, Values } from './spec.ts';
@@ -33,6 +33,11 @@ function commandIn(text: string): string {
 
 const tokenize = (command: string): Word[] => withoutFormatting(splitWords(command));
 
+/** The words of any text, without what was pasted before and around them. */
+export function wordsOf(text: string): string[] {
+  return tokenize(commandIn(normalise(text.slice(0, TEXT_LENGTH_MAX)))).map((word) => word.text);
+}
+
 function readVerb<V extends Spec>(word: Word, { verbs, help }: Grammar<V>): V {
   const typed = word.text.toLowerCase();
   const verb = verbs.find(({ name }) => name === typed);
@@ -65,17 +70,20 @@ function parseWords<V extends Spec>(words: Word[], text: string, grammar: Gramma
 /** More words are free text, in which nothing can be mistyped. */
 const CORRECTED_MAX = 3;
 
+/** Another number is another host, not a typo. */
+const numberOf = (word: string): number => Number(/\d+$/.exec(word)?.[0] ?? 0);
+
 /** The valid command that differs from an invalid one in one mistyped name, without secrets; undefined: there is none. */
-function meantBy(words: readonly Word[], text: string, grammar: Grammar): string | undefined {
+function meantBy(words: readonly Word[], text: string, grammar: Grammar): Choice | undefined {
   const { verbs, names } = grammar;
   const known = [...verbs, ...names.hosts].map(({ name }) => name).concat(names.modules, names.locks);
   for (const word of words.slice(0, CORRECTED_MAX)) {
     const near = word.isQuoted ? undefined : nearest(word.text, known);
-    if (near === undefined || near === word.text) continue;
+    if (near === undefined || near === word.text || numberOf(near) !== numberOf(word.text)) continue;
     const corrected = text.slice(0, word.at) + text.slice(word.at).replace(word.text, near);
     try {
       const { verb, values } = parseWords(tokenize(corrected), corrected, grammar);
-      return format(verb, values);
+      return { command: format(verb, values), summary: verb.summary };
     } catch {
       // Something else is wrong.
     }
@@ -101,22 +109,23 @@ export function parse<V extends Spec>(text: string, grammar: Grammar<V>): Parsed
   } catch (error) {
     const meant = error instanceof CommandError ? meantBy(words, plain, grammar) : undefined;
     if (!(error instanceof CommandError) || meant === undefined) throw error;
-    throw new CommandError(error.message, { code: error.code, fix: `Did you mean \`${meant}\`?`, meant });
+    throw new CommandError(error.message, {
+      code: error.code,
+      fix: `Did you mean \`${meant.command}\`?`,
+      choices: [meant],
+    });
   }
 }
 
-/** Like `parse`, but before it rejects a command that takes an app, it loads their names and tries again. */
+/** Like `parse`, but it loads the names of the apps if the command may name one. */
 export async function parseWithApps<V extends Spec>(
   text: string,
   grammar: Grammar<V>,
   loadApps: () => Promise<string[]>,
 ): Promise<Parsed<V>> {
-  try {
-    return parse(text, grammar);
-  } catch (error) {
-    const typed = tokenize(commandIn(normalise(text.slice(0, TEXT_LENGTH_MAX))))[0]?.text.toLowerCase();
-    const { parameters = {} } = grammar.verbs.find(({ name }) => name === typed) ?? {};
-    if (!Object.values(parameters).some(({ takesApp }) => takesApp)) throw error;
-    return parse(text, { ...grammar, names: { ...grammar.names, apps: await loadApps() } });
-  }
+  const [typed, target] = wordsOf(text).map((word) => word.toLowerCase());
+  const { parameters = {} } = grammar.verbs.find(({ name }) => name === typed) ?? {};
+  const takesApp = Object.values(parameters).some((parameter) => parameter.takesApp);
+  if (!takesApp || target === undefined || grammar.names.modules.includes(target)) return parse(text, grammar);
+  return parse(text, { ...grammar, names: { ...grammar.names, apps: await loadApps() } });
 }

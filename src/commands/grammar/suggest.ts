@@ -1,17 +1,23 @@
 import { closest, distance } from 'fastest-levenshtein';
 import { andMore } from '../../core/text.ts';
 
-/** Allows two wrong letters, or a third of a long word. */
+/** True if they differ only in the order of two neighbouring letters. */
+function isSwapped(typed: string, candidate: string): boolean {
+  const at = typed.split('').findIndex((letter, index) => letter !== candidate[index]);
+  return typed.slice(0, at) + typed.charAt(at + 1) + typed.charAt(at) + typed.slice(at + 2) === candidate;
+}
+
+/** Allows one wrong letter in four, and at most two. */
 function isNear(typed: string, candidate: string): boolean {
-  return distance(typed, candidate) <= Math.max(2, Math.floor(candidate.length / 3));
+  const allowed = Math.min(2, Math.floor(Math.max(typed.length, candidate.length) / 4));
+  return distance(typed, candidate) <= allowed || isSwapped(typed, candidate);
 }
 
 /** The candidate that was probably meant, or undefined when none is near. */
 export function nearest(typed: string, candidates: readonly string[]): string | undefined {
-  if (candidates.length === 0) return undefined;
   const wanted = typed.toLowerCase();
-  const best = closest(wanted, candidates);
-  if (wanted !== '' && isNear(wanted, best)) return best;
+  const near = candidates.filter((candidate) => isNear(wanted, candidate));
+  if (near.length > 0) return closest(wanted, near);
   const longer = candidates.filter((candidate) => wanted.length >= 3 && candidate.startsWith(wanted));
   return longer.length === 1 ? longer[0] : undefined;
 }

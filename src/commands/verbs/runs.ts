@@ -15,7 +15,7 @@ import { mayRunAll, type AccessRequest } from '../policy/rules.ts';
 import { listRequests, maySeeRun } from '../policy/run-rights.ts';
 import { prepareAppRead } from './apps.ts';
 import { preparePlanned } from './planned-verb.ts';
-import { verb, type Permitted, type Verb } from './verb.ts';
+import { verb, type CommandContext, type Permitted, type Verb } from './verb.ts';
 
 const RECENT = 50;
 const SEARCHED = 200;
@@ -147,7 +147,7 @@ export const runs = verb({
 });
 
 function prepareServiceLog(
-  context: RequestContext,
+  context: CommandContext,
   [host = '', service = '', extra]: string[],
   text: string,
 ): Promise<Permitted> {
@@ -157,7 +157,9 @@ function prepareServiceLog(
       fix: `Type \`services ${host}\` to list them.`,
     });
   }
-  return preparePlanned(context, { planned: planLogs({ host, service }, context), text, what: `read logs on ${host}` });
+  const { alternatives } = context;
+  const plan = { ...planLogs({ host, service }, context).plan, ...(alternatives && { alternatives }) };
+  return preparePlanned(context, { planned: { plan }, text, what: `read logs on ${host}` });
 }
 
 /** Two proquints, give or take a letter. */

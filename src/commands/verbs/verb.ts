@@ -1,3 +1,4 @@
+import type { Choice } from '../../core/errors.ts';
 import type { Risk } from '../../modules/contract/plan.ts';
 import type { Reply } from '../../presenters/reply.ts';
 import type { Grammar } from '../grammar/parse.ts';
@@ -17,6 +18,8 @@ export interface Permitted extends Granted {
 /** What `prepare` gets: also all commands, for `help` and `access`. */
 export interface CommandContext extends RequestContext {
   grammar: Grammar<Verb>;
+  /** What else the words could have meant, if the resolver chose this command. */
+  alternatives?: Choice[];
 }
 
 /** The descriptor of one command: its syntax, help, names in the policy and behaviour. */

@@ -251,6 +251,8 @@ export const Plan = z.object({
   host: z.object({ name: z.string(), goesDown: z.boolean() }).optional(),
   /** The one app that it is about. Its namespace is left out if only the cluster can tell. */
   app: z.object({ name: z.string(), namespace: z.string().optional() }).optional(),
+  /** Commands to offer with its answer, such as those for the logs of the other nodes. */
+  alternatives: z.array(z.object({ command: z.string(), summary: z.string() })).optional(),
   /** A problem in its preview refuses the run instead of pausing it: the next try must start from new checks. */
   isRefusable: z.boolean().optional(),
   /** It installs software, so credentials that are missing may be generated, except for adopted modules. */

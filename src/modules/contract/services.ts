@@ -18,6 +18,11 @@ export function isDown({ state }: HostService): boolean {
   return state !== 'running' && state !== 'exited';
 }
 
+/** True for a unit that every host has. */
+export function isSystemUnit({ name }: HostService): boolean {
+  return /^(?:sshd?|containerd|systemd-.+)\.service$/.test(name);
+}
+
 /** "n8n keeps restarting on n8n-01". */
 export function describeService({ name, state, host }: HostService): string {
   const what = state === 'restarting' ? 'keeps restarting' : state === 'failed' ? 'has failed' : `is ${state}`;

@@ -25,7 +25,7 @@ const UNINSTALL = { script: 'remove-node.sh', risk: 'destructive', timeoutSecond
 /** Module 9: K3s with three masters, embedded etcd, and an ingress on every worker. */
 export const k3s = defineCluster({
   name: 'k3s',
-  aliases: ['kubernetes', 'k8s'],
+  aliases: ['kubernetes', 'k8s', 'kube'],
   number: 9,
   title: 'K3s',
   roles: {

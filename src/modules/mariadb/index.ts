@@ -23,6 +23,7 @@ const MARIADB: Installation = {
 /** Module 7: a Galera cluster of three MariaDB nodes, all of which accept writes. */
 export const mariadb = defineCluster({
   name: 'mariadb',
+  aliases: ['mysql', 'maria', 'galera'],
   number: 7,
   title: 'MariaDB',
   roles: {

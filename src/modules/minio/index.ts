@@ -38,6 +38,7 @@ function healTask(node: Host, cause: 'deploy' | 'failover'): ScriptTask {
 /** Module 6: three MinIO nodes with erasure coding across all of them; each accepts every request. */
 export const minio = defineCluster({
   name: 'minio',
+  aliases: ['s3'],
   number: 6,
   title: 'MinIO',
   roles: {

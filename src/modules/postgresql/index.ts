@@ -43,6 +43,7 @@ const PGBOUNCER: Installation = {
  */
 export const postgresql = defineCluster({
   name: 'postgresql',
+  aliases: ['postgres', 'pg', 'pgsql', 'psql'],
   number: 3,
   title: 'PostgreSQL',
   locks: ['haproxy', 'postgresql'],

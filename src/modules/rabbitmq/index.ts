@@ -31,6 +31,7 @@ const IMPORT = { script: 'deploy-cluster.sh', risk: 'safe', timeoutSeconds: 180 
 /** Module 5: three RabbitMQ nodes with quorum queues; HAProxy routes port 5672 to the nodes that are in service. */
 export const rabbitmq = defineCluster({
   name: 'rabbitmq',
+  aliases: ['rabbit', 'rmq'],
   number: 5,
   title: 'RabbitMQ',
   locks: ['haproxy', 'rabbitmq'],

@@ -241,6 +241,6 @@ describe('pasted formatting', () => {
   });
 
   it('still gets a suggestion for a typo', () => {
-    expect(catchError('status `rediss`').meant).toBe('status redis');
+    expect(catchError('status `rediss`').choices).toMatchObject([{ command: 'status redis' }]);
   });
 });

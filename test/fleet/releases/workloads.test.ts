@@ -106,7 +106,7 @@ describeLong('the workloads of a cluster that somebody else has built', () => {
   });
 
   it.each(['Deployment', 'StatefulSet', 'DaemonSet'])('restarts a %s, also one of Helm', async (kind) => {
-    const name = kind.toLowerCase();
+    const name = `my-${kind.toLowerCase()}`;
     await shop.install(name, { kind, metadata: { annotations: { 'meta.helm.sh/release-name': 'shop' } } });
     const listPods = async () =>
       (await shop.kubectl(`-n shop get pods -l app=${name} -o jsonpath={.items[*].metadata.uid}`)).split(' ');

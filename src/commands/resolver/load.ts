@@ -1,0 +1,50 @@
+import { isChange } from '../../modules/contract/plan.ts';
+import { mayRun } from '../policy/rules.ts';
+import { requestOnAlert } from '../verbs/alerts.ts';
+import { listVisible } from '../verbs/runs.ts';
+import { statusRequests } from '../verbs/status.ts';
+import type { CommandContext } from '../verbs/verb.ts';
+import type { Known } from './known.ts';
+
+const RUNS_SEARCHED = 30;
+const ENDED_RUNS_MAX = 3;
+
+/** What exists, without runs, alerts and locks. It has only the results that the person may see. Contacts no host. */
+export async function loadNames(context: CommandContext): Promise<Known> {
+  const { engine, policy, actor, grammar, modules, inventory } = context;
+  const [apps, latest] = await Promise.all([engine.knownApps(), engine.alerts.latestResults()]);
+  const visible = statusRequests(policy, actor, context).map(({ module }) => module);
+  return {
+    verbs: grammar.verbs,
+    modules,
+    hosts: inventory.hosts,
+    services: latest.flatMap(({ results }) => results).flatMap(({ services = {} }) => Object.values(services).flat()),
+    apps,
+    results: latest.filter(({ module }) => visible.includes(module)),
+    runs: [],
+    alerts: [],
+    locks: [],
+  };
+}
+
+/** The same with the locks, and with the runs and alerts that the person may see. */
+export async function loadKnown(context: CommandContext): Promise<Known> {
+  const { engine, policy, actor } = context;
+  const listChanges = async (openOnly: boolean) => {
+    const runs = listVisible(context, await engine.runs({ limit: RUNS_SEARCHED, openOnly }));
+    return runs.filter(({ plan, previewOnly }) => !previewOnly && plan.steps.some(isChange));
+  };
+  const [names, open, recent, alerts, locks] = await Promise.all([
+    loadNames(context),
+    listChanges(true),
+    listChanges(false),
+    engine.alerts.open(),
+    engine.locks(),
+  ]);
+  return {
+    ...names,
+    runs: [...open, ...recent.filter(({ status }) => status === 'ended').slice(0, ENDED_RUNS_MAX)],
+    alerts: alerts.filter(({ subject }) => mayRun(policy, actor, requestOnAlert('alerts', subject, context)).isAllowed),
+    locks: locks.map(({ lock }) => lock),
+  };
+}

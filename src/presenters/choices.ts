@@ -1,0 +1,24 @@
+import type { Choice } from '../core/errors.ts';
+import { toCommand, type Action } from './message/actions.ts';
+import type { Part } from './message/message.ts';
+import { command as typed, say } from './message/rich-text.ts';
+
+/** A button takes no longer command. */
+export const VALUE_CHARS_MAX = 300;
+
+function actionFor(command: string): Action {
+  // Its form asks for the reason.
+  const reject: Action = { id: 'reject', value: command.split(' ')[1] ?? '', label: 'Reject…' };
+  return toCommand(reject) === command ? reject : { id: 'retry', value: command, label: 'Run it' };
+}
+
+/** A row for each choice: the whole command, and a button that runs it. */
+export function choiceRows(choices: readonly Choice[]): Part[] {
+  return choices
+    .filter(({ command }) => command.length <= VALUE_CHARS_MAX)
+    .map(({ command, summary }) => ({
+      kind: 'row',
+      text: say`${typed(command)} · ${summary}`,
+      action: actionFor(command),
+    }));
+}
