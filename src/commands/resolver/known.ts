@@ -26,14 +26,15 @@ export interface Known {
 export const namesOf = ({ name, aliases = [] }: Module): string[] => [name, ...aliases];
 
 /** The hosts that run the module's own service, without those that only route to it. */
-export function nodesOf({ name, roles = {} }: Module, known: Known): string[] {
+export function nodesOf({ name, roles = {} }: Module, known: Pick<Known, 'hosts'>): string[] {
   const own = Object.values(roles).filter(({ ports }) => ports?.[name] !== undefined);
   return own.flatMap(({ hosts }) => select(known, hosts)).map((host) => host.name);
 }
 
 /** The modules that have a node on this host. */
 export function clustersOn(host: string, known: Known): Module[] {
-  return known.modules.filter((module) => nodesOf(module, known).includes(host));
+  const hosts = known.hosts.filter(({ name }) => name === host);
+  return known.modules.filter((module) => nodesOf(module, { hosts }).length > 0);
 }
 
 /** Undefined for a node of a cluster whose primary is unknown, and for any other host. */

@@ -92,7 +92,7 @@ export function readSentence(text: string, known: Known): Sentence {
   for (const typed of words) {
     const word = typed.toLowerCase();
     const forms = findKeyword(word, known);
-    const targets = identify(word, known);
+    const targets = forms.length > 0 ? [] : identify(word, known);
     if (forms.length > 0) keywords.push(forms);
     else if (DURATION.test(word)) sentence.time = word;
     else if (TAG.test(word)) sentence.tag = typed;
