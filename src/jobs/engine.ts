@@ -26,6 +26,7 @@ import { type StartRequest, checkRunId, deriveRunId } from './run/run-id.ts';
 import type { RunState } from './run/state.ts';
 import { readAdopted } from './store/adopted.ts';
 import { tryAppend } from './store/append.ts';
+import { sendHello, type Hello } from './hello.ts';
 import { openIdempotencyKeys, staleInteraction } from './store/idempotency-keys.ts';
 import { createKeys } from './store/keys.ts';
 import { readKnownApps } from './store/known-apps.ts';
@@ -64,6 +65,8 @@ export interface Engine extends FreezeSwitch, MaintenanceLocks, SharedRateLimits
   /** Adds an entry to the audit log, once per interaction. */
   record(entry: AuditRecord, interaction: string): Promise<void>;
   totp: Totp;
+  /** Tells the terminal that shows this code who typed it; false if there is none. */
+  sendHello(code: string, hello: Hello): Promise<boolean>;
   /** Throws CommandError when there is no such run. */
   run(runId: string): Promise<RunState>;
   events(runId: string): Promise<RunEvent[]>;
@@ -209,6 +212,7 @@ export function openEngine(options: EngineOptions): Engine {
     audit: openAudit(store),
     ...openFreeze(store),
     totp: openTotp(store, options.totpKey),
+    sendHello: (code, hello) => sendHello(store, code, hello),
     run: async (runId) => withLogs(store, await load(runId)),
     events: async (runId) => readEvents(store, checkRunId(runId)),
     firstBrokenEvent: async (runId) => firstBrokenEvent(await readWritten(store, checkRunId(runId))),

@@ -239,6 +239,8 @@ export function replyMessage(reply: Reply): Message {
         title: ['Change freeze is off'],
         lines: reply.paused.map((run) => say`Paused: ${typed(`resume ${run}`)}`),
       };
+    case 'hello':
+      return { title: ['Code accepted'], lines: [say`The terminal shows the result. Then try ${typed('status')}.`] };
     case 'totp-enroll':
       return secretMessage(reply);
     case 'totp':

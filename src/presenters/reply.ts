@@ -84,5 +84,7 @@ export type Reply =
   | { kind: 'totp-enroll'; person: Person; uri: string; secret: string }
   /** `person`: whose codes are valid now, or were reset. */
   | { kind: 'totp'; did: 'confirm' | 'forget'; person: Person }
+  /** The terminal that showed the code now knows the person's Slack ID. */
+  | { kind: 'hello' }
   /** Break-glass runs that nobody else has reviewed, the oldest first. */
   | { kind: 'reviews'; runs: RunState[] };

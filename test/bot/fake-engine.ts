@@ -198,6 +198,7 @@ export function createFakeEngine(): FakeEngine {
     adopted: () => Promise.resolve([]),
     management: () => Promise.resolve('adopted'),
     knownApps: () => Promise.resolve([]),
+    sendHello: () => Promise.resolve(false),
     hasWorker: () => Promise.resolve(true),
     watch: () => {
       throw new Error('not part of this test');

@@ -216,6 +216,7 @@ export function fakeEngine(): FakeEngine {
     adopted: () => Promise.resolve([]),
     management: () => Promise.resolve('adopted'),
     knownApps: () => Promise.resolve([]),
+    sendHello: () => Promise.resolve(false),
     hasWorker: () => Promise.resolve(true),
     output: (runId, step, host) => Promise.resolve(`${runId} ${step} ${host}`),
     locks: () => Promise.resolve([...held.values()]),

@@ -66,3 +66,29 @@ export const access = verb({
     };
   },
 });
+
+export const hello = verb({
+  name: 'hello',
+  summary: 'Link your Slack account',
+  risk: 'safe',
+  policy: [{ name: 'hello', grantedBy: 'everyone', approval: 'never' }],
+  parameters: {
+    code: { name: 'code', kind: 'word', summary: 'the code that `keybuzz setup` or `keybuzz people add` shows' },
+  },
+  examples: ['hello 4821-7730'],
+  prepare({ engine, actor, caller: { identity, channel } }, { code }) {
+    if (identity.via !== 'slack' || actor.foreignTeam !== undefined) {
+      const fix = 'Type it there, with an account of that workspace.';
+      throw new RefusedError('`hello` only works in your Slack workspace.', { code: 'KEYBUZZ_SLACK_ONLY', fix });
+    }
+    return {
+      what: 'link their Slack account',
+      because: 'everyone with a code can',
+      async run() {
+        if (await engine.sendHello(code, { userId: identity.userId, channel })) return { kind: 'hello' };
+        const fix = 'For a new one, run `sudo keybuzz people add <login>` on the host of KeyBuzz.';
+        throw new RefusedError('This code is wrong, used or expired.', { code: 'KEYBUZZ_HELLO_UNKNOWN', fix });
+      },
+    };
+  },
+});

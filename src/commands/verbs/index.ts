@@ -2,7 +2,7 @@ import type { Host } from '../../inventory/index.ts';
 import { lockNames } from '../../jobs/locks/names.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import type { Grammar } from '../grammar/parse.ts';
-import { access } from './access.ts';
+import { access, hello } from './access.ts';
 import * as alerts from './alerts.ts';
 import { apps, release, rollback } from './apps.ts';
 import { audit } from './audit.ts';
@@ -63,6 +63,7 @@ export const VERBS: readonly Verb[] = [
   access,
   audit,
   totp,
+  hello,
 ];
 
 /** Every command as policy.yaml names it. */

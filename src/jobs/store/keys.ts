@@ -22,6 +22,8 @@ export interface Keys {
   commandWanted(hash: string): string;
   /** Pub/Sub channel: the SHA-256 of such a command, followed by its reply once there is one. */
   replies: string;
+  /** Pub/Sub channel: who typed `hello` with the code that has this SHA-256. */
+  hello(hash: string): string;
   /** Set: the installation IDs that workers have in their files. */
   installationIds: string;
   /** String with expiry: the worker that swept last. */
@@ -121,6 +123,7 @@ export function createKeys(prefix: string): Keys {
     commands: at('interaction', 'commands'),
     commandWanted: (hash) => at('interaction', 'wanted', hash),
     replies: at('replies'),
+    hello: (hash) => at('hello', hash),
     installationIds: at('installation-ids'),
     sweep: at('sweep'),
     script: (hash) => at('script', hash),
