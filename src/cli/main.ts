@@ -1,14 +1,15 @@
 #!/usr/bin/env node
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { startupSnapshot } from 'node:v8';
 import { openCommands } from '../commands/open.ts';
 import { RECOVERY_COMMANDS } from '../commands/planning/backups.ts';
-import { loadPartialConfig, loadTerminalConfig } from '../config/index.ts';
-import { CommandError, explainError } from '../core/errors.ts';
+import { loadTerminalConfig } from '../config/index.ts';
+import { hasSettings, readTerminalEnvironment } from '../config/installation.ts';
+import { explainError } from '../core/errors.ts';
 import { projectFile } from '../core/project-file.ts';
 import { printableJson } from '../core/text.ts';
 import { completionScript } from '../terminal/completion.ts';
-import { doctorMessage, exitCodeOfDiagnosis } from '../terminal/doctor.ts';
 import { EXIT, exitCodeOfError } from '../terminal/exit-code.ts';
 import { jsonOfError, jsonOfReply } from '../terminal/json.ts';
 import { runTerminal } from '../terminal/main.ts';
@@ -36,7 +37,7 @@ function version(): string {
 }
 
 async function runVerb(args: readonly string[]): Promise<number> {
-  const config = loadTerminalConfig();
+  const config = loadTerminalConfig(readTerminalEnvironment());
   const caller = {
     identity: { via: 'terminal' as const, login: config.login, loginUid: config.loginUid },
     channel: '',
@@ -60,16 +61,10 @@ async function runVerb(args: readonly string[]): Promise<number> {
   }
 }
 
-async function runDoctor(args: readonly string[]): Promise<number> {
-  if (args.some((word) => word !== '--json')) {
-    const fix = 'Usage: keybuzz doctor [--json]';
-    throw new CommandError('`doctor` takes no arguments.', { code: 'KEYBUZZ_COMMAND_INVALID', fix });
-  }
-  const { diagnose } = await import('./doctor.ts');
-  const diagnosis = await diagnose(loadPartialConfig());
-  const exit = exitCodeOfDiagnosis(diagnosis);
-  if (args.includes('--json')) writeLine(printableJson(JSON.stringify(jsonOfReply(diagnosis, exit), undefined, 2)));
-  else writeLine(renderMessage(doctorMessage(diagnosis), detectStyle(process.stdout)).join('\n'));
+async function runSetupCommand(name: 'setup' | 'people' | 'doctor', args: readonly string[]): Promise<number> {
+  const { SETUP_COMMANDS } = await import('./setup.ts');
+  const { reply, text, exit } = await SETUP_COMMANDS[name](args);
+  writeLine(args.includes('--json') ? printableJson(JSON.stringify(jsonOfReply(reply, exit), undefined, 2)) : text);
   return exit;
 }
 
@@ -93,9 +88,9 @@ async function run(args: readonly string[]): Promise<number> {
     const processes = { bot: runBot, worker: runWorker, start: () => runBoth(import.meta.filename) };
     return processes[name]();
   }
-  if (word === 'doctor') return runDoctor(args.slice(1));
+  if (word === 'setup' || word === 'people' || word === 'doctor') return runSetupCommand(word, args.slice(1));
   if (RECOVERY_COMMANDS.includes(args.slice(0, 2).join(' '))) return runRecovery(args);
-  if (word === undefined || word === '--help' || word === '-h') {
+  if (word === undefined || word === '--help' || word === '-h' || (args.join() === 'help' && !hasSettings())) {
     writeLine(renderMessage(usageMessage(), detectStyle(process.stdout)).join('\n'));
   } else if (word === '--version' || word === '-v') writeLine(version());
   else if (word === 'completion') writeLine(completionScript(args.slice(1)));
@@ -112,9 +107,16 @@ function reportError(error: unknown, args: readonly string[]): number {
   return exit;
 }
 
-// The reader of a pipe may exit first (`keybuzz runs | head -1`).
-process.stdout.on('error', () => process.exit(EXIT.failed));
-const words = process.argv.slice(2);
-const exitCode = await run(words).catch((error: unknown) => reportError(error, words));
-await Promise.all([flush(process.stdout), flush(process.stderr)]);
-process.exit(exitCode);
+async function main(words: readonly string[]): Promise<void> {
+  // In case Node ends first, with nothing left to wait for.
+  process.exitCode = EXIT.failed;
+  // The reader of a pipe may exit first (`keybuzz runs | head -1`).
+  process.stdout.on('error', () => process.exit(EXIT.failed));
+  const exitCode = await run(words).catch((error: unknown) => reportError(error, words));
+  await Promise.all([flush(process.stdout), flush(process.stderr)]);
+  process.exit(exitCode);
+}
+
+// The package starts `help` and `status` from a snapshot, which has no script among its arguments.
+if (startupSnapshot.isBuildingSnapshot()) startupSnapshot.setDeserializeMainFunction(() => main(process.argv.slice(1)));
+else void main(process.argv.slice(2));

@@ -1,9 +1,9 @@
-import { execFile } from 'node:child_process';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
-import { isDeepStrictEqual, promisify } from 'node:util';
-import { CommandError, ExternalError, RefusedError } from '../core/errors.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { CommandError, RefusedError } from '../core/errors.ts';
 import { sha256 } from '../core/hash.ts';
 import { OFF_SITE, OWN_STATE } from '../modules/backup/sources.ts';
+import { runProgram } from '../process/program.ts';
 
 /** `deploy backup` writes the first, and its checks read the second. */
 const SHEET_FILE = '/etc/keybuzz-backup/repositories.ini';
@@ -11,9 +11,6 @@ const CONFIRMED_FILE = '/etc/keybuzz/confirmed-sheet.json';
 
 /** restic itself retries a lost connection for 15 min. */
 const OPEN_MS = 30_000;
-
-/** Nothing is inherited: a RESTIC_PASSWORD_FILE would override the sheet. */
-const ENVIRONMENT = { PATH: '/usr/local/bin:/usr/bin:/bin', HOME: '/root' };
 
 /** The environment with which restic opens it. */
 export type Repository = Record<string, string>;
@@ -53,25 +50,9 @@ export function parseSheet(text: string): Sheet {
   return { own, offSite: sections.get(OFF_SITE) };
 }
 
-/** Returns a program's output. Throws ExternalError with its own words. */
-export async function runProgram(program: string, args: string[], variables = {}, timeout = 0): Promise<string> {
-  try {
-    const options = { env: { ...ENVIRONMENT, ...variables }, maxBuffer: Infinity, timeout };
-    return (await promisify(execFile)(program, args, options)).stdout;
-  } catch (error) {
-    const { code, killed, stderr = '' } = error as { code: unknown; killed?: boolean; stderr?: string };
-    const words = /Fatal: (.*)/.exec(stderr)?.[1] ?? stderr.trim().split('\n').at(-1);
-    const failure = killed ? 'timed out' : `failed: “${words?.replace(/\/\/\S*@/g, '//')}”`;
-    throw new ExternalError(`${program} ${code === 'ENOENT' ? 'is not installed' : failure}.`, {
-      code: 'KEYBUZZ_PROGRAM_FAILED',
-      fix: code === 'ENOENT' ? `Run apt install ${program}, then try again.` : 'Fix the cause, then try again.',
-    });
-  }
-}
-
 /** Runs a command of restic that only reads. */
 export function restic(repository: Repository, args: string[], timeoutMs = 0): Promise<string> {
-  return runProgram('restic', ['--no-lock', '--no-cache', ...args], repository, timeoutMs);
+  return runProgram('restic', ['--no-lock', '--no-cache', ...args], { variables: repository, timeoutMs });
 }
 
 /** Throws ExternalError unless it responds and accepts the key. */

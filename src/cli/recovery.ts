@@ -1,6 +1,6 @@
 import { text } from 'node:stream/consumers';
 import { readPastTime } from '../commands/grammar/durations.ts';
-import { loadRecoveryConfig } from '../config/index.ts';
+import { findLogin } from '../config/index.ts';
 import { CommandError, RefusedError } from '../core/errors.ts';
 import { confirmSheet, parseSheet, printSheet, type Sheet } from './recovery-sheet.ts';
 import { restoreSelf } from './restore-self.ts';
@@ -10,10 +10,9 @@ import { restoreSelf } from './restore-self.ts';
  * of the result. Throws KeybuzzError.
  */
 export async function runRecovery(args: readonly string[], showProgress: (line: string) => void): Promise<string[]> {
-  const { login, redisUrl } = loadRecoveryConfig();
   const command = args.slice(0, 2).join(' ');
   // People who may only run `sudo keybuzz` must not get all credentials.
-  if (login !== 'root') {
+  if (findLogin() !== 'root') {
     const fix = 'Log in as root, or run `sudo su -` first.';
     throw new RefusedError(`Only root can use \`${command}\`.`, { code: 'KEYBUZZ_NOT_ROOT', fix });
   }
@@ -30,5 +29,5 @@ export async function runRecovery(args: readonly string[], showProgress: (line: 
     throw new CommandError(`Unexpected \`${args.slice(2).join(' ')}\`.`, { code: 'KEYBUZZ_COMMAND_INVALID', fix });
   }
   const at = time === undefined ? Infinity : readPastTime(time, Date.now());
-  return restoreSelf({ redisUrl, at, askForSheet, showProgress });
+  return restoreSelf({ at, askForSheet, showProgress });
 }

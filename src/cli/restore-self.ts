@@ -1,24 +1,28 @@
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import * as z from 'zod';
+import {
+  readSettings,
+  readSettingsFile,
+  requirePackage,
+  SETTINGS_DIRECTORY,
+  SETTINGS_FILES,
+} from '../config/installation.ts';
 import { parseRedisUrl } from '../config/redis-url.ts';
 import { ExternalError, RefusedError } from '../core/errors.ts';
 import { formatAge } from '../core/text.ts';
 import { requireEmptyRedis, restoreState } from '../jobs/restore-state.ts';
 import { parseJson } from '../jobs/store/verify-chain.ts';
 import { OWN_STATE } from '../modules/backup/sources.ts';
-import { requireOpen, restic, runProgram, type Repository, type Sheet } from './recovery-sheet.ts';
-
-/** What own_state.py backs up. */
-const FILES = [
-  '/etc/keybuzz',
-  '/etc/systemd/system/keybuzz.service',
-  '/etc/systemd/system/keybuzz-bot.service',
-  '/usr/local/bin/keybuzz',
-];
+import { runProgram } from '../process/program.ts';
+import { repairRedis } from '../setup/services.ts';
+import { repairSettings, saveSettings } from '../setup/settings.ts';
+import { systemctl, UNITS } from '../setup/units.ts';
+import { repairUsers } from '../setup/users.ts';
+import { requireOpen, restic, type Repository, type Sheet } from './recovery-sheet.ts';
 
 /** See snapshots.py. */
 const TAG = 'keybuzz';
@@ -31,8 +35,6 @@ const Notes = z.object({
 const Listed = z.array(z.object({ id: z.hex(), tags: z.array(z.string()).default([]) }));
 
 export interface RestoreSelfRequest {
-  /** The empty database to fill. It replaces the one in the restored keybuzz.env. */
-  redisUrl: string;
   /** Seconds since 1970: take no later backup. */
   at: number;
   askForSheet: () => Promise<Sheet>;
@@ -112,30 +114,33 @@ async function withScratchRedis<T>(directory: string, use: (socket: string) => P
   }
 }
 
-/** Returns the new names of those that were there. */
-async function restoreFiles(archive: string, redisUrl: string): Promise<string[]> {
-  const suffix = `.before-restore-${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}`;
-  const present = FILES.filter((path) => existsSync(path));
-  for (const path of present) await rename(path, path + suffix);
-  await runProgram('tar', ['-C', '/', '-xpf', archive]);
-  const file = '/etc/keybuzz/keybuzz.env';
-  const others = (await readFile(file, 'utf8')).replace(/^REDIS_URL=.*\n?/gm, '');
-  await writeFile(file, `REDIS_URL='${redisUrl.replaceAll("'", '%27')}'\n${others}`);
-  await runProgram('systemctl', ['daemon-reload']);
-  return present.map((path) => path + suffix);
+/** Returns the new name of the old directory. The restored settings name the Redis that is about to be filled. */
+async function restoreFiles(archive: string, redisUrl: string): Promise<string> {
+  const kept = `${SETTINGS_DIRECTORY}.before-restore-${new Date().toISOString().replace(/[-:]|\.\d+/g, '')}`;
+  const { REDIS_URL: botUrl = redisUrl } = readSettingsFile(SETTINGS_FILES.bot);
+  await rename(SETTINGS_DIRECTORY, kept);
+  await runProgram('tar', ['-C', '/', '-xpf', archive, SETTINGS_DIRECTORY.slice(1)]);
+  await saveSettings(SETTINGS_FILES.shared, { REDIS_URL: redisUrl });
+  if (existsSync(SETTINGS_FILES.bot)) await saveSettings(SETTINGS_FILES.bot, { REDIS_URL: botUrl });
+  return kept;
+}
+
+/** The steps of `setup` that give a new host its users and an empty Redis. Returns REDIS_URL. */
+async function prepareHost(): Promise<string> {
+  const setup = { environment: {}, change: async (_title: string, apply: () => unknown) => void (await apply()) };
+  process.umask(0o022);
+  for (const repair of [repairUsers, repairSettings, repairRedis]) await repair(setup);
+  return readSettings().REDIS_URL ?? '';
 }
 
 async function preflight(): Promise<void> {
-  for (const unit of ['keybuzz.service', 'keybuzz-bot.service']) {
-    const state = await runProgram('systemctl', ['show', '--value', '-p', 'ActiveState', unit]);
+  requirePackage();
+  for (const unit of [UNITS.worker, UNITS.bot]) {
+    const state = await systemctl('show', '--value', '-p', 'ActiveState', unit);
     if (['inactive', 'failed'].includes(state.trim())) continue;
-    throw refuse('KeyBuzz is running.', 'Run systemctl stop keybuzz keybuzz-bot, then try again.');
+    throw refuse('KeyBuzz is running.', 'Run systemctl stop keybuzz-worker keybuzz-bot, then try again.');
   }
-  await runProgram('id', ['keybuzz']).catch(() => {
-    throw refuse('The user keybuzz is missing.', 'Run useradd --system --create-home keybuzz, then try again.');
-  });
   await runProgram('restic', ['version']);
-  await runProgram('redis-server', ['--version']);
 }
 
 /**
@@ -143,21 +148,22 @@ async function preflight(): Promise<void> {
  * restore that was cut off can be repeated. Throws KeybuzzError.
  */
 export async function restoreSelf(request: RestoreSelfRequest): Promise<string[]> {
-  const target = parseRedisUrl(request.redisUrl);
   await preflight();
+  const redisUrl = await prepareHost();
+  const target = parseRedisUrl(redisUrl);
   await requireEmptyRedis(target);
   // /tmp may be in memory.
   const directory = await mkdtemp('/var/tmp/keybuzz-restore-');
   try {
     const { at, database, prefix } = await fetchBackup(request, directory);
     return await withScratchRedis(directory, async (socket) => {
-      const kept = await restoreFiles(join(directory, 'files.tar'), request.redisUrl);
+      const kept = await restoreFiles(join(directory, 'files.tar'), redisUrl);
       const abandoned = await restoreState({ socket, database, prefix }, target);
       return [
         `Restored KeyBuzz as of ${formatAge(Date.now() / 1000 - at)} ago. A change freeze is on.`,
         ...(abandoned.length === 0 ? [] : [`Unfinished runs were abandoned: ${abandoned.join(', ')}`]),
-        ...kept.map((path) => `Kept: ${path}`),
-        'Start it: systemctl restart redis-server && systemctl enable --now keybuzz keybuzz-bot',
+        `Kept: ${kept}`,
+        'Start it: keybuzz setup',
       ];
     });
   } finally {

@@ -1,6 +1,6 @@
 import type { SharedConfig } from '../config/index.ts';
 import type { Secret } from '../core/secret.ts';
-import { listedHosts } from '../inventory/index.ts';
+import { listedHosts, type Inventory } from '../inventory/index.ts';
 import type { Engine } from '../jobs/engine.ts';
 import type { RunState } from '../jobs/run/state.ts';
 import type { Closer } from '../jobs/store/types.ts';
@@ -13,7 +13,7 @@ import { createExecute, type Execute } from './index.ts';
 import { findOnCall } from './on-call.ts';
 import { watchPolicyAndFreeze } from './policy/watch.ts';
 import { openPolicy, type PolicyFile } from './policy/file.ts';
-import type { AlertPolicy } from './policy/schema.ts';
+import type { AlertPolicy, KnownNames } from './policy/schema.ts';
 import { POLICY_VERBS } from './verbs/index.ts';
 import { findApprovers, mayDecide, mayRead, mayUseCommand, type Readable, type SlackUser } from './visibility.ts';
 
@@ -48,13 +48,18 @@ export interface OpenOptions {
   warn: (what: string, error: unknown) => void;
 }
 
-/** Opens policy.yaml, which may name known modules, hosts and commands only. Throws ConfigError. */
+/** The modules, hosts and commands that policy.yaml may name. */
+export function listPolicyNames(inventory: Inventory): KnownNames {
+  const names = (named: readonly { name: string }[]) => named.map(({ name }) => name);
+  return { modules: names(MODULES), hosts: names(listedHosts(inventory)), verbs: POLICY_VERBS };
+}
+
+/** Opens policy.yaml. Throws ConfigError. */
 export function openConfiguredPolicy({
   policyFile,
   inventory,
 }: Pick<SharedConfig, 'policyFile' | 'inventory'>): PolicyFile {
-  const names = (named: readonly { name: string }[]) => named.map(({ name }) => name);
-  return openPolicy(policyFile, { modules: names(MODULES), hosts: names(listedHosts(inventory)), verbs: POLICY_VERBS });
+  return openPolicy(policyFile, listPolicyNames(inventory));
 }
 
 /** Reads the policy and connects to Redis; throws ConfigError. */
@@ -62,7 +67,7 @@ export async function openCommands({ config, warn }: OpenOptions): Promise<Comma
   const { redis: endpoint, redisPrefix: prefix, sweepMs, inventory } = config;
   const policyFile = openConfiguredPolicy(config);
   const policy = policyFile.current;
-  // BullMQ loads slowly, and a mistyped verb should be reported at once.
+  // Imported late: `--help` and `completion` need no Redis.
   const { openEngine } = await import('../jobs/engine.ts');
   const engine = openEngine({ endpoint, prefix, sweepMs, warn, totpKey: config.totpKey });
   const hashScript = (script: string) => assembleScript(script).hash;

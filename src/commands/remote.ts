@@ -133,6 +133,9 @@ export function createRemoteExecute(client: CommandClient, clock: Clock = system
     const message = wasNeverTaken
       ? 'Nothing was done: no worker is running.'
       : 'Not sure this was done: the worker stopped responding.';
-    throw new BusyError(message, { code: 'KEYBUZZ_NO_WORKER', fix: 'Run `systemctl restart keybuzz` on its host.' });
+    throw new BusyError(message, {
+      code: 'KEYBUZZ_NO_WORKER',
+      fix: 'Run `systemctl restart keybuzz-worker` on its host.',
+    });
   };
 }

@@ -14,7 +14,7 @@ export interface Reading {
 }
 
 /** A value as it was meant: `docker --env-file` keeps its quotes, and secret stores often add a line end. */
-function tidy(value: string): string {
+export function tidy(value: string): string {
   const text = visibleText(value).trim();
   return unquote(text) ?? text;
 }

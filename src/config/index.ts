@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
+import type * as z from 'zod';
 import { KeybuzzError, configError, type ValidationError } from '../core/errors.ts';
 import type { Secret } from '../core/secret.ts';
 import { findHost, listLoadBalancers, loadInventory, select, type Inventory } from '../inventory/index.ts';
@@ -16,14 +17,7 @@ import {
   tryStat,
 } from './environment.ts';
 import { listAddresses, type RedisEndpoint } from './redis-url.ts';
-import {
-  BotVariables,
-  CommandVariables,
-  DEFAULT_REDIS_URL,
-  SharedVariables,
-  WorkerVariables,
-  type LOG_LEVELS,
-} from './variables.ts';
+import { BotVariables, CommandVariables, SharedVariables, WorkerVariables, type LOG_LEVELS } from './variables.ts';
 
 export interface SharedConfig {
   redis: RedisEndpoint;
@@ -76,6 +70,7 @@ export interface StartConfig {
 
 const BOT_ONLY = Object.keys(BotVariables.shape);
 const WORKER_ONLY = Object.keys({ ...WorkerVariables.shape, ...CommandVariables.shape });
+const SLACK_TOKENS = ['SLACK_BOT_TOKEN', 'SLACK_APP_TOKEN'];
 const WORKER_SECRETS = ['HCLOUD_TOKEN', 'KEYBUZZ_TOTP_KEY', 'SSH_AUTH_SOCK'];
 
 /** The bot must work while the fleet's Redis is down, so it can't store its data there, not even through a proxy. */
@@ -150,10 +145,10 @@ function freeze<T>(value: T): T {
 }
 
 /** Freezes the configuration, or throws one ConfigError with all faults (exit code 78). */
-function finish<T>(reading: Reading, config: T | undefined): T {
+function finish<T>(reading: Reading, config: T | undefined, source = 'The environment'): T {
   if (reading.faults.length === 0 && config !== undefined) return freeze(config);
   const unique = new Map(reading.faults.map((fault) => [`${fault.where} ${fault.what}`, fault]));
-  throw configError('The environment', 'KEYBUZZ_CONFIG_INVALID', [...unique.values()]);
+  throw configError(source, 'KEYBUZZ_CONFIG_INVALID', [...unique.values()]);
 }
 
 /** The bot's configuration. Throws one ConfigError that lists every fault. */
@@ -175,7 +170,7 @@ export function loadWorkerConfig(env: Environment = process.env): WorkerConfig {
 }
 
 /** The login name, also under sudo. SUDO_USER counts only for root: anybody else could have set it. */
-function findLogin(env: Record<string, string>): string {
+export function findLogin(env: Environment = process.env): string {
   const { uid, username } = userInfo();
   return uid === 0 ? (env.SUDO_USER ?? username) : username;
 }
@@ -197,14 +192,10 @@ export function loadTerminalConfig(env: Environment = process.env): TerminalConf
   );
 }
 
-/** For the commands that work without an inventory and a policy. Throws ConfigError. */
-export function loadRecoveryConfig(env: Environment = process.env): { login: string; redisUrl: string } {
+/** Parses only the variables of this schema. Throws one ConfigError that lists every fault of `source`. */
+export function loadVariables<T extends z.ZodType>(schema: T, env: Environment, source: string): z.infer<T> {
   const reading = startReading(env);
-  const valid = readVariables(reading, SharedVariables.pick({ REDIS_URL: true }));
-  return finish(
-    reading,
-    valid && { login: findLogin(reading.env), redisUrl: reading.env.REDIS_URL ?? DEFAULT_REDIS_URL },
-  );
+  return finish(reading, readVariables(reading, schema), source);
 }
 
 function without(env: Record<string, string>, names: readonly string[]): Record<string, string> {
@@ -231,14 +222,18 @@ export function loadStartConfig(env: Environment = process.env): StartConfig {
 /** The parts of the configuration that could be read, and what is wrong. */
 export interface PartialConfig {
   shared: SharedConfig | undefined;
-  slack: BotConfig['slack'] | undefined;
+  /** `off`: neither token is set. */
+  slack: BotConfig['slack'] | 'off' | undefined;
   worker: WorkerPart | undefined;
   faults: readonly ValidationError[];
 }
 
 /** Reads what `keybuzz start` reads, but returns the faults instead of throwing: `doctor` goes on with the rest. */
 export function loadPartialConfig(env: Environment = process.env): PartialConfig {
-  return readAll(startReading(env));
+  const reading = startReading(env);
+  const config = readAll(reading);
+  if (SLACK_TOKENS.some((name) => name in reading.env)) return config;
+  return { ...config, slack: 'off', faults: config.faults.filter(({ where }) => !SLACK_TOKENS.includes(where)) };
 }
 
 function readAll(reading: Reading): PartialConfig {

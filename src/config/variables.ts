@@ -76,23 +76,22 @@ const timeOfDay = z
   })
   .refine((time) => time === undefined || isZone(time.zone), 'has an unknown time zone');
 
-export const DEFAULT_REDIS_URL = 'redis://127.0.0.1:6379/0';
+export const DEFAULT_IMPORT = '/opt/keybuzz-installer/credentials';
+
+export const CHANNEL_ID = /^[CG][A-Z0-9]{2,20}$/;
 
 export const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent'] as const;
 
 /** Variables that every process reads. */
 export const SharedVariables = z.object({
-  REDIS_URL: redisUrl.prefault(DEFAULT_REDIS_URL),
+  REDIS_URL: redisUrl.prefault('redis://127.0.0.1:6379/0'),
   KEYBUZZ_REDIS_PREFIX: z
     .string()
     .regex(/^[A-Za-z0-9_-]{1,40}$/, 'is not a word of at most 40 letters, digits, - and _')
     .default('keybuzz'),
   KEYBUZZ_INVENTORY: shippedFile('servers.tsv'),
   KEYBUZZ_POLICY: shippedFile('policy.yaml'),
-  KEYBUZZ_OPS_CHANNEL: z
-    .string()
-    .regex(/^[CG][A-Z0-9]{2,20}$/, 'is not a channel ID')
-    .optional(),
+  KEYBUZZ_OPS_CHANNEL: z.string().regex(CHANNEL_ID, 'is not a channel ID').optional(),
   KEYBUZZ_SSH_PORT: integer(1, 65_535).prefault('22'),
   KEYBUZZ_LEASE_MS: integer(100, 600_000).prefault('15000'),
   KEYBUZZ_SWEEP_MS: integer(50, 600_000).prefault('5000'),
@@ -123,7 +122,7 @@ export const WorkerVariables = z.object({
   KEYBUZZ_SSH_KEY: path.optional(),
   SSH_AUTH_SOCK: path.optional(),
   KEYBUZZ_CREDENTIALS: path.prefault('/opt/keybuzz/credentials'),
-  KEYBUZZ_IMPORT: path.prefault('/opt/keybuzz-installer/credentials'),
+  KEYBUZZ_IMPORT: path.prefault(DEFAULT_IMPORT),
   KEYBUZZ_UNREACHABLE_MS: integer(1_000, 3_600_000).prefault('120000'),
   KEYBUZZ_MONITOR: monitored.prefault('all'),
   KEYBUZZ_MONITOR_MS: integer(500, 3_600_000).prefault('30000'),
@@ -138,7 +137,7 @@ export const VARIABLE_FIXES: Record<string, string> = {
   KEYBUZZ_REDIS_PREFIX: 'Use a word such as keybuzz.',
   KEYBUZZ_INVENTORY: 'Set it to the path of a valid servers.tsv.',
   KEYBUZZ_POLICY: 'Set it to the path of policy.yaml.',
-  KEYBUZZ_OPS_CHANNEL: "Copy the channel's ID from its details in Slack, such as C0123456789.",
+  KEYBUZZ_OPS_CHANNEL: 'Use its ID, such as C0123456789. `keybuzz setup` looks it up for you.',
   KEYBUZZ_LEASE_MS: 'Use milliseconds, such as 15000.',
   KEYBUZZ_SWEEP_MS: 'Use milliseconds, such as 5000.',
   KEYBUZZ_HTTP: 'Use 127.0.0.1:9600, or leave it out to turn off the health endpoints.',

@@ -17,11 +17,11 @@ import { findServer, previewPower, applyPower, type Boot, type PowerPrecondition
 import { findObstacles, reconcile } from './reconcile.ts';
 import { resolve } from './resolve-ids.ts';
 import type { CloudCheck } from './server-checks.ts';
+import type { ServerAnswer } from './schemas.ts';
 
 /** One Hetzner project. Every method throws HetznerError, or the signal's reason when that aborts. */
 export interface Hetzner {
-  /** A read that shows whether the token works. */
-  countServers(): Promise<number>;
+  listServers(): Promise<ServerAnswer[]>;
   ask(desired: DesiredCloud, signal: AbortSignal): Promise<CloudCheck[]>;
   /** What was done to servers and firewalls since an earlier snapshot. */
   readActivity(before: Snapshot | undefined, signal: AbortSignal): Promise<Activity>;
@@ -123,7 +123,7 @@ export function openHetzner(settings: HetznerSettings): Hetzner {
     }
   }
   return {
-    countServers: async () => (await withApi(new AbortController().signal, readProject)).servers.length,
+    listServers: async () => (await withApi(new AbortController().signal, readProject)).servers,
     ask: (desired, signal) =>
       withApi(signal, async (api) => {
         const [project, records] = await Promise.all([readProject(api), readRecordActions(api, desired)]);

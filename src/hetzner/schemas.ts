@@ -85,6 +85,7 @@ export const ServerAnswer = z.object({
   id,
   name: z.string(),
   status: z.string(),
+  labels: z.record(z.string(), z.string()).optional().catch(undefined),
   protection: z.object({ delete: z.boolean(), rebuild: z.boolean() }).catch({ delete: false, rebuild: false }),
   private_net: readable(z.object({ network: id, ip: z.string(), alias_ips: readable(z.string()) })),
 });

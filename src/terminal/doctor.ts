@@ -24,8 +24,8 @@ export interface Diagnosis {
 const isOpen = ({ answer }: Finding): boolean => answer === 'fail' || answer === 'unknown';
 
 /** The next step is the first fix, so findings come in the order in which to fix them. */
-export function buildDiagnosis(checks: readonly Finding[]): Diagnosis {
-  const next = checks.filter(isOpen).find(({ fix }) => fix !== '')?.fix ?? 'keybuzz status';
+export function buildDiagnosis(checks: readonly Finding[], otherwise = 'keybuzz status'): Diagnosis {
+  const next = checks.filter(isOpen).find(({ fix }) => fix !== '')?.fix ?? otherwise;
   return { kind: 'doctor', checks, next };
 }
 
@@ -51,4 +51,19 @@ export function doctorMessage({ checks, next }: Diagnosis): Message {
       { kind: 'lines', lines: [[`Next: ${next}`]] },
     ],
   };
+}
+
+/** One finding, as `setup` shows it after a step. */
+export function findingMessage({ check, answer, text, fix }: Finding): Message {
+  const [first, ...more] = `${text} ${fix}`.trim().split('\n');
+  return { mark: ANSWER_MARKS[answer], title: [`${check}: ${first}`], lines: more.map((line) => [line]) };
+}
+
+/** The last lines of `setup`. */
+export function setupMessage(diagnosis: Diagnosis, changes: readonly string[]): Message {
+  const verdict = doctorMessage(diagnosis);
+  const isRunning = diagnosis.checks.some(({ check, answer }) => check === 'services' && answer === 'pass');
+  const title = [...verdict.title, isRunning && diagnosis.checks.some(isOpen) ? '. KeyBuzz runs anyway' : ''];
+  const unchanged = changes.length === 0 ? [['Nothing was changed.']] : [];
+  return { ...verdict, title, lines: [...unchanged, [`Next: ${diagnosis.next}`]], parts: [] };
 }

@@ -8,7 +8,12 @@ export interface JsonReply {
   format: 1;
   /** The exit code, for scripts that lose it in a pipe. */
   exit: number;
-  reply: Reply | Diagnosis | { kind: 'recovery'; lines: string[] };
+  reply:
+    | Reply
+    | Diagnosis
+    | (Omit<Diagnosis, 'kind'> & { kind: 'setup'; changes: string[] })
+    | { kind: 'people'; changes: string[] }
+    | { kind: 'recovery'; lines: string[] };
 }
 
 /** The same for a command that was refused or failed before it had an answer. */

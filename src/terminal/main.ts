@@ -55,7 +55,7 @@ function runToFollow(reply: Reply): Followed | undefined {
 }
 
 const NO_WORKER = `No worker is running, so this has to wait.
-Start one: systemctl start keybuzz (without systemd: keybuzz worker)
+Start one: systemctl start keybuzz-worker (without systemd: keybuzz worker)
 `;
 
 /** Carries out the command, and warns if a run can't continue. */

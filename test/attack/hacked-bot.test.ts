@@ -1,11 +1,9 @@
 import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { Redis } from 'ioredis';
 import { toBotUrl } from '../../sandbox/redis.ts';
 import type { SlackCaller } from '../../src/commands/remote.ts';
 import type { RunState } from '../../src/jobs/index.ts';
-import { listBotRules } from '../../src/jobs/store/bot-user.ts';
 import { createKeys } from '../../src/jobs/store/keys.ts';
 import { until } from '../fleet/host/process.ts';
 import { asSlackUser, openSite, POLICY, TOTP_KEY, type Site } from './site.ts';
@@ -40,11 +38,6 @@ describe('a hacked bot', () => {
       () => true,
       (error: unknown) => !/NOPERM|can't access|can't run|No permissions/.test(String(error)),
     );
-
-  it('has the Redis user that the docs set up', () => {
-    const docs = readFileSync(join(import.meta.dirname, '../../docs/first-day.md'), 'utf8');
-    expect(docs.replaceAll('\\\n', '')).toContain(`><bot password> ${listBotRules('keybuzz').join(' ')}\n`);
-  });
 
   it('can write no key but those of alerts, messages and its commands, directly or by a detour', async () => {
     const named = Object.entries(keys as unknown as Record<string, string | ((...parts: string[]) => string)>);

@@ -16,6 +16,7 @@ export const IN_CI: readonly string[] = [
   'k3s/fake-k3s',
   'faults/fixed',
   'backup/recovery',
+  'package/first-day',
   'base/base',
   'running/services',
   'update/host',

@@ -16,6 +16,7 @@ const SCRIPTS_MAX = 25;
  */
 const TREE: readonly string[] = [
   'cli',
+  'setup',
   'bot',
   'bot/watchdog',
   'bot/listeners',

@@ -41,7 +41,7 @@ export const KUBERNETES: CondaPackages = {
   ],
 };
 
-/** The version of the Dockerfile. */
+/** The version of the Dockerfile and of the package. */
 export const NODE: CondaPackages = { name: 'node', pins: ['nodejs=24.16.0'] };
 
 /** Older versions can't replace a delayed message. */
@@ -50,7 +50,7 @@ export const NTFY: CondaPackages = { name: 'ntfy', pins: ['ntfy=2.21.0'] };
 export const RUFF: CondaPackages = { name: 'ruff', pins: ['ruff=0.16.9'] };
 
 /** Everything that tests on booted hosts use. */
-const FOR_FLEET: readonly CondaPackages[] = [MINIO, KUBERNETES, OLD_POSTGRESQL];
+const FOR_FLEET: readonly CondaPackages[] = [MINIO, KUBERNETES, OLD_POSTGRESQL, NODE];
 
 const CACHE = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'keybuzz-tests');
 const computeSha256 = (data: string | Buffer) => createHash('sha256').update(data).digest('hex');

@@ -9,7 +9,7 @@ import { startFleet, type Fleet } from '../../sandbox/fleet/index.ts';
 import { startHetznerSandbox, type HetznerSandbox } from '../../sandbox/hetzner/index.ts';
 import { freePort } from '../../sandbox/redis.ts';
 import { generateSshKey } from '../../sandbox/ssh-key.ts';
-import { diagnose } from '../../src/cli/doctor.ts';
+import { diagnose } from '../../src/setup/doctor.ts';
 import { loadPartialConfig } from '../../src/config/index.ts';
 import { formatInventory } from '../../src/inventory/servers.ts';
 import { doctorMessage, exitCodeOfDiagnosis, type Diagnosis } from '../../src/terminal/doctor.ts';

@@ -60,6 +60,17 @@ const inChannel = (message: Message): boolean =>
   message.thread_ts === undefined || message.thread_ts === message.ts || message.reply_broadcast === true;
 
 export const conversationMethods: Record<string, Method> = {
+  'users.conversations': method({
+    token: 'bot',
+    scope: 'channels:read',
+    tier: 3,
+    params: z.object({ types: z.literal('public_channel,private_channel'), limit: count }),
+    run: (_params, world) => ({
+      channels: [...world.channels.values()]
+        .filter(({ is_im, members }) => !is_im && members.includes(world.app.botUserId))
+        .map((channel) => wireChannel(world, channel)),
+    }),
+  }),
   'conversations.info': method({
     token: 'bot',
     scope: 'channels:read',

@@ -2,6 +2,7 @@ import type { WebClient } from '@slack/web-api';
 import { pino } from 'pino';
 import type { BotConfig } from '../../config/index.ts';
 import { ConfigError } from '../../core/errors.ts';
+import type { Secret } from '../../core/secret.ts';
 import { boltLogger, createClients } from './clients.ts';
 import { classifySlackError, slackError } from './slack-errors.ts';
 import { connectionError } from './socket-mode.ts';
@@ -91,16 +92,34 @@ export async function checkSlack(client: WebClient, opsChannel: string | undefin
   });
 }
 
-/** Like `checkSlack`, and tries the app token too. It opens no socket, which would take commands from a running bot. */
-export async function checkSlackSetup(
-  { botToken, appToken, apiUrl }: BotConfig['slack'],
-  opsChannel: string | undefined,
-): Promise<void> {
-  const parts = { apiUrl, logger: boltLogger(pino({ level: 'silent' })) };
-  await checkSlack(createClients({ ...parts, token: botToken }).interactive, opsChannel);
+type BotAccess = Pick<BotConfig['slack'], 'botToken' | 'apiUrl'>;
+
+function openClient(token: Secret, apiUrl: string): WebClient {
+  return createClients({ token, apiUrl, logger: boltLogger(pino({ level: 'silent' })) }).interactive;
+}
+
+/** `checkSlack` for a process other than the bot. */
+export async function checkBotToken({ botToken, apiUrl }: BotAccess, opsChannel: string | undefined): Promise<void> {
+  await checkSlack(openClient(botToken, apiUrl), opsChannel);
+}
+
+/** Throws KeybuzzError unless the token works. It opens no socket, which would take commands from a running bot. */
+export async function checkAppToken({ appToken, apiUrl }: Omit<BotConfig['slack'], 'botToken'>): Promise<void> {
   try {
-    await createClients({ ...parts, token: appToken }).interactive.apps.connections.open();
+    await openClient(appToken, apiUrl).apps.connections.open();
   } catch (error) {
     throw connectionError(error);
   }
+}
+
+/** The ID of `ops` or `#ops`. Throws ConfigError unless the bot is in that channel, ExternalError when Slack fails. */
+export async function findChannelId({ botToken, apiUrl }: BotAccess, written: string): Promise<string> {
+  const name = written.replace(/^#/, '').toLowerCase();
+  const { channels = [] } = await openClient(botToken, apiUrl)
+    .users.conversations({ types: 'public_channel,private_channel', limit: 999 })
+    .catch((error: unknown) => Promise.reject(slackError('list its channels', error)));
+  const id = channels.find((channel) => channel.name === name)?.id;
+  if (id !== undefined) return id;
+  const fix = 'Type `/invite @KeyBuzz` there, then try again.';
+  throw new ConfigError(`KeyBuzz is not in #${name}.`, { code: 'KEYBUZZ_SLACK_SETUP', fix });
 }

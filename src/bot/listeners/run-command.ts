@@ -81,7 +81,9 @@ function reportWait(parts: InteractionParts, interaction: Interaction): void {
   const message = slackMessage({
     mark: 'waiting',
     title: ['No worker is responding'],
-    lines: [quoted(`Your command waits for ${WAIT_MINUTES} min. Check \`systemctl status keybuzz\` on its host.`)],
+    lines: [
+      quoted(`Your command waits for ${WAIT_MINUTES} min. Check \`systemctl status keybuzz-worker\` on its host.`),
+    ],
   });
   respond(parts, interaction, message).catch((err: unknown) => parts.logger.warn({ err }, "can't reply to the person"));
 }

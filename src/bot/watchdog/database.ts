@@ -19,7 +19,7 @@ function outageMessage(error: unknown): Message {
   const advice =
     error instanceof RedisReplyError
       ? `${error.message} ${error.fix}`
-      : 'On its host, check `df -h` and `systemctl status redis-server`.';
+      : 'On its host, check `df -h` and `systemctl status keybuzz-redis`.';
   return {
     mark: 'down',
     title: [bold("KeyBuzz's database is down")],

@@ -1,6 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { link, mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { IMPORT_COPY } from '../../config/installation.ts';
 import { ConfigError, explainError } from '../../core/errors.ts';
 import { visibleText, unquote } from '../../core/visible-text.ts';
 import { Secret } from '../../core/secret.ts';
@@ -158,6 +159,12 @@ function findSource(directory: string | undefined, { importedFrom }: CredentialS
   return { file: join(directory, file), variable };
 }
 
+/** The originals stay where `setup` found them. */
+async function removeCopies(specs: readonly CredentialSpec[]): Promise<void> {
+  const files = specs.flatMap((spec) => findSource(IMPORT_COPY, spec)?.file ?? []);
+  await Promise.all(files.map((file) => rm(file, { force: true })));
+}
+
 /** Reads a variable of a shell script. Throws ConfigError with the line of a value that can't be read. */
 async function readImported(directory: string | undefined, spec: CredentialSpec): Promise<Secret | undefined> {
   const source = findSource(directory, spec);
@@ -281,6 +288,7 @@ export function openCredentials(directory: string, importDirectory?: string): Cr
       if (!(await write(locateFile(owner), text, file === undefined))) return save(module, specs, fallback);
       for (const { name } of added) generated.delete(`${owner} ${name}`);
     }
+    if (fallback === 'imported' && importDirectory === IMPORT_COPY) await removeCopies(specs);
     return load(module, specs);
   };
 

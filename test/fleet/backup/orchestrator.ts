@@ -4,9 +4,7 @@ import type { RunState } from '../../../src/jobs/index.ts';
 import { approveCommand } from '../../../src/presenters/run/plan.ts';
 import { newestOfRun } from '../../../src/presenters/run/results.ts';
 import { openFleet, type Fleet } from '../host/fleet.ts';
-import { initPid } from '../host/host.ts';
-import { must } from '../host/process.ts';
-import { fleetSettings } from '../host/settings.ts';
+import { APT_INSTALL, deliverPackage, FOUND_INVENTORY, prepareBastion, write } from '../package/bastion.ts';
 import { describeRun, onlySources, sh, STORE, SUCCEEDED } from './backups.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
@@ -17,9 +15,7 @@ export const FAR_STORE = 'vault-01';
 const FAR_PASSWORD = 'canary/Off@Site%Password';
 export const FAR_LOGIN = `OFF_SITE_USER=far\nOFF_SITE_PASSWORD='${FAR_PASSWORD}'`;
 
-export const TOTP_KEY = 'canary-totp-key-'.repeat(2);
-
-const INSTALL = 'apt-get -qq update && DEBIAN_FRONTEND=noninteractive apt-get -qqy --no-install-recommends install';
+const INSTALL = `apt-get -qq update && ${APT_INSTALL}`;
 
 /** So that a test does the same at any time of day. */
 const HOLD_TIMERS = `mkdir -p /etc/systemd/system/keybuzz-backup@.timer.d
@@ -27,16 +23,6 @@ printf '[Timer]\\nOnCalendar=\\nOnCalendar=2099-01-01\\n' >/etc/systemd/system/k
 
 const NEW_HOST_KEY = `cd /etc/ssh; rm ssh_host_ed25519_key
 ssh-keygen -q -t ed25519 -N '' -f ssh_host_ed25519_key; systemctl try-restart ssh`;
-
-/** What `git clone` and `npm ci` leave that the program needs. */
-const PROGRAM = [
-  'dist',
-  'src',
-  'inventory',
-  'package.json',
-  'manifest.json',
-  ...['ssh2', 'asn1', 'bcrypt-pbkdf', 'safer-buffer', 'tweetnacl'].map((name) => `node_modules/${name}`),
-];
 
 export const START_FAR_STORE = `${INSTALL} restic-rest-server
 mkdir /srv/far
@@ -48,47 +34,32 @@ function readBlock(page: string, text: string): string {
   const blocks = readFileSync(join(ROOT, 'docs', page), 'utf8').matchAll(/^```\w*\n(.*?)^```/gms);
   const block = [...blocks].find(([, code]) => code?.includes(text))?.[1];
   if (block === undefined) throw new Error(`No code in ${page} has ${text}.`);
-  return block.replaceAll('apt install', INSTALL).replace(/^.*(?:git clone|npm ci).*\n/gm, '');
+  return block.replaceAll('apt install', INSTALL);
 }
 
-const write = (path: string, text: string) => `cat >${path} <<'END'\n${text.trimEnd()}\nEND`;
-const firstDay = (text: string) => readBlock('first-day.md', text);
-
-/** Slack is out of reach, so only the terminal works. One-time codes are off. */
-function configure({ sshKeyFile, knownHostsFile }: Fleet, platform: string): string {
-  const fillIn = (text: string) =>
-    firstDay(text)
-      .replace('<password>', 'old')
-      .replace('<bot password>', 'bot-password')
-      .replace(/<ID.*/, 'C0OPS')
-      .replace(/<output.*/, TOTP_KEY)
-      .replace(/^HCLOUD.*/m, 'KEYBUZZ_MONITOR=off')
-      .replaceAll('…', 'none');
+/** Slack is out of reach, so the bot only waits for it. One-time codes and the monitor are off. */
+function install(fleet: Fleet, platform: string): string {
+  const hosts = fleet.hosts.map(({ name }) => name);
   return [
-    fillIn('requirepass'),
-    'useradd --system --create-home keybuzz',
-    'mkdir -p -m 700 /etc/keybuzz/{credentials,import,ssh} && cd /etc/keybuzz && cp -r /opt/keybuzz-bot/inventory .',
-    write('id_ed25519', readFileSync(sshKeyFile, 'utf8')),
-    write('ssh/known_hosts', readFileSync(knownHostsFile, 'utf8')),
-    write('inventory/policy.yaml', firstDay('self: confirm').replace(/^totp:/m, '#$&')),
-    write('inventory/platform.yaml', platform),
-    write('keybuzz.env', fillIn('KEYBUZZ_TOTP_KEY=')),
-    write('bot.env', fillIn('SLACK_BOT_TOKEN=')),
-    write('credentials/backup.env', FAR_LOGIN),
-    'chmod 600 credentials/backup.env',
-    write('/etc/systemd/system/keybuzz.service', firstDay('cli.js worker')),
-    write('/etc/systemd/system/keybuzz-bot.service', firstDay('cli.js bot')),
-    write('/usr/local/bin/keybuzz', firstDay('#!/bin/sh')),
-    firstDay('chmod 755'),
+    prepareBastion(fleet, hosts),
+    write(FOUND_INVENTORY, readFileSync(join(ROOT, 'inventory/servers.tsv'), 'utf8')),
+    write(join(FOUND_INVENTORY, '../platform.yaml'), platform),
+    `${APT_INSTALL} /srv/keybuzz_*.deb`,
+    // It fails for the hosts that aren't booted.
+    'SUDO_USER=olga keybuzz setup --yes --no-slack || systemctl is-active keybuzz-worker',
+    'cd /etc/keybuzz',
+    "sed -i 's/^totp:/#&/' inventory/policy.yaml",
+    'echo KEYBUZZ_MONITOR=off >>worker.env',
+    "printf 'SLACK_BOT_TOKEN=xoxb-none\\nSLACK_APP_TOKEN=xapp-none\\nKEYBUZZ_OPS_CHANNEL=C0OPS\\n' >>bot.env",
+    write('credentials/backup.env', FAR_LOGIN, '600'),
+    'chown keybuzz: credentials/backup.env',
+    'systemctl restart keybuzz-worker; systemctl enable --now keybuzz-bot',
   ].join('\n');
 }
 
 async function prepareHosts(fleet: Fleet): Promise<void> {
   for (const host of [ORCHESTRATOR, STORE]) await sh({ fleet }, host, HOLD_TIMERS);
-  const root = `/proc/${initPid(fleetSettings(), ORCHESTRATOR)}/root`;
-  await must(['install', process.execPath, `${root}/usr/local/bin/node`]);
-  await must(['mkdir', `${root}/opt/keybuzz-bot`]);
-  await must(['env', '-C', ROOT, 'cp', '-rL', '--parents', ...PROGRAM, `${root}/opt/keybuzz-bot`]);
+  await deliverPackage();
 }
 
 /** A fleet in which KeyBuzz itself runs on install-01, installed as the docs say. */
@@ -96,19 +67,22 @@ export interface Orchestrated {
   fleet: Fleet;
   /** Runs bash on install-01 as root. Returns its output and errors, however it ends. */
   asRoot(script: string, input?: string): Promise<string>;
-  /** Types a command as Olga, and approves it. Returns `describeRun`, or the error. */
+  /** Types a command as Olga, and approves it. Returns its run, or the error. */
+  run(text: string): Promise<RunState | string>;
+  /** The same, with `describeRun`. */
   type(text: string): Promise<string>;
   /** The same for a command that must end well, with no failed result. */
   succeed(text: string): Promise<void>;
   /** The checks of `status backup` that don't pass: `fail key: …`. */
   listProblems(): Promise<string>;
-  /** Gives these hosts an empty disk and a new SSH key. */
+  /** Gives these hosts an empty disk and a new host key, and lets KeyBuzz's key log in. */
   wipe(hosts: string[]): Promise<void>;
   /** Brings KeyBuzz back on an empty install-01, with the commands of docs/backups.md. Returns their output. */
   recover(sheet: string): Promise<string>;
 }
 
-function operate(fleet: Fleet): Orchestrated {
+/** For a fleet whose install-01 has KeyBuzz, or is about to get it. */
+export function operate(fleet: Fleet): Orchestrated {
   async function asRoot(script: string, input = ''): Promise<string> {
     return (await fleet.exec(ORCHESTRATOR, `set -e; { ${script}\n} 2>&1 <<'INPUT'\n${input}\nINPUT`)).stdout.trim();
   }
@@ -124,6 +98,7 @@ function operate(fleet: Fleet): Orchestrated {
   return {
     fleet,
     asRoot,
+    run,
     type,
     async succeed(text) {
       const result = await type(text);
@@ -136,12 +111,14 @@ function operate(fleet: Fleet): Orchestrated {
       return problems.map(({ answer, check, text }) => `${answer} ${check}: ${text}`).join('\n');
     },
     async wipe(hosts) {
-      await Promise.all(hosts.map((host) => fleet.reset(host).then(() => sh({ fleet }, host, NEW_HOST_KEY))));
+      const key = await asRoot('cat /etc/keybuzz/id_ed25519.pub');
+      const script = `${NEW_HOST_KEY}\necho '${key}' >>/root/.ssh/authorized_keys`;
+      await Promise.all(hosts.map((host) => fleet.reset(host).then(() => sh({ fleet }, host, script))));
     },
     async recover(sheet) {
       await prepareHosts(fleet);
       const script = readBlock('backups.md', 'restore keybuzz').replace(/restore keybuzz$/m, '$& <&3');
-      return asRoot(`exec 3<&0 </dev/null\n${script}`, sheet);
+      return asRoot(`cd /srv; exec 3<&0 </dev/null\n${script}`, sheet);
     },
   };
 }
@@ -151,9 +128,6 @@ export async function openOrchestrated(hosts: string[], sources: string[], setti
   const fleet = await openFleet({ hosts: [...new Set([ORCHESTRATOR, STORE, FAR_STORE, ...hosts])], isFresh: true });
   const platform = `${onlySources('keybuzz', ...sources)}  offSite: rest:http://10.0.0.150:8100/copy\n${settings}`;
   await prepareHosts(fleet);
-  await Promise.all([
-    sh({ fleet }, FAR_STORE, START_FAR_STORE),
-    sh({ fleet }, ORCHESTRATOR, configure(fleet, platform)),
-  ]);
+  await Promise.all([sh({ fleet }, FAR_STORE, START_FAR_STORE), sh({ fleet }, ORCHESTRATOR, install(fleet, platform))]);
   return operate(fleet);
 }

@@ -5,8 +5,11 @@ import { describeBotIsolation, readIsolation } from '../platform/bot-isolation.t
 import { sh, STORE, VOLUME } from './backups.ts';
 import { FAR_STORE, openOrchestrated, ORCHESTRATOR, type Orchestrated } from './orchestrator.ts';
 
-const LIST_FILES = `find /etc/keybuzz /usr/local/bin/keybuzz -type f ! -name keybuzz.env \
+const LIST_FILES = `find /etc/keybuzz -type f ! -name keybuzz.env ! -name bot.env \
   -exec stat -c '%n %a %U' {} + -exec sha256sum {} + | sort`;
+
+const REDIS_PASSWORD = `$(sed -n 's|^REDIS_URL=redis://:\\(.*\\)@.*|\\1|p' /etc/keybuzz/keybuzz.env)`;
+const redis = `REDISCLI_AUTH=${REDIS_PASSWORD} redis-cli -p 6390`;
 
 /** Flips a byte in the largest pack of a repository; the second time, back. */
 const flipByte = (repository: string) => `python3 - "$(ls -S ${repository}/data/*/* | head -1)" <<'END'
@@ -69,7 +72,6 @@ describe('the backups of KeyBuzz and the off-site copy', () => {
   });
 
   itLong("fail the restore test if a run's log is missing", async () => {
-    const redis = 'REDISCLI_AUTH=old redis-cli';
     const log = `{keybuzz}:run:${await real.asRoot(`${redis} zrange '{keybuzz}:runs' 0 0`)}:log`;
     await real.asRoot(
       `${redis} rename ${log} hidden; systemctl start keybuzz-backup@keybuzz; ${redis} rename hidden ${log}`,
@@ -78,18 +80,19 @@ describe('the backups of KeyBuzz and the off-site copy', () => {
   });
 
   itLong("don't silently miss credentials in another directory", async () => {
-    await real.asRoot('echo KEYBUZZ_CREDENTIALS=/opt/credentials >>/etc/keybuzz/keybuzz.env');
+    await real.asRoot('echo KEYBUZZ_CREDENTIALS=/opt/credentials >>/etc/keybuzz/worker.env');
     expect(await real.type('backup keybuzz')).toContain('KEYBUZZ_CREDENTIALS is not in /etc/keybuzz');
-    await real.asRoot("sed -i '$d' /etc/keybuzz/keybuzz.env");
+    await real.asRoot("sed -i '$d' /etc/keybuzz/worker.env");
   });
 
   itLong('find their Redis through Sentinel', async () => {
-    await real.asRoot(`printf 'sentinel monitor own 127.0.0.1 6379 1\\nrequirepass old\\n' >/tmp/sentinel.conf
+    await real.asRoot(`printf 'sentinel monitor own 127.0.0.1 6390 1\\nrequirepass %s\\n' ${REDIS_PASSWORD} >/tmp/sentinel.conf
+echo sentinel auth-pass own ${REDIS_PASSWORD} >>/tmp/sentinel.conf
 systemd-run --unit sentinel -p Type=notify redis-server /tmp/sentinel.conf --sentinel --supervised systemd
-echo REDIS_URL=redis+sentinel://:old@127.0.0.1:1,127.0.0.1/own >/etc/keybuzz/secrets.env`);
+echo REDIS_URL=redis+sentinel://:${REDIS_PASSWORD}@127.0.0.1:1,127.0.0.1/own >>/etc/keybuzz/worker.env`);
     await real.succeed('backup keybuzz');
     await real.succeed('validate backup keybuzz');
-    await real.asRoot('rm /etc/keybuzz/secrets.env; systemctl stop sentinel');
+    await real.asRoot("sed -i '$d' /etc/keybuzz/worker.env; systemctl stop sentinel");
   });
 
   itLong('put no empty repository in place of one that has vanished', async () => {
@@ -137,11 +140,11 @@ describe('after a loss', () => {
 
   itLong('KeyBuzz comes back from the backup host, but never over a running one or its data', async () => {
     expect(await real.asRoot('keybuzz restore keybuzz', sheet)).toContain('KeyBuzz is running');
-    expect(await real.asRoot('systemctl stop keybuzz keybuzz-bot; keybuzz restore keybuzz', sheet)).toContain(
+    expect(await real.asRoot('systemctl stop keybuzz-worker keybuzz-bot; keybuzz restore keybuzz', sheet)).toContain(
       'is not empty',
     );
     await real.asRoot("sed -i '/^REDIS_URL/s|/0|/1|' /etc/keybuzz/keybuzz.env");
-    expect(await real.asRoot('keybuzz restore keybuzz; systemctl start keybuzz', sheet)).toMatch(
+    expect(await real.asRoot('keybuzz restore keybuzz; systemctl start keybuzz-worker', sheet)).toMatch(
       /from the backup host\nRestored KeyBuzz.*Kept: \/etc\/keybuzz.before-restore-/s,
     );
     await real.type('unfreeze');
@@ -163,10 +166,9 @@ describe('after a loss', () => {
   });
 
   itLong("nor does the backup of KeyBuzz's emptied Redis", async () => {
-    const flush =
-      'systemctl stop keybuzz keybuzz-bot; REDISCLI_AUTH=$(grep ^requirepass /etc/redis/redis.conf | cut -d" " -f2) redis-cli flushall';
+    const flush = `systemctl stop keybuzz-worker keybuzz-bot; ${redis} flushall`;
     await real.asRoot('touch /etc/keybuzz/newest; systemctl start keybuzz-backup@keybuzz');
-    await real.asRoot(`${flush}; systemctl start keybuzz-backup@keybuzz; systemctl start keybuzz`);
+    await real.asRoot(`${flush}; systemctl start keybuzz-backup@keybuzz; systemctl start keybuzz-worker`);
     await until('the alert', 60_000, async () => (await real.type('alerts')).includes('database-1') || undefined);
     await real.type('unfreeze');
     await real.succeed('backup keybuzz');
@@ -175,7 +177,7 @@ describe('after a loss', () => {
     await sh(real, STORE, `mv ${VOLUME}/pushed/keybuzz /root`);
     const [, at] =
       /was emptied.*?Use `(.*?)`/s.exec(await real.asRoot(`${flush}; keybuzz restore keybuzz`, sheet)) ?? [];
-    expect(await real.asRoot(`keybuzz restore keybuzz ${at}; systemctl start keybuzz`, sheet)).toContain(
+    expect(await real.asRoot(`keybuzz restore keybuzz ${at}; systemctl start keybuzz-worker`, sheet)).toContain(
       'off-site copy\nRestored',
     );
     await sh(real, ORCHESTRATOR, 'rm /etc/keybuzz/newest');
@@ -186,7 +188,9 @@ describe('after a loss', () => {
   });
 
   itLong('a deploy fills a new off-site store at once, and asks for the new sheet', async () => {
-    await real.asRoot("sed -i 's|/copy$|/second|' /etc/keybuzz/inventory/platform.yaml; systemctl restart keybuzz");
+    await real.asRoot(
+      "sed -i 's|/copy$|/second|' /etc/keybuzz/inventory/platform.yaml; systemctl restart keybuzz-worker",
+    );
     await real.succeed('deploy backup');
     await sh(real, FAR_STORE, 'ls /srv/far/second/snapshots/*');
     expect(await real.listProblems()).toMatch(/^fail key: .*$/);

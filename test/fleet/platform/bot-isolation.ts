@@ -1,15 +1,14 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { Diagnosis } from '../../../src/terminal/doctor.ts';
-import { TOTP_KEY, type Orchestrated } from '../backup/orchestrator.ts';
+import type { Orchestrated } from '../backup/orchestrator.ts';
 
 const POLICY = '/etc/keybuzz/inventory/policy.yaml';
 const TOKEN = 'canaryHetznerToken';
 
-/** The result of `doctor`'s check `isolation` with the policy of the docs: `pass: …`. */
+/** The result of `doctor`'s check `isolation` with the policy of `setup`: `pass: …`. */
 export async function readIsolation(real: Orchestrated): Promise<string> {
-  // Without the SSH key it doesn't wait for the hosts that aren't booted.
   const output = await real.asRoot(`sed -i 's/^#totp:/totp:/' ${POLICY}
-sed 's/runuser/env -u KEYBUZZ_SSH_KEY -u SLACK_BOT_TOKEN &/' /usr/local/bin/keybuzz | sh -s doctor --json || true
+keybuzz doctor --json || true
 sed -i 's/^totp:/#totp:/' ${POLICY}`);
   const found = (JSON.parse(output) as { reply: Diagnosis }).reply.checks.find(({ check }) => check === 'isolation');
   return `${found?.answer}: ${found?.text}`;
@@ -27,24 +26,25 @@ nsenter -t $pid -m -S $(stat -c %u /proc/$pid) -G $(stat -c %g /proc/$pid) env -
 
   describe('a hacked bot, installed as the docs say', () => {
     beforeAll(async () => {
-      await getReal().asRoot(`echo HCLOUD_TOKEN=${TOKEN} >>/etc/keybuzz/keybuzz.env; systemctl restart keybuzz`);
+      await getReal().asRoot(`echo HCLOUD_TOKEN=${TOKEN} >>/etc/keybuzz/worker.env; systemctl restart keybuzz-worker`);
       await getReal().type('services install-01');
     });
-    afterAll(() => getReal().asRoot("sed -i '$d' /etc/keybuzz/keybuzz.env; systemctl restart keybuzz"));
+    afterAll(() => getReal().asRoot("sed -i '$d' /etc/keybuzz/worker.env; systemctl restart keybuzz-worker"));
 
     it("finds none of the worker's secrets in any file or process", async () => {
-      const secrets = ['BEGIN OPENSSH PRIVATE KEY', TOKEN, TOTP_KEY, 'OFF_SITE_PASSWORD=', 'redis://:old@'];
+      const generated = (await getReal().asRoot("grep -oE '[0-9a-f]{64}' /etc/keybuzz/keybuzz.env")).split('\n');
+      const secrets = ['BEGIN OPENSSH PRIVATE KEY', TOKEN, 'OFF_SITE_PASSWORD=', ...generated];
       // Otherwise it would find its own command line.
       const patterns = secrets.map((secret) => secret.replace(/./, '[$&]'));
       const search = `grep -rahos -D skip -f - /etc /home /root /run /tmp /var/{log,tmp,lib/{redis,keybuzz*}} \
 /proc/[0-9]*/{environ,cmdline} <<<'${patterns.join('\n')}' | LC_ALL=C sort -u`;
-      expect((await runAs('keybuzz', search)).split('\n')).toEqual(secrets.toSorted());
+      expect((await runAs('keybuzz-worker', search)).split('\n')).toEqual(secrets.toSorted());
       expect(await runAs('keybuzz-bot', search)).toBe('');
     });
 
     it("can't write the policy, the inventory, the program or the units, nor signal the worker", async () => {
-      const worker = await getReal().asRoot('systemctl show --value -p MainPID keybuzz');
-      const script = `find /etc /opt /usr/local /var/lib /home ! -type l -writable 2>/dev/null
+      const worker = await getReal().asRoot('systemctl show --value -p MainPID keybuzz-worker');
+      const script = `find /etc /opt /usr /var/lib /home ! -type l -writable 2>/dev/null
 kill -0 ${worker} 2>&1 | grep -o 'not permitted'`;
       expect(await runAs('keybuzz-bot', script)).toBe('not permitted');
     });
@@ -53,13 +53,13 @@ kill -0 ${worker} 2>&1 | grep -o 'not permitted'`;
       await getReal().asRoot('systemd-run --unit terminal sleep 424242');
       for (const source of ['cat /proc/[0-9]*/cmdline', 'systemctl status terminal']) {
         const search = `${source} 2>/dev/null | grep -ao '[4]24242' | sort -u`;
-        expect([await runAs('keybuzz', search), await runAs('keybuzz-bot', search)]).toEqual(['424242', '']);
+        expect([await runAs('keybuzz-worker', search), await runAs('keybuzz-bot', search)]).toEqual(['424242', '']);
       }
       await getReal().asRoot('systemctl stop terminal');
     });
 
     it("can't write to Redis what runs rely on, with its password or without", async () => {
-      const script = `redis-cli --no-auth-warning -u "$REDIS_URL" set {keybuzz}:freeze 1; redis-cli set {keybuzz}:freeze 1`;
+      const script = `redis-cli --no-auth-warning -u "$REDIS_URL" set {keybuzz}:freeze 1; redis-cli -p 6390 set {keybuzz}:freeze 1`;
       expect(await runAs('keybuzz-bot', script)).toMatch(/^NOPERM .*\n+NOAUTH /);
     });
 

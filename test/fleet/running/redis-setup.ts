@@ -69,12 +69,12 @@ const ROUND_ROBIN = proxy(
 );
 
 /** Starts the nodes and their Sentinels. */
-export async function startServers(real: RunningFleet): Promise<void> {
+export async function startServers(real: Pick<RunningFleet, 'sh'>): Promise<void> {
   await Promise.all(Object.entries(SERVERS).map(([host, address]) => real.sh(host, server(address))));
 }
 
 /** Starts Redis as the running fleet does, with one of its two broken entries on each proxy. */
-export async function startRedis(real: RunningFleet): Promise<void> {
+export async function startRedis(real: Pick<RunningFleet, 'sh'>): Promise<void> {
   await startServers(real);
   await Promise.all([real.sh('haproxy-01', WATCHED), real.sh('haproxy-02', ROUND_ROBIN)]);
 }

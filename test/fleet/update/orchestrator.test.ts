@@ -34,9 +34,9 @@ it('updates the host that KeyBuzz runs on, and finishes the run after its own re
     expect(listMade(await update())).toContain(`host ${ORCHESTRATOR} rebooted`);
     expect(await ssh(BOOT_ID)).not.toBe(boot);
 
-    await offerUpdates(fleet, [ORCHESTRATOR], ['redis-server', 'libstdc++6']);
+    await offerUpdates(fleet, [ORCHESTRATOR], ['redis-server', 'libc6']);
     const run = await update();
-    expect(listMade(run)).toContain('service keybuzz.service restart');
+    expect(listMade(run)).toContain('service keybuzz-worker.service restart');
     expect(await listOldCode(fleet, ORCHESTRATOR)).toEqual([]);
     expect((await type(`update ${ORCHESTRATOR}`))?.ending?.reason).toBe('Nothing to change.');
   } finally {

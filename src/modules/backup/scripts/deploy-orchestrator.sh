@@ -8,7 +8,7 @@
 preflight() {
   local file
   require_host "$ADDRESS"
-  for file in /etc/keybuzz/keybuzz.env /opt/keybuzz-bot/dist/cli.js /usr/bin/redis-server; do
+  for file in /usr/bin/keybuzz /etc/keybuzz/keybuzz.env /etc/keybuzz/worker.env; do
     if [[ ! -f $file ]]; then
       refuse "KeyBuzz can't back itself up: $HOST has no $file." \
         "Install it as in docs/first-day.md, or add keybuzz to backup.exclude in platform.yaml."
@@ -20,8 +20,7 @@ main() {
   preflight
   ensure_packages restic
   deploy_program "$BACKUP_ADDRESS"
-  # An installation that runs `keybuzz start` keeps the worker's settings in secrets.env.
-  deploy_jobs EnvironmentFile=/etc/keybuzz/keybuzz.env EnvironmentFile=-/etc/keybuzz/secrets.env
+  deploy_jobs EnvironmentFile=/etc/keybuzz/keybuzz.env EnvironmentFile=/etc/keybuzz/worker.env
 }
 
 main "$@" </dev/null

@@ -1,4 +1,4 @@
-"""KeyBuzz's own state. Its jobs run on the orchestrator, with the environment of keybuzz.service.
+"""KeyBuzz's own state. Its jobs run on the orchestrator, with the environment of keybuzz-worker.service.
 
 src/cli/restore-self.ts restores it.
 """
@@ -20,12 +20,8 @@ from remote import REPOSITORIES, RemoteRepository
 from snapshots import find_predecessor
 from store import DAY, BackupError, count, is_running, quote, read_json, run, wait_for, write_json
 
-# As in docs/first-day.md.
 HOME = Path("/etc/keybuzz")
-FILES = (HOME, Path("/etc/systemd/system/keybuzz.service"), Path("/usr/local/bin/keybuzz"))
-# The bot may run on another machine.
-BOT_UNIT = Path("/etc/systemd/system/keybuzz-bot.service")
-PROGRAM = "/opt/keybuzz-bot/dist/cli.js"
+PROGRAM = "/usr/bin/keybuzz"
 
 PATH_VARIABLES = [f"KEYBUZZ_{name}" for name in ("INVENTORY", "POLICY", "KNOWN_HOSTS", "CREDENTIALS")]
 # Not set with an SSH agent.
@@ -89,7 +85,7 @@ def verify_logs(scratch, notes):
         "KEYBUZZ_POLICY": f"{scratch.work}/policy.yaml",
     }
     server = run("systemctl", "show", "--value", "-p", "MainPID", scratch.unit).strip()
-    command = ("nsenter", "--net", "--target", server, "node", PROGRAM, "audit", "verify", "--json")
+    command = ("nsenter", "--net", "--target", server, PROGRAM, "audit", "verify", "--json")
     done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
     document = json.loads(done.stdout) if done.stdout else {"error": {"message": done.stderr}}
     if "error" in document:
@@ -119,9 +115,8 @@ class OwnStateDriver(DumpDriver):
             if not Path(os.path.normpath(os.getenv(name, "/"))).is_relative_to(HOME):
                 raise BackupError(f"{name} is not in {HOME}, so a backup would miss it.", "Move it there.")
         notes = save_redis(directory / "dump.rdb")
-        files = [*FILES, BOT_UNIT] if BOT_UNIT.exists() else FILES
         # tar knows owners by their names.
-        run("tar", "-C", "/", "-chf", directory / "files.tar", *(path.relative_to("/") for path in files))
+        run("tar", "-C", "/", "-chf", directory / "files.tar", HOME.relative_to("/"))
         return {**notes, "inventory": os.environ["KEYBUZZ_INVENTORY"]}
 
     def check_copy(self, scratch, snapshot):

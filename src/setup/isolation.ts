@@ -3,12 +3,10 @@ import { dirname, join } from 'node:path';
 import { openConfiguredPolicy } from '../commands/open.ts';
 import { tryStat } from '../config/environment.ts';
 import type { SharedConfig } from '../config/index.ts';
+import { SETTINGS_FILES } from '../config/installation.ts';
 import { ExternalError } from '../core/errors.ts';
 import { hasOpenUser, listBots } from '../jobs/bot-access.ts';
 import { openRedis } from '../jobs/store/redis.ts';
-
-/** As in docs/first-day.md. */
-const WORKER_ENVIRONMENT = '/etc/keybuzz/keybuzz.env';
 
 async function findProcessGaps({ redis: endpoint, redisPrefix }: SharedConfig): Promise<string[]> {
   const redis = openRedis(endpoint);
@@ -40,10 +38,10 @@ function findFileGaps({ policyFile, inventory }: SharedConfig): string[] {
     const stat = tryStat(path);
     return stat !== undefined && (stat.uid !== 0 || (stat.mode & 0o022) !== 0);
   });
-  const { mode = 0 } = tryStat(WORKER_ENVIRONMENT) ?? {};
+  const readable = Object.values(SETTINGS_FILES).filter((file) => ((tryStat(file)?.mode ?? 0) & 0o004) !== 0);
   return [
     ...(writable.length === 0 ? [] : [`Not only root can write ${writable.join(', ')}.`]),
-    ...((mode & 0o004) === 0 ? [] : [`Everyone can read ${WORKER_ENVIRONMENT}.`]),
+    ...(readable.length === 0 ? [] : [`Everyone can read ${readable.join(', ')}.`]),
   ];
 }
 

@@ -1,29 +1,54 @@
 import { accessSync, constants, existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import PQueue from 'p-queue';
-import { checkSlackSetup } from '../bot/connection/self-check.ts';
+import { checkAppToken, checkBotToken } from '../bot/connection/self-check.ts';
 import { ALL } from '../commands/grammar/spec.ts';
 import { openConfiguredPolicy } from '../commands/open.ts';
 import { planEnroll } from '../commands/planning/plan.ts';
 import { approversOfPlan, gateFor } from '../commands/policy/rules.ts';
 import type { BotConfig, PartialConfig, SharedConfig, WorkerPart } from '../config/index.ts';
+import { isPackaged } from '../config/installation.ts';
 import { ConfigError, ExternalError, KeybuzzError, RedisReplyError } from '../core/errors.ts';
-import { createRedact } from '../core/secret.ts';
+import { createRedact, type Secret } from '../core/secret.ts';
 import { count, listNames } from '../core/text.ts';
 import { isLost, HetznerError, openHetzner } from '../hetzner/index.ts';
+import type { ServerAnswer } from '../hetzner/schemas.ts';
 import { getSshPort } from '../inventory/index.ts';
 import { openPagerState } from '../jobs/alerts/pager-state.ts';
 import { openCredentials } from '../jobs/steps/credentials.ts';
 import { HOSTS_AT_ONCE, getSshTarget } from '../jobs/steps/worker-context.ts';
 import { checkDurability, openRedis } from '../jobs/store/redis.ts';
 import { assembleScript, MODULES } from '../modules/index.ts';
-import { createSshPool, findKnownKeys, loadKnownHosts, readPrivateKey, runRead } from '../ssh/index.ts';
+import { isUnused } from '../modules/shared/roles.ts';
+import {
+  createSshPool,
+  findKnownKeys,
+  loadKnownHosts,
+  readPrivateKey,
+  runRead,
+  type KnownHosts,
+  type SshTarget,
+} from '../ssh/index.ts';
 import { buildDiagnosis, type Diagnosis, type Finding } from '../terminal/doctor.ts';
 import { findIsolationGaps } from './isolation.ts';
+import { readUnit, UNITS } from './units.ts';
 
 type Result = Omit<Finding, 'check'>;
 
 const result = (answer: Result['answer'], text: string, fix = ''): Result => ({ answer, text, fix });
+
+const RUN_SETUP = 'Run `sudo keybuzz setup`.';
+
+/** The units that the package has. */
+async function checkServices(slack: PartialConfig['slack']): Promise<Result> {
+  const units = slack === 'off' ? [UNITS.worker] : [UNITS.worker, UNITS.bot];
+  for (const unit of units) {
+    const { isActive, isEnabled } = await readUnit(unit);
+    if (!isActive) return result('fail', `${unit} is not running.`, RUN_SETUP);
+    if (!isEnabled) return result('fail', `${unit} won't start at boot.`, RUN_SETUP);
+  }
+  return result('pass', `Running: ${listNames(units)}`);
+}
 
 async function checkRedis(shared: SharedConfig): Promise<Result> {
   const redis = openRedis(shared.redis);
@@ -32,21 +57,28 @@ async function checkRedis(shared: SharedConfig): Promise<Result> {
     return result('pass', 'Reachable, saves every write');
   } catch (error) {
     if (!(error instanceof ExternalError) || error instanceof RedisReplyError) throw error;
-    return result('fail', "KeyBuzz's Redis is unreachable.", 'Start Redis, or correct REDIS_URL.');
+    return result(
+      'fail',
+      "KeyBuzz's Redis is unreachable.",
+      isPackaged() ? RUN_SETUP : 'Start Redis, or correct REDIS_URL.',
+    );
   } finally {
     redis.disconnect();
   }
 }
 
-async function checkSlack(slack: BotConfig['slack'], { opsChannel }: SharedConfig): Promise<Result> {
+async function checkSlack(slack: BotConfig['slack'] | 'off', { opsChannel }: SharedConfig): Promise<Result> {
+  if (slack === 'off')
+    return result('warn', 'Not connected, so alerts reach nobody.', 'Run `sudo keybuzz setup --slack`.');
   try {
-    await checkSlackSetup(slack, opsChannel);
+    await checkBotToken(slack, opsChannel);
+    await checkAppToken(slack);
   } catch (error) {
     if (!(error instanceof ExternalError)) throw error;
     return result('unknown', error.message, 'Check that this machine can reach Slack.');
   }
   if (opsChannel !== undefined) return result('pass', 'Both tokens work, the bot is in the ops channel');
-  return result('warn', 'Both tokens work, but alerts have no channel.', 'Set KEYBUZZ_OPS_CHANNEL.');
+  return result('warn', 'Both tokens work, but alerts have no channel.', RUN_SETUP);
 }
 
 /** Reads what the bot has recorded: a request from here would wake somebody, or hide that the bot is gone. */
@@ -84,7 +116,7 @@ function checkPolicy(shared: SharedConfig): Result {
 async function checkIsolation(shared: SharedConfig): Promise<Result> {
   const gaps = await findIsolationGaps(shared);
   if (gaps.length === 0) return result('pass', 'The bot has its own Unix user and Redis user');
-  return result('warn', gaps.join(' '), 'Set it up as in docs/first-day.md.');
+  return result('warn', gaps.join(' '), 'See docs/security.md.');
 }
 
 function checkKey({ ssh: { key } }: WorkerPart): Result {
@@ -117,10 +149,13 @@ async function checkCredentials({ credentialsDirectory }: WorkerPart): Promise<R
 }
 
 /** Missing files are only a warning: a new fleet has nothing to import. */
-async function checkImport({ credentialsDirectory, importDirectory }: WorkerPart): Promise<Result> {
+async function checkImport(
+  { inventory }: SharedConfig,
+  { credentialsDirectory, importDirectory }: WorkerPart,
+): Promise<Result> {
   const credentials = openCredentials(credentialsDirectory, importDirectory);
   const [found, missing]: [string[], string[]] = [[], []];
-  for (const { name, credentials: specs } of MODULES) {
+  for (const { name, credentials: specs } of MODULES.filter(({ roles = {} }) => !isUnused(roles, inventory))) {
     const wanted = specs.filter(({ importedFrom }) => importedFrom !== undefined);
     if (wanted.length === 0 || (await credentials.load(name, specs)).size > 0) continue;
     const { size } = await credentials.load(name, wanted, 'imported');
@@ -130,19 +165,20 @@ async function checkImport({ credentialsDirectory, importDirectory }: WorkerPart
     return result('pass', found.length === 0 ? 'Nothing left to import' : `Found credentials of ${found.join(', ')}`);
   }
   const text = `${importDirectory} lacks credentials of ${missing.join(', ')}.`;
-  return result('warn', text, 'To adopt these modules, correct KEYBUZZ_IMPORT.');
+  return result('warn', text, 'To adopt these modules, put their files there.');
+}
+
+/** The servers of the token's project. Throws HetznerError. */
+export function listServers(token: Secret, endpoint: string): Promise<ServerAnswer[]> {
+  return openHetzner({ token, endpoint, retryMs: 500, pollMs: 500, apiTimeoutMs: 10_000 }).listServers();
 }
 
 async function checkHetzner({ hcloud: { token, endpoint } }: WorkerPart): Promise<Result> {
-  if (token === undefined) return result('warn', 'Not checked.', 'Set HCLOUD_TOKEN to use `lb` and `reboot --hard`.');
+  if (token === undefined) {
+    return result('warn', 'No token.', 'To use `lb` and `reboot --hard`, run `sudo keybuzz setup --hetzner`.');
+  }
   try {
-    const servers = await openHetzner({
-      token,
-      endpoint,
-      retryMs: 500,
-      pollMs: 500,
-      apiTimeoutMs: 10_000,
-    }).countServers();
+    const { length: servers } = await listServers(token, endpoint);
     return result('pass', `The project has ${count(servers, 'host')}. Write access was not checked.`);
   } catch (error) {
     if (!(error instanceof HetznerError && isLost(error))) throw error;
@@ -162,13 +198,15 @@ function checkHostKeys(shared: SharedConfig, worker: WorkerPart): Result {
   if (missing.length === 0) return result('pass', `${count(enrolled.length, 'host')} enrolled`);
   requireWritable(dirname(worker.ssh.knownHostsFile));
   const text = enrolled.length === 0 ? 'No host is enrolled yet.' : `Not enrolled: ${listNames(missing)}.`;
-  return result('fail', text, 'Type `keybuzz enroll all`.');
+  return result('fail', text, `Type \`keybuzz enroll all\`${isPackaged() ? ', then `keybuzz setup`' : ''}.`);
 }
 
-async function checkLogin(shared: SharedConfig, worker: WorkerPart): Promise<Result> {
-  const { known, enrolled } = readEnrolled(shared, worker);
-  if (enrolled.length === 0) return result('unknown', 'Not checked: needs an enrolled host');
-  const { key } = worker.ssh;
+/** Logs in to each host with the worker's key, and returns the results of those where that fails. */
+export async function findFailedLogins(
+  key: WorkerPart['ssh']['key'],
+  known: KnownHosts,
+  targets: readonly SshTarget[],
+) {
   const login = key.kind === 'file' ? { keyFile: key.file } : { agentSocket: key.socket };
   const pool = createSshPool({ ...login, knownHosts: () => known });
   const script = assembleScript('base/boot-id.sh');
@@ -180,13 +218,18 @@ async function checkLogin(shared: SharedConfig, worker: WorkerPart): Promise<Res
     timeoutSeconds: 10,
     redact: createRedact(),
   } as const;
-  const reads = enrolled.map((target) => async () => ({
+  const reads = targets.map((target) => async () => ({
     ...(await runRead(pool, target, request)),
     host: target.host,
   }));
   const results = await new PQueue({ concurrency: HOSTS_AT_ONCE }).addAll(reads).finally(() => pool.close());
-  const failed = results.filter(({ outcome }) => outcome !== 'ok');
-  const [first, ...others] = failed;
+  return results.filter(({ outcome }) => outcome !== 'ok');
+}
+
+async function checkLogin(shared: SharedConfig, worker: WorkerPart): Promise<Result> {
+  const { known, enrolled } = readEnrolled(shared, worker);
+  if (enrolled.length === 0) return result('unknown', 'Not checked: needs an enrolled host');
+  const [first, ...others] = await findFailedLogins(worker.ssh.key, known, enrolled);
   if (first === undefined) return result('pass', `Works on ${count(enrolled.length, 'host')}`);
   const more = others.length === 0 ? '' : ` Login also fails on ${listNames(others.map(({ host }) => host))}.`;
   return result('fail', `${first.reason}${more}`, first.fix);
@@ -205,24 +248,32 @@ const CHECK_OF: Readonly<Record<string, string>> = {
   KEYBUZZ_KNOWN_HOSTS: 'host-keys',
 };
 
-/** Runs the start-up checks of bot and worker and logs in to each host, without stopping at a failure. Changes nothing. */
-export async function diagnose({ shared, slack, worker, faults }: PartialConfig): Promise<Diagnosis> {
+/**
+ * Runs the start-up checks of bot and worker and logs in to each host, without stopping at a failure. Changes nothing.
+ * `only` names the checks to run; left out: all.
+ */
+export async function diagnose(
+  { shared, slack, worker, faults }: PartialConfig,
+  only?: readonly string[],
+): Promise<Diagnosis> {
   const checks: Record<string, () => Result | Promise<Result> | undefined> = {
     settings: () => result('pass', 'Valid'),
     inventory: () => shared && result('pass', count(shared.inventory.hosts.length, 'host')),
     policy: () => shared && checkPolicy(shared),
     redis: () => shared && checkRedis(shared),
+    ...(isPackaged() && { services: () => checkServices(slack) }),
     isolation: () => shared && checkIsolation(shared),
     slack: () => shared && slack && checkSlack(slack, shared),
     paging: () => shared && checkPaging(shared),
     'ssh-key': () => worker && checkKey(worker),
     credentials: () => worker && checkCredentials(worker),
-    import: () => worker && checkImport(worker),
+    import: () => shared && worker && checkImport(shared, worker),
     hetzner: () => worker && checkHetzner(worker),
     'host-keys': () => shared && worker && checkHostKeys(shared, worker),
     'ssh-login': () => shared && worker && checkLogin(shared, worker),
   };
   const findings = Object.entries(checks).map(async ([check, run]): Promise<Finding[]> => {
+    if (only?.includes(check) === false) return [];
     const own = faults.filter(({ where }) => (CHECK_OF[where] ?? 'settings') === check);
     if (own.length > 0)
       return own.map(({ where, what, fix }) => ({ check, ...result('fail', `${where}: ${what}.`, fix) }));

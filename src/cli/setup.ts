@@ -1,0 +1,128 @@
+import { existsSync } from 'node:fs';
+import { loadPartialConfig } from '../config/index.ts';
+import {
+  isPackaged,
+  readOwnEnvironment,
+  readTerminalEnvironment,
+  requirePackage,
+  requireRoot,
+} from '../config/installation.ts';
+import { CommandError, RefusedError } from '../core/errors.ts';
+import { count } from '../core/text.ts';
+import type { Message } from '../presenters/message/message.ts';
+import { runProgram } from '../process/program.ts';
+import type { Setup } from '../setup/context.ts';
+import { diagnose } from '../setup/doctor.ts';
+import { runSetup } from '../setup/index.ts';
+import { parseOptions, parsePerson, SETUP_HELP, type Options } from '../setup/options.ts';
+import { addPerson } from '../setup/people.ts';
+import { TERMINAL_PROMPTS } from '../setup/prompts.ts';
+import { findUser, hasSavedCredentials, WORKER_USER } from '../setup/users.ts';
+import {
+  buildDiagnosis,
+  doctorMessage,
+  exitCodeOfDiagnosis,
+  findingMessage,
+  setupMessage,
+  type Finding,
+} from '../terminal/doctor.ts';
+import { EXIT } from '../terminal/exit-code.ts';
+import type { JsonReply } from '../terminal/json.ts';
+import { renderMessage } from '../terminal/render-message.ts';
+import { detectStyle, escapeLines } from '../terminal/text.ts';
+
+/** The result of a command, for `--json` and for people. */
+interface Result {
+  reply: JsonReply['reply'];
+  text: string;
+  exit: number;
+}
+
+const render = (message: Message) => renderMessage(message, detectStyle(process.stdout)).join('\n');
+
+const invalid = (message: string, usage: string) =>
+  new CommandError(message, { code: 'KEYBUZZ_COMMAND_INVALID', fix: `Usage: ${usage}` });
+
+/** People who may only run `sudo keybuzz` must not decide who is who. Throws RefusedError. */
+async function requireAdministrator(login: string): Promise<void> {
+  requirePackage();
+  requireRoot();
+  if (login === 'root' || !existsSync('/usr/bin/sudo')) return;
+  await runProgram('sudo', ['--list', '--other-user', login, '/bin/sh']).catch(() => {
+    const fix = 'Ask someone who has them.';
+    throw new RefusedError('This command needs full sudo rights.', { code: 'KEYBUZZ_NOT_ROOT', fix });
+  });
+}
+
+async function openSetup(options: Options): Promise<Setup & { changes: Set<string> }> {
+  const environment = readOwnEnvironment();
+  const login = environment.SUDO_USER ?? 'root';
+  await requireAdministrator(login);
+  // The bot must be able to read the inventory, whatever root's own mask is.
+  process.umask(0o022);
+  const isAttended = process.stdin.isTTY && process.stdout.isTTY && !options.yes && !options.json && !options.isDryRun;
+  const output = options.json ? process.stderr : process.stdout;
+  const changes = new Set<string>();
+  return {
+    options,
+    environment,
+    login,
+    changes,
+    found: {},
+    prompts: isAttended ? TERMINAL_PROMPTS : undefined,
+    print: (text) => output.write(`${escapeLines(text).join('\n')}\n`),
+    async change(title, apply) {
+      if (!options.isDryRun) await apply();
+      changes.add(title);
+    },
+  };
+}
+
+async function setup(args: readonly string[]): Promise<Result> {
+  const options = parseOptions(args);
+  if (options.help)
+    return { reply: { kind: 'help', title: SETUP_HELP, lines: [], notes: [] }, text: SETUP_HELP, exit: EXIT.ok };
+  const context = await openSetup(options);
+  const findings: Finding[] = [];
+  for await (const finding of runSetup(context)) {
+    findings.push(finding);
+    if (!options.json) process.stdout.write(`${render(findingMessage(finding))}\n`);
+  }
+  const changes = [...context.changes];
+  const diagnosis = buildDiagnosis(findings, hasSavedCredentials() ? 'sudo keybuzz status' : 'sudo keybuzz adopt all');
+  const reply = { ...diagnosis, kind: 'setup' as const, changes };
+  const message = options.isDryRun
+    ? { title: [`Dry run: ${count(changes.length, 'change')}`], lines: changes.map((change) => [`• ${change}`]) }
+    : setupMessage(diagnosis, changes);
+  return { reply, text: render(message), exit: exitCodeOfDiagnosis(diagnosis) };
+}
+
+async function people(args: readonly string[]): Promise<Result> {
+  const [action, word, ...rest] = args.filter((one) => one !== '--json');
+  if (action !== 'add' || word === undefined || rest.length > 0) {
+    throw invalid('`people add` needs one login.', 'sudo keybuzz people add <login>[:<Slack ID>]');
+  }
+  const person = parsePerson(word);
+  const context = await openSetup(parseOptions(args.filter((one) => one === '--json')));
+  // Throws before `setup`.
+  readTerminalEnvironment();
+  const title = await addPerson(context, person);
+  const reply = { kind: 'people' as const, changes: [...context.changes] };
+  return { reply, text: render({ mark: 'healthy', title: [title] }), exit: EXIT.ok };
+}
+
+async function doctor(args: readonly string[]): Promise<Result> {
+  if (args.some((word) => word !== '--json')) throw invalid('`doctor` takes no arguments.', 'keybuzz doctor [--json]');
+  const environment = readTerminalEnvironment();
+  // Root could read files that the worker can't.
+  if (isPackaged() && process.getuid?.() === 0 && (await findUser(WORKER_USER)) !== undefined) {
+    process.setgroups?.([]);
+    process.setgid?.(WORKER_USER);
+    process.setuid?.(WORKER_USER);
+  }
+  const reply = await diagnose(loadPartialConfig(environment));
+  return { reply, text: render(doctorMessage(reply)), exit: exitCodeOfDiagnosis(reply) };
+}
+
+/** The commands about the installation itself, which take the words after their name. They throw KeybuzzError. */
+export const SETUP_COMMANDS = { setup, people, doctor };

@@ -1,0 +1,142 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { networkInterfaces } from 'node:os';
+import { join } from 'node:path';
+import PQueue from 'p-queue';
+import { readSettings } from '../config/installation.ts';
+import { ExternalError, HostError } from '../core/errors.ts';
+import { projectFile } from '../core/project-file.ts';
+import { quote } from '../core/quote.ts';
+import { count, listNames } from '../core/text.ts';
+import { getSshTarget, HOSTS_AT_ONCE } from '../jobs/steps/worker-context.ts';
+import { runProgram } from '../process/program.ts';
+import {
+  compareKey,
+  findKnownKeys,
+  loadKnownHosts,
+  readUserKeys,
+  scanHostKey,
+  writeHostKey,
+  type HostKey,
+  type KnownHosts,
+  type SshTarget,
+} from '../ssh/index.ts';
+import type { Setup } from './context.ts';
+import { findFailedLogins } from './doctor.ts';
+import { createFile, readText } from './files.ts';
+import { findPath } from './settings.ts';
+import { findUser, repairWorkerDirectory, WORKER_ONLY, WORKER_USER } from './users.ts';
+
+const ROOT_KNOWN_HOSTS = '/root/.ssh/known_hosts';
+const SCAN_MS = 10_000;
+const LOGIN_MS = 30_000;
+
+/** Why a host is left out. */
+const OBSTACLES = {
+  unreachable: 'Unreachable',
+  new: "Not in root's known_hosts",
+  conflicting: 'SSH key has changed',
+};
+
+type Scan = { target: SshTarget } & ({ state: 'enrolled' | keyof typeof OBSTACLES } | { state: 'known'; key: HostKey });
+
+function onEach<T, R>(items: readonly T[], work: (item: T) => Promise<R>): Promise<R[]> {
+  return new PQueue({ concurrency: HOSTS_AT_ONCE }).addAll(items.map((item) => () => work(item)));
+}
+
+/** Nobody can intercept a connection to this machine's own address. */
+function isThisHost({ address }: SshTarget): boolean {
+  return Object.values(networkInterfaces()).some((all) => all?.some((own) => own.address === address));
+}
+
+async function scan(target: SshTarget, known: KnownHosts): Promise<Scan> {
+  const own = findKnownKeys(known, target);
+  const isEnrolled = own.accepted.length > 0;
+  const trusted = isEnrolled ? [own] : [own, ...(await readUserKeys(ROOT_KNOWN_HOSTS, target))];
+  try {
+    const expected = trusted.flatMap(({ accepted }) => accepted);
+    const key = await scanHostKey(target, SCAN_MS, expected);
+    const state = compareKey(key, trusted);
+    if (state === 'conflicting' || (state === 'new' && !isThisHost(target))) return { target, state };
+    return isEnrolled ? { target, state: 'enrolled' } : { target, state: 'known', key };
+  } catch (error) {
+    if (!(error instanceof HostError)) throw error;
+    return { target, state: 'unreachable' };
+  }
+}
+
+/** Runs a script with root's own SSH access, on a host that has shown its enrolled key. */
+async function runAsOperator({ environment }: Setup, target: SshTarget, input: string): Promise<unknown> {
+  if (isThisHost(target)) return runProgram('runuser', ['-u', target.user, 'sh'], { input });
+  const options = {
+    HostName: target.address,
+    Port: target.port,
+    User: target.user,
+    BatchMode: 'yes',
+    ControlPath: 'none',
+    StrictHostKeyChecking: 'yes',
+    UpdateHostKeys: 'no',
+    UserKnownHostsFile: findPath('KEYBUZZ_KNOWN_HOSTS'),
+  };
+  const args = Object.entries(options).map(([name, value]) => `-o${name}=${value}`);
+  const variables = { SSH_AUTH_SOCK: environment.SSH_AUTH_SOCK };
+  const ssh = (name: string) => runProgram('ssh', [...args, name, 'sh'], { input, variables, timeoutMs: LOGIN_MS });
+  // Root's SSH configuration may choose its identity by either.
+  return ssh(target.host).catch(() => ssh(target.address));
+}
+
+async function addKey(setup: Setup, targets: readonly SshTarget[]): Promise<void> {
+  const line = await runProgram('ssh-keygen', ['-y', '-f', findPath('KEYBUZZ_SSH_KEY')]);
+  const key = line.split(/\s/, 2).join(' ');
+  const script = `KEY=${quote(key)}\n${readFileSync(projectFile('src/setup/scripts/authorize-key.sh'), 'utf8')}`;
+  await onEach(targets, (target) =>
+    runAsOperator(setup, target, script).catch((error: unknown) => {
+      if (!(error instanceof ExternalError)) throw error;
+      setup.print(`! Can't add the key to ${target.host}: ${error.message}`);
+    }),
+  );
+}
+
+/** With it, `enroll` can say whether root knows a key. */
+async function copyKnownHosts(setup: Setup): Promise<void> {
+  const [worker, text] = [await findUser(WORKER_USER), readText(ROOT_KNOWN_HOSTS)];
+  if (worker === undefined || text === undefined || existsSync(join(worker.home, '.ssh/known_hosts'))) return;
+  await repairWorkerDirectory(setup, join(worker.home, '.ssh'));
+  await createFile(setup, join(worker.home, '.ssh/known_hosts'), text, WORKER_ONLY);
+}
+
+async function listLockedOut(enrolled: readonly SshTarget[], known: KnownHosts): Promise<readonly SshTarget[]> {
+  const file = findPath('KEYBUZZ_SSH_KEY');
+  // In a dry run.
+  if (!existsSync(file)) return enrolled;
+  const failed = await findFailedLogins({ kind: 'file', file }, known, enrolled);
+  return enrolled.filter((target) => failed.some(({ host }) => host === target.host));
+}
+
+async function mayAddKey({ options, found, prompts }: Setup, hosts: number): Promise<boolean> {
+  if (options.yes || options.isDryRun || found.mayAddKey === true) return true;
+  return (await prompts?.confirm(`Add KeyBuzz's SSH key to ${count(hosts, 'host')} that root trusts?`)) ?? false;
+}
+
+/** Enrolls the hosts whose key root already trusts, and lets the worker log in to them. Names all others. */
+export async function repairHosts(setup: Setup): Promise<void> {
+  const { inventory } = setup.found;
+  if (inventory === undefined) return;
+  const file = findPath('KEYBUZZ_KNOWN_HOSTS');
+  await createFile(setup, file, '', WORKER_ONLY);
+  await copyKnownHosts(setup);
+  const known = loadKnownHosts(file);
+  const sshPort = Number(readSettings().KEYBUZZ_SSH_PORT ?? setup.environment.KEYBUZZ_SSH_PORT) || 22;
+  const scans = await onEach(inventory.hosts, ({ name }) => scan(getSshTarget({ inventory, sshPort }, name), known));
+  const select = (wanted: string) => scans.filter(({ state }) => state === wanted).map(({ target }) => target);
+  for (const [state, title] of Object.entries(OBSTACLES)) {
+    const names = select(state).map(({ host }) => host);
+    if (names.length > 0) setup.print(`! ${title}: ${names.join(', ')}`);
+  }
+
+  const targets = [...select('known'), ...(await listLockedOut(select('enrolled'), known))];
+  if (targets.length === 0 || !(await mayAddKey(setup, targets.length))) return;
+  await setup.change(`Enroll ${listNames(targets.map(({ host }) => host))}, and add KeyBuzz's SSH key`, async () => {
+    for (const one of scans) if (one.state === 'known') await writeHostKey(file, one.target, one.key);
+    await addKey(setup, targets);
+  });
+}

@@ -1,0 +1,91 @@
+import { randomBytes } from 'node:crypto';
+import type { Environment } from '../config/environment.ts';
+import {
+  IMPORT_COPY,
+  readSettings,
+  readSettingsFile,
+  SETTINGS_DIRECTORY,
+  SETTINGS_FILES,
+} from '../config/installation.ts';
+import { BotVariables, SharedVariables, WorkerVariables } from '../config/variables.ts';
+import { quote } from '../core/quote.ts';
+import { BOT_USER } from '../jobs/store/bot-user.ts';
+import type { Setup } from './context.ts';
+import { createFile, PRIVATE, readText, saveFile } from './files.ts';
+
+export const DEFAULT_PATHS = {
+  KEYBUZZ_INVENTORY: `${SETTINGS_DIRECTORY}/inventory/servers.tsv`,
+  KEYBUZZ_POLICY: `${SETTINGS_DIRECTORY}/inventory/policy.yaml`,
+  KEYBUZZ_SSH_KEY: `${SETTINGS_DIRECTORY}/id_ed25519`,
+  KEYBUZZ_KNOWN_HOSTS: `${SETTINGS_DIRECTORY}/ssh/known_hosts`,
+  KEYBUZZ_CREDENTIALS: `${SETTINGS_DIRECTORY}/credentials`,
+  KEYBUZZ_IMPORT: IMPORT_COPY,
+};
+
+/** Where keybuzz-redis.service listens. Debian's own Redis has 6379. */
+export const OWN_REDIS = { host: '127.0.0.1', port: 6390 };
+
+/** An installation that ran `keybuzz start` has the settings of bot and worker in this file. */
+const OLD_SECRETS = `${SETTINGS_DIRECTORY}/secrets.env`;
+
+/** Taken from the environment of the first `setup`. Tokens are tested first, and saved later. */
+const INHERITED = ['KEYBUZZ_SSH_PORT', 'KEYBUZZ_PAGE_URL', 'KEYBUZZ_HEARTBEAT_URL', 'SLACK_API_URL', 'HCLOUD_ENDPOINT'];
+
+/** The path that a variable has, or will have once the settings are written. */
+export function findPath(variable: keyof typeof DEFAULT_PATHS): string {
+  return readSettings()[variable] ?? DEFAULT_PATHS[variable];
+}
+
+function formatSettings(settings: Environment): string {
+  const lines = Object.entries(settings).map(
+    ([name, value = '']) => `${name}=${/^[\w@%+=:,./-]*$/.test(value) ? value : quote(value)}\n`,
+  );
+  return lines.join('');
+}
+
+/** Sets these variables in a file, and keeps its other lines. */
+export async function saveSettings(file: string, settings: Environment): Promise<void> {
+  const lines = readText(file)?.trimEnd().split('\n') ?? [];
+  const kept = lines.filter((line) => !Object.hasOwn(settings, line.replace(/=.*/s, '').trim()));
+  await saveFile(file, [...kept, formatSettings(settings)].join('\n'), PRIVATE);
+}
+
+function pick(settings: Environment, names: readonly string[]): Environment {
+  return Object.fromEntries(Object.entries(settings).filter(([name]) => names.includes(name)));
+}
+
+const createSecret = () => randomBytes(32).toString('hex');
+const createRedisUrl = (user: string, database = '0') =>
+  `redis://${user}:${createSecret()}@${OWN_REDIS.host}:${OWN_REDIS.port}/${database}`;
+
+/** A REDIS_URL for the bot. In any Redis but our own we can't create a user, so there it is the worker's. */
+function createBotUrl(workerUrl: string): string {
+  const [, database] = workerUrl.split(`@${OWN_REDIS.host}:${OWN_REDIS.port}/`);
+  return database === undefined ? workerUrl : createRedisUrl(BOT_USER, database);
+}
+
+/** Writes those of the three files that are missing, from what the others have. */
+export async function repairSettings(setup: Pick<Setup, 'change' | 'environment'>): Promise<void> {
+  const shared = readSettingsFile(SETTINGS_FILES.shared);
+  const all = {
+    REDIS_URL: createRedisUrl(''),
+    KEYBUZZ_TOTP_KEY: createSecret(),
+    ...DEFAULT_PATHS,
+    ...pick(setup.environment, INHERITED),
+    ...shared,
+    ...readSettingsFile(OLD_SECRETS),
+  };
+  const forAll = Object.keys(SharedVariables.shape);
+  const forWorker = Object.keys(WorkerVariables.shape).filter((name) => !(name in shared));
+  const files = {
+    [SETTINGS_FILES.shared]: pick(all, [...forAll, 'KEYBUZZ_TOTP_KEY']),
+    [SETTINGS_FILES.worker]: { ...pick(all, forWorker), KEYBUZZ_HTTP: shared.KEYBUZZ_HTTP ?? '127.0.0.1:9601' },
+    [SETTINGS_FILES.bot]: {
+      ...pick(all, [...forAll, ...Object.keys(BotVariables.shape)]),
+      REDIS_URL: createBotUrl(all.REDIS_URL),
+      KEYBUZZ_HTTP: '127.0.0.1:9600',
+    },
+  };
+  for (const [file, settings] of Object.entries(files))
+    await createFile(setup, file, formatSettings(settings), PRIVATE);
+}

@@ -1,0 +1,82 @@
+import { existsSync } from 'node:fs';
+import { readFile, rename, rm } from 'node:fs/promises';
+import { join } from 'node:path';
+import { tryStat } from '../config/environment.ts';
+import { IMPORT_COPY, SETTINGS_DIRECTORY } from '../config/installation.ts';
+import { DEFAULT_IMPORT } from '../config/variables.ts';
+import { BOT_USER } from '../jobs/store/bot-user.ts';
+import { MODULES } from '../modules/index.ts';
+import { runProgram } from '../process/program.ts';
+import type { Setup } from './context.ts';
+import { createFile } from './files.ts';
+import { DEFAULT_PATHS, findPath } from './settings.ts';
+
+export const WORKER_USER = 'keybuzz';
+export const WORKER_ONLY = { mode: 0o600, owner: WORKER_USER };
+
+/** The Unix user with this login. `name` is their full name, or empty. */
+export async function findUser(login: string): Promise<{ uid: number; name: string; home: string } | undefined> {
+  const entry = await runProgram('getent', ['passwd', login]).catch(() => '');
+  const [, , uid, , comment = '', home = ''] = entry.split(':');
+  return uid === undefined ? undefined : { uid: Number(uid), name: comment.replace(/,.*/, ''), home };
+}
+
+/** Creates the users of worker and bot. */
+export async function repairUsers({ change }: Pick<Setup, 'change'>): Promise<void> {
+  const homes = {
+    [WORKER_USER]: ['--home-dir', '/var/lib/keybuzz-worker', '--create-home'],
+    [BOT_USER]: ['--home-dir', '/nonexistent'],
+  };
+  for (const [user, home] of Object.entries(homes)) {
+    if ((await findUser(user)) !== undefined) continue;
+    const args = ['--system', '--user-group', '--shell', '/usr/sbin/nologin', ...home, user];
+    await change(`Create the user ${user}`, () => runProgram('useradd', args));
+  }
+}
+
+/** Makes it a directory that only the worker can enter. */
+export async function repairWorkerDirectory({ change }: Setup, directory: string): Promise<void> {
+  const stat = tryStat(directory);
+  if (stat !== undefined && stat.uid === (await findUser(WORKER_USER))?.uid) return;
+  const args = ['-d', '-m', '700', '-o', WORKER_USER, '-g', WORKER_USER, directory];
+  await change(`Create ${directory} for the worker`, () => runProgram('install', args));
+}
+
+/** Creates the worker's directories and its SSH key. */
+export async function repairWorkerFiles(setup: Setup): Promise<void> {
+  await repairWorkerDirectory(setup, DEFAULT_PATHS.KEYBUZZ_CREDENTIALS);
+  await repairWorkerDirectory(setup, join(SETTINGS_DIRECTORY, 'ssh'));
+  const key = DEFAULT_PATHS.KEYBUZZ_SSH_KEY;
+  if (existsSync(key) || findPath('KEYBUZZ_SSH_KEY') !== key) return;
+  await setup.change(`Create the SSH key ${key}`, async () => {
+    const temporary = `${key}.keybuzz-new`;
+    await rm(temporary, { force: true });
+    await runProgram('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-C', 'keybuzz', '-f', temporary]);
+    await runProgram('chown', [`${WORKER_USER}:`, temporary]);
+    await rename(`${temporary}.pub`, `${key}.pub`);
+    await rename(temporary, key);
+  });
+}
+
+const isSaved = (module: string) => existsSync(join(findPath('KEYBUZZ_CREDENTIALS'), `${module}.env`));
+
+/** False until the first service is adopted or deployed. */
+export function hasSavedCredentials(): boolean {
+  return MODULES.some(({ name }) => isSaved(name));
+}
+
+/** Copies the running fleet's credentials that `adopt` still needs to where the worker can read them. */
+export async function repairImport(setup: Setup): Promise<void> {
+  if (findPath('KEYBUZZ_IMPORT') !== IMPORT_COPY) return;
+  const needed = MODULES.flatMap(({ name, credentials }) =>
+    credentials
+      .filter(({ of = name }) => !isSaved(of))
+      .flatMap(({ importedFrom }) => importedFrom?.split(':')[0] ?? []),
+  );
+  const source = setup.environment.KEYBUZZ_IMPORT ?? DEFAULT_IMPORT;
+  const files = [...new Set(needed)].filter((file) => existsSync(join(source, file)));
+  if (files.length > 0) await repairWorkerDirectory(setup, IMPORT_COPY);
+  for (const file of files) {
+    await createFile(setup, join(IMPORT_COPY, file), await readFile(join(source, file)), WORKER_ONLY);
+  }
+}

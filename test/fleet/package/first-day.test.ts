@@ -1,0 +1,149 @@
+import type { ChildProcess } from 'node:child_process';
+import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { startHetznerSandbox, type HetznerSandbox } from '../../../sandbox/hetzner/index.ts';
+import { startSlackSandbox, type SlackSandbox } from '../../../sandbox/slack/index.ts';
+import { sh } from '../backup/backups.ts';
+import { operate, type Orchestrated } from '../backup/orchestrator.ts';
+import { openFleet } from '../host/fleet.ts';
+import { ensureContainerImage } from '../host/image.ts';
+import { until } from '../host/process.ts';
+import { fleetSettings } from '../host/settings.ts';
+import { PROXIES, SERVERS } from '../redis/moves.ts';
+import { ENTRY_FILE, IMPORTS, startRedis } from '../running/redis-setup.ts';
+import { INSTALL_DOCKER } from '../running/running-fleet.ts';
+import {
+  APT_INSTALL,
+  BASTION,
+  converse,
+  deliverPackage,
+  DESCRIBE_INSTALLATION,
+  forwardUrls,
+  FOUND_INVENTORY,
+  listOnly,
+  prepareBastion,
+  SUDO,
+  write,
+} from './bastion.ts';
+
+const HOSTS = Object.keys({ ...SERVERS, ...PROXIES });
+const HELLO = /hello \d{4}-\d{4}/;
+
+const BREAK_DOCKER = write('/usr/local/bin/docker', '#!/bin/sh\n[ "$1" != stop ] && exec /usr/bin/docker "$@"', '755');
+
+/** Prints the CPU time of each command as a multiple of Node's. Other tests on this machine would distort wall time. */
+const COMPARE_WITH_NODE = `python3 - <<'END'
+import os, subprocess
+def measure(*command):
+    usage = os.wait4(subprocess.Popen(command, stdout=subprocess.DEVNULL).pid, 0)[2]
+    return usage.ru_utime + usage.ru_stime
+commands = [("/usr/lib/keybuzz/node/bin/node", "-e", "0"), ("keybuzz", "help"), ("keybuzz", "status")]
+node, *others = map(sum, zip(*[[measure(*command) for command in commands] for _ in range(10)]))
+print(*(round(time / node, 2) for time in others))
+END`;
+
+describe('the first day, on an install-01 without Node', () => {
+  let real: Orchestrated;
+  let slack: SlackSandbox;
+  let hetzner: HetznerSandbox;
+  let tunnel: ChildProcess;
+  let deb: string;
+
+  beforeAll(async () => {
+    await ensureContainerImage(fleetSettings());
+    real = operate(await openFleet({ hosts: [...HOSTS, BASTION], isFresh: true }));
+    [slack, hetzner] = await Promise.all([startSlackSandbox(), startHetznerSandbox({ servers: [] })]);
+    tunnel = await forwardUrls(real.fleet, [slack.apiUrl, hetzner.endpoint]);
+    [deb] = await Promise.all([deliverPackage(), ...HOSTS.map((host) => sh(real, host, INSTALL_DOCKER))]);
+    await startRedis({ sh: (host, script) => sh(real, host, script) });
+    const files = [
+      write(FOUND_INVENTORY, listOnly([...HOSTS, BASTION])),
+      write('/opt/keybuzz-installer/credentials/redis.env', IMPORTS['redis.env'], '600'),
+    ];
+    await sh(real, BASTION, [prepareBastion(real.fleet, HOSTS), ...files].join('\n'));
+  });
+
+  afterAll(async () => {
+    tunnel.kill();
+    await Promise.all([real.fleet.close(), slack.close(), hetzner.close()]);
+  });
+
+  const typeInSlack = (person: string, text: string) => slack.person(person).command('ops', '/keybuzz', text);
+  const awaitInSlack = (text: string) => until(text, 60_000, () => slack.wire().includes(text) || undefined);
+
+  it('takes two commands, five answers and less than two minutes to a doctor without failures', async () => {
+    expect(await real.asRoot('command -v node redis-server')).toBe('');
+    const startMs = performance.now();
+    const sudo = `${SUDO} SLACK_API_URL=${slack.apiUrl} HCLOUD_ENDPOINT=${hetzner.endpoint}`;
+    const { exitCode, screen } = await converse(real.fleet, `${APT_INSTALL} ${deb} && ${sudo} keybuzz setup`, [
+      [/SSH key to 6 hosts/, '\r'],
+      [/Who approves/, '\r'],
+      [/Bot token/, `${slack.botToken}\r`],
+      [/App-level token/, `${slack.appToken}\r`],
+      [/Hetzner API token/, `${hetzner.token}\r`],
+      [HELLO, (text) => typeInSlack('operator', text)],
+    ]);
+    const seconds = (performance.now() - startMs) / 1000;
+    process.stderr.write(`Installed and set up in ${seconds.toFixed(0)} s\n`);
+    expect(screen).toMatch(/KeyBuzz is set up.*Next: sudo keybuzz adopt all\n$/s);
+    expect(exitCode).toBe(0);
+    expect(seconds).toBeLessThan(120);
+    for (const token of [slack.botToken, slack.appToken, hetzner.token]) expect(screen).not.toContain(token);
+    expect(await sh(real, BASTION, 'keybuzz doctor')).toMatch(/✓ isolation.*✓ slack.*✓ ssh-login +Works on 6 hosts/s);
+    await typeInSlack('operator', 'access');
+    await awaitInSlack('Olga Petit');
+  });
+
+  it("adopts Redis with `adopt all`, and deletes its copy of the fleet's credentials", async () => {
+    expect(await real.type('adopt all')).toMatch(/^ok/);
+    expect(await real.type('adopt redis')).toContain('Nothing to change');
+    expect(await real.asRoot('find /etc/keybuzz /opt/keybuzz-installer -name redis.env')).toBe(
+      '/etc/keybuzz/credentials/redis.env\n/opt/keybuzz-installer/credentials/redis.env',
+    );
+    expect(await real.asRoot('keybuzz status redis')).toMatch(/Primary +redis-01/);
+  });
+
+  it('changes nothing and asks nothing the second time', async () => {
+    const describeAll = () =>
+      Promise.all([real.asRoot(DESCRIBE_INSTALLATION), sh(real, 'redis-01', 'cat /root/.ssh/authorized_keys')]);
+    const before = await describeAll();
+    expect((await converse(real.fleet, `${SUDO} keybuzz setup`, [])).screen).toContain('Nothing was changed');
+    expect(await describeAll()).toEqual(before);
+  });
+
+  it('adds a colleague with a code that works once', async () => {
+    const { screen } = await converse(real.fleet, 'keybuzz people add anne', [
+      [HELLO, (text) => typeInSlack('approver', text)],
+    ]);
+    expect(await real.asRoot('grep anne: /etc/keybuzz/inventory/policy.yaml')).toContain(slack.person('approver').id);
+    await typeInSlack('viewer', HELLO.exec(screen)?.[0] ?? '');
+    await awaitInSlack('wrong, used or expired');
+  });
+
+  it('starts `help` and `status` in at most three times the time of Node itself', async () => {
+    const factors = await sh(real, BASTION, `SUDO_USER=olga ${COMPARE_WITH_NODE}`);
+    process.stderr.write(`help and status, as multiples of node -e 0: ${factors}\n`);
+    expect(Math.max(...factors.split(' ').map(Number))).toBeLessThanOrEqual(3);
+  });
+
+  it('helps without sudo, and asks for it otherwise', async () => {
+    expect(await real.asRoot('runuser -u olga keybuzz help')).toContain('keybuzz setup');
+    expect(await real.asRoot('runuser -u olga keybuzz status')).toMatch(/Use sudo\.$/);
+  });
+
+  it('keeps a paused run through an upgrade, and then resumes it', async () => {
+    await sh(real, 'haproxy-01', BREAK_DOCKER);
+    const paused = await real.run('deploy redis');
+    if (typeof paused === 'string') throw new Error(paused);
+    expect(paused.status).toBe('paused');
+    const readPids = async () =>
+      (await real.asRoot('systemctl show -P MainPID keybuzz-{redis,worker,bot}')).split(/\s+/);
+    const before = await readPids();
+
+    await sh(real, BASTION, `${APT_INSTALL} ${await deliverPackage('1.0.1')}`);
+    expect(await real.asRoot('keybuzz --version')).toBe('1.0.1');
+    expect((await readPids()).map((pid) => before.includes(pid))).toEqual([true, false, false]);
+    await sh(real, 'haproxy-01', 'rm /usr/local/bin/docker');
+    expect(await real.type(`resume ${paused.runId}`)).toMatch(/^ok/);
+    expect(await sh(real, 'haproxy-01', `cat ${ENTRY_FILE}`)).toContain('role:master');
+  });
+});

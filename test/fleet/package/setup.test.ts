@@ -1,0 +1,155 @@
+import type { ChildProcess } from 'node:child_process';
+import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { startHetznerSandbox, type HetznerSandbox } from '../../../sandbox/hetzner/index.ts';
+import { startSlackSandbox, type SlackSandbox } from '../../../sandbox/slack/index.ts';
+import { sh } from '../backup/backups.ts';
+import { operate, type Orchestrated } from '../backup/orchestrator.ts';
+import { openFleet } from '../host/fleet.ts';
+import {
+  APT_INSTALL,
+  BASTION,
+  converse,
+  deliverPackage,
+  DESCRIBE_INSTALLATION,
+  forwardUrls,
+  listOnly,
+  prepareBastion,
+  SUDO,
+  write,
+} from './bastion.ts';
+
+const UNATTENDED = `${SUDO} keybuzz setup --yes --no-slack --inventory /srv/servers.tsv`;
+const COUNT_KEYS = 'grep -c " keybuzz$" /root/.ssh/authorized_keys || true';
+
+const FORGET = `systemctl disable --quiet --now keybuzz-{bot,worker,redis}
+rm -rf /etc/keybuzz /var/lib/keybuzz-{redis,setup}; sed -i '/ keybuzz$/d' /root/.ssh/authorized_keys`;
+
+const CLONE = '/opt/keybuzz-bot/node/bin/node /opt/keybuzz-bot/dist/cli.js';
+
+/** Turns the installation into one from a Git clone, with its own unit and wrapper, and Debian's Redis. */
+const MAKE_MANUAL = `cp -a /usr/lib/keybuzz /opt/keybuzz-bot; dpkg --purge keybuzz
+cd /etc/keybuzz; cat worker.env >>keybuzz.env; rm worker.env redis.conf
+sed -i 's|^REDIS_URL=.*|REDIS_URL=redis://:old@127.0.0.1:6379/0|' *.env
+printf '%s\\n' 'appendonly yes' 'appendfsync always' 'requirepass old' >>/etc/redis/redis.conf
+${write('/usr/local/bin/keybuzz', `#!/bin/sh\nset -a\n. /etc/keybuzz/keybuzz.env\nexec ${CLONE} "$@"`, '755')}
+${write(
+  '/etc/systemd/system/keybuzz.service',
+  `[Service]\nUser=keybuzz\nEnvironment=OPENSSL_CONF=/dev/null\nEnvironmentFile=/etc/keybuzz/keybuzz.env\nExecStart=${CLONE} worker`,
+)}
+systemctl restart redis-server; systemctl start keybuzz`;
+
+let real: Orchestrated;
+let slack: SlackSandbox;
+let hetzner: HetznerSandbox;
+let tunnel: ChildProcess;
+let deb: string;
+
+beforeAll(async () => {
+  real = operate(await openFleet({ hosts: [BASTION, 'redis-01', 'redis-02'], isFresh: true }));
+  const servers = real.fleet.hosts
+    .filter(({ name }) => name !== 'redis-02')
+    .map(({ name, address }) => ({ name, privateIp: address }));
+  [slack, hetzner, deb] = await Promise.all([startSlackSandbox(), startHetznerSandbox({ servers }), deliverPackage()]);
+  tunnel = await forwardUrls(real.fleet, [slack.apiUrl, hetzner.endpoint]);
+  await sh(real, BASTION, `${prepareBastion(real.fleet, ['redis-01'])}\n${APT_INSTALL} ${deb}`);
+  await sh(real, BASTION, write('/srv/servers.tsv', listOnly([BASTION, 'redis-01'])));
+  await sh(real, 'redis-01', 'systemd-run --unit web python3 -m http.server');
+});
+
+afterAll(async () => {
+  tunnel.kill();
+  await Promise.all([real.fleet.close(), slack.close(), hetzner.close()]);
+});
+
+/** The output, and then the exit code. */
+const attempt = (command: string) => real.asRoot(`set +e; ${command}; echo "exit $?"`);
+const withUrls = () => `${SUDO} SLACK_API_URL=${slack.apiUrl} HCLOUD_ENDPOINT=${hetzner.endpoint}`;
+const startOver = () => sh(real, BASTION, FORGET);
+
+describe('setup changes nothing', () => {
+  it.each([
+    ['if answers are missing', 'keybuzz setup', /--inventory.*--yes.*SLACK_BOT_TOKEN.*--channel.*exit 78$/s],
+    [
+      'with a broken inventory',
+      'sed s/10.0.0.123/10.0.0/ /srv/servers.tsv >/srv/bad.tsv; keybuzz setup --yes --no-slack --inventory /srv/bad.tsv',
+      /bad.tsv.*line 2, IP_PRIVEE.*exit 78$/s,
+    ],
+    ['in a dry run', `${UNATTENDED} --dry-run`, /Create the user keybuzz.*Enroll.*Start keybuzz-worker\nexit 0$/s],
+    [
+      'for somebody who may only run `sudo keybuzz`',
+      "echo 'nobody ALL=(root) NOPASSWD: /usr/bin/keybuzz' >>/etc/sudoers; runuser -u nobody -- sudo keybuzz setup",
+      /full sudo rights.*exit 4$/s,
+    ],
+  ])('%s', async (_when, command, expected) => {
+    const before = await real.asRoot(DESCRIBE_INSTALLATION);
+    expect(await attempt(command)).toMatch(expected);
+    expect(await real.asRoot(DESCRIBE_INSTALLATION)).toBe(before);
+  });
+});
+
+describe('setup', () => {
+  it('completes after it was killed again and again, and adds its key once', async () => {
+    await attempt(`for tenths in $(seq 5 2 200); do
+      SUDO_USER=olga timeout -s KILL $((tenths / 10)).$((tenths % 10)) ${UNATTENDED.replace(SUDO, '')} && break; done`);
+    expect(await attempt(UNATTENDED)).toMatch(/Nothing was changed.*exit 0$/s);
+    expect(await attempt('keybuzz doctor')).toMatch(/exit 0$/);
+    expect([await sh(real, 'redis-01', COUNT_KEYS), await real.asRoot(COUNT_KEYS)]).toEqual(['1', '1']);
+  });
+
+  it('names an unreachable host, and trusts an unknown key only after `enroll`', async () => {
+    const hosts = listOnly([BASTION, 'redis-01', 'redis-02', 'redis-03']);
+    await real.asRoot(write('/etc/keybuzz/inventory/servers.tsv', hosts));
+    expect(await attempt(UNATTENDED)).toMatch(
+      /Kept.*Unreachable: redis-03.*known_hosts: redis-02.*runs anyway.*exit 1$/s,
+    );
+    expect(await sh(real, 'redis-02', COUNT_KEYS)).toBe('0');
+    await real.succeed('enroll redis-02');
+    await real.asRoot('sed -i /redis-03/d /etc/keybuzz/inventory/servers.tsv');
+    expect(await attempt(UNATTENDED)).toMatch(/Works on 3 hosts.*exit 0$/s);
+  });
+
+  it('restarts nothing in an upgrade whose settings are invalid', async () => {
+    await real.asRoot('echo KEYBUZZ_MONITOR_MS=soon >>/etc/keybuzz/worker.env');
+    const before = await real.asRoot(DESCRIBE_INSTALLATION);
+    expect(await attempt(`dpkg -i ${deb}`)).toMatch(/KEYBUZZ_MONITOR_MS.*needs attention.*exit 0$/s);
+    expect(await real.asRoot(DESCRIBE_INSTALLATION)).toBe(before);
+  });
+
+  it("proposes Hetzner's servers, asks again for a wrong token, and continues after Ctrl-C", async () => {
+    await startOver();
+    const first = await converse(real.fleet, `${withUrls()} keybuzz setup`, [
+      [/Hetzner API token/, 'wrong\r'],
+      [/✗.*Hetzner API token/s, `${hetzner.token}\r`],
+      [/redis-01 +10.0.0.123 +redis master.*Use these roles/s, '\r'],
+      [/Who approves/, 'anne\r'],
+      [/Bot token/, '\u0003'],
+    ]);
+    expect(first.exitCode).toBe(130);
+    const second = await converse(real.fleet, `${SUDO} keybuzz setup`, [
+      [/Bot token/, '\r'],
+      [/Hetzner API token/, '\r'],
+    ]);
+    expect(second.screen).toContain('KeyBuzz is set up');
+    expect((await converse(real.fleet, `${SUDO} keybuzz setup`, [])).screen).toContain('Nothing was changed');
+    expect(await real.type('restart redis-01 web')).toContain("can't approve your own run");
+  });
+
+  it('adds Slack later without a terminal, and saves no wrong token', async () => {
+    const connect = (botToken: string) =>
+      attempt(`echo ${botToken} >/srv/token; ${withUrls()} SLACK_BOT_TOKEN_FILE=/srv/token \
+        SLACK_APP_TOKEN=${slack.appToken} keybuzz setup --channel '#ops' --person olga:${slack.person('operator').id}`);
+    expect(await connect('xoxb-wrong')).toMatch(/Slack refuses SLACK_BOT_TOKEN.*exit 78$/s);
+    expect(await connect(slack.botToken)).toMatch(/the bot is in the ops channel.*exit 0$/s);
+  });
+
+  it('takes over an installation from a Git clone, with its runs and its settings', async () => {
+    expect(await sh(real, BASTION, MAKE_MANUAL)).toContain('Kept the settings and credentials in /etc/keybuzz');
+    const [, run] = /approve (\S+)/.exec(await real.asRoot(`${SUDO} keybuzz restart redis-01 web`)) ?? [];
+    const hashes = 'cd /etc/keybuzz; sha256sum keybuzz.env bot.env id_ed25519 inventory/* ssh/* /etc/redis/*.conf';
+    const before = await real.asRoot(hashes);
+    expect(await attempt(`dpkg -i ${deb}; rm -r /opt/keybuzz-bot`)).toContain('KeyBuzz is set up');
+    expect(await real.asRoot(hashes)).toBe(before);
+    expect(await real.asRoot('systemctl is-active keybuzz keybuzz-{redis,worker}')).toBe('inactive\ninactive\nactive');
+    expect(await attempt(`SUDO_USER=anne keybuzz approve ${run}`)).toMatch(/Restarted.*exit 0$/s);
+  });
+});
