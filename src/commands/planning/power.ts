@@ -13,12 +13,18 @@ const POWER_TIMEOUT_SECONDS = 600;
 /** For the host's modules to recover once it responds again. */
 const RECOVERY_SECONDS = 300;
 
+/** Listing a module's hosts is slow, and `update all` needs them several times for each host. */
+const deployableBySources = new WeakMap<PlanSources, { module: Module; hosts: string[] }[]>();
+
 /** The deployable modules that use this host, in their order. */
-export function modulesOn(host: Pick<Host, 'name'>, { inventory, modules }: PlanSources): Module[] {
-  return modules.filter(
-    (module) =>
-      (module.isAdopted ?? 'deploy' in module.operations) && hostsOfModule(module, inventory).includes(host.name),
-  );
+export function modulesOn(host: Pick<Host, 'name'>, sources: PlanSources): Module[] {
+  const deployable =
+    deployableBySources.get(sources) ??
+    sources.modules
+      .filter((module) => module.isAdopted ?? 'deploy' in module.operations)
+      .map((module) => ({ module, hosts: hostsOfModule(module, sources.inventory) }));
+  deployableBySources.set(sources, deployable);
+  return deployable.filter(({ hosts }) => hosts.includes(host.name)).map(({ module }) => module);
 }
 
 /** Locks of the host's clusters. A module for every host (base) locks all clusters; only its own lock is taken. */
