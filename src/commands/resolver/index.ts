@@ -117,7 +117,8 @@ function mustBeLiteral([first = '', ...rest]: readonly string[], { grammar }: Co
   // A choice would drop them, and `restore` without its `--copy` is another command.
   const hasFlags = Object.keys(flags).some((flag) => rest.some((word) => word.toLowerCase().includes(`--${flag}`)));
   const isRecovery = RECOVERY_COMMANDS.includes([name, ...rest].join(' '));
-  return hasFlags || isRecovery || rest.length >= WORDS_MAX || LITERAL_VERBS.includes(name);
+  const isPasted = [first, ...rest].join(' ').split(/[\s,;:=_]+/).length > WORDS_MAX;
+  return hasFlags || isRecovery || isPasted || LITERAL_VERBS.includes(name);
 }
 
 /**

@@ -1,10 +1,11 @@
 import type { Choice } from '../../core/errors.ts';
+import type { Spec } from '../grammar/spec.ts';
 import { fillIn, listHosts } from './choices.ts';
 import { intentOfVerb, wordsIn, type Intent, type Kind } from './intent.ts';
 import { clustersOn, roleOf, type Known } from './known.ts';
 import { findNamed, type Target } from './names.ts';
 import type { Sentence } from './sentence.ts';
-import { CHANGES, CHECK, PAIRS, PRIMARY, READS, REPLICA } from './vocabulary.ts';
+import { CHANGES, CHECK, DRY_RUN, FILLERS, PAIRS, PRIMARY, READS, REPLICA } from './vocabulary.ts';
 
 /** What a sentence may mean. */
 export interface Interpretation {
@@ -18,16 +19,32 @@ export interface Interpretation {
 
 const isIn = (list: string | undefined, forms: readonly string[]) => wordsIn(list).some((word) => forms.includes(word));
 
+/** True for "remove the redis logs", which is not about the module itself. */
+function destroysSomethingElse({ name, risk }: Spec, keywords: Sentence['keywords']): boolean {
+  const following = keywords.slice(keywords.findIndex(([word]) => word === name) + 1);
+  return risk === 'destructive' && following.some((forms) => !isIn(FILLERS, forms));
+}
+
 /** The change that is named first. Only the plain form asks for one: `lock`, but not `locked`. */
 function findChange({ keywords, hasUnknownWord }: Sentence, known: Known): Intent | undefined {
   // `remove redis keys` must not lead to `remove redis`.
   const verbs = hasUnknownWord ? [] : known.verbs.filter(({ name }) => !READS.some(({ words }) => isIn(words, [name])));
-  const intents = [...CHANGES, ...verbs.map(intentOfVerb)];
-  return keywords.flatMap((forms) => intents.filter(({ words }) => isIn(words, forms.slice(0, 1))))[0];
+  const intents = [
+    ...CHANGES,
+    ...verbs.map((verb) => (destroysSomethingElse(verb, keywords) ? { words: verb.name } : intentOfVerb(verb))),
+  ];
+  const named = keywords.flatMap(([word = '']) =>
+    intents.filter(({ words }) => isIn(words, [word])).map((intent) => ({ word, intent })),
+  );
+  // "Start a failover" is no restart.
+  return (named.find(({ word }) => word !== 'start') ?? named[0])?.intent;
 }
 
 function findIntent(sentence: Sentence, known: Known): Intent | undefined {
   const said = sentence.keywords.flat();
+  const topic = known.verbs.find(({ name }) => name === said[0]);
+  if (topic !== undefined && topic.name !== 'help' && said.at(-1) === 'help')
+    return { words: 'help', any: [`help ${topic.name}`] };
   const change = findChange(sentence, known);
   const isOrder = (pair: Intent) =>
     change !== undefined &&
@@ -97,6 +114,17 @@ function listChoices(intent: Intent, targets: readonly Target[], sentence: Sente
   return [...new Map(choices.map((choice) => [choice.command, choice])).values()];
 }
 
+/** Why no change may be offered, if so: its button would do what the person has ruled out. */
+function findObjection({ isNegated, keywords }: Sentence): string | undefined {
+  if (isNegated) return 'To change something, name only what should change.';
+  return isIn(DRY_RUN, keywords.flat()) ? 'For a dry run of a deploy or an update, use `plan`.' : undefined;
+}
+
+function isHarmless({ command }: Choice, { verbs }: Known): boolean {
+  const [verb, ...rest] = command.split(' ');
+  return verbs.some(({ name, risk }) => name === verb && risk === 'none') && !rest.includes('--test');
+}
+
 /** The commands that a sentence may stand for. */
 export function interpret(sentence: Sentence, known: Known): Interpretation {
   const { names, isQuestion, hasTypo, hasUnknownWord } = sentence;
@@ -104,6 +132,12 @@ export function interpret(sentence: Sentence, known: Known): Interpretation {
   if (intent === undefined) return { choices: [], isClear: false };
   const targets = findTargets(sentence, intent, known).flatMap((one) => narrowToRole(one, sentence, intent, known));
   const choices = listChoices(intent, targets, sentence, known);
+  const objection = findObjection(sentence);
+  const harmless = choices.filter((choice) => isHarmless(choice, known));
+  if (objection !== undefined && harmless.length < choices.length) {
+    const offered = harmless.length > 0 ? harmless : listChoices(CHECK, targets, sentence, known);
+    return { limit: objection, choices: offered, isClear: false };
+  }
   const limit = intent.limitFor?.includes(kindOf(targets[0])) === false ? undefined : intent.limit;
   if (choices.length === 0 && targets.length > 0 && intent.ifNone === undefined) {
     return { limit, choices: listChoices(CHECK, targets, sentence, known), isClear: false };

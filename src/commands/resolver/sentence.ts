@@ -3,7 +3,7 @@ import { nearest } from '../grammar/suggest.ts';
 import { wordsIn } from './intent.ts';
 import type { Known } from './known.ts';
 import { findNamed, identify, identifyMistyped, type Target } from './names.ts';
-import { AUXILIARIES, CHANGES, FILLERS, PAIRS, QUESTIONS, READS } from './vocabulary.ts';
+import { AUXILIARIES, CHANGES, FILLERS, NEGATIONS, PAIRS, QUESTIONS, READS } from './vocabulary.ts';
 
 /** What somebody typed, sorted by the kind of word. */
 export interface Sentence {
@@ -14,6 +14,8 @@ export interface Sentence {
   time?: string;
   tag?: string;
   isQuestion: boolean;
+  /** It says what not to do, or what to leave out. */
+  isNegated: boolean;
   hasTypo: boolean;
   hasUnknownWord: boolean;
 }
@@ -80,6 +82,14 @@ function addMistyped(sentence: Sentence, word: string, known: Known): void {
   sentence.hasTypo ||= targets.length > 0 || keyword !== undefined;
 }
 
+/** A plain "not" mostly describes the problem, as in "not responding". Before a name, it excludes that. */
+function hasNegation(words: readonly string[], known: Known): boolean {
+  const lower = words.map((word) => word.toLowerCase());
+  return lower.some(
+    (word, at) => wordsIn(NEGATIONS).includes(word) || (lower[at - 1] === 'not' && findNamed(word, known).length > 0),
+  );
+}
+
 /** Reads any text, in any word order. */
 export function readSentence(text: string, known: Known): Sentence {
   const splitUnlessName = (word: string) =>
@@ -88,7 +98,8 @@ export function readSentence(text: string, known: Known): Sentence {
   const [opening = ''] = findKeyword(words[0]?.toLowerCase() ?? '', known).slice(-1);
   const isQuestion = opening !== 'status' && wordsIn(`${QUESTIONS} ${AUXILIARIES}`).includes(opening);
   const keywords = isQuestion ? [['status']] : [];
-  const sentence: Sentence = { keywords, names: [], isQuestion, hasTypo: false, hasUnknownWord: false };
+  const isNegated = hasNegation(words, known);
+  const sentence: Sentence = { keywords, names: [], isQuestion, isNegated, hasTypo: false, hasUnknownWord: false };
   for (const typed of words) {
     const word = typed.toLowerCase();
     const forms = findKeyword(word, known);

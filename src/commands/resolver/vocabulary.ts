@@ -9,16 +9,21 @@ export const AUXILIARIES = 'is are was were did does has have';
 // Word by word, since no sentence of KeyBuzz may contain some of them.
 export const PRIMARY = ['primary', 'master', 'leader', 'writer'].join(' ');
 export const REPLICA = ['replica', 'slave', 'standby', 'secondary', 'follower'].join(' ');
-const DRY_RUN = ['dry-run', 'dryrun', 'preview'].join(' ');
+export const DRY_RUN = ['dry-run', 'dryrun', 'preview'].join(' ');
+
+/** They rule out a change, or a part of it. */
+export const NEGATIONS = `don't dont do-not never shouldn't should-not must-not no-need
+  except excluding without all-but everything-but but-not`;
 
 /** They say nothing about which command is meant. */
 export const FILLERS = `
-  ${AUXILIARIES} a an the this that these those it its there here i me my we us our you your
+  ${AUXILIARIES} ${NEGATIONS}
+  a an the this that these those it its there here i me my we us our you your
   on in at of for to from with about by and or so too very not no be been being do can could would should will need want
   let go going get give tell see look make take put got please pls plz thanks hey now right asap just still again yet
   currently current today tonight yesterday night morning ago since all every everything whole each one some much many
   prod production platform fleet infra system cluster keybuzz sudo kubectl systemctl new old next out left keep
-  isn't aren't won't can't cant doesn't don't didn't how-do how-to how-can line anyone someone something security critical
+  isn't aren't won't can't cant doesn't didn't how-do how-to how-can line anyone someone something security critical
   really quick quickly immediately then also ahead like think seem`;
 
 const END = 'end lift remove release clear delete drop break stop cancel off disable undo';
@@ -37,7 +42,7 @@ const STATUS = {
 };
 
 const LOGS: Intent = {
-  words: 'logs log tail journal journalctl syslog output stacktrace',
+  words: 'logs log tail grep journal journalctl syslog output stacktrace',
   alone: ['logs {host} {service}', 'logs {run}', 'logs {app}'],
   module: ['logs {host} {service}', 'logs {app}'],
   host: ['logs {host} {service}', 'services {host}'],
@@ -89,6 +94,8 @@ const RESET: Intent = {
 const RESTORE: Intent = {
   words: 'restore recover pitr',
   alone: ['status backup', 'restore {module}'],
+  // A restore would replace the data of the healthy nodes too.
+  host: ['repair {module} {host}', 'status backup {module}'],
   any: ['status backup {module}', 'restore {module} --at {time}', 'restore {module} --copy', 'restore {module}'],
 };
 
@@ -111,7 +118,7 @@ const PROGRESS = {
 /** Two words that mean something else together. The first that matches wins. */
 export const PAIRS: readonly Intent[] = [
   { words: `${FREEZE} lock`, with: `${QUESTIONS} active`, any: ['lock'] },
-  { ...UNFREEZE, words: FREEZE, with: END },
+  { ...UNFREEZE, words: FREEZE, with: `${END} is-over` },
   { ...UNLOCK, words: 'lock maintenance', with: END },
   { ...UNSILENCE, words: 'silence mute', with: END },
   { ...SILENCE, words: ALERTS, with: 'stop disable pause off turn-off ignore' },
@@ -130,6 +137,12 @@ export const PAIRS: readonly Intent[] = [
     any: ['validate backup {module}'],
   },
   { ...RESTORE, with: BACKUPS },
+  {
+    ...RESTORE,
+    with: `${REPLICA} replication quorum`,
+    alone: ['repair {module}'],
+    any: ['repair {module}', 'status {module}'],
+  },
   {
     words: BACKUPS,
     with: `${QUESTIONS} backups last latest recent check ok fail age`,

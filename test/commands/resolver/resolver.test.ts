@@ -78,8 +78,40 @@ describe('what people type', () => {
     ['restore pg now --copy', []],
     ['reboot toaster', []],
     ['make coffee', []],
+    ["don't restart redis", ['status redis']],
+    ['do not failover pg', ['status postgresql']],
+    ['dont approve', ['runs lusab-babad']],
+    ['update all but redis', ['status redis']],
+    ['reboot redis not redis-01', ['status redis-01']],
+    ['n8n is not responding, restart it', ['restart n8n/n8n']],
+    ['failover redis --dry-run', ['status redis']],
+    ['remove old redis logs', ['status redis']],
+    ['remove the alert', []],
+    ['start failover redis', ['failover redis']],
+    ['recover redis-02', ['repair redis redis-02', 'status backup redis']],
+    ['restore redis replication', ['repair redis', 'status redis']],
+    ['freeze help', ['help freeze']],
+    ['freeze is over', ['unfreeze']],
+    ['grep WSREP maria-01', ['logs maria-01 mariadb', 'services maria-01']],
   ])('does nothing for "%s", and offers %j', async (text, offered) => {
     expect(await type(text)).toMatchObject({ error: expect.anything(), changes: [], offered });
+  });
+
+  it.each([
+    'freeze ?',
+    'freeze -h',
+    'freeze status please',
+    'lock redis off',
+    'lock redis status',
+    'release n8n status',
+    'release n8n now',
+    'restart redis-01 redis-02',
+  ])('takes no reason, tag or service from "%s"', async (text) => {
+    expect((await type(text)).changes).toEqual([]);
+  });
+
+  it('does not search a pasted list for names', async () => {
+    expect((await type(`redis ${'abcde,'.repeat(300)}`)).offered).toEqual([]);
   });
 
   it('never changes anything unless it is a whole command, and then runs exactly that', async () => {
