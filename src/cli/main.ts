@@ -107,7 +107,9 @@ function reportError(error: unknown, args: readonly string[]): number {
   return exit;
 }
 
-async function main(words: readonly string[]): Promise<void> {
+async function main(args: readonly string[]): Promise<void> {
+  // packaging/keybuzz hides flags from Node behind a space.
+  const words = args.map((word) => word.replace(/^ -/, '-'));
   // In case Node ends first, with nothing left to wait for.
   process.exitCode = EXIT.failed;
   // The reader of a pipe may exit first (`keybuzz runs | head -1`).

@@ -127,7 +127,12 @@ async function restoreFiles(archive: string, redisUrl: string): Promise<string> 
 
 /** The steps of `setup` that give a new host its users and an empty Redis. Returns REDIS_URL. */
 async function prepareHost(): Promise<string> {
-  const setup = { environment: {}, change: async (_title: string, apply: () => unknown) => void (await apply()) };
+  const setup = {
+    environment: {},
+    async change(_title: string, apply: () => unknown) {
+      await apply();
+    },
+  };
   process.umask(0o022);
   for (const repair of [repairUsers, repairSettings, repairRedis]) await repair(setup);
   return readSettings().REDIS_URL ?? '';

@@ -76,6 +76,7 @@ const timeOfDay = z
   })
   .refine((time) => time === undefined || isZone(time.zone), 'has an unknown time zone');
 
+export const DEFAULT_CREDENTIALS = '/opt/keybuzz/credentials';
 export const DEFAULT_IMPORT = '/opt/keybuzz-installer/credentials';
 
 export const CHANNEL_ID = /^[CG][A-Z0-9]{2,20}$/;
@@ -121,7 +122,7 @@ export const WorkerVariables = z.object({
   KEYBUZZ_KNOWN_HOSTS: shippedFile('known_hosts'),
   KEYBUZZ_SSH_KEY: path.optional(),
   SSH_AUTH_SOCK: path.optional(),
-  KEYBUZZ_CREDENTIALS: path.prefault('/opt/keybuzz/credentials'),
+  KEYBUZZ_CREDENTIALS: path.prefault(DEFAULT_CREDENTIALS),
   KEYBUZZ_IMPORT: path.prefault(DEFAULT_IMPORT),
   KEYBUZZ_UNREACHABLE_MS: integer(1_000, 3_600_000).prefault('120000'),
   KEYBUZZ_MONITOR: monitored.prefault('all'),

@@ -15,7 +15,7 @@ import { repairImport, repairUsers, repairWorkerFiles } from './users.ts';
 
 interface Step {
   /** Each makes only the changes that are missing. */
-  repairs: ((setup: Setup) => void | Promise<void>)[];
+  repairs: ((setup: Setup) => Promise<void>)[];
   /** The checks of `doctor` that should pass afterwards. */
   checks: string[];
   /** KeyBuzz can run even if they fail. */

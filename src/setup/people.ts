@@ -37,17 +37,26 @@ async function askForApprover({ options, prompts }: Setup, login: string): Promi
   return toPersonId(answer) === toPersonId(login) ? '' : answer;
 }
 
-/** Who a login is in policy.yaml, with their Slack IDs; `slack` is undefined for somebody new. */
-function findPerson(login: string): { id: string; slack?: string[] | undefined } {
+/** Who a login is in policy.yaml, with their Slack IDs. For somebody new, `slack` is undefined and `id` may be taken. */
+function findPerson(login: string): { id: string; slack?: string[]; isTaken?: boolean } {
   const { people } = openConfiguredPolicy(loadTerminalConfig(readSettings())).current();
-  const id = Object.keys(people).find((key) => people[key]?.logins.includes(login)) ?? toPersonId(login);
-  return { id, slack: people[id]?.slack };
+  const found = Object.entries(people).find(([, { logins }]) => logins.includes(login));
+  if (found !== undefined) return { id: found[0], slack: found[1].slack };
+  const id = toPersonId(login);
+  return { id, isTaken: Object.hasOwn(people, id) };
 }
 
 /** Adds somebody to policy.yaml, or their first Slack ID. Throws ConfigError rather than make the file invalid. */
 async function savePerson(setup: Setup, person: NewPerson): Promise<void> {
   const { login, slackId } = person;
-  const { id, slack } = findPerson(login);
+  const { id, slack, isTaken } = findPerson(login);
+  if (isTaken) {
+    const fix = `If that is the same person, add ${login} to their logins there.`;
+    throw new RefusedError(`policy.yaml already has ${id}, without that login.`, {
+      code: 'KEYBUZZ_PERSON_EXISTS',
+      fix,
+    });
+  }
   if (slack !== undefined && (slackId === undefined || slack.includes(slackId))) return;
   const { policyFile, inventory } = loadTerminalConfig(readSettings());
   if (slack !== undefined && slack.length > 0) {
@@ -69,6 +78,10 @@ export async function repairPolicy(setup: Setup): Promise<void> {
   if (existsSync(file)) {
     if (options.approvals !== undefined) setup.print(`Kept the approvals in ${file}.`);
     for (const person of options.people) await savePerson(setup, person);
+    const { login } = setup;
+    if (login !== 'root' && !options.isDryRun && findPerson(login).slack === undefined) {
+      setup.print(`! You're not in policy.yaml. Run \`sudo keybuzz people add ${login}\`.`);
+    }
     return;
   }
   const operator = findOperator(setup);
@@ -107,7 +120,7 @@ export async function repairSlackIds(setup: Setup): Promise<void> {
     const { userId, channel } = await receiveHello(setup, 'In your ops channel, type /invite @KeyBuzz, then');
     if (lacksId()) {
       await savePerson(setup, { login, slackId: userId });
-      setup.print(`✓ ${login} is ${userId} in Slack`);
+      setup.print(`✓ Linked the Slack account of ${login}`);
     }
     if (!lacksChannel()) return;
     await saveChannel(setup, channel).catch((error: unknown) => {

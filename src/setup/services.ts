@@ -10,12 +10,13 @@ import { ConfigError, ExternalError } from '../core/errors.ts';
 import { sha256 } from '../core/hash.ts';
 import { projectFile } from '../core/project-file.ts';
 import { BOT_USER, listBotRules } from '../jobs/store/bot-user.ts';
+import { runProgram } from '../process/program.ts';
 import type { Setup } from './context.ts';
 import { createFile, GENERATED_DIRECTORY, PUBLIC, readText, saveFile } from './files.ts';
 import { findPath, OWN_REDIS } from './settings.ts';
 import { hasSlack } from './tokens.ts';
 import { readUnit, systemctl, UNITS } from './units.ts';
-import { WORKER_ONLY } from './users.ts';
+import { WORKER_ONLY, WORKER_USER } from './users.ts';
 
 const START_MS = 60_000;
 const POLL_MS = 100;
@@ -78,6 +79,8 @@ async function retireManualInstallation({ change, print }: Setup): Promise<void>
   for (const unit of ['keybuzz', UNITS.bot]) {
     const file = `/etc/systemd/system/${unit}.service`;
     if (!runsClone(file)) continue;
+    if (unit !== UNITS.bot && existsSync(`${file}.d`))
+      print(`! ${file}.d no longer applies. The unit is now ${UNITS.worker}.`);
     await change(`Stop ${unit}, and move ${file} aside`, async () => {
       await systemctl('disable', '--now', unit);
       await rename(file, `${file}.before-setup`);
@@ -109,11 +112,26 @@ const loadBot = () => loadBotConfig(readSettingsFile(SETTINGS_FILES.bot));
 const loadWorker = () =>
   loadWorkerConfig({ ...readSettingsFile(SETTINGS_FILES.shared), ...readSettingsFile(SETTINGS_FILES.worker) });
 
+/** `setup` itself runs as root, who can read anything. */
+async function requireReadable(user: string, file: string, remedy: string): Promise<void> {
+  if (!existsSync(file)) return;
+  await runProgram('setpriv', ['--reuid', user, '--regid', user, '--init-groups', 'test', '-r', file]).catch(() => {
+    const fix = `Run \`${remedy} ${file}\`, check its folder, and try again.`;
+    throw new ConfigError(`The user ${user} can't read ${file}.`, { code: 'KEYBUZZ_CONFIG_INVALID', fix });
+  });
+}
+
 /** Throws ConfigError unless bot and worker would start with their settings. */
-export function requireValidSettings({ options }: Setup): void {
+export async function requireValidSettings({ options }: Setup): Promise<void> {
   if (options.isDryRun) return;
-  loadWorker();
+  const { inventory, policyFile } = loadWorker();
   if (hasSlack()) loadBot();
+  for (const file of [findPath('KEYBUZZ_SSH_KEY'), findPath('KEYBUZZ_KNOWN_HOSTS')]) {
+    await requireReadable(WORKER_USER, file, `chown ${WORKER_USER}`);
+  }
+  for (const file of [inventory.file, join(dirname(inventory.file), 'platform.yaml'), policyFile]) {
+    for (const user of [WORKER_USER, BOT_USER]) await requireReadable(user, file, 'chmod a+r');
+  }
 }
 
 /** Runs the worker, and with Slack the bot, with the current program and settings. */

@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import type { Environment } from '../config/environment.ts';
 import {
   IMPORT_COPY,
@@ -7,7 +8,7 @@ import {
   SETTINGS_DIRECTORY,
   SETTINGS_FILES,
 } from '../config/installation.ts';
-import { BotVariables, SharedVariables, WorkerVariables } from '../config/variables.ts';
+import { BotVariables, DEFAULT_CREDENTIALS, SharedVariables, WorkerVariables } from '../config/variables.ts';
 import { quote } from '../core/quote.ts';
 import { BOT_USER } from '../jobs/store/bot-user.ts';
 import type { Setup } from './context.ts';
@@ -36,17 +37,28 @@ export function findPath(variable: keyof typeof DEFAULT_PATHS): string {
   return readSettings()[variable] ?? DEFAULT_PATHS[variable];
 }
 
+/** A variable without a value is commented out, since it would hide one in another file. */
+const formatSkipped = (name: string) => `#${name}=`;
+
 function formatSettings(settings: Environment): string {
-  const lines = Object.entries(settings).map(
-    ([name, value = '']) => `${name}=${/^[\w@%+=:,./-]*$/.test(value) ? value : quote(value)}\n`,
+  const lines = Object.entries(settings).map(([name, value = '']) =>
+    value === '' ? formatSkipped(name) : `${name}=${/^[\w@%+=:,./-]*$/.test(value) ? value : quote(value)}`,
   );
-  return lines.join('');
+  return `${lines.join('\n')}\n`;
+}
+
+const readLines = (file: string) => readText(file)?.trimEnd().split('\n') ?? [];
+
+/** Whether the variable was saved without a value. */
+export function wasSkipped(variable: string): boolean {
+  return Object.values(SETTINGS_FILES).flatMap(readLines).includes(formatSkipped(variable));
 }
 
 /** Sets these variables in a file, and keeps its other lines. */
 export async function saveSettings(file: string, settings: Environment): Promise<void> {
-  const lines = readText(file)?.trimEnd().split('\n') ?? [];
-  const kept = lines.filter((line) => !Object.hasOwn(settings, line.replace(/=.*/s, '').trim()));
+  const isReplaced = (line: string) =>
+    Object.keys(settings).some((name) => line === formatSkipped(name) || line.split('=')[0]?.trim() === name);
+  const kept = readLines(file).filter((line) => !isReplaced(line));
   await saveFile(file, [...kept, formatSettings(settings)].join('\n'), PRIVATE);
 }
 
@@ -71,6 +83,8 @@ export async function repairSettings(setup: Pick<Setup, 'change' | 'environment'
     REDIS_URL: createRedisUrl(''),
     KEYBUZZ_TOTP_KEY: createSecret(),
     ...DEFAULT_PATHS,
+    // An earlier installation may have relied on the default.
+    ...('REDIS_URL' in shared && existsSync(DEFAULT_CREDENTIALS) && { KEYBUZZ_CREDENTIALS: DEFAULT_CREDENTIALS }),
     ...pick(setup.environment, INHERITED),
     ...shared,
     ...readSettingsFile(OLD_SECRETS),

@@ -11,7 +11,7 @@ import type { ServerAnswer } from '../hetzner/schemas.ts';
 import type { Setup } from './context.ts';
 import { listServers } from './doctor.ts';
 import { GENERATED_DIRECTORY, PUBLIC, readText, saveFile } from './files.ts';
-import { saveSettings } from './settings.ts';
+import { saveSettings, wasSkipped } from './settings.ts';
 
 const code = 'KEYBUZZ_CONFIG_INVALID';
 
@@ -53,11 +53,11 @@ async function obtainToken(setup: Setup, wanted: Token): Promise<string> {
   }
 }
 
-/** A skipped token is saved as empty, so that it is only asked for again on request. */
+/** A skipped token is only asked for again on request. */
 function isWanted(setup: Setup, variable: string, isRequested: boolean): boolean {
   const saved = readSettings()[variable];
   const given = readGivenToken(setup.environment, variable);
-  if (!saved) return given !== '' || isRequested || saved === undefined;
+  if (!saved) return given !== '' || isRequested || !wasSkipped(variable);
   if (isRequested || (given !== '' && given !== saved)) {
     setup.print(`Kept the saved ${variable}. To replace it, first delete its line in /etc/keybuzz/*.env.`);
   }
@@ -84,8 +84,7 @@ export async function findServers(setup: Setup): Promise<ServerAnswer[] | undefi
 }
 
 async function saveTokens({ change }: Setup, file: string, tokens: Environment): Promise<void> {
-  const saved = readSettings();
-  const names = Object.keys(tokens).filter((name) => saved[name] !== tokens[name]);
+  const names = Object.keys(tokens).filter((name) => tokens[name] !== '' || !wasSkipped(name));
   if (names.length > 0) await change(`Add ${names.join(' and ')} to ${file}`, () => saveSettings(file, tokens));
 }
 
@@ -97,7 +96,7 @@ export async function repairHetzner(setup: Setup): Promise<void> {
 }
 
 /** The bot token, and where to use it. Throws ConfigError. */
-export function readBotAccess(settings: Environment) {
+function readBotAccess(settings: Environment) {
   const found = loadVariables(BotVariables.pick({ SLACK_BOT_TOKEN: true, SLACK_API_URL: true }), settings, 'The token');
   return { botToken: found.SLACK_BOT_TOKEN, apiUrl: found.SLACK_API_URL };
 }
@@ -149,6 +148,8 @@ export async function repairSlack(setup: Setup): Promise<void> {
   const missing = SLACK_TOKENS.filter(({ variable }) => !readSettings()[variable]);
   const wanted = SLACK_TOKENS.filter(({ variable }) => isWanted(setup, variable, setup.options.slack));
   if (wanted.length > 0) await saveTokens(setup, SETTINGS_FILES.bot, await obtainSlackTokens(setup, missing));
+  if (setup.options.channel !== undefined && !hasSlack())
+    setup.print('! `--channel` only applies once Slack is connected.');
 
   const copy = join(GENERATED_DIRECTORY, 'manifest.json');
   const previous = readText(copy);

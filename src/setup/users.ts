@@ -8,7 +8,7 @@ import { BOT_USER } from '../jobs/store/bot-user.ts';
 import { MODULES } from '../modules/index.ts';
 import { runProgram } from '../process/program.ts';
 import type { Setup } from './context.ts';
-import { createFile } from './files.ts';
+import { createFile, readText } from './files.ts';
 import { DEFAULT_PATHS, findPath } from './settings.ts';
 
 export const WORKER_USER = 'keybuzz';
@@ -77,6 +77,10 @@ export async function repairImport(setup: Setup): Promise<void> {
   const files = [...new Set(needed)].filter((file) => existsSync(join(source, file)));
   if (files.length > 0) await repairWorkerDirectory(setup, IMPORT_COPY);
   for (const file of files) {
-    await createFile(setup, join(IMPORT_COPY, file), await readFile(join(source, file)), WORKER_ONLY);
+    const [original, copy] = [join(source, file), join(IMPORT_COPY, file)];
+    if (existsSync(copy) && readText(copy) !== readText(original)) {
+      setup.print(`Kept ${copy}, which differs from ${original}. Delete it to get a new copy.`);
+    }
+    await createFile(setup, copy, await readFile(original), WORKER_ONLY);
   }
 }

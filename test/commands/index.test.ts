@@ -191,6 +191,7 @@ describe('help and access', () => {
       'inventory',
       'help',
       'access',
+      'hello',
     ]);
     expect(await shown('U0ADA', 'help all')).toEqual(
       expect.arrayContaining(['deploy', 'approve', 'reject', 'cancel', 'enroll']),

@@ -159,6 +159,9 @@ function findSource(directory: string | undefined, { importedFrom }: CredentialS
   return { file: join(directory, file), variable };
 }
 
+const byOwner = (module: string, specs: readonly CredentialSpec[]) =>
+  new Map(specs.map(({ of = module }) => [of, specs.filter((spec) => (spec.of ?? module) === of)]));
+
 /** The originals stay where `setup` found them. */
 async function removeCopies(specs: readonly CredentialSpec[]): Promise<void> {
   const files = specs.flatMap((spec) => findSource(IMPORT_COPY, spec)?.file ?? []);
@@ -265,9 +268,6 @@ export function openCredentials(directory: string, importDirectory?: string): Cr
     });
     return { file, added: (await Promise.all(found)).filter((secret) => secret !== undefined) };
   }
-
-  const byOwner = (module: string, specs: readonly CredentialSpec[]) =>
-    new Map(specs.map(({ of = module }) => [of, specs.filter((spec) => (spec.of ?? module) === of)]));
 
   const load: Credentials['load'] = async (module, specs, fallback) => {
     const secrets: Secret[] = [];

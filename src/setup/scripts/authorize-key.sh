@@ -6,7 +6,7 @@ main() {
   umask 077
   file=$HOME/.ssh/authorized_keys
   mkdir -p "$HOME/.ssh"
-  if grep -qsF "$KEY" "$file"; then return; fi
+  if grep -sv '^[[:space:]]*#' "$file" | grep -qF "$KEY"; then return; fi
   if [ -s "$file" ] && [ -n "$(tail -c 1 "$file")" ]; then echo >>"$file"; fi
   echo "$KEY keybuzz" >>"$file"
 }

@@ -130,6 +130,16 @@ describe('the first day, on an install-01 without Node', () => {
     expect(await real.asRoot('runuser -u olga keybuzz status')).toMatch(/Use sudo\.$/);
   });
 
+  it("passes no flag to Node, which would run anybody's code as root", async () => {
+    const script = `cd /srv; echo 'require("fs").writeFileSync("/srv/hacked", "")' >hack.cjs
+echo 'NODE_OPTIONS=--require /srv/hack.cjs' >env; echo '{"nodeOptions":{"require":["/srv/hack.cjs"]}}' >config
+for verb in runs status; do
+  for flag in --env-file=env --experimental-config-file=config; do keybuzz $verb $flag &>/dev/null || true; done
+done
+ls hack*`;
+    expect(await real.asRoot(script)).toBe('hack.cjs');
+  });
+
   it('keeps a paused run through an upgrade, and then resumes it', async () => {
     await sh(real, 'haproxy-01', BREAK_DOCKER);
     const paused = await real.run('deploy redis');

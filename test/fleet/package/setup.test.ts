@@ -108,6 +108,22 @@ describe('setup', () => {
     expect(await attempt(UNATTENDED)).toMatch(/Works on 3 hosts.*exit 0$/s);
   });
 
+  it("keeps the worker running if it couldn't read its key after a restart", async () => {
+    const key = '/etc/keybuzz/id_ed25519';
+    expect(await attempt(`chown root ${key}; ${UNATTENDED}`)).toMatch(/chown keybuzz.*exit 78$/s);
+    expect(await real.asRoot(`chown keybuzz ${key}; systemctl is-active keybuzz-worker`)).toBe('active');
+  });
+
+  it('gives nobody the rights of a person with a similar login', async () => {
+    expect(await attempt('keybuzz people add Olga:U0EVIL')).toMatch(/already has olga.*exit 4$/s);
+  });
+
+  it('leaves a stopped KeyBuzz stopped in an upgrade', async () => {
+    const upgrade = `systemctl stop keybuzz-worker; dpkg -i ${deb}; systemctl is-active keybuzz-worker`;
+    expect(await real.asRoot(upgrade)).toMatch(/Next: sudo keybuzz setup.*inactive$/s);
+    await sh(real, BASTION, UNATTENDED);
+  });
+
   it('restarts nothing in an upgrade whose settings are invalid', async () => {
     await real.asRoot('echo KEYBUZZ_MONITOR_MS=soon >>/etc/keybuzz/worker.env');
     const before = await real.asRoot(DESCRIBE_INSTALLATION);
