@@ -125,6 +125,12 @@ function isHarmless({ command }: Choice, { verbs }: Known): boolean {
   return verbs.some(({ name, risk }) => name === verb && risk === 'none') && !rest.includes('--test');
 }
 
+/** True for a change whose button would ignore the time that was named. A silence starts now anyway. */
+function dropsTime(choice: Choice, { isTimed, time }: Sentence, known: Known): boolean {
+  const words = choice.command.split(' ');
+  return isTimed && !isHarmless(choice, known) && words[0] !== 'silence' && !words.includes(time ?? '');
+}
+
 /** The commands that a sentence may stand for. */
 export function interpret(sentence: Sentence, known: Known): Interpretation {
   const { names, isQuestion, hasTypo, hasUnknownWord } = sentence;
@@ -137,6 +143,15 @@ export function interpret(sentence: Sentence, known: Known): Interpretation {
   if (objection !== undefined && harmless.length < choices.length) {
     const offered = harmless.length > 0 ? harmless : listChoices(CHECK, targets, sentence, known);
     return { limit: objection, choices: offered, isClear: false };
+  }
+  const timely = choices.filter((choice) => !dropsTime(choice, sentence, known));
+  if (timely.length < choices.length) {
+    const limit = "KeyBuzz doesn't schedule changes. To restore to a time, use `--at`.";
+    return {
+      limit,
+      choices: timely.length > 0 ? timely : listChoices(CHECK, targets, sentence, known),
+      isClear: false,
+    };
   }
   const limit = intent.limitFor?.includes(kindOf(targets[0])) === false ? undefined : intent.limit;
   if (choices.length === 0 && targets.length > 0 && intent.ifNone === undefined) {

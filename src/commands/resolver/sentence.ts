@@ -5,6 +5,9 @@ import type { Known } from './known.ts';
 import { findNamed, identify, identifyMistyped, type Target } from './names.ts';
 import { AUXILIARIES, CHANGES, FILLERS, NEGATIONS, PAIRS, QUESTIONS, READS } from './vocabulary.ts';
 
+const WHEN =
+  /\b(?:(?:at|in|to|before|yesterday) \d+(?::\d\d| ?(?:[ap]m|m|mins?|minutes?|h|hours?))|tonight|tomorrow)\b/i;
+
 /** What somebody typed, sorted by the kind of word. */
 export interface Sentence {
   /** The words of the vocabulary in typing order, each with its forms: `restarted` is also `restart`. */
@@ -16,6 +19,8 @@ export interface Sentence {
   isQuestion: boolean;
   /** It says what not to do, or what to leave out. */
   isNegated: boolean;
+  /** It says when: "at 02:30", "in 10m", "tomorrow". */
+  isTimed: boolean;
   hasTypo: boolean;
   hasUnknownWord: boolean;
 }
@@ -99,7 +104,15 @@ export function readSentence(text: string, known: Known): Sentence {
   const isQuestion = opening !== 'status' && wordsIn(`${QUESTIONS} ${AUXILIARIES}`).includes(opening);
   const keywords = isQuestion ? [['status']] : [];
   const isNegated = hasNegation(words, known);
-  const sentence: Sentence = { keywords, names: [], isQuestion, isNegated, hasTypo: false, hasUnknownWord: false };
+  const sentence: Sentence = {
+    keywords,
+    names: [],
+    isQuestion,
+    isNegated,
+    isTimed: WHEN.test(text),
+    hasTypo: false,
+    hasUnknownWord: false,
+  };
   for (const typed of words) {
     const word = typed.toLowerCase();
     const forms = findKeyword(word, known);

@@ -12,7 +12,7 @@ export const REPLICA = ['replica', 'slave', 'standby', 'secondary', 'follower'].
 export const DRY_RUN = ['dry-run', 'dryrun', 'preview'].join(' ');
 
 /** They rule out a change, or a part of it. */
-export const NEGATIONS = `don't dont do-not never shouldn't should-not must-not no-need
+export const NEGATIONS = `don't dont do-not never shouldn't should-not must-not no-need no-restart no-reboot no-failover
   except excluding without all-but everything-but but-not`;
 
 /** They say nothing about which command is meant. */
@@ -158,6 +158,7 @@ export const PAIRS: readonly Intent[] = [
     host: ['plan update {host}', 'update {host}'],
   },
   { ...PLAN, with: 'deploy' },
+  { ...STATUS, words: 'drill', with: 'down into' },
   { words: 'reboot', with: 'required pending needs which', host: STATUS.host, any: ['status base'] },
   { words: `${RUNS} change approve did touch`, with: 'who', module: ['audit --module {module}'], any: ['audit'] },
   { ...STATUS, words: 'restarting restarts rebooting', with: `${QUESTIONS} keep`, alone: ['services', 'apps'] },

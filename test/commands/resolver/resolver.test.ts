@@ -90,6 +90,8 @@ describe('what people type', () => {
     ['start failover redis', ['failover redis']],
     ['recover redis-02', ['repair redis redis-02', 'status backup redis']],
     ['restore redis replication', ['repair redis', 'status redis']],
+    ['reboot redis-01 in 10m', ['status redis-01']],
+    ['restore pg to 02:30 UTC', ['status backup postgresql']],
     ['freeze help', ['help freeze']],
     ['freeze is over', ['unfreeze']],
     ['grep WSREP maria-01', ['logs maria-01 mariadb', 'services maria-01']],
@@ -108,6 +110,10 @@ describe('what people type', () => {
     'restart redis-01 redis-02',
   ])('takes no reason, tag or service from "%s"', async (text) => {
     expect((await type(text)).changes).toEqual([]);
+  });
+
+  it.each(['no restart redis', 'drill down redis'])('offers no change for "%s"', async (text) => {
+    expect(await type(text)).toMatchObject({ changes: [], offered: [] });
   });
 
   it('does not search a pasted list for names', async () => {
