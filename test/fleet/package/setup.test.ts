@@ -28,7 +28,7 @@ const CLONE = '/opt/keybuzz-bot/node/bin/node /opt/keybuzz-bot/dist/cli.js';
 
 /** Turns the installation into one from a Git clone, with its own unit and wrapper, and Debian's Redis. */
 const MAKE_MANUAL = `cp -a /usr/lib/keybuzz /opt/keybuzz-bot; dpkg --purge keybuzz
-cd /etc/keybuzz; cat worker.env >>keybuzz.env; rm worker.env redis.conf
+cd /etc/keybuzz; cat worker.env >>keybuzz.env; rm worker.env redis.conf credentials/*.installation-id
 sed -i 's|^REDIS_URL=.*|REDIS_URL=redis://:old@127.0.0.1:6379/0|' *.env
 printf '%s\\n' 'appendonly yes' 'appendfsync always' 'requirepass old' >>/etc/redis/redis.conf
 ${write('/usr/local/bin/keybuzz', `#!/bin/sh\nset -a\n. /etc/keybuzz/keybuzz.env\nexec ${CLONE} "$@"`, '755')}
