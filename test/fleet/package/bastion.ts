@@ -41,7 +41,8 @@ export function prepareBastion(fleet: Fleet, trusted: readonly string[]): string
   const scans = fleet.hosts
     .filter(({ name }) => trusted.includes(name))
     .map(
-      ({ name, address }) => `ssh-keyscan -t ed25519 ${address} | sed 's/^[^ ]*/${name}/' >>/root/.ssh/known_hosts`,
+      ({ name, address }) =>
+        `ssh-keyscan -t ed25519 ${address} | sed '/^#/d; s/^[^ ]*/${name}/' >>/root/.ssh/known_hosts`,
     );
   return [
     "useradd --create-home --comment 'Olga Petit' olga",
