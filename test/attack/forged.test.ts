@@ -29,6 +29,7 @@ function realExecute(engine: FakeEngine, decided: string[]): Execute {
     policy: () => policy,
     engine: {
       ...watched,
+      runs: async () => [await engine.run(RUN)],
       nowMs: () => Date.UTC(2026, 0, 1),
       resume: record('resume'),
       abandon: record('abandon'),
@@ -65,7 +66,8 @@ function forged(request: Message, value: string, action = 'keybuzz_approve'): Me
 
 const UNKNOWN = 'There is no run';
 const OUTDATED = 'The plan has changed';
-const INVALID = '`approve` needs';
+/** A malformed value is dropped, and a bare `approve` only offers the runs that wait. */
+const INVALID = 'Nothing was done yet';
 const FOREIGN = "isn't reported in this channel";
 
 describe('a forged button', () => {
