@@ -16,6 +16,8 @@ const NO_NAME = /^(?:status|history|help|now|please)$/i;
 function isNoService(word: string, host: string, known: Known): boolean {
   const names = known.services.filter((service) => service.host === host).map(({ name }) => shortName(name));
   if (names.length === 0 || names.includes(shortName(word))) return false;
+  // Docker itself isn't listed, and must not be taken for a unit such as `redis-docker`.
+  if (shortName(word) === 'docker') return false;
   if (NO_NAME.test(word) || known.hosts.some(({ name }) => name === word && name !== host)) return true;
   const running = clustersOn(host, known)
     .filter((module) => mainServices(module, host, known).some((name) => names.includes(name)))
