@@ -23,7 +23,7 @@ import {
 import type { Setup } from './context.ts';
 import { findFailedLogins } from './doctor.ts';
 import { createFile, readText } from './files.ts';
-import { findPath } from './settings.ts';
+import { findPath, usesAgent } from './settings.ts';
 import { findUser, repairWorkerDirectory, WORKER_ONLY, WORKER_USER } from './users.ts';
 
 const ROOT_KNOWN_HOSTS = '/root/.ssh/known_hosts';
@@ -132,6 +132,7 @@ export async function repairHosts(setup: Setup): Promise<void> {
     const names = select(state).map(({ host }) => host);
     if (names.length > 0) setup.print(`! ${title}: ${names.join(', ')}`);
   }
+  if (usesAgent()) return;
 
   const targets = [...select('known'), ...(await listLockedOut(select('enrolled'), known))];
   if (targets.length === 0 || !(await mayAddKey(setup, targets.length))) return;

@@ -37,6 +37,12 @@ export function findPath(variable: keyof typeof DEFAULT_PATHS): string {
   return readSettings()[variable] ?? DEFAULT_PATHS[variable];
 }
 
+/** Whether the worker logs in through an SSH agent, and so has no key file. */
+export function usesAgent(): boolean {
+  const settings = { ...readSettingsFile(OLD_SECRETS), ...readSettings() };
+  return Boolean(settings.SSH_AUTH_SOCK) && !settings.KEYBUZZ_SSH_KEY;
+}
+
 /** A variable without a value is commented out, since it would hide one in another file. */
 const formatSkipped = (name: string) => `#${name}=`;
 
@@ -83,6 +89,7 @@ export async function repairSettings(setup: Pick<Setup, 'change' | 'environment'
     REDIS_URL: createRedisUrl(''),
     KEYBUZZ_TOTP_KEY: createSecret(),
     ...DEFAULT_PATHS,
+    ...(usesAgent() && { KEYBUZZ_SSH_KEY: '' }),
     // An earlier installation may have relied on the default.
     ...('REDIS_URL' in shared && existsSync(DEFAULT_CREDENTIALS) && { KEYBUZZ_CREDENTIALS: DEFAULT_CREDENTIALS }),
     ...pick(setup.environment, INHERITED),

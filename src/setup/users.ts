@@ -9,7 +9,7 @@ import { MODULES } from '../modules/index.ts';
 import { runProgram } from '../process/program.ts';
 import type { Setup } from './context.ts';
 import { createFile, readText } from './files.ts';
-import { DEFAULT_PATHS, findPath } from './settings.ts';
+import { DEFAULT_PATHS, findPath, usesAgent } from './settings.ts';
 
 export const WORKER_USER = 'keybuzz';
 export const WORKER_ONLY = { mode: 0o600, owner: WORKER_USER };
@@ -47,7 +47,7 @@ export async function repairWorkerFiles(setup: Setup): Promise<void> {
   await repairWorkerDirectory(setup, DEFAULT_PATHS.KEYBUZZ_CREDENTIALS);
   await repairWorkerDirectory(setup, join(SETTINGS_DIRECTORY, 'ssh'));
   const key = DEFAULT_PATHS.KEYBUZZ_SSH_KEY;
-  if (existsSync(key) || findPath('KEYBUZZ_SSH_KEY') !== key) return;
+  if (existsSync(key) || usesAgent() || findPath('KEYBUZZ_SSH_KEY') !== key) return;
   await setup.change(`Create the SSH key ${key}`, async () => {
     const temporary = `${key}.keybuzz-new`;
     await rm(temporary, { force: true });

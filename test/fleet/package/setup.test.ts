@@ -24,6 +24,10 @@ const COUNT_KEYS = 'grep -c " keybuzz$" /root/.ssh/authorized_keys || true';
 const FORGET = `systemctl disable --quiet --now keybuzz-{bot,worker,redis}
 rm -rf /etc/keybuzz /var/lib/keybuzz-{redis,setup}; sed -i '/ keybuzz$/d' /root/.ssh/authorized_keys`;
 
+const MOVE_KEY_TO_AGENT = `cd /etc/keybuzz; export SSH_AUTH_SOCK=/var/lib/keybuzz-worker/agent
+systemd-run --uid keybuzz --service-type forking ssh-agent -a $SSH_AUTH_SOCK; ssh-add - <id_ed25519
+echo SSH_AUTH_SOCK=$SSH_AUTH_SOCK >>keybuzz.env; rm id_ed25519* worker.env`;
+
 const CLONE = '/opt/keybuzz-bot/node/bin/node /opt/keybuzz-bot/dist/cli.js';
 
 /** Turns the installation into one from a Git clone, with its own unit and wrapper, and Debian's Redis. */
@@ -129,6 +133,12 @@ describe('setup', () => {
     const before = await real.asRoot(DESCRIBE_INSTALLATION);
     expect(await attempt(`dpkg -i ${deb}`)).toMatch(/KEYBUZZ_MONITOR_MS.*needs attention.*exit 0$/s);
     expect(await real.asRoot(DESCRIBE_INSTALLATION)).toBe(before);
+  });
+
+  it('creates no key for an installation that uses an SSH agent', async () => {
+    await sh(real, BASTION, MOVE_KEY_TO_AGENT);
+    expect(await attempt(UNATTENDED)).toMatch(/Works on 3 hosts.*exit 0$/s);
+    expect(await real.asRoot('ls /etc/keybuzz')).not.toContain('id_ed25519');
   });
 
   it("proposes Hetzner's servers, asks again for a wrong token, and continues after Ctrl-C", async () => {
