@@ -103,7 +103,7 @@ function coversHosts(rule: Policy['rules'][number], { module, targets }: AccessR
 }
 
 /** What a rule for some namespaces can grant. The rest, such as `freeze` or `audit`, concerns everybody. */
-const APP_VERBS = ['status', 'logs', 'restart', 'release', 'rollback'];
+export const APP_VERBS = ['status', 'logs', 'restart', 'release', 'rollback'];
 
 /** Everybody who may make the request by some rule: names of people and roles, or `everyone`. */
 function allowedBy(policy: Policy, request: AccessRequest): string[] {

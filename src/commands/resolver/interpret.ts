@@ -5,7 +5,7 @@ import { intentOfVerb, wordsIn, type Intent, type Kind } from './intent.ts';
 import { clustersOn, roleOf, type Known } from './known.ts';
 import { findNamed, type Target } from './names.ts';
 import type { Sentence } from './sentence.ts';
-import { CHANGES, CHECK, DRY_RUN, FILLERS, PAIRS, PRIMARY, READS, REPLICA } from './vocabulary.ts';
+import { CHANGES, CHECK, DRY_RUN, FILLERS, HELP, PAIRS, PRIMARY, READS, REPLICA } from './vocabulary.ts';
 
 /** What a sentence may mean. */
 export interface Interpretation {
@@ -40,11 +40,23 @@ function findChange({ keywords, hasUnknownWord }: Sentence, known: Known): Inten
   return (named.find(({ word }) => word !== 'start') ?? named[0])?.intent;
 }
 
+/** For "freeze help" and "help stop": help on that verb, or on the verbs that come nearest. */
+function findHelp({ keywords, names, isQuestion }: Sentence, known: Known): Intent | undefined {
+  const words = keywords.filter((forms) => !isIn(FILLERS, forms));
+  const [topic, ...others] = words.filter((forms) => !isIn(HELP, forms));
+  if (topic === undefined || isQuestion || !isIn(HELP, words.flat())) return undefined;
+  const isBare = others.length === 0 && names.length === 0;
+  const verb = known.verbs.find(({ name }) => topic.includes(name));
+  if (verb !== undefined && (isBare || topic === words[0])) return { words: HELP, any: [`help ${verb.name}`] };
+  const change = CHANGES.find((one) => isIn(one.words, topic));
+  if (change === undefined || !isBare) return undefined;
+  const commands = [change.alone, change.host, change.any].flatMap((some) => some ?? []);
+  const any = commands.map((command) => `help ${command.replace(/ .*/, '')}`);
+  return { words: HELP, any, ...(change.limit !== undefined && { limit: change.limit }) };
+}
+
 function findIntent(sentence: Sentence, known: Known): Intent | undefined {
   const said = sentence.keywords.flat();
-  const topic = known.verbs.find(({ name }) => name === said[0]);
-  if (topic !== undefined && topic.name !== 'help' && said.at(-1) === 'help')
-    return { words: 'help', any: [`help ${topic.name}`] };
   const change = findChange(sentence, known);
   const isOrder = (pair: Intent) =>
     change !== undefined &&
@@ -131,10 +143,17 @@ function dropsTime(choice: Choice, { isTimed, time }: Sentence, known: Known): b
   return isTimed && !isHarmless(choice, known) && words[0] !== 'silence' && !words.includes(time ?? '');
 }
 
+/** What KeyBuzz doesn't do of what was asked for, if anything. */
+function findLimit(intent: Intent, targets: readonly Target[], { names }: Sentence): string | undefined {
+  if (intent.limit !== undefined && intent.limitFor?.includes(kindOf(targets[0])) !== false) return intent.limit;
+  const hosts = new Set(names.flatMap((meanings) => (meanings.length === 1 ? (meanings[0]?.host ?? []) : [])));
+  return hosts.size > 1 ? 'A command takes one host. Which comes first?' : undefined;
+}
+
 /** The commands that a sentence may stand for. */
 export function interpret(sentence: Sentence, known: Known): Interpretation {
   const { names, isQuestion, hasTypo, hasUnknownWord } = sentence;
-  const intent = findIntent(sentence, known) ?? (names.length > 0 ? CHECK : undefined);
+  const intent = findHelp(sentence, known) ?? findIntent(sentence, known) ?? (names.length > 0 ? CHECK : undefined);
   if (intent === undefined) return { choices: [], isClear: false };
   const targets = findTargets(sentence, intent, known).flatMap((one) => narrowToRole(one, sentence, intent, known));
   const choices = listChoices(intent, targets, sentence, known);
@@ -153,7 +172,7 @@ export function interpret(sentence: Sentence, known: Known): Interpretation {
       isClear: false,
     };
   }
-  const limit = intent.limitFor?.includes(kindOf(targets[0])) === false ? undefined : intent.limit;
+  const limit = findLimit(intent, targets, sentence);
   if (choices.length === 0 && targets.length > 0 && intent.ifNone === undefined) {
     return { limit, choices: listChoices(CHECK, targets, sentence, known), isClear: false };
   }

@@ -1,5 +1,6 @@
+import { APPS_MODULE, splitName } from '../../modules/contract/apps.ts';
 import { isChange } from '../../modules/contract/plan.ts';
-import { mayRun } from '../policy/rules.ts';
+import { APP_VERBS, mayRun } from '../policy/rules.ts';
 import { requestOnAlert } from '../verbs/alerts.ts';
 import { listVisible } from '../verbs/runs.ts';
 import { statusRequests } from '../verbs/status.ts';
@@ -8,18 +9,33 @@ import type { Known } from './known.ts';
 
 const RUNS_SEARCHED = 30;
 const ENDED_RUNS_MAX = 3;
+const SERVICE_VERBS = ['services', 'logs', 'restart'];
 
-/** What exists, without runs, alerts and locks. It has only the results that the person may see. Contacts no host. */
+function mayKnowApp({ policy, actor }: CommandContext, app: string): boolean {
+  const request = { module: APPS_MODULE, namespace: splitName(app).namespace, targets: [] };
+  return APP_VERBS.some((verb) => mayRun(policy, actor, { ...request, verb }).isAllowed);
+}
+
+function mayKnowServices({ policy, actor, modules }: CommandContext, host: string): boolean {
+  const mayUse = (module: string) =>
+    SERVICE_VERBS.some((verb) => mayRun(policy, actor, { verb, module, targets: [host] }).isAllowed);
+  return modules.some(({ name }) => name !== APPS_MODULE && mayUse(name));
+}
+
+/** What exists and the person may know of, without runs, alerts and locks. Contacts no host. */
 export async function loadNames(context: CommandContext): Promise<Known> {
   const { engine, policy, actor, grammar, modules, inventory } = context;
   const [apps, latest] = await Promise.all([engine.knownApps(), engine.alerts.latestResults()]);
   const visible = statusRequests(policy, actor, context).map(({ module }) => module);
+  const servicesByHost = latest
+    .flatMap(({ results }) => results)
+    .flatMap(({ services = {} }) => Object.entries(services));
   return {
     verbs: grammar.verbs,
     modules,
     hosts: inventory.hosts,
-    services: latest.flatMap(({ results }) => results).flatMap(({ services = {} }) => Object.values(services).flat()),
-    apps,
+    services: servicesByHost.flatMap(([host, services]) => (mayKnowServices(context, host) ? services : [])),
+    apps: apps.filter((app) => mayKnowApp(context, app)),
     results: latest.filter(({ module }) => visible.includes(module)),
     runs: [],
     alerts: [],

@@ -6,6 +6,8 @@ export const QUESTIONS = 'status why what when where which who how any anything 
 /** They only ask at the start of a sentence. */
 export const AUXILIARIES = 'is are was were did does has have';
 
+export const HELP = 'help man docs';
+
 // Word by word, since no sentence of KeyBuzz may contain some of them.
 export const PRIMARY = ['primary', 'master', 'leader', 'writer'].join(' ');
 export const REPLICA = ['replica', 'slave', 'standby', 'secondary', 'follower'].join(' ');
@@ -23,7 +25,7 @@ export const FILLERS = `
   let go going get give tell see look make take put got please pls plz thanks hey now right asap just still again yet
   currently current today tonight yesterday night morning ago since all every everything whole each one some much many
   prod production platform fleet infra system cluster keybuzz sudo kubectl systemctl new old next out left keep
-  isn't aren't won't can't cant doesn't didn't how-do how-to how-can line anyone someone something security critical
+  isn't aren't won't can't cant doesn't didn't how-do how-to how-can anyone someone something security critical
   really quick quickly immediately then also ahead like think seem`;
 
 const END = 'end lift remove release clear delete drop break stop cancel off disable undo';
@@ -42,7 +44,7 @@ const STATUS = {
 };
 
 const LOGS: Intent = {
-  words: 'logs log tail grep journal journalctl syslog output stacktrace',
+  words: 'logs log tail grep journal journalctl syslog output line stacktrace',
   alone: ['logs {host} {service}', 'logs {run}', 'logs {app}'],
   module: ['logs {host} {service}', 'logs {app}'],
   host: ['logs {host} {service}', 'services {host}'],
@@ -266,7 +268,6 @@ export const CHECK: Intent = {
 /** The first that matches wins. */
 export const READS: readonly Intent[] = [
   { words: 'whoami who-am-i access permission rights allowed', any: ['access'] },
-  { words: 'help man commands docs hi hello what-can', module: ['help {module}'], any: ['help'] },
   { words: 'audit', module: ['audit --module {module}'], any: ['audit'] },
   LOGS,
   PLAN,
@@ -314,5 +315,7 @@ export const READS: readonly Intent[] = [
     any: ['alerts'],
   },
   { ...STATUS, words: 'host server machine box node vm ls', alone: ['inventory', 'status base', 'status k3s'] },
+  // Late, since "help, redis is down" needs no manual.
+  { words: `${HELP} commands hi hello what-can`, module: ['help {module}'], any: ['help'] },
   CHECK,
 ];

@@ -46,6 +46,7 @@ describe('what people type', () => {
     ['status all', 'status'],
     ['why', 'alerts'],
     ['<@U0KEYBUZZ> why is redis down?', 'status redis'],
+    ['help, redis is down', 'status redis'],
     ['df', 'disk'],
     ['df redis-01', 'status redis-01'],
     ['rabbit 2', 'status queue-02'],
@@ -93,6 +94,7 @@ describe('what people type', () => {
     ['reboot redis-01 in 10m', ['status redis-01']],
     ['restore pg to 02:30 UTC', ['status backup postgresql']],
     ['freeze help', ['help freeze']],
+    ['help bounce', ['help restart', 'help reboot', 'help services']],
     ['freeze is over', ['unfreeze']],
     ['grep WSREP maria-01', ['logs maria-01 mariadb', 'services maria-01']],
   ])('does nothing for "%s", and offers %j', async (text, offered) => {
@@ -114,6 +116,12 @@ describe('what people type', () => {
 
   it.each(['no restart redis', 'drill down redis'])('offers no change for "%s"', async (text) => {
     expect(await type(text)).toMatchObject({ changes: [], offered: [] });
+  });
+
+  it('offers one host at a time, and explains why', async () => {
+    const { error, offered } = await type('reboot redis-01 and redis-02');
+    expect(error?.message).toContain('takes one host');
+    expect(offered).toEqual(['reboot redis-01', 'reboot redis-02']);
   });
 
   it('does not search a pasted list for names', async () => {
@@ -160,6 +168,12 @@ describe('choices', () => {
       expect(offered).toEqual([]);
       expect(error?.message.concat(error.fix)).not.toMatch(/gutih|mariadb|keybuzz-api|redis-0/);
     }
+  });
+
+  it.each(['front', 'status front', 'pgbouncer'])('don\'t reveal that the hidden name in "%s" exists', async (text) => {
+    const madeUp = text.replace(/\w+$/, 'toaster');
+    const [real, other] = [await type(text, 'rob'), await type(madeUp, 'rob')];
+    expect(real.error?.message.replace(/front|pgbouncer/, 'toaster')).toBe(other.error?.message);
   });
 
   it('take no flag from a name that a host reports', async () => {
