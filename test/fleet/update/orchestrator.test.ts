@@ -3,8 +3,15 @@ import type { RunState } from '../../../src/jobs/index.ts';
 import { listTurns } from '../../../src/jobs/run/turns.ts';
 import { openOrchestrated, ORCHESTRATOR } from '../backup/orchestrator.ts';
 import { until } from '../host/process.ts';
+import { write } from '../package/bastion.ts';
 import { listOldCode, offerUpdates } from './offers.ts';
 import { BOOT_ID, listMade } from './results.ts';
+
+/** As an official build of Node does. The default build only uses Debian's libc, whose update needs a reboot. */
+const USE_DEBIAN_LIBRARY = write(
+  '/etc/systemd/system/keybuzz-worker.service.d/library.conf',
+  '[Service]\nEnvironment=LD_PRELOAD=/usr/lib/x86_64-linux-gnu/libstdc++.so.6',
+);
 
 it('updates the host that KeyBuzz runs on, and finishes the run after its own reboot or restart', async () => {
   const { fleet } = await openOrchestrated([], []);
@@ -29,12 +36,13 @@ it('updates the host that KeyBuzz runs on, and finishes the run after its own re
   }
 
   try {
+    await ssh(USE_DEBIAN_LIBRARY);
     await offerUpdates(fleet, [ORCHESTRATOR], ['libssl3t64']);
     const boot = await ssh(`touch /run/reboot-required; ${BOOT_ID}`);
     expect(listMade(await update())).toContain(`host ${ORCHESTRATOR} rebooted`);
     expect(await ssh(BOOT_ID)).not.toBe(boot);
 
-    await offerUpdates(fleet, [ORCHESTRATOR], ['redis-server', 'libc6']);
+    await offerUpdates(fleet, [ORCHESTRATOR], ['redis-server', 'libstdc++6']);
     const run = await update();
     expect(listMade(run)).toContain('service keybuzz-worker.service restart');
     expect(await listOldCode(fleet, ORCHESTRATOR)).toEqual([]);
