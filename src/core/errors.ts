@@ -3,6 +3,7 @@ import { count } from './text.ts';
 /** A command that somebody may have meant, and what tells it from the others. */
 export interface Choice {
   command: string;
+  /** Empty if the command says it all. */
   summary: string;
 }
 

@@ -18,7 +18,7 @@ export function choiceRows(choices: readonly Choice[]): Part[] {
     .filter(({ command }) => command.length <= VALUE_CHARS_MAX)
     .map(({ command, summary }) => ({
       kind: 'row',
-      text: say`${typed(command)} · ${summary}`,
+      text: summary === '' ? say`${typed(command)}` : say`${typed(command)} · ${summary}`,
       action: actionFor(command),
     }));
 }

@@ -127,10 +127,9 @@ function offer(action: Action): string {
 /** A row that starts with the command of its button, as one line that can be pasted into a shell. */
 function choiceLine(part: Part, style: Style): string | undefined {
   if (part.kind !== 'row') return undefined;
-  const [command, summary = ''] = plainLine(part.text, style).split(' · ');
-  return command === `keybuzz ${toCommand(part.action)}`
-    ? `  ${command}  ${paint(`# ${summary}`, 'dim', style)}`
-    : undefined;
+  const [command, summary] = plainLine(part.text, style).split(' · ');
+  if (command !== `keybuzz ${toCommand(part.action)}`) return undefined;
+  return summary === undefined ? `  ${command}` : `  ${command}  ${paint(`# ${summary}`, 'dim', style)}`;
 }
 
 /** What to type next. */

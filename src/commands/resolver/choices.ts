@@ -104,3 +104,11 @@ export function fillIn(command: string, blanks: Blanks, known: Known): Choice[] 
   );
   return values.flatMap((value) => fillIn(command.replace(whole, value), { ...blanks, [blank]: value }, known));
 }
+
+/** Drops repeated commands, and a verb's summary where it would stand beside several of them. */
+export function dropRepeats(choices: readonly Choice[], { verbs }: Known): Choice[] {
+  const unique = [...new Map(choices.map((choice) => [choice.command, choice])).values()];
+  const isRepeated = (summary: string) =>
+    verbs.some((verb) => verb.summary === summary) && unique.filter((one) => one.summary === summary).length > 1;
+  return unique.map(({ command, summary }) => ({ command, summary: isRepeated(summary) ? '' : summary }));
+}

@@ -1,6 +1,6 @@
 import type { Choice } from '../../core/errors.ts';
 import type { Spec } from '../grammar/spec.ts';
-import { fillIn, listHosts } from './choices.ts';
+import { dropRepeats, fillIn, listHosts } from './choices.ts';
 import { intentOfVerb, wordsIn, type Intent, type Kind } from './intent.ts';
 import { clustersOn, roleOf, type Known } from './known.ts';
 import { findNamed, type Target } from './names.ts';
@@ -123,7 +123,7 @@ function listChoices(intent: Intent, targets: readonly Target[], sentence: Sente
       .filter((command) => !(isNameUnknown && /\{(?:module|host|app)\}| all$/.test(command)))
       .flatMap((command) => fillIn(command, { ...target, time, tag }, { ...known, runs })),
   );
-  return [...new Map(choices.map((choice) => [choice.command, choice])).values()];
+  return dropRepeats(choices, known);
 }
 
 /** Why no change may be offered, if so: its button would do what the person has ruled out. */

@@ -14,6 +14,8 @@ import { renderMessage } from '../../../src/terminal/render-message.ts';
 import { inventory } from '../fakes.ts';
 import { APPS, openIncident } from './incident.ts';
 
+const STYLE = { columns: 40, isColour: false, timeZone: 'UTC' };
+
 let type: Awaited<ReturnType<typeof openIncident>>;
 
 beforeAll(async () => {
@@ -184,9 +186,17 @@ describe('choices', () => {
     ]);
   });
 
+  it("don't repeat what their verb does", async () => {
+    const { error } = await type('status db');
+    expect(renderMessage(errorMessage(error), STYLE).slice(-2)).toEqual([
+      '  keybuzz status postgresql',
+      '  keybuzz status mariadb',
+    ]);
+  });
+
   it('can be copied from a terminal, and are in its JSON', async () => {
     const { error } = await type('restart sentinel');
-    expect(renderMessage(errorMessage(error), { columns: 40, isColour: false, timeZone: 'UTC' })).toEqual([
+    expect(renderMessage(errorMessage(error), STYLE)).toEqual([
       '? Which do you mean?',
       'Nothing was done yet.',
       '',
