@@ -89,10 +89,12 @@ describe('the backups of KeyBuzz and the off-site copy', () => {
     await real.asRoot(`printf 'sentinel monitor own 127.0.0.1 6390 1\\nrequirepass %s\\n' ${REDIS_PASSWORD} >/tmp/sentinel.conf
 echo sentinel auth-pass own ${REDIS_PASSWORD} >>/tmp/sentinel.conf
 systemd-run --unit sentinel -p Type=notify redis-server /tmp/sentinel.conf --sentinel --supervised systemd
+systemd-run --unit replica redis-server --dir /tmp --port 6391 --replicaof 127.0.0.1 6390 --masterauth ${REDIS_PASSWORD}
+${redis} wait 1 60000
 echo REDIS_URL=redis+sentinel://:${REDIS_PASSWORD}@127.0.0.1:1,127.0.0.1/own >>/etc/keybuzz/worker.env`);
     await real.succeed('backup keybuzz');
     await real.succeed('validate backup keybuzz');
-    await real.asRoot("sed -i '$d' /etc/keybuzz/worker.env; systemctl stop sentinel");
+    await real.asRoot("sed -i '$d' /etc/keybuzz/worker.env; systemctl stop sentinel replica");
   });
 
   itLong('put no empty repository in place of one that has vanished', async () => {

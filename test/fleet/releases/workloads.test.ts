@@ -190,6 +190,11 @@ describeLong('the workloads of a cluster that somebody else has built', () => {
         .find((one) => keyIn(one).key.includes('joined-') && /shop\/payments\S* keeps crashing/.test(one.text));
     await shop.slack.waitFor(findNews, 180_000, 'news of the second app');
     await shop.kubectl('delete deployment,cronjob -A --field-selector metadata.name!=api,metadata.name!=coredns');
+    const listsAllAsGone = (text: string) =>
+      ['mailer', 'stuck', 'payments', 'invoices'].every((app) => text.includes(`${app} is gone`));
+    const findGone = () => shop.slack.thread('#ops', alert.ts).map(readable).find(listsAllAsGone);
+    await shop.slack.waitFor(findGone, 180_000, 'news of the deleted apps');
+    await shop.slack.person('operator').command('ops', '/keybuzz', 'ack apps');
     await waitForAlert(/Resolved after.*(?:payments|mailer|invoices)/);
   });
 });
