@@ -159,7 +159,7 @@ export function planPower(
     steps,
     locks,
     host: { name, goesDown: true },
-    isRefusable: !isHard,
+    isRefusable: true,
   };
   return { plan };
 }
