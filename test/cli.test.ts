@@ -27,6 +27,12 @@ describe('keybuzz without a configuration', () => {
     rmSync(directory, { recursive: true });
   });
 
+  it('starts no process for `start` with a name', async () => {
+    const { stdout } = await runCli(['start', 'redis', '--json'], { REDIS_URL: 'http://x' });
+    expect(stdout).toContain('REDIS_URL');
+    expect(stdout).not.toContain('SLACK_BOT_TOKEN');
+  });
+
   it('says its version', async () => {
     const manifest = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8')) as {
       version: string;

@@ -79,9 +79,20 @@ async function runRecovery(args: readonly string[]): Promise<number> {
   return EXIT.ok;
 }
 
+/** The process that these arguments start, if any. `start redis` is about Redis. */
+function findProcess([first, ...rest]: readonly string[]) {
+  return rest.every((word) => word.startsWith('-')) ? PROCESSES.find((name) => name === first) : undefined;
+}
+
+/** Whether they ask for help that only the terminal has, or for any before the setup. */
+function wantsUsage([word, topic]: readonly string[]): boolean {
+  if (word !== 'help') return word === undefined || word === '--help' || word === '-h';
+  return topic === undefined ? !hasSettings() : ['setup', 'people', 'doctor', 'completion'].includes(topic);
+}
+
 async function run(args: readonly string[]): Promise<number> {
   const [word] = args;
-  const name = PROCESSES.find((one) => one === word);
+  const name = findProcess(args);
   if (name !== undefined) {
     // Imported late: the packages for Slack, BullMQ and SSH take longer to load than any verb takes to answer.
     const { runBot, runWorker, runBoth } = await import('./processes.ts');
@@ -90,7 +101,7 @@ async function run(args: readonly string[]): Promise<number> {
   }
   if (word === 'setup' || word === 'people' || word === 'doctor') return runSetupCommand(word, args.slice(1));
   if (RECOVERY_COMMANDS.includes(args.slice(0, 2).join(' '))) return runRecovery(args);
-  if (word === undefined || word === '--help' || word === '-h' || (args.join() === 'help' && !hasSettings())) {
+  if (wantsUsage(args)) {
     writeLine(renderMessage(usageMessage(), detectStyle(process.stdout)).join('\n'));
   } else if (word === '--version' || word === '-v') writeLine(version());
   else if (word === 'completion') writeLine(completionScript(args.slice(1)));
@@ -101,7 +112,7 @@ async function run(args: readonly string[]): Promise<number> {
 /** Prints the error as text or JSON, and returns the exit code. */
 function reportError(error: unknown, args: readonly string[]): number {
   const exit = exitCodeOfError(error);
-  const isJson = args.includes('--json') && !PROCESSES.some((name) => name === args[0]);
+  const isJson = args.includes('--json') && findProcess(args) === undefined;
   if (isJson) writeLine(printableJson(JSON.stringify(jsonOfError(error, exit), undefined, 2)));
   else writeError(explainError(error));
   return exit;

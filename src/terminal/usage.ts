@@ -11,7 +11,7 @@ const SUMMARIES = {
 
 /** The commands that Slack doesn't have. */
 export const OWN_COMMANDS = [
-  ['keybuzz setup', 'Set up KeyBuzz on this host (with sudo)'],
+  ['keybuzz setup [--help]', 'Set up KeyBuzz on this host (with sudo)'],
   ['keybuzz people add <login>', 'Add a colleague'],
   ['keybuzz doctor', 'Check the setup of KeyBuzz'],
   ['keybuzz backup key', 'Print the recovery sheet (as root)'],
