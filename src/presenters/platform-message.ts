@@ -1,4 +1,5 @@
 import { count } from '../core/text.ts';
+import { ENROLL_ALL } from './message/actions.ts';
 import type { Message, Part } from './message/message.ts';
 import { groupModules, needsAttention, type ModuleStatus, type Platform } from './platform.ts';
 import { bold, join, mark, say, time, type Text } from './message/rich-text.ts';
@@ -13,7 +14,7 @@ const NOT_ENROLLED: Message = {
   mark: 'unknown',
   title: [bold('No host is enrolled yet')],
   lines: [['KeyBuzz connects only to hosts whose SSH key you have approved.']],
-  actions: [{ id: 'retry', value: 'enroll all', label: 'Enroll all', style: 'primary' }],
+  actions: [ENROLL_ALL],
 };
 
 /** "1 of 10 services needs attention". */

@@ -108,7 +108,8 @@ export function progressLines(before: RunState, after: RunState, options: Follow
   const { preview, status, approval, steps } = after;
   const messages: Message[] = [];
   const isPlanned = preview?.locked === false && preview.changes.length > 0 && before.preview?.hash !== preview.hash;
-  if (isPlanned && !isQuestion(after)) messages.push(planMessage(after, withDiff));
+  const isReplanned = approval?.hasChanged === true && before.approval?.id !== approval.id;
+  if ((isPlanned || isReplanned) && !isQuestion(after)) messages.push(planMessage(after, withDiff));
   const isNew = before.status !== status || before.approval?.id !== approval?.id;
   const question = isNew ? findQuestion(after, approvers) : undefined;
   if (question !== undefined) messages.push(question);

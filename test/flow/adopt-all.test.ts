@@ -3,9 +3,17 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { startRunningFleet } from '../../sandbox/demo/running-fleet.ts';
 import { MODULES } from '../../src/modules/index.ts';
+import { progressLines } from '../../src/terminal/follow.ts';
 import { openPlatform, type Platform, type Setup } from '../helpers/platform.ts';
 import { findMessages, readable } from '../helpers/slack/messages.ts';
 import { hasStopped } from '../helpers/slack/runs.ts';
+
+const TERMINAL = {
+  style: { columns: 100, isColour: false, timeZone: 'UTC' },
+  approvers: { mention: [], isSelfAllowed: false, isAlone: false, needsCode: false },
+  withChecks: false,
+  withDiff: false,
+};
 
 describe('adopt all, on a running fleet without MinIO', () => {
   let platform: Platform;
@@ -77,6 +85,20 @@ describe('adopt all, on a running fleet without MinIO', () => {
   it('exits 0 if all that it leaves out is not installed', async () => {
     await approved('adopt k3s --undo');
     expect(await approved('adopt all')).toMatchObject({ exit: 0 });
+  });
+
+  it('names what it has adopted if a changed plan for the rest is rejected', async () => {
+    for (const module of ['redis', 'rabbitmq']) await approved(`adopt ${module} --undo`);
+    const { runId } = await type('adopt all');
+    Object.assign(platform.fleet.world.get('queue-02')?.containers[0] ?? {}, { image: 'rabbitmq:4' });
+    const before = await setup.engine.run(runId);
+    await setup.type('anne', 'approve', runId);
+    expect(progressLines(before, await setup.engine.run(runId), TERMINAL).join('\n')).toMatch(
+      /image rabbitmq:4.*The plan has changed.*Modules +rabbitmq/s,
+    );
+    await setup.type('anne', 'reject', runId, 'later');
+    expect(readable(await setup.reportedInFull(runId))).toContain('Adopted: redis. Not adopted: rabbitmq.');
+    await approved('adopt all');
   });
 
   it('is refused when nothing else runs', async () => {

@@ -1,6 +1,7 @@
 import { ConfigError, RefusedError } from '../../core/errors.ts';
 import { describeLeftOut } from '../../jobs/run/left-out.ts';
-import type { Module, Refusal } from '../../modules/contract/module.ts';
+import type { LeftOutModule } from '../../modules/contract/coverage.ts';
+import type { Module } from '../../modules/contract/module.ts';
 import type { Plan } from '../../modules/contract/plan.ts';
 import { isUnused } from '../../modules/shared/roles.ts';
 import { planRequest, type PlannedRun } from './plan.ts';
@@ -14,16 +15,17 @@ interface AdoptionSources extends PlanSources {
 }
 
 /** The plan of `adopt <module>`, or why there is no point in asking its hosts. */
-function planAdoption({ name, roles = {} }: Module, sources: AdoptionSources): Plan | Refusal {
+function planAdoption({ name, roles = {} }: Module, sources: AdoptionSources): Plan | Omit<LeftOutModule, 'module'> {
   if (isUnused(roles, sources.inventory)) {
     return { reason: 'Not in the inventory.', fix: 'If you run it, add its hosts to servers.tsv.' };
   }
+  if (sources.managed.includes(name)) return { reason: 'Already managed by KeyBuzz.', fix: '' };
   try {
     const { plan } = planRequest({ verb: 'adopt', module: name }, sources);
-    if (!sources.isAllowed(plan)) return { reason: 'Not allowed for the requester.', fix: 'See policy.yaml.' };
-    return sources.managed.includes(name) ? { reason: 'Already managed by KeyBuzz.', fix: '' } : plan;
+    if (sources.isAllowed(plan)) return plan;
+    return { reason: 'Not allowed for the requester.', fix: 'See policy.yaml.', isMissed: true };
   } catch (error) {
-    if (error instanceof ConfigError) return { reason: error.message, fix: error.fix };
+    if (error instanceof ConfigError) return { reason: error.message, fix: error.fix, isMissed: true };
     throw error;
   }
 }

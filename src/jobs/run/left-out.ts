@@ -1,4 +1,5 @@
-import { BOT_ITSELF, listStages, stageOfStep, type LeftOutModule, type Stage } from '../../modules/contract/plan.ts';
+import type { LeftOutModule } from '../../modules/contract/coverage.ts';
+import { BOT_ITSELF, listStages, stageOfStep, type Stage } from '../../modules/contract/plan.ts';
 import type { Problem } from './events.ts';
 import { findLeftOut, hasTouched } from './next-action.ts';
 import { joinFixes, joinReasons, type Preview } from './preview.ts';
@@ -17,6 +18,9 @@ function findObstacle(state: RunState, stage: Stage, problems: readonly Problem[
   if (earlier !== undefined || hasTouched(state, stage)) return earlier;
   const at = { step, host: BOT_ITSELF };
   if (isAbsent(state, stage)) return { ...at, reason: 'Not installed.', fix: 'Use `deploy` if you need it.' };
+  if (state.steps.some(({ id, isUnenrolled }) => id === step && isUnenrolled === true)) {
+    return { ...at, reason: 'No host is enrolled yet.', fix: 'Type `enroll all` first.' };
+  }
   const own = problems.filter((problem) => stage.steps.includes(problem.step));
   return own.length === 0 ? undefined : { ...at, reason: joinReasons(own), fix: joinFixes(own) };
 }
@@ -35,14 +39,14 @@ export function leaveOutStages(state: RunState, findings: Findings): Findings {
 export function listLeftOutModules(state: RunState): LeftOutModule[] {
   const found = listStages(state.plan).flatMap((stage) => {
     const problem = findLeftOut(state, stage.steps[0] ?? '');
-    return problem === undefined ? [] : { ...problem, module: stage.module };
+    return problem === undefined ? [] : { ...problem, module: stage.module, isMissed: !isAbsent(state, stage) };
   });
   return [...found, ...(state.plan.leftOut ?? [])];
 }
 
-/** True if the preview has left out a module that may well be running, so that someone has to look into it. */
+/** True if the run has left out a module that may well be running, so that someone has to look into it. */
 export function hasMissedModule(state: RunState): boolean {
-  return listStages(state.plan).some((stage) => findLeftOut(state, stage.steps[0] ?? '') && !isAbsent(state, stage));
+  return listLeftOutModules(state).some(({ isMissed }) => isMissed);
 }
 
 /** A line for each reason: "minio, k3s: Not installed. Use `deploy` if you need it." */

@@ -1,6 +1,7 @@
 import * as z from 'zod';
 import { GIT } from './apps.ts';
 import { CloudWork, getPlace, isLifeCycle } from './cloud.ts';
+import { LeftOutModule, Membership } from './coverage.ts';
 
 /** What a step may break, from nothing to data. Order matters, see `riskAtLeast`. */
 export const RISKS = ['none', 'safe', 'disruptive', 'destructive'] as const;
@@ -220,10 +221,6 @@ export type Stage = z.infer<typeof Stage>;
 const Scope = z.object({ verb: z.string(), module: z.string(), hosts: z.array(z.string()), risk: Risk });
 export type Scope = z.infer<typeof Scope>;
 
-/** A module that a command for all of them goes without: why, and what to do about it. */
-const LeftOutModule = z.object({ module: z.string(), reason: z.string(), fix: z.string() });
-export type LeftOutModule = z.infer<typeof LeftOutModule>;
-
 /** The ordered steps a command would take: pure data, made from command, module and inventory. */
 export const Plan = z.object({
   /** The command as a person types it: `deploy redis`. */
@@ -245,8 +242,8 @@ export const Plan = z.object({
   hasIndependentStages: z.boolean().optional(),
   /** The modules that got no stage. */
   leftOut: z.array(LeftOutModule).optional(),
-  /** Of `status <host>`: the host's role by module, and the source of backups that has its data. */
-  membership: z.object({ roles: z.record(z.string(), z.string()), source: z.string().optional() }).optional(),
+  /** Of `status <host>`. */
+  membership: Membership.optional(),
   /** The one host that it disturbs; left out: all hosts of its modules. */
   host: z.object({ name: z.string(), goesDown: z.boolean() }).optional(),
   /** The one app that it is about. Its namespace is left out if only the cluster can tell. */

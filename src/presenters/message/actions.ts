@@ -61,3 +61,5 @@ export interface Action {
 export function toCommand({ id, value }: Pick<Action, 'id' | 'value'>): string {
   return COMMANDS[id](value);
 }
+
+export const ENROLL_ALL: Action = { id: 'retry', value: 'enroll all', label: 'Enroll all', style: 'primary' };

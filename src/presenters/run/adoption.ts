@@ -1,5 +1,6 @@
 import { count } from '../../core/text.ts';
 import { describeLeftOut, hasMissedModule, listLeftOutModules } from '../../jobs/run/left-out.ts';
+import { hasTouched } from '../../jobs/run/next-action.ts';
 import { groupChecks, mainSteps } from '../../jobs/run/results.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import { isPassing } from '../../modules/contract/checks.ts';
@@ -36,14 +37,27 @@ export function leftOutModules(state: RunState): Part[] {
   return lines.length === 0 ? [] : paragraph([bold('Left out')], ...lines);
 }
 
-function listAdopted(state: RunState): string[] {
-  return mainSteps(state).flatMap(({ step }) => (step.kind === 'adopt' ? step.module : []));
+/** The modules that a run has adopted, and those that are still to come. */
+function splitModules(state: RunState): { adopted: string[]; remaining: string[] } {
+  const list = (isDone: boolean) =>
+    mainSteps(state).flatMap(({ step, progress }) =>
+      step.kind === 'adopt' && (progress.status === 'ok') === isDone ? step.module : [],
+    );
+  return { adopted: list(true), remaining: list(false) };
 }
 
-/** For those who approve `adopt all`: what it has found. */
+const adoptsAll = ({ plan }: RunState): boolean => plan.verb === 'adopt' && plan.module === '';
+
+/** For those who approve `adopt all`: what it has found, and not adopted yet. */
 export function adoptionFacts(state: RunState): Fact[] {
-  const { verb, module } = state.plan;
-  return verb === 'adopt' && module === '' ? [{ label: 'Modules', value: [listAdopted(state).join(', ')] }] : [];
+  return adoptsAll(state) ? [{ label: 'Modules', value: [splitModules(state).remaining.join(', ')] }] : [];
+}
+
+/** How far an `adopt all` has come; empty before its first change, and for other runs. */
+export function describeAdoptionProgress(state: RunState): string {
+  if (!adoptsAll(state) || !hasTouched(state)) return '';
+  const { adopted, remaining } = splitModules(state);
+  return `Adopted: ${adopted.join(', ') || 'none'}. Not adopted: ${remaining.join(', ') || 'none'}.`;
 }
 
 /** What to do about a module's failed checks; nothing without any. */
@@ -62,7 +76,7 @@ function adviseAfterAdoption({ plan, steps }: RunState, module: string): Text[] 
 
 /** How a successful `adopt` ended, and what to do next. */
 export function adoptionResult(state: RunState): Message {
-  const modules = listAdopted(state);
+  const modules = mainSteps(state).flatMap(({ step }) => (step.kind === 'adopt' ? step.module : []));
   const { done } = chooseWords({ plan: { ...state.plan, subject: modules.join(', ') } });
   const lines = modules.flatMap((module) => adviseAfterAdoption(state, module));
   return {

@@ -9,8 +9,8 @@ import { findModule } from '../../modules/index.ts';
 import { findCausal } from '../../modules/contract/checks.ts';
 import { needsDeploy } from '../../modules/contract/remedy.ts';
 import { isAlways, isChange, isRolling } from '../../modules/contract/plan.ts';
-import type { Action } from '../message/actions.ts';
-import { adoptionResult, leftOutModules } from './adoption.ts';
+import { ENROLL_ALL, type Action } from '../message/actions.ts';
+import { adoptionResult, describeAdoptionProgress, leftOutModules } from './adoption.ts';
 import { backupResult, describeBackups } from './backup-result.ts';
 import { releaseResult } from './release.ts';
 import { remedyActions } from './remedy-actions.ts';
@@ -197,8 +197,10 @@ function endedMessage(state: RunState): Message {
   const noun = capitalise(words.noun);
   const { reason = '', fix = '' } = ending ?? {};
   const cleanup = cleanupLines(state);
-  const done = whatIsDone(state);
+  const done = describeAdoptionProgress(state) || whatIsDone(state);
   const rest = [...describeOutages(state), ...describeKeptData(state), ...cleanup, ...(done === '' ? [] : [[done]])];
+  // A run whose plan changes on the way needs a second approval.
+  const soFar = hasTouched(state) && { lines: rest };
   switch (ending?.ending) {
     case 'failed': {
       const failed = [...hostProgress(state)].filter(([, progress]) => progress === 'failed').map(([host]) => host);
@@ -232,9 +234,10 @@ function endedMessage(state: RunState): Message {
             : say`${bold(`${noun} was rejected`)} by ${person(approval.rejectedBy)}`,
           approval?.reason ?? reason,
         ),
+        ...soFar,
       };
     case 'expired':
-      return { mark: 'stopped', title: say`${bold(`${noun} expired`)}: ${tooFewApprovals(state)}` };
+      return { mark: 'stopped', title: say`${bold(`${noun} expired`)}: ${tooFewApprovals(state)}`, ...soFar };
     case 'cancelled': {
       const who = cancel === undefined ? '' : say` by ${person(cancel.person)}`;
       return done === '' && cleanup.length === 0
@@ -272,6 +275,7 @@ function refusal(state: RunState): Pick<Message, 'title' | 'lines'> {
 /** What to do about failed preflight checks: deploy the module that they belong to, or try again. */
 function afterRefusal(state: RunState): Action[] {
   if (state.plan.app !== undefined) return [];
+  if (state.steps.some((step) => step.isUnenrolled)) return [ENROLL_ALL];
   const { required = '', results = [] } = unmet(state) ?? {};
   const checked = findModule(required || state.plan.module);
   const isAdopted = state.steps.some(({ status, management }) => status === 'failed' && management === 'adopted');
@@ -328,6 +332,7 @@ function describePausedStep(state: RunState): Pick<Message, 'lines' | 'parts' | 
   });
   const unsure = hosts.filter(([, one]) => one === 'unknown').map(([host]) => host);
   const left = hosts.filter(([, one]) => one !== 'done').map(([host]) => host);
+  const adoption = describeAdoptionProgress(state);
   const held = state.fences.map(({ lock }) => lock);
   const locks =
     held.length === 0 ? '' : ` and releases ${held.length === 1 ? 'the lock' : 'the locks'} on ${listNames(held)}`;
@@ -344,7 +349,7 @@ function describePausedStep(state: RunState): Pick<Message, 'lines' | 'parts' | 
     lines: [[`${reason.replace(/\.$/, '')}${during}.`], [isUntouched ? `Nothing was changed. ${fix}`.trim() : fix]],
     parts: [
       ...(isUntouched || known.length === 0 ? [] : paragraph([bold('What is known')], ...known)),
-      ...paragraph(...describeOutages(state), ...cleanupLines(state)),
+      ...paragraph(adoption === '' ? [] : [adoption], ...describeOutages(state), ...cleanupLines(state)),
       ...paragraph(resumes, say`${bold('Abandon')} leaves all hosts as they are${locks}.`),
     ],
   };

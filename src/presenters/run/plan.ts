@@ -47,7 +47,7 @@ export function describeRisk({ plan, preview, gate }: RunState): string {
   const worst = plan.steps.filter(({ id, risk }) => changed.has(id) && riskAtLeast(risk, gate.risk));
   const noticed = worst.filter((step) => !isFirstStart(step, preview?.changes ?? []));
   const effects = [...new Set(noticed.flatMap(({ effect }) => effect ?? []))];
-  return effects.length === 0 ? capitalise(gate.risk) : `${capitalise(gate.risk)}: ${effects.slice(0, 3).join(', ')}`;
+  return effects.length === 0 ? capitalise(gate.risk) : `${capitalise(gate.risk)}: ${effects.slice(0, 3).join('. ')}`;
 }
 
 /** Problems that stop the run before its first change. */
@@ -178,6 +178,7 @@ export function approvalMessage(state: RunState, approvers: Approvers): Message 
     notification: [`${question} ${changes}${approvers.isAlone ? '' : `, requested by ${requester.name}`}`],
     lines: [
       ...(approvers.isAlone ? [] : [join([say`Requested by ${person(requester)}`, ...more], ' · ')]),
+      ...(approval?.hasChanged === true ? [['The plan has changed since the first request.']] : []),
       ...restoredLines(state),
       ...summarizeRelease(state),
       ...conflictLines(state),
