@@ -14,6 +14,7 @@ import { worstOfRun } from './run/results.ts';
 import { listRunning, serviceActions } from './services-message.ts';
 import { assessStatus, consequence, isUnreachable, stateTitle } from './status-message.ts';
 
+const MEMORY_WARN_PERCENT = 95;
 const ROLE_NOUNS: Readonly<Record<string, string>> = { proxies: 'proxy', workers: 'worker' };
 
 /** The role that the host has now. It is only called a replica if the roles of all nodes are known. */
@@ -37,6 +38,10 @@ function listVitals({ disk, memory, securityUpdates }: Vitals): Fact[] {
     'Security updates': securityUpdates === undefined ? undefined : `${securityUpdates || 'none'} pending`,
   };
   return Object.entries(values).map(([label, value = 'unknown']) => ({ label, value: [value] }));
+}
+
+function warnOfMemory({ memory }: Vitals): Text[] {
+  return (memory?.percent ?? 0) > MEMORY_WARN_PERCENT ? [say`${mark(ANSWER_MARKS.warn)} Memory is almost used up`] : [];
 }
 
 /** Nothing if the host has a backup that was not checked. */
@@ -67,6 +72,8 @@ function offerModule(state: RunState): Action[] {
   return first === undefined ? [] : [{ id: 'status', value: first.module.name, label: `Check ${first.module.title}` }];
 }
 
+const canReboot = ({ plan }: RunState): boolean => plan.membership?.isOrchestrator !== true;
+
 /** A host that refuses the login has a `fix`; a reset only helps one that is silent. */
 function unreachableMessage(state: RunState, { host, reason, fix }: HostState): Message {
   const title = [bold(reason.replace(/\.$/, ''))];
@@ -75,7 +82,7 @@ function unreachableMessage(state: RunState, { host, reason, fix }: HostState): 
     return { mark: 'unknown', title, parts: describeHost(state, []), actions: [enroll] };
   }
   const next: Action =
-    fix === ''
+    fix === '' && canReboot(state)
       ? { id: 'retry', value: `reboot ${host} --hard`, label: 'Plan reset' }
       : { id: 'retry', value: state.command, label: 'Check again' };
   return {
@@ -108,12 +115,12 @@ function describeVerdict(state: RunState): Pick<Message, 'mark' | 'title'> {
 }
 
 /** What to do about a service that is down, else about pending updates, else the way to the host's logs. */
-function offerNext(host: string, services: readonly HostService[], { securityUpdates = 0 }: Vitals): Action[] {
+function offerNext(host: string, services: readonly HostService[], { disk, securityUpdates = 0 }: Vitals): Action[] {
   const down = services.find((service) => isDown(service) && !service.isStale);
   if (down !== undefined) return serviceActions({ host, service: down.name });
   const list: Action = { id: 'retry', value: `services ${host}`, label: 'Logs and restart' };
   const update: Action = { id: 'retry', value: `update ${host}`, label: 'Plan update' };
-  return securityUpdates === 0 ? [list] : [update, { ...list, isMinor: true }];
+  return securityUpdates === 0 || disk?.isFailing === true ? [list] : [update, { ...list, isMinor: true }];
 }
 
 /** The answer to `status redis-01`. */
@@ -126,14 +133,15 @@ export function hostMessage(state: RunState): Message {
   const services = findChecked(state, SERVICES_MODULE)?.checks[0]?.services?.[host];
   const running = services === undefined ? [] : [{ label: 'Running', value: [listRunning(services)] }];
   const problems = groupChecks(listOwnResults(state)).filter(({ answer }) => answer !== 'pass');
+  const reboot: Action = { id: 'retry', value: `reboot ${host}`, label: 'Plan reboot', isMinor: true };
   return {
     ...describeVerdict(state),
-    lines: problems.map(({ answer, text }) => say`${mark(ANSWER_MARKS[answer])} ${text}`),
+    lines: [...problems.map(({ answer, text }) => say`${mark(ANSWER_MARKS[answer])} ${text}`), ...warnOfMemory(vitals)],
     parts: describeHost(state, [...running, ...listVitals(vitals)]),
     actions: [
-      ...offerNext(host, services ?? [], vitals),
+      ...(services === undefined ? [] : offerNext(host, services, vitals)),
       ...offerModule(state),
-      { id: 'retry', value: `reboot ${host}`, label: 'Plan reboot', isMinor: true },
+      ...(canReboot(state) ? [reboot] : []),
     ],
   };
 }

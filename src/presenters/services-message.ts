@@ -100,7 +100,9 @@ export function serviceLogMessage(state: RunState): Message {
       parts: others,
     };
   }
-  const text = (state.steps[0]?.hosts[0]?.tail ?? []).map((line) => line.replace(/^ /, '')).join('\n');
+  const { tail = [] } = state.steps[0]?.hosts[0] ?? {};
+  const text = tail.map((line) => line.replace(/^ /, '')).join('\n');
   const log: Part[] = text.trim() === '' ? paragraph(['No output']) : [{ kind: 'output', text, keep: 'end' }];
-  return { title: [bold(`Log of ${state.plan.subject}`)], parts: [...log, ...others] };
+  const extent = tail.length > 1 ? ` · last ${tail.length} lines` : '';
+  return { title: say`${bold(`Log of ${state.plan.subject}`)}${extent}`, parts: [...log, ...others] };
 }

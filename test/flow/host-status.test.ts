@@ -80,6 +80,13 @@ exit 0`);
     expect(peer).toMatch(/^\? redis-01 is reachable, but Redis couldn't be fully checked.*exit 1/s);
   });
 
+  it('offers no reset of the host that KeyBuzz runs on', async () => {
+    const reconnect = await platform.fleet.lines.get('install-01')?.refuse();
+    const answer = await ask('status install-01');
+    await reconnect?.();
+    expect(answer).toMatch(/^✗ install-01 is unreachable.*Check again/s);
+  });
+
   it('starts all checks before the first one has answered', async () => {
     const { runId } = await setup.type('olga', 'status', 'haproxy-01');
     const types = (await setup.engine.events(runId)).map(({ body }) => body.type);
@@ -91,7 +98,7 @@ describe('disk', () => {
   it('lists the fullest first, and names the hosts that it could not check', async () => {
     change('minio-02', { isDiskFull: true });
     expect(await ask('disk')).toMatch(
-      /at 100%: \/ on minio-02.*43 more hosts: at most 31%\nNot checked: queue-03.*exit 1/s,
+      /A disk of minio-02 needs attention.*100% +minio-02.*43 more hosts: at most 31%\nNot checked: queue-03.*exit 1/s,
     );
   });
 

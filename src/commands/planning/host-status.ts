@@ -4,6 +4,7 @@ import { listSources } from '../../modules/backup/sources.ts';
 import { hostsOfModule, type Module } from '../../modules/contract/module.ts';
 import type { Plan } from '../../modules/contract/plan.ts';
 import { SERVICES_MODULE } from '../../modules/contract/services.ts';
+import { findOrchestrator } from '../../modules/shared/roles.ts';
 import { checksStep } from '../../modules/shared/steps.ts';
 import type { PlannedRun } from './plan.ts';
 import { buildStage, planOfStages, type PlanSources } from './stages.ts';
@@ -19,12 +20,15 @@ function findRoles(name: string, { inventory, modules }: PlanSources): Record<st
   return Object.fromEntries(roles);
 }
 
-/** Checks a host, and as far as the person may see them: its services, the modules that it serves, and its backup. */
+/** Checks a host, its services, the modules that it serves and its backup, as far as the person may see them. */
 export function planHostStatus(host: string, sources: PlanSources, isAllowed: (plan: Plan) => boolean): PlannedRun {
   const { inventory, modules } = sources;
   const roles = findRoles(host, sources);
   const source = listSources(modules, inventory).find(({ hosts }) => hosts.some(({ name }) => name === host))?.name;
-  const related = [SERVICES_MODULE, ...Object.keys(roles), ...(source === undefined ? [] : [BACKUP])];
+  const names = ['base', SERVICES_MODULE, ...Object.keys(roles), ...(source === undefined ? [] : [BACKUP])];
+  const related = modules.filter(
+    (module) => names.includes(module.name) && hostsOfModule(module, inventory).length > 0,
+  );
 
   const checks = checksStep('checks', 'Check health', [], 0);
   const planChecks = (checked: Module[]) =>
@@ -32,11 +36,16 @@ export function planHostStatus(host: string, sources: PlanSources, isAllowed: (p
       { title: `status ${host}`, verb: 'status', subject: host },
       checked.map((module) => buildStage(module, [module.isPerHost ? { ...checks, hosts: [host] } : checks])),
     );
-  const isShown = (module: Module) =>
-    related.includes(module.name) && hostsOfModule(module, inventory).length > 0 && isAllowed(planChecks([module]));
+  const allowed = related.filter((module) => isAllowed(planChecks([module])));
+  const hidden = related
+    .filter((module) => module.name !== BACKUP && !allowed.includes(module))
+    .map(({ name }) => name);
 
-  const plan = planChecks(modules.filter((module) => module.name === 'base' || isShown(module)));
-  return { plan: { ...plan, hasIndependentStages: true, membership: { roles, ...(source && { source }) } } };
+  // If they may see nothing of the host, the policy refuses the whole plan.
+  const plan = planChecks(allowed.some(({ name }) => name !== BACKUP) ? allowed : related);
+  const isOrchestrator = findOrchestrator(inventory)?.name === host;
+  const membership = { roles, hidden, isOrchestrator, ...(source && { source }) };
+  return { plan: { ...plan, hasIndependentStages: true, membership } };
 }
 
 /** Reads the disk usage of a host; of all hosts when `host` is empty. */

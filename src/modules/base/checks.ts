@@ -1,7 +1,7 @@
 import type { Check } from '../shared/checks.ts';
 import { DAYS_LEFT_WARN, describeDaysLeft } from '../shared/disk.ts';
 import { eachHost, expectFact, expectSetting } from '../shared/each-host.ts';
-import { attempt, fail, unknown, warn, type Findings } from '../shared/findings.ts';
+import { attempt, fail, toCheckResult, unknown, warn, type Findings } from '../shared/findings.ts';
 import { readVitals, type Fleet, type Settings } from './state.ts';
 
 /** Percent of a file system, or of its inodes, above which a check warns and fails. */
@@ -39,7 +39,11 @@ function withVitals(check: Check<Fleet>): Check<Fleet> {
   return {
     ...check,
     assess(fleet) {
-      const vitals = Object.fromEntries(fleet.hosts.map((report) => [report.host.name, readVitals(report)]));
+      const failsOn = (report: Fleet['hosts'][number]) =>
+        toCheckResult(check, check.assess({ ...fleet, hosts: [report] })).answer === 'fail';
+      const vitals = Object.fromEntries(
+        fleet.hosts.map((report) => [report.host.name, readVitals(report, failsOn(report))]),
+      );
       return { ...check.assess(fleet), vitals };
     },
   };

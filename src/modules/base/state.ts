@@ -81,11 +81,11 @@ export function readFleet({ hosts, platform }: Inventory, answers: readonly Host
 }
 
 /** The figures that `status <host>` and `disk` show. */
-export function readVitals({ known }: ReportOn<typeof HOST>): Vitals {
+export function readVitals({ known }: ReportOn<typeof HOST>, isDiskFailing: boolean): Vitals {
   const { disk, 'memory.total': total = 0, 'memory.available': available, 'updates.security': securityUpdates } = known;
   const hasMemory = available !== undefined && available < total;
   return {
-    ...(disk && { disk }),
+    ...(disk && { disk: { ...disk, ...(isDiskFailing && { isFailing: true }) } }),
     ...(hasMemory && { memory: { percent: Math.round(100 * (1 - available / total)), totalBytes: total * 1024 } }),
     ...(securityUpdates !== undefined && { securityUpdates }),
   };

@@ -79,8 +79,8 @@ export type HostService = z.infer<typeof HostService>;
 
 /** A host's figures at a glance. What it has not reported is left out. */
 export const Vitals = z.object({
-  /** Its fullest file system. */
-  disk: z.object({ percent: z.number(), path: z.string() }).optional(),
+  /** Its fullest file system, and whether any of them fails the disk check. */
+  disk: z.object({ percent: z.number(), path: z.string(), isFailing: z.boolean().optional() }).optional(),
   memory: z.object({ percent: z.number(), totalBytes: z.number() }).optional(),
   securityUpdates: z.number().optional(),
 });

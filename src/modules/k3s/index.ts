@@ -81,7 +81,7 @@ export const k3s = defineCluster({
       { label: 'Ingress', check: 'ingress', counts: 'workers healthy' },
     ],
     works: 'Apps and deploys work',
-    atRisk: 'If one more master fails, deploys stop; running apps continue',
+    atRisk: 'With two masters down, deploys would stop',
     outage: "Apps are unreachable, or can't be deployed",
   },
   checklist: [

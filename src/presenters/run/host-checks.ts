@@ -1,3 +1,4 @@
+import { listNames } from '../../core/text.ts';
 import type { RunSteps, StepState } from '../../jobs/run/state.ts';
 import type { CheckResult } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
@@ -25,6 +26,13 @@ export function listServed(state: RunSteps): Served[] {
   });
 }
 
+/** What the person may not check is unknown, so the host can't be called healthy. */
+function listHidden({ plan }: RunSteps): CheckResult[] {
+  const { hidden = [] } = plan.membership ?? {};
+  if (hidden.length === 0) return [];
+  return [{ check: 'access', answer: 'unknown', value: '', text: `You can't check ${listNames(hidden)}` }];
+}
+
 /** The results about the host itself. One that KeyBuzz has never deployed lacks its settings, which is no fault. */
 export function listOwnResults(state: RunSteps): CheckResult[] {
   const { checks = [], management } = findChecked(state, 'base') ?? {};
@@ -33,6 +41,7 @@ export function listOwnResults(state: RunSteps): CheckResult[] {
   return [
     ...(management === 'unmanaged' ? checks.filter(isAboutHealth) : checks),
     ...(findChecked(state, SERVICES_MODULE)?.checks ?? []),
+    ...listHidden(state),
   ];
 }
 

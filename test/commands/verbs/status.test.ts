@@ -2,6 +2,7 @@ import { describe, expect, it } from '@jest/globals';
 import { parsePolicy } from '../../../src/commands/policy/schema.ts';
 import { listModules } from '../../../src/modules/contract/plan.ts';
 import { MODULES } from '../../../src/modules/index.ts';
+import { listHostResults } from '../../../src/presenters/run/host-checks.ts';
 import { known, POLICY } from '../fakes.ts';
 import { catchError, open } from '../slack-and-terminal.ts';
 
@@ -15,6 +16,13 @@ describe('the rights to the status of hosts', () => {
   ])('let %s check only %j', async (user, modules) => {
     const reply = await slack(user, 'status redis-01');
     expect(reply.kind === 'started' && listModules(reply.state.plan)).toEqual(modules);
+  });
+
+  it('leave unknown what they hide, so that the host is not called healthy', async () => {
+    const reply = await slack('U0ROB', 'status redis-01');
+    expect(reply.kind === 'started' && listHostResults(reply.state)).toMatchObject([
+      { answer: 'unknown', text: "You can't check redis" },
+    ]);
   });
 
   it.each(['status queue-01', 'disk queue-01', 'disk'])('refuse %s to someone with other hosts', async (command) => {
