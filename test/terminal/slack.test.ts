@@ -30,8 +30,8 @@ const readThread = (runId: string) => findMessages(house.slack, runId).map(reada
 describe('a run that is started and approved in the terminal', () => {
   it('has one message with a thread in the ops channel, naming requester and approver', async () => {
     await house.openBot();
-    const { exit, runId } = await house.type('olga', 'deploy', 'redis');
-    expect(exit).toBe(3);
+    const { exit, runId, error, reply } = await house.type('olga', 'deploy', 'redis');
+    expect({ exit, error, pause: reply?.state?.pause }).toEqual({ exit: 3 });
     expect(await house.type('olga', 'approve', runId)).toMatchObject({ exit: 4, error: 'KEYBUZZ_SELF_APPROVAL' });
     expect((await house.type('anne', 'approve', runId)).exit).toBe(0);
     await house.reportedInFull(runId);
