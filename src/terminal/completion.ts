@@ -1,21 +1,22 @@
+import { isSource } from '../commands/grammar/parameters.ts';
 import { ALL, type Parameter, type Spec } from '../commands/grammar/spec.ts';
+import { offers } from '../commands/verbs/help.ts';
 import { buildGrammar, VERBS } from '../commands/verbs/index.ts';
 import { CommandError } from '../core/errors.ts';
 import { quote, quoteAll } from '../core/quote.ts';
-import { listVerbs } from '../modules/contract/module.ts';
 import { MODULES } from '../modules/index.ts';
 import { OPTIONS, OWN_COMMANDS } from './usage.ts';
 
 const getName = ({ name }: { name: string }): string => name;
 
 /** The words of a parameter's kind that are known without settings or Redis. */
-function listNames(verb: string, { kind }: Parameter): readonly string[] {
-  switch (kind) {
-    case 'module': {
-      // No module lists the verbs that work on its hosts, such as `restart`.
-      const offering = MODULES.filter((module) => listVerbs(module).includes(verb));
-      return (offering.length > 0 ? offering : MODULES).map(getName);
-    }
+function listNames(verb: string, parameter: Parameter): readonly string[] {
+  const listOffering = (name: string) => MODULES.filter((module) => offers(module, name)).map(getName);
+  if (isSource(parameter)) return listOffering('backup');
+  switch (parameter.kind) {
+    case 'module':
+    case 'run':
+      return listOffering(verb);
     case 'topic':
       return [...VERBS, ...MODULES].map(getName);
     case 'alert':
@@ -41,7 +42,9 @@ function listBranches({ name, parameters, flags }: Spec): string[] {
     ...Object.values(parameters).flatMap((parameter, at) => {
       const { kind, choices = [], takesAll, takesHost } = parameter;
       const words = [...listNames(name, parameter), ...choices, ...(takesAll ? [ALL] : [])];
-      return branch(`${name} ${at + 1}`, words, takesHost ?? ['host', 'filter'].includes(kind));
+      // Hardly any host is a source of its own.
+      const withHosts = !isSource(parameter) && (takesHost ?? ['host', 'filter'].includes(kind));
+      return branch(`${name} ${at + 1}`, words, withHosts);
     }),
     ...Object.entries(flags).flatMap(([flag, { kind }]) => branch(`${name} --${flag}`, [], kind === 'host')),
     ...branch(`${name} flags`, [
@@ -64,7 +67,11 @@ function buildFunctions(): string {
   const valueFlags = VERBS.flatMap(({ name, flags }) =>
     Object.entries(flags).flatMap(([flag, { kind }]) => (kind === 'switch' ? [] : `${name} --${flag}`)),
   );
-  const branches = [...VERBS.flatMap(listBranches), ...branch('completion 1', Object.keys(SHELLS))];
+  const branches = [
+    ...VERBS.flatMap(listBranches),
+    ...branch('people 1', ['add']),
+    ...branch('completion 1', Object.keys(SHELLS)),
+  ];
   return `_keybuzz_hosts() {
   awk -F ' *[\\t;,\\r] *' '
     column && $1 !~ /^#/ && $column ~ /^[A-Za-z0-9][A-Za-z0-9.-]*$/ { print $column }

@@ -217,7 +217,7 @@ describe('help and access', () => {
     });
     const rejected = await slack('U0RITA', 'help deploy');
     expect(rejected.kind === 'help' && rejected.notes.at(-1)).toBe("You can't use it.");
-    const module = await slack('U0OLGA', 'help postgresql');
+    const module = await slack('U0ADA', 'help postgresql');
     expect(module).toMatchObject({
       lines: [{ usage: 'status postgresql' }, { usage: 'plan postgresql' }, { usage: 'deploy postgresql' }],
       notes: [expect.stringContaining('PING gives PONG')],

@@ -12,7 +12,7 @@ import {
   readUntil,
   readWord,
   shown,
-  SOURCE,
+  isSource,
   usageError,
 } from './parameters.ts';
 import { ALL, type Flag, type Parameter, type Spec, type Values } from './spec.ts';
@@ -126,7 +126,7 @@ function meansApp({ kind }: Parameter, word: string, names: KnownNames): boolean
 const MODULE_KINDS: readonly Parameter['kind'][] = ['module', 'topic', 'lock', 'alert'];
 
 function readOne(parameter: Parameter, { text }: Word, { verbs, names }: Known, spec: Spec): string {
-  const isModule = MODULE_KINDS.includes(parameter.kind) || parameter.name.startsWith(SOURCE.name);
+  const isModule = MODULE_KINDS.includes(parameter.kind) || isSource(parameter);
   // An app's own name wins over a module's other name.
   const isApp = parameter.takesApp === true && isKnownApp(text.toLowerCase(), names.apps ?? []);
   const word = (isModule && !isApp ? names.aliases?.get(text.toLowerCase()) : undefined) ?? text;

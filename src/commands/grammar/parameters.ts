@@ -25,6 +25,8 @@ export const SOURCE: Parameter = {
   takesHost: true,
   summary: 'a source of backups, such as postgresql',
 };
+/** Also true for `source|all`. */
+export const isSource = ({ name }: Parameter): boolean => name.startsWith(SOURCE.name);
 export const RUN: Parameter = { name: 'run', kind: 'run', summary: 'a run ID such as lusab-babad' };
 export const LOCK: Parameter = { name: 'lock', kind: 'lock', summary: 'the name of a lock' };
 export const ALERT: Parameter = {

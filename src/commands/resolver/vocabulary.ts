@@ -88,6 +88,15 @@ const FAILOVER: Intent = {
   limitFor: ['host', 'service'],
 };
 
+const RESTART: Intent = {
+  words: 'restart bounce reload recycle kick start',
+  alone: ['restart {host} {service}', 'restart {module}'],
+  module: ['restart {module}', 'restart {host} {service}', 'restart {app}'],
+  host: ['restart {host} {service}', 'reboot {host}', 'services {host}'],
+  service: ['restart {host} {service}'],
+  app: ['restart {app}'],
+};
+
 const RESET: Intent = {
   words: 'reset power-cycle powercycle power-on turn-on boot',
   host: ['reboot {host} --hard', 'reboot {host}'],
@@ -130,6 +139,7 @@ export const PAIRS: readonly Intent[] = [
   { ...CANCEL, words: `${RUNS} ${BACKUPS}`, with: 'stop kill halt pause' },
   { ...LOGS, with: DEPLOYS, alone: ['logs {run}'], module: ['logs {run}'] },
   { ...RESET, words: 'reboot restart', with: 'hard force', any: ['restart {module}', 'restart {app}'] },
+  { ...RESTART, words: 'bring', with: 'back back-up up online' },
   { ...FAILOVER, words: PRIMARY, with: 'move change make swap' },
   { words: FAILOVER.words, with: 'test simulate practice', any: ['drill {module}'] },
   {
@@ -171,14 +181,7 @@ export const PAIRS: readonly Intent[] = [
 
 /** The one whose word comes first in the sentence wins. */
 export const CHANGES: readonly Intent[] = [
-  {
-    words: 'restart bounce reload recycle kick start bring-up bring-back',
-    alone: ['restart {host} {service}', 'restart {module}'],
-    module: ['restart {module}', 'restart {host} {service}', 'restart {app}'],
-    host: ['restart {host} {service}', 'reboot {host}', 'services {host}'],
-    service: ['restart {host} {service}'],
-    app: ['restart {app}'],
-  },
+  RESTART,
   { words: 'reboot', module: ['reboot {host}', 'restart {module}'], app: ['restart {app}'], any: ['reboot {host}'] },
   {
     words: 'deploy redeploy install reinstall apply configure release ship push roll-out set-image',
@@ -268,6 +271,7 @@ export const CHECK: Intent = {
 /** The first that matches wins. */
 export const READS: readonly Intent[] = [
   { words: 'whoami who-am-i access permission rights allowed', any: ['access'] },
+  { words: 'on-call oncall', limit: "KeyBuzz doesn't know who is on call." },
   { words: 'audit', module: ['audit --module {module}'], any: ['audit'] },
   LOGS,
   PLAN,

@@ -9,7 +9,7 @@ export const backup = plannedVerb({
   name: 'backup',
   summary: 'Take a backup now',
   risk: 'safe',
-  parameters: { source: { ...SOURCE, name: `source|${ALL}`, summary: `${SOURCE.summary}, or ${ALL}` } },
+  parameters: { source: { ...SOURCE, name: `source|${ALL}`, takesAll: true, summary: `${SOURCE.summary}, or ${ALL}` } },
   examples: ['backup postgresql', 'backup all'],
   plan: ({ source }, sources) =>
     planWithSource({ verb: 'backup', module: BACKUP, source: source === ALL ? '' : source }, sources),

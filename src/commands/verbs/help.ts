@@ -39,13 +39,20 @@ function sortIntoSections(lines: readonly UsageLine[]): UsageLine[] {
 const needsModule = ({ parameters }: Verb): boolean =>
   Object.values(parameters).some(({ kind, isOptional, takesHost }) => kind === 'module' && !isOptional && !takesHost);
 
-function offers(module: Module, { name }: Verb): boolean {
-  return listVerbs(module).includes(name);
+/** Whether `<verb> <module>` is a command. No module lists the verbs that work on its nodes or its backups. */
+export function offers(module: Module, verb: string): boolean {
+  const hasNodes = module.leave !== undefined && module.roles !== undefined;
+  return [
+    ...listVerbs(module),
+    ...(hasNodes ? ['logs', 'restart'] : []),
+    ...(hasNodes || module.name === 'base' ? ['update'] : []),
+    ...(hasNodes && module.backups !== undefined ? ['backup', 'restore'] : []),
+  ].includes(verb);
 }
 
 /** False for a verb that needs a module when no module has it. */
 function isOffered(spec: Verb, modules: readonly Module[]): boolean {
-  return !needsModule(spec) || modules.some((module) => offers(module, spec));
+  return !needsModule(spec) || modules.some((module) => offers(module, spec.name));
 }
 
 /** True when the policy lets them use it on this module, or on anything at all. Whoever may start a run may also steer it. */
@@ -64,8 +71,9 @@ export function mayUse(
 
 /** The same, or they may use the command without arguments, which only reads. */
 function mayUseOrRead(context: CommandContext, spec: Verb): boolean {
-  const { policy, actor } = context;
-  const reading = { verb: spec.readsAs ?? '', module: undefined, targets: [] };
+  const { policy, actor, modules } = context;
+  const module = modules.find(({ name }) => name === spec.name)?.name;
+  const reading = { verb: spec.readsAs ?? '', module, targets: [] };
   return mayUse(context, spec) || (spec.readsAs !== undefined && mayRun(policy, actor, reading).isAllowed);
 }
 
@@ -77,6 +85,8 @@ export function usable(context: CommandContext): UsageLine[] {
 }
 
 function helpOnVerb(context: CommandContext, spec: Verb): HelpReply {
+  // The commands of a module with that name are listed too, and have other risks.
+  const scope = context.modules.some(({ name }) => name === spec.name) ? `The command \`${spec.name}\` · ` : '';
   const examples = spec.examples.map((example) => `\`${example}\``).join(', ');
   return {
     kind: 'help',
@@ -86,7 +96,7 @@ function helpOnVerb(context: CommandContext, spec: Verb): HelpReply {
       ...Object.values(spec.parameters).map(({ name, summary }) => `\`${name}\`: ${summary}.`),
       ...Object.entries(spec.flags).map(([name, { summary }]) => `\`--${name}\`: ${summary}.`),
       `Examples: ${examples}.`,
-      RISK_NOTES[spec.risk],
+      `${scope}${RISK_NOTES[spec.risk]}`,
       ...(isOffered(spec, context.modules) ? [] : ['No module supports it.']),
       ...(mayUseOrRead(context, spec) ? [] : ["You can't use it."]),
     ],
@@ -95,10 +105,7 @@ function helpOnVerb(context: CommandContext, spec: Verb): HelpReply {
 
 function helpOnModule(context: CommandContext, module: Module): HelpReply {
   const offered = context.grammar.verbs.filter(
-    (spec) =>
-      Object.values(spec.parameters).some(({ kind }) => kind === 'module') &&
-      offers(module, spec) &&
-      mayUse(context, spec),
+    (spec) => offers(module, spec.name) && mayUse(context, spec, module.name),
   );
   return {
     kind: 'help',
@@ -123,17 +130,25 @@ export const TASKS: readonly UsageLine[] = [
 
 const MORE = '`help deploy` explains a command, `help redis` a module, `help all` lists everything you may use.';
 
+/** The task with a module that the person may use it on, if it names one. */
+function adaptTask(context: CommandContext, task: UsageLine): UsageLine[] {
+  const [name = '', example] = task.usage.split(' ');
+  const spec = context.grammar.verbs.find((one) => one.name === name);
+  if (spec === undefined || example !== 'redis' || mayUse(context, spec, example)) return [task];
+  const module = context.modules.find((one) => offers(one, name) && mayUse(context, spec, one.name));
+  return module === undefined ? [] : [{ ...task, usage: `${name} ${module.name}` }];
+}
+
 /** The most important commands, or all of them and the modules. */
 function overview(context: CommandContext, isWhole: boolean): HelpReply {
   const { actor, modules } = context;
   const commands = usable(context);
+  const tasks = TASKS.filter((task) => commands.some((one) => getVerb(one) === getVerb(task)));
   const names = modules.map(({ name, title }) => `\`${name}\` (${title})`).join(', ');
   return {
     kind: 'help',
     title: 'Commands',
-    lines: isWhole
-      ? sortIntoSections(commands)
-      : TASKS.filter((task) => commands.some((one) => getVerb(one) === getVerb(task))),
+    lines: isWhole ? sortIntoSections(commands) : tasks.flatMap((task) => adaptTask(context, task)),
     notes: [...(actor.isMapped ? [] : [howToBeMapped(actor)]), isWhole ? `Modules: ${names}.` : MORE],
   };
 }

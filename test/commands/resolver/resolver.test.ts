@@ -75,6 +75,7 @@ describe('what people type', () => {
     ['reboot the redis master', ['reboot redis-03']],
     ['reboot redis-07', ['reboot redis-01', 'reboot redis-02', 'reboot redis-03']],
     ['status db', ['status postgresql', 'status mariadb']],
+    ['bring mariadb on maria-02 back', ['restart maria-02 mariadb']],
     ['flush redis', ['status redis']],
     ['remove redis keys', ['status redis']],
     ['remove redis-02', ['status redis-02']],
@@ -176,6 +177,12 @@ describe('choices', () => {
     const madeUp = text.replace(/\w+$/, 'toaster');
     const [real, other] = [await type(text, 'rob'), await type(madeUp, 'rob')];
     expect(real.error?.message.replace(/front|pgbouncer/, 'toaster')).toBe(other.error?.message);
+  });
+
+  it("in `help` name the person's own module", async () => {
+    const usages = ['status', 'status <host>', 'failover postgresql'];
+    expect((await type('help', 'rob')).reply).toMatchObject({ lines: usages.map((usage) => ({ usage })) });
+    expect((await type('status db-master-01', 'rob')).started).toBe('status db-master-01');
   });
 
   it('take no flag from a name that a host reports', async () => {
