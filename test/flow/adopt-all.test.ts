@@ -90,7 +90,7 @@ describe('adopt all, on a running fleet without MinIO', () => {
   it('names what it has adopted if a changed plan for the rest is rejected', async () => {
     for (const module of ['redis', 'rabbitmq']) await approved(`adopt ${module} --undo`);
     const { runId } = await type('adopt all');
-    Object.assign(platform.fleet.world.get('queue-02')?.containers[0] ?? {}, { image: 'rabbitmq:4' });
+    Object.assign(platform.fleet.world.get('queue-02')?.containers?.[0] ?? {}, { image: 'rabbitmq:4' });
     const before = await setup.engine.run(runId);
     await setup.type('anne', 'approve', runId);
     expect(progressLines(before, await setup.engine.run(runId), TERMINAL).join('\n')).toMatch(
