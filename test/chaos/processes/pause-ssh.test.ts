@@ -13,12 +13,11 @@ import { pauseProcess as pauseProcessFor } from '../../helpers/process-pause.ts'
 import { assemble } from '../../ssh/assemble.ts';
 import { onceStarted, startTestServer, type OnExec, type TestServer } from '../../ssh/test-server.ts';
 
-const CONNECT_MS = 500;
-const EXEC_MS = 500;
+/** Only a pause may exceed this. Garbage collection alone stops a busy jest worker for up to 600 ms (measured). */
+const TIMEOUT_MS = PROCESS_PAUSE_MS + 500;
 const KEY = { run: 'brave-otter', step: 'deploy', attempt: 1 };
 
-/** Longer than every limit here. */
-const pauseProcess = (): void => pauseProcessFor(PROCESS_PAUSE_MS + 2 * Math.max(CONNECT_MS, EXEC_MS));
+const pauseProcess = (): void => pauseProcessFor(TIMEOUT_MS + 500);
 
 const answerAtOnce: OnExec = ({ channel }) => {
   channel.exit(0);
@@ -61,7 +60,7 @@ describe('a request to a host while this process is paused', () => {
         onData(chunk);
         if (!chunk.includes('KEYBUZZ')) onReceived?.();
       };
-      return real.exec(target, { ...request, onData: receive, timeoutMs: EXEC_MS });
+      return real.exec(target, { ...request, onData: receive, timeoutMs: TIMEOUT_MS });
     };
     pool = { ...real, exec };
   }
@@ -79,20 +78,20 @@ describe('a request to a host while this process is paused', () => {
 
   it('connects again after a pause during the handshake', async () => {
     const onConnection = (count: number) => (count === 1 ? pauseProcess() : undefined);
-    await open([answerAtOnce], { connectTimeoutMs: CONNECT_MS, onConnection });
+    await open([answerAtOnce], { connectTimeoutMs: TIMEOUT_MS, onConnection });
     expect(await Promise.all([read(), read()])).toMatchObject([{ outcome: 'ok' }, { outcome: 'ok' }]);
     expect(server.seen.connections).toBe(2);
   });
 
   it('reports a timeout after a pause during each of two handshakes', async () => {
-    await open([answerAtOnce], { connectTimeoutMs: CONNECT_MS, onConnection: pauseProcess });
+    await open([answerAtOnce], { connectTimeoutMs: TIMEOUT_MS, onConnection: pauseProcess });
     expect(await read()).toMatchObject({ outcome: 'unknown', code: 'KEYBUZZ_HOST_TIMEOUT' });
     expect(server.seen.connections).toBe(2);
   });
 
   it('reads again after a pause that exceeded the timeout', async () => {
     await open([pauseProcess, answerAtOnce]);
-    expect(await read()).toMatchObject({ outcome: 'ok', output: '' });
+    expect(await read()).toMatchObject({ outcome: 'ok', reason: '', output: '' });
     expect(execs).toBe(2);
   });
 
