@@ -52,28 +52,30 @@ suite(`every request and answer, against Hetzner's OpenAPI document${why}`, () =
 
   it('is valid while servers are rebooted, reset, shut down and powered on and off', async () => {
     const findViolations = openDocument();
-    // Long enough for a second request to arrive during the first action.
-    const project = await startProject({ actionMs: 400 });
+    const project = await startProject();
     try {
       const { sandbox } = project;
+      let nowMs = Date.now();
+      const deferred: (() => void)[] = [];
+      sandbox.world.nowMs = () => nowMs;
+      sandbox.world.defer = (_, effect) => void deferred.push(effect);
       const { id } = sandbox.server('redis-02');
       const headers = { authorization: `Bearer ${sandbox.token}` };
       const statusAfter = async (command: string) => {
         const asked = `${sandbox.endpoint}/servers/${id}/actions`;
         expect((await fetch(`${asked}/${command}`, { method: 'POST', headers })).status).toBe(201);
         expect((await fetch(`${asked}/${command}`, { method: 'POST', headers })).status).toBe(423);
-        await until(async () => {
-          const list = await fetch(`${asked}?sort=id:desc&per_page=50`, { headers });
-          const { actions } = (await list.json()) as { actions: { status: string }[] };
-          return actions[0]?.status === 'success';
-        }, command);
+        nowMs += sandbox.world.actionMs;
+        const list = await fetch(`${asked}?sort=id:desc&per_page=50`, { headers });
+        expect(await list.json()).toHaveProperty('actions.0.status', 'success');
         return sandbox.server('redis-02').status;
       };
       expect(await statusAfter('reboot')).toBe('running');
       expect(await statusAfter('reset')).toBe('running');
       // Only the signal was sent: the server shuts down later, or never.
       expect(await statusAfter('shutdown')).toBe('running');
-      await until(() => sandbox.server('redis-02').status === 'off', 'it shuts down');
+      for (const effect of deferred) effect();
+      expect(sandbox.server('redis-02').status).toBe('off');
       expect(await statusAfter('poweron')).toBe('running');
       expect(await statusAfter('poweroff')).toBe('off');
       sandbox.world.firewalls.set(7, { id: 7, name: 'internal' });

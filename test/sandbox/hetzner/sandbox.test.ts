@@ -83,15 +83,17 @@ describe("the fake for Hetzner's API", () => {
   });
 
   it('does what was asked only when the action ends, and locks until then', async () => {
-    await open({ actionMs: 400 });
+    await open();
     const path = await made();
+    let nowMs = Date.now();
+    sandbox.world.nowMs = () => nowMs;
     const said = await ask('POST', `${path}/actions/add_service`, SERVICE);
     expect(said).toMatchObject({ status: 201, body: { action: { status: 'running', finished: null } } });
     expect((await ask('GET', path)).body.load_balancer?.services).toEqual([]);
     expect(formatCode(await ask('POST', `${path}/actions/change_algorithm`, { type: 'round_robin' }))).toBe(
       '423 locked',
     );
-    await over(said);
+    nowMs += sandbox.world.actionMs;
     expect((await ask('GET', path)).body.load_balancer?.services).toHaveLength(1);
     expect(formatCode(await ask('POST', `${path}/actions/add_service`, SERVICE))).toBe('412 source_port_already_used');
   });
