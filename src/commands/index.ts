@@ -1,24 +1,28 @@
 import { BusyError, RefusedError } from '../core/errors.ts';
 import type { Reply } from '../presenters/reply.ts';
 import { withoutOutput } from '../presenters/run/output.ts';
+import { readCall, type Call } from './grammar/call.ts';
 import { format } from './grammar/format.ts';
 import type { Parsed } from './grammar/parse.ts';
+import { assistantOf, authoriseAssistant } from './policy/assistants.ts';
 import type { Caller, ExecuteDeps, Identity, RequestContext } from './policy/request-context.ts';
 import { personOfLogin, personOfSlack, type Actor } from './policy/rules.ts';
 import type { Policy } from './policy/schema.ts';
 import { resolveAndRun } from './resolver/index.ts';
+import { mayUse, mayUseOrRead } from './verbs/help.ts';
 import { buildGrammar } from './verbs/index.ts';
 import { mayReadOutput } from './verbs/runs.ts';
 import type { CommandContext, Verb } from './verbs/verb.ts';
 
 /** Executes one command. Throws CommandError, RefusedError, ConfigError or ExternalError. */
-export type Execute = (text: string, caller: Caller) => Promise<Reply>;
+export type Execute = (command: string | Call, caller: Caller) => Promise<Reply>;
 
 function findActor(policy: Policy, identity: Identity): Actor {
   if (identity.via === 'slack') return personOfSlack(policy, identity.userId, identity.teamId, identity.homeTeam);
   const { login, loginUid } = identity;
   const actor = personOfLogin(policy, login);
-  return { ...actor, person: { ...actor.person, login, ...(loginUid !== undefined && { loginUid }) } };
+  const user = { ...actor, person: { ...actor.person, login, ...(loginUid !== undefined && { loginUid }) } };
+  return identity.via === 'assistant' ? assistantOf(user) : user;
 }
 
 /** The right to start or decide a run doesn't include its output. */
@@ -31,6 +35,7 @@ function hideOutput(context: RequestContext, reply: Reply): Reply {
 async function runCommand(context: CommandContext, { verb, values }: Parsed<Verb>): Promise<Reply> {
   const command = format(verb, values);
   try {
+    authoriseAssistant(context.actor, verb, values);
     const permitted = await verb.prepare(context, values, command);
     return hideOutput(context, await permitted.run());
   } catch (error) {
@@ -42,14 +47,27 @@ async function runCommand(context: CommandContext, { verb, values }: Parsed<Verb
   }
 }
 
-/** Slack and the terminal both run commands through this: resolve, authorise, execute. */
+/** Slack, the terminal and assistants all run commands through this: resolve, authorise, execute. */
 export function createExecute(deps: ExecuteDeps): Execute {
   const grammar = buildGrammar(deps.inventory.hosts, deps.modules, deps.inventory.otherHosts);
-  return async (text, caller) => {
+  return async (command, caller) => {
     const policy = deps.policy();
     const actor = findActor(policy, caller.identity);
-    return resolveAndRun({ ...deps, policy, actor, caller, grammar }, text, runCommand);
+    const context = { ...deps, policy, actor, caller, grammar };
+    if (typeof command === 'string') return resolveAndRun(context, command, runCommand);
+    const names = { ...grammar.names, apps: await deps.engine.knownApps() };
+    return runCommand(context, readCall(command, { ...grammar, names }));
   };
+}
+
+/** The names of the commands that policy.yaml grants this person, on anything at all. */
+export function listGrantedVerbs({ inventory, modules, ...deps }: ExecuteDeps, identity: Identity): string[] {
+  const policy = deps.policy();
+  const grammar = buildGrammar(inventory.hosts, modules);
+  const context = { policy, actor: findActor(policy, identity), grammar, modules };
+  return grammar.verbs
+    .filter((verb) => (verb.risk === 'none' ? mayUseOrRead(context, verb) : mayUse(context, verb)))
+    .map(({ name }) => name);
 }
 
 export type { Caller, ExecuteDeps, Identity } from './policy/request-context.ts';

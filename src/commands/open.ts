@@ -9,7 +9,7 @@ import type { Digest } from '../presenters/digest.ts';
 import type { Text } from '../presenters/message/rich-text.ts';
 import type { Approvers } from '../presenters/run/plan.ts';
 import { gatherDigest } from './digest.ts';
-import { createExecute, type Execute } from './index.ts';
+import { createExecute, listGrantedVerbs, type Execute, type Identity } from './index.ts';
 import { findOnCall } from './on-call.ts';
 import { watchPolicyAndFreeze } from './policy/watch.ts';
 import { openPolicy, type PolicyFile } from './policy/file.ts';
@@ -21,6 +21,8 @@ import { findApprovers, mayDecide, mayRead, mayUseCommand, type Readable, type S
 export interface Commands {
   engine: Engine;
   execute: Execute;
+  /** The names of the commands that the policy grants this person. */
+  listVerbs: (identity: Identity) => string[];
   policy: PolicyFile['current'];
   /** Who is asked to approve a run. */
   findApprovers: (state: RunState) => Approvers;
@@ -71,10 +73,12 @@ export async function openCommands({ config, warn }: OpenOptions): Promise<Comma
   const { openEngine } = await import('../jobs/engine.ts');
   const engine = openEngine({ endpoint, prefix, sweepMs, warn, totpKey: config.totpKey });
   const hashScript = (script: string) => assembleScript(script).hash;
+  const deps = { engine, inventory, policy, modules: MODULES, hashScript };
   return {
     engine,
     policy,
-    execute: createExecute({ engine, inventory, policy, modules: MODULES, hashScript }),
+    execute: createExecute(deps),
+    listVerbs: (identity) => listGrantedVerbs(deps, identity),
     findApprovers: (state) => findApprovers(policy(), state),
     alertPolicy: () => policy().alerts,
     findOnCall: (subject) => findOnCall(policy(), subject, { modules: MODULES, inventory }),

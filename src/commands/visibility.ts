@@ -3,8 +3,8 @@ import type { Approvers } from '../presenters/run/plan.ts';
 import type { Inventory } from '../inventory/index.ts';
 import type { RunState } from '../jobs/run/state.ts';
 import type { Module } from '../modules/contract/module.ts';
-import { approversOfPlan, howToBeMapped, isSelfAllowed, mayRun, needsCode, personOfSlack } from './policy/rules.ts';
-import { maySeeRun } from './policy/run-rights.ts';
+import { howToBeMapped, isSelfAllowed, mayRun, needsCode, personOfSlack } from './policy/rules.ts';
+import { approversOfRun, maySeeRun } from './policy/run-rights.ts';
 import type { Policy } from './policy/schema.ts';
 import { requestOnAlert } from './verbs/alerts.ts';
 import { mayUse } from './verbs/help.ts';
@@ -61,9 +61,10 @@ export function mayUseCommand(
 }
 
 /** Ids of the people whose approval is still missing; the requester only when nobody else is left to ask. */
-function missingApprovers(policy: Policy, { plan, person, approval, gate }: RunState): string[] {
+function missingApprovers(policy: Policy, run: RunState): string[] {
+  const { person, approval, gate } = run;
   const given = approval?.given.map((vote) => vote.person.id) ?? [];
-  const left = approversOfPlan(policy, plan).filter((id) => !given.includes(id));
+  const left = approversOfRun(policy, run).filter((id) => !given.includes(id));
   const others = left.filter((id) => id !== person.id);
   return isSelfAllowed(policy, gate) && others.length === 0 ? left : others;
 }

@@ -17,6 +17,7 @@ import { type Totp, openTotp } from './approvals/totp.ts';
 import { readManagement } from './audit/management.ts';
 import { type AuditRecord, recordEntry } from './audit/record.ts';
 import { type Audit, openAudit } from './audit/search.ts';
+import { withLease } from './locks/lease.ts';
 import { type MaintenanceLocks, openMaintenanceLocks } from './locks/maintenance.ts';
 import { type Digests, openDigests } from './outbox/daily-digest.ts';
 import { alertReports, consumeReports, runReports } from './outbox/outbox.ts';
@@ -45,6 +46,8 @@ import { watchRun } from './store/watch-run.ts';
 export interface Engine extends FreezeSwitch, MaintenanceLocks, SharedRateLimits {
   /** Writes `run.requested` and wakes a worker. `duplicate`: this interaction had already created the run. */
   startRun(request: StartRequest): Promise<{ state: RunState; duplicate: boolean }>;
+  /** Does the work, or throws BusyError if any process is doing work of that name. */
+  exclusively<T>(name: string, work: () => Promise<T>): Promise<T>;
   /** Throws RefusedError when decided already, expired, voided, or the person is the requester. */
   approve(decision: Decision): Promise<RunState>;
   reject(decision: Decision & { reason: string }): Promise<RunState>;
@@ -206,6 +209,7 @@ export function openEngine(options: EngineOptions): Engine {
       await queues.enqueue(started.state.runId).catch((error: unknown) => warn('could not queue a run', error));
       return started;
     },
+    exclusively: (name, work) => withLease(store.redis, keys.lease(name), work),
     ...decisionMethods(base, warn),
     unreviewed: async () => loadAll(await withRedisErrors(store.redis.zrange(keys.unreviewed, 0, '-1'))),
     ...platformMethods(store),

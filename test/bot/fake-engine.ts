@@ -199,6 +199,7 @@ export function createFakeEngine(): FakeEngine {
     management: () => Promise.resolve('adopted'),
     knownApps: () => Promise.resolve([]),
     sendHello: () => Promise.resolve(false),
+    exclusively: (_, work) => work(),
     hasWorker: () => Promise.resolve(true),
     watch: () => {
       throw new Error('not part of this test');

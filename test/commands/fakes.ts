@@ -186,6 +186,7 @@ export function fakeEngine(): FakeEngine {
       logs.set(runId, [{ seq: 1, at: '2026-01-01T00:00:00.000Z', previous: '', hash: 'h1', body }]);
       return Promise.resolve({ state: getState(runId), duplicate: false });
     },
+    exclusively: (_, work) => work(),
     approve: decide('approve'),
     reject: decide('reject'),
     cancel: decide('cancel'),

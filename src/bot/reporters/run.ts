@@ -99,6 +99,15 @@ function chooseChannels({ breakGlass, origin, person }: RunState, opsChannel = '
   return channels.some(Boolean) ? [...new Set([...channels, person.slack ?? ''])].filter(Boolean) : [];
 }
 
+/**
+ * In the ops channel a status would look like an alert, and not everyone there may read a service's log. A proposal
+ * appears once it needs people: nothing limits how many of them fail their preflight checks.
+ */
+function belongsInSlack({ origin, plan, previewOnly, proposal, approval, pause }: RunState): boolean {
+  if (proposal !== undefined) return approval !== undefined || pause !== undefined;
+  return origin.via === 'slack' || (!previewOnly && plan.steps.some(isChange));
+}
+
 /** People wait for the end, and for questions. */
 function isUrgent({ state }: Report): boolean {
   return state.status === 'ended' || state.status === 'paused' || state.status === 'waiting-approval';
@@ -249,8 +258,7 @@ export function createReporter(parts: ReporterParts): (runId: string) => Promise
       if (signal.aborted) throw botStopping(runId);
       const state = await engine.run(runId);
       if (state.origin.isPrivate === true) return replyPrivately(parts, state, messageRefs);
-      // In the ops channel a status would look like an alert, and not everyone there may read a service's log.
-      if (state.origin.via === 'terminal' && (state.previewOnly || !state.plan.steps.some(isChange))) return;
+      if (messageRefs.root === undefined && !belongsInSlack(state)) return;
       const channel = [messageRefs.channel, ...chooseChannels(state, parts.opsChannel)].find(Boolean);
       if (channel === undefined) return;
       const thread = () => threadAt(state);

@@ -141,8 +141,9 @@ export function fallback(lines: readonly string[]): string {
 }
 
 /** A mention when the Slack user is known, else the name. */
-export function mention(person: Person): string {
-  return /^[UW][A-Z0-9]{2,20}$/.test(person.slack ?? '') ? `<@${person.slack ?? ''}>` : line(person.name, 80);
+export function mention({ name, slack = '', isAssistant }: Person): string {
+  if (!/^[UW][A-Z0-9]{2,20}$/.test(slack)) return line(name, 80);
+  return isAssistant ? `<@${slack}>'s assistant` : `<@${slack}>`;
 }
 
 /** An ISO time as the reader's own; outside Slack's apps it reads as UTC. Anything unparsable is shown as it is. */

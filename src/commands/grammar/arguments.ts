@@ -91,7 +91,7 @@ export function parseFilter(filter: string): Selector {
 }
 
 /** The values that a module parameter accepts. */
-function modulesFor({ takesAll }: Parameter, { modules }: Pick<KnownNames, 'modules'>): string[] {
+export function modulesFor({ takesAll }: Parameter, { modules }: Pick<KnownNames, 'modules'>): string[] {
   return [...modules, ...(takesAll === true ? [ALL] : [])];
 }
 
@@ -125,7 +125,13 @@ function meansApp({ kind }: Parameter, word: string, names: KnownNames): boolean
 /** The kinds of parameters that may be a module's name. */
 const MODULE_KINDS: readonly Parameter['kind'][] = ['module', 'topic', 'lock', 'alert'];
 
-function readOne(parameter: Parameter, { text }: Word, { verbs, names }: Known, spec: Spec): string {
+/** The value of a parameter in its normal form. Throws CommandError. */
+export function readOne(
+  parameter: Parameter,
+  { text }: Pick<Word, 'text'>,
+  { verbs, names }: Known,
+  spec: Spec,
+): string {
   const isModule = MODULE_KINDS.includes(parameter.kind) || isSource(parameter);
   // An app's own name wins over a module's other name.
   const isApp = parameter.takesApp === true && isKnownApp(text.toLowerCase(), names.apps ?? []);
@@ -164,7 +170,8 @@ function readOne(parameter: Parameter, { text }: Word, { verbs, names }: Known, 
   }
 }
 
-function missing(parameter: Parameter, { modules, locks }: KnownNames, spec: Spec): CommandError {
+/** The error for a parameter without a value. */
+export function missing(parameter: Parameter, { modules, locks }: KnownNames, spec: Spec): CommandError {
   const known = { module: modules, lock: locks };
   const { kind } = parameter;
   const choice = kind === 'module' || kind === 'lock' ? suggestion('', known[kind]) : undefined;
@@ -303,7 +310,8 @@ function unknownFlag(spec: Spec, word: Word): CommandError {
   return usageError(`Unknown flag ${shown(`--${name}`)}.`, spec, hint);
 }
 
-function readFlagValue(
+/** The value of a flag that takes a host, a word or a number. Throws CommandError. */
+export function readFlagValue(
   spec: Spec,
   { name, kind }: Flag & { name: string },
   given: string,
@@ -322,7 +330,7 @@ function readFlagValue(
 }
 
 /** Throws CommandError when two of the given flags exclude each other. */
-function refuseConflicts(spec: Spec, values: Values): void {
+export function refuseConflicts(spec: Spec, values: Values): void {
   for (const [name, { notWith }] of Object.entries(spec.flags)) {
     if (notWith === undefined || values[name] === undefined || values[notWith.name] === undefined) continue;
     throw usageError(`You can't combine \`--${name}\` with \`--${notWith.name}\`.`, spec, notWith.why);

@@ -50,11 +50,13 @@ export const ALL_PACKAGES = {
 export const CODE = {
   kind: 'word',
   isSecret: true,
+  isForPeople: true,
   summary: 'a one-time code, if policy.yaml requires one; `totp enroll` sets them up',
 } as const satisfies Flag;
 
 const BREAK_GLASS = {
   kind: 'text',
+  isForPeople: true,
   summary: 'run without approval, even during a freeze; needs a reason, and a review afterwards',
 } as const satisfies Flag;
 

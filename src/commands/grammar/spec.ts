@@ -46,6 +46,8 @@ export interface Flag {
   notWith?: { name: string; why: string };
   /** Never kept in a log. */
   isSecret?: true;
+  /** An assistant can't use it: it skips a safeguard, or acts without an approval. */
+  isForPeople?: true;
 }
 
 /** The syntax of one command as data: parsing, help and the text in the run log follow from it. */

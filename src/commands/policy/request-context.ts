@@ -5,9 +5,7 @@ import type { RunState } from '../../jobs/run/state.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import { highestRisk, type Plan } from '../../modules/contract/plan.ts';
 import {
-  listApprovalSubjects,
   explainGrant,
-  mayApproveAll,
   mayBreakGlass,
   mayResetTotp,
   mayRunAll,
@@ -16,10 +14,10 @@ import {
   type Permission,
   type AccessRequest,
 } from './rules.ts';
-import { listRequests, maySeeRun } from './run-rights.ts';
+import { listRequests, mayApproveRun, maySeeRun } from './run-rights.ts';
 import type { Policy } from './schema.ts';
 
-/** Who gives a command: a Slack user, or a login user at the terminal. */
+/** Who gives a command: a Slack user, a login user at the terminal, or that user's assistant. */
 export type Identity =
   | {
       via: 'slack';
@@ -28,7 +26,7 @@ export type Identity =
       /** The workspace the bot is installed in; left out: the user's own. */
       homeTeam?: string;
     }
-  | { via: 'terminal'; login: string; loginUid?: number | undefined };
+  | { via: 'terminal' | 'assistant'; login: string; loginUid?: number | undefined };
 
 /** Who gave a command, and where. */
 export interface Caller {
@@ -39,6 +37,8 @@ export interface Caller {
   thread?: string;
   /** Unique per interaction, so that a second delivery has no effect. */
   interaction: string;
+  /** Why an assistant proposes it. */
+  reason?: string;
 }
 
 export interface ExecuteDeps {
@@ -94,7 +94,8 @@ function decisionOn({ policy, actor }: RequestContext, run: RunState, verb: stri
  */
 export function authoriseVote(context: RequestContext, run: RunState, verb: string): Granted {
   const what = decisionOn(context, run, verb);
-  refuseUnless(mayApproveAll(context.policy, context.actor, listApprovalSubjects(run.plan)), context, what);
+  refuseUnless(mayApproveRun(context.policy, context.actor, run), context, what);
+  if (run.gate.isConfirmation) return { what, because: 'their assistant proposed it' };
   return { what, because: `they can approve runs with the risk ${run.gate.risk}` };
 }
 

@@ -1,15 +1,15 @@
 import { RefusedError } from '../../core/errors.ts';
-import type { Gate, Person } from '../../jobs/run/events.ts';
+import type { Gate, Origin, Person } from '../../jobs/run/events.ts';
 import { highestRisk, type Risk, type Plan, listScopes, riskAtLeast } from '../../modules/contract/plan.ts';
 import { EVERYONE, peopleAmong, type Override, type Policy, type Requirement } from './schema.ts';
 
-/** Somebody in Slack or at the terminal, as the policy sees them. */
+/** Somebody in Slack or at the terminal, or their assistant, as the policy sees them. */
 export interface Actor {
   person: Person;
   /** False: the policy has no such person. */
   isMapped: boolean;
   roles: readonly string[];
-  via: 'slack' | 'terminal';
+  via: Origin['via'];
   /** Their Slack workspace, if the policy doesn't accept it. */
   foreignTeam?: string;
 }
@@ -122,7 +122,7 @@ function allowedBy(policy: Policy, request: AccessRequest): string[] {
 const OPEN_VERBS = ['status', 'services', 'inventory', 'plan', 'runs', 'alerts'];
 
 function isOpenTo({ via, isMapped }: Actor, { verb }: AccessRequest): boolean {
-  return via === 'terminal' && !isMapped && OPEN_VERBS.includes(verb);
+  return via !== 'slack' && !isMapped && OPEN_VERBS.includes(verb);
 }
 
 /** Whether the policy allows it, and if not, who may do it instead. One rule must cover all targets. */
@@ -195,8 +195,8 @@ export function approversOfPlan(policy: Policy, plan: Plan): string[] {
 }
 
 /** Whether requesters may approve this run themselves: by the policy when they requested it, and by today's. */
-export function isSelfAllowed(policy: Policy, { isSelfAllowed: wasAllowed }: Gate): boolean {
-  return policy.approvals.self === 'confirm' && wasAllowed === true;
+export function isSelfAllowed(policy: Policy, { isSelfAllowed: wasAllowed, isConfirmation }: Gate): boolean {
+  return isConfirmation === true || (policy.approvals.self === 'confirm' && wasAllowed === true);
 }
 
 /** True when the policy lets requesters answer their own requests, and nobody else could answer this one's. */

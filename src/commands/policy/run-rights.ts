@@ -3,6 +3,7 @@ import type { LostRights } from '../../jobs/run/lost-rights.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import { listScopes, type Plan } from '../../modules/contract/plan.ts';
 import {
+  approversOfPlan,
   gateFor,
   isSelfAllowed,
   listApprovalSubjects,
@@ -10,6 +11,7 @@ import {
   mayBreakGlass,
   mayRunAll,
   needsCode,
+  shownNames,
   type AccessRequest,
   type Actor,
   type Permission,
@@ -41,6 +43,18 @@ export function maySeeRun(policy: Policy, actor: Actor, run: RunState): Permissi
   return toApprove.isAllowed ? toApprove : mayRunAll(policy, actor, listRequests(run, 'runs'));
 }
 
+/** IDs of the people whose approval of a run counts. */
+export function approversOfRun(policy: Policy, { gate, person, plan }: RunState): string[] {
+  return gate.isConfirmation ? [person.id] : approversOfPlan(policy, plan);
+}
+
+/** Whether they may approve or reject the run. */
+export function mayApproveRun(policy: Policy, actor: Actor, { gate, person, plan }: RunState): Permission {
+  if (!gate.isConfirmation) return mayApproveAll(policy, actor, listApprovalSubjects(plan));
+  const isOwn = actor.isMapped && actor.person.id === person.id;
+  return isOwn ? { isAllowed: true } : { isAllowed: false, insteadOf: shownNames(policy, [person.id]) };
+}
+
 /** Somebody in a run's log, as the policy sees them today. Removing the account that they used removes them. */
 function findActor({ people }: Policy, person: Person, via: string): Actor {
   const { slack = [], logins = [], roles = [] } = people[person.id] ?? {};
@@ -53,7 +67,8 @@ function findLostRequest(policy: Policy, run: RunState): string | undefined {
   const actor = findActor(policy, person, origin.via);
   if (!mayRunAll(policy, actor, listRequests(run)).isAllowed) return `${person.name} may no longer ${plan.title}`;
   if (breakGlass === undefined) {
-    return gateFor(policy, plan).approvals > gate.approvals ? 'policy.yaml now requires more approvals' : undefined;
+    const required = gate.isConfirmation ? 0 : gate.approvals;
+    return gateFor(policy, plan).approvals > required ? 'policy.yaml now requires more approvals' : undefined;
   }
   const isCovered = gate.risk !== 'destructive' || policy.breakGlass.upTo === 'destructive';
   return isCovered && mayBreakGlass(policy, actor).isAllowed
@@ -63,7 +78,7 @@ function findLostRequest(policy: Policy, run: RunState): string | undefined {
 
 function findLostApproval(policy: Policy, run: RunState): string | undefined {
   for (const { person, via, hasCode } of run.approval?.given ?? []) {
-    const { isAllowed } = mayApproveAll(policy, findActor(policy, person, via), listApprovalSubjects(run.plan));
+    const { isAllowed } = mayApproveRun(policy, findActor(policy, person, via), run);
     const isOwn = person.id === run.person.id;
     if (!isAllowed || (isOwn && !isSelfAllowed(policy, run.gate)))
       return `${person.name} may no longer approve this run`;

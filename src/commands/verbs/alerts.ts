@@ -66,7 +66,7 @@ export const alerts = verb({
   name: 'alerts',
   summary: 'List open alerts',
   risk: 'none',
-  flags: { test: { kind: 'switch', summary: 'Open an alert that pages at once' } },
+  flags: { test: { kind: 'switch', isForPeople: true, summary: 'Open an alert that pages at once' } },
   examples: ['alerts', 'alerts --test'],
   prepare(context, { test }) {
     if (test) return prepareTest(context);

@@ -70,7 +70,10 @@ export function mayUse(
 }
 
 /** The same, or they may use the command without arguments, which only reads. */
-function mayUseOrRead(context: CommandContext, spec: Verb): boolean {
+export function mayUseOrRead(
+  context: Pick<CommandContext, 'policy' | 'actor' | 'grammar' | 'modules'>,
+  spec: Verb,
+): boolean {
   const { policy, actor, modules } = context;
   const module = modules.find(({ name }) => name === spec.name)?.name;
   const reading = { verb: spec.readsAs ?? '', module, targets: [] };

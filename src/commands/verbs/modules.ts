@@ -22,6 +22,7 @@ const PRUNE = { kind: 'switch', summary: "also remove what KeyBuzz didn't set up
 
 const OVERRIDE = {
   kind: 'text',
+  isForPeople: true,
   summary: 'ignore failed preflight checks; needs a reason, and always an approval',
   notWith: { name: 'break-glass', why: '`--override` always needs an approval: leave one of them out.' },
 } as const satisfies Flag;

@@ -9,6 +9,7 @@ import type { Args, Flag, Parameter, Values } from '../grammar/spec.ts';
 import { hashPlan, type PlannedRun } from '../planning/plan.ts';
 import { withScopes } from '../planning/scopes.ts';
 import { withScriptHashes } from '../planning/script-hashes.ts';
+import { isProposal, startForAssistant } from '../policy/assistants.ts';
 import { refuseWhileFrozen } from '../policy/change-freeze.ts';
 import { requireCode, takeCode, type GivenCode } from '../policy/one-time-codes.ts';
 import { authorise, authoriseBreakGlass, type RequestContext } from '../policy/request-context.ts';
@@ -23,7 +24,7 @@ import {
   needsCode,
   shownNames,
 } from '../policy/rules.ts';
-import { listRequests } from '../policy/run-rights.ts';
+import { approversOfRun, listRequests } from '../policy/run-rights.ts';
 import { verb, type Definition, type Permitted, type Verb } from './verb.ts';
 
 type PlannedDefinition<P extends Readonly<Record<string, Parameter>>, F extends Readonly<Record<string, Flag>>> = Omit<
@@ -108,8 +109,9 @@ export async function preparePlanned(context: RequestContext, given: RunRequest)
     return { ...granted, needs: { approvals: 0, sentence }, run };
   }
   const run = () => startRun(context, request, undefined);
-  if (request.planned.previewOnly === true || !plan.steps.some(isChange)) return { ...granted, run };
-  await refuseWhileFrozen(context, text, breakGlass !== undefined);
+  const isProposed = isProposal(context.actor, request.planned);
+  if (!isProposed && (request.planned.previewOnly === true || !plan.steps.some(isChange))) return { ...granted, run };
+  await refuseWhileFrozen(context, text, breakGlass !== undefined && !isProposed);
   return { ...granted, needs: approvalsNeeded(context, plan), run };
 }
 
@@ -143,7 +145,7 @@ async function startRun(context: RequestContext, request: RunRequest, breakGlass
     ...(isPrivate ? { isPrivate } : {}),
   };
   const gate = gateFor(policy, plan);
-  const started = await context.engine.startRun({
+  const run = {
     command: request.text,
     plan,
     planHash: hashPlan(plan),
@@ -155,16 +157,17 @@ async function startRun(context: RequestContext, request: RunRequest, breakGlass
     ...(breakGlass === undefined
       ? {}
       : { breakGlass: { reason: breakGlass, isAlone: isAlone(policy, plan, actor.person) } }),
-  });
+  };
+  const started = await (actor.via === 'assistant' ? startForAssistant(context, run) : context.engine.startRun(run));
   const warnings = previewOnly ? [] : missingApprovers(context, started.state);
   return { kind: 'started', ...started, ...(warnings.length === 0 ? {} : { warnings }) };
 }
 
 /** A warning when too few people can approve: otherwise somebody waits until the request expires. */
-function missingApprovers({ policy, actor }: RequestContext, { plan, gate }: RunState): string[] {
-  const { approvals, isSelfAllowed } = gate;
+function missingApprovers({ policy, actor }: RequestContext, run: RunState): string[] {
+  const { approvals, isSelfAllowed } = run.gate;
   if (approvals === 0) return [];
-  const able = approversOfPlan(policy, plan).filter((id) => isSelfAllowed === true || id !== actor.person.id).length;
+  const able = approversOfRun(policy, run).filter((id) => isSelfAllowed === true || id !== actor.person.id).length;
   if (able >= approvals) return [];
   const others = able === 0 ? 'nobody else' : `only ${count(able, 'other person', 'other people')}`;
   return [`This may need ${count(approvals, 'approval')}, but ${others} can approve it. Add approvers to policy.yaml.`];

@@ -3,7 +3,7 @@ import { createEncryption, type Encryption } from '../../core/encryption.ts';
 import { ConfigError, RefusedError } from '../../core/errors.ts';
 import type { Secret } from '../../core/secret.ts';
 import { openAuditLog } from '../audit/audit-log.ts';
-import type { Person } from '../run/events.ts';
+import type { Origin, Person } from '../run/events.ts';
 import type { LogStore } from '../store/append.ts';
 import { staleInteraction } from '../store/idempotency-keys.ts';
 import { createKeys } from '../store/keys.ts';
@@ -54,7 +54,7 @@ return 0`;
 /** A code that a person typed, and the interaction it came with. */
 interface TypedCode {
   person: Person;
-  via: (typeof PLACES)[number];
+  via: Origin['via'];
   /** Empty: none was typed. */
   code: string;
   interaction: string;

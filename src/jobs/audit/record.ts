@@ -8,8 +8,8 @@ import { openAuditLog, type AuditLogBody } from './audit-log.ts';
 /** Refusals, and decisions about alerts: entries that change nothing else in the same write. */
 export type AuditRecord = Extract<AuditLogBody, { command: string }>;
 
-/** Per person and day; everyone outside the policy counts as one. The worker's log has them all. */
-const SLACK_REFUSALS_MAX = 100;
+/** A day, for each person in Slack and each assistant; everyone in Slack outside the policy counts as one. */
+const REFUSALS_MAX = 100;
 const DAY_SECONDS = 24 * 3600;
 const TEXT_CHARACTERS_MAX = 300;
 
@@ -31,10 +31,12 @@ async function countRefusal({ redis, prefix }: LogStore, person: string): Promis
 export async function recordEntry(store: LogStore, entry: AuditRecord, interaction: string): Promise<void> {
   // The reason may be gone when it comes again, and it must not decide what the person has not seen.
   await openIdempotencyKeys(store).note(interaction);
-  const isLimited = entry.type === 'command.refused' && entry.via === 'slack';
-  const number = isLimited ? await countRefusal(store, entry.person.id) : 0;
-  if (number > SLACK_REFUSALS_MAX) return;
-  const more = number === SLACK_REFUSALS_MAX ? " For up to a day, further refusals are only in the worker's log." : '';
+  const isLimited = entry.type === 'command.refused' && entry.via !== 'terminal';
+  const { id, isAssistant } = entry.person;
+  const number = isLimited ? await countRefusal(store, isAssistant ? `assistant:${id}` : id) : 0;
+  if (number > REFUSALS_MAX) return;
+  const where = isAssistant ? 'not recorded' : "only in the worker's log";
+  const more = number === REFUSALS_MAX ? ` For up to a day, further refusals are ${where}.` : '';
   const command = tidy(entry.command);
   const body = { ...entry, command, reason: tidy(entry.reason) + more };
   // The bot chooses the interaction, so that alone must not make an entry count as repeated.

@@ -67,7 +67,8 @@ function toAuditEntry(run: string, command: string, { seq, at, body }: RunEvent)
   const base = { at, run, seq, what: body.type, about: command };
   if (body.type === 'run.ended') return { ...base, person: undefined, text: `${body.ending} ${body.reason}`.trim() };
   if (!('person' in body)) return undefined;
-  if (body.type === 'run.requested') return { ...base, person: body.person, text: body.breakGlass?.reason ?? '' };
+  if (body.type === 'run.requested')
+    return { ...base, person: body.person, text: (body.breakGlass ?? body.proposal)?.reason ?? '' };
   const text = 'reason' in body ? body.reason : 'note' in body ? body.note : '';
   return { ...base, person: body.person, text };
 }

@@ -1,4 +1,6 @@
+import { randomUUID } from 'node:crypto';
 import type { Redis } from 'ioredis';
+import { BusyError } from '../../core/errors.ts';
 import { createKeys } from '../store/keys.ts';
 import { withRedisErrors } from '../store/redis.ts';
 
@@ -71,4 +73,16 @@ export async function acquireLeaseOn(
       await redis.eval(RELEASE, 1, key, worker).catch(() => undefined);
     },
   };
+}
+
+/** How long a process that died during its request blocks the next one. */
+const REQUEST_LEASE_MS = 10_000;
+
+/** Does the work under a lease on this key. Throws BusyError if another request has it. */
+export async function withLease<T>(redis: Redis, key: string, work: () => Promise<T>): Promise<T> {
+  const lease = await acquireLeaseOn(redis, key, randomUUID(), REQUEST_LEASE_MS);
+  if (lease === undefined) {
+    throw new BusyError('Another request is under way.', { code: 'KEYBUZZ_REQUEST_BUSY', fix: 'Try again.' });
+  }
+  return work().finally(() => lease.release());
 }

@@ -11,7 +11,7 @@ import {
   isAlways,
   type Step,
 } from '../../modules/contract/plan.ts';
-import { changesOfStage, currentStage, decidePreconditions, holdsStageLocks } from './preconditions.ts';
+import { changesOfStage, currentStage, decidePreconditions, decideProposal, holdsStageLocks } from './preconditions.ts';
 import { decideStep } from './decide-step.ts';
 import { mainSteps, plannedSteps } from './results.ts';
 import { decideRolling, listNeededLocks } from './rolling.ts';
@@ -98,7 +98,8 @@ function decideStage(state: RunState, stage: Stage, nowMs: number): NextAction |
   if (due !== undefined && isRequirement(due.step)) return decideStep(state, due.step, due.progress);
   const hasChanges = stepsOfStage(state.plan, stage).some(isChange);
   const preconditions = hasChanges ? decidePreconditions(state, stage, nowMs) : undefined;
-  if (preconditions !== undefined) return preconditions;
+  const first = preconditions ?? decideProposal(state, stage, nowMs);
+  if (first !== undefined) return first;
   if (due !== undefined && needsNewPreview(state, due.step)) return { do: 'preview', locked: true };
   const isNoop = hasChanges && !holdsStageLocks(state, stage) && changesOfStage(state, stage).length === 0;
   for (const { step, progress } of open) {

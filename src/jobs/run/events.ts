@@ -15,12 +15,14 @@ export const Person = z.object({
   login: z.string().optional(),
   /** In the terminal: the user who opened the session, by the kernel's record. Root can pose as any login. */
   loginUid: z.number().int().optional(),
+  /** It was their assistant, and `name` says so. */
+  isAssistant: z.boolean().optional(),
 });
 export type Person = z.infer<typeof Person>;
 
 /** Where the command was typed, so that its report appears there. */
 export const Origin = z.object({
-  via: z.enum(['slack', 'terminal']),
+  via: z.enum(['slack', 'terminal', 'assistant']),
   /** Slack channel id; empty in the terminal: the report goes to the ops channel. */
   channel: z.string(),
   /** Ts of the Slack thread it was asked in; the report goes there. */
@@ -39,12 +41,18 @@ export const Gate = z.object({
   expiresAfterSeconds: z.number().int().positive(),
   /** The requester's own approval counts, too. */
   isSelfAllowed: z.boolean().optional(),
+  /** The policy needs no approval, but an assistant proposed the run: only its person confirms it. */
+  isConfirmation: z.boolean().optional(),
 });
 export type Gate = z.infer<typeof Gate>;
 
 /** Why a run needs no approval. `isAlone`: nobody else could review it, so it needs no review. */
 export const BreakGlass = z.object({ reason: z.string(), isAlone: z.boolean().optional() });
 export type BreakGlass = z.infer<typeof BreakGlass>;
+
+/** Why an assistant wants a run, in its own words. */
+export const Proposal = z.object({ reason: z.string() });
+export type Proposal = z.infer<typeof Proposal>;
 
 /** One thing a step changes or would change on a host. Secrets appear as placeholders. */
 export const Change = z.object({
@@ -133,6 +141,7 @@ export const EventBody = z.discriminatedUnion('type', [
     previewOnly: z.boolean(),
     /** Why the run needs no approval and ignores change freezes; left out: an ordinary run. */
     breakGlass: BreakGlass.optional(),
+    proposal: Proposal.optional(),
   }),
   z.object({
     type: z.literal('preview.taken'),

@@ -20,8 +20,9 @@ function hasChangedSince({ plan, steps }: RunState, at: string): boolean {
  * whose approver has. A run that is under way is never stopped halfway. Undefined: it continues.
  */
 export function decideRights(state: RunState, find: (state: RunState) => LostRights): NextAction | undefined {
-  const { status, plan, previewOnly, approval } = state;
-  if (status === 'ended' || status === 'paused' || previewOnly || !plan.steps.some(isChange)) return undefined;
+  const { status, plan, previewOnly, approval, proposal } = state;
+  const isRead = previewOnly || (proposal === undefined && !plan.steps.some(isChange));
+  if (status === 'ended' || status === 'paused' || isRead) return undefined;
   const vote = approval?.decision === 'pending' || approval?.decision === 'approved' ? approval.given[0] : undefined;
   const isUnused = vote !== undefined && !hasChangedSince(state, vote.at);
   if (hasTouched(state) && !isUnused) return undefined;

@@ -1,5 +1,5 @@
 import { andMore } from '../../core/text.ts';
-import { type Stage, listStages, stepsOfStage } from '../../modules/contract/plan.ts';
+import { hasEffect, type Stage, listStages, stepsOfStage } from '../../modules/contract/plan.ts';
 import type { Change, Gate } from './events.ts';
 import { joinFixes, unapprovedChanges, joinReasons } from './preview.ts';
 import { end, holdsOrAwaitsLocks, hasTouched, pauseRun, isPassed, type NextAction } from './next-action.ts';
@@ -93,6 +93,20 @@ export function decideApproval(state: RunState, nowMs: number): NextAction | und
       };
     }
   }
+}
+
+/** True while no person has agreed to what an assistant proposed. */
+export function isUnapprovedProposal({ proposal, approval }: RunState): boolean {
+  return proposal !== undefined && approval?.decision !== 'approved';
+}
+
+/**
+ * A proposal needs its approval even if the preview shows no change: its tests write, and a `remove` with nothing to
+ * remove closes the module's alert. Undefined: the stage may continue.
+ */
+export function decideProposal(state: RunState, stage: Stage, nowMs: number): NextAction | undefined {
+  if (!isUnapprovedProposal(state) || !stepsOfStage(state.plan, stage).some(hasEffect)) return undefined;
+  return state.preview === undefined ? { do: 'preview', locked: false } : decideApproval(state, nowMs);
 }
 
 /** Previews a stage again when its turn comes: earlier stages may have changed what it would do. */

@@ -74,6 +74,7 @@ function start(runId: string, event: RunEvent): RunState {
     interaction: body.interaction,
     previewOnly: body.previewOnly,
     ...(body.breakGlass === undefined ? {} : { breakGlass: body.breakGlass }),
+    ...(body.proposal === undefined ? {} : { proposal: body.proposal }),
     requestedAt: event.at,
     updatedAt: event.at,
     endedAt: undefined,

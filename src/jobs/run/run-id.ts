@@ -1,7 +1,7 @@
 import { createHash } from 'node:crypto';
 import { CommandError } from '../../core/errors.ts';
 import type { Plan } from '../../modules/contract/plan.ts';
-import type { BreakGlass, Gate, Origin, Person } from './events.ts';
+import type { BreakGlass, Gate, Origin, Person, Proposal } from './events.ts';
 
 /** What `execute` hands over once a command is parsed, authorised and planned. */
 export interface StartRequest {
@@ -16,6 +16,8 @@ export interface StartRequest {
   previewOnly: boolean;
   /** Why the run needs no approval and ignores change freezes. */
   breakGlass?: BreakGlass | undefined;
+  /** Only for an assistant's run that does more than read. */
+  proposal?: Proposal | undefined;
 }
 
 const CONSONANTS = 'bdfghjklmnprstvz';

@@ -13,6 +13,7 @@ import type {
   Outcome,
   Person,
   Problem,
+  Proposal,
   Remark,
   TurnDecision,
 } from './events.ts';
@@ -101,6 +102,8 @@ export interface RunState {
   previewOnly: boolean;
   /** Why the run needs no approval and ignores change freezes; left out: an ordinary run. */
   breakGlass?: BreakGlass | undefined;
+  /** Only for an assistant's run that does more than read. */
+  proposal?: Proposal | undefined;
   /** Who reviewed a break-glass run afterwards. */
   review?: { person: Person; at: string; note: string } | undefined;
   requestedAt: string;

@@ -17,7 +17,7 @@ import {
 } from '../../modules/contract/plan.ts';
 import { withAdopted } from '../../modules/contract/adopted.ts';
 import type { Change, EventBody, Problem } from '../run/events.ts';
-import { currentStage } from '../run/preconditions.ts';
+import { currentStage, isUnapprovedProposal } from '../run/preconditions.ts';
 import { hashPreview, sortProblems, toProblem, unapprovedChanges, type Preview } from '../run/preview.ts';
 import { chooseHosts } from '../run/choose-hosts.ts';
 import { leaveOutStages } from '../run/left-out.ts';
@@ -174,7 +174,9 @@ export async function takePreview(
     leftOut: previews.flatMap((preview) => preview.leftOut ?? []),
   });
   // Only now is it certain that no host runs the service with other credentials.
-  if (problems.length === 0 && !state.previewOnly) problems.push(...(await saveCredentials(context, installed)));
+  if (problems.length === 0 && !state.previewOnly && !isUnapprovedProposal(state)) {
+    problems.push(...(await saveCredentials(context, installed)));
+  }
   return {
     ...taken,
     hash: hashPreview(changes),

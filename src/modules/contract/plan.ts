@@ -347,6 +347,11 @@ export function isChange(step: Step): boolean {
   return step.kind === 'script' ? step.mode === 'change' : step.kind !== 'checks' && step.kind !== 'failover-history';
 }
 
+/** True also for a step without a preview that does more than read, such as a test write. */
+export function hasEffect(step: Step): boolean {
+  return isChange(step) || step.risk !== 'none';
+}
+
 /** The hosts a step names; a checks step learns its hosts from the answers. */
 export function hostsOfStep(step: Step): string[] {
   switch (step.kind) {

@@ -56,6 +56,8 @@ export const bold = (text: string | Text): Part => ({ kind: 'bold', text: typeof
 export const mark = (which: Mark): Part => ({ kind: 'mark', mark: which });
 export const code = (text: string): Part => ({ kind: 'code', text });
 export const person = (whom: Person): Part => ({ kind: 'person', person: whom });
+/** Whom a message for a requester mentions: the person, never their assistant. */
+export const addressee = (whom: Person): Text => [person({ ...whom, isAssistant: false })];
 export const time = (iso: string): Part => ({ kind: 'time', iso });
 /** A link, or only its text when there is no address. */
 export const link = (url: string, text: string): Part => (url === '' ? text : { kind: 'link', url, text });

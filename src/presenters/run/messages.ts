@@ -18,7 +18,7 @@ import { changeCount } from './changes.ts';
 import { measuredResult } from './failover-result.ts';
 import { enrolledMessage } from './host-keys.ts';
 import { paragraph, type Message, type Part } from '../message/message.ts';
-import { bold, code, join, person, say, time, type Text } from '../message/rich-text.ts';
+import { addressee, bold, code, join, person, say, time, type Text } from '../message/rich-text.ts';
 import { cleanupLines, hostProgress, runningDetail, stepDetail, whatIsDone, workMs } from './progress.ts';
 import { capitalise, tooFewApprovals, chooseWords } from './words.ts';
 import { describeOutages, findWriteProblem } from './restart-result.ts';
@@ -299,17 +299,18 @@ export function runMessage(state: RunState): Message {
   const release = releaseResult(state);
   // A release may need no approval, so nothing else in the channel says whose it was.
   if (release !== undefined) return { ...release, parts: [footer(state)], actions: [] };
-  const message = rollingEnd(state);
-  if (message === undefined) return endedMessage(state);
+  const rolling = rollingEnd(state);
   // Its thread has the whole result.
-  return hasTouched(state) ? { ...message, lines: [], parts: [], actions: [] } : message;
+  const short = rolling !== undefined && hasTouched(state) ? { lines: [], parts: [], actions: [] } : {};
+  const message: Message = { ...(rolling ?? endedMessage(state)), ...short };
+  return state.proposal === undefined ? message : { ...message, parts: [...(message.parts ?? []), footer(state)] };
 }
 
 /** The last message of a run that changed something: an edit notifies nobody, this does. */
 export function resultMessage(state: RunState): Message {
   const special =
     rollingEnd(state) ?? releaseResult(state) ?? (state.ending?.ending === 'ok' ? measuredResult(state) : undefined);
-  return { ...(special ?? endedMessage(state)), to: [person(state.person)] };
+  return { ...(special ?? endedMessage(state)), to: addressee(state.person) };
 }
 
 /** True for hosts of steps that have started: later steps say nothing about them yet. */
@@ -364,7 +365,7 @@ export function pausedMessage(state: RunState): Message {
   return {
     mark: 'degraded',
     title: [bold(`${capitalise(words.noun)} is paused: needs attention`)],
-    to: [person(state.person)],
+    to: addressee(state.person),
     notification: [`${capitalise(words.noun)} is paused. ${reason.replace(/\.$/, '')}`],
     ...details,
     actions: [

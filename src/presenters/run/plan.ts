@@ -3,7 +3,15 @@ import type { Change } from '../../jobs/run/events.ts';
 import { isSamePerson } from '../../jobs/run/reduce.ts';
 import { mainSteps } from '../../jobs/run/results.ts';
 import type { RunState } from '../../jobs/run/state.ts';
-import { hostsOfStep, isRolling, riskAtLeast, targetsOfStep, type Step } from '../../modules/contract/plan.ts';
+import {
+  hasEffect,
+  hostsOfStep,
+  isChange,
+  isRolling,
+  riskAtLeast,
+  targetsOfStep,
+  type Step,
+} from '../../modules/contract/plan.ts';
 import type { Action } from '../message/actions.ts';
 import { adoptionFacts, adoptionFindings, leftOutModules } from './adoption.ts';
 import { changeCount, groupBy, groupChanges } from './changes.ts';
@@ -64,6 +72,22 @@ function changeParts(state: RunState): Part[] {
   });
 }
 
+/** The tests of a proposal. They write, but leave nothing behind, so they are not among its changes. */
+function testLines({ proposal, plan }: RunState): Text[] {
+  if (proposal === undefined || isRolling(plan) || plan.host !== undefined) return [];
+  const tests = plan.steps.filter((step) => hasEffect(step) && !isChange(step));
+  return tests.length === 0 ? [] : [[bold('Tests')], ...tests.map(({ title }) => [`• ${title}`])];
+}
+
+/** As output, in which nothing is markup: it must not pass for KeyBuzz's own words. */
+function reasonParts({ proposal }: RunState): Part[] {
+  if (!proposal?.reason) return [];
+  return [
+    ...paragraph(["The assistant's reason, not checked:"]),
+    { kind: 'output', text: proposal.reason, keep: 'start' },
+  ];
+}
+
 /** What the run would change. A long diff is left out unless `withDiff`: whoever posts the message attaches it. */
 export function planMessage(state: RunState, withDiff = false): Message {
   const changes = state.preview?.changes ?? [];
@@ -77,6 +101,7 @@ export function planMessage(state: RunState, withDiff = false): Message {
       ...leftOutModules(state),
       ...adoptionFindings(state),
       ...(state.plan.verb === 'enroll' ? hostKeyParts(state) : changeParts(state)),
+      ...paragraph(...testLines(state)),
       ...(diff === '' || (isDiffLong(state) && !withDiff)
         ? []
         : [{ kind: 'output', text: diff, keep: 'start' } as const]),
@@ -167,6 +192,7 @@ export function approvalMessage(state: RunState, approvers: Approvers): Message 
   const given = approval?.given.map(({ person: who }): Text => [person(who)]) ?? [];
   const missing = (approval?.needed ?? 1) - given.length;
   const question = approvers.isAlone ? `Apply ${words.noun}?` : `Approve ${words.noun}?`;
+  const isOwn = approvers.isAlone && state.proposal === undefined;
   const more = [
     ...(given.length === 0 ? [] : [say`approved by ${join(given, ', ')}`]),
     ...(missing > 1 || given.length > 0 ? [[`${count(missing, 'more approval')} needed`]] : []),
@@ -175,9 +201,9 @@ export function approvalMessage(state: RunState, approvers: Approvers): Message 
     mark: 'needs-answer',
     title: [bold(question)],
     to: approvers.mention,
-    notification: [`${question} ${changes}${approvers.isAlone ? '' : `, requested by ${requester.name}`}`],
+    notification: [`${question} ${changes}${isOwn ? '' : `, requested by ${requester.name}`}`],
     lines: [
-      ...(approvers.isAlone ? [] : [join([say`Requested by ${person(requester)}`, ...more], ' · ')]),
+      ...(isOwn ? [] : [join([say`Requested by ${person(requester)}`, ...more], ' · ')]),
       ...(approval?.hasChanged === true ? [['The plan has changed since the first request.']] : []),
       ...restoredLines(state),
       ...summarizeRelease(state),
@@ -189,12 +215,13 @@ export function approvalMessage(state: RunState, approvers: Approvers): Message 
         kind: 'facts',
         facts: [
           ...adoptionFacts(state),
-          { label: 'Changes', value: [changes.replace(/ changes?( on|$)/, '$1')] },
+          { label: 'Changes', value: [changes.replace(/(?<=\d) changes?( on|$)/, '$1')] },
           { label: 'Risk', value: [describeRisk(state)] },
           ...(isRolling(plan) ? rollingFacts(state) : preflight(state)),
           { label: 'Expires', value: [time(approval?.expiresAt ?? '')] },
         ],
       },
+      ...reasonParts(state),
     ],
     actions: answerActions(state, approvers),
   };
