@@ -72,7 +72,7 @@ async function buildSnapshot(node: string, home: string): Promise<void> {
     minifyWhitespace: true,
     platform: 'node',
     // Other commands load these.
-    external: ['./processes.ts', './recovery.ts', './setup.ts'],
+    external: ['./mcp.ts', './processes.ts', './recovery.ts', './setup.ts'],
     alias: { tls: projectFile('packaging/snapshot/lazy-tls.ts') },
     define: { 'import.meta.dirname': JSON.stringify(`${PROGRAM_DIRECTORY}/dist`) },
     logLevel: 'error',

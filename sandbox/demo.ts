@@ -29,7 +29,9 @@ async function showPage(stage: Stage, options: Options & { browser: Browser | un
   const page = await openPage(stage, options.port);
   try {
     print(`\nOpen ${page.url}${options.isRunning ? '#first-day' : ''} in a browser.`);
-    print(`In a terminal, you are Olga: ${writeCommand(stage)} status`);
+    const command = writeCommand(stage);
+    print(`In a terminal, you are Olga: ${command} status`);
+    print(`An MCP client is Olga's assistant with the command: ${command} mcp`);
     print('Ctrl-C stops the demo.');
     const toured = options.browser === undefined ? [] : [tour(page.url, options.screens, options.browser)];
     return await Promise.race([...toured, stage.failed, stopped]);

@@ -22,7 +22,7 @@ describe('keybuzz without a configuration', () => {
       return result.map(({ url }) => url).filter((url) => url.includes('/dist/'));
     });
     const text = files.map((url) => readFileSync(new URL(url), 'utf8')).join('');
-    const packages = ['zod', 'ioredis', '@slack/bolt', 'hcloud-js', 'pino', 'node-ssh'];
+    const packages = ['zod', 'ioredis', '@slack/bolt', 'hcloud-js', 'pino', 'node-ssh', '@modelcontextprotocol/server'];
     expect(packages.filter((name) => text.includes(`// node_modules/${name}/`))).toEqual(['zod', 'ioredis']);
     rmSync(directory, { recursive: true });
   });

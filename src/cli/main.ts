@@ -26,6 +26,10 @@ function writeError(text: string): void {
   process.stderr.write(`${escapeLines(text).join('\n')}\n`);
 }
 
+function warn(what: string, error: unknown): void {
+  writeError(`warning: ${what}: ${explainError(error)}`);
+}
+
 /** Waits until everything is written: `process.exit` would drop what didn't fit into a pipe. */
 async function flush(stream: NodeJS.WriteStream): Promise<void> {
   if (stream.writableLength > 0) await new Promise((resolve) => stream.write('', resolve));
@@ -42,7 +46,6 @@ async function runVerb(args: readonly string[]): Promise<number> {
     identity: { via: 'terminal' as const, login: config.login, loginUid: config.loginUid },
     channel: '',
   };
-  const warn = (what: string, error: unknown) => writeError(`warning: ${what}: ${explainError(error)}`);
   const { engine, findApprovers, execute } = await openCommands({ config, warn });
   const stop = new AbortController();
   process.on('SIGINT', () => (stop.signal.aborted ? process.exit(EXIT.detached) : stop.abort()));
@@ -61,7 +64,9 @@ async function runVerb(args: readonly string[]): Promise<number> {
   }
 }
 
-async function runSetupCommand(name: 'setup' | 'people' | 'doctor', args: readonly string[]): Promise<number> {
+const SETUP_NAMES = ['setup', 'people', 'assistant', 'doctor'] as const;
+
+async function runSetupCommand(name: (typeof SETUP_NAMES)[number], args: readonly string[]): Promise<number> {
   const { SETUP_COMMANDS } = await import('./setup.ts');
   const { reply, text, exit } = await SETUP_COMMANDS[name](args);
   writeLine(args.includes('--json') ? printableJson(JSON.stringify(jsonOfReply(reply, exit), undefined, 2)) : text);
@@ -87,7 +92,7 @@ function findProcess([first, ...rest]: readonly string[]) {
 /** Whether they ask for help that only the terminal has, or for any before the setup. */
 function wantsUsage([word, topic]: readonly string[]): boolean {
   if (word !== 'help') return word === undefined || word === '--help' || word === '-h';
-  return topic === undefined ? !hasSettings() : ['setup', 'people', 'doctor', 'completion'].includes(topic);
+  return topic === undefined ? !hasSettings() : [...SETUP_NAMES, 'mcp', 'completion'].includes(topic);
 }
 
 async function run(args: readonly string[]): Promise<number> {
@@ -99,7 +104,9 @@ async function run(args: readonly string[]): Promise<number> {
     const processes = { bot: runBot, worker: runWorker, start: () => runBoth(import.meta.filename) };
     return processes[name]();
   }
-  if (word === 'setup' || word === 'people' || word === 'doctor') return runSetupCommand(word, args.slice(1));
+  if (word === 'mcp') return (await import('./mcp.ts')).runMcp(args.slice(1), { version: version(), warn });
+  const setupName = SETUP_NAMES.find((one) => one === word);
+  if (setupName !== undefined) return runSetupCommand(setupName, args.slice(1));
   if (RECOVERY_COMMANDS.includes(args.slice(0, 2).join(' '))) return runRecovery(args);
   if (wantsUsage(args)) {
     writeLine(renderMessage(usageMessage(), detectStyle(process.stdout)).join('\n'));

@@ -11,6 +11,7 @@ import { CommandError, RefusedError } from '../core/errors.ts';
 import { count } from '../core/text.ts';
 import type { Message } from '../presenters/message/message.ts';
 import { runProgram } from '../process/program.ts';
+import { addAssistant } from '../setup/assistant.ts';
 import type { Setup } from '../setup/context.ts';
 import { diagnose } from '../setup/doctor.ts';
 import { runSetup } from '../setup/index.ts';
@@ -111,6 +112,27 @@ async function people(args: readonly string[]): Promise<Result> {
   return { reply, text: render({ mark: 'healthy', title: [title] }), exit: EXIT.ok };
 }
 
+async function assistant(args: readonly string[]): Promise<Result> {
+  const [action, login, ...key] = args.filter((one) => one !== '--json');
+  if (action !== 'add' || login === undefined || key.length === 0) {
+    throw invalid(
+      '`assistant add` needs a login and a public SSH key.',
+      'sudo keybuzz assistant add <login> ssh-ed25519 AAAA…',
+    );
+  }
+  const context = await openSetup(parseOptions(args.filter((one) => one === '--json')));
+  // Throws before `setup`.
+  readTerminalEnvironment();
+  const client = await addAssistant(context, login, key.join(' '));
+  const text = render({
+    mark: 'healthy',
+    title: [`This key may read and propose for ${login}`],
+    lines: [["What it reads goes to the model's provider. Add this to the settings of its MCP client:"]],
+    parts: [{ kind: 'output', text: JSON.stringify(client), keep: 'start' }],
+  });
+  return { reply: { kind: 'assistant', changes: [...context.changes], client }, text, exit: EXIT.ok };
+}
+
 async function doctor(args: readonly string[]): Promise<Result> {
   if (args.some((word) => word !== '--json')) throw invalid('`doctor` takes no arguments.', 'keybuzz doctor [--json]');
   const environment = readTerminalEnvironment();
@@ -125,4 +147,4 @@ async function doctor(args: readonly string[]): Promise<Result> {
 }
 
 /** The commands about the installation itself, which take the words after their name. They throw KeybuzzError. */
-export const SETUP_COMMANDS = { setup, people, doctor };
+export const SETUP_COMMANDS = { setup, people, assistant, doctor };

@@ -38,7 +38,7 @@ async function askForApprover({ options, prompts }: Setup, login: string): Promi
 }
 
 /** Who a login is in policy.yaml, with their Slack IDs. For somebody new, `slack` is undefined and `id` may be taken. */
-function findPerson(login: string): { id: string; slack?: string[]; isTaken?: boolean } {
+export function findPerson(login: string): { id: string; slack?: string[]; isTaken?: boolean } {
   const { people } = openConfiguredPolicy(loadTerminalConfig(readSettings())).current();
   const found = Object.entries(people).find(([, { logins }]) => logins.includes(login));
   if (found !== undefined) return { id: found[0], slack: found[1].slack };

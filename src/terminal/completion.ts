@@ -70,6 +70,7 @@ function buildFunctions(): string {
   const branches = [
     ...VERBS.flatMap(listBranches),
     ...branch('people 1', ['add']),
+    ...branch('assistant 1', ['add']),
     ...branch('completion 1', Object.keys(SHELLS)),
   ];
   return `_keybuzz_hosts() {

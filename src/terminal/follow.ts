@@ -92,7 +92,11 @@ function planAnswer(state: RunState, withDiff: boolean): Message {
   };
 }
 
-function endMessage(state: RunState, { withChecks, withDiff }: FollowOptions): Message {
+/** The answer or result of a run that has ended. */
+export function endMessage(
+  state: RunState,
+  { withChecks, withDiff }: Pick<FollowOptions, 'withChecks' | 'withDiff'>,
+): Message {
   const { plan, previewOnly, preview, ending } = state;
   if (!plan.steps.some(isChange)) return answerMessage(state, withChecks);
   const hasPlan = previewOnly && ending?.ending === 'ok' && preview !== undefined && preview.changes.length > 0;

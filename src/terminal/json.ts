@@ -12,6 +12,7 @@ export interface JsonReply {
     | Reply
     | Diagnosis
     | (Omit<Diagnosis, 'kind'> & { kind: 'setup'; changes: string[] })
+    | { kind: 'assistant'; changes: string[]; client: object }
     | { kind: 'people'; changes: string[] }
     | { kind: 'recovery'; lines: string[] };
 }

@@ -13,6 +13,8 @@ const SUMMARIES = {
 export const OWN_COMMANDS = [
   ['keybuzz setup [--help]', 'Set up KeyBuzz on this host (with sudo)'],
   ['keybuzz people add <login>', 'Add a colleague'],
+  ['keybuzz assistant add <login> <key>', "Add the public SSH key of a person's assistant"],
+  ['keybuzz mcp', 'Serve an assistant: it may read and propose'],
   ['keybuzz doctor', 'Check the setup of KeyBuzz'],
   ['keybuzz backup key', 'Print the recovery sheet (as root)'],
   ['keybuzz restore keybuzz', 'Bring KeyBuzz back with that sheet (as root)'],

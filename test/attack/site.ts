@@ -68,6 +68,7 @@ export async function openSite(policy: string) {
     worker,
     client,
     engine,
+    execute,
     environment,
     writePolicy,
     type,

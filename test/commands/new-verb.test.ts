@@ -8,6 +8,8 @@ import { parsePolicy } from '../../src/commands/policy/schema.ts';
 import { explain } from '../../src/commands/verbs/access.ts';
 import { buildGrammar, VERBS } from '../../src/commands/verbs/index.ts';
 import { verb, type CommandContext } from '../../src/commands/verbs/verb.ts';
+import { buildTools } from '../../src/mcp/tools.ts';
+import { connectInProcess } from '../mcp/client.ts';
 import { fakeEngine, hashScript, inventory, known, modules, POLICY } from './fakes.ts';
 
 /** All that there is of it. */
@@ -41,6 +43,20 @@ describe('a command that is added to the list', () => {
   it('is parsed and formatted by its descriptor', () => {
     const { verb: found, values } = parse('Uptime REDIS-01', grammar);
     expect([found.name, format(found, values)]).toEqual(['uptime', 'uptime redis-01']);
+  });
+
+  it('is a tool for assistants', async () => {
+    const { client } = await connectInProcess({
+      tools: buildTools(grammar.verbs, known.modules),
+      connect: () => Promise.reject(new Error('Without settings, all tools are listed.')),
+    });
+    const { tools } = await client.listTools().finally(() => client.close());
+    expect(tools.at(-1)).toMatchObject({
+      name: 'uptime',
+      description: 'Show since when a host runs. Examples: `uptime redis-01`.',
+      inputSchema: { required: ['host'], additionalProperties: false },
+      annotations: { readOnlyHint: true },
+    });
   });
 
   it('is in the help of those whom the policy lets use it, and access explains why', async () => {

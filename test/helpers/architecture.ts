@@ -23,6 +23,7 @@ const TREE: readonly string[] = [
   'bot/reporters',
   'bot/connection',
   'bot/views',
+  'mcp',
   'terminal',
   'commands',
   'commands/resolver',

@@ -30,6 +30,8 @@ export interface Demo {
   url: string;
   /** Runs `keybuzz` in a terminal. */
   command: string;
+  /** The command for an MCP client. */
+  mcpCommand: string;
   /** What it has printed since it named its page. */
   output: () => string;
   /** Presses Ctrl-C, and says what is left: {@link NOTHING_LEFT}. */
@@ -49,10 +51,10 @@ export async function startDemo(): Promise<Demo> {
   });
   const ended = once(child, 'exit').then(([code]) => code as number | null);
   let said = '';
-  let [url, command] = ['', ''];
+  let [url, command, mcpCommand] = ['', '', ''];
   for await (const line of createInterface({ input: child.stdout })) {
     said += `${line}\n`;
-    [, url = '', command = ''] = /^Open (\S+) .*\n.*: (\S+) status$/m.exec(said) ?? [];
+    [, url = '', command = '', mcpCommand = ''] = /^Open (\S+) .*\n.*: (\S+) status\n.*: (.+)$/m.exec(said) ?? [];
     if (url !== '') break;
   }
   if (url === '') {
@@ -64,6 +66,7 @@ export async function startDemo(): Promise<Demo> {
   return {
     url,
     command,
+    mcpCommand,
     output: () => output,
     async close() {
       process.kill(-(child.pid ?? 0), 'SIGINT');

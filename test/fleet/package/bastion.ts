@@ -54,10 +54,15 @@ export function prepareBastion(fleet: Fleet, trusted: readonly string[]): string
   ].join('\n');
 }
 
-function spawnSsh(fleet: Fleet, options: readonly string[], command: string) {
+/** The program and arguments that run a command as root on install-01. */
+export function onBastion(fleet: Fleet, command: string): string[] {
   const host = fleet.hosts.find(({ name }) => name === BASTION);
   if (host === undefined) throw new Error(`${BASTION} is not booted.`);
-  const [program = '', ...args] = sshArgv(fleetSettings(), host, command);
+  return sshArgv(fleetSettings(), host, command);
+}
+
+function spawnSsh(fleet: Fleet, options: readonly string[], command: string) {
+  const [program = '', ...args] = onBastion(fleet, command);
   return spawn(program, [...options, ...args]);
 }
 

@@ -2,6 +2,10 @@ import type { ChildProcess } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { startHetznerSandbox, type HetznerSandbox } from '../../../sandbox/hetzner/index.ts';
 import { startSlackSandbox, type SlackSandbox } from '../../../sandbox/slack/index.ts';
+import { generateSshKey } from '../../../sandbox/ssh-key.ts';
+import { quoteAll } from '../../../src/core/quote.ts';
+import { startAssistant } from '../../mcp/client.ts';
+import { messageWith, readable } from '../../helpers/slack/messages.ts';
 import { sh } from '../backup/backups.ts';
 import { operate, type Orchestrated } from '../backup/orchestrator.ts';
 import { openFleet } from '../host/fleet.ts';
@@ -20,6 +24,7 @@ import {
   forwardUrls,
   FOUND_INVENTORY,
   listOnly,
+  onBastion,
   prepareBastion,
   SUDO,
   write,
@@ -155,5 +160,70 @@ ls hack*`;
     await sh(real, 'haproxy-01', 'rm /usr/local/bin/docker');
     expect(await real.type(`resume ${paused.runId}`)).toMatch(/^ok/);
     expect(await sh(real, 'haproxy-01', `cat ${ENTRY_FILE}`)).toContain('role:master');
+  });
+
+  describe("with the key of Olga's assistant", () => {
+    const key = generateSshKey();
+    const add = (publicKey: string) => real.asRoot(`keybuzz assistant add olga ${publicKey} --json`);
+    /** The printed command, on install-01 itself. Root's ~ stands for the assistant's. */
+    let ssh: string[];
+
+    it('adds it once, but no key that has a shell, and prints the command for its client', async () => {
+      const own = generateSshKey().public;
+      await sh(
+        real,
+        BASTION,
+        [
+          write('/root/.ssh/keybuzz-assistant', key.private, '600'),
+          write('/etc/sudoers.d/olga', 'olga ALL=(root) ALL', '440'),
+          `runuser -u olga -- sh -c 'mkdir ~/.ssh; printf "${own}" >~/.ssh/authorized_keys'`,
+          'ssh-keyscan "$(hostname)" >>/root/.ssh/known_hosts',
+        ].join('\n'),
+      );
+      expect(await add(own)).toContain('KEYBUZZ_KEY_IN_USE');
+      expect(await add('ssh-ed25519 AAAA')).toContain('not a public SSH key');
+      const { reply } = JSON.parse(await add(key.public)) as {
+        reply: { client: { mcpServers: { keybuzz: { command: string; args: string[] } } } };
+      };
+      const { command, args } = reply.client.mcpServers.keybuzz;
+      ssh = [command, ...args];
+      expect(await add(key.public)).toContain('"changes": []');
+    });
+
+    it('gives it no shell, no other command and no tunnel', async () => {
+      const login = quoteAll(ssh.slice(0, -1));
+      const output = await real.asRoot(`echo 'touch /tmp/shell' | ${login}
+${login} 'touch /tmp/shell; sudo keybuzz freeze' </dev/null
+${login} -W localhost:22 </dev/null 2>&1 || true
+${SUDO} -n keybuzz freeze 2>&1 || true
+ls /tmp/shell 2>&1 || true`);
+      expect(output).toMatch(/administratively prohibited.*password is required.*No such file/s);
+    });
+
+    it('finds a stopped node through sshd, and starts it only after Olga has confirmed that in Slack', async () => {
+      const isRunning = () => sh(real, 'redis-03', "docker inspect -f '{{.State.Running}}' redis");
+      await sh(real, 'redis-03', 'docker stop redis');
+      const { call, client } = await startAssistant(onBastion(real.fleet, quoteAll(ssh)));
+      try {
+        expect(await call('status', { module: 'redis' })).toMatchObject({ outcome: 'unhealthy' });
+        expect((await call('logs', { run: 'redis-03', step: 'redis' })).text).toContain('ready to exit');
+        const proposal = { target: 'redis-03', service: 'redis', reason: 'It was stopped.' };
+        const { run = '' } = await call('propose_restart', proposal);
+        const request = await until('the request', 120_000, () => messageWith(slack, run, 'confirm'));
+        expect(readable(request)).toContain("'s assistant");
+        expect(await isRunning()).toBe('false');
+
+        const olga = slack.person('operator');
+        await olga.submitView((await olga.openModal(request, 'keybuzz_confirm')).view, {});
+        const result = await until('the result', 300_000, async () => {
+          const { outcome } = await call('runs', { run });
+          return ['waiting-approval', 'running'].includes(outcome) ? undefined : outcome;
+        });
+        expect([result, await isRunning()]).toEqual(['ok', 'true']);
+        expect(await real.asRoot('SUDO_USER=olga keybuzz audit')).toMatch(/Olga Petit's assistant.*It was stopped/);
+      } finally {
+        await client.close();
+      }
+    });
   });
 });

@@ -1,0 +1,67 @@
+import { hostname } from 'node:os';
+import { CommandError, RefusedError } from '../core/errors.ts';
+import { runProgram } from '../process/program.ts';
+import type { Setup } from './context.ts';
+import { readText, saveFile } from './files.ts';
+import { findPerson } from './people.ts';
+import { findUser } from './users.ts';
+
+const PUBLIC_KEY = /^(?:ssh-ed25519|ssh-rsa|ecdsa-sha2-nistp\d+) [A-Za-z0-9+/]+={0,2}(?= |$)/;
+
+const invalid = (message: string, fix: string) => new CommandError(message, { code: 'KEYBUZZ_COMMAND_INVALID', fix });
+
+/** The key without its comment. Throws CommandError, which doesn't quote the text: it may be a private key. */
+async function readPublicKey(text: string): Promise<string> {
+  const [key = ''] = PUBLIC_KEY.exec(text.trim()) ?? [];
+  await runProgram('ssh-keygen', ['-l', '-f', '-'], { input: key }).catch(() => {
+    throw invalid('That is not a public SSH key.', 'Paste the line of its .pub file: ssh-ed25519 AAAA…');
+  });
+  return key;
+}
+
+async function authoriseKey(setup: Setup, login: string, key: string): Promise<void> {
+  // Not as root: they could make the file a link to any other.
+  const asUser = (script: string, input = '') =>
+    runProgram('runuser', ['-u', login, '--', 'sh', '-ec', script], { input });
+  const entry = `restrict,command="${login === 'root' ? '' : 'sudo -n '}keybuzz mcp" ${key} assistant`;
+  const lines = (await asUser('[ ! -e ~/.ssh/authorized_keys ] || cat ~/.ssh/authorized_keys')).split('\n');
+  const known = lines.filter((line) => !line.startsWith('#') && line.includes(key.replace(/.* /, '')));
+  if (known.some((line) => line !== entry)) {
+    throw new RefusedError(`This key already logs in as ${login}, with other rights.`, {
+      code: 'KEYBUZZ_KEY_IN_USE',
+      fix: 'Create one for the assistant: ssh-keygen -t ed25519 -N "" -f ~/.ssh/keybuzz-assistant',
+    });
+  }
+  if (known.length > 0) return;
+  await setup.change(`Add the key to ~${login}/.ssh/authorized_keys`, () =>
+    asUser('umask 077; mkdir -p ~/.ssh; cat >>~/.ssh/authorized_keys', `\n${entry}\n`),
+  );
+}
+
+/** A client can't type a password. sudo applies the last rule that matches, hence the file's name. */
+async function allowSudo(setup: Setup, login: string, uid: number): Promise<void> {
+  const file = `/etc/sudoers.d/zz-keybuzz-assistant-${uid}`;
+  const rule = `"${login}" ALL=(root) NOPASSWD: /usr/bin/keybuzz mcp\n`;
+  if (readText(file) === rule) return;
+  await runProgram('visudo', ['--check', '--file', '-'], { input: rule });
+  await setup.change(`Write ${file}`, () => saveFile(file, rule, { mode: 0o440 }));
+}
+
+/**
+ * Lets a public SSH key start `keybuzz mcp` as this login, and nothing else. Returns the settings for its MCP client.
+ * Throws CommandError for an unknown login or an invalid key, and RefusedError for a key that has other rights.
+ */
+export async function addAssistant(setup: Setup, login: string, publicKey: string) {
+  const key = await readPublicKey(publicKey);
+  if (findPerson(login).slack === undefined) {
+    throw invalid(`${login} is not a login in policy.yaml.`, `Run \`sudo keybuzz people add ${login}\` first.`);
+  }
+  const user = await findUser(login);
+  if (user === undefined) throw invalid(`${login} has no login on this host.`, `Run \`sudo adduser ${login}\` first.`);
+  await authoriseKey(setup, login, key);
+  if (login !== 'root') await allowSudo(setup, login, user.uid);
+  // With the person's agent or shared connection, ssh would get their shell.
+  const options = ['-T', '-Snone', '-oIdentitiesOnly=yes', '-oIdentityAgent=none', '-oBatchMode=yes'];
+  const args = [...options, '-i', '~/.ssh/keybuzz-assistant', `${login}@${hostname()}`, 'keybuzz mcp'];
+  return { mcpServers: { keybuzz: { command: 'ssh', args } } };
+}
