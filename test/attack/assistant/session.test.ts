@@ -132,6 +132,21 @@ describe('a session', () => {
     }
   });
 
+  it("can't keep the workers busy with more than ten reads", async () => {
+    const identity = { via: 'assistant', login: OLGA } as const;
+    const runs = [];
+    process.kill(site.worker.pid, 'SIGSTOP');
+    try {
+      for (const host of [...site.fleet.world.keys()].slice(0, 10)) {
+        runs.push(await site.execute(`services ${host}`, { identity, channel: '', interaction: host }));
+      }
+      expect(await call('disk')).toMatchObject(failure(/You have 10 open reads/));
+    } finally {
+      process.kill(site.worker.pid, 'SIGCONT');
+    }
+    for (const reply of runs) await site.follow(Promise.resolve(reply));
+  });
+
   it('exits when its client disconnects, and the run continues', async () => {
     const leaving = await startAssistant(['sh', '-c', '"$@"; echo "exit $?" >&2', 'sh', ...MCP], site.environment);
     process.kill(site.worker.pid, 'SIGSTOP');
