@@ -134,7 +134,8 @@ export function decidePreconditions(state: RunState, stage: Stage, nowMs: number
   if (state.previewOnly) return end(state, 'ok', ...blockedBy(state));
   const isOfThisStage = preview.stage === stage.id;
   if (changesOfStage(state, stage).length === 0 && !hasLocks) {
-    return isOfThisStage || !hasTouched(state) ? undefined : previewStage(stage, false);
+    const mayBeOld = hasTouched(state) || (state.proposal !== undefined && state.approval?.decision === 'approved');
+    return isOfThisStage || !mayBeOld ? undefined : previewStage(stage, false);
   }
   const approval = decideApproval(state, nowMs);
   if (approval !== undefined) return approval;

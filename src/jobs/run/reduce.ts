@@ -330,7 +330,10 @@ function applyApprovalEvent(
         via: body.via,
         hasCode: body.hasCode,
       });
-      return { approval: decided, status: decided.decision === 'approved' ? 'waiting-locks' : state.status };
+      if (decided.decision !== 'approved') return { approval: decided };
+      // A proposal may have waited without changes, and then takes no locks under which it would be previewed again.
+      const outdated = state.proposal && state.preview && { preview: { ...state.preview, stage: undefined } };
+      return { approval: decided, status: 'waiting-locks', ...outdated };
     }
     case 'approval.rejected':
       return { approval: { ...approval, decision: 'rejected', rejectedBy: body.person, reason: body.reason } };
