@@ -16,7 +16,7 @@ export async function gatherDigest(
     ...([digests.proofs(modules), alerts.latestResults(), alerts.monitored(), alerts.open()] as const),
   ]);
   const [newest, open, unreviewed] = await Promise.all([
-    engine.runs({ limit: RUNS_READ_MAX, openOnly: false }),
+    engine.runs({ limit: RUNS_READ_MAX, openOnly: false, changesOnly: true }),
     engine.runs({ limit: RUNS_READ_MAX, openOnly: true }),
     engine.unreviewed(),
   ]);

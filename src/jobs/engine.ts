@@ -75,8 +75,8 @@ export interface Engine extends FreezeSwitch, MaintenanceLocks, SharedRateLimits
   events(runId: string): Promise<RunEvent[]>;
   /** Position (from 1) of the first event that was changed or follows a missing one; undefined: the log is intact. */
   firstBrokenEvent(runId: string): Promise<number | undefined>;
-  /** Newest first. */
-  runs(query: { limit: number; openOnly: boolean }): Promise<RunState[]>;
+  /** Newest first. With `changesOnly`, no number of reads can crowd out the runs that change something. */
+  runs(query: { limit: number; openOnly: boolean; changesOnly?: boolean }): Promise<RunState[]>;
   /** Stored output (redacted, truncated) of a host's newest attempt at a step; empty when there is none. */
   output(runId: string, step: string, host: string): Promise<string>;
   /** Yields each new state until the run ends, the signal aborts or, with `untilWaiting`, it waits for people. */
@@ -131,8 +131,9 @@ export function openBase({ endpoint, prefix, warn }: EngineOptions): Base {
   const redis = openRedis(endpoint);
   const queues = openQueues(endpoint, prefix);
   const clock = openSharedClock(redis);
+  let isClosed = false;
   // Sync early, so that nowMs() doesn't return this machine's clock before the first run is read.
-  clock.sync().catch((error: unknown) => warn("could not read Redis's clock", error));
+  clock.sync().catch((error: unknown) => isClosed || warn("could not read Redis's clock", error));
   const enqueuing = new Set<Promise<void>>();
   const store: LogStore = {
     redis,
@@ -151,6 +152,7 @@ export function openBase({ endpoint, prefix, warn }: EngineOptions): Base {
     store,
     queues,
     async close() {
+      isClosed = true;
       await Promise.all(enqueuing);
       await queues.close();
       redis.disconnect();
@@ -220,8 +222,8 @@ export function openEngine(options: EngineOptions): Engine {
     run: async (runId) => withLogs(store, await load(runId)),
     events: async (runId) => readEvents(store, checkRunId(runId)),
     firstBrokenEvent: async (runId) => firstBrokenEvent(await readWritten(store, checkRunId(runId))),
-    async runs({ limit, openOnly }) {
-      const from = openOnly ? keys.open : keys.runs;
+    async runs({ limit, openOnly, changesOnly }) {
+      const from = openOnly ? keys.open : changesOnly ? keys.changes : keys.runs;
       const ids = await withRedisErrors(
         openOnly ? store.redis.zrange(from, 0, '-1') : store.redis.zrange(from, 0, `${limit - 1}`, 'REV'),
       );

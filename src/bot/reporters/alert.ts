@@ -175,7 +175,10 @@ function createLastChangeFinder({ engine, workspaceUrl, clock }: AlertReporterPa
   let read: { atMs: number; runs: Awaited<ReturnType<Engine['runs']>> } | undefined;
   return async (module: string, maxAgeMs: number): Promise<LastChange | undefined> => {
     if (read === undefined || Math.abs(clock.nowMs() - read.atMs) > maxAgeMs) {
-      read = { atMs: clock.nowMs(), runs: await engine.runs({ limit: RUNS_READ_MAX, openOnly: false }) };
+      read = {
+        atMs: clock.nowMs(),
+        runs: await engine.runs({ limit: RUNS_READ_MAX, openOnly: false, changesOnly: true }),
+      };
     }
     const run = read.runs.find(
       ({ plan, previewOnly, steps }) =>

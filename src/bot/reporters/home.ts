@@ -64,7 +64,7 @@ async function readShared({ engine, clock, workspace }: HomeParts) {
     engine.alerts.monitored(),
     engine.alerts.open(),
     engine.runs({ limit: RUNS_READ_MAX, openOnly: true }),
-    engine.runs({ limit: RUNS_READ_MAX, openOnly: false }),
+    engine.runs({ limit: RUNS_READ_MAX, openOnly: false, changesOnly: true }),
   ]);
   const change = newest.find(
     ({ plan, previewOnly, status }) => status === 'ended' && !previewOnly && plan.steps.some(isChange),

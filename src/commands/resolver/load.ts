@@ -47,7 +47,7 @@ export async function loadNames(context: CommandContext): Promise<Known> {
 export async function loadKnown(context: CommandContext): Promise<Known> {
   const { engine, policy, actor } = context;
   const listChanges = async (openOnly: boolean) => {
-    const runs = listVisible(context, await engine.runs({ limit: RUNS_SEARCHED, openOnly }));
+    const runs = listVisible(context, await engine.runs({ limit: RUNS_SEARCHED, openOnly, changesOnly: true }));
     return runs.filter(({ plan, previewOnly }) => !previewOnly && plan.steps.some(isChange));
   };
   const [names, open, recent, alerts, locks] = await Promise.all([

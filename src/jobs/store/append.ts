@@ -1,4 +1,5 @@
 import type { Redis } from 'ioredis';
+import { isChange } from '../../modules/contract/plan.ts';
 import type { RunEvent } from '../run/events.ts';
 import { DAY_MS, findExpiry } from '../run/expiry.ts';
 import { remindAtMs } from '../run/preconditions.ts';
@@ -24,7 +25,8 @@ export interface LogStore {
  * writer expects; an outdated worker gets 0. As a second safeguard Redis refuses an id that is already taken. That
  * error is thrown, like any other (full, read-only): only a defect combines the right hash with a taken number. Redis
  * fails before the first entry or not at all, since it checks its memory when a script starts, and the numbers rise.
- * KEYS: log, runs, open, outbox, runs of this verb and module, unreviewed, ends, retention. ARGV: previous hash, run id,
+ * KEYS: log, runs, open, outbox, runs of this verb and module, unreviewed, ends, retention, and changes if it is one.
+ * ARGV: previous hash, run id,
  * requested-at ms, due ms or '' (ended), whether it needs a review (1, 0 or ''), for an ended run its note in `ends` and
  * when to compress it, then seq, event JSON and hash of each event. Returns 2 when the run had no unreported events
  * before, otherwise 1.
@@ -40,6 +42,7 @@ if ARGV[8] == '1' then
   redis.call('ZADD', KEYS[2], ARGV[3], ARGV[2])
   redis.call('ZADD', KEYS[5], ARGV[3], ARGV[2])
 end
+if KEYS[9] then redis.call('ZADD', KEYS[9], ARGV[3], ARGV[2]) end
 if ARGV[4] == '' then
   redis.call('ZREM', KEYS[3], ARGV[2])
   redis.call('SADD', KEYS[7], ARGV[6])
@@ -67,6 +70,11 @@ function toReview({ breakGlass, review }: RunState): '1' | '0' | '' {
   return review === undefined ? '1' : '0';
 }
 
+/** A proposal only counts once people were asked about it. */
+function isListedAsChange({ plan, previewOnly, proposal, approval }: RunState): boolean {
+  return !previewOnly && plan.steps.some(isChange) && (proposal === undefined || approval !== undefined);
+}
+
 /** The run's note in `ends`; empty until it has ended. */
 function formatEnd(state: RunState): string {
   const { runId, seq, head, endedAt } = state;
@@ -84,10 +92,11 @@ export async function tryAppend(
   after: RunState,
 ): Promise<boolean> {
   const keys = createKeys(store.prefix);
+  const changes = isListedAsChange(after) ? [keys.changes] : [];
   const taken = await withRedisErrors(
     store.redis.eval(
       APPEND,
-      8,
+      8 + changes.length,
       keys.log(runId),
       keys.runs,
       keys.open,
@@ -96,6 +105,7 @@ export async function tryAppend(
       keys.unreviewed,
       keys.ends,
       keys.retention,
+      ...changes,
       events[0]?.previous ?? '',
       runId,
       Date.parse(after.requestedAt),

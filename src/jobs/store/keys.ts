@@ -4,6 +4,8 @@ export interface Keys {
   log(runId: string): string;
   /** Sorted set of run ids by request time (epoch ms). */
   runs: string;
+  /** The same for runs that are meant to change something, which never expire. */
+  changes: string;
   /** String: the ID of the very first run, once any has expired. Backups tell an emptied Redis by it. */
   firstRun: string;
   /** Sorted set of the ids of one verb's runs on one module, by request time (epoch ms). */
@@ -114,6 +116,7 @@ export function createKeys(prefix: string): Keys {
   return {
     log: (runId) => at('run', runId, 'log'),
     runs: at('runs'),
+    changes: at('changes'),
     firstRun: at('first-run'),
     runsByCommand: (verb, module) => at('runs', verb, module),
     open: at('open'),
