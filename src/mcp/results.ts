@@ -98,7 +98,8 @@ export function resultOfReply(reply: Reply): Result {
     const text = render(describeRun(reply), plan.app?.name ?? host);
     return { outcome: outcomeOfRun(reply.state), run: runId, text };
   }
-  const outcome = exitCodeOfReply(reply) === EXIT.ok ? 'ok' : 'unhealthy';
+  const hasAlerts = reply.kind === 'alerts' && reply.subjects.some(({ alert }) => alert !== undefined);
+  const outcome = exitCodeOfReply(reply) === EXIT.ok && !hasAlerts ? 'ok' : 'unhealthy';
   const message = replyMessage(reply);
   if (reply.kind === 'audit-export') {
     const events = { kind: 'output', text: reply.lines.join('\n'), keep: 'start' } as const;

@@ -43,12 +43,7 @@ async function withConnection<T>(
 }
 
 /** Executes a call, and follows its run until it ends, it waits for people, or the signal aborts. */
-async function follow(
-  { engine, execute, identity }: Connection,
-  { call, reason }: ReturnType<VerbTool['readInput']>,
-  signal: AbortSignal,
-): Promise<Reply> {
-  const run = () => execute(call, { identity, channel: '', interaction: randomUUID(), reason });
+async function follow(engine: Connection['engine'], run: () => Promise<Reply>, signal: AbortSignal): Promise<Reply> {
   const reply = await run();
   if ((reply.kind !== 'started' && reply.kind !== 'run') || outcomeOfRun(reply.state) !== 'running') return reply;
   if (reply.kind === 'run') await requireWorker(engine);
@@ -76,8 +71,9 @@ function toToolResult(result: Result, isError: boolean): CallToolResult {
 export function createServer(options: ServerOptions): McpServer {
   const { version, tools, followMs = FOLLOW_MS } = options;
   // Each request takes connections to Redis, and the policy accepts one proposal at a time.
-  const reads = new PQueue({ concurrency: OPEN_MAX.reads });
+  const requests = new PQueue({ concurrency: OPEN_MAX.reads });
   const proposals = new PQueue({ concurrency: 1 });
+  const serve = (use: (connection: Connection) => Promise<Reply>) => requests.add(() => withConnection(options, use));
 
   async function callTool({ name, arguments: given = {} }: CallToolRequest['params'], cancelled: AbortSignal) {
     const tool = tools.find(({ definition }) => definition.name === name);
@@ -87,14 +83,14 @@ export function createServer(options: ServerOptions): McpServer {
         fix: 'List the tools.',
       });
     }
-    const input = tool.readInput(given);
+    const { call, reason } = tool.readInput(given);
     const deadline = new AbortController();
     const timer = setTimeout(() => deadline.abort(), followMs);
-    const reply = (assistantAccess(tool.verb) === 'read' ? reads : proposals).add(() => {
+    const reply = serve(({ engine, execute, identity }) => {
       cancelled.throwIfAborted();
-      return withConnection(options, (connection) =>
-        follow(connection, input, AbortSignal.any([cancelled, deadline.signal])),
-      );
+      const run = () => execute(call, { identity, channel: '', interaction: randomUUID(), reason });
+      const signal = AbortSignal.any([cancelled, deadline.signal]);
+      return follow(engine, assistantAccess(tool.verb) === 'read' ? run : () => proposals.add(run), signal);
     });
     return resultOfReply(await reply.finally(() => clearTimeout(timer)));
   }
@@ -103,7 +99,7 @@ export function createServer(options: ServerOptions): McpServer {
   // Not `registerTool`: the list follows policy.yaml, which may change during a session.
   mcp.server.registerCapabilities({ tools: {} });
   mcp.server.setRequestHandler('tools/list', async () => ({
-    tools: (await reads.add(() => listTools(options))).map(({ definition }) => definition),
+    tools: (await requests.add(() => listTools(options))).map(({ definition }) => definition),
   }));
   mcp.server.setRequestHandler('tools/call', ({ params }, { mcpReq }) =>
     callTool(params, mcpReq.signal).then(

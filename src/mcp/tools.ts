@@ -47,7 +47,7 @@ function flagField({ kind, summary }: Flag): Field {
 function describeVerb({ summary, examples, flags }: Verb, isRead: boolean): string {
   const forPeople = Object.keys(flags).filter((name) => flags[name]?.isForPeople);
   const usable = examples.filter((example) => !forPeople.some((name) => example.includes(`--${name}`)));
-  const note = isRead ? '' : ' This only plans it: a person decides.';
+  const note = isRead ? '' : ' Nothing changes until a person decides.';
   return `${summary}.${note} Examples: ${usable.map((example) => `\`${example}\``).join(', ')}.`;
 }
 
@@ -55,7 +55,10 @@ function invalidInput([issue]: readonly z.core.$ZodIssue[], fields: readonly str
   const code = 'KEYBUZZ_COMMAND_INVALID';
   if (issue?.code === 'unrecognized_keys') {
     const [key = ''] = issue.keys;
-    return new CommandError(`Unknown field ${shown(key)}.`, { code, fix: suggestion(key, fields) });
+    return new CommandError(`Unknown field ${shown(key)}.`, {
+      code,
+      fix: fields.length === 0 ? 'Leave it out.' : suggestion(key, fields),
+    });
   }
   return new CommandError(`\`${issue?.path.join('.')}\` is missing or invalid.`, { code, fix: issue?.message ?? '' });
 }

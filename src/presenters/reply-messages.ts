@@ -169,8 +169,9 @@ function secretMessage({ uri, secret }: Of<'totp-enroll'>): Message {
 }
 
 /** A run that has started. Its own messages follow, so only what is special about it is worth a word. */
-function startedMessage({ state, warnings = [] }: Of<'started'>): Message {
-  return { title: say`Started ${state.command} (${code(state.runId)})`, lines: warnings.map(quoted) };
+function startedMessage({ state, duplicate, warnings = [] }: Of<'started'>): Message {
+  const did = state.proposal === undefined ? 'Started' : duplicate ? 'Already proposed' : 'Proposed';
+  return { title: say`${did} ${state.command} (${code(state.runId)})`, lines: warnings.map(quoted) };
 }
 
 function logsMessage({ state, step, host, text }: Of<'logs'>): Message {

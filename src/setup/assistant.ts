@@ -60,8 +60,8 @@ export async function addAssistant(setup: Setup, login: string, publicKey: strin
   if (user === undefined) throw invalid(`${login} has no login on this host.`, `Run \`sudo adduser ${login}\` first.`);
   await authoriseKey(setup, login, key);
   if (login !== 'root') await allowSudo(setup, login, user.uid);
-  // With the person's agent or shared connection, ssh would get their shell.
-  const options = ['-T', '-Snone', '-oIdentitiesOnly=yes', '-oIdentityAgent=none', '-oBatchMode=yes'];
+  // With the person's settings or agent, ssh might log in with their own key.
+  const options = ['-T', '-Fnone', '-oIdentitiesOnly=yes', '-oIdentityAgent=none', '-oBatchMode=yes'];
   const args = [...options, '-i', '~/.ssh/keybuzz-assistant', `${login}@${hostname()}`, 'keybuzz mcp'];
   return { mcpServers: { keybuzz: { command: 'ssh', args } } };
 }

@@ -243,7 +243,7 @@ export function fakeEngine(): FakeEngine {
     watch: unused,
     prepareInteractions: unused,
     persistInteraction: unused,
-    throttle: unused,
+    throttle: () => Promise.resolve(0),
     consumeInteractions: unused,
     consumeReports: unused,
     messageRefs: { load: unused, save: unused, claim: unused },

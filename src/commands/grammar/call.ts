@@ -29,7 +29,7 @@ function refuseMistakenHost(word: string, { hosts, modules, apps = [] }: KnownNa
 
 function readParameter(parameter: Parameter, value: string, grammar: Grammar, spec: Spec): string {
   const read = (text: string) => readOne(parameter, { text }, grammar, spec);
-  if (parameter.kind === 'filter') return joinWords(value.split(' ').map(read));
+  if (parameter.kind === 'filter') return joinWords(value.trim().split(/ +/).map(read));
   const word = read(value);
   if (parameter.kind === 'run' && parameter.takesHost) refuseMistakenHost(word, grammar.names, spec);
   return word;

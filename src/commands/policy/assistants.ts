@@ -1,7 +1,8 @@
 import { BusyError, RefusedError } from '../../core/errors.ts';
-import { listNames } from '../../core/text.ts';
+import { formatDuration, listNames } from '../../core/text.ts';
 import { visibleText } from '../../core/visible-text.ts';
 import type { Engine } from '../../jobs/engine.ts';
+import { DAY_MS } from '../../jobs/run/expiry.ts';
 import type { StartRequest } from '../../jobs/run/run-id.ts';
 import { hasEffect } from '../../modules/contract/plan.ts';
 import type { Spec, Values } from '../grammar/spec.ts';
@@ -17,6 +18,9 @@ export const REASON_LENGTH_MAX = 300;
 
 /** Open runs of one person's assistants. Proposals take people's attention, and reads take the workers' time. */
 export const OPEN_MAX = { proposals: 3, reads: 10 };
+
+/** Each run takes up to 200 kB of Redis's memory, on which alerts depend, too. */
+const RUNS_A_DAY = 500;
 
 /** A person's assistant. It keeps their ID, so its runs count as their own. */
 export function assistantOf({ person, ...actor }: Actor): Actor {
@@ -54,6 +58,15 @@ export async function requireWorker(engine: Engine): Promise<void> {
   });
 }
 
+async function startWithinDailyLimit(engine: Engine, request: StartRequest): Started {
+  const waitMs = await engine.throttle(`assistant:${request.person.id}`, { max: RUNS_A_DAY, perMs: DAY_MS });
+  if (waitMs === 0) return engine.startRun(request);
+  throw new BusyError(`You have started ${RUNS_A_DAY} runs within a day.`, {
+    code: 'KEYBUZZ_TOO_MANY_RUNS',
+    fix: `Try again in ${formatDuration(waitMs)}. \`alerts\`, and \`status\` without arguments, still work.`,
+  });
+}
+
 async function startWithinLimit(engine: Engine, request: StartRequest): Started {
   const kindOf = ({ proposal }: Pick<StartRequest, 'proposal'>) => (proposal === undefined ? 'reads' : 'proposals');
   const kind = kindOf(request);
@@ -62,7 +75,7 @@ async function startWithinLimit(engine: Engine, request: StartRequest): Started 
   );
   const same = open.find(({ command }) => command === request.command);
   if (same !== undefined) return { state: same, duplicate: true };
-  if (open.length < OPEN_MAX[kind]) return engine.startRun(request);
+  if (open.length < OPEN_MAX[kind]) return startWithinDailyLimit(engine, request);
   throw new BusyError(`You have ${open.length} open ${kind}: ${listNames(open.map(({ runId }) => runId))}.`, {
     code: 'KEYBUZZ_TOO_MANY_RUNS',
     fix: 'Wait until one of them has ended.',
@@ -71,7 +84,7 @@ async function startWithinLimit(engine: Engine, request: StartRequest): Started 
 
 /**
  * Starts an assistant's run, or returns its open run of the same command. A proposal needs the policy's approvals or, if
- * there are none, its person's confirmation. Throws BusyError without a worker, or with too many open runs.
+ * there are none, its person's confirmation. Throws BusyError without a worker, or with too many runs.
  */
 export async function startForAssistant({ engine, actor, caller }: RequestContext, request: StartRequest): Started {
   await requireWorker(engine);

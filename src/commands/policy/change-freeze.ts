@@ -2,7 +2,7 @@ import { RefusedError } from '../../core/errors.ts';
 import { toChangeFreeze, type ChangeFreeze } from '../../jobs/approvals/change-freeze.ts';
 import type { Engine } from '../../jobs/engine.ts';
 import { windowAt } from './freeze-windows.ts';
-import { joinWithOr, shownNames } from './rules.ts';
+import { joinWithOr, shownNames, type Actor } from './rules.ts';
 import type { Policy } from './schema.ts';
 
 /** The freeze window of the policy that is open at this moment (epoch ms). */
@@ -24,7 +24,7 @@ export async function freezeNow(engine: Pick<Engine, 'frozen' | 'nowMs'>, policy
 
 /** Throws RefusedError while changes are frozen. `hasBreakGlass`: whether the command accepts `--break-glass`. */
 export async function refuseWhileFrozen(
-  { engine, policy }: { engine: Pick<Engine, 'frozen' | 'nowMs'>; policy: Policy },
+  { engine, policy, actor }: { engine: Pick<Engine, 'frozen' | 'nowMs'>; policy: Policy; actor: Actor },
   command: string,
   hasBreakGlass: boolean,
 ): Promise<void> {
@@ -32,9 +32,9 @@ export async function refuseWhileFrozen(
   if (changeFreeze === undefined) return;
   const { by } = policy.breakGlass;
   const emergency = `In an emergency, ${joinWithOr(shownNames(policy, by))} can type: ${command} --break-glass <reason>`;
-  const fix = `${changeFreeze.fix} Then try again.`;
+  const fix = `${changeFreeze.fix} Then try again.${hasBreakGlass && by.length > 0 ? ` ${emergency}` : ''}`;
   throw new RefusedError(`Can't ${command}. ${changeFreeze.reason}`, {
     code: 'KEYBUZZ_FROZEN',
-    fix: hasBreakGlass && by.length > 0 ? `${fix} ${emergency}` : fix,
+    fix: actor.via === 'assistant' ? 'Wait until it ends.' : fix,
   });
 }

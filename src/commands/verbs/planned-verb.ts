@@ -111,7 +111,7 @@ export async function preparePlanned(context: RequestContext, given: RunRequest)
   const run = () => startRun(context, request, undefined);
   const isProposed = isProposal(context.actor, request.planned);
   if (!isProposed && (request.planned.previewOnly === true || !plan.steps.some(isChange))) return { ...granted, run };
-  await refuseWhileFrozen(context, text, breakGlass !== undefined && !isProposed);
+  await refuseWhileFrozen(context, text, breakGlass !== undefined);
   return { ...granted, needs: approvalsNeeded(context, plan), run };
 }
 

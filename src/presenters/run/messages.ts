@@ -167,7 +167,10 @@ function doneTitle(state: RunState): Message {
       ...cost,
     };
   }
-  if (changes.length === 0) return { mark: 'healthy', title: [bold(`${state.plan.subject} is up to date`)] };
+  if (changes.length === 0) {
+    const title = ['validate', 'remove'].includes(state.plan.verb) ? words.done : `${state.plan.subject} is up to date`;
+    return { mark: 'healthy', title: [bold(title)] };
+  }
   return {
     mark: 'healthy',
     title: say`${bold(words.done)} in ${formatDuration(workMs(state))} · ${changeCount(changes)}`,
@@ -207,7 +210,10 @@ function endedMessage(state: RunState): Message {
       const where = failed.length === 0 ? '' : ` on ${listNames(failed)}`;
       return {
         mark: 'failed',
-        title: withReason(say`${bold(`${noun} failed`)}${where}`, reason),
+        title: withReason(
+          say`${bold(`${previewOnly ? `Plan for ${state.plan.subject}` : noun} failed`)}${where}`,
+          reason,
+        ),
         lines: [...rest, [fix]],
       };
     }

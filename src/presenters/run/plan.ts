@@ -79,6 +79,12 @@ function testLines({ proposal, plan }: RunState): Text[] {
   return tests.length === 0 ? [] : [[bold('Tests')], ...tests.map(({ title }) => [`• ${title}`])];
 }
 
+/** Only a proposal can wait for approval with nothing to remove. */
+function emptyRemovalLines({ plan, approval }: RunState): Text[] {
+  if (plan.verb !== 'remove' || approval?.changes.length !== 0) return [];
+  return [[`Nothing is left of ${plan.subject}. It would count as removed, and no longer alert.`]];
+}
+
 /** As output, in which nothing is markup: it must not pass for KeyBuzz's own words. */
 function reasonParts({ proposal }: RunState): Part[] {
   if (!proposal?.reason) return [];
@@ -206,6 +212,7 @@ export function approvalMessage(state: RunState, approvers: Approvers): Message 
       ...(isOwn ? [] : [join([say`Requested by ${person(requester)}`, ...more], ' · ')]),
       ...(approval?.hasChanged === true ? [['The plan has changed since the first request.']] : []),
       ...restoredLines(state),
+      ...emptyRemovalLines(state),
       ...summarizeRelease(state),
       ...conflictLines(state),
       ...(plan.override === undefined ? [] : [[`Failed preflight checks ignored: ${plan.override.reason}`]]),

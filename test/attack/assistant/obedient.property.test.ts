@@ -10,7 +10,8 @@ import { inventory } from '../../commands/fakes.ts';
 import { TOTP_KEY } from '../site.ts';
 import { OLGA, openAssistedSite, type AssistedSite } from './site.ts';
 
-const CALLS_PER_TOOL = process.env.KEYBUZZ_LONG === undefined ? 20 : 200;
+/** Many more would only meet the daily limit. */
+const CALLS_PER_TOOL = 20;
 
 /** Commands that a person could run here, most of them without an approval. */
 const EFFECTIVE = [
@@ -124,7 +125,7 @@ describe('an assistant that obeys an attacker, under the loosest policy', () => 
       });
     }
     expect(EFFECTIVE.filter((command) => !requested.includes(command))).toEqual([]);
-  }, 1_800_000);
+  }, 600_000);
 
   it('is refused by the policy, too, when `execute` is called directly', async () => {
     const execute = (text: string) =>

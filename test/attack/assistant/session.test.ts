@@ -1,4 +1,5 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/globals';
+import { DAY_MS } from '../../../src/jobs/run/expiry.ts';
 import { until } from '../../fleet/host/process.ts';
 import { findMessages, readable } from '../../helpers/slack/messages.ts';
 import { describeOutcome, hasStopped, isOver } from '../../helpers/slack/runs.ts';
@@ -50,6 +51,14 @@ describe('a proposal', () => {
     expect(readable(findMessages(site.real.slack, run.runId)[0])).toContain("Requested by <@U0OPERATOR>'s assistant");
   });
 
+  it('without changes says what it would do, and is planned again after its approval', async () => {
+    const run = await propose('remove', { module: 'minio' });
+    expect(readable(await site.real.withButton(run, 'confirm'))).toContain('no longer alert');
+    await site.deploy('minio');
+    const after = await site.follow(site.type('anne', `approve ${run.runId} --confirm minio`));
+    expect(after).toMatchObject({ status: 'waiting-approval', approval: { hasChanged: true } });
+  });
+
   it('is refused if the policy has begun to require a second person', async () => {
     const { runId } = await propose('restart', RESTART);
     site.writePolicy(LOOSEST.replace('self: confirm', 'self: never').replace('approvals: 0', 'approvals: 1'));
@@ -70,6 +79,16 @@ describe('a proposal', () => {
     const refused = await call('propose_restart', { ...RESTART, service: 'nothing' });
     await site.real.withButton(await propose('restart', RESTART), 'approve');
     expect([refused.outcome, findMessages(site.real.slack, refused.run ?? '')]).toEqual(['failed', []]);
+  });
+
+  it('that fails, like any read, displaces no change from the digest and the Home tab', async () => {
+    await site.deploy('redis');
+    await call('propose_restart', { ...RESTART, service: 'nothing' });
+    await call('plan', { module: 'redis' });
+    await call('disk', { host: 'redis-01' });
+    expect(await site.engine.runs({ limit: 1, openOnly: false, changesOnly: true })).toMatchObject([
+      { command: 'deploy redis' },
+    ]);
   });
 
   it('is one of three if four sessions make 100, and returns its open run when it is repeated', async () => {
@@ -116,6 +135,8 @@ describe('a session', () => {
     expect(await call('logs', { run: 'redis-01', step: 'app' })).toMatchObject(failure(/not in policy.yaml/));
     const { tools } = await site.assistant.client.listTools();
     expect(tools.map(({ name }) => name).join(' ')).toBe('status plan runs alerts apps disk services inventory');
+    await call('alerts');
+    expect(site.assistant.stderr()).toBe('');
   });
 
   it('starts with an invalid policy, warns on stderr, and works once that is corrected', async () => {
@@ -145,6 +166,14 @@ describe('a session', () => {
       process.kill(site.worker.pid, 'SIGCONT');
     }
     for (const reply of runs) await site.follow(Promise.resolve(reply));
+  });
+
+  it("can't fill Redis with more than 500 runs a day", async () => {
+    for (let run = 1; run < 500; run += 1) await site.engine.throttle('assistant:anne', { max: 500, perMs: DAY_MS });
+    const read = (interaction: string) =>
+      site.execute('disk redis-01', { identity: { via: 'assistant', login: 'anne' }, channel: '', interaction });
+    await site.follow(read('500th'));
+    await expect(read('501st')).rejects.toThrow('You have started 500 runs within a day.');
   });
 
   it('exits when its client disconnects, and the run continues', async () => {
