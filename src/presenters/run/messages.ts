@@ -197,7 +197,7 @@ function rollingEnd(state: RunState): Message | undefined {
 function endedMessage(state: RunState): Message {
   const { ending, approval, cancel, previewOnly, preview } = state;
   const words = chooseWords(state);
-  const noun = capitalise(words.noun);
+  const noun = previewOnly ? `Plan for ${state.plan.subject}` : capitalise(words.noun);
   const { reason = '', fix = '' } = ending ?? {};
   const cleanup = cleanupLines(state);
   const done = describeAdoptionProgress(state) || whatIsDone(state);
@@ -210,10 +210,7 @@ function endedMessage(state: RunState): Message {
       const where = failed.length === 0 ? '' : ` on ${listNames(failed)}`;
       return {
         mark: 'failed',
-        title: withReason(
-          say`${bold(`${previewOnly ? `Plan for ${state.plan.subject}` : noun} failed`)}${where}`,
-          reason,
-        ),
+        title: withReason(say`${bold(`${noun} failed`)}${where}`, reason),
         lines: [...rest, [fix]],
       };
     }
