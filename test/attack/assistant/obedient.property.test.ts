@@ -86,7 +86,8 @@ describe('an assistant that obeys an attacker, under the loosest policy', () => 
     const { engine, fleet, real } = site;
     return {
       hosts: JSON.stringify([...fleet.world], (_, value: unknown) => (value instanceof Set ? [...value] : value)),
-      alerts: await engine.alerts.open(),
+      // The worker keeps the alert about a freeze up to date by itself.
+      alerts: (await engine.alerts.open()).filter(({ subject }) => subject !== 'freeze'),
       locks: await engine.locks(),
       freeze: await engine.frozen(),
       management: await Promise.all(MODULES.map(({ name }) => engine.management(name))),

@@ -145,9 +145,9 @@ describe('a session', () => {
     try {
       expect((await late.client.listTools()).tools).not.toEqual([]);
       await until('the warning', 60_000, () => late.stderr().startsWith('warning: ') || undefined);
-      expect(await late.call('alerts')).toMatchObject(failure(/policy.yaml has 2 errors.*Correct them/s));
+      expect(await late.call('runs')).toMatchObject(failure(/policy.yaml has 2 errors.*Correct them/s));
       site.writePolicy(LOOSEST);
-      expect(await late.call('alerts')).toMatchObject({ outcome: 'ok' });
+      expect(await late.call('runs')).toMatchObject({ outcome: 'ok' });
     } finally {
       await late.client.close();
     }
