@@ -20,7 +20,7 @@ import { enrolledMessage } from './host-keys.ts';
 import { paragraph, type Message, type Part } from '../message/message.ts';
 import { addressee, bold, code, join, person, say, time, type Text } from '../message/rich-text.ts';
 import { cleanupLines, hostProgress, runningDetail, stepDetail, whatIsDone, workMs } from './progress.ts';
-import { capitalise, tooFewApprovals, chooseWords } from './words.ts';
+import { capitalise, tooFewApprovals, chooseWords, upToDate } from './words.ts';
 import { describeOutages, findWriteProblem } from './restart-result.ts';
 import { describePause, describeProgress, describeWork, leftOutParts, rollingResult } from './rolling.ts';
 import { newestOfRun, worstOfRun } from './results.ts';
@@ -168,7 +168,7 @@ function doneTitle(state: RunState): Message {
     };
   }
   if (changes.length === 0) {
-    const title = ['validate', 'remove'].includes(state.plan.verb) ? words.done : `${state.plan.subject} is up to date`;
+    const title = ['validate', 'remove'].includes(state.plan.verb) ? words.done : upToDate(state);
     return { mark: 'healthy', title: [bold(title)] };
   }
   return {
@@ -254,7 +254,7 @@ function endedMessage(state: RunState): Message {
       if (state.plan.steps.some((step) => step.kind === 'enroll' && step.onlyNew)) return enrolledMessage(state);
       if (!previewOnly) return backupResult(state) ?? doneTitle(state);
       const changes = preview?.changes ?? [];
-      const title = changes.length === 0 ? `${state.plan.subject} is up to date` : `Planned ${words.noun}`;
+      const title = changes.length === 0 ? upToDate(state) : `Planned ${words.noun}`;
       return {
         mark: 'healthy',
         title: changes.length === 0 ? [bold(title)] : say`${bold(title)}: ${changeCount(changes)}`,

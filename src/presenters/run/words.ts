@@ -1,4 +1,5 @@
 import type { RunState } from '../../jobs/run/state.ts';
+import { hasSeveralStages } from '../../modules/contract/plan.ts';
 
 /** How people speak of a run: "Deploy of redis failed", "Deploying redis", "Deployed redis", "Deploy redis now?" */
 export interface RunWords {
@@ -67,6 +68,11 @@ export function chooseWords(state: Pick<RunState, 'plan'>): RunWords {
   const [verb = ''] = withFlag.split(' ');
   const known = WORDS[`${verb} ${module}`] ?? WORDS[withFlag] ?? WORDS[verb];
   return known?.(subject) ?? words(`${verb} of ${subject}`, `Running ${verb}`, `Finished ${verb}`, `Run ${verb}`);
+}
+
+/** The result of a run that has nothing to change. */
+export function upToDate({ plan }: Pick<RunState, 'plan'>): string {
+  return `${hasSeveralStages(plan) ? 'Everything' : plan.subject} is up to date`;
 }
 
 /** "Deploy of redis". */
