@@ -101,7 +101,7 @@ function chooseChannels({ breakGlass, origin, person }: RunState, opsChannel = '
 
 /**
  * In the ops channel a status would look like an alert, and not everyone there may read a service's log. A proposal
- * appears once it needs people: nothing limits how many of them fail their preflight checks.
+ * appears once it needs people: those that fail their preflight checks could flood the channel.
  */
 function belongsInSlack({ origin, plan, previewOnly, proposal, approval, pause }: RunState): boolean {
   if (proposal !== undefined) return approval !== undefined || pause !== undefined;

@@ -26,10 +26,9 @@ export interface LogStore {
  * error is thrown, like any other (full, read-only): only a defect combines the right hash with a taken number. Redis
  * fails before the first entry or not at all, since it checks its memory when a script starts, and the numbers rise.
  * KEYS: log, runs, open, outbox, runs of this verb and module, unreviewed, ends, retention, and changes if it is one.
- * ARGV: previous hash, run id,
- * requested-at ms, due ms or '' (ended), whether it needs a review (1, 0 or ''), for an ended run its note in `ends` and
- * when to compress it, then seq, event JSON and hash of each event. Returns 2 when the run had no unreported events
- * before, otherwise 1.
+ * ARGV: previous hash, run id, requested-at ms, due ms or '' (ended), whether it needs a review (1, 0 or ''), for an
+ * ended run its note in `ends` and when to compress it, then seq, event JSON and hash of each event. Returns 2 when the
+ * run had no unreported events before, otherwise 1.
  */
 const APPEND = `
 local newest = redis.call('XREVRANGE', KEYS[1], '+', '-', 'COUNT', 1)[1]
