@@ -1,3 +1,4 @@
+const asyncHooks = require('node:async_hooks');
 const { register } = require('node:module');
 const { pathToFileURL } = require('node:url');
 const { default: JestRuntime } = require('jest-runtime');
@@ -8,6 +9,9 @@ const typescript = import('tsx/esm/api').then((tsx) => {
 });
 
 let files = 0;
+
+const { AsyncLocalStorage } = asyncHooks;
+const testContext = new AsyncLocalStorage();
 
 /**
  * Imports test files as Node does, so that they share what they import:
@@ -31,7 +35,15 @@ module.exports = class NodeRuntime extends JestRuntime {
   requireInternalModule(path) {
     delete globalThis[Symbol.for('EVENT_HANDLERS')];
     delete require.cache[path];
-    return require(path);
+    // Each copy would leave a storage behind, and Node 20 copies every storage to every new promise.
+    asyncHooks.AsyncLocalStorage = function () {
+      return testContext;
+    };
+    try {
+      return require(path);
+    } finally {
+      asyncHooks.AsyncLocalStorage = AsyncLocalStorage;
+    }
   }
 
   setGlobalsForRuntime(globals) {
