@@ -66,17 +66,17 @@ function describeApp({ world }: Call, name: string): [string, string][] {
 function statusApps(call: Call): ScriptResult {
   const apps = listInput(call, 'APPS');
   const isUp = isApplied(call);
-  const names = [...listInput(call, 'WORKERS'), ...listInput(call, 'BALANCERS')].map((way) => way.replace(/=.*/, ''));
-  const ways = names.flatMap((way) =>
-    apps.map((app): [string, string] => [`way.${way}.${app}`, isUp ? '200' : 'absent']),
+  const names = [...listInput(call, 'WORKERS'), ...listInput(call, 'BALANCERS')].map((via) => via.replace(/=.*/, ''));
+  const requests = names.flatMap((via) =>
+    apps.map((app): [string, string] => [`request.${via}.${app}`, isUp ? '200' : 'absent']),
   );
-  if (!hasApi(call)) return facts([['api', 'stopped'], ...ways]);
+  if (!hasApi(call)) return facts([['api', 'stopped'], ...requests]);
   const { lines } = facts([
     ['api', 'answers'],
     ...apps.flatMap((app) => describeApp(call, app)),
     ['own.configuration', isUp ? BACK_ENDS.join(',') : 'none'],
     ['own.secret', isUp ? 'APP_PASSWORD,REDIS_PASSWORD,SESSION_KEY' : 'none'],
-    ...ways,
+    ...requests,
   ]);
   return { lines: [...lines, ...describeCluster(call.world)], exitCode: 0 };
 }

@@ -24,13 +24,13 @@ const ROLLOUT_SECONDS = 3600;
 
 function onAnyMaster(inventory: Inventory, { typed, namespace }: AppTarget, task: Omit<ScriptTask, 'on'>): Step {
   const { masters, workers, platform } = findSite(APPS_MODULE, ROLES, inventory);
-  const WAYS = [
+  const ENTRY_POINTS = [
     ...workers.map(({ privateIp }) => privateIp),
     ...platform.loadBalancers.public.map(({ address }) => address),
   ];
   return expandTask(
     { ...task, on: masters, order: 'any', redactsAll: true },
-    { name: APPS_MODULE, inputs: { APP: typed, APP_NAMESPACE: namespace, WAYS } },
+    { name: APPS_MODULE, inputs: { APP: typed, APP_NAMESPACE: namespace, ENTRY_POINTS } },
   );
 }
 

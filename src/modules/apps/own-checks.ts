@@ -11,7 +11,7 @@ import {
 } from '../shared/findings.ts';
 import { SECRET_KEYS } from './constants.ts';
 import { backEnds, type App } from './manifests.ts';
-import { toWayKey, type AppFacts, type State } from './state.ts';
+import { toRequestKey, type AppFacts, type State } from './state.ts';
 
 // The checks of the apps in platform.yaml.
 
@@ -132,9 +132,11 @@ const configuration: Check<State> = {
   },
 };
 
-/** An app that fails every request through these ways. */
-function findOutage(state: State, ways: readonly string[], app: App): Findings {
-  const answers = state.requests.flatMap(({ known }) => ways.flatMap((way) => known[toWayKey(way, app)] ?? []));
+/** An app that fails every request through these entry points. */
+function findOutage(state: State, entryPoints: readonly string[], app: App): Findings {
+  const answers = state.requests.flatMap(({ known }) =>
+    entryPoints.flatMap((via) => known[toRequestKey(via, app)] ?? []),
+  );
   const failure = answers.find((answer) => answer !== 'absent');
   if (failure === undefined || answers.includes('200')) return undefined;
   const isOwnError =
@@ -149,28 +151,32 @@ function findOutage(state: State, ways: readonly string[], app: App): Findings {
   );
 }
 
-/** Assesses each master's HTTPS requests to every app, through these workers or load balancers (ways). */
-function assessWays(state: State, ways: readonly string[], whenClosed: (text: string) => Finding): Assessment {
+/** Assesses each master's HTTPS requests to every app, through these workers or load balancers. */
+function assessRequests(
+  state: State,
+  entryPoints: readonly string[],
+  whenClosed: (text: string) => Finding,
+): Assessment {
   const { apps, requests } = state;
-  const testAnswer = (way: string, app: App, answer = 'none'): Findings => {
-    const request = `https://${app.host} through ${way}`;
-    if (answer === 'absent') return whenClosed(`${way} accepts no connections on port 443`);
+  const testAnswer = (via: string, app: App, answer = 'none'): Findings => {
+    const request = `https://${app.host} through ${via}`;
+    if (answer === 'absent') return whenClosed(`${via} accepts no connections on port 443`);
     if (answer === 'none') return fail(`${request} is not responding`);
     return answer !== '200' && fail(`${request} returns ${answer}, not 200`);
   };
   const reachable = requests.filter(({ problem }) => problem === undefined);
-  const routes = ways.flatMap((way) =>
-    apps.map((app) => testEach(reachable, ({ facts }) => testAnswer(way, app, facts[toWayKey(way, app)]))),
+  const routes = entryPoints.flatMap((via) =>
+    apps.map((app) => testEach(reachable, ({ facts }) => testAnswer(via, app, facts[toRequestKey(via, app)]))),
   );
   const working = routes.filter(({ findings }) => reachable.length > 0 && findings.length === 0);
   return {
     findings: [
       requests.map(({ problem }) => problem),
       routes.map(({ findings }) => findings),
-      apps.map((app) => findOutage(state, ways, app)),
+      apps.map((app) => findOutage(state, entryPoints, app)),
     ],
     value: { ok: working.length, of: routes.length },
-    passText: `All apps respond through ${ways.join(', ')}`,
+    passText: `All apps respond through ${entryPoints.join(', ')}`,
   };
 }
 
@@ -182,7 +188,7 @@ const ingress: Check<State> = {
   criterion: 'every app returns 200 for its host name over HTTPS, through the ingress of each worker',
   isVital: true,
   gates: ['failover'],
-  assess: (state) => assessWays(state, state.workers, fail),
+  assess: (state) => assessRequests(state, state.workers, fail),
 };
 
 // The platform's document: ports 80 and 443 of the public load balancers route to the workers.
@@ -193,7 +199,7 @@ const entry: Check<State> = {
   criterion:
     'every app returns 200 through each public load balancer; if port 443 is closed there, it is a warning, and lb fails',
   isBeyondDeploy: true,
-  assess: (state) => assessWays(state, state.balancers, warn),
+  assess: (state) => assessRequests(state, state.balancers, warn),
 };
 
 /** The namespaces of a cluster that `deploy k3s` has just made. */

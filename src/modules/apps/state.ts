@@ -65,7 +65,7 @@ export interface AppFacts<Item> {
 }
 
 /** The fact with the HTTP status of an app through a worker or load balancer. */
-export const toWayKey = (way: string, { name }: App): string => `way.${way}.${name}`;
+export const toRequestKey = (via: string, { name }: App): string => `request.${via}.${name}`;
 
 /** The apps as the masters report them. */
 export function readState(site: Site<'masters' | 'workers'>, reported: readonly HostAnswer[]) {
@@ -89,7 +89,7 @@ export function readState(site: Site<'masters' | 'workers'>, reported: readonly 
 
   const workers = site.workers.map(({ name }) => name);
   const balancers = platform.loadBalancers.public.map(({ name }) => name);
-  const wayKeys = [...workers, ...balancers].flatMap((way) => apps.map((app) => toWayKey(way, app)));
+  const requestKeys = [...workers, ...balancers].flatMap((via) => apps.map((app) => toRequestKey(via, app)));
   const clusters = readFromApi(LISTS);
   return {
     platform,
@@ -105,7 +105,7 @@ export function readState(site: Site<'masters' | 'workers'>, reported: readonly 
     deployments: readEachApp('deployment', Deployment),
     endpoints: readEachApp('endpoints', Endpoints),
     configurations: readFromApi({ 'own.configuration': keys, 'own.secret': keys }),
-    requests: readReports({ facts: Object.fromEntries(wayKeys.map((key) => [key, text])) }, site.masters, answers),
+    requests: readReports({ facts: Object.fromEntries(requestKeys.map((key) => [key, text])) }, site.masters, answers),
   };
 }
 

@@ -16,7 +16,7 @@ import {
   onEachWorker,
   openApps,
   serving,
-  WAYS,
+  ENTRY_POINTS,
   type AppsDeployment,
 } from './cluster.ts';
 import { issueOurs, listFaults } from './faults.ts';
@@ -69,7 +69,7 @@ describeWithConda(KUBERNETES)('apps on a real Kubernetes cluster, driven by Slac
   });
 
   it('serves every app through each worker and both load balancers, and no other name', async () => {
-    for (const address of Object.values(WAYS)) {
+    for (const address of Object.values(ENTRY_POINTS)) {
       for (const app of APPS) expect(await request(address, app)).toBe('1.0.0');
       expect(await request(address, { host: 'stranger.keybuzz.io', health: '/' })).toBe('failed: 404');
     }

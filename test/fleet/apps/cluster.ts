@@ -22,8 +22,8 @@ export const MASTER = 'k8s-master-01';
 const WORKERS = { 'k8s-worker-01': '10.0.0.110', 'k8s-worker-02': '10.0.0.111' };
 export const PUBLIC = { 'lb-keybuzz-1': '10.0.0.5', 'lb-keybuzz-2': '10.0.0.6' };
 
-/** All endpoints: workers and load balancers. */
-export const WAYS = { ...WORKERS, ...PUBLIC };
+/** Workers and load balancers. */
+export const ENTRY_POINTS = { ...WORKERS, ...PUBLIC };
 
 /** An app that responds with its version. Like most, it exits at once on SIGTERM. `then` is what it does next. */
 export const serving = (version: string, then = 'wait'): string =>

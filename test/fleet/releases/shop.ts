@@ -17,7 +17,7 @@ export const MASTER = 'k8s-master-01';
 export const HOSTS = [MASTER, 'k8s-worker-01', 'k8s-worker-02'];
 
 /** The ingress of each worker. */
-const WAYS = ['10.0.0.110', '10.0.0.111'] as const;
+const ENTRY_POINTS = ['10.0.0.110', '10.0.0.111'] as const;
 
 const NAMESPACES = ['shop', 'dev'];
 
@@ -91,7 +91,7 @@ async function finish(real: Movable, run: RunState): Promise<Shown> {
 async function untilServing(app: string, version: string, namespace?: string): Promise<void> {
   const page = { host: hostOf(app, namespace), health: '/' };
   const isServing = async () => {
-    const answers = await Promise.all(WAYS.flatMap((way) => [1, 2, 3, 4].map(() => request(way, page))));
+    const answers = await Promise.all(ENTRY_POINTS.flatMap((way) => [1, 2, 3, 4].map(() => request(way, page))));
     return answers.every((answer) => answer === version) || undefined;
   };
   await until(`${app} serves ${version}`, 60_000, isServing, 500);
@@ -126,7 +126,7 @@ export async function openShop(hosts = HOSTS): Promise<Shop> {
     type: async (text) => finish(real, await real.run('operator', text)),
     async typeUnderLoad(name, text) {
       const typed = shop.type(text);
-      const requests = await requestsWhile(() => typed, [{ name, host: hostOf(name), health: '/' }], WAYS[1]);
+      const requests = await requestsWhile(() => typed, [{ name, host: hostOf(name), health: '/' }], ENTRY_POINTS[1]);
       return { ...(await typed), requests };
     },
     readImage: (app) => cluster.kubectl(`-n shop get deployment/${app} -o jsonpath={.spec.template..image}`),

@@ -36,10 +36,10 @@ const FAULTS: [title: string, facts: Record<string, string>, noticed: string[]][
   ['pods on one node', deploymentFact('platform', { nodes: '1' }), ['spread: warn']],
   ['a Secret without one of its keys', { 'own.secret': 'APP_PASSWORD,SESSION_KEY' }, ['configuration: fail']],
   ['no ConfigMap', { 'own.configuration': 'none' }, ['configuration: fail']],
-  ['a name that answers 503', { 'way.k8s-worker-02.platform': '503' }, ['ingress: fail']],
-  ['a worker on which nobody listens', { 'way.k8s-worker-02.platform': 'absent' }, ['ingress: fail']],
-  ['a load balancer that leads nowhere', { 'way.lb-keybuzz-1.platform': 'none' }, ['entry: fail']],
-  ['a load balancer that is not there', { 'way.lb-keybuzz-2.platform': 'absent' }, ['entry: warn']],
+  ['a name that answers 503', { 'request.k8s-worker-02.platform': '503' }, ['ingress: fail']],
+  ['a worker on which nobody listens', { 'request.k8s-worker-02.platform': 'absent' }, ['ingress: fail']],
+  ['a load balancer that leads nowhere', { 'request.lb-keybuzz-1.platform': 'none' }, ['entry: fail']],
+  ['a load balancer that is not there', { 'request.lb-keybuzz-2.platform': 'absent' }, ['entry: warn']],
 ];
 
 describe('assessing the applications', () => {

@@ -47,8 +47,8 @@ export function appFact(own: Partial<AppSummary> = {}): Record<string, string> {
 /** Each master's answer when the applications are healthy. */
 export function healthy(platform = DEFAULT_PLATFORM): HostAnswer[] {
   const balancers = platform.loadBalancers.public.map(({ name }) => name);
-  const ways = [...Object.keys(WORKERS), ...balancers].flatMap((way) =>
-    platform.apps.map(({ name }): [string, string] => [`way.${way}.${name}`, '200']),
+  const requests = [...Object.keys(WORKERS), ...balancers].flatMap((via) =>
+    platform.apps.map(({ name }): [string, string] => [`request.${via}.${name}`, '200']),
   );
   const apps = platform.apps.flatMap(({ name }) =>
     Object.entries({ ...deploymentFact(name), [`endpoints.${name}`]: 'ready=2' }),
@@ -66,7 +66,7 @@ export function healthy(platform = DEFAULT_PLATFORM): HostAnswer[] {
       ...Object.fromEntries(apps),
       'own.configuration': Object.keys(backEnds(platform)).join(','),
       'own.secret': SECRET_KEYS.join(','),
-      ...Object.fromEntries(ways),
+      ...Object.fromEntries(requests),
     },
   }));
 }

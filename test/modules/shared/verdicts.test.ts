@@ -45,7 +45,7 @@ const REDIS_STOPPED = {
 };
 const S3_ELSEWHERE = { entry: 'silent', 'dns.s3.keybuzz.io': '10.0.0.9' };
 const failEverywhere = (status: string) =>
-  Object.fromEntries(Object.keys(k3s.WORKERS).map((worker) => [`way.${worker}.platform-api`, status]));
+  Object.fromEntries(Object.keys(k3s.WORKERS).map((worker) => [`request.${worker}.platform-api`, status]));
 
 describe('the verdict and its button', () => {
   it.each<[Name, string, Changes, RegExp]>([

@@ -46,9 +46,9 @@ report_outage() {
 }
 
 main() {
-  local worker index app way='' watchers=() start
+  local worker index app address='' watchers=() start
   for worker in "${WORKERS[@]}"; do
-    if [[ $worker != "$DRAINED_WORKER="* ]]; then way=${way:-${worker#*=}}; fi
+    if [[ $worker != "$DRAINED_WORKER="* ]]; then address=${address:-${worker#*=}}; fi
   done
   change pods "$APPS_NAMESPACE" "one pod of each app deleted"
   change node "$DRAINED_WORKER" "cordoned and drained, then uncordoned"
@@ -57,7 +57,7 @@ main() {
   if ! are_ready "${APPS[@]}"; then refuse "Not all apps are healthy." "Run status apps to find the cause."; fi
   scratch_directory
   for index in "${!APPS[@]}"; do
-    watch_app "${APPS[index]}" "$way" "${APP_HOSTS[index]}" "${HEALTH_PATHS[index]}" &
+    watch_app "${APPS[index]}" "$address" "${APP_HOSTS[index]}" "${HEALTH_PATHS[index]}" &
     watchers+=("$!")
   done
   read -r start _ </proc/uptime

@@ -49,12 +49,12 @@ def judge(app, summary, pods, urls):
 
 
 @on_any_master
-def report_status(typed, namespace, *ways):
+def report_status(typed, namespace, *entry_points):
     """Reports AppDetails, as in contract/apps.ts."""
     app, _ = find_app(typed, namespace)
     ready_since = read_ready_since(api.list_objects("nodes"))
     pods = sorted((describe_pod(pod, app.kind, ready_since) for pod in app.pods), key=rank_pod, reverse=True)
-    summary, urls = summarize(app), sample(ways, list_urls(app, ways))
+    summary, urls = summarize(app), sample(entry_points, list_urls(app, entry_points))
     releases = [
         {"image": image, "at": one["metadata"]["creationTimestamp"]}
         for one in reversed(app.replica_sets)

@@ -112,7 +112,7 @@ def report_own(namespace, name, apps):
     fact(f"endpoints.{name}", format_group(ready=ready))
 
 
-def report_cluster(namespace, own_names, ways):
+def report_cluster(namespace, own_names, entry_points):
     objects = api.list_together([*KINDS, "pods", "jobs", "nodes", "ingresses"])
     apps, groups = list_apps(objects), group_pods(objects["pods"], objects["jobs"])
     for app in apps:
@@ -122,20 +122,20 @@ def report_cluster(namespace, own_names, ways):
     report_list("apps", list(map(summarize, apps)))
     report_list("pods", troubled)
     report_excerpts(read_excerpts(troubled, apps, objects["pods"]))
-    report_list("certificates", list_certificates(ways, objects["ingresses"]))
+    report_list("certificates", list_certificates(entry_points, objects["ingresses"]))
     for name in own_names:
         report_own(namespace, name, apps)
     fact("own.secret", format_keys(api.read("secrets", namespace, "credentials")))
 
 
-def report(namespace, is_pinned, no_api, *named_ways):
+def report(namespace, is_pinned, no_api, *named_addresses):
     """`no_api` is why this master has none, if so. On stdin: `<name>=<URL>` for each of platform.yaml's apps."""
-    urls, ways = parse_pairs(sys.stdin.read().split()), parse_pairs(named_ways)
-    routes = [(way, name) for way in ways for name in urls]
+    urls, entry_points = parse_pairs(sys.stdin.read().split()), parse_pairs(named_addresses)
+    routes = [(via, name) for via in entry_points for name in urls]
     with ThreadPoolExecutor(len(routes)) as pool:
 
         def send_requests():
-            return {(way, name): pool.submit(request, [ways[way]], urls[name]) for way, name in routes}
+            return {(via, name): pool.submit(request, [entry_points[via]], urls[name]) for via, name in routes}
 
         # They also tell whether the apps work while the API doesn't.
         requests = send_requests() if is_pinned == "yes" else {}
@@ -145,9 +145,9 @@ def report(namespace, is_pinned, no_api, *named_ways):
                 fact("own.configuration", format_keys(configuration))
                 if configuration and not requests:
                     requests = send_requests()
-                report_cluster(namespace, urls, list(ways.values()))
+                report_cluster(namespace, urls, list(entry_points.values()))
             fact("api", no_api or "answers")
         except api.ApiError:
             fact("api", "silent")
-        for (way, name), response in requests.items():
-            fact(f"way.{way}.{name}", response.result())
+        for (via, name), response in requests.items():
+            fact(f"request.{via}.{name}", response.result())

@@ -1,4 +1,4 @@
-"""Requests to apps through the cluster's ingress. A way is the address of a worker or of a public load balancer."""
+"""Requests to apps through the cluster's ingress. An entry point is the address of a worker or load balancer."""
 
 import re
 import socket
@@ -26,8 +26,8 @@ UNVERIFIED = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 UNVERIFIED.check_hostname = False
 UNVERIFIED.verify_mode = ssl.CERT_NONE
 
-# By port, the way that accepted the last connection.
-working_ways = {}
+# By port, the entry point that accepted the last connection.
+last_working = {}
 
 
 def map_together(function, items):
@@ -35,27 +35,27 @@ def map_together(function, items):
         return list(pool.map(function, items))
 
 
-def connect(ways, tls_host=None):
-    """A socket to any of the ways: to port 443 with TLS for this host name, else to port 80. Or ABSENT or SILENT."""
+def connect(entry_points, tls_host=None):
+    """A socket to any of them: to port 443 with TLS for this host name, else to port 80. Or ABSENT or SILENT."""
     port, failure = 443 if tls_host else 80, ABSENT
-    for way in sorted(ways, key=lambda one: one != working_ways.get(port)):
+    for address in sorted(entry_points, key=lambda one: one != last_working.get(port)):
         # Kubernetes accepts host names that are too long for TLS.
         with suppress(OSError, UnicodeError):
-            connection = socket.create_connection((way, port), CONNECT_SECONDS)
+            connection = socket.create_connection((address, port), CONNECT_SECONDS)
             connection.settimeout(ANSWER_SECONDS)
             # A worker that expects the PROXY protocol drops the handshake, and works through a load balancer.
             failure = SILENT
             if tls_host:
                 connection = UNVERIFIED.wrap_socket(connection, server_hostname=tls_host)
-            working_ways[port] = way
+            last_working[port] = address
             return connection
     return failure
 
 
-def request(ways, url):
+def request(entry_points, url):
     """The HTTP status as text, or ABSENT or SILENT."""
     scheme, host, path, *_ = urlsplit(url)
-    connection = connect(ways, host if scheme == "https" else None)
+    connection = connect(entry_points, host if scheme == "https" else None)
     if connection in (ABSENT, SILENT):
         return connection
     with closing(HTTPConnection(host)) as client:
@@ -95,10 +95,10 @@ def list_own_routes(app):
     return ingresses, [route for one in ingresses for route in list_routes(one) if route[2] in services]
 
 
-def list_urls(app, ways):
+def list_urls(app, entry_points):
     """For each host name that routes to the app, the URL with the shortest path."""
     ingresses, routes = list_own_routes(app)
-    paths = {host or ways[0]: path for host, path, _ in sorted(routes, key=lambda route: -len(route[1]))}
+    paths = {host or entry_points[0]: path for host, path, _ in sorted(routes, key=lambda route: -len(route[1]))}
     secured = [host for one in ingresses for host in list_tls_hosts(one)]
 
     def choose_url(host):
@@ -106,8 +106,10 @@ def list_urls(app, ways):
         secure, plain = (f"{scheme}://{host}{paths[host]}" for scheme in ("https", "http"))
         if covers(secured, host):
             return secure
-        status = request(ways, secure)
-        is_served = status not in (ABSENT, SILENT) and (status != "404" or request(ways, plain) in ("301", "308"))
+        status = request(entry_points, secure)
+        is_served = status not in (ABSENT, SILENT) and (
+            status != "404" or request(entry_points, plain) in ("301", "308")
+        )
         return secure if is_served else plain
 
     return map_together(choose_url, sorted(paths))
@@ -122,9 +124,9 @@ def parse_certificate(certificate):
     return int((expiry - time.time()) // 86400), re.findall(r"dns:([^\s,]+)", text.lower())
 
 
-def inspect_certificate(ways, host):
+def inspect_certificate(entry_points, host):
     """As Certificate in state.ts."""
-    connection = connect(ways, host)
+    connection = connect(entry_points, host)
     if connection in (ABSENT, SILENT):
         return {"host": host, "state": connection}
     with connection:
@@ -132,11 +134,11 @@ def inspect_certificate(ways, host):
     return {"host": host, "state": "covered" if covers(names, host) else "uncovered", "days": days}
 
 
-def list_certificates(ways, ingresses):
+def list_certificates(entry_points, ingresses):
     """What is served for each host name. One that no Ingress lists under `tls` needs no certificate."""
     secured = [host for one in ingresses for host in list_tls_hosts(one)]
     hosts = sorted({host for one in ingresses for host, *_ in list_routes(one) if host})
-    # If no way is open, don't wait for all of them for each name.
-    is_open = hosts and inspect_certificate(ways, hosts[0])["state"] != ABSENT
-    found = map_together(lambda host: inspect_certificate(ways if is_open else [], host), hosts)
+    # If no entry point is open, don't wait for all of them for each name.
+    is_open = hosts and inspect_certificate(entry_points, hosts[0])["state"] != ABSENT
+    found = map_together(lambda host: inspect_certificate(entry_points if is_open else [], host), hosts)
     return [one for one in found if one["state"] == "covered" or covers(secured, one["host"])]

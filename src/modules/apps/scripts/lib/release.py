@@ -147,10 +147,10 @@ def roll_out(release, is_restart, git, traffic):
 
 
 @on_any_master
-def carry_out(*ways):
+def carry_out(*entry_points):
     """On stdin: the inputs REQUEST, GIT and RELEASE of release-app.sh."""
     request, git, release = map(json.loads, sys.stdin)
-    traffic = Traffic(ways, release["urls"])
+    traffic = Traffic(entry_points, release["urls"])
     try:
         roll_out(release, request["verb"] == "restart", git, traffic)
     except ReplacedError as error:
@@ -160,7 +160,7 @@ def carry_out(*ways):
         traffic.report()
 
 
-def restore(release, is_reverted, ways):
+def restore(release, is_reverted, entry_points):
     """Returns the Outcome, as in contract/apps.ts."""
     app, container = read_released(release), release["container"]
     if app.kind != "Deployment":
@@ -174,14 +174,14 @@ def restore(release, is_reverted, ways):
             return "kept"
     require_image(app, container, release["fallback"], release["current"], get(release, "git", "fallback"))
     fact("version", name_version(app.images[container]))
-    is_healthy = Watch(app).follow(ROLLOUT_SECONDS) is None and await_recovery(ways, release["urls"])
+    is_healthy = Watch(app).follow(ROLLOUT_SECONDS) is None and await_recovery(entry_points, release["urls"])
     return "restored" if is_healthy else "unhealthy"
 
 
 @on_any_master
-def recover(is_reverted, *ways):
+def recover(is_reverted, *entry_points):
     """Sees that the previous version runs, also when the master of the rollout was lost. On stdin: the Release."""
     try:
-        fact("outcome", restore(json.load(sys.stdin), is_reverted == "yes", ways))
+        fact("outcome", restore(json.load(sys.stdin), is_reverted == "yes", entry_points))
     except ReplacedError:
         fact("outcome", "replaced")

@@ -60,7 +60,7 @@ def refuse_owned(app, has_git):
     return refuse(f"{tool} manages {app.name}{detail and f' ({detail}'}.", fix)
 
 
-def refuse_during_rollout(app, ways, urls):
+def refuse_during_rollout(app, entry_points, urls):
     """A failing rollout is no obstacle: its fix must get through."""
     progressing = find_condition(app.workload, "Progressing")
     has_old_pods = app.count("replicas") > app.count("updatedReplicas")
@@ -71,7 +71,7 @@ def refuse_during_rollout(app, ways, urls):
         progressing.get("status") == "False"
         or find_failure(app, {})
         or any(count_restarts(pod) or count_unready_seconds(pod) > UNREADY_SECONDS for pod in list_new_pods(app))
-        or any("500" in sample(ways, urls).values() for _ in range(5))
+        or any("500" in sample(entry_points, urls).values() for _ in range(5))
     )
     if not is_failing:
         refuse(f"A rollout of {app.name} is under way.", f"Try again when `status {app.full_name}` shows it complete.")
@@ -210,7 +210,7 @@ def report_change(release, is_restart):
 
 
 @on_any_master
-def plan(typed, namespace, *ways):
+def plan(typed, namespace, *entry_points):
     """On stdin: the inputs REQUEST and GIT of release-app.sh."""
     request, git = map(json.loads, sys.stdin)
     is_restart = request["verb"] == "restart"
@@ -221,14 +221,14 @@ def plan(typed, namespace, *ways):
         images = {"container": app.main_container, **dict.fromkeys(("current", "from", "fallback", "to"), image)}
     else:
         applier, images = refuse_owned(app, git is not None), choose_images(app, request, git)
-    urls = list_urls(app, ways)
-    refuse_during_rollout(app, ways, urls)
+    urls = list_urls(app, entry_points)
+    refuse_during_rollout(app, entry_points, urls)
     digest = split_image(pin(app, images["container"], images["current"]))[2]
     is_running = not is_restart and (images["to"] == images["current"] or images["to"].endswith(f"@{digest}"))
     if is_running and app.find_superseded():
         refuse(f"The rollout of {name_version(images['to'])} is already failing.", f"Type `rollback {app.full_name}`.")
     release = {"app": app.full_name, "resource": app.resource, **images, "isRunning": is_running, "applier": applier}
-    release |= {"namesakes": namesakes, "pods": app.wanted, "urls": sample(ways, urls)}
+    release |= {"namesakes": namesakes, "pods": app.wanted, "urls": sample(entry_points, urls)}
     fact("release", json.dumps({**release, "warnings": list(list_risks(app, release, git is None))}))
     if git is not None or not is_running:
         report_change(release, is_restart)

@@ -28,16 +28,16 @@ def describe(status):
     return f"returns {status}" if status.isdigit() else "is not responding"
 
 
-def sample(ways, urls):
+def sample(entry_points, urls):
     """The usual status of each URL."""
-    statuses = map_together(lambda url: request(ways, url), urls * SAMPLES)
+    statuses = map_together(lambda url: request(entry_points, url), urls * SAMPLES)
     return {url: mode(statuses[index :: len(urls)]) for index, url in enumerate(urls)}
 
 
-def await_recovery(ways, before):
+def await_recovery(entry_points, before):
     """Whether each URL soon responds as well as in this result of `sample`."""
     end = time.monotonic() + RECOVERY_SECONDS
-    while any(classify(status) > classify(before[url]) for url, status in sample(ways, list(before)).items()):
+    while any(classify(status) > classify(before[url]) for url, status in sample(entry_points, list(before)).items()):
         if time.monotonic() > end:
             return False
         time.sleep(INTERVAL_SECONDS)
@@ -47,8 +47,8 @@ def await_recovery(ways, before):
 class Traffic:
     """Requests each URL in the background, from now on. `before` is a result of `sample`."""
 
-    def __init__(self, ways, before):
-        self.ways = ways
+    def __init__(self, entry_points, before):
+        self.entry_points = entry_points
         self.before = {url: status for url, status in before.items() if status != ABSENT}
         self.recent = {url: deque(maxlen=WINDOW) for url in self.before}
         self.failures = []
@@ -64,7 +64,7 @@ class Traffic:
 
     def send(self, url):
         sent = time.monotonic()
-        status = request(self.ways, url)
+        status = request(self.entry_points, url)
         self.recent[url].append((sent, status))
         self.failures.append(classify(status) == SERVER_ERROR or self.is_worse(url, status))
 
