@@ -70,7 +70,7 @@ function formatNodes(call: Call): string {
       `ready=${isUp(host) ? 'True' : 'Unknown'}`,
       `reason=${isUp(host) ? 'KubeletReady' : 'NodeStatusUnknown'}`,
       `master=${isMaster ? 'yes' : 'no'}`,
-      'closed=no',
+      'cordoned=no',
       'pressure=none',
       `voter=${isMaster ? 'True' : 'none'}`,
       `version=${textInput(call, 'DOWNLOAD_VERSION')}`,
@@ -82,15 +82,12 @@ function formatNodes(call: Call): string {
 function formatWorkloads(call: Call): string {
   const hosts = [...call.world.values()].filter((host) => host.deployed.has(SERVER) || host.deployed.has(WORKER));
   const workers = hosts.filter((host) => host.deployed.has(WORKER));
-  const workload = (kind: string, space: string, name: string, on: readonly SimulatedHost[]): string =>
-    `kind=${kind},space=${space},name=${name},wanted=${on.length},ready=${on.filter(isUp).length}`;
+  const workload = (namespace: string, name: string, on: readonly SimulatedHost[]): string =>
+    `namespace=${namespace},name=${name},wanted=${on.length},ready=${on.filter(isUp).length}`;
   return [
-    'kind=deployment,space=kube-system,name=coredns,wanted=1,ready=1',
+    'namespace=kube-system,name=coredns,wanted=1,ready=1',
     ...(isApplied(call)
-      ? [
-          workload('daemonset', 'ingress-nginx', 'ingress-nginx-controller', workers),
-          workload('daemonset', 'keybuzz-probe', 'probe', hosts),
-        ]
+      ? [workload('ingress-nginx', 'ingress-nginx-controller', workers), workload('keybuzz-probe', 'probe', hosts)]
       : []),
   ].join(' ');
 }

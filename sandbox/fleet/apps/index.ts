@@ -56,7 +56,7 @@ function deployApps(call: Call): ScriptResult {
 function describeApp({ world }: Call, name: string): [string, string][] {
   const app = getApps(world).get(toFullName(name));
   const pods = app?.wanted ?? 0;
-  const state = `wanted=${pods},ready=${pods},nodes=${Math.min(pods, 2)},whole=yes`;
+  const state = `wanted=${pods},ready=${pods},nodes=${Math.min(pods, 2)},complete=yes`;
   return [
     [`deployment.${name}`, app === undefined ? 'none' : `${state},image=${app.image}`],
     [`endpoints.${name}`, `ready=${pods}`],

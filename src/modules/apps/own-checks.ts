@@ -45,8 +45,8 @@ const rollouts: Check<State> = {
   assess: ({ apps, deployments }) => ({
     ...testApps(apps, deployments, ({ name }, [deployment]) => {
       if (deployment === undefined) return fail(`${name} is not deployed`);
-      const { whole, ready, wanted } = deployment;
-      if (whole) return [];
+      const { complete, ready, wanted } = deployment;
+      if (complete) return [];
       if (ready < wanted) return fail(`${ready} of ${wanted} pods of ${name} are ready`);
       return fail(`${name} still has pods of an old revision`);
     }),

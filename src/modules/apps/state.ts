@@ -14,8 +14,8 @@ const Deployment = z.object({
   ready: wholeNumber,
   /** On how many nodes they are. */
   nodes: wholeNumber,
-  /** Its rollout is complete. */
-  whole: flag(),
+  /** Of its rollout. */
+  complete: flag(),
   image: text,
 });
 

@@ -46,10 +46,10 @@ const nodes: Check<Cluster> = {
   gates: ['failover'],
   assess(cluster) {
     const kubectl = cluster.isKubeadm ? 'kubectl' : 'k3s kubectl';
-    const testNode = ({ name, ready, reason, pressure, closed }: Node): Findings => [
+    const testNode = ({ name, ready, reason, pressure, cordoned }: Node): Findings => [
       ready !== 'True' && fail(`${name} is not ready (${reason})`),
       pressure !== 'none' && fail(`${name} reports ${pressure}`),
-      closed && warn(`${name} is cordoned (${kubectl} uncordon ${name})`),
+      cordoned && warn(`${name} is cordoned (${kubectl} uncordon ${name})`),
     ];
     const { findings } = testEach(cluster.apis, ({ facts }) => {
       const { ours, missing } = matchHosts(cluster, facts.nodes);
@@ -63,7 +63,7 @@ const nodes: Check<Cluster> = {
     return {
       findings,
       value: { ok: ready.size, of: total },
-      faulty: names.filter((name) => !ready.has(name) || ours.some((node) => node.name === name && node.closed)),
+      faulty: names.filter((name) => !ready.has(name) || ours.some((node) => node.name === name && node.cordoned)),
       passText: `All ${total} nodes are ready`,
       outsiders: outsiders.map(({ name }) => name),
     };
@@ -128,8 +128,8 @@ function assessWorkloads(
 ): Assessment {
   const select = (all: readonly Workload[]) =>
     all
-      .filter(({ space }) => namespaces.includes(space))
-      .map((each) => ({ ...each, id: `${each.space}/${each.name}` }));
+      .filter(({ namespace }) => namespaces.includes(namespace))
+      .map((each) => ({ ...each, id: `${each.namespace}/${each.name}` }));
   const { findings } = testEach(cluster.apis, ({ facts }) => {
     const listed = select(facts.workloads);
     return [
@@ -218,21 +218,21 @@ const ingress: Check<Cluster> = {
 };
 
 /** Days for which every certificate must still be valid. */
-const CERTIFICATE_DAYS_LEAST = 30;
+const CERTIFICATE_DAYS_MIN = 30;
 
 // docs.k3s.io/cli/certificate: they are renewed when K3s starts within 120 days of their end.
 const certificates: Check<Cluster> = {
   id: 'certificates',
   title: 'No certificate expires soon',
   failure: 'A K3s certificate expires soon',
-  criterion: `the certificates of each master are valid for at least ${CERTIFICATE_DAYS_LEAST} more days`,
+  criterion: `the certificates of each master are valid for at least ${CERTIFICATE_DAYS_MIN} more days`,
   isBeyondDeploy: true,
   upkeep: 'certificates',
   assess({ masters, isKubeadm }) {
     const fix = isKubeadm ? 'run kubeadm certs renew all there' : 'restart K3s there to renew it';
     const { findings } = testEach(masters, ({ label, facts: { 'cert.days': days } }) => {
       const expiry = days < 0 ? 'has expired' : `expires in ${count(days, 'day')}`;
-      return days < CERTIFICATE_DAYS_LEAST && fail(`A certificate of ${label} ${expiry}: ${fix}`);
+      return days < CERTIFICATE_DAYS_MIN && fail(`A certificate of ${label} ${expiry}: ${fix}`);
     });
     const fewest = Math.min(...masters.flatMap(({ known }) => known['cert.days'] ?? []));
     const value = Number.isFinite(fewest) ? `${fewest}d` : 'unknown';

@@ -13,8 +13,7 @@ const Node = z.object({
   ready: text,
   reason: text,
   master: flag(),
-  /** It is cordoned. */
-  closed: flag(),
+  cordoned: flag(),
   /** Its pressure conditions that are True, joined by `+`, or `none`. */
   pressure: text,
   /** Status of its EtcdIsVoter condition. */
@@ -24,7 +23,7 @@ const Node = z.object({
 export type Node = z.infer<typeof Node>;
 
 /** The pods of a Deployment or DaemonSet. */
-const Workload = z.object({ space: text, name: text, wanted: wholeNumber, ready: wholeNumber });
+const Workload = z.object({ namespace: text, name: text, wanted: wholeNumber, ready: wholeNumber });
 export type Workload = z.infer<typeof Workload>;
 
 export const API = {

@@ -21,7 +21,7 @@ const certificate = (state: string, days: number) =>
 
 /** Each fault, reported by all masters, and exactly the checks that must notice it. */
 const FAULTS: [title: string, facts: Record<string, string>, noticed: string[]][] = [
-  ['a rollout that goes on', deploymentFact('platform', { whole: 'no' }), ['rollouts: fail']],
+  ['a rollout that goes on', deploymentFact('platform', { complete: 'no' }), ['rollouts: fail']],
   ['an image that is not there', podFact({ reason: 'ImagePullBackOff' }), ['pods: fail']],
   ['a pod that has not been ready for 5 min', podFact({ unreadySeconds: 300 }), ['pods: fail']],
   ['no fault in a pod that is still starting', podFact({ unreadySeconds: 299 }), []],
@@ -67,7 +67,7 @@ describe('assessing the applications', () => {
     [{ ready: '0' }, '0 of 2 pods of platform are ready'],
     [{ ready: '3' }, 'platform still has pods of an old revision'],
   ])('says how far a rollout is: %j', (own, text) => {
-    const answers = everywhere(deploymentFact('platform', { whole: 'no', ...own }));
+    const answers = everywhere(deploymentFact('platform', { complete: 'no', ...own }));
     expect(assessAnswers(answers)[0]).toMatchObject({ check: 'rollouts', value: '1/2', text });
   });
 

@@ -24,7 +24,7 @@ const groupText = (fields: Record<string, string>): string =>
 
 /** The fact of an app's Deployment; `own` has changed fields. */
 export function deploymentFact(name: string, own: Record<string, string> = {}): Record<string, string> {
-  const fields = { wanted: '2', ready: '2', nodes: '2', whole: 'yes', image: imageText(name), ...own };
+  const fields = { wanted: '2', ready: '2', nodes: '2', complete: 'yes', image: imageText(name), ...own };
   return { [`deployment.${name}`]: groupText(fields) };
 }
 

@@ -34,7 +34,7 @@ const FAULTS: [title: string, faults: Fault[], reported: string[]][] = [
     ['nodes: fail'],
   ],
   ['a node under disk pressure', nodes({ 'k8s-worker-01': { pressure: 'DiskPressure' } }), ['nodes: fail']],
-  ['a cordoned node', nodes({ 'k8s-worker-01': { closed: 'yes' } }), ['nodes: warn']],
+  ['a cordoned node', nodes({ 'k8s-worker-01': { cordoned: 'yes' } }), ['nodes: warn']],
   ['a missing node', everywhere({ 'api.nodes': nodesText({}, [...masters, 'k8s-worker-01']) }), ['nodes: fail']],
   [
     'another node in place of a master',
@@ -47,15 +47,15 @@ const FAULTS: [title: string, faults: Fault[], reported: string[]][] = [
   ['a learner', [['k8s-master-03', { 'etcd.is-learner': '1' }]], ['etcd: fail']],
   ['a Ready master that is not a voter', nodes({ 'k8s-master-03': { voter: 'False' } }), ['etcd: fail']],
   ['an extra master', nodes({ 'k8s-worker-01': { master: 'yes' } }), ['etcd: fail']],
-  ['a missing system pod', workloads({ 'deployment kube-system coredns': [0, 1] }), ['workloads: fail']],
-  ['no DNS at all', workloads({ 'deployment kube-system coredns': [0, -1] }), ['workloads: fail']],
+  ['a missing system pod', workloads({ 'kube-system/coredns': [0, 1] }), ['workloads: fail']],
+  ['no DNS at all', workloads({ 'kube-system/coredns': [0, -1] }), ['workloads: fail']],
   [
     'an ingress on too few workers',
-    workloads({ 'daemonset ingress-nginx ingress-nginx-controller': [1, 1] }),
+    workloads({ 'ingress-nginx/ingress-nginx-controller': [1, 1] }),
     ['workloads: fail'],
   ],
-  ['pods that do not reach each other', workloads({ 'daemonset keybuzz-probe probe': [3, 5] }), ['pod-network: fail']],
-  ['no probe of the network', workloads({ 'daemonset keybuzz-probe probe': [0, -1] }), ['pod-network: fail']],
+  ['pods that do not reach each other', workloads({ 'keybuzz-probe/probe': [3, 5] }), ['pod-network: fail']],
+  ['no probe of the network', workloads({ 'keybuzz-probe/probe': [0, -1] }), ['pod-network: fail']],
   ['an ingress that returns 503', [['k8s-worker-02', { 'ingress.http': '503' }]], ['ingress: fail']],
   ['an ingress without TLS', [['k8s-worker-02', { 'ingress.tls': 'no' }]], ['ingress: fail']],
   ['an unhealthy kubelet', [['k8s-worker-01', { kubelet: 'none' }]], ['ingress: fail']],
@@ -93,7 +93,7 @@ describe('the checks of k3s', () => {
         distribution,
         config,
         'api.nodes': nodesText(Object.fromEntries([...masters, ...Object.keys(WORKERS)].map((name) => [name, own]))),
-        'api.workloads': 'kind=deployment,space=kube-system,name=coredns,wanted=2,ready=2',
+        'api.workloads': 'namespace=kube-system,name=coredns,wanted=2,ready=2',
         'snapshot.hours': hours,
       };
       const worker = { 'ingress.http': '404', 'ingress.health': 'none' };
@@ -108,7 +108,7 @@ describe('the checks of k3s', () => {
   it('expects our probe as long as one master has our configuration', () => {
     const master = {
       distribution: 'k3s',
-      'api.workloads': workloadsText({ 'daemonset keybuzz-probe probe': [0, -1] }),
+      'api.workloads': workloadsText({ 'keybuzz-probe/probe': [0, -1] }),
     };
     const faults = masters.map((host, at): Fault => [host, { ...master, config: at === 0 ? 'ours' : 'foreign' }]);
     expect(notPassing(withFaults(...faults))).toEqual(['pod-network: fail']);

@@ -52,7 +52,7 @@ export function nodesText(own: Record<string, Record<string, string>> = {}, name
       reason: 'KubeletReady',
       since: '2026-11-28T08:00:00Z',
       master: isMaster ? 'yes' : 'no',
-      closed: 'no',
+      cordoned: 'no',
       pressure: 'none',
       voter: isMaster ? 'True' : 'none',
       version: 'v1.33.5+k3s1',
@@ -68,17 +68,17 @@ export function nodesText(own: Record<string, Record<string, string>> = {}, name
 /** The fact `api.workloads`. `own` overrides the pods of some workloads; -1 wanted pods drops one. */
 export function workloadsText(own: Record<string, [ready: number, wanted: number]> = {}): string {
   const all: Record<string, [number, number]> = {
-    'deployment kube-system coredns': [1, 1],
-    'deployment kube-system metrics-server': [1, 1],
-    'daemonset ingress-nginx ingress-nginx-controller': [2, 2],
-    'daemonset keybuzz-probe probe': [5, 5],
+    'kube-system/coredns': [1, 1],
+    'kube-system/metrics-server': [1, 1],
+    'ingress-nginx/ingress-nginx-controller': [2, 2],
+    'keybuzz-probe/probe': [5, 5],
     ...own,
   };
   return Object.entries(all)
     .filter(([, [, wanted]]) => wanted >= 0)
     .map(([key, [ready, wanted]]) => {
-      const [kind = '', space = '', name = ''] = key.split(' ');
-      return `kind=${kind},space=${space},name=${name},wanted=${wanted},ready=${ready}`;
+      const [namespace = '', name = ''] = key.split('/');
+      return `namespace=${namespace},name=${name},wanted=${wanted},ready=${ready}`;
     })
     .join(' ');
 }

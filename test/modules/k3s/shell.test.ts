@@ -64,7 +64,7 @@ describeWithPython()('the shell of k3s', () => {
     });
     expect(facts['ready.k8s-worker'] ?? '').toBe('');
     expect(facts.nodes).toContain(
-      'name=k8s-worker-01,ready=False,reason=KubeletReady,since=2026-11-28T08:00:00Z,master=no,closed=yes',
+      'name=k8s-worker-01,ready=False,reason=KubeletReady,since=2026-11-28T08:00:00Z,master=no,cordoned=yes',
     );
   });
 

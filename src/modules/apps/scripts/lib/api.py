@@ -85,7 +85,7 @@ def list_objects(resource, namespace="", **query):
     return list_items(json.loads(send("GET", locate(resource, namespace, **query))))
 
 
-def list_together(resources, namespace=""):
+def list_in_parallel(resources, namespace=""):
     """The objects of each of these resources, by resource."""
     with ThreadPoolExecutor(len(resources)) as pool:
         return dict(zip(resources, pool.map(lambda one: list_objects(one, namespace), resources), strict=True))

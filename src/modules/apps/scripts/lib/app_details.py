@@ -4,7 +4,7 @@ import json
 
 import api
 from app_status import describe_pod, rank_pod, read_ready_since, summarize
-from ingress import ABSENT, list_own_routes, list_urls, map_together
+from ingress import ABSENT, list_own_routes, list_urls, map_in_parallel
 from kube import find_condition, get_name, has_ended, is_leaving
 from logs import list_warnings, read_log, report_excerpts
 from pods import count_restarts, find_last_exit, is_ready, list_containers
@@ -16,7 +16,7 @@ PODS_MAX = 10
 LISTED_MAX = 5
 
 
-def judge(app, summary, pods, urls):
+def assess(app, summary, pods, urls):
     """The answer and text of the app's one check."""
     for pod in pods[:1]:
         name = pod["name"].partition("/")[2]
@@ -64,7 +64,7 @@ def report_status(typed, namespace, *entry_points):
     fact("app", json.dumps(summary | details))
     warnings = list_warnings(app, [app.workload, *app.replica_sets, *app.jobs, *app.pods])[-LISTED_MAX:]
     report_excerpts({"Warnings": [f"{name}: {text}" for name, text in warnings]} if warnings else {})
-    answer, text = judge(app, summary, pods, urls)
+    answer, text = assess(app, summary, pods, urls)
     check("app", answer, f"{summary['ready']}/{app.wanted}", text)
 
 
@@ -91,7 +91,7 @@ def report_logs(typed, namespace):
     if app.kind != "CronJob":
         pods.sort(key=lambda pod: (has_ended(pod), is_ready(pod), -count_restarts(pod)))
     sources = [source for pod in pods[:LISTED_MAX] for source in list_sources(app, pod)]
-    logs = map_together(lambda source: read_log(*source[1:]), sources)
+    logs = map_in_parallel(lambda source: read_log(*source[1:]), sources)
     excerpts = {}
     for (title, *_, is_previous), lines in zip(sources, logs, strict=True):
         if lines is not None or not is_previous:

@@ -5,10 +5,18 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 
 import api
-from ingress import list_certificates, map_together, request
+from ingress import list_certificates, map_in_parallel, request
 from kube import find_condition, format_group, get, get_name, has_ended, is_leaving
-from logs import hide_values, read_last_words, report_excerpts, shorten
-from pods import count_restarts, count_unready_seconds, describe_exit, find_last_exit, find_obstacle, seconds_since
+from logs import hide_values, read_crash_log, report_excerpts, shorten
+from pods import (
+    count_restarts,
+    count_unready_seconds,
+    describe_exit,
+    find_last_exit,
+    find_obstacle,
+    is_ready,
+    seconds_since,
+)
 from script import fact, parse_pairs
 from workloads import KINDS, get_full_name, group_pods, list_apps
 
@@ -41,7 +49,7 @@ def describe_pod(pod, kind, ready_since):
     return {
         "name": get_full_name(pod),
         "node": get(pod, "spec", "nodeName", default=""),
-        "isReady": find_condition(pod, "Ready").get("status") == "True",
+        "isReady": is_ready(pod),
         "isCrashing": is_crashing(pod, ready_since),
         "reason": reason,
         "exit": describe_exit(pod),
@@ -87,7 +95,7 @@ def read_excerpts(troubled, apps, pods):
     for app in cron_jobs[-LOGS_MAX:]:
         if failed := [pod for pod in app.all_pods if get(pod, "status", "phase") == "Failed"]:
             chosen[app.full_name] = max(failed, key=lambda pod: pod["metadata"]["creationTimestamp"])
-    logs = map_together(lambda pod: read_last_words(pod, pod["spec"]["containers"][0]["name"]), chosen.values())
+    logs = map_in_parallel(lambda pod: read_crash_log(pod, pod["spec"]["containers"][0]["name"]), chosen.values())
     return dict(zip(chosen, logs, strict=True))
 
 
@@ -103,7 +111,7 @@ def report_own(namespace, name, apps):
         nodes=app.count_nodes(),
         ready=app.count("readyReplicas"),
         wanted=app.wanted,
-        whole=app.is_complete(),
+        complete=app.is_complete(),
     )
     fact(f"deployment.{name}", state or "none")
     slices = api.list_objects("endpointslices", namespace, labelSelector=f"kubernetes.io/service-name={name}")
@@ -113,7 +121,7 @@ def report_own(namespace, name, apps):
 
 
 def report_cluster(namespace, own_names, entry_points):
-    objects = api.list_together([*KINDS, "pods", "jobs", "nodes", "ingresses"])
+    objects = api.list_in_parallel([*KINDS, "pods", "jobs", "nodes", "ingresses"])
     apps, groups = list_apps(objects), group_pods(objects["pods"], objects["jobs"])
     for app in apps:
         app.all_pods = groups.get((app.kind, app.full_name), [])

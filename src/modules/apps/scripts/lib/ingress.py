@@ -30,7 +30,7 @@ UNVERIFIED.verify_mode = ssl.CERT_NONE
 last_working = {}
 
 
-def map_together(function, items):
+def map_in_parallel(function, items):
     with ThreadPoolExecutor(REQUESTS_AT_ONCE) as pool:
         return list(pool.map(function, items))
 
@@ -87,7 +87,7 @@ def covers(names, host):
 
 def list_own_routes(app):
     """The Ingresses of the app's namespace, and those of their routes that lead to it."""
-    objects = api.list_together(["services", "ingresses"], app.namespace)
+    objects = api.list_in_parallel(["services", "ingresses"], app.namespace)
     labels = get(app.template, "metadata", "labels", default={}).items()
     selectors = {get_name(one): get(one, "spec", "selector") for one in objects["services"]}
     services = [name for name, selector in selectors.items() if selector and selector.items() <= labels]
@@ -112,7 +112,7 @@ def list_urls(app, entry_points):
         )
         return secure if is_served else plain
 
-    return map_together(choose_url, sorted(paths))
+    return map_in_parallel(choose_url, sorted(paths))
 
 
 @cache
@@ -140,5 +140,5 @@ def list_certificates(entry_points, ingresses):
     hosts = sorted({host for one in ingresses for host, *_ in list_routes(one) if host})
     # If no entry point is open, don't wait for all of them for each name.
     is_open = hosts and inspect_certificate(entry_points, hosts[0])["state"] != ABSENT
-    found = map_together(lambda host: inspect_certificate(entry_points if is_open else [], host), hosts)
+    found = map_in_parallel(lambda host: inspect_certificate(entry_points if is_open else [], host), hosts)
     return [one for one in found if one["state"] == "covered" or covers(secured, one["host"])]

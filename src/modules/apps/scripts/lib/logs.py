@@ -87,7 +87,7 @@ def read_log(pod, container, is_previous=False):
         return None
 
 
-def read_last_words(pod, container):
+def read_crash_log(pod, container):
     """The log of the pod's last crash; without one, that of this container."""
     crashed = find_last_exit(pod).get("name")
     # In this order, a restart in between can't hide it.

@@ -30,7 +30,7 @@ def list_choices(words):
     return ", ".join(f"`{word}`" for word in words)
 
 
-def refuse_unprovable(app, is_restart):
+def refuse_unverifiable(app, is_restart):
     if app.kind == "CronJob" and is_restart:
         refuse(f"{app.name} is a CronJob: each of its runs starts a new pod.", f"Type `status {app.full_name}`.")
     if app.kind != "Deployment" and not is_restart:
@@ -215,7 +215,7 @@ def plan(typed, namespace, *entry_points):
     request, git = map(json.loads, sys.stdin)
     is_restart = request["verb"] == "restart"
     app, namesakes = find_app(typed, namespace)
-    refuse_unprovable(app, is_restart)
+    refuse_unverifiable(app, is_restart)
     if is_restart:
         applier, image = "", app.images[app.main_container]
         images = {"container": app.main_container, **dict.fromkeys(("current", "from", "fallback", "to"), image)}

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 import api
 from kube import find_condition, get, get_name, is_leaving
-from logs import hide_values, list_warnings, read_last_words, shorten
+from logs import hide_values, list_warnings, read_crash_log, shorten
 from pods import count_restarts, describe_exit, find_obstacle, is_ready
 from script import progress
 from traffic import GATEWAY_ERRORS
@@ -119,7 +119,7 @@ class Watch:
         self.app = app
         return app
 
-    def judge_requests(self, app):
+    def assess_requests(self, app):
         serving = {get_name(pod) for pod in app.pods if is_ready(pod)}
         is_probed = any("readinessProbe" in container for container in app.template["spec"]["containers"])
         has_lost, has_gained = self.serving - serving, serving - self.serving
@@ -156,7 +156,7 @@ class Watch:
             return True, Failure(f"{app.name} was scaled to 0 pods, so nothing shows that it works")
         failures = {
             "pods": app.is_observed() and find_failure(app, self.was_ready),
-            "requests": self.traffic and self.judge_requests(app),
+            "requests": self.traffic and self.assess_requests(app),
         }
         for source, failure in failures.items():
             lasted = self.time_state(source, bool(failure))
@@ -192,4 +192,4 @@ class Watch:
 def explain(failure, container):
     """The cause as a sentence, and the end of the pod's log. Call it before the rollback, which deletes the pod."""
     cause, pod, _ = failure
-    return f"{shorten(cause).removesuffix('.')}.", read_last_words(pod, container) if pod else []
+    return f"{shorten(cause).removesuffix('.')}.", read_crash_log(pod, container) if pod else []

@@ -5,7 +5,7 @@ import time
 from collections import deque
 from statistics import mode
 
-from ingress import ABSENT, SILENT, map_together, request
+from ingress import ABSENT, SILENT, map_in_parallel, request
 from script import check
 
 INTERVAL_SECONDS = 0.2
@@ -30,7 +30,7 @@ def describe(status):
 
 def sample(entry_points, urls):
     """The usual status of each URL."""
-    statuses = map_together(lambda url: request(entry_points, url), urls * SAMPLES)
+    statuses = map_in_parallel(lambda url: request(entry_points, url), urls * SAMPLES)
     return {url: mode(statuses[index :: len(urls)]) for index, url in enumerate(urls)}
 
 

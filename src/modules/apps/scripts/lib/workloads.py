@@ -59,7 +59,7 @@ def get_images(workload):
     return {one["name"]: one["image"] for one in workload["spec"]["template"]["spec"]["containers"]}
 
 
-def bound_period_hours(schedule):
+def max_interval_hours(schedule):
     """A cron schedule is due at least once in this many hours."""
     if "@" in schedule:
         return {"@hourly": 1, "@daily": 24, "@midnight": 24, "@weekly": 7 * 24}.get(schedule, 366 * 24)
@@ -155,7 +155,7 @@ class App:
         if not status.get("active"):
             return "its job is gone"
         # Runs that hang, get no pod or replace each other never fail.
-        hours = 2 * bound_period_hours(self.spec["schedule"])
+        hours = 2 * max_interval_hours(self.spec["schedule"])
         since = status.get("lastSuccessfulTime") or self.workload["metadata"]["creationTimestamp"]
         return f"no success in {hours} h" if seconds_since(since) > hours * 3600 else ""
 
@@ -200,7 +200,7 @@ def find_app(typed, namespace):
 
     `namespace` is the one that the command was authorised for, or `*`.
     """
-    apps = list_apps(api.list_together(KINDS))
+    apps = list_apps(api.list_in_parallel(KINDS))
     found = [app for app in apps if typed in (app.name, app.full_name)]
     names = sorted({app.full_name for app in found})
     if not found:

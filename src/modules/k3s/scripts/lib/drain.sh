@@ -16,7 +16,7 @@ plan_drain() {
   if ! nodes=$(list_nodes "$ADDRESS") || ! pods=$(api_get "/api/v1/pods?fieldSelector=spec.nodeName=$1" "$ADDRESS" | run_python nodes.print_evicted); then
     refuse "Could not list the pods of $1." "Run status k3s to find the cause."
   fi
-  if [[ $(node_field "$nodes" "$1" closed) == yes ]]; then
+  if [[ $(node_field "$nodes" "$1" cordoned) == yes ]]; then
     refuse "$1 is cordoned, and this run would uncordon it." "If it may take pods again, run $KUBECTL_COMMAND uncordon $1."
   fi
   while read -r namespace pod kind; do

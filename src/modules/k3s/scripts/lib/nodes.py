@@ -16,7 +16,7 @@ def format_node(node):
         reason=ready.get("reason"),
         since=ready.get("lastTransitionTime"),
         master="node-role.kubernetes.io/control-plane" in get(node, "metadata", "labels", default={}),
-        closed=bool(get(node, "spec", "unschedulable")),
+        cordoned=bool(get(node, "spec", "unschedulable")),
         pressure="+".join(kind for kind in PRESSURES if has_condition(node, kind)),
         voter=find_condition(node, "EtcdIsVoter").get("status"),
         version=get(node, "status", "nodeInfo", "kubeletVersion"),

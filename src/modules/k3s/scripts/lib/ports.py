@@ -121,7 +121,7 @@ class Node:
             if answer != "no" or (is_udp(port) and (self.is_held or peer.is_held)):
                 peer.blocked.remove(port)
 
-    def take_leave(self, peer):
+    def announce_done(self, peer):
         """Tells the peer that we are done. Returns whether it no longer needs us."""
         if peer.is_held:
             return True
@@ -136,7 +136,7 @@ class Node:
             for peer in peers:
                 self.try_ports(peer)
             if not any(peer.blocked for peer in peers):
-                waiting = [peer for peer in peers if not self.take_leave(peer)]
+                waiting = [peer for peer in peers if not self.announce_done(peer)]
                 if not waiting:
                     return
             time.sleep(0.1)

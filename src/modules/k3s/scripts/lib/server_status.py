@@ -12,8 +12,8 @@ def format_workload(kind, workload):
     else:
         wanted = get(workload, "status", "desiredNumberScheduled", default=0)
         ready = get(workload, "status", "numberReady", default=0)
-    space = workload["metadata"]["namespace"]
-    return format_group(kind=kind, space=space, name=get_name(workload), wanted=wanted, ready=ready)
+    namespace = workload["metadata"]["namespace"]
+    return format_group(namespace=namespace, name=get_name(workload), wanted=wanted, ready=ready)
 
 
 def report(*namespaces):
