@@ -36,13 +36,10 @@ END
   for member in "${SERVERS[@]}"; do printf '  - %s\n  - %s\n' "${member%%=*}" "${member#*=}"; done
 }
 
-server_token() { printf '%s' "$SERVER_TOKEN"; }
-agent_token() { printf '%s' "$AGENT_TOKEN"; }
-
 # preflight_cluster: sets JOIN_LINE, the line of the configuration that bootstraps or joins the cluster. A master that has data
 # keeps its line. Refuses when no master runs and one is unreachable: it could have the cluster's data.
 preflight_cluster() {
-  local member status running='' unreachable=''
+  local member running='' unreachable=''
   JOIN_LINE=''
   if [[ -d $K3S_DATA/server/db && $(read_config_state) == ours ]]; then
     JOIN_LINE=$(grep -E '^(cluster-init|server):' "$K3S_FILE" || true)
@@ -54,11 +51,9 @@ preflight_cluster() {
   fi
   for member in "${SERVERS[@]}"; do
     if [[ $member == "$HOST="* ]]; then continue; fi
-    status=0
-    port_status "${member#*=}" "$API_PORT" || status=$?
-    case $status in
-      0) running=${running:-${member#*=}} ;;
-      3) ;;
+    case $(port_state "${member#*=}" "$API_PORT") in
+      open) running=${running:-${member#*=}} ;;
+      closed) ;;
       *) unreachable+=" ${member%%=*}" ;;
     esac
   done
@@ -87,8 +82,8 @@ main() {
   preflight_cluster
   progress 1/2 "installing K3s"
   ensure_dir "${K3S_FILE%/*}" 0755 root:root
-  ensure_file "$K3S_SERVER_TOKEN" 0600 root:root server_token
-  ensure_file "$K3S_AGENT_TOKEN" 0600 root:root agent_token
+  ensure_file "$K3S_SERVER_TOKEN" 0600 root:root printf %s "$SERVER_TOKEN"
+  ensure_file "$K3S_AGENT_TOKEN" 0600 root:root printf %s "$AGENT_TOKEN"
   deploy_k3s "$K3S_UNIT" server server_configuration
   await_ready "$ADMIN_CONFIG" "$K3S_UNIT"
   if applying && ! wait_for "$VOTER_SECONDS" is_voter; then

@@ -20,15 +20,13 @@ node-label:
 END
 }
 
-agent_token() { printf '%s' "$AGENT_TOKEN"; }
-
 main() {
   require_plain AGENT_TOKEN
   preflight_node "$AGENT_UNIT" "$K3S_UNIT" 10250
   preflight_networks
   progress 1/2 "installing K3s"
   ensure_dir "${K3S_FILE%/*}" 0755 root:root
-  ensure_file "$K3S_AGENT_TOKEN" 0600 root:root agent_token
+  ensure_file "$K3S_AGENT_TOKEN" 0600 root:root printf %s "$AGENT_TOKEN"
   deploy_k3s "$AGENT_UNIT" agent agent_configuration
   await_ready "$NODE_CONFIG" "$AGENT_UNIT"
   progress 2/2 "done"

@@ -41,14 +41,5 @@ list_nodes() {
 # node_field <groups> <name of a node> <field>: prints its value; nothing for an unknown node.
 node_field() { if [[ " $1" =~ \ name="$2",([^ ]*,)?"$3"=([^,\ ]*) ]]; then printf '%s\n' "${BASH_REMATCH[2]}"; fi; }
 
-# port_status <address> <port>: 0 open, 3 connection refused, 4 no response.
-port_status() {
-  local error
-  # shellcheck disable=SC2016 # The other bash expands it.
-  if error=$(timeout 3 bash -c ': <>"/dev/tcp/$1/$2"' bash "$1" "$2" 2>&1); then return 0; fi
-  if [[ $error == *'Connection refused'* ]]; then return 3; fi
-  return 4
-}
-
 # metric <metrics> <name>: prints a whole number; nothing when the metric is missing.
 metric() { awk -v name="$2" '$1 == name { printf "%.0f", $2; exit }' <<<"$1"; }
