@@ -10,7 +10,7 @@ from contextlib import contextmanager
 
 from jobs import DRIVERS
 from scratch import Scratch
-from script import check, fact, fail, progress, protocol_line
+from script import change, check, fact, fail, progress
 from store import (
     VOLUME,
     BackupError,
@@ -21,7 +21,6 @@ from store import (
     list_sources,
     locked,
     quote,
-    run,
     wait_for,
     write_json,
 )
@@ -90,7 +89,7 @@ def run_job(job, source):
 @explaining()
 def run_jobs(mode, job, *names):
     for done, source in enumerate([find_source(name) for name in names]):
-        protocol_line("change", job, source.name, JOBS[job])
+        change(job, source.name, JOBS[job])
         if mode == "apply":
             progress(f"{done}/{len(names)}", source.name)
             run_job(job, source)
@@ -104,10 +103,10 @@ def run_missing_jobs(mode, *names):
         if mode == "apply":
             await_idle("backup", find_source(name))
         has_backups = name in known and describe(known[name])["backups"]
-        for job, change in JOBS.items():
+        for job, detail in JOBS.items():
             if has_backups and "text" in (known[name].read_result(job) or {}):
                 continue
-            protocol_line("change", job, name, change)
+            change(job, name, detail)
             if mode == "apply":
                 progress(f"{done}/{len(names)}", name)
                 run_job(job, known[name])
@@ -121,7 +120,7 @@ def make_copy(mode, name, purpose, at):
     when = "the start of this run" if reached is None else format_time(reached)
     loss = getattr(driver, "loss", "all later writes are lost")
     effect = "kept for 24 h, in place of an earlier copy" if is_copy else loss
-    protocol_line("change", "copy", name, f"restored as of {when}; {effect}")
+    change("copy", name, f"restored as of {when}; {effect}")
     if mode != "apply":
         return
     scratch = Scratch(source, purpose)
@@ -147,7 +146,7 @@ def remove_copy(name):
 
 @explaining()
 def start_backup(name):
-    run("systemctl", "start", "--no-block", find_source(name).unit("backup"))
+    find_source(name).start_job("backup")
 
 
 @explaining()
@@ -167,14 +166,12 @@ def try_backup(name):
 def restore_volume(mode, at):
     """A new host can only open the off-site copy once it has its tools."""
     if mode != "apply" and all(source.name != "off-site" for source in list_sources()):
-        protocol_line("change", "directory", VOLUME, "filled from the off-site copy, predicted")
+        change("directory", VOLUME, "filled from the off-site copy, predicted")
         return
     source = find_source("off-site")
     snapshot = DRIVERS[source.kind].choose(source, int(at) if at else None)
     when = format_time(snapshot.at)
-    protocol_line(
-        "change", "directory", VOLUME, f"restored as of {when}; its backups are kept in before-restore-<date>"
-    )
+    change("directory", VOLUME, f"restored as of {when}; its backups are kept in before-restore-<date>")
     if mode == "apply":
         DRIVERS[source.kind].fetch_volume(source, snapshot)
         # After a second try, the newest of these only has what the first try restored.

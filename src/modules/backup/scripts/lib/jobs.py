@@ -25,7 +25,7 @@ from own_state import OwnStateDriver
 from rabbit_driver import RabbitDriver
 from redis_driver import RedisDriver
 from scratch import remove_expired
-from store import BackupError, find_source, quote, run, write_json
+from store import BackupError, find_source, quote
 
 DRIVERS = {
     "postgresql": pg_driver,
@@ -50,20 +50,20 @@ def record(source, job, work):
     except OSError as error:
         result = {"reason": f"The backup host reports {quote(error)}.", "fix": "Fix the cause, then try again."}
     print(result.get("reason") or result["text"])
-    write_json(source.home / f"{job}.json", {**result, "at": time.time()})
+    source.write_result(job, result)
 
 
 def record_crash(source, job):
     """For a job that was killed or timed out, so that its earlier result doesn't stand for it."""
     result = {"reason": "Its job ended without a result.", "fix": f"See journalctl -u {source.unit(job)}."}
-    write_json(source.home / f"{job}.json", {**result, "at": time.time()})
+    source.write_result(job, result)
 
 
 def retest_after_upgrade(source):
     """A test of the old version says nothing about the new one, whose software the backup host may lack."""
     backup, test = ((source.read_result(job) or {}).get("software") for job in ("backup", "restore-test"))
     if backup and test and backup != test:
-        run("systemctl", "start", "--no-block", source.unit("restore-test"))
+        source.start_job("restore-test")
 
 
 def keep_streaming(source, driver):

@@ -84,8 +84,7 @@ def verify_logs(scratch, notes):
         "KEYBUZZ_INVENTORY": f"{scratch.work}{notes['inventory']}",
         "KEYBUZZ_POLICY": f"{scratch.work}/policy.yaml",
     }
-    server = run("systemctl", "show", "--value", "-p", "MainPID", scratch.unit).strip()
-    command = ("nsenter", "--net", "--target", server, PROGRAM, "audit", "verify", "--json")
+    command = ("nsenter", "--net", "--target", scratch.read_pid(), PROGRAM, "audit", "verify", "--json")
     done = subprocess.run(command, env=environment, capture_output=True, text=True, check=False)
     document = json.loads(done.stdout) if done.stdout else {"error": {"message": done.stderr}}
     if "error" in document:
@@ -122,7 +121,7 @@ class OwnStateDriver(DumpDriver):
     def check_copy(self, scratch, snapshot):
         run("tar", "-C", scratch.work, "-xf", scratch.dump / "files.tar")
         scratch.launch(["PrivateNetwork=yes"], ["redis-server", "--dir", scratch.dump, "--save", ""])
-        wait_for(600, lambda: not is_running(scratch.unit) or (scratch.log.exists() and is_loaded(scratch)))
+        wait_for(600, lambda: not is_running(scratch.unit) or is_loaded(scratch))
         if not is_loaded(scratch):
             raise BackupError("Redis can't load the copy.", "Type `backup keybuzz`, then try again.")
         verified = verify_logs(scratch, snapshot.notes)
@@ -147,4 +146,4 @@ class OwnStateDriver(DumpDriver):
 
 
 def is_loaded(scratch):
-    return "Ready to accept connections" in scratch.log.read_text()
+    return "Ready to accept connections" in scratch.read_log()

@@ -56,11 +56,11 @@ class Scratch:
     """`purpose` is backup, test, restore, upload or kept. Its programs see the directory `work` as /copy."""
 
     def __init__(self, source, purpose):
-        self.source, self.name = source, f"{source.name}.{purpose}"
-        self.directory = COPIES / self.name
+        self.source, self.purpose = source, purpose
+        self.directory = COPIES / f"{source.name}.{purpose}"
         self.work, self.log = self.directory / "work", self.directory / "log"
         self.dump = self.work / "dump"
-        self.unit = f"keybuzz-copy-{self.name}.service"
+        self.unit = f"keybuzz-copy-{self.directory.name}.service"
 
     def create(self, software=None):
         self.remove()
@@ -79,6 +79,13 @@ class Scratch:
 
     def start(self, *command):
         self.launch((*SANDBOX, f"RootDirectory={self.directory}/root", f"BindPaths={self.work}:/copy"), command)
+
+    def read_log(self):
+        """Empty until its program has started."""
+        return self.log.read_text(errors="replace") if self.log.exists() else ""
+
+    def read_pid(self):
+        return run("systemctl", "show", "--value", "-p", "MainPID", self.unit).strip()
 
     def stop(self):
         if is_running(self.unit):

@@ -18,6 +18,7 @@ SETTINGS = Path("/etc/keybuzz-backup")
 LOCKS = Path("/run/keybuzz-backup")
 
 DAY = 86400
+NAMED_MAX = 5
 
 
 class BackupError(Exception):
@@ -49,6 +50,13 @@ class Source:
 
     def unit(self, job):
         return f"keybuzz-{job}@{self.name}.service"
+
+    def start_job(self, job):
+        """Doesn't wait for its end."""
+        run("systemctl", "start", "--no-block", self.unit(job))
+
+    def write_result(self, job, result):
+        write_json(self.home / f"{job}.json", {**result, "at": time.time()})
 
     def read_result(self, job):
         """Returns `at` of the job's last run, with `text` if it succeeded, and `reason` and `fix` otherwise."""
@@ -151,6 +159,17 @@ def require_room(size, what):
         )
 
 
+def merge_windows(spans):
+    """Joins the `[from, until]` that overlap. Returns them oldest first."""
+    windows = []
+    for start, until in sorted(spans):
+        if windows and start <= windows[-1][1]:
+            windows[-1][1] = max(windows[-1][1], until)
+        else:
+            windows.append([start, until])
+    return windows
+
+
 def to_local(moment):
     return datetime.fromtimestamp(int(moment), ZoneInfo(read_settings()["timeZone"]))
 
@@ -167,6 +186,12 @@ def format_flag(moment):
 
 def format_size(size):
     return f"{size >> 20:,} MB" if size >> 20 else f"{max(1, size >> 10)} kB"
+
+
+def list_names(names):
+    """Formats the first few names for a message."""
+    shown = [" ".join(name.split())[:200] for name in sorted(names)]
+    return ", ".join(shown[:NAMED_MAX]) + (f" and {len(shown) - NAMED_MAX} more" if shown[NAMED_MAX:] else "")
 
 
 def count(number, noun):

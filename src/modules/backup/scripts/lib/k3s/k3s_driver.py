@@ -85,7 +85,7 @@ def list_keys(scratch):
     scratch.launch((*SANDBOX, *mounts), ("/usr/bin/sh", "/copy/run/start"))
     wait_for(OPEN_SECONDS, lambda: not is_running(scratch.unit))
     scratch.stop()
-    lines = scratch.log.read_text(errors="replace").splitlines() or ["no output"]
+    lines = scratch.read_log().splitlines() or ["no output"]
     if lines[-1] != "listed":
         raise BackupError(f"etcd can't open the snapshot: {quote(lines[-1])}.", "Type `backup k3s`, then try again.")
     return [line for line in lines if line.startswith("/")]

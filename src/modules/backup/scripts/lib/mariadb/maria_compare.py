@@ -9,8 +9,6 @@ HEADING = re.compile(
     rb"-- (?:(Current Database:)|[A-Za-z ]+ structure for [a-z ]*|Dumping (\w+) for database) ?[`'](.*)[`']$"
 )
 
-NAMED_MAX = 3
-
 
 @dataclass
 class Part:
@@ -20,12 +18,6 @@ class Part:
     row_hash: int = 0
     definition_hash: int = 0
     has_generated_column: bool = False
-
-
-def list_names(names):
-    """Formats the first few names for a message."""
-    shown = [" ".join(name.split())[:80] for name in sorted(names)]
-    return ", ".join(shown[:NAMED_MAX]) + (f" and {len(shown) - NAMED_MAX} more" if shown[NAMED_MAX:] else "")
 
 
 def hash_line(line):

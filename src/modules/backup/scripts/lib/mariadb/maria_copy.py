@@ -5,11 +5,11 @@ import shlex
 import shutil
 
 from maria_client import Client
-from maria_compare import compare, list_names
+from maria_compare import compare
 from maria_relay import write_relay
 from scratch import USER
 from snapshots import measure
-from store import BackupError, is_running, quote, read_json, require_room, run, wait_for
+from store import BackupError, is_running, list_names, quote, read_json, require_room, run, wait_for
 
 # We don't know the password of the restored root.
 ADMIN = "keybuzz_copy"
@@ -96,11 +96,8 @@ class Copy:
             shutil.chown(self.scratch.work / name, USER, USER)
         run("chown", "-R", f"{USER}:", self.scratch.work / "relay")
 
-    def read_log(self):
-        return self.scratch.log.read_text(errors="replace")
-
     def fail(self, action):
-        lines = self.read_log().splitlines() or ["no log"]
+        lines = self.scratch.read_log().splitlines() or ["no log"]
         cause = next((line for line in lines if "ERROR" in line), lines[-1])
         raise BackupError(f"The copy did not {action}: {quote(cause)}.", "Type `deploy backup`, then try again.")
 
@@ -110,13 +107,13 @@ class Copy:
     def start(self):
         self.scratch.log.write_text("")
         self.scratch.start("/bin/sh", "/copy/start.sh")
-        wait_for(SERVER_SECONDS, lambda: "ready for connections" in self.read_log() or self.has_ended())
-        if "ready for connections" not in self.read_log():
+        wait_for(SERVER_SECONDS, lambda: "ready for connections" in self.scratch.read_log() or self.has_ended())
+        if "ready for connections" not in self.scratch.read_log():
             self.fail("start")
 
     def shut_down(self, user, last_statements):
         self.connect(user).execute(f"{last_statements}; shutdown")
-        if not wait_for(SERVER_SECONDS, self.has_ended) or "Shutdown complete" not in self.read_log():
+        if not wait_for(SERVER_SECONDS, self.has_ended) or "Shutdown complete" not in self.scratch.read_log():
             self.fail("shut down")
 
     def load_file(self, user, name):
@@ -137,7 +134,7 @@ class Copy:
 
     def reject(self, reason):
         """Raises BackupError, except for `--copy`, where the other tables are still useful."""
-        if not self.scratch.name.endswith(".kept"):
+        if self.scratch.purpose != "kept":
             raise BackupError(reason, "Correct that in MariaDB, then type `backup mariadb`. `--copy` has the rest.")
 
     def load(self):
@@ -180,7 +177,7 @@ class Copy:
     def list_skipped(self):
         """The tables in which the replay could not find a row, as when it has no key and a FLOAT that was rounded."""
         tables = {f"{one[0]}.{one[1]}" for one in self.connect(ADMIN).list_tables() if one[2] == "InnoDB"}
-        return tables & set(re.findall(r"event on table (.+?); .*Error_code: 1032", self.read_log()))
+        return tables & set(re.findall(r"event on table (.+?); .*Error_code: 1032", self.scratch.read_log()))
 
     def close(self):
         """Leaves a data directory for the first node, with its size and version in the file `needs`."""

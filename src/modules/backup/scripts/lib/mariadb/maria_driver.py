@@ -7,14 +7,13 @@ from dataclasses import dataclass
 
 from dumps import LISTED_MAX, DumpDriver, find_last_filled
 from maria_client import list_synced
-from maria_compare import list_names
 from maria_copy import ADMIN, Copy
 from maria_dump import dump_node
 from maria_relay import is_damaged
 from maria_series import find_live, list_chains, list_series, list_windows, remove_unneeded
 from maria_stream import await_stream, read_state, stream
 from snapshots import Snapshot
-from store import BackupError, count, format_flag, format_time, is_running, locked, run
+from store import BackupError, count, format_flag, format_time, is_running, list_names, locked
 
 # A change of the schema during a dump may keep its binlog from being replayed. An earlier dump gets past it.
 STARTS_MAX = 3
@@ -112,7 +111,7 @@ class MariadbDriver(DumpDriver):
             if snapshots:
                 remove_unneeded(source, snapshots)
         if live and needs_dump(source, snapshots, live):
-            run("systemctl", "start", "--no-block", source.unit("backup"))
+            source.start_job("backup")
 
     def estimate_room(self, snapshots):
         """A copy also has indexes, and is dumped again."""
@@ -151,7 +150,7 @@ class MariadbDriver(DumpDriver):
         return result
 
     def make_copy(self, scratch, snapshot):
-        if scratch.name.endswith(".test") and (chains := list_chains(scratch.source, [snapshot])):
+        if scratch.purpose == "test" and (chains := list_chains(scratch.source, [snapshot])):
             require_whole(chains[0])
             snapshot = aim(chains, None)
         if not isinstance(snapshot, Target):
@@ -174,7 +173,7 @@ class MariadbDriver(DumpDriver):
         reworded = copy.load()
         copy.replay(f"Use an earlier time, or {format_flag(dump.at)} for the dump alone.")
         reworded |= copy.list_skipped()
-        if scratch.name.endswith(".restore"):
+        if scratch.purpose == "restore":
             copy.close()
         size = f"{count(len(copy.contents['tables']), 'table')} with {count(dump.notes['items'], 'row')}"
         return {

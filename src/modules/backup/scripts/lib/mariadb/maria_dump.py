@@ -4,9 +4,9 @@ import math
 import re
 import time
 
-from maria_compare import list_names, summarize
+from maria_compare import summarize
 from maria_stream import identify, parse_position
-from store import BackupError, write_json
+from store import BackupError, list_names, write_json
 
 # Without one of them, mariadb-dump leaves things out and still succeeds.
 PRIVILEGES = {"SELECT", "EXECUTE", "SHOW VIEW", "TRIGGER", "EVENT"}

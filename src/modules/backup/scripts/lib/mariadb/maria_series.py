@@ -10,7 +10,7 @@ import time
 from dataclasses import dataclass
 
 from snapshots import Snapshot
-from store import read_json, wait_for, write_json
+from store import merge_windows, read_json, wait_for, write_json
 
 # A stream that has shown no progress for this long has ended.
 SILENT_SECONDS = 30
@@ -110,13 +110,7 @@ def list_chains(source, snapshots):
 def list_windows(snapshots, chains):
     """Returns `[from, until]` of each stretch of time that can be restored, oldest first."""
     spans = {one.snapshot.id: [one.snapshot.notes["ended"], one.until] for one in chains if one.covers(one.until)}
-    windows = []
-    for start, until in sorted(spans.get(one.id, [one.at, one.at]) for one in snapshots):
-        if windows and start <= windows[-1][1]:
-            windows[-1][1] = max(windows[-1][1], until)
-        else:
-            windows.append([start, until])
-    return windows
+    return merge_windows(spans.get(one.id, [one.at, one.at]) for one in snapshots)
 
 
 def remove_unneeded(source, snapshots):

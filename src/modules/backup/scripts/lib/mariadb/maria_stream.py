@@ -76,7 +76,7 @@ def supervise(source, series, node, process):
             progressed = time.monotonic()
         series.save()
         if is_new and series.until:
-            run("systemctl", "start", "--no-block", source.unit("backup"))
+            source.start_job("backup")
 
 
 def receive(source, node):

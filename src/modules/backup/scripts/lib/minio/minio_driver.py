@@ -208,7 +208,7 @@ class MinioDriver(DumpDriver):
         if len(files) != snapshot.notes["items"]:
             raise BackupError("The copy of minio lacks objects.", "Type `backup minio`, then try again.")
         text = f"the copy has {count(len(files), 'intact object')} in {count(len(buckets), 'bucket')}"
-        if scratch.name.endswith(".test"):
+        if scratch.purpose == "test":
             sample = random.sample(files, min(len(files), SAMPLE_OBJECTS))
             text += f"; a sample of {sum(map(partial(compare_live, Client(scratch.source)), sample))} matches MinIO"
         return {

@@ -117,7 +117,7 @@ class Copy(Scratch):
         return False
 
     def explain_stop(self):
-        log = self.log.read_text(errors="replace")
+        log = self.read_log()
         errors = re.findall(r"(?:FATAL|PANIC): +(?!the database system)(.*)|^(gzip: .*)", log, re.MULTILINE)
         words = "".join(errors[0]) if errors else log.strip().rpartition("\n")[2]
         fix = f"Type `backup {self.source.name}` for a new backup, or `deploy backup` if software is missing."

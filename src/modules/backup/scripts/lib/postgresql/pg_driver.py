@@ -13,19 +13,9 @@ from pg_series import choose_backups, find_current, find_last_filled, list_backu
 from pg_stream import archive_segments, await_stream, receive_all, stream
 from pg_upkeep import keep_up
 from scratch import Scratch
-from store import (
-    BackupError,
-    count,
-    format_flag,
-    format_time,
-    require_room,
-    run,
-    write_json,
-)
+from store import BackupError, count, format_flag, format_size, format_time, list_names, require_room, run, write_json
 
 __all__ = ["back_up", "describe", "keep_copy", "keep_up", "plan_restore", "serve_copy", "stream", "test_restore"]
-
-NAMED_MAX = 5
 
 
 def back_up(source):
@@ -50,12 +40,7 @@ def back_up(source):
     backup = next((one for one in series.list_backups() if one.name == name and one.is_whole), None)
     if backup is None:
         raise BackupError(f"The backup {name} lacks some of its WAL.", f"Type `backup {source.name}` to try again.")
-    return {"text": f"full backup of {backup.size >> 20:,} MB", "software": series.server["major"]}
-
-
-def list_names(names):
-    more = f" and {len(names) - NAMED_MAX} more" if len(names) > NAMED_MAX else ""
-    return ", ".join(names[:NAMED_MAX]) + more
+    return {"text": f"full backup of {format_size(backup.size)}", "software": series.server["major"]}
 
 
 def test_restore(source):

@@ -11,7 +11,7 @@ from datetime import datetime
 from pathlib import Path
 
 from pg_wal import PAGE_BYTES, Archive, parse_lsn
-from store import VOLUME, BackupError, format_flag, format_time, read_json, run, write_json
+from store import VOLUME, BackupError, format_flag, format_time, merge_windows, read_json, run, write_json
 
 TOOLS = Path("/usr/lib/postgresql/17/bin")
 
@@ -138,15 +138,7 @@ def list_backups(source, streamed_until=None):
 
 def list_windows(backups):
     """Returns `[from, until]` of each stretch of time that can be restored, oldest first."""
-    windows = []
-    for backup in backups:
-        if backup.until is None:
-            continue
-        if windows and backup.ended <= windows[-1][1]:
-            windows[-1][1] = max(windows[-1][1], backup.until)
-        else:
-            windows.append([backup.ended, backup.until])
-    return windows
+    return merge_windows([backup.ended, backup.until] for backup in backups if backup.until is not None)
 
 
 def find_last_filled(backups):

@@ -10,7 +10,7 @@ from pg_primary import QueryError, connect, find_streamed_until
 from pg_series import find_current, find_last_filled, list_backups, list_series
 from pg_stream import DROP_LOST_SLOT, archive_segments
 from pg_wal import SEGMENT_NAME, read_file
-from store import DAY, is_running, locked, read_json, run, write_json
+from store import DAY, is_running, locked, read_json, write_json
 
 KEPT_DAYS = 14
 KEPT_BACKUPS_MIN = 2
@@ -94,4 +94,4 @@ def follow_stream(source, is_backing_up):
     archive_segments(series)
     scrub(series)
     if until and not is_backing_up and needs_backup(series):
-        run("systemctl", "start", "--no-block", source.unit("backup"))
+        source.start_job("backup")

@@ -3,12 +3,12 @@
 import json
 import os
 import re
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from pathlib import Path
 
 from dumps import DumpDriver
 from rabbit_api import ERRORS, USER, Api, list_differences, name_first
-from store import BackupError, count, format_time, is_running, quote, run, wait_for
+from store import BackupError, count, format_time, is_running, quote, wait_for
 
 FILE = "definitions.json"
 START_SECONDS = 600
@@ -69,20 +69,17 @@ def start_copy(scratch, plugins):
     scratch.start("/bin/sh", "/copy/run/start", *(Path("/", path).parent for path in paths), ",".join(plugins))
 
     def has_started():
-        with suppress(FileNotFoundError):
-            return b"Server startup complete" in scratch.log.read_bytes()
-        return False
+        return "Server startup complete" in scratch.read_log()
 
     wait_for(START_SECONDS, lambda: has_started() or not is_running(scratch.unit))
     if not has_started():
-        log = scratch.log.read_text(errors="replace")
+        log = scratch.read_log()
         reason = f"The copy of rabbitmq did not start: {quote(log.partition('BOOT FAILED')[2] or log[-200:])}."
         raise BackupError(reason, "Type `deploy backup` if software is missing.")
 
 
 @contextmanager
-def in_network(unit):
-    pid = int(run("systemctl", "show", "--value", "-p", "MainPID", unit))
+def in_network(pid):
     with open("/proc/self/ns/net") as ours, open(f"/proc/{pid}/ns/net") as theirs:
         os.setns(theirs)
         try:
@@ -109,7 +106,7 @@ class RabbitDriver(DumpDriver):
         fix = "Type `deploy backup` if a plugin is new, then `backup rabbitmq`."
         try:
             start_copy(scratch, snapshot.notes["plugins"])
-            with in_network(scratch.unit):
+            with in_network(scratch.read_pid()):
                 COPY.ask("definitions", wanted)
                 differences = list(list_differences(wanted, COPY.export()))
         except ERRORS as error:

@@ -133,7 +133,7 @@ class RedisDriver(DumpDriver):
         scratch.hand_over()
         scratch.start("/bin/sh", "-c", START_COPY.format(**snapshot.notes))
         wait_for(DAY, lambda: read_loaded(scratch) or not is_running(scratch.unit))
-        info, log = read_loaded(scratch), scratch.log.read_text(errors="replace")
+        info, log = read_loaded(scratch), scratch.read_log()
         fix = "Type `backup redis` for a new backup, or restore an older one."
         if info is None:
             words = log.partition("RDB ERROR DETECTED ---")[2] or log.strip().rpartition("\n")[2]
