@@ -7,7 +7,7 @@ import { loadFunctions, runShell } from '../shell.ts';
 /** The functions of the drill, without its last line: `main` is called by the test. */
 const FUNCTIONS = loadFunctions('apps/drill-apps.sh');
 
-describe('the shell of apps', () => {
+describe('the drill of apps', () => {
   let directory: string;
 
   beforeEach(() => {
@@ -26,14 +26,23 @@ describe('the shell of apps', () => {
     return { exitCode, seconds: facts['outage-seconds'], answer: check?.kind === 'check' ? check.answer : undefined };
   }
 
-  it('reports the longest time without an answer 200, of all applications', async () => {
+  it('reports the longest outage of any app', async () => {
     const api = ['100.0 200', '100.2 503', '103.5 200', '103.6 200'];
     const platform = ['100.0 200', '110.0 none', '112.5 200'];
     expect(await reportOutage({ api, platform: api })).toEqual({ exitCode: 0, seconds: '3.50', answer: 'pass' });
     expect(await reportOutage({ api, platform })).toEqual({ exitCode: 0, seconds: '12.50', answer: 'warn' });
   });
 
-  it('fails when the last answers were not 200, and when none was', async () => {
+  it('refuses to drain the only worker', async () => {
+    const inputs = { WORKERS: ['k8s-worker-01=10.0.0.110'], DRAINED_WORKER: 'k8s-worker-01' };
+    expect(await runShell(`${FUNCTIONS}\nmain`, { mode: 'check', inputs })).toMatchObject({
+      exitCode: 69,
+      changes: [],
+      facts: { reason: "Can't drain k8s-worker-01: it is the only worker." },
+    });
+  });
+
+  it('fails when an app has not recovered by the end, or never responded', async () => {
     expect(await reportOutage({ api: ['100.0 200', '170.0 none'] })).toMatchObject({
       seconds: '70.00',
       answer: 'fail',

@@ -50,6 +50,9 @@ main() {
   for worker in "${WORKERS[@]}"; do
     if [[ $worker != "$DRAINED_WORKER="* ]]; then address=${address:-${worker#*=}}; fi
   done
+  if [[ -z $address ]]; then
+    refuse "Can't drain $DRAINED_WORKER: it is the only worker." "Add a second one, then try again."
+  fi
   change pods "$APPS_NAMESPACE" "one pod of each app deleted"
   change node "$DRAINED_WORKER" "cordoned and drained, then uncordoned"
   plan_drain "$DRAINED_WORKER"
