@@ -89,6 +89,16 @@ describeWithPython()('the shell of k3s', () => {
     expect(facts.is ?? '').toBe('');
   });
 
+  it.each([
+    ['+1 hour', '0'],
+    ['-1 hour', '-1'],
+  ])('gives a certificate that ends in %s %s days', async (end, days) => {
+    const body = `${loadFunctions('k3s/status-server.sh')}
+      openssl() { echo 'notAfter=${end}'; }
+      fact days "$(cert_days /dev/null)"`;
+    expect((await runShell(body)).facts).toEqual({ days });
+  });
+
   it('finds the same overlaps as the plan', async () => {
     const byte = fc.integer({ min: 0, max: 255 });
     const network = fc

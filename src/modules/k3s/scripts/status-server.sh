@@ -50,7 +50,7 @@ print_certificate() {
   if [[ $1 == *.conf ]]; then awk '$1 == "client-certificate-data:" { print $2; exit }' "$1" | base64 -d; else cat "$1"; fi
 }
 
-# cert_days <file>...: days until the first of these certificates expires; nothing when there are none.
+# cert_days <file>...: days until the first of these certificates expires, negative once it has; nothing when there are none.
 cert_days() {
   local file date end first=''
   for file; do
@@ -59,7 +59,7 @@ cert_days() {
     end=$(number "$(date -d "$date" +%s)") || return 0
     if [[ -z $first ]] || ((end < first)); then first=$end; fi
   done
-  if [[ -n $first ]]; then printf '%s' "$(((first - EPOCHSECONDS) / 86400))"; fi
+  if [[ -n $first ]]; then printf '%s' "$(((first - EPOCHSECONDS) / 86400 - (first < EPOCHSECONDS)))"; fi
 }
 
 # snapshot_hours <data directory>: age of this master's newest etcd snapshot, or `none`.
