@@ -191,7 +191,7 @@ const ingress: Check<State> = {
   assess: (state) => assessRequests(state, state.workers, fail),
 };
 
-// The platform's document: ports 80 and 443 of the public load balancers route to the workers.
+// Ports 80 and 443 of the public load balancers route to the workers.
 const entry: Check<State> = {
   id: 'entry',
   title: 'Apps respond through every load balancer',
