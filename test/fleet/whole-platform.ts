@@ -11,7 +11,7 @@ import { startBalancer } from './platform/balancers.ts';
 import { startDns } from './host/dns.ts';
 import { startMirror } from './host/mirror.ts';
 import { run } from './host/process.ts';
-import { INSTALL_STAND_IN } from './k3s/cluster.ts';
+import { INSTALL_FAKE_K3S } from './k3s/cluster.ts';
 import { openMovable, type Movable } from './operator.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -168,7 +168,7 @@ export async function openWholePlatform({
     };
     if (deploysAll) {
       await Promise.all(hosts.map((host) => on(host, `ip route add ${RESOLVER_NETWORK} dev enp7s0`)));
-      for (const host of K3S_HOSTS) await on(host, `{ ${INSTALL_STAND_IN}; } >/dev/null 2>&1`);
+      for (const host of K3S_HOSTS) await on(host, `{ ${INSTALL_FAKE_K3S}; } >/dev/null 2>&1`);
     }
     const credential = async (module: string, name: string) => {
       const file = await readFile(join(real.credentialsDirectory, `${module}.env`), 'utf8');

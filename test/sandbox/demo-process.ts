@@ -11,10 +11,10 @@ import { filesIn, findProcesses, untrackedFiles } from '../helpers/leftovers.ts'
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
 /** What is left of a demo that was ended: nothing but its exit code. */
-export const NOTHING_LEFT = { code: 130, files: [], processes: [], page: 'ECONNREFUSED', strangers: [] };
+export const NOTHING_LEFT = { code: 130, files: [], processes: [], page: 'ECONNREFUSED', untracked: [] };
 
 /** The error with which a connection to the address is refused; `open` when it is not. */
-async function knock(url: string): Promise<string> {
+async function tryConnect(url: string): Promise<string> {
   const socket = connect(Number(new URL(url).port), '127.0.0.1');
   const answer = await once(socket, 'connect').then(
     () => 'open',
@@ -38,7 +38,7 @@ export interface Demo {
   close: () => Promise<object>;
 }
 
-/** Starts the demo until its page is there. Rejects with what it said when it does not come up. */
+/** Starts the demo and waits for its page. Rejects with its output if it exits first. */
 export async function startDemo(): Promise<Demo> {
   const before = untrackedFiles();
   const directory = mkdtempSync(join(tmpdir(), 'kb-demo-'));
@@ -50,16 +50,17 @@ export async function startDemo(): Promise<Demo> {
     detached: true,
   });
   const ended = once(child, 'exit').then(([code]) => code as number | null);
-  let said = '';
+  let startOutput = '';
   let [url, command, mcpCommand] = ['', '', ''];
   for await (const line of createInterface({ input: child.stdout })) {
-    said += `${line}\n`;
-    [, url = '', command = '', mcpCommand = ''] = /^Open (\S+) .*\n.*: (\S+) status\n.*: (.+)$/m.exec(said) ?? [];
+    startOutput += `${line}\n`;
+    [, url = '', command = '', mcpCommand = ''] =
+      /^Open (\S+) .*\n.*: (\S+) status\n.*: (.+)$/m.exec(startOutput) ?? [];
     if (url !== '') break;
   }
   if (url === '') {
     rmSync(directory, { recursive: true });
-    throw new Error(`The demo ended. It said:\n${said}`);
+    throw new Error(`The demo ended. Its output:\n${startOutput}`);
   }
   let output = '';
   child.stdout.on('data', (chunk) => (output += String(chunk))).resume();
@@ -71,9 +72,14 @@ export async function startDemo(): Promise<Demo> {
     async close() {
       process.kill(-(child.pid ?? 0), 'SIGINT');
       const code = await ended;
-      const left = { code, files: filesIn(directory), processes: findProcesses(directory), page: await knock(url) };
+      const left = {
+        code,
+        files: filesIn(directory),
+        processes: findProcesses(directory),
+        page: await tryConnect(url),
+      };
       rmSync(directory, { recursive: true });
-      return { ...left, strangers: untrackedFiles().filter((stranger) => !before.includes(stranger)) };
+      return { ...left, untracked: untrackedFiles().filter((file) => !before.includes(file)) };
     },
   };
 }

@@ -1,15 +1,13 @@
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DEFAULT_PLATFORM } from '../../../src/inventory/index.ts';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { isOver, describeOutcome } from '../../helpers/slack/runs.ts';
 import { startBalancer, type Balancer } from '../platform/balancers.ts';
-import { MASTERS } from '../k3s/cluster.ts';
+import { NODES, writeClusterInventory } from '../k3s/cluster.ts';
 import { REGISTRY, startCluster, type Cluster } from '../kubernetes/cluster.ts';
 import { command, openMovable, type Movable } from '../operator.ts';
-
-const ROOT = join(import.meta.dirname, '../../..');
 
 /** Canaries: what the applications are given, which no plan and no log may show. */
 export const CANARIES = {
@@ -46,21 +44,11 @@ export interface AppsDeployment extends Movable, Cluster {
 export const APPS = DEFAULT_PLATFORM.apps;
 export const APP_NAMES = APPS.map(({ name }) => name);
 
-/** Writes the platform's inventory without the masters and workers that aren't among these hosts. */
-async function writeInventory(directory: string, hosts: readonly string[]): Promise<string> {
-  const rows = (await readFile(join(ROOT, 'inventory/servers.tsv'), 'utf8')).split('\n');
-  const isKept = (row: string) => !row.includes('\tk8s-') || hosts.some((host) => row.includes(`\t${host}\t`));
-  const file = join(directory, 'servers.tsv');
-  await writeFile(file, rows.filter(isKept).join('\n'));
-  return file;
-}
-
 /** Opens a cluster of three masters and two workers. No app is pinned or deployed yet. */
 export async function openApps(): Promise<AppsDeployment> {
-  const hosts = [...MASTERS, ...Object.keys(WORKERS)];
   const directory = await mkdtemp(join(tmpdir(), 'keybuzz-fleet-apps-'));
-  const real = await openMovable(hosts, {
-    inventoryFile: await writeInventory(directory, hosts),
+  const real = await openMovable(NODES, {
+    inventoryFile: await writeClusterInventory(directory),
     credentials: {
       'apps.env': `SESSION_KEY=${CANARIES.SESSION_KEY}\n`,
       'postgresql.env': `APP_PASSWORD=${CANARIES.APP_PASSWORD}\n`,

@@ -27,13 +27,13 @@ async function listPrimaries({ admin }: Cluster): Promise<string[]> {
 }
 
 /** Waits until the cluster could fail over, and returns its primary. */
-export async function awaitWhole(cluster: Cluster): Promise<string> {
+export async function awaitHealthy(cluster: Cluster): Promise<string> {
   const needed = ['one-primary', 'replicas', 'members-agree', 'candidates', 'write-entry'];
   const look = async () => {
     const results = await runStatus(cluster.real, 'postgresql');
     return results.every(({ check, answer }) => answer === 'pass' || !needed.includes(check)) || undefined;
   };
-  await until('a whole cluster', 300_000, look, 2_000);
+  await until('a healthy cluster', 300_000, look, 2_000);
   return String(await listPrimaries(cluster));
 }
 
@@ -66,7 +66,7 @@ export function describeStream(get: () => Cluster): void {
 
   it('follows the new primary within 2 min of a cut cable, and refuses to restore while that node is away', async () => {
     const { real } = get();
-    const primary = await awaitWhole(get());
+    const primary = await awaitHealthy(get());
     await real.fleet.linkDown(primary);
     const cut = Date.now() / 1000;
     try {
@@ -79,7 +79,7 @@ export function describeStream(get: () => Cluster): void {
     } finally {
       await real.fleet.linkUp(primary);
     }
-    await awaitWhole(get());
+    await awaitHealthy(get());
     await awaitAnswer(real, 'gaps', 'pass', 0);
     await succeed(real, 'validate backup');
   });
@@ -88,7 +88,7 @@ export function describeStream(get: () => Cluster): void {
 export function describeLostSlot(get: () => Cluster): void {
   it('alerts before the slot is lost, keeps the primary alive, starts again by itself, and shows the gap', async () => {
     const { real, admin } = get();
-    const primary = await awaitWhole(get());
+    const primary = await awaitHealthy(get());
     const onAll = async (...statements: string[]) => {
       for (const sql of statements) await Promise.all(NODES.map((host) => admin(host, sql)));
     };
@@ -128,7 +128,7 @@ export function describeLostSlot(get: () => Cluster): void {
 /** Restores to before a write, with a fault at each of these steps. The old data must be intact, and there are never two primaries. */
 async function expectRestoreSurvives(cluster: Cluster, faults: Faults): Promise<void> {
   const { real } = cluster;
-  await awaitWhole(cluster);
+  await awaitHealthy(cluster);
   await succeed(real, 'backup postgresql');
   const [before, at] = [await ask(real, 'table notes'), await markTime()];
   await ask(real, "insert into notes values ('too late')");
@@ -139,7 +139,7 @@ async function expectRestoreSurvives(cluster: Cluster, faults: Faults): Promise<
   });
   expect(listKept(done)).toHaveLength(3);
   for (const { host, path } of listKept(done)) await sh(real, host, `cd ${path}; ls global/pg_control ${String(file)}`);
-  await awaitWhole(cluster);
+  await awaitHealthy(cluster);
   expect([most, await ask(real, 'table notes')]).toEqual([1, before]);
 }
 
@@ -186,7 +186,7 @@ export function describeRestore(get: () => Cluster): void {
     await succeed(real, 'backup postgresql');
     const kept = listKept(await cancelRestore(real, 'postgresql', 'stop'));
     expect(listKept(await succeed(real, 'restore postgresql'))).toEqual(kept);
-    await awaitWhole(get());
+    await awaitHealthy(get());
   });
 
   it('offers to repair the replicas when a restore is cancelled halfway', async () => {
@@ -197,7 +197,7 @@ export function describeRestore(get: () => Cluster): void {
       expect((await runStatus(real, 'postgresql'))[0]).toMatchObject({ answer: 'fail', repair: { target } });
       await succeed(real, `repair postgresql ${target}`);
     }
-    await awaitWhole(get());
+    await awaitHealthy(get());
   });
 
   it('has the last commit when all nodes lose their disks just after it', async () => {

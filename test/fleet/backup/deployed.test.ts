@@ -3,7 +3,7 @@ import { openMovable } from '../operator.ts';
 import { CANARIES, CREDENTIALS as POSTGRESQL, HOSTS } from '../postgresql/cluster.ts';
 import { attempt, CREDENTIALS, markTime, onlySources, sh, STORE, succeed } from './backups.ts';
 import {
-  awaitWhole,
+  awaitHealthy,
   describeLostSlot,
   describeRestore,
   describeStream,
@@ -48,7 +48,7 @@ describe('backups of a deployed PostgreSQL cluster', () => {
   it('restores a paused Patroni with etcd, to a time when its roles had other passwords', async () => {
     const { real, admin } = cluster;
     expect(await attempt(real, 'migrate postgresql')).toMatch(/^ok/);
-    const primary = await awaitWhole(cluster);
+    const primary = await awaitHealthy(cluster);
     const { POSTGRES_PASSWORD: postgres, REPLICATION_PASSWORD: replicator, APP_PASSWORD: keybuzz } = CANARIES;
     const roles = Object.entries({ postgres, replicator, keybuzz });
     await admin(primary, roles.map(([role]) => `alter role ${role} password 'old'`).join(';'));

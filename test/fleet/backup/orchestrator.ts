@@ -11,9 +11,9 @@ const ROOT = join(import.meta.dirname, '../../..');
 
 export const ORCHESTRATOR = 'install-01';
 /** It stands in for a store outside the fleet. */
-export const FAR_STORE = 'vault-01';
-const FAR_PASSWORD = 'canary/Off@Site%Password';
-export const FAR_LOGIN = `OFF_SITE_USER=far\nOFF_SITE_PASSWORD='${FAR_PASSWORD}'`;
+export const OFF_SITE_STORE = 'vault-01';
+const OFF_SITE_PASSWORD = 'canary/Off@Site%Password';
+export const OFF_SITE_LOGIN = `OFF_SITE_USER=far\nOFF_SITE_PASSWORD='${OFF_SITE_PASSWORD}'`;
 
 const INSTALL = `apt-get -qq update && ${APT_INSTALL}`;
 
@@ -24,9 +24,9 @@ printf '[Timer]\\nOnCalendar=\\nOnCalendar=2099-01-01\\n' >/etc/systemd/system/k
 const NEW_HOST_KEY = `cd /etc/ssh; rm ssh_host_ed25519_key
 ssh-keygen -q -t ed25519 -N '' -f ssh_host_ed25519_key; systemctl try-restart ssh`;
 
-export const START_FAR_STORE = `${INSTALL} restic-rest-server
+export const START_OFF_SITE_STORE = `${INSTALL} restic-rest-server
 mkdir /srv/far
-echo "far:{SHA}$(printf %s '${FAR_PASSWORD}' | openssl sha1 -binary | base64)" >/srv/far/.htpasswd
+echo "far:{SHA}$(printf %s '${OFF_SITE_PASSWORD}' | openssl sha1 -binary | base64)" >/srv/far/.htpasswd
 systemd-run --unit far restic-rest-server --append-only --path /srv/far --listen :8100`;
 
 /** The first block of code in a page of docs/ that contains this text. */
@@ -51,7 +51,7 @@ function install(fleet: Fleet, platform: string): string {
     "sed -i 's/^totp:/#&/' inventory/policy.yaml",
     'echo KEYBUZZ_MONITOR=off >>worker.env',
     "printf 'SLACK_BOT_TOKEN=xoxb-none\\nSLACK_APP_TOKEN=xapp-none\\nKEYBUZZ_OPS_CHANNEL=C0OPS\\n' >>bot.env",
-    write('credentials/backup.env', FAR_LOGIN, '600'),
+    write('credentials/backup.env', OFF_SITE_LOGIN, '600'),
     'chown keybuzz: credentials/backup.env',
     'systemctl restart keybuzz-worker; systemctl enable --now keybuzz-bot',
   ].join('\n');
@@ -123,11 +123,17 @@ export function operate(fleet: Fleet): Orchestrated {
   };
 }
 
-/** Also boots the backup host and the far store. Backups are not deployed yet. `settings` go into platform.yaml. */
+/** Also boots the backup host and the off-site store. Backups are not deployed yet. `settings` go into platform.yaml. */
 export async function openOrchestrated(hosts: string[], sources: string[], settings = ''): Promise<Orchestrated> {
-  const fleet = await openFleet({ hosts: [...new Set([ORCHESTRATOR, STORE, FAR_STORE, ...hosts])], isFresh: true });
+  const fleet = await openFleet({
+    hosts: [...new Set([ORCHESTRATOR, STORE, OFF_SITE_STORE, ...hosts])],
+    isFresh: true,
+  });
   const platform = `${onlySources('keybuzz', ...sources)}  offSite: rest:http://10.0.0.150:8100/copy\n${settings}`;
   await prepareHosts(fleet);
-  await Promise.all([sh({ fleet }, FAR_STORE, START_FAR_STORE), sh({ fleet }, ORCHESTRATOR, install(fleet, platform))]);
+  await Promise.all([
+    sh({ fleet }, OFF_SITE_STORE, START_OFF_SITE_STORE),
+    sh({ fleet }, ORCHESTRATOR, install(fleet, platform)),
+  ]);
   return operate(fleet);
 }

@@ -3,7 +3,7 @@ import { until } from '../host/process.ts';
 import { itLong } from '../long.ts';
 import { describeBotIsolation, readIsolation } from '../platform/bot-isolation.ts';
 import { sh, STORE, VOLUME } from './backups.ts';
-import { FAR_STORE, openOrchestrated, ORCHESTRATOR, type Orchestrated } from './orchestrator.ts';
+import { OFF_SITE_STORE, openOrchestrated, ORCHESTRATOR, type Orchestrated } from './orchestrator.ts';
 
 const LIST_FILES = `find /etc/keybuzz -type f ! -name keybuzz.env ! -name bot.env \
   -exec stat -c '%n %a %U' {} + -exec sha256sum {} + | sort`;
@@ -62,7 +62,7 @@ describe('the backups of KeyBuzz and the off-site copy', () => {
 
   itLong.each([
     ['keybuzz', STORE, `${VOLUME}/pushed/keybuzz`],
-    ['off-site', FAR_STORE, '/srv/far/copy'],
+    ['off-site', OFF_SITE_STORE, '/srv/far/copy'],
   ])('fail the restore test of %s after a flipped byte', async (source, host, repository) => {
     await sh(real, host, flipByte(repository));
     expect(await real.type(`validate backup ${source}`)).toMatch(/^fail .*repository contains errors/m);
@@ -98,16 +98,16 @@ echo REDIS_URL=redis+sentinel://:${REDIS_PASSWORD}@127.0.0.1:1,127.0.0.1/own >>/
   });
 
   itLong('put no empty repository in place of one that has vanished', async () => {
-    await sh(real, FAR_STORE, 'mv /srv/far/copy /srv/gone');
+    await sh(real, OFF_SITE_STORE, 'mv /srv/far/copy /srv/gone');
     expect(await real.type('backup off-site')).toMatch(/^fail .*If it is gone for good/m);
-    await sh(real, FAR_STORE, 'mv -T /srv/gone /srv/far/copy');
+    await sh(real, OFF_SITE_STORE, 'mv -T /srv/gone /srv/far/copy');
   });
 
-  itLong('say why the far store is out of reach, without its password', async () => {
-    await sh(real, FAR_STORE, 'sed -i s/^far/other/ /srv/far/.htpasswd; systemctl restart far');
+  itLong('say why the off-site store is out of reach, without its password', async () => {
+    await sh(real, OFF_SITE_STORE, 'sed -i s/^far/other/ /srv/far/.htpasswd; systemctl restart far');
     expect(await real.type('backup off-site')).not.toContain('canary');
     expect(await real.listProblems()).toMatch(/^warn off-site: The last off-site copy failed.*401.*$/);
-    await sh(real, FAR_STORE, 'sed -i s/^other/far/ /srv/far/.htpasswd; systemctl restart far');
+    await sh(real, OFF_SITE_STORE, 'sed -i s/^other/far/ /srv/far/.htpasswd; systemctl restart far');
   });
 });
 
@@ -194,7 +194,7 @@ describe('after a loss', () => {
       "sed -i 's|/copy$|/second|' /etc/keybuzz/inventory/platform.yaml; systemctl restart keybuzz-worker",
     );
     await real.succeed('deploy backup');
-    await sh(real, FAR_STORE, 'ls /srv/far/second/snapshots/*');
+    await sh(real, OFF_SITE_STORE, 'ls /srv/far/second/snapshots/*');
     expect(await real.listProblems()).toMatch(/^fail key: .*$/);
   });
 });

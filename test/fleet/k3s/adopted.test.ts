@@ -4,9 +4,10 @@ import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
 import { describeLong } from '../long.ts';
-import { command, moveModule } from '../operator.ts';
+import { command, moveModule, type Movable } from '../operator.ts';
+import { shell } from '../shell.ts';
 import { quoted } from '../shell.ts';
-import { MASTERS, NODES, on, openK3s, UNITS, type K3sDeployment } from './cluster.ts';
+import { MASTERS, NODES, openK3s, UNITS } from './cluster.ts';
 
 const HEALTHY = 'ok: 10 pass';
 const PROGRAM = readFileSync(join(import.meta.dirname, '../host/artifacts/fake-k3s'), 'utf8');
@@ -36,7 +37,7 @@ WantedBy=multi-user.target`;
 }
 
 describeLong('a K3s that someone else installed', () => {
-  let real: K3sDeployment;
+  let real: Movable;
 
   beforeAll(async () => {
     real = await openK3s();
@@ -54,9 +55,9 @@ describeLong('a K3s that someone else installed', () => {
 
   it('is healthy without our ingress and probe, and is adopted without a restart', async () => {
     for (const { name, address } of real.fleet.hosts.filter((host) => NODES.includes(host.name))) {
-      await on(real, name, installByHand(name, address));
+      await shell(real.fleet, name, installByHand(name, address));
     }
-    await on(real, 'k8s-master-03', 'k3s etcd-snapshot save');
+    await shell(real.fleet, 'k8s-master-03', 'k3s etcd-snapshot save');
     await until('a healthy cluster', 120_000, async () => (await outcomeOf('status k3s')) === HEALTHY || undefined);
     const before = await real.starts(NODES, UNITS);
     expect(await outcomeOf('adopt k3s')).toBe(HEALTHY);

@@ -1,12 +1,12 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { projectFile } from '../../../src/core/project-file.ts';
 import { PROGRAM } from '../../../src/modules/k3s/constants.ts';
 import type { RealOptions } from '../deployment.ts';
 import { startMirror } from '../host/mirror.ts';
 import { openMovable, type Movable } from '../operator.ts';
-
-const ROOT = join(import.meta.dirname, '../../..');
+import { shell } from '../shell.ts';
 
 export const MASTERS = ['k8s-master-01', 'k8s-master-02', 'k8s-master-03'];
 /** The inventory of these tests has no others. */
@@ -23,25 +23,27 @@ export const CANARIES = {
   AGENT_TOKEN: 'canaryAgentPassword0123456789abcdef',
 };
 
-/** A deployment on empty hosts, whose platform.yaml points to a web server with the program. */
-export type K3sDeployment = Movable;
-
 /** Installs the fake's dependencies, without starting Debian's own etcd. */
-export const INSTALL_STAND_IN =
+export const INSTALL_FAKE_K3S =
   'systemctl mask etcd.service && apt-get -q update && apt-get -q -y install --no-install-recommends fake-k3s curl';
 
-/** Opens it, with the fake's dependencies on the hosts if the fake is used. */
+/** Writes the platform's servers.tsv with only two K3s workers, and returns its path. */
+export async function writeClusterInventory(directory: string): Promise<string> {
+  const rows = (await readFile(projectFile('inventory/servers.tsv'), 'utf8')).split('\n');
+  const file = join(directory, 'servers.tsv');
+  await writeFile(file, rows.filter((row) => !/\tk8s-worker-0[3-5]\t/.test(row)).join('\n'));
+  return file;
+}
+
+/** Opens empty hosts, with the fake's dependencies if it is used. platform.yaml points to a mirror with the program. */
 export async function openK3s(
   others: readonly string[] = [],
   { credentials, platform = '' }: RealOptions = {},
-): Promise<K3sDeployment> {
+): Promise<Movable> {
   const mirror = await startMirror([PROGRAM]);
   const directory = await mkdtemp(join(tmpdir(), 'keybuzz-fleet-k3s-'));
-  const inventory = await readFile(join(ROOT, 'inventory/servers.tsv'), 'utf8');
-  const isKept = (line: string) => !/\tk8s-worker-0[3-5]\t/.test(line);
-  const inventoryFile = join(directory, 'servers.tsv');
+  const inventoryFile = await writeClusterInventory(directory);
   await writeFile(join(directory, 'platform.yaml'), mirror.downloads + platform);
-  await writeFile(inventoryFile, inventory.split('\n').filter(isKept).join('\n'));
   const tokens = Object.entries(CANARIES).map(([name, value]) => `${name}=${value}\n`);
   const closeMirror = async () => {
     await mirror.close();
@@ -54,8 +56,8 @@ export async function openK3s(
     await closeMirror();
     throw error;
   });
-  const install = process.env.KEYBUZZ_REAL_ARTIFACTS === undefined ? INSTALL_STAND_IN : 'true';
-  await Promise.all(NODES.map((host) => on(real, host, `{ ${install}; } >/dev/null 2>&1`)));
+  const install = process.env.KEYBUZZ_REAL_ARTIFACTS === undefined ? INSTALL_FAKE_K3S : 'true';
+  await Promise.all(NODES.map((host) => shell(real.fleet, host, `{ ${install}; } >/dev/null 2>&1`)));
   return {
     ...real,
     async close() {
@@ -65,13 +67,6 @@ export async function openK3s(
   };
 }
 
-/** Runs shell as root on a host, and returns its output. Throws the output when it fails. */
-export async function on(real: Movable, host: string, shell: string): Promise<string> {
-  const { stdout, stderr, exitCode } = await real.fleet.exec(host, shell);
-  if (exitCode !== 0) throw new Error(`${shell} on ${host}: exit ${exitCode}: ${stdout}${stderr}`);
-  return stdout.trim();
-}
-
 /** Runs kubectl on the first master, and returns its output. */
 export const kubectl = (real: Movable, words: string): Promise<string> =>
-  on(real, MASTERS[0] ?? '', `k3s kubectl ${words}`);
+  shell(real.fleet, MASTERS[0] ?? '', `k3s kubectl ${words}`);

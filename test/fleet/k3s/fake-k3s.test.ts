@@ -6,11 +6,12 @@ import { filesWithCanary, watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
-import { runStatus, command, moveModule, resume, type Moved } from '../operator.ts';
+import { runStatus, command, moveModule, resume, type Moved, type Movable } from '../operator.ts';
+import { shell } from '../shell.ts';
 import { runScript } from '../run-script.ts';
 import { listMade, roll } from '../update/results.ts';
 import { planSteps } from '../../modules/operations.ts';
-import { CANARIES, kubectl, MASTERS, NODES, on, openK3s, UNITS, WORKERS, type K3sDeployment } from './cluster.ts';
+import { CANARIES, kubectl, MASTERS, NODES, openK3s, UNITS, WORKERS } from './cluster.ts';
 import { FAULTS, FIXTURES } from './faults.ts';
 
 const HEALTHY = 'ok: 10 pass';
@@ -18,7 +19,7 @@ const HEALTHY = 'ok: 10 pass';
 const WHAT = process.env.KEYBUZZ_REAL_ARTIFACTS === undefined ? 'fake-k3s' : 'K3s itself';
 
 describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, () => {
-  let real: K3sDeployment;
+  let real: Movable;
 
   beforeAll(async () => {
     real = await openK3s();
@@ -34,23 +35,27 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
     });
 
   itLong('refuses a host that has another route to the pod network, names it, and changes nothing', async () => {
-    await on(real, 'k8s-worker-02', 'ip address add 10.42.7.1/24 dev lo && ip route add 10.43.9.0/24 via 10.0.0.1');
+    await shell(
+      real.fleet,
+      'k8s-worker-02',
+      'ip address add 10.42.7.1/24 dev lo && ip route add 10.43.9.0/24 via 10.0.0.1',
+    );
     const refused = await real.when(await real.run('operator', 'deploy k3s'), hasStopped);
     expect(describeOutcome(refused)).toMatch(
       /k8s-worker-02: This host reaches 10\.43\.9\.0\/24 over \S+, which overlaps with 10\.43\.0\.0\/16/,
     );
     for (const host of NODES)
-      expect(await on(real, host, 'ls /usr/local/bin /etc/rancher 2>/dev/null || true')).not.toContain('k3s');
-    await on(real, 'k8s-worker-02', 'ip address del 10.42.7.1/24 dev lo && ip route del 10.43.9.0/24');
+      expect(await shell(real.fleet, host, 'ls /usr/local/bin /etc/rancher 2>/dev/null || true')).not.toContain('k3s');
+    await shell(real.fleet, 'k8s-worker-02', 'ip address del 10.42.7.1/24 dev lo && ip route del 10.43.9.0/24');
   });
 
   itLong('pauses at a node that never becomes Ready, and quotes its condition', async () => {
-    await on(real, 'k8s-worker-02', 'mkdir -p /etc/fake-k3s && touch /etc/fake-k3s/not-ready');
+    await shell(real.fleet, 'k8s-worker-02', 'mkdir -p /etc/fake-k3s && touch /etc/fake-k3s/not-ready');
     const run = await command(real, 'deploy k3s');
     expect(describeOutcome(run)).toMatch(
       /k8s-worker-02: The node is not ready 60 s after k3s-agent\.service started: KubeletNotReady \(.*cni/s,
     );
-    await on(real, 'k8s-worker-02', 'rm /etc/fake-k3s/not-ready');
+    await shell(real.fleet, 'k8s-worker-02', 'rm /etc/fake-k3s/not-ready');
     await real.decide('operator', run, 'abandon');
     await real.when(run, isOver);
   });
@@ -115,7 +120,7 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
     expect(moved.checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass' });
     expect(moved.facts).toMatchObject({ lost: '0', 'lost-by-all': '0', node: master });
     expect(Number(moved.facts.acknowledged)).toBeGreaterThan(50);
-    for (const host of MASTERS) expect(await on(real, host, 'ls -A /run/systemd/system')).toBe('');
+    for (const host of MASTERS) expect(await shell(real.fleet, host, 'ls -A /run/systemd/system')).toBe('');
     expect(await kubectl(real, 'get --raw /api/v1/namespaces/default/configmaps')).not.toContain('keybuzz-probe');
   }
 
@@ -150,7 +155,11 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
     await whole();
     // The containers of a real K3s stay in its control group when it stops.
     const group = '/sys/fs/cgroup$(systemctl show -P ControlGroup k3s)';
-    await on(real, 'k8s-master-03', `setsid sleep 600 &>/dev/null </dev/null & echo $! >${group}/cgroup.procs`);
+    await shell(
+      real.fleet,
+      'k8s-master-03',
+      `setsid sleep 600 &>/dev/null </dev/null & echo $! >${group}/cgroup.procs`,
+    );
     const moved = await moveModule(real, 'failover', 'k3s');
     await expectMoved(moved, 'k8s-master-03');
     expect(moved.checks).toMatchObject({ leave: 'pass', rejoin: 'pass' });
@@ -168,10 +177,10 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
         return MASTERS.find((_, at) => states[at]?.stdout.trim() === 'failed');
       });
       const unit = '[Service]\\nExecStartPre=/bin/false\\n';
-      await on(real, killed, `mkdir -p $(dirname ${broken}) && printf '${unit}' >${broken}`);
+      await shell(real.fleet, killed, `mkdir -p $(dirname ${broken}) && printf '${unit}' >${broken}`);
       const stopped = await drill;
       expect(describeOutcome(stopped)).toContain(`${killed}: k3s.service did not start`);
-      await on(real, killed, `rm -r $(dirname ${broken}) && systemctl daemon-reload`);
+      await shell(real.fleet, killed, `rm -r $(dirname ${broken}) && systemctl daemon-reload`);
       expect(describeOutcome(await resume(real, stopped))).toMatch(/^ok/);
       await whole();
     },
@@ -198,7 +207,7 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
     await whole();
     expect(describeOutcome(await command(real, 'remove k3s'))).toMatch(/^ok/);
     for (const host of NODES) {
-      expect(await on(real, host, 'systemctl is-enabled k3s k3s-agent 2>&1 || true; ss -Hltn')).not.toMatch(
+      expect(await shell(real.fleet, host, 'systemctl is-enabled k3s k3s-agent 2>&1 || true; ss -Hltn')).not.toMatch(
         /^enabled|:6443/m,
       );
     }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import { runShell } from '../shell.ts';
 
-const JUDGE = `import dumps, script, snapshots
+const PROGRAM = `import dumps, script, snapshots
 def main(rebuilt, *counts):
     notes = [{"items": int(items), "identity": hour < int(rebuilt)} for hour, items in enumerate(counts)]
     hourly = [snapshots.Snapshot(hour, hour * 3600, 1, one) for hour, one in enumerate(notes)]
@@ -10,10 +10,10 @@ def main(rebuilt, *counts):
     script.fact("kept", " ".join(str(one.id) for one in hourly if one not in expired))`;
 
 /** Takes the number of keys in each hour's dump. Returns the hour that a restore offers, and those that are kept. */
-async function judge(counts: number[], rebuiltAtHour = 0) {
-  const { facts } = await runShell('PYTHON_FILES[judge.py]=$JUDGE; run_python judge.main "$@"', {
+async function assess(counts: number[], rebuiltAtHour = 0) {
+  const { facts } = await runShell('PYTHON_FILES[case.py]=$PROGRAM; run_python case.main "$@"', {
     needs: ['lib.sh', 'python.sh', 'script.py', 'backup/dumps.py'],
-    inputs: { JUDGE },
+    inputs: { PROGRAM },
     args: [rebuiltAtHour, ...counts].map(String),
   });
   return { offered: Number(facts.offered), kept: facts.kept?.split(' ').map(Number) };
@@ -26,15 +26,15 @@ describe('the dumps of a source', () => {
     ['the newest once the data is back', [9000, 0, 8000], 2],
     ['the newest when the data shrinks slowly', [9000, 3000, 1000, 300], 3],
   ])('offers %s', async (_case, counts, hour) => {
-    expect((await judge(counts)).offered).toBe(hour);
+    expect((await assess(counts)).offered).toBe(hour);
   });
 
   it('keeps the last dump of a source that was rebuilt, however much data the new one has', async () => {
-    expect((await judge(Array<number>(80).fill(1), 3)).kept?.slice(0, 2)).toEqual([2, 23]);
+    expect((await assess(Array<number>(80).fill(1), 3)).kept?.slice(0, 2)).toEqual([2, 23]);
   });
 
   it('accepts a loss after two days, but keeps the dump before it like a daily one', async () => {
-    const { offered, kept } = await judge([9000, 9000, ...Array<number>(78).fill(10)]);
+    const { offered, kept } = await assess([9000, 9000, ...Array<number>(78).fill(10)]);
     expect([offered, kept?.slice(0, 4)]).toEqual([79, [1, 23, 31, 32]]);
   });
 });

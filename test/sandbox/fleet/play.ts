@@ -10,11 +10,11 @@ import { planSteps } from '../../modules/operations.ts';
 export interface Player {
   /** Hosts on which nothing is deployed. */
   newWorld: () => World;
-  /** Plays a verb's scripts on all of their hosts; the changes they tell, as `host: kind target`. */
+  /** Plays a verb's scripts on all of their hosts; returns their changes, as `host: kind target`. */
   playVerb: (world: World, verb: string, mode: 'check' | 'apply') => string[];
   /** Diffs of the files that a first deploy writes, on one host for each script. */
   diffs: () => string[];
-  /** Checks that do not pass, asked of the simulated hosts. */
+  /** The checks that don't pass on the simulated hosts. */
   notPassing: (world: World) => string[];
 }
 
@@ -44,7 +44,7 @@ export function createPlayer(
   function play(world: World, script: string, { host: name, inputs }: HostWork, mode: string) {
     const host = world.get(name);
     const act = scripts[script];
-    if (host === undefined || act === undefined) throw new Error(`${script} on ${name}: nobody plays it`);
+    if (host === undefined || act === undefined) throw new Error(`${script} on ${name}: it is not simulated`);
     const { lines, exitCode, then } = act({ world, host, script, mode, inputs });
     const reader = createLineReader();
     for (const line of lines) if (typeof line === 'string') reader.read(line);

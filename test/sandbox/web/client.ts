@@ -37,14 +37,14 @@ export async function openPage(url: string) {
   };
 }
 
-/** Types a line in #ops on the page at this address, and gives the text that the bot answers only to whoever typed it. */
+/** Types a line in #ops on the page at this address, and returns the bot's ephemeral reply. */
 export async function answerTo(typed: string, url: string): Promise<string> {
   const page = await openPage(url);
   try {
     const { messages: before } = await page.seen(({ connections }) => connections > 0);
     const done = await page.act({ do: 'write', channel: 'C0OPS', text: typed });
     if (done.type === 'answer' && done.error !== undefined) throw new Error(done.error);
-    // What only says that it works on it has no blocks.
+    // An interim reply has no blocks.
     const find = ({ messages }: Seen) =>
       messages.C0OPS?.slice(before.C0OPS?.length).find(({ isEphemeral, blocks }) => isEphemeral && blocks.length > 0);
     return find(await page.seen((seen) => find(seen) !== undefined))?.text ?? '';

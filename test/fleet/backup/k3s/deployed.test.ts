@@ -11,7 +11,7 @@ const COPY = `${VOLUME}/copies/k3s.kept/work/dump`;
 describe('backups of fake-k3s, whose etcd is real', () => {
   let real: Movable;
   const onOthers = (script: string) => Promise.all(MASTERS.slice(1).map((host) => sh(real, host, script)));
-  const backUp = () => runJob(real, 'backup', 'k3s');
+  const takeBackup = () => runJob(real, 'backup', 'k3s');
 
   beforeAll(async () => {
     real = await openK3s([STORE], { credentials: CREDENTIALS, platform: onlySources('k3s') });
@@ -57,13 +57,13 @@ describe('backups of fake-k3s, whose etcd is real', () => {
 
   it('notices the token of another cluster', async () => {
     await onOthers(`echo K10${'0'.repeat(64)}::server:other >${SERVER}/token`);
-    expect(await backUp()).toContain('backup of');
+    expect(await takeBackup()).toContain('backup of');
     expect(await runJob(real, 'restore-test', 'k3s')).toContain('token does not belong to the snapshot');
     expect(await attempt(real, 'restore k3s --copy')).toMatch(/is of a new cluster/);
   });
 
   it('takes no snapshot that is cut off', async () => {
     await onOthers("sed -i '/^RESTIC_REPOSITORY/i truncate -s -4096 snapshot' /usr/local/sbin/keybuzz-push-k3s");
-    expect(await backUp()).toContain('damaged or compressed snapshot');
+    expect(await takeBackup()).toContain('damaged or compressed snapshot');
   });
 });

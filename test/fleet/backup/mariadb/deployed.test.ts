@@ -4,7 +4,7 @@ import { openMovable } from '../../operator.ts';
 import { attempt, CREDENTIALS, listKept, onlySources, sh, STORE, succeed } from '../backups.ts';
 import { cancelRestore } from '../crashes.ts';
 import { postponeTimer } from '../hourly.ts';
-import { FAR_LOGIN, START_FAR_STORE } from '../orchestrator.ts';
+import { OFF_SITE_LOGIN, START_OFF_SITE_STORE } from '../orchestrator.ts';
 import { awaitStream, describeBinlog, describeStream, expectBinlogExpires } from './binlog.ts';
 import { askRoot, expectRestored, readData, takeBackup, type Cluster } from './cluster.ts';
 import { describeBackups, describeLoss, describeRestore, describeSetup } from './faults.ts';
@@ -14,7 +14,7 @@ describe('backups of a deployed MariaDB cluster', () => {
 
   beforeAll(async () => {
     const credentials = {
-      'backup.env': CREDENTIALS['backup.env'] + FAR_LOGIN,
+      'backup.env': CREDENTIALS['backup.env'] + OFF_SITE_LOGIN,
       'mariadb.env': `APP_PASSWORD=${CANARIES.APP_PASSWORD}\n`,
     };
     const real = await openMovable([...servers, STORE], {
@@ -29,7 +29,7 @@ describe('backups of a deployed MariaDB cluster', () => {
         await succeed(real, 'deploy mariadb');
       },
     };
-    await Promise.all([cluster.install(), sh(real, STORE, START_FAR_STORE), postponeTimer(real, 'off-site')]);
+    await Promise.all([cluster.install(), sh(real, STORE, START_OFF_SITE_STORE), postponeTimer(real, 'off-site')]);
   });
 
   afterAll(() => cluster.real.close());

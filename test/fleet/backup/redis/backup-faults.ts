@@ -3,7 +3,7 @@ import { dumpRedis, hasCanary, watchedWhile } from '../../canary.ts';
 import { SERVERS } from '../../redis/moves.ts';
 import { attempt, awaitAnswer, readSource, sh, STORE, succeed, VOLUME } from '../backups.ts';
 import { postponeTimer } from '../hourly.ts';
-import { ask, awaitWhole, backUp, fill, JOB, NODES, read, type Cluster } from './cluster.ts';
+import { ask, awaitHealthy, takeBackup, fill, JOB, NODES, read, type Cluster } from './cluster.ts';
 
 const REPOSITORY = `${VOLUME}/sources/redis/restic`;
 const DAY = 86_400;
@@ -27,7 +27,7 @@ export function describeBackups(get: () => Cluster): void {
     expect(await watchedWhile(real.fleet, [STORE], () => succeed(real, 'deploy backup'))).toEqual([]);
     await fill(real);
     await ask(real, 'acl setuser shop');
-    await backUp(real);
+    await takeBackup(real);
     expect(await attempt(real, 'validate backup')).toMatch(/pass redis: .* 2,003 keys .*Not backed up: 1 ACL user$/);
     await awaitAnswer(real, 'fresh', 'pass', 0);
     expect(hasCanary(real.slack.wire() + real.logs() + dumpRedis(real.redis.port), [])).toBe(false);
@@ -70,11 +70,11 @@ export function describeBackups(get: () => Cluster): void {
     await ask(real, 'set newest yes');
     // The other way in which Redis sends a dump.
     await ask(real, 'config set repl-diskless-sync no', SERVERS['redis-02']);
-    await backUp(real);
+    await takeBackup(real);
     expect(await ask(real, 'exists newest', replica)).toBe('0');
     await ask(real, 'config set masteruser ""', replica);
     expect(await attempt(real, 'validate backup')).toContain('2,004 keys');
-    await awaitWhole(real);
+    await awaitHealthy(real);
   });
 }
 
@@ -90,7 +90,7 @@ export function describeRepository(get: () => Cluster): void {
     expect(await attempt(real, 'restore redis')).toMatch(/^failed/);
     expect(await readRunIds(get())).toEqual(before);
     await sh(real, STORE, `mv ${REPOSITORY} ${REPOSITORY}.damaged`);
-    await backUp(real);
+    await takeBackup(real);
     await succeed(real, 'validate backup');
   });
 
@@ -110,7 +110,7 @@ export function describeRepository(get: () => Cluster): void {
     await Promise.all(NODES.map((host) => sh(real, host, stop)));
     await succeed(real, `restore redis ${/`(--at \S+)`/.exec(refusal)?.[1]}`);
     expect(await read(real)).toBe(before);
-    await backUp(real);
+    await takeBackup(real);
     expect((await listTimes(get())).filter((at) => old.includes(at))).toEqual(old.slice(2));
   });
 
@@ -120,7 +120,7 @@ export function describeRepository(get: () => Cluster): void {
     expect(await attempt(real, 'deploy backup')).toBe('ok: Nothing to change.');
     await Promise.all(NODES.map((host) => real.fleet.kill(host)));
     await Promise.all(NODES.map((host) => real.fleet.boot(host)));
-    await awaitWhole(real);
+    await awaitHealthy(real);
     expect(await read(real)).toBe(before);
   });
 }

@@ -49,13 +49,13 @@ export function read(real: Movable, address?: string): Promise<string> {
 }
 
 /** Takes a backup, and returns the flag that restores it. */
-export async function backUp(real: Movable): Promise<string> {
+export async function takeBackup(real: Movable): Promise<string> {
   await succeed(real, 'backup redis');
   return formatAt((await readSource(real, 'redis')).newest?.at ?? 0);
 }
 
 /** Waits until HAProxy routes to a primary with two replicas. */
-export async function awaitWhole(real: Movable): Promise<void> {
+export async function awaitHealthy(real: Movable): Promise<void> {
   const look = async () => (await ask(real, 'info replication').catch(() => '')).match(/state=online/g)?.[1];
-  await until('a whole cluster', 180_000, look, 1_000);
+  await until('a healthy cluster', 180_000, look, 1_000);
 }

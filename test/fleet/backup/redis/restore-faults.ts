@@ -6,7 +6,7 @@ import { command, runStatus, type Movable } from '../../operator.ts';
 import { SERVERS } from '../../redis/moves.ts';
 import { attempt, listKept, sh, STORE, succeed } from '../backups.ts';
 import { cancelRestore, killWorkerAt, restoreDespite, type Faults } from '../crashes.ts';
-import { ask, awaitWhole, backUp, client, NODES, read, type Cluster } from './cluster.ts';
+import { ask, awaitHealthy, takeBackup, client, NODES, read, type Cluster } from './cluster.ts';
 
 const ADDRESSES = Object.values(SERVERS);
 
@@ -18,7 +18,7 @@ const LOOK = [
 
 /** Restores to before a write, with a fault at each of these steps. Nobody may see two primaries, or a part of the keys. */
 async function expectRestoreSurvives(real: Movable, faults: Faults): Promise<void> {
-  const [before, at] = [await read(real), await backUp(real)];
+  const [before, at] = [await read(real), await takeBackup(real)];
   await ask(real, 'set late too-late');
   const seen = { primaries: 0, keys: new Set<string>() };
   const done = await restoreDespite(real, `redis ${at}`, faults, async () => {
@@ -62,7 +62,7 @@ export function describeCrashes(get: () => Cluster): void {
   });
 }
 
-/** A restore of a cluster that is not whole. */
+/** A restore of a cluster that is unhealthy. */
 export function describeOutages(get: () => Cluster): void {
   it('refuses to restore while a node is unreachable, or has no room', async () => {
     const { real } = get();
@@ -70,7 +70,7 @@ export function describeOutages(get: () => Cluster): void {
       const run = await command(real, 'restore redis');
       expect([describeOutcome(run), hasTouched(run)]).toEqual([expect.stringMatching(reason), false]);
     };
-    await backUp(real);
+    await takeBackup(real);
     await real.fleet.linkDown('redis-03');
     await expectRefusal(/^refused: redis-03 is unreachable.*second primary/).finally(() =>
       real.fleet.linkUp('redis-03'),
@@ -78,12 +78,12 @@ export function describeOutages(get: () => Cluster): void {
     const df = '/usr/local/bin/df';
     await sh(real, 'redis-02', `echo 'echo; echo disk 9000000 8990000 10000 99% /' | install /dev/stdin ${df}`);
     await expectRefusal(/^refused: redis-02: Not enough disk space/).finally(() => sh(real, 'redis-02', `rm ${df}`));
-    await awaitWhole(real);
+    await awaitHealthy(real);
   });
 
   it('names the way out of a restore that is cancelled halfway, and then does not offer the damaged data', async () => {
     const { real } = get();
-    const [before, at] = [await read(real), await backUp(real)];
+    const [before, at] = [await read(real), await takeBackup(real)];
     await ask(real, 'set late too-late');
     await cancelRestore(real, `redis ${at}`, 'stop');
     await real.fleet.kill('redis-02');
@@ -98,12 +98,12 @@ export function describeOutages(get: () => Cluster): void {
   it('brings the keys back after all nodes have lost their disks', async () => {
     const { real, rebuild } = get();
     const before = await read(real);
-    await backUp(real);
+    await takeBackup(real);
     await Promise.all(NODES.map((host) => real.fleet.reset(host)));
     await rebuild();
     await succeed(real, 'restore redis');
     expect(await read(real)).toBe(before);
-    await backUp(real);
+    await takeBackup(real);
     await succeed(real, 'validate backup');
   });
 }
