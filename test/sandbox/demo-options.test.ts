@@ -6,7 +6,7 @@ describe('the command line of the demo', () => {
     expect(readOptions([])).toMatchObject({ isTour: false, port: undefined });
   });
 
-  it('takes the tour with a place for its pictures and a port', () => {
+  it('accepts a folder for the screenshots of the tour, and a port', () => {
     expect(readOptions(['--script', 'tour']).screens).toMatch(/docs\/screens$/);
     expect(readOptions(['--script', 'tour', '--screens', '/tmp/x'])).toMatchObject({ isTour: true, screens: '/tmp/x' });
     expect(readOptions(['--port', '8080'])).toMatchObject({ port: 8080 });

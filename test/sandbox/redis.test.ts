@@ -18,13 +18,13 @@ describe('startRedis', () => {
     await server.stop();
   });
 
-  it('has the settings that the bot demands', async () => {
+  it('has the settings that KeyBuzz requires', async () => {
     expect(await client.config('GET', 'appendonly')).toEqual(['appendonly', 'yes']);
     expect(await client.config('GET', 'appendfsync')).toEqual(['appendfsync', 'always']);
     expect(await client.config('GET', 'maxmemory-policy')).toEqual(['maxmemory-policy', 'noeviction']);
   });
 
-  it('keeps what was written over a crash', async () => {
+  it('keeps its data after a crash', async () => {
     const key = `${freshPrefix()}:kept`;
     await client.set(key, 'yes');
     await server.kill();

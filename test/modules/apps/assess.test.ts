@@ -21,7 +21,7 @@ const certificate = (state: string, days: number) =>
 
 /** Each fault, reported by all masters, and exactly the checks that must notice it. */
 const FAULTS: [title: string, facts: Record<string, string>, noticed: string[]][] = [
-  ['a rollout that goes on', deploymentFact('platform', { complete: 'no' }), ['rollouts: fail']],
+  ['an unfinished rollout', deploymentFact('platform', { complete: 'no' }), ['rollouts: fail']],
   ['an image that is not there', podFact({ reason: 'ImagePullBackOff' }), ['pods: fail']],
   ['a pod that has not been ready for 5 min', podFact({ unreadySeconds: 300 }), ['pods: fail']],
   ['no fault in a pod that is still starting', podFact({ unreadySeconds: 299 }), []],
@@ -36,14 +36,14 @@ const FAULTS: [title: string, facts: Record<string, string>, noticed: string[]][
   ['pods on one node', deploymentFact('platform', { nodes: '1' }), ['spread: warn']],
   ['a Secret without one of its keys', { 'own.secret': 'APP_PASSWORD,SESSION_KEY' }, ['configuration: fail']],
   ['no ConfigMap', { 'own.configuration': 'none' }, ['configuration: fail']],
-  ['a name that answers 503', { 'request.k8s-worker-02.platform': '503' }, ['ingress: fail']],
-  ['a worker on which nobody listens', { 'request.k8s-worker-02.platform': 'absent' }, ['ingress: fail']],
-  ['a load balancer that leads nowhere', { 'request.lb-keybuzz-1.platform': 'none' }, ['entry: fail']],
-  ['a load balancer that is not there', { 'request.lb-keybuzz-2.platform': 'absent' }, ['entry: warn']],
+  ['an app that returns 503', { 'request.k8s-worker-02.platform': '503' }, ['ingress: fail']],
+  ['a worker with a closed port', { 'request.k8s-worker-02.platform': 'absent' }, ['ingress: fail']],
+  ['a load balancer that does not respond', { 'request.lb-keybuzz-1.platform': 'none' }, ['entry: fail']],
+  ['a load balancer with a closed port', { 'request.lb-keybuzz-2.platform': 'absent' }, ['entry: warn']],
 ];
 
-describe('assessing the applications', () => {
-  it('passes healthy ones', () => {
+describe('the checks of apps', () => {
+  it('passes healthy apps', () => {
     expect(notPassing(healthy())).toEqual([]);
   });
 
@@ -71,7 +71,7 @@ describe('assessing the applications', () => {
     expect(assessAnswers(answers)[0]).toMatchObject({ check: 'rollouts', value: '1/2', text });
   });
 
-  it('does not miss the default apps in a cluster that has others', () => {
+  it('does not expect the default apps in a cluster that has others', () => {
     const none = { 'own.configuration': 'none', 'deployment.platform': 'none' };
     expect(notPassing(everywhere({ ...none, ...appFact() }), bareInventory())).toEqual([]);
     expect(notPassing(everywhere({ ...none, ...appFact() }))).toContain('rollouts: fail');

@@ -135,7 +135,7 @@ print(failure.cause if failure else "complete" if is_over else "progressing")`;
     ['new keeps crashing (exit code 3)', 'at the second restart', ROLLING, [buildPod('new', restarted(2, 1))]],
     [
       'was-ready stopped being ready (exit code 3)',
-      'when a pod has restarted between two looks',
+      'when a pod has restarted between two polls',
       COMPLETE,
       [buildPod('was-ready', { ...READY, ...restarted(1, 1) })],
     ],

@@ -114,7 +114,7 @@ describe('the checks of k3s', () => {
     expect(notPassing(withFaults(...faults))).toEqual(['pod-network: fail']);
   });
 
-  it('misses etcd only where K3s has no other datastore', () => {
+  it('expects etcd only where K3s has no other datastore', () => {
     const master = { config: 'foreign', etcd: 'stopped' };
     expect(notPassing(withFaults(...everywhere(master)))).toContain('etcd: fail');
     expect(notPassing(withFaults(...everywhere({ ...master, datastore: 'other' })))).toEqual([]);

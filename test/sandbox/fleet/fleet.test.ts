@@ -82,14 +82,14 @@ describe('the simulated fleet', () => {
   const changes = (result: { lines: { kind: string }[] }) =>
     result.lines.filter((line) => line.kind === 'change').length;
 
-  it('says that nothing runs before the deploy', async () => {
+  it('reports that nothing runs before the deploy', async () => {
     const result = await read('redis-01', 'read');
     expect(result).toMatchObject({ outcome: 'ok', malformed: [] });
     expect(result.lines).toContainEqual({ kind: 'fact', key: 'redis', value: 'stopped' });
     expect(result.lines).toContainEqual({ kind: 'fact', key: 'simulated', value: 'yes' });
   });
 
-  it('lists in check mode what a deploy then does once, and nothing afterwards', async () => {
+  it('plans the changes that a deploy makes, and none afterwards', async () => {
     const before = await read('redis-01', 'check', deploy);
     expect(changes(before)).toBe(8);
     expect(await start('redis-01', 'first')).toEqual({ kind: 'started' });
@@ -108,7 +108,7 @@ describe('the simulated fleet', () => {
     });
   });
 
-  it('goes on when the connection is cut and gives the whole output to whoever comes next', async () => {
+  it('keeps a script running when the connection is cut, and gives all its output to the next one', async () => {
     await start('redis-02', 'cut');
     pool.drop(target('redis-02'));
     const done = await follow('redis-02', 'cut');
@@ -116,7 +116,7 @@ describe('the simulated fleet', () => {
     expect(changes(done)).toBe(8);
   });
 
-  it('is asked once more by a process that was paused for longer than a host may stay silent', async () => {
+  it('is retried by a process that was paused for longer than its timeout', async () => {
     const silentMs = 300;
     const key = { run: 'still', step: 'servers', attempt: 1 };
     await start('redis-03', key.run);
@@ -145,7 +145,7 @@ describe('the simulated fleet', () => {
     await follow('redis-02', 'newer');
   });
 
-  it('refuses a script that it cannot play, with a reason', async () => {
+  it('refuses a script that it does not simulate, with a reason', async () => {
     const text = 'main() { true; }\nmain "$@" </dev/null\n';
     const { createHash } = await import('node:crypto');
     const script = { text, hash: createHash('sha256').update(text).digest('hex') };
@@ -156,7 +156,7 @@ describe('the simulated fleet', () => {
     });
   });
 
-  it('lets nobody in with another key', async () => {
+  it('rejects another SSH key', async () => {
     const keyFile = join(directory, 'other');
     writeFileSync(keyFile, generateSshKey().private, { mode: 0o600 });
     const stranger = createSshPool({ keyFile, knownHosts: () => parseKnownHosts(fleet.knownHosts) });

@@ -5,7 +5,7 @@ import { openLine, type Line } from '../../../sandbox/fleet/ssh/line.ts';
 
 const ADDRESS = '127.77.2.1';
 
-describe('the wire into a simulated host', () => {
+describe('the network link of a simulated host', () => {
   let line: Line | undefined;
   let clients: Socket[] = [];
 
@@ -36,7 +36,7 @@ describe('the wire into a simulated host', () => {
     return data.toString();
   }
 
-  it('is cut for everybody at once, and takes the next one', async () => {
+  it('cuts all connections at once, and accepts new ones', async () => {
     const wire = await open();
     const { port } = wire;
     expect(wire.cut()).toBe(false);
@@ -48,7 +48,7 @@ describe('the wire into a simulated host', () => {
     expect(await echo(await dial(port), 'b')).toBe('b');
   });
 
-  it('lets nothing through while it is silent and closes nothing, also of those who come meanwhile', async () => {
+  it('stalls old and new connections without closing them', async () => {
     const wire = await open();
     const { port } = wire;
     const early = await dial(port);
@@ -70,7 +70,7 @@ describe('the wire into a simulated host', () => {
     expect(heard.sort()).toEqual(['b', 'c']);
   });
 
-  it('refuses everybody until it is given back, on the same port', async () => {
+  it('refuses connections until it is restored, on the same port', async () => {
     const wire = await open();
     const { port } = wire;
     const client = await dial(port);

@@ -7,7 +7,7 @@ import { createPlayer } from './play.ts';
 const { newWorld, playVerb, notPassing } = createPlayer(minio, MINIO_SCRIPTS, buildInventory());
 
 describe("the demo's MinIO", () => {
-  it('is whole after its deploy, which shows beforehand what it does and has nothing to do a second time', () => {
+  it('is deployed as planned, passes its checks, and has nothing to change a second time', () => {
     const world = newWorld();
     expect(notPassing(world)).toContain('live');
     const shown = playVerb(world, 'deploy', 'check');
@@ -17,7 +17,7 @@ describe("the demo's MinIO", () => {
     expect(playVerb(world, 'validate', 'apply')).toEqual([]);
   });
 
-  it('takes one node a move, and is whole afterwards', () => {
+  it('stops one node in a failover or drill, and recovers', () => {
     const world = newWorld();
     playVerb(world, 'deploy', 'apply');
     for (const verb of ['failover', 'drill'] as const) {
@@ -27,7 +27,7 @@ describe("the demo's MinIO", () => {
     }
   });
 
-  it('tells what a killed node takes with it, and is whole once its deploy has started it again', () => {
+  it('fails its checks after a node is killed, until a deploy starts it again', () => {
     const world = newWorld();
     playVerb(world, 'deploy', 'apply');
     const host = world.get('minio-02');
@@ -38,7 +38,7 @@ describe("the demo's MinIO", () => {
     expect(notPassing(world)).toEqual(['end-of-life']);
   });
 
-  it('is gone after its removal, and can be deployed anew', () => {
+  it('can be removed and deployed again', () => {
     const world = newWorld();
     const shown = playVerb(world, 'deploy', 'apply');
     playVerb(world, 'remove', 'apply');

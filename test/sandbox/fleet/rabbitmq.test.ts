@@ -7,7 +7,7 @@ import { createPlayer } from './play.ts';
 const { newWorld, playVerb, notPassing } = createPlayer(rabbitmq, RABBITMQ_SCRIPTS, buildInventory());
 
 describe("the demo's RabbitMQ", () => {
-  it('is whole after its deploy, which shows beforehand what it does and has nothing to do a second time', () => {
+  it('is deployed as planned, passes its checks, and has nothing to change a second time', () => {
     const world = newWorld();
     expect(notPassing(world)).toContain('nodes-agree');
     const shown = playVerb(world, 'deploy', 'check');
@@ -17,7 +17,7 @@ describe("the demo's RabbitMQ", () => {
     expect(playVerb(world, 'validate', 'apply')).toEqual([]);
   });
 
-  it('takes one node a move, another one the next time, and is whole afterwards', () => {
+  it('stops a different node in each failover or drill, and recovers', () => {
     const world = newWorld();
     playVerb(world, 'deploy', 'apply');
     const taken = () => playVerb(world, 'failover', 'check').filter((change) => change.includes(': node '));
@@ -29,7 +29,7 @@ describe("the demo's RabbitMQ", () => {
     expect(notPassing(world)).toEqual([]);
   });
 
-  it('is gone after its removal, and can be deployed anew', () => {
+  it('can be removed and deployed again', () => {
     const world = newWorld();
     const shown = playVerb(world, 'deploy', 'apply');
     playVerb(world, 'remove', 'apply');

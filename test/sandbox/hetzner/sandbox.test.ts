@@ -82,7 +82,7 @@ describe("the fake for Hetzner's API", () => {
     expect(formatCode(await ask('GET', '/actions'))).toBe('410 deprecated_api_endpoint');
   });
 
-  it('does what was asked only when the action ends, and locks until then', async () => {
+  it('applies a change when its action ends, and locks the resource until then', async () => {
     await open();
     const path = await made();
     let nowMs = Date.now();
@@ -98,7 +98,7 @@ describe("the fake for Hetzner's API", () => {
     expect(formatCode(await ask('POST', `${path}/actions/add_service`, SERVICE))).toBe('412 source_port_already_used');
   });
 
-  it('knows no name twice, and no address that somebody has or the network lacks', async () => {
+  it('refuses a duplicate name, and an address that is taken or outside the network', async () => {
     await open();
     const path = await made();
     expect(formatCode(await ask('POST', '/load_balancers', CREATE))).toBe('409 uniqueness_error');
@@ -110,7 +110,7 @@ describe("the fake for Hetzner's API", () => {
     expect((await ask('GET', path)).body.load_balancer?.private_net).toMatchObject([{ ip: '10.0.0.9' }]);
   });
 
-  it('takes private targets in its network alone, none twice, and loses them with the network', async () => {
+  it('accepts a private target once, and only while the load balancer is attached to the network', async () => {
     await open();
     const path = await made();
     const target = { type: 'server', server: { id: sandbox.server('a').id }, use_private_ip: true };
@@ -125,7 +125,7 @@ describe("the fake for Hetzner's API", () => {
     expect((await ask('GET', path)).body.load_balancer?.targets).toEqual([]);
   });
 
-  it('has as much room as the type', async () => {
+  it('limits the services of a load balancer by its type', async () => {
     await open({ actionMs: 0 });
     const path = await made();
     for (const port of [1, 2, 3, 4, 5]) {
@@ -134,7 +134,7 @@ describe("the fake for Hetzner's API", () => {
     expect(formatCode(await ask('POST', `${path}/actions/add_service`, SERVICE))).toBe('403 resource_limit_exceeded');
   });
 
-  it('pages, filters by name and label, and counts requests', async () => {
+  it('paginates, filters by name and label, and counts requests', async () => {
     await open({ limit: 12 });
     const first = await ask('GET', '/servers?per_page=1');
     expect(first.body.meta?.pagination).toMatchObject({ page: 1, next_page: 2, last_page: 2, total_entries: 2 });
@@ -175,8 +175,8 @@ describe("the fake for Hetzner's API", () => {
   });
 });
 
-describe('a port that falls silent', () => {
-  it('is believed to answer for as long as the checks take, and no other port of the server is doubted', async () => {
+describe('a port that stops responding', () => {
+  it('stays healthy until its health check fails, and does not affect other ports', async () => {
     const project = await startProject({ healthMs: 10 });
     sandbox = project.sandbox;
     await project.deploy();
@@ -193,7 +193,7 @@ describe('a port that falls silent', () => {
 });
 
 describe('label selectors', () => {
-  it('mean what the API says they mean', async () => {
+  it('match as the API documents', async () => {
     await open();
     const labels = { role: 'web', env: '' };
     const means = (selector: string) => matchesSelector(selector, labels);

@@ -168,7 +168,7 @@ describe('views', () => {
   const modal = { type: 'modal', title: plain('Deny'), submit: plain('OK'), blocks: [input] };
   const viewRefused = (change: object) => refusedBy(() => checkView({ ...modal, ...change }, 'modal'));
 
-  it('pass when they are right', () => {
+  it('pass when they are valid', () => {
     expect(viewRefused({})).toEqual([]);
     expect(viewRefused({ blocks: [{ type: 'alert', level: 'warning', text: mrkdwn('careful') }] })).toEqual([]);
   });

@@ -47,7 +47,7 @@ async function prompt(): Promise<Message> {
 }
 
 describe('modals', () => {
-  it('open with the click, stay with errors, and close when the form is right', async () => {
+  it('open on a click, stay open with errors, and close when the form is valid', async () => {
     bolt.app.view('deny', async ({ ack, view }) => {
       const reason = view.state.values.reason?.text?.value ?? '';
       if (reason.length > 5) await ack();
@@ -64,7 +64,7 @@ describe('modals', () => {
     expect(slack.modals('approver')).toHaveLength(0);
   });
 
-  it('can become another view by the ack, or get one on top', async () => {
+  it('can be updated or pushed by the ack', async () => {
     bolt.app.view('deny', async ({ ack }) => {
       await ack({ response_action: 'push', view: { ...reasonForm, callback_id: 'sure' } });
     });

@@ -153,7 +153,7 @@ describe('a real Bolt app over Socket Mode', () => {
     expect(delivery.latencyMs).toBeLessThan(1000);
   });
 
-  it('is connected again after its connection was cut', async () => {
+  it('reconnects after its connection was cut', async () => {
     slack = await startSlackSandbox();
     bolt = createBoltApp(slack, 1, 300);
     bolt.app.command('/keybuzz', async ({ ack }) => ack());
@@ -166,8 +166,8 @@ describe('a real Bolt app over Socket Mode', () => {
   });
 });
 
-describe('the socket end', () => {
-  it('takes a ticket once', async () => {
+describe('the Socket Mode server', () => {
+  it('accepts a ticket only once', async () => {
     slack = await startSlackSandbox();
     const url = await openUrl();
     const socket = new WebSocket(url);
@@ -176,7 +176,7 @@ describe('the socket end', () => {
     socket.terminate();
   });
 
-  it('sends the eleventh connection away', async () => {
+  it('refuses the eleventh connection', async () => {
     slack = await startSlackSandbox();
     const frames: Record<string, unknown>[] = [];
     for (let n = 0; n < 11; n++) frames.push(await firstFrame(new WebSocket(await openUrl())));

@@ -29,7 +29,7 @@ afterEach(async () => {
 const post = (text: string, channel = 'C0OPS', by = client) => by.chat.postMessage({ channel, text });
 
 describe('rate limits', () => {
-  it('are off until they are asked for', async () => {
+  it('are off by default', async () => {
     for (let n = 0; n < 10; n++) await post(String(n));
     expect(slack.messages('#ops')).toHaveLength(10);
   });
@@ -63,14 +63,14 @@ describe('faults on demand', () => {
     expect(slack.messages('#ops').map((each) => each.text)).toEqual(['b']);
   });
 
-  it('answer 500, which the client tries again', async () => {
+  it('answer 500, which the client retries', async () => {
     slack.fault({ method: 'chat.postMessage', kind: '500' });
     await post('a');
     expect(slack.calls('chat.postMessage').map((call) => call.status)).toEqual([500, 200]);
     expect(slack.messages('#ops')).toHaveLength(1);
   });
 
-  it('cut the line after the message was stored, so that a retry posts it twice', async () => {
+  it('cut the connection after the message was stored, so that a retry posts it twice', async () => {
     slack.fault({ method: 'chat.postMessage', kind: 'reset-after-store' });
     await post('a');
     expect(slack.messages('#ops').map((each) => each.text)).toEqual(['a', 'a']);
@@ -84,7 +84,7 @@ describe('faults on demand', () => {
     expect(slack.messages('#ops').map((each) => each.text)).toEqual(['kept', 'kept']);
   });
 
-  it('answer any error of Slack, for one channel if asked, until taken back', async () => {
+  it('answer any error of Slack, for one channel if asked, until cleared', async () => {
     const heal = slack.fault({ method: '*', kind: 'error', error: 'is_archived', channel: 'C0OPS', times: Infinity });
     await expect(post('a')).rejects.toMatchObject({ data: { error: 'is_archived' } });
     await post('a', 'C0OPSALERTS');
@@ -131,7 +131,7 @@ describe('response_url', () => {
     return (await fetch(url, { method: 'POST', headers, body: JSON.stringify(body) })).status;
   };
 
-  it('works five times, ephemeral unless told, and then is gone', async () => {
+  it('works five times, is ephemeral by default, and then expires', async () => {
     expect(await respond({ text: 'for you' })).toBe(200);
     expect(await respond({ text: 'for all', response_type: 'in_channel' })).toBe(200);
     for (let n = 0; n < 3; n++) expect(await respond({ text: String(n) })).toBe(200);
@@ -140,7 +140,7 @@ describe('response_url', () => {
     expect(slack.messages('#ops').map((each) => each.text)).toEqual(['for all']);
   });
 
-  it('is gone after half an hour', async () => {
+  it('expires after half an hour', async () => {
     nowMs += 30 * 60_000 + 1;
     expect(await respond({ text: 'late' })).toBe(404);
   });

@@ -171,7 +171,7 @@ describe('the journal', () => {
     expect(slack.calls('chat.postMessage')).toMatchObject([{ kind: 'api', status: 200, params: { channel: 'C0OPS' } }]);
   });
 
-  it('says what is there when something does not come', async () => {
+  it('shows what it has when a wait times out', async () => {
     await client.chat.postMessage({ channel: 'C0OPS', text: 'I am here' });
     await client.chat.update({ channel: 'C0OPS', ts: '1.1', text: 'x' }).catch(() => undefined);
     const waited = slack.waitFor(() => slack.messages('#ops')[1], 20, 'a second message');

@@ -42,7 +42,7 @@ describe('the server of the page', () => {
     rmSync(directory, { recursive: true });
   });
 
-  it('serves the page to its own address alone, and nothing outside of the page', async () => {
+  it('serves only the files of the page, and only at its own address', async () => {
     const { host } = new URL(web.url);
     expect(await statusFor(web.url, { host })).toBe(200);
     expect(await statusFor(web.url, { host: 'evil.example' })).toBe(403);
@@ -51,13 +51,13 @@ describe('the server of the page', () => {
     expect(await statusFor(web.url, { host }, '/%2e%2e/%2e%2e/etc/passwd')).toBe(404);
   });
 
-  it('lets no page of another origin act', async () => {
+  it('refuses actions from another origin', async () => {
     const socket = new WebSocket(web.url.replace('http', 'ws'), { origin: 'http://evil.example' });
     const [error] = (await once(socket, 'error')) as [Error];
     expect(error.message).toContain('hang up');
   });
 
-  it('shows everybody what one says, and to each whom they act as', async () => {
+  it('shows a message to all visitors, and keeps the identity of each', async () => {
     const [one, other] = [await openPage(web.url), await openPage(web.url)];
     await other.act({ do: 'become', person: 'viewer' });
     expect(await one.act({ do: 'write', channel: 'C0OPS', text: 'hello' })).toEqual({ type: 'answer', id: 1 });
@@ -68,7 +68,7 @@ describe('the server of the page', () => {
     await other.close();
   });
 
-  it('says in a sentence what could not be done', async () => {
+  it('explains a failed action in a sentence', async () => {
     const page = await openPage(web.url);
     const command = { do: 'write', channel: 'C0OPS', text: '/keybuzz help' } as const;
     expect(await page.act(command)).toMatchObject({ error: expect.stringContaining('not connected') });
@@ -100,7 +100,7 @@ describe('the server of the page', () => {
     await page.close();
   });
 
-  it('makes trouble, shows that it lasts, and takes it back', async () => {
+  it('simulates a failure, shows it as active, and undoes it', async () => {
     const page = await openPage(web.url);
     await page.act({ do: 'fault', fault: 'break', on: true });
     expect(isBroken).toBe(true);
