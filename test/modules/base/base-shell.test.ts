@@ -168,8 +168,8 @@ END`,
     const deploy = (docker: string): Promise<Ran> => {
       fake('docker', docker);
       const daemon = write('daemon.json', '{"registry-mirrors": ["https://mirror.example"], "log-driver": "local"}');
-      const owner = 'ensure_mode() { :; }; chown() { :; }';
-      return run(`${owner}; DAEMON=${daemon}; ensure_docker; cat ${daemon}`, 'apply');
+      const fakes = 'ensure_mode() { :; }; chown() { :; }; ensure_mount_dependency() { :; }';
+      return run(`${fakes}; DAEMON=${daemon}; ensure_docker; cat ${daemon}`, 'apply');
     };
 
     it('keeps the options in daemon.json, adds ours, and is restarted when no container runs', async () => {
