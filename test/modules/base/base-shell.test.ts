@@ -157,6 +157,14 @@ END`,
     expect(facts['updates.lists']).toBeDefined();
   });
 
+  it('plans a restart of systemd-resolved only for other resolvers', async () => {
+    fake('systemctl', '');
+    const current = `RESOLVER_FILE=${directory}/resolved.conf RESOLVERS=(10.0.0.2); resolver_file >"$RESOLVER_FILE"`;
+    const plan = (address: string) => run(`${current}; RESOLVERS=(${address}); ensure_resolver`, 'check');
+    expect((await plan('10.0.0.3')).changes).toContain('service systemd-resolved.service restart');
+    expect((await plan('10.0.0.2')).changes).not.toContain('service systemd-resolved.service restart');
+  });
+
   describeWith('jq')('Docker', () => {
     beforeEach(() => {
       fake(
@@ -180,6 +188,13 @@ END`,
         'log-opts': { 'max-size': '20m', 'max-file': '3' },
       });
       expect(ran.changes.at(-1)).toBe('service docker.service restart');
+    });
+
+    it('has that restart in the plan', async () => {
+      fake('docker', '');
+      const daemon = write('daemon.json', '{}');
+      const { changes } = await run(`DAEMON=${daemon}; touch -d 2026-01-01 ${daemon}; ensure_docker`, 'check');
+      expect(changes.at(-1)).toBe('service docker.service restart');
     });
 
     it.each([

@@ -56,7 +56,7 @@ ensure_docker() {
       ensure_file "$DAEMON" 0644 root:root daemon_wanted
     fi
   fi
-  if unit_is docker.service active && ! daemon_is_read; then
+  if unit_is docker.service active && { ! daemon_is_right || ! daemon_is_read; }; then
     if has_no_containers; then
       action=restart
     else

@@ -143,16 +143,19 @@ ensure_journal() {
   clear_pending systemd-journald.service
 }
 
+RESOLVER_FILE=/etc/systemd/resolved.conf.d/keybuzz.conf
+
 resolver_file() {
   printf '# Written by keybuzz.\n[Resolve]\nDNS=%s\nDomains=~.\n' "${RESOLVERS[*]}"
 }
 
+resolver_file_differs() { ! resolver_file | cmp -s -- - "$RESOLVER_FILE"; }
+
 # Written before the package is installed: from then on the host uses systemd-resolved, which needs its resolvers.
 ensure_resolver_file() {
-  local path=/etc/systemd/resolved.conf.d/keybuzz.conf
-  ensure_dir "${path%/*}" 0755 root:root
-  if ! resolver_file | cmp -s -- - "$path"; then note_pending systemd-resolved.service restart; fi
-  ensure_file "$path" 0644 root:root resolver_file
+  ensure_dir "${RESOLVER_FILE%/*}" 0755 root:root
+  if resolver_file_differs; then note_pending systemd-resolved.service restart; fi
+  ensure_file "$RESOLVER_FILE" 0644 root:root resolver_file
 }
 
 RESOLV_CONF=/run/systemd/resolve/stub-resolv.conf
@@ -160,6 +163,8 @@ RESOLV_CONF=/run/systemd/resolve/stub-resolv.conf
 ensure_resolver() {
   local action
   action=$(read_pending systemd-resolved.service)
+  # A plan has neither written the file nor noted the restart.
+  if resolver_file_differs; then action=restart; fi
   ensure_service systemd-resolved.service "$action"
   clear_pending systemd-resolved.service
   if [[ $(readlink /etc/resolv.conf) != *"${RESOLV_CONF#/}" ]]; then
