@@ -7,7 +7,7 @@ const MODULES = join(import.meta.dirname, '../../../src/modules');
 
 /** How scripts install a package whose unit must not start by itself: the module starts it when the cluster is ready. */
 const HELD_UNITS = [
-  /\bensure_package ([\w.-]+) (?:''|"\$version") "\$\w+_UNIT"/g,
+  /\bensure_package ([\w.-]+) "\$\w+_UNIT"/g,
   /\bpackage_version ([\w.-]+)\) \]\]; then hold_unit "\$\w+_UNIT"/g,
 ];
 

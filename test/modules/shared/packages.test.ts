@@ -57,7 +57,6 @@ describeWith('apt-get')('packages, with apt in a directory of its own', () => {
   it.each<[string, Record<string, string>, string, string[]]>([
     ['an installed package', { ufw: INSTALLED }, 'ufw', []],
     ['a package that only waits for a trigger', { ufw: 'install ok triggers-pending\nTriggers-Pending: a' }, 'ufw', []],
-    ['another version', { ufw: INSTALLED }, 'ufw 2', ['package ufw 2']],
     ['a package that was removed but not purged', { ufw: 'deinstall ok config-files' }, 'ufw', [UFW]],
     ['ufw beside iptables-persistent', PERSISTENT, 'ufw', [UFW, ...REMOVED]],
     [

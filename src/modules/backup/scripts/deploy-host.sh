@@ -22,7 +22,7 @@ preflight() {
 install_etcd() {
   ensure_packages etcd-client
   if [[ -z $(missing_packages etcd-server) ]]; then return 0; fi
-  ensure_package etcd-server '' etcd.service
+  ensure_package etcd-server etcd.service
   if applying; then systemctl --quiet disable etcd.service; fi
 }
 

@@ -82,7 +82,7 @@ rejoin() {
 set_cluster_state() { sed -i "s/^\(ETCD_INITIAL_CLUSTER_STATE=\).*/\1$1/" "$ETCD_FILE"; }
 
 deploy_member() {
-  ensure_package etcd-server '' "$ETCD_UNIT"
+  ensure_package etcd-server "$ETCD_UNIT"
   ensure_dir "$ETCD_DATA" 0700 etcd:etcd
   # By default the unit only counts as started once there is a majority, which takes a second member.
   ensure_drop_in "$ETCD_UNIT" Type=exec Restart=on-failure

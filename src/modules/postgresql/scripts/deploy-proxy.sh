@@ -90,7 +90,7 @@ preflight_pooler() {
 
 deploy_pooler() {
   local action before
-  ensure_package pgbouncer '' "$POOLER_UNIT"
+  ensure_package pgbouncer "$POOLER_UNIT"
   ensure_drop_in "$POOLER_UNIT" LimitNOFILE=65536
   action=$(read_pending "$POOLER_UNIT")
   note_pending "$POOLER_UNIT" reload

@@ -47,7 +47,7 @@ deploy_packages() {
   ensure_package "postgresql-$MAJOR"
   ensure_package "postgresql-$MAJOR-pgvector"
   ensure_store_packages "$USED_STORE"
-  ensure_package patroni '' "$PATRONI_UNIT"
+  ensure_package patroni "$PATRONI_UNIT"
 }
 
 deploy_patroni() {

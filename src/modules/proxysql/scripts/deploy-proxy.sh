@@ -68,7 +68,7 @@ main() {
   preflight
   progress 1/3 "installing packages"
   ensure_package mariadb-client
-  ensure_package proxysql '' "$PROXYSQL_UNIT"
+  ensure_package proxysql "$PROXYSQL_UNIT"
   progress 2/3 "configuring ProxySQL"
   # ProxySQL's database contains passwords.
   ensure_drop_in "$PROXYSQL_UNIT" UMask=0077

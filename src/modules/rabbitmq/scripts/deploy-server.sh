@@ -166,7 +166,7 @@ preflight() {
 
 deploy_node() {
   local before=$CHANGES
-  ensure_package rabbitmq-server '' "$RABBITMQ_UNIT"
+  ensure_package rabbitmq-server "$RABBITMQ_UNIT"
   ensure_dir "$RABBITMQ_HOME" 0755 root:root
   ensure_dir "$RABBITMQ_DATA" 0750 rabbitmq:rabbitmq
   ensure_drop_in "$RABBITMQ_UNIT" "$(data_condition)"

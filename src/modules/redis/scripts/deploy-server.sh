@@ -224,7 +224,7 @@ deploy_redis() {
   # From Redis' administration guide: otherwise the fork for a snapshot or a replica's copy fails once half the memory
   # is used.
   ensure_sysctl redis vm.overcommit_memory=1
-  ensure_package redis-server '' "$REDIS_UNIT"
+  ensure_package redis-server "$REDIS_UNIT"
   ensure_dir "$DATA" 0750 redis:redis
   # The unit's ProtectSystem=strict would otherwise keep Redis from writing there.
   ensure_drop_in "$REDIS_UNIT" "ReadWritePaths=$DATA" "$(data_condition)"
@@ -250,7 +250,7 @@ deploy_redis() {
 sentinel_answers() { [[ -n ${STATE['sentinel.primary']:-} ]]; }
 
 deploy_sentinel() {
-  ensure_package redis-sentinel '' "$SENTINEL_UNIT"
+  ensure_package redis-sentinel "$SENTINEL_UNIT"
   ensure_drop_in "$SENTINEL_UNIT"
   if [[ $SENTINEL_STATE == ours ]]; then
     ensure_mode "$SENTINEL_SEEDED" 0640 redis:redis

@@ -36,13 +36,13 @@ curl_problem() {
   esac
 }
 
-# fetch_artifact <name> <destination> [<mode, 0755>]: replaces the existing file
-# atomically, and only once the new one is complete and has the right hash.
+# fetch_artifact <name> <destination>: replaces the existing file atomically, and only once the new one is complete and
+# has the right hash.
 fetch_artifact() {
-  local name=$1 destination=$2 mode=${3:-0755} temporary found status=0 code
+  local name=$1 destination=$2 temporary found status=0 code
   local address=$DOWNLOAD_URL version=$DOWNLOAD_VERSION hash=$DOWNLOAD_SHA256
   if is_artifact "$destination" "$hash"; then
-    ensure_mode "$destination" "$mode" root:root
+    ensure_mode "$destination" 0755 root:root
     return 0
   fi
   require_artifact "$name"
@@ -64,7 +64,7 @@ fetch_artifact() {
       "Put the right file on the web server. Change the SHA-256 only if you know who made the new file."
   fi
   chown -- root:root "$temporary"
-  chmod -- "$mode" "$temporary"
+  chmod -- 0755 "$temporary"
   sync -- "$temporary"
   mv -f -- "$temporary" "$destination"
 }

@@ -87,7 +87,7 @@ haproxy_validate() {
 haproxy_deploy() {
   local address=$1 fragment=$2 before action
   shift 2
-  ensure_package haproxy '' "$HAPROXY_UNIT"
+  ensure_package haproxy "$HAPROXY_UNIT"
   ensure_dir "$HAPROXY_FRAGMENTS" 0755 root:root
   ensure_drop_in "$HAPROXY_UNIT" "EnvironmentFile=-$HAPROXY_ENVIRONMENT"
   action=$(read_pending "$HAPROXY_UNIT")

@@ -77,25 +77,24 @@ release_unit() {
   systemctl daemon-reload
 }
 
-# ensure_package <name> [<version>] [<unit that must not start by itself>...]: without a version, any installed one will do.
+# ensure_package <name> [<unit that must not start by itself>...]: any installed version will do.
 ensure_package() {
-  local package=$1${2:+=$2} unit
+  local package=$1 unit
   if [[ -z $(missing_packages "$package") ]]; then return 0; fi
-  if applying; then for unit in "${@:3}"; do hold_unit "$unit"; done; fi
+  if applying; then for unit in "${@:2}"; do hold_unit "$unit"; done; fi
   ensure_packages "$package"
-  if applying; then for unit in "${@:3}"; do release_unit "$unit"; done; fi
+  if applying; then for unit in "${@:2}"; do release_unit "$unit"; done; fi
 }
 
-# missing_packages <name[=version]>...: prints those that are not installed, one a line.
+# missing_packages <name>...: prints those that are not installed, one a line.
 missing_packages() {
-  local package installed
+  local package
   for package; do
-    installed=$(package_version "${package%%=*}")
-    if [[ -z $installed || ($package == *=* && $installed != "${package#*=}") ]]; then printf '%s\n' "$package"; fi
+    if [[ -z $(package_version "$package") ]]; then printf '%s\n' "$package"; fi
   done
 }
 
-# ensure_packages <name[=version]>...: installs all that are missing at once. Call hold_unit first for units that must not start.
+# ensure_packages <name>...: installs all that are missing at once. Call hold_unit first for units that must not start.
 ensure_packages() {
   local package
   local -a missing
@@ -127,7 +126,7 @@ simulate_install() {
 
 dpkg_is_unfinished() { [[ -n $(dpkg --audit) || -n $(ls -A "${DPKG_ADMINDIR:-/var/lib/dpkg}/updates") ]]; }
 
-# plan_packages <name[=version]>...: dependencies are a diff, not changes: they vary with the package lists and with what earlier
+# plan_packages <name>...: dependencies are a diff, not changes: they vary with the package lists and with what earlier
 # steps install, which must not void an approval.
 plan_packages() {
   local package
@@ -138,9 +137,7 @@ plan_packages() {
     fi
     APT_DIFF=("Dependencies are not known yet. Nothing is removed without a new plan.")
   fi
-  for package; do
-    if [[ $package == *=* ]]; then change package "${package%%=*}" "${package#*=}"; else change package "$package" 'newest, predicted'; fi
-  done
+  for package; do change package "$package" 'newest, predicted'; done
   if ((${#APT_DIFF[@]} > 0)); then printf '| %s\n' "${APT_DIFF[@]}"; fi
 }
 
@@ -157,7 +154,7 @@ update_package_lists() {
   return 1
 }
 
-# install_packages <name[=version]>...
+# install_packages <name>...
 install_packages() {
   local package
   wait_for_apt
@@ -172,10 +169,10 @@ install_packages() {
     APT_UPDATED=yes
   fi
   if ! when_apt_is_idle install_as_planned "$@"; then fail "Could not install $*." "See the log for the cause, then try again."; fi
-  for package in "${@%%=*}"; do change package "$package" "$(package_version "$package")"; done
+  for package; do change package "$package" "$(package_version "$package")"; done
 }
 
-# install_as_planned <name[=version]>...: refuses to remove a package that is not in KEYBUZZ_REMOVALS, those that the plan showed.
+# install_as_planned <name>...: refuses to remove a package that is not in KEYBUZZ_REMOVALS, those that the plan showed.
 install_as_planned() {
   local package
   local -a missing unplanned=() options=()
