@@ -98,7 +98,7 @@ function statusHost(call: Call): ScriptResult {
     ...(call.host.updates === 'offered' ? [['updates.days', 3] as const] : []),
     ['updates.held', ''],
     ['updates.lists', 0],
-    ['updates.turn', 0],
+    ['updates.last-run', 0],
   ]);
 }
 

@@ -225,7 +225,7 @@ export const CHECKS: Check<Fleet>[] = [
       isBeyondDeploy: true,
       passText: (hosts) => `None overdue on ${hosts}`,
       test({ facts }) {
-        const { 'updates.security': waiting, 'updates.turn': lastRun, 'updates.held': held = '' } = facts;
+        const { 'updates.security': waiting, 'updates.last-run': lastRun, 'updates.held': held = '' } = facts;
         return [
           isOverdue(facts['updates.lists']) && warn('Package lists are out of date'),
           held !== '' && warn(`Security updates that need a rolling update: ${held}`),

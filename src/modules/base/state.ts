@@ -53,7 +53,7 @@ const HOST = {
     /** Days since the package lists were updated; negative: never. */
     'updates.lists': integer,
     /** Days since unattended-upgrades ran; negative: never. */
-    'updates.turn': integer,
+    'updates.last-run': integer,
   },
 };
 

@@ -34,7 +34,7 @@ describe('arming the rollback of sshd and firewall', () => {
     const body = `
       ACCESS=${directory}/state/access ACCESS_LOCK=${directory}/state/lock
       is_armed() { record armed; ${isArmed}; }
-      keep_access() { record keep; }
+      back_up_access() { record keep; }
       arm_rollback 120
       record end`;
     const path = `${directory}:${process.env.PATH ?? ''}`;

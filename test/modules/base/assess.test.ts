@@ -37,7 +37,7 @@ const FAULTS: [title: string, facts: Record<string, string>, noticed: string][] 
   ['a disk without inodes', { 'disk.inodes': '99 /' }, 'disk: fail'],
   ['old lists of packages', { 'updates.lists': '8' }, 'updates: warn'],
   ['updates that wait for a roll', { 'updates.security': '1', 'updates.held': 'redis-server' }, 'updates: warn'],
-  ['updates that nobody installs', { 'updates.security': '3', 'updates.turn': '-1' }, 'updates: warn'],
+  ['updates that nobody installs', { 'updates.security': '3', 'updates.last-run': '-1' }, 'updates: warn'],
 ];
 
 describe('assessing the base of 52 hosts', () => {

@@ -138,7 +138,7 @@ END`,
     );
     const status = write('status', 'Package: libc6\n');
     const note = join(directory, 'note');
-    const report = () => run(`APT_NOTE=${note} APT_INPUTS=(${status}); report_updates`);
+    const report = () => run(`APT_CACHE=${note} APT_INPUTS=(${status}); report_updates`);
     const three = { 'updates.security': '3', 'updates.held': 'redis-server' };
     expect((await report()).facts).toMatchObject(three);
     await run(`touch -d '-50 hours' ${note}.since`);
@@ -152,7 +152,7 @@ END`,
 
   it('reports no number of updates when apt fails', async () => {
     fake('apt-get', 'exit 100');
-    const { facts } = await run(`APT_NOTE=${join(directory, 'note')} APT_INPUTS=(${directory}/none); report_updates`);
+    const { facts } = await run(`APT_CACHE=${join(directory, 'note')} APT_INPUTS=(${directory}/none); report_updates`);
     expect(facts['updates.security']).toBeUndefined();
     expect(facts['updates.lists']).toBeDefined();
   });
@@ -212,7 +212,7 @@ END`,
     it('accepts a file with the same options in another format', async () => {
       const same = { 'log-opts': { 'max-file': '3', 'max-size': '20m' }, 'log-driver': 'json-file', debug: false };
       const daemon = write('daemon.json', JSON.stringify(same));
-      expect(await printed(`DAEMON=${daemon}; if daemon_is_right; then echo right; fi`)).toEqual(['right']);
+      expect(await printed(`DAEMON=${daemon}; if daemon_file_has_options; then echo right; fi`)).toEqual(['right']);
     });
   });
 });

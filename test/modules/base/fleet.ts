@@ -35,7 +35,7 @@ export const HEALTHY: Readonly<Record<string, string>> = {
   'updates.security': '0',
   'updates.held': '',
   'updates.lists': '0',
-  'updates.turn': '0',
+  'updates.last-run': '0',
 };
 
 /** Answers of all 52 hosts; undefined removes a fact. */

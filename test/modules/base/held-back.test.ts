@@ -21,7 +21,7 @@ function heldPackages(): string[] {
 it('excludes every package whose unit a module starts from unattended updates', async () => {
   const packages = heldPackages();
   expect(packages).toEqual(expect.arrayContaining(['etcd-server', 'mariadb-server', 'patroni', 'rabbitmq-server']));
-  const { output } = await runShell('update_choice', { needs: ['lib.sh', 'base/host.sh'], mode: 'read' });
+  const { output } = await runShell('unattended_upgrades_config', { needs: ['lib.sh', 'base/host.sh'], mode: 'read' });
   const patterns = [...output.matchAll(/^ {2}"(\^[^"]+)";$/gm)].map(([, text = '']) => new RegExp(text));
   expect(packages.filter((name) => !patterns.some((pattern) => pattern.test(name)))).toEqual([]);
 });

@@ -61,7 +61,8 @@ main() {
   ensure_sysctl base "${SYSCTL[@]}"
   ensure_journal
   ensure_updates
-  ensure_guards
+  ensure_fail2ban
+  ensure_auditd
   progress 2/4 "configuring Docker"
   ensure_docker
   ensure_published_ports

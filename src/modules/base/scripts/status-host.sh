@@ -4,19 +4,19 @@
 # Purpose: report the settings in effect on this host, for the worker to assess.
 # Changes: files in /run with apt's last answer and the disks' history.
 
-# ask_states <unit>...: sets STATES[unit] to systemd's word for its state, such as active, with a single call.
+# read_unit_states <unit>...: sets STATES[unit] to systemd's word for its state, such as active, with a single call.
 declare -A STATES=()
-ask_states() {
+read_unit_states() {
   local -a words
   mapfile -t words < <(systemctl is-active "$@" 2>/dev/null)
-  for ((; $# > 0; )); do
+  while (($# > 0)); do
     STATES[$1]=${words[0]:-}
     words=("${words[@]:1}")
     shift
   done
 }
 
-report_guards() {
+report_security_services() {
   fact fail2ban "${STATES[fail2ban.service]}"
   if in_container; then fact auditd container; else fact auditd "${STATES[auditd.service]}"; fi
 }
@@ -163,7 +163,7 @@ days_since() {
 
 # The files on which apt's answer depends. A change of any shows in its time, size or inode.
 APT_INPUTS=(/var/lib/apt/lists /var/lib/apt/extended_states /var/lib/dpkg/status /etc/apt)
-APT_NOTE=/run/keybuzz-updates
+APT_CACHE=/run/keybuzz-updates
 
 # apt_inputs: prints a hash of their state.
 apt_inputs() { find "${APT_INPUTS[@]}" -type f -printf '%p %i %s %C@\n' 2>/dev/null | sort | sha256sum; }
@@ -171,26 +171,26 @@ apt_inputs() { find "${APT_INPUTS[@]}" -type f -printf '%p %i %s %C@\n' 2>/dev/n
 # waiting_updates: prints the packages that have a security update, one a line; returns 1 when apt fails. Apt needs seconds of
 # CPU time for this, so its answer is cached until one of APT_INPUTS changes.
 waiting_updates() {
-  local inputs note='' names
+  local inputs cached='' names
   inputs=$(apt_inputs) || true
-  if [[ -f $APT_NOTE ]]; then IFS= read -r -d '' note <"$APT_NOTE" || true; fi
-  if [[ -n $inputs && ${note%%$'\n'*} == "$inputs" ]]; then
-    printf '%s' "${note#*$'\n'}"
+  if [[ -f $APT_CACHE ]]; then IFS= read -r -d '' cached <"$APT_CACHE" || true; fi
+  if [[ -n $inputs && ${cached%%$'\n'*} == "$inputs" ]]; then
+    printf '%s' "${cached#*$'\n'}"
     return 0
   fi
   # The simulation prints `Inst <package> [<old>] (<new> <origin>:<version>/<suite> [...])`; security suites end in -security.
   names=$(apt-get -s -q -o Debug::NoLocking=1 dist-upgrade 2>/dev/null | awk '$1 == "Inst" && /-[Ss]ecurity/ { print $2 }') || return 1
   printf '%s\n' "$names"
   # If the disk is full there is no cache, and apt runs again next time.
-  if printf '%s\n%s\n' "$inputs" "$names" >"$APT_NOTE.$BASHPID"; then mv -f -- "$APT_NOTE.$BASHPID" "$APT_NOTE"; fi 2>/dev/null || true
+  if printf '%s\n%s\n' "$inputs" "$names" >"$APT_CACHE.$BASHPID"; then mv -f -- "$APT_CACHE.$BASHPID" "$APT_CACHE"; fi 2>/dev/null || true
 }
 
 # Apt doesn't know when an update was released, so this counts from the first check since the boot that found any.
 report_wait() {
-  if [[ -e $APT_NOTE.since ]]; then
-    fact updates.days "$(days_since "$APT_NOTE.since")"
+  if [[ -e $APT_CACHE.since ]]; then
+    fact updates.days "$(days_since "$APT_CACHE.since")"
   else
-    touch -- "$APT_NOTE.since" 2>/dev/null || true
+    touch -- "$APT_CACHE.since" 2>/dev/null || true
     fact updates.days 0
   fi
 }
@@ -206,17 +206,17 @@ report_updates() {
     done
     fact updates.security "$count"
     fact updates.held "${held[*]:0:3}"
-    if ((count > 0)); then report_wait; else rm -f -- "$APT_NOTE.since"; fi
+    if ((count > 0)); then report_wait; else rm -f -- "$APT_CACHE.since"; fi
   fi
   fact updates.lists "$(days_since /var/lib/apt/lists /var/lib/apt/periodic/update-{,success-}stamp)"
-  fact updates.turn "$(days_since /var/lib/apt/periodic/{upgrade,unattended-upgrades}-stamp)"
+  fact updates.last-run "$(days_since /var/lib/apt/periodic/{upgrade,unattended-upgrades}-stamp)"
 }
 
 main() {
   read_connection
-  ask_states docker.service fail2ban.service auditd.service systemd-resolved.service
+  read_unit_states docker.service fail2ban.service auditd.service systemd-resolved.service
   report_docker
-  report_guards
+  report_security_services
   report_swap
   report_memory
   report_firewall

@@ -26,7 +26,7 @@ main() {
   if [[ -n $PORT && $state != ours ]] && { [[ $state == foreign ]] || listens "$PORT"; }; then
     refuse "KeyBuzz did not deploy $PROGRAM on this host." "Uninstall it by hand."
   fi
-  if [[ -f $HAPROXY_FRAGMENTS/$FRAGMENT ]]; then haproxy_without "$FRAGMENT"; fi
+  if [[ -f $HAPROXY_FRAGMENTS/$FRAGMENT ]]; then haproxy_validate_without "$FRAGMENT"; fi
   if [[ $state == ours ]]; then uninstall; fi
   if [[ -n $FRAGMENT ]]; then haproxy_remove "$FRAGMENT"; fi
 }

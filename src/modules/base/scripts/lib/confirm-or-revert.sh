@@ -46,7 +46,7 @@ WantedBy=multi-user.target
 END
 }
 
-keep_access() {
+back_up_access() {
   local file
   rm -rf -- "$ACCESS"
   (umask 077 && mkdir -p -- "$ACCESS/kept")
@@ -68,7 +68,7 @@ arm_rollback() {
   (umask 077 && mkdir -p -- "${ACCESS_LOCK%/*}")
   exec 9>>"$ACCESS_LOCK"
   flock 9
-  if ! is_armed; then keep_access; fi
+  if ! is_armed; then back_up_access; fi
   systemctl stop "$ROLLBACK.timer" 2>/dev/null || true
   # If the old timer fired since we took the lock, its service waits for it, and would then revert the new change.
   systemctl stop "$ROLLBACK.service" 2>/dev/null || true

@@ -5,8 +5,8 @@
 DAEMON=/etc/docker/daemon.json
 LOG_OPTIONS='{"log-driver": "json-file", "log-opts": {"max-size": "20m", "max-file": "3"}}'
 
-# daemon_wanted: prints the present content with our options merged in. jq is one of base's packages.
-daemon_wanted() {
+# daemon_file: prints the present content with our options merged in. jq is one of base's packages.
+daemon_file() {
   if [[ ! -s $DAEMON ]]; then
     printf '{\n  "log-driver": "json-file",\n  "log-opts": {\n    "max-size": "20m",\n    "max-file": "3"\n  }\n}'
   else
@@ -14,8 +14,8 @@ daemon_wanted() {
   fi
 }
 
-# daemon_is_right: succeeds when the file has our options, however it is formatted.
-daemon_is_right() { [[ -s $DAEMON ]] && jq -e --argjson ours "$LOG_OPTIONS" '. * $ours == .' "$DAEMON" >/dev/null 2>&1; }
+# daemon_file_has_options: succeeds when the file has our options, however it is formatted.
+daemon_file_has_options() { [[ -s $DAEMON ]] && jq -e --argjson ours "$LOG_OPTIONS" '. * $ours == .' "$DAEMON" >/dev/null 2>&1; }
 
 # docker_data: prints Docker's data directory. A new host has no jq yet.
 docker_data() {
@@ -36,8 +36,8 @@ has_no_containers() {
   ids=$(timeout 10 docker ps --all --quiet 2>/dev/null) && [[ -z $ids ]]
 }
 
-# daemon_is_read: succeeds when Docker was started after the file was last written.
-daemon_is_read() {
+# daemon_file_is_loaded: succeeds when Docker was started after the file was last written.
+daemon_file_is_loaded() {
   local started read_at changed
   if [[ ! -e $DAEMON ]]; then return 0; fi
   started=$(systemctl show -p ExecMainStartTimestamp --value docker.service)
@@ -48,15 +48,15 @@ daemon_is_read() {
 # Docker reads its log options only when it starts, and uses them for new containers. A restart would stop the running ones.
 ensure_docker() {
   local action=''
-  if ! daemon_is_right; then
+  if ! daemon_file_has_options; then
     ensure_dir "${DAEMON%/*}" 0755 root:root
     if [[ -s $DAEMON ]] && ! command -v jq >/dev/null; then
       change file "$DAEMON" 'merged with our log options, predicted'
     else
-      ensure_file "$DAEMON" 0644 root:root daemon_wanted
+      ensure_file "$DAEMON" 0644 root:root daemon_file
     fi
   fi
-  if unit_is docker.service active && { ! daemon_is_right || ! daemon_is_read; }; then
+  if unit_is docker.service active && { ! daemon_file_has_options || ! daemon_file_is_loaded; }; then
     if has_no_containers; then
       action=restart
     else
@@ -79,5 +79,5 @@ report_docker() {
   fi
   fact docker answers
   fact docker.driver "$driver"
-  if daemon_is_right && daemon_is_read; then fact docker.options read; else fact docker.options old; fi
+  if daemon_file_has_options && daemon_file_is_loaded; then fact docker.options read; else fact docker.options old; fi
 }

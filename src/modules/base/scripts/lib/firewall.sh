@@ -72,7 +72,7 @@ RULES_AWK='
     if (source == ANYWHERE) source = "192.0.2.1"
     sub("/.*", "", source)
     if (source !~ /^[0-9a-fA-F.:]+$/) return ""
-  if (!(source in ROUTE)) {
+    if (!(source in ROUTE)) {
       command = "ip -o route get " source " 2>/dev/null"
       ROUTE[source] = ""; command | getline ROUTE[source]; close(command)
     }
@@ -238,7 +238,7 @@ input_policies() {
 ufw_is_enabled() { grep -qs '^ENABLED=yes' /etc/ufw/ufw.conf; }
 firewall_is_on() { ufw_is_enabled && [[ $(input_policies) == DROP ]]; }
 
-show_others() {
+show_unmanaged_rules() {
   query_rules '
     for (r = 1; r <= COUNT; r++) if (ACTION[r] == "allow" && COMMENT[r] !~ own) {
       print "Kept, not managed by KeyBuzz: allow", PROTOCOL[r], PORTS[r], "from", FROM[r]
@@ -278,7 +278,7 @@ ensure_rules() {
 }
 
 ensure_firewall() {
-  show_others
+  show_unmanaged_rules
   ensure_rules
   if [[ -n $(package_version ufw) ]]; then ensure_defaults; fi
   if ! ufw_is_enabled; then

@@ -118,18 +118,6 @@ require_sysctl_keys() {
   done
 }
 
-# ensure_configured <unit> <restart|reload> <path> <mode> <function that prints the content>: writes the file, and makes the
-# unit read it.
-ensure_configured() {
-  local unit=$1 action=$2 before=$CHANGES
-  ensure_dir "${3%/*}" 0755 root:root
-  if ! "$5" | cmp -s -- - "$3"; then note_pending "$unit" "$action"; fi
-  ensure_file "$3" "$4" root:root "$5"
-  if ((CHANGES == before)) && [[ -z $(read_pending "$unit") ]]; then action=''; fi
-  ensure_service "$unit" "$action"
-  clear_pending "$unit"
-}
-
 journal_limits() { printf '# Written by keybuzz.\n[Journal]\nSystemMaxUse=200M\nRuntimeMaxUse=200M\n'; }
 
 ensure_journal() {
@@ -180,7 +168,7 @@ apt_periodic_config() {
   printf '// Written by keybuzz.\nAPT::Periodic::Update-Package-Lists "1";\nAPT::Periodic::Unattended-Upgrade "1";\n'
 }
 
-update_choice() {
+unattended_upgrades_config() {
   printf '// Written by keybuzz: automatic updates. KeyBuzz updates the packages below one node at a time.\n'
   printf 'Unattended-Upgrade::Package-Blacklist {\n'
   printf '  "^%s";\n' "${HELD_BACK[@]}"
@@ -188,23 +176,30 @@ update_choice() {
 }
 
 # shellcheck disable=SC2016 # needrestart's own variable
-needrestart_lists() { printf '# Written by keybuzz: an update restarts nothing by itself.\n$nrconf{restart} = "l";\n'; }
+needrestart_config() { printf '# Written by keybuzz: an update restarts nothing by itself.\n$nrconf{restart} = "l";\n'; }
 
 ensure_updates() {
   ensure_file /etc/apt/apt.conf.d/20auto-upgrades 0644 root:root apt_periodic_config
-  ensure_file /etc/apt/apt.conf.d/52keybuzz 0644 root:root update_choice
+  ensure_file /etc/apt/apt.conf.d/52keybuzz 0644 root:root unattended_upgrades_config
   if [[ -d /etc/needrestart/conf.d ]]; then
-    ensure_file /etc/needrestart/conf.d/keybuzz.conf 0644 root:root needrestart_lists
+    ensure_file /etc/needrestart/conf.d/keybuzz.conf 0644 root:root needrestart_config
   fi
 }
 
 # SSH_SOURCES has the networks of the bot and the hosts, so that failed logins never ban them.
-ban_rules() {
+fail2ban_jail() {
   printf '# Written by keybuzz.\n[DEFAULT]\nbackend = systemd\nignoreip = 127.0.0.1/8 ::1 %s\n\n' "${SSH_SOURCES[*]}"
   printf '[sshd]\nenabled = true\nport = %s\n' "$SSH_PORT"
 }
 
-ensure_guards() {
-  ensure_configured fail2ban.service restart /etc/fail2ban/jail.d/keybuzz.local 0644 ban_rules
-  if ! in_container; then ensure_service auditd.service; fi
+ensure_fail2ban() {
+  local path=/etc/fail2ban/jail.d/keybuzz.local before=$CHANGES action=restart
+  ensure_dir "${path%/*}" 0755 root:root
+  if ! fail2ban_jail | cmp -s -- - "$path"; then note_pending fail2ban.service restart; fi
+  ensure_file "$path" 0644 root:root fail2ban_jail
+  if ((CHANGES == before)) && [[ -z $(read_pending fail2ban.service) ]]; then action=''; fi
+  ensure_service fail2ban.service "$action"
+  clear_pending fail2ban.service
 }
+
+ensure_auditd() { if ! in_container; then ensure_service auditd.service; fi; }

@@ -121,8 +121,8 @@ haproxy_up() {
     $1 == backend && $2 != "BACKEND" && $18 ~ /^UP/ { printf "%s%s", separator, $2; separator = "," }'
 }
 
-# haproxy_without <fragment>: refuses when HAProxy's configuration would not be valid without it.
-haproxy_without() {
+# haproxy_validate_without <fragment>: refuses when HAProxy's configuration would not be valid without it.
+haproxy_validate_without() {
   local output
   scratch_directory
   cp -- "$HAPROXY_FRAGMENTS"/*.cfg "$SCRATCH_DIRECTORY"
@@ -134,7 +134,7 @@ haproxy_without() {
     "Correct the file named in the log, then try again. Nothing was changed."
 }
 
-# haproxy_remove <fragment>: removes it and reloads HAProxy. Call haproxy_without first.
+# haproxy_remove <fragment>: removes it and reloads HAProxy. Call haproxy_validate_without first.
 haproxy_remove() {
   local action
   action=$(read_pending "$HAPROXY_UNIT")
