@@ -20,7 +20,7 @@ function deployServer(call: Call): ScriptResult {
         ['package', 'redis-server', 'newest, predicted', '5:8.0.2-3'],
         ['directory', '/opt/keybuzz/redis/data', '0750 redis:redis'],
         newFile(call, '/etc/redis/keybuzz.conf', 'redis_own'),
-        newFile(call, '/etc/redis/redis.conf', 'MASTER=$SEED redis_seed'),
+        newFile(call, '/etc/redis/redis.conf', 'PRIMARY=$SEED redis_seed'),
         ['service', 'redis-server.service', 'enabled'],
       ],
     },
@@ -28,7 +28,7 @@ function deployServer(call: Call): ScriptResult {
       text: 'setting up Sentinel',
       changes: [
         ['package', 'redis-sentinel', 'newest, predicted', '5:8.0.2-3'],
-        newFile(call, '/etc/redis/sentinel.conf', 'MASTER=$SEED sentinel_seed'),
+        newFile(call, '/etc/redis/sentinel.conf', 'PRIMARY=$SEED sentinel_seed'),
         ['service', 'redis-sentinel.service', 'enabled'],
       ],
     },

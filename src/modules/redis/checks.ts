@@ -7,16 +7,16 @@ import { REPLICATION_CHECKS } from './replication-checks.ts';
 import { SENTINEL_CHECKS } from './sentinel-checks.ts';
 import { testStopped } from './start.ts';
 
-const ONE_PRIMARY = onePrimaryCheck('Redis', 'exactly one of the three Redis nodes has the role `master`');
+const onePrimary = onePrimaryCheck('Redis', 'exactly one of the three Redis nodes has the role `master`');
 
 /** The module's checks, in the order of their results. README.md explains the limits and our own measurements. */
 export const CHECKS: Check<Cluster>[] = [
   // redis.io, Redis replication: ROLE
   {
-    ...ONE_PRIMARY,
+    ...onePrimary,
     isBeyondDeploy: true,
     assess(cluster) {
-      const assessment = ONE_PRIMARY.assess(cluster);
+      const assessment = onePrimary.assess(cluster);
       return { ...assessment, findings: [testStopped(cluster), assessment.findings] };
     },
   },

@@ -36,7 +36,7 @@ function matchKnownPeers({ host, facts: { peers, ip } }: Sentinel, { servers }: 
   };
 }
 
-function testPeers(label: string, { sentinels, replicas }: ReturnType<typeof matchKnownPeers>): Findings {
+function testKnownPeers(label: string, { sentinels, replicas }: ReturnType<typeof matchKnownPeers>): Findings {
   const missing = [
     ...sentinels.missing.map((name) => `Sentinel on ${name}`),
     ...replicas.missing.map((name) => `Redis on ${name}`),
@@ -120,7 +120,7 @@ export const SENTINEL_CHECKS: Check<Cluster>[] = [
           attempt(() => {
             const peers = matchKnownPeers(sentinel, cluster);
             outsiders.push(...[...peers.sentinels.outsiders, ...peers.replicas.outsiders].map(formatPeer));
-            return testPeers(label, peers);
+            return testKnownPeers(label, peers);
           }),
           attempt(() => facts.flags !== 'master' && fail(`${label} has these flags for the primary: ${facts.flags}`)),
         ];

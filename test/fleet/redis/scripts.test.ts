@@ -158,7 +158,7 @@ describe('the scripts of redis on real hosts', () => {
     expect(early.facts.reason).toContain('wipe its replicas');
     await chooseAfter(2_000);
     const next = await named('redis-02', [SERVERS['redis-02'], SERVERS['redis-03']]);
-    expect(await deploy('redis-01')).toMatchObject({ exitCode: 0, facts: { master: next } });
+    expect(await deploy('redis-01')).toMatchObject({ exitCode: 0, facts: { primary: next } });
     const role = await fleet.exec('redis-01', `REDISCLI_AUTH=${PASSWORDS.REDIS_PASSWORD} redis-cli role`);
     expect(role.stdout).toMatch(new RegExp(`^slave\\n${next}\\n`));
   });

@@ -71,7 +71,7 @@ describe('Redis in containers, as the running fleet has it', () => {
       // A killed primary may have acknowledged a write that no replica got.
       expect(moved.checks['lost-writes']).toMatch(verb === 'drill' ? /pass|warn/ : /pass/);
       // Before a planned failover, Sentinel may not have seen the priorities.
-      if (verb === 'drill') expect(moved.facts['new-master']).toBe(SERVERS[host]);
+      if (verb === 'drill') expect(moved.facts['new-primary']).toBe(SERVERS[host]);
     });
   }
 

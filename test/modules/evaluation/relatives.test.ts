@@ -25,7 +25,7 @@ describeWithPython()('a hostile reply', () => {
 
   it("can't make a Sentinel's primary an option of a program", async () => {
     const body = `PYTHON_FILES[resp.py]+='def ask_sentinel(*words): return ["-Mevil", "6379"]'
-      find_master 10.0.0.1 name 10.0.0.1`;
+      find_primary 10.0.0.1 name 10.0.0.1`;
     const { facts } = await runShell(body, { needs: ['lib.sh', 'redis.sh'], module: 'redis' });
     expect(facts.reason).toBe('Sentinel at 10.0.0.1 reports a primary that is not an address.');
   });

@@ -60,12 +60,12 @@ describeWithPython()('redis.sh, with real Redis and Sentinel', () => {
       `sentinel monitor the-master ${master} ${ports.redis} 2`,
     ]);
 
-  /** Runs find_master like a deploy, with the first member as the seed. */
+  /** Runs find_primary like a deploy, with the first member as the seed. */
   async function findMaster(given = secrets): Promise<Ran> {
     return runShell(
       `${usePorts(ports)}
-       find_master ${FIRST} the-master ${MEMBERS.join(' ')}
-       fact master "$MASTER"; fact from "$MASTER_FROM"`,
+       find_primary ${FIRST} the-master ${MEMBERS.join(' ')}
+       fact master "$PRIMARY"; fact from "$PRIMARY_FROM"`,
       { needs: ['lib.sh', 'redis.sh'], module: 'redis', mode: 'check', secrets: given },
     );
   }
@@ -100,7 +100,7 @@ describeWithPython()('redis.sh, with real Redis and Sentinel', () => {
     await start(SECOND, 'sentinel', [monitor('one', FIRST), monitor('other', THIRD)]);
     const ran = await runShell(
       `${usePorts(ports)}
-       for member in ${FIRST} ${THIRD}; do find_name "$member" ${SECOND}; echo "$NAME"; done`,
+       for member in ${FIRST} ${THIRD}; do find_master_name "$member" ${SECOND}; echo "$MASTER_NAME"; done`,
       { needs: ['lib.sh', 'redis.sh'], module: 'redis', secrets },
     );
     expect(ran.output).toBe('one\nother\n');
@@ -120,7 +120,7 @@ describeWithPython()('redis.sh, with real Redis and Sentinel', () => {
     const ran = await runShell(
       `${loadFunctions('redis/lib/node.sh')}
        ${usePorts(ports)} ADDRESS=${SECOND} SERVER_ADDRESSES=(${MEMBERS.join(' ')})
-       follow_master; ask_redis "$ADDRESS" ROLE`,
+       follow_primary; ask_redis "$ADDRESS" ROLE`,
       { needs: ['lib.sh', 'redis.sh'], module: 'redis', secrets },
     );
     expect(ran.output).toMatch(new RegExp(`^${role}\n`));

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh redis.sh http.sh haproxy.sh haproxy-master.sh updater.py process.sh entry.sh
+# needs: lib.sh system.sh preflight.sh services.sh redis.sh http.sh haproxy.sh updater.sh updater.py process.sh entry.sh
 #
 # Purpose: route port 6379 of this HAProxy to the Redis primary, and only there.
 # Secrets: REDIS_PASSWORD SENTINEL_PASSWORD
-# Changes: those of haproxy.sh, the fragment 40-redis.cfg, and the timer of haproxy-master.sh.
+# Changes: those of haproxy.sh, the fragment 40-redis.cfg, and the timer of updater.sh.
 
 FRAGMENT=40-redis.cfg
 BACKEND=be_redis_master

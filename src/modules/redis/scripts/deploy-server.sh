@@ -29,11 +29,11 @@ redis_own() {
 
 redis_seed() {
   printf "# Seeded once by keybuzz, then Redis' own: Sentinel's failovers and CONFIG REWRITE change it.\n%s\n" "$INCLUDE"
-  if [[ $MASTER != "$ADDRESS" ]]; then printf 'replicaof %s %s\n' "$MASTER" "$REDIS_PORT"; fi
+  if [[ $PRIMARY != "$ADDRESS" ]]; then printf 'replicaof %s %s\n' "$PRIMARY" "$REDIS_PORT"; fi
 }
 
 # For a Redis that we didn't configure but that has our password: the settings in its own file override ours.
-redis_adopted() {
+redis_with_include() {
   printf '%s\n' "$INCLUDE"
   cat "$REDIS_SEEDED"
 }
@@ -47,7 +47,7 @@ sentinel_seed() {
   printf "# Seeded once by keybuzz, then Sentinel's own: it writes the cluster's state into it.\n"
   printf '%s\n' "bind $ADDRESS 127.0.0.1" "port $SENTINEL_PORT" 'dir /var/lib/redis' "sentinel announce-ip $ADDRESS"
   printf 'requirepass %s\nsentinel sentinel-pass %s\n' "$SENTINEL_PASSWORD" "$SENTINEL_PASSWORD"
-  printf 'sentinel monitor %s %s %s %s\n' "$CLUSTER" "$MASTER" "$REDIS_PORT" "$QUORUM"
+  printf 'sentinel monitor %s %s %s %s\n' "$CLUSTER" "$PRIMARY" "$REDIS_PORT" "$QUORUM"
   printf 'sentinel auth-pass %s %s\n' "$CLUSTER" "$REDIS_PASSWORD"
   while read -r name value; do
     if [[ $name != quorum ]]; then printf 'sentinel %s %s %s\n' "$name" "$CLUSTER" "$value"; fi
@@ -132,15 +132,15 @@ starts_empty() { [[ $REDIS_RUNNING == no ]] && ! has_data; }
 preflight_empty() {
   if ! starts_empty; then return 0; fi
   # Sentinel is set up after Redis has run.
-  if [[ $MASTER_FROM == nobody && $SENTINEL_STATE != ours ]]; then
-    if [[ $MASTER == "$ADDRESS" ]] || ! applying; then return 0; fi
-    refuse "Redis has no primary yet, and the first one must be $MASTER." "Deploy $MASTER first."
+  if [[ $PRIMARY_FROM == nobody && $SENTINEL_STATE != ours ]]; then
+    if [[ $PRIMARY == "$ADDRESS" ]] || ! applying; then return 0; fi
+    refuse "Redis has no primary yet, and the first one must be $PRIMARY." "Deploy $PRIMARY first."
   fi
-  if [[ $MASTER_FROM == sentinels && $MASTER == "$ADDRESS" ]]; then
+  if [[ $PRIMARY_FROM == sentinels && $PRIMARY == "$ADDRESS" ]]; then
     refuse "The Sentinels consider this host the primary, but it has no data. Starting it would wipe its replicas." \
       "Wait a few seconds until they have promoted a replica, then try again. If no node has data, remove redis first."
   fi
-  if [[ $(ask_redis "$MASTER" ROLE) != master* ]]; then
+  if [[ $(ask_redis "$PRIMARY" ROLE) != master* ]]; then
     refuse "Redis on this host has no data, and there is no primary to copy it from." \
       "Start Redis and Sentinel on the other nodes, then try again. If no node has data, remove redis first."
   fi
@@ -148,7 +148,7 @@ preflight_empty() {
 
 # The seed can't see the data of stopped nodes. If it was reinstalled, it would start a new cluster and wipe them.
 preflight_stopped() {
-  if [[ $MASTER_FROM == nobody ]] && has_data; then
+  if [[ $PRIMARY_FROM == nobody ]] && has_data; then
     refuse "Redis and Sentinel are stopped on every node, and this one has data." \
       "Run systemctl start redis-server redis-sentinel on the nodes with data, then try again."
   fi
@@ -167,11 +167,11 @@ preflight() {
   survey_node
   preflight_redis
   preflight_sentinel
-  find_master "${SERVER_ADDRESSES[0]}" "$CLUSTER" "${SERVER_ADDRESSES[@]}"
+  find_primary "${SERVER_ADDRESSES[0]}" "$CLUSTER" "${SERVER_ADDRESSES[@]}"
   preflight_empty
   preflight_stopped
-  fact master "$MASTER"
-  fact master-known-from "$MASTER_FROM"
+  fact primary "$PRIMARY"
+  fact primary-known-from "$PRIMARY_FROM"
 }
 
 # ensure_settings <program> <function that prints the wanted ones> <command word>...
@@ -215,9 +215,9 @@ replica_in_sync() {
 # follow_from_start: the file of a node that lost its data has its old role. It is not shown as a diff: Redis keeps a hash of its
 # password there.
 follow_from_start() {
-  if [[ $(saved_primary "$REDIS_SEEDED") == "$MASTER" ]]; then return 0; fi
-  change setting redis:replicaof "$MASTER $REDIS_PORT, to copy its data"
-  if applying; then start_as_replica "$MASTER"; fi
+  if [[ $(saved_primary "$REDIS_SEEDED") == "$PRIMARY" ]]; then return 0; fi
+  change setting redis:replicaof "$PRIMARY $REDIS_PORT, to copy its data"
+  if applying; then start_as_replica "$PRIMARY"; fi
 }
 
 deploy_redis() {
@@ -232,11 +232,11 @@ deploy_redis() {
   ensure_file "$REDIS_OWN" 0640 redis:redis redis_own
   case $REDIS_STATE in
     ours) ensure_mode "$REDIS_SEEDED" 0640 redis:redis ;;
-    foreign) ensure_file "$REDIS_SEEDED" 0640 redis:redis redis_adopted ;;
+    foreign) ensure_file "$REDIS_SEEDED" 0640 redis:redis redis_with_include ;;
     *) ensure_file "$REDIS_SEEDED" 0640 redis:redis redis_seed ;;
   esac
   if starts_empty; then
-    if [[ $REDIS_STATE == ours && $MASTER != "$ADDRESS" ]]; then follow_from_start; fi
+    if [[ $REDIS_STATE == ours && $PRIMARY != "$ADDRESS" ]]; then follow_from_start; fi
     if applying; then allow_empty_start; fi
   fi
   ensure_service "$REDIS_UNIT"
@@ -256,7 +256,7 @@ deploy_sentinel() {
     ensure_mode "$SENTINEL_SEEDED" 0640 redis:redis
   else
     # Redis runs here by now, so there may be a primary where there was none before.
-    if applying; then find_master "${SERVER_ADDRESSES[0]}" "$CLUSTER" "${SERVER_ADDRESSES[@]}"; fi
+    if applying; then find_primary "${SERVER_ADDRESSES[0]}" "$CLUSTER" "${SERVER_ADDRESSES[@]}"; fi
     ensure_file "$SENTINEL_SEEDED" 0640 redis:redis sentinel_seed
   fi
   ensure_service "$SENTINEL_UNIT"

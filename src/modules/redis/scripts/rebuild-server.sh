@@ -9,8 +9,8 @@
 SYNC_SECONDS=600
 
 require_source() {
-  require_master
-  if [[ $MASTER == "$ADDRESS" || $(ask_redis "$MASTER" ROLE) != master* ]]; then
+  require_primary
+  if [[ $PRIMARY == "$ADDRESS" || $(ask_redis "$PRIMARY" ROLE) != master* ]]; then
     refuse "No other node is the primary, so there is nothing to copy from." "See status redis."
   fi
 }
@@ -18,7 +18,7 @@ require_source() {
 # require_room <directory>: for the copy, and for the append-only file that Redis makes of it.
 require_room() {
   local bytes
-  info_field "$(ask_redis "$MASTER" INFO memory)" used_memory
+  info_field "$(ask_redis "$PRIMARY" INFO memory)" used_memory
   bytes=$(number "$FOUND") || refuse "The primary did not report the size of its data." "See status redis."
   require_space "$1" "$((2 * bytes / 1024 / 1024 + 1))"
 }
@@ -55,11 +55,11 @@ copy() {
   change service "$SERVICE" "started as a replica, with a full copy from the primary"
   if ! applying; then return 0; fi
   if is_deployed && service_is_down; then
-    start_as_replica "$MASTER"
+    start_as_replica "$PRIMARY"
     allow_empty_start
   fi
   control_service start
-  if ! wait_for 30 follow_master; then fail_service "follow the primary within 30 s"; fi
+  if ! wait_for 30 follow_primary; then fail_service "follow the primary within 30 s"; fi
   if ! wait_for "$SYNC_SECONDS" has_copy; then fail_service "copy the data within $SYNC_SECONDS s"; fi
 }
 

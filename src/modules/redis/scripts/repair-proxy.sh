@@ -12,7 +12,7 @@ CONTAINER_STOP_SECONDS=1
 # serves_writes <address>: what our health check asks.
 serves_writes() { [[ $(ask_redis "$1" INFO replication) == *role:master?connected_slaves:[1-9]* ]]; }
 
-require_primary() {
+require_writable_primary() {
   local member
   for member; do
     if serves_writes "${member#*=}" && has_password "${member#*=}" "$REDIS_PORT"; then return 0; fi
@@ -90,7 +90,7 @@ main() {
   require_service "$REDIS_PORT"
   find_entry "${SERVERS[@]}" || refuse "Can't find the one backend of port $REDIS_PORT in the configuration of $SERVICE." "$by_hand"
   if [[ $ENTRY == follows ]] && ! entry_is_stale; then return 0; fi
-  require_primary "${SERVERS[@]}"
+  require_writable_primary "${SERVERS[@]}"
   FILE=$(service_file "$ENTRY_FILE") || refuse "$ENTRY_FILE exists only in the container $CONTAINER." "Mount it, then try again."
   BACKUP=$FILE.before-keybuzz
   require_space "${FILE%/*}" 1

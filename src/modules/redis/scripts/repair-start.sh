@@ -13,11 +13,11 @@ start_primary() {
   if ! wait_for "$LOAD_SECONDS" set_role NO ONE; then fail_service "become the primary within $LOAD_SECONDS s"; fi
 }
 
-is_settled() { follow_master || ! listens "$REDIS_PORT"; }
+is_settled() { follow_primary || ! listens "$REDIS_PORT"; }
 
 # A failure would pause the run, and keep the next replica from starting.
 start_replica() {
-  if (control_service start) >/dev/null && wait_for 30 listens "$REDIS_PORT" && wait_for "$LOAD_SECONDS" is_settled && follow_master; then
+  if (control_service start) >/dev/null && wait_for 30 listens "$REDIS_PORT" && wait_for "$LOAD_SECONDS" is_settled && follow_primary; then
     return 0
   fi
   check started fail no "Redis on $HOST did not start as a replica"
@@ -25,8 +25,8 @@ start_replica() {
 
 main() {
   local role=replica
-  require_master
-  if [[ $MASTER == "$ADDRESS" ]]; then role=primary; fi
+  require_primary
+  if [[ $PRIMARY == "$ADDRESS" ]]; then role=primary; fi
   find_service "$REDIS_PORT" redis-server.service
   if [[ $role != "$ROLE" || $(last_write) != [1-9]* ]]; then return 0; fi
   require_startable

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh redis.sh http.sh haproxy.sh haproxy-master.sh process.sh entry.sh start-error.sh
+# needs: lib.sh system.sh preflight.sh services.sh redis.sh http.sh haproxy.sh updater.sh process.sh entry.sh start-error.sh
 #
 # Purpose: report which Redis answers behind port 6379 of this HAProxy, whether it would follow a failover, and the state of its timer.
 # Secrets: REDIS_PASSWORD

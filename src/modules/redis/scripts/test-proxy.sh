@@ -22,9 +22,9 @@ main() {
   local key value direct status=0
   key=keybuzz:probe:$HOST:$(cat /proc/sys/kernel/random/uuid)
   value=$(cat /proc/sys/kernel/random/uuid)
-  find_name "${SERVER_ADDRESSES[@]}"
-  find_master "${SERVER_ADDRESSES[0]}" "$NAME" "${SERVER_ADDRESSES[@]}"
-  if [[ $MASTER_FROM == nobody ]]; then refuse "Redis has no primary." "Deploy redis first."; fi
+  find_master_name "${SERVER_ADDRESSES[@]}"
+  find_primary "${SERVER_ADDRESSES[0]}" "$MASTER_NAME" "${SERVER_ADDRESSES[@]}"
+  if [[ $PRIMARY_FROM == nobody ]]; then refuse "Redis has no primary." "Deploy redis first."; fi
 
   progress 1/4 "writing a key"
   through_proxy SET "$key" "$value" EX 60
@@ -38,20 +38,19 @@ main() {
   fi
 
   progress 3/4 "reading it from the primary"
-  direct=$(ask_redis "$MASTER" GET "$key" ';' INFO server ';' ROLE) || status=$?
-  if ((status != 0)); then fail "The primary $MASTER is not responding (status $status)." "See status redis."; fi
+  direct=$(ask_redis "$PRIMARY" GET "$key" ';' INFO server ';' ROLE) || status=$?
+  if ((status != 0)); then fail "The primary $PRIMARY is not responding (status $status)." "See status redis."; fi
   info_field "$direct" run_id
   if [[ ${direct%%$'\n'*} != "$value" || $FOUND != "$RUN_ID" ]]; then
-    fail "HAProxy wrote to the node with run_id $RUN_ID, not to the primary $MASTER." "See status redis."
+    fail "HAProxy wrote to the node with run_id $RUN_ID, not to the primary $PRIMARY." "See status redis."
   fi
-  fact master "$MASTER"
 
   progress 4/4 "deleting it"
   through_proxy DEL "$key"
   if [[ $FIRST != 1 ]]; then
     fail "The key was gone before it was deleted." "See status redis: HAProxy may route to several nodes."
   fi
-  check probe pass "$MASTER" "wrote, read and deleted a key through HAProxy; it was on the primary $MASTER"
+  check probe pass "$PRIMARY" "wrote, read and deleted a key through HAProxy; it was on the primary $PRIMARY"
 }
 
 main "$@" </dev/null

@@ -9,7 +9,7 @@ import redis
 
 from resp import REDIS_PORT, parse_info
 from script import SECRETS
-from sentinels import find_majority, find_name, is_primary
+from sentinels import find_majority, find_master_name, is_primary
 from writes import Ack, BaseDriver, RefusedError
 
 # Like an application without a timeout, a writer waits until its connection is closed.
@@ -108,7 +108,7 @@ class Driver(BaseDriver):
 
     def ask_primary(self, *words):
         members = list(self.servers.values())
-        primary = find_majority(find_name(members), members)
+        primary = find_majority(find_master_name(members), members)
         if not primary or not is_primary(primary):
             raise ConnectionError("no primary")
         with open_connection(primary) as connection:

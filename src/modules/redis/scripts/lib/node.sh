@@ -10,21 +10,21 @@ NODE_PORT=$REDIS_PORT
 FAILOVER_STOPS=false
 TAKEOVER_SECONDS=60
 
-ask_for_master() {
-  find_name "${SERVER_ADDRESSES[@]}"
-  find_master "$ADDRESS" "$NAME" "${SERVER_ADDRESSES[@]}"
+ask_for_primary() {
+  find_master_name "${SERVER_ADDRESSES[@]}"
+  find_primary "$ADDRESS" "$MASTER_NAME" "${SERVER_ADDRESSES[@]}"
 }
 
-require_master() {
-  ask_for_master
-  if [[ $MASTER_FROM != sentinels ]]; then
+require_primary() {
+  ask_for_primary
+  if [[ $PRIMARY_FROM != sentinels ]]; then
     refuse "No Sentinel knows the primary, so there can be no failover." "Start the Sentinels, then try again."
   fi
 }
 
 node_rank() {
-  require_master
-  if [[ $MASTER == "$ADDRESS" ]]; then RANK=0; fi
+  require_primary
+  if [[ $PRIMARY == "$ADDRESS" ]]; then RANK=0; fi
 }
 
 node_serves() { ask_redis "$ADDRESS" PING >/dev/null; }
@@ -40,8 +40,8 @@ refuse_outside_candidates() {
 }
 
 node_can_leave() {
-  require_master
-  if [[ $MASTER == "$ADDRESS" ]]; then refuse_outside_candidates "$ADDRESS" "$NAME" "${SERVER_ADDRESSES[@]}"; fi
+  require_primary
+  if [[ $PRIMARY == "$ADDRESS" ]]; then refuse_outside_candidates "$ADDRESS" "$MASTER_NAME" "${SERVER_ADDRESSES[@]}"; fi
 }
 
 proxies_follow() {
@@ -51,27 +51,27 @@ proxies_follow() {
 
 node_leave() {
   local start
-  if [[ $MASTER != "$ADDRESS" ]]; then return 0; fi
+  if [[ $PRIMARY != "$ADDRESS" ]]; then return 0; fi
   change primary redis "fails over to a replica, with writes paused meanwhile"
   if ! applying; then return 0; fi
   read -r start _ </proc/uptime
-  run_python switchover.run "$ADDRESS" "$NAME" "${SERVER_ADDRESSES[@]}"
+  run_python switchover.run "$ADDRESS" "$MASTER_NAME" "${SERVER_ADDRESSES[@]}"
   # The checks afterwards name a proxy that doesn't.
   wait_for 10 proxies_follow || true
   check switch pass "$(seconds_since "$start")s" "$HOST failed over with all replicas in sync"
 }
 
-has_other_replica() { ask_redis "$MASTER" INFO replication | grep ',state=online,' | grep -vF ":ip=$ADDRESS," >/dev/null; }
+has_other_replica() { ask_redis "$PRIMARY" INFO replication | grep ',state=online,' | grep -vF ":ip=$ADDRESS," >/dev/null; }
 
 # Right after a failover this node may be the only replica, and without one the primary rejects writes.
 node_before_stop() {
-  require_master
-  if [[ $MASTER != "$ADDRESS" ]] && ! wait_for 60 has_other_replica; then
+  require_primary
+  if [[ $PRIMARY != "$ADDRESS" ]] && ! wait_for 60 has_other_replica; then
     fail "The primary has no other replica, so $HOST was not stopped." "See replica-links in status redis."
   fi
 }
 
-node_replaced() { run_python switchover.report_successor "$ADDRESS" "$NAME" "${SERVER_ADDRESSES[@]}"; }
+node_replaced() { run_python switchover.report_successor "$ADDRESS" "$MASTER_NAME" "${SERVER_ADDRESSES[@]}"; }
 
 # set_role <arguments of REPLICAOF>: does what Sentinel does, which also saves the role and makes clients look for the primary.
 # Saving fails without a file that Redis can write, which the check keeps-state shows.
@@ -91,16 +91,16 @@ lead_again() {
 
 # An old primary returns as primary, or in a container with the role in its arguments. Sentinel takes 10 s to correct a second
 # primary, and a minute for a replica of the wrong node, so tell it at once.
-follow_master() {
+follow_primary() {
   local reply
-  ask_for_master
-  if [[ $MASTER_FROM != sentinels ]]; then return 0; fi
+  ask_for_primary
+  if [[ $PRIMARY_FROM != sentinels ]]; then return 0; fi
   reply=$(ask_redis "$ADDRESS" ROLE) || return 1
-  if [[ $MASTER == "$ADDRESS" ]]; then
+  if [[ $PRIMARY == "$ADDRESS" ]]; then
     [[ $reply == master* ]] || lead_again
-  elif [[ $reply != slave$'\n'"$MASTER"$'\n'* ]]; then
+  elif [[ $reply != slave$'\n'"$PRIMARY"$'\n'* ]]; then
     # Only a node that confirms its role, or there would be no primary at all.
-    [[ $(ask_redis "$MASTER" ROLE) == master* ]] && set_role "$MASTER" "$REDIS_PORT"
+    [[ $(ask_redis "$PRIMARY" ROLE) == master* ]] && set_role "$PRIMARY" "$REDIS_PORT"
   fi
 }
 
@@ -113,5 +113,5 @@ has_copy() {
 
 node_rejoin() {
   start_again "$SENTINEL_PORT" redis-sentinel.service "$REDIS_PORT" redis-server.service
-  if ! wait_for 30 follow_master; then fail_service "follow the primary within 30 s"; fi
+  if ! wait_for 30 follow_primary; then fail_service "follow the primary within 30 s"; fi
 }

@@ -3,7 +3,7 @@
 import sys
 
 from resp import REDIS_PORT, SENTINEL_PORT, ReplyError, ask_redis, ask_sentinel, first
-from sentinels import find_name
+from sentinels import find_master_name
 
 WAIT_FOR_AGREEMENT = "Wait until they agree, then try again."
 
@@ -80,7 +80,7 @@ def find_by_role(members, silent_sentinels):
 
 
 def find_primary(seed, name, members):
-    """Returns its address, and who knows it. See find_master in redis.sh."""
+    """Returns its address, and who knows it. See find_primary in redis.sh."""
     votes, silent = collect_votes(name, members)
     candidates = sorted(set(votes))
     for candidate in candidates:
@@ -106,4 +106,4 @@ def print_primary(seed, name, *members):
 
 
 def print_name(*members):
-    print(find_name(members))
+    print(find_master_name(members))

@@ -19,9 +19,9 @@ ask_sentinel() { redis_ask "$1" "$SENTINEL_PORT" SENTINEL_PASSWORD "${@:2}"; }
 # has_password <address> <port>: it rejects a client that has none.
 has_password() { [[ $(redis_ask "$1" "$2" NO_PASSWORD PING) == -NOAUTH* ]]; }
 
-# find_name <member>...: sets NAME to the master name, from the first Sentinel that has one; empty when none has.
-# shellcheck disable=SC2034 # NAME is used by other scripts
-find_name() { NAME=$(run_python primary.print_name "$@"); }
+# find_master_name <member>...: sets MASTER_NAME to the master name, from the first Sentinel that has one; empty when none has.
+# shellcheck disable=SC2034 # MASTER_NAME is used by other scripts
+find_master_name() { MASTER_NAME=$(run_python primary.print_name "$@"); }
 
 # info_field <text> <name>: sets FOUND to the value in the line `name:value` of INFO; empty without such a line.
 # shellcheck disable=SC2034 # FOUND is used by other scripts
@@ -57,13 +57,13 @@ saved_primary() {
     END { print primary == "" || tolower(primary) == "no" ? "none" : primary }' <<<"$text"
 }
 
-# find_master <seed address> <master name> <member>...: sets MASTER to the address of the primary, and MASTER_FROM to
+# find_primary <seed address> <master name> <member>...: sets PRIMARY to the address of the primary, and PRIMARY_FROM to
 # sentinels, nodes or nobody. The majority of the Sentinels decides; without any Sentinel, the only node that reports the
 # role master; the seed only when nobody in the cluster knows a primary. An unreachable node might know one, so then it
 # refuses.
 # shellcheck disable=SC2034 # both are used by other scripts
-find_master() {
+find_primary() {
   local reply
   reply=$(run_python primary.print_primary "$@") || refuse "${reply%%$'\n'*}" "${reply#*$'\n'}"
-  read -r MASTER MASTER_FROM <<<"$reply"
+  read -r PRIMARY PRIMARY_FROM <<<"$reply"
 }

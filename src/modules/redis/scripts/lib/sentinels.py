@@ -17,7 +17,7 @@ def choose_name(info, members):
     return first([master["name"] for master in ours + masters if "name" in master])
 
 
-def find_name(members):
+def find_master_name(members):
     """The master name, from the first Sentinel that has one; empty when none has."""
     for member in members:
         try:

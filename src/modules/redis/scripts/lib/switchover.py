@@ -20,7 +20,7 @@ def connect(program, address, port, secret):
         fail(f"{program} is not responding.", SEE_STATUS)
 
 
-def demand(connection, words, reason, fix):
+def require_ok(connection, words, reason, fix):
     """Sends a command, and fails unless the reply is OK."""
     try:
         reply = first(connection.ask(*words))
@@ -65,7 +65,7 @@ def request_failover(own, name, primary, others):
     replicas = [connect(f"Redis at {address}", address, REDIS_PORT, "REDIS_PASSWORD") for address in others]
     pause = choose_pause(sentinel, name)
     start = uptime()
-    demand(
+    require_ok(
         primary,
         ["CLIENT", "PAUSE", int(pause * 1000), "WRITE"],
         "Redis could not pause writes",
@@ -74,7 +74,7 @@ def request_failover(own, name, primary, others):
     try:
         if not wait_for(lambda: are_in_sync(primary, replicas), start + pause / 3, 0.01):
             fail("The replicas did not catch up, so there was no failover.", "See replication-lag in status redis.")
-        demand(
+        require_ok(
             sentinel,
             ["SENTINEL", "FAILOVER", name],
             "Sentinel rejected the failover",
@@ -93,7 +93,7 @@ def follow(own, primary, new):
     Sentinel would do that 10 s later. Since it no longer has to, the rest of its work is ours, too: closing the
     clients' connections, so that they look for the new primary, and saving the role.
     """
-    demand(
+    require_ok(
         primary,
         ["REPLICAOF", new, REDIS_PORT],
         f"The old primary does not follow {new}",
@@ -118,7 +118,7 @@ def switch(own, name, members):
             "See status redis, then try again.",
         )
     follow(own, primary, new)
-    fact("new-master", new)
+    fact("new-primary", new)
     if not wait_for(lambda: find_majority(name, members) == new, deadline, 0.1):
         fail(f"{new} is the primary, but the Sentinels do not agree after {SWITCH_SECONDS} s.", SEE_STATUS)
 
@@ -137,7 +137,7 @@ def report_successor(own, name, *members):
     new = find_majority(name, members)
     if new in (None, own) or not is_primary(new):
         sys.exit(1)
-    fact("new-master", new)
+    fact("new-primary", new)
 
 
 def print_outside_candidate(own, name, *members):

@@ -115,7 +115,7 @@ def update(name, backend, members):
 
 
 def write_result(path, primary, reason):
-    """For report_updater in haproxy-master.sh. `since` is when the state last changed."""
+    """For report_updater in updater.sh. `since` is when the state last changed."""
     state = "unknown" if reason else "ok"
     now = f"{uptime():.2f}"
     previous = dict(read_pairs(path)) if os.path.exists(path) else {}
