@@ -110,7 +110,6 @@ function statusInventory(call: Call): ScriptResult {
     ['name', host.name],
     ['address', 'yes'],
     ['route.source', textInput(call, 'ADDRESS')],
-    ['peers', peers.length],
     ['peers.unreachable', peers.filter((address) => !isUp(address)).join(',')],
   ]);
 }

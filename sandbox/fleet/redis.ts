@@ -84,12 +84,10 @@ function replicationFacts(host: SimulatedHost, members: readonly SimulatedHost[]
   if (host !== master) {
     return [
       ['redis.role', 'slave'],
-      ['redis.connected_slaves', 0],
       ['redis.master_host', master?.address ?? ''],
       ['redis.saved-primary', master?.address ?? ''],
       ['redis.master_link_status', 'up'],
       ['redis.master_last_io_seconds_ago', 0],
-      ['redis.slave_repl_offset', OFFSET],
       ['redis.min_slaves_good_slaves', 0],
     ];
   }
@@ -97,7 +95,6 @@ function replicationFacts(host: SimulatedHost, members: readonly SimulatedHost[]
   return [
     ['redis.role', 'master'],
     ['redis.saved-primary', 'none'],
-    ['redis.connected_slaves', replicas.length],
     ['redis.min_slaves_good_slaves', replicas.length],
     ...(replicas.length === 0 ? [] : [['redis.replicas', replicas.map(line).join(' ')] as [string, string]]),
   ];
@@ -122,7 +119,6 @@ function statusServer(call: Call): ScriptResult {
   const hasQuorum = sentinels.length >= 2;
   const all: [string, string | number][] = [
     ['redis', 'answers'],
-    ['redis.redis_version', '8.0.2'],
     ['redis.run_id', deriveRunId(host)],
     ...replicationFacts(host, members),
     ['redis.master_repl_offset', OFFSET],
@@ -145,7 +141,6 @@ function statusServer(call: Call): ScriptResult {
     ['sentinel.ip', members[0]?.address ?? ''],
     ['sentinel.flags', 'master'],
     ['sentinel.peers', peers.join(' ')],
-    ['sentinel.quorum', 2],
     ['sentinel.ckquorum', hasQuorum ? 'ok' : '-NOQUORUM 1 usable Sentinels. Not enough available Sentinels'],
     ['sentinel.tilt', 0],
     ['sentinel.role-reported-time', masterSinceMs(call)],
@@ -179,7 +174,6 @@ function statusProxy(call: Call): ScriptResult {
   return facts([
     ['proxy', 'answers'],
     ['proxy.run_id', deriveRunId(master)],
-    ['proxy.role', 'master'],
     ['proxy.ours', 'yes'],
     ['proxy.entry', entry],
     ['updater.timer', 'active'],

@@ -62,10 +62,10 @@ export const CHECKS: Check<Fleet>[] = [
     failure: 'Hosts of a module do not reach each other',
     criterion: 'each host of a module can connect to sshd on every other one over the private network',
     passText: (hosts) => `All connections work on ${hosts}`,
-    test({ facts: { peers, 'peers.unreachable': unreachable } }, { inventory }) {
+    test({ facts: { 'peers.unreachable': unreachable } }, { inventory }) {
       const findName = (address: string) =>
         inventory.hosts.find(({ privateIp }) => privateIp === address)?.name ?? address;
-      return peers > 0 && unreachable.map((address) => fail(`Can't reach ${findName(address)}`));
+      return unreachable.map((address) => fail(`Can't reach ${findName(address)}`));
     },
   }),
 ];

@@ -1,7 +1,7 @@
 import type { Inventory } from '../../inventory/index.ts';
 import type { HostAnswer } from '../contract/checks.ts';
 import type { Module } from '../contract/module.ts';
-import { readReports, text, wholeNumber, type ReportOn } from '../shared/facts.ts';
+import { readReports, text, type ReportOn } from '../shared/facts.ts';
 
 const HOST = {
   facts: {
@@ -10,9 +10,7 @@ const HOST = {
     address: text,
     /** The source address of its packets to another host; empty without a route. */
     'route.source': text,
-    /** How many hosts it has tried to reach. */
-    peers: wholeNumber,
-    /** Their addresses. */
+    /** Addresses of the peers that it can't reach. */
     'peers.unreachable': text.transform((list) => list.split(',').filter(Boolean)),
   },
 };

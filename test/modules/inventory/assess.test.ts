@@ -16,7 +16,7 @@ const buildAnswers = (inventory: Inventory): HostAnswer[] =>
     outcome: 'ok',
     checks: [],
     reason: '',
-    facts: { name, address: 'yes', 'route.source': privateIp, peers: '2', 'peers.unreachable': '' },
+    facts: { name, address: 'yes', 'route.source': privateIp, 'peers.unreachable': '' },
   }));
 
 /** What does not pass, as `check: answer text`. */
@@ -95,7 +95,7 @@ describe('the checks of the inventory', () => {
     expect(peers('vault-01')).toEqual([]);
   });
 
-  it('say why a host can not be reached', () => {
+  it('say why a host is unreachable', () => {
     const answers = buildAnswers(whole).map((one) =>
       one.host === 'queue-01'
         ? { ...one, outcome: 'unknown' as const, facts: {}, reason: 'The SSH key of queue-01 has changed.' }

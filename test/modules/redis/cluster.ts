@@ -52,7 +52,6 @@ export function healthy(): HostAnswer[] {
     reason: '',
     facts: {
       redis: 'answers',
-      'redis.redis_version': '8.0.2',
       'redis.master_repl_offset': '54455',
       'redis.loading': '0',
       'redis.aof_enabled': '1',
@@ -73,7 +72,6 @@ export function healthy(): HostAnswer[] {
       'sentinel.ip': SERVERS['redis-01'],
       'sentinel.flags': 'master',
       'sentinel.peers': peersSeenBy(host),
-      'sentinel.quorum': '2',
       'sentinel.ckquorum': 'ok',
       'sentinel.tilt': '0',
       'sentinel.role-reported-time': '61234',
@@ -82,11 +80,9 @@ export function healthy(): HostAnswer[] {
   });
   const replica = {
     'redis.role': 'slave',
-    'redis.connected_slaves': '0',
     'redis.master_host': SERVERS['redis-01'],
     'redis.master_link_status': 'up',
     'redis.master_last_io_seconds_ago': '1',
-    'redis.slave_repl_offset': '54455',
     'redis.min_slaves_good_slaves': '0',
   };
   const listed = (address: string): string => `ip=${address},port=6379,state=online,offset=54313,lag=0`;
@@ -98,7 +94,6 @@ export function healthy(): HostAnswer[] {
     facts: {
       proxy: 'answers',
       'proxy.run_id': 'id-of-01',
-      'proxy.role': 'master',
       'proxy.ours': 'yes',
       'proxy.entry': 'follows',
       'updater.timer': 'active',
@@ -112,7 +107,6 @@ export function healthy(): HostAnswer[] {
     server('redis-01', {
       'redis.run_id': 'id-of-01',
       'redis.role': 'master',
-      'redis.connected_slaves': '2',
       'redis.min_slaves_good_slaves': '2',
       'redis.replicas': `${listed(SERVERS['redis-02'])} ${listed(SERVERS['redis-03'])} `,
     }),

@@ -21,7 +21,6 @@ main() {
   if [[ -n $(ip -o address show to "$ADDRESS") ]]; then fact address yes; else fact address no; fi
   # The source address of packets to another host: the host's private one if the private route exists.
   fact route.source "$(ip -j route get "$NEXT_ADDRESS" 2>/dev/null | grep -oE '"prefsrc":"[0-9.]+"' | cut -d '"' -f 4 || true)"
-  fact peers "${#PEER_ADDRESSES[@]}"
   fact peers.unreachable "$(unreachable_peers | sort | paste -s -d ,)"
 }
 

@@ -18,8 +18,6 @@ main() {
       fact proxy answers
       info_field "$info" run_id
       fact proxy.run_id "$FOUND"
-      info_field "$info" role
-      fact proxy.role "$FOUND"
       ;;
     3)
       fact proxy stopped

@@ -21,15 +21,12 @@ from sentinels import choose_name, list_peers
 
 LOOPBACK = "127.0.0.1"
 INFO_FIELDS = (
-    "redis_version",
     "run_id",
     "role",
-    "connected_slaves",
     "master_host",
     "master_link_status",
     "master_last_io_seconds_ago",
     "master_repl_offset",
-    "slave_repl_offset",
     "min_slaves_good_slaves",
     "loading",
     "aof_enabled",
@@ -139,7 +136,7 @@ def sentinel_status(address, members):
             yield from describe_failure("sentinel", error)
         return
     yield "sentinel", "answers"
-    yield from pick("sentinel.", master, ["ip", "flags", "quorum", "role-reported-time"])
+    yield from pick("sentinel.", master, ["ip", "flags", "role-reported-time"])
     yield from pick("sentinel.", {"tilt": info.get("sentinel_tilt")}, ["tilt"])
     yield "saved.sentinel.config_file", info.get("config_file", "")
     yield "saved.sentinel.name", name
