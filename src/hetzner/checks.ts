@@ -3,7 +3,7 @@ import type { CurrentBalancer, Project } from './current-state.ts';
 import { describeNeed } from './describe-changes.ts';
 import { describeRecord, type RecordAction } from './dns.ts';
 import { reconcile, type Action, type Difference } from './reconcile.ts';
-import { resolve, type Resolved } from './resolve-ids.ts';
+import { resolve } from './resolve-ids.ts';
 import { buildResult, noFindings, type CloudCheck, assessProtection, assessServers } from './server-checks.ts';
 
 interface Comparison {
@@ -14,20 +14,13 @@ interface Comparison {
   obstacles: string[];
 }
 
-/** Without network and targets, the rest can still be compared. */
-const UNRESOLVED: Resolved = { networkId: 0, networkZone: '', targets: [] };
-
 function compare(desired: DesiredBalancer, project: Project): Comparison {
   const current = project.balancers.find(({ name }) => name === desired.name);
   const resolved = resolve(desired, project);
-  const isResolved = !Array.isArray(resolved);
-  const difference = reconcile(desired, current, { resolved: isResolved ? resolved : UNRESOLVED, prune: false });
-  return {
-    desired,
-    current,
-    difference: isResolved ? difference : undefined,
-    obstacles: isResolved ? [] : resolved.map(({ reason }) => reason),
-  };
+  if (Array.isArray(resolved)) {
+    return { desired, current, difference: undefined, obstacles: resolved.map(({ reason }) => reason) };
+  }
+  return { desired, current, difference: reconcile(desired, current, { resolved, prune: false }), obstacles: [] };
 }
 
 /** Reports what deploy would change. */

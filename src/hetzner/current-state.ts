@@ -21,7 +21,6 @@ export interface CurrentBalancer {
   name: string;
   type: string;
   maxServices: number;
-  maxTargets: number;
   algorithm: string;
   isPublic: boolean;
   networks: { id: number; ip: string }[];
@@ -80,7 +79,6 @@ export function toBalancer(answer: BalancerAnswer, servers: readonly ServerAnswe
     name: answer.name,
     type: answer.load_balancer_type.name,
     maxServices: answer.load_balancer_type.max_services,
-    maxTargets: answer.load_balancer_type.max_targets,
     algorithm: answer.algorithm.type,
     isPublic: answer.public_net.enabled,
     networks: answer.private_net.map(({ network, ip }) => ({ id: network, ip })),
@@ -89,10 +87,15 @@ export function toBalancer(answer: BalancerAnswer, servers: readonly ServerAnswe
   };
 }
 
+/** All servers of the project. */
+export function readServers(api: ApiSession): Promise<ServerAnswer[]> {
+  return api.list('/servers', 'servers', ServerAnswer);
+}
+
 export async function readProject(api: ApiSession): Promise<Project> {
   const [balancers, servers, networks] = await Promise.all([
     api.list('/load_balancers', 'load_balancers', BalancerAnswer),
-    api.list('/servers', 'servers', ServerAnswer),
+    readServers(api),
     api.list('/networks', 'networks', NetworkAnswer),
   ]);
   return { balancers: balancers.map((answer) => toBalancer(answer, servers)), servers, networks };

@@ -9,17 +9,13 @@ export type RecordAction =
   | { do: 'create-rrset' | 'set-records'; record: DesiredRecord; from: string[] }
   | { do: 'change-ttl'; record: DesiredRecord; fromSeconds: number | null };
 
-/** Undefined if the project does not have the zone, or only as a secondary. */
-async function findZone(api: ApiSession, zone: string): Promise<ZoneAnswer | undefined> {
-  const found = await ignoreNotFound(() => api.read(`/zones/${encodeURIComponent(zone)}`, 'zone', ZoneAnswer));
-  return found?.mode === 'primary' ? found : undefined;
-}
-
-async function ignoreNotFound<T>(read: () => Promise<T>): Promise<T | undefined> {
+/** False if the project does not have the zone, or only as a secondary. */
+async function hasZone(api: ApiSession, zone: string): Promise<boolean> {
   try {
-    return await read();
+    const { mode } = await api.read(`/zones/${encodeURIComponent(zone)}`, 'zone', ZoneAnswer);
+    return mode === 'primary';
   } catch (error) {
-    if (error instanceof HetznerError && error.status === 404) return undefined;
+    if (error instanceof HetznerError && error.status === 404) return false;
     throw error;
   }
 }
@@ -67,7 +63,7 @@ export async function recordActions(
   zone: string,
   records: readonly DesiredRecord[],
 ): Promise<RecordAction[] | undefined> {
-  if ((await findZone(api, zone)) === undefined) return undefined;
+  if (!(await hasZone(api, zone))) return undefined;
   const found = await api.list(`/zones/${encodeURIComponent(zone)}/rrsets`, 'rrsets', RrsetAnswer, { type: 'A' });
   const findRrset = ({ name }: DesiredRecord) => found.find((rrset) => rrset.type === 'A' && rrset.name === name);
   return records.flatMap((record) => reconcileRecord(record, findRrset(record)));

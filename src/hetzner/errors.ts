@@ -1,7 +1,7 @@
 import { ExternalError } from '../core/errors.ts';
 import { redactText } from '../core/secret-shapes.ts';
 
-interface Refusal {
+interface FailedRequest {
   /** HTTP status; 0 without a response. */
   status: number;
   /** Hetzner's error code, such as `locked`; our own `no_answer` or `no_json` if there is none. */
@@ -16,9 +16,8 @@ interface Refusal {
 export class HetznerError extends ExternalError {
   readonly status: number;
   readonly reason: string;
-  readonly correlationId: string;
 
-  constructor(message: string, parts: Refusal & { fix: string; cause?: unknown }) {
+  constructor(message: string, parts: FailedRequest & { fix: string; cause?: unknown }) {
     const id = parts.correlationId === '' ? '' : `, correlation id ${parts.correlationId}`;
     super(
       `${redactText(message)} (${parts.request}${parts.status === 0 ? '' : `: ${parts.status} ${parts.reason}`}${id}).`,
@@ -30,7 +29,6 @@ export class HetznerError extends ExternalError {
     );
     this.status = parts.status;
     this.reason = parts.reason;
-    this.correlationId = parts.correlationId;
   }
 }
 

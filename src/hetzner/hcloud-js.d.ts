@@ -32,7 +32,6 @@ declare module 'hcloud-js' {
   }
 
   interface ServerActions {
-    reboot(id: number): Promise<unknown>;
     reset(id: number): Promise<unknown>;
     powerOn(id: number): Promise<unknown>;
     powerOff(id: number): Promise<unknown>;

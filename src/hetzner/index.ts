@@ -9,7 +9,7 @@ import {
   type SharedState,
   type ApiSession,
 } from './client.ts';
-import { readProject, type Project } from './current-state.ts';
+import { readProject, readServers, type Project } from './current-state.ts';
 import { describe, describeService, type CloudChange, type CloudPreview } from './describe-changes.ts';
 import { describeRecord, recordActions, applyRecords, type RecordAction } from './dns.ts';
 import { previewFence, applyFence, type FencePreconditions } from './fence.ts';
@@ -123,7 +123,7 @@ export function openHetzner(settings: HetznerSettings): Hetzner {
     }
   }
   return {
-    listServers: async () => (await withApi(new AbortController().signal, readProject)).servers,
+    listServers: () => withApi(new AbortController().signal, readServers),
     ask: (desired, signal) =>
       withApi(signal, async (api) => {
         const [project, records] = await Promise.all([readProject(api), readRecordActions(api, desired)]);

@@ -2,9 +2,10 @@ import * as z from 'zod';
 import type { PowerWork } from '../modules/contract/cloud.ts';
 import { PAUSE_MS_MAX, refuse, unapproved, type Preconditions, transientProblem } from './apply.ts';
 import { integer, type HetznerSettings, type ApiSession } from './client.ts';
+import { readServers } from './current-state.ts';
 import type { CloudChange, CloudPreview } from './describe-changes.ts';
 import { isLost, type HetznerError } from './errors.ts';
-import { ActionAnswer, ServerAnswer } from './schemas.ts';
+import { ActionAnswer, type ServerAnswer } from './schemas.ts';
 import { describeMismatch } from './server-checks.ts';
 
 export interface Boot {
@@ -64,7 +65,7 @@ export async function findServer(
   api: ApiSession,
   { host, address }: Pick<PowerWork, 'host' | 'address'>,
 ): Promise<ServerAnswer> {
-  const servers = await api.list('/servers', 'servers', ServerAnswer);
+  const servers = await readServers(api);
   const fault = describeMismatch({ host, address }, servers);
   const server = servers.find(({ name }) => name === host);
   if (fault === '' && server !== undefined) return server;
@@ -91,7 +92,7 @@ function hasRebooted(boot: Boot | undefined, note: PowerNote, nowMs: number): bo
   if (boot === undefined) return false;
   // The server was off, so any boot is a new one.
   const isKnown = note.boot !== '' || note.action === 'poweron';
-  return !isKnown ? (boot.uptimeSeconds + 1) * 1000 < nowMs - note.atMs : boot.id !== note.boot;
+  return isKnown ? boot.id !== note.boot : (boot.uptimeSeconds + 1) * 1000 < nowMs - note.atMs;
 }
 
 /** No changes if the host has already rebooted since the note. */
@@ -105,7 +106,7 @@ export async function previewPower(
   const notes = [`Server ${server.id} (${work.address}) is ${server.status}`, ...work.partOf];
   if (wasDone) return { changes: [], notes, obstacles: [] };
   const obstacles = [];
-  const { action } = note ?? { action: actionFor(server) };
+  const action = note?.action ?? actionFor(server);
   if (action !== 'poweron' && server.status !== 'running') {
     const fix =
       server.status === 'off'

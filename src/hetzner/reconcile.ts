@@ -23,15 +23,11 @@ export interface Difference {
   extras: { services: BalancerService[]; targets: CurrentTarget[] };
 }
 
-function sameService(a: BalancerService, b: BalancerService): boolean {
-  return isDeepStrictEqual(a, b);
-}
-
 function serviceActions(desired: DesiredBalancer, current: readonly BalancerService[], removed: BalancerService[]) {
   const findService = (listenPort: number) => current.find((one) => one.listenPort === listenPort);
   const updates = desired.services.flatMap((service): Action[] => {
     const from = findService(service.listenPort);
-    return from === undefined || sameService(from, service) ? [] : [{ do: 'update-service', from, service }];
+    return from === undefined || isDeepStrictEqual(from, service) ? [] : [{ do: 'update-service', from, service }];
   });
   // Deletes go first: the number of services is limited by the type.
   const gone = removed.map((service): Action => ({ do: 'delete-service', service }));
@@ -51,12 +47,6 @@ function targetActions(resolved: Resolved, current: readonly CurrentTarget[], re
   return [...ours, ...removed.map((target): Action => ({ do: 'remove-target', target, why: 'not-ours' }))];
 }
 
-/** A load balancer right after its creation: with services, but without network and targets. */
-function newBalancer(desired: DesiredBalancer): Pick<CurrentBalancer, 'type' | 'algorithm' | 'isPublic' | 'services'> {
-  const { type, algorithm, isPublic, services } = desired;
-  return { type, algorithm, isPublic, services };
-}
-
 /**
  * The actions that lead from the current to the desired state, in an order that Hetzner accepts: create, attach to the
  * network (detaching removes all private targets), services, targets one by one, and last disable the public interface.
@@ -71,20 +61,19 @@ export function reconcile(
   const { resolved, prune } = options;
   const { networkId, networkZone } = resolved;
   const actions: Action[] = current === undefined ? [{ do: 'create', desired, networkZone }] : [];
-  const now = { networks: [], targets: [], ...(current ?? newBalancer(desired)) } satisfies Partial<CurrentBalancer>;
+  // A new one has its services, but neither network nor targets.
+  const now = current ?? { ...desired, networks: [], targets: [] };
   if (now.type !== desired.type) actions.push({ do: 'change-type', from: now.type, to: desired.type });
   if (now.algorithm !== desired.algorithm) {
     actions.push({ do: 'change-algorithm', from: now.algorithm, to: desired.algorithm });
   }
-  const networks: readonly CurrentBalancer['networks'][number][] = now.networks;
-  const wrongNetworks = networks.filter(({ id, ip }) => id !== networkId || ip !== desired.address);
+  const wrongNetworks = now.networks.filter(({ id, ip }) => id !== networkId || ip !== desired.address);
   for (const { id, ip } of wrongNetworks) actions.push({ do: 'detach', networkId: id, address: ip });
-  if (wrongNetworks.length === networks.length) actions.push({ do: 'attach', networkId, address: desired.address });
+  if (wrongNetworks.length === now.networks.length) actions.push({ do: 'attach', networkId, address: desired.address });
   if (desired.isPublic && !now.isPublic) actions.push({ do: 'enable-public' });
   const isWanted = ({ listenPort }: BalancerService) => desired.services.some((one) => one.listenPort === listenPort);
   const extraServices = now.services.filter((service) => !isWanted(service));
-  const all: readonly CurrentTarget[] = now.targets;
-  const targets = all.filter(({ isPrivate }) => wrongNetworks.length === 0 || !isPrivate);
+  const targets = now.targets.filter(({ isPrivate }) => wrongNetworks.length === 0 || !isPrivate);
   const isOurs = ({ serverId }: CurrentTarget) => resolved.targets.some((one) => one.serverId === serverId);
   const extraTargets = targets.filter((target) => !isOurs(target));
   actions.push(...serviceActions(desired, now.services, prune ? extraServices : []));

@@ -1,6 +1,6 @@
 import * as z from 'zod';
 
-/** Only the fields we use, so that other changes of Hetzner's API can't break us. */
+// Only the fields we use, so that other changes of Hetzner's API can't break us.
 
 const id = z.number().int().positive();
 
@@ -74,7 +74,7 @@ export const BalancerAnswer = z.object({
   name: z.string(),
   public_net: z.object({ enabled: z.boolean() }),
   private_net: readable(z.object({ network: id, ip: z.string() })),
-  load_balancer_type: z.object({ name: z.string(), max_services: z.number().int(), max_targets: z.number().int() }),
+  load_balancer_type: z.object({ name: z.string(), max_services: z.number().int() }),
   algorithm: z.object({ type: z.string() }),
   services: readable(ServiceAnswer),
   targets: readable(TargetAnswer),
@@ -94,18 +94,11 @@ export type ServerAnswer = z.infer<typeof ServerAnswer>;
 export const NetworkAnswer = z.object({
   id,
   name: z.string(),
-  ip_range: z.string(),
   subnets: readable(z.object({ type: z.string(), ip_range: z.string().optional(), network_zone: z.string() })),
 });
 export type NetworkAnswer = z.infer<typeof NetworkAnswer>;
 
-export const ZoneAnswer = z.object({
-  id,
-  name: z.string(),
-  mode: z.enum(['primary', 'secondary']),
-  authoritative_nameservers: z.object({ delegation_status: withDefault(z.string(), 'unknown') }),
-});
-export type ZoneAnswer = z.infer<typeof ZoneAnswer>;
+export const ZoneAnswer = z.object({ mode: z.enum(['primary', 'secondary']) });
 
 export const RrsetAnswer = z.object({
   name: z.string(),

@@ -39,8 +39,7 @@ describe("Hetzner's client", () => {
     const hetzner = openHetzner({ ...project.settings, token: new Secret('HCLOUD_TOKEN', secret) });
     const error = await catchError(hetzner.ask(desiredCloud, NEVER));
     expect(error).toMatchObject({ status: 401, reason: 'unauthorized' });
-    expect(error.correlationId).toMatch(/^[0-9a-f]{32}$/);
-    expect(error.message).toContain(error.correlationId);
+    expect(error.message).toMatch(/correlation id [0-9a-f]{32}\)/);
     expect(error.fix).toContain('HCLOUD_TOKEN');
     expect(inspect(error, { depth: 10, showHidden: true })).not.toContain(secret);
   });

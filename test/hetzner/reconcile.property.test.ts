@@ -22,7 +22,7 @@ function serverTarget(serverId: number, isPrivate: boolean): CurrentTarget {
 function apply(current: CurrentBalancer | undefined, action: Action): CurrentBalancer {
   if (action.do === 'create') {
     const { name, type, algorithm, isPublic, services } = action.desired;
-    const limits = { maxServices: 5, maxTargets: 25 };
+    const limits = { maxServices: 5 };
     return { id: 1, name, type, algorithm, isPublic, services, networks: [], targets: [], ...limits };
   }
   if (current === undefined) throw new Error(`${action.do} on nothing`);
@@ -86,7 +86,6 @@ function drawCurrent(desired: DesiredBalancer, prune: boolean): fc.Arbitrary<Cur
     name: fc.constant(desired.name),
     type: fc.constantFrom('lb11', 'lb21'),
     maxServices: fc.constant(5),
-    maxTargets: fc.constant(25),
     algorithm: fc.constantFrom('round_robin', 'least_connections'),
     isPublic: fc.boolean(),
     networks: fc.constantFrom(

@@ -10,7 +10,7 @@ const BALANCER = {
   name: 'lb',
   public_net: { enabled: false },
   private_net: [],
-  load_balancer_type: { name: 'lb11', max_services: 5, max_targets: 25 },
+  load_balancer_type: { name: 'lb11', max_services: 5 },
   algorithm: { type: 'round_robin' },
   services: [],
   targets: [],
@@ -54,7 +54,7 @@ describe("Hetzner's responses", () => {
   });
 
   it('may have null for a list, and count as unprotected without the field', () => {
-    expect(NetworkAnswer.parse({ id: 1, name: '', ip_range: '', subnets: null }).subnets).toEqual([]);
+    expect(NetworkAnswer.parse({ id: 1, name: '', subnets: null }).subnets).toEqual([]);
     expect(ServerAnswer.parse({ ...SERVER, private_net: null }).protection).toEqual({ delete: false, rebuild: false });
   });
 });
