@@ -1,6 +1,6 @@
 import { RefusedError } from '../core/errors.ts';
 import type { DesiredBalancer, ProjectWork } from '../modules/contract/cloud.ts';
-import type { HetznerSettings, ApiSession } from './client.ts';
+import type { ApiSession } from './client.ts';
 import { toBalancer, readProject, type CurrentBalancer, type Project } from './current-state.ts';
 import { describe, type CloudChange } from './describe-changes.ts';
 import { HetznerError, isTransient } from './errors.ts';
@@ -17,8 +17,12 @@ export interface Preconditions {
 
 type BalancerWork = Exclude<ProjectWork, { do: 'records' }>;
 
-export const PAUSE_MS_MAX = 5_000;
+const PAUSE_MS_MAX = 5_000;
 
+/** The pause after one of this length, while polling. */
+export const backOff = (pauseMs: number): number => Math.min(1.5 * pauseMs, PAUSE_MS_MAX);
+
+/** The error for work at Hetzner that must not or did not happen. */
 export function refuse(reason: string, fix: string): RefusedError {
   return new RefusedError(reason, { code: 'KEYBUZZ_HETZNER_REFUSED', fix });
 }
@@ -47,7 +51,7 @@ function findServerId({ balancer, target }: { balancer: DesiredBalancer; target:
   const { targets } = resolveOrThrow(balancer, project);
   const found = targets.find(({ host }) => host === target);
   if (found !== undefined) return found.serverId;
-  throw refuse(`${target} is not a target of ${balancer.name}.`, 'Run `status lb` to see its targets.');
+  throw refuse(`${target} is not a target of ${balancer.name}.`, 'Type `status lb` to see its targets.');
 }
 
 function decideReconcile(work: Extract<BalancerWork, { do: 'reconcile' }>): Decide {
@@ -89,7 +93,8 @@ function decideRestore(work: Extract<BalancerWork, { do: 'restore' | 'rejoin' }>
   return (current, project) => {
     const serverId = findServerId(work, project);
     const target = current?.targets.find((one) => one.serverId === serverId);
-    if (current === undefined) throw refuse(`${work.balancer.name} no longer exists.`, 'Run `deploy lb` to create it.');
+    if (current === undefined)
+      throw refuse(`${work.balancer.name} no longer exists.`, 'Type `deploy lb` to create it.');
     if (target === undefined) return { action: { do: 'add-target', host: work.target, serverId } };
     const unused = work.do === 'rejoin' ? portsWithoutPeer(current, target.key) : [];
     const unhealthy = current.services.filter(
@@ -116,7 +121,7 @@ export async function applyToBalancer(
   api: ApiSession,
   work: BalancerWork,
   { isApproved, timeoutMs }: Preconditions,
-  pace: Pick<HetznerSettings, 'retryMs'>,
+  retryMs: number,
 ): Promise<CloudChange[]> {
   const decide = deciderFor(work);
   const project = await readProject(api);
@@ -126,7 +131,7 @@ export async function applyToBalancer(
   let problem: HetznerError | undefined;
   // Checked before each attempt: if this process is paused during a request, it still gets one more attempt.
   let isLast = false;
-  for (let pauseMs = pace.retryMs; ; pauseMs = Math.min(pauseMs * 1.5, PAUSE_MS_MAX)) {
+  for (let pauseMs = retryMs; ; pauseMs = backOff(pauseMs)) {
     const current = balancers.find(({ name }) => name === work.balancer.name);
     const decision = decide(current, { ...project, balancers });
     if (decision === undefined) return [...done.values()];
@@ -134,13 +139,13 @@ export async function applyToBalancer(
     const text = decision.wait ?? JSON.stringify(change);
     const isRepeated = text === last.text;
     // An error of the step before says nothing about this one.
-    if (!isRepeated) [last, pauseMs, problem] = [{ text, sinceMs: performance.now() }, pace.retryMs, undefined];
+    if (!isRepeated) [last, pauseMs, problem] = [{ text, sinceMs: performance.now() }, retryMs, undefined];
     else if (isLast) {
       throw (
         problem ??
         refuse(
           `${decision.wait ?? `Hetzner did not apply the change to ${work.balancer.name}`}.`,
-          'Run `status lb` to find the cause.',
+          'Type `status lb` to find the cause.',
         )
       );
     }
@@ -149,7 +154,7 @@ export async function applyToBalancer(
       if (!(await isApproved(change))) throw unapproved(work.balancer.name, change);
       done.set(text, change);
       const { action } = decision;
-      problem = await transientProblem(() => request(api, current, action), isRepeated);
+      problem = await catchTransient(() => request(api, current, action), isRepeated);
     }
     if (decision.wait !== undefined || problem !== undefined || isRepeated) await api.pause(pauseMs);
     balancers = await readBalancers(api, project);
@@ -169,7 +174,7 @@ function describeAction(work: BalancerWork, action: Action): CloudChange {
  * Makes a request; returns a transient error and throws all others. A reached limit only counts if the request is repeated:
  * another worker may just have made the same change, which took the last free place.
  */
-export async function transientProblem(
+export async function catchTransient(
   request: () => Promise<void>,
   isRepeated = true,
 ): Promise<HetznerError | undefined> {
@@ -183,6 +188,7 @@ export async function transientProblem(
   }
 }
 
+/** The error for a change that the approved plan did not show. */
 export function unapproved(name: string, { target, detail }: CloudChange): RefusedError {
   return refuse(
     `${name} has changed since the approval, which does not cover this: ${target}, ${detail}.`,

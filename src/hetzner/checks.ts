@@ -2,9 +2,10 @@ import type { DesiredCloud, DesiredBalancer } from '../modules/contract/cloud.ts
 import type { CurrentBalancer, Project } from './current-state.ts';
 import { describeNeed } from './describe-changes.ts';
 import { describeRecord, type RecordAction } from './dns.ts';
+import { buildResult, noFindings, type CloudCheck } from './findings.ts';
 import { reconcile, type Action, type Difference } from './reconcile.ts';
 import { resolve } from './resolve-ids.ts';
-import { buildResult, noFindings, type CloudCheck, assessProtection, assessServers } from './server-checks.ts';
+import { assessProtection, assessServers } from './server-checks.ts';
 
 interface Comparison {
   desired: DesiredBalancer;

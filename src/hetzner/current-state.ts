@@ -73,6 +73,7 @@ function toTarget(answer: TargetAnswer, servers: readonly ServerAnswer[]): Curre
   return { key: `server ${id}`, kind, serverId: id, name, isPrivate: answer.use_private_ip, health };
 }
 
+/** Converts a response. `servers` provide the names of its targets. */
 export function toBalancer(answer: BalancerAnswer, servers: readonly ServerAnswer[]): CurrentBalancer {
   return {
     id: answer.id,
@@ -92,6 +93,7 @@ export function readServers(api: ApiSession): Promise<ServerAnswer[]> {
   return api.list('/servers', 'servers', ServerAnswer);
 }
 
+/** Reads the three lists at the same time. */
 export async function readProject(api: ApiSession): Promise<Project> {
   const [balancers, servers, networks] = await Promise.all([
     api.list('/load_balancers', 'load_balancers', BalancerAnswer),

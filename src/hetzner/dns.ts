@@ -1,5 +1,5 @@
 import type { DesiredRecord } from '../modules/contract/cloud.ts';
-import { refuse, transientProblem, unapproved, type Preconditions } from './apply.ts';
+import { refuse, catchTransient, unapproved, type Preconditions } from './apply.ts';
 import type { ApiSession } from './client.ts';
 import type { CloudChange } from './describe-changes.ts';
 import { HetznerError } from './errors.ts';
@@ -32,6 +32,7 @@ function reconcileRecord(record: DesiredRecord, current: RrsetAnswer | undefined
   return actions;
 }
 
+/** The action as a change that people approve. */
 export function describeRecord(action: RecordAction): CloudChange {
   const { record } = action;
   const target = `${record.name} A`;
@@ -88,12 +89,12 @@ export async function applyRecords(
     const isRepeated = text === last.text;
     if (!isRepeated) last = { text, sinceMs: performance.now() };
     else if (isLast) {
-      throw problem ?? refuse(`Hetzner did not change ${change.target}.`, 'Run `status lb` to find the cause.');
+      throw problem ?? refuse(`Hetzner did not change ${change.target}.`, 'Type `status lb` to find the cause.');
     }
     isLast = performance.now() - last.sinceMs > timeoutMs;
     if (!(await isApproved(change))) throw unapproved(work.zone, change);
     done.set(text, change);
-    problem = await transientProblem(() => requestRecord(api, action), isRepeated);
+    problem = await catchTransient(() => requestRecord(api, action), isRepeated);
     if (problem !== undefined || isRepeated) await api.pause(retryMs);
   }
 }

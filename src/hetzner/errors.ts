@@ -67,6 +67,7 @@ const FIXES: Readonly<Record<string, string>> = {
   deprecated_api_endpoint: 'Update KeyBuzz: Hetzner has removed a part of the API that it uses.',
 };
 
+/** What to do about one of Hetzner's error codes. */
 export function suggestFix(reason: string): string {
   return FIXES[reason] ?? 'Check the project in the Hetzner Console, then try again.';
 }

@@ -1,6 +1,6 @@
 import type { FenceWork } from '../modules/contract/cloud.ts';
-import { PAUSE_MS_MAX, refuse, unapproved, type Preconditions, transientProblem } from './apply.ts';
-import { integer, type HetznerSettings, type ApiSession } from './client.ts';
+import { backOff, refuse, unapproved, type Preconditions, catchTransient } from './apply.ts';
+import { validateId, type HetznerSettings, type ApiSession } from './client.ts';
 import type { CloudChange, CloudPreview } from './describe-changes.ts';
 import type { HetznerError } from './errors.ts';
 import { fetchActions, findServer, type Boot } from './power.ts';
@@ -44,7 +44,7 @@ async function waitUntilOff(api: ApiSession, context: FenceContext): Promise<Clo
   let problem: HetznerError | undefined;
   // Checked before each request: if this process is paused during one, it still gets one more attempt.
   let isLast = false;
-  for (let pauseMs = retryMs; ; pauseMs = Math.min(1.5 * pauseMs, PAUSE_MS_MAX)) {
+  for (let pauseMs = retryMs; ; pauseMs = backOff(pauseMs)) {
     const server = await findServer(api, work);
     const actions = await fetchActions(api, server.id);
     const isBusy = actions.some(({ status }) => status === 'running');
@@ -61,7 +61,7 @@ async function waitUntilOff(api: ApiSession, context: FenceContext): Promise<Clo
       if (!(await context.isApproved(change))) throw unapproved(work.host, change);
       changes[0] = change;
       await context.announce?.({ server: server.id, command: 'stop_server', after: actions[0]?.id ?? 0 });
-      problem = await transientProblem(() => api.act(({ servers }) => servers.actions.powerOff(integer(server.id))));
+      problem = await catchTransient(() => api.act(({ servers }) => servers.actions.powerOff(validateId(server.id))));
     }
     await api.pause(pauseMs);
   }
@@ -72,7 +72,7 @@ async function waitUntilUnreachable(
   api: ApiSession,
   { work, retryMs, startMs, timeoutMs, openPorts }: FenceContext,
 ): Promise<void> {
-  for (let pauseMs = retryMs; ; pauseMs = Math.min(1.5 * pauseMs, PAUSE_MS_MAX)) {
+  for (let pauseMs = retryMs; ; pauseMs = backOff(pauseMs)) {
     const isLast = performance.now() - startMs > timeoutMs;
     const ports = await openPorts();
     if (ports.length === 0) return;

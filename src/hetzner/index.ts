@@ -2,21 +2,16 @@ import type { DesiredCloud, FenceWork, PowerWork, ProjectWork } from '../modules
 import { readActivity, type Activity, type Snapshot } from './activity.ts';
 import { describeTargetChange, resolveOrThrow, whyNotDrain, applyToBalancer, type Preconditions } from './apply.ts';
 import { assess } from './checks.ts';
-import {
-  estimateRequestsLeft,
-  openApiSession,
-  type HetznerSettings,
-  type SharedState,
-  type ApiSession,
-} from './client.ts';
+import { openApiSession, type HetznerSettings, type SharedState, type ApiSession } from './client.ts';
 import { readProject, readServers, type Project } from './current-state.ts';
 import { describe, describeService, type CloudChange, type CloudPreview } from './describe-changes.ts';
 import { describeRecord, recordActions, applyRecords, type RecordAction } from './dns.ts';
 import { previewFence, applyFence, type FencePreconditions } from './fence.ts';
+import type { CloudCheck } from './findings.ts';
 import { findServer, previewPower, applyPower, type Boot, type PowerPreconditions, type PowerNote } from './power.ts';
+import { estimateRequestsLeft } from './rate-limit.ts';
 import { findObstacles, reconcile } from './reconcile.ts';
 import { resolve } from './resolve-ids.ts';
-import type { CloudCheck } from './server-checks.ts';
 import type { ServerAnswer } from './schemas.ts';
 
 /** One Hetzner project. Every method throws HetznerError, or the signal's reason when that aborts. */
@@ -137,7 +132,7 @@ export function openHetzner(settings: HetznerSettings): Hetzner {
     preview: (work, signal) => withApi(signal, (api) => preview(api, work)),
     apply: (work, preconditions, signal) =>
       withApi(signal, (api) => {
-        if (work.do !== 'records') return applyToBalancer(api, work, preconditions, settings);
+        if (work.do !== 'records') return applyToBalancer(api, work, preconditions, settings.retryMs);
         return applyRecords(api, work, preconditions, settings.retryMs);
       }),
     readPower: async (server, signal) => (await withApi(signal, (api) => findServer(api, server))).status,

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import type { PowerWork } from '../modules/contract/cloud.ts';
-import { PAUSE_MS_MAX, refuse, unapproved, type Preconditions, transientProblem } from './apply.ts';
-import { integer, type HetznerSettings, type ApiSession } from './client.ts';
+import { backOff, refuse, unapproved, type Preconditions, catchTransient } from './apply.ts';
+import { validateId, type HetznerSettings, type ApiSession } from './client.ts';
 import { readServers } from './current-state.ts';
 import type { CloudChange, CloudPreview } from './describe-changes.ts';
 import { isLost, type HetznerError } from './errors.ts';
@@ -57,7 +57,7 @@ const Actions = z.array(ActionAnswer);
 
 /** The server's latest 50 actions, newest first. */
 export function fetchActions(api: ApiSession, serverId: number): Promise<ActionAnswer[]> {
-  return api.read(`/servers/${integer(serverId)}/actions?sort=id:desc&per_page=50`, 'actions', Actions);
+  return api.read(`/servers/${validateId(serverId)}/actions?sort=id:desc&per_page=50`, 'actions', Actions);
 }
 
 /** Finds the host's server. Throws RefusedError unless both name and private address match. */
@@ -155,7 +155,7 @@ async function waitUntilDone(
   const settlingMs = SETTLING_PAUSES * retryMs;
   let retryAtMs = isOurs ? startMs : startMs + settlingMs;
   let problem: HetznerError | undefined;
-  for (let pauseMs = retryMs; ; pauseMs = Math.min(1.5 * pauseMs, PAUSE_MS_MAX)) {
+  for (let pauseMs = retryMs; ; pauseMs = backOff(pauseMs)) {
     // Checked before the requests: if this process is paused during one, it still gets one more attempt.
     const isLast = performance.now() - startMs > timeoutMs;
     const actions = await fetchActions(api, server.id);
@@ -168,8 +168,8 @@ async function waitUntilDone(
     if (newActions.length === 0 && !isSettling) {
       if (!(await context.isApproved(change))) throw unapproved(work.host, change);
       await context.announce?.({ server: server.id, command: wanted, after: actions[0]?.id ?? 0 });
-      problem = await transientProblem(() =>
-        api.act(({ servers }) => servers.actions[ACTIONS[note.action].method](integer(server.id))),
+      problem = await catchTransient(() =>
+        api.act(({ servers }) => servers.actions[ACTIONS[note.action].method](validateId(server.id))),
       );
       if (problem === undefined) return true;
       retryAtMs = isLost(problem) ? performance.now() + settlingMs : 0;
@@ -188,7 +188,7 @@ async function waitForReboot(api: ApiSession, context: PowerContext, note: Power
   const { request } = ACTIONS[note.action];
   const startMs = performance.now();
   let lastAnswerMs = startMs;
-  for (let pauseMs = retryMs; ; pauseMs = Math.min(1.5 * pauseMs, PAUSE_MS_MAX)) {
+  for (let pauseMs = retryMs; ; pauseMs = backOff(pauseMs)) {
     const pollMs = performance.now();
     const [isLast, isUnreachable] = [pollMs - startMs > timeoutMs, pollMs - lastAnswerMs > silentMs];
     const boot = await context.boot();

@@ -1,6 +1,6 @@
 import type { Client } from 'hcloud-js';
 import type { BalancerService } from '../modules/contract/cloud.ts';
-import { integer, type ApiSession } from './client.ts';
+import { validateId, type ApiSession } from './client.ts';
 import type { CurrentBalancer, CurrentTarget } from './current-state.ts';
 import type { Action } from './reconcile.ts';
 
@@ -43,7 +43,7 @@ async function create(client: Client, { desired, networkZone }: Extract<Action, 
 
 function removeTarget(client: Client, id: number, target: CurrentTarget): Promise<unknown> {
   const { actions } = client.loadBalancers;
-  if (target.serverId !== undefined) return actions.removeTarget(id, 'server', { id: integer(target.serverId) });
+  if (target.serverId !== undefined) return actions.removeTarget(id, 'server', { id: validateId(target.serverId) });
   if (target.kind === 'ip') return actions.removeTarget(id, 'ip', undefined, undefined, { ip: target.name });
   return actions.removeTarget(id, 'label_selector', undefined, { selector: target.name });
 }
@@ -56,9 +56,9 @@ function change(client: Client, id: number, action: Exclude<Action, { do: 'creat
     case 'change-algorithm':
       return actions.changeAlgorithm(id, action.to);
     case 'detach':
-      return actions.detachFromNetwork(id, integer(action.networkId));
+      return actions.detachFromNetwork(id, validateId(action.networkId));
     case 'attach':
-      return actions.attachToNetwork(id, integer(action.networkId), action.address);
+      return actions.attachToNetwork(id, validateId(action.networkId), action.address);
     case 'enable-public':
       return actions.enablePublicInterface(id);
     case 'disable-public':
@@ -66,7 +66,7 @@ function change(client: Client, id: number, action: Exclude<Action, { do: 'creat
     case 'delete-service':
       return actions.deleteService(id, action.service.listenPort);
     case 'add-target':
-      return actions.addTarget(id, 'server', { id: integer(action.serverId) }, true);
+      return actions.addTarget(id, 'server', { id: validateId(action.serverId) }, true);
     case 'remove-target':
       return removeTarget(client, id, action.target);
     case 'add-service':
@@ -91,6 +91,6 @@ export async function request(api: ApiSession, current: CurrentBalancer | undefi
   await api.act((client) => {
     if (action.do === 'create') return create(client, action);
     if (current === undefined) throw new Error(`${action.do} needs a load balancer`);
-    return change(client, integer(current.id), action);
+    return change(client, validateId(current.id), action);
   });
 }

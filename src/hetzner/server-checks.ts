@@ -1,6 +1,6 @@
-import { toValue, type Count, type HostAnswer } from '../modules/contract/checks.ts';
 import type { DesiredCloud } from '../modules/contract/cloud.ts';
 import type { Project } from './current-state.ts';
+import { buildResult, noFindings, type CloudCheck } from './findings.ts';
 import type { ServerAnswer } from './schemas.ts';
 
 const listAddresses = ({ private_net }: ServerAnswer): string[] => private_net.map(({ ip }) => ip);
@@ -60,25 +60,3 @@ export function assessProtection(
     { value: { ok: all.length - open.length, of: all.length }, text: 'Servers with data are protected' },
   );
 }
-
-/** A check result, as part of the answer of the host `hetzner`. */
-export type CloudCheck = HostAnswer['checks'][number];
-
-/** What was found for one check; the worst kind decides its result. */
-export interface Findings {
-  faults: string[];
-  warnings: string[];
-  unknowns: string[];
-}
-
-export function buildResult(
-  id: string,
-  { faults, warnings, unknowns }: Findings,
-  pass: { value: string | Count; text: string },
-): CloudCheck {
-  const all = [...faults, ...unknowns, ...warnings];
-  const answer = faults.length > 0 ? 'fail' : unknowns.length > 0 ? 'unknown' : warnings.length > 0 ? 'warn' : 'pass';
-  return { id, answer, ...toValue(pass.value), text: all.length > 0 ? all.join('; ') : pass.text };
-}
-
-export const noFindings = (): Findings => ({ faults: [], warnings: [], unknowns: [] });

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { afterEach, describe, expect, it } from '@jest/globals';
-import { integer, openApiSession } from '../../../src/hetzner/client.ts';
+import { validateId, openApiSession } from '../../../src/hetzner/client.ts';
 import type { Boot, CloudChange, PowerNote } from '../../../src/hetzner/index.ts';
 import { ServerAnswer } from '../../../src/hetzner/schemas.ts';
 import type { FenceWork, PowerWork, ProjectWork } from '../../../src/modules/contract/cloud.ts';
@@ -97,7 +97,7 @@ describe('after a pause of the process during a request, there is one more attem
     const pace = { pollMs: 500, apiTimeoutMs: 2_000 };
     const api = openApiSession({ ...project.settings, ...pace }, { rateLimit: undefined }, NEVER);
     const { id } = project.sandbox.server('redis-02');
-    await api.act(({ servers }) => servers.actions.reset(integer(id)));
+    await api.act(({ servers }) => servers.actions.reset(validateId(id)));
     expect(asked).toBeGreaterThan(0);
   });
 
