@@ -25,6 +25,7 @@ export function createModules(services: readonly Module[]): Module[] {
 
 export const MODULES: readonly Module[] = createModules(Object.values(services).sort(byNumber));
 
+/** The module of this name as it is defined, whether or not it was adopted. Aliases are not resolved. */
 export function findModule(name: string): Module | undefined {
   return MODULES.find((module) => module.name === name);
 }

@@ -35,6 +35,7 @@ function withWaitingHosts(check: Check<Fleet>): Check<Fleet> {
   };
 }
 
+/** Adds the figures of each host. */
 function withVitals(check: Check<Fleet>): Check<Fleet> {
   return {
     ...check,
@@ -49,7 +50,7 @@ function withVitals(check: Check<Fleet>): Check<Fleet> {
   };
 }
 
-/** What the platform's document asks for in module 2. */
+/** The module's checks, in the order of their results. */
 export const CHECKS: Check<Fleet>[] = [
   // docs.docker.com, JSON File logging driver: options count for new containers after a restart
   eachHost({

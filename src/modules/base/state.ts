@@ -65,6 +65,7 @@ export interface Fleet {
   platform: Platform;
 }
 
+/** Parses the hosts' answers for the checks. */
 export function readFleet({ hosts, platform }: Inventory, answers: readonly HostAnswer[]): Fleet {
   const settings = (key: 'sshd' | 'sysctl') => ({
     key,

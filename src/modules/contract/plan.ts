@@ -290,6 +290,7 @@ export function isRolling(plan: Plan): boolean {
   return plan.stages?.[0]?.turn !== undefined;
 }
 
+/** Undefined if the plan has no such step. */
 export function stageOfStep(plan: Plan, stepId: string): Stage | undefined {
   return listStages(plan).find(({ steps }) => steps.includes(stepId));
 }
@@ -305,6 +306,7 @@ export function listModules(plan: Plan): string[] {
   return [...new Set(names)].filter((name) => name !== '');
 }
 
+/** The steps of a stage, in the order of the plan. */
 export function stepsOfStage(plan: Plan, stage: Stage): Step[] {
   return plan.steps.filter(({ id }) => stage.steps.includes(id));
 }
@@ -333,6 +335,7 @@ export function isCoveredByCleanUp(plan: Plan, step: Step): boolean {
   return steps.slice(from).some(isAlways);
 }
 
+/** Compares two risks by their order in `RISKS`. */
 export function riskAtLeast(risk: Risk, minimum: Risk): boolean {
   return RISKS.indexOf(risk) >= RISKS.indexOf(minimum);
 }

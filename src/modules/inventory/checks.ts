@@ -8,7 +8,7 @@ import type { Fleet, ModuleRoles } from './state.ts';
 /** KeyBuzz itself needs a host, as modules do. */
 const BOT: ModuleRoles = { title: 'KeyBuzz', roles: { orchestrator: { hosts: { role: 'orchestrator' }, count: 1 } } };
 
-/** What the platform's document asks for in module 1. */
+/** The module's checks, in the order of their results. */
 export const CHECKS: Check<Fleet>[] = [
   {
     id: 'roles',

@@ -24,6 +24,7 @@ export interface Fleet {
   modules: readonly ModuleRoles[];
 }
 
+/** Parses the hosts' answers for the checks. */
 export function readFleet(
   inventory: Inventory,
   answers: readonly HostAnswer[],

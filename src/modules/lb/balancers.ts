@@ -9,6 +9,7 @@ import {
 } from '../../inventory/index.ts';
 import type { BalancerService, DesiredCloud, DesiredBalancer, HealthCheck } from '../contract/cloud.ts';
 import { listDnsRecords } from '../shared/dns-records.ts';
+import { describeSelector } from '../shared/roles.ts';
 
 /** The protocol of the request that proves that a service works through the load balancer. */
 type Protocol = 'postgresql' | 'redis' | 'amqp' | 'mysql' | 'http' | 'tls';
@@ -93,8 +94,8 @@ function buildService(service: Service): BalancerService {
 function requireHosts(inventory: Inventory, selector: Selector, what: string): Host[] {
   const hosts = select(inventory, selector);
   if (hosts.length > 0) return hosts;
-  const criteria = Object.entries(selector).map(([field, value]) => `${field} ${value}`);
-  throw new ConfigError(`The module lb needs hosts with ${criteria.join(', ')} ${what}, but the inventory has none.`, {
+  const criteria = describeSelector(selector);
+  throw new ConfigError(`The module lb needs hosts with ${criteria} ${what}, but the inventory has none.`, {
     code: 'KEYBUZZ_ROLES_MISSING',
     fix: `Correct ROLE and SUBROLE in ${inventory.file}.`,
   });
@@ -137,6 +138,7 @@ const DATA_ROLES = ['db', 'redis', 'queue', 'storage', 'vectordb', 'backup', 'se
 const hasData = ({ role, subrole }: Host): boolean =>
   DATA_ROLES.includes(role) || (role === 'k3s' && subrole === 'master');
 
+/** All that the Hetzner project should have. Throws ConfigError when the inventory lacks hosts for it. */
 export function describeCloud(inventory: Inventory): DesiredCloud {
   const servers = inventory.hosts.map(({ name, privateIp }) => ({ host: name, address: privateIp }));
   const otherServers = (inventory.otherHosts ?? []).map(({ name }) => name);

@@ -49,7 +49,7 @@ function testRecord({ name, zone, addresses, resolved }: Balancers['records'][nu
   return [fail(`${name}.${zone} ${actual}, should be ${wanted}`)];
 }
 
-/** What the platform's document asks for in module 10. */
+/** Each covers one aspect of the whole project. */
 const ASPECTS: Check<Balancers>[] = [
   // Hetzner Cloud API, rate limiting
   fromHetzner({

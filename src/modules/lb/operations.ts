@@ -1,5 +1,5 @@
 import type { Inventory } from '../../inventory/index.ts';
-import type { CloudWork, DesiredBalancer } from '../contract/cloud.ts';
+import type { CloudWork } from '../contract/cloud.ts';
 import type { Restarted } from '../contract/module.ts';
 import type { HetznerStep, Step } from '../contract/plan.ts';
 import { dnsRecordsStep } from '../shared/dns-records.ts';
@@ -39,7 +39,7 @@ export function deploySteps(inventory: Inventory, prune: boolean): Step[] {
 export function failoverSteps(inventory: Inventory): Step[] {
   const balancers = listDesiredBalancers(inventory).filter(({ isPublic }) => !isPublic);
   const work = (kind: 'drain' | 'restore') =>
-    balancers.map((balancer: DesiredBalancer): CloudWork => ({
+    balancers.map((balancer): CloudWork => ({
       do: kind,
       balancer,
       target: balancer.targets[0]?.host ?? '',

@@ -21,6 +21,7 @@ export interface Balancers {
   records: (DesiredRecord & { resolved: string[] })[];
 }
 
+/** Combines the answers of Hetzner's API and the orchestrator. */
 export function readBalancers(inventory: Inventory, answers: readonly HostAnswer[]): Balancers {
   const orchestrator = findProbeHost('lb', inventory);
   const readFact = (key: string, name: string) =>

@@ -44,6 +44,7 @@ function listServices(host: Host, facts: HostAnswer['facts']): HostService[] {
     .sort((a, b) => a.name.localeCompare(b.name));
 }
 
+/** Parses the hosts' answers for the checks. */
 export function readFleet({ hosts, platform }: Inventory, answers: readonly HostAnswer[]): Fleet {
   return {
     hosts: hosts.map((host) => {

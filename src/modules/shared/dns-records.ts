@@ -27,7 +27,7 @@ export function listDnsRecords(nodes: readonly Host[], { domain }: Platform): De
   return [...sorted.map((host) => record(host.name, [host])), record('s3', nodes)];
 }
 
-/** Writes MinIO's records if the zone is in the worker's project. MinIO can't start without them; module 10 checks them. */
+/** Writes MinIO's records if the zone is in the worker's project. MinIO can't start without them; `lb` checks them. */
 export function dnsRecordsStep(nodes: readonly Host[], platform: Platform): HetznerStep {
   return {
     kind: 'hetzner',

@@ -14,7 +14,7 @@ export function haproxyRole(...ports: string[]): Role {
 }
 
 /** `role redis, subrole master`. */
-function describe(selector: Selector): string {
+export function describeSelector(selector: Selector): string {
   return Object.entries(selector)
     .map(([field, value]) => `${field} ${value}`)
     .join(', ');
@@ -31,7 +31,7 @@ export function missingHosts(roles: Roles, inventory: Inventory): string[] {
     .filter((role) => !isFilled(role, inventory))
     .map(({ hosts, count, isMinimum = false }) => {
       const wanted = `${isMinimum ? 'at least ' : ''}${count} ${count === 1 ? 'host' : 'hosts'}`;
-      return `${wanted} with ${describe(hosts)} (it has ${select(inventory, hosts).length})`;
+      return `${wanted} with ${describeSelector(hosts)} (it has ${select(inventory, hosts).length})`;
     });
 }
 
