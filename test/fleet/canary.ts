@@ -5,7 +5,7 @@ import type { Fleet } from './host/fleet.ts';
 
 /** Matches every canary and derived secret, but not the search command itself. */
 const PATTERN = '[c]anary[A-Z][a-z]+Password|scoped[0-9a-f]{32}';
-const CANARY = /canary[A-Z][a-z]+Password|scoped[0-9a-f]{32}/;
+const CANARY = new RegExp(PATTERN);
 
 /**
  * Prints mode and path of each file with a canary that was written since the host's first boot. Reads in chunks,

@@ -2,6 +2,7 @@ import { copyFile, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { hashPlan, planRequest, type ModuleRequest } from '../../src/commands/planning/plan.ts';
+import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { loadInventory, getSshPort, type Inventory, type Platform } from '../../src/inventory/index.ts';
 import { openEngine, type Closer, type RunState } from '../../src/jobs/index.ts';
 import { startWorker } from '../../src/jobs/start-worker.ts';
@@ -39,8 +40,6 @@ export interface Place {
 export interface OwnWorker {
   /** Runs a command, approves it if needed, and resolves to the state in which it ended or paused. */
   perform(command: ModuleRequest): Promise<RunState>;
-  /** The types of a run's events, in order. */
-  listEventTypes(runId: string): Promise<string[]>;
   /** Runs a module's verb in the same way. */
   run(verb: string, module: Module): Promise<RunState>;
   /** Resumes a paused run. */
@@ -103,15 +102,7 @@ export async function openOwnWorker(place: Place, modules: readonly Module[]): P
   const { fleet, inventory, knownHostsFile, credentialsDirectory } = place;
   const redis = await startRedis();
   closers.push(() => redis.stop());
-  const endpoint = {
-    kind: 'single' as const,
-    host: '127.0.0.1',
-    port: redis.port,
-    db: 0,
-    tls: false,
-    username: undefined,
-    password: undefined,
-  };
+  const endpoint = parseRedisUrl(redis.url);
   const common = { endpoint, prefix: freshPrefix(), sweepMs: 500, warn: () => undefined };
   const worker = await startWorker({
     ...common,
@@ -171,7 +162,6 @@ export async function openOwnWorker(place: Place, modules: readonly Module[]): P
   return {
     run,
     perform: (command) => perform(command),
-    listEventTypes: async (runId) => (await engine.events(runId)).map(({ body }) => body.type),
     async resume(runId) {
       const { seq } = await engine.resume(decisionOn(runId));
       return untilDone(runId, seq);

@@ -13,6 +13,7 @@ import { startMirror } from './host/mirror.ts';
 import { run } from './host/process.ts';
 import { INSTALL_FAKE_K3S } from './k3s/cluster.ts';
 import { openMovable, type Movable } from './operator.ts';
+import { shell } from './shell.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 
@@ -57,7 +58,7 @@ const RESOLVERS = DEFAULT_PLATFORM.hosts.resolvers;
 const RESOLVER_NETWORK = '185.12.64.0/24';
 
 /** How often to update the load balancers from the simulated project, ms. */
-const LOOK_MS = 200;
+const POLL_MS = 200;
 
 /** The whole platform: real processes and hosts, and a simulated Hetzner project with working load balancers. */
 export interface WholePlatform extends Movable {
@@ -101,7 +102,7 @@ async function startNetworkServices(netns: string, hetzner: HetznerSandbox, clos
       isOpen = !isOpen;
       if (isOpen) balancer.open();
       else balancer.shut();
-    }, LOOK_MS);
+    }, POLL_MS);
     closers.push(() => {
       clearInterval(timer);
       return Promise.resolve();
@@ -161,11 +162,7 @@ export async function openWholePlatform({
     const real = await openMovable(hosts, { inventoryFile, environment, hasBase: deploysAll });
     closers.push(() => real.close());
     await startNetworkServices(real.fleet.netns, hetzner, closers);
-    const on = async (host: string, shell: string) => {
-      const { stdout, stderr, exitCode } = await real.fleet.exec(host, shell);
-      if (exitCode !== 0) throw new Error(`${shell} on ${host}: exit ${exitCode}: ${stdout}${stderr}`);
-      return stdout.trim();
-    };
+    const on = (host: string, command: string) => shell(real.fleet, host, command);
     if (deploysAll) {
       await Promise.all(hosts.map((host) => on(host, `ip route add ${RESOLVER_NETWORK} dev enp7s0`)));
       for (const host of K3S_HOSTS) await on(host, `{ ${INSTALL_FAKE_K3S}; } >/dev/null 2>&1`);

@@ -13,7 +13,8 @@ import { resolveHost, listPrimaries, findPrimary } from '../postgresql/cluster.t
 import { DATA, FAULTS as POSTGRESQL_FAULTS } from '../postgresql/faults.ts';
 import { FAULTS as REDIS_FAULTS } from '../redis/faults.ts';
 import { findRedisPrimary, SERVERS as REDIS_SERVERS } from '../redis/moves.ts';
-import { dueMs, openWatched, recoveredMs, type Opened, type Watched } from './alert-troubles.ts';
+import { shell } from '../shell.ts';
+import { dueMs, openWatched, recoveredMs, type Opened, type Watched } from './monitor.ts';
 
 /** A shell fault from a module's list. */
 function findFault(faults: readonly InjectedFault[], title: string): { make: string; undo: string } {
@@ -79,8 +80,8 @@ describe('the monitor, with two modules on real hosts and alerts in Slack', () =
   }
 
   /** After the repair, the same message shows it as resolved in time, and each fault still has one message. */
-  async function expectOver(opened: Opened): Promise<void> {
-    const { subject, resolvedAt = '' } = await real.over(opened);
+  async function expectResolved(opened: Opened): Promise<void> {
+    const { subject, resolvedAt = '' } = await real.untilResolved(opened);
     const turns = (await real.changes('turned')).filter((one) => one.subject === subject && one.at < resolvedAt);
     const steadyMs = Date.parse(resolvedAt) - Date.parse(turns.at(-1)?.at ?? '');
     expect(steadyMs).toBeLessThan(recoveredMs(opened));
@@ -100,7 +101,7 @@ describe('the monitor, with two modules on real hosts and alerts in Slack', () =
 
   it('opens one alert for a killed primary; Show status has details, Plan a fix names the obstacle, and a deploy repairs it with a note', async () => {
     const lost = await findPrimary(real);
-    const opened = await real.problem('postgresql', postgresql, () => real.fleet.killUnit(lost, PATRONI));
+    const opened = await real.injectFault('postgresql', postgresql, () => real.fleet.killUnit(lost, PATRONI));
     await expectWhole(opened, new RegExp(`is down on ${lost}`), 'postgresql');
     expect(await outcomeAfter(choose(opened, 'status postgresql'))).toMatch(/\d fail/);
     await until('another leader', 600_000, async () => {
@@ -111,11 +112,11 @@ describe('the monitor, with two modules on real hosts and alerts in Slack', () =
     expect(await outcomeAfter(click(opened, 'keybuzz_alert_deploy'))).toMatch(/Deploy base first/);
     const [fixed] = await Promise.all([
       command(real, 'deploy postgresql'),
-      real.says(opened, "No new alerts: Olga Operator's"),
+      real.untilShown(opened, "No new alerts: Olga Operator's"),
     ]);
     expect(describeOutcome(fixed)).toMatch(/^ok/);
     deployed.postgresql = fixed;
-    await expectOver(opened);
+    await expectResolved(opened);
     await real.fleet.reviveUnit(lost, PATRONI);
   });
 
@@ -123,28 +124,28 @@ describe('the monitor, with two modules on real hosts and alerts in Slack', () =
     const [replica, master] = await Promise.all([resolveHost(real, 'replica'), findRedisPrimary(real)]);
     const other = Object.keys(REDIS_SERVERS).find((host) => host !== master) ?? master;
     const [disk, sentinel] = await Promise.all([
-      real.problem('postgresql', postgresql, () => real.fleet.fillDisk(replica, DATA)),
-      real.problem('redis', redis, () => real.on(other, SENTINEL.make)),
+      real.injectFault('postgresql', postgresql, () => real.fleet.fillDisk(replica, DATA)),
+      real.injectFault('redis', redis, () => shell(real.fleet, other, SENTINEL.make)),
     ]);
     await expectWhole(disk, new RegExp(`disk.*The disk of ${replica} is 100% full`), 'postgresql');
     await expectWhole(sentinel, new RegExp(`Sentinel is down on ${other}`), 'redis');
     const silence = `silence ${sentinel.id} 1h`;
     await Promise.all([click(disk, 'keybuzz_alert_ack'), choose(sentinel, silence)]);
-    await real.says(disk, '<@U0OPERATOR> is on it');
-    await real.says(sentinel, /Silenced until .* by Olga Operator/);
+    await real.untilShown(disk, '<@U0OPERATOR> is on it');
+    await real.untilShown(sentinel, /Silenced until .* by Olga Operator/);
     await Promise.all([real.restart('bot'), real.restart('worker')]);
     await heard(1);
     await click(sentinel, 'keybuzz_unsilence');
-    await real.says(sentinel, silence);
-    await real.says(disk, '<@U0OPERATOR> is on it');
-    await Promise.all([real.fleet.dropDisk(replica, DATA), real.on(other, SENTINEL.undo)]);
-    await Promise.all([expectOver(disk), expectOver(sentinel)]);
+    await real.untilShown(sentinel, silence);
+    await real.untilShown(disk, '<@U0OPERATOR> is on it');
+    await Promise.all([real.fleet.dropDisk(replica, DATA), shell(real.fleet, other, SENTINEL.undo)]);
+    await Promise.all([expectResolved(disk), expectResolved(sentinel)]);
   });
 
   it('opens one alert for an unreachable host of both modules, even if the bot is killed before it posts', async () => {
     const cut = 'haproxy-02';
     let restarted: Promise<void> | undefined;
-    const opened = await real.problem(HOSTS_SUBJECT, redis, async () => {
+    const opened = await real.injectFault(HOSTS_SUBJECT, redis, async () => {
       await real.fleet.linkDown(cut);
       restarted = real.restart('bot');
     });
@@ -154,13 +155,13 @@ describe('the monitor, with two modules on real hosts and alerts in Slack', () =
     const open = await real.engine.alerts.open();
     expect(open.map(({ alert }) => alert?.id)).toEqual([opened.id]);
     await real.fleet.linkUp(cut);
-    await expectOver(opened);
+    await expectResolved(opened);
   });
 
   it('opens one alert for a lagging replica, and none for a drill of the other module', async () => {
     const replica = await resolveHost(real, 'replica');
     const [opened, drill] = await Promise.all([
-      real.problem('postgresql', postgresql, () => real.on(replica, LAG.make)),
+      real.injectFault('postgresql', postgresql, () => shell(real.fleet, replica, LAG.make)),
       moveModule(real, 'drill', 'redis'),
     ]);
     await expectWhole(opened, new RegExp(`Replication lag.*${replica} is \\d+ MB behind`), 'postgresql');
@@ -170,8 +171,8 @@ describe('the monitor, with two modules on real hosts and alerts in Slack', () =
       expect.stringMatching(/^Olga Operator's `drill redis` \(\S+\) is running/),
     ]);
     await heard(CHECK_RULE.bad + 1);
-    await real.on(replica, LAG.undo);
-    await expectOver(opened);
+    await shell(real.fleet, replica, LAG.undo);
+    await expectResolved(opened);
   });
 
   it('has posted one message for each of the five faults', async () => {

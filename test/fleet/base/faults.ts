@@ -96,7 +96,7 @@ export const BASE_FIXTURES: readonly Fixture[] = [
   { check: 'swap', test: 'test/modules/base/assess.test.ts', because: "swap that is on is the machine's" },
 ];
 
-/** This rule admits SSH; without it, a running host is unreachable. */
+/** This rule makes a running host unreachable over SSH. */
 const closed = 'INPUT -p tcp --dport 22 -j REJECT --reject-with tcp-reset';
 
 export const INVENTORY_FAULTS: readonly InjectedFault[] = [

@@ -29,7 +29,7 @@ export const UNITS = `
   find /run/systemd/system -name '*keybuzz*' -printf 'left over: %p\\n'
   if [ -d /run/keybuzz ]; then find /run/keybuzz -type f -printf 'left over: %p\\n'; fi`;
 
-const WHOLE = 'redis-server active\nredis-sentinel active\nRestart=always';
+const HEALTHY_UNITS = 'redis-server active\nredis-sentinel active\nRestart=always';
 
 /** When each Redis was started: a number that only grows. */
 export async function readStarts({ real, cluster }: Shard): Promise<Map<string, string>> {
@@ -40,22 +40,22 @@ export async function readStarts({ real, cluster }: Shard): Promise<Map<string, 
   return new Map(await Promise.all(starts));
 }
 
-/** The problems on one node; only `master` may be the primary. */
-async function faultsOfServer({ real }: Shard, host: string, master: string): Promise<string[]> {
+/** The problems on one node; only `primary` may be the primary. */
+async function faultsOfServer({ real }: Shard, host: string, primary: string): Promise<string[]> {
   const units = (await real.fleet.exec(host, UNITS)).stdout.trim();
-  const faults = units === WHOLE ? [] : [`${host}: ${units}`];
+  const faults = units === HEALTHY_UNITS ? [] : [`${host}: ${units}`];
   const info = await real.askRedis(host, '127.0.0.1', 'info replication').catch(String);
-  const isGood = host === master ? info.includes('role:master') : /role:slave[^]*master_link_status:up/.test(info);
-  return isGood ? faults : [...faults, `${host}, where ${master} is master: ${info}`];
+  const isGood = host === primary ? info.includes('role:master') : /role:slave[^]*master_link_status:up/.test(info);
+  return isGood ? faults : [...faults, `${host}, where ${primary} is primary: ${info}`];
 }
 
 /** The problems on the hosts after a failover away from `before`. */
 export async function faultsOfHosts(shard: Shard, before: string): Promise<string[]> {
   const { real, cluster } = shard;
-  const master = await findRedisPrimary(real, cluster);
-  const servers = Object.keys(cluster.servers).map((host) => faultsOfServer(shard, host, master));
+  const primary = await findRedisPrimary(real, cluster);
+  const servers = Object.keys(cluster.servers).map((host) => faultsOfServer(shard, host, primary));
   const faults = (await Promise.all(servers)).flat();
-  if (master === before) faults.push(`${before} is still master`);
+  if (primary === before) faults.push(`${before} is still primary`);
   const probe = 'ls -d /run/keybuzz-probe-redis 2>/dev/null; systemctl is-active keybuzz-probe-redis';
   const left = (await real.fleet.exec(cluster.probeHost, probe)).stdout.trim();
   if (left !== 'inactive') faults.push(`the write probe on ${cluster.probeHost}: ${left}`);
@@ -75,7 +75,7 @@ export function faultsOfStarts(
 ): string[] {
   return [...was]
     .filter(([host, start]) => (is.get(host) !== start) !== (host === killed))
-    .map(([host]) => (host === killed ? `${host} was not killed` : `Redis on ${host} was started anew`));
+    .map(([host]) => (host === killed ? `${host} was not killed` : `Redis on ${host} was restarted`));
 }
 
 /** Sorted, as hosts respond in any order. A worker that takes over repeats checks whose step had not ended. */

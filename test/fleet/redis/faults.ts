@@ -7,16 +7,17 @@ const redis = (command: string): string =>
 const sentinel = (command: string): string =>
   `REDISCLI_AUTH=${CANARIES.SENTINEL_PASSWORD} redis-cli --no-auth-warning -p 26379 ${command}`;
 /** Address and port, as this host's Sentinel names them. */
-const NAMED_MASTER = `$(${sentinel('sentinel get-master-addr-by-name kb-redis-master')})`;
+const PRIMARY = `$(${sentinel('sentinel get-master-addr-by-name kb-redis-master')})`;
 
 const NO_TILT = `until ${sentinel('info sentinel')} | grep -q tilt:0; do sleep 0.1; done`;
 
 const signal = (unit: string, name: string): string => `systemctl kill --signal=${name} ${unit}`;
 
-/** Shell that sends a command to the Redis of every node. */
-const ASKS_REDIS = { 'replica-links': 'fail', 'replication-lag': 'fail', 'min-replicas': 'fail' } as const;
+/** The checks that fail without one of the replicas. */
+const REPLICATION_FAILS = { 'replica-links': 'fail', 'replication-lag': 'fail', 'min-replicas': 'fail' } as const;
 
-const ASKS_BOTH = { password: 'fail', 'keeps-state': 'fail' } as const;
+/** The checks that need both Redis and Sentinel to respond on every node. */
+const SETTINGS_FAIL = { password: 'fail', 'keeps-state': 'fail' } as const;
 
 /** Faults of Redis, each injected as root on a host; `replica` is never the primary. */
 export const FAULTS: readonly InjectedFault[] = [
@@ -25,7 +26,7 @@ export const FAULTS: readonly InjectedFault[] = [
     on: 'replica',
     make: 'systemctl stop redis-server',
     undo: 'systemctl start redis-server',
-    turns: { ...ASKS_REDIS, persistence: 'fail', memory: 'fail', eviction: 'fail', ...ASKS_BOTH },
+    turns: { ...REPLICATION_FAILS, persistence: 'fail', memory: 'fail', eviction: 'fail', ...SETTINGS_FAIL },
   },
   {
     title: "a replica's Redis hangs, so its role is unknown",
@@ -33,11 +34,11 @@ export const FAULTS: readonly InjectedFault[] = [
     make: signal('redis-server', 'STOP'),
     undo: signal('redis-server', 'CONT'),
     turns: {
-      ...ASKS_REDIS,
+      ...REPLICATION_FAILS,
       persistence: 'fail',
       memory: 'fail',
       eviction: 'fail',
-      ...ASKS_BOTH,
+      ...SETTINGS_FAIL,
       'one-primary': 'unknown',
       'haproxy-points-to-primary': 'unknown',
       'update-primary': 'unknown',
@@ -48,9 +49,9 @@ export const FAULTS: readonly InjectedFault[] = [
     on: 'replica',
     // Sentinel makes it a replica again after 8 s, too soon for two rounds of checks on a busy machine.
     make: `setsid bash -c 'while ${redis('replicaof no one')}; do sleep 0.2; done' >/dev/null 2>&1 & echo $! >/run/second.pid`,
-    undo: `kill "$(cat /run/second.pid)"; rm /run/second.pid; ${redis(`replicaof ${NAMED_MASTER}`)}`,
+    undo: `kill "$(cat /run/second.pid)"; rm /run/second.pid; ${redis(`replicaof ${PRIMARY}`)}`,
     turns: {
-      ...ASKS_REDIS,
+      ...REPLICATION_FAILS,
       'one-primary': 'fail',
       'keeps-state': 'fail',
       'haproxy-points-to-primary': 'fail',
@@ -68,7 +69,7 @@ export const FAULTS: readonly InjectedFault[] = [
       'sentinel-peers': 'fail',
       tilt: 'fail',
       settled: 'fail',
-      ...ASKS_BOTH,
+      ...SETTINGS_FAIL,
     },
   },
   {

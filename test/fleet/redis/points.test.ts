@@ -80,7 +80,7 @@ describe('a worker that is killed at each numbered point of a failover, on real 
   }
 
   it.each(VERBS)(
-    'of the %s: another goes on, what was stopped runs again, and nothing is left over',
+    'of the %s: another takes over, what was stopped runs again, and nothing is left over',
     async (verb) => {
       const one = undisturbed.get(verb);
       if (one === undefined) throw new Error(`No ${verb} was played undisturbed.`);

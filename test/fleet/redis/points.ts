@@ -1,6 +1,7 @@
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { parseRedisUrl } from '../../../src/config/redis-url.ts';
 import { projectFile } from '../../../src/core/project-file.ts';
 import { openEngine, type RunEvent, type RunState } from '../../../src/jobs/index.ts';
 import type { Started } from '../../helpers/deployment.ts';
@@ -46,7 +47,7 @@ export interface Walked {
   tookMs: number;
 }
 
-/** Opens a shard: deploys the cluster and ends the worker that did it. */
+/** Opens a shard on the cluster's empty hosts. */
 export async function openShard(cluster: Cluster): Promise<Shard> {
   const directory = await mkdtemp(join(tmpdir(), 'keybuzz-points-'));
   const inventoryFile = join(directory, 'servers.tsv');
@@ -54,9 +55,8 @@ export async function openShard(cluster: Cluster): Promise<Shard> {
   // From its source: die-at-point.js can't reach into the bundled program.
   const workerCommand = [process.execPath, '--import', 'tsx', projectFile('src/cli/main.ts'), 'worker'];
   const real = await openMovable(listHosts(cluster), { inventoryFile, workerCommand });
-  const { port } = real.redis;
   const engine = openEngine({
-    endpoint: { kind: 'single', host: '127.0.0.1', port, db: 0, tls: false, username: undefined, password: undefined },
+    endpoint: parseRedisUrl(real.redis.url),
     prefix: 'keybuzz',
     sweepMs: 1_000,
     warn: () => undefined,

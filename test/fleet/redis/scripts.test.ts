@@ -163,7 +163,7 @@ describe('the scripts of redis on real hosts', () => {
     expect(role.stdout).toMatch(new RegExp(`^slave\\n${next}\\n`));
   });
 
-  it.each([0.4, 0.9, 1.6])('goes on after a cut %s s into the installation', async (seconds) => {
+  it.each([0.4, 0.9, 1.6])('finishes an installation that was cut off after %s s', async (seconds) => {
     await fleet.reset('redis-01');
     await deploy('redis-01', 'apply', seconds);
     expect((await deploy('redis-01')).exitCode).toBe(0);

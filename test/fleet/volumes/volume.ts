@@ -5,14 +5,13 @@ import { describeOutcome } from '../../helpers/slack/runs.ts';
 import type { Fleet } from '../host/fleet.ts';
 import { until } from '../host/process.ts';
 import { command, type Movable } from '../operator.ts';
+import { shell } from '../shell.ts';
 
 const TIMEOUT_MS = 300_000;
 
-/** Runs bash on a host, and returns its output. Throws when it fails. */
-export async function on(fleet: Fleet, host: string, script: string): Promise<string> {
-  const { exitCode, stdout, stderr } = await fleet.exec(host, `set -e\n${script}`);
-  if (exitCode !== 0) throw new Error(`${script} on ${host}: exit ${exitCode}: ${stdout}${stderr}`);
-  return stdout.trim();
+/** Like {@link shell}, but it stops at the first command that fails. */
+export function on(fleet: Fleet, host: string, script: string): Promise<string> {
+  return shell(fleet, host, `set -e\n${script}`);
 }
 
 /**

@@ -125,7 +125,7 @@ describe('the shell of base, with fake system programs', () => {
     expect(await printed('clock_offset; echo')).toEqual(['750']);
   });
 
-  it('counts pending security updates, and names those that a module must install', async () => {
+  it('counts pending security updates, and names those that need a rolling update', async () => {
     fake(
       'apt-get',
       `cat <<'END'

@@ -44,7 +44,7 @@ async function run(inputs: { ENDPOINTS?: string[]; DNS_NAMES?: string[] }): Prom
   return facts;
 }
 
-describeWithPython()('a request through each port, as the orchestrator asks', () => {
+describeWithPython()('a request through each port from the orchestrator', () => {
   it('recognises PostgreSQL, AMQP and MySQL by their first bytes', async () => {
     const postgresql = await listenerWith('N', Buffer.from('0000000804d2162f', 'hex'));
     const amqp = await listenerWith(Buffer.from([1, 0, 0, 0, 0, 1, 200]), Buffer.from('AMQP\0\0\x09\x01', 'latin1'));

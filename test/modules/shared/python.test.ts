@@ -78,13 +78,10 @@ describeWithPython()('an HTTP request', () => {
     expect(await ask((socket) => socket.resume().end('SSH-2.0\r\n'))).toEqual({ status: 4, output: '' });
   });
 
-  it.each(['99', '99999999999999'])(
-    'takes a response that announces %s bytes but has fewer for none',
-    async (bytes) => {
-      const response = `HTTP/1.0 200 OK\r\nContent-Length: ${bytes}\r\n\r\nanswer`;
-      expect(await ask((socket) => socket.resume().end(response))).toEqual({ status: 4, output: '' });
-    },
-  );
+  it.each(['99', '99999999999999'])('rejects a response that announces %s bytes but has fewer', async (bytes) => {
+    const response = `HTTP/1.0 200 OK\r\nContent-Length: ${bytes}\r\n\r\nanswer`;
+    expect(await ask((socket) => socket.resume().end(response))).toEqual({ status: 4, output: '' });
+  });
 
   it('gives up on a server that never finishes its answer', async () => {
     const trickle = (socket: Socket) => {

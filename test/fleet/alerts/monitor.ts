@@ -35,39 +35,37 @@ export interface Watched extends Movable {
   engine: Engine;
   /** Kills the process and starts another of its kind; the new worker monitors the modules. */
   restart(kind: 'bot' | 'worker'): Promise<void>;
-  /** Runs shell on a host as root, without its network. Throws its output when it fails. */
-  on(host: string, shell: string): Promise<string>;
   /** Injects a fault and waits for the subject's next alert in the channel. Also times a round of `module`'s checks. */
-  problem(subject: string, module: Module, make: () => Promise<unknown>): Promise<Opened>;
+  injectFault(subject: string, module: Module, make: () => Promise<unknown>): Promise<Opened>;
   /** Waits until the alert's message has this text or button. */
-  says(opened: Opened, what: string | RegExp): Promise<Message>;
+  untilShown(opened: Opened, what: string | RegExp): Promise<Message>;
   /** Waits until its message shows it as resolved, and returns the alert. */
-  over(opened: Opened): Promise<Alert>;
+  untilResolved(opened: Opened): Promise<Alert>;
   /** IDs of the alerts in the channel, in order, once for each message. */
   posted(): string[];
   /** Changes of these kinds, of all alerts so far. */
   changes(...types: AlertEvent['type'][]): Promise<AlertEvent[]>;
 }
 
-/** The longest time for `turns` rounds of checks: one starts each interval, or when the previous one ends. */
-function turnsMs(turns: number, roundMs: number): number {
-  return turns * Math.max(EVERY_MS, roundMs);
+/** The longest time for `rounds` rounds of checks: one starts each interval, or when the previous one ends. */
+function roundsMs(rounds: number, roundMs: number): number {
+  return rounds * Math.max(EVERY_MS, roundMs);
 }
 
 /** The deadline for an alert's post: N intervals, and one round of checks. */
 export function dueMs({ roundMs }: Opened): number {
-  return turnsMs(CHECK_RULE.bad, roundMs) + roundMs + REPORT_MS;
+  return roundsMs(CHECK_RULE.bad, roundMs) + roundMs + REPORT_MS;
 }
 
 /** The deadline for an alert to resolve, which takes several passing rounds in a row. */
 export function recoveredMs({ roundMs }: Opened): number {
-  return turnsMs(CHECK_RULE.bad, roundMs) + roundMs;
+  return roundsMs(CHECK_RULE.bad, roundMs) + roundMs;
 }
 
 function watchMonitor(
   real: Movable,
   engine: Engine,
-): Pick<Watched, 'problem' | 'says' | 'over' | 'posted' | 'changes'> {
+): Pick<Watched, 'injectFault' | 'untilShown' | 'untilResolved' | 'posted' | 'changes'> {
   const { slack } = real;
   const ofAlerts = () => slack.messages('#ops').filter((message) => keyIn(message).key.startsWith('alert-'));
 
@@ -76,13 +74,13 @@ function watchMonitor(
     await real.ask(module);
     return performance.now() - start;
   }
-  const says: Watched['says'] = ({ id }, what) => {
+  const untilShown: Watched['untilShown'] = ({ id }, what) => {
     const holds = (text: string) => (typeof what === 'string' ? text.includes(what) : what.test(text));
     const find = () => findRootMessages(slack, id).find((one) => holds(readable(one)));
     return slack.waitFor(find, TIMEOUT_MS, `${id}: ${what.toString()}`);
   };
   return {
-    async problem(subject, module, make) {
+    async injectFault(subject, module, make) {
       const id = `${subject}-${(await engine.alerts.subject(subject)).opened + 1}`;
       // A lost connection takes longer to notice than a refused one.
       await real.ask(module);
@@ -94,9 +92,9 @@ function watchMonitor(
       ]);
       return { id, message, tookMs: Number(message.ts) * 1000 - atMs, roundMs };
     },
-    says,
-    async over(opened) {
-      await says(opened, 'Resolved after');
+    untilShown,
+    async untilResolved(opened) {
+      await untilShown(opened, 'Resolved after');
       return engine.alerts.alert(opened.id);
     },
     posted: () => ofAlerts().map((message) => keyIn(message).run),
@@ -121,11 +119,6 @@ export async function openWatched(): Promise<Watched> {
     async restart(kind) {
       await running[kind].end('SIGKILL');
       running[kind] = await real.start(kind, kind === 'worker' ? MONITOR : {});
-    },
-    async on(host, shell) {
-      const { exitCode, stdout, stderr } = await real.fleet.exec(host, shell);
-      if (exitCode !== 0) throw new Error(`${shell} on ${host}: exit ${exitCode}: ${stdout}${stderr}`);
-      return stdout;
     },
     async close() {
       await engine.close();
