@@ -90,6 +90,7 @@ report_disk() {
 main() {
   require_s3_user
   DRIVES=()
+  find_service "$API_PORT" "$MINIO_UNIT"
   report_names "${SERVER_FQDNS[@]}" "$S3_HOST"
   s3_prepare
   report_entry "$S3_HOST" &
@@ -97,7 +98,6 @@ main() {
   if listens "$API_PORT"; then report_node; else is_running=false; fi
   wait
   report_disk
-  find_service "$API_PORT" "$MINIO_UNIT"
   if ! $is_running; then
     fact minio stopped
     report_start_error minio
