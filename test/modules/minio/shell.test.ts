@@ -82,7 +82,8 @@ describeWithMinio('the shell of minio, against the real MinIO, with the curl of 
   });
 
   it('never passes user or password as an argument', async () => {
-    const ran = await run(`curl() { fact arguments "$*"; command curl "$@"; }; s3_ask $AT GET /`);
+    const ran = await run(`curl() { fact arguments "$*" >&2; command curl "$@"; }; s3_ask $AT GET /`);
+    expect(ran.facts.arguments).toContain('--aws-sigv4');
     expect(ran.exitCode).toBe(0);
     expect(ran.output).not.toMatch(ANY_SECRET);
   });
