@@ -250,4 +250,17 @@ describeWithPython()('the import of definitions', () => {
     const found = (await differences({ ...(wanted as object), users: [...users, { name: 'guest' }] })).found;
     expect(found).toEqual(['guest guest']);
   });
+
+  it.each([
+    ['users', 'guest'],
+    ['vhosts', undefined],
+  ])('with guest among the %s, deletes the user %s', async (kind, deleted) => {
+    const body = `${definitions}
+      present_definitions() { echo '{"${kind}":[{"name":"guest"}]}'; }
+      chown() { :; }; install() { :; }; is_imported() { true; }
+      run_cli() { if [[ $2 == delete_user ]]; then fact deleted "$3"; fi; }
+      PART=complete deploy_main`;
+    const { exitCode, facts } = await runShell(body, { module, needs: [...needs, 'definitions.py'], inputs, secrets });
+    expect([exitCode, facts.deleted]).toEqual([0, deleted]);
+  });
 });

@@ -80,7 +80,7 @@ main() {
   install -m 0600 -o rabbitmq /dev/null "$file"
   printf '%s\n' "$WANTED" >"$file"
   run_cli rabbitmqctl import_definitions "$file"
-  if grep -q '"name":"guest"' <<<"$present"; then run_cli rabbitmqctl delete_user guest; fi
+  if grep -qx 'guest guest' <<<"$found"; then run_cli rabbitmqctl delete_user guest; fi
   if ! wait_for 60 is_imported; then
     fail "Some definitions are still missing 60 s after the import." "See /var/log/rabbitmq on the host."
   fi
