@@ -5,7 +5,7 @@ import { quote, type Report } from '../shared/facts.ts';
 import { cause, fail, unknown, warn, type Assessment, type Finding, type Findings } from '../shared/findings.ts';
 import { testNetwork } from '../shared/network.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
-import { type Cluster, type Etcd, type Raft, type Setup } from './cluster.ts';
+import type { Cluster, Etcd, Raft, Setup } from './cluster.ts';
 
 /** Where Patroni keeps its state: `raft` inside Patroni itself, or `etcd3`, an etcd on each server. */
 const STORES = ['raft', 'etcd3'] as const;
@@ -20,7 +20,7 @@ export const listStores = ({ setups }: Cluster) => STORES.filter((store) => setu
 
 /** The store as one of its nodes sees it. */
 interface View {
-  leader: string;
+  leader: string | undefined;
   /** The node itself works, whatever it reports about the others. */
   isHealthy: boolean;
   outsiders: { name: string }[];
@@ -36,11 +36,12 @@ function viewRaft({ host, label, facts: { partners, leader } }: Raft, { servers 
   const { missing, outsiders } = matchNodes(others, named, (server, { name }) => server.host.name === name);
   // An outsider votes, too: while it is away, the loss of one node costs the majority.
   const away = [...missing, ...named.filter(({ connected }) => !connected).map(({ name }) => name)];
+  const hasLeader = leader !== 'None';
   const findings = [
     away.length > 0 && fail(`${label} is not connected to ${away.join(', ')}`),
-    leader === 'None' && fail(`${label} has no leader`),
+    !hasLeader && fail(`${label} has no leader`),
   ];
-  return { leader, isHealthy: leader !== 'None', outsiders, findings };
+  return { leader: hasLeader ? leader : undefined, isHealthy: hasLeader, outsiders, findings };
 }
 
 const QUOTA_PERCENT_WARN = 80;
@@ -71,16 +72,17 @@ function viewEtcd(etcd: Etcd, { servers, etcds }: Cluster): View {
     members,
     ({ host }, { name, address, voter }) => voter && (name === host.name || matchesHost(host, address)),
   );
+  const hasLeader = leader !== 'none';
   const findings = [
     missing.length > 0 && fail(`${label} does not list as voters: ${missing.join(', ')}`),
     outsiders.map(
       ({ name, voter }) => voter && warn(`${label} counts ${name} for its majority, whose health is unknown`),
     ),
-    leader === 'none' && fail(`${label} has no leader`),
+    !hasLeader && fail(`${label} has no leader`),
     !works && fail(`${label} is unhealthy${alarms === undefined ? '' : `: ${quote(alarms)}`}`),
     testEtcdSpace(etcds),
   ];
-  return { leader, isHealthy: leader !== 'none' && works, outsiders, findings };
+  return { leader: hasLeader ? leader : undefined, isHealthy: hasLeader && works, outsiders, findings };
 }
 
 /** Whether each node of a store is healthy, and all follow one leader. */
@@ -97,7 +99,7 @@ function assessStore<Node extends Report<unknown>>(
     if (seen.isHealthy) healthy.push(node);
     return seen.findings;
   });
-  const leaders = [...new Set(views.map(({ leader }) => leader))];
+  const leaders = [...new Set(views.flatMap(({ leader }) => leader ?? []))];
   return {
     findings: [findings, leaders.length > 1 && fail(`${store} has more than one leader: ${leaders.join(', ')}`)],
     value,

@@ -67,7 +67,8 @@ export const CHECKS: Check<Cluster>[] = [
         const peer = connections.find((other) => other.host !== host)?.host.name ?? 'the other proxy';
         return facts['peer-admin'] === 'open' && fail(`${host.name} can connect to the admin port of ${peer}`);
       });
-      return { findings, value: 'closed' };
+      const isOpen = findings.some(({ answer }) => answer === 'fail');
+      return { findings, value: isOpen ? 'open' : findings.length === 0 ? 'closed' : 'unknown' };
     },
   },
   // Galera Configuration: mysql_galera_hostgroups, max_writers.

@@ -93,6 +93,11 @@ describe('the checks of postgresql', () => {
     expect(checks.filter((check) => check !== 'dcs-supported' && !noticed.includes(check))).toEqual([]);
   });
 
+  it('does not take a node without a leader for a second leader', () => {
+    const results = assessAnswers(withFaults(['db-slave-01', { 'raft.leader': 'None' }]));
+    expect(results.find(({ check }) => check === 'dcs-quorum')?.text).toBe('RAFT on db-slave-01 has no leader');
+  });
+
   it('names the host in the text', () => {
     const results = assessAnswers(withFaults(['db-slave-02', { 'raft.leader': 'None' }]));
     expect(results.find((result) => result.check === 'dcs-quorum')?.text).toContain('db-slave-02');

@@ -103,6 +103,15 @@ describe('the checks of proxysql', () => {
     expect(assessAnswers(answers).filter(({ answer }) => answer === 'pass')).toEqual([]);
   });
 
+  it.each([
+    ['open', 'open'],
+    ['silent', 'closed'],
+    ['', 'unknown'],
+  ])('shows an admin port that is reported as %j as %s', (state, value) => {
+    const results = assessAnswers(withFaults(['proxysql-01', { 'peer-admin': state }]));
+    expect(results.find(({ check }) => check === 'admin-closed')?.value).toBe(value);
+  });
+
   it('names the node and the proxy in its text', () => {
     const answers = withFaults(...both({ 'admin.servers': serversWith('10.0.0.170', ['10.0.0.172']) }));
     const text = assessAnswers(answers).find(({ check }) => check === 'backends')?.text;
