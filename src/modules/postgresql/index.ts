@@ -20,7 +20,12 @@ const PATRONI: Installation = {
   port: 5432,
   units: ['patroni.service'],
   data: [`${HOME}/data`, `${HOME}/raft`],
-  files: [PASSWORD_FILE, '/var/lib/keybuzz/postgresql.restore', '/var/lib/keybuzz/postgresql.layout'],
+  files: [
+    PASSWORD_FILE,
+    '/var/lib/keybuzz/postgresql.restore',
+    '/var/lib/keybuzz/postgresql.layout',
+    '/var/lib/keybuzz/postgresql.rebuild',
+  ],
 };
 
 const ETCD: Installation = {
