@@ -20,9 +20,7 @@ set_aside() {
   if [[ -f $DIRECTORY/grastate.dat ]]; then cp -a -- "$DIRECTORY/grastate.dat" "$kept"; fi
   # First, so that the node never starts on half of its files.
   write_grastate "$NO_UUID:-1" 0
-  if ! find "$DIRECTORY" -mindepth 1 -maxdepth 1 ! -name lost+found ! -name grastate.dat ! -name '*.pem' -exec mv -t "$kept" -- {} +; then
-    fail "Could not move the data to $kept." "See the log for the cause, then resume."
-  fi
+  move_entries "$DIRECTORY" "$kept" ! -name lost+found ! -name grastate.dat ! -name '*.pem'
   sync -f -- "$kept"
   report_kept "$DIRECTORY.damaged-"
 }

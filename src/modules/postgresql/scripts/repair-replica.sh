@@ -54,9 +54,8 @@ move_data() {
   kept=$DATA.removed-$(date -u +%Y%m%dT%H%M%SZ)
   mkdir -m 0700 -- "$kept"
   # The control file goes first: should this be cut off, PostgreSQL can't start with half of its data.
-  if [[ -e $DATA/global ]]; then mv -t "$kept" -- "$DATA/global"; fi
-  find "$DATA" -mindepth 1 -maxdepth 1 -exec mv -t "$kept" -- {} + ||
-    fail "Could not move the data to $kept." "See the log for the cause, then resume the run."
+  move_entries "$DATA" "$kept" -name global
+  move_entries "$DATA" "$kept"
   chown -h --reference="$DATA" -- "$kept"
 }
 
