@@ -53,7 +53,7 @@ main() {
   server_preflight
   if [[ -n $SILENT ]]; then
     refuse "Unreachable nodes:$SILENT. If MariaDB runs there, bootstrapping here would create a second cluster." \
-      "Start these hosts or remove them from the inventory, then try again."
+      "Bring these hosts back, then try again."
   fi
   change cluster "$CLUSTER" "bootstrapped on this node, position $POSITION"
   if has_partial_tables; then change directory "$MARIADB_DATA" "emptied: its system tables are incomplete"; fi

@@ -115,7 +115,7 @@ preflight_cluster() {
   done
   if [[ -n $silent && $IS_NEW == yes ]]; then
     refuse "These nodes are not responding, so it is unknown whether there is a cluster to join:$silent." \
-      "Start them or remove them from the inventory, then try again."
+      "Bring them back, then try again."
   fi
   if [[ -n $PARTNER ]]; then
     if [[ $IS_NEW == no ]]; then preflight_join; fi

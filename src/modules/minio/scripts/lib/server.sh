@@ -110,7 +110,7 @@ minio_preflight() {
   fi
   require_unit "$MINIO_UNIT"
   if [[ -e $MINIO_ENV ]] && ! is_our_minio; then
-    refuse_run "MinIO on this host was not installed by KeyBuzz ($MINIO_ENV)." "Uninstall it by hand, or remove the host from the inventory."
+    refuse_run "MinIO on this host was not installed by KeyBuzz ($MINIO_ENV)." "Adopt the module, instead of deploying it."
   fi
   preflight_minio_nodes
   for port in "$API_PORT" "$CONSOLE_PORT"; do require_port "$port" "$MINIO_UNIT"; done

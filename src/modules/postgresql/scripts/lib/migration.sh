@@ -9,7 +9,7 @@ MIGRATION=keybuzz_migration
 
 require_ours() {
   if [[ -z $(read_store) ]]; then
-    refuse "Patroni on this host was not configured by KeyBuzz." "Migrate it by hand, see README.md of the module."
+    refuse "Patroni on this host was not configured by KeyBuzz." "Migrate it by hand."
   fi
 }
 
