@@ -60,12 +60,11 @@ find_slot_limit() {
 
 # ensure_patroni_settings <present settings>: Patroni keeps a permanent slot on all nodes, so it survives a failover.
 ensure_patroni_settings() {
-  local wanted name value reply before=$CHANGES
+  local wanted name value before=$CHANGES
   wanted=$(run_python json_values.print_backup_settings "$BACKUP_USER" "$LIMIT" "$(backup_rules)" <<<"$1")
   while read -r name value; do change setting "patroni:$name" "$value"; done < <(settings_that_differ "$wanted" "$1")
   if ((CHANGES == before)) || ! applying; then return 0; fi
-  reply=$(ask_patroni "$ADDRESS" PATCH /config <<<"$wanted") || reply=none
-  if [[ ${reply%%$'\n'*} != 200 ]]; then fail "Patroni rejected the settings for backups." "See logs $HOST $SERVICE."; fi
+  if ! patch_settings "$wanted"; then fail "Patroni rejected the settings for backups." "See logs $HOST $SERVICE."; fi
 }
 
 ensure_slot_limit() {

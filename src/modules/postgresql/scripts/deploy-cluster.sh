@@ -26,9 +26,8 @@ ensure_cluster_settings() {
     change setting "patroni:$name" "$value"
   done <<<"$differences"
   if ! applying; then return 0; fi
-  reply=$(ask_patroni "$ADDRESS" PATCH /config <<<"$wanted") || reply=none
-  if [[ ${reply%%$'\n'*} != 200 ]]; then
-    fail "Patroni rejected the settings: ${reply//$'\n'/ }" "Check that PATRONI_PASSWORD is the cluster's password."
+  if ! patch_settings "$wanted"; then
+    fail "Patroni rejected the settings: $PATCH_REPLY" "Check that PATRONI_PASSWORD is the cluster's password."
   fi
 }
 

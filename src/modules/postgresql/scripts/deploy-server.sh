@@ -68,13 +68,11 @@ deploy_patroni() {
   clear_pending "$PATRONI_UNIT"
 }
 
-patroni_answers() { [[ -n $(http_code "$ADDRESS" "$PATRONI_PORT" /liveness) ]]; }
-
-# majority_answers: enough nodes run to elect a primary.
-majority_answers() {
+# majority_responds: enough nodes run to elect a primary.
+majority_responds() {
   local address count=0
   for address in "${SERVER_ADDRESSES[@]}"; do
-    if [[ -n $(http_code "$address" "$PATRONI_PORT" /liveness) ]]; then count=$((count + 1)); fi
+    if patroni_responds "$address"; then count=$((count + 1)); fi
   done
   ((2 * count > ${#SERVER_ADDRESSES[@]}))
 }
@@ -82,10 +80,10 @@ majority_answers() {
 # Without a majority there is no primary to follow yet. The next node's deploy waits for one, and the final checks
 # verify it.
 await_membership() {
-  if ! wait_for 60 patroni_answers; then
+  if ! wait_for 60 patroni_responds "$ADDRESS"; then
     fail "Patroni is not responding 60 s after its start." "See journalctl -u $PATRONI_UNIT on the host."
   fi
-  if ! majority_answers; then
+  if ! majority_responds; then
     fact waits-for "a majority of the nodes"
     return 0
   fi

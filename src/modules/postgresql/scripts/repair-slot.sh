@@ -8,13 +8,14 @@
 
 # Patroni would create the slot again. It also drops the copies on the replicas.
 remove_setting() {
-  local entry reply
+  local entry
   entry=$(patroni_field "$ADDRESS" /config slots "$SLOT") || refuse "Patroni on this host is not responding." "See status postgresql."
   if [[ -z $entry ]]; then return 0; fi
   change setting "patroni:slots.$SLOT" removed
   if ! applying; then return 0; fi
-  reply=$(ask_patroni "$ADDRESS" PATCH /config <<<"{\"slots\": {\"$SLOT\": null}}") || reply=none
-  if [[ ${reply%%$'\n'*} != 200 ]]; then fail "Patroni rejected the settings: ${reply//$'\n'/ }" "See status postgresql."; fi
+  if ! patch_settings "{\"slots\": {\"$SLOT\": null}}"; then
+    fail "Patroni rejected the settings: $PATCH_REPLY" "See status postgresql."
+  fi
 }
 
 # ask_slot <column>: prints nothing without the slot.

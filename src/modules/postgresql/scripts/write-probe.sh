@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # shellcheck disable=SC2034 # used by the shared write-probe.sh
-# needs: lib.sh system.sh postgresql.sh driver.py write-probe.sh
+# needs: lib.sh system.sh preflight.sh postgresql.sh driver.py write-probe.sh
 #
 # Purpose: write to PostgreSQL through each endpoint while a node leaves, and report the outage and lost writes.
 # Secrets: APP_PASSWORD APP_USER? APP_DATABASE?
@@ -14,12 +14,11 @@ PROBE_SETTINGS=("user=$CLIENT_USER" "database=$CLIENT_DATABASE" "port=$POSTGRES_
 # drop_missing_poolers: an adopted cluster may have no PgBouncer at all. A stopped one has failed the preflight checks.
 drop_missing_poolers() {
   local endpoint address others=()
-  # shellcheck disable=SC2016 # the inner bash expands $0
   for endpoint in "${ENDPOINTS[@]}"; do
     address=${endpoint#*=}
     if [[ $address != *":$POOLER_PORT" ]]; then
       others+=("$endpoint")
-    elif timeout 3 bash -c ': <"/dev/tcp/$0"' "${address/://}" 2>/dev/null; then
+    elif [[ $(port_state "${address%:*}" "$POOLER_PORT") == open ]]; then
       return 0
     fi
   done

@@ -28,17 +28,10 @@ has_left_raft() { [[ -n $(member_field "$1" state) ]] && raft_is_closed "$1"; }
 # read_setting <key>: the dynamic setting as seen by this host's member.
 read_setting() { patroni_field "$ADDRESS" /config "$1" || true; }
 
-# patch_settings <JSON>: sets REPLY; fails when Patroni rejects them, for example because another member is changing
-# them.
-patch_settings() {
-  REPLY=$(ask_patroni "$ADDRESS" PATCH /config <<<"$1") || REPLY=none
-  [[ ${REPLY%%$'\n'*} == 200 ]]
-}
-
-# set_setting <JSON>: retries patch_settings, then fails the script.
+# set_setting <JSON>: retries, as another node may be changing the settings, then fails the script.
 set_setting() {
   if ! wait_for 10 patch_settings "$1"; then
-    fail "Patroni on this host rejected the settings $1: ${REPLY//$'\n'/ }" \
+    fail "Patroni on this host rejected the settings $1: $PATCH_REPLY" \
       "See journalctl -u $PATRONI_UNIT, and check that PATRONI_PASSWORD is the cluster's password."
   fi
 }

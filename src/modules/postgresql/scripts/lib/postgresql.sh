@@ -36,6 +36,9 @@ read_store() {
   if grep -qs '^# Written by keybuzz' "$PATRONI_FILE"; then sed -nE 's/^(raft|etcd3):$/\1/p' "$PATRONI_FILE"; fi
 }
 
+# patroni_responds <address>: with any status.
+patroni_responds() { [[ -n $(http_code "$1" "$PATRONI_PORT" /liveness) ]]; }
+
 # raft_is_closed <address>: nothing listens on its RAFT port.
 raft_is_closed() {
   local status=0
@@ -50,7 +53,7 @@ choose_store() {
   store=$(read_store)
   if [[ -z $store ]]; then
     for address in "${SERVER_ADDRESSES[@]}"; do
-      if [[ -z $(http_code "$address" "$PATRONI_PORT" /liveness) ]]; then continue; fi
+      if ! patroni_responds "$address"; then continue; fi
       if raft_is_closed "$address"; then store=etcd3; else store=${store:-raft}; fi
     done
   fi
@@ -75,6 +78,12 @@ ask_patroni() {
   else
     http_ask "$1" "$PATRONI_PORT" "$2" "$3" "$PATRONI_USER" PATRONI_PASSWORD
   fi
+}
+
+# patch_settings <JSON>: changes Patroni's dynamic settings. Sets PATCH_REPLY, and fails when Patroni rejects them.
+patch_settings() {
+  PATCH_REPLY=$(ask_patroni "$ADDRESS" PATCH /config <<<"$1") || PATCH_REPLY=none
+  [[ ${PATCH_REPLY%%$'\n'*} == 200 ]]
 }
 
 # patroni_field <address> <path> <key>...: the value at these keys of a GET; nothing when it is missing. Fails without an answer.

@@ -32,7 +32,7 @@ find_other_primary() {
 # is no response, but a check that can't run proves nothing.
 refuse_if_alive() {
   local status=0
-  if [[ -n $(http_code "$2" "$PATRONI_PORT" /liveness) ]]; then
+  if patroni_responds "$2"; then
     refuse "$1 is not lost: its Patroni responds to $HOST." "Use failover postgresql without --emergency."
   fi
   pg_isready -q -h "$2" -p "$POSTGRES_PORT" -t 3 || status=$?
