@@ -89,7 +89,6 @@ function statusServer(call: Call): ScriptResult {
   return facts([
     ['mariadb', 'answers'],
     ['mariadb.wsrep_cluster_status', hasMajority ? 'Primary' : 'non-Primary'],
-    ['mariadb.wsrep_cluster_size', members.length],
     ['mariadb.wsrep_incoming_addresses', members.map(({ address }) => `${address},127.0.0.1:3306`).join(',')],
     ['mariadb.wsrep_cluster_conf_id', members.length],
     ['mariadb.wsrep_cluster_state_uuid', UUID],
@@ -97,7 +96,6 @@ function statusServer(call: Call): ScriptResult {
     ['mariadb.wsrep_ready', hasMajority ? 'ON' : 'OFF'],
     ['mariadb.wsrep_connected', 'ON'],
     ['mariadb.wsrep_local_state', 4],
-    ['mariadb.wsrep_local_index', members.indexOf(host)],
     ['mariadb.queue', 0],
     ['mariadb.wsrep_local_cert_failures', 0],
     ['mariadb.wsrep_replicated', 120],

@@ -159,7 +159,6 @@ function statusServer(call: Call): ScriptResult {
     ['patroni.patroni', JSON.stringify({ state: 'running', patroni: { name: host.name } })],
     ['patroni.cluster', clusterJson(call)],
     ['postgresql', 'answers'],
-    ['postgresql.version', `${majorVersion(call)}.12`],
     ['postgresql.timeline', 1],
     ['postgresql.recovery', host === primary ? 'f' : 't'],
     ['postgresql.synchronous', isSynchronous && host === primary && replicas.length > 0 ? 't' : 'f'],

@@ -5,7 +5,7 @@ import { healthy, notPassing, assessAnswers, stopped, withFaults, withSilence } 
 import { FAULTS } from './faults.ts';
 
 /** Facts that no check uses. */
-const NOT_ASSESSED = /^mariadb\.(?:datadir|wsrep_cluster_size|wsrep_local_index|wsrep_last_committed)$/;
+const NOT_ASSESSED = /^mariadb\.(?:datadir|wsrep_last_committed)$/;
 
 const findResult = (answers: ReturnType<typeof healthy>, check: string) =>
   assessAnswers(answers).find((result) => result.check === check);
@@ -25,10 +25,7 @@ describe('the checks of mariadb', () => {
     expect(checks.filter((check) => !reported.includes(check))).toEqual(['bootstrap']);
   });
 
-  const listing = (addresses: string): Fault => [
-    'maria-01',
-    { 'mariadb.wsrep_incoming_addresses': addresses, 'mariadb.wsrep_cluster_size': `${addresses.split(',').length}` },
-  ];
+  const listing = (addresses: string): Fault => ['maria-01', { 'mariadb.wsrep_incoming_addresses': addresses }];
 
   it.each([
     [',10.0.0.170:3306,10.0.0.171:3306,10.0.0.172:3306', '; not checked: an arbitrator'],

@@ -41,7 +41,7 @@ export function buildInventory(change: (host: Host) => Host | undefined = (host)
 
 /** The answers of a healthy cluster, recorded from three hosts with MariaDB 11.8.9 and Galera 26.4.23. */
 export function healthy(): HostAnswer[] {
-  return Object.keys(SERVERS).map((host, index): HostAnswer => ({
+  return Object.keys(SERVERS).map((host): HostAnswer => ({
     host,
     outcome: 'ok',
     checks: [],
@@ -49,7 +49,6 @@ export function healthy(): HostAnswer[] {
     facts: {
       mariadb: 'answers',
       'mariadb.wsrep_cluster_status': 'Primary',
-      'mariadb.wsrep_cluster_size': '3',
       'mariadb.wsrep_incoming_addresses':
         '10.0.0.170,127.0.0.1:3306,10.0.0.171,127.0.0.1:3306,10.0.0.172,127.0.0.1:3306',
       'mariadb.wsrep_cluster_conf_id': '3',
@@ -58,7 +57,6 @@ export function healthy(): HostAnswer[] {
       'mariadb.wsrep_ready': 'ON',
       'mariadb.wsrep_connected': 'ON',
       'mariadb.wsrep_local_state': '4',
-      'mariadb.wsrep_local_index': `${index}`,
       'mariadb.queue': '0',
       'mariadb.wsrep_local_cert_failures': '0',
       'mariadb.wsrep_replicated': '412',

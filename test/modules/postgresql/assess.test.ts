@@ -14,7 +14,7 @@ import {
 import { FAULTS, SILENT_POSTGRESQL } from './faults.ts';
 
 /** Facts that are only displayed or explain a fault, and those by which the store is detected in another way. */
-const NOT_ASSESSED = /^(?:store|etcd|postgresql\.(?:version|directory|position|oldest-wal)|(?:write|read)\.up)$/;
+const NOT_ASSESSED = /^(?:store|etcd|postgresql\.(?:directory|position|oldest-wal))$/;
 
 /** Facts that only count on the primary. */
 const OF_PRIMARY = /^postgresql\.(?:archive|vector|distance|synchronous|oldest)$/;

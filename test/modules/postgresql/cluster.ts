@@ -77,7 +77,6 @@ export function healthy(): HostAnswer[] {
       'patroni.patroni': patroniJson(host),
       'patroni.cluster': clusterJson(),
       postgresql: 'answers',
-      'postgresql.version': '17.12 (Debian 17.12-0+deb13u1)',
       'postgresql.directory': '/opt/keybuzz/postgresql/data',
       'postgresql.timeline': '1',
       'postgresql.archive': 'on',

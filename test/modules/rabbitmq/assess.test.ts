@@ -25,7 +25,7 @@ const SILENT_BROKER = Object.fromEntries(
 );
 
 /** Facts that are only displayed, and the queue leaders, which are missing without any queue. */
-const NOT_ASSESSED = /^(?:broker\.(?:node|cluster_name)|entry\.up|queues\.leaders)$/;
+const NOT_ASSESSED = /^(?:broker\.cluster_name|entry\.up|queues\.leaders)$/;
 
 /** Each fault, and exactly the checks that must detect it. */
 const FAULTS: [title: string, faults: Fault[], noticed: string[]][] = [

@@ -65,7 +65,6 @@ export function healthy(): HostAnswer[] {
       amqp: 'listens',
       broker: 'answers',
       'broker.nodes': nodesJson(),
-      'broker.node': `rabbit@${host}`,
       'broker.cluster_name': 'keybuzz-queue',
       'broker.rabbitmq_version': '4.0.5',
       'broker.alarms': 'holds',

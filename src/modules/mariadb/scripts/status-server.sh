@@ -8,14 +8,13 @@
 WINDOW=0.5
 
 # Each row becomes a fact `mariadb.<name>`.
-STATUS_SQL="show global status where variable_name in ('wsrep_cluster_status', 'wsrep_cluster_size', 'wsrep_cluster_conf_id',
-  'wsrep_cluster_state_uuid', 'wsrep_ready', 'wsrep_connected', 'wsrep_local_state', 'wsrep_local_index',
-  'wsrep_incoming_addresses', 'wsrep_local_cert_failures', 'wsrep_replicated',
-  'wsrep_replicated_bytes', 'wsrep_received_bytes', 'wsrep_desync_count', 'wsrep_last_committed', 'uptime',
-  'threads_connected')"
+STATUS_SQL="show global status where variable_name in ('wsrep_cluster_status', 'wsrep_cluster_conf_id',
+  'wsrep_cluster_state_uuid', 'wsrep_ready', 'wsrep_connected', 'wsrep_local_state', 'wsrep_incoming_addresses',
+  'wsrep_local_cert_failures', 'wsrep_replicated', 'wsrep_replicated_bytes', 'wsrep_received_bytes', 'wsrep_desync_count',
+  'wsrep_last_committed', 'uptime', 'threads_connected')"
 VARIABLES_SQL="show global variables where variable_name in ('wsrep_on', 'wsrep_desync', 'wsrep_reject_queries', 'read_only',
-  'tx_read_only', 'transaction_read_only',
-  'version', 'datadir', 'binlog_format', 'innodb_autoinc_lock_mode', 'wsrep_cluster_name', 'wsrep_node_name', 'max_connections')"
+  'tx_read_only', 'transaction_read_only', 'version', 'datadir', 'binlog_format', 'innodb_autoinc_lock_mode',
+  'wsrep_cluster_name', 'max_connections')"
 PROVIDER_SQL="show global variables like 'wsrep_provider_options'"
 FLOW_SQL="show global status where variable_name in ('wsrep_flow_control_paused_ns', 'wsrep_local_recv_queue',
   'wsrep_local_send_queue')"

@@ -11,7 +11,7 @@ S3_SECONDS=15
 # As in server_info.py.
 SEES_ABSENCE=3
 
-# report_entry <the entry's name>: whether it accepts signed requests, and how it answers unsigned ones.
+# report_entry <name of the S3 endpoint>: whether it accepts signed requests, and how it answers unsigned ones.
 report_entry() {
   s3_ask "$1:$API_PORT" GET /
   fact entry "$WORD"
@@ -20,7 +20,7 @@ report_entry() {
 
 report_names() {
   local name
-  for name; do fact "dns.$name" "$(getent ahostsv4 "$name" | awk '{ print $1 }' | sort -u | paste -s -d ,)"; done
+  for name; do fact "dns.$name" "$(dns_addresses "$name")"; done
 }
 
 # find_drives: sets DRIVES to the paths on this host of the drives in the last answer of ask_minio_info.

@@ -10,15 +10,13 @@
 
 # present_definitions: as exported by the node; `{}` when it is not running.
 present_definitions() {
-  if command -v rabbitmqctl >/dev/null && [[ -n $(node_listener) ]]; then
+  if command -v rabbitmqctl >/dev/null && listens "$AMQP_PORT"; then
     # In the C locale, it prints names that are not ASCII as invalid JSON.
     HOME=/root LC_ALL=C.UTF-8 timeout 60 rabbitmqctl --quiet export_definitions - --format json </dev/null
   else
     printf '{}'
   fi
 }
-
-node_listener() { ss -Hltn "sport = :$AMQP_PORT"; }
 
 # wanted_definitions <present definitions>. After 20 deliveries without an acknowledgement, a message is dead-lettered,
 # so that it neither blocks its queue nor gets lost.

@@ -16,6 +16,9 @@ MINIO_UNIT_FILE=/etc/systemd/system/$MINIO_UNIT
 # Kept with the data: the nodes and drives with which the cluster was created.
 NODES_FILE=$MINIO_DATA/nodes
 
+# dns_addresses <name>: prints them, separated by commas.
+dns_addresses() { getent ahostsv4 "$1" | awk '{ print $1 }' | sort -u | paste -s -d ,; }
+
 # minio_health <address> <path below /minio/health>: prints the HTTP status; nothing without an answer.
 minio_health() { http_code "$1" "$API_PORT" "/minio/health/$2"; }
 

@@ -58,8 +58,6 @@ minio_files_differ() {
     ! is_artifact "$MINIO_BIN" "$DOWNLOAD_SHA256"
 }
 
-dns_addresses() { getent ahostsv4 "$1" | awk '{ print $1 }' | sort -u | paste -s -d ,; }
-
 # Resolvers cache for a while that a new name did not exist.
 NAMES_SECONDS=120
 

@@ -10,7 +10,6 @@ from sql_client import REFUSED, WRONG_PASSWORD, QueryError, query
 # Each row is the name of a fact and its value. Clients choose their own application_name, so it is percent-encoded.
 SERVER_SQL = """
 select 'recovery', pg_is_in_recovery();
-select 'version', current_setting('server_version');
 select 'directory', current_setting('data_directory');
 select 'synchronous', current_setting('synchronous_standby_names') <> '';
 select 'timeline', case when pg_is_in_recovery() then (select received_tli from pg_stat_wal_receiver)

@@ -12,6 +12,7 @@ WRITERS_MAX=1
 ALSO_READER=1
 # Write sets that a reader may lag behind.
 LAG_MAX=100
+HOSTGROUP_COLUMNS='writer_hostgroup, backup_writer_hostgroup, reader_hostgroup, offline_hostgroup, active, max_writers, writer_is_also_reader, max_transactions_behind'
 
 mysql_variables() {
   cat <<END
@@ -34,8 +35,7 @@ list_variable_names() { "$1" | sed "s/^\([^ ]*\) .*/'\1'/" | paste -s -d ,; }
 section_query() {
   case $1 in
     'MYSQL SERVERS')
-      printf 'select %s from %smysql_galera_hostgroups order by 1;' \
-        'writer_hostgroup, backup_writer_hostgroup, reader_hostgroup, offline_hostgroup, active, max_writers, writer_is_also_reader, max_transactions_behind' "$2"
+      printf 'select %s from %smysql_galera_hostgroups order by 1;' "$HOSTGROUP_COLUMNS" "$2"
       # Without hostgroups: ProxySQL itself moves servers between them at runtime.
       printf 'select distinct hostname, port from %smysql_servers order by hostname' "$2"
       ;;
@@ -87,8 +87,7 @@ section_statements() {
   case $1 in
     'MYSQL SERVERS')
       printf 'delete from mysql_galera_hostgroups; delete from mysql_servers;\n'
-      printf 'insert into mysql_galera_hostgroups (%s) values (%s);\n' \
-        'writer_hostgroup, backup_writer_hostgroup, reader_hostgroup, offline_hostgroup, active, max_writers, writer_is_also_reader, max_transactions_behind' \
+      printf 'insert into mysql_galera_hostgroups (%s) values (%s);\n' "$HOSTGROUP_COLUMNS" \
         "$WRITERS, $BACKUP_WRITERS, $READERS, $OFFLINE, 1, $WRITERS_MAX, $ALSO_READER, $LAG_MAX"
       for address in "${SERVER_ADDRESSES[@]}"; do
         printf "insert into mysql_servers (hostgroup_id, hostname, port) values (%s, '%s', %s);\n" "$WRITERS" "$address" "$MARIADB_PORT"

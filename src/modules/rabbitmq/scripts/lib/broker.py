@@ -67,7 +67,7 @@ def report(address, port, user, app_user, vhost, queues_path, server_count):
     if nodes.word != "answers":
         sys.exit(3)
     fact("broker.nodes", nodes.body.strip())
-    report_answer("/overview?columns=node,cluster_name,rabbitmq_version", report_overview)
+    report_answer("/overview?columns=cluster_name,rabbitmq_version", report_overview)
     checks = {name: ask(f"/health/checks/{path}") for name, path in HEALTH_CHECKS.items()}
     for name, health in checks.items():
         if health.word == "answers":
@@ -91,7 +91,7 @@ def report_alarms(body):
 
 def report_overview(body):
     overview = json.loads(body)
-    for name in ("node", "cluster_name", "rabbitmq_version"):
+    for name in ("cluster_name", "rabbitmq_version"):
         if overview.get(name) is not None:
             fact(f"broker.{name}", overview[name])
 
