@@ -127,7 +127,7 @@ function simulateLeave(how: { detail: string; ms: number; check: string }): (cal
   return (call) => {
     const [chosen, ...others] = listNodes(call, JOIN);
     if (chosen !== call.host || others.length < 2) return { lines: [], exitCode: 0 };
-    const change = `::change member mariadb.service ${how.detail}`;
+    const change = `::change node mariadb.service ${how.detail}`;
     if (isChecking(call)) return { lines: [change], exitCode: 0 };
     const seconds = `${(how.ms / 1000).toFixed(2)}s`;
     return {
@@ -151,11 +151,11 @@ function repairStep(call: Call, change: string, starts = false): ScriptResult {
   return { lines: [line, 800], exitCode: 0, then };
 }
 
-const MEMBER = 'member mariadb.service';
+const NODE_CHANGE = 'node mariadb.service';
 const POSITION = `its last write is ${LAST_WRITE}`;
 
 function repairBootstrap(call: Call): ScriptResult {
-  const result = repairStep(call, `${MEMBER} starts the cluster with the newest data; ${POSITION}`, true);
+  const result = repairStep(call, `${NODE_CHANGE} starts the cluster with the newest data; ${POSITION}`, true);
   return { ...result, lines: [`::fact rank -${LAST_WRITE}`, ...result.lines] };
 }
 
@@ -192,9 +192,9 @@ export const MARIADB_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResu
   [JOIN]: join,
   [ACCOUNTS]: deployCluster,
   'mariadb/status-server.sh': statusServer,
-  'mariadb/repair-stop.sh': (call) => repairStep(call, `${MEMBER} stopped; ${POSITION}`),
+  'mariadb/repair-stop.sh': (call) => repairStep(call, `${NODE_CHANGE} stopped; ${POSITION}`),
   'mariadb/repair-bootstrap.sh': repairBootstrap,
-  'mariadb/repair-join.sh': (call) => repairStep(call, `${MEMBER} synced with the cluster`, true),
+  'mariadb/repair-join.sh': (call) => repairStep(call, `${NODE_CHANGE} synced with the cluster`, true),
   'mariadb/repair-set-aside.sh': (call) =>
     repairStep(call, 'directory /opt/keybuzz/mariadb/data kept as data.damaged-<date>, and replaced by a full copy'),
   'mariadb/test-server.sh': testServer,

@@ -100,7 +100,7 @@ function simulateLeave(how: { detail: string; ms: number; check: string }): (cal
   return (call) => {
     const [writer, next] = listNodes(call, MEMBER);
     if (writer !== call.host || next === undefined) return { lines: [], exitCode: 0 };
-    const change = `::change member ${writer.name} ${how.detail}`;
+    const change = `::change node ${writer.name} ${how.detail}`;
     if (isChecking(call)) return { lines: [change], exitCode: 0 };
     const text = `Both proxies switched from ${writer.name} to another node (simulated)`;
     const check = `::check ${how.check} pass ${(how.ms / 1000).toFixed(2)}s ${text}`;

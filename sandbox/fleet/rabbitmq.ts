@@ -32,9 +32,7 @@ function deployServer(call: Call): ScriptResult {
         ['service', 'rabbitmq-server.service', 'start'],
         ...(host.name === textInput(call, 'SEED')
           ? []
-          : [
-              ['member', `rabbit@${host.name}`, `joins the cluster ${textInput(call, 'CLUSTER')}`] satisfies ChangeLine,
-            ]),
+          : [['node', `rabbit@${host.name}`, `joins the cluster ${textInput(call, 'CLUSTER')}`] satisfies ChangeLine]),
       ],
     },
   ]);

@@ -46,7 +46,7 @@ const live = eachNode('servers', {
 });
 
 // MinIO, docs/metrics/healthcheck.
-const quorum = eachNode('members', {
+const quorum = eachNode('joined', {
   id: 'quorum',
   title: 'All nodes accept reads and writes',
   failure: 'A MinIO node does not accept reads or writes',
@@ -71,8 +71,8 @@ const maintenance: Check<Cluster> = {
     'and no node has been away since the last heal',
   isBeyondDeploy: true,
   gates: ['failover', 'restart'],
-  assess({ members, isHealed }) {
-    const { findings, value } = testEach(members, ({ host, facts }) =>
+  assess({ joined, isHealed }) {
+    const { findings, value } = testEach(joined, ({ host, facts }) =>
       testHealth(facts.maintenance, `Writes would stop without ${host.name}`),
     );
     if (findings.length === 0 && !isHealed) return { findings: NOT_HEALED, value: { ...value, ok: 0 } };

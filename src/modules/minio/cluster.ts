@@ -82,16 +82,16 @@ function requireLogin(server: Server, answers: readonly HostAnswer[]): Server {
 /** The cluster as its nodes report it. */
 export function readCluster(site: Site<'servers'>, answers: readonly HostAnswer[]) {
   const servers = readReports(MINIO, site.servers, answers);
-  const members = servers.map(requireJoined);
+  const joined = servers.map(requireJoined);
   const names = [...site.servers.map((host) => nodeHost(host, site.platform)), s3Host(site.platform)];
   const addresses = Object.fromEntries(names.map((name) => [`dns.${name}`, text]));
   return {
     platform: site.platform,
     servers,
     /** The same, for checks that need them to have joined the others. */
-    members,
+    joined,
     /** The same, for checks that also need their view of the cluster. */
-    views: members.map((member) => requireLogin(member, answers)),
+    views: joined.map((server) => requireLogin(server, answers)),
     /** Every node in every view. */
     peers: servers.flatMap(({ known }) => known.servers ?? []),
     /** A heal covers all nodes, and is recorded on the one that ran it. */

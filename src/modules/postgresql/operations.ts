@@ -7,17 +7,17 @@ import { checksStep, fenceStep, TEST, type ScriptTask, type Task } from '../shar
 import { CHECKS } from './checks.ts';
 import { ENTRY_PORTS, PATRONI_PORT } from './ports.ts';
 
-type Cluster = Site<'servers' | 'proxies'>;
+type ClusterSite = Site<'servers' | 'proxies'>;
 
 /** `name=address:port` of each endpoint that applications write to. */
-export function listEndpoints({ proxies }: Cluster): string[] {
+export function listEndpoints({ proxies }: ClusterSite): string[] {
   return proxies.flatMap(({ name, privateIp }) =>
     [ENTRY_PORTS.write, ENTRY_PORTS.pooler].map((port) => `${name}-${port}=${privateIp}:${port}`),
   );
 }
 
 /** All at once, as a single node has no majority. It restarts nothing that runs, so an existing majority stays. */
-export function installEtcd({ servers }: Cluster, { isMigration = false } = {}): ScriptTask {
+export function installEtcd({ servers }: ClusterSite, { isMigration = false } = {}): ScriptTask {
   return {
     id: 'store',
     title: isMigration ? 'Install etcd' : 'Install etcd if Patroni uses it',
@@ -31,7 +31,7 @@ export function installEtcd({ servers }: Cluster, { isMigration = false } = {}):
 
 /** Tests each proxy's endpoints, waiting up to `waitSeconds` until they route to the primary among `servers`. */
 export function testEndpoints(
-  { servers, proxies }: Pick<Cluster, 'proxies'> & { servers: Host[] },
+  { servers, proxies }: Pick<ClusterSite, 'proxies'> & { servers: Host[] },
   waitSeconds: number,
 ): ScriptTask {
   return {
@@ -49,7 +49,7 @@ export function testEndpoints(
  * Powers off the host of a lost primary. Then the other nodes agree which of them has most of its writes, and that one is
  * promoted. No tasks for a host that is not a node.
  */
-export function replaceLostPrimary({ servers, proxies }: Cluster, host?: string): Task[] {
+export function replaceLostPrimary({ servers, proxies }: ClusterSite, host?: string): Task[] {
   const lost = servers.find(({ name }) => name === host);
   if (lost === undefined) return [];
   const remaining = servers.filter((server) => server !== lost);
@@ -74,10 +74,10 @@ export function replaceLostPrimary({ servers, proxies }: Cluster, host?: string)
  * Moves Patroni from RAFT to etcd. Even after a failure, Patroni is resumed wherever that is safe, and running it again
  * continues with the remaining nodes. Throws ConfigError when the inventory has no host for the write probe.
  */
-export function migrateToEtcd(cluster: Cluster): Task[] {
-  const { servers } = cluster;
+export function migrateToEtcd(site: ClusterSite): Task[] {
+  const { servers } = site;
   // HAProxy marks the primary down while its Patroni restarts.
-  const probe = writeProbeTasks(findProbeHost('postgresql', cluster), listEndpoints(cluster), 10);
+  const probe = writeProbeTasks(findProbeHost('postgresql', site), listEndpoints(site), 10);
   const swap = {
     script: 'migrate-server.sh',
     on: servers,
@@ -94,7 +94,7 @@ export function migrateToEtcd(cluster: Cluster): Task[] {
       ['one-primary', 'replicas', 'replication-lag', 'write-entry', 'pooler'],
       0,
     ),
-    installEtcd(cluster, { isMigration: true }),
+    installEtcd(site, { isMigration: true }),
     probe.start,
     {
       id: 'pause',

@@ -10,8 +10,8 @@ import { listOnline, SEE_MARIADB, type Cluster } from './cluster.ts';
 const eachNode = eachNodeIn<Cluster>();
 
 /** The name of the host with this address, or the address if it isn't a node of ours. */
-function findName({ members }: Cluster, address: string): string {
-  return members.get(address) ?? address;
+function findName({ nodes }: Cluster, address: string): string {
+  return nodes.get(address) ?? address;
 }
 
 /** The names of the writers, or `none`. */
@@ -94,11 +94,11 @@ export const CHECKS: Check<Cluster>[] = [
     failure: 'A MariaDB node is not online in ProxySQL',
     criterion: 'on both proxies, all MariaDB nodes are ONLINE as writer or backup writer, and no other host is one',
     gates: ['failover'],
-    assess({ admins, members }) {
+    assess({ admins, nodes }) {
       const { findings, value } = testEach(admins, ({ host: { name: proxy }, facts: { servers }, hostgroups }) => {
         if (hostgroups === undefined) return unknownHostgroup(proxy);
         const serving = servers.filter(({ group }) => group === hostgroups.writers || group === hostgroups.backups);
-        const testMember = ([address, name]: [string, string]) => {
+        const testNode = ([address, name]: [string, string]) => {
           if (serving.some(({ host, status }) => host === address && status === 'ONLINE')) return false;
           const states = servers
             .filter(({ host }) => host === address)
@@ -110,9 +110,9 @@ export const CHECKS: Check<Cluster>[] = [
             ...(isUnfit && { fix: SEE_MARIADB }),
           };
         };
-        const strangers = new Set(serving.map(({ host }) => host).filter((host) => !members.has(host)));
+        const strangers = new Set(serving.map(({ host }) => host).filter((host) => !nodes.has(host)));
         return [
-          [...members].map(testMember),
+          [...nodes].map(testNode),
           strangers.size > 0 && fail(`${proxy} may write to unknown hosts: ${[...strangers].join(', ')}`),
         ];
       });
@@ -120,7 +120,7 @@ export const CHECKS: Check<Cluster>[] = [
       return {
         findings,
         value,
-        outsiders: listed.filter((host) => !members.has(host)),
+        outsiders: listed.filter((host) => !nodes.has(host)),
         passText: `All ${SERVER_COUNT} MariaDB nodes are online on both proxies`,
       };
     },

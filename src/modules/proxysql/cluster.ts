@@ -73,7 +73,7 @@ export interface Cluster {
   connections: ReportOn<typeof CONNECTIONS>[];
   disks: DiskReport[];
   /** Names of the Galera nodes behind the proxies, by address. */
-  members: ReadonlyMap<string, string>;
+  nodes: ReadonlyMap<string, string>;
   /** Addresses that queries should reach: the only writer of both proxies, or all writers without Galera hostgroups. */
   targets: string[];
   balancerAddress: string;
@@ -111,7 +111,7 @@ export function readCluster(site: Site<'servers' | 'proxies'>, answers: readonly
     entries: readReports(ENTRY, proxies, answers),
     connections: readReports(CONNECTIONS, proxies, answers),
     disks: readReports(DISK, proxies, answers),
-    members: new Map(servers.map(({ name, privateIp }) => [privateIp, name])),
+    nodes: new Map(servers.map(({ name, privateIp }) => [privateIp, name])),
     targets: isAgreed || isSpread ? writers : [],
     balancerAddress: platform.loadBalancers.mariadb.address,
   };

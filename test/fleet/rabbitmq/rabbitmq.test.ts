@@ -206,7 +206,7 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
     await on(real, 'queue-02', 'systemctl stop rabbitmq-server; rm -rf /opt/keybuzz/rabbitmq/data');
     const done = await command(real, 'deploy rabbitmq');
     expect(describeOutcome(done)).toBe(HEALTHY);
-    expect((await listChanges(done)).filter((change) => change === 'member rabbit@queue-02')).toHaveLength(2);
+    expect((await listChanges(done)).filter((change) => change === 'node rabbit@queue-02')).toHaveLength(2);
     expect(await listRunning(real, 'queue-02')).toEqual(servers);
   });
 

@@ -28,7 +28,7 @@ describe('the node to stop', () => {
   });
 
   it('is not stopped when another node does not respond', async () => {
-    const body = `CONTAINER=''; member_status() { [[ $1 != *.2 ]] && echo 1; }
+    const body = `CONTAINER=''; galera_status() { [[ $1 != *.2 ]] && echo 1; }
       node_can_leave`;
     const facts = { reason: 'MariaDB on b is not responding.' };
     expect(await runShell(body, { module, needs, inputs })).toMatchObject({ exitCode: 69, facts });
@@ -76,7 +76,7 @@ describe('a failover beside an arbitrator', () => {
     ['waits while such a list is the same', ',AUTO,AUTO,AUTO', ',AUTO,AUTO,AUTO', 1],
   ])('%s', async (_, before, now, exitCode) => {
     const body = `NODES_BEFORE=${before}
-      member_status() { if [[ $2 == wsrep_cluster_status ]]; then echo Primary; else echo ${now}; fi; }
+      galera_status() { if [[ $2 == wsrep_cluster_status ]]; then echo Primary; else echo ${now}; fi; }
       others_took_over`;
     expect(await runShell(body, { module, needs, inputs })).toMatchObject({ exitCode, output: '' });
   });

@@ -88,7 +88,7 @@ describe('queries', () => {
   ])('classify errors by their number: %j', async (text, code, status, word) => {
     writeFileSync(join(directory, 'mariadb'), `#!/bin/sh\necho '${text}' >&2\nexit ${code}\n`, { mode: 0o755 });
     const ran = await run(
-      'status=0; ask_root </dev/null || status=$?; fact status "$status"; fact word "$(mariadb_word "$status")"',
+      'status=0; ask_root </dev/null || status=$?; fact status "$status"; fact word "$(mariadb_state "$status")"',
       {},
       `${directory}:${process.env.PATH ?? ''}`,
     );
@@ -97,7 +97,7 @@ describe('queries', () => {
 
   it('report a missing client', async () => {
     const ran = await run(
-      'timeout() { return 127; }; status=0; ask_root </dev/null || status=$?; mariadb_word "$status"',
+      'timeout() { return 127; }; status=0; ask_root </dev/null || status=$?; mariadb_state "$status"',
     );
     expect(ran.output.trim()).toBe('no-client');
   });

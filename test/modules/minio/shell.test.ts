@@ -30,22 +30,22 @@ describeWithMinio('the shell of minio, against the real MinIO, with the curl of 
 
   it('tests an object with signed requests, and cleans up', async () => {
     const ran = await run(`scratch_directory; test_object $AT $AT $AT $AT
-      s3_ask $AT GET /keybuzz-probe-here; fact after "$WORD $(s3_error)"`);
+      s3_ask $AT GET /keybuzz-probe-here; fact after "$S3_STATE $(s3_error)"`);
     expect(ran.exitCode).toBe(0);
     expect(ran.facts.after).toBe('answers NoSuchBucket');
   });
 
   it('distinguishes a wrong password, an unsigned request, a closed port and a server that hangs', async () => {
-    const wrong = await run('s3_ask $AT GET /; fact word "$WORD $(s3_error)"', {
+    const wrong = await run('s3_ask $AT GET /; fact word "$S3_STATE $(s3_error)"', {
       secrets: { ...SECRETS, ROOT_PASSWORD: 'another-1' },
     });
     expect(wrong.facts.word).toBe('wrong-password SignatureDoesNotMatch');
-    const ran = await run('fact unsigned "$(s3_unsigned $AT)"; s3_ask localhost:9 GET /; fact nobody "$WORD"');
+    const ran = await run('fact unsigned "$(s3_unsigned $AT)"; s3_ask localhost:9 GET /; fact nobody "$S3_STATE"');
     expect(ran.facts).toMatchObject({ unsigned: '403', nobody: 'stopped' });
     const sockets: Socket[] = [];
     const hanging = createServer((socket) => void sockets.push(socket)).listen(0, '127.0.0.1');
     await once(hanging, 'listening');
-    const request = `S3_SECONDS=1; s3_ask 127.0.0.1:${(hanging.address() as AddressInfo).port} GET /; fact word "$WORD"`;
+    const request = `S3_SECONDS=1; s3_ask 127.0.0.1:${(hanging.address() as AddressInfo).port} GET /; fact word "$S3_STATE"`;
     expect((await run(request)).facts.word).toBe('silent');
     for (const socket of sockets) socket.destroy();
     hanging.close();

@@ -14,7 +14,7 @@ describeWithPython()('the status of MinIO in a container', () => {
       listens() { true; }
       find_listener() { RUNTIME=docker SERVICE=storage CONTAINER=storage; }
       container_mounts() { echo "/export $VOLUME"; }
-      ask_minio_info() { WORD=answers; echo "$INFO" >"$S3_DIRECTORY/answer"; }
+      ask_minio_info() { S3_STATE=answers; echo "$INFO" >"$S3_DIRECTORY/answer"; }
       report_entry() { :; }
       report_service_volumes() { :; }
       report_data_disks() { fact measured "$*"; }

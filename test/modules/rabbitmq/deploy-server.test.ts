@@ -67,7 +67,7 @@ describeWithPython()('an interrupted join', () => {
       unit_is() { true; }
       is_in_service() { true; }
       ask_api() {
-        WORD=answers CODE=200 BODY='[{"name":"rabbit@a","running":true}]'
+        API_STATE=answers CODE=200 BODY='[{"name":"rabbit@a","running":true}]'
         if [[ -e ${directory}/counted ]]; then BODY='[{"name":"rabbit@a","running":true},{"name":"rabbit@b","running":false}]'; fi
       }`;
     return runShell(`${SCRIPT}\n${stubs}\ndeploy_main`, {
@@ -92,7 +92,7 @@ describeWithPython()('an interrupted join', () => {
     expect([isJoining(), commands()[1]]).toEqual([true, '120 rabbitmqctl join_cluster rabbit@a']);
     rmSync(join(directory, fault), { force: true });
     const preview = await deploy('check');
-    expect(preview.changes).toEqual([expect.stringMatching(/^member rabbit@b finishes joining the cluster/)]);
+    expect(preview.changes).toEqual([expect.stringMatching(/^node rabbit@b finishes joining the cluster/)]);
     expect([isJoining(), commands()]).toEqual([true, []]);
     const next = await deploy();
     expect([next.exitCode, next.changes]).toEqual([0, preview.changes]);

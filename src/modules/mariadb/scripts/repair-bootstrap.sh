@@ -36,7 +36,7 @@ main() {
     return 0
   fi
   rank_position
-  change member "$SERVICE" "starts the cluster with the newest data; $(describe_last_write)"
+  change node "$SERVICE" "starts the cluster with the newest data; $(describe_last_write)"
   if applying; then bootstrap; fi
 }
 

@@ -32,7 +32,7 @@ main() {
   read_last_write
   # Otherwise the plan shows it with the stop.
   if [[ $SHOW_POSITION == true && $POSITION != unknown ]] && service_is_down; then detail+="; $(describe_last_write)"; fi
-  change member "$SERVICE" "$detail"
+  change node "$SERVICE" "$detail"
   if ! applying || is_in_sync; then return 0; fi
   if ! cluster_runs; then give_up "$HOST has no cluster to join"; fi
   if ! has_quorum && has_ended; then

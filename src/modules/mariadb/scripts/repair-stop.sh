@@ -12,7 +12,7 @@ main() {
   require_network
   if has_quorum || is_copying; then refuse "MariaDB on $HOST is in a cluster again." "See status mariadb."; fi
   read_last_write
-  change member "$SERVICE" "stopped; $(describe_last_write)"
+  change node "$SERVICE" "stopped; $(describe_last_write)"
   if ! applying; then return 0; fi
   halt_node
   rm -f -- "$POSITION_FILE"

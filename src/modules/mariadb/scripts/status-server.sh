@@ -71,7 +71,7 @@ report_flow() {
 report_root() {
   local status=0
   ask_root <<<'select 1' >/dev/null || status=$?
-  fact root "$(mariadb_word "$status")"
+  fact root "$(mariadb_state "$status")"
 }
 
 # report_holders: who has the most connections. When root's reserved one is taken too, only their addresses are known.
@@ -152,7 +152,7 @@ main() {
     report_stopped
   else
     rows=$(PRINT_ERROR=true ask "$STATUS_SQL") || status=$?
-    fact mariadb "$(mariadb_word "$status")"
+    fact mariadb "$(mariadb_state "$status")"
     if ((status == 3)); then report_error mariadb "$rows"; fi
     if [[ $rows == 'ERROR 1040'* ]]; then report_holders; fi
     # A first deploy creates the applications' user last. Until then, ask root whether the cluster runs.

@@ -14,8 +14,8 @@ SEES_ABSENCE=3
 # report_entry <name of the S3 endpoint>: whether it accepts signed requests, and how it answers unsigned ones.
 report_entry() {
   s3_ask "$1:$API_PORT" GET /
-  fact entry "$WORD"
-  if [[ $WORD == answers ]]; then fact_if_set entry.unsigned "$(s3_unsigned "$1:$API_PORT")"; fi
+  fact entry "$S3_STATE"
+  if [[ $S3_STATE == answers ]]; then fact_if_set entry.unsigned "$(s3_unsigned "$1:$API_PORT")"; fi
 }
 
 report_names() {
@@ -38,8 +38,8 @@ report_info() {
   touch "$SCRATCH_DIRECTORY/asked"
   S3_DIRECTORY=$SCRATCH_DIRECTORY
   ask_minio_info "$ADDRESS"
-  if [[ $WORD != answers ]]; then
-    fact minio.info "$WORD"
+  if [[ $S3_STATE != answers ]]; then
+    fact minio.info "$S3_STATE"
     report_cut_off "$API_PORT" "${SERVER_ADDRESSES[@]}"
     return 0
   fi

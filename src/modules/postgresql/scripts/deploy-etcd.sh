@@ -81,7 +81,7 @@ rejoin() {
 
 set_cluster_state() { sed -i "s/^\(ETCD_INITIAL_CLUSTER_STATE=\).*/\1$1/" "$ETCD_FILE"; }
 
-deploy_member() {
+deploy_node() {
   ensure_package etcd-server "$ETCD_UNIT"
   ensure_dir "$ETCD_DATA" 0700 etcd:etcd
   # By default the unit only counts as started once there is a majority, which takes a second member.
@@ -132,7 +132,7 @@ main() {
   if [[ $IS_MIGRATION == no && $(choose_store) == raft ]]; then return 0; fi
   PEER=''
   preflight
-  deploy_member
+  deploy_node
   if applying && ! wait_for 90 etcd_healthy "$ADDRESS"; then
     fail "etcd has no quorum 90 s after its start on this host." \
       "Check that port $ETCD_PEER_PORT is open between the three hosts, and see journalctl -u $ETCD_UNIT on each."

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh etcd.sh cluster.sh member.sh
+# needs: lib.sh system.sh preflight.sh services.sh postgresql.sh etcd.sh cluster.sh server.sh
 #
 # Purpose: make this host a node of the PostgreSQL cluster, run by Patroni with RAFT or etcd as its store. SEED
 #          bootstraps the cluster if there has never been one.
@@ -79,7 +79,7 @@ majority_responds() {
 
 # Without a majority there is no primary to follow yet. The next node's deploy waits for one, and the final checks
 # verify it.
-await_membership() {
+await_role() {
   if ! wait_for 60 patroni_responds "$ADDRESS"; then
     fail "Patroni is not responding 60 s after its start." "See journalctl -u $PATRONI_UNIT on the host."
   fi
@@ -87,7 +87,7 @@ await_membership() {
     fact waits-for "a majority of the nodes"
     return 0
   fi
-  if ! wait_for "$COPY_SECONDS" member_healthy; then
+  if ! wait_for "$COPY_SECONDS" node_healthy; then
     fail "PostgreSQL on this host is neither primary nor replica after $COPY_SECONDS s." \
       "See journalctl -u $PATRONI_UNIT on the host."
   fi
@@ -100,7 +100,7 @@ main() {
   deploy_packages
   progress 2/3 "starting Patroni"
   deploy_patroni
-  if applying; then await_membership; fi
+  if applying; then await_role; fi
   progress 3/3 "done"
 }
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# needs: lib.sh system.sh postgresql.sh etcd.sh cluster.sh member.sh migration.sh
+# needs: lib.sh system.sh postgresql.sh etcd.sh cluster.sh server.sh migration.sh
 #
 # Purpose: move this host's node from RAFT to etcd while PostgreSQL keeps running.
 # Inputs: PART (which role to move: primary or replica).
@@ -10,12 +10,12 @@
 SERVER_SQL="select pg_postmaster_start_time(), case when pg_is_in_recovery() then '-' else
   substr(pg_walfile_name(pg_current_wal_lsn()), 1, 8) end"
 
-# lists_primary: in its store, Patroni finds this node and exactly one primary, and this node has its expected role.
-lists_primary() { run_python rest_api.has_role "$ADDRESS" "$PATRONI_PORT" "$HOST" "$PART"; }
+# has_role: in its store, Patroni finds this node and exactly one primary, and this node has its expected role.
+has_role() { run_python rest_api.has_role "$ADDRESS" "$PATRONI_PORT" "$HOST" "$PART"; }
 
-in_store() { unit_is "$PATRONI_UNIT" active && lists_primary && member_healthy; }
+in_store() { unit_is "$PATRONI_UNIT" active && has_role && node_healthy; }
 
-is_paused() { [[ $(member_field "$ADDRESS" pause) == true ]]; }
+is_paused() { [[ $(node_field "$ADDRESS" pause) == true ]]; }
 
 # Without the pause, Patroni would stop PostgreSQL when it ends.
 require_pause() {
@@ -38,7 +38,7 @@ back_to_raft() {
   if wait_for 60 in_store; then set_setting "{\"$MIGRATION\": \"pausing\"}"; fi
 }
 
-move_member() {
+move_node() {
   local before
   require_pause
   before=$(ask_own_sql postgres <<<"$SERVER_SQL") || fail "PostgreSQL on this host is not responding." "See status postgresql."
@@ -68,7 +68,7 @@ main() {
   require_same_settings
   ensure_store_packages etcd3
   if applying; then
-    move_member
+    move_node
   else
     ensure_file "$PATRONI_FILE" 0640 root:postgres patroni_config etcd3
     restart_patroni

@@ -20,7 +20,7 @@ report_primary() {
 
 main() {
   local start reply code
-  know_others
+  find_others
   if find_other_primary; then
     if ! applying; then
       refuse "Patroni has already promoted $PRIMARY_NAME, so no emergency failover is needed." \
@@ -30,7 +30,7 @@ main() {
     return 0
   fi
   refuse_if_alive "$LOST" "$LOST_ADDRESS"
-  choose_member
+  choose_replica
   if [[ $CHOSEN != "$ADDRESS" ]]; then return 0; fi
   change primary postgresql "promoted at $CHOSEN_LSN, $CHOSEN_BEHIND bytes behind: $CHOSEN_LOSS"
   printf '| %s\n' "$HOST has the writes of $LOST up to $CHOSEN_LSN, $CHOSEN_BEHIND bytes less than $LOST last reported." "$CHOSEN_WHY"

@@ -26,7 +26,7 @@ report_admin() {
     return 0
   fi
   rows=$(admin_rows "select writer_hostgroup, backup_writer_hostgroup, max_writers, active from runtime_mysql_galera_hostgroups") || status=$?
-  fact admin "$(mariadb_word "$status")"
+  fact admin "$(mariadb_state "$status")"
   if accepts_default_login; then fact admin.factory yes; else fact admin.factory no; fi
   if ((status != 0)); then return 0; fi
   fact admin.galera "$(group_rows "$rows" writers backups max active)"
@@ -75,7 +75,7 @@ END
 report_entry() {
   local reply status=0
   reply=$(PRINT_ERROR=true writer_behind "$2" "$3") || status=$?
-  fact "$1" "$(mariadb_word "$status")"
+  fact "$1" "$(mariadb_state "$status")"
   if ((status == 3)); then report_error "$1" "$reply"; fi
   if ((status == 0)); then fact_if_set "$1.node" "$reply"; fi
 }

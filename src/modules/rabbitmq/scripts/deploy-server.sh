@@ -46,10 +46,10 @@ data_condition() {
 
 # preflight_names: nodes find each other by name, so the names must resolve to private addresses.
 preflight_names() {
-  local member
-  for member in "${SERVERS[@]}"; do
-    if [[ $member == "$HOST="* ]] || getent ahostsv4 "${member%%=*}" | grep -q "^${member#*=} "; then continue; fi
-    refuse "The name ${member%%=*} does not resolve to ${member#*=} on this host." \
+  local node
+  for node in "${SERVERS[@]}"; do
+    if [[ $node == "$HOST="* ]] || getent ahostsv4 "${node%%=*}" | grep -q "^${node#*=} "; then continue; fi
+    refuse "The name ${node%%=*} does not resolve to ${node#*=} on this host." \
       "Correct it in the platform's DNS or in /etc/hosts, then try again."
   done
 }
@@ -80,7 +80,7 @@ preflight_vhost() {
 # has joined, but the join stopped before each queue had a copy here. An unreachable node might know a cluster, so then
 # a new node refuses.
 preflight_cluster() {
-  local member silent='' nodes
+  local node silent='' nodes
   PARTNER='' FORMER_NODE=no UNFINISHED=no
   RABBITMQ_STATE=$(read_file_state "$RABBITMQ_FILE" rabbitmq-server "$OURS")
   if [[ $RABBITMQ_STATE == foreign ]]; then
@@ -89,28 +89,28 @@ preflight_cluster() {
   fi
   IS_NEW=no
   if [[ -z $(ls -A -I lost+found "$RABBITMQ_DATA" 2>/dev/null) ]]; then IS_NEW=yes; fi
-  for member in "${SERVERS[@]}"; do
-    if [[ $member == "$HOST="* ]]; then continue; fi
-    ask_api "${member#*=}" '/nodes?columns=name,running'
-    case $WORD in
+  for node in "${SERVERS[@]}"; do
+    if [[ $node == "$HOST="* ]]; then continue; fi
+    ask_api "${node#*=}" '/nodes?columns=name,running'
+    case $API_STATE in
       answers)
-        nodes=$(run_python cluster.print_members <<<"$BODY")
+        nodes=$(run_python cluster.print_nodes <<<"$BODY")
         if ! grep -qxF -- "$HOST" <<<"$nodes"; then
-          PARTNER=${PARTNER:-${member%%=*}}
+          PARTNER=${PARTNER:-${node%%=*}}
         elif [[ $IS_NEW == no ]]; then
           PARTNER=''
           if [[ -e $JOINING ]]; then UNFINISHED=yes; fi
           return 0
         else
-          PARTNER=${PARTNER:-${member%%=*}} FORMER_NODE=yes
+          PARTNER=${PARTNER:-${node%%=*}} FORMER_NODE=yes
         fi
         ;;
       stopped) ;;
       wrong-password)
-        refuse "Wrong password for the user $MONITOR on ${member%%=*}, or the user is missing there." \
+        refuse "Wrong password for the user $MONITOR on ${node%%=*}, or the user is missing there." \
           "Correct MONITOR_PASSWORD in rabbitmq.env on the worker's machine (mode 0600), then try again."
         ;;
-      *) silent+=" ${member%%=*}" ;;
+      *) silent+=" ${node%%=*}" ;;
     esac
   done
   if [[ -n $silent && $IS_NEW == yes ]]; then
@@ -189,7 +189,7 @@ deploy_node() {
 }
 
 join_cluster() {
-  change member "rabbit@$HOST" "joins the cluster $CLUSTER"
+  change node "rabbit@$HOST" "joins the cluster $CLUSTER"
   if ! applying; then return 0; fi
   run_cli rabbitmqctl stop_app
   run_cli rabbitmqctl join_cluster "rabbit@$PARTNER"
@@ -198,7 +198,7 @@ join_cluster() {
 
 # finish_join: this node has joined, but not every queue has a copy here.
 finish_join() {
-  change member "rabbit@$HOST" "finishes joining the cluster $CLUSTER"
+  change node "rabbit@$HOST" "finishes joining the cluster $CLUSTER"
   if applying; then complete_join; fi
 }
 
@@ -211,7 +211,7 @@ complete_join() {
 
 # forget_former_node: the cluster still lists the node that lost its data, and its name must be free for the new one.
 forget_former_node() {
-  change member "rabbit@$HOST" "leaves the cluster first, as its old data is gone"
+  change node "rabbit@$HOST" "leaves the cluster first, as its old data is gone"
   if applying; then run_cli rabbitmqctl -n "rabbit@$PARTNER" forget_cluster_node "rabbit@$HOST"; fi
 }
 
@@ -220,7 +220,7 @@ is_in_service() {
   local address running
   for address in "${SERVER_ADDRESSES[@]}"; do
     ask_api "$address" '/nodes?columns=name,running'
-    if [[ $WORD != answers ]]; then continue; fi
+    if [[ $API_STATE != answers ]]; then continue; fi
     running=$(run_python cluster.print_running <<<"$BODY") || return 1
     grep -qxF -- "$HOST" <<<"$running" || return 1
   done

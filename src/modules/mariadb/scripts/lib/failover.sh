@@ -7,10 +7,10 @@ DESYNCED_FILE=/run/keybuzz-mariadb.desynced
 NODES_BEFORE=''
 SPARE_CLIENT=keybuzz-mariadb-client
 
-# member_status <address> <name>: a status variable of that node; nothing when it does not respond.
-member_status() { ask_mariadb "$1" "$MARIADB_PORT" '' <<<"show global status like '$2'" 2>/dev/null | cut -f 2; }
+# galera_status <address> <name>: a status variable of that node; nothing when it does not respond.
+galera_status() { ask_mariadb "$1" "$MARIADB_PORT" '' <<<"show global status like '$2'" 2>/dev/null | cut -f 2; }
 
-member_is() { [[ $(member_status "$1" "$2") == "$3" ]]; }
+has_status() { [[ $(galera_status "$1" "$2") == "$3" ]]; }
 
 remove_spare_client() { ask_docker rm --force --volumes "$SPARE_CLIENT" >/dev/null || true; }
 
@@ -28,7 +28,7 @@ start_spare_client() {
 # prepare_stop: keeps what others_took_over and report_rejoin need once this node is down.
 prepare_stop() {
   if [[ -n $CONTAINER ]]; then start_spare_client; fi
-  NODES_BEFORE=$(member_status "$ADDRESS" wsrep_incoming_addresses) || true
+  NODES_BEFORE=$(galera_status "$ADDRESS" wsrep_incoming_addresses) || true
   data_mark >"$DATA_MARK_FILE"
 }
 
@@ -41,9 +41,9 @@ others_took_over() {
   local address nodes
   for address in "${SERVER_ADDRESSES[@]}"; do
     if [[ $address == "$ADDRESS" ]]; then continue; fi
-    nodes=$(member_status "$address" wsrep_incoming_addresses) || return 1
+    nodes=$(galera_status "$address" wsrep_incoming_addresses) || return 1
     if [[ $nodes == "$NODES_BEFORE" ]] || lists_node "$nodes" "$ADDRESS"; then return 1; fi
-    if ! member_is "$address" wsrep_cluster_status Primary; then return 1; fi
+    if ! has_status "$address" wsrep_cluster_status Primary; then return 1; fi
   done
 }
 
@@ -62,9 +62,9 @@ report_rejoin() {
 }
 
 # A unit's container is only found once it listens.
-member_is_synced() {
+has_rejoined() {
   find_mariadb
-  member_is "$ADDRESS" wsrep_local_state 4 && member_is "$ADDRESS" wsrep_ready ON && member_is "$ADDRESS" wsrep_cluster_status Primary
+  has_status "$ADDRESS" wsrep_local_state 4 && has_status "$ADDRESS" wsrep_ready ON && has_status "$ADDRESS" wsrep_cluster_status Primary
 }
 
 # desync <ON|OFF>: ProxySQL routes no clients to a desynced node. A file in /run tells bring_back to undo it.
@@ -83,10 +83,10 @@ bring_back() {
   # A restart resets wsrep_desync.
   if ((STARTED > 0)); then rm -f -- "$DESYNCED_FILE"; fi
   if [[ -e $DESYNCED_FILE ]]; then
-    change member "$SERVICE" "accepts clients again"
+    change node "$SERVICE" "accepts clients again"
     if ! desync OFF; then fail "Can't reset wsrep_desync." "As root in MariaDB, run: set global wsrep_desync = OFF."; fi
   fi
-  if ! wait_for 150 member_is_synced; then
+  if ! wait_for 150 has_rejoined; then
     fail "MariaDB is running again, but not in sync after 150 s." "See logs $HOST $SERVICE."
   fi
   # After a failover of ProxySQL the node has not stopped, and a reboot has deleted the mark.

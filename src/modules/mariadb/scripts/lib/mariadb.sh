@@ -73,8 +73,8 @@ run_mariadb() {
   esac
 }
 
-# mariadb_word <status of ask_mariadb>: the same as a word for a fact.
-mariadb_word() {
+# mariadb_state <status of ask_mariadb>: prints the state that checks know it by.
+mariadb_state() {
   case $1 in
     0) printf answers ;;
     3) printf refuses ;;

@@ -31,11 +31,11 @@ refuse_long_transactions() {
 # refuses, and so leaves the choice to the others.
 node_rank() {
   require_service "$MARIADB_PORT"
-  RANK=$(member_status "$ADDRESS" wsrep_local_index) || true
+  RANK=$(galera_status "$ADDRESS" wsrep_local_index) || true
   if [[ -z $RANK ]]; then refuse "MariaDB on $HOST is not responding." "See status mariadb."; fi
 }
 
-node_serves() { member_is "$ADDRESS" wsrep_ready ON; }
+node_serves() { has_status "$ADDRESS" wsrep_ready ON; }
 
 node_can_leave() {
   local member
@@ -43,7 +43,7 @@ node_can_leave() {
   # In a plan, leave the other nodes to the checks, which name the cause.
   if ! applying; then return 0; fi
   for member in "${SERVERS[@]}"; do
-    if [[ -z $(member_status "${member#*=}" wsrep_local_index) ]]; then
+    if [[ -z $(galera_status "${member#*=}" wsrep_local_index) ]]; then
       refuse "MariaDB on ${member%%=*} is not responding." "See status mariadb."
     fi
   done

@@ -48,7 +48,7 @@ ask_heal() {
   s3_prepare
   printf '%s' "${3:-}" >"$S3_DIRECTORY/options"
   s3_ask "$1:$API_PORT" POST "$HEAL_PATH?$2" "$S3_DIRECTORY/options"
-  [[ $WORD == answers && $CODE == 200 ]]
+  [[ $S3_STATE == answers && $CODE == 200 ]]
 }
 
 # start_heal <address> <options as JSON>: replaces the node's running heal, and sets HEAL_QUERY for poll_heal.

@@ -25,20 +25,20 @@ minio_health() { http_code "$1" "$API_PORT" "/minio/health/$2"; }
 # ask_minio_info <address>: like s3_ask, for the node's ServerInfo (JSON).
 ask_minio_info() {
   s3_ask "$1:$API_PORT" GET /minio/admin/v3/info
-  if [[ $WORD == answers && $CODE != 200 ]]; then WORD=refuses; fi
+  if [[ $S3_STATE == answers && $CODE != 200 ]]; then S3_STATE=refuses; fi
 }
 
 # sees_all_drives <address>: the node accepts writes, and sees every drive of every node online.
 sees_all_drives() {
   if [[ $(minio_health "$1" cluster) != 200 ]]; then return 1; fi
   ask_minio_info "$1"
-  [[ $WORD == answers ]] || return 1
+  [[ $S3_STATE == answers ]] || return 1
   run_python server_info.sees_all_drives "${#SERVERS[@]}" <"$S3_DIRECTORY/answer" 2>/dev/null
 }
 
 has_healing_drive() {
   ask_minio_info "$ADDRESS"
-  [[ $WORD == answers ]] && run_python server_info.has_healing_drive <"$S3_DIRECTORY/answer" 2>/dev/null
+  [[ $S3_STATE == answers ]] && run_python server_info.has_healing_drive <"$S3_DIRECTORY/answer" 2>/dev/null
 }
 
 # test_object <host:port for PUT> <host:port for DELETE> <host:port for GET>...: puts 64 KiB, compares them through each, and deletes

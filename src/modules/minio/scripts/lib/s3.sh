@@ -30,12 +30,12 @@ s3_prepare() {
   S3_DIRECTORY=$SCRATCH_DIRECTORY
 }
 
-# s3_ask <host:port> <method> <path> [<file to send>]: sets CODE, the HTTP status (000: no answer), and WORD (answers, stopped,
+# s3_ask <host:port> <method> <path> [<file to send>]: sets CODE, the HTTP status (000: no answer), and S3_STATE (answers, stopped,
 # silent, wrong-password, unavailable, refuses, no-client). The response body is in $S3_DIRECTORY/answer.
 s3_ask() {
   local hash=$EMPTY_HASH status=0
   local -a send=()
-  if ! command -v curl >/dev/null; then CODE=000 WORD=no-client && return 0; fi
+  if ! command -v curl >/dev/null; then CODE=000 S3_STATE=no-client && return 0; fi
   s3_prepare
   if (($# > 3)); then
     hash=$(hash_file "$4")
@@ -48,12 +48,12 @@ s3_ask() {
     -X "$2" "${send[@]}" -o "$S3_DIRECTORY/answer" -w '%{http_code}' -- "http://$1$3") || status=$?
   # shellcheck disable=SC2034 # used by the scripts that need this file
   case $status:$CODE in
-    0:2?? | 0:404 | 0:409) WORD=answers ;;
-    0:403) WORD=wrong-password ;;
-    0:503) WORD=unavailable ;;
-    0:*) WORD=refuses ;;
-    7:*) WORD=stopped ;;
-    *) WORD=silent ;;
+    0:2?? | 0:404 | 0:409) S3_STATE=answers ;;
+    0:403) S3_STATE=wrong-password ;;
+    0:503) S3_STATE=unavailable ;;
+    0:*) S3_STATE=refuses ;;
+    7:*) S3_STATE=stopped ;;
+    *) S3_STATE=silent ;;
   esac
 }
 

@@ -10,7 +10,7 @@ backup_rules() {
 }
 
 # cluster_settings: prints them as JSON, which is also YAML. Patroni requires loop_wait + 2 * retry_timeout <= ttl. The
-# superuser may connect from members only, applications from the private network.
+# superuser may connect from nodes only, applications from the private network.
 cluster_settings() {
   local address rules
   mapfile -t rules < <(backup_rules)

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2034 # used by the scripts that need this one
 # Purpose: queries and state shared by the scripts that migrate from RAFT to etcd.
-# Changes: set_setting: Patroni's dynamic settings, in the store of this host's member.
+# Changes: set_setting: Patroni's dynamic settings, in the store of this host's node.
 
 # Our own key in Patroni's dynamic settings, which Patroni ignores: `pausing`, then `moved` once the primary has left
 # RAFT. From then on, nodes still in RAFT must stay paused: they would elect a second primary.
@@ -19,13 +19,13 @@ is_primary_here() {
   [[ $(ask_own_sql postgres <<<'select pg_is_in_recovery()') == f ]]
 }
 
-# member_field <address> <key>: the value in GET /patroni of that member; nothing when it does not answer.
-member_field() { patroni_field "$1" /patroni "$2" || true; }
+# node_field <address> <key>: the value in GET /patroni of that node; nothing when it does not answer.
+node_field() { patroni_field "$1" /patroni "$2" || true; }
 
-# has_left_raft <address>: the member answers, but nothing listens on its RAFT port.
-has_left_raft() { [[ -n $(member_field "$1" state) ]] && raft_is_closed "$1"; }
+# has_left_raft <address>: the node answers, but nothing listens on its RAFT port.
+has_left_raft() { [[ -n $(node_field "$1" state) ]] && raft_is_closed "$1"; }
 
-# read_setting <key>: the dynamic setting as seen by this host's member.
+# read_setting <key>: the dynamic setting as seen by this host's node.
 read_setting() { patroni_field "$ADDRESS" /config "$1" || true; }
 
 # set_setting <JSON>: retries, as another node may be changing the settings, then fails the script.

@@ -61,7 +61,7 @@ node_rank() {
   if [[ $PRIMARY == "$ADDRESS" ]]; then RANK=0; fi
 }
 
-node_serves() { member_healthy; }
+node_serves() { node_healthy; }
 
 # The checks that gate a failover show whether the replicas can take over.
 node_can_leave() { :; }
@@ -108,7 +108,7 @@ node_replaced() { has_primary && [[ $PRIMARY != "$ADDRESS" ]] && fact new-leader
 node_rejoin() {
   start_again "$PATRONI_PORT" "$PATRONI_UNIT"
   # pg_rewind may first have to undo the old primary's last writes.
-  if ! wait_for 150 member_healthy; then
+  if ! wait_for 150 node_healthy; then
     fail "Patroni is running, but PostgreSQL on this host does not follow the primary after 150 s." "See logs $HOST $SERVICE."
   fi
 }

@@ -109,8 +109,8 @@ has_primary() {
   [[ -n $PRIMARY ]]
 }
 
-# member_healthy: this host's node is the primary, or a replica that accepts reads.
-member_healthy() { run_python rest_api.is_healthy "$ADDRESS" "$PATRONI_PORT"; }
+# node_healthy: this host's node is the primary, or a replica that accepts reads.
+node_healthy() { run_python rest_api.is_healthy "$ADDRESS" "$PATRONI_PORT"; }
 
 # log_in_as <user> <name of the secret>: for ask_sql.
 log_in_as() { SQL_USER=$1 SQL_SECRET=$2; }

@@ -4,24 +4,24 @@
 #
 # Purpose: find which remaining node has most of a lost primary's writes, and whether any may be lost.
 
-# know_others: sets LOST_ADDRESS, and OTHERS to `name=address` of every member but the lost one.
-know_others() {
-  local member
+# find_others: sets LOST_ADDRESS, and OTHERS to `name=address` of every node but the lost one.
+find_others() {
+  local node
   OTHERS=() LOST_ADDRESS=''
-  for member in "${SERVERS[@]}"; do
-    if [[ ${member%%=*} == "$LOST" ]]; then LOST_ADDRESS=${member#*=}; else OTHERS+=("$member"); fi
+  for node in "${SERVERS[@]}"; do
+    if [[ ${node%%=*} == "$LOST" ]]; then LOST_ADDRESS=${node#*=}; else OTHERS+=("$node"); fi
   done
   if [[ -z $LOST_ADDRESS ]]; then refuse "$LOST is not part of this cluster." "Choose one of: ${SERVERS[*]%%=*}."; fi
 }
 
 # find_other_primary: sets PRIMARY and PRIMARY_NAME to the remaining node that is primary with the lock.
 find_other_primary() {
-  local member primaries
+  local node primaries
   PRIMARY='' PRIMARY_NAME=''
   primaries=$(list_primaries "${OTHERS[@]#*=}") || fail_to_ask
-  for member in "${OTHERS[@]}"; do
-    if [[ " $primaries " == *" ${member#*=} "* ]]; then
-      PRIMARY=${member#*=} PRIMARY_NAME=${member%%=*}
+  for node in "${OTHERS[@]}"; do
+    if [[ " $primaries " == *" ${node#*=} "* ]]; then
+      PRIMARY=${node#*=} PRIMARY_NAME=${node%%=*}
       return 0
     fi
   done
@@ -64,18 +64,18 @@ refuse_if_outsider_leads() {
   fi
 }
 
-# choose_member: sets CHOSEN (an address), CHOSEN_NAME (as Patroni calls it), CHOSEN_LSN, CHOSEN_BEHIND, and the texts
-# CHOSEN_LOSS and CHOSEN_WHY. Every remaining member must answer: Patroni can't promote without a majority.
-choose_member() {
-  local member reply answers='' safety
+# choose_replica: sets CHOSEN (an address), CHOSEN_NAME (as Patroni calls it), CHOSEN_LSN, CHOSEN_BEHIND, and the texts
+# CHOSEN_LOSS and CHOSEN_WHY. Every remaining node must answer: Patroni can't promote without a majority.
+choose_replica() {
+  local node reply answers='' safety
   read_cluster
   refuse_if_outsider_leads
-  for member in "${OTHERS[@]}"; do
-    reply=$(ask_patroni "${member#*=}" GET /patroni) || refuse \
-      "Patroni on ${member%%=*} is not responding to $HOST either, so there may be no majority to promote a replica." \
-      "Bring ${member%%=*} back first. If that is impossible, see \"No majority\" in README.md of the module."
+  for node in "${OTHERS[@]}"; do
+    reply=$(ask_patroni "${node#*=}" GET /patroni) || refuse \
+      "Patroni on ${node%%=*} is not responding to $HOST either, so there may be no majority to promote a replica." \
+      "Bring ${node%%=*} back first. If that is impossible, see \"No majority\" in README.md of the module."
     reply=${reply#*$'\n'}
-    answers+="${member#*=} ${reply//$'\n'/ }"$'\n'
+    answers+="${node#*=} ${reply//$'\n'/ }"$'\n'
   done
   read -r CHOSEN CHOSEN_NAME CHOSEN_LSN CHOSEN_BEHIND safety < <(printf '%s' "$answers" | run_python promotion.choose "$CLUSTER_STATE") || true
   if [[ -z $CHOSEN ]]; then

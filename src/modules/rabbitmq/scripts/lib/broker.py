@@ -19,12 +19,12 @@ ALARM_COLUMNS = "mem_alarm,mem_used,mem_limit,disk_free_alarm,disk_free,disk_fre
 DEAD_LETTERS = "keybuzz.dead-letters"
 HEALTH_CHECKS = {"alarms": "local-alarms", "vhosts": "virtual-hosts", "critical": "node-is-quorum-critical"}
 # By HTTP status. A failed health check answers 503.
-WORDS = {200: "answers", 503: "answers", 401: "wrong-password"}
+STATES = {200: "answers", 503: "answers", 401: "wrong-password"}
 
 
 class Reply(NamedTuple):
-    # As WORD of ask_api in rabbitmq.sh.
-    word: str
+    # As API_STATE of ask_api in rabbitmq.sh.
+    state: str
     code: int = 0
     body: str = ""
 
@@ -37,7 +37,7 @@ def ask_api(address, port, user, path):
         return Reply("stopped")
     except OSError:
         return Reply("silent")
-    return Reply(WORDS.get(code, "refuses"), code, body.decode(errors="replace"))
+    return Reply(STATES.get(code, "refuses"), code, body.decode(errors="replace"))
 
 
 def try_login(address, user, vhost):
@@ -58,19 +58,19 @@ def report(address, port, user, app_user, vhost, queues_path, server_count):
 
     def report_answer(path, function, *arguments):
         reply = ask(path)
-        if reply.word == "answers":
+        if reply.state == "answers":
             function(reply.body, *arguments)
 
     fact("amqp.login", try_login(address, app_user, vhost))
     nodes = ask(f"/nodes?columns={NODE_COLUMNS},{ALARM_COLUMNS}")
-    fact("broker", nodes.word)
-    if nodes.word != "answers":
+    fact("broker", nodes.state)
+    if nodes.state != "answers":
         sys.exit(3)
     fact("broker.nodes", nodes.body.strip())
     report_answer("/overview?columns=cluster_name,rabbitmq_version", report_overview)
     checks = {name: ask(f"/health/checks/{path}") for name, path in HEALTH_CHECKS.items()}
     for name, health in checks.items():
-        if health.word == "answers":
+        if health.state == "answers":
             fact(f"broker.{name}", "holds" if health.code == 200 else "fails")
     report_answer("/feature-flags?columns=name,state,stability", report_flags)
     report_answer("/vhosts?disable_stats=true", report_vhost, vhost)

@@ -37,7 +37,7 @@ def list_classic_queues(queues):
     return [queue for queue in classic if not queue.get("exclusive") and not queue.get("auto_delete")]
 
 
-def print_members():
+def print_nodes():
     """Prints each node's name without `rabbit@`, one per line."""
     for node in parse_list(sys.stdin.read()):
         print(node["name"].partition("@")[2])

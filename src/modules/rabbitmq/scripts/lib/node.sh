@@ -44,7 +44,7 @@ node_replaced() {
   for address in "${SERVER_ADDRESSES[@]}"; do
     if [[ $address == "$ADDRESS" ]]; then continue; fi
     ask_api "$address" "$QUEUES_PATH"
-    if [[ $WORD != answers ]]; then continue; fi
+    if [[ $API_STATE != answers ]]; then continue; fi
     leaders=$(run_python cluster.print_leaders <<<"$BODY") || return 1
     if grep -qxF -e "$HOST" -e none <<<"$leaders"; then return 1; fi
     running=$(running_nodes "$address") || return 1

@@ -22,18 +22,18 @@ MONITOR=${ADOPTED_USER:-keybuzz-monitor}
 APP_VHOST=$VHOST
 if [[ -n ${ADOPTED_USER:-} ]]; then APP_VHOST=${ADOPTED_VHOST:-/}; fi
 
-# ask_api <address> <path>: sets WORD (answers, stopped, silent, wrong-password, refuses), CODE and BODY. A failed
+# ask_api <address> <path>: sets API_STATE (answers, stopped, silent, wrong-password, refuses), CODE and BODY. A failed
 # health check answers 503.
 ask_api() {
   local reply='' status=0
   reply=$(http_ask "$1" "$API_PORT" GET "/api$2" "$MONITOR" MONITOR_PASSWORD </dev/null) || status=$?
   CODE=${reply%%$'\n'*} BODY=${reply#*$'\n'}
   case $status:$CODE in
-    0:200 | 0:503) WORD=answers ;;
-    0:401) WORD=wrong-password ;;
-    0:*) WORD=refuses ;;
-    3:*) WORD=stopped ;;
-    *) WORD=silent ;;
+    0:200 | 0:503) API_STATE=answers ;;
+    0:401) API_STATE=wrong-password ;;
+    0:*) API_STATE=refuses ;;
+    3:*) API_STATE=stopped ;;
+    *) API_STATE=silent ;;
   esac
 }
 
@@ -47,19 +47,19 @@ choose_node() {
   CHOSEN=${SERVERS[-1]%%=*}
   for address in "${SERVER_ADDRESSES[@]}"; do
     ask_api "$address" "$QUEUES_PATH"
-    if [[ $WORD != answers ]]; then continue; fi
+    if [[ $API_STATE != answers ]]; then continue; fi
     leaders=$(run_python cluster.print_leaders <<<"$BODY")
-    if is_member "${leaders%%$'\n'*}"; then CHOSEN=${leaders%%$'\n'*}; fi
+    if is_node "${leaders%%$'\n'*}"; then CHOSEN=${leaders%%$'\n'*}; fi
     return 0
   done
-  refuse "Could not query RabbitMQ on any node ($WORD)." "See nodes-agree in status rabbitmq."
+  refuse "Could not query RabbitMQ on any node ($API_STATE)." "See nodes-agree in status rabbitmq."
 }
 
-# is_member <name>
-is_member() {
-  local member
-  for member in "${SERVERS[@]}"; do
-    if [[ ${member%%=*} == "$1" ]]; then return 0; fi
+# is_node <name>
+is_node() {
+  local node
+  for node in "${SERVERS[@]}"; do
+    if [[ ${node%%=*} == "$1" ]]; then return 0; fi
   done
   return 1
 }
@@ -67,14 +67,14 @@ is_member() {
 # running_nodes <address>: the hosts whose nodes run, as seen by that node, one per line. Fails when it does not answer.
 running_nodes() {
   ask_api "$1" '/nodes?columns=name,running'
-  [[ $WORD == answers ]] && run_python cluster.print_running <<<"$BODY"
+  [[ $API_STATE == answers ]] && run_python cluster.print_running <<<"$BODY"
 }
 
 # node_healthy: this host's node is in service, and sees all of our nodes running.
 node_healthy() {
   local running name
   ask_api "$ADDRESS" "/health/checks/port-listener/$AMQP_PORT"
-  if [[ $WORD != answers || $CODE != 200 ]]; then return 1; fi
+  if [[ $API_STATE != answers || $CODE != 200 ]]; then return 1; fi
   running=$(running_nodes "$ADDRESS") || return 1
   for name in "${SERVERS[@]%%=*}"; do grep -qxF -- "$name" <<<"$running" || return 1; done
 }
@@ -83,7 +83,7 @@ node_healthy() {
 classic_warning() {
   local hosts
   ask_api "$ADDRESS" "$QUEUES_PATH"
-  if [[ $WORD != answers ]]; then return 0; fi
+  if [[ $API_STATE != answers ]]; then return 0; fi
   hosts=$(run_python cluster.print_classic_hosts <<<"$BODY")
   if grep -qxF -- "$HOST" <<<"$hosts"; then printf '; its classic queues may stop and lose messages'; fi
 }
@@ -91,8 +91,8 @@ classic_warning() {
 # refuse_when_critical: refuses when a queue would lose its majority without this node.
 refuse_when_critical() {
   ask_api "$ADDRESS" /health/checks/node-is-quorum-critical
-  if [[ $WORD != answers ]]; then
-    refuse "Could not check whether queues need the node of $HOST ($WORD)." "See nodes-agree in status rabbitmq."
+  if [[ $API_STATE != answers ]]; then
+    refuse "Could not check whether queues need the node of $HOST ($API_STATE)." "See nodes-agree in status rabbitmq."
   fi
   if [[ $CODE == 200 ]]; then return 0; fi
   show_reply "$BODY"
