@@ -73,6 +73,7 @@ const STARTUP = {
 export type Node = ReportOn<typeof MARIADB>;
 export type Startup = ReportOn<typeof STARTUP>;
 
+/** The cluster as its nodes report it. */
 export interface Cluster {
   nodes: Node[];
   startups: Startup[];
@@ -80,6 +81,7 @@ export interface Cluster {
   networks: NetworkReport[];
 }
 
+/** Combines the hosts' answers. */
 export function readCluster({ servers }: Site<'servers'>, answers: readonly HostAnswer[]): Cluster {
   return {
     nodes: readReports(MARIADB, servers, answers).map((node) =>

@@ -20,7 +20,7 @@ const testHealth = (code: string, problem: string): Findings => code !== '200' &
 const listVersions = ({ peers }: Cluster): string[] =>
   [...new Set(peers.filter(isOnline).map(({ version }) => version))].sort();
 
-/** What the nodes report that can tell how they see the cluster. */
+/** The facts of the nodes that have reported their view of the cluster. */
 const listViews = ({ views }: Cluster) =>
   views.flatMap(({ problem, known }) =>
     problem === undefined && known.servers !== undefined ? [{ ...known, servers: known.servers }] : [],

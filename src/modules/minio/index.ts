@@ -148,7 +148,8 @@ export const minio = defineCluster({
     catchUp: ({ servers }) => healTask(servers[0], 'failover'),
   },
 
-  // Through the restarted node, the only one that is sure to be up then. As a read, as the host may be unreachable for a plan.
+  // Through the restarted node, the only one that is sure to be up then. It counts as a read,
+  // since the host may be unreachable during the plan.
   catchUp: ({ servers }, { host, service = '' }) =>
     servers
       .filter(({ name }) => name === host)

@@ -67,6 +67,7 @@ interface Admin extends ReportOn<typeof ADMIN> {
   writers: string[];
 }
 
+/** The cluster as its proxies report it. */
 export interface Cluster {
   admins: Admin[];
   entries: ReportOn<typeof ENTRY>[];
@@ -100,6 +101,7 @@ function readAdmin(host: Host, answers: readonly HostAnswer[]): Admin {
   return { ...admin, problem: { ...report.problem, stopped: { service: ENTRY.program, host: host.name } } };
 }
 
+/** Combines the hosts' answers. */
 export function readCluster(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): Cluster {
   const { proxies, servers, platform } = site;
   const admins = proxies.map((host) => readAdmin(host, answers));

@@ -103,6 +103,7 @@ const LOGIN = { facts: { entry: text } };
 export type Server = ReportOn<typeof SERVER>;
 export type Haproxy = ReportOn<typeof HAPROXY>;
 
+/** The cluster as its nodes and proxies report it. */
 export interface Cluster {
   servers: Server[];
   proxies: Haproxy[];
@@ -211,6 +212,7 @@ function readProxy(host: Host, answers: readonly HostAnswer[]): Haproxy {
   return { ...proxy, problem: findProblemBehind(proxy, login) ?? proxy.problem };
 }
 
+/** Combines the hosts' answers. */
 export function readCluster(
   { servers, proxies }: Site<'servers' | 'proxies'>,
   answers: readonly HostAnswer[],

@@ -23,7 +23,7 @@ const RABBITMQ: Installation = {
   files: ['/etc/rabbitmq/rabbitmq-env.conf', '/etc/rabbitmq/enabled_plugins', COOKIE, '/opt/keybuzz/rabbitmq/joining'],
 };
 
-/** It restarts nothing that runs. The timeout is longer than its own; the longest is GROW_SECONDS, for copying queues. */
+/** It restarts nothing that runs. The timeout covers the script's own, such as GROW_SECONDS for copying queues. */
 const START = { script: 'deploy-server.sh', ...ROLLING, timeoutSeconds: 1500 };
 
 const IMPORT = { script: 'deploy-cluster.sh', risk: 'safe', timeoutSeconds: 180 } as const;

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # needs: lib.sh s3.sh minio.sh
 #
-# Purpose: put an object through this node, compare it through every node and the entry, and delete it.
+# Purpose: put an object through this node, compare it through every node and the S3 endpoint, and delete it.
 # Secrets: ROOT_PASSWORD ROOT_USER? ADOPTED_USER?
 # Changes: a bucket keybuzz-probe-<own name> with one object; both are deleted at the end.
 
