@@ -1,42 +1,21 @@
-import { DEFAULT_PLATFORM, type Host, type Inventory } from '../../../src/inventory/index.ts';
+import type { Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
 import { type Fault, faultyAnswers, silentAnswers } from '../answers.ts';
+import { inventoryWith, type HostChange } from '../hosts.ts';
 
 export const SERVERS = { 'maria-01': '10.0.0.170', 'maria-02': '10.0.0.171', 'maria-03': '10.0.0.172' };
 
 /** The cluster's id in these tests. */
 export const UUID = '5f1a2b3c-cc47-11f0-9d3a-0a1b2c3d4e5f';
 
-/** Three members, a similar host, and the orchestrator; `change` can alter or drop hosts. */
-export function buildInventory(change: (host: Host) => Host | undefined = (host) => host): Inventory {
-  const host = (
-    name: string,
-    privateIp: string,
-    roles: Pick<Host, 'role' | 'subrole' | 'stack'>,
-    line: number,
-  ): Host => ({
-    name,
-    privateIp,
-    ...roles,
-    line,
-    env: 'prod',
-    publicIp: `203.0.113.${line}`,
-    fqdn: `${name}.example.test`,
-    user: 'root',
-    pool: 'p',
-    core: 'core',
-    notes: '',
-  });
-  const servers = Object.entries(SERVERS).map(([name, address], index) =>
-    host(name, address, { role: 'db', subrole: 'mariadb', stack: 'mariadb-galera' }, index + 2),
-  );
-  const hosts = [
-    ...servers,
-    host('temporal-db-01', '10.0.0.129', { role: 'db', subrole: 'postgres', stack: 'postgres-standalone' }, 7),
-    host('install-01', '10.0.0.250', { role: 'orchestrator', subrole: 'base', stack: '' }, 9),
+/** Three members, a similar host, and the orchestrator. */
+export function buildInventory(change?: HostChange): Inventory {
+  const groups = [
+    { role: 'db', subrole: 'mariadb', addresses: SERVERS },
+    { role: 'db', subrole: 'postgres', stack: 'postgres-standalone', addresses: { 'temporal-db-01': '10.0.0.129' } },
   ];
-  return { file: 'servers.tsv', platform: DEFAULT_PLATFORM, hosts: hosts.flatMap((entry) => change(entry) ?? []) };
+  return inventoryWith(groups, change);
 }
 
 /** The answers of a healthy cluster, recorded from three hosts with MariaDB 11.8.9 and Galera 26.4.23. */

@@ -1,39 +1,22 @@
-import { DEFAULT_PLATFORM, type Host, type Inventory } from '../../../src/inventory/index.ts';
+import type { Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { minio } from '../../../src/modules/minio/index.ts';
 import { type Fault, faultyAnswers, silentAnswers } from '../answers.ts';
+import { inventoryWith, type HostChange } from '../hosts.ts';
 
 /** As in the real inventory, the addresses are not in the order of the names. */
 export const SERVERS = { 'minio-01': '10.0.0.134', 'minio-02': '10.0.0.131', 'minio-03': '10.0.0.132' };
 
 export const VERSION = '2025-09-07T16:13:09Z';
 
-/** Three nodes, not sorted by name, a similar host and the orchestrator; `change` can alter or drop hosts. */
-export function buildInventory(change: (host: Host) => Host | undefined = (host) => host): Inventory {
-  const host = (name: string, privateIp: string, roles: Pick<Host, 'role' | 'subrole'>, line: number): Host => ({
-    name,
-    privateIp,
-    ...roles,
-    line,
-    env: 'prod',
-    publicIp: `203.0.113.${line}`,
-    fqdn: `${name}.keybuzz.io`,
-    user: 'root',
-    pool: 'p',
-    stack: '',
-    core: 'core',
-    notes: '',
-  });
-  const servers = Object.entries(SERVERS).map(([name, address], index) =>
-    host(name, address, { role: 'storage', subrole: 'minio' }, index + 2),
-  );
-  const hosts = [
-    ...servers.slice(1),
-    ...servers.slice(0, 1),
-    host('backup-01', '10.0.0.140', { role: 'storage', subrole: 'backup' }, 7),
-    host('install-01', '10.0.0.250', { role: 'orchestrator', subrole: 'base' }, 9),
+/** Three nodes, not sorted by name, a similar host and the orchestrator. */
+export function buildInventory(change?: HostChange): Inventory {
+  const { 'minio-01': first, ...others } = SERVERS;
+  const groups = [
+    { role: 'storage', subrole: 'minio', addresses: { ...others, 'minio-01': first } },
+    { role: 'storage', subrole: 'backup', addresses: { 'backup-01': '10.0.0.140' } },
   ];
-  return { file: 'servers.tsv', platform: DEFAULT_PLATFORM, hosts: hosts.flatMap((entry) => change(entry) ?? []) };
+  return inventoryWith(groups, change);
 }
 
 /** The fact `minio.servers`. `change` overrides fields of some nodes. */

@@ -1,44 +1,21 @@
-import { DEFAULT_PLATFORM, type Host, type Inventory } from '../../../src/inventory/index.ts';
+import type { Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { type Fault, faultyAnswers, silentAnswers } from '../answers.ts';
+import { inventoryWith, type HostChange } from '../hosts.ts';
 
 export const SERVERS = { 'db-master-01': '10.0.0.120', 'db-slave-01': '10.0.0.121', 'db-slave-02': '10.0.0.122' };
 export const PROXIES = { 'haproxy-01': '10.0.0.11', 'haproxy-02': '10.0.0.12' };
 
-/** The module's hosts and two similar ones; `change` may drop or alter them. */
-export function buildInventory(change: (host: Host) => Host | undefined = (host) => host): Inventory {
-  const host = (
-    name: string,
-    privateIp: string,
-    roles: Pick<Host, 'role' | 'subrole' | 'stack'>,
-    line: number,
-  ): Host => ({
-    name,
-    privateIp,
-    ...roles,
-    line,
-    env: 'prod',
-    publicIp: `203.0.113.${line}`,
-    fqdn: `${name}.example.test`,
-    user: 'root',
-    pool: 'p',
-    core: 'core',
-    notes: '',
-  });
-  const servers = Object.entries(SERVERS).map(([name, address], index) =>
-    host(name, address, { role: 'db', subrole: 'postgres', stack: 'patroni-node' }, index + 2),
-  );
-  const proxies = Object.entries(PROXIES).map(([name, address], index) =>
-    host(name, address, { role: 'lb', subrole: 'internal-haproxy', stack: 'haproxy' }, index + 5),
-  );
-  const others = [
-    host('temporal-db-01', '10.0.0.129', { role: 'db', subrole: 'postgres', stack: 'postgres-standalone' }, 7),
-    host('api-gateway-01', '10.0.0.135', { role: 'lb', subrole: 'api-gateway', stack: 'gateway' }, 8),
+/** The module's hosts and two similar ones. */
+export function buildInventory(change?: HostChange): Inventory {
+  const groups = [
+    { role: 'db', subrole: 'postgres', stack: 'patroni-node', addresses: SERVERS },
+    { role: 'lb', subrole: 'internal-haproxy', addresses: PROXIES },
+    { role: 'db', subrole: 'postgres', stack: 'postgres-standalone', addresses: { 'temporal-db-01': '10.0.0.129' } },
+    { role: 'lb', subrole: 'api-gateway', addresses: { 'api-gateway-01': '10.0.0.135' } },
   ];
-  const probeHost = host('install-01', '10.0.0.250', { role: 'orchestrator', subrole: 'base', stack: '' }, 9);
-  const hosts = [...servers, ...proxies, ...others, probeHost].flatMap((one) => change(one) ?? []);
-  return { file: 'servers.tsv', hosts, platform: DEFAULT_PLATFORM };
+  return inventoryWith(groups, change);
 }
 
 /** The answer to GET /cluster, recorded from Patroni 4.0.7, without unused fields. */

@@ -1,41 +1,19 @@
-import { DEFAULT_PLATFORM, type Host, type Inventory } from '../../../src/inventory/index.ts';
+import type { Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { proxysql } from '../../../src/modules/proxysql/index.ts';
 import { type Fault, faultyAnswers } from '../answers.ts';
+import { inventoryWith, type HostChange } from '../hosts.ts';
 
 export const PROXIES = { 'proxysql-01': '10.0.0.173', 'proxysql-02': '10.0.0.174' };
 export const SERVERS = { 'maria-01': '10.0.0.170', 'maria-02': '10.0.0.171', 'maria-03': '10.0.0.172' };
 
-/** Two proxies, three members and the orchestrator; `change` can alter or drop hosts. */
-export function buildInventory(change: (host: Host) => Host | undefined = (host) => host): Inventory {
-  const host = (
-    name: string,
-    privateIp: string,
-    roles: Pick<Host, 'role' | 'subrole' | 'stack'>,
-    line: number,
-  ): Host => ({
-    name,
-    privateIp,
-    ...roles,
-    line,
-    env: 'prod',
-    publicIp: `203.0.113.${line}`,
-    fqdn: `${name}.example.test`,
-    user: 'root',
-    pool: 'p',
-    core: 'core',
-    notes: '',
-  });
-  const hosts = [
-    ...Object.entries(SERVERS).map(([name, address], index) =>
-      host(name, address, { role: 'db', subrole: 'mariadb', stack: 'mariadb-galera' }, index + 2),
-    ),
-    ...Object.entries(PROXIES).map(([name, address], index) =>
-      host(name, address, { role: 'db_proxy', subrole: 'proxysql', stack: 'proxysql' }, index + 5),
-    ),
-    host('install-01', '10.0.0.250', { role: 'orchestrator', subrole: 'base', stack: '' }, 9),
+/** Two proxies, three members and the orchestrator. */
+export function buildInventory(change?: HostChange): Inventory {
+  const groups = [
+    { role: 'db', subrole: 'mariadb', addresses: SERVERS },
+    { role: 'db_proxy', subrole: 'proxysql', addresses: PROXIES },
   ];
-  return { file: 'servers.tsv', platform: DEFAULT_PLATFORM, hosts: hosts.flatMap((entry) => change(entry) ?? []) };
+  return inventoryWith(groups, change);
 }
 
 const backend = (group: number, host: string, status = 'ONLINE') => `group=${group},host=${host},status=${status}`;

@@ -1,41 +1,20 @@
-import { DEFAULT_PLATFORM, type Host, type Inventory } from '../../../src/inventory/index.ts';
+import type { Inventory } from '../../../src/inventory/index.ts';
 import type { CheckResult, HostAnswer } from '../../../src/modules/contract/checks.ts';
 import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
 import { type Fault, faultyAnswers, silentAnswers } from '../answers.ts';
+import { inventoryWith, type HostChange } from '../hosts.ts';
 
 export const SERVERS = { 'queue-01': '10.0.0.126', 'queue-02': '10.0.0.127', 'queue-03': '10.0.0.128' };
 export const PROXIES = { 'haproxy-01': '10.0.0.11', 'haproxy-02': '10.0.0.12' };
 
-/** The module's hosts and a similar one; `change` may drop or alter them. */
-export function buildInventory(change: (host: Host) => Host | undefined = (host) => host): Inventory {
-  const host = (
-    name: string,
-    privateIp: string,
-    roles: Pick<Host, 'role' | 'subrole' | 'stack'>,
-    line: number,
-  ): Host => ({
-    name,
-    privateIp,
-    ...roles,
-    line,
-    env: 'prod',
-    publicIp: `203.0.113.${line}`,
-    fqdn: `${name}.example.test`,
-    user: 'root',
-    pool: 'p',
-    core: 'core',
-    notes: '',
-  });
-  const servers = Object.entries(SERVERS).map(([name, address], index) =>
-    host(name, address, { role: 'queue', subrole: 'rabbitmq', stack: 'rabbitmq' }, index + 2),
-  );
-  const proxies = Object.entries(PROXIES).map(([name, address], index) =>
-    host(name, address, { role: 'lb', subrole: 'internal-haproxy', stack: 'haproxy' }, index + 5),
-  );
-  const other = host('api-gateway-01', '10.0.0.135', { role: 'lb', subrole: 'api-gateway', stack: 'gateway' }, 8);
-  const probeHost = host('install-01', '10.0.0.250', { role: 'orchestrator', subrole: 'base', stack: '' }, 9);
-  const hosts = [...servers, ...proxies, other, probeHost].flatMap((one) => change(one) ?? []);
-  return { file: 'servers.tsv', hosts, platform: DEFAULT_PLATFORM };
+/** The module's hosts and a similar one. */
+export function buildInventory(change?: HostChange): Inventory {
+  const groups = [
+    { role: 'queue', subrole: 'rabbitmq', addresses: SERVERS },
+    { role: 'lb', subrole: 'internal-haproxy', addresses: PROXIES },
+    { role: 'lb', subrole: 'api-gateway', addresses: { 'api-gateway-01': '10.0.0.135' } },
+  ];
+  return inventoryWith(groups, change);
 }
 
 /** The answer to GET /api/nodes, recorded from RabbitMQ 4.0.5; `changes` overrides fields of some nodes. */
