@@ -18,7 +18,7 @@ async function listChangedHosts({ nodes }: Cluster, { runId }: RunState): Promis
 }
 
 /** Runs a command from Slack with all its approvals, and tests what its ending promises. One that pauses is abandoned. */
-export async function type(cluster: Cluster, judge: Judge, text: string): Promise<RunState> {
+export async function runCommand(cluster: Cluster, judge: Judge, text: string): Promise<RunState> {
   const { real, monitor } = cluster;
   judge.note(`/keybuzz ${text}`);
   const { end: from } = await judge.readWrites();
@@ -50,7 +50,7 @@ function chooseRemedy({ service }: Cluster, verdict: Verdict): string | undefine
 /** Follows a verdict's advice. Objects if a button's plan is refused, pauses, or leaves the same verdict behind. */
 export async function follow(cluster: Cluster, judge: Judge, verdict: Verdict): Promise<void> {
   const remedy = chooseRemedy(cluster, verdict) ?? '';
-  const { ending } = await type(cluster, judge, remedy);
+  const { ending } = await runCommand(cluster, judge, remedy);
   const next = await judge.nextVerdict();
   const hasRun = ending !== undefined && ending.ending !== 'refused';
   if (

@@ -19,7 +19,7 @@ const APART_MS = 8_000;
 const listOthers = ({ nodes }: Cluster, node: Node) => nodes.filter((one) => one !== node).map(({ host }) => host);
 
 /** Shell that prints the PIDs of a node's service. */
-export const listProcesses = ({ isAdopted, service }: Cluster): string =>
+const listProcesses = ({ isAdopted, service }: Cluster): string =>
   isAdopted ? `docker top ${service} -o pid | tail -n +2` : `cat /sys/fs/cgroup/system.slice/${service}/cgroup.procs`;
 
 /** A process may end meanwhile. */

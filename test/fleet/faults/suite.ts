@@ -6,7 +6,7 @@ import { command } from '../operator.ts';
 import { describeRecord, objectionsToPauses, summarizeRecord, type WitnessRecord } from '../witness/record.ts';
 import { startWitness } from '../witness/witness.ts';
 import { openCluster, type Cluster, type Node } from './cluster.ts';
-import { follow, offersRepair, recover, type } from './commands.ts';
+import { follow, offersRepair, recover, runCommand } from './commands.ts';
 import { FAULTS, isExpectedFor } from './faults.ts';
 import { awaitVerdict, createJudge, type Judge, type Verdict } from './judge.ts';
 import { drawIncidents, type FaultName, type Incident } from './sequence.ts';
@@ -50,9 +50,9 @@ async function inject({ cluster, judge, injections }: Trial, fault: FaultName, n
 function hurry({ cluster, judge }: Trial, verb: string, { host }: Node): Promise<RunState> {
   const { name, service, module, isAdopted } = cluster;
   const [{ operations } = module] = withAdopted([module], isAdopted ? [name] : []);
-  if (verb === 'reboot') return type(cluster, judge, `reboot ${host}`);
+  if (verb === 'reboot') return runCommand(cluster, judge, `reboot ${host}`);
   // The bot starts no run for a verb that the module lacks.
-  return type(cluster, judge, verb in operations ? `${verb} ${name}` : `restart ${host} ${service}`);
+  return runCommand(cluster, judge, verb in operations ? `${verb} ${name}` : `restart ${host} ${service}`);
 }
 
 async function goThrough(trial: Trial, { fault, node, killsAnother, hurried }: Incident, healthy: Verdict) {

@@ -5,7 +5,7 @@ import { until } from '../host/process.ts';
 import { command, moveModule, type Movable } from '../operator.ts';
 import { START_GARBD } from './arbitrator.ts';
 import { onHost } from './by-hand.ts';
-import { HEALTHY, openMariadb, PROBE_HOST, readStatus, untilWhole } from './cluster.ts';
+import { HEALTHY, openMariadb, PROBE_HOST, readStatus, untilHealthy } from './cluster.ts';
 
 describe('mariadb with an arbitrator that has index 0, on real hosts', () => {
   let real: Movable;
@@ -17,7 +17,7 @@ describe('mariadb with an arbitrator that has index 0, on real hosts', () => {
     await until('an arbitrator with index 0', 120_000, async () => {
       return (await readStatus(real, 'wsrep_local_index')).sort().join() === '1,2,3' || undefined;
     });
-    await untilWhole(real);
+    await untilHealthy(real);
   });
 
   afterAll(async () => {

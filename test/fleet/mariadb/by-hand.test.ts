@@ -37,7 +37,7 @@ describe('mariadb that somebody else installed, its credentials imported', () =>
     expect(await readStatus(real, 'wsrep_cluster_size')).toEqual(['3', '3', '3']);
   });
 
-  it.each(['failover', 'drill'] as const)('gets a %s, and nothing is lost', async (verb) => {
+  it.each(['failover', 'drill'] as const)('survives a %s without losing a write', async (verb) => {
     const chosen = await findChosen(real);
     const moved = await moveModule(real, verb, 'mariadb');
     expect(moved.outcome).toMatch(/^ok/);

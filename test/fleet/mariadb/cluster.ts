@@ -60,7 +60,7 @@ export function readStatus(real: Movable, name: string): Promise<string[]> {
 export async function findChosen(real: Movable): Promise<Server> {
   const indexes = (await readStatus(real, 'wsrep_local_index')).map(Number);
   const chosen = servers[indexes.indexOf(Math.min(...indexes))];
-  if (chosen === undefined) throw new Error('Not every member reports its index.');
+  if (chosen === undefined) throw new Error('Not every node reports its index.');
   return chosen;
 }
 
@@ -73,8 +73,8 @@ export async function readAnswers(real: Movable, run: RunState): Promise<Record<
 }
 
 /** Resolves when every check passes. */
-export async function untilWhole(real: Movable): Promise<void> {
-  await until('a whole cluster', 600_000, async () => {
+export async function untilHealthy(real: Movable): Promise<void> {
+  await until('a healthy cluster', 600_000, async () => {
     return (await real.ask(mariadb)).every(({ answer }) => answer === 'pass') || undefined;
   });
 }

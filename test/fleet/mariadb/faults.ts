@@ -51,11 +51,11 @@ export function holdSessions(host: Server, count: number): string {
 }
 
 /** Blackhole routes to the other nodes; the worker can still connect. */
-const alone = (deed: 'add' | 'del'): string =>
-  [SERVERS['maria-01'], SERVERS['maria-02']].map((address) => `ip route ${deed} blackhole ${address}`).join(' && ');
+const blackholes = (action: 'add' | 'del'): string =>
+  [SERVERS['maria-01'], SERVERS['maria-02']].map((address) => `ip route ${action} blackhole ${address}`).join(' && ');
 
 /** 64 MB in eight rows. */
-const MUCH = `create table erpnext.much (text longtext); ${"insert into erpnext.much values (repeat('x', 8388608)); ".repeat(8)}drop table erpnext.much`;
+const LARGE_WRITES = `create table erpnext.much (text longtext); ${"insert into erpnext.much values (repeat('x', 8388608)); ".repeat(8)}drop table erpnext.much`;
 
 const on = 'maria-03';
 
@@ -85,8 +85,8 @@ export const FAULTS: readonly InjectedFault[] = [
   {
     title: 'a node cut off from the others, which keep quorum',
     on,
-    make: `${alone('add')} && ${untilIs('wsrep_cluster_status', 'non-Primary')}`,
-    undo: `${alone('del')} && ${SYNCED}`,
+    make: `${blackholes('add')} && ${untilIs('wsrep_cluster_status', 'non-Primary')}`,
+    undo: `${blackholes('del')} && ${SYNCED}`,
     turns: {
       primary: 'fail',
       'cluster-size': 'fail',
@@ -134,7 +134,7 @@ export const FAULTS: readonly InjectedFault[] = [
     // Only a restart resets these counters, not FLUSH STATUS.
     title: 'more writes since the start than gcache can hold for 20 min',
     on,
-    make: `${RESTARTED} && ${sql(MUCH)}`,
+    make: `${RESTARTED} && ${sql(LARGE_WRITES)}`,
     undo: RESTARTED,
     turns: { 'ist-cover': 'warn' },
   },

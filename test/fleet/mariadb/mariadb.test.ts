@@ -18,7 +18,7 @@ import {
   OWN_TABLES,
   servers,
   readStatus,
-  untilWhole,
+  untilHealthy,
 } from './cluster.ts';
 import { FAULTS, FIXTURES, LAGGING } from './faults.ts';
 import { ALL_DOWN, expectRefusal, repair } from './incidents.ts';
@@ -46,7 +46,7 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
 
   const on = async (host: string, shell: string) => (await real.fleet.exec(host, shell)).stdout;
 
-  it('is deployed, in long runs past a broken host, and shows no credential meanwhile', async () => {
+  it('is deployed without showing a credential (in long runs, despite a broken host)', async () => {
     await on('maria-03', `cat >/etc/default/mariadb <<'END'\n${SLOW_UPGRADE}\nEND`);
     const seen = await watchedWhile(real.fleet, servers, async () => {
       if (isLong) {
@@ -166,7 +166,7 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
   it('brings a killed node back by IST without losing a write, though the worker dies while it is down', async () => {
     const chosen = await findChosen(real);
     const moving = moveModule(real, 'drill', 'mariadb');
-    await until('a killed member', 600_000, async () => {
+    await until('a killed node', 600_000, async () => {
       return (await on(chosen, 'systemctl is-failed mariadb')).trim() === 'failed' || undefined;
     });
     await real.worker.end('SIGKILL');
@@ -181,16 +181,16 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
   describeProxysql(() => real);
 
   itLong.each([
-    ['cluster-size', 'a member is down', 'systemctl stop mariadb', 'systemctl start mariadb'],
+    ['cluster-size', 'a node is down', 'systemctl stop mariadb', 'systemctl start mariadb'],
     [
       'synced',
-      'a member is desynced, as a donor is',
+      'a node is desynced, as a donor is',
       'mariadb -e "set global wsrep_desync = ON"',
       'mariadb -e "set global wsrep_desync = OFF"',
     ],
-    ['caught-up', 'a member lags', LAGGING.begin, LAGGING.end],
+    ['caught-up', 'a node lags', LAGGING.begin, LAGGING.end],
   ])('fails the preflight check %s when %s, and changes nothing', async (check, _, begin, end) => {
-    await untilWhole(real);
+    await untilHealthy(real);
     await on('maria-03', begin);
     const starts = await real.starts(['maria-01', 'maria-02'], UNITS);
     const refused = await command(real, 'drill mariadb');

@@ -64,26 +64,26 @@ export async function listPrimaries(real: WithFleet): Promise<string[]> {
 
 /** The one primary. */
 export async function findPrimary(real: WithFleet): Promise<keyof typeof SERVERS> {
-  const [leader, ...others] = (await listPrimaries(real)) as (keyof typeof SERVERS)[];
-  if (leader === undefined || others.length > 0) throw new Error(`Leaders: ${[leader, ...others].join(', ')}.`);
-  return leader;
+  const [primary, ...others] = (await listPrimaries(real)) as (keyof typeof SERVERS)[];
+  if (primary === undefined || others.length > 0) throw new Error(`Primaries: ${[primary, ...others].join(', ')}.`);
+  return primary;
 }
 
 /** Names of the replicas that stream from the primary, sorted. */
-export async function streamingFrom(real: WithFleet, leader: keyof typeof SERVERS): Promise<string> {
+export async function streamingFrom(real: WithFleet, primary: keyof typeof SERVERS): Promise<string> {
   const names =
     "select string_agg(application_name, ',' order by application_name) from pg_stat_replication where state = 'streaming'";
-  return askServer(real, leader, names);
+  return askServer(real, primary, names);
 }
 
 /** The host that a fault means: `primary`, `replica` (one that no commit waits for), or a host's name. */
 export async function resolveHost(real: WithFleet, on: string): Promise<string> {
   if (on !== 'primary' && on !== 'replica') return on;
-  const leader = await findPrimary(real);
-  if (on === 'primary') return leader;
+  const primary = await findPrimary(real);
+  if (on === 'primary') return primary;
   return askServer(
     real,
-    leader,
+    primary,
     "select application_name from pg_stat_replication where sync_state = 'async' order by 1 limit 1",
   );
 }

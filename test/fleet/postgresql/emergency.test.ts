@@ -97,7 +97,7 @@ describe('a primary whose host is lost, on real hosts that the Hetzner fake powe
     await patroni(other, 'resume --wait');
     expect(describeOutcome(await command(real, `reboot ${lost} --hard`))).toMatch(/^ok/);
     await power;
-    await until('a whole cluster', 600_000, async () => {
+    await until('a healthy cluster', 600_000, async () => {
       return describeOutcome(await command(real, 'status postgresql')) === HEALTHY || undefined;
     });
     const leader = await findPrimary(real);

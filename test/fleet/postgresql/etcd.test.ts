@@ -3,7 +3,7 @@ import type { RunState } from '../../../src/jobs/index.ts';
 import type { InProcess } from '../in-process.ts';
 import { describeFaults } from '../injected.ts';
 import { ask, resolveHost, findPrimary, PROXIES, SERVERS, streamingFrom } from './cluster.ts';
-import { ETCD_FAULTS, ETCD_FIXTURES } from './faults.ts';
+import { ETCD_FAULTS } from './faults.ts';
 import {
   describeEnding,
   collectFacts,
@@ -105,7 +105,7 @@ describe('postgresql migrates from RAFT to etcd3 and runs on it, on real hosts',
     expect(describeEnding(await real.run('deploy', ON_RAFT))).toBe('ok: Nothing to change.');
   });
 
-  it.each(['failover', 'drill'] as const)('bears a %s without losing a write', async (verb) => {
+  it.each(['failover', 'drill'] as const)('survives a %s without losing a write', async (verb) => {
     const before = await findPrimary(real);
     const moved = await real.run(verb, ON_ETCD);
     expect(describeEnding(moved)).toBe('ok: ');
@@ -125,7 +125,7 @@ describe('postgresql migrates from RAFT to etcd3 and runs on it, on real hosts',
     module: ON_ETCD,
     variant: 'etcd3',
     faults: ETCD_FAULTS,
-    fixtures: ETCD_FIXTURES,
+    fixtures: [],
     open: () => ({
       fleet: real.fleet,
       ask: () => real.status(ON_ETCD),

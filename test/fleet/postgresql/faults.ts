@@ -18,12 +18,13 @@ const TWO_MEBIBYTES = `PGPASSWORD=${CANARIES.APP_PASSWORD} psql -qh ${PROXIES['h
 /** The checks that fail while Patroni on one node does not respond. */
 const MUTE_PATRONI = { 'members-agree': 'fail', 'not-paused': 'fail', 'dcs-quorum': 'fail' } as const;
 
+export const DATA = '/opt/keybuzz/postgresql/data';
+
 /**
  * A file system of 400 KiB over the directory of the data, 90% full, with links to what is there: PostgreSQL works
  * where it was started, and Patroni finds everything. Unless /run/own is private, the last mount covers it too, and the
  * links point to themselves.
  */
-export const DATA = '/opt/keybuzz/postgresql/data';
 const FULLER_DISK = `mkdir /run/own /run/small && mount --bind --make-private ${DATA} /run/own &&
   mount -t tmpfs -o size=400k tmpfs /run/small &&
   ln -s /run/own/* /run/small/ && dd if=/dev/zero of=/run/small/fill bs=4k count=90 status=none &&
@@ -180,5 +181,3 @@ export const ETCD_FAULTS: readonly InjectedFault[] = [
     },
   },
 ];
-
-export const ETCD_FIXTURES: readonly Fixture[] = [];

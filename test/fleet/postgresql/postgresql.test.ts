@@ -68,13 +68,13 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
   }
 
   /** Every check that can pass does. */
-  async function whole(): Promise<void> {
-    await until('a whole cluster', 600_000, async () => {
+  async function untilHealthy(): Promise<void> {
+    await until('a healthy cluster', 600_000, async () => {
       return describeOutcome(await command(real, 'status postgresql')) === HEALTHY || undefined;
     });
   }
 
-  it('is deployed, in long runs past a broken host, and shows no credential meanwhile', async () => {
+  it('is deployed without showing a credential (in long runs, despite a broken host)', async () => {
     const seen = await watchedWhile(real.fleet, deployed, async () => {
       if (isLong) {
         await on('db-slave-01', 'mv /etc/apt/sources.list /etc/apt/sources.list.aside');
@@ -187,7 +187,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
       }),
     });
 
-    describeRefusals(() => real, whole);
+    describeRefusals(() => real, untilHealthy);
   });
 
   itLong("keeps another module's broken fragment from taking HAProxy down, and names it", async () => {
@@ -253,7 +253,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
   });
 
   itLong('refuses a failover in the plan while a transaction has been open for long', async () => {
-    await whole();
+    await untilHealthy();
     const leader = await findPrimary(real);
     const hold = "psql -c 'begin' -c 'select pg_sleep(120)'";
     await on(leader, `systemd-run -q --unit=long runuser -u postgres -- ${hold}`);

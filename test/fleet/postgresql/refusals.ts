@@ -34,11 +34,11 @@ async function withFault<T>(real: Movable, title: string, work: (host: string) =
   }
 }
 
-/** One test for each reason to refuse a drill or a restart. `whole` waits until every check that can pass does. */
-export function describeRefusals(open: () => Movable, whole: () => Promise<void>): void {
+/** One test for each reason to refuse a drill or a restart. `untilHealthy` waits until every check that can pass does. */
+export function describeRefusals(open: () => Movable, untilHealthy: () => Promise<void>): void {
   itLong.each(REFUSED)('refuses by %s: %s, and moves nothing', async (check, title) => {
     const real = open();
-    await whole();
+    await untilHealthy();
     const before = await findPrimary(real);
     const refused = await withFault(real, title, () => command(real, 'drill postgresql'));
     expect(describeOutcome(refused)).toMatch(/^refused/);
@@ -53,7 +53,7 @@ export function describeRefusals(open: () => Movable, whole: () => Promise<void>
 
   itLong.each(UNSAFE_RESTARTS)('refuses to restart %s (%s): %s', async (whose, service, title, reason) => {
     const real = open();
-    await whole();
+    await untilHealthy();
     const primary = await findPrimary(real);
     await withFault(real, title, async (faulty) => {
       const otherReplica = Object.keys(SERVERS).find((host) => host !== primary && host !== faulty) ?? '';

@@ -63,7 +63,7 @@ describe('proxysql that somebody else installed, played by fake-proxysql, its cr
     const grant = `create user ${THEIRS.user}@'10.0.0.%' identified by '${THEIRS.password}'`;
     await onHost(real, 'maria-01', `mariadb -e "${grant}"`);
     await Promise.all(proxies.map((host) => onHost(real, host, PROXY_BY_HAND)));
-    await whole();
+    await untilHealthy();
   });
 
   afterAll(async () => {
@@ -71,8 +71,8 @@ describe('proxysql that somebody else installed, played by fake-proxysql, its cr
   });
 
   /** Also waits out the monitor's errors from the minute before the nodes were up. */
-  const whole = () =>
-    until('whole proxies', 600_000, async () => {
+  const untilHealthy = () =>
+    until('healthy proxies', 600_000, async () => {
       const results = await real.ask(proxysql);
       return results.every(({ check, answer }) => answer === 'pass' || check === 'load-balancer') || undefined;
     });
@@ -85,8 +85,8 @@ describe('proxysql that somebody else installed, played by fake-proxysql, its cr
     expect(describeOutcome(await command(real, 'validate proxysql'))).toBe(HEALTHY);
   });
 
-  it.each(['failover', 'drill'] as const)('gets a %s, and nothing is lost', async (verb) => {
-    await whole();
+  it.each(['failover', 'drill'] as const)('survives a %s without losing a write', async (verb) => {
+    await untilHealthy();
     const [before] = await writers();
     const moved = await moveModule(real, verb, 'proxysql');
     expect(moved.outcome).toMatch(/^ok/);

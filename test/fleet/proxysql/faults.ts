@@ -7,9 +7,9 @@ const admin = (...statements: string[]): string => statements.map((one) => `${AD
 
 const root = (statement: string): string => `mariadb -e "${statement}"`;
 
-const SERVERS_AREA = ['load mysql servers to runtime', 'save mysql servers to disk'];
-const RULES_AREA = ['load mysql query rules to runtime', 'save mysql query rules to disk'];
-const USERS_AREA = ['load mysql users to runtime', 'save mysql users to disk'];
+const APPLY_SERVERS = ['load mysql servers to runtime', 'save mysql servers to disk'];
+const APPLY_RULES = ['load mysql query rules to runtime', 'save mysql query rules to disk'];
+const APPLY_USERS = ['load mysql users to runtime', 'save mysql users to disk'];
 
 const credentials = (value: string): string =>
   admin(
@@ -69,8 +69,8 @@ export const FAULTS: readonly InjectedFault[] = [
     title: 'two writers allowed',
     on,
     turns: { 'galera-hostgroups': 'fail' },
-    make: admin('update mysql_galera_hostgroups set max_writers = 2', ...SERVERS_AREA),
-    undo: admin('update mysql_galera_hostgroups set max_writers = 1', ...SERVERS_AREA),
+    make: admin('update mysql_galera_hostgroups set max_writers = 2', ...APPLY_SERVERS),
+    undo: admin('update mysql_galera_hostgroups set max_writers = 1', ...APPLY_SERVERS),
   },
   {
     title: 'a desynced MariaDB node',
@@ -89,10 +89,10 @@ export const FAULTS: readonly InjectedFault[] = [
   {
     title: "a proxy that does not list the other's writer",
     on,
-    make: admin(`delete from mysql_servers where hostname = '${SERVERS['maria-01']}'`, ...SERVERS_AREA),
+    make: admin(`delete from mysql_servers where hostname = '${SERVERS['maria-01']}'`, ...APPLY_SERVERS),
     undo: admin(
       `insert into mysql_servers (hostgroup_id, hostname, port) values (10, '${SERVERS['maria-01']}', 3306)`,
-      ...SERVERS_AREA,
+      ...APPLY_SERVERS,
     ),
     turns: { backends: 'fail', 'one-writer': 'fail', agree: 'fail', entry: 'unknown' },
   },
@@ -100,8 +100,11 @@ export const FAULTS: readonly InjectedFault[] = [
     title: 'a user on only one proxy',
     on,
     turns: { agree: 'fail' },
-    make: admin("insert into mysql_users (username, password, default_hostgroup) values ('x', 'x', 10)", ...USERS_AREA),
-    undo: admin("delete from mysql_users where username = 'x'", ...USERS_AREA),
+    make: admin(
+      "insert into mysql_users (username, password, default_hostgroup) values ('x', 'x', 10)",
+      ...APPLY_USERS,
+    ),
+    undo: admin("delete from mysql_users where username = 'x'", ...APPLY_USERS),
   },
   {
     title: 'a query rule changed in memory only',
@@ -114,8 +117,8 @@ export const FAULTS: readonly InjectedFault[] = [
     title: 'a query rule that routes to the readers',
     on,
     turns: { agree: 'fail', 'no-stale-reads': 'fail' },
-    make: admin('update mysql_query_rules set destination_hostgroup = 30', ...RULES_AREA),
-    undo: admin('update mysql_query_rules set destination_hostgroup = 10', ...RULES_AREA),
+    make: admin('update mysql_query_rules set destination_hostgroup = 30', ...APPLY_RULES),
+    undo: admin('update mysql_query_rules set destination_hostgroup = 10', ...APPLY_RULES),
   },
   {
     title: "the applications' user locked",

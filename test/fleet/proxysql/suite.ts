@@ -40,7 +40,8 @@ export function describeProxysql(open: () => Movable): void {
         .map(({ check }) => check);
     };
 
-    const whole = () => until('whole proxies', 600_000, async () => (await notPassing()).length === 0 || undefined);
+    const untilHealthy = () =>
+      until('healthy proxies', 600_000, async () => (await notPassing()).length === 0 || undefined);
 
     it('routes both proxies to one writer, and keeps the admin interface local', async () => {
       expect(describeOutcome(await command(real, 'deploy proxysql'))).toBe(HEALTHY);
@@ -127,7 +128,7 @@ export function describeProxysql(open: () => Movable): void {
     }
 
     it('fails over to another writer without losing a write', async () => {
-      await whole();
+      await untilHealthy();
       const moved = await moveModule(real, 'failover', 'proxysql');
       await expectMoved(moved);
       expect(moved.checks).toMatchObject({ switch: 'pass' });
@@ -135,14 +136,14 @@ export function describeProxysql(open: () => Movable): void {
     });
 
     itLong('moves the writer before it restarts it, within the outage that it reports', async () => {
-      await whole();
+      await untilHealthy();
       const writer = await ask('proxysql-01', 'select @@wsrep_node_name');
       const checks = await interrupt(real, 'proxysql', `restart ${writer} mariadb`);
       expect(checks).toMatchObject({ switch: 'pass', 'lost-writes': 'pass' });
     });
 
     itLong('survives a killed writer and then a killed proxy without losing a write', async () => {
-      await whole();
+      await untilHealthy();
       const moved = await moveModule(real, 'drill', 'proxysql');
       await expectMoved(moved);
       expect(moved.checks).toMatchObject({ takeover: 'pass', rejoin: 'pass', 'other-serves': 'pass' });
@@ -150,14 +151,14 @@ export function describeProxysql(open: () => Movable): void {
     });
 
     itLong('refuses while a node is down, and changes nothing', async () => {
-      await whole();
+      await untilHealthy();
       await on('maria-03', 'systemctl stop mariadb');
       await until('backends fails', 600_000, async () => (await notPassing()).includes('backends') || undefined);
       const refused = await command(real, 'drill proxysql');
       expect(describeOutcome(refused)).toMatch(/^refused/);
       expect((await real.events(refused)).map(({ type }) => type)).not.toContain('host.started');
       await on('maria-03', 'systemctl start mariadb');
-      await whole();
+      await untilHealthy();
     });
 
     itLong('refuses in the plan while the other proxy is down', async () => {
@@ -166,7 +167,7 @@ export function describeProxysql(open: () => Movable): void {
       expect(describeOutcome(refused)).toMatch(/The proxy 10\.0\.0\.174 can't reach MariaDB/);
       expect((await real.events(refused)).map(({ type }) => type)).not.toContain('approval.requested');
       await on('proxysql-02', 'systemctl start proxysql');
-      await whole();
+      await untilHealthy();
     });
 
     itLong('removes the proxies and all their passwords after two approvals', async () => {

@@ -15,8 +15,8 @@ const deleted = (name: string): string =>
 const LED = ['fault-1', 'fault-2', 'fault-3'];
 
 /** The AMQP listener, by its name in Erlang. */
-const listener = (deed: 'suspend' | 'resume'): string =>
-  evaluate(`[ok] = [ranch:${deed}_listener(Ref) || {acceptor, _, 5672} = Ref <- maps:keys(ranch:info())]`);
+const listener = (action: 'suspend' | 'resume'): string =>
+  evaluate(`[ok] = [ranch:${action}_listener(Ref) || {acceptor, _, 5672} = Ref <- maps:keys(ranch:info())]`);
 
 /** Its supervisor restarts it a few times, so this kills it until it stays down. */
 const KILLED = `(fun Kill(0) -> gone; Kill(Left) -> timer:sleep(100), case rabbit_vhost_sup_sup:get_vhost_sup(<<"spare">>) of {ok, Sup} -> exit(Sup, kill), Kill(5); _ -> Kill(Left - 1) end end)(5)`;
@@ -26,7 +26,7 @@ const reconciles = (does: boolean): string =>
   `rpc:multicall(rabbit_nodes:list_running(), application, set_env, [rabbit, vhost_process_reconciliation_enabled, ${does}])`;
 
 /** The checks that need a reply from the node, or see it through the others. */
-const NOBODY_SAYS: InjectedFault['turns'] = {
+const NODE_DOWN: InjectedFault['turns'] = {
   'nodes-agree': 'fail',
   partitions: 'fail',
   'in-service': 'fail',
@@ -46,14 +46,14 @@ const filled = (blocks: number): string =>
   `mount -t tmpfs -o size=400k tmpfs /opt/keybuzz/rabbitmq/data && dd if=/dev/zero of=/opt/keybuzz/rabbitmq/data/x bs=4k count=${blocks} status=none`;
 
 /** A queue with a single copy, on the host's node. */
-export const FEW = { make: evaluate(declared('fault-1', 1)), undo: evaluate(deleted('fault-1')) };
+export const SINGLE_COPY = { make: evaluate(declared('fault-1', 1)), undo: evaluate(deleted('fault-1')) };
 
 /** Faults of RabbitMQ, each injected as root on a host; `follower` leads no queue. */
 export const FAULTS: readonly InjectedFault[] = [
   {
     title: 'a node stopped',
     on: 'follower',
-    turns: NOBODY_SAYS,
+    turns: NODE_DOWN,
     make: 'systemctl stop rabbitmq-server',
     undo: 'systemctl start rabbitmq-server',
   },
@@ -61,7 +61,7 @@ export const FAULTS: readonly InjectedFault[] = [
     // A node that runs would write into the small file system.
     title: 'a node stopped whose disk is full',
     on: 'follower',
-    turns: { ...NOBODY_SAYS, disk: 'fail' },
+    turns: { ...NODE_DOWN, disk: 'fail' },
     make: `systemctl stop rabbitmq-server && ${filled(99)}`,
     undo: 'umount /opt/keybuzz/rabbitmq/data && systemctl start rabbitmq-server',
   },
@@ -90,7 +90,7 @@ export const FAULTS: readonly InjectedFault[] = [
     title: 'a queue with one copy',
     on: 'follower',
     turns: { 'quorum-critical': 'fail', 'queue-members': 'warn' },
-    ...FEW,
+    ...SINGLE_COPY,
   },
   {
     title: 'most queues led by one node',

@@ -10,7 +10,7 @@ import { readRefusal } from '../volumes/volume.ts';
 import { describeApplication } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
 import { CANARIES, listRunning, on, openRabbitmq, PROXIES, servers, SHARED_CORES } from './cluster.ts';
-import { FEW } from './faults.ts';
+import { SINGLE_COPY } from './faults.ts';
 
 const BACKLOG =
   'healthy: Queue orders has 50000 messages and no consumer; Queue keybuzz.dead-letters has 500 dead letters.*';
@@ -72,8 +72,8 @@ describe('incidents of RabbitMQ', () => {
   });
 
   it('is down while a queue has no majority', async () => {
-    undo = () => on(real, 'queue-03', `systemctl start rabbitmq-server; ${FEW.undo}`);
-    await on(real, 'queue-03', `${FEW.make}; systemctl stop rabbitmq-server`);
+    undo = () => on(real, 'queue-03', `systemctl start rabbitmq-server; ${SINGLE_COPY.undo}`);
+    await on(real, 'queue-03', `${SINGLE_COPY.make}; systemctl stop rabbitmq-server`);
     await verdict(String.raw`down: No majority of replicas is online for keybuzz/fault-1 .* \[deploy rabbitmq\]`);
   });
 

@@ -20,7 +20,7 @@ import {
   UNITS,
   PROBE_HOST,
 } from './cluster.ts';
-import { FAULTS, FEW, FIXTURES } from './faults.ts';
+import { FAULTS, SINGLE_COPY, FIXTURES } from './faults.ts';
 
 const deployed = [...servers, ...Object.keys(PROXIES)];
 
@@ -45,13 +45,13 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
 
   const status = () => command(real, 'status rabbitmq');
 
-  async function whole(): Promise<void> {
-    await until('a whole cluster', 600_000, async () => {
+  async function untilHealthy(): Promise<void> {
+    await until('a healthy cluster', 600_000, async () => {
       return (await real.ask(rabbitmq)).every(({ answer }) => answer === 'pass') || undefined;
     });
   }
 
-  it('is deployed, in long runs past a broken host, and shows no credential meanwhile', async () => {
+  it('is deployed without showing a credential (in long runs, despite a broken host)', async () => {
     const seen = await watchedWhile(real.fleet, deployed, async () => {
       if (isLong) {
         await on(real, 'queue-02', 'mv /etc/apt/sources.list /etc/apt/sources.list.aside');
@@ -190,16 +190,16 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
 
   itLong.each([
     ['another is down', 'queue-03', 'systemctl stop rabbitmq-server', 'systemctl start rabbitmq-server'],
-    ['it has the only copy of a queue', 'queue-02', FEW.make, FEW.undo],
+    ['it has the only copy of a queue', 'queue-02', SINGLE_COPY.make, SINGLE_COPY.undo],
   ])('refuses to take a node out while %s: queues would lose their majority', async (_, host, begin, end) => {
-    await whole();
+    await untilHealthy();
     await on(real, host, begin);
     const refused = await real.when(await real.run('operator', 'drill rabbitmq'), hasStopped);
     expect(describeOutcome(refused)).toMatch(/would lose their majority/);
     const types = (await real.events(refused)).map(({ type }) => type);
     expect(types).not.toContain('approval.requested');
     await on(real, host, end);
-    await whole();
+    await untilHealthy();
   });
 
   itLong('lets a node that lost its data join again, and its queues get their copies back', async () => {

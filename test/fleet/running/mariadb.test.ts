@@ -38,7 +38,7 @@ describe('MariaDB in the containers of the running fleet', () => {
     expect(describeOutcome(run)).toContain('maria-01 starts with --wsrep-new-cluster');
   });
 
-  it.each(['failover', 'drill'] as const)('gets a %s of one other node, and loses no write', async (verb) => {
+  it.each(['failover', 'drill'] as const)('survives a %s of one other node, and loses no write', async (verb) => {
     const before = await readStarts(real, servers);
     const seen = await watchedWhile(real.fleet, [...servers, PROBE_HOST], async () => {
       const { outcome, checks, facts } = await moveModule(real, verb, 'mariadb');
@@ -54,7 +54,7 @@ describe('MariaDB in the containers of the running fleet', () => {
     expect(after.join()).not.toContain('keybuzz');
   });
 
-  itLong('gets a restart of another node, within the outage that it reports', async () => {
+  itLong('survives a restart of another node, within the outage that it reports', async () => {
     expect(await interrupt(real, 'mariadb', 'restart maria-02 mariadb')).toMatchObject({ 'lost-writes': 'pass' });
   });
 

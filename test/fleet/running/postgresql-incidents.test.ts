@@ -40,5 +40,5 @@ describeLong('incidents of PostgreSQL in containers', () => {
     await expectStatus(real, 'No slot is inactive');
   });
 
-  it('did no harm', () => real.expectNoHarm());
+  it('has restarted no bystander and leaked no password', () => real.expectNoHarm());
 });

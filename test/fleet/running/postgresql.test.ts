@@ -62,7 +62,7 @@ describe('PostgreSQL in the containers of the running fleet', () => {
 
   afterAll(() => real.close());
 
-  it('has a true status before it is adopted', async () => {
+  it('has an accurate status before it is adopted', async () => {
     expect(await settledFindings()).toEqual(FINDINGS);
   });
 
@@ -130,7 +130,7 @@ describe('PostgreSQL in the containers of the running fleet', () => {
 
   it('is listed by services, and has a log', () => real.expectListedWithLog('db-slave-01', 'patroni'));
 
-  it('did no harm', () => real.expectNoHarm());
+  it('has restarted no bystander and leaked no password', () => real.expectNoHarm());
 });
 
 describeLong('PostgreSQL in the later native layout', () => {
@@ -140,7 +140,7 @@ describeLong('PostgreSQL in the later native layout', () => {
 
   afterAll(() => real.close());
 
-  it('is adopted, and has a true status', async () => {
+  it('is adopted, and has an accurate status', async () => {
     expect(describeOutcome(await command(real, 'adopt postgresql'))).toMatch(/^ok/);
     expect(await settledFindings()).toEqual(['synchronous-replica: fail', 'dcs-supported: warn']);
   });
@@ -151,5 +151,5 @@ describeLong('PostgreSQL in the later native layout', () => {
 
   it('survives a drill', () => expectMove('drill'));
 
-  it('did no harm', () => real.expectNoHarm());
+  it('has restarted no bystander and leaked no password', () => real.expectNoHarm());
 });

@@ -227,7 +227,7 @@ describe('Redis in containers, as the running fleet has it', () => {
 
   it('is listed by services, and has a log', () => real.expectListedWithLog('redis-01', 'redis'));
 
-  it('has harmed nothing', async () => {
+  it('has restarted no bystander and leaked no password', async () => {
     expect(await findings()).toEqual(SETTINGS);
     expect(await real.sh('redis-01', redisCli(PROXIES['haproxy-02'], "keys '*'"))).toBe('theirs');
     await real.expectNoHarm();

@@ -55,7 +55,7 @@ describe('the checks of mariadb', () => {
   });
 
   it.each(['maria-01', 'maria-02', 'maria-03'])(
-    'passes no check that needs every member while %s is unreachable',
+    'passes no check that needs every node while %s is unreachable',
     (host) => {
       const passing = assessAnswers(withSilence(host)).filter(({ answer }) => answer === 'pass');
       expect(passing.map(({ check }) => check)).toEqual(['bootstrap']);
@@ -81,7 +81,7 @@ describe('the checks of mariadb', () => {
     }
   });
 
-  it('fails every check that needs MariaDB when all members are stopped', () => {
+  it('fails every check that needs MariaDB when all nodes are stopped', () => {
     const others = assessAnswers(stopped('none', 'none', 'none')).filter(({ answer }) => answer !== 'fail');
     expect(others.map(({ check }) => check)).toEqual(['connections', 'bootstrap', 'restart-safe', 'disk']);
   });
@@ -104,7 +104,7 @@ describe('bootstrapping a cluster that is down', () => {
     [['100', '120*', '110'], 'maria-02'],
     [['120', '120', '120*'], 'maria-03'],
     [['120*', 'none', 'none'], 'maria-01'],
-  ])('is allowed on the last member to leave, if it has the newest data: %j', (positions, host) => {
+  ])('is allowed on the last node to leave, if it has the newest data: %j', (positions, host) => {
     expect(bootstrap(...positions)).toMatchObject({ answer: 'pass', value: host });
   });
 
@@ -129,7 +129,7 @@ describe('bootstrapping a cluster that is down', () => {
     expect(bootstrap('starting*', 'none', 'none')?.answer).toBe('unknown');
   });
 
-  it('is refused while a member is unreachable', () => {
+  it('is refused while a node is unreachable', () => {
     const unreachable = stopped('100', '110', '120*').filter(({ host }) => host !== 'maria-01');
     expect(findResult(unreachable, 'bootstrap')?.fix).toContain('may have the newest writes');
   });
@@ -143,7 +143,7 @@ describe('bootstrapping a cluster that is down', () => {
     expect(findResult(partitioned, 'bootstrap')?.text).toMatch(/no node has quorum/);
   });
 
-  it('is never allowed on a member that lacks writes', () => {
+  it('is never allowed on a node that lacks writes', () => {
     const position = fc.record({ seqno: fc.integer({ min: -1, max: 50 }), safe: fc.boolean() });
     const text = ({ seqno, safe }: { seqno: number; safe: boolean }) => `${seqno}${safe ? '*' : ''}`;
     fc.assert(

@@ -9,7 +9,7 @@ export const SERVERS = { 'maria-01': '10.0.0.170', 'maria-02': '10.0.0.171', 'ma
 /** The cluster's id in these tests. */
 export const UUID = '5f1a2b3c-cc47-11f0-9d3a-0a1b2c3d4e5f';
 
-/** Three members, a similar host, and the orchestrator. */
+/** Three nodes, a similar host, and the orchestrator. */
 export function buildInventory(change?: HostChange): Inventory {
   const groups = [
     { role: 'db', subrole: 'mariadb', addresses: SERVERS },
@@ -74,7 +74,7 @@ export function withSilence(...hosts: string[]): HostAnswer[] {
   return silentAnswers(healthy(), hosts);
 }
 
-/** Stopped members. Each position is `none` or the last write's number; a trailing `*` means `safe_to_bootstrap`. */
+/** Stopped nodes. Each position is `none` or the last write's number; a trailing `*` means `safe_to_bootstrap`. */
 export function stopped(...positions: string[]): HostAnswer[] {
   return Object.keys(SERVERS).map((host, index): HostAnswer => {
     const text = positions[index] ?? '';

@@ -56,7 +56,7 @@ const writeState = (uuid: string, seqno: number, safe = 0) => {
   );
 };
 
-/** Runs a script of the module on the seed, with temporary data. The other members are down unless `body` changes that. */
+/** Runs a script of the module on the seed, with temporary data. The other nodes are down unless `body` changes that. */
 function run(script: string, mode: 'check' | 'apply' | 'read', body = '', inputs = {}): Promise<Ran> {
   const text = loadFunctions(`mariadb/${script}`);
   const own = text.replace(/^main\(\) \{$/m, 'script_main() {');
@@ -81,7 +81,7 @@ function run(script: string, mode: 'check' | 'apply' | 'read', body = '', inputs
   });
 }
 
-describe('a member that is starting', () => {
+describe('a node that is starting', () => {
   beforeEach(() => {
     fake('mariadbd', `echo 'WSREP: Recovered position: ${UUID}:1204' >&2`);
     fake('galera_new_cluster');
@@ -156,7 +156,7 @@ describe('system tables whose creation was interrupted', () => {
   });
 
   it.each([
-    ['a member has run on them', () => writeState(UUID, 7, 1)],
+    ['a node has run on them', () => writeState(UUID, 7, 1)],
     ['Galera has saved any state there', () => writeState('00000000-0000-0000-0000-000000000000', -1)],
     ['there is another database', () => mkdirSync(join(directory, 'data/erpnext'))],
   ])('are left alone if %s', async (_, change) => {
@@ -167,7 +167,7 @@ describe('system tables whose creation was interrupted', () => {
 });
 
 describe('a restart for a changed configuration', () => {
-  /** The seed runs with an outdated configuration. `listening` members accept clients. */
+  /** The seed runs with an outdated configuration. `listening` nodes accept clients. */
   function runJoin(
     status: Record<string, string>,
     listening: string[],
@@ -191,7 +191,7 @@ describe('a restart for a changed configuration', () => {
   }
   const both = ['127.0.0.3', '127.0.0.4'];
 
-  it('happens when every member is synced and serves, also beside an arbitrator', async () => {
+  it('happens when every node is synced and serves, also beside an arbitrator', async () => {
     expect((await runJoin({}, both, 'check')).changes).toEqual(['service mariadb.service restart']);
     expect(calls(/^systemctl restart/)).toEqual([]);
     expect((await runJoin({}, both)).exitCode).toBe(0);
@@ -200,10 +200,10 @@ describe('a restart for a changed configuration', () => {
 
   it.each<[string, Record<string, string>, string[], RegExp]>([
     ['it is a donor', { wsrep_local_state: '2' }, both, /wsrep_local_state is 2, not 4/],
-    ['another member receives a copy', {}, ['127.0.0.4'], /127\.0\.0\.3 does not accept clients yet/],
+    ['another node receives a copy', {}, ['127.0.0.4'], /127\.0\.0\.3 does not accept clients yet/],
     ['it has no quorum', { wsrep_cluster_status: 'non-Primary' }, both, /has no quorum/],
     [
-      'others stand in for a member',
+      'others stand in for a node',
       { wsrep_incoming_addresses: '127.0.0.2:3306,127.0.0.3:3306,,127.0.0.40:3306' },
       both,
       /127\.0\.0\.4 is not in the cluster/,

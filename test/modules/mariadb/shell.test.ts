@@ -22,7 +22,7 @@ afterEach(() => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-describe('the position of a stopped member', () => {
+describe('the position of a stopped node', () => {
   const read = async () => {
     const ran = await run(
       `POSITION_FILE=${directory}/kept; read_position ${directory}; fact position "$POSITION"; fact safe "$SAFE"`,

@@ -112,7 +112,7 @@ describeWithPython()('promote-server.sh', () => {
     });
   }
 
-  it('only previews on the best member, and shows what may be lost', async () => {
+  it('only previews on the best node, and shows what may be lost', async () => {
     await open();
     const [best, other] = [await run('b', 'check'), await run('c', 'check')];
     expect(best.changes).toEqual([
@@ -122,7 +122,7 @@ describeWithPython()('promote-server.sh', () => {
     expect([other.changes, requests]).toEqual([[], []]);
   });
 
-  it('promotes the best member, and says how to bring back the lost host and that Patroni is paused', async () => {
+  it('promotes the best node, and says how to bring back the lost host and that Patroni is paused', async () => {
     await open();
     expect((await run('c', 'apply')).facts).toEqual({});
     expect(requests).toEqual([]);

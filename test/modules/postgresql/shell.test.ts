@@ -127,7 +127,7 @@ describeWithPython()('asking Patroni', () => {
 });
 
 describeWithPython()("the cluster's settings", () => {
-  it("are JSON within Patroni's limits, and let the superuser connect from members only", async () => {
+  it("are JSON within Patroni's limits, and let the superuser connect from nodes only", async () => {
     const ran = await run('fact settings "$(cluster_settings)"');
     const settings = JSON.parse(ran.facts.settings ?? '') as Record<string, number> & {
       postgresql: { pg_hba: string[] };

@@ -12,9 +12,9 @@ const FAULTS: readonly [what: string, faults: Fault[], reported: string[]][] = [
     [['proxysql-01', { 'admin.galera': 'writers=10,backups=20,max=3,active=1' }]],
     ['galera-hostgroups: fail'],
   ],
-  ['an offline member', both({ 'admin.servers': serversWith('10.0.0.170', ['10.0.0.172']) }), ['backends: fail']],
+  ['an offline node', both({ 'admin.servers': serversWith('10.0.0.170', ['10.0.0.172']) }), ['backends: fail']],
   [
-    'a shunned member',
+    'a shunned node',
     both({ 'admin.servers': serversWith('10.0.0.170').replace(/ONLINE$/, 'SHUNNED') }),
     ['backends: fail'],
   ],

@@ -7,7 +7,7 @@ import { inventoryWith, type HostChange } from '../hosts.ts';
 export const PROXIES = { 'proxysql-01': '10.0.0.173', 'proxysql-02': '10.0.0.174' };
 export const SERVERS = { 'maria-01': '10.0.0.170', 'maria-02': '10.0.0.171', 'maria-03': '10.0.0.172' };
 
-/** Two proxies, three members and the orchestrator. */
+/** Two proxies, three nodes and the orchestrator. */
 export function buildInventory(change?: HostChange): Inventory {
   const groups = [
     { role: 'db', subrole: 'mariadb', addresses: SERVERS },

@@ -45,7 +45,7 @@ describe('the plan of proxysql', () => {
 
   it.each([
     ['a proxy is missing', 'proxysql-02', /2 hosts with role db_proxy, subrole proxysql \(it has 1\)/],
-    ['a member is missing', 'maria-03', /3 hosts with role db, subrole mariadb \(it has 2\)/],
+    ['a node is missing', 'maria-03', /3 hosts with role db, subrole mariadb \(it has 2\)/],
   ])('refuses an inventory in which %s', (_, name, message) => {
     expect(() =>
       plan(

@@ -62,14 +62,14 @@ describeWithPython()('asking the management API', () => {
     ['the leader of the first quorum queue', [queue('z', 'c'), queue('a', 'b'), queue('A', 'a', 'classic')], 'b'],
     ["no leader of our own probes' queues", [queue('keybuzz-probe-1-x', 'a'), queue('z', 'b')], 'b'],
     ['a leader with a long node name', [queue('a', 'b.example')], 'b'],
-    ['the last member without any queue', [], 'c'],
-    ['the last member when a queue has no leader', [queue('a', null)], 'c'],
-    ['the last member when an unknown host leads', [queue('a', 'elsewhere')], 'c'],
+    ['the last node without any queue', [], 'c'],
+    ['the last node when a queue has no leader', [queue('a', null)], 'c'],
+    ['the last node when an unknown host leads', [queue('a', 'elsewhere')], 'c'],
   ])('chooses %s', async (_, queues, chosen) => {
     expect((await choose(await apis({ '127.0.0.2': [200, queues] }))).facts.chosen).toBe(chosen);
   });
 
-  it('asks the next member when one does not answer, and refuses when none does', async () => {
+  it('asks the next node when one does not answer, and refuses when none does', async () => {
     const port = await apis({ '127.0.0.4': [200, [queue('a', 'a')]] });
     expect((await choose(port)).facts.chosen).toBe('a');
     const refused = await choose(
@@ -156,7 +156,7 @@ describeWithPython()('connecting over AMQP', () => {
 });
 
 describeWithPython('pika')('the report of the write probe', () => {
-  it('reports lost messages as unknown when no member answers', async () => {
+  it('reports lost messages as unknown when no node answers', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'keybuzz-probe-'));
     const now = Number(readFileSync('/proc/uptime', 'utf8').split(' ')[0]);
     const line = (number: number) => `${number} ${now - 1} ${(now - 1 + number / 50).toFixed(2)} ok - 1\n`;
