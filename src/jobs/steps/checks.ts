@@ -208,7 +208,7 @@ export function createChecker(context: WorkerContext, signal: AbortSignal): Chec
     asked.set(module.name, asking);
     const { answers, reports } = await asking;
     // An adopted module assesses the same reports differently.
-    return { ...answers, results: module.assess(context.inventory, reports).map(redactResult) };
+    return { ...answers, results: module.assess(context.inventory, reports).map(redactResult).map(withoutLog) };
   };
 }
 

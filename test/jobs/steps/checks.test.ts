@@ -1,6 +1,8 @@
 import { describe, expect, it } from '@jest/globals';
-import { notPassing, sentenceOfChecks } from '../../../src/jobs/steps/checks.ts';
+import { createChecker, notPassing, sentenceOfChecks } from '../../../src/jobs/steps/checks.ts';
+import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
 import { fail, toCheckResult } from '../../../src/modules/shared/findings.ts';
+import { chaos } from '../../chaos/hosts/module.ts';
 
 describe('checks that must pass', () => {
   it('count a missing answer as unknown, and unknown as not passing; a warning passes', () => {
@@ -22,5 +24,16 @@ describe('checks that must pass', () => {
       failed('replicas', 'Redis is not running on redis-01', 'redis-02 is 12 MB behind'),
     ];
     expect(sentenceOfChecks(failing)).toBe('Redis is not running on redis-01; redis-02 is 12 MB behind.');
+  });
+});
+
+describe('the checks of a preview', () => {
+  it('have no log of an app, since a rolling run stores them in its run log', async () => {
+    const log = { app: 'shop/api', text: 'connecting with hunter2' };
+    const crashing = { check: 'pods', answer: 'fail' as const, value: '', text: 'shop/api crashes', log };
+    const context = { inventory: { hosts: [] } } as unknown as WorkerContext;
+    const check = createChecker(context, new AbortController().signal);
+    const { results } = await check({ ...chaos, probes: () => [], assess: () => [crashing] });
+    expect(results).toEqual([{ ...crashing, log: { app: 'shop/api', text: '' } }]);
   });
 });
