@@ -262,7 +262,7 @@ async function stopOnDefect(job: RunJob, error: unknown): Promise<void> {
       : { message: explainError(error), fix: "Check the worker's log, then try again." };
   await job.log.append((state) => {
     if (state.status === 'ended' || state.status === 'paused') return undefined;
-    return state.plan.steps.some(isChange)
+    return !state.previewOnly && state.plan.steps.some(isChange)
       ? { type: 'run.paused', reason, fix }
       : { type: 'run.ended', ending: 'failed', reason, fix };
   });

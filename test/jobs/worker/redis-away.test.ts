@@ -3,6 +3,7 @@ import type { Redis } from 'ioredis';
 import { readLatestResults } from '../../../src/jobs/alerts/latest-results.ts';
 import { openLocks, type Locks } from '../../../src/jobs/locks/locks.ts';
 import { askOnce } from '../../../src/jobs/monitor/monitor.ts';
+import type { EventBody } from '../../../src/jobs/run/events.ts';
 import { previewAtHetzner } from '../../../src/jobs/steps/hetzner.ts';
 import { doLocally } from '../../../src/jobs/steps/local-action.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
@@ -95,6 +96,19 @@ describe('a worker', () => {
     expect(await openLog(store, RUN).refresh()).toMatchObject({
       status: 'ended',
       ending: { ending: 'failed', reason },
+    });
+  });
+
+  it('ends a plan-only run after a defect, too', async () => {
+    const plan = buildPlan([changeStep('servers', ['redis-01'])]);
+    const store = await written(new RunSimulator({ ...requested(plan), previewOnly: true } as EventBody));
+    const trace = () => {
+      throw new Error('a bug');
+    };
+    await advance({ store, trace, warn: () => undefined } as unknown as WorkerContext, RUN, signal);
+    expect((await openLog(store, RUN).refresh()).ending).toMatchObject({
+      ending: 'failed',
+      reason: expect.stringContaining('a bug'),
     });
   });
 
