@@ -37,6 +37,7 @@ describe('the output reader', () => {
   it('escapes control characters', () => {
     const { output } = readAll([Buffer.from('\u001b[2Jx\u0007\r\n\u202eevil\u009b1m\ttab\rback\n')]);
     expect(output).toBe('\\x1b[2Jx\\x07\n\\u202eevil\\x9b1m\ttab\\x0dback\n');
+    expect(readAll([Buffer.from('\u061cabc')]).output).toBe('\\u061cabc\n');
   });
 
   it('leaves no control characters in any output', () => {
