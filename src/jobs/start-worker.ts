@@ -155,11 +155,7 @@ export async function startWorker(settings: WorkerSettings): Promise<StartedWork
   if (ssh.keyFile !== undefined) readPrivateKey(ssh.keyFile);
   const credentials = await openCheckedCredentials(settings);
   const { base, reporter, checkData } = await openDatabase(settings);
-  const pool = createSshPool({
-    ...(ssh.keyFile === undefined ? {} : { keyFile: ssh.keyFile }),
-    ...(ssh.agentSocket === undefined ? {} : { agentSocket: ssh.agentSocket }),
-    knownHosts: knownHosts.current,
-  });
+  const pool = createSshPool({ keyFile: ssh.keyFile, agentSocket: ssh.agentSocket, knownHosts: knownHosts.current });
   const context: WorkerContext = {
     store: base.store,
     queues: base.queues,

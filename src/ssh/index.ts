@@ -2,9 +2,9 @@ export { readPrivateKey } from './connection/authentication.ts';
 export { createSshPool, type SshPool, type SshPoolOptions } from './connection/pool.ts';
 export { scanHostKey } from './connection/connect.ts';
 export { keyMismatch } from './connection/host-errors.ts';
-export { formatFingerprint } from './known-hosts/read.ts';
 export {
   findKnownKeys,
+  formatFingerprint,
   loadKnownHosts,
   openKnownHosts,
   parseKnownHosts,

@@ -3,7 +3,7 @@ import type { Redact, Secret } from '../core/secret.ts';
 import { execScript, isWorthRetrying, type ScriptEnd } from './connection/exec-script.ts';
 import { channelRefused, connectionLost, timedOut } from './connection/host-errors.ts';
 import type { SshPool } from './connection/pool.ts';
-import { createOutputReader, type OutputReader } from './protocol/output.ts';
+import { createOutputReader } from './protocol/output.ts';
 import {
   ABORTED,
   endingOfExit,
@@ -25,8 +25,6 @@ export interface ReadRequest {
   secrets: readonly Secret[];
   /** Enforced on the host. */
   timeoutSeconds: number;
-  /** Longer output is shortened. Default 256 KiB. */
-  outputBytesMax?: number;
   redact: Redact;
   signal?: AbortSignal;
 }
@@ -45,7 +43,7 @@ interface EndContext {
  */
 export async function runRead(pool: SshPool, target: SshTarget, request: ReadRequest): Promise<ScriptResult> {
   const transport = buildRead(request);
-  let reader = newReader(request);
+  let reader = createOutputReader(request);
   const state = { hasOutput: false };
   const attempt = (): Promise<ScriptEnd> =>
     execScript(pool, target, {
@@ -61,17 +59,13 @@ export async function runRead(pool: SshPool, target: SshTarget, request: ReadReq
   try {
     let end = await attempt();
     if (isWorthRetrying(end, state.hasOutput)) {
-      reader = newReader(request);
+      reader = createOutputReader(request);
       end = await attempt();
     }
     return toScriptResult(endingOfEnd(end, { target, timeoutSeconds: request.timeoutSeconds }), reader.end());
   } catch (error) {
     return toScriptResult(endingOfError(error, request.signal), reader.end());
   }
-}
-
-function newReader(request: ReadRequest): OutputReader {
-  return createOutputReader({ redact: request.redact, outputBytesMax: request.outputBytesMax });
 }
 
 /** How a script that changes nothing has ended. */

@@ -2,7 +2,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { followDetached, inspectDetached, type RunKey } from '../../ssh/index.ts';
 import type { RunState } from '../run/state.ts';
 import type { HostTask } from './host-task.ts';
-import { OUTPUT_BYTES_MAX, getSshTarget, type WorkerContext } from './worker-context.ts';
+import { getSshTarget, type WorkerContext } from './worker-context.ts';
 
 /** Pause before asking an unreachable host again, ms. */
 const ASK_AGAIN_MS = 500;
@@ -42,7 +42,7 @@ export async function awaitEarlierWork(
         continue;
       }
       if (workState !== 'running') break;
-      const options = { key, redact: () => '', outputBytesMax: OUTPUT_BYTES_MAX, deadlineMs: context.unreachableMs };
+      const options = { key, redact: () => '', deadlineMs: context.unreachableMs };
       await followDetached(context.pool, target, { ...options, signal: task.signal });
       task.signal.throwIfAborted();
       lastContactMs = performance.now();

@@ -15,14 +15,7 @@ import { isRedisUnreachable } from '../store/redis.ts';
 import { redactResult, withoutLog } from './check-texts.ts';
 import { askGit } from './release.ts';
 import { lockoutFacts } from './sshd-trial.ts';
-import {
-  HOSTS_AT_ONCE,
-  loadScriptCall,
-  OUTPUT_BYTES_MAX,
-  requireProject,
-  getSshTarget,
-  type WorkerContext,
-} from './worker-context.ts';
+import { HOSTS_AT_ONCE, loadScriptCall, requireProject, getSshTarget, type WorkerContext } from './worker-context.ts';
 
 /** Pause between checks while we wait for them to pass, ms. */
 const ASK_AGAIN_MS = 1_000;
@@ -76,7 +69,6 @@ async function askHost(context: WorkerContext, module: Module, probe: Probe, sig
       ...call,
       mode: 'read',
       timeoutSeconds: probe.timeoutSeconds,
-      outputBytesMax: OUTPUT_BYTES_MAX,
       signal,
     });
     const { code, fix } = result;

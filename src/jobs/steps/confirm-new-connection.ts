@@ -2,7 +2,7 @@ import { type ScriptStep, moduleOfStep } from '../../modules/contract/plan.ts';
 import { followDetached, type RunKey, type ScriptResult } from '../../ssh/index.ts';
 import type { HostState, RunState } from '../run/state.ts';
 import { startUntilAnswered, type HostTask } from './host-task.ts';
-import { loadScriptCall, OUTPUT_BYTES_MAX, getSshTarget, type WorkerContext } from './worker-context.ts';
+import { loadScriptCall, getSshTarget, type WorkerContext } from './worker-context.ts';
 
 /** A script that has succeeded on a host, and what confirms it. */
 interface Confirming {
@@ -53,7 +53,6 @@ export async function confirmOnHost(context: WorkerContext, task: HostTask, at: 
   const confirmation = await followDetached(context.pool, target, {
     key,
     redact: call.redact,
-    outputBytesMax: OUTPUT_BYTES_MAX,
     deadlineMs: withinMs,
     signal: task.signal,
   });

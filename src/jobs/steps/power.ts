@@ -4,7 +4,7 @@ import type { Boot, CloudChange, CloudPreview, PowerNote } from '../../hetzner/i
 import type { PowerWork } from '../../modules/contract/cloud.ts';
 import { runRead } from '../../ssh/index.ts';
 import { collectFacts } from './checks.ts';
-import { OUTPUT_BYTES_MAX, plannedScript, requireProject, getSshTarget, type WorkerContext } from './worker-context.ts';
+import { plannedScript, requireProject, getSshTarget, type WorkerContext } from './worker-context.ts';
 
 /** Timeout for asking a host, s: one that is shutting down may keep connections open without answering. */
 const ASK_SECONDS = 10;
@@ -46,7 +46,6 @@ export async function readBoot(context: WorkerContext, work: Booting, signal: Ab
     timeoutSeconds: ASK_SECONDS,
     redact: createRedact(),
     signal,
-    outputBytesMax: OUTPUT_BYTES_MAX,
   });
   signal.throwIfAborted();
   const { data } = BootFacts.safeParse(outcome === 'ok' ? collectFacts(lines) : {});

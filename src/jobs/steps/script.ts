@@ -28,13 +28,7 @@ import {
   type HostTask,
 } from './host-task.ts';
 import { loadReleaseInputs } from './release.ts';
-import {
-  loadScriptCall,
-  OUTPUT_BYTES_MAX,
-  getSshTarget,
-  type ScriptCall,
-  type WorkerContext,
-} from './worker-context.ts';
+import { loadScriptCall, getSshTarget, type ScriptCall, type WorkerContext } from './worker-context.ts';
 
 /** Timeout of each try of a repeated read: a host that is shutting down may keep connections open without answering. */
 const REPEATED_SECONDS = 10;
@@ -129,7 +123,6 @@ async function runChange(
     key,
     redact: at.call.redact,
     onLine: progressWriter(context, task, host.attempt),
-    outputBytesMax: OUTPUT_BYTES_MAX,
     deadlineMs: context.unreachableMs,
     signal: task.signal,
   });
@@ -147,7 +140,6 @@ function runOnce(
     ...call,
     mode: 'read',
     timeoutSeconds,
-    outputBytesMax: OUTPUT_BYTES_MAX,
     signal: task.signal,
   });
 }

@@ -63,9 +63,6 @@ export function requireProject({ hetzner }: Pick<WorkerContext, 'hetzner'>): Het
 /** Hosts of one run that are worked on at the same time. */
 export const HOSTS_AT_ONCE = 52;
 
-/** Bytes of one host's output that are stored beside the log. */
-export const OUTPUT_BYTES_MAX = 256 * 1024;
-
 /** Where to reach a host of the inventory. */
 export function getSshTarget(context: Pick<WorkerContext, 'inventory' | 'sshPort'>, name: string): SshTarget {
   const host = hostNamed(context.inventory, name);

@@ -9,13 +9,7 @@ import { getInputs } from '../run/turns.ts';
 import { collectFacts, type Checker } from '../steps/checks.ts';
 import { collectChanges, problemOfResult } from '../steps/host-task.ts';
 import { refuseLockout } from '../steps/sshd-trial.ts';
-import {
-  getModule,
-  getSshTarget,
-  loadScriptCall,
-  OUTPUT_BYTES_MAX,
-  type WorkerContext,
-} from '../steps/worker-context.ts';
+import { getModule, getSshTarget, loadScriptCall, type WorkerContext } from '../steps/worker-context.ts';
 import { isRedisUnreachable } from '../store/redis.ts';
 import { guardDeploy, guardStart } from './futile-guard.ts';
 import { guardHandover, guardRestart } from './restart-guard.ts';
@@ -58,7 +52,6 @@ export async function previewScript(
       ...call,
       mode: 'check',
       timeoutSeconds: CHECK_MODE_SECONDS_MAX,
-      outputBytesMax: OUTPUT_BYTES_MAX,
       signal,
     });
     const facts = collectFacts(result.lines);

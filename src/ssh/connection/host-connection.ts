@@ -5,8 +5,6 @@ import { createSemaphore } from './semaphore.ts';
 
 export interface HostConnectionOptions extends ConnectOptions {
   idleCloseMs: number;
-  channelsMax: number;
-  pollsMax: number;
 }
 
 export interface HostConnection {
@@ -23,13 +21,19 @@ export interface HostConnection {
   close(): void;
 }
 
+/** MaxSessions is 4 on our hosts; one is left in reserve. */
+const CHANNELS_MAX = 3;
+
+/** Long polls leave one channel free, so that a start or a check never waits for them. */
+const POLLS_MAX = 2;
+
 /** How long we wait for the host to close the connection. */
 const DISCONNECT_TIMEOUT_MS = 1_000;
 
 /** Starts to connect at once. */
 export function createHostConnection(target: SshTarget, options: HostConnectionOptions): HostConnection {
-  const channels = createSemaphore(options.channelsMax);
-  const polls = createSemaphore(options.pollsMax);
+  const channels = createSemaphore(CHANNELS_MAX);
+  const polls = createSemaphore(POLLS_MAX);
   const state = { isClosed: false, isRetired: false, users: 0 };
   let idleTimer: NodeJS.Timeout | undefined;
   const stop = new AbortController();

@@ -7,12 +7,6 @@ import { runOnChannel, type ExecEnd, type ExecRequest } from './channel.ts';
 import { connect, type ConnectOptions } from './connect.ts';
 import { createHostConnection, type HostConnection } from './host-connection.ts';
 
-/** MaxSessions is 4 on our hosts; one is left in reserve. */
-const CHANNELS_MAX = 3;
-
-/** Long polls leave one channel free, so that a start or a check never waits for them. */
-const POLLS_MAX = 2;
-
 /** After these, a process of ours may still occupy a session. */
 const MAY_LEAVE_SESSION = new Set<ExecEnd['kind']>(['timeout', 'aborted', 'refused']);
 
@@ -25,8 +19,6 @@ export interface SshPoolOptions extends Pick<ConnectOptions, 'keyFile' | 'agentS
   keepAliveMisses?: number;
   /** Closes connections that are unused for this long. Default 1 h, so that they last from one check to the next. */
   idleCloseMs?: number;
-  /** Concurrent channels per connection. Default 3. */
-  channelsMax?: number;
 }
 
 /** Opens one connection per host when it is first needed, and shares it. */
@@ -40,8 +32,6 @@ export interface SshPool {
   execThrough(tunnel: Duplex, target: SshTarget, request: ExecRequest): Promise<ExecEnd>;
   /** Number of connections, including those being opened. */
   readonly connections: number;
-  /** Closes the connection, so that the next exec opens a new one. For a host that was rebuilt. */
-  drop(target: SshTarget): void;
   /** The next exec opens a new connection; the current one closes once its channels are released. */
   renew(target: SshTarget): void;
   /** Closes all connections; running commands end as `cut`. The pool can't be used afterwards. */
@@ -54,8 +44,6 @@ function withDefaults(options: SshPoolOptions) {
     keepAliveMs: options.keepAliveMs ?? 5_000,
     keepAliveMisses: options.keepAliveMisses ?? 3,
     idleCloseMs: options.idleCloseMs ?? 3_600_000,
-    channelsMax: options.channelsMax ?? CHANNELS_MAX,
-    pollsMax: Math.max(1, Math.min(POLLS_MAX, (options.channelsMax ?? CHANNELS_MAX) - 1)),
     keyFile: options.keyFile,
     agentSocket: options.agentSocket,
     knownHosts: options.knownHosts,
@@ -115,9 +103,6 @@ export function createSshPool(options: SshPoolOptions): SshPool {
     },
     get connections() {
       return openConnections.size;
-    },
-    drop(target) {
-      connectionsByName.get(formatTarget(target))?.close();
     },
     renew(target) {
       connectionsByName.get(formatTarget(target))?.retire();

@@ -29,9 +29,11 @@ export interface OutputOptions {
 /** What a script printed. */
 export interface ReadOutput {
   lines: ProtocolLine[];
+  /** Lines that violate the protocol: a bug in the script. */
   malformed: string[];
   /** Redacted, with escaped control characters, shortened to head and tail. */
   output: string;
+  /** Everything it printed, including what was left out of `output`. */
   outputBytes: number;
 }
 
@@ -45,7 +47,7 @@ export interface OutputReader {
 }
 
 export function createOutputReader(options: OutputOptions): OutputReader {
-  const decoder = { text: new TextDecoder() };
+  let decoder = new TextDecoder();
   const reader = createLineReader();
   const buffer = createHeadTailBuffer(options.outputBytesMax ?? OUTPUT_BYTES_MAX);
   const sanitize = createSanitizer(options.redact);
@@ -78,17 +80,17 @@ export function createOutputReader(options: OutputOptions): OutputReader {
   return {
     push(chunk) {
       outputBytes += chunk.byteLength;
-      processText(decoder.text.decode(chunk, { stream: true }));
+      processText(decoder.decode(chunk, { stream: true }));
     },
     skip(bytes) {
       outputBytes = Math.min(outputBytes + bytes, OUTPUT_COUNTED_MAX);
-      decoder.text = new TextDecoder();
+      decoder = new TextDecoder();
       pending = '';
       isSkippingLine = true;
       buffer.add(`[... ${bytes} bytes omitted ...]`);
     },
     end() {
-      processText(decoder.text.decode());
+      processText(decoder.decode());
       if (pending !== '') finishLine();
       const output = options.redact(buffer.text());
       return { lines: [...reader.lines], malformed: [...reader.malformed], output, outputBytes };

@@ -1,8 +1,7 @@
-import type { ProtocolLine } from './lines.ts';
 import type { ReadOutput } from './output.ts';
 
-/** Result of one script on one host. `unknown`: it may have succeeded, failed or still be running. */
-export interface ScriptResult {
+/** How a script ended. `unknown`: it may have succeeded, failed or still be running. */
+export interface Ending {
   outcome: 'ok' | 'failed' | 'unknown';
   /** Null if it never started, was killed, or the outcome is unknown. */
   exitCode: number | null;
@@ -12,23 +11,10 @@ export interface ScriptResult {
   reason: string;
   /** What to do next, a sentence; empty if ok. */
   fix: string;
-  lines: ProtocolLine[];
-  /** Redacted, with escaped control characters, shortened to head and tail. */
-  output: string;
-  /** Everything it printed, including what was left out of `output`. */
-  outputBytes: number;
-  /** Lines that violate the protocol: a bug in the script. */
-  malformed: string[];
 }
 
-/** How a script ended, without its output. */
-export interface Ending {
-  outcome: 'ok' | 'failed' | 'unknown';
-  exitCode: number | null;
-  code: string;
-  reason: string;
-  fix: string;
-}
+/** Result of one script on one host. */
+export interface ScriptResult extends Ending, ReadOutput {}
 
 /** Exit codes with a fixed meaning. */
 const EXITS: Record<number, { code: string; because: string; fix: string }> = {
@@ -93,14 +79,7 @@ export const ABORTED: Ending = endingUnknown({
 
 /** Combines ending and output. The facts `reason` and `fix` of a failed script override those of its exit code. */
 export function toScriptResult(ending: Ending, output: ReadOutput): ScriptResult {
-  const result: ScriptResult = {
-    outcome: ending.outcome,
-    exitCode: ending.exitCode,
-    code: ending.code,
-    reason: ending.reason,
-    fix: ending.fix,
-    ...output,
-  };
+  const result = { ...ending, ...output };
   if (ending.outcome !== 'failed') return result;
   const facts = output.lines.filter((line) => line.kind === 'fact');
   const findFact = (key: string): string => facts.findLast((fact) => fact.key === key)?.value ?? '';

@@ -1,6 +1,6 @@
-import { createHash } from 'node:crypto';
 import * as z from 'zod';
 import { DefectError } from '../../core/errors.ts';
+import { sha256 } from '../../core/hash.ts';
 
 export interface SshTarget {
   /** Name in the inventory, used in messages and to look up the host key. */
@@ -42,7 +42,7 @@ export type Fence = z.infer<typeof Fence>;
 /** Name of the work's directory on the host. Dots separate the parts: none can contain one, so the name is unique. */
 export function formatDirectoryName(key: RunKey): string {
   const parsed = RunKey.safeParse(key);
-  if (!parsed.success) throw defect(`The run key ${JSON.stringify(key)} is invalid.`);
+  if (!parsed.success) throw scriptDefect(`The run key ${JSON.stringify(key)} is invalid.`);
   return `${key.run}.${key.step}.${key.attempt}`;
 }
 
@@ -54,14 +54,14 @@ export function formatUnitName(key: RunKey): string {
 /** Throws DefectError unless the script ends with {@link LAST_LINE} and its hash is correct. */
 export function assertAssembled(script: AssembledScript): void {
   if (!script.text.endsWith(`\n${LAST_LINE}\n`)) {
-    throw defect(`A script does not end with the line ${LAST_LINE}, so half of it could run.`);
+    throw scriptDefect(`A script does not end with the line ${LAST_LINE}, so half of it could run.`);
   }
-  if (script.text.includes('\0')) throw defect('A script contains a NUL character.');
-  const hash = createHash('sha256').update(script.text).digest('hex');
-  if (hash !== script.hash) throw defect('A script has changed since the plan.');
+  if (script.text.includes('\0')) throw scriptDefect('A script contains a NUL character.');
+  if (sha256(script.text) !== script.hash) throw scriptDefect('A script has changed since the plan.');
 }
 
-function defect(message: string): DefectError {
+/** The error for a script that our own code has built wrongly. */
+export function scriptDefect(message: string): DefectError {
   return new DefectError(message, {
     code: 'KEYBUZZ_SCRIPT_DEFECT',
     fix: 'Something went wrong in KeyBuzz. Its log has the details.',

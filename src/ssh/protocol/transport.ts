@@ -1,11 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { DefectError } from '../../core/errors.ts';
 import { projectFile } from '../../core/project-file.ts';
 import type { Secret } from '../../core/secret.ts';
 import { quote, quoteAll } from '../../core/quote.ts';
 import { buildStart } from './frames.ts';
-import { assertAssembled, type AssembledScript, type Inputs } from './target.ts';
+import { scriptDefect, assertAssembled, type AssembledScript, type Inputs } from './target.ts';
 
 /** A script, ready to be sent to a host. */
 export interface Transport {
@@ -44,7 +43,7 @@ const KILL_AFTER_SECONDS = 5;
 export function buildAssignments(inputs: Inputs): string {
   const assignments = Object.entries(inputs).map(([name, value]) => {
     if (!VARIABLE_NAME.test(name) || RESERVED.test(name)) {
-      throw defect(`${JSON.stringify(name)} can't be the name of an input or a secret.`);
+      throw scriptDefect(`${JSON.stringify(name)} can't be the name of an input or a secret.`);
     }
     // A variable that sshd has put into the environment would stay exported without `unset`.
     return `unset -v ${name}\n${name}=${typeof value === 'string' ? quote(value) : `(${quoteAll(value)})`}\n`;
@@ -133,12 +132,5 @@ export function loadScripts(...names: string[]): string {
 /** Throws DefectError unless it is a positive integer: it becomes part of a command line. */
 export function assertSeconds(seconds: number): number {
   if (Number.isSafeInteger(seconds) && seconds > 0) return seconds;
-  throw defect(`The time limit of a script is ${seconds}, not a whole number of seconds above 0.`);
-}
-
-function defect(message: string): DefectError {
-  return new DefectError(message, {
-    code: 'KEYBUZZ_SCRIPT_DEFECT',
-    fix: 'Something went wrong in KeyBuzz. Its log has the details.',
-  });
+  throw scriptDefect(`The time limit of a script is ${seconds}, not a whole number of seconds above 0.`);
 }

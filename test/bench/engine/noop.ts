@@ -30,7 +30,6 @@ function emptyPool(answerMs: number): SshPool {
     },
     execThrough: () => Promise.resolve({ kind: 'cut' }),
     connections: 0,
-    drop: () => undefined,
     renew: () => undefined,
     close: () => Promise.resolve(),
   };

@@ -110,7 +110,7 @@ describe('the simulated fleet', () => {
 
   it('keeps a script running when the connection is cut, and gives all its output to the next one', async () => {
     await start('redis-02', 'cut');
-    pool.drop(target('redis-02'));
+    pool.renew(target('redis-02'));
     const done = await follow('redis-02', 'cut');
     expect(done.outcome).toBe('ok');
     expect(changes(done)).toBe(8);
