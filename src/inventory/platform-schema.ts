@@ -45,7 +45,8 @@ function isTimeZone(name: string): boolean {
   }
 }
 
-const LABEL = '[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?';
+/** A host label of RFC 1123, in lower case since it also names directories. */
+export const LABEL = '[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?';
 
 const domain = text(
   new RegExp(`^${LABEL}(?:\\.${LABEL})+$`),

@@ -4,7 +4,7 @@ import { overlaps } from '../core/networks.ts';
 import { count } from '../core/text.ts';
 import { visibleText } from '../core/visible-text.ts';
 import { COLUMNS, describeCell, readCells, readHeader, type Header } from './header.ts';
-import type { Platform } from './platform-schema.ts';
+import { LABEL, type Platform } from './platform-schema.ts';
 import { DEFAULT_PLATFORM, listLoadBalancers } from './platform.ts';
 import { detectDelimiter, readRows } from './rows.ts';
 
@@ -42,8 +42,6 @@ export interface Inventory {
 
 type Field = (typeof COLUMNS)[number]['field'];
 
-/** A host label of RFC 1123, in lower case since it also names directories. */
-const LABEL = '[a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?';
 const NAME_PATTERN = new RegExp(`^${LABEL}$`);
 const FQDN_PATTERN = new RegExp(`^(?=.{1,253}$)${LABEL}(?:\\.${LABEL})+$`);
 const USER_PATTERN = /^[a-z_][a-z0-9_-]{0,31}$/;

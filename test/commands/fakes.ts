@@ -8,9 +8,8 @@ import { notFrozen } from '../../src/jobs/approvals/change-freeze.ts';
 import type { Decision } from '../../src/jobs/approvals/decisions.ts';
 import type { Engine } from '../../src/jobs/engine.ts';
 import type { LockInfo } from '../../src/jobs/locks/locks.ts';
-import type { RunEvent } from '../../src/jobs/run/events.ts';
+import type { StartRequest, RunEvent } from '../../src/jobs/run/events.ts';
 import { applyEvent } from '../../src/jobs/run/reduce.ts';
-import type { StartRequest } from '../../src/jobs/run/run-id.ts';
 import type { RunState } from '../../src/jobs/run/state.ts';
 import type { Module, Operation } from '../../src/modules/contract/module.ts';
 

@@ -2,8 +2,7 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { hashJson } from '../../src/core/hash.ts';
 import { type Engine, openBase, openEngine, type Base, type EngineOptions } from '../../src/jobs/engine.ts';
 import { decide } from '../../src/jobs/run/decide.ts';
-import type { Person } from '../../src/jobs/run/events.ts';
-import type { StartRequest } from '../../src/jobs/run/run-id.ts';
+import type { StartRequest, Person } from '../../src/jobs/run/events.ts';
 import { openLog } from '../../src/jobs/store/run-log.ts';
 import type { Interaction } from '../../src/jobs/store/types.ts';
 import { freshPrefix, startRedis, type PrivateRedis } from '../helpers/redis.ts';

@@ -35,8 +35,7 @@ async function readEffect(store: LogStore, runId: string): Promise<Effect | unde
   try {
     const state = await openLog(store, runId).refresh();
     const effect = { modules: listAffected(state), atMs: Date.parse(state.updatedAt) };
-    const isFinal = state.previewOnly || (state.ending !== undefined && state.ending.ending !== 'failed');
-    if (isFinal) known.set(runId, effect);
+    if (state.previewOnly || state.status === 'ended') known.set(runId, effect);
     return effect;
   } catch (error) {
     if (error instanceof ExternalError) throw error;

@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { Redis } from 'ioredis';
 import { BusyError } from '../../core/errors.ts';
-import { createKeys } from '../store/keys.ts';
 import { withRedisErrors } from '../store/redis.ts';
 
 /**
@@ -40,17 +39,8 @@ interface Lease {
   release(): Promise<void>;
 }
 
-/** Acquires the run's lease and renews it until released; undefined when another worker has it. */
-export function acquireLease(
-  redis: Redis,
-  where: { prefix: string; runId: string; worker: string },
-  leaseMs: number,
-): Promise<Lease | undefined> {
-  return acquireLeaseOn(redis, createKeys(where.prefix).lease(where.runId), where.worker, leaseMs);
-}
-
-/** The same for anything else that only one worker should do at a time. */
-export async function acquireLeaseOn(
+/** Acquires the lease on a key and renews it until released; undefined when another worker has it. */
+export async function acquireLease(
   redis: Redis,
   key: string,
   worker: string,
@@ -80,7 +70,7 @@ const REQUEST_LEASE_MS = 10_000;
 
 /** Does the work under a lease on this key. Throws BusyError if another request has it. */
 export async function withLease<T>(redis: Redis, key: string, work: () => Promise<T>): Promise<T> {
-  const lease = await acquireLeaseOn(redis, key, randomUUID(), REQUEST_LEASE_MS);
+  const lease = await acquireLease(redis, key, randomUUID(), REQUEST_LEASE_MS);
   if (lease === undefined) {
     throw new BusyError('Another request is under way.', { code: 'KEYBUZZ_REQUEST_BUSY', fix: 'Try again.' });
   }

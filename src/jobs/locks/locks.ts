@@ -6,8 +6,8 @@ import { IDEMPOTENCY_SECONDS } from '../store/idempotency-keys.ts';
 import { createKeys } from '../store/keys.ts';
 import { withRedisErrors } from '../store/redis.ts';
 
-/** A lock as people see it. */
-export interface LockInfo {
+/** Who holds a lock. */
+export interface Holder {
   lock: string;
   /** The run that holds it; empty for a person's maintenance lock. */
   run: string;
@@ -18,25 +18,15 @@ export interface LockInfo {
   reason: string;
   /** ISO 8601, UTC. */
   since: string;
+  /** Rises with every acquisition; hosts refuse work with an older one. */
   fence: number;
+}
+
+/** A lock as people see it. */
+export interface LockInfo extends Holder {
   /** Waiting runs, in order. */
   queue: string[];
 }
-
-export const Holder = z.object({
-  lock: z.string(),
-  /** Empty: a person's maintenance lock. */
-  run: z.string(),
-  /** Key in policy.yaml of the person with the maintenance lock. */
-  ownerId: z.string(),
-  owner: z.string(),
-  reason: z.string(),
-  /** ISO 8601, UTC, of Redis's clock. */
-  since: z.string(),
-  /** Rises with every acquisition; hosts refuse work with an older one. */
-  fence: z.number().int(),
-});
-export type Holder = z.infer<typeof Holder>;
 
 /** All users of Redis share the settings of cjson, so the bot could make it round a fence up by years. */
 const ENCODE_HOLDER = `

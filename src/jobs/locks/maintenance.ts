@@ -31,9 +31,7 @@ export function openMaintenanceLocks(
   const idempotency = openIdempotencyKeys(store);
   const enter = (body: AuditLogBody) => auditLog.enter(() => Promise.resolve({ body }));
   const findHolder = async (lock: string) => (await locks.list()).find((holder) => holder.lock === lock);
-  const withQueue = async ({ lock, run, ownerId, owner, reason, since, fence }: Holder): Promise<LockInfo> => {
-    return { lock, run, ownerId, owner, reason, since, fence, queue: await locks.queue(lock) };
-  };
+  const withQueue = async (holder: Holder): Promise<LockInfo> => ({ ...holder, queue: await locks.queue(holder.lock) });
   return {
     async locks() {
       const held = await Promise.all((await locks.list()).map(withQueue));

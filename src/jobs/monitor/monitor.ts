@@ -11,7 +11,7 @@ import { saveLatestResults, type Monitored } from '../alerts/latest-results.ts';
 import { CHECK_RULE, isSuspect } from '../alerts/alarm-rules.ts';
 import { HOSTS_SUBJECT, silenceAt } from '../alerts/state.ts';
 import type { AlertStore } from '../alerts/store.ts';
-import { acquireLeaseOn } from '../locks/lease.ts';
+import { acquireLease } from '../locks/lease.ts';
 import { askProbes, isAbsent } from '../steps/checks.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
 import { createKeys } from '../store/keys.ts';
@@ -166,7 +166,7 @@ export async function askOnce(
   const module = context.modules.find(({ name }) => name === monitored.module);
   if (module === undefined) return;
   await delay(Math.random() * JITTER * monitored.everyMs, undefined, { signal: stop });
-  const lease = await acquireLeaseOn(store.redis, createKeys(store.prefix).asking(module.name), worker, LEASE_MS);
+  const lease = await acquireLease(store.redis, createKeys(store.prefix).asking(module.name), worker, LEASE_MS);
   if (lease === undefined) return;
   const signal = AbortSignal.any([stop, lease.signal]);
   const watching = watchCloud(context, alerts, module, signal);

@@ -249,6 +249,12 @@ export const EventBody = z.discriminatedUnion('type', [
 ]);
 export type EventBody = z.infer<typeof EventBody>;
 
+/** The body of one type of event. */
+export type Body<T extends EventBody['type']> = Extract<EventBody, { type: T }>;
+
+/** What `execute` hands over once a command is parsed, authorised and planned. */
+export type StartRequest = Omit<Body<'run.requested'>, 'type'>;
+
 /** An event as stored in the log. */
 export const RunEvent = z.object({
   /** 1, 2, 3 ...: also the stream's explicit id `<seq>-0`. */

@@ -7,7 +7,7 @@ import {
   isMeasurement,
   hostsOfStep,
 } from '../../modules/contract/plan.ts';
-import type { EventBody, HostProblem, RunEvent, Person } from './events.ts';
+import type { Body, HostProblem, RunEvent, Person } from './events.ts';
 import { hasTouched } from './next-action.ts';
 import type { HostState, RunState, StepState, ApprovalState } from './state.ts';
 
@@ -105,8 +105,6 @@ function withHost(
     hosts: step.hosts.map((host) => (host.host === where.host ? { ...host, ...change(host) } : host)),
   }));
 }
-
-type Body<T extends EventBody['type']> = Extract<EventBody, { type: T }>;
 
 function applyHostEvent(
   state: RunState,

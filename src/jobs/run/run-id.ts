@@ -1,24 +1,5 @@
 import { createHash } from 'node:crypto';
 import { CommandError } from '../../core/errors.ts';
-import type { Plan } from '../../modules/contract/plan.ts';
-import type { BreakGlass, Gate, Origin, Person, Proposal } from './events.ts';
-
-/** What `execute` hands over once a command is parsed, authorised and planned. */
-export interface StartRequest {
-  command: string;
-  plan: Plan;
-  planHash: string;
-  gate: Gate;
-  person: Person;
-  origin: Origin;
-  /** Unique per interaction (trigger id, or a random id in the terminal): the same one never starts a second run. */
-  interaction: string;
-  previewOnly: boolean;
-  /** Why the run needs no approval and ignores change freezes. */
-  breakGlass?: BreakGlass | undefined;
-  /** Only for an assistant's run that does more than read. */
-  proposal?: Proposal | undefined;
-}
 
 const CONSONANTS = 'bdfghjklmnprstvz';
 const VOWELS = 'aiou';

@@ -1,10 +1,9 @@
-import type { Release } from '../../modules/contract/apps.ts';
-import type { CheckResult, NamedRepair } from '../../modules/contract/checks.ts';
+import type { CheckResult } from '../../modules/contract/checks.ts';
 import type { Risk, Plan } from '../../modules/contract/plan.ts';
 import type {
+  Body,
   BreakGlass,
   Change,
-  Diff,
   Ending,
   Fence,
   Gate,
@@ -12,9 +11,7 @@ import type {
   Origin,
   Outcome,
   Person,
-  Problem,
   Proposal,
-  Remark,
   TurnDecision,
 } from './events.ts';
 
@@ -113,23 +110,8 @@ export interface RunState {
   attempt: number;
   /** Interactions of all decisions on the run: one that comes again decides nothing. */
   decided: string[];
-  preview:
-    | {
-        hash: string;
-        changes: Change[];
-        diffs: Diff[];
-        problems: Problem[];
-        repair?: NamedRepair | undefined;
-        release?: Release | undefined;
-        leftOut?: Problem[] | undefined;
-        remarks?: Remark[] | undefined;
-        at: string;
-        attempt: number;
-        locked: boolean;
-        /** The module it was taken for, in a plan with several. */
-        stage?: string | undefined;
-      }
-    | undefined;
+  /** The newest preview, and when it was taken. */
+  preview: (Omit<Body<'preview.taken'>, 'type'> & { at: string }) | undefined;
   /** The newest approval; older ones are voided and stay in the log. */
   approval: ApprovalState | undefined;
   fences: Fence[];
@@ -146,3 +128,16 @@ export interface RunState {
 
 /** What tells how far a run has come. */
 export type RunSteps = Pick<RunState, 'plan' | 'steps'> & Partial<Pick<RunState, 'preview'>>;
+
+/** A host's progress in the step with this ID. */
+export function findHostState({ steps }: RunState, step: string, host: string): HostState | undefined {
+  return steps.find(({ id }) => id === step)?.hosts.find((one) => one.host === host);
+}
+
+/** True unless the run has lost or retaken a lock between these two states. */
+export function hasSameLocks(one: RunState, other: RunState): boolean {
+  return (
+    one.fences.length === other.fences.length &&
+    one.fences.every(({ number }, index) => number === other.fences[index]?.number)
+  );
+}

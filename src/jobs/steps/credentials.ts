@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { link, mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { IMPORT_COPY } from '../../config/installation.ts';
-import { ConfigError, explainError } from '../../core/errors.ts';
+import { ConfigError, explainError, getOsCode, isMissing } from '../../core/errors.ts';
 import { visibleText, unquote } from '../../core/visible-text.ts';
 import { Secret } from '../../core/secret.ts';
 import { followLinks } from '../../core/links.ts';
@@ -57,7 +57,7 @@ async function readMode(path: string): Promise<number | undefined> {
   try {
     return (await stat(path)).mode & 0o777;
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
+    if (isMissing(error)) return undefined;
     throw error;
   }
 }
@@ -113,7 +113,7 @@ async function read(file: string): Promise<CredentialsFile | undefined> {
   try {
     const { mode } = await stat(file);
     if ((mode & 0o077) !== 0) {
-      throw fault(file, `can be read by others (mode 0${(mode & 0o777).toString(8)})`, `Run: chmod 600 ${file}`);
+      throw fault(file, `can be read by others (mode ${octal(mode & 0o777)})`, `Run: chmod 600 ${file}`);
     }
     text = visibleText(await readFile(file));
   } catch (error) {
@@ -145,7 +145,7 @@ async function write(path: string, text: string, isNew: boolean): Promise<boolea
     await link(temporary, file);
     return true;
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EEXIST') return false;
+    if (getOsCode(error) === 'EEXIST') return false;
     throw error;
   } finally {
     await rm(temporary, { force: true });

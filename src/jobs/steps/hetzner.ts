@@ -4,7 +4,7 @@ import { getPlace, isLifeCycle, type CloudWork } from '../../modules/contract/cl
 import type { HetznerStep } from '../../modules/contract/plan.ts';
 import type { Change } from '../run/events.ts';
 import { nameHost, toProblem, type Preview } from '../run/preview.ts';
-import type { HostState, RunState } from '../run/state.ts';
+import { findHostState, hasSameLocks, type HostState, type RunState } from '../run/state.ts';
 import { isRedisUnreachable } from '../store/redis.ts';
 import { performFence, previewFence } from './fence.ts';
 import { doLocally, type LocalTask } from './local-action.ts';
@@ -47,7 +47,12 @@ export async function previewAtHetzner(
 ): Promise<Preview> {
   try {
     const work = findWork(step, host);
-    const { changes, notes, obstacles } = await previewWork(context, work, hostIn(state, step, host)?.note, signal);
+    const { changes, notes, obstacles } = await previewWork(
+      context,
+      work,
+      findHostState(state, step.id, host)?.note,
+      signal,
+    );
     return {
       changes: changes.map((change) => toChange(step, host, change)),
       diffs: notes.length === 0 ? [] : [{ host, target: host, text: notes.join('\n') }],
@@ -74,17 +79,11 @@ function wasShown(state: RunState, change: Change): boolean {
 
 /** Throws RefusedError when the run has lost its locks: unlike our hosts, Hetzner can't check fences. */
 function requireLocks(host: string, current: RunState, earlier: RunState): void {
-  const isSame =
-    current.fences.map(({ number }) => number).join() === earlier.fences.map(({ number }) => number).join();
-  if (isSame && current.status !== 'ended') return;
+  if (hasSameLocks(current, earlier) && current.status !== 'ended') return;
   throw new RefusedError(`${host} was not changed: the run has lost its lock.`, {
     code: 'KEYBUZZ_FENCED',
     fix: 'Type `lock` to see who has it now.',
   });
-}
-
-function hostIn(state: RunState, { id }: HetznerStep, host: string): HostState | undefined {
-  return state.steps.find((step) => step.id === id)?.hosts.find((item) => item.host === host);
 }
 
 /** Starts or continues the work of a step on one load balancer, zone or server. Throws when the worker must stop. */
@@ -104,12 +103,12 @@ export async function workAtHetzner(
     const work = findWork(step, host);
     const writeNote = async (note: Record<string, string>, change: CloudChange) => {
       const after = await log.append((now) => {
-        const found = hostIn(now, step, host);
+        const found = findHostState(now, step.id, host);
         if (found?.status !== 'running' || found.note !== undefined) return undefined;
         if (!wasShown(now, toChange(step, host, change))) return undefined;
         return { type: 'host.noted', step: step.id, host, attempt: found.attempt, note };
       });
-      return hostIn(after, step, host)?.note;
+      return findHostState(after, step.id, host)?.note;
     };
     const perform = async (): Promise<CloudChange[]> => {
       if (work.do === 'fence') return performFence(context, work, preconditions, signal);
@@ -118,7 +117,7 @@ export async function workAtHetzner(
       return performPower(
         context,
         work,
-        { ...preconditions, note: hostIn(state, step, host)?.note, writeNote },
+        { ...preconditions, note: findHostState(state, step.id, host)?.note, writeNote },
         signal,
       );
     };

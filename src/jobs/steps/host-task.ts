@@ -1,10 +1,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ScriptStep } from '../../modules/contract/plan.ts';
-import { type ProtocolLine, startDetached, type ScriptResult } from '../../ssh/index.ts';
+import { type StartRequest, type ProtocolLine, startDetached, type ScriptResult } from '../../ssh/index.ts';
 import type { EventBody, Change, Diff } from '../run/events.ts';
 import { nameHost } from '../run/preview.ts';
 import { isConclusive } from '../run/release.ts';
-import type { HostState, RunState } from '../run/state.ts';
+import { findHostState, type HostState, type RunState } from '../run/state.ts';
 import type { RunLog } from '../store/run-log.ts';
 import { type WorkerContext, getSshTarget } from './worker-context.ts';
 
@@ -23,7 +23,7 @@ export interface HostTask {
 
 /** The host's state in the task's step. */
 export function hostState(state: RunState, task: HostTask): HostState | undefined {
-  return state.steps.find((step) => step.id === task.step.id)?.hosts.find((host) => host.host === task.host);
+  return findHostState(state, task.step.id, task.host);
 }
 
 /** Logs progress, but at most every PROGRESS_MS. */
@@ -49,8 +49,6 @@ export function progressWriter(context: WorkerContext, task: HostTask, attempt: 
 }
 
 const DIFF_CHARACTERS_MAX = 4_000;
-
-type StartRequest = Parameters<typeof startDetached>[2];
 
 export function unknownResult(reason: string, fix: string, code: string): ScriptResult {
   return {

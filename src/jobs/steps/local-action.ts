@@ -4,7 +4,7 @@ import { HetznerError, isLost } from '../../hetzner/index.ts';
 import type { AdoptStep, EnrollStep, ForceUnlockStep, GitStep } from '../../modules/contract/plan.ts';
 import type { Change } from '../run/events.ts';
 import { toProblem, type Preview } from '../run/preview.ts';
-import type { RunState } from '../run/state.ts';
+import { findHostState, type RunState } from '../run/state.ts';
 import { isRedisUnreachable } from '../store/redis.ts';
 import type { RunLog } from '../store/run-log.ts';
 import { previewAdopt, recordAdoption } from './adopt.ts';
@@ -57,7 +57,7 @@ export async function doLocally(
   perform: (state: RunState) => Promise<Change[]>,
 ): Promise<void> {
   const at = { step, host };
-  const find = (state: RunState) => state.steps.find(({ id }) => id === step)?.hosts.find((item) => item.host === host);
+  const find = (state: RunState) => findHostState(state, step, host);
   const state = await log.append((now) => {
     const found = find(now);
     if (found === undefined || found.status === 'running' || found.attempt >= now.attempt) return undefined;

@@ -12,7 +12,7 @@ import {
 } from '../../ssh/index.ts';
 import type { EventBody } from '../run/events.ts';
 import { removedPackages } from '../run/preview.ts';
-import type { HostState, RunState } from '../run/state.ts';
+import { hasSameLocks, type HostState, type RunState } from '../run/state.ts';
 import { getInputs } from '../run/turns.ts';
 import { getTail, saveOutput } from '../store/output.ts';
 import { awaitEarlierWork } from './await-earlier-steps.ts';
@@ -65,11 +65,8 @@ interface StartedHost {
 
 /** True unless the run was cancelled, resumed or deprived of its locks since `state`: its work may begin. */
 function isStillValid(now: RunState, state: RunState): boolean {
-  const hasSameLocks =
-    now.fences.length === state.fences.length &&
-    now.fences.every(({ number }, index) => number === state.fences[index]?.number);
   const isStopped = now.cancel !== undefined && state.cancel === undefined;
-  return now.attempt === state.attempt && hasSameLocks && !isStopped;
+  return now.attempt === state.attempt && hasSameLocks(now, state) && !isStopped;
 }
 
 /**

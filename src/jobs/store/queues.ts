@@ -1,7 +1,7 @@
-import { createHash } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Queue, QueueOptions, WorkerOptions } from 'bullmq';
 import type { RedisEndpoint } from '../../config/index.ts';
+import { sha256 } from '../../core/hash.ts';
 import { createKeys } from './keys.ts';
 import { withRedisErrors, openBlockingRedis, openRedis, requireReplicas } from './redis.ts';
 import type { Closer, Interaction } from './types.ts';
@@ -122,7 +122,7 @@ export function openQueues(endpoint: RedisEndpoint, prefix: string): Queues {
     },
     async persistInteraction(interaction) {
       const interactions = await getQueue('interaction');
-      const jobId = createHash('sha256').update(interaction.key).digest('hex');
+      const jobId = sha256(interaction.key);
       await withRedisErrors(
         interactions.add('interaction', interaction, {
           jobId,

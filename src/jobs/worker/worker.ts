@@ -16,7 +16,7 @@ import { advance } from './advance.ts';
 async function advanceUnderLease(context: WorkerContext, runId: string, stop: AbortSignal): Promise<void> {
   const { store, worker, leaseMs } = context;
   for (;;) {
-    const lease = await acquireLease(store.redis, { prefix: store.prefix, runId, worker }, leaseMs);
+    const lease = await acquireLease(store.redis, createKeys(store.prefix).lease(runId), worker, leaseMs);
     if (lease === undefined) return;
     let seen: number;
     try {

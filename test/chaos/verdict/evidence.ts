@@ -1,5 +1,5 @@
 import type { RunEvent } from '../../../src/jobs/index.ts';
-import type { EventBody } from '../../../src/jobs/run/events.ts';
+import type { Body, EventBody } from '../../../src/jobs/run/events.ts';
 import type { LedgerLine } from '../hosts/ledger.ts';
 
 /** Everything known about a run when it is over. */
@@ -29,8 +29,6 @@ export interface Evidence {
     wantedNotes: readonly string[];
   };
 }
-
-type Body<T extends EventBody['type']> = Extract<EventBody, { type: T }>;
 
 /** The bodies of all events of one type, in order. */
 export function listBodies<T extends EventBody['type']>(events: readonly RunEvent[], type: T): Body<T>[] {

@@ -11,7 +11,6 @@ const DEADLINE_MS = 15_000;
 describe('the lease on a run', () => {
   let server: PrivateRedis;
   let redis: Redis;
-  let where: { prefix: string; runId: string; worker: string };
   let key: string;
 
   beforeAll(async () => {
@@ -20,8 +19,7 @@ describe('the lease on a run', () => {
   });
 
   beforeEach(() => {
-    where = { prefix: freshPrefix(), runId: 'lusab-babad', worker: 'one' };
-    key = createKeys(where.prefix).lease(where.runId);
+    key = createKeys(freshPrefix()).lease('lusab-babad');
   });
 
   afterAll(async () => {
@@ -30,7 +28,7 @@ describe('the lease on a run', () => {
   });
 
   it('is renewed when it has expired and nobody else has it', async () => {
-    const lease = await acquireLease(redis, where, LEASE_MS);
+    const lease = await acquireLease(redis, key, 'one', LEASE_MS);
     await redis.del(key);
     await until('ours again', DEADLINE_MS, async () => (await redis.get(key)) === 'one' || undefined);
     expect(lease?.signal.aborted).toBe(false);
@@ -39,17 +37,17 @@ describe('the lease on a run', () => {
   });
 
   it('is lost when another worker has it, and stays theirs', async () => {
-    const lease = await acquireLease(redis, where, LEASE_MS);
+    const lease = await acquireLease(redis, key, 'one', LEASE_MS);
     await redis.set(key, 'two');
     await until('lost', DEADLINE_MS, () => lease?.signal.aborted === true || undefined);
     await lease?.release();
     expect(await redis.get(key)).toBe('two');
-    expect(await acquireLease(redis, where, LEASE_MS)).toBeUndefined();
+    expect(await acquireLease(redis, key, 'one', LEASE_MS)).toBeUndefined();
   });
 
   it('is free when it was taken before the clock was set back by a day', async () => {
     await redis.set(key, 'dead', 'PX', 86_400_000);
-    const lease = await acquireLease(redis, where, LEASE_MS);
+    const lease = await acquireLease(redis, key, 'one', LEASE_MS);
     await lease?.release();
     expect(lease).toBeDefined();
   });
