@@ -1,11 +1,11 @@
 import { request } from 'node:http';
 import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { CommandError } from '../../src/core/errors.ts';
 import { Secret } from '../../src/core/secret.ts';
 import { alertmanagerWebhook, readAlertmanager } from '../../src/jobs/alerts/alertmanager.ts';
 import type { AlertReport } from '../../src/jobs/index.ts';
 import { serveHealth, type Health } from '../../src/process/health.ts';
+import { WebhookRefusal } from '../../src/process/webhook.ts';
 
 const TOKEN = 'a-token-of-twenty-four-c';
 const reports: { subject: string; report: AlertReport }[] = [];
@@ -77,7 +77,7 @@ describe('The webhook of Alertmanager', () => {
     const subjects = ['redis', 'hosts', 'monitor', '../x', '', 'É'].map(
       (module) => readAlertmanager(JSON.parse(payload(firing({ module }))))[0]?.subject,
     );
-    expect(subjects).toEqual(['am-redis', 'alertmanager', 'alertmanager', 'am-x', 'alertmanager', 'alertmanager']);
+    expect(subjects).toEqual(['am-redis', 'am-hosts', 'am-monitor', 'am-x', 'alertmanager', 'alertmanager']);
   });
 
   it('refuses requests without the token, and methods other than POST', async () => {
@@ -117,7 +117,7 @@ describe('The webhook of Alertmanager', () => {
     expect(reports).toEqual([]);
   });
 
-  it('throws only CommandError, for any body', () => {
+  it('throws only WebhookRefusal, for any body', () => {
     const alert = fc.record(
       { status: fc.constantFrom('firing', 'resolved', 'x'), labels: fc.object(), annotations: fc.object() },
       { requiredKeys: [] },
@@ -129,7 +129,7 @@ describe('The webhook of Alertmanager', () => {
           try {
             readAlertmanager(body);
           } catch (error) {
-            expect(error).toBeInstanceOf(CommandError);
+            expect(error).toBeInstanceOf(WebhookRefusal);
           }
         },
       ),

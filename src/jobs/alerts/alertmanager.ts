@@ -1,20 +1,10 @@
 import * as z from 'zod';
-import { CommandError } from '../../core/errors.ts';
 import { redactText } from '../../core/secret-shapes.ts';
 import type { Secret } from '../../core/secret.ts';
 import { WebhookRefusal, type Webhook } from '../../process/webhook.ts';
 import type { Alerts } from './alerts.ts';
 import type { Observation } from './alarm-rules.ts';
-import {
-  ALERTMANAGER_PREFIX,
-  ALERTMANAGER_SUBJECT,
-  FREEZE_SUBJECT,
-  HOSTS_SUBJECT,
-  KNOWN_HOSTS_SUBJECT,
-  MONITOR_SUBJECT,
-  POLICY_SUBJECT,
-  TOTP_SUBJECT,
-} from './state.ts';
+import { ALERTMANAGER_PREFIX, ALERTMANAGER_SUBJECT } from './state.ts';
 
 const text = (charsMax: number) => z.string().transform((value) => redactText(value).slice(0, charsMax));
 const labels = z.record(z.string().max(200), text(500)).default({});
@@ -28,7 +18,6 @@ const Payload = z.object({
         status: z.enum(['firing', 'resolved']),
         labels,
         annotations: labels,
-        startsAt: text(40).optional(),
         fingerprint: z.string().regex(/^[0-9a-f]{1,64}$/),
       }),
     )
@@ -39,16 +28,6 @@ interface ReportedAlerts {
   subject: string;
   observations: Observation[];
 }
-
-/** Our own subjects: alerts from outside must not look like them. */
-const RESERVED: readonly string[] = [
-  HOSTS_SUBJECT,
-  MONITOR_SUBJECT,
-  POLICY_SUBJECT,
-  TOTP_SUBJECT,
-  KNOWN_HOSTS_SUBJECT,
-  FREEZE_SUBJECT,
-];
 
 /** Alerts are grouped by what they are about: the first of these labels that is there. */
 const GROUP_LABELS = ['module', 'service', 'job'];
@@ -68,8 +47,7 @@ function chooseSubject(given: Record<string, string>): string {
     .replace(/^-+|-+$/g, '')
     .slice(0, 30)
     .replace(/-+$/, '');
-  if (name === '' || RESERVED.includes(name)) return ALERTMANAGER_SUBJECT;
-  return ALERTMANAGER_PREFIX + name;
+  return name === '' ? ALERTMANAGER_SUBJECT : ALERTMANAGER_PREFIX + name;
 }
 
 function toObservation(alert: z.infer<typeof Payload>['alerts'][number]): Observation {
@@ -88,18 +66,14 @@ function toObservation(alert: z.infer<typeof Payload>['alerts'][number]): Observ
   };
 }
 
-/** Parses an Alertmanager webhook into observations by subject. Throws CommandError when it is invalid. */
+/** Parses an Alertmanager webhook into observations by subject. Throws WebhookRefusal when it is invalid. */
 export function readAlertmanager(body: unknown): ReportedAlerts[] {
   const parsed = Payload.safeParse(body);
   if (!parsed.success) {
     const [issue] = parsed.error.issues;
-    throw new CommandError(
-      `This is not an Alertmanager webhook: ${issue?.path.join('.') ?? ''} ${issue?.message ?? ''}`,
-      {
-        code: 'KEYBUZZ_WEBHOOK_INVALID',
-        fix: 'Use a `webhook_config` of Alertmanager (payload version 4).',
-      },
-    );
+    const what = `${issue?.path.join('.') ?? ''} ${issue?.message ?? ''}`;
+    const fix = 'Use a `webhook_config` of Alertmanager (payload version 4).';
+    throw new WebhookRefusal(`This is not an Alertmanager webhook: ${what}. ${fix}`);
   }
   const bySubject = new Map<string, Observation[]>();
   for (const alert of parsed.data.alerts) {
@@ -117,19 +91,10 @@ export function alertmanagerWebhook(token: Secret, alerts: () => Pick<Alerts, 'r
     path: '/webhooks/alertmanager',
     token,
     async take(body) {
-      const reports = parseOrRefuse(body);
+      const reports = readAlertmanager(body);
       const target = alerts();
       if (target === undefined) throw new Error('not started');
       for (const { subject, observations } of reports) await target.report(subject, { observations, isWhole: false });
     },
   };
-}
-
-function parseOrRefuse(body: unknown): ReportedAlerts[] {
-  try {
-    return readAlertmanager(body);
-  } catch (error) {
-    if (error instanceof CommandError) throw new WebhookRefusal(`${error.message} ${error.fix}`);
-    throw error;
-  }
 }
