@@ -26,10 +26,15 @@ import { workLocally } from '../steps/local-action.ts';
 import { workOnHost } from '../steps/script.ts';
 import { HOSTS_AT_ONCE, getModule, type WorkerContext } from '../steps/worker-context.ts';
 import { openLog, type RunLog } from '../store/run-log.ts';
+import { runChecks } from './checks-step.ts';
 import { guardChange } from './freeze-guard.ts';
-import { performRead, type ReadAction } from './preview.ts';
+import { decideTurn } from './preview-turns.ts';
+import { takePreview } from './preview.ts';
 
 type ActionOf<T extends NextAction['do']> = Extract<NextAction, { do: T }>;
+
+/** Actions that change nothing on any host. */
+type ReadAction = ActionOf<'preview' | 'decide-turn' | 'ask-checks'>;
 
 interface RunJob {
   context: WorkerContext;
@@ -170,6 +175,19 @@ async function work(job: RunJob, state: RunState, next: ActionOf<'work'>): Promi
   if (misconfigured !== undefined) {
     await finishStep(job, step.id, { reason: misconfigured.message, fix: misconfigured.fix });
   } else if (errors.length > 0) throw errors[0];
+}
+
+/** Performs the action and returns its events, also about unreachable hosts. Throws when the worker must stop. */
+async function performRead(
+  context: WorkerContext,
+  state: RunState,
+  next: ReadAction,
+  signal: AbortSignal,
+): Promise<EventBody[]> {
+  if (next.do === 'preview') return [await takePreview(context, state, next, signal)];
+  if (next.do === 'decide-turn') return decideTurn(context, state, next.host, signal);
+  const step = state.plan.steps.find(({ id }) => id === next.step);
+  return step?.kind === 'checks' ? runChecks(context, state, step, signal) : [];
 }
 
 /** Performs a read-only action and logs its result, unless the run has moved on meanwhile. */

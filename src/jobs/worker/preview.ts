@@ -1,7 +1,5 @@
 import PQueue from 'p-queue';
-import type { CheckResult, NamedRepair } from '../../modules/contract/checks.ts';
-import { adviseOn, needsDeploy } from '../../modules/contract/remedy.ts';
-import type { Module } from '../../modules/contract/module.ts';
+import type { NamedRepair } from '../../modules/contract/checks.ts';
 import {
   BOT_ITSELF,
   isChange,
@@ -13,9 +11,7 @@ import {
   moduleOfStep,
   stageOfStep,
   hostsOfStep,
-  type ChecksStep,
 } from '../../modules/contract/plan.ts';
-import { withAdopted } from '../../modules/contract/adopted.ts';
 import type { Change, EventBody, Problem } from '../run/events.ts';
 import { currentStage, isUnapprovedProposal } from '../run/preconditions.ts';
 import { hashPreview, sortProblems, toProblem, unapprovedChanges, type Preview } from '../run/preview.ts';
@@ -23,14 +19,7 @@ import { chooseHosts } from '../run/choose-hosts.ts';
 import { leaveOutStages } from '../run/left-out.ts';
 import { findLeftOut, type NextAction } from '../run/next-action.ts';
 import type { RunState } from '../run/state.ts';
-import {
-  askUntilPassing,
-  createChecker,
-  isAbsent,
-  notPassing,
-  listPassing,
-  sentenceOfChecks,
-} from '../steps/checks.ts';
+import { createChecker } from '../steps/checks.ts';
 import { previewAtHetzner } from '../steps/hetzner.ts';
 import { previewLocal, type LocalStep } from '../steps/local-action.ts';
 import { HOSTS_AT_ONCE, type WorkerContext, getModule } from '../steps/worker-context.ts';
@@ -40,13 +29,9 @@ import { isRedisUnreachable } from '../store/redis.ts';
 import { previewRelease } from './preview-release.ts';
 import { guardRepair, isPartOf } from './repair-guard.ts';
 import { previewScript, type PreviewJob } from './preview-script.ts';
-import { decideTurn, previewRolling } from './preview-turns.ts';
-import { findLateObstacle } from './restart-guard.ts';
+import { previewRolling } from './preview-turns.ts';
 
 const DIFFS_MAX = 60;
-
-/** How long a reboot waits for a node that it may have brought back. */
-const START_SECONDS = 60;
 
 /** Every change step with each host that it is not done on. */
 function remaining(state: RunState): { step: ScriptStep | HetznerStep | LocalStep; host: string }[] {
@@ -186,106 +171,4 @@ export async function takePreview(
     ...(leftOut.length === 0 ? {} : { leftOut }),
     ...(repair && { repair }),
   };
-}
-
-/** Actions that change nothing on any host. */
-export type ReadAction = Extract<NextAction, { do: 'preview' | 'decide-turn' | 'ask-checks' }>;
-
-/** What to do about failed checks. */
-function suggestFix(step: ChecksStep, module: Module, failing: readonly CheckResult[]): string {
-  const { name, operations, checks, adoption, isAdopted } = module;
-  const fix = adviseOn(module, failing);
-  if (fix !== undefined) return fix;
-  if (isAdopted === true) {
-    const needsRepair = failing.some(({ check, answer }) => check === adoption?.repair?.check && answer === 'fail');
-    return needsRepair
-      ? `Type \`deploy ${name}\` to repair this first.`
-      : `Type \`status ${name}\` to see what is wrong.`;
-  }
-  if (step.isRequirement !== true) return `Type \`status ${name}\` to see all checks.`;
-  if ('deploy' in operations && needsDeploy(checks, failing)) return `Deploy ${name} first.`;
-  const isUnreachable = failing.every(({ answer }) => answer === 'unknown');
-  return isUnreachable ? 'Check power and network of the host.' : 'Fix the cause, then try again.';
-}
-
-async function asItIsNow({ store }: WorkerContext, module: Module): Promise<Module> {
-  if (module.adoption === undefined) return module;
-  return withAdopted([module], await readAdopted(store))[0] ?? module;
-}
-
-/** Puts what is known to explain failed checks before them, such as a missing volume. */
-function withCauses(failing: readonly CheckResult[], results: readonly CheckResult[]): CheckResult[] {
-  if (failing.length === 0) return [];
-  return [...new Set([...results.filter(({ cause }) => cause !== undefined), ...failing])];
-}
-
-/** The checks that passed before a reboot don't wait for a node that was down then, and is now starting. */
-function wasNodeDown({ service }: Module, before: readonly CheckResult[], host: string): boolean {
-  return service !== undefined && before.some(({ stopped }) => stopped?.some((one) => one.host === host));
-}
-
-async function runChecks(
-  context: WorkerContext,
-  state: RunState,
-  step: ChecksStep,
-  signal: AbortSignal,
-): Promise<EventBody[]> {
-  const module = getModule(context, step.of ?? moduleOfStep(state.plan, step.id));
-  if (step.without !== undefined) {
-    const reason = await findLateObstacle(context, { ...step, module, host: step.without }, signal);
-    const finished = { type: 'step.finished', step: step.id, outcome: 'ok', reason: '', fix: '' } as const;
-    const fix = `${step.without} was not stopped. Type \`status ${module.name}\` to see what is wrong.`;
-    return [reason === undefined ? finished : { ...finished, outcome: 'failed', reason, fix }];
-  }
-  const before = state.steps.find(({ id }) => id === step.asBefore)?.checks ?? [];
-  const must = [...new Set([...step.must, ...listPassing(before)])];
-  const current = await asItIsNow(context, module);
-  // The settings of an adopted module must not stop a change or spoil its result, unless a step asks for them.
-  const isStrict = !state.plan.steps.some(isChange) || step.isStrict === true;
-  const request = { ...step, must, module: isStrict ? module : current };
-  const all = module.checks.map(({ id }) => id);
-  if (wasNodeDown(module, before, state.plan.subject)) {
-    await askUntilPassing(context, { ...request, must: all, deadlineSeconds: START_SECONDS }, signal);
-  }
-  const found = await askUntilPassing(context, step.awaitsAll === true ? { ...request, must: all } : request, signal);
-  const { answers } = found;
-  const failing = notPassing(answers.results, must);
-  const isUnreachable = failing.every(({ answer }) => answer === 'unknown');
-  const loginFix = found.unreachable.find(({ fix }) => fix !== undefined)?.fix;
-  const mayBeMissing = state.plan.hasIndependentStages === true || !state.plan.steps.some(isChange);
-  const isMissing = mayBeMissing && (await isAbsent(context, module, found, signal));
-  const isUnenrolled = found.unenrolled.length > 0 && found.unenrolled.length === answers.hosts.length;
-  // Hosts, like adoptable services, are there before KeyBuzz is.
-  const mayBeUnmanaged = module.adoption !== undefined || module.name === 'base';
-  const care = mayBeUnmanaged ? { management: await readManagement(context.store, module.name) } : {};
-  return [
-    {
-      type: 'checks.answered',
-      step: step.id,
-      ...answers,
-      ...care,
-      ...(isMissing ? { isAbsent: true } : {}),
-      ...(isUnenrolled && { isUnenrolled }),
-    },
-    {
-      type: 'step.finished',
-      step: step.id,
-      outcome: failing.length === 0 ? 'ok' : isUnreachable ? 'unknown' : 'failed',
-      reason: sentenceOfChecks(withCauses(failing, answers.results)),
-      fix: failing.length === 0 ? '' : (loginFix ?? suggestFix(step, current, withCauses(failing, answers.results))),
-    },
-  ];
-}
-
-/** Performs the action and returns its events, also about unreachable hosts. Throws when the worker must stop. */
-export async function performRead(
-  context: WorkerContext,
-  state: RunState,
-  next: ReadAction,
-  signal: AbortSignal,
-): Promise<EventBody[]> {
-  if (next.do === 'preview') return [await takePreview(context, state, next, signal)];
-  if (next.do === 'decide-turn') return decideTurn(context, state, next.host, signal);
-  const step = state.plan.steps.find(({ id }) => id === next.step);
-  return step?.kind === 'checks' ? runChecks(context, state, step, signal) : [];
 }
