@@ -13,9 +13,9 @@ import {
 } from '../config/installation.ts';
 import { parseRedisUrl } from '../config/redis-url.ts';
 import { ExternalError, RefusedError } from '../core/errors.ts';
+import { parseJson } from '../core/json.ts';
 import { formatAge } from '../core/text.ts';
 import { requireEmptyRedis, restoreState } from '../jobs/restore-state.ts';
-import { parseJson } from '../jobs/store/verify-chain.ts';
 import { OWN_STATE } from '../modules/backup/sources.ts';
 import { runProgram } from '../process/program.ts';
 import { repairRedis } from '../setup/services.ts';

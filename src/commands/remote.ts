@@ -10,9 +10,9 @@ import {
   KeybuzzError,
   RefusedError,
 } from '../core/errors.ts';
+import { parseJson } from '../core/json.ts';
 import type { CommandClient } from '../jobs/store/command-channel.ts';
 import { Interaction } from '../jobs/store/types.ts';
-import { parseJson } from '../jobs/store/verify-chain.ts';
 import type { Reply } from '../presenters/reply.ts';
 import type { Execute } from './index.ts';
 

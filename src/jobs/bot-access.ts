@@ -1,9 +1,9 @@
 import type { Redis } from 'ioredis';
 import * as z from 'zod';
+import { parseJson } from '../core/json.ts';
 import { BOT_USER } from './store/bot-user.ts';
 import { createKeys } from './store/keys.ts';
 import { withRedisErrors } from './store/redis.ts';
-import { parseJson } from './store/verify-chain.ts';
 
 /** How a bot was started. It names its connection to Redis after this, so `doctor` sees the bots that really run. */
 const BotProcess = z.object({

@@ -1,10 +1,10 @@
 import * as z from 'zod';
+import { parseJson } from '../../core/json.ts';
 import { CheckResult } from '../../modules/contract/checks.ts';
 import { HostProblem } from '../run/events.ts';
 import { createKeys } from '../store/keys.ts';
 import { withRedisErrors } from '../store/redis.ts';
 import type { LogStore } from '../store/run-log.ts';
-import { parseJson } from '../store/verify-chain.ts';
 
 /** The monitor's latest results of one module. */
 export const LatestResults = z.object({

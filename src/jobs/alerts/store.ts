@@ -1,11 +1,11 @@
 import { CommandError, DefectError } from '../../core/errors.ts';
+import { parseJson } from '../../core/json.ts';
 import { KEPT_DAYS } from '../run/expiry.ts';
 import { IDEMPOTENCY_SECONDS, openIdempotencyKeys } from '../store/idempotency-keys.ts';
 import { createKeys } from '../store/keys.ts';
 import { openMessageRefs, type MessageRefs } from '../store/message-refs.ts';
 import { withRedisErrors, requireReplicas } from '../store/redis.ts';
 import type { LogStore } from '../store/run-log.ts';
-import { parseJson } from '../store/verify-chain.ts';
 import { reduceAlerts, type AlertInput, type Reduced } from './reduce.ts';
 import { Alert, AlertEvent, newSubject, SubjectState } from './state.ts';
 

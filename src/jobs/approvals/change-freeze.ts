@@ -1,12 +1,12 @@
 import * as z from 'zod';
 import { DefectError, RefusedError } from '../../core/errors.ts';
+import { parseJson } from '../../core/json.ts';
 import { openAuditLog } from '../audit/audit-log.ts';
 import { Person } from '../run/events.ts';
 import type { LogStore } from '../store/append.ts';
 import { staleInteraction } from '../store/idempotency-keys.ts';
 import { createKeys } from '../store/keys.ts';
 import { withRedisErrors } from '../store/redis.ts';
-import { parseJson } from '../store/verify-chain.ts';
 
 /** A change freeze that a person has started. */
 export const Freeze = z.object({ person: Person, reason: z.string(), at: z.string() });

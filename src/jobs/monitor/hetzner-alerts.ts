@@ -1,4 +1,5 @@
 import { explainError } from '../../core/errors.ts';
+import { parseJson } from '../../core/json.ts';
 import { describeActivity, findIntended, Intent, Snapshot, type Activity } from '../../hetzner/index.ts';
 import { CHECK_RULE, REPORTED_RULE, type AlarmRule, type Observation } from '../alerts/alarm-rules.ts';
 import { HETZNER_API_CHECK, HETZNER_SUBJECT } from '../alerts/state.ts';
@@ -7,7 +8,6 @@ import type { WorkerContext } from '../steps/worker-context.ts';
 import type { LogStore } from '../store/append.ts';
 import { createKeys } from '../store/keys.ts';
 import { withRedisErrors } from '../store/redis.ts';
-import { parseJson } from '../store/verify-chain.ts';
 
 type Context = Pick<WorkerContext, 'store' | 'hetzner' | 'inventory'>;
 

@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { parseJson } from '../../core/json.ts';
 import { APPS_MODULE, OWN_NAMESPACE, splitName } from '../../modules/contract/apps.ts';
 import { HostService, type CheckResult } from '../../modules/contract/checks.ts';
 import { hostsOfModule } from '../../modules/contract/module.ts';
@@ -9,7 +10,6 @@ import { readRemoval } from '../audit/management.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
 import { createKeys } from '../store/keys.ts';
 import { withRedisErrors } from '../store/redis.ts';
-import { parseJson } from '../store/verify-chain.ts';
 
 // What ran before and is gone alerts, until it is back or somebody confirms it by acknowledging the alert.
 

@@ -1,6 +1,7 @@
 import { LRUCache } from 'lru-cache';
 import { CommandError, DefectError } from '../../core/errors.ts';
 import { hashJson } from '../../core/hash.ts';
+import { parseJson } from '../../core/json.ts';
 import { wellFormed } from '../../core/text.ts';
 import { EventBody, RunEvent } from '../run/events.ts';
 import { KEPT_DAYS } from '../run/expiry.ts';
@@ -10,7 +11,6 @@ import { tryAppend, type LogStore } from './append.ts';
 import { createKeys } from './keys.ts';
 import { readEntries, type LogEntry } from './log-entries.ts';
 import { withRedisErrors } from './redis.ts';
-import { parseJson } from './verify-chain.ts';
 
 export type { LogStore } from './append.ts';
 

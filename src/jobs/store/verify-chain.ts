@@ -1,16 +1,8 @@
 import { DefectError } from '../../core/errors.ts';
 import { hashJson } from '../../core/hash.ts';
+import { parseJson } from '../../core/json.ts';
 import type { LogStore } from './append.ts';
 import { readEntries } from './log-entries.ts';
-
-/** Parses JSON from Redis; undefined when it is invalid. */
-export function parseJson(text: string | undefined): unknown {
-  try {
-    return JSON.parse(text ?? 'null') as unknown;
-  } catch {
-    return undefined;
-  }
-}
 
 /** An event as written, including fields that only a newer version knows. */
 export type WrittenEvent = Record<string, unknown>;
