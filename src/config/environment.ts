@@ -27,6 +27,7 @@ export function startReading(env: Environment): Reading {
   return { env: Object.fromEntries(all.filter(([, value]) => value !== '')), faults: [] };
 }
 
+/** Records what is wrong with a variable, by default with its usual fix. */
 export function addFault(reading: Reading, variable: string, what: string, fix = VARIABLE_FIXES[variable] ?? ''): void {
   reading.faults.push({ where: variable, what, fix });
 }
@@ -56,6 +57,7 @@ export function tryStat(file: string): Stats | undefined {
   }
 }
 
+/** True for a regular file that this process may read. */
 export function isReadable(file: string): boolean {
   try {
     accessSync(file, constants.R_OK);

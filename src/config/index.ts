@@ -73,7 +73,7 @@ const WORKER_ONLY = Object.keys({ ...WorkerVariables.shape, ...CommandVariables.
 const SLACK_TOKENS = ['SLACK_BOT_TOKEN', 'SLACK_APP_TOKEN'];
 const WORKER_SECRETS = ['HCLOUD_TOKEN', 'KEYBUZZ_TOTP_KEY', 'SSH_AUTH_SOCK'];
 
-/** The bot must work while the fleet's Redis is down, so it can't store its data there, not even through a proxy. */
+/** KeyBuzz must work while the fleet's Redis is down, so it can't store its data there, not even through a proxy. */
 function checkRedis(reading: Reading, redis: RedisEndpoint, inventory: Inventory): void {
   const hosts = [...select(inventory, { role: 'redis' }), ...select(inventory, { stack: 'haproxy' })];
   for (const { host } of listAddresses(redis)) {

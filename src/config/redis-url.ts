@@ -13,7 +13,7 @@ export interface Address {
   port: number;
 }
 
-/** How to connect to the bot's own Redis: directly, or to the primary found through Sentinel. */
+/** How to connect to KeyBuzz's Redis: directly, or to the primary found through Sentinel. */
 export type RedisEndpoint =
   (Options & Address & { kind: 'single' }) | (Options & { kind: 'sentinel'; sentinels: Address[]; master: string });
 

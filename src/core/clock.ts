@@ -40,6 +40,7 @@ export interface LocalTime {
   stamp: string;
 }
 
+/** What clocks in this time zone show at a time (epoch ms). */
 export function localTime(nowMs: number, timeZone: string): LocalTime {
   const format = new Intl.DateTimeFormat('en-GB', {
     timeZone,

@@ -14,6 +14,7 @@ export function quote(text: string): string {
   return `'${text.replaceAll("'", "'\\''")}'`;
 }
 
+/** Quotes each text as one word, with spaces between them. */
 export function quoteAll(texts: readonly string[]): string {
   return texts.map(quote).join(' ');
 }

@@ -52,7 +52,7 @@ export interface Engine extends FreezeSwitch, MaintenanceLocks, SharedRateLimits
   approve(decision: Decision): Promise<RunState>;
   reject(decision: Decision & { reason: string }): Promise<RunState>;
   cancel(decision: Decision): Promise<RunState>;
-  /** Only for paused or failed runs. */
+  /** Only for paused runs. */
   resume(decision: Decision): Promise<RunState>;
   abandon(decision: Decision): Promise<RunState>;
   /** Records the review of a break-glass run by a second person. Throws RefusedError. */
@@ -126,7 +126,7 @@ export interface Base {
   close: () => Promise<void>;
 }
 
-/** Connects to the bot's Redis. A lost wake-up after an append is only a delay: the sweeps find unreported events. */
+/** Connects to KeyBuzz's Redis. A lost wake-up after an append is only a delay: the sweeps find unreported events. */
 export function openBase({ endpoint, prefix, warn }: EngineOptions): Base {
   const redis = openRedis(endpoint);
   const queues = openQueues(endpoint, prefix);

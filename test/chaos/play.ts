@@ -4,7 +4,7 @@ import { buildThread, type Note } from '../../src/bot/reporters/run-thread.ts';
 import { slackMessage } from '../../src/bot/views/slack-message.ts';
 import { hashJson } from '../../src/core/hash.ts';
 import { reduce, type Person, type RunEvent } from '../../src/jobs/index.ts';
-import { isRedisUnreachable } from '../../src/jobs/store/redis.ts';
+import { isRedisFailure } from '../../src/jobs/store/redis.ts';
 import { runMessage } from '../../src/presenters/run/messages.ts';
 import { until } from '../fleet/host/process.ts';
 import { askAnne } from '../helpers/slack/approvers.ts';
@@ -59,7 +59,7 @@ async function retryRedis<T>(query: () => Promise<T>): Promise<T> {
     query().then(
       (found) => ({ answer: found }),
       (error: unknown) => {
-        if (!isRedisUnreachable(error)) throw error;
+        if (!isRedisFailure(error)) throw error;
         return undefined;
       },
     ),

@@ -2,7 +2,7 @@ import { dirname, join } from 'node:path';
 import { openAlertStore } from '../../src/jobs/alerts/store.ts';
 import type { Base } from '../../src/jobs/engine.ts';
 import { openLocks } from '../../src/jobs/locks/locks.ts';
-import { askOnce } from '../../src/jobs/monitor/monitor.ts';
+import { monitorOnce } from '../../src/jobs/monitor/monitor.ts';
 import { openCredentials } from '../../src/jobs/steps/credentials.ts';
 import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
@@ -31,6 +31,6 @@ export function openMonitorContext(bench: WorkerBench, { store }: Base, modules:
 export async function monitor(context: WorkerContext, module: string): Promise<string[]> {
   const alerts = openAlertStore(context.store, () => undefined);
   for (let times = 0; times < 3; times += 1)
-    await askOnce(context, alerts, { module, everyMs: 0 }, new AbortController().signal);
+    await monitorOnce(context, alerts, { module, everyMs: 0 }, new AbortController().signal);
   return Object.keys((await alerts.subject(module)).alert?.checks ?? {});
 }

@@ -23,7 +23,7 @@ function readMemory(pid: number, figure: 'VmRSS' | 'VmHWM'): number {
   return Number(kib) / 1024;
 }
 
-async function askOnce(stage: Stage): Promise<{ seconds: number; silent: number }> {
+async function measureStatus(stage: Stage): Promise<{ seconds: number; silent: number }> {
   const startedMs = performance.now();
   const runId = await stage.start(STATUS_PLAN, randomUUID());
   const stop = AbortSignal.timeout(600_000);
@@ -51,9 +51,9 @@ export async function measureFleet(
   try {
     const [worker = 0] = stage.pids.workers;
     const memoryBeforeMib = readMemory(worker, 'VmRSS');
-    const cold = await askOnce(stage);
+    const cold = await measureStatus(stage);
     const warm = [];
-    for (let round = 0; round < rounds; round += 1) warm.push(await askOnce(stage));
+    for (let round = 0; round < rounds; round += 1) warm.push(await measureStatus(stage));
     return {
       hosts,
       silent: [cold, ...warm].reduce((sum, { silent }) => sum + silent, 0),

@@ -104,16 +104,18 @@ function enqueueReport(queues: Queues, warn: (what: string, error: unknown) => v
   };
 }
 
+/** Opens the store of alerts, and queues each change for Slack. */
 export function openAlerts(store: LogStore, queues: Queues, warn: (what: string, error: unknown) => void): AlertStore {
   return openAlertStore(store, enqueueReport(queues, warn));
 }
 
-/** For processes that only report conditions: a worker, for its policy.yaml. */
+/** For processes that only report conditions: a worker, for its files and its Redis. */
 export function alertReporter(store: LogStore, alerts: AlertStore): Pick<Alerts, 'subject' | 'report' | 'forget'> {
   const { report, forget } = alertMethods(alerts, store);
   return { subject: (name) => alerts.subject(name), report, forget };
 }
 
+/** The engine's part for alerts. */
 export function assembleAlerts(store: LogStore, alerts: AlertStore, consume: Alerts['consume']): Alerts {
   return {
     async open() {

@@ -31,6 +31,7 @@ export interface Monitored {
   everyMs: number;
 }
 
+/** Replaces the latest results of one module. */
 export async function saveLatestResults({ redis, prefix }: LogStore, latest: LatestResults): Promise<void> {
   await withRedisErrors(redis.hset(createKeys(prefix).latestResults, latest.module, JSON.stringify(latest)));
 }
@@ -45,6 +46,7 @@ export async function readLatestResults({ redis, prefix }: LogStore): Promise<La
   });
 }
 
+/** The modules to monitor, according to the worker that started last. */
 export async function readMonitored({ redis, prefix }: LogStore): Promise<Monitored[]> {
   const all = await withRedisErrors(redis.hgetall(createKeys(prefix).monitored));
   return Object.entries(all).map(([module, everyMs]) => ({ module, everyMs: Number(everyMs) }));

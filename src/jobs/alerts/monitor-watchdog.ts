@@ -1,6 +1,6 @@
 import type { Logger } from 'pino';
 import { repeat } from '../../core/repeat.ts';
-import { isRedisUnreachable } from '../store/redis.ts';
+import { isRedisFailure } from '../store/redis.ts';
 import type { Closer } from '../store/types.ts';
 import type { Alerts } from './alerts.ts';
 import type { Monitored, LatestResults } from './latest-results.ts';
@@ -109,7 +109,7 @@ export function watchMonitor({ engine, logger, rules, everyMs }: MonitorWatchdog
   }
 
   function noteOutage(error: unknown): never {
-    if (isRedisUnreachable(error)) restartLimits();
+    if (isRedisFailure(error)) restartLimits();
     throw error;
   }
 

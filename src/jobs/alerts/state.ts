@@ -174,6 +174,7 @@ export const AlertEvent = z.object({
 });
 export type AlertEvent = z.infer<typeof AlertEvent>;
 
+/** The state of a subject that was never observed. */
 export function newSubject(subject: string): SubjectState {
   return { subject, opened: 0, watches: {}, unreachable: {}, suppressedBy: '' };
 }

@@ -37,7 +37,7 @@ end
 for i = 9, #ARGV do redis.call('XADD', KEYS[3], 'MAXLEN', '~', ARGV[7], '*', 'event', ARGV[i]) end
 return 1`;
 
-/** Subjects and alerts in the bot's Redis. Every method throws ExternalError when it does not answer. */
+/** Subjects and alerts in KeyBuzz's Redis. Every method throws ExternalError when it does not answer. */
 export interface AlertStore {
   subjects(): Promise<SubjectState[]>;
   subject(name: string): Promise<SubjectState>;
@@ -78,7 +78,7 @@ interface Writing {
 }
 
 /** Runs work on the same subject one after the other within this process, to avoid lost races. */
-function createTurns() {
+function createSerializer() {
   const last = new Map<string, Promise<unknown>>();
   return <T>(subject: string, work: () => Promise<T>): Promise<T> => {
     const turn = (last.get(subject) ?? Promise.resolve()).then(work, work);
@@ -129,7 +129,7 @@ export function openAlertStore(store: LogStore, enqueue: (id: string) => void): 
   const { redis, prefix, replicated } = store;
   const keys = createKeys(prefix);
   const idempotency = openIdempotencyKeys({ redis, prefix });
-  const inTurn = createTurns();
+  const inTurn = createSerializer();
 
   async function change(name: string, input: AlertInput, interaction?: string): Promise<Reduced> {
     for (;;) {

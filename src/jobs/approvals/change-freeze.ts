@@ -25,6 +25,7 @@ export function freezeSentence({ person, reason }: Freeze): string {
   return `${person.name} started a change freeze${reason === '' ? '' : `: ${reason}`}.`;
 }
 
+/** A person's freeze, as the reason to refuse or pause a run. */
 export function toChangeFreeze(freeze: Freeze): ChangeFreeze {
   return { by: 'switch', reason: freezeSentence(freeze), fix: 'Wait until it ends, or type `unfreeze`.' };
 }
@@ -39,6 +40,7 @@ export interface FreezeSwitch {
   unfreeze(person: Person, reason: string, interaction: string): Promise<void>;
 }
 
+/** The refusal of `unfreeze` when nobody has started a freeze. */
 export function notFrozen(): RefusedError {
   return new RefusedError('There is no change freeze to end.', {
     code: 'KEYBUZZ_NOT_FROZEN',

@@ -8,7 +8,7 @@ import { openAuditLog, type AuditLogBody } from './audit-log.ts';
 /** Refusals, and decisions about alerts: entries that change nothing else in the same write. */
 export type AuditRecord = Extract<AuditLogBody, { command: string }>;
 
-/** A day, for each person in Slack and each assistant; everyone in Slack outside the policy counts as one. */
+/** Per day, for each person in Slack and each assistant; everyone in Slack outside the policy counts as one. */
 const REFUSALS_MAX = 100;
 const DAY_SECONDS = 24 * 3600;
 const TEXT_CHARACTERS_MAX = 300;

@@ -17,7 +17,7 @@ import type { WorkerContext } from '../steps/worker-context.ts';
 import { createKeys } from '../store/keys.ts';
 import { readManagement } from '../audit/management.ts';
 import { consume } from '../store/queues.ts';
-import { isRedisUnreachable } from '../store/redis.ts';
+import { isRedisFailure } from '../store/redis.ts';
 import type { Closer } from '../store/types.ts';
 import { closeStaleAlerts } from './close-stale-alerts.ts';
 import { observeHetzner } from './hetzner-alerts.ts';
@@ -156,7 +156,7 @@ async function watchCloud(
 }
 
 /** Checks one module, unless the previous check is still running. */
-export async function askOnce(
+export async function monitorOnce(
   context: WorkerContext,
   alerts: AlertStore,
   monitored: Monitored,
@@ -175,7 +175,7 @@ export async function askOnce(
   } catch (error) {
     signal.throwIfAborted();
     // That is no problem of the module, whose new results may already be stored.
-    if (isRedisUnreachable(error)) throw error;
+    if (isRedisFailure(error)) throw error;
     const at = new Date(store.clock.nowMs()).toISOString();
     const isRoleMissing = error instanceof ConfigError && error.code === 'KEYBUZZ_ROLES_MISSING';
     // A platform need not use every module.
@@ -254,7 +254,7 @@ export async function startMonitor(
     concurrency: MODULES_AT_ONCE,
     async handle(due) {
       try {
-        await askOnce(context, alerts, due, stop.signal);
+        await monitorOnce(context, alerts, due, stop.signal);
       } catch (error) {
         if (!stop.signal.aborted) throw error;
       }

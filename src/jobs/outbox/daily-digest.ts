@@ -126,7 +126,7 @@ export interface DigestTime {
   zone: string;
 }
 
-/** The daily digest's data in the bot's Redis. Every method throws ExternalError when it does not answer. */
+/** The daily digest's data in KeyBuzz's Redis. Every method throws ExternalError when it does not answer. */
 export interface Digests {
   /** The check `failover-<module>` of each module that can fail over: when it last did so successfully. */
   proofs(modules: readonly Module[]): Promise<CheckResult[]>;

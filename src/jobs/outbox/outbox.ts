@@ -18,7 +18,7 @@ interface Reporting {
   sweepMs: number;
   concurrency: number;
   warn: (what: string, error: unknown) => void;
-  gaveUp?: (runId: string, error: unknown) => void;
+  gaveUp?: (id: string, error: unknown) => void;
 }
 
 /** Reports of runs or of alerts: their queue, their outbox (a hash: id -> newest change), and how to enqueue one. */
@@ -28,45 +28,47 @@ interface ReportKind {
   enqueue: (id: string) => Promise<void>;
 }
 
+/** The queue and outbox of runs. */
 export function runReports(prefix: string, queues: Queues): ReportKind {
   return { name: 'report', outbox: createKeys(prefix).outbox, enqueue: (id) => queues.report(id) };
 }
 
+/** The queue and outbox of alerts. */
 export function alertReports(prefix: string, queues: Queues): ReportKind {
   return { name: 'alert', outbox: createKeys(prefix).alertOutbox, enqueue: (id) => queues.reportAlert(id) };
 }
 
 /**
- * Calls the handler for each run in the outbox. A run leaves the outbox once the handler has succeeded and nothing was
- * appended meanwhile. The sweep enqueues what a crash or an outage left behind, each run with its own backoff. A report
+ * Calls the handler for each run or alert in the outbox. It leaves the outbox once the handler has succeeded and nothing was
+ * appended meanwhile. The sweep enqueues what a crash or an outage left behind, each with its own backoff. A report
  * that was refused too often stays in the outbox for the next process.
  */
-export function consumeReports(reporting: Reporting, handle: (runId: string) => Promise<void>): Closer {
+export function consumeReports(reporting: Reporting, handle: (id: string) => Promise<void>): Closer {
   const { endpoint, store, kind, sweepMs, warn, concurrency } = reporting;
   const retries = createReportRetries(sweepMs);
 
-  async function handleOnce(runId: string, seq: string): Promise<void> {
+  async function handleOnce(id: string, seq: string): Promise<void> {
     try {
-      await handle(runId);
-      retries.succeeded(runId);
+      await handle(id);
+      retries.succeeded(id);
     } catch (error) {
-      if (retries.failed(runId, seq, error)) reporting.gaveUp?.(runId, error);
+      if (retries.failed(id, seq, error)) reporting.gaveUp?.(id, error);
       throw error;
     }
   }
 
-  async function report({ id: runId }: { id: string }): Promise<void> {
+  async function report({ id }: { id: string }): Promise<void> {
     for (;;) {
-      const seq = await withRedisErrors(store.redis.hget(kind.outbox, runId));
-      if (seq === null || !retries.isDue(runId, seq)) return;
-      await handleOnce(runId, seq);
-      if ((await withRedisErrors(store.redis.eval(REPORTED, 1, kind.outbox, runId, seq))) === 1) return;
+      const seq = await withRedisErrors(store.redis.hget(kind.outbox, id));
+      if (seq === null || !retries.isDue(id, seq)) return;
+      await handleOnce(id, seq);
+      if ((await withRedisErrors(store.redis.eval(REPORTED, 1, kind.outbox, id, seq))) === 1) return;
     }
   }
 
   async function sweep(): Promise<void> {
     const outbox = Object.entries(await withRedisErrors(store.redis.hgetall(kind.outbox)));
-    for (const [runId, seq] of outbox) if (retries.isDue(runId, seq)) await kind.enqueue(runId);
+    for (const [id, seq] of outbox) if (retries.isDue(id, seq)) await kind.enqueue(id);
   }
 
   const stop = consume(endpoint, store.prefix, {

@@ -22,10 +22,10 @@ interface Failure {
 /** Decides when a process retries failed reports. */
 interface ReportRetries {
   /** Whether to try the report now; `seq` is the newest event it would show. */
-  isDue(runId: string, seq: string): boolean;
-  succeeded(runId: string): void;
+  isDue(id: string, seq: string): boolean;
+  succeeded(id: string): void;
   /** True when the report is now given up: this process only tries again after a new event. */
-  failed(runId: string, seq: string, error: unknown): boolean;
+  failed(id: string, seq: string, error: unknown): boolean;
 }
 
 /**
@@ -39,18 +39,18 @@ export function createReportRetries(
   const failures = new LRUCache<string, Failure>({ max: FAILURES_KEPT });
   const isGivenUp = ({ refusals }: Failure) => refusals >= REFUSALS_MAX;
   return {
-    isDue(runId, seq) {
-      const failure = failures.get(runId);
+    isDue(id, seq) {
+      const failure = failures.get(id);
       if (failure === undefined) return true;
       if (isGivenUp(failure) && failure.seq === seq) return false;
       return nowMs() >= failure.notBeforeMs;
     },
-    succeeded(runId) {
-      failures.delete(runId);
+    succeeded(id) {
+      failures.delete(id);
     },
-    failed(runId, seq, error) {
+    failed(id, seq, error) {
       const isRefused = error instanceof RefusedError;
-      const before = failures.get(runId);
+      const before = failures.get(id);
       const tries = (before?.tries ?? 0) + 1;
       const pauseMsMax = isRefused ? REFUSED_PAUSE_MS_MAX : PAUSE_MS_MAX;
       const pauseMs = Math.min(firstPauseMs * 2 ** Math.min(tries - 1, 20), pauseMsMax);
@@ -60,7 +60,7 @@ export function createReportRetries(
         refusals: isRefused ? (before?.refusals ?? 0) + 1 : 0,
         notBeforeMs: nowMs() + pauseMs,
       };
-      failures.set(runId, failure);
+      failures.set(id, failure);
       return failure.refusals >= REFUSALS_MAX;
     },
   };

@@ -54,6 +54,7 @@ export function pauseRun(state: RunState, reason: string, fix: string, stage?: S
   return { do: 'append', body: { type: 'run.paused', reason, fix } };
 }
 
+/** True for a step or host that has failed, or whose outcome is unknown. */
 export function isBad({ status }: Pick<StepState | HostState, 'status'>): boolean {
   return status === 'failed' || status === 'unknown';
 }

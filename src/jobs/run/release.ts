@@ -11,6 +11,7 @@ export function isConclusive({ exitCode }: Pick<HostState, 'exitCode'>): boolean
   return exitCode !== null && exitCode !== TRY_ANOTHER;
 }
 
+/** The progress of the step with this ID. */
 export function findStep({ steps }: Pick<RunState, 'steps'>, id: string): StepState | undefined {
   return steps.find((step) => step.id === id);
 }

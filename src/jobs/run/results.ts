@@ -64,6 +64,7 @@ export interface PlannedStep {
   progress: StepState;
 }
 
+/** Each step of the plan with its progress. */
 export function plannedSteps({ plan, steps }: Pick<RunState, 'plan' | 'steps'>): PlannedStep[] {
   return plan.steps.flatMap((step, index) => {
     const progress = steps[index];
@@ -87,7 +88,7 @@ export function needsCleanUp(state: Pick<RunState, 'plan' | 'steps'>): boolean {
 }
 
 /** Clean-up steps that ran because an earlier step was not done, not those that ran in their normal turn. */
-export function compensated(state: Pick<RunState, 'plan' | 'steps'>): StepState[] {
+export function listEarlyCleanUps(state: Pick<RunState, 'plan' | 'steps'>): StepState[] {
   const all = mainSteps(state);
   return all
     .filter(({ step, progress }, index) => {

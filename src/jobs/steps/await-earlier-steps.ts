@@ -8,7 +8,7 @@ import { getSshTarget, type WorkerContext } from './worker-context.ts';
 const ASK_AGAIN_MS = 500;
 
 /** Work of earlier steps that may still be running on this host. */
-function openWork(state: RunState, task: HostTask): RunKey[] {
+function listOpenWork(state: RunState, task: HostTask): RunKey[] {
   const own = state.plan.steps.findIndex((step) => step.id === task.step.id);
   return state.plan.steps.slice(0, own).flatMap((step, index) => {
     if (step.kind !== 'script' || step.mode === 'read') return [];
@@ -29,7 +29,7 @@ export async function awaitEarlierWork(
   state: RunState,
 ): Promise<string | undefined> {
   const target = getSshTarget(context, task.host);
-  for (const key of openWork(state, task)) {
+  for (const key of listOpenWork(state, task)) {
     let lastContactMs = performance.now();
     for (;;) {
       // Decided before asking: if this process was paused, the host gets one more try.

@@ -11,7 +11,7 @@ import { shouldExist } from '../audit/management.ts';
 import type { HostProblem } from '../run/events.ts';
 import { nameHost, joinReasons } from '../run/preview.ts';
 import { saveKnownApps } from '../store/known-apps.ts';
-import { isRedisUnreachable } from '../store/redis.ts';
+import { isRedisFailure } from '../store/redis.ts';
 import { redactResult, withoutLog } from './check-texts.ts';
 import { askGit } from './release.ts';
 import { lockoutFacts } from './sshd-trial.ts';
@@ -21,7 +21,7 @@ import { HOSTS_AT_ONCE, loadScriptCall, requireProject, getSshTarget, type Worke
 const ASK_AGAIN_MS = 1_000;
 
 /** The host sent nothing, as opposed to a refusal. */
-const SILENCE = ['KEYBUZZ_HOST_UNREACHABLE', 'KEYBUZZ_HOST_TIMEOUT', 'KEYBUZZ_HOST_LINK_LOST'];
+const NO_RESPONSE = ['KEYBUZZ_HOST_UNREACHABLE', 'KEYBUZZ_HOST_TIMEOUT', 'KEYBUZZ_HOST_LINK_LOST'];
 
 export interface Answers {
   results: CheckResult[];
@@ -73,7 +73,7 @@ async function askHost(context: WorkerContext, module: Module, probe: Probe, sig
     });
     const { code, fix } = result;
     const isUnreachable = code.startsWith('KEYBUZZ_HOST_') || code === 'KEYBUZZ_SCRIPT_NOT_STARTED';
-    const refusal = isUnreachable && !SILENCE.includes(code) ? { fix } : {};
+    const refusal = isUnreachable && !NO_RESPONSE.includes(code) ? { fix } : {};
     const answer = toHostAnswer(probe, result);
     const tried = await lockoutFacts(context, { ...probe, facts: answer.facts }, signal);
     return {
@@ -83,7 +83,7 @@ async function askHost(context: WorkerContext, module: Module, probe: Probe, sig
     };
   } catch (error) {
     signal.throwIfAborted();
-    if (isRedisUnreachable(error)) throw error;
+    if (isRedisFailure(error)) throw error;
     const answer = { host: probe.host, outcome: 'failed' as const, facts: {}, checks: [], reason: explainError(error) };
     return { answer, isUnreachable: false };
   }

@@ -5,7 +5,7 @@ import type { HetznerStep } from '../../modules/contract/plan.ts';
 import type { Change } from '../run/events.ts';
 import { nameHost, toProblem, type Preview } from '../run/preview.ts';
 import { findHostState, hasSameLocks, type HostState, type RunState } from '../run/state.ts';
-import { isRedisUnreachable } from '../store/redis.ts';
+import { isRedisFailure } from '../store/redis.ts';
 import { performFence, previewFence } from './fence.ts';
 import { doLocally, type LocalTask } from './local-action.ts';
 import { performPower, previewPower } from './power.ts';
@@ -61,7 +61,7 @@ export async function previewAtHetzner(
     };
   } catch (error) {
     signal.throwIfAborted();
-    if (isRedisUnreachable(error)) throw error;
+    if (isRedisFailure(error)) throw error;
     const problem = toProblem(step.id, host, error);
     const outcome = step.work.some(isLifeCycle) ? { problems: [], leftOut: problem } : { problems: [problem] };
     return { changes: [], diffs: [], ...outcome, isUnreachable: true };

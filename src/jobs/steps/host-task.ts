@@ -50,6 +50,7 @@ export function progressWriter(context: WorkerContext, task: HostTask, attempt: 
 
 const DIFF_CHARACTERS_MAX = 4_000;
 
+/** The result of work that printed nothing and whose outcome is unknown. */
 export function unknownResult(reason: string, fix: string, code: string): ScriptResult {
   return {
     outcome: 'unknown',

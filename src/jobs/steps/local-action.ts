@@ -5,7 +5,7 @@ import type { AdoptStep, EnrollStep, ForceUnlockStep, GitStep } from '../../modu
 import type { Change } from '../run/events.ts';
 import { toProblem, type Preview } from '../run/preview.ts';
 import { findHostState, type RunState } from '../run/state.ts';
-import { isRedisUnreachable } from '../store/redis.ts';
+import { isRedisFailure } from '../store/redis.ts';
 import type { RunLog } from '../store/run-log.ts';
 import { previewAdopt, recordAdoption } from './adopt.ts';
 import { writeApprovedKey, previewEnroll } from './enroll.ts';
@@ -69,7 +69,7 @@ export async function doLocally(
     (changes) => ({ outcome: 'ok' as const, changes, reason: '', fix: '' }),
     (error: unknown) => {
       signal.throwIfAborted();
-      if (isRedisUnreachable(error)) throw error;
+      if (isRedisFailure(error)) throw error;
       const { reason, fix } = toProblem(step, host, error);
       return { outcome: isUnknown(error) ? ('unknown' as const) : ('failed' as const), changes: [], reason, fix };
     },
@@ -82,7 +82,7 @@ export async function doLocally(
   });
 }
 
-/** Performs a step on the worker's own files, the bot's Redis or Git. */
+/** Performs a step on the worker's own files, KeyBuzz's Redis or Git. */
 export async function workLocally(
   context: WorkerContext,
   task: Omit<LocalTask, 'step'> & { step: LocalStep | GitStep },

@@ -7,6 +7,7 @@ export function readAdopted({ redis, prefix }: LogStore): Promise<string[]> {
   return withRedisErrors(redis.smembers(createKeys(prefix).adopted));
 }
 
+/** Marks a module as adopted, or records when that was undone. */
 export async function setAdopted(
   { redis, prefix, clock }: LogStore,
   module: string,

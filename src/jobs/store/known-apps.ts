@@ -7,6 +7,7 @@ export async function readKnownApps({ redis, prefix }: LogStore): Promise<string
   return (await withRedisErrors(redis.get(createKeys(prefix).knownApps)))?.match(/\S+/g) ?? [];
 }
 
+/** Replaces the names of the known apps. */
 export async function saveKnownApps({ redis, prefix }: LogStore, names: readonly string[]): Promise<void> {
   await withRedisErrors(redis.set(createKeys(prefix).knownApps, [...new Set(names)].join(' ')));
 }

@@ -33,6 +33,7 @@ interface MessageRefsOptions {
   expiry?: { seconds: number; with?: (id: string) => string };
 }
 
+/** Opens the message refs of runs, alerts or digests. */
 export function openMessageRefs({ redis, replicated, toKey, expiry }: MessageRefsOptions): MessageRefs {
   const finishWrite = async (id: string): Promise<void> => {
     if (expiry !== undefined) {

@@ -2,7 +2,7 @@ import type { Redis } from 'ioredis';
 import { withRedisErrors } from './redis.ts';
 
 /**
- * The clock of the bot's Redis, which all processes share, whatever their machines' clocks say. Between syncs it
+ * The clock of KeyBuzz's Redis, which all processes share, whatever their machines' clocks say. Between syncs it
  * advances with this process's monotonic clock, so changing the system time has no effect.
  */
 export interface SharedClock {

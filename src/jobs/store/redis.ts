@@ -72,7 +72,7 @@ export async function withRedisErrors<T>(command: Promise<T>): Promise<T> {
 }
 
 /** True when our own Redis refused, or did not answer or replicate: that says nothing about a host or module. */
-export function isRedisUnreachable(error: unknown): boolean {
+export function isRedisFailure(error: unknown): boolean {
   if (error instanceof RedisReplyError) return true;
   return error instanceof ExternalError && [UNAVAILABLE, NOT_REPLICATED].includes(error.code);
 }
@@ -83,7 +83,7 @@ const REPLICA_WAIT_MS = 2_000;
 const LAG_SECONDS_MAX = 5;
 
 /** The number of connected replicas in `INFO replication`: Sentinel may promote any of them. */
-export function followersIn(info: string): number {
+export function countReplicas(info: string): number {
   const replicas = [...info.matchAll(/^slave\d+:\S*\bstate=online\b\S*\blag=(\d+)/gm)];
   return replicas.filter(([, lag]) => Number(lag) <= LAG_SECONDS_MAX).length;
 }
@@ -95,7 +95,7 @@ export function followersIn(info: string): number {
 export async function requireReplicas(redis: Redis): Promise<void> {
   let cause: RedisReplyError | undefined;
   try {
-    const needed = Math.max(1, followersIn(await withRedisErrors(redis.info('replication'))));
+    const needed = Math.max(1, countReplicas(await withRedisErrors(redis.info('replication'))));
     if ((await withRedisErrors(redis.wait(needed, REPLICA_WAIT_MS))) >= needed) return;
   } catch (error) {
     if (!(error instanceof RedisReplyError)) throw error;

@@ -37,5 +37,5 @@ export interface ConsumeOptions {
 
 export interface ReportOptions extends ConsumeOptions {
   /** Called when this process stops retrying a report that was refused again and again. */
-  gaveUp?: (runId: string, error: unknown) => void;
+  gaveUp?: (id: string, error: unknown) => void;
 }

@@ -104,7 +104,7 @@ async function finishStep(job: RunJob, step: string, problem: { reason: string; 
 }
 
 async function checkFailoverHistory(job: RunJob, next: ActionOf<'read-failover-history'>): Promise<void> {
-  const results = await readFailoverHistory(job.context);
+  const results = await checkCredentialsAndFailovers(job.context);
   await appendIf(
     job,
     'read-failover-history',
@@ -314,7 +314,7 @@ export async function advance(context: WorkerContext, runId: string, signal: Abo
 }
 
 /** Checks the credentials files, and when each module last failed over successfully. */
-async function readFailoverHistory(context: WorkerContext): Promise<CheckResult[]> {
+async function checkCredentialsAndFailovers(context: WorkerContext): Promise<CheckResult[]> {
   const { modules, credentials } = context;
   const survey = await credentials.survey(withAdopted(modules, await readAdopted(context.store)));
   return [assessCredentials(survey, hostname()), ...(await readProofs(context.store, modules))];

@@ -31,7 +31,7 @@ function refuseDanger(module: Module, host: string, results: readonly CheckResul
   throw new RefusedError(`${found.danger}.`, { code: FUTILE, fix });
 }
 
-/** Like refuseFutile, for a deploy whose script has found its node out of service. One that needs a repair would not start either. */
+/** Like `refuseFutile`, for a deploy whose script has found its node out of service. One that needs a repair would not start either. */
 export async function guardDeploy(context: WorkerContext, module: Module, signal: AbortSignal): Promise<void> {
   const { results } = await askChecks(context, { module }, signal);
   refuseFutile(module, 'deploy', results);

@@ -10,7 +10,7 @@ import { collectFacts, type Checker } from '../steps/checks.ts';
 import { collectChanges, problemOfResult } from '../steps/host-task.ts';
 import { refuseLockout } from '../steps/sshd-trial.ts';
 import { getModule, getSshTarget, loadScriptCall, type WorkerContext } from '../steps/worker-context.ts';
-import { isRedisUnreachable } from '../store/redis.ts';
+import { isRedisFailure } from '../store/redis.ts';
 import { guardDeploy, guardStart } from './futile-guard.ts';
 import { guardHandover, guardRestart } from './restart-guard.ts';
 
@@ -77,7 +77,7 @@ export async function previewScript(
     };
   } catch (error) {
     signal.throwIfAborted();
-    if (isRedisUnreachable(error)) throw error;
+    if (isRedisFailure(error)) throw error;
     return {
       changes: [],
       diffs: [],

@@ -25,7 +25,7 @@ import { previewLocal, type LocalStep } from '../steps/local-action.ts';
 import { HOSTS_AT_ONCE, type WorkerContext, getModule } from '../steps/worker-context.ts';
 import { readAdopted } from '../store/adopted.ts';
 import { readManagement } from '../audit/management.ts';
-import { isRedisUnreachable } from '../store/redis.ts';
+import { isRedisFailure } from '../store/redis.ts';
 import { previewRelease } from './preview-release.ts';
 import { guardRepair, isPartOf } from './repair-guard.ts';
 import { previewScript, type PreviewJob } from './preview-script.ts';
@@ -100,7 +100,7 @@ async function previewRepair(
     return { repair: await guardRepair(context, state, signal), refusals: [] };
   } catch (error) {
     signal.throwIfAborted();
-    if (isRedisUnreachable(error)) throw error;
+    if (isRedisFailure(error)) throw error;
     return { repair: state.preview?.repair, refusals: [toProblem('', BOT_ITSELF, error)] };
   }
 }

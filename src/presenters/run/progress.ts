@@ -1,5 +1,5 @@
 import { hasTouched } from '../../jobs/run/next-action.ts';
-import { compensated, mainSteps } from '../../jobs/run/results.ts';
+import { listEarlyCleanUps, mainSteps } from '../../jobs/run/results.ts';
 import type { HostState, RunState, StepState } from '../../jobs/run/state.ts';
 import { isAlways, isChange } from '../../modules/contract/plan.ts';
 import { count, listNames } from '../../core/text.ts';
@@ -80,7 +80,7 @@ export function workMs({ steps }: Pick<RunState, 'steps'>): number {
 
 /** What became of the clean-up, a line for each step that ran out of turn. */
 export function cleanupLines(state: RunState): Text[] {
-  return compensated(state).map((step) => {
+  return listEarlyCleanUps(state).map((step) => {
     const bad = step.hosts.find(({ status }) => status === 'failed' || status === 'unknown');
     if (step.status === 'ok') return say`Clean-up done: ${step.title}`;
     if (bad === undefined && step.status !== 'failed' && step.status !== 'unknown')

@@ -77,6 +77,7 @@ function authRefused({ host, user }: SshTarget, cause: unknown): HostError {
   });
 }
 
+/** The host did not respond in time. */
 export function timedOut({ host, address }: SshTarget, cause?: unknown): HostError {
   return new HostError(`${host} is unreachable (timeout).`, {
     code: 'KEYBUZZ_HOST_TIMEOUT',

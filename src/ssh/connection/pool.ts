@@ -50,6 +50,7 @@ function withDefaults(options: SshPoolOptions) {
   };
 }
 
+/** Creates a pool without connecting yet. The caller must close it. */
 export function createSshPool(options: SshPoolOptions): SshPool {
   const settings = withDefaults(options);
   const connectionsByName = new Map<string, HostConnection>();

@@ -77,6 +77,7 @@ export interface LineReader {
   readonly malformed: readonly string[];
 }
 
+/** Creates a reader for the lines of one script. */
 export function createLineReader(): LineReader {
   const lines: ProtocolLine[] = [];
   const malformed: string[] = [];

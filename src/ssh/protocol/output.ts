@@ -46,6 +46,7 @@ export interface OutputReader {
   end(): ReadOutput;
 }
 
+/** Creates a reader for the output of one script. */
 export function createOutputReader(options: OutputOptions): OutputReader {
   let decoder = new TextDecoder();
   const reader = createLineReader();

@@ -44,6 +44,7 @@ const FAILED = { code: 'KEYBUZZ_SCRIPT_FAILED', because: '', fix: 'See its outpu
 
 const OK: Ending = { outcome: 'ok', exitCode: 0, code: '', reason: '', fix: '' };
 
+/** What an exit code means in the script protocol. */
 export function endingOfExit(exitCode: number, host: string): Ending {
   if (exitCode === 0) return OK;
   const { code, because, fix } = EXITS[exitCode] ?? FAILED;
@@ -51,6 +52,7 @@ export function endingOfExit(exitCode: number, host: string): Ending {
   return { outcome: 'failed', exitCode, code, reason, fix };
 }
 
+/** The ending of a script that was killed. */
 export function endingOfSignal(signal: string, host: string): Ending {
   return {
     outcome: 'failed',
@@ -61,11 +63,13 @@ export function endingOfSignal(signal: string, host: string): Ending {
   };
 }
 
+/** The ending of a script that its host stopped at the time limit. */
 export function endingOfTimeout(seconds: number | undefined, host: string): Ending {
   const limit = seconds === undefined ? '' : ` after ${seconds} s`;
   return { ...endingOfExit(124, host), reason: `The script on ${host} timed out${limit}.` };
 }
 
+/** An unknown outcome, explained by this error. */
 export function endingUnknown(why: { code: string; message: string; fix: string }): Ending {
   return { outcome: 'unknown', exitCode: null, code: why.code, reason: why.message, fix: why.fix };
 }

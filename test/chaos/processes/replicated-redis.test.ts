@@ -2,7 +2,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/glob
 import { Redis } from 'ioredis';
 import { parseRedisUrl } from '../../../src/config/redis-url.ts';
 import { openEngine, type Engine } from '../../../src/jobs/index.ts';
-import { followersIn } from '../../../src/jobs/store/redis.ts';
+import { countReplicas } from '../../../src/jobs/store/redis.ts';
 import { until } from '../../fleet/host/process.ts';
 import { freshPrefix } from '../../helpers/redis.ts';
 import { startGuardedRedis, type GuardedRedis } from '../../helpers/sentinel.ts';
@@ -55,7 +55,7 @@ describe('behind Sentinel', () => {
     const save = () => engine.messageRefs.save('lusab-babad', { root: 'posting:2' });
     const master = new Redis({ port: guarded.port });
     await until('both follow again', 30_000, async () => {
-      return followersIn(await master.info('replication')) === 2 || undefined;
+      return countReplicas(await master.info('replication')) === 2 || undefined;
     });
     master.disconnect();
     thaw = guarded.freezeReplicas(1);
@@ -84,6 +84,6 @@ describe('connected replicas', () => {
     ['one in its initial sync', info(replica(0, 'send_bulk', 0), replica(1, 'online', 1)), 1],
     ['one that hangs', info(replica(0, 'online', 6), replica(1, 'online', 5)), 1],
   ])('are counted from INFO replication: %s', (_, info, count) => {
-    expect(followersIn(info)).toBe(count);
+    expect(countReplicas(info)).toBe(count);
   });
 });

@@ -9,7 +9,7 @@ import { HOSTS_SUBJECT } from '../../../src/jobs/alerts/state.ts';
 import { openAlertStore } from '../../../src/jobs/alerts/store.ts';
 import { openBase } from '../../../src/jobs/engine.ts';
 import { openEngine, type Engine } from '../../../src/jobs/index.ts';
-import { askOnce, listMonitored } from '../../../src/jobs/monitor/monitor.ts';
+import { monitorOnce, listMonitored } from '../../../src/jobs/monitor/monitor.ts';
 import { startWorker } from '../../../src/jobs/start-worker.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
 import { markDeployed } from '../../../src/jobs/audit/management.ts';
@@ -238,7 +238,7 @@ describe('A module that is not deployed yet', () => {
     const stub = { modules: [lb], inventory, locks: { list: () => [] }, hetzner: { ask: () => [] } };
     const context = { ...stub, store, worker: 'w' } as unknown as WorkerContext;
     const alerts = openAlertStore(store, () => undefined);
-    const check = () => askOnce(context, alerts, { module: 'lb', everyMs: 1 }, new AbortController().signal);
+    const check = () => monitorOnce(context, alerts, { module: 'lb', everyMs: 1 }, new AbortController().signal);
     for (let times = 0; times < 3; times += 1) await check();
     expect(await readAlert('lb')).toBeUndefined();
     await markDeployed(store, 'lb');

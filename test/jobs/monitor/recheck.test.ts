@@ -7,7 +7,7 @@ import { openAlertStore, type AlertStore } from '../../../src/jobs/alerts/store.
 import { markDeployed } from '../../../src/jobs/audit/management.ts';
 import { openBase, type Base } from '../../../src/jobs/engine.ts';
 import { observeHosts } from '../../../src/jobs/monitor/host-alerts.ts';
-import { askOnce } from '../../../src/jobs/monitor/monitor.ts';
+import { monitorOnce } from '../../../src/jobs/monitor/monitor.ts';
 import type { WorkerContext } from '../../../src/jobs/steps/worker-context.ts';
 import type { CheckResult } from '../../../src/modules/contract/checks.ts';
 import { MODULES } from '../../../src/modules/index.ts';
@@ -45,7 +45,7 @@ const contextWith = (parts: object) =>
 async function runRound(...answers: CheckResult[][]): Promise<number> {
   let times = 0;
   const module = { ...redis, traces: undefined, probes: () => [], assess: () => answers[times++] ?? answers.at(-1) };
-  await askOnce(
+  await monitorOnce(
     contextWith({ modules: [module] }),
     alerts,
     { module: 'redis', everyMs: 12 },

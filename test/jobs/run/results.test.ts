@@ -1,5 +1,5 @@
 import { describe, expect, it } from '@jest/globals';
-import { compensated, groupChecks, measured, newestChecks } from '../../../src/jobs/run/results.ts';
+import { listEarlyCleanUps, groupChecks, measured, newestChecks } from '../../../src/jobs/run/results.ts';
 import { checksStep } from '../../../src/modules/shared/steps.ts';
 import { worstOfRun } from '../../../src/presenters/run/results.ts';
 import type { StepState } from '../../../src/jobs/run/state.ts';
@@ -91,7 +91,7 @@ describe('clean-up', () => {
   const plan = buildPlan([changeStep('stop', ['redis-01']), changeStep('start', ['redis-01'], { always: true })]);
   const cleanUpAfter = (stop: 'ok' | 'failed') => {
     const steps = [stepState('stop', { ...begun, status: stop }), stepState('start', begun), stepState('checks')];
-    return compensated({ plan, steps }).map(({ id }) => id);
+    return listEarlyCleanUps({ plan, steps }).map(({ id }) => id);
   };
 
   it('is what ran because an earlier step had failed, not what ran in its turn', () => {

@@ -8,7 +8,7 @@ import { explainError } from '../../../src/core/errors.ts';
 import { openQueues } from '../../../src/jobs/store/queues.ts';
 import {
   withRedisErrors,
-  isRedisUnreachable,
+  isRedisFailure,
   openBlockingRedis,
   openRedis,
   requireReplicas,
@@ -85,7 +85,7 @@ describe('an error reply of Redis', () => {
   it('is otherwise quoted without arguments, and is not blamed on a host', async () => {
     const error = await withRedisErrors(admin.call('nothing', 'hunter2')).catch((thrown: unknown) => thrown);
     expect(explainError(error)).toMatch(/^KeyBuzz's Redis reported an error: ERR unknown command .nothing.\. Fix that/);
-    expect(isRedisUnreachable(error)).toBe(true);
+    expect(isRedisFailure(error)).toBe(true);
   });
 });
 

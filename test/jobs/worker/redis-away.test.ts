@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { Redis } from 'ioredis';
 import { readLatestResults } from '../../../src/jobs/alerts/latest-results.ts';
 import { openLocks, type Locks } from '../../../src/jobs/locks/locks.ts';
-import { askOnce } from '../../../src/jobs/monitor/monitor.ts';
+import { monitorOnce } from '../../../src/jobs/monitor/monitor.ts';
 import type { EventBody } from '../../../src/jobs/run/events.ts';
 import { previewAtHetzner } from '../../../src/jobs/steps/hetzner.ts';
 import { doLocally } from '../../../src/jobs/steps/local-action.ts';
@@ -83,7 +83,7 @@ describe('a worker', () => {
   it('stores no results of a module when Redis does not answer the monitor', async () => {
     const store = createStore();
     const context = { store, worker: 'w', modules: [chaos], locks: { list: unanswered } } as unknown as WorkerContext;
-    const asking = askOnce(context, {} as never, { module: chaos.name, everyMs: 1 }, signal);
+    const asking = monitorOnce(context, {} as never, { module: chaos.name, everyMs: 1 }, signal);
     await expect(asking).rejects.toMatchObject(SILENT);
     expect(await readLatestResults(store)).toEqual([]);
   });
