@@ -28,7 +28,7 @@ function computeFigures(fleet: FleetFigures, before: FleetFigures | undefined): 
       target: GROWTH_MAX,
       ...computeSpread([one]),
     })),
-    { what: `${name}: missing results`, unit: '', target: 0, ...computeSpread([fleet.silent]) },
+    { what: `${name}: missing results`, unit: '', target: 0, ...computeSpread([fleet.unreachable]) },
     {
       what: `${name}: peak memory of the worker`,
       unit: 'MiB',

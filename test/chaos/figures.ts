@@ -29,18 +29,18 @@ function formatFault(all: readonly ScenarioResult[], kind: FaultKind): string {
 export function formatStatistics(all: readonly ScenarioResult[], wallMs: number): string[] {
   const rows: [string, string | number][] = [
     ['runs', all.length],
-    ['runs in which something did not hold', all.filter(({ violations }) => violations.length > 0).length],
+    ['runs with violations', all.filter(({ violations }) => violations.length > 0).length],
     ['wall clock', seconds(wallMs)],
     ...FAULT_KINDS.map((kind): [string, string] => [kind, formatFault(all, kind)]),
     [
-      'bots killed with the prompt open',
+      'bots killed during an approval',
       all.filter(({ scenario }) => scenario.approving.startsWith('bot-killed')).length,
     ],
-    ['prompts clicked twice', all.filter(({ scenario }) => CLICKED_TWICE.includes(scenario.approving)).length],
+    ['requests clicked twice', all.filter(({ scenario }) => CLICKED_TWICE.includes(scenario.approving)).length],
     ['runs with two workers', all.filter(({ scenario }) => scenario.workers === 2).length],
     ['of them blind to a lost lease', all.filter(({ scenario }) => scenario.isBlind).length],
     ['resumes', sum(all.map(({ resumes }) => resumes))],
-    ['approve clicks heard', sum(all.map(({ clicks }) => clicks))],
+    ['clicks on Approve acked', sum(all.map(({ clicks }) => clicks))],
     ['approvals counted', sum(all.map(({ approvals }) => approvals))],
     ['longest run', seconds(Math.max(0, ...all.map(({ tookMs }) => tookMs)))],
   ];

@@ -52,7 +52,7 @@ export interface Fault {
   forMs: number;
 }
 
-/** How the prompt is answered. */
+/** How the approval request is answered. */
 const CLICKED = ['click', 'two-people', 'delivered-twice'] as const;
 /** Less often, because it takes 15 s until a new bot gets the killed one's jobs. */
 const BOT_KILLED = ['bot-killed-before', 'bot-killed-after'] as const;

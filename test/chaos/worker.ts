@@ -44,7 +44,7 @@ const code = await runProcess({
         port: getSshPort(inventory),
       },
       knownHostsFile: ssh.knownHostsFile,
-      unreachableMs: Number(process.env.KEYBUZZ_CHAOS_UNREACHABLE_MS ?? '3000'),
+      unreachableMs: 3000,
       warn: (what, err) => log.warn({ err }, what),
     });
     const stopServing = await serveCommands(config, log);

@@ -53,7 +53,7 @@ export class RunSimulator {
       if (next.do !== 'append') return next;
       this.append(next.body);
     }
-    throw new Error(`The state alone still says how to carry on after ${ROUNDS_MAX} events.`);
+    throw new Error(`The run has not settled after ${ROUNDS_MAX} events.`);
   }
 
   approve(person = ANDRE): void {
@@ -104,7 +104,7 @@ export class RunSimulator {
   }
 
   /** Advances the run, with approval and locks, to its first work on a host. */
-  clear(): NextAction {
+  advanceToWork(): NextAction {
     this.preview();
     this.settle();
     this.approve();

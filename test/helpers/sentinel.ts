@@ -28,7 +28,7 @@ const TIMEOUT_MS = 60_000;
  * Three redis-servers behind three Sentinels, on loopback. Port, pid and `kill` refer to the current master. `kill`
  * first waits until all servers are up, then for the new master; a restarted server follows it a little later.
  */
-export interface GuardedRedis extends PrivateRedis {
+export interface SentinelRedis extends PrivateRedis {
   /** Kills a Sentinel with SIGKILL, and restarts it with its files. */
   restartSentinel(which: number): Promise<void>;
   /** Freezes all replicas or `count` of them, so that they confirm nothing until the returned function is called. */
@@ -92,7 +92,7 @@ async function readView({ port }: Sentinel): Promise<{ master: number; linked: n
 }
 
 /** Resolves when every Sentinel knows the replicas and the other Sentinels. `stop` removes everything. */
-export async function startGuardedRedis(): Promise<GuardedRedis> {
+export async function startSentinelRedis(): Promise<SentinelRedis> {
   const directory = mkdtempSync(join(tmpdir(), 'keybuzz-sentinel-'));
   const first = await startPrivateRedis();
   const replicaOptions = ['--replicaof', '127.0.0.1', String(first.port)];

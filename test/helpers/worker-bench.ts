@@ -5,6 +5,7 @@ import { hashPlan, planRequest, type ModuleRequest } from '../../src/commands/pl
 import { gateFor } from '../../src/commands/policy/rules.ts';
 import { parsePolicy } from '../../src/commands/policy/schema.ts';
 import { POLICY_VERBS } from '../../src/commands/verbs/index.ts';
+import { parseRedisUrl } from '../../src/config/redis-url.ts';
 import { loadInventory, type Inventory } from '../../src/inventory/index.ts';
 import { openEngine, type Closer, type Engine, type RunState } from '../../src/jobs/index.ts';
 import { startWorker, type WorkerSettings } from '../../src/jobs/start-worker.ts';
@@ -64,8 +65,7 @@ export async function openWorkerBench(
   const fleet = await startFleet({ hosts, authorizedKey: site.publicKey, isBare });
   closers.push(() => fleet.close());
   site.pinHosts(fleet.knownHosts);
-  const shared = { db: 0, tls: false, username: undefined, password: undefined };
-  const endpoint = { kind: 'single' as const, host: '127.0.0.1', port: server.port, ...shared };
+  const endpoint = parseRedisUrl(server.url);
   const common = { endpoint, prefix: freshPrefix(), sweepMs: 200, warn: () => undefined };
   const engine = openEngine(common);
   closers.push(() => engine.close());

@@ -142,7 +142,7 @@ describe('the engine', () => {
     expect((await engine.run(runId)).approval).toMatchObject({ decision: 'rejected', reason: 'not on Friday' });
   });
 
-  it('refuses a click on a prompt that has been voided', async () => {
+  it('refuses a click on an approval request that has been voided', async () => {
     const runId = await prompted('trigger-9');
     const outdated = { ...decision(runId, ANDRE), approval: `${runId}-1` };
     await expect(engine.approve(outdated)).rejects.toMatchObject({ code: 'KEYBUZZ_APPROVAL_VOIDED' });

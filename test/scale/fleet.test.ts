@@ -23,9 +23,9 @@ describe('a fleet ten times as large', () => {
   afterAll(() => rmSync(directory, { recursive: true, force: true }));
 
   it('gets a response from every host', () => {
-    expect(figures.map(({ hosts, silent }) => ({ hosts, silent }))).toEqual([
-      { hosts: SMALL, silent: 0 },
-      { hosts: LARGE, silent: 0 },
+    expect(figures.map(({ hosts, unreachable }) => ({ hosts, unreachable }))).toEqual([
+      { hosts: SMALL, unreachable: 0 },
+      { hosts: LARGE, unreachable: 0 },
     ]);
   });
 

@@ -7,7 +7,7 @@ import { openStage, type Stage } from '../bench/load/stage.ts';
 export interface FleetFigures {
   hosts: number;
   /** Hosts without an answer, in all rounds together. */
-  silent: number;
+  unreachable: number;
   /** The first status, which opens a connection to every host, s. */
   coldSeconds: number;
   /** Each later one, on open connections, s. */
@@ -23,7 +23,7 @@ function readMemory(pid: number, figure: 'VmRSS' | 'VmHWM'): number {
   return Number(kib) / 1024;
 }
 
-async function measureStatus(stage: Stage): Promise<{ seconds: number; silent: number }> {
+async function measureStatus(stage: Stage): Promise<{ seconds: number; unreachable: number }> {
   const startedMs = performance.now();
   const runId = await stage.start(STATUS_PLAN, randomUUID());
   const stop = AbortSignal.timeout(600_000);
@@ -34,7 +34,7 @@ async function measureStatus(stage: Stage): Promise<{ seconds: number; silent: n
   const answered = (await stage.engine.events(runId)).flatMap(({ body }) =>
     body.type === 'checks.answered' ? body.hosts.filter(({ outcome }) => outcome === 'ok') : [],
   );
-  return { seconds, silent: stage.hosts.length - answered.length };
+  return { seconds, unreachable: stage.hosts.length - answered.length };
 }
 
 /**
@@ -56,7 +56,7 @@ export async function measureFleet(
     for (let round = 0; round < rounds; round += 1) warm.push(await measureStatus(stage));
     return {
       hosts,
-      silent: [cold, ...warm].reduce((sum, { silent }) => sum + silent, 0),
+      unreachable: [cold, ...warm].reduce((sum, { unreachable }) => sum + unreachable, 0),
       coldSeconds: cold.seconds,
       warmSeconds: warm.map(({ seconds }) => seconds),
       memoryBeforeMib,

@@ -32,7 +32,7 @@ describe("An alert's message", () => {
     await bench.repeatedly(3, 'redis', { 'one-primary': 'fail' });
     expect(readable(await shown('redis-1'))).not.toContain('Last change');
     const run = new RunSimulator(requested(buildPlan([changeStep('servers', ['redis-01'])])));
-    run.clear();
+    run.advanceToWork();
     await tryAppend(bench.logs, 'lusab-babad', run.events, run.state);
     // The bot reads the runs again after 10 s.
     aheadMs = 11_000;

@@ -50,7 +50,7 @@ async function sendAlert(webhooks: Webhooks, service: string, status: 'firing' |
 export async function fireAlerts(webhooks: Webhooks, signal: AbortSignal): Promise<string[]> {
   const services: string[] = [];
   while (!signal.aborted) {
-    const service = `crowd-${services.length + 1}`;
+    const service = `concurrency-${services.length + 1}`;
     services.push(service);
     await sendAlert(webhooks, service, 'firing');
     await delay(EVERY_MS, undefined, { signal }).catch(() => undefined);
@@ -82,6 +82,6 @@ export async function checkAlerts(shard: Shard, services: readonly string[]): Pr
   const events = await shard.engine.alerts.events(50_000);
   const opened = events.filter(({ type }) => type === 'opened').map(({ alert }) => alert);
   const wanted = services.map((service) => `am-${service}-1`);
-  const odd = opened.filter((id) => !wanted.includes(id)).map((id) => `${id} was opened, which nobody told of`);
+  const odd = opened.filter((id) => !wanted.includes(id)).map((id) => `${id} was opened, but never sent`);
   return [...violations(), ...odd, ...duplicates(opened).map((id) => `${id} was opened twice`)];
 }

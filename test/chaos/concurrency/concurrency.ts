@@ -5,7 +5,7 @@ import { until } from '../../fleet/host/process.ts';
 import { bundle } from '../../helpers/bundle.ts';
 import type { Started } from '../../helpers/deployment.ts';
 import { startRedis } from '../../helpers/redis.ts';
-import { startGuardedRedis, type GuardedRedis } from '../../helpers/sentinel.ts';
+import { startSentinelRedis, type SentinelRedis } from '../../helpers/sentinel.ts';
 import { keyIn } from '../../helpers/slack/messages.ts';
 import { openLoopbackHosts } from '../hosts/loopback-hosts.ts';
 import { openShard, type Shard } from '../shard.ts';
@@ -73,7 +73,7 @@ async function busyWorker(shard: Shard): Promise<Started> {
  */
 async function killInTurn(
   shard: Shard,
-  guardedRedis: GuardedRedis | undefined,
+  sentinelRedis: SentinelRedis | undefined,
   forMs: number,
 ): Promise<ConcurrencyResult['killed']> {
   const killed = { bot: 0, worker: 0, master: 0, sentinel: 0 };
@@ -82,11 +82,11 @@ async function killInTurn(
     killed.worker += 1;
     killed.bot += 1;
     await Promise.all([shard.startWorker(), shard.replaceBot(number % BOTS)]);
-    if (guardedRedis !== undefined) {
-      await guardedRedis.kill();
+    if (sentinelRedis !== undefined) {
+      await sentinelRedis.kill();
       killed.master += 1;
-      await guardedRedis.restart();
-      await guardedRedis.restartSentinel(number);
+      await sentinelRedis.restart();
+      await sentinelRedis.restartSentinel(number);
       killed.sentinel += 1;
     }
   };
@@ -123,9 +123,9 @@ async function checkStore({ engine, redis, keys }: Shard, played: readonly Scena
   const wanted = played.map(({ runId }) => runId);
   const violations = (await engine.audit.verify()).faults.map(({ run, text }) => `${run}: ${text}`);
   const lost = wanted.filter((run) => !logged.includes(run)).map((run) => `run ${run} is lost`);
-  const odd = logged.filter((run) => !wanted.includes(run)).map((run) => `run ${run} was asked for by nobody`);
+  const odd = logged.filter((run) => !wanted.includes(run)).map((run) => `run ${run} was never requested`);
   const open = await redis.zrange(keys.open, 0, '-1');
-  return [...violations, ...lost, ...odd, ...open.map((run) => `run ${run} is open still`)];
+  return [...violations, ...lost, ...odd, ...open.map((run) => `run ${run} is still open`)];
 }
 
 /** Plays one run after another until the signal. */
@@ -145,22 +145,22 @@ async function openSetup(kind: Kind, workerFile: string) {
   const hosts = await openLoopbackHosts();
   const webhooks: Webhooks = {
     ports: await Promise.all(Array.from({ length: BOTS }, freePort)),
-    token: 'crowd-0123456789-crowd',
+    token: 'concurrency-0123456789-concurrency',
   };
-  let guardedRedis: GuardedRedis | undefined;
-  const openGuarded = async () => (guardedRedis = await startGuardedRedis());
+  let sentinelRedis: SentinelRedis | undefined;
+  const openSentinelRedis = async () => (sentinelRedis = await startSentinelRedis());
   const shard = await openShard(hosts, {
-    name: 'crowd',
+    name: 'concurrency',
     workerFile,
     bots: webhooks.ports.map((port) => ({ KEYBUZZ_HTTP: `127.0.0.1:${port}` })),
-    openRedis: kind === 'one Redis' ? startRedis : openGuarded,
+    openRedis: kind === 'one Redis' ? startRedis : openSentinelRedis,
     environment: { KEYBUZZ_WEBHOOK_TOKEN: webhooks.token, KEYBUZZ_MONITOR: 'chaos', KEYBUZZ_MONITOR_MS: MONITOR_MS },
   }).catch(async (error: unknown) => {
     // Otherwise jest reports the leak instead of this error.
     await hosts.close();
     throw error;
   });
-  return { hosts, shard, webhooks, guardedRedis };
+  return { hosts, shard, webhooks, sentinelRedis };
 }
 
 /**
@@ -170,17 +170,17 @@ async function openSetup(kind: Kind, workerFile: string) {
 export async function playConcurrency(kind: Kind, forMs: number): Promise<ConcurrencyResult> {
   const startMs = performance.now();
   const worker = await bundle(join(import.meta.dirname, '../worker.ts'));
-  const { hosts, shard, webhooks, guardedRedis } = await openSetup(kind, worker.file);
+  const { hosts, shard, webhooks, sentinelRedis } = await openSetup(kind, worker.file);
   try {
     await shard.prepare(drawCalmScenario(0));
     const over = new AbortController();
     const { signal } = over;
     const views = Array.from({ length: STREAMS }, (_, at): Shard => {
-      return { ...shard, name: `crowd-${at}`, lock: `chaos-crowd-${at}`, prepare: () => Promise.resolve() };
+      return { ...shard, name: `concurrency-${at}`, lock: `chaos-concurrency-${at}`, prepare: () => Promise.resolve() };
     });
     for (const { lock } of views) await hosts.prepare(`keybuzz-${lock}`);
     const [killed, services, ...streams] = await Promise.all([
-      killInTurn(shard, guardedRedis, forMs).finally(() => over.abort()),
+      killInTurn(shard, sentinelRedis, forMs).finally(() => over.abort()),
       fireAlerts(webhooks, signal),
       ...views.map((view, at) => playRuns({ shard: view, hosts, seed: at }, signal)),
     ]);
@@ -192,7 +192,7 @@ export async function playConcurrency(kind: Kind, forMs: number): Promise<Concur
       ...(await checkAlerts(shard, services)),
       ...checkChannel(shard, played, services),
       ...(await checkStore(shard, played)),
-      ...(ageMs < 30_000 ? [] : [`the monitor asked last ${ageMs} ms ago`]),
+      ...(ageMs < 30_000 ? [] : [`the monitor last checked ${ageMs} ms ago`]),
     ];
     return {
       violations,

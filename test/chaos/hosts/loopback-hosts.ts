@@ -57,7 +57,7 @@ function answer(host: LoopbackHost, runs: Runs, execution: Execution): Promise<n
     execution.write('::check answers pass 1 it answers\n');
     return Promise.resolve(0);
   }
-  if (!program.text.includes(WORK) || program.mode !== 'check') throw new Error('this script is none of ours');
+  if (!program.text.includes(WORK) || program.mode !== 'check') throw new Error('unknown script');
   const { inputs } = program;
   return performWork(host, { mode: 'check', inputs, unit: '', write: execution.write, signal: execution.signal });
 }

@@ -42,9 +42,11 @@ export const chaos: Module = {
   hosts: (inventory) => inventory.hosts.filter(({ name }) => SPREAD_HOSTS.includes(name)),
   probes: () => SPREAD_HOSTS.map((host) => ({ host, script: 'chaos/status.sh', inputs: {}, timeoutSeconds: 10 })),
   assess: (_inventory, answers) => {
-    const silent = answers.filter(({ outcome }) => outcome !== 'ok').map(({ host }) => host);
-    const answer = silent.length === 0 ? 'pass' : 'unknown';
-    return [{ check: 'answers', answer, value: `${answers.length - silent.length}`, text: silent.join(', ') }];
+    const unreachable = answers.filter(({ outcome }) => outcome !== 'ok').map(({ host }) => host);
+    const answer = unreachable.length === 0 ? 'pass' : 'unknown';
+    return [
+      { check: 'answers', answer, value: `${answers.length - unreachable.length}`, text: unreachable.join(', ') },
+    ];
   },
 };
 

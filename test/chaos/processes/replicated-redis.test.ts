@@ -5,19 +5,19 @@ import { openEngine, type Engine } from '../../../src/jobs/index.ts';
 import { countReplicas } from '../../../src/jobs/store/redis.ts';
 import { until } from '../../fleet/host/process.ts';
 import { freshPrefix } from '../../helpers/redis.ts';
-import { startGuardedRedis, type GuardedRedis } from '../../helpers/sentinel.ts';
+import { startSentinelRedis, type SentinelRedis } from '../../helpers/sentinel.ts';
 
 const NOT_REPLICATED = { code: 'KEYBUZZ_REDIS_NOT_REPLICATED' };
 const CLICK = { userId: 'U0OPERATOR', teamId: 'T0', channel: 'C0OPS', text: 'runs' };
 const TOLD = { observations: [], isWhole: true };
 
 describe('behind Sentinel', () => {
-  let guarded: GuardedRedis;
+  let guarded: SentinelRedis;
   let engine: Engine;
   let thaw: () => void = () => undefined;
 
   beforeAll(async () => {
-    guarded = await startGuardedRedis();
+    guarded = await startSentinelRedis();
     const endpoint = parseRedisUrl(guarded.url);
     engine = openEngine({ endpoint, prefix: freshPrefix(), sweepMs: 1_000, warn: () => undefined });
     await engine.ping();

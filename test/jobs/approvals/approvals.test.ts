@@ -7,7 +7,7 @@ import { freshPrefix, startRedis, type PrivateRedis } from '../../helpers/redis.
 import { deploy } from '../../helpers/run-simulator.ts';
 import { ADA, ANDRE, changeStep, OLGA, buildPlan } from '../../helpers/runs.ts';
 
-describe('two approvals that both read the pending prompt before either is written', () => {
+describe('two approvals that both read the pending request before either is written', () => {
   let server: PrivateRedis;
   let base: Base;
   let engines: [Engine, Engine];

@@ -7,7 +7,7 @@ import type { Engine, Base } from '../../../src/jobs/engine.ts';
 import { createKeys } from '../../../src/jobs/store/keys.ts';
 import { hashScript, inventory, modules } from '../../commands/fakes.ts';
 import { until } from '../../fleet/host/process.ts';
-import { opened } from '../../helpers/engines.ts';
+import { openBaseAndEngine } from '../../helpers/engines.ts';
 import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { ANDRE, OLGA } from '../../helpers/runs.ts';
 
@@ -31,7 +31,7 @@ describe('a repeated command about a freeze, a lock, an alert or a code', () => 
   });
   afterAll(() => server.stop());
   beforeEach(() => {
-    [base, engine] = opened(server);
+    [base, engine] = openBaseAndEngine(server);
   });
   afterEach(async () => {
     await Promise.all([engine.close(), base.close()]);
@@ -83,7 +83,7 @@ describe('a repeated command about a freeze, a lock, an alert or a code', () => 
   });
 
   it('takes effect once when two bots carry it out at the same time', async () => {
-    const [otherBase, other] = opened(server, base.store.prefix);
+    const [otherBase, other] = openBaseAndEngine(server, base.store.prefix);
     await engine.freeze(OLGA, 'first', 'i0');
     // Both read before either writes.
     const { redis } = base.store;

@@ -3,7 +3,7 @@ import { hashJson } from '../../../src/core/hash.ts';
 import type { Engine, Base } from '../../../src/jobs/engine.ts';
 import type { EventBody } from '../../../src/jobs/run/events.ts';
 import { openLog } from '../../../src/jobs/store/run-log.ts';
-import { opened } from '../../helpers/engines.ts';
+import { openBaseAndEngine } from '../../helpers/engines.ts';
 import { startRedis, type PrivateRedis } from '../../helpers/redis.ts';
 import { ADA, ANDRE, changeStep, OLGA, buildPlan } from '../../helpers/runs.ts';
 
@@ -19,7 +19,7 @@ describe('an interaction that is repeated after newer decisions', () => {
   });
   afterAll(() => server.stop());
   beforeEach(() => {
-    [base, engine] = opened(server);
+    [base, engine] = openBaseAndEngine(server);
   });
   afterEach(async () => {
     await Promise.all([engine.close(), base.close()]);

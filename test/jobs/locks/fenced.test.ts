@@ -14,7 +14,7 @@ import { ANDRE, changeStep, OLGA, buildPlan } from '../../helpers/runs.ts';
 const HOST = 'redis-01';
 const script = assembleScript('redis/deploy-server.sh');
 
-describe('a worker, a Redis and hosts that answer over SSH', () => {
+describe('a worker', () => {
   let server: PrivateRedis;
   let fleet: Fleet;
   let site: Site;
@@ -81,7 +81,7 @@ describe('a worker, a Redis and hosts that answer over SSH', () => {
     });
   }
 
-  it('start no work under a lock if the host knows a newer fence', async () => {
+  it('starts no work under a lock if the host knows a newer fence', async () => {
     const engine = await openWorker();
     const newest = 2 ** 50;
     await learn(newest);

@@ -116,7 +116,7 @@ describe('preconditions', () => {
 describe('order of hosts', () => {
   it('goes one by one and stops at the first that fails', () => {
     const run = deploy('one-by-one');
-    run.clear();
+    run.advanceToWork();
     run.start('servers', 'redis-01');
     expect(run.settle()).toMatchObject({ hosts: ['redis-01'] });
     run.finish('servers', 'redis-01', 'ok');
@@ -131,7 +131,7 @@ describe('order of hosts', () => {
 
   it('works on the first host alone, then on the rest together', () => {
     const run = deploy('first-then-rest');
-    expect(run.clear()).toMatchObject({ hosts: ['redis-01'] });
+    expect(run.advanceToWork()).toMatchObject({ hosts: ['redis-01'] });
     run.start('servers', 'redis-01');
     run.finish('servers', 'redis-01', 'ok');
     expect(run.settle()).toMatchObject({ hosts: ['redis-02', 'redis-03'] });
@@ -139,7 +139,7 @@ describe('order of hosts', () => {
 
   it('waits for the running hosts after one has failed', () => {
     const run = deploy('together');
-    expect(run.clear()).toMatchObject({ hosts: HOSTS });
+    expect(run.advanceToWork()).toMatchObject({ hosts: HOSTS });
     run.start('servers', 'redis-01');
     run.start('servers', 'redis-02');
     run.finish('servers', 'redis-01', 'failed');
@@ -150,7 +150,7 @@ describe('order of hosts', () => {
     const run = new RunSimulator(
       requested(buildPlan([changeStep('servers', HOSTS, { order: 'one-by-one', gateSeconds: 60 })])),
     );
-    expect(run.clear()).toEqual({ do: 'baseline', step: 'servers' });
+    expect(run.advanceToWork()).toEqual({ do: 'baseline', step: 'servers' });
     run.append({ type: 'step.baseline', step: 'servers', passing: ['one-primary'] });
     expect(run.settle()).toMatchObject({ hosts: ['redis-01'], gate: false });
     run.start('servers', 'redis-01');
@@ -162,7 +162,7 @@ describe('order of hosts', () => {
 describe('resume, cancel and abandon', () => {
   function broken(): RunSimulator {
     const run = deploy('one-by-one');
-    run.clear();
+    run.advanceToWork();
     run.start('servers', 'redis-01');
     run.finish('servers', 'redis-01', 'ok');
     run.settle();
@@ -195,7 +195,7 @@ describe('resume, cancel and abandon', () => {
 
   it('cancels between hosts, never in the middle of one, and says what was not done', () => {
     const run = deploy('one-by-one');
-    run.clear();
+    run.advanceToWork();
     run.start('servers', 'redis-01');
     run.append({ type: 'cancel.requested', person: OLGA, interaction: 'i' });
     expect(run.settle()).toMatchObject({ do: 'work', hosts: ['redis-01'] });
@@ -233,7 +233,7 @@ describe('resume, cancel and abandon', () => {
 
   it('can be abandoned when it was paused while a host was still running', () => {
     const run = deploy('one-by-one');
-    run.clear();
+    run.advanceToWork();
     run.start('servers', 'redis-01');
     run.append({ type: 'run.paused', reason: 'a defect', fix: '' });
     run.append({ type: 'abandon.requested', person: OLGA, interaction: 'i' });

@@ -116,7 +116,7 @@ describe('a run over several modules', () => {
     expect(run.events.filter(({ body }) => body.type === 'approval.requested')).toHaveLength(1);
   });
 
-  it('is paused without locks when a later module can not be previewed, since nothing of it is half done', () => {
+  it('is paused without locks when a later module fails its preview, since nothing of it is half done', () => {
     deployBase();
     pass('pg-requires-base');
     run.settle();

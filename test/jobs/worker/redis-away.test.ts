@@ -64,7 +64,7 @@ describe('a worker', () => {
 
   it('logs no result of a local action when Redis does not answer, so that it is repeated', async () => {
     const run = deploy();
-    run.clear();
+    run.advanceToWork();
     const log = openLog(await written(run), RUN);
     await log.refresh();
     const task = { log, step: 'servers', host: 'redis-01', signal };
