@@ -1,4 +1,4 @@
-import { Fragment, useState, type ReactNode } from 'react';
+import { Fragment, memo, useState, type ReactNode } from 'react';
 import { Message, type Block as LibraryBlock } from 'slack-blocks-to-jsx';
 import type { Block } from '../../slack/model.ts';
 import { Confirm, type ConfirmSpec } from './dialog.tsx';
@@ -128,13 +128,16 @@ function readable<T>(blocks: T): T {
   return JSON.parse(text) as T;
 }
 
+/** The library parses each text whenever it renders, and every change in the workspace brings new copies of all messages. */
+const CachedMessage = memo(Message, (before, after) => JSON.stringify(before) === JSON.stringify(after));
+
 /** Blocks without interactive elements, rendered by the library. */
 function StaticBlocks({ blocks }: { blocks: readonly Block[] }) {
   const { seen, theme } = useWorkspace();
   const users = seen.users.map(({ id, realName }) => ({ id, name: realName }));
   const channels = seen.channels.map(({ id, name }) => ({ id, name }));
   const drawn = blocks as unknown as LibraryBlock[];
-  return <Message blocks={drawn} logo="" name="" withoutWrapper theme={theme} data={{ users, channels }} />;
+  return <CachedMessage blocks={drawn} logo="" name="" withoutWrapper theme={theme} data={{ users, channels }} />;
 }
 
 /** Groups adjacent static blocks, so that they are rendered together. */
