@@ -60,13 +60,15 @@ function readText(node: ts.Node): string {
 
 /** All strings of a program: any of them may reach people. Only Lua scripts start with a line break. */
 function phrasesInCode(path: string, code: string): Phrase[] {
-  const source = ts.createSourceFile(path, code, ts.ScriptTarget.Latest, true);
+  const source = ts.createSourceFile(path, code, ts.ScriptTarget.Latest);
   const phrases: Phrase[] = [];
   const visit = (node: ts.Node): void => {
     if (ts.isImportDeclaration(node) || ts.isTypeNode(node)) return;
     const text = readText(node);
-    const line = source.getLineAndCharacterOfPosition(node.getStart()).line + 1;
-    if (/^[A-Z][a-z]|^[^\n].*\s\S/.test(text)) phrases.push([`${path}:${line}`, text]);
+    if (/^[A-Z][a-z]|^[^\n].*\s\S/.test(text)) {
+      const line = source.getLineAndCharacterOfPosition(node.getStart(source)).line + 1;
+      phrases.push([`${path}:${line}`, text]);
+    }
     ts.forEachChild(node, visit);
   };
   visit(source);

@@ -202,7 +202,9 @@ function getName(node: SyntaxNode): string {
 
 function placesInUse(script: Script): Place[] {
   const byOwner = new Map<string, Place[]>();
-  for (const place of script.files.flatMap((file) => file.places)) append(byOwner, place.owner, [place]);
+  for (const { placesByOwner } of script.files) {
+    for (const [owner, places] of placesByOwner) byOwner.set(owner, byOwner.get(owner)?.concat(places) ?? places);
+  }
   const inUse = new Set(['']);
   for (const owner of inUse) {
     for (const { node } of byOwner.get(owner) ?? []) {

@@ -20,6 +20,7 @@ export interface ShellFile {
   text: string;
   /** All nodes, in the order of the text. */
   places: Place[];
+  placesByOwner: Map<string, Place[]>;
 }
 
 /** A script as it runs: its libraries, then its own file. */
@@ -30,10 +31,13 @@ export interface Script {
 
 /** Parses the text of a file. Throws if it isn't bash. */
 export function parseFile(path: string, text: string): ShellFile {
-  const file: ShellFile = { path, text, places: [] };
+  const file: ShellFile = { path, text, places: [], placesByOwner: new Map() };
   const visit = (node: SyntaxNode, owner: string): void => {
     if (node.type === 'Script' && node.errors?.[0]) throw new Error(`${path}: ${node.errors[0].message}`);
-    file.places.push({ node, file, owner });
+    const place = { node, file, owner };
+    file.places.push(place);
+    if (!file.placesByOwner.has(owner)) file.placesByOwner.set(owner, []);
+    file.placesByOwner.get(owner)?.push(place);
     forEachChild(node, (child) => {
       visit(child, node.type === 'Function' ? node.name.value : owner);
     });
