@@ -15,7 +15,7 @@ import { addAssistant } from '../setup/assistant.ts';
 import type { Setup } from '../setup/context.ts';
 import { diagnose } from '../setup/doctor.ts';
 import { runSetup } from '../setup/index.ts';
-import { parseOptions, parsePerson, SETUP_HELP, type Options } from '../setup/options.ts';
+import { parseOptions, parsePerson, type Options } from '../setup/options.ts';
 import { addPerson } from '../setup/people.ts';
 import { TERMINAL_PROMPTS } from '../setup/prompts.ts';
 import { findUser, hasSavedCredentials, WORKER_USER } from '../setup/users.ts';
@@ -31,6 +31,7 @@ import { EXIT } from '../terminal/exit-code.ts';
 import type { JsonReply } from '../terminal/json.ts';
 import { renderMessage } from '../terminal/render-message.ts';
 import { detectStyle, escapeLines } from '../terminal/text.ts';
+import { SETUP_HELP } from '../terminal/usage.ts';
 
 /** The result of a command, for `--json` and for people. */
 interface Result {

@@ -1,22 +1,7 @@
 import { parseArgs } from 'node:util';
 import { LOGIN } from '../commands/grammar/parameters.ts';
 import { CommandError } from '../core/errors.ts';
-
-export const SETUP_HELP = `Usage: sudo keybuzz setup [options]
-
-Sets up KeyBuzz on this host, or repairs what is missing. You can repeat or interrupt it at any time.
-
-  --inventory <file>      your servers.tsv (default: from /opt/keybuzz-installer, or else from Hetzner)
-  --person <login>[:<id>] you, with your Slack ID; repeat it for a colleague (default: your login)
-  --approvals self|other  who approves your changes
-  --channel <name>        the ops channel in Slack
-  --slack, --hetzner      ask for the tokens that you skipped
-  --no-slack              leave Slack for later
-  --yes                   ask nothing, and add KeyBuzz's SSH key to the hosts that root trusts
-  --dry-run               only list the changes
-  --json                  ask nothing, and print one JSON document
-
-Tokens can come from SLACK_BOT_TOKEN, SLACK_APP_TOKEN and HCLOUD_TOKEN, or from a file: HCLOUD_TOKEN_FILE, and so on.`;
+import { SETUP_OPTIONS } from '../terminal/usage.ts';
 
 /** Somebody for policy.yaml. */
 export interface NewPerson {
@@ -37,25 +22,8 @@ export function parsePerson(text: string): NewPerson {
 }
 
 function parseFlags(args: readonly string[]) {
-  const text = { type: 'string' } as const;
-  const flag = { type: 'boolean', default: false } as const;
   try {
-    return parseArgs({
-      args: [...args],
-      options: {
-        inventory: text,
-        person: { ...text, multiple: true },
-        approvals: text,
-        channel: text,
-        slack: flag,
-        hetzner: flag,
-        'no-slack': flag,
-        yes: { ...flag, short: 'y' },
-        'dry-run': flag,
-        json: flag,
-        help: { ...flag, short: 'h' },
-      },
-    }).values;
+    return parseArgs({ args: [...args], options: SETUP_OPTIONS }).values;
   } catch (error) {
     throw invalid((error as Error).message.replace(/\.?$/, '.'));
   }

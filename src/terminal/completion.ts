@@ -5,7 +5,7 @@ import { buildGrammar, VERBS } from '../commands/verbs/index.ts';
 import { CommandError } from '../core/errors.ts';
 import { quote, quoteAll } from '../core/quote.ts';
 import { MODULES } from '../modules/index.ts';
-import { OPTIONS, OWN_COMMANDS } from './usage.ts';
+import { OPTIONS, OWN_COMMANDS, SETUP_OPTIONS } from './usage.ts';
 
 const getName = ({ name }: { name: string }): string => name;
 
@@ -69,6 +69,12 @@ function buildFunctions(): string {
   );
   const branches = [
     ...VERBS.flatMap(listBranches),
+    ...branch(
+      'setup flags',
+      Object.keys(SETUP_OPTIONS).map((flag) => `--${flag}`),
+    ),
+    ...branch('setup --approvals', ['self', 'other']),
+    ...branch('doctor flags', ['--json']),
     ...branch('people 1', ['add']),
     ...branch('assistant 1', ['add']),
     ...branch('completion 1', Object.keys(SHELLS)),
@@ -86,7 +92,7 @@ _keybuzz_words() {
   shift 2
   for word in "$@"; do
     case "$verb $word" in
-      ${valueFlags.map(quote).join(' | ')}) flag=$word ;;
+      ${[...valueFlags, 'setup --approvals'].map(quote).join(' | ')}) flag=$word ;;
       "$verb -"*) ;;
       *) if [[ -n $flag ]]; then flag=''; else position=$((position + 1)); fi ;;
     esac
@@ -104,6 +110,7 @@ function buildBash(): string {
 _keybuzz() {
   local current=\${COMP_WORDS[COMP_CWORD]} words=${quote([...listCommands().keys()].join(' '))}
   if ((COMP_CWORD > 1)); then words=$(_keybuzz_words "$current" "\${COMP_WORDS[@]:1:COMP_CWORD-1}"); fi
+  if [[ $3 == --inventory ]]; then compopt -o default; fi
   mapfile -t COMPREPLY < <(compgen -W "$words" -- "$current")
 }
 
@@ -119,6 +126,8 @@ _keybuzz() {
   local -a verbs=(${quoteAll([...listCommands()].map((command) => command.join(':')))})
   if ((CURRENT == 2)); then
     _describe command verbs
+  elif [[ $words[CURRENT-1] == --inventory ]]; then
+    _files
   else
     compadd -- $(_keybuzz_words "$PREFIX" "\${(@)words[2,CURRENT-1]}")
   fi

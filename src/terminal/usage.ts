@@ -29,6 +29,40 @@ export const OPTIONS = [
   ['--json', 'print one JSON document'],
 ] as const;
 
+const TEXT = { type: 'string' } as const;
+const SWITCH = { type: 'boolean', default: false } as const;
+
+/** The options of `setup`, as `parseArgs` takes them. */
+export const SETUP_OPTIONS = {
+  inventory: TEXT,
+  person: { ...TEXT, multiple: true },
+  approvals: TEXT,
+  channel: TEXT,
+  slack: SWITCH,
+  hetzner: SWITCH,
+  'no-slack': SWITCH,
+  yes: { ...SWITCH, short: 'y' },
+  'dry-run': SWITCH,
+  json: SWITCH,
+  help: { ...SWITCH, short: 'h' },
+} as const;
+
+export const SETUP_HELP = `Usage: sudo keybuzz setup [options]
+
+Sets up KeyBuzz on this host, or repairs what is missing. You can repeat or interrupt it at any time.
+
+  --inventory <file>      your servers.tsv (default: from /opt/keybuzz-installer, or else from Hetzner)
+  --person <login>[:<id>] you, with your Slack ID; repeat it for a colleague (default: your login)
+  --approvals self|other  who approves your changes
+  --channel <name>        the ops channel in Slack
+  --slack, --hetzner      ask for the tokens that you skipped
+  --no-slack              leave Slack for later
+  --yes                   ask nothing, and add KeyBuzz's SSH key to the hosts that root trusts
+  --dry-run               only list the changes
+  --json                  ask nothing, and print one JSON document
+
+Tokens can come from SLACK_BOT_TOKEN, SLACK_APP_TOKEN and HCLOUD_TOKEN, or from a file: HCLOUD_TOKEN_FILE, and so on.`;
+
 const EXIT_CODES =
   'Exit codes: 0 ok, 1 failed or unhealthy, 2 wrong usage, 3 waiting for approval, 4 refused, 78 invalid configuration, 130 stopped watching.';
 

@@ -23,6 +23,9 @@ const CASES = [
   ['failover postgresql --emergency ', 'cache-01'],
   ['audit v', 'erify'],
   ['completion z', 'sh'],
+  ['setup --no', '-slack'],
+  ['setup --yes --approvals o', 'ther'],
+  ['setup --inventory ser', 'vers.tsv'],
   ['deploy cache', ''],
   ['deploy redis post', ''],
 ] as const;
