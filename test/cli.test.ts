@@ -40,6 +40,10 @@ describe('keybuzz without a configuration', () => {
     expect(await runCli(['--version'])).toEqual({ code: 0, stdout: `${manifest.version}\n`, stderr: '' });
   });
 
+  it('starts no process when asked for its help', async () => {
+    expect(await runCli(['worker', '--help'])).toMatchObject({ code: 0, stdout: expect.stringContaining('PROCESS') });
+  });
+
   it('exits 2 on a verb that does not exist and says what was probably meant', async () => {
     expect(await runCli(['stauts'])).toMatchObject({
       code: 2,

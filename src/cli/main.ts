@@ -89,13 +89,21 @@ function findProcess([first, ...rest]: readonly string[]) {
   return rest.every((word) => word.startsWith('-')) ? PROCESSES.find((name) => name === first) : undefined;
 }
 
+const isHelpFlag = (word: string): boolean => word === '--help' || word === '-h';
+
 /** Whether they ask for help that only the terminal has, or for any before the setup. */
-function wantsUsage([word, topic]: readonly string[]): boolean {
-  if (word !== 'help') return word === undefined || word === '--help' || word === '-h';
+function wantsUsage(args: readonly string[]): boolean {
+  const [word, topic] = args;
+  if (findProcess(args) !== undefined) return args.some(isHelpFlag);
+  if (word !== 'help') return word === undefined || isHelpFlag(word);
   return topic === undefined ? !hasSettings() : [...SETUP_NAMES, 'mcp', 'completion'].includes(topic);
 }
 
 async function run(args: readonly string[]): Promise<number> {
+  if (wantsUsage(args)) {
+    writeLine(renderMessage(usageMessage(), detectStyle(process.stdout)).join('\n'));
+    return EXIT.ok;
+  }
   const [word] = args;
   const name = findProcess(args);
   if (name !== undefined) {
@@ -108,9 +116,7 @@ async function run(args: readonly string[]): Promise<number> {
   const setupName = SETUP_NAMES.find((one) => one === word);
   if (setupName !== undefined) return runSetupCommand(setupName, args.slice(1));
   if (RECOVERY_COMMANDS.includes(args.slice(0, 2).join(' '))) return runRecovery(args);
-  if (wantsUsage(args)) {
-    writeLine(renderMessage(usageMessage(), detectStyle(process.stdout)).join('\n'));
-  } else if (word === '--version' || word === '-v') writeLine(version());
+  if (word === '--version' || word === '-v') writeLine(version());
   else if (word === 'completion') writeLine(completionScript(args.slice(1)));
   else return runVerb(args);
   return EXIT.ok;
