@@ -145,9 +145,11 @@ function renderMenu(actions: readonly Action[]): Overflow {
 }
 
 function actionBlocks(actions: readonly Action[]): ActionsBlock[] {
-  const buttons = actions.filter(({ isMinor }) => isMinor !== true).map(renderButton);
-  const minor = actions.filter(({ isMinor }) => isMinor === true);
-  const elements = [...buttons, ...(minor.length === 0 ? [] : [renderMenu(minor)])];
+  const major = actions.filter(({ isMinor }) => isMinor !== true);
+  // Slack refuses a block with the same action ID twice, so repeats go into the menu.
+  const buttons = major.filter((action) => action === major.find(({ id }) => id === action.id));
+  const others = actions.filter((action) => !buttons.includes(action));
+  const elements = [...buttons.map(renderButton), ...(others.length === 0 ? [] : [renderMenu(others)])];
   return elements.length === 0 ? [] : [{ type: 'actions', elements }];
 }
 

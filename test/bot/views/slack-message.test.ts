@@ -34,4 +34,11 @@ describe('a message', () => {
     });
     expect(`${text}${JSON.stringify(blocks)}`).not.toMatch(/<[!@h]|\u202e|```rm/);
   });
+
+  it('offers several actions of one kind in a way that Slack accepts', () => {
+    const actions = many(2, (at): Action => ({ id: 'retry', value: `reboot host-${at} --hard`, label: 'Hard-reset' }));
+    const { blocks } = slackMessage({ title: ['Paused'], actions });
+    expect(() => checkMessageBlocks(blocks, '/blocks')).not.toThrow();
+    for (const { value } of actions) expect(JSON.stringify(blocks)).toContain(value);
+  });
 });
