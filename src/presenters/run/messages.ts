@@ -6,7 +6,7 @@ import { mainSteps, needsCleanUp, plannedSteps, unmet } from '../../jobs/run/res
 import type { RunState } from '../../jobs/run/state.ts';
 import { listTurns } from '../../jobs/run/turns.ts';
 import { findModule } from '../../modules/index.ts';
-import { findCausal } from '../../modules/contract/checks.ts';
+import { findCausal, isPassing } from '../../modules/contract/checks.ts';
 import { needsDeploy } from '../../modules/contract/remedy.ts';
 import { isAlways, isChange, isRolling } from '../../modules/contract/plan.ts';
 import { ENROLL_ALL, type Action } from '../message/actions.ts';
@@ -147,7 +147,7 @@ function doneTitle(state: RunState): Message {
   const words = chooseWords(state);
   const changes = state.steps.flatMap((step) => step.hosts.flatMap((host) => host.changes));
   const worst = worstOfRun(state);
-  const isHealthy = worst === 'pass' || worst === 'warn';
+  const isHealthy = isPassing(worst);
   const measured = measuredResult(state);
   if (measured !== undefined && (isHealthy || measured.mark === 'degraded')) {
     const { mark = 'healthy', title } = measured;
@@ -309,10 +309,16 @@ export function runMessage(state: RunState): Message {
   return state.proposal === undefined ? message : { ...message, parts: [...(message.parts ?? []), footer(state)] };
 }
 
+/** A failover with its measurements. A quick one may still leave the module unhealthy. */
+function failoverResult(state: RunState): Message | undefined {
+  const measured = state.ending?.ending === 'ok' ? measuredResult(state) : undefined;
+  if (measured?.mark !== 'healthy' || isPassing(worstOfRun(state))) return measured;
+  return { ...doneTitle(state), parts: measured.parts ?? [] };
+}
+
 /** The last message of a run that changed something: an edit notifies nobody, this does. */
 export function resultMessage(state: RunState): Message {
-  const special =
-    rollingEnd(state) ?? releaseResult(state) ?? (state.ending?.ending === 'ok' ? measuredResult(state) : undefined);
+  const special = rollingEnd(state) ?? releaseResult(state) ?? failoverResult(state);
   return { ...(special ?? endedMessage(state)), to: addressee(state.person) };
 }
 

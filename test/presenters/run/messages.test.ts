@@ -40,10 +40,11 @@ const REMOVING = stateAfter([
   ...ASKED.slice(-2),
 ]);
 
-/** `failover redis` has moved the primary from redis-01 to redis-02. */
-function failedOver(): RunState {
+/** `failover redis` has moved the primary from redis-01 to redis-02. Only the check `failing` fails. */
+function failedOver(failing = ''): RunState {
   const checks = findModule('redis')?.checks ?? [];
-  const measured = (check: string, value: string, text = '') => ({ check, answer: 'pass' as const, value, text });
+  const measured = (check: string, value: string, text = '') =>
+    ({ check, answer: check === failing ? 'fail' : 'pass', value, text }) as const;
   return stateAfter([
     buildRequest({ plan: planned('failover') }),
     started('switch', 'redis-01'),
@@ -127,5 +128,10 @@ describe('the messages of a run', () => {
     ];
     expect(buildThread(RUN, buildEvents(events), () => approvers)).toEqual([]);
     expect(slackMessage(runMessage(stateAfter(events))).text).toBe('redis is up to date');
+  });
+
+  it.each(['one-primary', 'two-primaries'])('show no failover as healthy if %s fails', (check) => {
+    const state = failedOver(check);
+    expect(resultMessage(state)).toMatchObject({ mark: 'degraded', title: runMessage(state).title });
   });
 });
