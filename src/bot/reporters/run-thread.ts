@@ -76,8 +76,10 @@ function applyToThread(notes: Notes, state: RunState, { seq, at, body }: RunEven
     case 'approval.rejected':
     case 'approval.expired':
     case 'approval.voided':
-    case 'cancel.requested':
       updateApproval(notes, state, at, findApprovers);
+      return;
+    case 'cancel.requested':
+      if (state.approval?.decision === 'pending') updateApproval(notes, state, at, findApprovers);
       return;
     case 'run.paused':
       notes.set(paused, { key: paused, message: pausedMessage(state), isBroadcast: true });

@@ -46,9 +46,10 @@ export function describeCancel(state: RunState): string {
   if (state.plan.app !== undefined) return 'A rollout that has begun continues, and is rolled back only if it fails.';
   const busy = [...hostProgress(state)].filter(([, progress]) => progress === 'running').map(([host]) => host);
   const cleanup = state.plan.steps.filter(isAlways).map(({ title }) => title);
+  const idle = hasTouched(state) ? 'The changes so far stay.' : 'Nothing was started yet.';
   return [
     busy.length === 0
-      ? 'Nothing was started yet.'
+      ? idle
       : `${listNames(busy)} ${busy.length === 1 ? 'finishes its' : 'finish their'} current step.`,
     'Nothing new starts.',
     ...(cleanup.length === 0 || busy.length === 0 ? [] : [`Clean-up follows: ${cleanup.join(', ')}.`]),

@@ -8,14 +8,15 @@ import type { EventBody } from '../../../src/jobs/run/events.ts';
 import type { RunState } from '../../../src/jobs/run/state.ts';
 import { findModule, MODULES } from '../../../src/modules/index.ts';
 import { approvalMessage, planMessage, type Approvers } from '../../../src/presenters/run/plan.ts';
-import { pausedMessage, resultMessage, runMessage } from '../../../src/presenters/run/messages.ts';
+import { describeCancel, pausedMessage, resultMessage, runMessage } from '../../../src/presenters/run/messages.ts';
 import {
   ASKED,
-  DONE,
   buildEvents,
-  finished,
-  preview,
   buildRequest,
+  DONE,
+  finished,
+  MARC,
+  preview,
   RUN,
   started,
   stateAfter,
@@ -133,5 +134,15 @@ describe('the messages of a run', () => {
   it.each(['one-primary', 'two-primaries'])('show no failover as healthy if %s fails', (check) => {
     const state = failedOver(check);
     expect(resultMessage(state)).toMatchObject({ mark: 'degraded', title: runMessage(state).title });
+  });
+
+  it('keep the time of the approval after a cancel', () => {
+    const cancel: EventBody = { type: 'cancel.requested', person: MARC, interaction: 't3' };
+    const findAnswer = (events: readonly EventBody[]) => buildThread(RUN, buildEvents(events), () => approvers).at(-1);
+    expect(findAnswer([...WORKING, cancel])).toEqual(findAnswer(WORKING));
+  });
+
+  it('say that a cancel between two hosts undoes nothing', () => {
+    expect(describeCancel(stateAfter(WORKING.slice(0, -2)))).toBe('The changes so far stay. Nothing new starts.');
   });
 });
