@@ -33,6 +33,8 @@ export interface InteractionParts {
 /** Bridges a short outage of Redis, so that the person gets an answer instead of an error. */
 const ATTEMPTS = 3;
 const PAUSE_MS = 1000;
+/** Phones turn `--` into a long dash. */
+const CODE_FLAG = /\s[`*_]*\p{Dash}{1,2}code[\s=]+\S+/giu;
 
 /** The channel where a run is reported; empty: nowhere yet. */
 async function findRunChannel(
@@ -110,7 +112,7 @@ async function answerOnce(parts: InteractionParts, interaction: Interaction): Pr
     return (await isShown(engine, interaction, reply)) ? undefined : replyMessage(reply);
   } catch (error) {
     if (error instanceof ExternalError || error === signal.reason) throw error;
-    const command = text.replace(/\s[`*_]*--code[\s=]+\S+/, '');
+    const command = text.replace(CODE_FLAG, '');
     if (!(error instanceof KeybuzzError)) logger.error({ err: error, command }, 'command crashed');
     // A button can't carry a command that begins with formatting.
     return errorMessage(error, /^[a-z]/i.test(command) ? command : '');

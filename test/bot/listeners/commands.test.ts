@@ -76,6 +76,13 @@ describe('a slash command', () => {
     expect(answer).toContain("You can't deploy &lt;redis&gt;");
   });
 
+  it('is logged without its one-time code if it crashes, however that was typed', async () => {
+    const { connection, engine, operator } = await openBot({ execute: () => Promise.reject(new Error('a defect')) });
+    await operator.command('#ops', '/keybuzz', `approve ${RUN} —Code 123456`);
+    await engine.idle();
+    expect(connection.log()).toContain(`"command":"approve ${RUN}"`);
+  });
+
   it('is answered by an ephemeral message when its response_url does not work', async () => {
     const { slack, waitForReply, operator } = await openBot();
     slack.fault({ method: 'response_url', kind: 'reset' });
