@@ -3,7 +3,7 @@ import { hashPlan } from '../../src/commands/planning/plan.ts';
 import { CommandError, RefusedError } from '../../src/core/errors.ts';
 import type { Module } from '../../src/modules/contract/module.ts';
 import { checksStep } from '../../src/modules/shared/steps.ts';
-import { modules, postgresql, redis } from './fakes.ts';
+import { modules, policy, postgresql, redis } from './fakes.ts';
 import { catchError, open } from './slack-and-terminal.ts';
 
 describe('a command that starts a run', () => {
@@ -246,5 +246,26 @@ describe('help and access', () => {
     });
     const reply = await slack('U0NOBODY', 'help');
     expect(reply.kind === 'help' && reply.notes[0]).toContain('`slack: [U0NOBODY]`');
+  });
+});
+
+describe('a command about a person', () => {
+  it.each([
+    ['access constructor status', '`constructor` is not in policy.yaml.'],
+    ['totp forget', '`totp forget` needs a person.'],
+  ])('explains what is wrong with "%s"', async (text, message) => {
+    expect((await catchError(open().terminal('olga', text))).message).toBe(message);
+  });
+
+  it('finds them in the audit log by their login', async () => {
+    const rules = [{ who: ['olga'], verbs: ['audit'], modules: ['*'], hosts: ['*'] }];
+    const { engine, terminal } = open(modules, { ...policy, rules });
+    let isFound: boolean | undefined;
+    engine.audit.entries = (query) => {
+      isFound = query.isMeant?.({ id: 'andre', name: 'André', login: 'aroy' });
+      return Promise.resolve({ entries: [], more: 0 });
+    };
+    await terminal('olga', 'audit --person login:aroy');
+    expect(isFound).toBe(true);
   });
 });

@@ -5,7 +5,7 @@ import { personOfLogin, personOfSlack, type Actor } from './rules.ts';
 
 /** The person with this policy key; preferably as they are known where the caller is, in Slack or at the terminal. */
 function personWithKey({ policy, caller }: Pick<RequestContext, 'policy' | 'caller'>, id: string): Actor | undefined {
-  const found = policy.people[id];
+  const found = Object.hasOwn(policy.people, id) ? policy.people[id] : undefined;
   if (found === undefined) return undefined;
   const { slack, logins } = found;
   const [userId] = slack;

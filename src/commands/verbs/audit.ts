@@ -36,7 +36,8 @@ function knownName(word: string, known: readonly string[], what: string): string
 function personFilter(word: string): ((person: Person) => boolean) | undefined {
   const name = word.replace(/^@/, '').toLowerCase();
   if (name === '') return undefined;
-  return ({ id, slack }) => [id, id.replace(/^slack:/, ''), slack ?? ''].some((one) => one.toLowerCase() === name);
+  return ({ id, slack, login }) =>
+    [id, id.replace(/^slack:/, ''), slack, login && `login:${login}`].some((one) => one?.toLowerCase() === name);
 }
 
 const FLAGS = {

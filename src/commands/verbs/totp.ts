@@ -1,5 +1,5 @@
 import { RefusedError } from '../../core/errors.ts';
-import { CODE } from '../grammar/parameters.ts';
+import { CODE, usageError } from '../grammar/parameters.ts';
 import { requireCode, takeCode } from '../policy/one-time-codes.ts';
 import { authorise, authoriseTotpReset } from '../policy/request-context.ts';
 import { resolveUser } from '../policy/resolve-user.ts';
@@ -35,6 +35,9 @@ export const totp: Verb = verb({
     if (via === 'slack' && what !== 'confirm') {
       const fix = `On the host of KeyBuzz, run \`sudo keybuzz ${text}\`.`;
       throw new RefusedError(`\`totp ${what}\` only works in the terminal.`, { code: 'KEYBUZZ_TERMINAL_ONLY', fix });
+    }
+    if (what !== 'enroll' && word === '') {
+      throw usageError(`\`totp ${what}\` needs a ${what === 'forget' ? 'person' : 'code'}.`, totp);
     }
     if (what === 'forget') {
       const whose = resolveUser(context, word);
