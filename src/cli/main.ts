@@ -8,10 +8,9 @@ import { loadTerminalConfig } from '../config/index.ts';
 import { hasSettings, readTerminalEnvironment } from '../config/installation.ts';
 import { explainError } from '../core/errors.ts';
 import { projectFile } from '../core/project-file.ts';
-import { printableJson } from '../core/text.ts';
 import { completionScript } from '../terminal/completion.ts';
 import { EXIT, exitCodeOfError } from '../terminal/exit-code.ts';
-import { jsonOfError, jsonOfReply } from '../terminal/json.ts';
+import { formatJson, jsonOfError, jsonOfReply } from '../terminal/json.ts';
 import { runTerminal } from '../terminal/main.ts';
 import { renderMessage } from '../terminal/render-message.ts';
 import { detectStyle, escapeLines } from '../terminal/text.ts';
@@ -69,7 +68,7 @@ const SETUP_NAMES = ['setup', 'people', 'assistant', 'doctor'] as const;
 async function runSetupCommand(name: (typeof SETUP_NAMES)[number], args: readonly string[]): Promise<number> {
   const { SETUP_COMMANDS } = await import('./setup.ts');
   const { reply, text, exit } = await SETUP_COMMANDS[name](args);
-  writeLine(args.includes('--json') ? printableJson(JSON.stringify(jsonOfReply(reply, exit), undefined, 2)) : text);
+  writeLine(args.includes('--json') ? formatJson(jsonOfReply(reply, exit)) : text);
   return exit;
 }
 
@@ -80,7 +79,7 @@ async function runRecovery(args: readonly string[]): Promise<number> {
     writeError,
   );
   const document = jsonOfReply({ kind: 'recovery', lines }, EXIT.ok);
-  writeLine(args.includes('--json') ? printableJson(JSON.stringify(document, undefined, 2)) : lines.join('\n'));
+  writeLine(args.includes('--json') ? formatJson(document) : lines.join('\n'));
   return EXIT.ok;
 }
 
@@ -126,7 +125,7 @@ async function run(args: readonly string[]): Promise<number> {
 function reportError(error: unknown, args: readonly string[]): number {
   const exit = exitCodeOfError(error);
   const isJson = args.includes('--json') && findProcess(args) === undefined;
-  if (isJson) writeLine(printableJson(JSON.stringify(jsonOfError(error, exit), undefined, 2)));
+  if (isJson) writeLine(formatJson(jsonOfError(error, exit)));
   else writeError(explainError(error));
   return exit;
 }

@@ -2,6 +2,7 @@ import type { Reply } from '../commands/index.ts';
 import { CommandError, ConfigError, RedisAccessError, RefusedError } from '../core/errors.ts';
 import type { RunState } from '../jobs/index.ts';
 import { hasMissedModule } from '../jobs/run/left-out.ts';
+import { isPassing } from '../modules/contract/checks.ts';
 import { needsAttention } from '../presenters/platform.ts';
 import { hasLostWrites } from '../presenters/run/restart-result.ts';
 import { worstOfRun } from '../presenters/run/results.ts';
@@ -28,12 +29,6 @@ export function exitCodeOfError(error: unknown): number {
   return EXIT.failed;
 }
 
-/** True when all that was measured and the newest check answers are `pass` or `warn`; `unknown` is never healthy. */
-function isHealthy(state: RunState): boolean {
-  const worst = worstOfRun(state);
-  return worst === 'pass' || worst === 'warn';
-}
-
 function isComplete(state: RunState): boolean {
   return listMissed(state).length === 0 && !hasMissedModule(state);
 }
@@ -48,7 +43,7 @@ export function exitCodeOfRun(state: RunState): number {
   if (state.status === 'waiting-approval') return isRejected(state) ? EXIT.refused : EXIT.waiting;
   switch (state.ending?.ending) {
     case 'ok':
-      return isHealthy(state) && !hasLostWrites(state) && isComplete(state) ? EXIT.ok : EXIT.failed;
+      return isPassing(worstOfRun(state)) && !hasLostWrites(state) && isComplete(state) ? EXIT.ok : EXIT.failed;
     case 'rejected':
     case 'expired':
     case 'refused':

@@ -1,5 +1,6 @@
 import type { Reply } from '../commands/index.ts';
 import { KeybuzzError, explainError, type Choice } from '../core/errors.ts';
+import { printableJson } from '../core/text.ts';
 import { buildChecklist } from '../presenters/run/checklist.ts';
 import type { Diagnosis } from './doctor.ts';
 
@@ -43,4 +44,9 @@ export function jsonOfError(error: unknown, exit: number): JsonFailure {
       ...(known && error.choices.length > 0 && { choices: error.choices }),
     },
   };
+}
+
+/** The document as text that is safe to print. */
+export function formatJson(document: JsonReply | JsonFailure): string {
+  return printableJson(JSON.stringify(document, undefined, 2));
 }

@@ -6,9 +6,10 @@ import { planMessage, type Approvers } from '../presenters/run/plan.ts';
 import { errorMessage, replyMessage } from '../presenters/reply-messages.ts';
 import { EXIT, exitCodeOfError, exitCodeOfReply, exitCodeOfRun } from './exit-code.ts';
 import { currentLine, isQuestion, progressLines, findQuestion } from './follow.ts';
-import { jsonOfError, jsonOfReply } from './json.ts';
+import { formatJson, jsonOfError, jsonOfReply, type JsonFailure, type JsonReply } from './json.ts';
 import { renderMessage } from './render-message.ts';
 import type { Style } from './text.ts';
+import { OPTIONS } from './usage.ts';
 
 /** What the terminal needs from the process around it; tests give their own. */
 export interface Terminal {
@@ -32,7 +33,7 @@ interface Options {
   commandText: string;
 }
 
-const OWN_OPTIONS = new Set(['--json', '--detach', '--checks', '--diff']);
+const OWN_OPTIONS = new Set<string>(OPTIONS.map(([option]) => option));
 
 /** Separates the terminal's own options from the command. */
 function readOptions(args: readonly string[]): Options {
@@ -103,8 +104,8 @@ async function followLive(terminal: Terminal, run: Followed, options: Options): 
 }
 
 async function runJson(terminal: Terminal, options: Options): Promise<number> {
-  const print = (document: { exit: number }) => {
-    terminal.write(`${printableJson(JSON.stringify(document, undefined, 2))}\n`);
+  const print = (document: JsonReply | JsonFailure) => {
+    terminal.write(`${formatJson(document)}\n`);
     return document.exit;
   };
   try {

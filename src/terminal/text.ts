@@ -1,3 +1,5 @@
+import { safeText } from '../core/text.ts';
+
 /** The properties of the output terminal, as data so that rendering stays pure. */
 export interface Style {
   /** Width in cells; lines are cut to it. `Infinity` when the output isn't a screen. */
@@ -12,20 +14,12 @@ export type Colour = keyof typeof COLOURS;
 
 const ESCAPE = '\u001B';
 
-/** Control characters, and marks that reorder text: a host's output must not control our terminal. */
-// eslint-disable-next-line no-control-regex -- control characters are what this pattern is for
-const CONTROL = /[\u0000-\u001F\u007F-\u009F\u061C\u200E\u200F\u2028-\u202E\u2066-\u2069\uFEFF]/g;
-
 const WIDE = /\p{Emoji_Presentation}|[\u1100-\u115F\u2E80-\uA4CF\uAC00-\uD7A3\uF900-\uFAFF\uFE30-\uFE6F\uFF00-\uFF60]/u;
 const ZERO_WIDTH = /^\p{Mark}$|^\u200D$/u;
 
 /** One line of untrusted text with each control character shown as `\xNN` (tabs as two spaces). */
 export function escapeControl(text: string): string {
-  return text.replace(CONTROL, (character) => {
-    if (character === '\t') return '  ';
-    const code = character.charCodeAt(0);
-    return code > 0xff ? `\\u${code.toString(16).padStart(4, '0')}` : `\\x${code.toString(16).padStart(2, '0')}`;
-  });
+  return safeText(text).replaceAll('\t', '  ').replaceAll('\n', '\\x0a');
 }
 
 /** Untrusted text of several lines, each escaped; a last empty line is dropped. */
