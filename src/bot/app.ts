@@ -2,6 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { App, type Receiver } from '@slack/bolt';
 import type { Logger } from 'pino';
 import type { ExecuteRemotely } from '../commands/remote.ts';
+import type { Rights } from '../commands/visibility.ts';
 import type { BotConfig } from '../config/index.ts';
 import { systemClock, type Clock } from '../core/clock.ts';
 import { KeybuzzError } from '../core/errors.ts';
@@ -20,7 +21,7 @@ import { createModals } from './listeners/modals.ts';
 import { createInteractionHandler } from './listeners/run-command.ts';
 import { createAlertReporter } from './reporters/alert.ts';
 import { createDigestReporter, type DigestReporterParts } from './reporters/digest.ts';
-import { createHomes, type Rights } from './reporters/home.ts';
+import { createHomes } from './reporters/home.ts';
 import { createReporter } from './reporters/run.ts';
 
 export interface BotParts {

@@ -13,7 +13,10 @@ export async function gatherDigest(
 ): Promise<Digest> {
   const { alerts, digests } = engine;
   const [proofs, latestResults, monitored, subjects] = await Promise.all([
-    ...([digests.proofs(modules), alerts.latestResults(), alerts.monitored(), alerts.open()] as const),
+    digests.proofs(modules),
+    alerts.latestResults(),
+    alerts.monitored(),
+    alerts.open(),
   ]);
   const [newest, open, unreviewed] = await Promise.all([
     engine.runs({ limit: RUNS_READ_MAX, openOnly: false, changesOnly: true }),

@@ -15,7 +15,7 @@ import { watchPolicyAndFreeze } from './policy/watch.ts';
 import { openPolicy, type PolicyFile } from './policy/file.ts';
 import type { AlertPolicy, KnownNames } from './policy/schema.ts';
 import { POLICY_VERBS } from './verbs/index.ts';
-import { findApprovers, mayDecide, mayRead, mayUseCommand, type Readable, type SlackUser } from './visibility.ts';
+import { findApprovers, mayDecide, mayRead, mayUseCommand, type Rights } from './visibility.ts';
 
 /** The engine and the command executor, and what the policy lets people see. The bot executes nothing itself. */
 export interface Commands {
@@ -34,14 +34,7 @@ export interface Commands {
   gatherDigest: () => Promise<Digest>;
   /** Alerts while policy.yaml on this machine is invalid or changes are frozen, until closed. */
   watch: (machine: string) => Closer;
-  /** What to show a Slack user. The commands behind buttons are authorised when they run. */
-  rights: {
-    /** Whether their approval would count for the run now. */
-    mayDecide: (who: SlackUser, state: RunState) => boolean;
-    mayRead: (who: SlackUser) => Readable;
-    /** Whether they may use a command, such as the one behind a button. */
-    mayUse: (who: SlackUser, command: string) => boolean;
-  };
+  rights: Rights;
 }
 
 export interface OpenOptions {

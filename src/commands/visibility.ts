@@ -29,6 +29,15 @@ export interface Readable {
   howToBeMapped: string | undefined;
 }
 
+/** What to show a Slack user. The commands behind buttons are authorised when they run. */
+export interface Rights {
+  /** Whether their approval would count for the run now. */
+  mayDecide: (who: SlackUser, state: RunState) => boolean;
+  mayRead: (who: SlackUser) => Readable;
+  /** Whether they may use a command, such as the one behind a button. */
+  mayUse: (who: SlackUser, command: string) => boolean;
+}
+
 /** What the policy lets this Slack user read. */
 export function mayRead(
   policy: Policy,

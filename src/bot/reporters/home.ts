@@ -1,6 +1,6 @@
 import { LRUCache } from 'lru-cache';
 import type { Logger } from 'pino';
-import type { Readable } from '../../commands/visibility.ts';
+import type { Readable, Rights } from '../../commands/visibility.ts';
 import type { Clock } from '../../core/clock.ts';
 import { hashJson } from '../../core/hash.ts';
 import type { Closer, Engine, RunState } from '../../jobs/index.ts';
@@ -12,23 +12,6 @@ import { resolveTeam, type Workspace } from '../connection/self-check.ts';
 import { classifySlackError } from '../connection/slack-errors.ts';
 import { homeView, type Home, type LinkedRun } from '../views/home.ts';
 import { linkTo } from './messages.ts';
-
-/** The person whose tab it is. */
-export interface Who {
-  userId: string;
-  teamId: string;
-  homeTeam: string;
-}
-
-/** What the policy lets one person see. Commands are authorised when they run. */
-export interface Rights {
-  /** Whether the run waits for this person's decision. */
-  mayDecide(who: Who, run: RunState): boolean;
-  /** What they may read: the tab shows nothing that `status`, `alerts` or `runs` would refuse them. */
-  mayRead(who: Who): Readable;
-  /** Whether they may use a command: private messages have no other buttons. */
-  mayUse(who: Who, command: string): boolean;
-}
 
 export interface HomeParts {
   engine: Pick<Engine, 'alerts' | 'runs' | 'messageRefs' | 'throttle'>;

@@ -1,5 +1,5 @@
 import { CommandError, RefusedError, type KeybuzzError } from '../../core/errors.ts';
-import { hashJson as hashOfValue } from '../../core/hash.ts';
+import { hashJson } from '../../core/hash.ts';
 import { KNOWN_HOSTS_LOCK } from '../../jobs/locks/names.ts';
 import { listVerbs, type Module } from '../../modules/contract/module.ts';
 import { isChange, type Plan, type Scope, type Step } from '../../modules/contract/plan.ts';
@@ -127,7 +127,7 @@ export function planRequest(request: ModuleRequest, sources: PlanSources): Plann
   };
 }
 
-/** The plan that pins a host's SSH key; for `all`, that of every host that has none, which only the worker knows. */
+/** The plan that trusts a host's SSH key; for `all`, that of every host that has none, which only the worker knows. */
 export function planEnroll(host: string, { inventory }: Pick<PlanSources, 'inventory'>): PlannedRun {
   const onlyNew = host === ALL;
   const hosts = onlyNew ? inventory.hosts.map(({ name }) => name) : [host];
@@ -163,7 +163,7 @@ export function planForceUnlock(verb: string, lock: string, sources: PlanSources
 
 /** SHA-256 (hex) of a plan including its script hashes. An approval applies to this hash only. */
 export function hashPlan(plan: Plan): string {
-  return hashOfValue(plan);
+  return hashJson(plan);
 }
 
 export type { PlanSources };

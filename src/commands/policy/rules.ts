@@ -79,7 +79,7 @@ function matches(pattern: string, name: string): boolean {
 }
 
 function covers(patterns: readonly string[], name: string): boolean {
-  return patterns.some((pattern) => matches(pattern, name));
+  return patterns.includes('*') || patterns.some((pattern) => matches(pattern, name));
 }
 
 function coversNamespace({ namespaces }: Pick<Override, 'namespaces'>, namespace: string | undefined): boolean {
@@ -89,6 +89,11 @@ function coversNamespace({ namespaces }: Pick<Override, 'namespaces'>, namespace
 /** Display names of people and roles: `Olga Petit`, `operator`. */
 export function shownNames(policy: Policy, who: readonly string[]): string[] {
   return [...new Set(who)].map((name) => policy.people[name]?.name ?? (name === EVERYONE ? 'everyone' : name));
+}
+
+/** Allows it to these people and roles. */
+function permitOnly(policy: Policy, actor: Actor, who: readonly string[]): Permission {
+  return isAmong(actor, who) ? { isAllowed: true } : { isAllowed: false, insteadOf: shownNames(policy, who) };
 }
 
 /** `operator, admin or Rob Noir`. */
@@ -110,7 +115,7 @@ function allowedBy(policy: Policy, request: AccessRequest): string[] {
   const { module } = request;
   return policy.rules
     .filter((rule) => rule.verbs.some((verb) => verb === '*' || verb === request.verb))
-    .filter((rule) => module === undefined || rule.modules.includes('*') || covers(rule.modules, module))
+    .filter((rule) => module === undefined || covers(rule.modules, module))
     .filter(
       (rule) => (module === undefined && APP_VERBS.includes(request.verb)) || coversNamespace(rule, request.namespace),
     )
@@ -128,8 +133,7 @@ function isOpenTo({ via, isMapped }: Actor, { verb }: AccessRequest): boolean {
 /** Whether the policy allows it, and if not, who may do it instead. One rule must cover all targets. */
 export function mayRun(policy: Policy, actor: Actor, request: AccessRequest): Permission {
   if (isOpenTo(actor, request)) return { isAllowed: true };
-  const who = allowedBy(policy, request);
-  return isAmong(actor, who) ? { isAllowed: true } : { isAllowed: false, insteadOf: shownNames(policy, who) };
+  return permitOnly(policy, actor, allowedBy(policy, request));
 }
 
 /** The first refusal, if there is one. */
@@ -153,7 +157,7 @@ export function explainGrant(policy: Policy, actor: Actor, request: AccessReques
 }
 
 function overrideApplies(override: Override, subject: ApprovalSubject): boolean {
-  const isForModule = override.modules.includes('*') || covers(override.modules, subject.module);
+  const isForModule = covers(override.modules, subject.module);
   const isForVerb = override.verbs.some((verb) => verb === '*' || verb === subject.verb);
   return isForModule && isForVerb && coversNamespace(override, subject.namespace);
 }
@@ -206,8 +210,7 @@ export function isAlone(policy: Policy, plan: Plan, requester: Person): boolean 
 
 /** Whether they may approve or reject it. jobs/approvals decides whether they may approve their own run. */
 export function mayApprove(policy: Policy, actor: Actor, subject: ApprovalSubject): Permission {
-  const by = listApprovers(policy, subject);
-  return isAmong(actor, by) ? { isAllowed: true } : { isAllowed: false, insteadOf: shownNames(policy, by) };
+  return permitOnly(policy, actor, listApprovers(policy, subject));
 }
 
 /** Like `mayApprove`, for several subjects: each must be allowed. */
@@ -217,14 +220,12 @@ export function mayApproveAll(policy: Policy, actor: Actor, subjects: readonly A
 
 /** Whether they may use `--break-glass`. */
 export function mayBreakGlass(policy: Policy, actor: Actor): Permission {
-  const { by } = policy.breakGlass;
-  return isAmong(actor, by) ? { isAllowed: true } : { isAllowed: false, insteadOf: shownNames(policy, by) };
+  return permitOnly(policy, actor, policy.breakGlass.by);
 }
 
 /** Whether they may reset somebody else's one-time codes. */
 export function mayResetTotp(policy: Policy, actor: Actor): Permission {
-  const { resetBy } = policy.totp;
-  return isAmong(actor, resetBy) ? { isAllowed: true } : { isAllowed: false, insteadOf: shownNames(policy, resetBy) };
+  return permitOnly(policy, actor, policy.totp.resetBy);
 }
 
 /** What an approval of a plan covers: each module that it changes. */

@@ -101,18 +101,15 @@ export const Requirement = z.strictObject({
 export type Requirement = z.infer<typeof Requirement>;
 
 /** A different requirement for some modules and verbs; the first match applies. */
-export const Override = z.strictObject({
+export const Override = Requirement.extend({
   risk: z.enum(RISKS),
   modules: patterns.default(['*']),
   verbs: verbs.default(['*']),
   namespaces,
-  approvals,
-  by: z.array(z.string()).default([]),
-  expiresAfter: duration.default(3600),
 });
 export type Override = z.infer<typeof Override>;
 
-/** The same, but `approvals` may be left out. */
+/** A requirement whose `approvals` may be left out. */
 const requirement = (approvalsByDefault: number) =>
   Requirement.extend({ approvals: approvals.default(approvalsByDefault) }).prefault({});
 

@@ -21,7 +21,7 @@ import { readCode } from './planned-verb.ts';
 import { findRun, listVisible, readRequest } from './runs.ts';
 import { verb, type Permitted, type Verb } from './verb.ts';
 
-const BY_APPROVALS = (name: string) => [{ name, grantedBy: 'approvals' as const, approval: 'never' as const }];
+const grantedByApprovals = (name: string) => [{ name, grantedBy: 'approvals' as const, approval: 'never' as const }];
 
 function buildDecision({ actor, caller, policy }: RequestContext, { runId, gate }: RunState): Decision {
   return {
@@ -70,7 +70,7 @@ export const approve: Verb = verb({
   name: 'approve',
   summary: 'Approve a run',
   risk: 'destructive',
-  policy: BY_APPROVALS('approve'),
+  policy: grantedByApprovals('approve'),
   parameters: {
     run: RUN,
     approval: optional({
@@ -113,7 +113,7 @@ export const reject = verb({
   name: 'reject',
   summary: 'Reject a run',
   risk: 'safe',
-  policy: BY_APPROVALS('reject'),
+  policy: grantedByApprovals('reject'),
   parameters: { run: RUN, reason: REASON },
   examples: ['reject lusab-babad wait for the backup to end'],
   async prepare(context, { run: id, reason }) {
@@ -189,7 +189,7 @@ export const review = verb({
   summary: 'Review a break-glass run, or list those to review',
   risk: 'safe',
   readsAs: 'runs',
-  policy: BY_APPROVALS('review'),
+  policy: grantedByApprovals('review'),
   parameters: {
     run: optional(RUN),
     note: { name: 'note...', kind: 'text', isOptional: true, summary: 'what you found' },

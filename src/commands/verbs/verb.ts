@@ -10,7 +10,7 @@ import type { PolicyVerb } from '../policy/schema.ts';
 export interface Permitted extends Granted {
   /** The approvals it needs before it changes anything; left out: none. */
   needs?: { approvals: number; sentence: string };
-  /** Throws what `run` would throw in the current state. Only `access` needs this. */
+  /** Throws what `run` would throw in the current state. For `access` and the resolver. */
   dryRun?(): void | Promise<void>;
   run(): Reply | Promise<Reply>;
 }
