@@ -12,7 +12,7 @@ const SLOW_ACK_MS = 2500;
 export interface AckParts {
   logger: Logger;
   nowMs: () => number;
-  /** Milliseconds from an envelope's arrival to its ack, for metrics and tests. */
+  /** Milliseconds from an envelope's arrival to its ack. */
   onAck?: (latencyMs: number) => void;
 }
 

@@ -61,10 +61,6 @@ function createReceiver({ appToken, apiUrl, logger }: SocketOptions): SocketMode
     autoReconnectEnabled: false,
     clientPingTimeout: CLIENT_PING_TIMEOUT_MS,
     serverPingTimeout: SERVER_PING_TIMEOUT_MS,
-    customPropertiesExtractor: (envelope: { envelope_id?: string; type?: string }) => ({
-      envelopeId: envelope.envelope_id,
-      envelopeType: envelope.type,
-    }),
     installerOptions: {
       clientOptions: {
         slackApiUrl: apiUrl,

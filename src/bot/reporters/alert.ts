@@ -1,9 +1,7 @@
-import { ExternalError } from '../../core/errors.ts';
-import { HETZNER_SUBJECT, isFromAlertmanager, type Alert, type Engine, type SubjectState } from '../../jobs/index.ts';
-import { APPS_MODULE } from '../../modules/contract/apps.ts';
+import type { Alert, Engine, SubjectState } from '../../jobs/index.ts';
 import { listStages } from '../../modules/contract/plan.ts';
 import { findModule } from '../../modules/index.ts';
-import { hostServices } from '../../modules/services/index.ts';
+import { COLLECTIONS, isList } from '../../presenters/alert-checks.ts';
 import type { Text } from '../../presenters/message/rich-text.ts';
 import { GONE, slackRefusal } from '../connection/slack-errors.ts';
 import {
@@ -29,6 +27,7 @@ import {
   type MessageRefFields,
 } from './messages.ts';
 import { isDue, isPosted, putNote, type NotePlace } from './note.ts';
+import { CONTINUE, editOrReply, RELOAD_MS, throwIfStopping, type Next } from './report-loop.ts';
 import type { Note } from './run-thread.ts';
 
 export interface AlertReporterParts extends Omit<PostingParts, 'engine'>, EditingParts {
@@ -42,17 +41,12 @@ export interface AlertReporterParts extends Omit<PostingParts, 'engine'>, Editin
   signal: AbortSignal;
 }
 
-/** How often a waiting report reloads the alert, so that it always posts the newest state. */
-const RELOAD_MS = 1000;
 /** How many of the newest runs are searched for a module's last change. */
 const RUNS_READ_MAX = 50;
 /** How long these runs are cached, so that many alerts at once don't read them each time. */
 const RUNS_CACHE_MS = 10_000;
 /** The same for an alert's first message, which must name a likely cause, and its last, which stays as it is. */
 const FRESH_RUNS_CACHE_MS = 1_000;
-
-type Next = { kind: 'continue' } | { kind: 'wait'; waitMs: number } | { kind: 'done' };
-const CONTINUE: Next = { kind: 'continue' };
 
 interface Report {
   parts: AlertReporterParts;
@@ -83,8 +77,7 @@ function listNotes({ alert, subject, messageRefs }: Report, onCall: Text): Note[
   // Nobody needs to be called any more.
   if (acknowledged !== undefined) return evidence;
   // Their failures have nothing to do with each other, so each new one is news, and an edit notifies nobody.
-  const isCollection =
-    [hostServices.name, APPS_MODULE, HETZNER_SUBJECT].includes(alert.subject) || isFromAlertmanager(alert.subject);
+  const isCollection = COLLECTIONS.includes(alert.subject) || isList(alert);
   return [
     ...evidence,
     ...(isCollection && subject.silence === undefined ? announceJoins(alert, messageRefs) : []),
@@ -163,11 +156,10 @@ async function proceed(report: Report): Promise<Next> {
     const isSilent = subject.silence !== undefined || (alert.wasSilenced && alert.resolvedAt !== undefined);
     return isSilent && !isPostOpen(messageRefs.root) ? { kind: 'done' } : postRoot(report);
   }
-  const edit = await editRoot(report);
-  if (edit.kind === 'continue') return edit;
-  const note = await putNextNote(report);
-  if (note.kind === 'continue' || edit.kind === 'done') return note;
-  return note.kind === 'done' ? edit : { kind: 'wait', waitMs: Math.min(edit.waitMs, note.waitMs) };
+  return editOrReply(
+    () => editRoot(report),
+    () => putNextNote(report),
+  );
 }
 
 /** Finds a module's last change in a list of runs that is at most `maxAgeMs` old. */
@@ -207,12 +199,7 @@ export function createAlertReporter(parts: AlertReporterParts): (id: string) => 
       await engine.alerts.messageRefs.save(id, fields);
     };
     for (;;) {
-      if (signal.aborted) {
-        throw new ExternalError(`The report of alert ${id} has to wait: the bot is stopping.`, {
-          code: 'KEYBUZZ_BOT_STOPPING',
-          fix: 'The next bot continues it.',
-        });
-      }
+      throwIfStopping(signal, `The report of alert ${id}`);
       const alert = await engine.alerts.alert(id);
       const subject = await engine.alerts.subject(alert.subject);
       const isFirstOrLast = alert.resolvedAt !== undefined || postedTs(messageRefs.root) === undefined;

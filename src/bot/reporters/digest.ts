@@ -1,9 +1,9 @@
-import { ExternalError } from '../../core/errors.ts';
 import type { Engine } from '../../jobs/index.ts';
 import { digestMessage, type Digest } from '../../presenters/digest.ts';
 import { slackRefusal } from '../connection/slack-errors.ts';
 import { slackMessage } from '../views/slack-message.ts';
 import { linksTo, postedTs, postOnce, type PostingParts, type MessageRefFields } from './messages.ts';
+import { throwIfStopping } from './report-loop.ts';
 
 export interface DigestReporterParts extends Omit<PostingParts, 'engine'> {
   engine: Pick<Engine, 'digests' | 'messageRefs' | 'alerts'>;
@@ -32,12 +32,7 @@ export function createDigestReporter(parts: DigestReporterParts): (day: string) 
     const message = slackMessage(digestMessage(digest, await linksTo(engine, parts.workspaceUrl, digest)));
     const request = { runId: day, slot: 'root', key: 'digest', channel, threadTs: undefined, isUrgent: false, message };
     for (;;) {
-      if (signal.aborted) {
-        throw new ExternalError(`The digest of ${day} has to wait: the bot is stopping.`, {
-          code: 'KEYBUZZ_BOT_STOPPING',
-          fix: 'The next bot posts it.',
-        });
-      }
+      throwIfStopping(signal, `The digest of ${day}`);
       const result = await postOnce(posting, messageRefs, request);
       if (result.kind === 'refused') throw slackRefusal(`post the digest in ${channel}`, result.code);
       if (result.kind === 'posted') return digests.messageRefs.save(day, { root: result.ts });

@@ -1,5 +1,4 @@
 import type { Logger } from 'pino';
-import { ExternalError } from '../../core/errors.ts';
 import type { Engine, RunState } from '../../jobs/index.ts';
 import { isChange } from '../../modules/contract/plan.ts';
 import { answerMessage } from '../../presenters/answer-message.ts';
@@ -20,6 +19,7 @@ import {
 } from './messages.ts';
 import { isDue, putNote } from './note.ts';
 import { replyPrivately, type MayUse } from './private-reply.ts';
+import { CONTINUE, editOrReply, RELOAD_MS, throwIfStopping, type Next } from './report-loop.ts';
 import { buildThread, type Note } from './run-thread.ts';
 
 export interface ReporterParts extends PostingParts {
@@ -32,9 +32,6 @@ export interface ReporterParts extends PostingParts {
   logger: Logger;
   signal: AbortSignal;
 }
-
-/** How often a waiting report reloads the run, so that it always posts the newest state. */
-const RELOAD_MS = 1000;
 
 /**
  * How long after the first post only urgent edits are made. Most read-only runs end within it, and their last edit
@@ -50,10 +47,6 @@ const FAST_RELOAD_MS = 50;
 function firstEditAtMs({ rootMs = '0' }: MessageRefFields, nowMs: number): number {
   return Math.min(Number(rootMs), nowMs) + FIRST_EDIT_MS;
 }
-
-/** What to do next: continue at once, wait, or stop, since everything is up to date. */
-type Next = { kind: 'continue' } | { kind: 'wait'; waitMs: number } | { kind: 'done' };
-const CONTINUE: Next = { kind: 'continue' };
 
 /** One run's report: its newest state, and what was posted in Slack. */
 interface Report {
@@ -217,18 +210,10 @@ async function putNextNote(report: Report): Promise<Next> {
 /** Does the next thing that is due: posts or edits the run's message, or one of its thread. */
 async function proceed(report: Report): Promise<Next> {
   if (postedTs(report.messageRefs.ts) === undefined) return postRoot(report);
-  const edit = await editRoot(report);
-  if (edit.kind === 'continue') return edit;
-  const note = await putNextNote(report);
-  if (note.kind === 'continue' || edit.kind === 'done') return note;
-  return note.kind === 'done' ? edit : { kind: 'wait', waitMs: Math.min(edit.waitMs, note.waitMs) };
-}
-
-function botStopping(runId: string): ExternalError {
-  return new ExternalError(`The report of run ${runId} has to wait: the bot is stopping.`, {
-    code: 'KEYBUZZ_BOT_STOPPING',
-    fix: 'The next bot continues it.',
-  });
+  return editOrReply(
+    () => editRoot(report),
+    () => putNextNote(report),
+  );
 }
 
 /**
@@ -255,7 +240,7 @@ export function createReporter(parts: ReporterParts): (runId: string) => Promise
       return cached.thread;
     };
     for (;;) {
-      if (signal.aborted) throw botStopping(runId);
+      throwIfStopping(signal, `The report of run ${runId}`);
       const state = await engine.run(runId);
       if (state.origin.isPrivate === true) return replyPrivately(parts, state, messageRefs);
       if (messageRefs.root === undefined && !belongsInSlack(state)) return;
