@@ -1,5 +1,6 @@
 import type { Monitored, LatestResults } from '../jobs/alerts/latest-results.ts';
 import type { Module } from '../modules/contract/module.ts';
+import { groupBy } from './run/changes.ts';
 import { assessHealth, STATES, type ModuleState } from './run/health.ts';
 
 export interface PlatformFacts {
@@ -127,11 +128,7 @@ export function needsAttention({ state }: Pick<ModuleStatus, 'state'>): boolean 
 
 /** Groups the modules that share a state and its cause. */
 export function groupModules({ modules }: Platform): (Assessment & { modules: ModuleStatus[] })[] {
-  const groups = new Map<string, ModuleStatus[]>();
-  for (const one of modules) {
-    const key = `${one.state} ${one.cause}`;
-    groups.set(key, [...(groups.get(key) ?? []), one]);
-  }
+  const groups = groupBy(modules, ({ state, cause }) => `${state} ${cause}`);
   return [...groups.values()].flatMap((alike) => {
     const [first] = alike;
     return first === undefined ? [] : [{ state: first.state, cause: first.cause, modules: alike }];

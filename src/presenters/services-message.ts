@@ -6,6 +6,7 @@ import { choiceRows } from './choices.ts';
 import type { Action } from './message/actions.ts';
 import { paragraph, type Message, type Part } from './message/message.ts';
 import { bold, command, mark, quoted, say, type Text } from './message/rich-text.ts';
+import { groupBy } from './run/changes.ts';
 
 /** Most services to name for a host in the overview. */
 const NAMED_MAX = 8;
@@ -45,11 +46,7 @@ export function listRunning(services: readonly HostService[]): string {
 
 /** Hosts that run the same services share a line. */
 function overview(byHost: Readonly<Record<string, HostService[]>>): Part[] {
-  const groups = new Map<string, string[]>();
-  for (const [host, services] of Object.entries(byHost)) {
-    const text = listRunning(services);
-    groups.set(text, [...(groups.get(text) ?? []), host]);
-  }
+  const groups = groupBy(Object.keys(byHost), (host) => listRunning(byHost[host] ?? []));
   return paragraph(...[...groups].map(([text, hosts]) => say`${bold(hosts.join(', '))}: ${text}`));
 }
 

@@ -1,5 +1,5 @@
 import type { Answer, CheckResult } from '../../modules/contract/checks.ts';
-import { riskAtLeast, type Step, isAlways, isMeasurement } from '../../modules/contract/plan.ts';
+import { type Step, isAlways, isMeasurement } from '../../modules/contract/plan.ts';
 import { findLeftOut } from './next-action.ts';
 import type { RunState, RunSteps, StepState } from './state.ts';
 
@@ -20,15 +20,9 @@ export function measured(steps: readonly StepState[]): CheckResult[] {
   );
 }
 
-function isDisturbance({ startedAt, risk }: StepState): boolean {
-  return startedAt !== undefined && riskAtLeast(risk, 'disruptive');
-}
-
-/** The newest results of the module's checks, and whether the run has disturbed anything since. */
-export function newestChecks(steps: readonly StepState[]): { results: readonly CheckResult[]; isOutdated: boolean } {
-  const at = steps.findLastIndex(asksChecks);
-  const isOutdated = at >= 0 && steps.slice(at + 1).some(isDisturbance);
-  return { results: steps[at]?.checks ?? [], isOutdated };
+/** The newest results of the module's checks. */
+export function newestChecks(steps: readonly StepState[]): readonly CheckResult[] {
+  return steps.findLast(asksChecks)?.checks ?? [];
 }
 
 /** Worst first. */

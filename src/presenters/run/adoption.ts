@@ -12,7 +12,7 @@ import { newestOfRun } from './results.ts';
 import { chooseWords } from './words.ts';
 
 function listProblems(state: RunState) {
-  return groupChecks(newestOfRun(state).results).filter(({ answer }) => answer === 'fail' || answer === 'unknown');
+  return groupChecks(newestOfRun(state)).filter(({ answer }) => answer === 'fail' || answer === 'unknown');
 }
 
 /** What is wrong with the services that a run adopts; nothing for other runs. */

@@ -71,7 +71,7 @@ export function measuredResult(state: RunState): Message | undefined {
   const found = measured(mainSteps(state).map(({ progress }) => progress)).filter(({ check }) => check in MEASURES);
   const outage = found.find(({ check }) => check === 'outage');
   if (outage === undefined) return undefined;
-  const { results } = newestOfRun(state);
+  const results = newestOfRun(state);
   const facts = found.map((result) => toFact(state, result));
   if (results.length > 0) {
     facts.push({ label: 'Health now', value: [describePassed(results)] });

@@ -114,7 +114,7 @@ function workingMessage(state: RunState): Message {
 
 /** The cause, or else the first failed check, as a sentence: "HAProxy does not route to the primary". */
 function unhealthyBecause(state: RunState): string {
-  const { results } = newestOfRun(state);
+  const results = newestOfRun(state);
   const bad = results.find(({ answer }) => answer === 'fail') ?? results.find(({ answer }) => answer === 'unknown');
   if (bad === undefined) return '';
   const spec = plannedSteps(state)

@@ -23,7 +23,7 @@ export function describePassed(results: readonly CheckResult[]): string {
 export function worstOfRun(state: RunState): Answer {
   const checklist = buildChecklist(state);
   if (checklist !== undefined) return gravestAnswer(checklist.lines.map(({ answer }) => answer));
-  return gravestAnswer([...measured(state.steps), ...newestOfRun(state).results].map(({ answer }) => answer));
+  return gravestAnswer([...measured(state.steps), ...newestOfRun(state)].map(({ answer }) => answer));
 }
 
 /** After a reboot, the results of all the host's modules that KeyBuzz manages. */
@@ -33,16 +33,11 @@ function listRecovered(state: RunSteps): CheckResult[] {
   );
 }
 
-/** The newest answers of each module's checks, and whether the run has changed something since. */
-export function newestOfRun(state: RunSteps): { results: readonly CheckResult[]; isOutdated: boolean } {
-  if (state.plan.isJudgedByScripts === true) return { results: measured(state.steps), isOutdated: false };
+/** The newest results of each module's checks. */
+export function newestOfRun(state: RunSteps): readonly CheckResult[] {
+  if (state.plan.isJudgedByScripts === true) return measured(state.steps);
   const ofHosts = listHostResults(state);
-  if (ofHosts !== undefined) return { results: ofHosts, isOutdated: false };
+  if (ofHosts !== undefined) return ofHosts;
   const recovered = listRecovered(state);
-  if (recovered.length > 0) return { results: recovered, isOutdated: false };
-  const newest = stepsByStage(state).map(newestChecks);
-  return {
-    results: newest.flatMap(({ results }) => results),
-    isOutdated: newest.some(({ isOutdated }) => isOutdated),
-  };
+  return recovered.length > 0 ? recovered : stepsByStage(state).flatMap(newestChecks);
 }

@@ -107,7 +107,7 @@ export function operate(fleet: Fleet): Orchestrated {
     async listProblems() {
       const state = await run('status backup');
       if (typeof state === 'string') return state;
-      const problems = newestOfRun(state).results.filter(({ answer }) => answer !== 'pass');
+      const problems = newestOfRun(state).filter(({ answer }) => answer !== 'pass');
       return problems.map(({ answer, check, text }) => `${answer} ${check}: ${text}`).join('\n');
     },
     async wipe(hosts) {

@@ -19,9 +19,7 @@ const SETTINGS = [
 ];
 
 const listFindings = (run: RunState) =>
-  newestOfRun(run).results.flatMap(({ check, answer, text }) =>
-    answer === 'pass' ? [] : `${check} ${answer}: ${text}`,
-  );
+  newestOfRun(run).flatMap(({ check, answer, text }) => (answer === 'pass' ? [] : `${check} ${answer}: ${text}`));
 
 describe('RabbitMQ in the containers of the running fleet', () => {
   let real: RunningFleet;

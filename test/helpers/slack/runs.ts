@@ -28,7 +28,7 @@ const ANSWERS = ['pass', 'warn', 'fail', 'unknown'] as const;
 export function describeOutcome(state: RunState): string {
   const { ending, pause, status } = state;
   const { reason, fix } = ending ?? pause ?? { reason: '', fix: '' };
-  const { results } = newestOfRun(state);
+  const results = newestOfRun(state);
   const counts = ANSWERS.flatMap((answer) => {
     const { length } = results.filter((one) => one.answer === answer);
     return length === 0 ? [] : [`${length} ${answer}`];

@@ -29,12 +29,11 @@ describe('the results of a run', () => {
     expect(found.map(({ text }) => text)).toEqual(['haproxy-01: OK', '2 s', 'haproxy-02: OK']);
   });
 
-  it('are outdated once something was disturbed after the checks, but not by the end of the measurement', () => {
+  it('come from the last step that ran the checks', () => {
     const end = stepState('probe-stop', { ...begun, risk: 'safe' });
-    const move = stepState('switch', { ...begun, risk: 'disruptive' });
-    expect(newestChecks([asked(check('one-primary', 'pass')), end]).isOutdated).toBe(false);
-    expect(newestChecks([asked(check('one-primary', 'pass')), move, end]).isOutdated).toBe(true);
-    expect(newestChecks([end]).results).toEqual([]);
+    const passed = check('one-primary', 'pass');
+    expect(newestChecks([asked(check('one-primary', 'fail')), asked(passed), end])).toEqual([passed]);
+    expect(newestChecks([end])).toEqual([]);
   });
 
   const worstAnswer = (steps: StepState[], step: { asBefore?: string } = {}) => {
