@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import ts from 'typescript';
 import { planEnroll, planForceUnlock, planRequest } from '../src/commands/planning/plan.ts';
-import { planPower } from '../src/commands/planning/power.ts';
+import { planReboot } from '../src/commands/planning/reboot.ts';
 import { loadInventory } from '../src/inventory/index.ts';
 import { listVerbs } from '../src/modules/contract/module.ts';
 import { MODULES } from '../src/modules/index.ts';
@@ -160,7 +160,7 @@ describe('titles', () => {
       listVerbs(module).map((verb) => planRequest({ verb, module: module.name }, sources)),
     ),
     planRequest({ verb: 'failover', module: 'postgresql', emergency: 'db-master-01' }, sources),
-    planPower({ host: 'haproxy-01', isHard: true }, sources),
+    planReboot({ host: 'haproxy-01', isHard: true }, sources),
     planForceUnlock('unlock --force', 'postgresql', sources),
     planEnroll('haproxy-01', sources),
     planEnroll('all', sources),

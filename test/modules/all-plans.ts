@@ -1,6 +1,6 @@
 import { planRestore, planWithSource } from '../../src/commands/planning/backups.ts';
 import { planEnroll, planRequest, type ModuleRequest, type PlanSources } from '../../src/commands/planning/plan.ts';
-import { planPower } from '../../src/commands/planning/power.ts';
+import { planReboot } from '../../src/commands/planning/reboot.ts';
 import { planUpdate } from '../../src/commands/planning/rolling.ts';
 import { planLogs, planRestart, planServices } from '../../src/commands/planning/services.ts';
 import { withAdopted } from '../../src/modules/contract/adopted.ts';
@@ -26,7 +26,9 @@ function planVerbs(module: Module, sources: PlanSources): Plan[] {
 
 function planOnHosts(sources: PlanSources): Plan[] {
   return [
-    ...['redis-01', 'minio-01', 'maria-01', 'k8s-worker-01'].map((host) => planPower({ host, isHard: false }, sources)),
+    ...['redis-01', 'minio-01', 'maria-01', 'k8s-worker-01'].map((host) =>
+      planReboot({ host, isHard: false }, sources),
+    ),
     planRestart({ host: 'minio-01', service: 'minio' }, sources),
   ].map(({ plan }) => plan);
 }
@@ -41,7 +43,7 @@ function planTheRest(): Plan[] {
   ];
   return [
     ...requests.map((request) => planRequest(request, deployed)),
-    planPower({ host: 'db-master-01', isHard: true }, deployed),
+    planReboot({ host: 'db-master-01', isHard: true }, deployed),
     planUpdate({ target: 'redis' }, deployed),
     planServices('redis-01', deployed),
     planLogs({ host: 'redis-01', service: 'redis-server' }, deployed),

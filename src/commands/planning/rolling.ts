@@ -9,7 +9,7 @@ import { findOrchestrator } from '../../modules/shared/roles.ts';
 import { checksStep, expandTask, type ScriptTask } from '../../modules/shared/steps.ts';
 import { ALL } from '../grammar/spec.ts';
 import type { PlannedRun, PlanSources } from './plan.ts';
-import { checksAround, locksOn, modulesOn, rebootRequirement, rebootSteps, withLifeCycle } from './power.ts';
+import { checksAround, locksOn, modulesOn, rebootRequirement, rebootSteps, withLifeCycle } from './reboot.ts';
 
 /** For a download or an installation; a new kernel with modules that are built on the host takes longest. */
 const PACKAGES_SECONDS = 1800;

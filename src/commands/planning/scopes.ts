@@ -13,7 +13,7 @@ import {
   type Stage,
 } from '../../modules/contract/plan.ts';
 import { hostServices } from '../../modules/services/index.ts';
-import { modulesOn } from './power.ts';
+import { modulesOn } from './reboot.ts';
 import type { PlanSources } from './stages.ts';
 
 /** The modules with a role on this host; with `isServing` only those that listen on a port there. */

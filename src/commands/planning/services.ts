@@ -3,7 +3,7 @@ import type { Plan, Step } from '../../modules/contract/plan.ts';
 import { hostServices } from '../../modules/services/index.ts';
 import { checksStep, expandTask, type ScriptTask } from '../../modules/shared/steps.ts';
 import type { PlannedRun, PlanSources } from './plan.ts';
-import { checksAround, locksOn, modulesOn, withLifeCycle } from './power.ts';
+import { checksAround, locksOn, modulesOn, withLifeCycle } from './reboot.ts';
 
 /** As many as a run's log keeps of a script's output. */
 const LOG_LINES = 40;

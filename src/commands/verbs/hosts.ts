@@ -3,7 +3,7 @@ import { parseFilter } from '../grammar/arguments.ts';
 import { ALL_PACKAGES, BREAK_GLASS_FLAGS, HOST, MODULE_HOST_OR_ALL } from '../grammar/parameters.ts';
 import type { Flag } from '../grammar/spec.ts';
 import { planEnroll } from '../planning/plan.ts';
-import { planPower } from '../planning/power.ts';
+import { planReboot } from '../planning/reboot.ts';
 import { planUpdate } from '../planning/rolling.ts';
 import { authorise } from '../policy/request-context.ts';
 import { plannedVerb } from './planned-verb.ts';
@@ -59,7 +59,7 @@ export const reboot = plannedVerb({
   parameters: { host: HOST },
   flags: { hard: HARD, ...BREAK_GLASS_FLAGS },
   examples: ['reboot redis-02', 'reboot redis-02 --hard'],
-  plan: ({ host, hard }, sources) => planPower({ host, isHard: hard === true }, sources),
+  plan: ({ host, hard }, sources) => planReboot({ host, isHard: hard === true }, sources),
 });
 
 export const update = plannedVerb({

@@ -1,6 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import { hashPlan, planEnroll, planForceUnlock, planRequest } from '../../../src/commands/planning/plan.ts';
-import { planPower } from '../../../src/commands/planning/power.ts';
+import { planReboot } from '../../../src/commands/planning/reboot.ts';
 import { withScopes } from '../../../src/commands/planning/scopes.ts';
 import { withScriptHashes } from '../../../src/commands/planning/script-hashes.ts';
 import { listRequests } from '../../../src/commands/policy/run-rights.ts';
@@ -81,7 +81,7 @@ describe('planRequest', () => {
   });
 
   it('plans reboot between two rounds of checks, the second until all is as before', () => {
-    const { plan } = planPower({ host: 'redis-01', isHard: false }, { ...sources, modules: [base, ...modules] });
+    const { plan } = planReboot({ host: 'redis-01', isHard: false }, { ...sources, modules: [base, ...modules] });
     expect(plan.steps.map(({ id, risk }) => `${id} ${risk}`)).toEqual([
       'before-base none',
       'before-redis none',
@@ -102,7 +102,7 @@ describe('planRequest', () => {
   });
 
   it('plans a hard reboot as destructive, with its own name in the policy', () => {
-    const { plan } = planPower({ host: 'redis-01', isHard: true }, sources);
+    const { plan } = planReboot({ host: 'redis-01', isHard: true }, sources);
     const work = [expect.objectContaining({ do: 'power', address: '10.0.0.123' })];
     expect(plan.steps.find(({ id }) => id === 'power')).toMatchObject({ risk: 'destructive', work });
     expect(plan).toMatchObject({ title: 'reboot redis-01 --hard', verb: 'reboot --hard' });
@@ -112,7 +112,7 @@ describe('planRequest', () => {
   });
 
   it('refuses to reboot the host that the bot runs on', () => {
-    const own = () => planPower({ host: 'install-01', isHard: false }, sources);
+    const own = () => planReboot({ host: 'install-01', isHard: false }, sources);
     expect(own).toThrow("Can't reboot install-01: KeyBuzz runs on it.");
   });
 

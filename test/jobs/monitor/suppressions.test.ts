@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
 import { planRequest as planOfCommand, type ModuleRequest } from '../../../src/commands/planning/plan.ts';
-import { planPower } from '../../../src/commands/planning/power.ts';
+import { planReboot } from '../../../src/commands/planning/reboot.ts';
 import { hashJson } from '../../../src/core/hash.ts';
 import { loadInventory } from '../../../src/inventory/index.ts';
 import { HOSTS_SUBJECT, newSubject } from '../../../src/jobs/alerts/state.ts';
@@ -94,7 +94,7 @@ describe('Suppressions', () => {
   const planned = (request: ModuleRequest) => planOfCommand(request, sources).plan;
 
   it('by a reboot cover the modules on the host, but no other host', async () => {
-    await holding(planPower({ host: 'redis-02', isHard: true }, sources).plan);
+    await holding(planReboot({ host: 'redis-02', isHard: true }, sources).plan);
     expect((await locks.list()).map(({ lock }) => lock)).toContain('redis');
     const { modules, hosts } = await suppressed();
     expect(modules).toEqual(['base', 'redis']);
@@ -120,7 +120,7 @@ describe('Suppressions', () => {
         suppressions: await suppressions(),
         hosts: newSubject(HOSTS_SUBJECT),
       });
-    const reboot = planPower({ host: 'redis-02', isHard: false }, sources).plan;
+    const reboot = planReboot({ host: 'redis-02', isHard: false }, sources).plan;
     const runId = await holding(reboot);
     expect(await excuses('inventory')).toEqual(['redis-02']);
     await locks.release(runId, reboot.locks, (await engine.run(runId)).fences);

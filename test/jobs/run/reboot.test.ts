@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
-import { planPower } from '../../../src/commands/planning/power.ts';
+import { planReboot } from '../../../src/commands/planning/reboot.ts';
 import { loadInventory } from '../../../src/inventory/index.ts';
 import { MODULES } from '../../../src/modules/index.ts';
 import { CHANGE, RunSimulator } from '../../helpers/run-simulator.ts';
@@ -30,7 +30,7 @@ function drive(run: RunSimulator, unknown: string[] = []): string[] {
 
 describe('a reboot', () => {
   function pauseAndResume(unknown: string[]) {
-    const { plan } = planPower({ host: 'minio-01', isHard: false }, { inventory, modules: MODULES });
+    const { plan } = planReboot({ host: 'minio-01', isHard: false }, { inventory, modules: MODULES });
     const run = new RunSimulator(requested(plan));
     drive(run, unknown);
     expect(run.state.status).toBe('paused');

@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
-import { planPower } from '../../../src/commands/planning/power.ts';
+import { planReboot } from '../../../src/commands/planning/reboot.ts';
 import { planRestart } from '../../../src/commands/planning/services.ts';
 import { ConfigError } from '../../../src/core/errors.ts';
 import { loadInventory, parsePlatform, type Inventory } from '../../../src/inventory/index.ts';
@@ -127,7 +127,7 @@ describe('the plan of minio', () => {
   it('heals through a node after its restart or reboot, before the checks must pass again', () => {
     const sources = { inventory: buildInventory(), modules: [minio] };
     const restart = planRestart({ host: 'minio-02', service: 'minio' }, sources).plan;
-    const reboot = planPower({ host: 'minio-02', isHard: true }, sources).plan;
+    const reboot = planReboot({ host: 'minio-02', isHard: true }, sources).plan;
     for (const [{ steps }, service] of [
       [restart, 'minio'],
       [reboot, ''],

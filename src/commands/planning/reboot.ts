@@ -127,7 +127,7 @@ function resetSteps({ name, privateIp }: Host, modules: readonly Module[], sourc
  * Plans a reboot; with `isHard` a reset, which also helps a host that hangs or is off. All checks that passed before
  * must pass again afterwards. The run holds the locks of the host's clusters. Throws CommandError for the bot's host.
  */
-export function planPower(
+export function planReboot(
   { host: name, isHard }: { host: string; isHard: boolean },
   sources: PlanSources,
 ): { plan: Plan } {
