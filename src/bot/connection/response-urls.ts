@@ -14,6 +14,7 @@ export interface ResponseUrls {
   take(key: string): string | undefined;
 }
 
+/** An empty store, which forgets a URL when Slack does. */
 export function createResponseUrls(clock: Clock): ResponseUrls {
   const perf = { now: () => clock.nowMs() };
   const known = new LRUCache<string, string>({ max: REMEMBERED_MAX, ttl: LIFETIME_MS, ttlResolution: 0, perf });

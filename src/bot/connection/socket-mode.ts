@@ -95,8 +95,8 @@ function reportHealth({ parts, open, problem }: ConnectionState): void {
 
 function reportFailure(state: ConnectionState, error: KeybuzzError): void {
   state.problem = `${error.message} ${error.fix}`;
-  const isPassing = error instanceof ExternalError && error.code !== TOO_MANY_SOCKETS;
-  state.parts.logger[isPassing ? 'warn' : 'error']({ err: error, open: state.open.size }, 'no connection to Slack');
+  const isTemporary = error instanceof ExternalError && error.code !== TOO_MANY_SOCKETS;
+  state.parts.logger[isTemporary ? 'warn' : 'error']({ err: error, open: state.open.size }, 'no connection to Slack');
   reportHealth(state);
 }
 

@@ -2,7 +2,7 @@ import type { AllMiddlewareArgs, App, BlockAction, SlackActionMiddlewareArgs } f
 import { MODULES } from '../../modules/index.ts';
 import type { Homes } from '../reporters/home.ts';
 import { HOME_ACTION_IDS } from '../views/home.ts';
-import { RUN_MODAL, runCommand, runModal, type RunKind } from '../views/modals.ts';
+import { RUN_MODAL, readRunForm, runModal, type RunKind } from '../views/modals.ts';
 import { readClick } from './clicks.ts';
 import { chosenIn, listenToModal, type Modal, type Modals } from './modals.ts';
 import type { ListenerContext } from './persist-interaction.ts';
@@ -35,7 +35,7 @@ const RUN_SUBMISSION: Modal = {
     const kind = view.private_metadata;
     const modules = kind === 'deploy' || kind === 'failover' ? modulesWith(kind) : [];
     const given = { module: chosenIn(view, RUN_MODAL.module), how: chosenIn(view, RUN_MODAL.how) };
-    return runCommand(kind, given, modules);
+    return readRunForm(kind, given, modules);
   },
 };
 

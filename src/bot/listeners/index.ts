@@ -4,11 +4,11 @@ import { slackUrl } from '../connection/response-urls.ts';
 import type { Homes } from '../reporters/home.ts';
 import {
   CONFIRM_MODAL,
-  confirmCommand,
+  readConfirmForm,
   REASON_CHARS_MAX,
   REJECT_MODAL,
   SILENCE_MODAL,
-  silenceCommand,
+  readSilenceForm,
 } from '../views/modals.ts';
 import { listenToActions, type ActionContext } from './actions.ts';
 import { listenToHome } from './home.ts';
@@ -50,7 +50,7 @@ const CONFIRMATION: Modal = {
   field: CONFIRM_MODAL.name,
   read(view) {
     const code = view.state.values[CONFIRM_MODAL.code] && textIn(view, CONFIRM_MODAL.code);
-    return confirmCommand(view.private_metadata, { name: textIn(view, CONFIRM_MODAL.name), code });
+    return readConfirmForm(view.private_metadata, { name: textIn(view, CONFIRM_MODAL.name), code });
   },
 };
 
@@ -60,7 +60,7 @@ const silenceSubmission = ({ clock }: ListenerContext): Modal => ({
   read(view) {
     const field = view.state.values[SILENCE_MODAL.until]?.[SILENCE_MODAL.until];
     const given = { untilSeconds: field?.selected_date_time ?? NaN, reason: textIn(view, SILENCE_MODAL.reason) };
-    return silenceCommand(view.private_metadata, given, clock.nowMs());
+    return readSilenceForm(view.private_metadata, given, clock.nowMs());
   },
 });
 

@@ -24,6 +24,7 @@ export interface Modals {
 /** Above it the oldest are forgotten. */
 const REMEMBERED_MAX = 500;
 
+/** Opens forms, and remembers where. */
 export function createModals(clients: SlackClients): Modals {
   const opened = new LRUCache<string, FormOrigin>({ max: REMEMBERED_MAX });
   return {

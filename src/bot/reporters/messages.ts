@@ -24,6 +24,7 @@ export interface PostingParts {
 
 /** One message that must be posted exactly once. */
 export interface PostRequest {
+  /** Of the run, or else of the alert, digest or export that it belongs to. */
   runId: string;
   /** Field of the message refs: empty, `posting:<ms>` or `unsure:<ms>` while the outcome is unknown, or the ts. */
   slot: string;

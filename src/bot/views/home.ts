@@ -3,7 +3,7 @@ import type { RunState, SubjectState } from '../../jobs/index.ts';
 import { causeOfAlert } from '../../presenters/alert-messages.ts';
 import type { ModuleStatus } from '../../presenters/platform.ts';
 import { bold, link, say, time } from '../../presenters/message/rich-text.ts';
-import { chooseWords } from '../../presenters/run/words.ts';
+import { capitalise, chooseWords } from '../../presenters/run/words.ts';
 import { context, line, lineSections, plain, section } from './mrkdwn.ts';
 import { EMOJI, mrkdwn } from './slack-message.ts';
 
@@ -22,7 +22,7 @@ export interface LinkedRun {
 
 /** Everything one person's home tab is drawn from: nothing that they couldn't ask for. */
 export interface Home {
-  /** Runs that wait for this person's approval, and paused runs that they may resume. */
+  /** Runs that wait for this person's approval, and paused runs that they may see. */
   waiting: LinkedRun[];
   /** Open alerts that nobody has acknowledged. */
   alerts: SubjectState[];
@@ -39,7 +39,7 @@ const header = (text: string): KnownBlock => ({ type: 'header', text: plain(text
 /** Rows that wait for the person; the button leads to the question in its thread. */
 function waitingRow({ run, link: url }: LinkedRun): SectionBlock {
   const isPaused = run.status === 'paused';
-  const question = isPaused ? `${chooseWords(run).noun} is paused` : `Approve ${chooseWords(run).noun}?`;
+  const question = isPaused ? `${capitalise(chooseWords(run).noun)} is paused` : `Approve ${chooseWords(run).noun}?`;
   const until = run.approval === undefined || isPaused ? [] : say`, expires ${time(run.approval.expiresAt)}`;
   const text = section(
     `${isPaused ? ':warning:' : ':raised_hand:'} ${mrkdwn([bold(question)])}\n${mrkdwn(say`${run.person.name}${until}`)}`,

@@ -10,7 +10,6 @@ export const RUN_MODAL = { callback: 'keybuzz_home_run', module: 'module', how: 
 export type RunKind = 'deploy' | 'failover';
 
 /** What a deploy may be asked for: to show only what it would change, or to do it after approval. */
-const HOWS = ['plan', 'run'] as const;
 const HOW_LABELS = { plan: 'Plan only', run: 'Plan, then apply after approval' } as const;
 
 function option(text: string, value: string): PlainTextOption {
@@ -33,7 +32,7 @@ function moduleField(names: readonly string[]): InputBlock {
 }
 
 function howField(): InputBlock {
-  const options = HOWS.map((value) => option(HOW_LABELS[value], value));
+  const options = Object.entries(HOW_LABELS).map(([value, label]) => option(label, value));
   const [only] = options;
   return {
     type: 'input',
@@ -62,7 +61,7 @@ export function runModal(kind: RunKind, modules: readonly string[]): ModalView {
 }
 
 /** The command that a filled-in form stands for; a sentence for the person, and the field it is about, when it can't be. */
-export function runCommand(
+export function readRunForm(
   kind: string,
   given: { module: string; how: string },
   modules: readonly string[],
@@ -147,7 +146,7 @@ export function silenceModal(alert: string, nowMs: number): ModalView {
 }
 
 /** The command that a filled-in form stands for; a sentence for the person when it can't be. */
-export function silenceCommand(
+export function readSilenceForm(
   alert: string,
   given: { untilSeconds: number; reason: string },
   nowMs: number,
@@ -203,7 +202,7 @@ export function confirmModal(
 }
 
 /** The approval that the filled-in form stands for, or why it can't be. `code` is undefined if the form has no such field. */
-export function confirmCommand(
+export function readConfirmForm(
   metadata: string,
   given: { name: string; code: string | undefined },
 ): { command: string } | { problem: string; field?: string } {

@@ -10,21 +10,21 @@ const FALLBACK_CHARS_MAX = 3000;
 
 const ENTITIES: Readonly<Record<string, string>> = { '&': '&amp;', '<': '&lt;', '>': '&gt;' };
 
-function safe(character: string): string {
+function toEntity(character: string): string {
   return ENTITIES[character] ?? character;
 }
 
 /** Control characters but line break and tab, and the marks that turn the direction of text: `safe` must not read `efas`. */
-const UNSEEN = /[^\P{Cc}\n\t]|[\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ufeff]/gu;
+const CONTROLS = /[^\P{Cc}\n\t]|[\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ufeff]/gu;
 
 /** Text of visible characters, lines and tabs alone. */
-function seen(text: string): string {
-  return wellFormedText(text.replace(/\r\n?/g, '\n').replace(UNSEEN, ''));
+function stripControls(text: string): string {
+  return wellFormedText(text.replace(/\r\n?/g, '\n').replace(CONTROLS, ''));
 }
 
 /** A line that can't end the code block around it. */
 function fenced(text: string): string {
-  return clip(seen(text).replaceAll('```', "'''").replaceAll('\n', ' '), 400);
+  return clip(stripControls(text).replaceAll('```', "'''").replaceAll('\n', ' '), 400);
 }
 
 /**
@@ -33,12 +33,12 @@ function fenced(text: string): string {
  * characters but line breaks are dropped, and so is what turns the direction of text.
  */
 function clip(text: string, charsMax: number): string {
-  const shown = seen(text);
-  const whole = shown.replace(/[&<>]/g, safe);
+  const shown = stripControls(text);
+  const whole = shown.replace(/[&<>]/g, toEntity);
   if (whole.length <= charsMax) return whole;
   let cut = '';
   for (const character of shown) {
-    const piece = safe(character);
+    const piece = toEntity(character);
     if (cut.length + piece.length > charsMax - 1) break;
     cut += piece;
   }
@@ -107,13 +107,13 @@ export function lineSections(lines: readonly string[], blocksMax: number): Secti
 }
 
 /** Slack refuses blank text. */
-function filled(text: string): string {
+function nonBlank(text: string): string {
   return text.trim() === '' ? '…' : text;
 }
 
 /** Verbatim: or Slack itself makes links and mentions of what stands in it without any markup. */
 function verbatim(mrkdwn: string): MrkdwnElement {
-  return { type: 'mrkdwn', text: filled(mrkdwn), verbatim: true };
+  return { type: 'mrkdwn', text: nonBlank(mrkdwn), verbatim: true };
 }
 
 /** A section of mrkdwn that is safe already. */
@@ -128,7 +128,7 @@ export function context(mrkdwn: string): KnownBlock {
 
 /** Plain text, cut. */
 export function plain(text: string, charsMax: number): PlainTextElement {
-  return { type: 'plain_text', text: filled(line(text, charsMax)), emoji: true };
+  return { type: 'plain_text', text: nonBlank(line(text, charsMax)), emoji: true };
 }
 
 /** `text` of a message from lines that are safe already; emoji codes stay, they are read out as words. */
@@ -137,7 +137,7 @@ export function fallback(lines: readonly string[]): string {
     lines.filter((each) => each !== ''),
     FALLBACK_CHARS_MAX,
   );
-  return filled(shown.join('\n'));
+  return nonBlank(shown.join('\n'));
 }
 
 /** A mention when the Slack user is known, else the name. */
