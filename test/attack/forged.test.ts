@@ -45,8 +45,8 @@ async function openBench(slack?: SlackSandbox) {
   const given = slack === undefined ? {} : { slack };
   const bench = await openBot({ engine, execute: realExecute(engine, decided), ...given });
   engine.append(RUN, ...runs.WAITING);
-  engine.append(OTHER, runs.asked('C0OPSALERTS'), runs.previewed, {
-    ...runs.prompted,
+  engine.append(OTHER, runs.deployRequested('C0OPSALERTS'), runs.previewed, {
+    ...runs.approvalRequested,
     approval: `${OTHER}-2`,
   } as never);
   const request = await bench.messageWith('keybuzz_approve');

@@ -20,7 +20,7 @@ import { createOutputReader, type ReadOutput } from '../../src/ssh/protocol/outp
 import { endingOfExit, toScriptResult } from '../../src/ssh/protocol/result.ts';
 import { progressLines } from '../../src/terminal/follow.ts';
 import { renderMessage } from '../../src/terminal/render-message.ts';
-import { hostFinished, hostStarted, stepFinished, WELL, RUN } from '../bot/runs.ts';
+import { hostFinished, hostStarted, stepFinished, SUCCEEDED, RUN } from '../bot/runs.ts';
 import { askAnne } from '../helpers/slack/approvers.ts';
 import { PLAIN } from '../terminal/fixtures.ts';
 import { hostile, chooseParameters, mixed, piece, TIMEOUT_MS } from './inputs.ts';
@@ -47,7 +47,7 @@ function readOutput(bytes: Uint8Array): ReadOutput {
   return reader.end();
 }
 
-const upTo = WELL.findIndex(({ type }) => type === 'host.started');
+const upTo = SUCCEEDED.findIndex(({ type }) => type === 'host.started');
 
 function applied(bodies: readonly EventBody[]): { events: RunEvent[]; state: RunState } {
   let state: RunState | undefined;
@@ -116,7 +116,7 @@ describe('any host output', () => {
       fc.assert(
         fc.property(output, fc.constantFrom(0, 1, 69), (bytes, exitCode) => {
           const read = readOutput(bytes);
-          const { events, state } = applied([...WELL.slice(0, upTo), ...toEvents(read, exitCode)]);
+          const { events, state } = applied([...SUCCEEDED.slice(0, upTo), ...toEvents(read, exitCode)]);
           for (const event of events) RunEvent.parse(JSON.parse(JSON.stringify(event)));
           assertMessage(slackMessage(runMessage(state)));
           for (const { message } of buildThread(RUN, events, askAnne)) assertMessage(slackMessage(message));
@@ -128,7 +128,7 @@ describe('any host output', () => {
             assertTerminal(renderMessage(replyMessage(reply), PLAIN));
             assertPrintedJson(printableJson(redact(JSON.stringify(reply))));
           }
-          const { state: before } = applied(WELL.slice(0, 1));
+          const { state: before } = applied(SUCCEEDED.slice(0, 1));
           assertTerminal(
             progressLines(before, state, { style: PLAIN, approvers: askAnne(), withChecks: true, withDiff: true }),
           );
@@ -171,7 +171,7 @@ describe('any answer of a compromised host to our control scripts', () => {
           const states = [reason, reasonOfState(read[0] ?? '', target)];
           for (const part of states) assertTerminal([part]);
           const finished = hostFinished('redis-02', { outcome: 'failed', exitCode, reason: states.join(' ') });
-          const { events } = applied([...WELL.slice(0, upTo), hostStarted('redis-02'), finished]);
+          const { events } = applied([...SUCCEEDED.slice(0, upTo), hostStarted('redis-02'), finished]);
           RunEvent.parse(JSON.parse(JSON.stringify(events.at(-1))));
         }),
         chooseParameters('host answers'),
@@ -182,8 +182,10 @@ describe('any answer of a compromised host to our control scripts', () => {
 
   it('never creates an event that could not be read back', () => {
     const odd = hostFinished('redis-02', { outputBytes: 2 ** 60, exitCode: Number.NaN });
-    expect(() => applied([...WELL.slice(0, upTo), odd])).toThrow(DefectError);
-    expect(() => applied([...WELL.slice(0, upTo), hostFinished('redis-02', { exitCode: 1.5 })])).toThrow(DefectError);
+    expect(() => applied([...SUCCEEDED.slice(0, upTo), odd])).toThrow(DefectError);
+    expect(() => applied([...SUCCEEDED.slice(0, upTo), hostFinished('redis-02', { exitCode: 1.5 })])).toThrow(
+      DefectError,
+    );
   });
 
   it.each(['constructor', '__proto__', 'toString', 'hasOwnProperty'])(
@@ -197,7 +199,10 @@ describe('any answer of a compromised host to our control scripts', () => {
     fc.assert(
       fc.property(fc.tuple(piece, fc.nat(20)), ([text, cut]) => {
         const half = `${'x'.repeat(cut)}🙂${text}`.slice(0, cut + 1);
-        const { events } = applied([...WELL.slice(0, upTo), hostFinished('redis-02', { tail: [half], reason: half })]);
+        const { events } = applied([
+          ...SUCCEEDED.slice(0, upTo),
+          hostFinished('redis-02', { tail: [half], reason: half }),
+        ]);
         expect(JSON.stringify(events)).not.toMatch(/\\ud[89a-f]/i);
       }),
       { numRuns: 50 },

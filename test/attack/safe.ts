@@ -21,7 +21,7 @@ export function assertMrkdwn(text: string): void {
   const rest = text.replace(OWN_REFERENCES, '');
   if (/[<>]/.test(rest)) fail('a reference that is not ours', text);
   if (/&(?!amp;|lt;|gt;)/.test(rest)) fail('a bare ampersand', text);
-  if (CONTROL.test(text)) fail('a steering character in Slack', text);
+  if (CONTROL.test(text)) fail('a control character in Slack', text);
   if (LONE_SURROGATE.test(text)) fail('half a character in Slack', text);
 }
 
@@ -48,12 +48,12 @@ export function assertMessage(message: SlackMessage): void {
 export function assertTerminal(lines: readonly string[]): void {
   for (const line of lines) {
     if (line.includes('\n')) fail('a line break inside a line', line);
-    if (CONTROL.test(line)) fail('a steering character in the terminal', line);
+    if (CONTROL.test(line)) fail('a control character in the terminal', line);
   }
 }
 
 /** Throws if the text isn't JSON or contains control characters that a terminal would interpret. */
 export function assertPrintedJson(json: string): void {
   JSON.parse(json);
-  if (CONTROL.test(json)) fail('a steering character in JSON', json);
+  if (CONTROL.test(json)) fail('a control character in JSON', json);
 }

@@ -14,14 +14,14 @@ export interface FakeEngine extends Engine {
   /** From now on a write waits until the function is called. */
   holdRecording(): () => void;
   /** Resolves when the next write is requested. */
-  asked(): Promise<void>;
+  nextWrite(): Promise<void>;
   /** Every error a report threw. */
   reportErrors: unknown[];
   /** Resolves when nothing is waiting to be reported or executed. */
   idle(): Promise<void>;
 }
 
-const away = () => new ExternalError('Redis is away.', { code: 'KEYBUZZ_REDIS', fix: 'Try again.' });
+const unreachable = () => new ExternalError('Redis is unreachable.', { code: 'KEYBUZZ_REDIS', fix: 'Try again.' });
 const unused = () => Promise.reject(new Error('not part of this test'));
 
 /** One queue with the engine's rules: one call per id at a time, again after it threw. */
@@ -135,7 +135,7 @@ export function createFakeEngine(): FakeEngine {
   const interactions = createQueue(() => undefined);
   const runs = createRuns(stored, (runId) => reports.add(runId));
   let broken: 'fails' | 'hangs' | 'works' | Error = 'works';
-  let hear: () => void = () => undefined;
+  let onWrite: () => void = () => undefined;
   let held: Promise<void> = Promise.resolve();
   return {
     ...runs,
@@ -154,15 +154,15 @@ export function createFakeEngine(): FakeEngine {
       await interactions.idle();
       await reports.idle();
     },
-    asked: () => new Promise((resolve) => (hear = resolve)),
+    nextWrite: () => new Promise((resolve) => (onWrite = resolve)),
     prepareInteractions: () => Promise.resolve(),
     async persistInteraction(interaction) {
-      hear();
+      onWrite();
       await held;
       if (broken === 'hangs') return new Promise(() => undefined);
       if (broken instanceof Error) throw broken;
       if (broken === 'fails') {
-        throw away();
+        throw unreachable();
       }
       if (recorded.some(({ key }) => key === interaction.key)) return;
       recorded.push(interaction);

@@ -9,12 +9,12 @@ export const HOSTS = ['redis-01', 'redis-02', 'redis-03'];
 const plan = buildPlan([changeStep('install', HOSTS, { title: 'Install Redis' })]);
 
 /** `deploy redis`, requested in #ops. */
-export function asked(channel = 'C0OPS', via: 'slack' | 'terminal' = 'slack'): Body {
+export function deployRequested(channel = 'C0OPS', via: 'slack' | 'terminal' = 'slack'): Body {
   return { ...requested(plan), origin: { via, channel } } as Body;
 }
 
 /** A read-only run: `status redis`. */
-export function askedStatus(): Body {
+export function statusRequested(): Body {
   const base = requested(buildPlan([], { title: 'status redis', verb: 'status', locks: [] }), {
     approvals: 0,
     risk: 'none',
@@ -39,7 +39,7 @@ export const previewed: Body = {
   problems: [],
 };
 
-export const prompted: Body = {
+export const approvalRequested: Body = {
   type: 'approval.requested',
   approval: `${RUN}-2`,
   previewHash: 'a1b2c3d4e5f6a7b8',
@@ -100,11 +100,11 @@ const checked: Body = {
 
 const endedOk: Body = { type: 'run.ended', ending: 'ok', reason: '', fix: '' };
 
-/** Everything up to the prompt. */
-export const WAITING: Body[] = [asked(), previewed, prompted];
+/** Everything up to the request for approval. */
+export const WAITING: Body[] = [deployRequested(), previewed, approvalRequested];
 
 /** A successful deploy, from the request to the end. */
-export const WELL: Body[] = [
+export const SUCCEEDED: Body[] = [
   ...WAITING,
   approved,
   locked,
@@ -121,7 +121,7 @@ export const WELL: Body[] = [
 ];
 
 /** One host of three failed. */
-export const BROKEN: Body[] = [
+export const PAUSED: Body[] = [
   ...WAITING,
   approved,
   locked,
@@ -145,6 +145,12 @@ export const BROKEN: Body[] = [
 ];
 
 /** A finished read-only run. */
-export const STATUS: Body[] = [askedStatus(), stepStarted('checks'), checked, stepFinished('checks', 'ok'), endedOk];
+export const STATUS: Body[] = [
+  statusRequested(),
+  stepStarted('checks'),
+  checked,
+  stepFinished('checks', 'ok'),
+  endedOk,
+];
 
 export { OLGA };

@@ -177,8 +177,8 @@ export function fakeEngine(): FakeEngine {
       logs.get(runId)?.push({ seq: 2, at: '2026-01-01T00:00:00.000Z', previous: 'h1', hash: 'h2', body });
     },
     startRun(request) {
-      const known_ = started.findIndex(({ interaction }) => interaction === request.interaction);
-      if (known_ >= 0) return Promise.resolve({ state: getState(IDS[known_] ?? ''), duplicate: true });
+      const earlier = started.findIndex(({ interaction }) => interaction === request.interaction);
+      if (earlier >= 0) return Promise.resolve({ state: getState(IDS[earlier] ?? ''), duplicate: true });
       started.push(request);
       const runId = IDS[started.length - 1] ?? '';
       const body = { type: 'run.requested' as const, ...request };

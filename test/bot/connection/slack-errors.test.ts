@@ -59,7 +59,7 @@ describe('when Slack fails', () => {
   it('and answers edits with 500, the newest state is shown when it recovers', async () => {
     const { slack, engine, messageWith } = await waiting();
     const heal = slack.fault({ method: 'chat.update', kind: '500', times: Infinity });
-    engine.append(RUN, ...runs.WELL.slice(3));
+    engine.append(RUN, ...runs.SUCCEEDED.slice(3));
     await slack.waitFor(() => slack.calls('chat.update').some(({ status }) => status === 500));
     heal();
     await messageWith('Deployed redis');

@@ -109,7 +109,7 @@ describe('stopping the bot', () => {
     const { slack, engine, operator, close } = await openBot();
     const release = engine.holdRecording();
     const typed = operator.command('#ops', '/keybuzz', 'help');
-    await engine.asked();
+    await engine.nextWrite();
     const closed = close();
     release();
     expect((await typed).acks).toHaveLength(1);

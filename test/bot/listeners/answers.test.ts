@@ -34,7 +34,7 @@ describe('a decision about a run', () => {
   /** `runs` shows the run, which is reported in #ops; everything else cancels it. */
   async function open() {
     const engine = createFakeEngine();
-    engine.append(runs.RUN, runs.asked());
+    engine.append(runs.RUN, runs.deployRequested());
     const execute: Execute = async (text) => {
       const state = await engine.run(runs.RUN);
       return text === 'runs' ? { kind: 'run', state, events: [] } : { kind: 'decided', decision: 'cancelled', state };

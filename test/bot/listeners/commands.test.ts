@@ -131,7 +131,7 @@ describe('the buttons', () => {
     engine.append(RUN, ...runs.WAITING);
     const old = await messageWith('keybuzz_approve');
     engine.append(RUN, { type: 'approval.voided', approval: `${RUN}-2`, reason: 'something else' });
-    engine.append(RUN, runs.previewed, { ...runs.prompted, approval: `${RUN}-5` } as never);
+    engine.append(RUN, runs.previewed, { ...runs.approvalRequested, approval: `${RUN}-5` } as never);
     await messageWith(`${RUN}-5`);
     await slack.person('approver').click(old, 'keybuzz_approve', { stale: true });
     await waitForReply('approver', 'What you can ask');
@@ -140,7 +140,7 @@ describe('the buttons', () => {
 
   it('tell the person when a click could not be recorded', async () => {
     const { engine, messageWith, slack, waitForReply } = await openBot();
-    engine.append(RUN, runs.asked());
+    engine.append(RUN, runs.deployRequested());
     const root = await messageWith('keybuzz_cancel');
     engine.breakRecording('fails');
     await slack.person('approver').click(root, 'keybuzz_cancel');
@@ -161,10 +161,10 @@ describe('the buttons', () => {
   });
 
   it.each([
-    ['keybuzz_cancel', 'cancel', [runs.asked()]],
-    ['keybuzz_resume', 'resume', runs.BROKEN],
-    ['keybuzz_abandon', 'abandon', runs.BROKEN],
-    ['keybuzz_logs', 'logs', runs.BROKEN],
+    ['keybuzz_cancel', 'cancel', [runs.deployRequested()]],
+    ['keybuzz_resume', 'resume', runs.PAUSED],
+    ['keybuzz_abandon', 'abandon', runs.PAUSED],
+    ['keybuzz_logs', 'logs', runs.PAUSED],
   ])('%s is the same as typing %s', async (action, verb, events) => {
     const { engine, executed, messageWith, operator } = await openBot();
     engine.append(RUN, ...events);

@@ -67,7 +67,7 @@ describe('An alert in the ops channel', () => {
     bench = await openAlertBench(redis);
   });
 
-  it('is one message with the evidence in its thread, edited until it says how long the alert lasted', async () => {
+  it('is one message with the failed checks in its thread, edited until it says how long the alert lasted', async () => {
     await bench.repeatedly(3, 'redis', { 'one-primary': 'fail', ckquorum: 'pass' });
     const opened = await bench.message('redis-1');
     expect(readable(await noteWith(opened, 'one-primary says fail'))).not.toContain('ckquorum');
@@ -82,7 +82,7 @@ describe('An alert in the ops channel', () => {
     expect(bench.alertMessages()).toHaveLength(1);
   });
 
-  it('has its evidence in the channel when that allows no threads', async () => {
+  it('has its failed checks in the channel when that allows no threads', async () => {
     const error = 'restricted_action_non_threadable_channel';
     bench.slack.fault({ method: '*', kind: 'error', error, isReply: true, times: Infinity });
     await bench.repeatedly(3, 'redis', { 'one-primary': 'fail' });
@@ -230,7 +230,7 @@ describe('An alert that was escalated and acknowledged while no bot ran', () => 
   });
 });
 
-describe('The dead-man’s switch', () => {
+describe('The monitor watchdog', () => {
   it('alerts when the checks of a module have stopped, until they run again', async () => {
     bench = await openAlertBench(redis);
     const minuteAgo = new Date(Date.now() - 60_000).toISOString();

@@ -25,7 +25,7 @@ function finished(host: string, output: string): Body {
 /** A run in which redis-01 printed `output`, up to its end. */
 function well(output: string): Body[] {
   const isFinished = (body: Body) => body.type === 'host.finished' && body.host === 'redis-01';
-  return runs.WELL.map((body) => (isFinished(body) ? finished('redis-01', output) : body));
+  return runs.SUCCEEDED.map((body) => (isFinished(body) ? finished('redis-01', output) : body));
 }
 
 async function open(...parameters: Parameters<typeof openBench>) {
@@ -47,7 +47,7 @@ describe('the log of a run', () => {
 
   it('is not uploaded while the run is paused', async () => {
     const { engine, settle, files } = await open();
-    engine.append(RUN, ...runs.BROKEN);
+    engine.append(RUN, ...runs.PAUSED);
     await settle();
     expect(files()).toEqual([]);
     engine.append(RUN, { type: 'abandon.requested', person: runs.OLGA, interaction: 'i' });
@@ -77,7 +77,7 @@ describe('the log of a run', () => {
     const long = 'a line of a hundred\n'.repeat(FILE_BYTES_MAX / 20);
     for (const host of ['redis-01', 'redis-03']) outputs.set(`install ${host}`, long);
     outputs.set('install redis-02', OUTPUT);
-    const events = runs.WELL.map((body) =>
+    const events = runs.SUCCEEDED.map((body) =>
       body.type === 'host.finished' ? finished(body.host, outputs.get(`install ${body.host}`) ?? '') : body,
     );
     engine.append(RUN, ...events);
@@ -95,7 +95,7 @@ describe('an upload', () => {
     bench.engine.append(RUN, ...runs.WAITING);
     await bench.settle();
     slackIs(bench.slack);
-    bench.engine.append(RUN, ...runs.WELL.slice(runs.WAITING.length));
+    bench.engine.append(RUN, ...runs.SUCCEEDED.slice(runs.WAITING.length));
     await bench.settle();
     return bench;
   };
@@ -151,7 +151,7 @@ describe('a diff', () => {
     const { engine, settle, files, thread } = await open();
     const long = Array.from({ length: 200 }, (_, index) => `+maxmemory ${index}gb`).join('\n');
     const diffs = [{ host: 'redis-01', target: '/etc/redis/redis.conf', text: long }];
-    engine.append(RUN, runs.asked(), { ...runs.previewed, diffs } as Body, runs.prompted);
+    engine.append(RUN, runs.deployRequested(), { ...runs.previewed, diffs } as Body, runs.approvalRequested);
     await settle();
     expect(files()).toEqual([{ name: `deploy-redis-${RUN}.diff`, text: expect.stringContaining(long) }]);
     expect(readable(thread()[0])).toContain('6 changes on 3 hosts');
@@ -164,7 +164,7 @@ describe('a diff', () => {
     const { engine, settle, slack } = await open();
     const diffs = [{ host: 'redis-01', target: '/etc/redis/redis.conf', text: '+line\n'.repeat(30) }];
     slack.fault({ method: 'conversations.replies', kind: 'error', error: 'thread_not_found', times });
-    engine.append(RUN, runs.asked(), { ...runs.previewed, diffs } as Body, runs.prompted);
+    engine.append(RUN, runs.deployRequested(), { ...runs.previewed, diffs } as Body, runs.approvalRequested);
     await settle();
     const [uploaded] = slack.calls('files.completeUploadExternal');
     const question = slack.calls('chat.postMessage').at(-1);

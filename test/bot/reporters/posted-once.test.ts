@@ -37,11 +37,11 @@ describe('a bot, whatever happens while it posts,', () => {
     ['the notes', 1],
   ])('posts %s once when it was paused while another bot posted', async (_, posted) => {
     const { slack, engine, report, settle, thread } = await openBench();
-    engine.append(RUN, ...runs.WELL.slice(0, posted));
+    engine.append(RUN, ...runs.SUCCEEDED.slice(0, posted));
     if (posted > 0) await settle();
     const { messageRefs } = engine;
     const old = await messageRefs.load(RUN);
-    engine.append(RUN, ...runs.WELL.slice(posted));
+    engine.append(RUN, ...runs.SUCCEEDED.slice(posted));
     await settle();
     const notes = thread().length;
     engine.messageRefs = { ...messageRefs, load: () => Promise.resolve(old) };
@@ -64,10 +64,10 @@ describe('a bot, whatever happens while it posts,', () => {
 
   it('posts each note once when the answers to all of them are lost', async () => {
     const { slack, engine, settle, notes } = await openBench();
-    engine.append(RUN, runs.asked());
+    engine.append(RUN, runs.deployRequested());
     await settle();
     slack.fault({ method: 'chat.postMessage', kind: 'reset-after-store', times: 5 });
-    engine.append(RUN, ...runs.WELL.slice(1));
+    engine.append(RUN, ...runs.SUCCEEDED.slice(1));
     await settle();
     expect(await notes()).toEqual(['plan-3', `approval-${RUN}-2`, 'result']);
   });
@@ -89,7 +89,7 @@ describe('a bot, whatever happens while it posts,', () => {
     const old = await messageRefs.load(RUN);
     const first = root();
     if (first !== undefined) slack.admin.deleteMessage(first);
-    engine.append(RUN, ...runs.WELL.slice(3));
+    engine.append(RUN, ...runs.SUCCEEDED.slice(3));
     await settle();
     engine.messageRefs = { ...messageRefs, load: () => Promise.resolve(old) };
     await expect(report(RUN)).rejects.toMatchObject({ code: 'KEYBUZZ_POST_TAKEN_OVER' });

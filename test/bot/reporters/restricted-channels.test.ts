@@ -21,7 +21,7 @@ async function openWaiting(hasOpsChannel = true) {
   const bench = await openBench({ hasOpsChannel, users: [{ id: 'UOPERATOR', name: 'olga' }] });
   bench.engine.append(RUN, ...runs.WAITING);
   const finish = () => {
-    bench.engine.append(RUN, ...runs.WELL.slice(runs.WAITING.length));
+    bench.engine.append(RUN, ...runs.SUCCEEDED.slice(runs.WAITING.length));
     return bench.report(RUN);
   };
   return { ...bench, finish };

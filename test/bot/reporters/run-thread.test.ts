@@ -10,15 +10,18 @@ const { RUN } = runs;
 const MESSAGES = 4;
 
 /** The same events for a run that was requested in a thread of #ops. */
-function askedIn(thread: string, [, ...rest]: readonly RunEvent['body'][]): RunEvent['body'][] {
-  return [{ ...runs.asked(), origin: { via: 'slack', channel: 'C0OPS', thread } } as RunEvent['body'], ...rest];
+function requestedIn(thread: string, [, ...rest]: readonly RunEvent['body'][]): RunEvent['body'][] {
+  return [
+    { ...runs.deployRequested(), origin: { via: 'slack', channel: 'C0OPS', thread } } as RunEvent['body'],
+    ...rest,
+  ];
 }
 
 describe('a run requested in a thread', () => {
   it('is reported in that thread', async () => {
     const { slack, engine, operator } = await openBot();
     const talk = operator.say('#ops', 'Redis is slow again');
-    engine.append(RUN, ...askedIn(talk.ts, runs.WELL));
+    engine.append(RUN, ...requestedIn(talk.ts, runs.SUCCEEDED));
     await slack.waitFor(() => slack.thread('#ops', talk.ts).length === 1 + MESSAGES);
     expect(slack.messages('#ops')).toEqual([talk]);
   });
@@ -27,7 +30,7 @@ describe('a run requested in a thread', () => {
     const { slack, engine, operator } = await openBot();
     const talk = operator.say('#ops', 'Redis is slow again');
     slack.admin.deleteMessage(talk);
-    engine.append(RUN, ...askedIn(talk.ts, runs.WELL));
+    engine.append(RUN, ...requestedIn(talk.ts, runs.SUCCEEDED));
     const root = await slack.waitFor(() => findRootMessages(slack, RUN)[0]);
     await slack.waitFor(() => slack.thread('#ops', root.ts).length === MESSAGES);
     expect(slack.messages('#ops')).toHaveLength(1);
@@ -37,7 +40,7 @@ describe('a run requested in a thread', () => {
     const { slack, engine, operator } = await openBot();
     const talk = operator.say('#ops', 'Redis is slow again');
     slack.fault({ method: 'chat.postMessage', kind: 'error', error: 'not_in_channel', channel: 'C0OPS' });
-    engine.append(RUN, ...askedIn(talk.ts, runs.WELL));
+    engine.append(RUN, ...requestedIn(talk.ts, runs.SUCCEEDED));
     const root = await slack.waitFor(() => slack.messages('#ops-alerts')[0]);
     await slack.waitFor(() => slack.thread('#ops-alerts', root.ts).length === MESSAGES);
   });

@@ -23,7 +23,7 @@ describe('reporter', () => {
     const { engine, settle, root, thread, notes } = await openBench();
     engine.append(RUN, ...runs.WAITING);
     await settle();
-    engine.append(RUN, ...runs.WELL.slice(runs.WAITING.length));
+    engine.append(RUN, ...runs.SUCCEEDED.slice(runs.WAITING.length));
     await settle();
     expect(await notes()).toEqual(DONE);
     const [, request] = thread();
@@ -33,7 +33,7 @@ describe('reporter', () => {
 
   it('asks in the channel what to do about a failure, with its reason and fix', async () => {
     const { slack, engine, settle, thread, notes } = await openBench();
-    engine.append(RUN, ...runs.BROKEN);
+    engine.append(RUN, ...runs.PAUSED);
     await settle();
     expect((await notes()).at(-1)).toBe('paused-1');
     const question = thread().at(-1);
@@ -64,10 +64,10 @@ describe('reporter', () => {
 
   it('shows the end of a short run at once, without an edit before it', async () => {
     const { slack, engine, clock, settle, root } = await openBench();
-    const [askedStatus, started, ...rest] = runs.STATUS;
+    const [statusRequested, started, ...rest] = runs.STATUS;
     const { messageRefs } = engine;
     const save = messageRefs.save.bind(messageRefs);
-    engine.append(RUN, ...(askedStatus === undefined ? [] : [askedStatus]));
+    engine.append(RUN, ...(statusRequested === undefined ? [] : [statusRequested]));
     // The run goes on while its message is posted, and ends while the reporter waits.
     engine.messageRefs = {
       ...messageRefs,
@@ -109,7 +109,7 @@ describe('reporter', () => {
     const { slack, engine, clock, settle, root } = await openBench();
     const { messageRefs } = engine;
     const save = messageRefs.save.bind(messageRefs);
-    engine.append(RUN, runs.askedStatus());
+    engine.append(RUN, runs.statusRequested());
     engine.messageRefs = {
       ...messageRefs,
       async save(runId, fields) {
@@ -125,7 +125,7 @@ describe('reporter', () => {
 
   it('makes no call when nothing has changed', async () => {
     const { slack, engine, settle } = await openBench();
-    engine.append(RUN, ...runs.WELL);
+    engine.append(RUN, ...runs.SUCCEEDED);
     await settle();
     const calls = slack.calls().length;
     await settle();
@@ -135,10 +135,10 @@ describe('reporter', () => {
   it('only waits when it is rate limited', async () => {
     const { slack, engine, settle, clock, root, notes } = await openBench();
     slack.fault({ method: 'chat.postMessage', kind: '429', retryAfterS: 30, times: 2 });
-    engine.append(RUN, runs.asked());
+    engine.append(RUN, runs.deployRequested());
     expect(await settle()).toBe(0);
     slack.fault({ method: 'chat.update', kind: '429', retryAfterS: 20 });
-    engine.append(RUN, ...runs.WELL.slice(1));
+    engine.append(RUN, ...runs.SUCCEEDED.slice(1));
     expect(await settle()).toBe(0);
     expect(clock.sleptMs.reduce((sum, ms) => sum + ms, 0)).toBeGreaterThanOrEqual(80_000);
     expect(findRootMessages(slack, RUN)).toHaveLength(1);
@@ -151,7 +151,7 @@ describe('reporter', () => {
     engine.append(RUN, ...runs.WAITING);
     await settle();
     slack.fault({ method: 'chat.update', kind: 'error', error: 'message_not_found' });
-    engine.append(RUN, ...runs.WELL.slice(3));
+    engine.append(RUN, ...runs.SUCCEEDED.slice(3));
     await settle();
     expect(findRootMessages(slack, RUN)).toHaveLength(2);
     expect(isCollapsed(root())).toBe(true);
@@ -164,7 +164,7 @@ describe('reporter', () => {
     await settle();
     const [, request] = thread();
     if (request !== undefined) slack.admin.deleteMessage(request);
-    engine.append(RUN, ...runs.WELL.slice(runs.WAITING.length));
+    engine.append(RUN, ...runs.SUCCEEDED.slice(runs.WAITING.length));
     await settle();
     expect(findRootMessages(slack, RUN)).toHaveLength(1);
     expect(await notes()).toEqual(DONE);
@@ -196,7 +196,7 @@ describe('reporter', () => {
 
   it('reports terminal runs in the ops channel', async () => {
     const { slack, engine, settle } = await openBench();
-    engine.append(RUN, runs.asked('', 'terminal'));
+    engine.append(RUN, runs.deployRequested('', 'terminal'));
     await settle();
     expect(slack.messages('#ops-alerts')).toHaveLength(1);
   });
@@ -204,7 +204,7 @@ describe('reporter', () => {
   it('shows only the text when Slack rejects the blocks', async () => {
     const { slack, engine, settle, root } = await openBench();
     slack.fault({ method: 'chat.postMessage', kind: 'error', error: 'invalid_blocks' });
-    engine.append(RUN, runs.asked());
+    engine.append(RUN, runs.deployRequested());
     await settle();
     expect(root()?.text).toContain('deploy of redis');
   });

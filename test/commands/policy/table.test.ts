@@ -104,22 +104,25 @@ const SCENES: { circumstances: Circumstances; commands: readonly string[] }[] = 
   },
   { circumstances: { name: 'drill pending', run: { command: DRILL, is: 'pending' } }, commands: ABOUT_RUNS },
   { circumstances: { name: 'paused', run: { command: DEPLOY, is: 'paused' } }, commands: ABOUT_RUNS },
-  { circumstances: { name: 'frozen by Marc', still: 'frozen' }, commands: DURING_FREEZE },
-  { circumstances: { name: 'in a window', still: 'window' }, commands: DURING_FREEZE },
+  { circumstances: { name: 'frozen by Marc', frozenBy: 'command' }, commands: DURING_FREEZE },
+  { circumstances: { name: 'in a window', frozenBy: 'window' }, commands: DURING_FREEZE },
   {
-    circumstances: { name: 'frozen, pending', still: 'frozen', run: { command: DEPLOY, is: 'pending' } },
+    circumstances: { name: 'frozen, pending', frozenBy: 'command', run: { command: DEPLOY, is: 'pending' } },
     commands: ABOUT_RUNS,
   },
   {
-    circumstances: { name: 'window, paused', still: 'window', run: { command: DEPLOY, is: 'paused' } },
+    circumstances: { name: 'window, paused', frozenBy: 'window', run: { command: DEPLOY, is: 'paused' } },
     commands: ABOUT_RUNS,
   },
   {
-    circumstances: { name: 'broke the glass, ended', run: { command: DEPLOY, is: 'ended', isBroken: true } },
+    circumstances: { name: 'broke the glass, ended', run: { command: DEPLOY, is: 'ended', isBreakGlass: true } },
     commands: ABOUT_RUNS,
   },
   {
-    circumstances: { name: 'own, broke, ended', run: { command: DEPLOY, is: 'ended', isBroken: true, isOwn: true } },
+    circumstances: {
+      name: 'own, broke, ended',
+      run: { command: DEPLOY, is: 'ended', isBreakGlass: true, isOwn: true },
+    },
     commands: [`review ${RUN}`],
   },
   { circumstances: { name: 'ended', run: { command: DEPLOY, is: 'ended' } }, commands: ABOUT_RUNS },

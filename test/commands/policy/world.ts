@@ -73,13 +73,13 @@ export const VISITORS: readonly Visitor[] = [
 ];
 
 /** The state of the run that a decision is about. */
-export interface Standing {
+export interface RunFixture {
   command: ModuleRequest;
   /** Requested by the visitor themselves; else by Marc. */
   isOwn?: boolean;
   is: 'pending' | 'expired' | 'paused' | 'ended';
   /** It was started with `--break-glass`. */
-  isBroken?: boolean;
+  isBreakGlass?: boolean;
 }
 
 const MARC: Person = { id: 'marc', name: 'Marc Lefèvre', slack: 'U0MARC0001' };
@@ -88,14 +88,14 @@ export const RUN = 'lusab-babad';
 const states = new Map<string, RunState>();
 
 /** Cached: a run's state is needed often, and planning takes time. */
-function stateFor(standing: Standing, visitor: Visitor): RunState {
-  const key = JSON.stringify([standing, standing.isOwn === true ? visitor : '']);
-  const state = states.get(key) ?? buildState(standing, visitor);
+function stateFor(fixture: RunFixture, visitor: Visitor): RunState {
+  const key = JSON.stringify([fixture, fixture.isOwn === true ? visitor : '']);
+  const state = states.get(key) ?? buildState(fixture, visitor);
   states.set(key, state);
   return state;
 }
 
-function buildState({ command, is, isOwn, isBroken }: Standing, visitor: Visitor): RunState {
+function buildState({ command, is, isOwn, isBreakGlass }: RunFixture, visitor: Visitor): RunState {
   const { plan } = planRequest(command, { inventory, modules: MODULES });
   const person = isOwn === true ? visitor.person : MARC;
   const gate = gateFor(policy, plan);
@@ -113,7 +113,7 @@ function buildState({ command, is, isOwn, isBroken }: Standing, visitor: Visitor
       origin: { via: 'slack', channel: 'C0OPS' },
       interaction: 'asked',
       previewOnly: false,
-      ...(isBroken === true ? { breakGlass: { reason: 'it is night' } } : {}),
+      ...(isBreakGlass === true ? { breakGlass: { reason: 'it is night' } } : {}),
     },
     { type: 'preview.taken', attempt: 1, locked: false, hash: 'p', changes: [change], diffs: [], problems: [] },
     { type: 'approval.requested', ...approval },
@@ -129,21 +129,21 @@ function buildState({ command, is, isOwn, isBroken }: Standing, visitor: Visitor
 export interface Circumstances {
   name: string;
   lock?: Pick<LockInfo, 'run' | 'ownerId' | 'owner'>;
-  run?: Standing;
+  run?: RunFixture;
   /** Changes are frozen by command, or by a window of the policy. */
-  still?: 'frozen' | 'window';
+  frozenBy?: 'command' | 'window';
 }
 
 /** The policy in these circumstances. */
-export function policyIn({ still }: Pick<Circumstances, 'still'>): Policy {
+export function policyIn({ frozenBy }: Pick<Circumstances, 'frozenBy'>): Policy {
   const window = { name: 'Christmas', from: '2025-12-20T00:00', to: '2026-01-06T08:00' };
-  return still === 'window' ? { ...policy, freeze: { zone: 'Europe/Paris', weekly: [], dated: [window] } } : policy;
+  return frozenBy === 'window' ? { ...policy, freeze: { zone: 'Europe/Paris', weekly: [], dated: [window] } } : policy;
 }
 
 const SINCE = new Date(START).toISOString();
 
 /** The dependencies of a command, for one visitor in these circumstances. */
-export function buildDependencies(visitor: Visitor, { lock, run, still }: Circumstances): ExecuteDeps {
+export function buildDependencies(visitor: Visitor, { lock, run, frozenBy }: Circumstances): ExecuteDeps {
   const base = fakeEngine();
   const held: LockInfo[] =
     lock === undefined ? [] : [{ ...lock, lock: 'redis', reason: 'disk', since: SINCE, fence: 1, queue: [] }];
@@ -151,18 +151,18 @@ export function buildDependencies(visitor: Visitor, { lock, run, still }: Circum
     const found = held.find((one) => one.lock === name);
     if (found !== undefined && (found.run !== '' || found.ownerId !== id)) throw heldBySomeoneElse(found);
   };
-  const freeze = still === 'frozen' ? { person: MARC, reason: 'the site is dark', at: SINCE } : undefined;
+  const freeze = frozenBy === 'command' ? { person: MARC, reason: 'the site is dark', at: SINCE } : undefined;
   const nowMs = START + (run?.is === 'expired' ? 7_200_000 : 60_000);
   const state = run === undefined ? undefined : stateFor(run, visitor);
-  const known_ = (runId: string): RunState => {
+  const findRun = (runId: string): RunState => {
     if (state?.runId === runId) return state;
     throw new CommandError(`There is no run ${runId}.`, { code: 'KEYBUZZ_RUN_UNKNOWN', fix: '' });
   };
   const deciding = (event: (state: RunState, decision: Decision & { reason: string }) => unknown) => {
     return (decision: Decision) =>
       new Promise<RunState>((resolve) => {
-        event(known_(decision.runId), { reason: '', ...decision });
-        resolve(known_(decision.runId));
+        event(findRun(decision.runId), { reason: '', ...decision });
+        resolve(findRun(decision.runId));
       });
   };
   const engine: Engine = {
@@ -171,7 +171,7 @@ export function buildDependencies(visitor: Visitor, { lock, run, still }: Circum
     frozen: () => Promise.resolve(freeze),
     unfreeze: () => (freeze === undefined ? Promise.reject(notFrozen()) : Promise.resolve()),
     review: deciding((at, decision) => reviewEvent(at, { note: '', ...decision })),
-    run: (runId) => new Promise((resolve) => resolve(known_(runId))),
+    run: (runId) => new Promise((resolve) => resolve(findRun(runId))),
     runs: () => Promise.resolve(state === undefined ? [] : [state]),
     output: () => Promise.resolve(''),
     locks: () => Promise.resolve(held),
@@ -194,7 +194,7 @@ export function buildDependencies(visitor: Visitor, { lock, run, still }: Circum
   return {
     engine,
     inventory,
-    policy: () => policyIn(still === undefined ? {} : { still }),
+    policy: () => policyIn(frozenBy === undefined ? {} : { frozenBy }),
     modules: MODULES,
     hashScript,
   };

@@ -48,7 +48,7 @@ describe('a command on an app', () => {
     ['release api other/api:1.9', 'is not a valid tag'],
     ['release api 1.9@sha256:abc', 'is not a valid tag'],
     ['logs ../secrets/x', 'is not the name of an app'],
-  ])('rejects "%s"', async (text, reason) => {
+  ])('refuses "%s"', async (text, reason) => {
     await expect(start(text)).rejects.toThrow(reason);
   });
 

@@ -115,7 +115,7 @@ describe('the checklist', () => {
     expect(rest?.map(({ answer }) => answer)).toEqual(['unknown', 'unknown', 'unknown', 'unknown']);
   });
 
-  it('names all modules that an invalid one blocks, directly or indirectly', () => {
+  it('names all modules that an unhealthy one blocks, directly or indirectly', () => {
     const state = validated({
       'inventory/reachable': { answer: 'unknown' },
       'inventory/roles': { answer: 'fail' },

@@ -87,7 +87,7 @@ describe('the messages of a run', () => {
     expect(toLayout(slackMessage(message()))).toEqual(LAYOUTS[name]);
   });
 
-  it('The form for a destructive run looks as agreed', () => {
+  it('include the agreed form for a destructive run', () => {
     const form = confirmModal(`${RUN} 1`, REMOVING, { isUnreviewed: false, needsCode: false });
     expect(toLayout(form)).toEqual(LAYOUTS['Approval request 2']);
   });
@@ -111,7 +111,7 @@ describe('the messages of a run', () => {
     expect(keys([...reminded, ...WORKING.slice(ASKED.length)])).toEqual(['plan-6', 'approval-1']);
   });
 
-  it('have a file of its own for each plan', () => {
+  it('have a separate file for each plan', () => {
     const voided: EventBody = { type: 'approval.voided', approval: '1', reason: 'The plan has changed' };
     const again = { ...ASKED.at(-1), approval: '2' } as EventBody;
     const thread = buildThread(RUN, buildEvents([...ASKED, voided, preview, again]), () => approvers);
@@ -121,7 +121,7 @@ describe('the messages of a run', () => {
     ]);
   });
 
-  it('is one when there is nothing to change', () => {
+  it('are a single one when there is nothing to change', () => {
     const events: EventBody[] = [
       buildRequest(),
       { ...preview, changes: [], diffs: [] } as EventBody,
