@@ -95,7 +95,7 @@ describe('a restart of the last host that works', () => {
   });
 
   it('is refused for a K3s worker while the other is cordoned', async () => {
-    const nodes = k3sCluster.nodesText({ 'k8s-worker-02': { closed: 'yes' } });
+    const nodes = k3sCluster.nodesText({ 'k8s-worker-02': { cordoned: 'yes' } });
     const faults = Object.keys(k3sCluster.MASTERS).map((host): Fault => [host, { 'api.nodes': nodes }]);
     await expect(guardFor(k3s, k3sCluster, 10250)('k8s-worker-01', ...faults)).rejects.toThrow('is cordoned');
   });

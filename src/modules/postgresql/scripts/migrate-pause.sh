@@ -8,14 +8,14 @@
 all_paused() {
   local address
   for address in "${SERVER_ADDRESSES[@]}"; do
-    if [[ $(node_field "$address" pause) != true ]]; then return 1; fi
+    if [[ $(status_field "$address" pause) != true ]]; then return 1; fi
   done
 }
 
 main() {
   require_ours
   if ! is_primary_here || [[ $(read_store) == etcd3 ]]; then return 0; fi
-  if [[ $(node_field "$ADDRESS" pause) == true && $(read_setting "$MIGRATION") != pausing ]]; then
+  if [[ $(status_field "$ADDRESS" pause) == true && $(read_setting "$MIGRATION") != pausing ]]; then
     refuse "Patroni was paused by hand." \
       "When that work is done, run patronictl -c $PATRONI_FILE resume, then try again."
   fi

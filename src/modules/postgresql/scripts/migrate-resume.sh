@@ -6,8 +6,8 @@
 # Changes: Patroni's dynamic setting `pause`, in the store of this host's node; starts Patroni where it is enabled but
 #          stopped. A node left behind in RAFT stays paused.
 
-is_resumed() { [[ -n $(node_field "$ADDRESS" state) && $(node_field "$ADDRESS" pause) != true ]]; }
-patroni_answers() { [[ -n $(node_field "$ADDRESS" state) ]]; }
+is_resumed() { [[ -n $(status_field "$ADDRESS" state) && $(status_field "$ADDRESS" pause) != true ]]; }
+patroni_answers() { [[ -n $(status_field "$ADDRESS" state) ]]; }
 # others_left_raft: then a node still in RAFT must stay paused; with a majority there it would elect a second primary.
 others_left_raft() {
   local address

@@ -15,7 +15,7 @@ has_role() { run_python rest_api.has_role "$ADDRESS" "$PATRONI_PORT" "$HOST" "$P
 
 in_store() { unit_is "$PATRONI_UNIT" active && has_role && node_healthy; }
 
-is_paused() { [[ $(node_field "$ADDRESS" pause) == true ]]; }
+is_paused() { [[ $(status_field "$ADDRESS" pause) == true ]]; }
 
 # Without the pause, Patroni would stop PostgreSQL when it ends.
 require_pause() {

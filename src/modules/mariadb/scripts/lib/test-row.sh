@@ -4,7 +4,7 @@
 
 TABLE=keybuzz_probe_${HOST//-/_}
 
-give_up() {
+fail_test() {
   ask_mariadb "$ADDRESS" "$MARIADB_PORT" "$APP_SCHEMA" <<<"drop table if exists $TABLE" &>/dev/null || true
   fail "$1" "$TEST_FIX"
 }
@@ -13,13 +13,13 @@ give_up() {
 run_sql() {
   local status=0
   ROWS=$(ask_mariadb "$1" "$MARIADB_PORT" "$APP_SCHEMA" <<<"$2") || status=$?
-  if ((status != 0)); then give_up "A statement failed at $1 ($(mariadb_problem "$status")): $2"; fi
+  if ((status != 0)); then fail_test "A statement failed at $1 ($(mariadb_problem "$status")): $2"; fi
 }
 
 # expect_row <address> <statement> <value>
 expect_row() {
   run_sql "$1" "$2"
-  if [[ $ROWS != "$3" ]]; then give_up "A row written through $HOST can't be read at $1, which returns ${ROWS:-nothing}."; fi
+  if [[ $ROWS != "$3" ]]; then fail_test "A row written through $HOST can't be read at $1, which returns ${ROWS:-nothing}."; fi
 }
 
 # test_row: writes a row through this host, reads it here and on every node, and deletes it. Sets WRITER to the node that took it.

@@ -19,11 +19,11 @@ is_primary_here() {
   [[ $(ask_own_sql postgres <<<'select pg_is_in_recovery()') == f ]]
 }
 
-# node_field <address> <key>: the value in GET /patroni of that node; nothing when it does not answer.
-node_field() { patroni_field "$1" /patroni "$2" || true; }
+# status_field <address> <key>: the value in GET /patroni of that node; nothing when it does not answer.
+status_field() { patroni_field "$1" /patroni "$2" || true; }
 
 # has_left_raft <address>: the node answers, but nothing listens on its RAFT port.
-has_left_raft() { [[ -n $(node_field "$1" state) ]] && raft_is_closed "$1"; }
+has_left_raft() { [[ -n $(status_field "$1" state) ]] && raft_is_closed "$1"; }
 
 # read_setting <key>: the dynamic setting as seen by this host's node.
 read_setting() { patroni_field "$ADDRESS" /config "$1" || true; }
