@@ -36,26 +36,30 @@ function withinReach(module: string): string[] {
   });
 }
 
+/** The words of shell code, without comments and without a variable of curl that is named like one of our functions. */
+const listWords = (code: string): string[] => code.replace(/#.*|%\{http_code\}/g, '').match(/\w+/g) ?? [];
+
+const functions = libraries.flatMap((file) =>
+  readText(file)
+    .split(/^(?=\w+\(\) [{(])/m)
+    .slice(1)
+    .map(listWords)
+    .map(([name, ...words]) => ({ file, name, words })),
+);
+
 /** The libraries whose functions a script calls, or those functions call in turn. */
 function reachedFrom(module: string, text: string): Set<string> {
-  const bodies = withinReach(module).flatMap((file) =>
-    readText(file)
-      // A variable of curl, named like one of our functions.
-      .replaceAll('%{http_code}', '')
-      .split(/^(?=\w+\(\) [{(])/m)
-      .slice(1)
-      .map((body) => ({ file, body, called: new RegExp(`^[^#\\n]*\\b${/^\w+/.exec(body)?.[0] ?? ''}\\b`, 'm') })),
-  );
-  const reached = new Set<(typeof bodies)[number]>();
-  const texts = [text];
-  for (let next = texts.pop(); next !== undefined; next = texts.pop()) {
-    for (const one of bodies) {
-      if (reached.has(one) || one.body === next || !one.called.test(next)) continue;
-      reached.add(one);
-      texts.push(one.body);
+  const files = withinReach(module);
+  const callable = functions.filter(({ file }) => files.includes(file));
+  const mentioned = new Set(listWords(text));
+  const reached = new Set<string>();
+  for (const word of mentioned) {
+    for (const { file, words } of callable.filter(({ name }) => name === word)) {
+      reached.add(file);
+      for (const next of words) mentioned.add(next);
     }
   }
-  return new Set([...reached].map((one) => one.file));
+  return reached;
 }
 
 describe('every script', () => {
