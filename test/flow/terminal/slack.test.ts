@@ -1,8 +1,8 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
-import { BASE_DEPLOYED } from '../../sandbox/fleet/base.ts';
-import { MODULES } from '../../src/modules/index.ts';
-import { openPlatform, type Platform, type Setup } from '../helpers/platform.ts';
-import { findMessages, readable, findRootMessages } from '../helpers/slack/messages.ts';
+import { BASE_DEPLOYED } from '../../../sandbox/fleet/base.ts';
+import { MODULES } from '../../../src/modules/index.ts';
+import { openPlatform, type Platform, type Setup } from '../../helpers/platform.ts';
+import { findMessages, readable, findRootMessages } from '../../helpers/slack/messages.ts';
 
 let grounds: Platform;
 let house: Setup;

@@ -4,17 +4,17 @@ import { createServer } from 'node:http';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { Redis } from 'ioredis';
-import { createSite, loopbackInventory, type Site } from '../../sandbox/demo/site.ts';
-import { startFleet, type Fleet } from '../../sandbox/fleet/index.ts';
-import { startHetznerSandbox, type HetznerSandbox } from '../../sandbox/hetzner/index.ts';
-import { freePort } from '../../sandbox/redis.ts';
-import { generateSshKey } from '../../sandbox/ssh-key.ts';
-import { diagnose } from '../../src/setup/doctor.ts';
-import { loadPartialConfig } from '../../src/config/index.ts';
-import { formatInventory } from '../../src/inventory/servers.ts';
-import { doctorMessage, exitCodeOfDiagnosis, type Diagnosis } from '../../src/terminal/doctor.ts';
-import { runCli } from '../helpers/cli.ts';
-import { openDeployment, type Deployment } from '../helpers/deployment.ts';
+import { createSite, loopbackInventory, type Site } from '../../../sandbox/demo/site.ts';
+import { startFleet, type Fleet } from '../../../sandbox/fleet/index.ts';
+import { startHetznerSandbox, type HetznerSandbox } from '../../../sandbox/hetzner/index.ts';
+import { freePort } from '../../../sandbox/redis.ts';
+import { generateSshKey } from '../../../sandbox/ssh-key.ts';
+import { diagnose } from '../../../src/setup/doctor.ts';
+import { loadPartialConfig } from '../../../src/config/index.ts';
+import { formatInventory } from '../../../src/inventory/servers.ts';
+import { doctorMessage, exitCodeOfDiagnosis, type Diagnosis } from '../../../src/terminal/doctor.ts';
+import { runCli } from '../../helpers/cli.ts';
+import { openDeployment, type Deployment } from '../../helpers/deployment.ts';
 
 const ALONE = `people: { olga: { name: Olga } }
 rules: [{ who: [everyone], verbs: ['*'] }]

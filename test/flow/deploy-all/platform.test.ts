@@ -1,13 +1,13 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from '@jest/globals';
-import { BASE_DEPLOYED } from '../../sandbox/fleet/base.ts';
-import type { Change, RunState } from '../../src/jobs/index.ts';
-import { createBase } from '../../src/modules/base/index.ts';
-import { listStages } from '../../src/modules/contract/plan.ts';
-import { createInventory } from '../../src/modules/inventory/index.ts';
-import { postgresql } from '../../src/modules/postgresql/index.ts';
-import { redis } from '../../src/modules/redis/index.ts';
-import { openPlatform, type Platform, type Setup } from '../helpers/platform.ts';
-import { hasStopped, describeOutcome } from '../helpers/slack/runs.ts';
+import { BASE_DEPLOYED } from '../../../sandbox/fleet/base.ts';
+import type { Change, RunState } from '../../../src/jobs/index.ts';
+import { createBase } from '../../../src/modules/base/index.ts';
+import { listStages } from '../../../src/modules/contract/plan.ts';
+import { createInventory } from '../../../src/modules/inventory/index.ts';
+import { postgresql } from '../../../src/modules/postgresql/index.ts';
+import { redis } from '../../../src/modules/redis/index.ts';
+import { openPlatform, type Platform, type Setup } from '../../helpers/platform.ts';
+import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
 
 const SERVICES = [postgresql, redis];
 const MODULES = [createInventory(SERVICES), createBase(SERVICES), ...SERVICES];

@@ -3,8 +3,8 @@ import { promisify } from 'node:util';
 import { expect, it } from '@jest/globals';
 import { until } from '../fleet/host/process.ts';
 import { startAssistant } from '../mcp/client.ts';
-import { NOTHING_LEFT, startDemo } from './demo-process.ts';
-import { answerTo } from './web/client.ts';
+import { NOTHING_LEFT, startDemo } from '../sandbox/demo-process.ts';
+import { answerTo } from '../sandbox/web/client.ts';
 
 it('answers on the page of the demo, in a terminal and to an assistant, prints a page, and leaves nothing behind', async () => {
   const demo = await startDemo();
