@@ -1,4 +1,4 @@
-# Your platform's settings; inventory/README.md explains them. The values below are the defaults. To change one, remove the #
+# Your platform's settings; docs/reference/settings.md explains them. The values below are the defaults. To change one, remove the #
 # before it and before its section, restart bot and worker, then deploy its module.
 
 #domain: keybuzz.io

@@ -85,50 +85,76 @@ export const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'fatal', '
 
 /** Variables that every process reads. */
 export const SharedVariables = z.object({
-  REDIS_URL: redisUrl.prefault('redis://127.0.0.1:6379/0'),
+  REDIS_URL: redisUrl
+    .prefault('redis://127.0.0.1:6379/0')
+    .describe("KeyBuzz's own Redis; also `rediss://`, or `redis+sentinel://[:password@]host:26379,host:26379/<name>`"),
   KEYBUZZ_REDIS_PREFIX: z
     .string()
     .regex(/^[A-Za-z0-9_-]{1,40}$/, 'is not a word of at most 40 letters, digits, - and _')
-    .default('keybuzz'),
-  KEYBUZZ_INVENTORY: shippedFile('servers.tsv'),
-  KEYBUZZ_POLICY: shippedFile('policy.yaml'),
-  KEYBUZZ_OPS_CHANNEL: z.string().regex(CHANNEL_ID, 'is not a channel ID').optional(),
-  KEYBUZZ_SSH_PORT: integer(1, 65_535).prefault('22'),
-  KEYBUZZ_LEASE_MS: integer(100, 600_000).prefault('15000'),
-  KEYBUZZ_SWEEP_MS: integer(50, 600_000).prefault('5000'),
-  KEYBUZZ_HTTP: listenAddress.optional(),
-  LOG_LEVEL: z.enum(LOG_LEVELS, `is not one of ${LOG_LEVELS.join(', ')}`).default('info'),
+    .default('keybuzz')
+    .describe('Must differ if two installations share a Redis'),
+  KEYBUZZ_INVENTORY: shippedFile('servers.tsv').describe('The hosts; `platform.yaml` is in the same folder'),
+  KEYBUZZ_POLICY: shippedFile('policy.yaml').describe('Who may do and approve what'),
+  KEYBUZZ_OPS_CHANNEL: z
+    .string()
+    .regex(CHANNEL_ID, 'is not a channel ID')
+    .optional()
+    .describe('ID of the channel for alerts, the digest and runs from the terminal'),
+  KEYBUZZ_SSH_PORT: integer(1, 65_535).prefault('22').describe('The SSH port of all hosts'),
+  KEYBUZZ_LEASE_MS: integer(100, 600_000)
+    .prefault('15000')
+    .describe('A run moves to another worker when its own has not responded for this long'),
+  KEYBUZZ_SWEEP_MS: integer(50, 600_000).prefault('5000').describe('How often to look for runs without a worker'),
+  KEYBUZZ_HTTP: listenAddress
+    .optional()
+    .describe('Address of `/healthz`, `/readyz` and `/metrics`; with `keybuzz start`, the worker uses the next port'),
+  LOG_LEVEL: z
+    .enum(LOG_LEVELS, `is not one of ${LOG_LEVELS.join(', ')}`)
+    .default('info')
+    .describe(LOG_LEVELS.join(', ')),
 });
 
 /** Variables that only the bot reads. */
 export const BotVariables = z.object({
-  SLACK_BOT_TOKEN: secret('SLACK_BOT_TOKEN', 'xoxb-'),
-  SLACK_APP_TOKEN: secret('SLACK_APP_TOKEN', 'xapp-'),
-  KEYBUZZ_WEBHOOK_TOKEN: secret('KEYBUZZ_WEBHOOK_TOKEN', '', 20).optional(),
-  KEYBUZZ_PAGE_URL: secretUrl('KEYBUZZ_PAGE_URL').optional(),
-  KEYBUZZ_HEARTBEAT_URL: secretUrl('KEYBUZZ_HEARTBEAT_URL').optional(),
-  KEYBUZZ_HEARTBEAT_MS: integer(15_000, 86_400_000).prefault('60000'),
-  KEYBUZZ_DIGEST_AT: timeOfDay.prefault('08:00'),
-  SLACK_API_URL: url('https://slack.com/api/').transform((value) => (value.endsWith('/') ? value : `${value}/`)),
+  SLACK_BOT_TOKEN: secret('SLACK_BOT_TOKEN', 'xoxb-').describe('The Bot User OAuth Token'),
+  SLACK_APP_TOKEN: secret('SLACK_APP_TOKEN', 'xapp-').describe('An app-level token with `connections:write`'),
+  KEYBUZZ_WEBHOOK_TOKEN: secret('KEYBUZZ_WEBHOOK_TOKEN', '', 20)
+    .optional()
+    .describe("Alertmanager's token, of at least 20 characters"),
+  KEYBUZZ_PAGE_URL: secretUrl('KEYBUZZ_PAGE_URL').optional().describe('Where to send pages'),
+  KEYBUZZ_HEARTBEAT_URL: secretUrl('KEYBUZZ_HEARTBEAT_URL').optional().describe('Where to send heartbeats'),
+  KEYBUZZ_HEARTBEAT_MS: integer(15_000, 86_400_000).prefault('60000').describe('Time between two heartbeats'),
+  KEYBUZZ_DIGEST_AT: timeOfDay.prefault('08:00').describe('Time of the digest, such as `07:30 Europe/Paris`, or `off`'),
+  SLACK_API_URL: url('https://slack.com/api/')
+    .transform((value) => (value.endsWith('/') ? value : `${value}/`))
+    .describe("Slack's API"),
 });
 
 /** Variables of the processes that execute commands: worker and terminal. */
 export const CommandVariables = z.object({
-  KEYBUZZ_TOTP_KEY: secret('KEYBUZZ_TOTP_KEY', '', 32).optional(),
+  KEYBUZZ_TOTP_KEY: secret('KEYBUZZ_TOTP_KEY', '', 32)
+    .optional()
+    .describe('Encrypts the secrets of one-time codes; at least 32 random characters'),
 });
 
 /** Variables that only the worker reads. */
 export const WorkerVariables = z.object({
-  KEYBUZZ_KNOWN_HOSTS: shippedFile('known_hosts'),
-  KEYBUZZ_SSH_KEY: path.optional(),
-  SSH_AUTH_SOCK: path.optional(),
-  KEYBUZZ_CREDENTIALS: path.prefault(DEFAULT_CREDENTIALS),
-  KEYBUZZ_IMPORT: path.prefault(DEFAULT_IMPORT),
-  KEYBUZZ_UNREACHABLE_MS: integer(1_000, 3_600_000).prefault('120000'),
-  KEYBUZZ_MONITOR: monitored.prefault('all'),
-  KEYBUZZ_MONITOR_MS: integer(500, 3_600_000).prefault('30000'),
-  HCLOUD_TOKEN: secret('HCLOUD_TOKEN', '').optional(),
-  HCLOUD_ENDPOINT: url('https://api.hetzner.cloud/v1'),
+  KEYBUZZ_KNOWN_HOSTS: shippedFile('known_hosts').describe("The hosts' SSH keys, in a writable folder"),
+  KEYBUZZ_SSH_KEY: path.optional().describe('The private SSH key; required without `SSH_AUTH_SOCK`'),
+  SSH_AUTH_SOCK: path.optional().describe('The socket of an SSH agent'),
+  KEYBUZZ_CREDENTIALS: path.prefault(DEFAULT_CREDENTIALS).describe("Folder of the modules' passwords, with mode 0700"),
+  KEYBUZZ_IMPORT: path.prefault(DEFAULT_IMPORT).describe('Folder of the credentials that `adopt` reads'),
+  KEYBUZZ_UNREACHABLE_MS: integer(1_000, 3_600_000)
+    .prefault('120000')
+    .describe('A run is paused when a host has been unreachable for this long'),
+  KEYBUZZ_MONITOR: monitored
+    .prefault('all')
+    .describe('`all`, `off`, or modules such as `redis,postgresql`; the same for all workers'),
+  KEYBUZZ_MONITOR_MS: integer(500, 3_600_000).prefault('30000').describe('Time between two checks'),
+  HCLOUD_TOKEN: secret('HCLOUD_TOKEN', '')
+    .optional()
+    .describe("Hetzner's API token, for `lb`, `reboot --hard` and emergency failovers"),
+  HCLOUD_ENDPOINT: url('https://api.hetzner.cloud/v1').describe("Hetzner's API"),
 });
 
 /** How to correct each variable. */

@@ -109,18 +109,32 @@ function overriding(ours: Record<string, string>, key: RegExp | z.ZodString, exa
 }
 
 const Hosts = section({
-  timeZone: text(isTimeZone, 'Write a time zone such as Europe/Paris or UTC.').default('Europe/Paris'),
+  timeZone: text(isTimeZone, 'Write a time zone such as Europe/Paris or UTC.')
+    .default('Europe/Paris')
+    .describe('The time zone of all hosts'),
   // docs.hetzner.com, "Recursive name servers".
   resolvers: list(
     text((value) => isIP(value) !== 0 && !value.includes('%'), 'Write an IP address, such as 185.12.64.1.'),
-  ).default(['185.12.64.1', '185.12.64.2']),
+  )
+    .default(['185.12.64.1', '185.12.64.2'])
+    .describe('DNS servers, in order'),
   sshFrom: list(
     text((value) => isIPv4(value) || isNetwork(value), 'Write an address or a network, such as 203.0.113.0/24.'),
     0,
-  ).default([]),
-  manualRestart: list(text(/^[a-z0-9][a-z0-9.-]*$/, 'Write the name of a host, such as vault-01.'), 0).default([]),
-  sysctl: overriding(SYSCTL, /^[a-z]+(?:\.[\w-]+)+$/, 'vm.swappiness: 10'),
-  sshd: overriding(SSHD, sshdKeyword, 'MaxAuthTries: 3, spelt as in man sshd_config, but not Match or Include'),
+  )
+    .default([])
+    .describe('Addresses and networks that may log in, besides `network` and the orchestrator'),
+  manualRestart: list(text(/^[a-z0-9][a-z0-9.-]*$/, 'Write the name of a host, such as vault-01.'), 0)
+    .default([])
+    .describe('Hosts on which an update only restarts anything if it names them'),
+  sysctl: overriding(SYSCTL, /^[a-z]+(?:\.[\w-]+)+$/, 'vm.swappiness: 10').describe(
+    'Kernel settings, merged with the defaults',
+  ),
+  sshd: overriding(
+    SSHD,
+    sshdKeyword,
+    'MaxAuthTries: 3, spelt as in man sshd_config, but not Match or Include',
+  ).describe('Settings of sshd, merged with the defaults'),
 });
 
 const balancerName = text(new RegExp(`^${LABEL}$`), 'Write a name of a-z, 0-9 and -, such as lb-haproxy.');
@@ -130,9 +144,11 @@ function privateBalancer(defaultName: string) {
 }
 
 const LoadBalancers = section({
-  internal: privateBalancer('lb-haproxy'),
-  mariadb: privateBalancer('lb-mariadb'),
-  public: list(section({ name: balancerName, address })).optional(),
+  internal: privateBalancer('lb-haproxy').describe('In front of PostgreSQL, Redis and RabbitMQ'),
+  mariadb: privateBalancer('lb-mariadb').describe('In front of ProxySQL'),
+  public: list(section({ name: balancerName, address }))
+    .optional()
+    .describe('In front of the apps'),
 });
 
 const Postgresql = section({
@@ -141,19 +157,28 @@ const Postgresql = section({
     .refine((value) => !/^(?:yes|no|on|off|true|false|null)$/.test(value), {
       error: "Choose another name: Patroni doesn't read this word as text.",
     })
-    .default('keybuzz-pg'),
-  store: z.enum(['raft', 'etcd3'], { error: 'Write raft or etcd3.' }).default('raft'),
-  version: text(/^(?:distribution|[1-9]\d)$/, 'Write a major version such as 17, or distribution.').default(
-    'distribution',
-  ),
-  synchronous: z.boolean({ error: 'Write true or false.' }).default(true),
-  database: database.default('keybuzz'),
+    .default('keybuzz-pg')
+    .describe("Fixed. Patroni's scope"),
+  store: z
+    .enum(['raft', 'etcd3'], { error: 'Write raft or etcd3.' })
+    .default('raft')
+    .describe('`raft` or `etcd3`, for a new cluster; `migrate postgresql` moves a running one'),
+  version: text(/^(?:distribution|[1-9]\d)$/, 'Write a major version such as 17, or distribution.')
+    .default('distribution')
+    .describe('Fixed. A major version such as 17'),
+  synchronous: z
+    .boolean({ error: 'Write true or false.' })
+    .default(true)
+    .describe('A commit waits for a replica, so that no failover loses it'),
+  database: database.default('keybuzz').describe("Fixed. The applications' database and user"),
 });
 
 const Mariadb = section({
-  cluster: name.default('keybuzz-galera'),
-  database: database.default('erpnext'),
-  gcache: text(/^[1-9]\d{0,5}[MG]$/, 'Write a size such as 512M or 1G.').default('1G'),
+  cluster: name.default('keybuzz-galera').describe('Fixed. Its name in Galera'),
+  database: database.default('erpnext').describe("Fixed. The applications' database and user"),
+  gcache: text(/^[1-9]\d{0,5}[MG]$/, 'Write a size such as 512M or 1G.')
+    .default('1G')
+    .describe('Recent writes that a node keeps, so that another can rejoin without a full copy'),
 });
 
 /** Names with `/` between them. The first may be a registry with a port. */
@@ -163,20 +188,28 @@ const App = section({
   image: text(
     new RegExp(String.raw`^${PATH}(?::\w[\w.-]{0,127})?(?:@sha256:[0-9a-f]{64})?$`),
     'Write an image as registry.example.org/api:1.2@sha256:<64 digits>.',
-  ).default(''),
-  port: integer(1, 65_535),
-  replicas: integer(1, 100).default(2),
-  health: text(/^\/[\w./~-]*$/, 'Write a path such as /healthz.').default('/'),
-  host: domain.optional(),
+  )
+    .default('')
+    .describe('The image for the first deploy, with its digest'),
+  port: integer(1, 65_535).describe('The port of its container'),
+  replicas: integer(1, 100).default(2).describe('Number of pods'),
+  health: text(/^\/[\w./~-]*$/, 'Write a path such as /healthz.')
+    .default('/')
+    .describe('The path of its health check'),
+  host: domain.optional().describe('Its host name, if not `<name>.<domain>`'),
 });
 
 const Git = section({
   url: text(
     /^(?:(?:https?|git|file):\/\/[\w.:-]*\/|ssh:\/\/\w[\w.:@-]*\/|\w[\w.@-]*:(?!\/\/)|\/)[\w./~%+-]+$/,
     'Write an address such as git@git.example.org:ops/manifests.git, without a password.',
-  ),
-  branch: text(/^\w[\w./-]*$/, 'Write a branch such as main.').default('main'),
-  path: text(/^(?!.*\.\.)[\w.][\w./-]*$/, 'Write a folder of the repository, such as k8s.').default('.'),
+  ).describe('The repository of the manifests, for releases through Git'),
+  branch: text(/^\w[\w./-]*$/, 'Write a branch such as main.')
+    .default('main')
+    .describe('The branch for releases'),
+  path: text(/^(?!.*\.\.)[\w.][\w./-]*$/, 'Write a folder of the repository, such as k8s.')
+    .default('.')
+    .describe('The folder of the manifests'),
 });
 
 const DEFAULT_APPS = {
@@ -215,31 +248,48 @@ const Downloads = section({
     'Write an address such as https://files.example.org/keybuzz, without a password.',
   )
     .default('')
-    .transform((base) => base.replace(/\/+$/, '')),
-  pins: named(/^(?:k3s|minio)$/, Pin, 'List pins by the name of their program: k3s or minio.').default({}),
+    .transform((base) => base.replace(/\/+$/, ''))
+    .describe("A directory on your web server; without it, MinIO comes from GitHub, and K3s can't be installed"),
+  pins: named(/^(?:k3s|minio)$/, Pin, 'List pins by the name of their program: k3s or minio.')
+    .default({})
+    .describe('Another build of `k3s` or `minio`: its `version`, `sha256`, and `path` below `base`'),
 });
 
 const Settings = section({
-  domain: domain.default('keybuzz.io'),
-  network: network.default('10.0.0.0/16'),
+  domain: domain.default('keybuzz.io').describe('Fixed by MinIO. The DNS zone of its nodes and of the apps'),
+  network: network
+    .default('10.0.0.0/16')
+    .describe('The private range with all hosts; firewalls and databases admit only it'),
   hosts: Hosts.prefault({}),
   loadBalancers: LoadBalancers.prefault({}),
   postgresql: Postgresql.prefault({}),
-  redis: section({ cluster: name.default('kb-redis-master') }).prefault({}),
-  rabbitmq: section({ cluster: name.default('keybuzz-queue'), vhost: name.default('keybuzz') }).prefault({}),
+  redis: section({ cluster: name.default('kb-redis-master').describe('Fixed. Its name in Sentinel') }).prefault({}),
+  rabbitmq: section({
+    cluster: name.default('keybuzz-queue').describe('Fixed. Its name in RabbitMQ'),
+    vhost: name.default('keybuzz').describe("Fixed. The applications' virtual host"),
+  }).prefault({}),
   mariadb: Mariadb.prefault({}),
   // MinIO accepts more, but its default parity is at most 4: with 5 drives, no object can be read while a node is down.
-  minio: section({ drivesPerNode: integer(1, 4).default(1) }).prefault({}),
+  minio: section({ drivesPerNode: integer(1, 4).default(1).describe('Fixed. From 1 to 4') }).prefault({}),
   // K3s' own defaults.
-  k3s: section({ pods: network.default('10.42.0.0/16'), services: network.default('10.43.0.0/16') }).prefault({}),
+  k3s: section({
+    pods: network.default('10.42.0.0/16').describe('Fixed. A private range without hosts'),
+    services: network.default('10.43.0.0/16').describe('Fixed. A private range without hosts'),
+  }).prefault({}),
   apps: Apps,
-  urls: named(/^[a-z0-9][a-z0-9.-]*$/, list(Url), 'List URLs by the name of their host, such as vault-01.').default({}),
+  urls: named(/^[a-z0-9][a-z0-9.-]*$/, list(Url), 'List URLs by the name of their host, such as vault-01.')
+    .default({})
+    .describe('By host, a list of `address` and optional `status` (200); requested there, and any other result alerts'),
   backup: section({
     offSite: text(
       /^(?:(?:rest|s3|b2|azure|rclone):[\w.:/-]+|sftp:[\w@.:/-]+)$/,
       'Write a repository of restic without its login, such as rest:https://backups.example.com/keybuzz.',
-    ).optional(),
-    exclude: list(text(/^[a-z0-9][a-z0-9.-]*$/, 'Write the name of a source, such as analytics-db-01.'), 0).default([]),
+    )
+      .optional()
+      .describe('The restic repository for the off-site copy, without its login'),
+    exclude: list(text(/^[a-z0-9][a-z0-9.-]*$/, 'Write the name of a source, such as analytics-db-01.'), 0)
+      .default([])
+      .describe('Sources that are not backed up'),
   }).prefault({}),
   downloads: Downloads.prefault({}),
 });
@@ -268,6 +318,6 @@ function deriveDefaults(settings: z.infer<typeof Settings>) {
   };
 }
 
-/** Everything that belongs to one platform: platform.yaml with its defaults. inventory/README.md explains each setting. */
+/** Everything that belongs to one platform: platform.yaml with its defaults. Its descriptions become docs/reference/settings.md. */
 export const Platform = Settings.transform(deriveDefaults);
 export type Platform = z.infer<typeof Platform>;

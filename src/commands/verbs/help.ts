@@ -28,7 +28,8 @@ const SECTIONS: Readonly<Record<string, readonly string[]>> = {
 
 const getVerb = ({ usage }: UsageLine): string => usage.split(' ', 1).join('');
 
-function sortIntoSections(lines: readonly UsageLine[]): UsageLine[] {
+/** The lines in the order of `help all`, each with its section. */
+export function sortIntoSections(lines: readonly UsageLine[]): UsageLine[] {
   const named = Object.values(SECTIONS).flat();
   const others = lines.map(getVerb).filter((name) => !named.includes(name));
   return Object.entries({ ...SECTIONS, Other: others }).flatMap(([section, names]) =>
