@@ -99,10 +99,10 @@ describe('the architecture', () => {
   });
 });
 
-describe('the README', () => {
+describe('docs/development.md', () => {
   it('quotes the definition of a module as it is', () => {
     const read = (path: string) => readFileSync(join(ROOT, path), 'utf8');
-    const [, path = '', quoted = ''] = /This is `(\S+)`.*\n\n```ts\n([^`]+)```/.exec(read('README.md')) ?? [];
+    const [, path = '', quoted = ''] = /This is `(\S+)`.*\n\n```ts\n([^`]+)```/.exec(read('docs/development.md')) ?? [];
     const definition = read(path);
     expect(quoted.split(/^ *\/\/ …\n/m).filter((part) => !definition.includes(part))).toEqual([]);
   });

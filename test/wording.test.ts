@@ -111,7 +111,15 @@ function findViolations(path: string, content: string): string[] {
 
 describe('what people read', () => {
   it('has short sentences in the words of the field', () => {
-    const patterns = ['src/*.ts', 'src/*.sh', 'README.md', 'inventory/README.md', ':(glob)docs/*.md'];
+    const pages = [
+      'README.md',
+      'CHANGELOG.md',
+      'inventory/README.md',
+      'docs/*.md',
+      ':!docs/decisions',
+      ':!docs/reference',
+    ];
+    const patterns = ['src/*.ts', 'src/*.sh', ...pages];
     const files = execFileSync('git', ['ls-files', ...patterns], { cwd: ROOT, encoding: 'utf8' });
     expect(
       files

@@ -71,7 +71,7 @@ export function printSheet(): string[] {
   return [
     '# KeyBuzz recovery sheet. It opens all backups and credentials: keep it safe, outside the fleet.',
     '# To check your copy: keybuzz backup key --confirm',
-    '# To use it: "Everything is lost" in docs/backups.md',
+    '# To use it: docs/restore/everything.md',
     '',
     ...readSheetFile().trim().split('\n'),
   ];

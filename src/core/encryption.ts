@@ -37,7 +37,7 @@ export function createEncryption(key: Secret): Encryption {
       } catch (cause) {
         throw new DefectError("Can't decrypt the secrets of the one-time codes with this key.", {
           code: 'KEYBUZZ_TOTP_SEALED',
-          fix: 'Restore the previous KEYBUZZ_TOTP_KEY. If it is lost, see "One-time codes" in docs/security.md.',
+          fix: 'Restore the previous KEYBUZZ_TOTP_KEY. If it is lost, see "One-time codes" in docs/approvals.md.',
           cause,
         });
       }

@@ -14,7 +14,7 @@ export interface Finding {
   fix: string;
 }
 
-/** The reply of `doctor`; docs/terminal.md describes it. */
+/** The reply of `doctor`; docs/json.md describes it. */
 export interface Diagnosis {
   kind: 'doctor';
   checks: readonly Finding[];

@@ -4,7 +4,7 @@ import { printableJson } from '../core/text.ts';
 import { buildChecklist } from '../presenters/run/checklist.ts';
 import type { Diagnosis } from './doctor.ts';
 
-/** What `--json` prints; docs/terminal.md describes it. `format` changes when a field changes its meaning. */
+/** What `--json` prints; docs/json.md describes it. `format` changes when a field changes its meaning. */
 export interface JsonReply {
   format: 1;
   /** The exit code, for scripts that lose it in a pipe. */

@@ -146,7 +146,7 @@ export function restoreSteps(modules: readonly Module[], inventory: Inventory, r
   });
   if (isCopy) return [copy];
   if (source.replace.length === 0) {
-    const fix = `Type \`restore ${source.name} --copy\`, then follow docs/backups.md.`;
+    const fix = `Type \`restore ${source.name} --copy\`, then follow docs/restore/${source.kind}.md.`;
     throw new CommandError(`${source.name} must be restored by hand.`, { code: 'KEYBUZZ_COMMAND_INVALID', fix });
   }
   const last = onStore({

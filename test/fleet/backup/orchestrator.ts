@@ -77,7 +77,7 @@ export interface Orchestrated {
   listProblems(): Promise<string>;
   /** Gives these hosts an empty disk and a new host key, and lets KeyBuzz's key log in. */
   wipe(hosts: string[]): Promise<void>;
-  /** Brings KeyBuzz back on an empty install-01, with the commands of docs/backups.md. Returns their output. */
+  /** Brings KeyBuzz back on an empty install-01, with the commands of docs/restore/everything.md. Returns their output. */
   recover(sheet: string): Promise<string>;
 }
 
@@ -117,7 +117,7 @@ export function operate(fleet: Fleet): Orchestrated {
     },
     async recover(sheet) {
       await prepareHosts(fleet);
-      const script = readBlock('backups.md', 'restore keybuzz').replace(/restore keybuzz$/m, '$& <&3');
+      const script = readBlock('restore/everything.md', 'restore keybuzz').replace(/restore keybuzz$/m, '$& <&3');
       return asRoot(`cd /srv; exec 3<&0 </dev/null\n${script}`, sheet);
     },
   };
