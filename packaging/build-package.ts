@@ -85,6 +85,7 @@ async function copySystemFiles(root: string): Promise<void> {
   await copy(projectFile('packaging/keybuzz'), join(root, 'usr/bin/keybuzz'));
   await copy(projectFile('packaging/units'), join(root, 'usr/lib/systemd/system'));
   await copy(projectFile('packaging/debian'), join(root, 'DEBIAN'));
+  await copy(projectFile('CHANGELOG.md'), join(root, 'usr/share/doc/keybuzz/CHANGELOG.md'));
   for (const folder of ['docs', 'inventory', 'src'])
     await copyMatching(folder, /\.md$/, join(root, 'usr/share/doc/keybuzz'));
   for (const [shell, path] of Object.entries(COMPLETIONS)) {
