@@ -1,8 +1,12 @@
 import { describe, expect, it } from '@jest/globals';
 import { allScripts, parseFile, type Script } from '../modules/evaluation/scripts.ts';
 import { attack } from './hostile-host.ts';
+import { isLong } from './inputs.ts';
 
 const scripts = allScripts();
+
+/** CI has time for those that the monitor runs without anyone watching. test/architecture.test.ts analyses them all. */
+const attacked = scripts.filter(({ path }) => isLong || path.includes('/status'));
 
 /** The script as it would be without the check of its numbers. */
 function unchecked(path: string): Script {
@@ -16,8 +20,8 @@ function unchecked(path: string): Script {
 
 describe('hostile replies and arguments', () => {
   it('are never evaluated by any script, and write no line of its protocol', async () => {
-    expect(scripts.length).toBeGreaterThan(100);
-    expect(await attack(scripts)).toEqual([]);
+    expect(attacked.length).toBeGreaterThan(isLong ? 100 : 10);
+    expect(await attack(attacked)).toEqual([]);
   }, 600_000);
 
   it.each([

@@ -1,7 +1,9 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { parseArgs } from 'node:util';
+import { installForFleet } from '../helpers/conda.ts';
 import { killHost } from './host/host.ts';
+import { ensureContainerImage } from './host/image.ts';
 import { chooseHosts, type Choice, type FleetHost } from './host/inventory.ts';
 import { sshArgv } from './host/keys.ts';
 import { bootHost, bringUp, fleetStatus, knownHosts, resetHost, takeDown } from './host/lifecycle.ts';
@@ -10,6 +12,7 @@ import { inNamespace } from './host/network.ts';
 import { fleetSettings } from './host/settings.ts';
 
 const usage = `npm run fleet -- VERB
+  prepare                                             builds the hosts' images ahead of their first use
   up [--hosts NAME,...] [--stack STACK] [--count N]   boots hosts (default: the redis module's five)
   down                                                takes the whole fleet down
   status                                              every host and its state
@@ -28,6 +31,11 @@ function progress(text: string): void {
 
 function print(text: string): void {
   process.stdout.write(process.stdout.isTTY ? `\r\x1b[K${text}\n` : `${text}\n`);
+}
+
+async function prepare(): Promise<number> {
+  await Promise.all([ensureContainerImage(settings), installForFleet(print)]);
+  return 0;
 }
 
 async function up(args: string[]): Promise<number> {
@@ -90,6 +98,7 @@ async function power(verb: 'boot' | 'kill' | 'reset', name: string | undefined):
 
 async function main(): Promise<number> {
   const [verb, ...args] = process.argv.slice(2);
+  if (verb === 'prepare') return prepare();
   if (verb === 'up') return up(args);
   if (verb === 'down') return down();
   if (verb === 'status') return status();

@@ -57,7 +57,7 @@ export interface DescribedFaults {
   /** A note for readers on how it was tested, for example with a fake. */
   note?: string;
   faults: readonly InjectedFault[];
-  /** Titles of the faults to inject in CI: one that makes something unreachable and one wrong setting. Default: all. */
+  /** Titles of the faults to inject in CI. Default: all. */
   inCi?: readonly string[];
   fixtures: readonly Fixture[];
   open: () => Injectable;

@@ -8,7 +8,7 @@ import { answerTo } from '../sandbox/web/client.ts';
 import { CERTIFICATES, HOMES, inRoot, makeRoot, must, type User } from './root.ts';
 import { ROOT } from './stages.ts';
 
-// `newcomer.ts [--ordinary] [--tests]`: keeps the README's promise on a fresh Debian that has git and Node only. There
+// `newcomer.ts [--ordinary]`: keeps the README's promise on a fresh Debian that has git and Node only. There
 // root, or an ordinary user who finds a redis-server installed, gets the packages, plays the demo and runs the tests.
 // Needs root, mmdebstrap, and a way to the registries.
 
@@ -67,7 +67,7 @@ function run(root: string, user: User, command: string): void {
   process.stdout.write(`ok: ${command}, ${Math.round((performance.now() - started) / 1000)} s\n`);
 }
 
-const { values } = parseArgs({ options: { ordinary: { type: 'boolean' }, tests: { type: 'boolean' } } });
+const { values } = parseArgs({ options: { ordinary: { type: 'boolean' } } });
 const user = values.ordinary === true ? 'node' : 'root';
 const directory = mkdtempSync(join(tmpdir(), 'keybuzz-newcomer-'));
 try {
@@ -78,7 +78,7 @@ try {
   must(['chroot', root, 'chown', '-R', `${user}:`, join(HOMES[user], 'keybuzz')], `it belongs to ${user}`);
   run(root, user, 'npm ci');
   await playDemo(root, user);
-  if (values.tests === true) run(root, user, 'npm test');
+  run(root, user, 'npm test');
 } finally {
   rmSync(directory, { recursive: true, force: true });
 }

@@ -111,7 +111,6 @@ describeWithConda(KUBERNETES)('apps on a real Kubernetes cluster, driven by Slac
   describeFaults({
     module: createApps([]),
     faults: listFaults(() => real.balancers['lb-keybuzz-1']),
-    inCi: ['a key of the ConfigMap lost', 'a public load balancer with closed ports'],
     fixtures: [{ check: 'drift', test: 'test/fleet/releases/git.ts', because: 'it needs a Git repository' }],
     note: 'Tested on a kubeadm cluster, with Traefik in place of Ingress NGINX (docs/testing.md).',
     open: () => ({ fleet: real.fleet, ask: () => runStatus(real, 'apps') }),

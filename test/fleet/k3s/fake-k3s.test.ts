@@ -197,7 +197,6 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
   describeFaults({
     module: k3s,
     faults: FAULTS,
-    inCi: ['a master stopped', "the pods' network broken on a worker"],
     fixtures: FIXTURES,
     note: 'Tested with fake-k3s in place of K3s (docs/testing.md).',
     open: () => ({ fleet: real.fleet, ask: () => runStatus(real, 'k3s') }),

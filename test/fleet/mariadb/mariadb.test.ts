@@ -163,20 +163,23 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
     await interrupt(real, 'mariadb', 'reboot maria-03');
   });
 
-  it('brings a killed node back by IST without losing a write, though the worker dies while it is down', async () => {
-    const chosen = await findChosen(real);
-    const moving = moveModule(real, 'drill', 'mariadb');
-    await until('a killed node', 600_000, async () => {
-      return (await on(chosen, 'systemctl is-failed mariadb')).trim() === 'failed' || undefined;
-    });
-    await real.worker.end('SIGKILL');
-    await real.start('worker');
-    const moved = await moving;
-    await expectMoved(real, moved, chosen);
-    expect(moved.checks).toMatchObject({ takeover: 'pass' });
-    const { 'outage-seconds': outage, lost, [`outage-${chosen}`]: away } = moved.facts;
-    process.stdout.write(`drill: ${outage} s without a write, ${away} s on ${chosen}, ${lost} lost\n`);
-  });
+  itLong(
+    'brings a killed node back by IST without losing a write, though the worker dies while it is down',
+    async () => {
+      const chosen = await findChosen(real);
+      const moving = moveModule(real, 'drill', 'mariadb');
+      await until('a killed node', 600_000, async () => {
+        return (await on(chosen, 'systemctl is-failed mariadb')).trim() === 'failed' || undefined;
+      });
+      await real.worker.end('SIGKILL');
+      await real.start('worker');
+      const moved = await moving;
+      await expectMoved(real, moved, chosen);
+      expect(moved.checks).toMatchObject({ takeover: 'pass' });
+      const { 'outage-seconds': outage, lost, [`outage-${chosen}`]: away } = moved.facts;
+      process.stdout.write(`drill: ${outage} s without a write, ${away} s on ${chosen}, ${lost} lost\n`);
+    },
+  );
 
   describeProxysql(() => real);
 

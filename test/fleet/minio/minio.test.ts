@@ -112,7 +112,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
       expect(text.includes(user)).toBe(false);
   });
 
-  it('says in the plan that a cluster with another root user would lose that one', async () => {
+  itLong('says in the plan that a cluster with another root user would lose that one', async () => {
     await on(real, 'minio-02', "sed -i.kept 's/ROOT_USER=.*/ROOT_USER=keybuzz-root/' /etc/default/minio");
     const { preview } = await command(real, 'plan minio');
     await on(real, 'minio-02', 'mv /etc/default/minio.kept /etc/default/minio');
@@ -164,7 +164,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
       expect(moved.checks).toMatchObject({ leave: 'pass' });
     });
 
-    it('keeps serving without a killed node, within the outage that it reports', async () => {
+    itLong('keeps serving without a killed node, within the outage that it reports', async () => {
       await expectMoved(await moveModule(real, 'drill', 'minio'));
     });
 
@@ -225,7 +225,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
     describeFaults({
       module: minio,
       faults: FAULTS,
-      inCi: ['a node restarted by hand', 'one address of the S3 endpoint missing'],
+      inCi: ['one address of the S3 endpoint missing'],
       fixtures: FIXTURES,
       open: () => ({ fleet: real.fleet, ask: () => runStatus(real, 'minio'), repair: deploy }),
     });

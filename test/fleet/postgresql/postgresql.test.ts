@@ -179,7 +179,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
       module: postgresql,
       faults: FAULTS,
       fixtures: FIXTURES,
-      inCi: ['synchronous replication off', 'a proxy that refuses SSH'],
+      inCi: ['synchronous replication off'],
       open: () => ({
         fleet: real.fleet,
         ask: () => real.ask(postgresql),
@@ -215,7 +215,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
     expect(await ask(real, PROXIES['haproxy-01'], 6432, OWN_TABLES)).toBe('0');
   }
 
-  it('is healthy and fails over without losing a write while Barman streams from the primary', async () => {
+  itLong('is healthy and fails over without losing a write while Barman streams from the primary', async () => {
     const before = await findPrimary(real);
     await startStreams(real);
     const results = await real.ask(postgresql);
@@ -229,7 +229,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
     process.stdout.write(`failover: ${moved.facts['outage-seconds']} s without a write, ${moved.facts.lost} lost\n`);
   });
 
-  it('moves the primary before it restarts it, and loses no write', async () => {
+  itLong('moves the primary before it restarts it, and loses no write', async () => {
     const before = await findPrimary(real);
     expect(await interrupt(real, 'postgresql', `restart ${before} patroni`)).toMatchObject({
       switch: 'pass',
@@ -238,7 +238,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
     expect(await findPrimary(real)).not.toBe(before);
   });
 
-  it('brings a killed primary back without losing a write, though the worker dies while it is down', async () => {
+  itLong('brings a killed primary back without losing a write, though the worker dies while it is down', async () => {
     const before = await findPrimary(real);
     const moving = moveModule(real, 'drill', 'postgresql');
     await until('a killed primary', 600_000, async () => {

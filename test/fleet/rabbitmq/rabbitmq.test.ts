@@ -173,20 +173,23 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
     expect(await chosenNode()).not.toBe(chosen);
   });
 
-  it('starts a killed node again without losing a confirmed message, though the worker dies while it is down', async () => {
-    const [chosen, before] = [await chosenNode(), await real.starts(servers, UNITS)];
-    const moving = moveModule(real, 'drill', 'rabbitmq');
-    // Blocks on the host: polling from here would start several processes 20 times a second.
-    await on(real, chosen, 'tail -f -s 0.05 --pid "$(systemctl show -p MainPID --value rabbitmq-server)" /dev/null');
-    await real.worker.end('SIGKILL');
-    await real.start('worker');
-    const moved = await moving;
-    await expectMoved(moved, chosen, before);
-    expect(moved.checks).toMatchObject({ takeover: 'pass' });
-    process.stdout.write(
-      `drill: ${moved.facts['outage-seconds']} s without a confirmation, ${moved.facts.lost} lost\n`,
-    );
-  });
+  itLong(
+    'starts a killed node again without losing a confirmed message, though the worker dies while it is down',
+    async () => {
+      const [chosen, before] = [await chosenNode(), await real.starts(servers, UNITS)];
+      const moving = moveModule(real, 'drill', 'rabbitmq');
+      // Blocks on the host: polling from here would start several processes 20 times a second.
+      await on(real, chosen, 'tail -f -s 0.05 --pid "$(systemctl show -p MainPID --value rabbitmq-server)" /dev/null');
+      await real.worker.end('SIGKILL');
+      await real.start('worker');
+      const moved = await moving;
+      await expectMoved(moved, chosen, before);
+      expect(moved.checks).toMatchObject({ takeover: 'pass' });
+      process.stdout.write(
+        `drill: ${moved.facts['outage-seconds']} s without a confirmation, ${moved.facts.lost} lost\n`,
+      );
+    },
+  );
 
   itLong.each([
     ['another is down', 'queue-03', 'systemctl stop rabbitmq-server', 'systemctl start rabbitmq-server'],

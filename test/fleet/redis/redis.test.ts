@@ -85,7 +85,7 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     expect(await real.starts(deployed)).toEqual(before);
   });
 
-  it('gives running Sentinels our timeout without a restart', async () => {
+  itLong('gives running Sentinels our timeout without a restart', async () => {
     for (const host of servers)
       await real.askSentinel(host, 'sentinel set kb-redis-master down-after-milliseconds 5000');
     const before = await real.starts(deployed);
