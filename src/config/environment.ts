@@ -1,5 +1,6 @@
 import { accessSync, constants, statSync, type Stats } from 'node:fs';
 import type { z } from 'zod';
+import { withoutFullStop } from '../core/text.ts';
 import { ConfigError, type ValidationError } from '../core/errors.ts';
 import { visibleText, unquote } from '../core/visible-text.ts';
 import { readKeyFile } from './key-file.ts';
@@ -84,7 +85,7 @@ export function readKey(reading: Reading, file: string | undefined, socket: stri
     readKeyFile(file);
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error;
-    addFault(reading, 'KEYBUZZ_SSH_KEY', error.message.replace(/\.$/, ''), error.fix);
+    addFault(reading, 'KEYBUZZ_SSH_KEY', withoutFullStop(error.message), error.fix);
   }
   return { kind: 'file' as const, file };
 }

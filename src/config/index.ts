@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import { userInfo } from 'node:os';
 import { dirname, join } from 'node:path';
 import type * as z from 'zod';
+import { withoutFullStop } from '../core/text.ts';
 import { KeybuzzError, configError, type ValidationError } from '../core/errors.ts';
 import type { Secret } from '../core/secret.ts';
 import { findHost, listLoadBalancers, loadInventory, select, type Inventory } from '../inventory/index.ts';
@@ -90,7 +91,7 @@ function readInventory(reading: Reading, file: string): Inventory | undefined {
     return loadInventory(file);
   } catch (error) {
     if (!(error instanceof KeybuzzError)) throw error;
-    addFault(reading, 'KEYBUZZ_INVENTORY', error.message.replace(/\.$/, ''));
+    addFault(reading, 'KEYBUZZ_INVENTORY', withoutFullStop(error.message));
     return undefined;
   }
 }

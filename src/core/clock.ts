@@ -1,5 +1,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 
+export const DAY_MS = 24 * 3_600_000;
+
 /** Injected, so that tests can control time. */
 export interface Clock {
   /** Milliseconds since the epoch. */

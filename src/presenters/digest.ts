@@ -1,3 +1,4 @@
+import { DAY_MS } from '../core/clock.ts';
 import { count } from '../core/text.ts';
 import type { SubjectState } from '../jobs/alerts/state.ts';
 import type { RunState } from '../jobs/run/state.ts';
@@ -44,8 +45,6 @@ export interface Digest {
   pagerWarning?: string | undefined;
   updates?: CheckResult['updates'];
 }
-
-const DAY_MS = 24 * 3_600_000;
 
 /** Certificates, backups, software and failovers that need work soon. */
 function listDue({ modules, latestResults, monitored, proofs }: DigestFacts): string[] {

@@ -1,4 +1,4 @@
-import { formatBytes, listNames } from '../core/text.ts';
+import { formatBytes, listNames, withoutFullStop } from '../core/text.ts';
 import { groupChecks } from '../jobs/run/results.ts';
 import type { HostState, RunState } from '../jobs/run/state.ts';
 import { BACKUP } from '../modules/backup/index.ts';
@@ -76,7 +76,7 @@ const canReboot = ({ plan }: RunState): boolean => plan.membership?.isOrchestrat
 
 /** A host that refuses the login has a `fix`; a reset only helps one that is silent. */
 function unreachableMessage(state: RunState, { host, reason, fix }: HostState): Message {
-  const title = [bold(reason.replace(/\.$/, ''))];
+  const title = [bold(withoutFullStop(reason))];
   if (findChecked(state, 'base')?.isUnenrolled === true) {
     const enroll: Action = { id: 'retry', value: `enroll ${host}`, label: 'Enroll', style: 'primary' };
     return { mark: 'unknown', title, parts: describeHost(state, []), actions: [enroll] };

@@ -1,4 +1,5 @@
 import { isIP } from 'node:net';
+import { DAY_MS } from '../core/clock.ts';
 import { redactText } from '../core/secret-shapes.ts';
 import type { Redact } from '../core/secret.ts';
 import { count, safeText, wellFormedText } from '../core/text.ts';
@@ -23,7 +24,6 @@ import { findModule } from '../modules/index.ts';
 import { causeOfAlert } from './alert-messages.ts';
 import { age } from './platform.ts';
 
-const DAY_MS = 24 * 3_600_000;
 /** The checks that fail when data could not be restored. */
 const BACKUP_CHECKS = ['jobs', 'fresh', 'streaming', 'gaps', 'tested', 'size', 'off-site'];
 

@@ -1,5 +1,5 @@
 import { BusyError, ExternalError, HostError, KeybuzzError, explainError } from '../core/errors.ts';
-import { count } from '../core/text.ts';
+import { count, withoutFullStop } from '../core/text.ts';
 import type { LockInfo } from '../jobs/locks/locks.ts';
 import type { RunState } from '../jobs/run/state.ts';
 import { alertLine, alertsMessage } from './alert-messages.ts';
@@ -266,7 +266,7 @@ export function errorMessage(error: unknown, command = ''): Message {
   const next = mayPass ? command : '';
   return {
     mark: choices.length === 0 ? 'failed' : 'needs-answer',
-    title: [bold(quoted(message.replace(/\.$/, '')))],
+    title: [bold(quoted(withoutFullStop(message)))],
     lines: [group === undefined ? quoted(fix) : say`Ask ${{ kind: 'group', id: group }}`],
     parts: choiceRows(choices),
     actions: next === '' || next.length > VALUE_CHARS_MAX ? [] : [{ id: 'retry', value: next, label: 'Try again' }],

@@ -1,9 +1,9 @@
+import { DAY_MS } from '../../core/clock.ts';
 import { BusyError, RefusedError } from '../../core/errors.ts';
 import { formatDuration, listNames } from '../../core/text.ts';
 import { visibleText } from '../../core/visible-text.ts';
 import type { Engine } from '../../jobs/engine.ts';
 import type { StartRequest } from '../../jobs/run/events.ts';
-import { DAY_MS } from '../../jobs/run/expiry.ts';
 import { hasEffect } from '../../modules/contract/plan.ts';
 import type { Spec, Values } from '../grammar/spec.ts';
 import type { RequestContext } from './request-context.ts';

@@ -1,7 +1,7 @@
 import * as z from 'zod';
 import { configError, type ValidationError } from '../../core/errors.ts';
 import { readYaml } from '../../core/yaml-lines.ts';
-import { count } from '../../core/text.ts';
+import { count, withoutFullStop } from '../../core/text.ts';
 import { isFromAlertmanager, OWN_SUBJECTS } from '../../jobs/alerts/state.ts';
 import { RISKS, type Risk } from '../../modules/contract/plan.ts';
 import { DURATION, durationSeconds } from '../grammar/durations.ts';
@@ -319,7 +319,7 @@ export function parsePolicy(text: string, file: string, known: KnownNames): Poli
     ? referenceErrors(parsed.data, known)
     : parsed.error.issues.map(({ path, message }) => ({
         where: path.length === 0 ? 'the file' : path.map(String).join('/'),
-        what: message.replace(/\.$/, ''),
+        what: withoutFullStop(message),
         fix: 'See inventory/README.md.',
       }));
   if (!parsed.success || errors.length > 0) throw configError(file, 'KEYBUZZ_POLICY_INVALID', errors.map(withLine));

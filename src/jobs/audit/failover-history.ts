@@ -1,8 +1,8 @@
+import { DAY_MS } from '../../core/clock.ts';
 import { ExternalError } from '../../core/errors.ts';
 import { count } from '../../core/text.ts';
 import type { CheckResult } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
-import { DAY_MS } from '../run/expiry.ts';
 import type { RunState } from '../run/state.ts';
 import { createKeys } from '../store/keys.ts';
 import { withRedisErrors } from '../store/redis.ts';

@@ -1,6 +1,6 @@
+import { DAY_MS } from '../../core/clock.ts';
 import { count } from '../../core/text.ts';
 import { RunEvent } from '../run/events.ts';
-import { DAY_MS } from '../run/expiry.ts';
 import type { LogStore } from '../store/append.ts';
 import { createKeys } from '../store/keys.ts';
 import { withRedisErrors } from '../store/redis.ts';

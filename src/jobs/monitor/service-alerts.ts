@@ -1,3 +1,4 @@
+import { withoutFullStop } from '../../core/text.ts';
 import { isPassing, type HostAnswer, type HostService } from '../../modules/contract/checks.ts';
 import { describeService, isDown, roleServing, SERVICES_MODULE, URLS_CHECK } from '../../modules/contract/services.ts';
 import { CHECK_RULE, type Observation } from '../alerts/alarm-rules.ts';
@@ -73,7 +74,7 @@ export async function observeServices(
     if (busy.has(host) || unreachable.some((one) => one.host === host)) return [];
     const services = lists[host];
     if (services === undefined) {
-      const text = reason.replace(/\.$/, '') || `${host} did not report its services`;
+      const text = withoutFullStop(reason) || `${host} did not report its services`;
       return [{ key: host, answer: 'unknown', value: '', text, severity: 'warning' }];
     }
     const failures = [

@@ -1,6 +1,7 @@
+import { DAY_MS } from '../../core/clock.ts';
 import { isFromAlertmanager, type SubjectState } from '../alerts/state.ts';
 import type { AlertStore } from '../alerts/store.ts';
-import { DAY_MS, KEPT_DAYS } from '../run/expiry.ts';
+import { KEPT_DAYS } from '../run/expiry.ts';
 import type { LogStore } from '../store/append.ts';
 import { createKeys } from '../store/keys.ts';
 import { withRedisErrors } from '../store/redis.ts';

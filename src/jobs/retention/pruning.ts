@@ -1,6 +1,6 @@
+import { DAY_MS } from '../../core/clock.ts';
 import { repeat } from '../../core/repeat.ts';
 import { openAlerts } from '../alerts/alerts.ts';
-import { DAY_MS } from '../run/expiry.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
 import type { Closer } from '../store/types.ts';
 import { pruneAlerts } from './alerts.ts';

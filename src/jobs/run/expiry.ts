@@ -1,7 +1,6 @@
+import { DAY_MS } from '../../core/clock.ts';
 import { isChange } from '../../modules/contract/plan.ts';
 import type { RunState } from './state.ts';
-
-export const DAY_MS = 24 * 3_600_000;
 
 /** How long read-only runs and resolved alerts are kept. */
 export const KEPT_DAYS = 30;

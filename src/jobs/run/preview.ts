@@ -1,3 +1,4 @@
+import { withoutFullStop } from '../../core/text.ts';
 import { ConfigError, KeybuzzError, explainError } from '../../core/errors.ts';
 import { hashJson } from '../../core/hash.ts';
 import { GIT } from '../../modules/contract/apps.ts';
@@ -91,7 +92,7 @@ const REASONS_MAX = 3;
 
 /** Each reason once: "redis-02 is unreachable (timeout); redis-03 is unreachable (timeout)." Empty without any. */
 export function joinReasons(problems: readonly Pick<Problem, 'reason'>[]): string {
-  const reasons = new Set(problems.map(({ reason }) => reason.replace(/\.$/, '')).filter((reason) => reason !== ''));
+  const reasons = new Set(problems.map(({ reason }) => withoutFullStop(reason)).filter((reason) => reason !== ''));
   if (reasons.size === 0) return '';
   const more = reasons.size > REASONS_MAX ? [`${reasons.size - REASONS_MAX} more`] : [];
   return `${[...[...reasons].slice(0, REASONS_MAX), ...more].join('; ')}.`;

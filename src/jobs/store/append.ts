@@ -1,7 +1,8 @@
 import type { Redis } from 'ioredis';
+import { DAY_MS } from '../../core/clock.ts';
 import { isChange } from '../../modules/contract/plan.ts';
 import type { RunEvent } from '../run/events.ts';
-import { DAY_MS, findExpiry } from '../run/expiry.ts';
+import { findExpiry } from '../run/expiry.ts';
 import { remindAtMs } from '../run/preconditions.ts';
 import type { RunState } from '../run/state.ts';
 import { createKeys } from './keys.ts';

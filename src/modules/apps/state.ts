@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { withoutFullStop } from '../../core/text.ts';
 import type { Platform } from '../../inventory/index.ts';
 import { AppSummary, GIT, ManifestImage, Pod, readExcerpts } from '../contract/apps.ts';
 import type { HostAnswer } from '../contract/checks.ts';
@@ -48,7 +49,7 @@ function joinLists(answer: HostAnswer): HostAnswer {
 /** The images that Git names, or else why they are unknown. */
 function readGit(answers: readonly HostAnswer[]) {
   const { facts, reason = 'Git was not checked' } = answers.find(({ host }) => host === GIT) ?? {};
-  return { images: json(z.array(ManifestImage)).safeParse(facts?.images).data, problem: reason.replace(/\.$/, '') };
+  return { images: json(z.array(ManifestImage)).safeParse(facts?.images).data, problem: withoutFullStop(reason) };
 }
 
 /** Whether platform.yaml has apps that could be deployed. */

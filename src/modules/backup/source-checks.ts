@@ -1,4 +1,4 @@
-import { formatAge, formatBytes } from '../../core/text.ts';
+import { formatAge, formatBytes, withoutFullStop } from '../../core/text.ts';
 import type { CheckSpec } from '../contract/checks.ts';
 import { fail, unknown, warn, type Finding, type Findings } from '../shared/findings.ts';
 import { OFF_SITE, OWN_STATE } from './sources.ts';
@@ -20,12 +20,10 @@ function grade(value: number, limits: Limits, text: string, fix?: string): Findi
   return { ...(value < limits.fail ? warn(text) : fail(text)), ...(fix !== undefined && { fix }) };
 }
 
-const withoutStop = (sentence: string): string => sentence.replace(/\.$/, '');
-
 /** `what` is such as `backup of redis`. */
 function testAge({ name, now, backups, lastBackup, isBackingUp }: SourceState, what: string, limits: Limits): Findings {
   const { reason, fix = `Type \`backup ${name}\`.` } = lastBackup ?? {};
-  const failure = reason === undefined ? '' : `: ${withoutStop(reason)}`;
+  const failure = reason === undefined ? '' : `: ${withoutFullStop(reason)}`;
   const newest = backups.at(-1);
   if (newest === undefined) {
     return { ...fail(`There is no ${what}${failure}`), fix: isBackingUp ? 'Wait for the one that is running.' : fix };
@@ -61,7 +59,7 @@ function testSheet({ now, confirmedAt = null }: SourceState): Findings {
 function testStream({ name, now, log, stream }: SourceState): Findings {
   if (stream === null) return undefined;
   const { until, error } = stream;
-  const why = error === undefined ? '' : `: ${withoutStop(error)}`;
+  const why = error === undefined ? '' : `: ${withoutFullStop(error)}`;
   if (until === null) return fail(`The ${log} of ${name} is not streaming${why}`);
   return grade(now - until, STREAM_LAG, `The ${log} of ${name} is ${formatAge(now - until)} behind${why}`);
 }
@@ -82,7 +80,7 @@ function testGaps({ name, isBackingUp, log, stream }: SourceState): Findings {
 function testSlot({ name, log, stream }: SourceState): Findings {
   if (stream === null || log !== 'WAL') return undefined;
   const { error, isLost, heldBytes, limitBytes } = stream;
-  if (error !== undefined) return warn(`Can't check the backup slot of ${name}: ${withoutStop(error)}`);
+  if (error !== undefined) return warn(`Can't check the backup slot of ${name}: ${withoutFullStop(error)}`);
   if (heldBytes === undefined || limitBytes === undefined) return unknown(`${name} did not report its backup slot`);
   if (isLost) return fail(`The backup slot of ${name} is lost`);
   if (limitBytes < 0) return warn(`The backup slot of ${name} has no limit, so it could fill the disk`);
@@ -94,7 +92,7 @@ function testRestores({ name, now, lastTest }: SourceState): Findings {
   const validate = `Type \`validate backup ${name}\`.`;
   if (lastTest === null) return { ...fail(`The restore of ${name} was never tested`), fix: validate };
   const { at, reason, fix = validate, notCompared } = lastTest;
-  if (reason !== undefined) return { ...fail(`The restore test of ${name} failed: ${withoutStop(reason)}`), fix };
+  if (reason !== undefined) return { ...fail(`The restore test of ${name} failed: ${withoutFullStop(reason)}`), fix };
   return [
     grade(now - at, TEST_AGE, `The restore of ${name} was last tested ${formatAge(now - at)} ago`, validate),
     notCompared !== '' && warn(`The restore test of ${name} could not compare ${notCompared}`),

@@ -1,3 +1,4 @@
+import { withoutFullStop } from '../../core/text.ts';
 import type { CheckSpec } from '../contract/checks.ts';
 import type { Check } from '../shared/checks.ts';
 import { fail, unknown, type Finding, type Findings } from '../shared/findings.ts';
@@ -10,7 +11,7 @@ function fromHetzner(spec: CheckSpec): Check<Balancers> {
     assess({ hetzner: { checks, reason } }) {
       const result = checks.find(({ id }) => id === spec.id);
       if (result === undefined) {
-        return { findings: unknown(reason.replace(/\.$/, '') || "Hetzner's API was not checked"), value: '' };
+        return { findings: unknown(withoutFullStop(reason) || "Hetzner's API was not checked"), value: '' };
       }
       const { answer, value, count, text } = result;
       return { findings: answer !== 'pass' && { answer, text }, value: count ?? value, passText: text };

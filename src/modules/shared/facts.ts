@@ -1,4 +1,5 @@
 import * as z from 'zod';
+import { withoutFullStop } from '../../core/text.ts';
 import type { Host } from '../../inventory/index.ts';
 import type { HostAnswer } from '../contract/checks.ts';
 import { cause, fail, MissingFact, unknown, type Finding } from './findings.ts';
@@ -67,7 +68,7 @@ export type ReportOn<Of extends Subject<z.ZodRawShape>> = Report<z.output<z.ZodO
 function findHostProblem({ name }: Host, answer: HostAnswer | undefined): Finding | undefined {
   if (answer === undefined) return unknown(`${name} was not checked`);
   if (answer.outcome === 'ok') return undefined;
-  return unknown(answer.reason.replace(/\.$/, '') || `The check of ${name} failed`);
+  return unknown(withoutFullStop(answer.reason) || `The check of ${name} failed`);
 }
 
 function findProgramProblem(program: string, { name }: Host, state: string | undefined): Finding | undefined {

@@ -1,4 +1,4 @@
-import { formatDuration, listNames } from '../../core/text.ts';
+import { formatDuration, listNames, withoutFullStop } from '../../core/text.ts';
 import type { Person } from '../../jobs/run/events.ts';
 import { firstProblem } from './health.ts';
 import { hasTouched } from '../../jobs/run/next-action.ts';
@@ -126,7 +126,7 @@ function unhealthyBecause(state: RunState): string {
 }
 
 function withReason(title: Text, reason: string): Text {
-  return reason === '' ? title : say`${title}: ${reason.replace(/\.$/, '')}`;
+  return reason === '' ? title : say`${title}: ${withoutFullStop(reason)}`;
 }
 
 /** Failed preflight checks in a message; `status` shows them all. */
@@ -357,7 +357,7 @@ function describePausedStep(state: RunState): Pick<Message, 'lines' | 'parts' | 
         ? say`${bold('Resume')} tries again.`
         : say`${bold('Resume')} ${unsure.length === 0 ? '' : `checks ${listNames(unsure)} first, then `}finishes ${listNames(left)}.`;
   return {
-    lines: [[`${reason.replace(/\.$/, '')}${during}.`], [isUntouched ? `Nothing was changed. ${fix}`.trim() : fix]],
+    lines: [[`${withoutFullStop(reason)}${during}.`], [isUntouched ? `Nothing was changed. ${fix}`.trim() : fix]],
     parts: [
       ...(isUntouched || known.length === 0 ? [] : paragraph([bold('What is known')], ...known)),
       ...paragraph(adoption === '' ? [] : [adoption], ...describeOutages(state), ...cleanupLines(state)),
@@ -376,7 +376,7 @@ export function pausedMessage(state: RunState): Message {
     mark: 'degraded',
     title: [bold(`${capitalise(words.noun)} is paused: needs attention`)],
     to: addressee(state.person),
-    notification: [`${capitalise(words.noun)} is paused. ${reason.replace(/\.$/, '')}`],
+    notification: [`${capitalise(words.noun)} is paused. ${withoutFullStop(reason)}`],
     ...details,
     actions: [
       { id: 'resume', value: state.runId, label: 'Resume', style: 'primary' },

@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/globals';
-import { DAY_MS } from '../../../src/jobs/run/expiry.ts';
+import { DAY_MS } from '../../../src/core/clock.ts';
 import { until } from '../../fleet/host/process.ts';
 import { findMessages, readable } from '../../helpers/slack/messages.ts';
 import { describeOutcome, hasStopped, isOver } from '../../helpers/slack/runs.ts';

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { DAY_MS } from '../../../src/core/clock.ts';
 import { parseRedisUrl } from '../../../src/config/redis-url.ts';
 import { openAlertStore } from '../../../src/jobs/alerts/store.ts';
 import { enterEnds } from '../../../src/jobs/audit/audit-log.ts';
@@ -7,7 +8,6 @@ import { openBase } from '../../../src/jobs/engine.ts';
 import { pruneAlerts } from '../../../src/jobs/retention/alerts.ts';
 import { pruneRuns } from '../../../src/jobs/retention/runs.ts';
 import type { EventBody } from '../../../src/jobs/run/events.ts';
-import { DAY_MS } from '../../../src/jobs/run/expiry.ts';
 import { reduce } from '../../../src/jobs/run/reduce.ts';
 import { deriveRunId } from '../../../src/jobs/run/run-id.ts';
 import { tryAppend, type LogStore } from '../../../src/jobs/store/append.ts';
