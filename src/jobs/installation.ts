@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
-import { mkdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { mkdir, readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
+import { writeAtomically } from '../core/files.ts';
 import { ConfigError, isMissing } from '../core/errors.ts';
 import { reportCondition, type ConditionWatch } from './alerts/condition-alerts.ts';
 import { DATABASE_SUBJECT } from './alerts/state.ts';
@@ -32,10 +33,8 @@ async function readId(file: string): Promise<string | undefined> {
 }
 
 async function writeId(file: string, id: string): Promise<void> {
-  const temporary = `${file}.${randomUUID()}`;
   await mkdir(dirname(file), { recursive: true, mode: 0o700 });
-  await writeFile(temporary, `${id}\n`, { mode: 0o600, flush: true });
-  await rename(temporary, file);
+  await writeAtomically(file, `${id}\n`, { mode: 0o600 });
 }
 
 /** A new worker takes the ID of the others. Redis gets it before the file, so a crash in between looks like no loss. */

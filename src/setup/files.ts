@@ -2,7 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { chmod, chown, mkdir, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { tryStat } from '../config/environment.ts';
-import { followLinks } from '../core/links.ts';
+import { followLinks } from '../core/files.ts';
 import { runProgram } from '../process/program.ts';
 import type { Setup } from './context.ts';
 

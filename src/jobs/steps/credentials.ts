@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
-import { link, mkdir, open, readdir, readFile, rename, rm, stat } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { IMPORT_COPY } from '../../config/installation.ts';
 import { ConfigError, explainError, getOsCode, isMissing } from '../../core/errors.ts';
 import { visibleText, unquote } from '../../core/visible-text.ts';
 import { Secret } from '../../core/secret.ts';
-import { followLinks } from '../../core/links.ts';
+import { writeAtomically } from '../../core/files.ts';
 import { readShellVariables } from '../../core/shell-variables.ts';
 import { listNames } from '../../core/text.ts';
 import type { CheckResult } from '../../modules/contract/checks.ts';
@@ -128,27 +128,12 @@ async function read(file: string): Promise<CredentialsFile | undefined> {
 
 /** Writes a file atomically. With `isNew`, returns false when another worker has created it first. */
 async function write(path: string, text: string, isNew: boolean): Promise<boolean> {
-  const file = await followLinks(path);
-  const temporary = `${file}.${process.pid}.${randomBytes(4).toString('hex')}`;
-  const handle = await open(temporary, 'wx', 0o600);
   try {
-    await handle.writeFile(text);
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
-  if (!isNew) {
-    await rename(temporary, file);
-    return true;
-  }
-  try {
-    await link(temporary, file);
+    await writeAtomically(path, text, { mode: 0o600, isNew });
     return true;
   } catch (error) {
     if (getOsCode(error) === 'EEXIST') return false;
     throw error;
-  } finally {
-    await rm(temporary, { force: true });
   }
 }
 

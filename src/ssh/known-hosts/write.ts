@@ -1,10 +1,9 @@
-import { randomUUID } from 'node:crypto';
-import { mkdir, open, readFile, rename, rmdir, stat, unlink, type FileHandle } from 'node:fs/promises';
+import { mkdir, readFile, rmdir, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import PQueue from 'p-queue';
 import { BusyError, isMissing, getOsCode } from '../../core/errors.ts';
-import { followLinks } from '../../core/links.ts';
+import { followLinks, writeAtomically } from '../../core/files.ts';
 import type { SshTarget } from '../protocol/target.ts';
 import { hasWildcard, isNegated, matches, matchingNames, listNames, listOwnNames } from './match.ts';
 import { parseEntry, type HostKey } from './read.ts';
@@ -34,7 +33,7 @@ async function writeLocked(file: string, target: SshTarget, key: HostKey): Promi
       throw error;
     });
     const after = withOnlyKey(before, target, key);
-    if (after !== before) await writeAtomically(file, after);
+    if (after !== before) await writeAtomically(file, after, { mode: 0o644 });
   } finally {
     await unlock();
   }
@@ -63,34 +62,6 @@ function withOnlyKey(text: string, target: SshTarget, key: HostKey): string {
 function withoutNames(patterns: readonly string[], names: readonly string[]): string[] {
   const kept = patterns.filter((pattern) => hasWildcard(pattern) || !names.some((name) => matches(pattern, name)));
   return [...kept, ...matchingNames(kept, names).map((name) => `!${name}`)];
-}
-
-async function copyPermissions(from: string, to: FileHandle): Promise<void> {
-  const old = await stat(from).catch(() => undefined);
-  if (old === undefined) return;
-  await to.chmod(old.mode);
-  // Only root may give a file away, and only the members of a group may give it to that group.
-  await to.chown(process.getuid?.() === 0 ? old.uid : -1, old.gid).catch(() => undefined);
-}
-
-async function writeAtomically(file: string, text: string): Promise<void> {
-  const temporary = `${file}.${randomUUID()}`;
-  try {
-    const handle = await open(temporary, 'wx', 0o644);
-    try {
-      await copyPermissions(file, handle);
-      await handle.writeFile(text);
-      await handle.sync();
-    } finally {
-      await handle.close();
-    }
-    await rename(temporary, file);
-  } catch (error) {
-    await unlink(temporary).catch(() => undefined);
-    throw error;
-  }
-  const directory = await open(dirname(file), 'r');
-  await directory.sync().finally(() => directory.close());
 }
 
 /** Uses a directory as the lock: mkdir is atomic, also on a network file system. */
