@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { until } from '../fleet/host/process.ts';
-import type { Movable } from '../fleet/operator.ts';
+import type { LiveDeployment } from '../fleet/operator.ts';
 import { findMessages, readable } from '../helpers/slack/messages.ts';
 import type { Bench } from './bench.ts';
 import { attachVolumes, DISTURBANCES } from './failover/disturbances.ts';
@@ -14,10 +14,10 @@ const KILLS = 10;
 const DISTURBED_MINUTES = 12;
 const TIMEOUT_MS = 300_000;
 
-const readAlert = async (real: Movable, subject: string) => (await real.alerts.subject(subject)).alert;
+const readAlert = async (real: LiveDeployment, subject: string) => (await real.alerts.subject(subject)).alert;
 
 /** Starts the monitor without its memory, since a node that is killed ten times would count as flapping. Waits for a round. */
-async function startMonitor(real: Movable, { module }: TunedEngine) {
+async function startMonitor(real: LiveDeployment, { module }: TunedEngine) {
   await (await real.start('worker', { KEYBUZZ_MONITOR: 'off' })).end('SIGTERM');
   const since = new Date().toISOString();
   const worker = await real.start('worker', { KEYBUZZ_MONITOR: module });
@@ -28,7 +28,7 @@ async function startMonitor(real: Movable, { module }: TunedEngine) {
 }
 
 /** Kills the primary this long after a round. Returns the seconds until the alert is in Slack. */
-async function measureKill(real: Movable, engine: TunedEngine, delayMs: number): Promise<number> {
+async function measureKill(real: LiveDeployment, engine: TunedEngine, delayMs: number): Promise<number> {
   const host = await engine.nextHost(real);
   const monitor = await startMonitor(real, engine);
   await sleep(delayMs);
@@ -45,7 +45,7 @@ async function measureKill(real: Movable, engine: TunedEngine, delayMs: number):
 }
 
 /** The texts of the alerts in Slack during all disturbances at once, each edit on its own. */
-async function collectAlerts(real: Movable, engine: TunedEngine, ms: number): Promise<string[]> {
+async function collectAlerts(real: LiveDeployment, engine: TunedEngine, ms: number): Promise<string[]> {
   await startMonitor(real, engine);
   const texts = new Set<string>();
   const end = performance.now() + ms;

@@ -1,6 +1,6 @@
 import { CREDENTIALS, onlySources, sh, STORE, succeed, VOLUME } from '../fleet/backup/backups.ts';
 import { until } from '../fleet/host/process.ts';
-import { openMovable, type Movable } from '../fleet/operator.ts';
+import { openLiveDeployment, type LiveDeployment } from '../fleet/operator.ts';
 import {
   ask,
   CREDENTIALS as POSTGRESQL,
@@ -41,12 +41,12 @@ until pg_isready -h /tmp; do sleep 0.1; done
 ${TOOLS}/pg_amcheck -h /tmp -U postgres --all --install-missing --exclude-index='*' --no-strict-names
 psql -h /tmp -U postgres -c "comment on role keybuzz_backup is '$n'"`;
 
-const asBarman = (real: Movable, script: string) =>
+const asBarman = (real: LiveDeployment, script: string) =>
   sh(real, STORE, `runuser -u barman -- bash -e <<'END'\n${script}\nEND`);
-const onNodes = (real: Movable, script: string) => Promise.all(NODES.map((host) => sh(real, host, script)));
-const write = (real: Movable, sql: string) => ask(real, PROXIES['haproxy-01'], 5432, sql);
+const onNodes = (real: LiveDeployment, script: string) => Promise.all(NODES.map((host) => sh(real, host, script)));
+const write = (real: LiveDeployment, sql: string) => ask(real, PROXIES['haproxy-01'], 5432, sql);
 
-async function restoreByHand(real: Movable): Promise<void> {
+async function restoreByHand(real: LiveDeployment): Promise<void> {
   await asBarman(real, COPY_BY_HAND);
   await onNodes(
     real,
@@ -63,7 +63,7 @@ async function timed(work: () => Promise<unknown>): Promise<number> {
 }
 
 /** Leaves a whole cluster with one backup, and nothing that fills the machine's disk. */
-async function settle(real: Movable): Promise<void> {
+async function settle(real: LiveDeployment): Promise<void> {
   const isWhole = async () => (await streamingFrom(real, await findPrimary(real))).split(',').length === 3 || undefined;
   await until('two replicas and the stream', 600_000, isWhole, 1_000);
   await onNodes(real, `rm -rf ${HOME}/data.*`);
@@ -76,7 +76,7 @@ async function settle(real: Movable): Promise<void> {
 }
 
 /** Seconds until a server that has started since then takes a write. */
-async function timeRestore(real: Movable, restore: () => Promise<unknown>): Promise<number> {
+async function timeRestore(real: LiveDeployment, restore: () => Promise<unknown>): Promise<number> {
   await settle(real);
   const before = await write(real, 'select pg_postmaster_start_time()');
   const isRestored = async () => {
@@ -89,7 +89,7 @@ async function timeRestore(real: Movable, restore: () => Promise<unknown>): Prom
   return seconds;
 }
 
-async function timeBackup(real: Movable, backUp: () => Promise<unknown>): Promise<number> {
+async function timeBackup(real: LiveDeployment, backUp: () => Promise<unknown>): Promise<number> {
   await sh(real, STORE, `rm -rf /var/tmp/bare $(ls -dv ${VOLUME}/barman/*/base/* | head -n -1); sync`);
   return timed(backUp);
 }
@@ -110,7 +110,7 @@ export const bench: Bench = {
   name: 'backup',
   hosts: [...HOSTS, STORE],
   async run({ rounds, progress }): Promise<Figure[]> {
-    const real = await openMovable([...HOSTS, STORE], {
+    const real = await openLiveDeployment([...HOSTS, STORE], {
       credentials: { ...POSTGRESQL, ...CREDENTIALS },
       platform: onlySources('postgresql'),
     });

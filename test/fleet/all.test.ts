@@ -4,7 +4,7 @@ import { listStages } from '../../src/modules/contract/plan.ts';
 import { MODULES } from '../../src/modules/index.ts';
 import { buildChecklist, type ChecklistLine } from '../../src/presenters/run/checklist.ts';
 import { hasStopped, describeOutcome } from '../helpers/slack/runs.ts';
-import { command, moveModule, resume } from './operator.ts';
+import { command, runFailover, resume } from './operator.ts';
 import { openWholePlatform, type WholePlatform } from './whole-platform.ts';
 
 /**
@@ -198,7 +198,7 @@ describe('deploy all and validate: the eleven modules on 25 real hosts, driven b
     async () => {
       const moved = new Map<string, string>();
       for (const module of ['postgresql', 'redis', 'rabbitmq', 'k3s']) {
-        const { run, outcome } = await moveModule(real, 'failover', module);
+        const { run, outcome } = await runFailover(real, 'failover', module);
         expect(outcome).toMatch(/^ok/);
         moved.set(module, run.runId);
       }

@@ -16,7 +16,7 @@ import { describeApplication, WITNESSED } from './witness/application.ts';
 import { witnessed } from './witness/witness.ts';
 
 /** The result of a failover or drill: the run, its measurements and checks. */
-export interface Moved {
+export interface FailoverResult {
   run: RunState;
   /** How it ended, in the words of `describeOutcome`. */
   outcome: string;
@@ -26,7 +26,7 @@ export interface Moved {
 }
 
 /** A deployment whose operator may run failovers, with its first bot and worker. */
-export interface Movable extends RealDeployment {
+export interface LiveDeployment extends RealDeployment {
   bot: Started;
   worker: Started;
   /** The results of all the module's checks, from a separate worker that doesn't post to Slack. */
@@ -34,7 +34,7 @@ export interface Movable extends RealDeployment {
 }
 
 /** The worker is only started when needed. */
-function createChecker(real: RealDeployment): Pick<Movable, 'ask' | 'close'> {
+function createChecker(real: RealDeployment): Pick<LiveDeployment, 'ask' | 'close'> {
   let own: Promise<OwnWorker> | undefined;
   const open = () => {
     const inventory = loadInventory(real.buildEnvironment('worker').KEYBUZZ_INVENTORY ?? '');
@@ -53,7 +53,7 @@ function createChecker(real: RealDeployment): Pick<Movable, 'ask' | 'close'> {
 }
 
 /** Opens a deployment whose operator may also fail over, remove and lock modules, and starts both processes. */
-export async function openMovable(hosts: readonly string[], options: RealOptions = {}): Promise<Movable> {
+export async function openLiveDeployment(hosts: readonly string[], options: RealOptions = {}): Promise<LiveDeployment> {
   const real = await openRealDeployment(hosts, options);
   const file = join(real.directory, 'policy.yaml');
   const policy = await readFile(file, 'utf8');
@@ -101,8 +101,12 @@ export async function runStatus(real: RealDeployment, module: string): Promise<C
 
 type Finished = Extract<EventBody, { type: 'host.finished' }>;
 
-/** Runs a failover or drill, and returns what it measured itself. Tests use {@link moveModule}. */
-export async function measureMove(real: RealDeployment, verb: 'failover' | 'drill', module: string): Promise<Moved> {
+/** Runs a failover or drill, and returns what it measured itself. Tests use {@link runFailover}. */
+export async function measureFailover(
+  real: RealDeployment,
+  verb: 'failover' | 'drill',
+  module: string,
+): Promise<FailoverResult> {
   const run = await command(real, `${verb} ${module}`);
   const finished = (await real.events(run)).filter((event): event is Finished => event.type === 'host.finished');
   return {
@@ -113,7 +117,7 @@ export async function measureMove(real: RealDeployment, verb: 'failover' | 'dril
   };
 }
 
-export interface MoveOptions {
+export interface FailoverOptions {
   /** A killed primary may lose its last writes. Default: only that of Redis. */
   isAsynchronous?: boolean;
   /** What else to do while the witness writes, after a run that ended well. It must not cause a longer outage. */
@@ -124,15 +128,15 @@ export interface MoveOptions {
  * Runs a failover or drill while the witness writes, if the module is one that applications write to. Throws if the run
  * ends well although the witness lost a write, or paused for longer than the run reports.
  */
-export async function moveModule(
+export async function runFailover(
   real: RealDeployment,
   verb: 'failover' | 'drill',
   module: string,
-  { isAsynchronous = module === 'redis', afterwards }: MoveOptions = {},
-): Promise<Moved> {
-  const endedWell = ({ run }: Moved) => run.ending?.ending === 'ok';
+  { isAsynchronous = module === 'redis', afterwards }: FailoverOptions = {},
+): Promise<FailoverResult> {
+  const endedWell = ({ run }: FailoverResult) => run.ending?.ending === 'ok';
   const move = async () => {
-    const moved = await measureMove(real, verb, module);
+    const moved = await measureFailover(real, verb, module);
     if (endedWell(moved)) await afterwards?.();
     return moved;
   };

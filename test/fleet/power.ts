@@ -5,7 +5,7 @@ import type { Fleet } from './host/fleet.ts';
 import { startHost } from './host/host.ts';
 import { until } from './host/process.ts';
 import { fleetSettings } from './host/settings.ts';
-import { command, type Movable } from './operator.ts';
+import { command, type LiveDeployment } from './operator.ts';
 
 /** Cuts the cables first, so that no node learns of another's end. */
 export async function powerOff(fleet: Fleet, hosts: readonly string[]): Promise<void> {
@@ -27,7 +27,7 @@ export async function powerOn(fleet: Fleet, names: readonly string[]): Promise<v
 }
 
 /** Gives a host an empty disk, and enrolls it again. */
-export async function reinstall(real: Movable, host: string): Promise<void> {
+export async function reinstall(real: LiveDeployment, host: string): Promise<void> {
   await real.fleet.reset(host);
   // A test host keeps its key.
   const address = real.fleet.hosts.find(({ name }) => name === host)?.address ?? '';

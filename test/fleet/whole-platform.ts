@@ -12,7 +12,7 @@ import { startDns } from './host/dns.ts';
 import { startMirror } from './host/mirror.ts';
 import { run } from './host/process.ts';
 import { INSTALL_FAKE_K3S } from './k3s/cluster.ts';
-import { openMovable, type Movable } from './operator.ts';
+import { openLiveDeployment, type LiveDeployment } from './operator.ts';
 import { shell } from './shell.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
@@ -61,7 +61,7 @@ const RESOLVER_NETWORK = '185.12.64.0/24';
 const POLL_MS = 200;
 
 /** The whole platform: real processes and hosts, and a simulated Hetzner project with working load balancers. */
-export interface WholePlatform extends Movable {
+export interface WholePlatform extends LiveDeployment {
   hosts: readonly string[];
   inventory: Inventory;
   hetzner: HetznerSandbox;
@@ -159,7 +159,7 @@ export async function openWholePlatform({
     });
     closers.push(() => hetzner.close());
     const environment = { HCLOUD_TOKEN: hetzner.token, HCLOUD_ENDPOINT: hetzner.endpoint };
-    const real = await openMovable(hosts, { inventoryFile, environment, hasBase: deploysAll });
+    const real = await openLiveDeployment(hosts, { inventoryFile, environment, hasBase: deploysAll });
     closers.push(() => real.close());
     await startNetworkServices(real.fleet.netns, hetzner, closers);
     const on = (host: string, command: string) => shell(real.fleet, host, command);

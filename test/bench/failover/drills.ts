@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Movable } from '../../fleet/operator.ts';
+import type { LiveDeployment } from '../../fleet/operator.ts';
 import type { Bench, BenchContext } from '../bench.ts';
 import { computeSpread, type Figure } from '../stats.ts';
 import { DRILL_ENGINES, type DrillEngine, type TunedEngine } from './engines.ts';
@@ -49,7 +49,7 @@ function phaseFigures(samples: readonly Sample[]): Figure[] {
  * Kills a node after a `share` (0 to 1) of the time between two heartbeats. A cluster becomes ready on a heartbeat, so
  * all rounds would otherwise measure the same moment of that cycle.
  */
-async function sample(real: Movable, engine: Engine, kill: typeof drill, share: number): Promise<Sample> {
+async function sample(real: LiveDeployment, engine: Engine, kill: typeof drill, share: number): Promise<Sample> {
   await untilReady(real, engine);
   if (!('phaseEnds' in engine)) return kill(real, engine);
   await sleep(share * engine.heartbeatSeconds * 1000);

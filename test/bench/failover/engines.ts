@@ -2,7 +2,7 @@ import { CANARIES as REDIS_SECRETS } from '../../fleet/deployment.ts';
 import { until } from '../../fleet/host/process.ts';
 import * as mariadb from '../../fleet/mariadb/cluster.ts';
 import * as minio from '../../fleet/minio/cluster.ts';
-import { openMovable, type Movable } from '../../fleet/operator.ts';
+import { openLiveDeployment, type LiveDeployment } from '../../fleet/operator.ts';
 import * as postgresql from '../../fleet/postgresql/cluster.ts';
 import * as proxysql from '../../fleet/proxysql/cluster.ts';
 import * as rabbitmq from '../../fleet/rabbitmq/cluster.ts';
@@ -20,17 +20,17 @@ export interface DrillEngine {
   /** The unit that a drill kills. */
   unit: string;
   /** Opens empty hosts, with bot and worker running and an operator who may fail over. */
-  open(): Promise<Movable>;
+  open(): Promise<LiveDeployment>;
   /** The commands that build the cluster. */
   setup: readonly string[];
   /** The host whose node the next drill kills. */
-  nextHost(real: Movable): Promise<string>;
+  nextHost(real: LiveDeployment): Promise<string>;
   /** Whether the service works without the host's node. */
-  servesWithout(real: Movable, without: string): Promise<boolean>;
+  servesWithout(real: LiveDeployment, without: string): Promise<boolean>;
   /** Whether the host's node is a full member again. */
-  isMember(real: Movable, host: string): Promise<boolean>;
+  isMember(real: LiveDeployment, host: string): Promise<boolean>;
   /** Does by hand what else a drill does once the node is back. */
-  drillExtras?(real: Movable): Promise<void>;
+  drillExtras?(real: LiveDeployment): Promise<void>;
   /** The command without which no drill can follow a kill by hand. */
   repair?: string;
 }
@@ -44,7 +44,7 @@ export interface TunedEngine extends DrillEngine {
   heartbeatSeconds: number;
   phaseEnds: PhaseEnds;
   /** The service's own counter that rises with every failover. */
-  epoch(real: Movable): Promise<number>;
+  epoch(real: LiveDeployment): Promise<number>;
 }
 
 const REDIS: TunedEngine = {
@@ -54,7 +54,7 @@ const REDIS: TunedEngine = {
   hosts: redis.HOSTS,
   secrets: REDIS_SECRETS,
   unit: 'redis-server.service',
-  open: () => openMovable(redis.HOSTS),
+  open: () => openLiveDeployment(redis.HOSTS),
   nextHost: (real) => redis.findRedisPrimary(real),
   servesWithout: async (real, without) => ![without, 'none'].includes(await redis.findRedisPrimary(real)),
   async isMember(real, host) {
@@ -112,7 +112,7 @@ const POSTGRESQL_ETCD: TunedEngine = {
 };
 
 /** The leader of a queue that always exists. A failover takes this node. */
-async function queueLeader(real: Movable, from: string): Promise<string> {
+async function queueLeader(real: LiveDeployment, from: string): Promise<string> {
   return (await rabbitmq.readLeaders(real, from)).get('keybuzz.dead-letters') ?? 'none';
 }
 
@@ -136,13 +136,13 @@ const RABBITMQ: DrillEngine = {
 };
 
 /** The other members have formed a cluster without it, so writes continue. */
-async function goesOnWithout(real: Movable, without: string): Promise<boolean> {
+async function goesOnWithout(real: LiveDeployment, without: string): Promise<boolean> {
   const sizes = await mariadb.readStatus(real, 'wsrep_cluster_size');
   return mariadb.servers.every((host, at) => host === without || sizes[at] === '2');
 }
 
 /** Every member sees all others and is synced. */
-async function isGaleraWhole(real: Movable): Promise<boolean> {
+async function isGaleraWhole(real: LiveDeployment): Promise<boolean> {
   const [sizes, states] = await Promise.all(
     ['wsrep_cluster_size', 'wsrep_local_state'].map((name) => mariadb.readStatus(real, name)),
   );
@@ -169,11 +169,11 @@ const MARIADB: TunedEngine = {
   epoch: async (real) => Math.max(...(await mariadb.readStatus(real, 'wsrep_cluster_conf_id')).map(Number)),
 };
 
-const writerBehind = (real: Movable, proxy: proxysql.Proxy): Promise<string> =>
+const writerBehind = (real: LiveDeployment, proxy: proxysql.Proxy): Promise<string> =>
   proxysql.ask(real, proxy, 'select @@wsrep_node_address');
 
 /** The member that both proxies route to. Throws if they differ. */
-async function findWriter(real: Movable): Promise<string> {
+async function findWriter(real: LiveDeployment): Promise<string> {
   const [one, other] = await Promise.all(proxysql.proxies.map((proxy) => writerBehind(real, proxy)));
   if (one !== other) throw new Error(`The proxies lead to ${one ?? 'nobody'} and ${other ?? 'nobody'}.`);
   return mariadb.servers.find((host) => mariadb.SERVERS[host] === one) ?? 'none';
@@ -203,7 +203,7 @@ const PROXYSQL: DrillEngine = {
 };
 
 /** By node: whether all of its drives are healthy, according to the first node. */
-async function readDrives(real: Movable): Promise<Map<string, boolean>> {
+async function readDrives(real: LiveDeployment): Promise<Map<string, boolean>> {
   const code = await minio.s3(real, 'minio-01', '/minio/admin/v3/info');
   if (code !== '200') throw new Error(`minio-01 answers ${code}.`);
   const info = JSON.parse(await minio.on(real, 'minio-01', 'cat /tmp/s3-answer')) as {

@@ -6,7 +6,7 @@ import { findModule } from '../../../src/modules/index.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import type { DrillEngine } from './engines.ts';
 import { until } from '../../fleet/host/process.ts';
-import { runStatus, command, measureMove, type Movable } from '../../fleet/operator.ts';
+import { runStatus, command, measureFailover, type LiveDeployment } from '../../fleet/operator.ts';
 import { runScript, type Ran } from '../../fleet/run-script.ts';
 import { planSteps } from '../../modules/operations.ts';
 
@@ -41,7 +41,7 @@ function findStep(engine: DrillEngine, id: string): Step {
 }
 
 /** Runs a step of the drill's write probe directly, without a worker. */
-async function runProbe(real: Movable, engine: DrillEngine, id: 'probe-start' | 'probe-stop'): Promise<Ran> {
+async function runProbe(real: LiveDeployment, engine: DrillEngine, id: 'probe-start' | 'probe-stop'): Promise<Ran> {
   const { script, work } = findStep(engine, id) as ScriptStep;
   const { host = '', inputs = {} } = work[0] ?? {};
   const address = real.fleet.hosts.find(({ name }) => name === host)?.address ?? '';
@@ -65,7 +65,11 @@ function readWrites(facts: Record<string, string>): Writes {
 }
 
 /** Writes through the applications' endpoints while the action runs. */
-export async function measureWrites(real: Movable, engine: DrillEngine, action: () => Promise<void>): Promise<Writes> {
+export async function measureWrites(
+  real: LiveDeployment,
+  engine: DrillEngine,
+  action: () => Promise<void>,
+): Promise<Writes> {
   await runProbe(real, engine, 'probe-start');
   await action();
   return readWrites((await runProbe(real, engine, 'probe-stop')).facts);
@@ -76,28 +80,28 @@ async function untilTrue(what: string, ask: () => Promise<boolean>): Promise<voi
   await until(what, TIMEOUT_MS, async () => (await ask().catch(() => false)) || undefined, 100);
 }
 
-async function succeed(real: Movable, text: string): Promise<void> {
+async function succeed(real: LiveDeployment, text: string): Promise<void> {
   const outcome = describeOutcome(await command(real, text));
   if (!outcome.startsWith('ok')) throw new Error(`${text}: ${outcome}`);
 }
 
 /** Builds the cluster on empty hosts. */
-export async function setUp(real: Movable, engine: DrillEngine): Promise<void> {
+export async function setUp(real: LiveDeployment, engine: DrillEngine): Promise<void> {
   for (const text of engine.setup) await succeed(real, text);
 }
 
 /** Waits until all preflight checks of a drill pass. */
-export async function untilReady(real: Movable, engine: DrillEngine): Promise<void> {
+export async function untilReady(real: LiveDeployment, engine: DrillEngine): Promise<void> {
   const { must } = findStep(engine, 'before') as ChecksStep;
   const passes = async () => notPassing(await runStatus(real, engine.module), must).length === 0;
   await until(`${engine.name} ready for a drill`, TIMEOUT_MS, async () => (await passes()) || undefined, 1_000);
 }
 
 /** Runs `drill` from Slack, with approval. Throws if it fails or kills another node than expected. */
-export async function drill(real: Movable, engine: DrillEngine): Promise<Cost> {
+export async function drill(real: LiveDeployment, engine: DrillEngine): Promise<Cost> {
   const host = await engine.nextHost(real);
   const [before] = await real.starts([host], engine.unit);
-  const { outcome, facts } = await measureMove(real, 'drill', engine.module);
+  const { outcome, facts } = await measureFailover(real, 'drill', engine.module);
   const isBack = await engine.isMember(real, host).catch(() => false);
   if (!outcome.startsWith('ok')) throw new Error(`drill ${engine.module}: ${outcome}`);
   const [after] = await real.starts([host], engine.unit);
@@ -109,7 +113,7 @@ export async function drill(real: Movable, engine: DrillEngine): Promise<Cost> {
  * Measures the service without our failover code: kills the same node by hand in the same way, and starts it again once
  * the others serve. The write probe of `drill` measures the effect.
  */
-export async function killByHand(real: Movable, engine: DrillEngine): Promise<Cost> {
+export async function killByHand(real: LiveDeployment, engine: DrillEngine): Promise<Cost> {
   const host = await engine.nextHost(real);
   const writes = await measureWrites(real, engine, async () => {
     await real.fleet.killUnit(host, engine.unit);

@@ -1,4 +1,4 @@
-import type { Movable } from '../../fleet/operator.ts';
+import type { LiveDeployment } from '../../fleet/operator.ts';
 import type { Bench } from '../bench.ts';
 import { computeSpread, type Figure } from '../stats.ts';
 import { attachVolumes, DISTURBANCES, pause } from './disturbances.ts';
@@ -9,7 +9,7 @@ import { measureWrites, setUp, untilReady } from './kill.ts';
 const MINUTES = 12;
 
 /** What an action costs clients, and how many failovers it causes. */
-async function observe(real: Movable, engine: TunedEngine, action: () => Promise<void>) {
+async function observe(real: LiveDeployment, engine: TunedEngine, action: () => Promise<void>) {
   const before = await engine.epoch(real);
   const writes = await measureWrites(real, engine, async () => {
     await action();
@@ -19,7 +19,7 @@ async function observe(real: Movable, engine: TunedEngine, action: () => Promise
 }
 
 /** Freezes the primary for too long. If that causes no failover, the bench can't see false ones either. */
-async function stallPrimary(real: Movable, engine: TunedEngine): Promise<Figure[]> {
+async function stallPrimary(real: LiveDeployment, engine: TunedEngine): Promise<Figure[]> {
   const [primary, seconds] = [await engine.nextHost(real), 2 * engine.targetSeconds];
   const seen = await observe(real, engine, () => pause(real.fleet, primary, seconds * 1000));
   const what = `stall of ${seconds} s`;

@@ -2,7 +2,7 @@ import { deepStrictEqual } from 'node:assert';
 import { DEFAULT_PLATFORM } from '../../../src/inventory/index.ts';
 import { CREDENTIALS as REDIS_CREDENTIALS, type RealDeployment } from '../../fleet/deployment.ts';
 import { SERVERS as MARIADB, SMALL_CACHE } from '../../fleet/mariadb/cluster.ts';
-import { openMovable, type Movable } from '../../fleet/operator.ts';
+import { openLiveDeployment, type LiveDeployment } from '../../fleet/operator.ts';
 import {
   askServer,
   CREDENTIALS,
@@ -35,9 +35,9 @@ export const HOSTS = Object.values(GROUPS).flatMap(({ hosts }) => hosts);
 const REBOOTED = HOSTS.filter((host) => host !== PROBE_HOST);
 
 /** Opens a deployment whose inventory has only these hosts. They are still empty. */
-export async function openHosts(directory: string): Promise<Movable> {
+export async function openHosts(directory: string): Promise<LiveDeployment> {
   const inventoryFile = await writeInventory(directory, HOSTS, SMALL_CACHE);
-  return openMovable(HOSTS, { inventoryFile, credentials: { ...CREDENTIALS, ...REDIS_CREDENTIALS } });
+  return openLiveDeployment(HOSTS, { inventoryFile, credentials: { ...CREDENTIALS, ...REDIS_CREDENTIALS } });
 }
 
 /** Installs what either side would install on its first run: tools for the playbook, and clients for the test writes. */

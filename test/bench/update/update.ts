@@ -4,7 +4,7 @@ import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { proxysql } from '../../../src/modules/proxysql/index.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
 import { until } from '../../fleet/host/process.ts';
-import { deployModule, type Movable } from '../../fleet/operator.ts';
+import { deployModule, type LiveDeployment } from '../../fleet/operator.ts';
 import { roll } from '../../fleet/update/results.ts';
 import { describeApplication } from '../../fleet/witness/application.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
@@ -29,7 +29,7 @@ const SHARE_MAX = 0.5;
 const BOOT_SECONDS = 30;
 const CLUSTERS = [postgresql, redis, mariadb, proxysql];
 
-async function untilHealthy(real: Movable): Promise<void> {
+async function untilHealthy(real: LiveDeployment): Promise<void> {
   for (const module of CLUSTERS) {
     const isHealthy = async () =>
       (await real.ask(module)).every(({ answer }) => answer === 'pass' || answer === 'warn') || undefined;
@@ -42,7 +42,7 @@ const readCpuSeconds = () => cpus().reduce((sum, { times }) => sum + times.user 
 
 /** Times an update of outdated hosts. Throws unless it does all of its work. */
 async function measure(
-  real: Movable,
+  real: LiveDeployment,
   update: () => Promise<unknown>,
 ): Promise<{ seconds: number; cpuSeconds: number }> {
   await makeOutdated(real);

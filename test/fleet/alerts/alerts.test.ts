@@ -8,7 +8,7 @@ import { findMessages, readable, findRootMessages } from '../../helpers/slack/me
 import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
 import type { InjectedFault } from '../injected.ts';
-import { command, deployModule, moveModule } from '../operator.ts';
+import { command, deployModule, runFailover } from '../operator.ts';
 import { resolveHost, listPrimaries, findPrimary } from '../postgresql/cluster.ts';
 import { DATA, FAULTS as POSTGRESQL_FAULTS } from '../postgresql/faults.ts';
 import { FAULTS as REDIS_FAULTS } from '../redis/faults.ts';
@@ -162,7 +162,7 @@ describe('the monitor, with two modules on real hosts and alerts in Slack', () =
     const replica = await resolveHost(real, 'replica');
     const [opened, drill] = await Promise.all([
       real.injectFault('postgresql', postgresql, () => shell(real.fleet, replica, LAG.make)),
-      moveModule(real, 'drill', 'redis'),
+      runFailover(real, 'drill', 'redis'),
     ]);
     await expectWhole(opened, new RegExp(`Replication lag.*${replica} is \\d+ MB behind`), 'postgresql');
     expect(drill.outcome).toMatch(/^ok/);

@@ -6,7 +6,7 @@ import type { Module } from '../../../src/modules/contract/module.ts';
 import type { Started } from '../../helpers/deployment.ts';
 import { keyIn, readable, findRootMessages } from '../../helpers/slack/messages.ts';
 import { CREDENTIALS as REDIS_CREDENTIALS } from '../deployment.ts';
-import { openMovable, type Movable } from '../operator.ts';
+import { openLiveDeployment, type LiveDeployment } from '../operator.ts';
 import { CREDENTIALS as POSTGRESQL_CREDENTIALS, HOSTS as POSTGRESQL_HOSTS } from '../postgresql/cluster.ts';
 import { HOSTS as REDIS_HOSTS } from '../redis/moves.ts';
 
@@ -31,7 +31,7 @@ export interface Opened {
 }
 
 /** Two deployed modules, and a monitor that starts on demand. */
-export interface Watched extends Movable {
+export interface Watched extends LiveDeployment {
   engine: Engine;
   /** Kills the process and starts another of its kind; the new worker monitors the modules. */
   restart(kind: 'bot' | 'worker'): Promise<void>;
@@ -63,7 +63,7 @@ export function recoveredMs({ roundMs }: Opened): number {
 }
 
 function watchMonitor(
-  real: Movable,
+  real: LiveDeployment,
   engine: Engine,
 ): Pick<Watched, 'injectFault' | 'untilShown' | 'untilResolved' | 'posted' | 'changes'> {
   const { slack } = real;
@@ -106,7 +106,7 @@ function watchMonitor(
 
 /** Opens both modules' hosts, empty; nothing is monitored before the worker is restarted. */
 export async function openWatched(): Promise<Watched> {
-  const real = await openMovable([...new Set([...POSTGRESQL_HOSTS, ...REDIS_HOSTS])], {
+  const real = await openLiveDeployment([...new Set([...POSTGRESQL_HOSTS, ...REDIS_HOSTS])], {
     credentials: { ...POSTGRESQL_CREDENTIALS, ...REDIS_CREDENTIALS },
   });
   const endpoint = parseRedisUrl(real.redis.url);

@@ -5,7 +5,7 @@ import { describeWithConda } from '../../helpers/tools.ts';
 import { filesWithCanary, hasCanary, watchedWhile } from '../canary.ts';
 import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
-import { runStatus, moveModule } from '../operator.ts';
+import { runStatus, runFailover } from '../operator.ts';
 import { runScript } from '../run-script.ts';
 import { shell } from '../shell.ts';
 import {
@@ -98,7 +98,7 @@ describeWithConda(KUBERNETES)('apps on a real Kubernetes cluster, driven by Slac
 
   it('drops no request in a drill, and ends with the pods spread over both workers', async () => {
     const requests = await requestsWhile(async () => {
-      const { outcome, checks } = await moveModule(real, 'drill', 'apps');
+      const { outcome, checks } = await runFailover(real, 'drill', 'apps');
       expect(outcome).toMatch(/^ok/);
       expect(checks).toMatchObject({ replaced: 'pass', drained: 'pass', outage: 'pass' });
     });

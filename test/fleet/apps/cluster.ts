@@ -7,7 +7,7 @@ import { isOver, describeOutcome } from '../../helpers/slack/runs.ts';
 import { startBalancer, type Balancer } from '../platform/balancers.ts';
 import { NODES, writeClusterInventory } from '../k3s/cluster.ts';
 import { REGISTRY, startCluster, type Cluster } from '../kubernetes/cluster.ts';
-import { command, openMovable, type Movable } from '../operator.ts';
+import { command, openLiveDeployment, type LiveDeployment } from '../operator.ts';
 
 /** Canaries: what the applications are given, which no plan and no log may show. */
 export const CANARIES = {
@@ -28,7 +28,7 @@ export const serving = (version: string, then = 'wait'): string =>
   `mkdir /tmp/www; cd /tmp/www; echo ${version} | tee index.html >healthz; trap exit TERM; httpd -f -p $PORT & ${then}`;
 
 /** A real Kubernetes cluster, with load balancers in front of its workers. */
-export interface AppsDeployment extends Movable, Cluster {
+export interface AppsDeployment extends LiveDeployment, Cluster {
   balancers: Record<keyof typeof PUBLIC, Balancer>;
   /**
    * Pins a version of these apps, and restarts bot and worker, as an operator does. Its image runs `script`; without
@@ -47,7 +47,7 @@ export const APP_NAMES = APPS.map(({ name }) => name);
 /** Opens a cluster of three masters and two workers. No app is pinned or deployed yet. */
 export async function openApps(): Promise<AppsDeployment> {
   const directory = await mkdtemp(join(tmpdir(), 'keybuzz-fleet-apps-'));
-  const real = await openMovable(NODES, {
+  const real = await openLiveDeployment(NODES, {
     inventoryFile: await writeClusterInventory(directory),
     credentials: {
       'apps.env': `SESSION_KEY=${CANARIES.SESSION_KEY}\n`,

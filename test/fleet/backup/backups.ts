@@ -6,7 +6,7 @@ import { MODULES } from '../../../src/modules/index.ts';
 import { inventory } from '../../commands/fakes.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
-import { command, runStatus, type Movable } from '../operator.ts';
+import { command, runStatus, type LiveDeployment } from '../operator.ts';
 
 export const STORE = 'backup-01';
 export const VOLUME = '/opt/keybuzz/backup';
@@ -25,7 +25,7 @@ export const CREDENTIALS = {
 };
 
 /** Runs bash with `set -e` on a host, and returns its output. Throws when it fails. */
-export async function sh({ fleet }: Pick<Movable, 'fleet'>, host: string, script: string): Promise<string> {
+export async function sh({ fleet }: Pick<LiveDeployment, 'fleet'>, host: string, script: string): Promise<string> {
   const { exitCode, stdout, stderr } = await fleet.exec(host, `set -e\n${script}`);
   if (exitCode !== 0) throw new Error(`A script on ${host} ended with ${exitCode}:\n${script}\n${stdout}${stderr}`);
   return stdout.trim();
@@ -37,13 +37,14 @@ export function describeRun(run: RunState): string {
 }
 
 /** Runs a command with all its approvals. */
-export const attempt = async (real: Movable, text: string): Promise<string> => describeRun(await command(real, text));
+export const attempt = async (real: LiveDeployment, text: string): Promise<string> =>
+  describeRun(await command(real, text));
 
 /** Matches a run that has ended well, with only passed results; but a source that is down or new gets no last backup. */
 export const SUCCEEDED = /^ok:.*(?:\n(?:pass|warn The data from before this restore) .*)*$/;
 
 /** Runs a command, and throws unless it succeeds. */
-export async function succeed(real: Movable, text: string): Promise<RunState> {
+export async function succeed(real: LiveDeployment, text: string): Promise<RunState> {
   const run = await command(real, text);
   if (!SUCCEEDED.test(describeRun(run))) throw new Error(`${text}: ${describeRun(run)}`);
   return run;
@@ -51,7 +52,7 @@ export async function succeed(real: Movable, text: string): Promise<RunState> {
 
 /** Waits until a check of `status backup` has this answer. */
 export async function awaitAnswer(
-  real: Movable,
+  real: LiveDeployment,
   id: string,
   answer: string,
   timeoutMs = 180_000,
@@ -67,7 +68,7 @@ export async function awaitAnswer(
 }
 
 /** What `status backup` shows for a source. */
-export async function readSource(real: Movable, name: string) {
+export async function readSource(real: LiveDeployment, name: string) {
   const [first] = await runStatus(real, 'backup');
   const source = first?.backups?.sources.find((one) => one.name === name);
   if (source === undefined) throw new Error(`The status has no ${name}: ${first?.text}`);

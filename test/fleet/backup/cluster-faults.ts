@@ -3,7 +3,7 @@ import { hasTouched } from '../../../src/jobs/run/next-action.ts';
 import { describeOutcome, hasStopped } from '../../helpers/slack/runs.ts';
 import { dumpRedis, hasCanary, watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
-import { command, runStatus, type Movable } from '../operator.ts';
+import { command, runStatus, type LiveDeployment } from '../operator.ts';
 import { SERVERS } from '../postgresql/cluster.ts';
 import { attempt, awaitAnswer, listKept, markTime, readSource, sh, STORE, succeed } from './backups.ts';
 import { cancelRestore, killWorkerAt, restoreDespite, startRestore, type Faults } from './crashes.ts';
@@ -14,7 +14,7 @@ const [FIRST, SECOND] = ['db-master-01', 'db-slave-01'];
 
 /** A cluster, deployed or adopted, beside an empty backup host. */
 export interface Cluster {
-  real: Movable;
+  real: LiveDeployment;
   /** Runs SQL as the superuser of a node. */
   admin: (host: string, sql: string) => Promise<string>;
   /** Gives all nodes empty disks, and installs an empty cluster again. */

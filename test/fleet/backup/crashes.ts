@@ -2,18 +2,18 @@ import { expect } from '@jest/globals';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { describeOutcome, hasStopped } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
-import { approveAll, approved, resume, type Movable } from '../operator.ts';
+import { approveAll, approved, resume, type LiveDeployment } from '../operator.ts';
 
 /** What goes wrong once a step has begun, by the step's id, in the order of the plan. */
 export type Faults = Record<string, () => Promise<void>>;
 
 /** Gives `restore <target>` both approvals, without waiting for its end. */
-export async function startRestore(real: Movable, target: string): Promise<RunState> {
+export async function startRestore(real: LiveDeployment, target: string): Promise<RunState> {
   return real.decide('approver2', await approved(real, `restore ${target}`), 'approve');
 }
 
 /** Waits until the step has begun on a host. A run that is paused meanwhile is resumed. */
-export async function reach(real: Movable, run: RunState, step: string): Promise<void> {
+export async function reach(real: LiveDeployment, run: RunState, step: string): Promise<void> {
   const hasBegun = ({ steps }: RunState) =>
     steps.some(({ id, hosts }) => id === step && hosts.some(({ attempt }) => attempt > 0));
   const state = await real.when(run, (now) => hasBegun(now) || hasStopped(now));
@@ -25,7 +25,7 @@ export async function reach(real: Movable, run: RunState, step: string): Promise
 }
 
 /** Starts a restore, and cancels it during this step. */
-export async function cancelRestore(real: Movable, target: string, step: string): Promise<RunState> {
+export async function cancelRestore(real: LiveDeployment, target: string, step: string): Promise<RunState> {
   const run = await startRestore(real, target);
   await reach(real, run, step);
   await real.slack.person('operator').command('#ops', '/keybuzz', `cancel ${run.runId}`);
@@ -35,7 +35,7 @@ export async function cancelRestore(real: Movable, target: string, step: string)
 }
 
 /** At each of these steps, the worker is killed and a new one starts. */
-export function killWorkerAt(real: Movable, steps: string[]): Faults {
+export function killWorkerAt(real: LiveDeployment, steps: string[]): Faults {
   const killWorker = async () => {
     await real.worker.end('SIGKILL');
     real.worker = await real.start('worker');
@@ -45,7 +45,7 @@ export function killWorkerAt(real: Movable, steps: string[]): Faults {
 
 /** Runs a restore that must end well despite the faults, and calls `look` throughout. */
 export async function restoreDespite(
-  real: Movable,
+  real: LiveDeployment,
   target: string,
   faults: Faults,
   look: () => Promise<unknown> = () => Promise.resolve(),

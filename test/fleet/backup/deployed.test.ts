@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
-import { openMovable } from '../operator.ts';
+import { openLiveDeployment } from '../operator.ts';
 import { CANARIES, CREDENTIALS as POSTGRESQL, HOSTS } from '../postgresql/cluster.ts';
 import { attempt, CREDENTIALS, markTime, onlySources, sh, STORE, succeed } from './backups.ts';
 import {
@@ -17,7 +17,7 @@ describe('backups of a deployed PostgreSQL cluster', () => {
 
   beforeAll(async () => {
     const credentials = { ...POSTGRESQL, ...CREDENTIALS };
-    const real = await openMovable([...HOSTS, STORE], { credentials, platform: onlySources('postgresql') });
+    const real = await openLiveDeployment([...HOSTS, STORE], { credentials, platform: onlySources('postgresql') });
     cluster = {
       real,
       admin: (host, sql) => sh(real, host, `runuser -u postgres -- psql -XAtqc "${sql}"`),

@@ -1,13 +1,13 @@
 import { expect } from '@jest/globals';
 import pg from 'pg';
 import { until } from '../host/process.ts';
-import type { Movable } from '../operator.ts';
+import type { LiveDeployment } from '../operator.ts';
 import { describeApplication } from '../witness/application.ts';
 import { startWitness } from '../witness/witness.ts';
 import { listKept, markTime, sh, succeed } from './backups.ts';
 
 /** Runs SQL as an application does, by default through HAProxy. Returns the first column of the last statement. */
-export async function ask(real: Movable, sql: string, host?: string): Promise<unknown[]> {
+export async function ask(real: LiveDeployment, sql: string, host?: string): Promise<unknown[]> {
   const { addresses, user, password, database } = await describeApplication(real, 'postgresql');
   const login = { user, password, database, connectionTimeoutMillis: 3_000 };
   const client = new pg.Client({ ...addresses[0], ...(host !== undefined && { host }), ...login });
@@ -25,7 +25,7 @@ export async function ask(real: Movable, sql: string, host?: string): Promise<un
  * While the witness writes: does `disturb`, drops the witness' table, and restores to the second before. Every row that was
  * acknowledged by then must be back, and none that came later.
  */
-export async function expectDropUndone(real: Movable, disturb: () => Promise<unknown>): Promise<void> {
+export async function expectDropUndone(real: LiveDeployment, disturb: () => Promise<unknown>): Promise<void> {
   // No pause is measured here. Ten logins a second take the CPU that the hosts need for their checks.
   const witness = await startWitness({ ...(await describeApplication(real, 'postgresql')), writeEveryMs: 500 });
   const listAcknowledged = async () =>

@@ -1,5 +1,5 @@
 import { Queue } from 'bullmq';
-import type { Movable } from '../operator.ts';
+import type { LiveDeployment } from '../operator.ts';
 import { on } from '../volumes/volume.ts';
 import { describeApplication } from '../witness/application.ts';
 import type { Application } from '../witness/record.ts';
@@ -24,7 +24,7 @@ export interface Node {
 
 /** A target that is running and monitored. */
 export interface Cluster extends Target {
-  real: Movable;
+  real: LiveDeployment;
   nodes: Node[];
   isAdopted: boolean;
   application: Application;

@@ -8,7 +8,7 @@ import { redis } from '../../../src/modules/redis/index.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import * as galera from '../mariadb/cluster.ts';
 import * as storage from '../minio/cluster.ts';
-import { command, openMovable, type Movable } from '../operator.ts';
+import { command, openLiveDeployment, type LiveDeployment } from '../operator.ts';
 import * as patroni from '../postgresql/cluster.ts';
 import * as queues from '../rabbitmq/cluster.ts';
 import * as sentinel from '../redis/moves.ts';
@@ -35,14 +35,14 @@ export interface Target {
   /** Shell that each new node needs. */
   preparation?: string;
   /** Opens the hosts, and returns them with what builds the cluster once they have their volumes. */
-  open(): Promise<{ real: Movable; build: () => Promise<void> }>;
+  open(): Promise<{ real: LiveDeployment; build: () => Promise<void> }>;
 }
 
-async function mustRun(real: Movable, text: string): Promise<void> {
+async function mustRun(real: LiveDeployment, text: string): Promise<void> {
   expect(describeOutcome(await command(real, text))).toMatch(/^ok/);
 }
 
-function deployed(target: Omit<Target, 'open'>, openHosts: () => Promise<Movable>): Target {
+function deployed(target: Omit<Target, 'open'>, openHosts: () => Promise<LiveDeployment>): Target {
   return {
     ...target,
     async open() {
@@ -54,7 +54,7 @@ function deployed(target: Omit<Target, 'open'>, openHosts: () => Promise<Movable
 
 const REDIS = deployed(
   { name: 'redis', module: redis, servers: sentinel.SERVERS, service: 'redis-server.service', isAsynchronous: true },
-  () => openMovable(sentinel.HOSTS),
+  () => openLiveDeployment(sentinel.HOSTS),
 );
 
 const POSTGRESQL = deployed(

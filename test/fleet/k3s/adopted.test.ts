@@ -4,7 +4,7 @@ import { afterAll, beforeAll, expect, it } from '@jest/globals';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
 import { describeLong } from '../long.ts';
-import { command, moveModule, type Movable } from '../operator.ts';
+import { command, runFailover, type LiveDeployment } from '../operator.ts';
 import { shell } from '../shell.ts';
 import { quoted } from '../shell.ts';
 import { MASTERS, NODES, openK3s, UNITS } from './cluster.ts';
@@ -37,7 +37,7 @@ WantedBy=multi-user.target`;
 }
 
 describeLong('a K3s that someone else installed', () => {
-  let real: Movable;
+  let real: LiveDeployment;
 
   beforeAll(async () => {
     real = await openK3s();
@@ -69,7 +69,7 @@ describeLong('a K3s that someone else installed', () => {
   });
 
   it.each(['failover', 'drill'] as const)('loses no write in a %s', async (verb) => {
-    const { outcome, facts } = await moveModule(real, verb, 'k3s');
+    const { outcome, facts } = await runFailover(real, verb, 'k3s');
     expect(outcome).toMatch(/^ok/);
     expect(facts.lost).toBe('0');
   });

@@ -5,7 +5,7 @@ import { projectFile } from '../../../src/core/project-file.ts';
 import { PROGRAM } from '../../../src/modules/k3s/constants.ts';
 import type { RealOptions } from '../deployment.ts';
 import { startMirror } from '../host/mirror.ts';
-import { openMovable, type Movable } from '../operator.ts';
+import { openLiveDeployment, type LiveDeployment } from '../operator.ts';
 import { shell } from '../shell.ts';
 
 export const MASTERS = ['k8s-master-01', 'k8s-master-02', 'k8s-master-03'];
@@ -39,7 +39,7 @@ export async function writeClusterInventory(directory: string): Promise<string> 
 export async function openK3s(
   others: readonly string[] = [],
   { credentials, platform = '' }: RealOptions = {},
-): Promise<Movable> {
+): Promise<LiveDeployment> {
   const mirror = await startMirror([PROGRAM]);
   const directory = await mkdtemp(join(tmpdir(), 'keybuzz-fleet-k3s-'));
   const inventoryFile = await writeClusterInventory(directory);
@@ -49,7 +49,7 @@ export async function openK3s(
     await mirror.close();
     await rm(directory, { recursive: true });
   };
-  const real = await openMovable([...NODES, ORCHESTRATOR, ...others], {
+  const real = await openLiveDeployment([...NODES, ORCHESTRATOR, ...others], {
     credentials: { ...credentials, 'k3s.env': tokens.join('') },
     inventoryFile,
   }).catch(async (error: unknown) => {
@@ -68,5 +68,5 @@ export async function openK3s(
 }
 
 /** Runs kubectl on the first master, and returns its output. */
-export const kubectl = (real: Movable, words: string): Promise<string> =>
+export const kubectl = (real: LiveDeployment, words: string): Promise<string> =>
   shell(real.fleet, MASTERS[0] ?? '', `k3s kubectl ${words}`);

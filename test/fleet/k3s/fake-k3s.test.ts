@@ -6,7 +6,7 @@ import { filesWithCanary, watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
-import { runStatus, command, moveModule, resume, type Moved, type Movable } from '../operator.ts';
+import { runStatus, command, runFailover, resume, type FailoverResult, type LiveDeployment } from '../operator.ts';
 import { shell } from '../shell.ts';
 import { runScript } from '../run-script.ts';
 import { listMade, roll } from '../update/results.ts';
@@ -19,7 +19,7 @@ const HEALTHY = 'ok: 10 pass';
 const WHAT = process.env.KEYBUZZ_REAL_ARTIFACTS === undefined ? 'fake-k3s' : 'K3s itself';
 
 describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, () => {
-  let real: Movable;
+  let real: LiveDeployment;
 
   beforeAll(async () => {
     real = await openK3s();
@@ -115,7 +115,7 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
     expect(await kubectl(real, 'get --raw /api/v1/namespaces/default/configmaps')).not.toContain('keybuzz-probe');
   });
 
-  async function expectMoved(moved: Moved, master: string): Promise<void> {
+  async function expectFailedOver(moved: FailoverResult, master: string): Promise<void> {
     expect(moved.outcome).toMatch(/^ok/);
     expect(moved.checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass' });
     expect(moved.facts).toMatchObject({ lost: '0', 'lost-by-all': '0', node: master });
@@ -127,8 +127,8 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
   it('keeps serving without a killed master, whose node is NotReady until it is back', async () => {
     const others = NODES.filter((host) => host !== 'k8s-master-02');
     const before = await real.starts(others, UNITS);
-    const moved = await moveModule(real, 'drill', 'k3s');
-    await expectMoved(moved, 'k8s-master-02');
+    const moved = await runFailover(real, 'drill', 'k3s');
+    await expectFailedOver(moved, 'k8s-master-02');
     expect(moved.checks).toMatchObject({ takeover: 'pass', rejoin: 'pass' });
     expect(await real.starts(others, UNITS)).toEqual(before);
     process.stdout.write(`drill: ${moved.facts['outage-seconds']} s without a write, ${moved.facts.lost} lost\n`);
@@ -160,8 +160,8 @@ describe(`k3s on real hosts that run ${WHAT}, driven by Slack messages alone`, (
       'k8s-master-03',
       `setsid sleep 600 &>/dev/null </dev/null & echo $! >${group}/cgroup.procs`,
     );
-    const moved = await moveModule(real, 'failover', 'k3s');
-    await expectMoved(moved, 'k8s-master-03');
+    const moved = await runFailover(real, 'failover', 'k3s');
+    await expectFailedOver(moved, 'k8s-master-03');
     expect(moved.checks).toMatchObject({ leave: 'pass', rejoin: 'pass' });
     process.stdout.write(`failover: ${moved.facts['outage-seconds']} s without a write, ${moved.facts.lost} lost\n`);
   });

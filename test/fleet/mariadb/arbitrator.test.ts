@@ -2,13 +2,13 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
-import { command, moveModule, type Movable } from '../operator.ts';
+import { command, runFailover, type LiveDeployment } from '../operator.ts';
 import { START_GARBD } from './arbitrator.ts';
 import { onHost } from './by-hand.ts';
 import { HEALTHY, openMariadb, PROBE_HOST, readStatus, untilHealthy } from './cluster.ts';
 
 describe('mariadb with an arbitrator that has index 0, on real hosts', () => {
-  let real: Movable;
+  let real: LiveDeployment;
 
   beforeAll(async () => {
     real = await openMariadb();
@@ -44,7 +44,7 @@ describe('mariadb with an arbitrator that has index 0, on real hosts', () => {
     ['failover', 'leave'],
     ['drill', 'takeover'],
   ] as const)('takes a node out in a %s, and loses no write', async (verb, check) => {
-    const moved = await moveModule(real, verb, 'mariadb');
+    const moved = await runFailover(real, verb, 'mariadb');
     expect(moved.outcome).toMatch(/^ok/);
     expect(moved.checks).toMatchObject({ [check]: 'pass', 'lost-writes': 'pass', rejoin: 'pass' });
   });

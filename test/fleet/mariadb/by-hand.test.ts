@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
-import { command, moveModule, type Movable } from '../operator.ts';
+import { command, runFailover, type LiveDeployment } from '../operator.ts';
 import { installGaleraByHand, onHost } from './by-hand.ts';
 import { askRoot, findChosen, HEALTHY, openMariadb, servers, readStatus } from './cluster.ts';
 
 describe('mariadb that somebody else installed, its credentials imported', () => {
-  let real: Movable;
+  let real: LiveDeployment;
 
   const on = (host: string, shell: string) => onHost(real, host, shell);
 
@@ -39,7 +39,7 @@ describe('mariadb that somebody else installed, its credentials imported', () =>
 
   it.each(['failover', 'drill'] as const)('survives a %s without losing a write', async (verb) => {
     const chosen = await findChosen(real);
-    const moved = await moveModule(real, verb, 'mariadb');
+    const moved = await runFailover(real, verb, 'mariadb');
     expect(moved.outcome).toMatch(/^ok/);
     expect(moved.checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass', rejoin: 'pass' });
     expect(await readStatus(real, 'wsrep_cluster_size')).toEqual(['3', '3', '3']);
@@ -62,7 +62,7 @@ describe('mariadb that somebody else installed, its credentials imported', () =>
       `cat >/run/flood <<'EOT'\nuntil [[ $(${size}) == 2 ]]; do sleep 0.1; done\n{ ${writes}; } | mariadb\nEOT`,
     );
     await on(stays, 'systemd-run -q --unit=flood -p RemainAfterExit=yes bash /run/flood');
-    const moved = await moveModule(real, 'drill', 'mariadb');
+    const moved = await runFailover(real, 'drill', 'mariadb');
     await on(stays, 'systemctl stop flood && mariadb -e "drop table erpnext.flood"');
     const isDone = moved.outcome.startsWith('ok');
     expect(isDone ? '' : await on(chosen, 'journalctl --no-pager -q -n 150 -u mariadb')).toBe('');

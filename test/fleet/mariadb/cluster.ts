@@ -2,7 +2,7 @@ import type { RunState } from '../../../src/jobs/index.ts';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
 import type { RealOptions } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import { openMovable, type Movable } from '../operator.ts';
+import { openLiveDeployment, type LiveDeployment } from '../operator.ts';
 
 export const SERVERS = { 'maria-01': '10.0.0.170', 'maria-02': '10.0.0.171', 'maria-03': '10.0.0.172' };
 export type Server = keyof typeof SERVERS;
@@ -24,30 +24,35 @@ export const CANARIES = { APP_PASSWORD: 'canaryErpnextPassword0123456789abcdef' 
 export const SMALL_CACHE = 'mariadb: { gcache: 128M }';
 
 /** The module's empty hosts, with bot, worker, and an operator who may fail over and remove. */
-export async function openMariadb(options: RealOptions = {}): Promise<Movable> {
+export async function openMariadb(options: RealOptions = {}): Promise<LiveDeployment> {
   const lines = Object.entries(CANARIES).map(([name, value]) => `${name}=${value}\n`);
-  return openMovable([...servers, PROBE_HOST], { ...options, credentials: { 'mariadb.env': lines.join('') } });
+  return openLiveDeployment([...servers, PROBE_HOST], { ...options, credentials: { 'mariadb.env': lines.join('') } });
 }
 
 /** Runs SQL over the network, as applications do. Throws the client's error. */
-export async function ask(real: Movable, host: Server, statement: string, address = SERVERS[host]): Promise<string> {
+export async function ask(
+  real: LiveDeployment,
+  host: Server,
+  statement: string,
+  address = SERVERS[host],
+): Promise<string> {
   const client = `env MYSQL_PWD=${CANARIES.APP_PASSWORD} mariadb --connect-timeout=3 --ssl-verify-server-cert=0`;
   return runStatement(real, host, `${client} -u erpnext -h ${address} erpnext`, statement);
 }
 
 /** Runs SQL as root on a host's own MariaDB. */
-export async function askRoot(real: Movable, host: Server, statement: string): Promise<string> {
+export async function askRoot(real: LiveDeployment, host: Server, statement: string): Promise<string> {
   return runStatement(real, host, 'mariadb', statement);
 }
 
-async function runStatement(real: Movable, host: Server, client: string, statement: string): Promise<string> {
+async function runStatement(real: LiveDeployment, host: Server, client: string, statement: string): Promise<string> {
   const { stdout, stderr, exitCode } = await real.fleet.exec(host, `timeout 10 ${client} -N -B -e "${statement}"`);
   if (exitCode !== 0) throw new Error(`${statement} on ${host}: exit ${exitCode}: ${stdout}${stderr}`);
   return stdout.trim();
 }
 
 /** One of Galera's status variables on each node. */
-export function readStatus(real: Movable, name: string): Promise<string[]> {
+export function readStatus(real: LiveDeployment, name: string): Promise<string[]> {
   return Promise.all(
     servers.map(async (host) => {
       const row = await askRoot(real, host, `show global status like '${name}'`).catch(() => 'silent');
@@ -57,7 +62,7 @@ export function readStatus(real: Movable, name: string): Promise<string[]> {
 }
 
 /** The node that leaves next: the one with the lowest index in the current view. */
-export async function findChosen(real: Movable): Promise<Server> {
+export async function findChosen(real: LiveDeployment): Promise<Server> {
   const indexes = (await readStatus(real, 'wsrep_local_index')).map(Number);
   const chosen = servers[indexes.indexOf(Math.min(...indexes))];
   if (chosen === undefined) throw new Error('Not every node reports its index.');
@@ -65,7 +70,7 @@ export async function findChosen(real: Movable): Promise<Server> {
 }
 
 /** The latest result of each check in a run. */
-export async function readAnswers(real: Movable, run: RunState): Promise<Record<string, string>> {
+export async function readAnswers(real: LiveDeployment, run: RunState): Promise<Record<string, string>> {
   const results = (await real.events(run)).flatMap((event) =>
     event.type === 'checks.answered' ? event.results.map(({ check, answer }) => [check, answer] as const) : [],
   );
@@ -73,7 +78,7 @@ export async function readAnswers(real: Movable, run: RunState): Promise<Record<
 }
 
 /** Resolves when every check passes. */
-export async function untilHealthy(real: Movable): Promise<void> {
+export async function untilHealthy(real: LiveDeployment): Promise<void> {
   await until('a healthy cluster', 600_000, async () => {
     return (await real.ask(mariadb)).every(({ answer }) => answer === 'pass') || undefined;
   });

@@ -5,7 +5,7 @@ import { findMessages, messageWith, readable } from '../../helpers/slack/message
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
 import { describeLong } from '../long.ts';
-import { approveAll, command, type Movable } from '../operator.ts';
+import { approveAll, command, type LiveDeployment } from '../operator.ts';
 import { powerOn } from '../power.ts';
 import { openProxysql } from '../proxysql/cluster.ts';
 import { expectRoomRequired, on } from '../volumes/volume.ts';
@@ -25,7 +25,7 @@ until [[ $(systemctl show -p SubState --value mariadb) == start ]] && journalctl
 systemd-run sh -c "tail --pid=$(systemctl show -p MainPID --value mariadb) -f /dev/null; ip route flush type blackhole"`;
 
 describeLong('incidents of MariaDB', () => {
-  let real: Movable;
+  let real: LiveDeployment;
 
   const write = (value: string) => ask(real, 'maria-02', `insert into kept (host) values ('${value}')`);
   const everywhere = (sql: string) => Promise.all(servers.map((host) => askRoot(real, host, sql)));

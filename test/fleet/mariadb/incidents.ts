@@ -8,7 +8,7 @@ import { assessHealth } from '../../../src/presenters/run/health.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import type { Fleet } from '../host/fleet.ts';
 import { until } from '../host/process.ts';
-import { command, type Movable } from '../operator.ts';
+import { command, type LiveDeployment } from '../operator.ts';
 import { powerOff } from '../power.ts';
 import { describeApplication } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
@@ -34,7 +34,11 @@ export const damage = (directory: string): string =>
   `dd if=/dev/urandom of=${directory}/ib_logfile0 bs=4k count=3 conv=notrunc status=none`;
 
 /** Waits until `<state>: <headline>. <next step> [<the button's command>]` matches. */
-export async function expectVerdict(real: Movable, wanted: string | RegExp, module: Module = mariadb): Promise<void> {
+export async function expectVerdict(
+  real: LiveDeployment,
+  wanted: string | RegExp,
+  module: Module = mariadb,
+): Promise<void> {
   let last = '';
   const matches = async () => {
     const results = await real.ask(module);
@@ -48,20 +52,20 @@ export async function expectVerdict(real: Movable, wanted: string | RegExp, modu
 }
 
 /** Runs `repair mariadb` with these arguments. It must end without a pause. */
-export async function repair(real: Movable, more = ''): Promise<RunState> {
+export async function repair(real: LiveDeployment, more = ''): Promise<RunState> {
   const run = await command(real, `repair mariadb ${more}`.trim());
   expect(describeOutcome(run)).toMatch(/^ok/);
   return run;
 }
 
 /** The command must end at once, without an approval or locks. */
-export async function expectRefusal(real: Movable, text: string, reason: string): Promise<void> {
+export async function expectRefusal(real: LiveDeployment, text: string, reason: string): Promise<void> {
   const run = await command(real, text);
   expect(describeOutcome(run)).toMatch(`refused: ${reason}`);
   expect([run.approval, run.fences]).toEqual([undefined, []]);
 }
 
 /** Throws if the witness lost an acknowledged write, or can't write in the end. */
-export async function withWitness(real: Movable, work: () => Promise<unknown>): Promise<void> {
+export async function withWitness(real: LiveDeployment, work: () => Promise<unknown>): Promise<void> {
   await witnessed(await describeApplication(real, 'mariadb'), work);
 }

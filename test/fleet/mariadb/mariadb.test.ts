@@ -5,7 +5,7 @@ import { filesWithCanary, watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { isLong, itLong } from '../long.ts';
-import { command, interrupt, moveModule, resume, type Movable } from '../operator.ts';
+import { command, interrupt, runFailover, resume, type LiveDeployment } from '../operator.ts';
 import { previewWith } from '../preview-with.ts';
 import { openProxysql } from '../proxysql/cluster.ts';
 import { describeProxysql } from '../proxysql/suite.ts';
@@ -22,7 +22,7 @@ import {
 } from './cluster.ts';
 import { FAULTS, FIXTURES, LAGGING } from './faults.ts';
 import { ALL_DOWN, expectRefusal, repair } from './incidents.ts';
-import { expectMoved } from './moved.ts';
+import { expectFailedOver } from './moved.ts';
 
 /** Everything that a deploy must not restart. */
 const UNITS = 'mariadb.service';
@@ -34,7 +34,7 @@ const SLOW_UPGRADE = `check_root_accounts() {
 }`;
 
 describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', () => {
-  let real: Movable;
+  let real: LiveDeployment;
 
   beforeAll(async () => {
     real = await openProxysql();
@@ -152,8 +152,8 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
 
   itLong('stops one node and brings it back by IST without losing a write, while the others serve', async () => {
     const chosen = await findChosen(real);
-    const moved = await moveModule(real, 'failover', 'mariadb');
-    await expectMoved(real, moved, chosen);
+    const moved = await runFailover(real, 'failover', 'mariadb');
+    await expectFailedOver(real, moved, chosen);
     expect(moved.checks).toMatchObject({ leave: 'pass' });
     const { 'outage-seconds': outage, lost, [`outage-${chosen}`]: away } = moved.facts;
     process.stdout.write(`failover: ${outage} s without a write, ${away} s on ${chosen}, ${lost} lost\n`);
@@ -167,14 +167,14 @@ describe('mariadb and proxysql, driven by Slack messages alone, on real hosts', 
     'brings a killed node back by IST without losing a write, though the worker dies while it is down',
     async () => {
       const chosen = await findChosen(real);
-      const moving = moveModule(real, 'drill', 'mariadb');
+      const moving = runFailover(real, 'drill', 'mariadb');
       await until('a killed node', 600_000, async () => {
         return (await on(chosen, 'systemctl is-failed mariadb')).trim() === 'failed' || undefined;
       });
       await real.worker.end('SIGKILL');
       await real.start('worker');
       const moved = await moving;
-      await expectMoved(real, moved, chosen);
+      await expectFailedOver(real, moved, chosen);
       expect(moved.checks).toMatchObject({ takeover: 'pass' });
       const { 'outage-seconds': outage, lost, [`outage-${chosen}`]: away } = moved.facts;
       process.stdout.write(`drill: ${outage} s without a write, ${away} s on ${chosen}, ${lost} lost\n`);

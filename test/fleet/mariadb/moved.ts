@@ -1,9 +1,9 @@
 import { expect } from '@jest/globals';
-import type { Movable, Moved } from '../operator.ts';
+import type { LiveDeployment, FailoverResult } from '../operator.ts';
 import { ask, OWN_TABLES, readStatus, PROBE_HOST, type Server } from './cluster.ts';
 
 /** After every failover or drill: no write is lost, the others served, all nodes are back, nothing is left over. */
-export async function expectMoved(real: Movable, moved: Moved, host: Server): Promise<void> {
+export async function expectFailedOver(real: LiveDeployment, moved: FailoverResult, host: Server): Promise<void> {
   expect(moved.outcome).toMatch(/^ok/);
   expect(moved.checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass', rejoin: 'pass' });
   expect(moved.facts).toMatchObject({ lost: '0', 'lost-by-all': '0' });

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SERVER_PIN } from '../../../src/modules/minio/pin.ts';
 import { startMirror } from '../host/mirror.ts';
-import { openMovable, type Movable } from '../operator.ts';
+import { openLiveDeployment, type LiveDeployment } from '../operator.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
 
@@ -28,7 +28,7 @@ const NAMES = [
 export const ADD_NAMES = `grep -q s3.keybuzz.io /etc/hosts || printf '${NAMES}\\n' >>/etc/hosts`;
 
 /** A deployment on three empty hosts and the orchestrator, whose platform.yaml points to a mirror. */
-export interface MinioDeployment extends Movable {
+export interface MinioDeployment extends LiveDeployment {
   /** The same hosts in another domain, which gives the nodes other names. */
   otherInventory: string;
 }
@@ -46,7 +46,7 @@ export async function openMinio(credentials: Partial<typeof CANARIES> = CANARIES
   await writeFile(join(directory, 'other/platform.yaml'), `domain: example.org\n${mirror.downloads}`);
   await writeFile(otherInventory, inventory);
   const text = Object.entries(credentials).map(([name, value]) => `${name}=${value}\n`);
-  const real = await openMovable([...servers, PROBE_HOST], {
+  const real = await openLiveDeployment([...servers, PROBE_HOST], {
     credentials: { 'minio.env': text.join('') },
     inventoryFile,
   });
@@ -63,14 +63,14 @@ export async function openMinio(credentials: Partial<typeof CANARIES> = CANARIES
 }
 
 /** Runs shell as root on a host, and returns its output. Throws the output when it fails. */
-export async function on(real: Movable, host: string, shell: string): Promise<string> {
+export async function on(real: LiveDeployment, host: string, shell: string): Promise<string> {
   const { stdout, stderr, exitCode } = await real.fleet.exec(host, shell);
   if (exitCode !== 0) throw new Error(`${shell} on ${host}: exit ${exitCode}: ${stdout}${stderr}`);
   return stdout.trim();
 }
 
 /** Requests a path from a node as MinIO's root user, with these curl options. Returns the HTTP status. */
-export const s3 = (real: Movable, host: string, path: string, options = ''): Promise<string> =>
+export const s3 = (real: LiveDeployment, host: string, path: string, options = ''): Promise<string> =>
   on(
     real,
     host,

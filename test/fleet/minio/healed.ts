@@ -1,11 +1,11 @@
 import { expect } from '@jest/globals';
-import type { Movable, Moved } from '../operator.ts';
+import type { LiveDeployment, FailoverResult } from '../operator.ts';
 
 /**
  * Expects that a move ended with a complete heal. A node that stops can cut off one upload of each of the two clients that
  * the witness has there. If that reached a single drive, MinIO discards it, and the heal counts it as gone.
  */
-export async function expectHealed(real: Pick<Movable, 'events'>, { run }: Moved): Promise<void> {
+export async function expectHealed(real: Pick<LiveDeployment, 'events'>, { run }: FailoverResult): Promise<void> {
   const events = await real.events(run);
   const results = events.flatMap((event) => (event.type === 'host.finished' ? (event.checks ?? []) : []));
   expect(results.find(({ check }) => check === 'heal')?.text).toMatch(/objects are complete(?:$|, [12] gone:)/);

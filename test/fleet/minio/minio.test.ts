@@ -7,7 +7,15 @@ import { dumpRedis, filesWithCanary, watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
-import { runStatus, command, interrupt, measureMove, moveModule, resume, type Moved } from '../operator.ts';
+import {
+  runStatus,
+  command,
+  interrupt,
+  measureFailover,
+  runFailover,
+  resume,
+  type FailoverResult,
+} from '../operator.ts';
 import { previewWith } from '../preview-with.ts';
 import { describeApplication } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
@@ -137,7 +145,7 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
     for (const host of servers) expect(await s3(real, 'minio-01', `/keybuzz-probe-${host}`)).toBe('404');
   });
 
-  async function expectMoved(moved: Moved): Promise<void> {
+  async function expectFailedOver(moved: FailoverResult): Promise<void> {
     expect(moved.outcome).toMatch(/^ok/);
     expect(moved.checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass', rejoin: 'pass' });
     await expectHealed(real, moved);
@@ -151,21 +159,21 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
     itLong('keeps every object when, after a drill, the drive of another node is wiped', async () => {
       await expectToSurviveWipe(async () => {
         const before = await real.starts(['minio-01', 'minio-02'], UNIT);
-        const moved = await measureMove(real, 'drill', 'minio');
-        await expectMoved(moved);
+        const moved = await measureFailover(real, 'drill', 'minio');
+        await expectFailedOver(moved);
         expect(moved.checks).toMatchObject({ takeover: 'pass' });
         expect(await real.starts(['minio-01', 'minio-02'], UNIT)).toEqual(before);
       });
     });
 
     itLong('takes a node out for maintenance and back, within the outage that it reports', async () => {
-      const moved = await moveModule(real, 'failover', 'minio');
-      await expectMoved(moved);
+      const moved = await runFailover(real, 'failover', 'minio');
+      await expectFailedOver(moved);
       expect(moved.checks).toMatchObject({ leave: 'pass' });
     });
 
     itLong('keeps serving without a killed node, within the outage that it reports', async () => {
-      await expectMoved(await moveModule(real, 'drill', 'minio'));
+      await expectFailedOver(await runFailover(real, 'drill', 'minio'));
     });
 
     itLong('reboots the host of a node, within the outage that it reports', async () => {

@@ -9,7 +9,7 @@ import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { CANARIES, CREDENTIALS } from '../deployment.ts';
 import { must } from '../host/process.ts';
 import { isLong, itLong } from '../long.ts';
-import { runStatus, command, openMovable, type Movable } from '../operator.ts';
+import { runStatus, command, openLiveDeployment, type LiveDeployment } from '../operator.ts';
 import * as postgresql from '../postgresql/cluster.ts';
 import { runScript } from '../run-script.ts';
 import { describeApplication, type WitnessedModule } from '../witness/application.ts';
@@ -30,7 +30,7 @@ const route = (action: 'add' | 'del') => must(['ip', 'address', action, '172.20.
 
 describe('a platform with its own domain, network and cluster names', () => {
   let directory: string;
-  let real: Movable;
+  let real: LiveDeployment;
 
   beforeAll(async () => {
     directory = await mkdtemp(join(tmpdir(), 'keybuzz-other-platform-'));
@@ -43,7 +43,10 @@ describe('a platform with its own domain, network and cluster names', () => {
     await writeFile(join(directory, 'platform.yaml'), PLATFORM);
     // The test hosts get their addresses from it.
     process.env.KEYBUZZ_INVENTORY = inventoryFile;
-    real = await openMovable(HOSTS, { inventoryFile, credentials: { ...CREDENTIALS, ...postgresql.CREDENTIALS } });
+    real = await openLiveDeployment(HOSTS, {
+      inventoryFile,
+      credentials: { ...CREDENTIALS, ...postgresql.CREDENTIALS },
+    });
     await route('add');
   });
 

@@ -1,4 +1,4 @@
-import { openMovable, type Movable } from '../operator.ts';
+import { openLiveDeployment, type LiveDeployment } from '../operator.ts';
 
 export const SERVERS = { 'db-master-01': '10.0.0.120', 'db-slave-01': '10.0.0.121', 'db-slave-02': '10.0.0.122' };
 export const PROXIES = { 'haproxy-01': '10.0.0.11', 'haproxy-02': '10.0.0.12' };
@@ -9,7 +9,7 @@ export const HOSTS = [...Object.keys(SERVERS), ...Object.keys(PROXIES), PROBE_HO
 export const UNITS = 'patroni.service haproxy.service pgbouncer.service';
 
 /** Anything that has real hosts. */
-export type WithFleet = Pick<Movable, 'fleet'>;
+export type WithFleet = Pick<LiveDeployment, 'fleet'>;
 
 /** Canaries: values that may only be in the service files that the module lists. */
 export const CANARIES = {
@@ -30,8 +30,8 @@ export const CREDENTIALS = {
 };
 
 /** The module's empty hosts, with bot, worker, and an operator who may fail over and remove. */
-export async function openPostgresql(environment: Record<string, string> = {}): Promise<Movable> {
-  return openMovable(HOSTS, { credentials: CREDENTIALS, environment });
+export async function openPostgresql(environment: Record<string, string> = {}): Promise<LiveDeployment> {
+  return openLiveDeployment(HOSTS, { credentials: CREDENTIALS, environment });
 }
 
 /** Runs SQL over the network as applications do, from the first proxy, which has psql. Throws psql's error. */

@@ -4,7 +4,7 @@ import { startHetznerSandbox, type HetznerSandbox, type Power } from '../../../s
 import { loadInventory } from '../../../src/inventory/index.ts';
 import { hasStopped, isOver, describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
-import { command, deployModule, type Movable } from '../operator.ts';
+import { command, deployModule, type LiveDeployment } from '../operator.ts';
 import { ask, askServer, findPrimary, openPostgresql, PROXIES, SERVERS, streamingFrom } from './cluster.ts';
 
 const INVENTORY = join(import.meta.dirname, '../../../inventory/servers.tsv');
@@ -15,7 +15,7 @@ const servers = Object.keys(SERVERS) as Server[];
 const ENTRY = PROXIES['haproxy-01'];
 
 describe('a primary whose host is lost, on real hosts that the Hetzner fake powers on and off', () => {
-  let real: Movable;
+  let real: LiveDeployment;
   let hetzner: HetznerSandbox;
   let lost: Server;
   /** What the fake's power buttons did to real hosts, in order. */

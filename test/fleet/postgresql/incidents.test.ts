@@ -2,7 +2,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it } from '@jest/glob
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
 import { describeLong } from '../long.ts';
-import { command, type Movable } from '../operator.ts';
+import { command, type LiveDeployment } from '../operator.ts';
 import { expectRoomRequired, on } from '../volumes/volume.ts';
 import { ask, CANARIES, findPrimary, openPostgresql, PROXIES, resolveHost, SERVERS } from './cluster.ts';
 import { DATA } from './faults.ts';
@@ -23,7 +23,7 @@ try:
 except web.HTTPError: pass
 END`;
 
-let real: Movable;
+let real: LiveDeployment;
 const undos: (() => Promise<unknown>)[] = [];
 
 const sh = (host: string, script: string) => on(real.fleet, host, script);

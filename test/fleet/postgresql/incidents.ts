@@ -4,7 +4,7 @@ import { postgresql } from '../../../src/modules/postgresql/index.ts';
 import { assessHealth } from '../../../src/presenters/run/health.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
-import { command, type Movable } from '../operator.ts';
+import { command, type LiveDeployment } from '../operator.ts';
 import { describeApplication } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
 
@@ -15,7 +15,7 @@ export const switchWal = (times: number): string =>
   `select pg_logical_emit_message(false, 'test', ''), pg_switch_wal() from generate_series(1, ${times})`;
 
 /** Waits until what people read includes all of these: `<state>: <headline>`, the remedy, and each check. */
-export async function expectStatus(real: Movable, ...wanted: (string | RegExp)[]): Promise<void> {
+export async function expectStatus(real: LiveDeployment, ...wanted: (string | RegExp)[]): Promise<void> {
   let text = '';
   const isThere = async () => {
     const results = await real.ask(postgresql);
@@ -32,13 +32,13 @@ export async function expectStatus(real: Movable, ...wanted: (string | RegExp)[]
 }
 
 /** Runs a command while the witness writes. It must end without a failed check. */
-export async function expectRepair(real: Movable, text: string): Promise<void> {
+export async function expectRepair(real: LiveDeployment, text: string): Promise<void> {
   await witnessed(await describeApplication(real, 'postgresql'), async () => {
     expect(describeOutcome(await command(real, text))).toMatch(/^ok: \d+ pass(?:, \d+ warn)?$/);
   });
 }
 
 /** The command is refused for this reason. */
-export async function expectRefusal(real: Movable, text: string, reason: string): Promise<void> {
+export async function expectRefusal(real: LiveDeployment, text: string, reason: string): Promise<void> {
   expect(describeOutcome(await command(real, text))).toMatch(new RegExp(`^refused: .*${reason}`));
 }

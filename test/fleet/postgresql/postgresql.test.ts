@@ -10,7 +10,15 @@ import { expectNoHangingConnection } from '../cut-off.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { isLong, itLong } from '../long.ts';
-import { command, moveModule, interrupt, openMovable, resume, type Movable, type Moved } from '../operator.ts';
+import {
+  command,
+  runFailover,
+  interrupt,
+  openLiveDeployment,
+  resume,
+  type LiveDeployment,
+  type FailoverResult,
+} from '../operator.ts';
 import { previewWith } from '../preview-with.ts';
 import { planSteps } from '../../modules/operations.ts';
 import { startStreams, stopStreams, STREAMS } from './barman.ts';
@@ -50,10 +58,13 @@ function onlyStep(id: string): Module {
 }
 
 describe('postgresql, driven by Slack messages alone, on real hosts', () => {
-  let real: Movable;
+  let real: LiveDeployment;
 
   beforeAll(async () => {
-    real = await openMovable([...HOSTS, STORE], { credentials: CREDENTIALS, platform: onlySources('postgresql') });
+    real = await openLiveDeployment([...HOSTS, STORE], {
+      credentials: CREDENTIALS,
+      platform: onlySources('postgresql'),
+    });
   });
 
   afterAll(async () => {
@@ -200,7 +211,7 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
   });
 
   /** After every failover or drill: no write lost, one new primary, the old one a replica, nothing left over. */
-  async function expectMoved(moved: Moved, before: keyof typeof SERVERS): Promise<void> {
+  async function expectFailedOver(moved: FailoverResult, before: keyof typeof SERVERS): Promise<void> {
     expect(moved.outcome).toMatch(/^ok/);
     expect(moved.checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass', 'two-primaries': 'pass' });
     expect(moved.facts).toMatchObject({ lost: '0', 'lost-by-all': '0' });
@@ -219,13 +230,13 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
     const before = await findPrimary(real);
     await startStreams(real);
     const results = await real.ask(postgresql);
-    const moved = await moveModule(real, 'failover', 'postgresql');
+    const moved = await runFailover(real, 'failover', 'postgresql');
     await stopStreams(real);
     const text = `2 replicas are streaming from ${before}; not checked: ${STREAMS.join(', ')}`;
     expect(results).toContainEqual({ check: 'replicas', answer: 'pass', value: '2/2', count: { ok: 2, of: 2 }, text });
     expect(results.find(({ check }) => check === 'replication-lag')?.answer).toBe('pass');
     expect(moved.checks).toMatchObject({ switch: 'pass' });
-    await expectMoved(moved, before);
+    await expectFailedOver(moved, before);
     process.stdout.write(`failover: ${moved.facts['outage-seconds']} s without a write, ${moved.facts.lost} lost\n`);
   });
 
@@ -240,14 +251,14 @@ describe('postgresql, driven by Slack messages alone, on real hosts', () => {
 
   itLong('brings a killed primary back without losing a write, though the worker dies while it is down', async () => {
     const before = await findPrimary(real);
-    const moving = moveModule(real, 'drill', 'postgresql');
+    const moving = runFailover(real, 'drill', 'postgresql');
     await until('a killed primary', 600_000, async () => {
       return (await on(before, 'systemctl is-failed patroni')).trim() === 'failed' || undefined;
     });
     await real.worker.end('SIGKILL');
     await real.start('worker');
     const moved = await moving;
-    await expectMoved(moved, before);
+    await expectFailedOver(moved, before);
     expect(moved.checks).toMatchObject({ takeover: 'pass' });
     process.stdout.write(`drill: ${moved.facts['outage-seconds']} s without a write, ${moved.facts.lost} lost\n`);
   });

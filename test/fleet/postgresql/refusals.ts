@@ -1,7 +1,7 @@
 import { expect } from '@jest/globals';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { itLong } from '../long.ts';
-import { command, type Movable } from '../operator.ts';
+import { command, type LiveDeployment } from '../operator.ts';
 import { resolveHost, findPrimary, listPrimaries, SERVERS, UNITS } from './cluster.ts';
 import { FAULTS } from './faults.ts';
 
@@ -22,7 +22,7 @@ const UNSAFE_RESTARTS = [
 ] as const;
 
 /** Runs `work` during a fault of faults.ts, and passes it the faulty host. */
-async function withFault<T>(real: Movable, title: string, work: (host: string) => Promise<T>): Promise<T> {
+async function withFault<T>(real: LiveDeployment, title: string, work: (host: string) => Promise<T>): Promise<T> {
   const fault = FAULTS.find((one) => one.title === title);
   if (typeof fault?.make !== 'string' || typeof fault.undo !== 'string') throw new Error(`${title} is no fault.`);
   const host = await resolveHost(real, fault.on);
@@ -35,7 +35,7 @@ async function withFault<T>(real: Movable, title: string, work: (host: string) =
 }
 
 /** One test for each reason to refuse a drill or a restart. `untilHealthy` waits until every check that can pass does. */
-export function describeRefusals(open: () => Movable, untilHealthy: () => Promise<void>): void {
+export function describeRefusals(open: () => LiveDeployment, untilHealthy: () => Promise<void>): void {
   itLong.each(REFUSED)('refuses by %s: %s, and moves nothing', async (check, title) => {
     const real = open();
     await untilHealthy();

@@ -1,6 +1,6 @@
 import type { RealOptions } from '../deployment.ts';
 import { CANARIES as MARIADB, servers, PROBE_HOST } from '../mariadb/cluster.ts';
-import { openMovable, type Movable } from '../operator.ts';
+import { openLiveDeployment, type LiveDeployment } from '../operator.ts';
 
 export const PROXIES = { 'proxysql-01': '10.0.0.173', 'proxysql-02': '10.0.0.174' };
 export type Proxy = keyof typeof PROXIES;
@@ -16,19 +16,19 @@ export const CANARIES = {
 };
 
 /** The hosts of the proxies and of the cluster behind them, empty, with both processes running. */
-export async function openProxysql(options: RealOptions = {}): Promise<Movable> {
+export async function openProxysql(options: RealOptions = {}): Promise<LiveDeployment> {
   const file = (values: Record<string, string>) =>
     Object.entries(values)
       .map(([name, value]) => `${name}=${value}\n`)
       .join('');
-  return openMovable(HOSTS, {
+  return openLiveDeployment(HOSTS, {
     ...options,
     credentials: { 'mariadb.env': file(MARIADB), 'proxysql.env': file(CANARIES) },
   });
 }
 
 /** Runs a statement with MariaDB's client on a host. Throws the client's error. */
-export async function client(real: Movable, host: string, login: string, statement: string): Promise<string> {
+export async function client(real: LiveDeployment, host: string, login: string, statement: string): Promise<string> {
   const call = `mariadb --connect-timeout=3 --ssl-verify-server-cert=0 -N -B ${login} -e "${statement}"`;
   const { stdout, stderr, exitCode } = await real.fleet.exec(host, call);
   if (exitCode !== 0) throw new Error(`${statement} on ${host}: exit ${exitCode}: ${stderr}`);
@@ -36,7 +36,7 @@ export async function client(real: Movable, host: string, login: string, stateme
 }
 
 /** Runs a statement through a proxy, as applications do. */
-export const ask = (real: Movable, proxy: Proxy, statement: string): Promise<string> =>
+export const ask = (real: LiveDeployment, proxy: Proxy, statement: string): Promise<string> =>
   client(real, proxy, `-h ${PROXIES[proxy]} -u erpnext -p${MARIADB.APP_PASSWORD} erpnext`, statement);
 
 /** A shell command that connects to the admin interface of the host's ProxySQL. */

@@ -4,7 +4,7 @@ import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
 import { installGaleraByHand, onHost } from '../mariadb/by-hand.ts';
 import { CANARIES as MARIADB, SERVERS, readStatus } from '../mariadb/cluster.ts';
-import { command, moveModule, type Movable } from '../operator.ts';
+import { command, runFailover, type LiveDeployment } from '../operator.ts';
 import { ADMIN, ask, CANARIES, openProxysql, proxies } from './cluster.ts';
 
 /** The user with which their ProxySQL monitors the nodes. */
@@ -55,7 +55,7 @@ const PROXY_BY_HAND = [
 const HEALTHY = 'ok: 10 pass, 1 warn';
 
 describe('proxysql that somebody else installed, played by fake-proxysql, its credentials imported', () => {
-  let real: Movable;
+  let real: LiveDeployment;
 
   beforeAll(async () => {
     real = await openProxysql();
@@ -88,7 +88,7 @@ describe('proxysql that somebody else installed, played by fake-proxysql, its cr
   it.each(['failover', 'drill'] as const)('survives a %s without losing a write', async (verb) => {
     await untilHealthy();
     const [before] = await writers();
-    const moved = await moveModule(real, verb, 'proxysql');
+    const moved = await runFailover(real, verb, 'proxysql');
     expect(moved.outcome).toMatch(/^ok/);
     expect(moved.checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass' });
     expect(moved.facts).toMatchObject({ lost: '0', 'lost-by-all': '0' });

@@ -6,7 +6,7 @@ import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
 import { OWN_TABLES, servers, readStatus } from '../mariadb/cluster.ts';
-import { command, interrupt, moveModule, type Movable, type Moved } from '../operator.ts';
+import { command, interrupt, runFailover, type LiveDeployment, type FailoverResult } from '../operator.ts';
 import { previewWith } from '../preview-with.ts';
 import { ask as askThrough, CANARIES, client, proxies, type Proxy } from './cluster.ts';
 import { FAULTS } from './faults.ts';
@@ -17,9 +17,9 @@ const UNITS = 'proxysql.service';
 const HEALTHY = 'ok: 10 pass, 1 warn';
 
 /** The proxies' hosts are still empty; MariaDB is deployed and healthy. */
-export function describeProxysql(open: () => Movable): void {
+export function describeProxysql(open: () => LiveDeployment): void {
   describe('proxysql, with fake-proxysql in front of a real Galera cluster', () => {
-    let real: Movable;
+    let real: LiveDeployment;
 
     beforeAll(() => {
       real = open();
@@ -116,7 +116,7 @@ export function describeProxysql(open: () => Movable): void {
       expect(await real.starts(proxies, UNITS)).toEqual(before);
     });
 
-    async function expectMoved(moved: Moved): Promise<void> {
+    async function expectFailedOver(moved: FailoverResult): Promise<void> {
       expect(moved.outcome).toMatch(/^ok/);
       expect(moved.checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass' });
       expect(moved.facts).toMatchObject({ lost: '0', 'lost-by-all': '0' });
@@ -129,8 +129,8 @@ export function describeProxysql(open: () => Movable): void {
 
     it('fails over to another writer without losing a write', async () => {
       await untilHealthy();
-      const moved = await moveModule(real, 'failover', 'proxysql');
-      await expectMoved(moved);
+      const moved = await runFailover(real, 'failover', 'proxysql');
+      await expectFailedOver(moved);
       expect(moved.checks).toMatchObject({ switch: 'pass' });
       process.stdout.write(`failover: ${moved.facts['outage-seconds']} s without a write, ${moved.facts.lost} lost\n`);
     });
@@ -144,8 +144,8 @@ export function describeProxysql(open: () => Movable): void {
 
     itLong('survives a killed writer and then a killed proxy without losing a write', async () => {
       await untilHealthy();
-      const moved = await moveModule(real, 'drill', 'proxysql');
-      await expectMoved(moved);
+      const moved = await runFailover(real, 'drill', 'proxysql');
+      await expectFailedOver(moved);
       expect(moved.checks).toMatchObject({ takeover: 'pass', rejoin: 'pass', 'other-serves': 'pass' });
       process.stdout.write(`drill: ${moved.facts['outage-seconds']} s without a write, ${moved.facts.lost} lost\n`);
     });

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { hasStopped, describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
-import { runStatus, command, moveModule, type Movable } from '../operator.ts';
+import { runStatus, command, runFailover, type LiveDeployment } from '../operator.ts';
 import { CANARIES, on, openRabbitmq, PROXIES, listRunning, SERVERS, servers, UNITS } from './cluster.ts';
 
 const install = (packages: string) =>
@@ -46,7 +46,7 @@ function proxyByHand(address: string): string {
 }
 
 describe('rabbitmq in the later native layout, with its own user and virtual host', () => {
-  let real: Movable;
+  let real: LiveDeployment;
 
   beforeAll(async () => {
     real = await openRabbitmq({
@@ -95,7 +95,7 @@ describe('rabbitmq in the later native layout, with its own user and virtual hos
   });
 
   it('fails over without losing a message', async () => {
-    const moved = await moveModule(real, 'failover', 'rabbitmq');
+    const moved = await runFailover(real, 'failover', 'rabbitmq');
     expect(moved.outcome).toMatch(/^ok/);
     expect(moved.checks).toMatchObject({ leave: 'pass', 'lost-writes': 'pass' });
     expect(moved.facts).toMatchObject({ lost: '0' });

@@ -1,4 +1,4 @@
-import { openMovable, type Movable } from '../operator.ts';
+import { openLiveDeployment, type LiveDeployment } from '../operator.ts';
 
 export const SERVERS = { 'queue-01': '10.0.0.126', 'queue-02': '10.0.0.127', 'queue-03': '10.0.0.128' };
 export const PROXIES = { 'haproxy-01': '10.0.0.11', 'haproxy-02': '10.0.0.12' };
@@ -21,15 +21,15 @@ export const CANARIES = {
 export const SHARED_CORES = 'RABBITMQ_SCHEDULER_BIND_TYPE=u';
 
 /** The module's empty hosts, with bot, worker, and an operator who may fail over and remove. */
-export async function openRabbitmq(credentials: Record<string, string> = CANARIES): Promise<Movable> {
+export async function openRabbitmq(credentials: Record<string, string> = CANARIES): Promise<LiveDeployment> {
   const lines = Object.entries(credentials).map(([name, value]) => `${name}=${value}\n`);
-  const real = await openMovable(HOSTS, { credentials: { 'rabbitmq.env': lines.join('') } });
+  const real = await openLiveDeployment(HOSTS, { credentials: { 'rabbitmq.env': lines.join('') } });
   await Promise.all(servers.map((host) => on(real, host, `systemctl set-environment ${SHARED_CORES}`)));
   return real;
 }
 
 /** Runs a command as root on a host. Throws its output when it fails. */
-export async function on(real: Movable, host: string, shell: string): Promise<string> {
+export async function on(real: LiveDeployment, host: string, shell: string): Promise<string> {
   const { exitCode, stdout, stderr } = await real.fleet.exec(host, shell);
   if (exitCode !== 0) throw new Error(`${host}: ${shell}: exit ${exitCode}: ${stdout}${stderr}`);
   return stdout;
@@ -41,7 +41,7 @@ interface QueueRow {
 }
 
 /** The host of each queue's leader by the queue's name, according to one node. */
-export async function readLeaders(real: Movable, from: string): Promise<Map<string, string>> {
+export async function readLeaders(real: LiveDeployment, from: string): Promise<Map<string, string>> {
   const list = 'rabbitmqctl -q list_queues -p keybuzz name leader --formatter json';
   const rows = JSON.parse(await on(real, from, list)) as QueueRow[];
   return new Map(rows.map(({ name, leader }) => [name, leader?.replace('rabbit@', '') ?? 'none']));
@@ -52,7 +52,7 @@ interface ClusterStatus {
 }
 
 /** Hosts whose nodes run according to one node, sorted. */
-export async function listRunning(real: Movable, from: string): Promise<string[]> {
+export async function listRunning(real: LiveDeployment, from: string): Promise<string[]> {
   const status = JSON.parse(await on(real, from, 'rabbitmqctl -q cluster_status --formatter json')) as ClusterStatus;
   return status.running_nodes.map((node) => node.replace('rabbit@', '')).sort();
 }

@@ -3,7 +3,7 @@ import { connect } from 'amqplib';
 import { findRemedy } from '../../../src/modules/contract/remedy.ts';
 import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
-import { command, restartService, type Movable } from '../operator.ts';
+import { command, restartService, type LiveDeployment } from '../operator.ts';
 import { reinstall } from '../power.ts';
 import { untilVerdict } from '../redis/verdict.ts';
 import { readRefusal } from '../volumes/volume.ts';
@@ -27,7 +27,7 @@ async function fillQueues(): Promise<void> {
 }
 
 describe('incidents of RabbitMQ', () => {
-  let real: Movable;
+  let real: LiveDeployment;
   let undo: (() => Promise<unknown>) | undefined;
 
   const verdict = (pattern: string) => untilVerdict(real, rabbitmq, new RegExp(`^${pattern}$`));

@@ -7,7 +7,7 @@ import { expectNoHangingConnection } from '../cut-off.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { isLong, itLong } from '../long.ts';
-import { command, interrupt, moveModule, resume, type Movable, type Moved } from '../operator.ts';
+import { command, interrupt, runFailover, resume, type LiveDeployment, type FailoverResult } from '../operator.ts';
 import { previewWith } from '../preview-with.ts';
 import {
   CANARIES,
@@ -27,7 +27,7 @@ const deployed = [...servers, ...Object.keys(PROXIES)];
 const HEALTHY = 'ok: 13 pass';
 
 describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
-  let real: Movable;
+  let real: LiveDeployment;
 
   beforeAll(async () => {
     real = await openRabbitmq();
@@ -138,7 +138,7 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
   });
 
   /** After every failover or drill: no message lost, the node back, no other restarted, nothing left over. */
-  async function expectMoved(moved: Moved, chosen: string, before: string[]): Promise<void> {
+  async function expectFailedOver(moved: FailoverResult, chosen: string, before: string[]): Promise<void> {
     expect(moved.outcome).toMatch(/^ok/);
     expect(moved.checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass' });
     expect(moved.facts).toMatchObject({ node: chosen, lost: '0' });
@@ -158,8 +158,8 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
 
   itLong('takes one node out and back in without losing a confirmed message', async () => {
     const [chosen, before] = [await chosenNode(), await real.starts(servers, UNITS)];
-    const moved = await moveModule(real, 'failover', 'rabbitmq');
-    await expectMoved(moved, chosen, before);
+    const moved = await runFailover(real, 'failover', 'rabbitmq');
+    await expectFailedOver(moved, chosen, before);
     expect(moved.checks).toMatchObject({ leave: 'pass' });
     expect(await chosenNode()).not.toBe(chosen);
     process.stdout.write(
@@ -177,13 +177,13 @@ describe('rabbitmq, driven by Slack messages alone, on real hosts', () => {
     'starts a killed node again without losing a confirmed message, though the worker dies while it is down',
     async () => {
       const [chosen, before] = [await chosenNode(), await real.starts(servers, UNITS)];
-      const moving = moveModule(real, 'drill', 'rabbitmq');
+      const moving = runFailover(real, 'drill', 'rabbitmq');
       // Blocks on the host: polling from here would start several processes 20 times a second.
       await on(real, chosen, 'tail -f -s 0.05 --pid "$(systemctl show -p MainPID --value rabbitmq-server)" /dev/null');
       await real.worker.end('SIGKILL');
       await real.start('worker');
       const moved = await moving;
-      await expectMoved(moved, chosen, before);
+      await expectFailedOver(moved, chosen, before);
       expect(moved.checks).toMatchObject({ takeover: 'pass' });
       process.stdout.write(
         `drill: ${moved.facts['outage-seconds']} s without a confirmation, ${moved.facts.lost} lost\n`,

@@ -5,7 +5,7 @@ import { findMessages, readable } from '../../helpers/slack/messages.ts';
 import { isOver, describeOutcome } from '../../helpers/slack/runs.ts';
 import { CANARIES } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import { runStatus, command, openMovable, restartService, type Movable } from '../operator.ts';
+import { runStatus, command, openLiveDeployment, restartService, type LiveDeployment } from '../operator.ts';
 import { expectVolumeWatched } from '../volumes/volume.ts';
 import { facts, HOSTS, findRedisPrimary, move, PROXIES, REDIS, SERVERS } from './moves.ts';
 
@@ -57,10 +57,10 @@ function proxyByHand(address: string): string {
 }
 
 describe('a redis cluster that somebody else installed, its credentials imported', () => {
-  let real: Movable;
+  let real: LiveDeployment;
 
   beforeAll(async () => {
-    real = await openMovable(HOSTS);
+    real = await openLiveDeployment(HOSTS);
     for (const [host, address] of servers) await inside(host, serverByHand(address));
     for (const [host, address] of Object.entries(PROXIES)) await inside(host, proxyByHand(address));
     // Its Sentinels have found each other, and have known the primary for long enough.

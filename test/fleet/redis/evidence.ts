@@ -1,11 +1,11 @@
 import type { Engine, RunEvent } from '../../../src/jobs/index.ts';
-import type { Movable } from '../operator.ts';
+import type { LiveDeployment } from '../operator.ts';
 import { findRedisPrimary, type Cluster } from './moves.ts';
 
 /** A cluster with its own bot, workspace and Redis. It only has a worker while a point is tested. */
 export interface Shard {
   cluster: Cluster;
-  real: Movable;
+  real: LiveDeployment;
   engine: Engine;
   close(): Promise<void>;
 }

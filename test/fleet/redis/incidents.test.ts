@@ -3,7 +3,7 @@ import { Redis } from 'ioredis';
 import { redis } from '../../../src/modules/redis/index.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { CANARIES } from '../deployment.ts';
-import { command, openMovable, type Movable } from '../operator.ts';
+import { command, openLiveDeployment, type LiveDeployment } from '../operator.ts';
 import { reinstall } from '../power.ts';
 import { expectRoomRequired, on } from '../volumes/volume.ts';
 import { describeApplication } from '../witness/application.ts';
@@ -15,7 +15,7 @@ import { untilVerdict } from './verdict.ts';
 const servers = Object.keys(SERVERS);
 
 describe('incidents of Redis', () => {
-  let real: Movable;
+  let real: LiveDeployment;
   let primary: string;
   let replicas: string[];
   let undo: (() => Promise<unknown>) | undefined;
@@ -26,7 +26,7 @@ describe('incidents of Redis', () => {
   const outcome = async (text: string) => describeOutcome(await command(real, text));
 
   beforeAll(async () => {
-    real = await openMovable(HOSTS);
+    real = await openLiveDeployment(HOSTS);
     expect(await outcome('deploy redis')).toMatch(/^ok/);
     await write();
   });

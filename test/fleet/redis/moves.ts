@@ -1,6 +1,6 @@
 import type { RunState } from '../../../src/jobs/index.ts';
 import type { RealDeployment } from '../deployment.ts';
-import { deployModule, moveModule, type Moved, type MoveOptions } from '../operator.ts';
+import { deployModule, runFailover, type FailoverResult, type FailoverOptions } from '../operator.ts';
 
 export const SERVERS = { 'redis-01': '10.0.0.123', 'redis-02': '10.0.0.124', 'redis-03': '10.0.0.125' };
 export const PROXIES = { 'haproxy-01': '10.0.0.11', 'haproxy-02': '10.0.0.12' };
@@ -28,8 +28,11 @@ export const HOSTS = listHosts(REDIS);
 
 export const deploy = (real: RealDeployment): Promise<RunState> => deployModule(real, 'redis');
 
-export const move = (real: RealDeployment, verb: 'failover' | 'drill', options?: MoveOptions): Promise<Moved> =>
-  moveModule(real, verb, 'redis', options);
+export const move = (
+  real: RealDeployment,
+  verb: 'failover' | 'drill',
+  options?: FailoverOptions,
+): Promise<FailoverResult> => runFailover(real, verb, 'redis', options);
 
 /** The name of the primary, according to two of three Sentinels. */
 export async function findRedisPrimary(

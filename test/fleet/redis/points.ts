@@ -7,7 +7,7 @@ import { openEngine, type RunEvent, type RunState } from '../../../src/jobs/inde
 import type { Started } from '../../helpers/deployment.ts';
 import { isOver, describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
-import { command, openMovable, resume } from '../operator.ts';
+import { command, openLiveDeployment, resume } from '../operator.ts';
 import { describeApplication } from '../witness/application.ts';
 import { objectionsTo } from '../witness/record.ts';
 import { startWitness } from '../witness/witness.ts';
@@ -54,7 +54,7 @@ export async function openShard(cluster: Cluster): Promise<Shard> {
   await writeInventory(inventoryFile, cluster);
   // From its source: die-at-point.js can't reach into the bundled program.
   const workerCommand = [process.execPath, '--import', 'tsx', projectFile('src/cli/main.ts'), 'worker'];
-  const real = await openMovable(listHosts(cluster), { inventoryFile, workerCommand });
+  const real = await openLiveDeployment(listHosts(cluster), { inventoryFile, workerCommand });
   const engine = openEngine({
     endpoint: parseRedisUrl(real.redis.url),
     prefix: 'keybuzz',

@@ -9,7 +9,14 @@ import { CANARIES } from '../deployment.ts';
 import { until } from '../host/process.ts';
 import { describeFaults } from '../injected.ts';
 import { itLong } from '../long.ts';
-import { command, interrupt, openMovable, restartService, type Movable, type Moved } from '../operator.ts';
+import {
+  command,
+  interrupt,
+  openLiveDeployment,
+  restartService,
+  type LiveDeployment,
+  type FailoverResult,
+} from '../operator.ts';
 import { expectRebuilt, tearFile } from './damage.ts';
 import { FAULTS, FIXTURES } from './faults.ts';
 import { facts, HOSTS, findRedisPrimary, move, PROXIES, SERVERS, PROBE_HOST } from './moves.ts';
@@ -20,11 +27,11 @@ const deployed = [...servers, ...Object.keys(PROXIES)];
 const HEALTHY = 'ok: 17 pass';
 
 describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
-  let real: Movable;
+  let real: LiveDeployment;
   let first: RunState;
 
   beforeAll(async () => {
-    real = await openMovable(HOSTS);
+    real = await openLiveDeployment(HOSTS);
   });
 
   afterAll(async () => {
@@ -157,7 +164,7 @@ describe('deploy redis, driven by Slack messages alone, on real hosts', () => {
     expect(await real.askRedis('redis-01', PROXIES['haproxy-01'], 'keys keybuzz:probe:*')).toBe('');
   }
 
-  const expectNoLoss = ({ checks, facts }: Moved) => {
+  const expectNoLoss = ({ checks, facts }: FailoverResult) => {
     expect(checks['two-primaries']).toBe('pass');
     expect(checks['lost-writes']).toMatch(/^(?:pass|warn)$/);
     expect(facts['lost-by-all']).toBe('0');

@@ -4,7 +4,7 @@ import { readable } from '../../helpers/slack/messages.ts';
 import { hasStopped, isOver, describeOutcome } from '../../helpers/slack/runs.ts';
 import type { RealDeployment } from '../deployment.ts';
 import { until } from '../host/process.ts';
-import { approved, command, openMovable } from '../operator.ts';
+import { approved, command, openLiveDeployment } from '../operator.ts';
 import { describeApplication } from '../witness/application.ts';
 import { objectionsTo } from '../witness/record.ts';
 import { startWitness, witnessed } from '../witness/witness.ts';
@@ -152,7 +152,7 @@ describe('a failover is refused with the reason, and changes nothing', () => {
   let real: RealDeployment;
 
   beforeAll(async () => {
-    real = await openMovable(HOSTS);
+    real = await openLiveDeployment(HOSTS);
     expect(describeOutcome(await deploy(real))).toMatch(/^ok/);
   });
 

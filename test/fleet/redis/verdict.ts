@@ -1,10 +1,10 @@
 import type { Module } from '../../../src/modules/contract/module.ts';
 import { describeVerdict } from '../../modules/verdict.ts';
 import { until } from '../host/process.ts';
-import type { Movable } from '../operator.ts';
+import type { LiveDeployment } from '../operator.ts';
 
 /** Waits until the module's verdict matches, and prints each new one meanwhile. */
-export async function untilVerdict(real: Movable, module: Module, expected: RegExp): Promise<void> {
+export async function untilVerdict(real: LiveDeployment, module: Module, expected: RegExp): Promise<void> {
   const seen = new Set<string>();
   const matches = async () => {
     const verdict = describeVerdict(module, await real.ask(module));

@@ -8,7 +8,7 @@ import { request, requestsWhile, type Requests } from '../apps/requests.ts';
 import { until } from '../host/process.ts';
 import { issueCertificate } from '../kubernetes/certificate.ts';
 import { startCluster, type Cluster } from '../kubernetes/cluster.ts';
-import { approveAll, openMovable, type Movable } from '../operator.ts';
+import { approveAll, openLiveDeployment, type LiveDeployment } from '../operator.ts';
 import { shell } from '../shell.ts';
 import { writeInventory } from '../whole-platform.ts';
 import { buildApp, hostOf, PRIVATE, type Shape } from './manifests.ts';
@@ -40,7 +40,7 @@ const VERSIONS = {
 export type Shown = RunState & { shown: string };
 
 /** A cluster that somebody else has built, with the namespaces `shop` and `dev`. Changes to `dev` need no approval. */
-export interface Shop extends Movable, Cluster {
+export interface Shop extends LiveDeployment, Cluster {
   /** By tag. */
   digests: Record<string, string>;
   /** Restarts bot and worker with this platform.yaml, and this environment of the worker. */
@@ -61,7 +61,7 @@ export interface Shop extends Movable, Cluster {
   clear(): Promise<void>;
 }
 
-async function prepare(real: Movable): Promise<Cluster & Pick<Shop, 'digests'>> {
+async function prepare(real: LiveDeployment): Promise<Cluster & Pick<Shop, 'digests'>> {
   const cluster = await startCluster(real.fleet);
   const digests: Shop['digests'] = {};
   for (const [tag, script] of Object.entries(VERSIONS)) {
@@ -77,7 +77,7 @@ async function prepare(real: Movable): Promise<Cluster & Pick<Shop, 'digests'>> 
   return { ...cluster, digests };
 }
 
-async function finish(real: Movable, run: RunState): Promise<Shown> {
+async function finish(real: LiveDeployment, run: RunState): Promise<Shown> {
   const state = await approveAll(real, run);
   const messages = state.origin.isPrivate
     ? real.slack.ephemerals('operator').slice(-1)
@@ -99,7 +99,10 @@ async function untilServing(app: string, version: string, namespace?: string): P
 
 export async function openShop(hosts = HOSTS): Promise<Shop> {
   const directory = await mkdtemp(join(tmpdir(), 'keybuzz-fleet-shop-'));
-  const real = await openMovable(hosts, { inventoryFile: await writeInventory(directory, hosts, ''), credentials: {} });
+  const real = await openLiveDeployment(hosts, {
+    inventoryFile: await writeInventory(directory, hosts, ''),
+    credentials: {},
+  });
   const close = async () => {
     await real.close();
     await rm(directory, { recursive: true });

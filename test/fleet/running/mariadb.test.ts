@@ -3,7 +3,7 @@ import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { watchedWhile } from '../canary.ts';
 import { itLong } from '../long.ts';
 import { PROBE_HOST, servers } from '../mariadb/cluster.ts';
-import { command, interrupt, moveModule } from '../operator.ts';
+import { command, interrupt, runFailover } from '../operator.ts';
 import { askRoot, expectAdopted, expectRefused, IMPORTS, startGalera, readStarts } from './mariadb.ts';
 import { openRunningFleet, type RunningFleet } from './running-fleet.ts';
 
@@ -41,7 +41,7 @@ describe('MariaDB in the containers of the running fleet', () => {
   it.each(['failover', 'drill'] as const)('survives a %s of one other node, and loses no write', async (verb) => {
     const before = await readStarts(real, servers);
     const seen = await watchedWhile(real.fleet, [...servers, PROBE_HOST], async () => {
-      const { outcome, checks, facts } = await moveModule(real, verb, 'mariadb');
+      const { outcome, checks, facts } = await runFailover(real, verb, 'mariadb');
       process.stdout.write(`${verb}: ${facts['outage-seconds']} s without a write, ${facts.lost} lost\n`);
       expect(outcome).toMatch(/^ok/);
       // Nothing recovers the position of a killed container, so it needs a full copy.

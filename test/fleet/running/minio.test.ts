@@ -7,7 +7,7 @@ import { watchedWhile } from '../canary.ts';
 import { describeLong } from '../long.ts';
 import { expectHealed } from '../minio/healed.ts';
 import { SERVERS, servers } from '../minio/cluster.ts';
-import { command, measureMove, moveModule } from '../operator.ts';
+import { command, measureFailover, runFailover } from '../operator.ts';
 import { untilVerdict } from '../redis/verdict.ts';
 import { describeApplication } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
@@ -100,7 +100,7 @@ describeWithConda(MINIO)('the real MinIO, started by someone else', () => {
       });
 
       it('fails over within the outage that it reports', async () => {
-        const moved = await moveModule(real, 'failover', 'minio');
+        const moved = await runFailover(real, 'failover', 'minio');
         expect(moved.outcome).toMatch(/^ok/);
         expect(moved.checks).toMatchObject({ leave: 'pass', 'lost-writes': 'pass' });
         await expectHealed(real, moved);
@@ -108,7 +108,7 @@ describeWithConda(MINIO)('the real MinIO, started by someone else', () => {
 
       it('has every object on two more nodes after a drill and a restart', async () => {
         await witnessed(await describeApplication(real, 'minio'), async () => {
-          const moved = await measureMove(real, 'drill', 'minio');
+          const moved = await measureFailover(real, 'drill', 'minio');
           expect(moved.outcome).toMatch(/^ok/);
           expect(moved.checks).toMatchObject({ takeover: 'pass', 'lost-writes': 'pass' });
           await expectHealed(real, moved);

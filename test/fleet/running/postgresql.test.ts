@@ -5,7 +5,7 @@ import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
 import { describeLong, itLong } from '../long.ts';
-import { runStatus, command, moveModule, restartService } from '../operator.ts';
+import { runStatus, command, runFailover, restartService } from '../operator.ts';
 import { CONTAINERS, HOSTS, NATIVE, NODES, openRunningPostgresql, type RunningPostgresql } from './postgresql-setup.ts';
 
 let real: RunningPostgresql;
@@ -40,7 +40,10 @@ async function expectMove(verb: 'failover' | 'drill', service?: string): Promise
   const before = await real.primary();
   const seen = await watchedWhile(real.fleet, [before, 'haproxy-01', 'install-01'], async () => {
     const restart = service === undefined ? {} : { afterwards: () => restartService(real, before, service) };
-    const { outcome, facts, checks } = await moveModule(real, verb, 'postgresql', { isAsynchronous: true, ...restart });
+    const { outcome, facts, checks } = await runFailover(real, verb, 'postgresql', {
+      isAsynchronous: true,
+      ...restart,
+    });
     process.stdout.write(`${verb}: ${facts['outage-seconds']} s without a write, ${facts.lost} lost\n`);
     expect(outcome).toMatch(/^ok/);
     expect(checks['two-primaries']).toBe('pass');
@@ -116,7 +119,7 @@ describe('PostgreSQL in the containers of the running fleet', () => {
       'echo server_login_retry = 1 >>/etc/pgbouncer/pgbouncer.ini; systemctl start pgbouncer-docker',
     );
     await settledFindings();
-    const { outcome, facts } = await moveModule(real, 'failover', 'postgresql');
+    const { outcome, facts } = await runFailover(real, 'failover', 'postgresql');
     expect(outcome).toMatch(/^ok/);
     expect(Number(facts['stale-sessions'])).toBeGreaterThan(0);
   });

@@ -5,7 +5,7 @@ import { newestOfRun } from '../../../src/presenters/run/results.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
-import { command, moveModule } from '../operator.ts';
+import { command, runFailover } from '../operator.ts';
 import { servers } from '../rabbitmq/cluster.ts';
 import { untilVerdict } from '../redis/verdict.ts';
 import { api, correctProxies, HOSTS, openHosts, startRabbitmq } from './rabbitmq.ts';
@@ -56,7 +56,7 @@ describe('RabbitMQ in the containers of the running fleet', () => {
   async function expectMove(verb: 'failover' | 'drill'): Promise<void> {
     const { leader } = (await api('GET', 'queues/%2f/orders?disable_stats=true')) as { leader: string };
     const restarted = await restartedBy(async () => {
-      const { outcome, facts, checks } = await moveModule(real, verb, 'rabbitmq');
+      const { outcome, facts, checks } = await runFailover(real, verb, 'rabbitmq');
       expect(outcome).toMatch(/^ok/);
       expect(checks).toMatchObject({ outage: 'pass', 'lost-writes': 'pass' });
       process.stdout.write(`${verb} of ${facts.node}: outage ${facts['outage-seconds']} s, ${facts.lost} lost\n`);

@@ -6,7 +6,7 @@ import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { watchedWhile } from '../canary.ts';
 import { until } from '../host/process.ts';
 import { itLong } from '../long.ts';
-import { runStatus, command, restartService, type MoveOptions } from '../operator.ts';
+import { runStatus, command, restartService, type FailoverOptions } from '../operator.ts';
 import { expectRebuilt, tearFile } from '../redis/damage.ts';
 import { HOSTS, move, PROXIES, SERVERS } from '../redis/moves.ts';
 import { expectVolumeWatched } from '../volumes/volume.ts';
@@ -55,7 +55,11 @@ describe('Redis in containers, as the running fleet has it', () => {
     expect(seen.filter((line) => !line.includes('--requirepass'))).toEqual([]);
   }
 
-  async function moveTo(verb: 'failover' | 'drill', host: keyof typeof SERVERS, options?: MoveOptions): Promise<void> {
+  async function moveTo(
+    verb: 'failover' | 'drill',
+    host: keyof typeof SERVERS,
+    options?: FailoverOptions,
+  ): Promise<void> {
     const priorities = Object.entries(SERVERS).map(([name, address]) =>
       redisCli(address, `config set replica-priority ${name === host ? 1 : 100}`),
     );

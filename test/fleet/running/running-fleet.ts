@@ -6,7 +6,7 @@ import { dumpRedis, hasCanary } from '../canary.ts';
 import type { RealOptions } from '../deployment.ts';
 import { ensureContainerImage } from '../host/image.ts';
 import { fleetSettings } from '../host/settings.ts';
-import { command, openMovable, type Movable } from '../operator.ts';
+import { command, openLiveDeployment, type LiveDeployment } from '../operator.ts';
 
 /** The end of the options of `docker run`: the one test image, which has every service. */
 export const IMAGE = '-v /srv/repo/containers/usr:/usr:ro fleet';
@@ -28,7 +28,7 @@ systemctl show -p MainPID,ActiveEnterTimestampMonotonic docker.service container
 docker inspect --format '{{.State.Status}} {{.State.Pid}} {{.State.StartedAt}}' bystander`;
 
 /** Hosts with Docker and a bystander container, and a KeyBuzz that has no credentials of its own. */
-export interface RunningFleet extends Movable {
+export interface RunningFleet extends LiveDeployment {
   /** Runs bash with `set -e` on a host, and returns its output. Throws when it fails. */
   sh(host: string, script: string): Promise<string>;
   /** `services` lists the container as running, and `logs` shows its log. */
@@ -47,7 +47,7 @@ export async function openRunningFleet(
   const directory = await mkdtemp(join(tmpdir(), 'keybuzz-import-'));
   for (const [name, text] of Object.entries(imports)) await writeFile(join(directory, name), text);
   const environment = { ...options.environment, KEYBUZZ_IMPORT: directory };
-  const real = await openMovable([...hosts, 'install-01'], { hasBase: true, ...options, environment });
+  const real = await openLiveDeployment([...hosts, 'install-01'], { hasBase: true, ...options, environment });
   const sh = async (host: string, script: string) => {
     const { exitCode, stdout, stderr } = await real.fleet.exec(host, `set -e\n${script}`);
     if (exitCode !== 0) throw new Error(`A script on ${host} ended with ${exitCode}:\n${stdout}${stderr}`);

@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { loadInventory } from '../../../src/inventory/index.ts';
 import { findMessages, readable } from '../../helpers/slack/messages.ts';
-import { openMovable, type Movable } from '../operator.ts';
+import { openLiveDeployment, type LiveDeployment } from '../operator.ts';
 import { on } from '../volumes/volume.ts';
 
 const HOST = 'vault-01';
 const ADDRESS = 'http://localhost:8200/health';
 
 describe('a URL of platform.yaml', () => {
-  let real: Movable;
+  let real: LiveDeployment;
   let directory: string;
   const listFor = (host: string) =>
     writeFile(join(directory, 'platform.yaml'), `urls: { ${host}: [{ address: '${ADDRESS}' }] }`);
@@ -25,7 +25,7 @@ describe('a URL of platform.yaml', () => {
     const inventoryFile = join(directory, 'servers.tsv');
     await copyFile(join(import.meta.dirname, '../../../inventory/servers.tsv'), inventoryFile);
     await listFor(HOST);
-    real = await openMovable([HOST], {
+    real = await openLiveDeployment([HOST], {
       inventoryFile,
       environment: { KEYBUZZ_MONITOR: 'services', KEYBUZZ_MONITOR_MS: '500' },
     });

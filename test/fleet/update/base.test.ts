@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { OWN_ADDRESS } from '../base/deployment.ts';
 import { startDns } from '../host/dns.ts';
-import { command, openMovable, runStatus, type Movable } from '../operator.ts';
+import { command, openLiveDeployment, runStatus, type LiveDeployment } from '../operator.ts';
 import { shell } from '../shell.ts';
 import { writeInventory } from '../whole-platform.ts';
 import { listOldCode, offerUpdates } from './offers.ts';
@@ -16,7 +16,7 @@ const HOSTS = [HOST, VAULT, 'install-01'];
 const PLATFORM = `hosts: { resolvers: [${OWN_ADDRESS}], manualRestart: [${VAULT}] }`;
 
 describe('an update of hosts on which base is deployed', () => {
-  let real: Movable;
+  let real: LiveDeployment;
   let directory: string;
   let dns: Awaited<ReturnType<typeof startDns>>;
   let healthy: string[];
@@ -25,7 +25,10 @@ describe('an update of hosts on which base is deployed', () => {
 
   beforeAll(async () => {
     directory = await mkdtemp(join(tmpdir(), 'keybuzz-update-'));
-    real = await openMovable(HOSTS, { hasBase: true, inventoryFile: await writeInventory(directory, HOSTS, PLATFORM) });
+    real = await openLiveDeployment(HOSTS, {
+      hasBase: true,
+      inventoryFile: await writeInventory(directory, HOSTS, PLATFORM),
+    });
     dns = await startDns(OWN_ADDRESS);
     expect(describeOutcome(await command(real, 'deploy base'))).toMatch(/^ok/);
     healthy = await readStatus();

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { describeOutcome, hasStopped } from '../../helpers/slack/runs.ts';
 import { itLong } from '../long.ts';
-import { approveAll, command, openMovable, resume, type Movable } from '../operator.ts';
+import { approveAll, command, openLiveDeployment, resume, type LiveDeployment } from '../operator.ts';
 import { shell } from '../shell.ts';
 import { listOldCode, offerUpdates, type OfferOptions } from './offers.ts';
 import { BOOT_ID, listMade, roll } from './results.ts';
@@ -12,7 +12,7 @@ const POLICY = '/usr/sbin/policy-rc.d';
 const OFFERS = '/etc/apt/sources.list.d/offers-*';
 
 describe('an update of a host without a module', () => {
-  let real: Movable;
+  let real: LiveDeployment;
 
   const sh = (script: string) => shell(real.fleet, HOST, `set -e\n${script}`);
   const offer = (name: string, options?: OfferOptions) => offerUpdates(real.fleet, [HOST], [name], options);
@@ -22,7 +22,7 @@ describe('an update of a host without a module', () => {
   const plan = async () => real.when(await real.run('operator', UPDATE), hasStopped);
 
   beforeAll(async () => {
-    real = await openMovable([HOST]);
+    real = await openLiveDeployment([HOST]);
     await sh('apt-get -qq update; apt-get -qqy --no-install-recommends install redis-server socat jq');
   });
 

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { listTurns } from '../../../src/jobs/run/turns.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
-import { approved, command, openMovable, type Movable } from '../operator.ts';
+import { approved, command, openLiveDeployment, type LiveDeployment } from '../operator.ts';
 import { deploy, findRedisPrimary, HOSTS, SERVERS } from '../redis/moves.ts';
 import { shell } from '../shell.ts';
 import { describeApplication } from '../witness/application.ts';
@@ -13,13 +13,13 @@ import { listMade, rollWitnessed } from './results.ts';
 const NODES = Object.keys(SERVERS);
 
 describe('a deployed Redis, node by node', () => {
-  let real: Movable;
+  let real: LiveDeployment;
 
   const onNodes = (script: string) => Promise.all(NODES.map((host) => shell(real.fleet, host, script)));
   const listPids = async () => (await onNodes('pidof redis-server redis-sentinel')).join(' ').split(' ');
 
   beforeAll(async () => {
-    real = await openMovable(HOSTS, { environment: { KEYBUZZ_LEASE_MS: '2000' } });
+    real = await openLiveDeployment(HOSTS, { environment: { KEYBUZZ_LEASE_MS: '2000' } });
     expect(describeOutcome(await deploy(real))).toMatch(/^ok/);
   });
 

@@ -11,7 +11,7 @@ import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { openK3s } from '../k3s/cluster.ts';
 import { describeLong } from '../long.ts';
 import { openMinio } from '../minio/cluster.ts';
-import { command, openMovable, restartService, type Movable } from '../operator.ts';
+import { command, openLiveDeployment, restartService, type LiveDeployment } from '../operator.ts';
 import { openPostgresql } from '../postgresql/cluster.ts';
 import { openProxysql } from '../proxysql/cluster.ts';
 import { openRabbitmq } from '../rabbitmq/cluster.ts';
@@ -20,7 +20,7 @@ import { attach, detach, on, rebootWithoutVolume, readRefusal, untilCause } from
 
 interface Cluster {
   name: string;
-  open: () => Promise<Movable>;
+  open: () => Promise<LiveDeployment>;
   setup: string[];
   /** Each on another host. */
   nodes: [unit: string, host: string, directory: string, module: Module][];
@@ -29,7 +29,7 @@ interface Cluster {
 const CLUSTERS: Cluster[] = [
   {
     name: 'Redis',
-    open: () => openMovable(REDIS_HOSTS),
+    open: () => openLiveDeployment(REDIS_HOSTS),
     setup: ['deploy redis'],
     nodes: [['redis-server', 'redis-02', '/opt/keybuzz/redis/data', redis]],
   },
@@ -75,7 +75,7 @@ const CLUSTERS: Cluster[] = [
 ];
 
 describeLong.each(CLUSTERS)('$name on a host that boots without its volume', ({ open, setup, nodes }) => {
-  let real: Movable;
+  let real: LiveDeployment;
 
   beforeAll(async () => {
     real = await open();

@@ -6,7 +6,7 @@ import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { CANARIES } from '../deployment.ts';
 import { until } from '../host/process.ts';
 import { itLong } from '../long.ts';
-import { command, openMovable, restartService, type Movable } from '../operator.ts';
+import { command, openLiveDeployment, restartService, type LiveDeployment } from '../operator.ts';
 import { HOSTS, findRedisPrimary, PROXIES, SERVERS } from '../redis/moves.ts';
 import { runScript } from '../run-script.ts';
 import { attach, detach, on, readRefusal, untilCause } from './volume.ts';
@@ -22,11 +22,11 @@ async function withClient<T>(host: string, use: (client: Redis) => Promise<T>): 
 }
 
 describe('a Redis node without its data', () => {
-  let real: Movable;
+  let real: LiveDeployment;
   let first: string;
 
   beforeAll(async () => {
-    real = await openMovable(HOSTS);
+    real = await openLiveDeployment(HOSTS);
     expect(describeOutcome(await command(real, 'deploy redis'))).toMatch(/^ok/);
     await withClient(PROXIES['haproxy-01'], async (client) => {
       await client.mset(KEYS.flatMap((key) => [key, key]));

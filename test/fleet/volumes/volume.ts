@@ -4,7 +4,7 @@ import { assessHealth } from '../../../src/presenters/run/health.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import type { Fleet } from '../host/fleet.ts';
 import { until } from '../host/process.ts';
-import { command, type Movable } from '../operator.ts';
+import { command, type LiveDeployment } from '../operator.ts';
 import { shell } from '../shell.ts';
 
 const TIMEOUT_MS = 300_000;
@@ -34,7 +34,7 @@ export async function rebootWithoutVolume(fleet: Fleet, host: string): Promise<v
 }
 
 /** Waits until `status` has this headline; an empty one for a healthy module. */
-export async function untilCause(real: Movable, module: Module, cause: string): Promise<void> {
+export async function untilCause(real: LiveDeployment, module: Module, cause: string): Promise<void> {
   let last = '';
   const isThere = async () => {
     last = assessHealth(module, { results: await real.ask(module), unreachable: [] }).cause;
@@ -45,7 +45,7 @@ export async function untilCause(real: Movable, module: Module, cause: string): 
 }
 
 /** Why a command did not start. Its run is abandoned. */
-export async function readRefusal(real: Movable, text: string): Promise<string> {
+export async function readRefusal(real: LiveDeployment, text: string): Promise<string> {
   const run = await command(real, text);
   expect((await real.events(run)).filter(({ type }) => type === 'host.started')).toEqual([]);
   if (run.status === 'paused') await real.decide('operator', run, 'abandon');
@@ -57,7 +57,7 @@ export async function readRefusal(real: Movable, text: string): Promise<string> 
  * mounted, `status` must warn until `unit` requires it. A volume that the service doesn't use must not alert.
  */
 export async function expectVolumeWatched(
-  real: Movable,
+  real: LiveDeployment,
   module: Module,
   { host, service, unit, directory }: Record<'host' | 'service' | 'unit' | 'directory', string>,
 ): Promise<void> {
@@ -81,7 +81,7 @@ export async function expectVolumeWatched(
 }
 
 /** A rebuild keeps the old data, so it must be refused while `df` reports no room for a second copy. */
-export async function expectRoomRequired(real: Movable, module: string, host: string): Promise<void> {
+export async function expectRoomRequired(real: LiveDeployment, module: string, host: string): Promise<void> {
   const df = '/usr/local/bin/df';
   await on(
     real.fleet,

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { dumpRedis, hasCanary, watchedWhile } from '../../canary.ts';
 import { CANARIES, MASTERS, openK3s } from '../../k3s/cluster.ts';
-import type { Movable } from '../../operator.ts';
+import type { LiveDeployment } from '../../operator.ts';
 import { attempt, CREDENTIALS, describeRun, onlySources, sh, STORE, succeed, VOLUME } from '../backups.ts';
 import { postponeTimer, runJob } from '../hourly.ts';
 
@@ -9,7 +9,7 @@ const SERVER = '/opt/keybuzz/k3s/data/server';
 const COPY = `${VOLUME}/copies/k3s.kept/work/dump`;
 
 describe('backups of fake-k3s, whose etcd is real', () => {
-  let real: Movable;
+  let real: LiveDeployment;
   const onOthers = (script: string) => Promise.all(MASTERS.slice(1).map((host) => sh(real, host, script)));
   const takeBackup = () => runJob(real, 'backup', 'k3s');
 

@@ -1,13 +1,13 @@
 import { expect } from '@jest/globals';
 import { CANARIES, SERVERS, servers, type Server } from '../../mariadb/cluster.ts';
-import type { Movable } from '../../operator.ts';
+import type { LiveDeployment } from '../../operator.ts';
 import { formatAt, readSource, sh, STORE, succeed } from '../backups.ts';
 
 export const DATA = '/opt/keybuzz/mariadb/data';
 
 /** A cluster, deployed or adopted, beside an empty backup host. */
 export interface Cluster {
-  real: Movable;
+  real: LiveDeployment;
   /** The command that opens a node's client as root. */
   client: string;
   app: { user: string; from: string; database: string };

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { CANARIES, HEALTHY, servers, SMALL_CACHE } from '../../mariadb/cluster.ts';
-import { openMovable } from '../../operator.ts';
+import { openLiveDeployment } from '../../operator.ts';
 import { attempt, CREDENTIALS, listKept, onlySources, sh, STORE, succeed } from '../backups.ts';
 import { cancelRestore } from '../crashes.ts';
 import { postponeTimer } from '../hourly.ts';
@@ -17,7 +17,7 @@ describe('backups of a deployed MariaDB cluster', () => {
       'backup.env': CREDENTIALS['backup.env'] + OFF_SITE_LOGIN,
       'mariadb.env': `APP_PASSWORD=${CANARIES.APP_PASSWORD}\n`,
     };
-    const real = await openMovable([...servers, STORE], {
+    const real = await openLiveDeployment([...servers, STORE], {
       credentials,
       platform: `${onlySources('mariadb')}  offSite: rest:http://127.0.0.1:8100/copy\n${SMALL_CACHE}`,
     });

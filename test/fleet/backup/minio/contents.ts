@@ -1,4 +1,4 @@
-import type { Movable } from '../../operator.ts';
+import type { LiveDeployment } from '../../operator.ts';
 import { sh } from '../backups.ts';
 
 /** Keys that are no good as names of files. MinIO itself refuses `../x`, `a//b` and parts of more than 255 bytes. */
@@ -18,7 +18,8 @@ s3() {
 put() { s3 "$1" -X PUT --data-binary "\${@:2}"; }`;
 
 /** Runs shell on a node, with curl as `s3 <path> [<option>...]` and `put <path> <body> [<option>...]`. */
-export const withS3 = (real: Movable, script: string): Promise<string> => sh(real, 'minio-02', `${CLIENT}\n${script}`);
+export const withS3 = (real: LiveDeployment, script: string): Promise<string> =>
+  sh(real, 'minio-02', `${CLIENT}\n${script}`);
 
 const PUBLIC = JSON.stringify({
   Version: '2012-10-17',

@@ -4,7 +4,7 @@ import { MINIO } from '../../../helpers/conda.ts';
 import { describeWithConda } from '../../../helpers/tools.ts';
 import { startMirror, type Mirror } from '../../host/mirror.ts';
 import { ADD_NAMES, CANARIES, PROBE_HOST, servers, UNIT } from '../../minio/cluster.ts';
-import { openMovable } from '../../operator.ts';
+import { openLiveDeployment } from '../../operator.ts';
 import { attempt, CREDENTIALS, onlySources, sh, STORE } from '../backups.ts';
 import { describeObjects, type Cluster } from './objects.ts';
 
@@ -14,7 +14,7 @@ describeWithConda(MINIO)('backups of a deployed MinIO', () => {
 
   beforeAll(async () => {
     mirror = await startMirror([SERVER_PIN]);
-    const real = await openMovable([...servers, PROBE_HOST, STORE], {
+    const real = await openLiveDeployment([...servers, PROBE_HOST, STORE], {
       credentials: { ...CREDENTIALS, 'minio.env': `ROOT_PASSWORD=${CANARIES.ROOT_PASSWORD}\n` },
       platform: mirror.downloads + onlySources('minio'),
     });

@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals';
 import { isOver } from '../../../helpers/slack/runs.ts';
 import { dumpRedis, hasCanary, watchedWhile } from '../../canary.ts';
 import { servers } from '../../minio/cluster.ts';
-import { command, resume, type Movable } from '../../operator.ts';
+import { command, resume, type LiveDeployment } from '../../operator.ts';
 import { attempt, describeRun, sh, STORE, succeed, VOLUME } from '../backups.ts';
 import { killWorkerAt, restoreDespite } from '../crashes.ts';
 import { postponeTimer, runJob } from '../hourly.ts';
@@ -10,7 +10,7 @@ import { FILL, LONG, readFiles, withS3 } from './contents.ts';
 
 /** A cluster, deployed or adopted, beside an empty backup host. */
 export interface Cluster {
-  real: Movable;
+  real: LiveDeployment;
   /** Shell that stops a node. */
   stop: string;
   /** Wipes all drives, and starts an empty cluster. */

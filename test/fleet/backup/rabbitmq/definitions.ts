@@ -1,6 +1,6 @@
 import { expect, it } from '@jest/globals';
 import { dumpRedis, hasCanary, watchedWhile } from '../../canary.ts';
-import type { Movable } from '../../operator.ts';
+import type { LiveDeployment } from '../../operator.ts';
 import { servers, SERVERS } from '../../rabbitmq/cluster.ts';
 import { attempt, listKept, sh, STORE, succeed } from '../backups.ts';
 import { killWorkerAt, restoreDespite } from '../crashes.ts';
@@ -8,7 +8,7 @@ import { postponeTimer } from '../hourly.ts';
 
 /** A cluster, deployed or adopted, beside an empty backup host. */
 export interface Cluster {
-  real: Movable;
+  real: LiveDeployment;
   /** Installs an empty cluster on nodes with empty disks. */
   rebuild: () => Promise<void>;
 }
@@ -46,7 +46,7 @@ async function api(call: string, body?: object, login = 'shop:first'): Promise<u
   return text === '' ? undefined : JSON.parse(text);
 }
 
-async function fill(real: Movable): Promise<void> {
+async function fill(real: LiveDeployment): Promise<void> {
   const login = await sh(real, STORE, 'cut -d : -f 4- /etc/keybuzz-backup/rabbitmq.pgpass');
   for (const [path, body] of Object.entries(DEFINITIONS)) await api(`PUT ${path}`, body, login);
   await api('DELETE permissions/shop/keybuzz_backup');

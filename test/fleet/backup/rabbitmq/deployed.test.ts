@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
-import { openMovable } from '../../operator.ts';
+import { openLiveDeployment } from '../../operator.ts';
 import { HOSTS, servers, SHARED_CORES } from '../../rabbitmq/cluster.ts';
 import { attempt, CREDENTIALS, onlySources, sh, STORE, succeed } from '../backups.ts';
 import { describeDefinitions, type Cluster } from './definitions.ts';
@@ -8,7 +8,10 @@ describe('backups of a deployed RabbitMQ', () => {
   let cluster: Cluster;
 
   beforeAll(async () => {
-    const real = await openMovable([...HOSTS, STORE], { credentials: CREDENTIALS, platform: onlySources('rabbitmq') });
+    const real = await openLiveDeployment([...HOSTS, STORE], {
+      credentials: CREDENTIALS,
+      platform: onlySources('rabbitmq'),
+    });
     cluster = {
       real,
       async rebuild() {

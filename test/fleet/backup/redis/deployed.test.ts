@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { CREDENTIALS as REDIS } from '../../deployment.ts';
-import { openMovable } from '../../operator.ts';
+import { openLiveDeployment } from '../../operator.ts';
 import { HOSTS } from '../../redis/moves.ts';
 import { attempt, CREDENTIALS, onlySources, STORE, succeed } from '../backups.ts';
 import { describeBackups, describeRepository } from './backup-faults.ts';
@@ -12,7 +12,7 @@ describe('backups of a deployed Redis', () => {
 
   beforeAll(async () => {
     const credentials = { ...REDIS, ...CREDENTIALS };
-    const real = await openMovable([...HOSTS, STORE], { credentials, platform: onlySources('redis') });
+    const real = await openLiveDeployment([...HOSTS, STORE], { credentials, platform: onlySources('redis') });
     cluster = {
       real,
       stop: 'systemctl stop redis-sentinel redis-server',

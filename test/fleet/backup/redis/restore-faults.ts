@@ -2,7 +2,7 @@ import { expect, it } from '@jest/globals';
 import { hasTouched } from '../../../../src/jobs/run/next-action.ts';
 import { describeOutcome } from '../../../helpers/slack/runs.ts';
 import { until } from '../../host/process.ts';
-import { command, runStatus, type Movable } from '../../operator.ts';
+import { command, runStatus, type LiveDeployment } from '../../operator.ts';
 import { SERVERS } from '../../redis/moves.ts';
 import { attempt, listKept, sh, STORE, succeed } from '../backups.ts';
 import { cancelRestore, killWorkerAt, restoreDespite, type Faults } from '../crashes.ts';
@@ -17,7 +17,7 @@ const LOOK = [
 ].join('\n');
 
 /** Restores to before a write, with a fault at each of these steps. Nobody may see two primaries, or a part of the keys. */
-async function expectRestoreSurvives(real: Movable, faults: Faults): Promise<void> {
+async function expectRestoreSurvives(real: LiveDeployment, faults: Faults): Promise<void> {
   const [before, at] = [await read(real), await takeBackup(real)];
   await ask(real, 'set late too-late');
   const seen = { primaries: 0, keys: new Set<string>() };
