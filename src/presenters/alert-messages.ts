@@ -359,8 +359,9 @@ export function alertsMessage(
       : checked === undefined
         ? ['Nothing was checked yet']
         : say`${count(asked.length, 'module')} last checked ${time(checked)}`;
+  const quietMark = checked === undefined ? 'unknown' : 'healthy';
   return {
-    mark: open === 0 ? 'healthy' : 'degraded',
+    mark: open === 0 ? quietMark : 'degraded',
     title: [bold(open === 0 ? 'No open alerts' : count(open, 'open alert'))],
     parts: [...subjects.map(alertPart), { kind: 'note', text: note }],
   };

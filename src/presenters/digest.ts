@@ -132,11 +132,13 @@ export function digestMessage(digest: Digest, formatLink: (id: string) => string
   const { modules, hosts } = platform;
   const healthy = modules.filter(({ state }) => state === 'healthy').length;
   const isQuiet = needed.length === 0;
+  const isWell =
+    modules.every(({ state }) => !['degraded', 'down', 'unknown'].includes(state)) && hosts.reachable === hosts.all;
   const quiet = healthy === modules.length ? 'All services are healthy. Nothing needs you.' : 'Nothing needs you.';
   const title = isQuiet ? quiet : `${count(needed.length, 'thing')} ${needed.length === 1 ? 'needs' : 'need'} you`;
   const status = `${healthy} of ${count(modules.length, 'service')} healthy · ${hosts.reachable} of ${count(hosts.all, 'host')} reachable`;
   return {
-    ...(isQuiet ? { mark: 'healthy' as const } : {}),
+    ...(isQuiet && isWell ? { mark: 'healthy' as const } : {}),
     title: [isQuiet ? title : bold(title)],
     lines: needed,
     parts: [

@@ -7,7 +7,7 @@ import { CommandError, HostError } from '../../src/core/errors.ts';
 import type { Alert, SubjectState } from '../../src/jobs/index.ts';
 import { toValue, type CheckResult, type Count } from '../../src/modules/contract/checks.ts';
 import { findModule, MODULES } from '../../src/modules/index.ts';
-import { alertMessage, failedChecksMessage } from '../../src/presenters/alert-messages.ts';
+import { alertMessage, failedChecksMessage, alertsMessage } from '../../src/presenters/alert-messages.ts';
 import { digestMessage } from '../../src/presenters/digest.ts';
 import { toCommand } from '../../src/presenters/message/actions.ts';
 import type { Message } from '../../src/presenters/message/message.ts';
@@ -163,6 +163,30 @@ describe('messages', () => {
     };
     const message = digestMessage(digest, (id) => `https://kb.slack.com/${links[id] ?? ''}`);
     expect(toLayout(slackMessage(message))).toEqual(LAYOUTS['Daily digest']);
+  });
+
+  it.each([
+    ['healthy', 'healthy'],
+    ['down', undefined],
+    ['unknown', undefined],
+  ] as const)('A digest that needs nobody is only green if all is well: %s', (state, mark) => {
+    const platform = platformWith({ rabbitmq: { state, cause: '' } });
+    const digest = {
+      platform,
+      approvals: [],
+      paused: [],
+      unreviewed: [],
+      alerts: [],
+      backups: [],
+      due: [],
+      changes: [],
+    };
+    expect(digestMessage(digest, () => '').mark).toBe(mark);
+  });
+
+  it('"No open alerts" is only green once something was checked', () => {
+    expect(alertsMessage([], []).mark).toBe('unknown');
+    expect(alertsMessage([], [{ module: 'redis', at: '2026-12-30T11:37:00Z' }]).mark).toBe('healthy');
   });
 
   it('Help looks as agreed', async () => {
