@@ -175,7 +175,7 @@ deploy_node() {
   ensure_file "$PLUGINS_FILE" 0644 root:root enabled_plugins
   ensure_file "$RABBITMQ_FILE" 0640 root:rabbitmq rabbitmq_configuration
   if unit_is "$RABBITMQ_UNIT" active && ((CHANGES > before)); then
-    fact needs-restart "some files changed and take effect when RabbitMQ restarts (failover rabbitmq restarts one node)"
+    change setting "$RABBITMQ_UNIT" "takes effect only after you type restart rabbitmq"
   fi
   ensure_mount_dependency "$RABBITMQ_UNIT" "$RABBITMQ_DATA"
   # Lets the next deploy finish a join that is cut off: the node has no data of its own to lose then.

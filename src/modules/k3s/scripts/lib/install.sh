@@ -100,7 +100,7 @@ deploy_k3s() {
   ensure_file "$K3S_FILE" 0600 root:root "$3"
   ensure_file "/etc/systemd/system/$1" 0644 root:root k3s_unit "$2"
   if unit_is "$1" active && ((CHANGES > before)); then
-    fact needs-restart "the new files take effect when K3s restarts on this node (restart k3s restarts one node at a time)"
+    change setting "$1" "takes effect only after you type restart k3s"
   fi
   ensure_mount_dependency "$1" "$K3S_DATA"
   ensure_service "$1"
