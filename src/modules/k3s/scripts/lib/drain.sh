@@ -10,12 +10,19 @@ evict() {
     kube create --raw "/api/v1/namespaces/$1/pods/$2/eviction${3:+?$3}" -f - >/dev/null
 }
 
+# require_listed <output of list_nodes> <node>: a host may run pods under another name, such as its FQDN.
+require_listed() {
+  if [[ -n $(node_field "$1" "$2" ready) ]]; then return 0; fi
+  refuse "Can't drain $2: Kubernetes has no node of that name." "Drain it by hand if it has another name, then do this on the host."
+}
+
 # plan_drain <node>: prints a change for each pod of others that a drain evicts; refuses when one can't be evicted.
 plan_drain() {
   local nodes pods namespace pod kind error
   if ! nodes=$(list_nodes "$ADDRESS") || ! pods=$(api_get "/api/v1/pods?fieldSelector=spec.nodeName=$1" "$ADDRESS" | run_python nodes.print_evicted); then
     refuse "Could not list the pods of $1." "Run status k3s to find the cause."
   fi
+  require_listed "$nodes" "$1"
   if [[ $(node_field "$nodes" "$1" cordoned) == yes ]]; then
     refuse "$1 is cordoned, and this run would uncordon it." "If it may take pods again, run $KUBECTL_COMMAND uncordon $1."
   fi

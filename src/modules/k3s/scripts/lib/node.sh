@@ -56,10 +56,7 @@ node_serves() {
   fi
   groups=$(list_nodes "$ADDRESS") ||
     refuse "Can't drain $NODE: the API of $HOST did not list the nodes." "Run status k3s to find the cause."
-  # It may run pods under another name, such as its FQDN.
-  if [[ -z $(node_field "$groups" "$NODE" ready) ]]; then
-    refuse "Can't drain $NODE: Kubernetes has no node of that name." "Drain it by hand if it has another name, then do this on the host."
-  fi
+  require_listed "$groups" "$NODE"
   is_ready "$groups" "$NODE"
 }
 
