@@ -90,7 +90,7 @@ report_kernel() {
 report_reboot() {
   local newest='' packages
   local -a kernels=(/boot/vmlinuz-*)
-  if [[ -e ${kernels[0]} ]]; then newest=$(printf '%s\n' "${kernels[@]#/boot/vmlinuz-}" | sort -V | tail -n 1); fi
+  if [[ -e ${kernels[0]} ]]; then newest=$(printf '%s\n' "${kernels[@]#/boot/vmlinuz-}" "$(uname -r)" | sort -V | tail -n 1); fi
   if [[ -e /run/reboot-required ]]; then
     packages=$(sort -u /run/reboot-required.pkgs 2>/dev/null | head -n 3 | paste -sd ' ' || true)
     fact reboot "required by ${packages:-an update}"
