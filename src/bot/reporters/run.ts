@@ -178,6 +178,8 @@ async function editRoot(report: Report): Promise<Next> {
   const nowMs = parts.clock.nowMs();
   const waitMs = isUrgent(report) ? 0 : firstEditAtMs(messageRefs, nowMs) - nowMs;
   if (waitMs > 0) return { kind: 'wait', waitMs };
+  // If the answer is lost we don't know what Slack shows, and going back to the old state must not look unchanged.
+  if (messageRefs.shown !== '') await save({ shown: '' });
   const edit = { channel, ts: messageRefs.ts ?? '', isUrgent: isUrgent(report), message, about: state.runId };
   const result = await editMessage(parts, edit);
   if (result.kind === 'wait') return result;

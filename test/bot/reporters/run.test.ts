@@ -62,6 +62,20 @@ describe('reporter', () => {
     expect(clock.sleptMs.length).toBeGreaterThan(0);
   });
 
+  it('goes back to an earlier state after an edit whose answer was lost', async () => {
+    const { slack, engine, report, settle, root } = await openBench();
+    engine.append(RUN, ...runs.WAITING, runs.approved, runs.locked, runs.stepStarted('install'));
+    engine.append(RUN, runs.hostStarted('redis-01'), runs.hostProgress('redis-01', 1));
+    await settle();
+    const heal = slack.fault({ method: 'chat.update', kind: 'reset-after-store', times: Infinity });
+    engine.append(RUN, runs.hostProgress('redis-01', 2));
+    await expect(report(RUN)).rejects.toThrow();
+    heal();
+    engine.append(RUN, runs.hostProgress('redis-01', 1));
+    await settle();
+    expect(readable(root())).toContain('Installing package 1');
+  });
+
   it('shows the end of a short run at once, without an edit before it', async () => {
     const { slack, engine, clock, settle, root } = await openBench();
     const [statusRequested, started, ...rest] = runs.STATUS;
