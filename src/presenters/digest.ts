@@ -9,7 +9,7 @@ import { isChange } from '../modules/contract/plan.ts';
 import { causeOfAlert } from './alert-messages.ts';
 import { findOverview, summarizeBackups } from './backups-message.ts';
 import { paragraph, type Message, type Part } from './message/message.ts';
-import { summarizePlatform, type Platform, type PlatformFacts } from './platform.ts';
+import { summarizePlatform, type Platform, type PlatformFacts, needsAttention } from './platform.ts';
 import { bold, link, mark, say, time, type Text } from './message/rich-text.ts';
 import { chooseWords } from './run/words.ts';
 
@@ -132,8 +132,7 @@ export function digestMessage(digest: Digest, formatLink: (id: string) => string
   const { modules, hosts } = platform;
   const healthy = modules.filter(({ state }) => state === 'healthy').length;
   const isQuiet = needed.length === 0;
-  const isWell =
-    modules.every(({ state }) => !['degraded', 'down', 'unknown'].includes(state)) && hosts.reachable === hosts.all;
+  const isWell = !modules.some(needsAttention) && hosts.reachable === hosts.all;
   const quiet = healthy === modules.length ? 'All services are healthy. Nothing needs you.' : 'Nothing needs you.';
   const title = isQuiet ? quiet : `${count(needed.length, 'thing')} ${needed.length === 1 ? 'needs' : 'need'} you`;
   const status = `${healthy} of ${count(modules.length, 'service')} healthy · ${hosts.reachable} of ${count(hosts.all, 'host')} reachable`;

@@ -96,7 +96,8 @@ async function act(context: ActionContext, id: ActionId, click: Click): Promise<
     }
     if (id === 'who') {
       const { mention } = context.findApprovers(await context.engine.run(click.value));
-      await replyToClick(context, click, { title: say`${mention} can approve this` });
+      const title = mention.length === 0 ? ['Nobody can approve this now'] : say`${mention} can approve this`;
+      await replyToClick(context, click, { title });
       return;
     }
     const modal = await modalFor(context, id, click);

@@ -59,7 +59,7 @@ export interface Spec {
   parameters: Readonly<Record<string, Parameter>>;
   flags: Readonly<Record<string, Flag>>;
   examples: readonly string[];
-  /** The highest risk it can have; a module's steps may be less risky. */
+  /** The highest risk it can have without flags; a module's steps may be less risky. */
   risk: Risk;
 }
 

@@ -43,11 +43,11 @@ const needsModule = ({ parameters }: Verb): boolean =>
 /** Whether `<verb> <module>` is a command. No module lists the verbs that work on its nodes or its backups. */
 export function offers(module: Module, verb: string): boolean {
   const hasNodes = module.leave !== undefined && module.roles !== undefined;
+  if (['backup', 'restore'].includes(verb)) return hasNodes && module.backups !== undefined;
   return [
     ...listVerbs(module),
     ...(hasNodes ? ['logs', 'restart'] : []),
     ...(hasNodes || module.name === 'base' ? ['update'] : []),
-    ...(hasNodes && module.backups !== undefined ? ['backup', 'restore'] : []),
   ].includes(verb);
 }
 

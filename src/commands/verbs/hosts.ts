@@ -11,7 +11,7 @@ import { verb } from './verb.ts';
 
 const HARD = {
   kind: 'switch',
-  summary: 'hard-reset a host that hangs, or start one that is off; unsaved data is lost',
+  summary: 'hard-reset a host that hangs, or start one that is off; destructive, as unsaved data is lost',
 } as const satisfies Flag;
 
 export const inventory = verb({

@@ -18,7 +18,10 @@ import { authorise } from '../policy/request-context.ts';
 import { mayStart, plannedVerb } from './planned-verb.ts';
 import type { Verb } from './verb.ts';
 
-const PRUNE = { kind: 'switch', summary: "also remove what KeyBuzz didn't set up (lb)" } as const satisfies Flag;
+const PRUNE = {
+  kind: 'switch',
+  summary: "also remove what KeyBuzz didn't set up (lb); destructive",
+} as const satisfies Flag;
 
 const OVERRIDE = {
   kind: 'text',

@@ -1,5 +1,4 @@
 import { mkdir, readFile, rmdir, stat } from 'node:fs/promises';
-import { dirname } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import PQueue from 'p-queue';
 import { BusyError, isMissing, getOsCode } from '../../core/errors.ts';
