@@ -20,7 +20,7 @@ const usage = `npm run fleet -- VERB
   boot | kill | reset HOST                            switches on | kills hard | gives a fresh disk, same host key
   ssh HOST COMMAND...                                 a command as root, over SSH
   run COMMAND...                                      a command on this machine, inside the fleet's network
-Environment: KEYBUZZ_FLEET_NAME, KEYBUZZ_FLEET_CACHE, KEYBUZZ_FLEET_MIRROR, KEYBUZZ_INVENTORY.
+Environment: KEYBUZZ_FLEET_NAME, KEYBUZZ_FLEET_CACHE, KEYBUZZ_FLEET_MIRROR, KEYBUZZ_FLEET_RELEASE, KEYBUZZ_INVENTORY.
 `;
 
 const settings = fleetSettings();

@@ -1,12 +1,12 @@
 #!/bin/bash
 # Makes the image that all test containers run: Debian with every service. It appears whole or not at all.
-#   container-image.sh BASE REPO    writes REPO/containers/image.tar and REPO/containers/usr
+#   container-image.sh BASE REPO PACKAGES_FILE    writes REPO/containers/image.tar and REPO/containers/usr
 # Containers mount /usr, so a host imports a few megabytes instead of a gigabyte. Run it in its own mount namespace.
 set -euo pipefail
 
 main() {
   local base=$1 repo=$2 root=$2.containers packages
-  packages=$(sed -nE 's/^(redis|haproxy|postgresql|pgbouncer|rabbitmq|mariadb)://p' "$(dirname "$0")/packages.txt")
+  packages=$(sed -nE 's/^(redis|haproxy|postgresql|pgbouncer|rabbitmq|mariadb)://p' "$3")
   rm -rf "$root"
   cp -a "$base" "$root"
   printf '#!/bin/sh\nexit 101\n' | install -m 755 /dev/stdin "$root/usr/sbin/policy-rc.d"

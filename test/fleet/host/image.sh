@@ -1,7 +1,7 @@
 #!/bin/bash
 # Makes what the hosts are booted from. Each target appears whole or not at all.
-#   image.sh base TARGET MIRROR "PACKAGES"            a Debian 13 root directory, not configured for any one host
-#   image.sh repo TARGET MIRROR BASE PACKAGES_FILE    a local apt repository of what BASE lacks of the listed sets
+#   image.sh CODENAME base TARGET MIRROR "PACKAGES"            a Debian root directory, not configured for any one host
+#   image.sh CODENAME repo TARGET MIRROR BASE PACKAGES_FILE    a local apt repository of what BASE lacks of the listed sets
 set -euo pipefail
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -9,9 +9,9 @@ keyring=/usr/share/keyrings/debian-archive-keyring.gpg
 
 sources() {
   local mirror=$1
-  printf 'deb [signed-by=%s] %s trixie main\n' "$keyring" "$mirror"
-  printf 'deb [signed-by=%s] %s trixie-updates main\n' "$keyring" "$mirror"
-  printf 'deb [signed-by=%s] %s-security trixie-security main\n' "$keyring" "$mirror"
+  printf 'deb [signed-by=%s] %s %s main\n' "$keyring" "$mirror" "$codename"
+  printf 'deb [signed-by=%s] %s %s-updates main\n' "$keyring" "$mirror" "$codename"
+  printf 'deb [signed-by=%s] %s-security %s-security main\n' "$keyring" "$mirror" "$codename"
 }
 
 make_base() {
@@ -33,7 +33,7 @@ make_base() {
     --customize-hook="rm -f \"\$1\"/etc/ssh/ssh_host_* \"\$1\"/etc/machine-id \"\$1\"/etc/hostname \"\$1\"/etc/resolv.conf" \
     --customize-hook="echo 'deb [trusted=yes] file:/srv/repo ./' >\"\$1\"/etc/apt/sources.list" \
     --customize-hook="mkdir -p \"\$1\"/srv/repo" \
-    trixie "$target.partial" -
+    "$codename" "$target.partial" -
   mv "$target.partial" "$target"
 }
 
@@ -74,8 +74,8 @@ make_repo() {
 }
 
 main() {
-  local kind=$1
-  shift
+  local codename=$1 kind=$2
+  shift 2
   case $kind in
     base) make_base "$@" ;;
     repo) make_repo "$@" ;;

@@ -1,6 +1,22 @@
+import { DEBIAN } from './settings.ts';
 import { join } from 'node:path';
 
 export const codeDir = import.meta.dirname;
+
+/** The releases of Debian that hosts can run, with the packages whose names differ between them. */
+const RELEASES = [
+  { codename: 'trixie', openssl: DEBIAN.openssl, docker: 'docker.io docker-cli' },
+  { codename: 'bookworm', openssl: 'libssl3', docker: 'docker.io' },
+] as const;
+
+function findRelease(wanted = 'trixie') {
+  const release = RELEASES.find(({ codename }) => codename === wanted);
+  if (release === undefined) throw new Error(`KEYBUZZ_FLEET_RELEASE '${wanted}' is unknown. Use trixie or bookworm.`);
+  return release;
+}
+
+/** The release of all test hosts. */
+export const DEBIAN = findRelease(process.env.KEYBUZZ_FLEET_RELEASE);
 
 /** Names and paths of a fleet. Several fleets with different names can run on one machine. */
 export interface FleetSettings {

@@ -5,7 +5,7 @@ import { expect } from '@jest/globals';
 import { dumpRedis, hasCanary } from '../canary.ts';
 import type { RealOptions } from '../deployment.ts';
 import { ensureContainerImage } from '../host/image.ts';
-import { fleetSettings } from '../host/settings.ts';
+import { fleetSettings, DEBIAN } from '../host/settings.ts';
 import { command, openLiveDeployment, type LiveDeployment } from '../operator.ts';
 
 /** The end of the options of `docker run`: the one test image, which has every service. */
@@ -19,7 +19,7 @@ export const INSTALL_DOCKER = `
 mkdir -p /etc/docker
 echo '{ "storage-driver": "vfs" }' >/etc/docker/daemon.json
 apt-get -qq update
-DEBIAN_FRONTEND=noninteractive apt-get -qqy --no-install-recommends install docker.io docker-cli iptables
+DEBIAN_FRONTEND=noninteractive apt-get -qqy --no-install-recommends install ${DEBIAN.docker} iptables
 docker import /srv/repo/containers/image.tar fleet
 ${DOCKER_RUN} --name bystander --stop-signal KILL ${IMAGE} sleep infinity`;
 

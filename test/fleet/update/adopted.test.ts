@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { DEBIAN } from '../host/settings.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { command } from '../operator.ts';
 import { PROXIES, SERVERS } from '../redis/moves.ts';
@@ -29,7 +30,7 @@ describe('an update of an adopted Redis in containers, beside one without a rest
   });
 
   it.each([
-    { how: 'reboots each host', packages: ['containerd', 'libssl3t64'], isRebooted: true },
+    { how: 'reboots each host', packages: ['containerd', DEBIAN.openssl], isRebooted: true },
     { how: 'restarts Docker', packages: ['containerd'], isRebooted: false },
   ])('$how, loses no write, and leaves the same containers running', async ({ packages, isRebooted }) => {
     await offerUpdates(real.fleet, MEMBERS, packages);

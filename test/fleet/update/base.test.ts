@@ -2,6 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { DEBIAN } from '../host/settings.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { OWN_ADDRESS } from '../base/deployment.ts';
 import { startDns } from '../host/dns.ts';
@@ -41,7 +42,7 @@ describe('an update of hosts on which base is deployed', () => {
   });
 
   it('installs what base keeps from unattended-upgrades, and restarts the services of base', async () => {
-    await offerUpdates(real.fleet, [HOST], ['docker.io', 'containerd', 'libssl3t64', 'fail2ban', 'ufw']);
+    await offerUpdates(real.fleet, [HOST], ['docker.io', 'containerd', DEBIAN.openssl, 'fail2ban', 'ufw']);
     await shell(real.fleet, HOST, 'apt-get -qq update');
     expect(await readStatus()).toContain('updates: warn');
 

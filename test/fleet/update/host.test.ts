@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { DEBIAN } from '../host/settings.ts';
 import { describeOutcome, hasStopped } from '../../helpers/slack/runs.ts';
 import { itLong } from '../long.ts';
 import { approveAll, command, openLiveDeployment, resume, type LiveDeployment } from '../operator.ts';
@@ -59,7 +60,7 @@ describe('an update of a host without a module', () => {
   });
 
   it('restarts what still uses a library that somebody else has updated', async () => {
-    await offer('libssl3t64');
+    await offer(DEBIAN.openssl);
     await sh('apt-get -qq update; apt-get -qqy upgrade');
     expect(await listOldCode(real.fleet, HOST)).toContain('redis-server');
     expect(listMade(await roll(real, UPDATE))).toContain('service redis-server.service restart');

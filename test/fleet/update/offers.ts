@@ -1,4 +1,5 @@
 import { join } from 'node:path';
+import { DEBIAN } from '../host/settings.ts';
 import type { Fleet } from '../host/fleet.ts';
 import { shell, shellFile } from '../shell.ts';
 
@@ -6,7 +7,7 @@ import { shell, shellFile } from '../shell.ts';
 export interface OfferOptions {
   /** Appended to the installed version; `+t1` by default. */
   suffix?: string;
-  /** Whether they come from trixie-security, which is the default, or from trixie-updates. */
+  /** Whether they come from the security archive, which is the default. */
   isSecurity?: boolean;
   /** Shell code to run in each unpacked package before it is built again. The directory has the package's name. */
   edit?: string;
@@ -22,7 +23,7 @@ export async function offerUpdates(
   packages: readonly string[],
   { suffix = '+t1', isSecurity = true, edit = '' }: OfferOptions = {},
 ): Promise<void> {
-  const args = [isSecurity ? 'trixie-security' : 'trixie-updates', suffix, edit, ...packages];
+  const args = [`${DEBIAN.codename}-${isSecurity ? 'security' : 'updates'}`, suffix, edit, ...packages];
   await Promise.all(hosts.map((host) => shellFile(fleet, host, join(import.meta.dirname, 'offer.sh'), args)));
 }
 

@@ -1,4 +1,5 @@
 import { expect, it } from '@jest/globals';
+import { DEBIAN } from '../host/settings.ts';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { listTurns } from '../../../src/jobs/run/turns.ts';
 import { openOrchestrated, ORCHESTRATOR } from '../backup/orchestrator.ts';
@@ -37,7 +38,7 @@ it('updates the host that KeyBuzz runs on, and finishes the run after its own re
 
   try {
     await ssh(USE_DEBIAN_LIBRARY);
-    await offerUpdates(fleet, [ORCHESTRATOR], ['libssl3t64']);
+    await offerUpdates(fleet, [ORCHESTRATOR], [DEBIAN.openssl]);
     const boot = await ssh(`touch /run/reboot-required; ${BOOT_ID}`);
     expect(listMade(await update())).toContain(`host ${ORCHESTRATOR} rebooted`);
     expect(await ssh(BOOT_ID)).not.toBe(boot);

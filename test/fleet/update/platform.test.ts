@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, it } from '@jest/globals';
+import { DEBIAN } from '../host/settings.ts';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { listBalancers } from '../../../src/modules/lb/balancers.ts';
 import { describeOutcome, hasStopped } from '../../helpers/slack/runs.ts';
@@ -26,7 +27,7 @@ const PACKAGES = [
   'galera-4',
   'haproxy',
   'containerd',
-  'libssl3t64',
+  DEBIAN.openssl,
 ];
 
 const SERVICES = ['postgresql', 'redis', 'rabbitmq', 'mariadb', 'minio'] as const;

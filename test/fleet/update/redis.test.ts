@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
+import { DEBIAN } from '../host/settings.ts';
 import type { RunState } from '../../../src/jobs/index.ts';
 import { listTurns } from '../../../src/jobs/run/turns.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
@@ -44,7 +45,7 @@ describe('a deployed Redis, node by node', () => {
 
   it('reboots its primary once although the worker is killed at each step', async () => {
     const host = await findRedisPrimary(real);
-    await offerUpdates(real.fleet, [host], ['libssl3t64']);
+    await offerUpdates(real.fleet, [host], [DEBIAN.openssl]);
     await shell(real.fleet, host, 'touch /run/reboot-required');
     const countStarted = ({ steps }: RunState) => steps.filter(({ startedAt }) => startedAt !== undefined).length;
     const run = await witnessed(await describeApplication(real, 'redis'), async () => {
