@@ -12,6 +12,7 @@ let files = 0;
 
 const { AsyncLocalStorage } = asyncHooks;
 const testContext = new AsyncLocalStorage();
+const setStorageClass = (value) => Object.defineProperty(asyncHooks, 'AsyncLocalStorage', { value });
 
 /**
  * Imports test files as Node does, so that they share what they import:
@@ -36,13 +37,13 @@ module.exports = class NodeRuntime extends JestRuntime {
     delete globalThis[Symbol.for('EVENT_HANDLERS')];
     delete require.cache[path];
     // Each copy would leave a storage behind, and Node 20 copies every storage to every new promise.
-    asyncHooks.AsyncLocalStorage = function () {
+    setStorageClass(function () {
       return testContext;
-    };
+    });
     try {
       return require(path);
     } finally {
-      asyncHooks.AsyncLocalStorage = AsyncLocalStorage;
+      setStorageClass(AsyncLocalStorage);
     }
   }
 
