@@ -3,10 +3,7 @@ const { register } = require('node:module');
 const { pathToFileURL } = require('node:url');
 const { default: JestRuntime } = require('jest-runtime');
 
-const typescript = import('tsx/esm/api').then((tsx) => {
-  tsx.register();
-  register('./hooks.js', pathToFileURL(__filename));
-});
+register('./hooks.js', pathToFileURL(__filename));
 
 let files = 0;
 
@@ -24,7 +21,6 @@ module.exports = class NodeRuntime extends JestRuntime {
   }
 
   async unstable_importModule(path) {
-    await typescript;
     // Jest maps stacks to the source only of what it compiled itself; Node knows the rest.
     Error.prepareStackTrace = undefined;
     process.setSourceMapsEnabled(true);
