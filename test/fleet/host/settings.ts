@@ -1,11 +1,10 @@
-import { DEBIAN } from './settings.ts';
 import { join } from 'node:path';
 
 export const codeDir = import.meta.dirname;
 
 /** The releases of Debian that hosts can run, with the packages whose names differ between them. */
 const RELEASES = [
-  { codename: 'trixie', openssl: DEBIAN.openssl, docker: 'docker.io docker-cli' },
+  { codename: 'trixie', openssl: 'libssl3t64', docker: 'docker.io docker-cli' },
   { codename: 'bookworm', openssl: 'libssl3', docker: 'docker.io' },
 ] as const;
 
