@@ -1,7 +1,8 @@
+import { loadInventory } from '../../src/inventory/index.ts';
 import { openCredentials } from '../../src/jobs/steps/credentials.ts';
-import { k3s } from '../../src/modules/k3s/index.ts';
-import { rabbitmq } from '../../src/modules/rabbitmq/index.ts';
+import { MODULES } from '../../src/modules/index.ts';
 import { addShop, getApps } from '../fleet/apps/cluster.ts';
+import { ageBackups } from '../fleet/backup.ts';
 import { startFleet, type Fleet } from '../fleet/index.ts';
 import { dropWal } from '../fleet/postgresql.ts';
 import { tearRedisFile } from '../fleet/redis-damage.ts';
@@ -25,6 +26,12 @@ export interface DemoHosts {
   onPower: (host: string, what: Power) => void;
   close: () => Promise<void>;
 }
+
+/** The modules that run when the demo starts, besides base and the apps. */
+export const PREINSTALLED = ['postgresql', 'rabbitmq', 'k3s', 'backup'];
+
+/** So that there is a past to restore. */
+const BACKUP_AGE_SECONDS = 1800;
 
 /** The host to break: a replica, so that a deploy has finished another host first. */
 const VICTIM = 'redis-02';
@@ -160,7 +167,7 @@ function appFault({ world }: Fleet): FaultSpec {
     group: 'Apps',
     kind: 'push',
     label: `Crash a pod of ${name}`,
-    hint: 'After `adopt apps`, an alert in #ops shows the end of its log. `restart mailer` replaces the pod.',
+    hint: 'Once the apps are adopted, an alert in #ops shows the end of its log. `restart mailer` replaces the pod.',
     make: () => {
       const app = getApps(world).get(name);
       if (app !== undefined) app.isCrashing = true;
@@ -175,11 +182,12 @@ export async function openHosts(site: Site, isRunning: boolean): Promise<DemoHos
   for (const host of fleet.world.values()) host.updates = 'offered';
   if (isRunning) startRunningFleet(fleet.world, site);
   else {
-    for (const module of [rabbitmq, k3s]) {
+    for (const module of MODULES.filter(({ name }) => PREINSTALLED.includes(name))) {
       await openCredentials(site.credentialsDirectory).save(module.name, module.credentials, 'generated');
-      preinstall(fleet.world, module);
+      preinstall(fleet.world, module, loadInventory(site.inventoryFile));
     }
     addShop(fleet.world);
+    ageBackups(fleet.world, BACKUP_AGE_SECONDS);
   }
   return {
     knownHosts: fleet.knownHosts,

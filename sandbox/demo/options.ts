@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 export const USAGE = `npm run demo -- [--port N] [--running | --script tour [--screens DIR]]
   --running       the first day: services already run in containers, and no host is enrolled
   --port N        port of the page (default: a free one)
-  --script tour   run the page's tour and save screenshots; needs Debian's chromium
+  --script tour   run the page's tour and save screenshots; needs Debian's chromium and fonts-noto-color-emoji
   --screens DIR   where to save them (default: docs/screens)
 `;
 

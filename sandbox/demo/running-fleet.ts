@@ -33,8 +33,8 @@ const CONTAINERS: readonly [string, string, string, ...number[]][] = [
 ];
 
 /** Plays a module's deploy without its pauses. */
-export function preinstall(world: World, module: Module): void {
-  const steps = module.operations.deploy?.(loopbackInventory()) ?? [];
+export function preinstall(world: World, module: Module, inventory = loopbackInventory()): void {
+  const steps = module.operations.deploy?.(inventory) ?? [];
   for (const { script, work } of steps.filter((step) => step.kind === 'script')) {
     for (const { host: name, inputs } of work) {
       const host = world.get(name);

@@ -64,13 +64,16 @@ export interface Site {
 }
 
 /** Writes all files that the bot and worker need, except the known hosts. */
-export function createSite(logins: readonly string[] = []): Site {
+export function createSite(logins: readonly string[] = [], notBackedUp: readonly string[] = []): Site {
   const inventory = loopbackInventory();
   const directory = mkdtempSync(join(tmpdir(), 'keybuzz-demo-'));
   const locate = (name: string) => join(directory, name);
   const key = generateSshKey();
   writeFileSync(locate('servers.tsv'), formatInventory(inventory));
-  writeFileSync(locate('platform.yaml'), stringify({ backup: { offSite: 'rest:https://backups.example.com/demo' } }));
+  writeFileSync(
+    locate('platform.yaml'),
+    stringify({ backup: { offSite: 'rest:https://backups.example.com/demo', exclude: notBackedUp } }),
+  );
   writeFileSync(locate('policy.yaml'), stringify(policyFor(logins)));
   writeFileSync(locate('id_ed25519'), key.private, { mode: 0o600 });
   mkdirSync(locate('credentials'), { mode: 0o700 });

@@ -1,10 +1,11 @@
 import { Redis } from 'ioredis';
 import { loadInventory } from '../../src/inventory/index.ts';
 import { markDeployed } from '../../src/jobs/audit/management.ts';
+import { createKeys } from '../../src/jobs/store/keys.ts';
 import { startHetznerSandbox, type HetznerSandbox } from '../hetzner/index.ts';
 import { startPrivateRedis, toBotUrl, type PrivateRedis } from '../redis.ts';
 import { startSlackSandbox, type SlackSandbox } from '../slack/index.ts';
-import { openHosts, type DemoHosts } from './hosts.ts';
+import { openHosts, PREINSTALLED, type DemoHosts } from './hosts.ts';
 import { openPhone } from './phone.ts';
 import { startProgram, startRestartable, type Restartable } from './program.ts';
 import { createSite, type Site } from './site.ts';
@@ -51,12 +52,20 @@ const LOGINS = [...new Set([process.env.SUDO_USER ?? '', process.env.USER ?? '',
   /^[a-z_][a-z0-9_-]{0,31}$/.test(name),
 );
 
+/** Sources of backups that the demo starts without. */
+const NOT_DEPLOYED = ['redis', 'minio', 'mariadb'];
+
 const PREFIX = 'demo';
 
 /** Only deployed modules alert, and no run has deployed those that the hosts start with. */
 async function markPreinstalled({ url }: PrivateRedis): Promise<void> {
   const redis = new Redis(url);
-  await markDeployed({ redis, prefix: PREFIX }, 'base', 'rabbitmq').finally(() => redis.disconnect());
+  try {
+    await markDeployed({ redis, prefix: PREFIX }, 'base', ...PREINSTALLED);
+    await redis.sadd(createKeys(PREFIX).adopted, 'apps');
+  } finally {
+    redis.disconnect();
+  }
 }
 
 /** Environment variables that bot, worker and terminal share. */
@@ -81,7 +90,7 @@ export async function setStage(log: (line: string) => void, isRunning = false): 
     for (const closer of closers.splice(0).reverse()) await closer();
   };
   try {
-    const site = createSite(LOGINS);
+    const site = createSite(LOGINS, isRunning ? [] : NOT_DEPLOYED);
     closers.push(site.remove);
     const redis = await startPrivateRedis(log);
     closers.push(() => redis.stop());

@@ -1,6 +1,6 @@
 import { listNodes, setPrimary } from './failover.ts';
 import { contentHash, deployment, facts, listInput, refuse, textInput } from './world.ts';
-import type { Call, ChangeLine, ScriptResult, SimulatedHost } from './world.ts';
+import type { Call, ChangeLine, ScriptResult, SimulatedHost, World } from './world.ts';
 
 const SERVER = 'postgresql/deploy-server.sh';
 
@@ -129,6 +129,13 @@ function withSources(call: Call, { then, ...result }: ScriptResult): ScriptResul
       stores.set(call.host, sources);
     },
   };
+}
+
+/** Moves all backups and restore tests into the past. */
+export function ageBackups(world: World, seconds: number): void {
+  for (const { runs } of [...world.values()].flatMap((host) => stores.get(host) ?? [])) {
+    for (const job of ['backup', 'restore-test'] as const) runs[job] = runs[job].map((at) => at - seconds);
+  }
 }
 
 function describeJob(job: Job, name: string): string {

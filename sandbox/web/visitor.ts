@@ -35,9 +35,9 @@ export interface Visitor {
   /** Clicks a button in the open dialog. */
   answer: (label: string) => Promise<void>;
   /** Types a command, then approves its plan as each of these people. */
-  ask: (text: string, approvers: readonly string[]) => Promise<void>;
+  runApproved: (text: string, approvers: readonly string[]) => Promise<void>;
   /** Turns a simulated failure on or off. */
-  trouble: (id: string) => Promise<void>;
+  simulate: (id: string) => Promise<void>;
   /** Opens the thread of the newest message with this text. */
   openThread: (text: string | RegExp) => Promise<Locator>;
   closeThread: () => Promise<void>;
@@ -107,7 +107,7 @@ export function visit(page: Page): Visitor {
       await page.locator('main .more[open]').getByRole('button', { name: label }).click();
     },
     answer: (label) => page.getByRole('dialog').getByRole('button', { name: label, exact: true }).click(),
-    async ask(text, approvers) {
+    async runApproved(text, approvers) {
       await visitor.type(text);
       for (const name of approvers) {
         await page.locator('main [data-action=keybuzz_approve]').last().waitFor();
@@ -115,7 +115,7 @@ export function visit(page: Page): Visitor {
         await visitor.press('keybuzz_approve', 'Approve');
       }
     },
-    async trouble(id) {
+    async simulate(id) {
       await panel.click();
       await page.locator(`[data-fault=${id}]`).click();
       await panel.click();

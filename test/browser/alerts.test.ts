@@ -23,13 +23,13 @@ describe('alerts and the home tab, on the page of the demo', () => {
 
   it('shows every service on the home tab', async () => {
     // A cause after its name would mean that it is not healthy.
-    await visitor.homeWith(/RabbitMQ(?!:)(.*: not deployed){6}/s);
+    await visitor.homeWith(/RabbitMQ(?!:)(.*: not deployed){5}/s);
     expect(await visitor.flaws()).toEqual([]);
     await visitor.openOps();
   }, 120_000);
 
   it('opens one alert when a node is killed, with the failed checks in its thread', async () => {
-    await visitor.trouble('kill-broker');
+    await visitor.simulate('kill-broker');
     const alert = visitor.newest('RabbitMQ is down on queue-02');
     await alert.getByText('Queues still work').waitFor();
     const thread = await visitor.openThread('RabbitMQ is down on queue-02');
@@ -78,9 +78,9 @@ describe('alerts and the home tab, on the page of the demo', () => {
 
   it('monitors a service from its deploy on: a killed primary opens an alert, which its fix resolves', async () => {
     await visitor.actAs('Olga');
-    await visitor.ask('/keybuzz deploy redis', ['Anne']);
+    await visitor.runApproved('/keybuzz deploy redis', ['Anne']);
     await visitor.newest('Deployed redis').waitFor();
-    await visitor.trouble('kill-primary');
+    await visitor.simulate('kill-primary');
     await visitor.newest('Redis is down on redis-0').getByText('Reads and writes work').waitFor();
     await visitor.press('keybuzz_alert_deploy');
     await visitor.newest('Approve deploy of redis?').getByText('2 on 1 host').waitFor();
@@ -91,7 +91,7 @@ describe('alerts and the home tab, on the page of the demo', () => {
   }, 120_000);
 
   it("rebuilds a replica with damaged data by the alert's button", async () => {
-    await visitor.trouble('tear-file');
+    await visitor.simulate('tear-file');
     await visitor.newest('its append-only file is damaged').getByRole('button', { name: 'Plan repair' }).click();
     await visitor.newest('Approve repair of redis').waitFor();
     await visitor.actAs('Anne');

@@ -26,15 +26,6 @@ describe('the page of the demo', () => {
     expect(await newest('Deploy it').textContent()).toContain('Only visible to you');
   }, 120_000);
 
-  it('shows that Redis is not deployed yet, which completes the first step of the tour', async () => {
-    const { page } = visitor;
-    await page.getByRole('button', { name: 'Tour' }).click();
-    await visitor.type('/keybuzz status redis');
-    await visitor.newest('Redis is not deployed yet').waitFor();
-    await page.getByText('2/14 Plan a deploy').waitFor();
-    await page.getByRole('button', { name: 'Skip tour' }).click();
-  }, 120_000);
-
   it("doesn't let people approve their own run, or reject one without a reason", async () => {
     const { page } = visitor;
     await visitor.type('/keybuzz deploy redis');
@@ -47,13 +38,13 @@ describe('the page of the demo', () => {
   }, 120_000);
 
   it('resumes a deploy that was paused because a host was disconnected', async () => {
-    await visitor.trouble('hold');
+    await visitor.simulate('hold');
     await visitor.press('keybuzz_approve', 'Approve');
     await visitor.newest(/redis-02: setting up/).waitFor();
-    await visitor.trouble('cut-host');
-    await visitor.trouble('hold');
+    await visitor.simulate('cut-host');
+    await visitor.simulate('hold');
     await visitor.newest('is paused').waitFor();
-    await visitor.trouble('cut-host');
+    await visitor.simulate('cut-host');
     await visitor.press('keybuzz_resume');
     await visitor.newest('Deployed redis').waitFor();
     const thread = await visitor.openThread('Deployed redis');
@@ -73,7 +64,7 @@ describe('the page of the demo', () => {
     ['drill', 'Drill passed'],
   ])('shows what a %s has measured', async (verb, done) => {
     await visitor.actAs('Olga');
-    await visitor.ask(`/keybuzz ${verb} redis`, ['Anne']);
+    await visitor.runApproved(`/keybuzz ${verb} redis`, ['Anne']);
     await visitor.newest(done).waitFor();
     const thread = await visitor.openThread(done);
     await thread.getByText('Write outage').waitFor();
@@ -83,20 +74,20 @@ describe('the page of the demo', () => {
 
   it('creates load balancers at the simulated Hetzner, and corrects what was changed there by hand', async () => {
     await visitor.actAs('Olga');
-    await visitor.ask('/keybuzz deploy lb', ['Anne']);
+    await visitor.runApproved('/keybuzz deploy lb', ['Anne']);
     await visitor.newest('Deployed lb').waitFor();
-    await visitor.trouble('hetzner-edit');
+    await visitor.simulate('hetzner-edit');
     await visitor.actAs('Olga');
     await visitor.type('/keybuzz status lb');
     await visitor.newest(/Load balancers (?:is|are) degraded/).waitFor();
-    await visitor.ask('/keybuzz deploy lb', ['Anne']);
+    await visitor.runApproved('/keybuzz deploy lb', ['Anne']);
     await visitor.newest(/Deployed lb in [^·]+ · 2 changes/).waitFor();
     expect(await visitor.flaws()).toEqual([]);
   }, 120_000);
 
   it('deploys MinIO, and has nothing to change the second time', async () => {
     await visitor.actAs('Olga');
-    await visitor.ask('/keybuzz deploy minio', ['Anne']);
+    await visitor.runApproved('/keybuzz deploy minio', ['Anne']);
     await visitor.newest(/Deployed minio.*\d+ changes on \d hosts/).waitFor();
     await visitor.actAs('Olga');
     await visitor.type('/keybuzz deploy minio');
@@ -139,7 +130,7 @@ describe('the page of the demo', () => {
   });
 
   it('shows which node is down after its primary was killed', async () => {
-    await visitor.trouble('kill-primary');
+    await visitor.simulate('kill-primary');
     await visitor.type('/keybuzz status redis');
     await visitor.newest(/Redis is down on redis-0\d/).waitFor();
   }, 120_000);

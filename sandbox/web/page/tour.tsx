@@ -5,69 +5,34 @@ import { useWorkspace } from './workspace.ts';
 /** `done` is in the message that shows that the step has worked. */
 type Step = readonly [title: string, text: string, done?: string];
 
-const LAST_STEPS: Step[] = [
+const STORY: Step[] = [
+  ['See how things are', 'You are Olga, and run a shop. Type `/keybuzz status` in #ops.', 'services are healthy'],
   [
-    'Test a restore',
-    '`/keybuzz status backup` shows how much you would lose now. Then type `/keybuzz validate backup postgresql`.',
-    'Restore test of postgresql passed',
+    'Plan a deploy',
+    'The shop needs object storage. Type `/keybuzz deploy minio`, and read the plan in its thread.',
+    'Approve deploy of minio?',
   ],
   [
-    'Restore PostgreSQL',
-    'Type `/keybuzz restore postgresql`, with `--at 1m` to go back a minute. Two other people must approve it.',
-    'Restored postgresql',
+    'Approve it',
+    "You can't approve your own run. Under Act as, select Anne Approver, then click Approve.",
+    'Deployed minio',
   ],
   [
-    'Adopt the apps',
-    '`/keybuzz apps` lists them. Type `/keybuzz adopt k8s`, then `/keybuzz adopt apps`. Approve each as someone else.',
-    'Adopted apps',
-  ],
-  [
-    'Release an app',
-    'Type `/keybuzz release shop/api 1.9`, and approve it as someone else. `/keybuzz rollback shop/api` goes back.',
-    'Released shop/api',
+    'Repair a replica',
+    'Under Simulate failures, leave a PostgreSQL replica behind. Click Plan repair in the alert, and approve it as someone else.',
+    'Repaired postgresql',
   ],
   [
     'Release a bad version',
-    'Type `/keybuzz release dev/api 2.0`: dev needs no approval. It crashes, and is rolled back.',
+    'Type `/keybuzz release shop/api 2.0`, and approve it as someone else. It crashes, and is rolled back.',
     'failed and was rolled back',
   ],
   [
-    'Find out why a pod crashes',
-    'Under Simulate failures, crash a pod. Type `/keybuzz status mailer`, `/keybuzz logs mailer`, then `/keybuzz restart mailer`.',
-    'Restarted shop/mailer',
+    'Get the data back',
+    'Its migration has dropped a column. Type `/keybuzz restore postgresql --at 5m`. Two other people must approve that.',
+    'Restored postgresql',
   ],
-  ['Update all hosts', 'Type `/keybuzz update all`, and approve it as someone else. One message follows all 52 hosts.'],
-];
-
-const FROM_NOTHING: Step[] = [
-  ['Check a service', 'Type `/keybuzz status redis` in #ops. Redis is not deployed yet.', 'Redis is not deployed yet'],
-  [
-    'Plan a deploy',
-    'Type `/keybuzz deploy redis`. The plan is in its thread, followed by a request for approval.',
-    'Approve deploy of redis?',
-  ],
-  ['Approve it yourself', "Click Approve. You can't, because it's your own run.", 'approve your own run'],
-  [
-    'Approve it as Anne',
-    'Under Act as, select Anne Approver. Then click Approve. The thread has the result.',
-    'Deployed redis',
-  ],
-  [
-    'Resume a paused run',
-    'Under Simulate failures, disconnect redis-02. Deploy redis again, reconnect the host, then click Resume.',
-    'redis is up to date',
-  ],
-  [
-    'Get an alert',
-    'Under Simulate failures, kill RabbitMQ on queue-02. Click Plan a fix in the alert and approve it as someone else.',
-    'Deployed rabbitmq',
-  ],
-  [
-    'Set up backups',
-    'Type `/keybuzz deploy postgresql`, then `/keybuzz deploy backup`. Approve each as someone else.',
-    'Deployed backup',
-  ],
-  ...LAST_STEPS,
+  ['Try more', '`/keybuzz failover postgresql`, `/keybuzz update all`, or `/keybuzz help` for the rest.'],
 ];
 
 const FIRST_DAY: Step[] = [
@@ -106,10 +71,10 @@ const FIRST_DAY: Step[] = [
     'Type `/keybuzz adopt postgresql`, then `/keybuzz deploy backup`. Approve each as someone else.',
     'Deployed backup',
   ],
-  ...LAST_STEPS,
+  ['Update all hosts', 'Type `/keybuzz update all`, and approve it as someone else. One message follows all 52 hosts.'],
 ];
 
-const STEPS = location.hash === '#first-day' ? FIRST_DAY : FROM_NOTHING;
+const STEPS = location.hash === '#first-day' ? FIRST_DAY : STORY;
 
 const SEEN_KEY = `keybuzz-tour${location.hash}`;
 

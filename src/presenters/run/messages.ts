@@ -134,13 +134,12 @@ const CHECKS_SHOWN = 3;
 
 /** Where a repair or restore has moved a node's old data. */
 function describeKeptData({ steps }: RunState): Text[] {
-  return steps
+  const places = steps
     .flatMap(({ hosts }) => hosts)
     .flatMap(({ host, facts: { 'kept-data': path } }) =>
-      path === undefined
-        ? []
-        : [say`The old data of ${host} is in ${code(path)}. Delete it when you no longer need it.`],
+      path === undefined ? [] : [say`The old data of ${host} is in ${code(path)}.`],
     );
+  return places.length === 0 ? [] : [...places, ['Delete it when you no longer need it.']];
 }
 
 /** What came of a run that did all of its steps. */
