@@ -38,7 +38,7 @@ export function preinstall(world: World, module: Module, inventory = loopbackInv
   for (const { script, work } of steps.filter((step) => step.kind === 'script')) {
     for (const { host: name, inputs } of work) {
       const host = world.get(name);
-      if (host !== undefined) SCRIPTS[script]?.({ world, host, script, mode: 'apply', inputs }).then?.();
+      if (host !== undefined) SCRIPTS[script]?.({ world, host, script, mode: 'apply', inputs }).onEnd?.();
     }
   }
 }

@@ -73,15 +73,15 @@ function measure(name: string) {
   return { tables, rows: tables * 22_643, megabytes: DUMPED[name]?.megabytes ?? tables * 9 };
 }
 
-/** Announces the changes; only a script that applies them prints `lines`, and does `then`. */
+/** Announces the changes; only a script that applies them prints `lines`, and does `onEnd`. */
 export function change(
   { mode }: Call,
   changes: string[],
-  { lines = [], then }: Partial<ScriptResult> = {},
+  { lines = [], onEnd }: Partial<ScriptResult> = {},
 ): ScriptResult {
   const announced = changes.map((one) => `::change ${one}`);
   if (mode === 'check') return { lines: announced, exitCode: 0 };
-  return { lines: [...announced, ...lines], exitCode: 0, ...(then && { then }) };
+  return { lines: [...announced, ...lines], exitCode: 0, ...(onEnd && { onEnd }) };
 }
 
 function deployHost(call: Call): ScriptResult {
@@ -118,14 +118,14 @@ function deployOrchestrator(call: Call): ScriptResult {
 }
 
 /** Once it is deployed, the host has the sources of its settings. */
-function withSources(call: Call, { then, ...result }: ScriptResult): ScriptResult {
-  if (then === undefined || stores.has(call.host)) return result;
+function withSources(call: Call, { onEnd, ...result }: ScriptResult): ScriptResult {
+  if (onEnd === undefined || stores.has(call.host)) return result;
   const settings = JSON.parse(textInput(call, 'SETTINGS')) as { sources: Omit<Source, 'runs'>[] };
   const sources = settings.sources.map((source) => ({ ...source, runs: { backup: [], 'restore-test': [] } }));
   return {
     ...result,
-    then() {
-      then();
+    onEnd() {
+      onEnd();
       stores.set(call.host, sources);
     },
   };
@@ -154,7 +154,7 @@ function runJobs(call: Call, jobs: readonly (readonly [Job, string])[], more: st
       800,
       `::check ${job}.${name} pass 1s ${name}: ${describeJob(job, name)} (simulated)`,
     ]),
-    then: () => jobs.forEach(([job, name]) => findSource(call, name)?.runs[job].push(nowSeconds())),
+    onEnd: () => jobs.forEach(([job, name]) => findSource(call, name)?.runs[job].push(nowSeconds())),
   });
 }
 
@@ -244,8 +244,8 @@ function restoreVolume(call: Call): ScriptResult {
 
 function restartBackups(call: Call): ScriptResult {
   const name = textInput(call, 'SOURCE');
-  const then = () => findSource(call, name)?.runs.backup.push(nowSeconds());
-  return change(call, [`backup ${name} backed up again; the earlier backups stay`], { then });
+  const onEnd = () => findSource(call, name)?.runs.backup.push(nowSeconds());
+  return change(call, [`backup ${name} backed up again; the earlier backups stay`], { onEnd });
 }
 
 const isCluster = (call: Call) => textInput(call, 'IS_CLUSTER') === 'yes';
@@ -271,7 +271,7 @@ function grantAccess(call: Call): ScriptResult {
   const software = 'software postgresql-17 copied to the backup host, predicted';
   return change(call, [...(host === nodes[0] ? onPrimary : []), software], {
     lines: [500],
-    then: () => granted.add(host),
+    onEnd: () => granted.add(host),
   });
 }
 
@@ -288,18 +288,18 @@ function stopServer(call: Call): ScriptResult {
     `directory ${data} kept as ${data.replace(/.*\//, '')}.before-restore-<date>`,
   ];
   const date = new Date().toISOString().replace(/[-:]|\.\d+/g, '');
-  const then = () => (call.host.isKilled = true);
-  return change(call, changes, { lines: [800, `::fact kept-data ${data}.before-restore-${date}`], then });
+  const onEnd = () => (call.host.isKilled = true);
+  return change(call, changes, { lines: [800, `::fact kept-data ${data}.before-restore-${date}`], onEnd });
 }
 
 function startServer(call: Call): ScriptResult {
   const { world, host } = call;
   if (!isSeed(call)) return change(call, []);
-  const then = () => {
+  const onEnd = () => {
     Object.assign(host, { isKilled: false, lacksWal: false });
     if (isCluster(call)) setPrimary(world, SERVER, host);
   };
-  return change(call, ['data postgresql started with the restored data'], { lines: [1500], then });
+  return change(call, ['data postgresql started with the restored data'], { lines: [1500], onEnd });
 }
 
 /** Simulates the scripts of the backup module, and those that it runs on the hosts of its sources. */
@@ -320,5 +320,5 @@ export const BACKUP_SCRIPTS: Readonly<Record<string, (call: Call) => ScriptResul
   'postgresql/restore-fetch.sh': fetchCopy,
   'postgresql/restore-stop.sh': stopServer,
   'postgresql/restore-start.sh': startServer,
-  'postgresql/restore-join.sh': (call) => change(call, [], { then: () => (call.host.isKilled = false) }),
+  'postgresql/restore-join.sh': (call) => change(call, [], { onEnd: () => (call.host.isKilled = false) }),
 };

@@ -56,7 +56,7 @@ function confirmHost({ host }: Call): ScriptResult {
   const reason = 'New SSH connections failed, so the host reverted its sshd and firewall settings.';
   const fix = 'Find the cause with ufw show added and sshd -T, then resume.';
   const revert = () => void host.deployed.delete(DEPLOY);
-  return { lines: [`::fact reason ${reason}`, `::fact fix ${fix}`], exitCode: 1, then: revert };
+  return { lines: [`::fact reason ${reason}`, `::fact fix ${fix}`], exitCode: 1, onEnd: revert };
 }
 
 /** Without base, a host is as the image left it: no Docker, no firewall, default sshd. */
@@ -139,10 +139,10 @@ function adoptServices(call: Call): ScriptResult {
     if (found === undefined) return [];
     return `::change adoption ${found.name} ${isUndo ? 'no longer adopted' : `container on port ${port}, image ${found.image}`}`;
   });
-  const then = () => {
+  const onEnd = () => {
     for (const port of ports) inherited.adoptedPorts[isUndo ? 'delete' : 'add'](port);
   };
-  return { lines, exitCode: 0, ...(mode === 'check' ? {} : { then }) };
+  return { lines, exitCode: 0, ...(mode === 'check' ? {} : { onEnd }) };
 }
 
 function bootHost({ host }: Call): ScriptResult {
@@ -155,7 +155,7 @@ function bootHost({ host }: Call): ScriptResult {
 function rebootHost({ host, mode }: Call): ScriptResult {
   const change = `::change host ${host.name} rebooted`;
   if (mode === 'check') return { lines: [change, `::fact interrupts ${listOpenPorts(host).join()}`], exitCode: 0 };
-  return { lines: [change], exitCode: 0, then: () => host.reboot?.() };
+  return { lines: [change], exitCode: 0, onEnd: () => host.reboot?.() };
 }
 
 function statusBoot({ host }: Call): ScriptResult {

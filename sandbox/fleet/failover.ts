@@ -68,7 +68,7 @@ export function simulateFailover(call: Call, how: Failover): ScriptResult {
       `::check ${how.check} pass ${seconds} ${how.text} ${next.address} (simulated)`,
     ],
     exitCode: 0,
-    then: () => setPrimary(call.world, how.part, next),
+    onEnd: () => setPrimary(call.world, how.part, next),
   };
 }
 
@@ -122,8 +122,8 @@ export function simulateUninstall(parts: Readonly<Record<string, readonly string
       ...listInput(call, 'DATA').map((path) => `::change directory ${path} kept under a new name with the date`),
       ...files.map((file) => `::change file ${file} removed`),
     ];
-    const then = () => deployed.forEach((part) => call.host.deployed.delete(part));
-    return { lines, exitCode: 0, ...(isApplying(call) && { then }) };
+    const onEnd = () => deployed.forEach((part) => call.host.deployed.delete(part));
+    return { lines, exitCode: 0, ...(isApplying(call) && { onEnd }) };
   };
 }
 
@@ -132,6 +132,6 @@ export function simulateRemoval(part: string, targets: readonly string[]): (call
   return (call) => {
     if (!call.host.deployed.has(part)) return { lines: [], exitCode: 0 };
     const lines = targets.map((target) => `::change ${target}`);
-    return { lines, exitCode: 0, ...(isApplying(call) ? { then: () => void call.host.deployed.delete(part) } : {}) };
+    return { lines, exitCode: 0, ...(isApplying(call) ? { onEnd: () => void call.host.deployed.delete(part) } : {}) };
   };
 }

@@ -102,13 +102,13 @@ async function perform({ world, host }: Stage, running: Running): Promise<number
     running.write(`::fact reason Simulated hosts can't run ${script}.\n::fact fix Use real hosts.\n`);
     return 69;
   }
-  const { lines, exitCode, then } = play({ world, host, script, mode: running.mode, inputs: running.inputs });
+  const { lines, exitCode, onEnd } = play({ world, host, script, mode: running.mode, inputs: running.inputs });
   for (const line of lines) {
     if (running.signal.aborted) return 143;
     if (typeof line === 'string') running.write(`${line}\n`);
     else await pause(line, host, running);
   }
-  then?.();
+  onEnd?.();
   return exitCode;
 }
 

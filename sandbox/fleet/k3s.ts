@@ -156,12 +156,12 @@ const REMOVED = [
 function removeNode(call: Call): ScriptResult {
   const [part, unit] = call.host.deployed.has(SERVER) ? [SERVER, 'k3s.service'] : [WORKER, 'k3s-agent.service'];
   const performance = simulateRemoval(part, [`service ${unit} stopped and disabled`, ...REMOVED])(call);
-  const { then } = performance;
-  if (then === undefined) return performance;
+  const { onEnd } = performance;
+  if (onEnd === undefined) return performance;
   return {
     ...performance,
-    then: () => {
-      then();
+    onEnd: () => {
+      onEnd();
       call.host.deployed.delete(CLUSTER);
     },
   };

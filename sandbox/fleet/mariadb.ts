@@ -145,10 +145,10 @@ function simulateLeave(how: { detail: string; ms: number; check: string }): (cal
 function repairStep(call: Call, change: string, starts = false): ScriptResult {
   const line = `::change ${change}`;
   if (isChecking(call)) return { lines: [line], exitCode: 0 };
-  const then = () => {
+  const onEnd = () => {
     call.host.isKilled = !starts;
   };
-  return { lines: [line, 800], exitCode: 0, then };
+  return { lines: [line, 800], exitCode: 0, onEnd };
 }
 
 const NODE_CHANGE = 'node mariadb.service';

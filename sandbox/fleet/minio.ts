@@ -56,11 +56,11 @@ function isHealed(call: Call): boolean {
 }
 
 function heal({ host }: Call): ScriptResult {
-  const then = () => {
+  const onEnd = () => {
     host.deployed.add(HEAL);
     if (host.inherited !== undefined) host.inherited.isRepaired = true;
   };
-  return { lines: [400, '::check heal pass 0.40s all objects are complete (simulated)'], exitCode: 0, then };
+  return { lines: [400, '::check heal pass 0.40s all objects are complete (simulated)'], exitCode: 0, onEnd };
 }
 
 function healObjects(call: Call): ScriptResult {

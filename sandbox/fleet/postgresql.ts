@@ -235,7 +235,7 @@ function promote(call: Call): ScriptResult {
       `::check promotion pass 0.30s ${chosen.name} is the primary, ${lost} is off: reboot ${lost} --hard (simulated)`,
     ],
     exitCode: 0,
-    then: () => setPrimary(call.world, SERVER, chosen),
+    onEnd: () => setPrimary(call.world, SERVER, chosen),
   };
 }
 
@@ -276,7 +276,7 @@ function copyData({ host, mode }: Call): ScriptResult {
   const lines = ['::change replica postgresql copied from the primary'];
   return mode === 'check'
     ? { lines, exitCode: 0 }
-    : { lines: [...lines, 3000], exitCode: 0, then: () => delete host.lacksWal };
+    : { lines: [...lines, 3000], exitCode: 0, onEnd: () => delete host.lacksWal };
 }
 
 /** Simulates the scripts of the postgresql module. */

@@ -17,8 +17,8 @@ export function tearRedisFile(world: World): SimulatedHost | undefined {
 export function rebuildServer(call: Call): ScriptResult {
   const { host, mode } = call;
   const service = host.inherited === undefined ? 'redis-server.service' : 'redis';
-  const perform = (lines: string[], then: () => void): ScriptResult =>
-    mode === 'check' ? { lines, exitCode: 0 } : { lines: [...lines, 1500], exitCode: 0, then };
+  const perform = (lines: string[], onEnd: () => void): ScriptResult =>
+    mode === 'check' ? { lines, exitCode: 0 } : { lines: [...lines, 1500], exitCode: 0, onEnd };
   if (textInput(call, 'ACTION') === 'set-aside') {
     return perform(
       [

@@ -59,11 +59,11 @@ function repairProxy({ host, mode }: Call): ScriptResult {
     `::change file ${file} ${contentHash(host, file)}`,
     '::change service haproxy-redis restart',
   ];
-  const then = () => {
+  const onEnd = () => {
     inherited.isRepaired = true;
     for (const container of host.containers ?? []) if (container.name.endsWith('watcher')) container.state = 'exited';
   };
-  return mode === 'check' ? { lines, exitCode: 0 } : { lines: [...lines, 1000], exitCode: 0, then };
+  return mode === 'check' ? { lines, exitCode: 0 } : { lines: [...lines, 1000], exitCode: 0, onEnd };
 }
 
 /** Where the running fleet differs. Of a repeated fact, the last one counts. */

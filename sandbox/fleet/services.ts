@@ -90,11 +90,11 @@ function restart({ host, mode }: Call, service: Container): ScriptResult {
       ? [`::change service ${name} start`]
       : [`::fact interrupts ${ports.join() || '-'}`, `::change service ${name} restart`];
   if (mode === 'check') return { lines, exitCode: 0 };
-  const then = () => {
+  const onEnd = () => {
     if (isKilled(host, service)) host.isKilled = false;
     Object.assign(service, { state: 'running', restarts: 0 });
   };
-  return { lines: [...lines, 1000, `::check started pass yes ${name} has started`], exitCode: 0, then };
+  return { lines: [...lines, 1000, `::check started pass yes ${name} has started`], exitCode: 0, onEnd };
 }
 
 function readLog({ name, log = [`${name} has started (simulated fleet)`] }: Container): ScriptResult {
@@ -134,11 +134,11 @@ function updateHost(call: Call): ScriptResult {
   if (mode === 'check') return { lines: planUpdate(call), exitCode: 0 };
   switch (textInput(call, 'ACTION')) {
     case 'install':
-      return { lines: [500, ...UPDATES], exitCode: 0, then: () => void (host.updates = 'installed') };
+      return { lines: [500, ...UPDATES], exitCode: 0, onEnd: () => void (host.updates = 'installed') };
     case 'restart':
-      return { lines: [200, ...restartNode(call)], exitCode: 0, then: () => void (host.isOut = true) };
+      return { lines: [200, ...restartNode(call)], exitCode: 0, onEnd: () => void (host.isOut = true) };
     case 'finish':
-      return { lines: [], exitCode: 0, then: () => void (host.isOut = false) };
+      return { lines: [], exitCode: 0, onEnd: () => void (host.isOut = false) };
     default:
       return { lines: [], exitCode: 0 };
   }

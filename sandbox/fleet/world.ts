@@ -81,7 +81,7 @@ export interface ScriptResult {
   lines: readonly (string | number)[];
   exitCode: number;
   /** Changes the host's state once the script has ended. */
-  then?: () => void;
+  onEnd?: () => void;
 }
 
 /**
@@ -137,11 +137,11 @@ export function deployment(call: Call, all: readonly Part[]): ScriptResult {
     ]),
   ]);
   const performance = { lines: [label, ...lines, `::progress ${parts.length}/${parts.length} done`], exitCode: 0 };
-  const then = () => {
+  const onEnd = () => {
     host.deployed.add(script);
     if (parts !== all) host.isKilled = false;
   };
-  return isChecking ? performance : { ...performance, then };
+  return isChecking ? performance : { ...performance, onEnd };
 }
 
 /** 100 to 355 ms, always the same for the same change: a host needs 1 to 3 s for all its changes. */

@@ -44,7 +44,7 @@ export function createFaults(specs: readonly FaultSpec[]): Faults {
       return () => void listeners.delete(listener);
     },
     async close() {
-      for (const id of [...active.keys()]) await end(id);
+      for (const id of Array.from(active.keys())) await end(id);
     },
   };
 }

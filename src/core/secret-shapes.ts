@@ -120,7 +120,7 @@ const BASE64 = /(?<![A-Za-z0-9+/]|(?:ssh-(?:rsa|ed25519)|nistp\d{3}) )[A-Za-z0-9
 /** Hashes and IDs in hex are not. */
 const isMixedCase = (word: string): boolean => /[a-z]/.test(word) && /[A-Z]/.test(word);
 
-// eslint-disable-next-line no-control-regex -- a colour begins with ESC
+// oxlint-disable-next-line no-control-regex -- a colour begins with ESC
 const COLOUR = /\x1b\[[0-9;]*m/g;
 
 /** Replaces whatever looks like a secret in text from outside. Only for text that people read: it may break data. */

@@ -30,7 +30,7 @@ export function printableJson(json: string): string {
  * Characters that could move a terminal's cursor, hide text or change its direction: C0 except tab and newline, DEL,
  * C1, bidirectional controls, line and paragraph separators.
  */
-// eslint-disable-next-line no-control-regex -- control characters are what this expression is for
+// oxlint-disable-next-line no-control-regex -- control characters are what this expression is for
 const UNSAFE = /[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u061c\u200e\u200f\u2028-\u202e\u2066-\u2069\ufeff]/gu;
 
 /** Escapes control characters (`\x1b`, `\u202e`), so that output of a host can't manipulate our terminals. */

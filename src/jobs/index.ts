@@ -14,12 +14,10 @@ export type { LatestResults, Monitored } from './alerts/latest-results.ts';
 export { isRecent, watchMonitor, type AlertRules } from './alerts/monitor-watchdog.ts';
 export type { Observation } from './alerts/alarm-rules.ts';
 export {
-  HETZNER_SUBJECT,
   HOSTS_SUBJECT,
   PAGING_SUBJECT,
   POLICY_SUBJECT,
   findSeverity,
-  isFromAlertmanager,
   type Alert,
   type AlertCheck,
   type AlertEvent,

@@ -89,7 +89,7 @@ const DURATIONS_MS: Partial<Record<FaultKind, Record<Scale, [number, number]>>> 
 };
 
 /** A fault that waits for its own moment, so it may be set before the first host starts. */
-export function isTrap(kind: FaultKind): boolean {
+function isTrap(kind: FaultKind): boolean {
   return kind.startsWith('cut-');
 }
 

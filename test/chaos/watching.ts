@@ -24,7 +24,7 @@ export function watchRun(engine: Engine, runId: string): RunWatcher {
       try {
         for await (const { seq } of engine.watch(runId, { signal: stopping.signal, untilWaiting: false })) {
           if (seq > events.length) events = await engine.events(runId);
-          for (const listener of [...listeners]) listener();
+          for (const listener of Array.from(listeners)) listener();
         }
         if (events.at(-1)?.body.type === 'run.ended') return;
       } catch {

@@ -97,7 +97,7 @@ const isEqual = (one: Answers, other: Answers): boolean =>
   Object.keys({ ...one, ...other }).every((check) => one[check] === other[check]);
 
 /** Throws if there is no such fault. */
-export function faultCalled(title: string, faults: readonly InjectedFault[]): InjectedFault {
+function faultCalled(title: string, faults: readonly InjectedFault[]): InjectedFault {
   const fault = faults.find((one) => one.title === title);
   if (fault === undefined) throw new Error(`No fault is called: ${title}`);
   return fault;

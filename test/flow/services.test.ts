@@ -257,7 +257,7 @@ describe('the test writes of a restart', () => {
   });
 
   it('get it refused when they fail because another node has died', async () => {
-    answerProbe('start', { lines: [], exitCode: 1, then: () => (getHost('redis-01').isKilled = true) });
+    answerProbe('start', { lines: [], exitCode: 1, onEnd: () => (getHost('redis-01').isKilled = true) });
     const { worked } = await finish(await type('restart redis-03 redis-server'), /^refused: .* is down on redis-01/);
     expect(worked).toEqual(['probe-start-redis']);
   });

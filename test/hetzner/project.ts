@@ -47,7 +47,7 @@ export interface TestProject {
   changes(): number;
 }
 
-export const show = ({ kind, target }: CloudChange): string => `${kind} ${target}`;
+const show = ({ kind, target }: CloudChange): string => `${kind} ${target}`;
 
 /** Starts a simulated project with all servers of the inventory. */
 export async function startProject(options: Partial<HetznerSandboxOptions> = {}): Promise<TestProject> {

@@ -7,7 +7,7 @@ import { changeStep, buildLog } from '../helpers/runs.ts';
 export const RUN = 'gomaz-zihos';
 export const OLGA: Person = { id: 'olga', name: 'Olga', slack: 'U0OLGA0001' };
 export const MARC: Person = { id: 'marc', name: 'Marc', slack: 'U0MARC0001' };
-export const REDIS = ['redis-01', 'redis-02', 'redis-03'];
+const REDIS = ['redis-01', 'redis-02', 'redis-03'];
 const PROXIES = ['haproxy-01', 'haproxy-02'];
 
 const PLAN: Plan = {
@@ -61,7 +61,7 @@ function listChanges(host: string): Change[] {
   ];
 }
 
-export const CHANGES = [...REDIS, ...PROXIES].flatMap(listChanges);
+const CHANGES = [...REDIS, ...PROXIES].flatMap(listChanges);
 
 const DIFF = [
   '--- /etc/redis/redis.conf',

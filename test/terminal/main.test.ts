@@ -25,7 +25,7 @@ async function type(args: string[], situation: Situation) {
       return Promise.resolve(situation.reply ?? { kind: 'runs', runs: [] });
     },
     engine: {
-      // eslint-disable-next-line @typescript-eslint/require-await -- the interface is asynchronous, this fake is not
+      // oxlint-disable-next-line typescript/require-await -- the interface is asynchronous, this fake is not
       async *watch() {
         yield* situation.states ?? [];
       },

@@ -32,12 +32,12 @@ function addOwnApps(call: Call): void {
 
 /** Adds to what a script changes, if it changes anything. */
 function andThen(result: ScriptResult, change: () => void): ScriptResult {
-  if (result.then === undefined) return result;
-  const then = () => {
-    result.then?.();
+  if (result.onEnd === undefined) return result;
+  const onEnd = () => {
+    result.onEnd?.();
     change();
   };
-  return { ...result, then };
+  return { ...result, onEnd };
 }
 
 /** The manifests are in the cluster, whichever host applied them. */

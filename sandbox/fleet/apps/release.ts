@@ -68,7 +68,7 @@ function plan({ name, image, previous = image, wanted, urls }: App, { verb, tag 
 
 function rollOut(app: App, release: Release): ScriptResult {
   const { from, to, fallback, pods, urls } = release;
-  // Not in `then`: the new image stays in the cluster when this master is lost.
+  // Not in `onEnd`: the new image stays in the cluster when this master is lost.
   app.image = to;
   const awaitPod = (ready: number) => [`::progress ${ready}/${pods} ${ready} of ${pods} new pods ready`, 1_500];
   const requests = Object.keys(urls).map(() => '::check requests pass 0/24 All 24 test requests succeeded');
@@ -76,9 +76,9 @@ function rollOut(app: App, release: Release): ScriptResult {
     const pod = namePod(app, 0);
     const failure = refuse(`${pod} keeps crashing (exit code 1).`, 'Fix that, then try again.');
     const lines = [formatChange(release), ...awaitPod(0), ...formatLog(app, pod, CRASH), ...failure.lines, ...requests];
-    return { lines, exitCode: 1, then: () => void (app.image = fallback) };
+    return { lines, exitCode: 1, onEnd: () => void (app.image = fallback) };
   }
-  const then = () => {
+  const onEnd = () => {
     const since = app.releases.get(to) ?? new Date().toISOString();
     app.releases.delete(to);
     app.releases.set(to, since);
@@ -86,7 +86,7 @@ function rollOut(app: App, release: Release): ScriptResult {
     if (from !== to) app.previous = from;
   };
   const progress = Array.from({ length: pods + 1 }, (_, ready) => awaitPod(ready)).flat();
-  return { lines: [formatChange(release), ...progress, ...requests], exitCode: 0, then };
+  return { lines: [formatChange(release), ...progress, ...requests], exitCode: 0, onEnd };
 }
 
 export function releaseApp(app: App, call: Call): ScriptResult {
@@ -99,5 +99,5 @@ export function recoverApp(app: App, call: Call): ScriptResult {
   if (call.mode !== 'apply') return { lines: [], exitCode: 0 };
   const { fallback } = readRelease(call);
   const lines = [`::fact version ${nameVersion(fallback)}`, 500, '::fact outcome restored'];
-  return { lines, exitCode: 0, then: () => void (app.image = fallback) };
+  return { lines, exitCode: 0, onEnd: () => void (app.image = fallback) };
 }

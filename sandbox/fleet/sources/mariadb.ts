@@ -12,7 +12,7 @@ const isSeed = (call: Call) => textInput(call, 'SEED') === call.host.name;
 /** Unlike real ones, these nodes need not run: that keeps the tour short. */
 function changeOnce(call: Call, done: WeakSet<SimulatedHost>, text: string): ScriptResult {
   const { host } = call;
-  return change(call, done.has(host) ? [] : [text], { then: () => done.add(host) });
+  return change(call, done.has(host) ? [] : [text], { onEnd: () => done.add(host) });
 }
 
 function stopNode(call: Call): ScriptResult {
@@ -20,12 +20,12 @@ function stopNode(call: Call): ScriptResult {
   const date = new Date().toISOString().replace(/[-:]|\.\d+/g, '');
   return change(call, [`service ${service} stopped`, `directory ${DATA} kept as data.before-restore-<date>`], {
     lines: [800, `::fact kept-data ${DATA}.before-restore-${date}`],
-    then: () => (call.host.isKilled = true),
+    onEnd: () => (call.host.isKilled = true),
   });
 }
 
 function startNode(call: Call, detail: string): ScriptResult {
-  return change(call, [`data mariadb ${detail}`], { lines: [800], then: () => (call.host.isKilled = false) });
+  return change(call, [`data mariadb ${detail}`], { lines: [800], onEnd: () => (call.host.isKilled = false) });
 }
 
 /** Simulates the scripts that backups and restores run on the nodes of MariaDB. */

@@ -5,7 +5,7 @@ const granted = new WeakSet<SimulatedHost>();
 
 function saveLogin(call: Call): ScriptResult {
   const changes = granted.has(call.host) ? [] : ['file /etc/keybuzz-backup/minio.login'];
-  return change(call, changes, { then: () => granted.add(call.host) });
+  return change(call, changes, { onEnd: () => granted.add(call.host) });
 }
 
 function upload(call: Call): ScriptResult {

@@ -16,7 +16,7 @@ function grantAccess(call: Call): ScriptResult {
     ...onSeed(call, 'user keybuzz_backup an administrator'),
     'software rabbitmq-4.0 copied to the backup host, predicted',
   ];
-  return change(call, granted.has(call.host) ? [] : changes, { then: () => granted.add(call.host) });
+  return change(call, granted.has(call.host) ? [] : changes, { onEnd: () => granted.add(call.host) });
 }
 
 function importDefinitions(call: Call): ScriptResult {

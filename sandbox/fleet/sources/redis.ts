@@ -8,7 +8,7 @@ const DATA = '/opt/keybuzz/redis/data';
 const granted = new WeakSet<SimulatedHost>();
 
 function changeOnce(call: Call, text: string): ScriptResult {
-  return change(call, granted.has(call.host) ? [] : [text], { then: () => granted.add(call.host) });
+  return change(call, granted.has(call.host) ? [] : [text], { onEnd: () => granted.add(call.host) });
 }
 
 function pushSoftware(call: Call): ScriptResult {
@@ -30,18 +30,18 @@ function stopNode(call: Call): ScriptResult {
   const date = new Date().toISOString().replace(/[-:]|\.\d+/g, '');
   return change(call, [...stopped, `directory ${DATA} its files are kept in before-restore-<date> there`], {
     lines: [800, `::fact kept-data ${DATA}/before-restore-${date}`],
-    then: () => (call.host.isKilled = true),
+    onEnd: () => (call.host.isKilled = true),
   });
 }
 
 function startNode(call: Call): ScriptResult {
   const { world, host } = call;
-  const then = () => {
+  const onEnd = () => {
     if (host.isKilled && host.name === textInput(call, 'SEED')) setPrimary(world, SERVER, host);
     host.isKilled = false;
     delete host.redisFiles;
   };
-  return change(call, [`service ${nameService(call, textInput(call, 'PROGRAM'))} start`], { lines: [500], then });
+  return change(call, [`service ${nameService(call, textInput(call, 'PROGRAM'))} start`], { lines: [500], onEnd });
 }
 
 /** Simulates the scripts of Redis' backups and restores. */

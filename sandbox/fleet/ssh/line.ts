@@ -70,7 +70,7 @@ export async function openLine(address: string, port: number, onConnection: (soc
           socket.uncork();
           socket.resume();
         }
-        for (const socket of [...waiting]) accept(socket);
+        for (const socket of Array.from(waiting)) accept(socket);
       };
     },
     async refuse() {

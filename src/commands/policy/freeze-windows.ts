@@ -32,7 +32,7 @@ type Weekly = z.infer<typeof Weekly>;
 /** A window that comes once; `to` is exclusive. */
 const Dated = z
   .strictObject({ name: windowName, from: moment, to: moment, zone: zone.optional() })
-  .refine(({ from, to }) => from < to, { message: 'should end after it begins', path: ['to'] });
+  .refine(({ from, to }) => from < to, { error: 'should end after it begins', path: ['to'] });
 
 /** When changes are frozen. */
 export const FreezePolicy = z.strictObject({

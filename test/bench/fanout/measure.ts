@@ -20,7 +20,7 @@ export interface FanOut {
 }
 
 export const OURS = 'keybuzz';
-export const OURS_AS_PROCESS = 'keybuzz, as its own process';
+const OURS_AS_PROCESS = 'keybuzz, as its own process';
 export const BARE = 'bare ssh2';
 export const PEERS = ['ansible', 'parallel-ssh', 'clush'] as const;
 

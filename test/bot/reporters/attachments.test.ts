@@ -65,7 +65,7 @@ describe('the log of a run', () => {
     await settle();
     const text = files()[0]?.text ?? '';
     expect(Buffer.byteLength(text)).toBeLessThan(FILE_BYTES_MAX + 1000);
-    expect(text).not.toMatch(/[\u0000-\u0008\u000b-\u001f\ufffd]/); // eslint-disable-line no-control-regex -- it is what is looked for
+    expect(text).not.toMatch(/[\u0000-\u0008\u000b-\u001f\ufffd]/); // oxlint-disable-line no-control-regex -- it is what is looked for
     expect(text).not.toContain(token);
     expect(text).toMatch(/first\[2J \[REDACTED\]\né+\nmiddle/);
     expect(text).toMatch(/\n\[\d+ bytes omitted\]\nmiddle/);

@@ -13,7 +13,7 @@ export async function startRestore(real: LiveDeployment, target: string): Promis
 }
 
 /** Waits until the step has begun on a host. A run that is paused meanwhile is resumed. */
-export async function reach(real: LiveDeployment, run: RunState, step: string): Promise<void> {
+async function reach(real: LiveDeployment, run: RunState, step: string): Promise<void> {
   const hasBegun = ({ steps }: RunState) =>
     steps.some(({ id, hosts }) => id === step && hosts.some(({ attempt }) => attempt > 0));
   const state = await real.when(run, (now) => hasBegun(now) || hasStopped(now));

@@ -1,4 +1,4 @@
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { cgroupFile, execInside } from './host.ts';
 import { hostDir } from './keys.ts';
@@ -15,11 +15,6 @@ export async function setLink(settings: FleetSettings, host: string, state: 'up'
   else rmSync(mark, { force: true });
   const port = await run(['ip', '-n', settings.name, 'link', 'show', host]);
   if (port.exitCode === 0) await must(['ip', '-n', settings.name, 'link', 'set', host, state]); // no port: it is off
-}
-
-/** Whether the host is disconnected by {@link setLink}. */
-export function isCut(settings: FleetSettings, host: string): boolean {
-  return existsSync(join(hostDir(settings, host), 'link-down'));
 }
 
 /** Freezes all processes of a host (it hangs, its sockets stay open), or continues them. */

@@ -59,7 +59,7 @@ export async function ensureImage(settings: FleetSettings, progress: (text: stri
   mkdirSync(settings.cacheDir, { recursive: true });
   await withLock(join(settings.cacheDir, 'lock'), async () => {
     if (!existsSync(base)) {
-      progress('image: making a Debian root directory (about half a minute, once)');
+      progress('image: making a Debian root directory (once)');
       await must([script, DEBIAN.codename, 'base', base, settings.mirror, packages]);
     }
     if (!existsSync(repo)) {

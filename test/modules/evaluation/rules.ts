@@ -41,7 +41,7 @@ function checkEvaluation(evaluation: Evaluation, place: Place, origins: Origins)
 }
 
 /** What is evaluated at one node of a script. */
-export function evaluationsAt({ node }: Place, origins: Origins): Evaluation[] {
+function evaluationsAt({ node }: Place, origins: Origins): Evaluation[] {
   switch (node.type) {
     case 'ArithmeticWord':
       return [{ as: 'arithmetic', word: node }];

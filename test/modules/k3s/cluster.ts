@@ -9,7 +9,7 @@ export const MASTERS = {
   'k8s-master-03': '10.0.0.102',
 };
 export const WORKERS = { 'k8s-worker-01': '10.0.0.110', 'k8s-worker-02': '10.0.0.111' };
-export const NODES = { ...MASTERS, ...WORKERS };
+const NODES = { ...MASTERS, ...WORKERS };
 
 /** Three masters, two workers and an unrelated host; `change` can alter or drop hosts. */
 export function buildInventory(change: (host: Host) => Host | undefined = (host) => host): Inventory {

@@ -5,7 +5,7 @@ import { type Fault, faultyAnswers, silentAnswers } from '../answers.ts';
 import { inventoryWith, type HostChange } from '../hosts.ts';
 
 export const SERVERS = { 'db-master-01': '10.0.0.120', 'db-slave-01': '10.0.0.121', 'db-slave-02': '10.0.0.122' };
-export const PROXIES = { 'haproxy-01': '10.0.0.11', 'haproxy-02': '10.0.0.12' };
+const PROXIES = { 'haproxy-01': '10.0.0.11', 'haproxy-02': '10.0.0.12' };
 
 /** The module's hosts and two similar ones. */
 export function buildInventory(change?: HostChange): Inventory {

@@ -5,7 +5,7 @@ import { type Fault, faultyAnswers, silentAnswers } from '../answers.ts';
 import { inventoryWith, type HostChange } from '../hosts.ts';
 
 export const SERVERS = { 'queue-01': '10.0.0.126', 'queue-02': '10.0.0.127', 'queue-03': '10.0.0.128' };
-export const PROXIES = { 'haproxy-01': '10.0.0.11', 'haproxy-02': '10.0.0.12' };
+const PROXIES = { 'haproxy-01': '10.0.0.11', 'haproxy-02': '10.0.0.12' };
 
 /** The module's hosts and a similar one. */
 export function buildInventory(change?: HostChange): Inventory {

@@ -4,7 +4,7 @@ import { redis } from '../../../src/modules/redis/index.ts';
 import { type Fault, faultyAnswers, silentAnswers } from '../answers.ts';
 
 export const SERVERS = { 'redis-01': '10.0.0.123', 'redis-02': '10.0.0.124', 'redis-03': '10.0.0.125' };
-export const PROXIES = { 'haproxy-01': '10.0.0.11', 'haproxy-02': '10.0.0.12' };
+const PROXIES = { 'haproxy-01': '10.0.0.11', 'haproxy-02': '10.0.0.12' };
 
 /** The module's hosts and a similar one; `change` may drop or alter them. */
 export function buildInventory(change: (host: Host) => Host | undefined = (host) => host): Inventory {

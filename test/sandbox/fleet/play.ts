@@ -45,10 +45,10 @@ export function createPlayer(
     const host = world.get(name);
     const act = scripts[script];
     if (host === undefined || act === undefined) throw new Error(`${script} on ${name}: it is not simulated`);
-    const { lines, exitCode, then } = act({ world, host, script, mode, inputs });
+    const { lines, exitCode, onEnd } = act({ world, host, script, mode, inputs });
     const reader = createLineReader();
     for (const line of lines) if (typeof line === 'string') reader.read(line);
-    then?.();
+    onEnd?.();
     if (exitCode !== 0) throw new Error(`${script} on ${name} ended with ${exitCode}`);
     return reader.lines;
   }
