@@ -51,7 +51,7 @@ describe('an update of a host without a module', () => {
     expect(await sh('journalctl -u redis-server | grep -c Stopped')).toBe('1');
     expect(await listOldCode(real.fleet, HOST)).toEqual([]);
     expect(await sh(`cat ${POLICY}*; tail -n 1 /etc/redis/redis.conf; ${BOOT_ID}`)).toBe(`#!/bin/sh\n# ours\n${boot}`);
-    expect(await sh('apt-mark showauto redis-tools')).toBe('redis-tools');
+    expect(await sh('apt-mark showauto redis-tools redis-server')).toBe('redis-tools');
     expect(real.slack.wire()).toContain('/etc/redis/redis.conf was kept');
 
     await sh(`rm ${POLICY}`);

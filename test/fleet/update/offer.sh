@@ -13,11 +13,11 @@ list_siblings() {
     END { for (name in source) if (source[name] in wanted) print name }'
 }
 
-# The packages of the image are in no repository.
+# The packages of the image are in no repository. Those of Debian 12 have directories, such as /lib, that are links on a host.
 copy_installed() {
   local name=$1 target=$2 part
   mkdir -p "$target/DEBIAN"
-  dpkg-query -L "$name" | sed -n 's,^/,,p' |
+  dpkg-query -L "$name" | sed -nE 's,^/(s?bin|lib|lib64)$,&/.,; s,^/,,p' |
     tar -C / -c --no-recursion --ignore-failed-read --warning=no-failed-read -T - | tar -C "$target" -x
   for part in "/var/lib/dpkg/info/$(dpkg-query -W -f '${binary:Package}' "$name")".{conffiles,triggers,{pre,post}{inst,rm}}; do
     if [[ -e $part ]]; then cp -p "$part" "$target/DEBIAN/${part##*.}"; fi

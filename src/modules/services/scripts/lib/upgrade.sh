@@ -80,7 +80,8 @@ apt_upgrade() {
   local output status=0 file
   if ((${#UPGRADES[@]} == 0)); then return 0; fi
   wait_for_apt
-  output=$(KEYBUZZ_UPDATE=yes when_apt_is_idle apt-get "${APT_INSTALL[@]}" --no-remove "${@:3}" "${UPGRADES[@]}" 2>&1) || status=$?
+  # Without --mark-auto, the apt of Debian 12 marks each updated dependency as installed by hand.
+  output=$(KEYBUZZ_UPDATE=yes when_apt_is_idle apt-get "${APT_INSTALL[@]}" --no-remove --mark-auto "${@:3}" "${UPGRADES[@]}" 2>&1) || status=$?
   show_reply "$output"
   while read -r file; do
     remark "$file was kept; the package's new version is $file.dpkg-dist"
