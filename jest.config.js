@@ -21,6 +21,6 @@ export default {
   testEnvironment: `<rootDir>/test/jest/${suite === 'fleet' ? 'fleet-environment' : 'environment'}.js`,
   testTimeout: suite === 'fleet' ? 1_200_000 : 120_000,
   // Most test files mostly wait, but those of a suite start many processes.
-  maxWorkers: suite === undefined ? 2 * availableParallelism() : ['flow', 'chaos'].includes(suite) ? 3 : 1,
+  maxWorkers: suite === undefined ? 2 * availableParallelism() : { flow: 3, browser: 2, chaos: 3, fleet: 1 }[suite],
   reporters: ['default', ...(suite === undefined ? ['<rootDir>/test/jest/left-out.js'] : [])],
 };
