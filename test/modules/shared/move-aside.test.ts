@@ -63,3 +63,10 @@ describe('the data of a removed service', () => {
     expect([exitCode, facts.reason]).toEqual([69, expect.stringContaining('has the data of a removed service')]);
   });
 });
+
+it('does not report data as moved when its directory is unreadable', async () => {
+  const { exitCode, facts } = await runShell('find() { return 1; }; move_entries /proc /nowhere', {
+    needs: ['lib.sh', 'system.sh'],
+  });
+  expect([exitCode, facts.reason]).toEqual([1, 'Could not list the files in /proc.']);
+});

@@ -381,8 +381,11 @@ ensure_sysctl() {
 # move_entries <from> <to> [<test of find>...]: can be repeated after a crash, also between two file systems.
 move_entries() {
   local entries
-  mapfile -d '' entries < <(find "$1" -mindepth 1 -maxdepth 1 "${@:3}" -print0)
+  if [[ ! -e $1 ]]; then return 0; fi
+  # An empty entry stands for a failure of find, whose exit status is lost here.
+  mapfile -d '' entries < <(find "$1" -mindepth 1 -maxdepth 1 "${@:3}" -print0 || printf '\0')
   if ((${#entries[@]} == 0)); then return 0; fi
+  if [[ -z ${entries[-1]} ]]; then fail "Could not list the files in $1." "Check its disk, then resume the run."; fi
   if [[ $(findmnt -no TARGET -T "$1") == "$(findmnt -no TARGET -T "$2")" ]]; then
     mv -t "$2" -- "${entries[@]}"
   else
