@@ -61,7 +61,7 @@ preflight_cluster() {
     JOIN_LINE="server: https://$running:$API_PORT"
   elif [[ -n $unreachable ]]; then
     refuse "Masters that may already have a cluster are unreachable:$unreachable." \
-      "Bring them back or remove them from the inventory, then try again."
+      "Bring them back, then try again."
   elif [[ $HOST == "$SEED" ]]; then
     JOIN_LINE='cluster-init: true'
   elif applying; then

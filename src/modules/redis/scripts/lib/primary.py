@@ -65,7 +65,7 @@ def find_by_role(members, silent_sentinels):
     if silent := silent_sentinels + silent_nodes:
         raise RefusalError(
             f"Could not find the primary, because these are not responding: {' '.join(silent)}.",
-            "Start them or remove them from the inventory, then try again.",
+            "Start them, then try again.",
         )
     if len(primaries) > 1:
         raise RefusalError(
