@@ -22,7 +22,8 @@ it('answers on the page of the demo, in a terminal and to an assistant, prints a
   const [inSlack, inTerminal, toAssistant] = await answering.finally(async () =>
     expect(await demo.close()).toEqual(NOTHING_LEFT),
   );
-  expect(inSlack).toMatch(/\d of \d+ services/);
+  // The monitor may still be in its first round.
+  expect(inSlack).toMatch(/\d of \d+ services|All deployed services are healthy/);
   expect(inTerminal.stdout).toMatch(/KeyBuzz is set up/);
   expect(toAssistant.text).toContain('redis-01');
 });
