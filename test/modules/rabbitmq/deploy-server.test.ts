@@ -1,7 +1,7 @@
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterEach, beforeEach, expect, it } from '@jest/globals';
+import { afterEach, beforeEach, describe, expect, it } from '@jest/globals';
 import { describeWithPython } from '../../helpers/tools.ts';
 import { listNeeds, loadFunctions, runShell, type Ran } from '../shell.ts';
 
@@ -111,5 +111,26 @@ describeWithPython()('an interrupted join', () => {
     rmSync(join(directory, 'counted'));
     const refused = await deploy();
     expect([refused.exitCode, refused.facts.reason]).toEqual([69, expect.stringContaining('is not in the cluster')]);
+  });
+});
+
+describe('the Erlang cookie', () => {
+  it.each([
+    ['cannot change on a running node', 'old', true, 69],
+    ['may stay as it is', 'new', true, 0],
+    ['is replaced on a stopped node', 'old', false, 0],
+  ])('%s', async (_, present, isRunning, exitCode) => {
+    const body = `${SCRIPT}
+      scratch_directory; RABBITMQ_COOKIE=$SCRATCH_DIRECTORY/cookie
+      printf ${present} >$RABBITMQ_COOKIE
+      unit_is() { ${isRunning}; }
+      preflight_cookie`;
+    const ran = await runShell(body, {
+      module: 'rabbitmq',
+      needs: NEEDS,
+      inputs: INPUTS,
+      secrets: { ERLANG_COOKIE: 'new' },
+    });
+    expect(ran.exitCode).toBe(exitCode);
   });
 });

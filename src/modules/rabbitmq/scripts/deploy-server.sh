@@ -150,6 +150,14 @@ preflight_join() {
     "Stop $RABBITMQ_UNIT and move the directory aside, then try again."
 }
 
+# preflight_cookie: a node that restarted with another cookie could not rejoin the others.
+preflight_cookie() {
+  if [[ ! -s $RABBITMQ_COOKIE || $(<"$RABBITMQ_COOKIE") == "$ERLANG_COOKIE" ]]; then return 0; fi
+  if ! unit_is "$RABBITMQ_UNIT" active; then return 0; fi
+  refuse "RabbitMQ is running, and $RABBITMQ_COOKIE differs from ERLANG_COOKIE in rabbitmq.env." \
+    "Correct ERLANG_COOKIE. To change it, stop all nodes, write it to that file on each, then type repair rabbitmq."
+}
+
 preflight() {
   local port
   require_host "$ADDRESS"
@@ -162,6 +170,7 @@ preflight() {
   preflight_cluster_name
   preflight_vhost
   preflight_cluster
+  preflight_cookie
 }
 
 deploy_node() {
