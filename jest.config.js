@@ -1,26 +1,27 @@
 import { availableParallelism } from 'node:os';
 
-/** Folders of the suites that `npm test` skips: slow, or they need more than Node and redis-server. */
-const SUITES = { flow: ['flow'], browser: ['browser'], chaos: ['attack', 'chaos', 'scale'], fleet: ['fleet'] };
+const inFolders = (...folders) => folders.map((folder) => `**/test/${folder}/**/*.test.ts`);
+
+/** The suites that `npm test` skips: slow, or they need more than Node and redis-server. */
+const SUITES = {
+  python: ['**/test/modules/**/*.python.test.ts'],
+  flow: inFolders('flow'),
+  browser: inFolders('browser'),
+  chaos: inFolders('attack', 'chaos', 'scale'),
+  fleet: inFolders('fleet'),
+};
 
 const suite = process.env.KEYBUZZ_SUITE;
-const slow = `(${Object.values(SUITES).flat().join('|')})`;
+const others = Object.values(SUITES).flatMap((patterns) => patterns.map((pattern) => `!${pattern}`));
 
 export default {
-  ...(suite === undefined
-    ? {
-        testMatch: ['<rootDir>/test/**/*.test.ts'],
-        testPathIgnorePatterns: ['/node_modules/', `<rootDir>/test/${slow}/`],
-      }
-    : {
-        testMatch: SUITES[suite].map((folder) => `<rootDir>/test/${folder}/**/*.test.ts`),
-      }),
+  testMatch: suite === undefined ? ['<rootDir>/test/**/*.test.ts', ...others] : SUITES[suite],
   globalSetup: '<rootDir>/test/jest/build.js',
   runtime: '<rootDir>/test/jest/runtime.cjs',
   transform: {},
   testEnvironment: `<rootDir>/test/jest/${suite === 'fleet' ? 'fleet-environment' : 'environment'}.js`,
   testTimeout: suite === 'fleet' ? 1_200_000 : 120_000,
-  // Most test files mostly wait, but those of a suite start many processes.
-  maxWorkers: suite === undefined ? 2 * availableParallelism() : { flow: 3, browser: 2, chaos: 3, fleet: 1 }[suite],
+  // Most test files mostly wait, but those of these suites start many processes.
+  maxWorkers: { flow: 3, browser: 2, chaos: 3, fleet: 1 }[suite] ?? 2 * availableParallelism(),
   reporters: ['default', ...(suite === undefined ? ['<rootDir>/test/jest/left-out.js'] : [])],
 };

@@ -1,5 +1,6 @@
 const LEFT_OUT = `
 Not run here, each needs more time or more than Node and redis-server:
+  npm run test:python    the modules' scripts that need Python or the real MinIO
   npm run test:flow      whole tasks on simulated hosts: deploy, restart, reboot, repair
   npm run test:browser   the demo's page in Chromium
   npm run test:chaos     crashes, attacks, floods, large fleets
