@@ -1,3 +1,4 @@
+import { describeLong } from '../../fleet/long.ts';
 import { describeConcurrency } from './suite.ts';
 
-describeConcurrency('one Redis');
+describeLong('without Sentinel', () => describeConcurrency('one Redis'));

@@ -4,6 +4,7 @@ import type { RunState } from '../../../src/jobs/index.ts';
 import { findMessages, messageWith, readable } from '../../helpers/slack/messages.ts';
 import { isOver, describeOutcome } from '../../helpers/slack/runs.ts';
 import { until } from '../host/process.ts';
+import { itLong } from '../long.ts';
 import { command } from '../operator.ts';
 import { DOCKER_RUN, IMAGE, openRunningFleet, type RunningFleet } from './running-fleet.ts';
 
@@ -114,7 +115,7 @@ describe('services of a host without a module', () => {
     await shown('Resolved after');
   });
 
-  it("is not misled by the names, ports and units of an ordinary user's processes", async () => {
+  itLong("is not misled by the names, ports and units of an ordinary user's processes", async () => {
     await real.sh(HOST, IMPOSTORS);
     const listed = (await command(real, `services ${HOST}`)).steps[0]?.checks[0]?.services?.[HOST] ?? [];
     expect(listed.filter(({ ports }) => ports.some((port) => port > 7000 && port < 7004))).toEqual([]);
@@ -123,7 +124,7 @@ describe('services of a host without a module', () => {
     expect(preview?.changes).toMatchObject([{ target: 'shop', detail: 'start' }]);
   });
 
-  it('alerts about a container that was removed, unless it had --rm', async () => {
+  itLong('alerts about a container that was removed, unless it had --rm', async () => {
     const posted = (text: string) =>
       until(text, TIMEOUT_MS, () => Promise.resolve(real.slack.wire().includes(encodeURIComponent(text)) || undefined));
     await real.sh(HOST, `docker run -d --rm --name once --network host ${IMAGE} sleep infinity`);
@@ -143,7 +144,7 @@ describe('services of a host without a module', () => {
     await real.expectNoHarm();
   });
 
-  it('says that Docker is not running when it cannot find a container', async () => {
+  itLong('says that Docker is not running when it cannot find a container', async () => {
     await real.sh(HOST, 'systemctl stop cache-docker docker.socket docker');
     expect(describeOutcome(await command(real, `restart ${HOST} mailer`))).toMatch(/^refused: .*Docker is not running/);
   });

@@ -59,7 +59,7 @@ describe('an update of a host without a module', () => {
     expect([await readVersion('redis-server'), await readVersion('socat')].join()).toMatch(/\+t2,.*\+t1$/);
   });
 
-  it('restarts what still uses a library that somebody else has updated', async () => {
+  itLong('restarts what still uses a library that somebody else has updated', async () => {
     await offer(DEBIAN.openssl);
     await sh('apt-get -qq update; apt-get -qqy upgrade');
     expect(await listOldCode(real.fleet, HOST)).toContain('redis-server');
@@ -68,7 +68,7 @@ describe('an update of a host without a module', () => {
     expect(await outcome(UPDATE)).toBe('ok: Nothing to change.');
   });
 
-  it('reports a new kernel that does not boot, and does not reboot for it again', async () => {
+  itLong('reports a new kernel that does not boot, and does not reboot for it again', async () => {
     const boot = await sh(`touch /boot/vmlinuz-99.0; ${BOOT_ID}`);
     await roll(real, UPDATE);
     expect(await sh(BOOT_ID)).not.toBe(boot);
