@@ -58,7 +58,8 @@ function toHetznerError({ message, code = '', config, response }: AxiosFault): H
   const request = `${(config?.method ?? 'get').toUpperCase()} ${config?.url ?? ''}`;
   const cause = new Error(`${code} ${message}`.trim());
   if (response === undefined) {
-    const fix = 'Check that the worker can reach HCLOUD_ENDPOINT. The request may still have succeeded.';
+    const doubt = request.startsWith('GET ') ? '' : ' The request may still have succeeded.';
+    const fix = `Check that the worker can reach HCLOUD_ENDPOINT.${doubt}`;
     const parts = { status: 0, reason: 'no_answer', correlationId: '', request, fix, cause };
     return new HetznerError(`Hetzner's API is unreachable: ${code || message}`, parts);
   }

@@ -29,7 +29,7 @@ export const OWN_REDIS = { host: '127.0.0.1', port: 6390 };
 /** An installation that ran `keybuzz start` has the settings of bot and worker in this file. */
 const OLD_SECRETS = `${SETTINGS_DIRECTORY}/secrets.env`;
 
-/** Taken from the environment of the first `setup`. Tokens are tested first, and saved later. */
+/** Taken from the environment of `setup`, unless they are saved already. Tokens are tested first, and saved later. */
 const INHERITED = ['KEYBUZZ_SSH_PORT', 'KEYBUZZ_PAGE_URL', 'KEYBUZZ_HEARTBEAT_URL', 'SLACK_API_URL', 'HCLOUD_ENDPOINT'];
 
 /** The path that a variable has, or will have once the settings are written. */
@@ -82,6 +82,14 @@ function createBotUrl(workerUrl: string): string {
   return database === undefined ? workerUrl : createRedisUrl(BOT_USER, database);
 }
 
+/** Saves those of a file's settings that were given in the environment, and that it lacks. */
+async function addInherited(setup: Pick<Setup, 'change' | 'environment'>, file: string, settings: Environment) {
+  const saved = readSettingsFile(file);
+  const names = INHERITED.filter((name) => setup.environment[name] && name in settings && !(name in saved));
+  if (names.length === 0) return;
+  await setup.change(`Add ${names.join(' and ')} to ${file}`, () => saveSettings(file, pick(settings, names)));
+}
+
 /** Writes those of the three files that are missing, from what the others have. */
 export async function repairSettings(setup: Pick<Setup, 'change' | 'environment'>): Promise<void> {
   const shared = readSettingsFile(SETTINGS_FILES.shared);
@@ -107,6 +115,8 @@ export async function repairSettings(setup: Pick<Setup, 'change' | 'environment'
       KEYBUZZ_HTTP: '127.0.0.1:9600',
     },
   };
-  for (const [file, settings] of Object.entries(files))
+  for (const [file, settings] of Object.entries(files)) {
+    if (existsSync(file)) await addInherited(setup, file, settings);
     await createFile(setup, file, formatSettings(settings), PRIVATE);
+  }
 }

@@ -59,7 +59,9 @@ describe('adopt all, on a running fleet without MinIO', () => {
     expect(readable(await setup.reportedInFull(run.runId))).toMatch(
       /Adopted postgresql, mariadb, proxysql, k3s, apps.*redis: .*REDIS_PASSWORD.*rabbitmq: .*minio: Not installed/s,
     );
-    expect(findMessages(setup.slack, run.runId).map(readable).join()).toMatch(/Plan.*Left out.*What is wrong/s);
+    expect(findMessages(setup.slack, run.runId).map(readable).join()).toMatch(
+      /Plan.*only records.*Left out.*What is wrong/s,
+    );
   });
 
   it('exits 1 if it has to leave out a module that runs, though the others are healthy', async () => {

@@ -73,10 +73,15 @@ export function isPlaceRefused(code: string): boolean {
   return !REFUSED_ANYWHERE.has(code) && !GONE.has(code);
 }
 
+/** The innermost message: the SDK and fetch wrap "getaddrinfo EAI_AGAIN slack.com" in "fetch failed". */
+function describeCause(error: unknown): string {
+  if (!(error instanceof Error)) return String(error);
+  return (error.cause instanceof Error && describeCause(error.cause)) || error.message;
+}
+
 /** For a call that failed or whose outcome is unknown: it is tried again. */
 export function slackError(what: string, cause: unknown): ExternalError {
-  const why = cause instanceof Error ? cause.message : String(cause);
-  return new ExternalError(`Slack did not ${what}: ${why}.`, {
+  return new ExternalError(`Slack did not ${what}: ${describeCause(cause)}.`, {
     code: 'KEYBUZZ_SLACK_UNAVAILABLE',
     fix: "KeyBuzz tries again. If that doesn't help, see status.slack.com and the bot's log.",
     cause,

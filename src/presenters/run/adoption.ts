@@ -31,6 +31,12 @@ export function adoptionFindings(state: RunState): Part[] {
   return paragraph([bold('What is wrong'), " · adopting doesn't fix it"], ...lines);
 }
 
+/** Says what the changes of an adoption are, since "22 changes" reads like a deploy. Nothing for other runs. */
+export function adoptionScope({ plan }: RunState): Part[] {
+  if (!plan.steps.some((step) => step.kind === 'adopt' && !step.isUndo)) return [];
+  return paragraph(['KeyBuzz only records what it has found. No service is changed or restarted.']);
+}
+
 /** The modules that `adopt all` goes without, each with its next step. */
 export function leftOutModules(state: RunState): Part[] {
   const lines = describeLeftOut(listLeftOutModules(state)).map((line) => quoted(`• ${line}`));

@@ -13,7 +13,7 @@ import {
   type Step,
 } from '../../modules/contract/plan.ts';
 import type { Action } from '../message/actions.ts';
-import { adoptionFacts, adoptionFindings, leftOutModules } from './adoption.ts';
+import { adoptionFacts, adoptionFindings, adoptionScope, leftOutModules } from './adoption.ts';
 import { changeCount, groupBy, groupChanges } from './changes.ts';
 import { conflictLines, hostKeyParts } from './host-keys.ts';
 import { paragraph, type Fact, type Message, type Part } from '../message/message.ts';
@@ -104,6 +104,7 @@ export function planMessage(state: RunState, withDiff = false): Message {
     parts: [
       ...paragraph(...problemLines(state)),
       ...(isRolling(state.plan) ? [...paragraph([summarizeTurns(state)]), ...leftOutParts(state)] : []),
+      ...adoptionScope(state),
       ...leftOutModules(state),
       ...adoptionFindings(state),
       ...(state.plan.verb === 'enroll' ? hostKeyParts(state) : changeParts(state)),

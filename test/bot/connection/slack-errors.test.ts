@@ -1,4 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
+import { checkBotToken } from '../../../src/bot/connection/self-check.ts';
+import { Secret } from '../../../src/core/secret.ts';
 import { findRootMessages } from '../../helpers/slack/messages.ts';
 import { openBot } from '../bench.ts';
 import * as runs from '../runs.ts';
@@ -11,6 +13,11 @@ const { RUN } = runs;
  * socket-mode.test.ts.
  */
 describe('when Slack fails', () => {
+  it("and can't be reached, the error says why", async () => {
+    const access = { botToken: new Secret('SLACK_BOT_TOKEN', 'xoxb-any'), apiUrl: 'http://127.0.0.1:2/api/' };
+    await expect(checkBotToken(access, undefined)).rejects.toThrow('ECONNREFUSED 127.0.0.1:2');
+  });
+
   async function waiting() {
     const bench = await openBot();
     bench.engine.append(RUN, ...runs.WAITING);

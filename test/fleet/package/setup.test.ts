@@ -168,6 +168,11 @@ describe('setup', () => {
     expect(await connect(slack.botToken)).toMatch(/the bot is in the ops channel.*exit 0$/s);
   });
 
+  it('saves a setting from its environment later, too, but replaces none', async () => {
+    for (const port of [22, 2222]) await attempt(`${SUDO} KEYBUZZ_SSH_PORT=${port} keybuzz setup`);
+    expect(await real.asRoot('grep -h SSH_PORT /etc/keybuzz/*.env | sort -u')).toBe('KEYBUZZ_SSH_PORT=22');
+  });
+
   it('takes over an installation from a Git clone, with its runs and its settings', async () => {
     expect(await sh(real, BASTION, MAKE_MANUAL)).toContain('Kept the settings and credentials in /etc/keybuzz');
     const [, run] = /approve (\S+)/.exec(await real.asRoot(`${SUDO} keybuzz restart redis-01 web`)) ?? [];
