@@ -1,5 +1,5 @@
 # Your platform's settings; docs/reference/settings.md explains them. The values below are the defaults. To change one, remove the #
-# before it and before its section, restart bot and worker, then deploy its module.
+# before it and before its section, run `sudo keybuzz setup`, then deploy its module.
 
 #domain: keybuzz.io
 #network: 10.0.0.0/16
@@ -55,7 +55,8 @@
 # vault-01: [{ address: 'https://localhost:8200/v1/sys/health', status: 200 }]
 #urls: {}
 
-# offSite is the restic repository for the off-site copy. exclude lists sources that are not backed up.
+# exclude lists sources that are not backed up. For an off-site copy, add its restic repository, such as
+# offSite: rest:https://backups.example.com:8000/keybuzz
 #backup:
 #  exclude: []
 

@@ -14,7 +14,10 @@ export async function runRecovery(args: readonly string[], showProgress: (line: 
   // People who may only run `sudo keybuzz` must not get all credentials.
   if (findLogin() !== 'root') {
     const fix = 'Log in as root, or run `sudo su -` first.';
-    throw new RefusedError(`Only root can use \`${command}\`.`, { code: 'KEYBUZZ_NOT_ROOT', fix });
+    throw new RefusedError(`Only root can use \`${command}\`, and not through sudo.`, {
+      code: 'KEYBUZZ_NOT_ROOT',
+      fix,
+    });
   }
   async function askForSheet(): Promise<Sheet> {
     if (process.stdin.isTTY) showProgress('Enter your recovery sheet, then press Enter and Ctrl-D.');

@@ -6,7 +6,7 @@ import { findRemedy } from '../modules/contract/remedy.ts';
 import { logActions } from './app-messages.ts';
 import type { Action } from './message/actions.ts';
 import { ANSWER_MARKS } from './run/checklist-message.ts';
-import { assessHealth, type Health, type ModuleState } from './run/health.ts';
+import { assessHealth, firstProblem, type Health, type ModuleState } from './run/health.ts';
 import { describePassed } from './run/results.ts';
 import type { Fact, Message } from './message/message.ts';
 import { bold, join, mark, plainText, quoted, say, type Text } from './message/rich-text.ts';
@@ -111,6 +111,15 @@ function warningLines({ checks }: Shown, results: readonly CheckResult[]): Text[
     .map(({ text, fix }) => say`${mark(ANSWER_MARKS.warn)} ${quoted(fix === undefined ? text : `${text}. ${fix}`)}`);
 }
 
+/** The settings behind "3 settings are unsafe". Empty if anything else fails, or the title names the only one. */
+function listUnsafeSettings({ checks }: Shown, results: readonly CheckResult[]): string[] {
+  const failed = results.filter(({ answer }) => !isPassing(answer));
+  const settings = checks.filter(({ id, isSetting }) => isSetting && failed.some(({ check }) => check === id));
+  return failed.length > 1 && settings.length === failed.length
+    ? failed.map(({ text }) => `• ${firstProblem(text)}`)
+    : [];
+}
+
 /** True for a checked host that we can't log in to. */
 export function isUnreachable({ status, fix }: HostState): boolean {
   return status === 'unknown' || fix !== '';
@@ -148,6 +157,7 @@ export function statusMessage(module: Shown, run: StatusRun): Message {
   const refusal = unreachable.find(({ fix }) => fix !== '');
   const lines = [
     consequence(module, health),
+    ...(state === 'degraded' ? listUnsafeSettings(module, checks) : []),
     isAbsent ? '' : (findRemedy(module, checks).fix ?? ''),
     refusal === undefined ? '' : `${refusal.reason} ${refusal.fix}`,
   ];

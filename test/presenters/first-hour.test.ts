@@ -5,6 +5,7 @@ import type { RunState } from '../../src/jobs/run/state.ts';
 import { createBase } from '../../src/modules/base/index.ts';
 import type { CheckResult } from '../../src/modules/contract/checks.ts';
 import { MODULES } from '../../src/modules/index.ts';
+import { redis } from '../../src/modules/redis/index.ts';
 import { toCommand } from '../../src/presenters/message/actions.ts';
 import { changeCount } from '../../src/presenters/run/changes.ts';
 import { describeRisk } from '../../src/presenters/run/plan.ts';
@@ -32,6 +33,18 @@ describe('status base', () => {
   it('shows a warning while all is healthy', () => {
     const message = show('deployed', [{ check: 'disk', answer: 'warn', value: '', text: '/var is filling up' }]);
     expect(JSON.stringify(slackMessage(message).blocks)).toMatch(/are healthy.*is filling up/);
+  });
+});
+
+describe('the status of an adopted module', () => {
+  const fail = (check: string, text: string): CheckResult => ({ check, answer: 'fail', value: '', text });
+  const unsafe = [fail('eviction', 'Keys are evicted'), fail('password', 'Sentinel has no password')];
+  const show = (checks: CheckResult[]) =>
+    JSON.stringify(slackMessage(statusMessage(redis, { runId: 'a', hosts: [], checks })).blocks);
+
+  it('names its unsafe settings, unless something else is wrong', () => {
+    expect(show(unsafe)).toMatch(/2 settings are unsafe.*Keys are evicted.*Sentinel has no password/);
+    expect(show([...unsafe, fail('disk', 'The disk is full')])).not.toContain('evicted');
   });
 });
 

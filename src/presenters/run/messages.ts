@@ -18,7 +18,7 @@ import { changeCount } from './changes.ts';
 import { measuredResult } from './failover-result.ts';
 import { enrolledMessage } from './host-keys.ts';
 import { paragraph, type Message, type Part } from '../message/message.ts';
-import { addressee, bold, code, join, person, say, time, type Text } from '../message/rich-text.ts';
+import { addressee, bold, code, join, person, quoted, say, time, type Text } from '../message/rich-text.ts';
 import { cleanupLines, hostProgress, runningDetail, stepDetail, whatIsDone, workMs } from './progress.ts';
 import { capitalise, tooFewApprovals, chooseWords, upToDate } from './words.ts';
 import { describeOutages, findWriteProblem } from './restart-result.ts';
@@ -161,10 +161,12 @@ function doneTitle(state: RunState): Message {
   }
   if (!isHealthy) {
     const verdict = worst === 'fail' ? 'it is unhealthy' : 'its health is unknown';
+    const results = newestOfRun(state);
+    const { fix } = findCausal(results) ?? results.find(({ answer }) => answer === 'fail') ?? {};
     return {
       mark: 'degraded',
       title: withReason([bold(`${words.done}, but ${verdict}`)], unhealthyBecause(state)),
-      ...cost,
+      ...(fix === undefined ? cost : { lines: [...lines, quoted(fix)] }),
     };
   }
   if (changes.length === 0) {

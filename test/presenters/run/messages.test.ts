@@ -136,6 +136,14 @@ describe('the messages of a run', () => {
     expect(resultMessage(state)).toMatchObject({ mark: 'degraded', title: runMessage(state).title });
   });
 
+  it('say what to do if the module is unhealthy afterwards', () => {
+    const results = [
+      { check: 'disk', answer: 'fail', value: '', text: 'The disk is full', fix: 'Enlarge it.' } as const,
+    ];
+    const state = stateAfter(DONE.map((event) => (event.type === 'checks.answered' ? { ...event, results } : event)));
+    expect(JSON.stringify(slackMessage(runMessage(state)).blocks)).toMatch(/but it is unhealthy.*Enlarge it/);
+  });
+
   it('keep the time of the approval after a cancel', () => {
     const cancel: EventBody = { type: 'cancel.requested', person: MARC, interaction: 't3' };
     const findAnswer = (events: readonly EventBody[]) => buildThread(RUN, buildEvents(events), () => approvers).at(-1);
