@@ -1,4 +1,5 @@
 import type { Monitored, LatestResults } from '../jobs/alerts/latest-results.ts';
+import type { CheckResult } from '../modules/contract/checks.ts';
 import type { Module } from '../modules/contract/module.ts';
 import { groupBy } from './run/changes.ts';
 import { assessHealth, STATES, type ModuleState } from './run/health.ts';
@@ -40,6 +41,15 @@ export interface Platform {
 
 type Assessment = Pick<ModuleStatus, 'state' | 'cause'>;
 
+/** Hosts that were never deployed only need attention for what a deploy wouldn't correct, such as a full disk. */
+function assessResults(module: PlatformFacts['modules'][number], latest: LatestResults): Assessment {
+  const health = assessHealth(module, latest);
+  if (latest.isUnmanaged !== true || health.state !== 'degraded' || latest.unreachable.length > 0) return health;
+  const isAcute = ({ check, answer }: CheckResult) =>
+    answer === 'fail' && module.checks.some(({ id, isBeyondDeploy }) => id === check && isBeyondDeploy);
+  return latest.results.some(isAcute) ? health : { state: 'not-deployed', cause: 'not managed yet' };
+}
+
 function assessModule(
   module: PlatformFacts['modules'][number],
   { now, latestResults, monitored }: PlatformFacts,
@@ -52,7 +62,7 @@ function assessModule(
   if (latest.lacksHosts === true) return { state: 'not-deployed', cause: 'not in the inventory' };
   if (latest.isAbsent === true) return { state: 'not-deployed', cause: '' };
   const problem = latest.isUnenrolled === true ? 'hosts are not enrolled yet' : latest.problem;
-  const { state, cause } = problem === '' ? assessHealth(module, latest) : unknown(problem);
+  const { state, cause } = problem === '' ? assessResults(module, latest) : unknown(problem);
   if (!isOld(latest, schedule, now)) return { state, cause };
   const when = `last checked ${age(latest.at, now)} ago`;
   return unknown(state === 'unknown' ? when : `${state} when ${when}${cause === '' ? '' : ` (${cause})`}`);

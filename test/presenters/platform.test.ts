@@ -119,3 +119,19 @@ describe('The platform', () => {
 it('A result from the future makes no module healthy', () => {
   expect(tell(heard({ at: '2026-03-03T08:00:00.000Z' })).modules[0]?.state).toBe('unknown');
 });
+
+describe('hosts that were never deployed', () => {
+  const swap = result('swap', 'fail', '', 'Swap is on');
+  const disk = result('disk', 'fail', '', '/ is 99% full');
+
+  it.each([
+    ['need no attention for our settings', [swap], { state: 'not-deployed', cause: 'not managed yet' }],
+    ['need attention for a full disk', [swap, disk], { state: 'degraded', cause: '/ is 99% full' }],
+  ])('%s', (_, results, expected) => {
+    const { modules } = tell(heard({ module: 'base', results, isUnmanaged: true }), {
+      modules: MODULES.filter(({ name }) => name === 'base').map((base) => ({ ...base, hosts: [] })),
+      monitored: [{ module: 'base', everyMs: 30_000 }],
+    });
+    expect(modules).toMatchObject([expected]);
+  });
+});

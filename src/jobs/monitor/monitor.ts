@@ -88,6 +88,7 @@ async function checkModule(
     results: answers.results,
     unreachable,
     isUnenrolled,
+    isUnmanaged: module.name === 'base' && (await readManagement(store, module.name)) === 'unmanaged',
     ...outcome,
   });
   await observeSelf(context, alerts, { module, reports: probeAnswers.reports, at });

@@ -45,7 +45,7 @@ describe('an update of an adopted Redis in containers, beside one without a rest
     expect((await onEach('apt-get -s upgrade')).join()).not.toContain('Inst ');
     expect(listMade(run).filter((change) => change.startsWith('primary'))).toHaveLength(1);
     for (const host of MEMBERS) expect(await listOldCode(real.fleet, host)).toEqual([]);
-    expect(real.slack.wire()).toMatch(/The image fleet is not updated: it is [\w ]+ days? old/);
+    expect(real.slack.wire()).toMatch(/rebuild fleet \([\w ]+ days? old\)/);
     expect(describeOutcome(await command(real, 'update redis'))).toBe('ok: Nothing to change.');
   });
 
