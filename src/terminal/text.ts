@@ -67,12 +67,17 @@ export function paint(text: string, colour: Colour, style: Style): string {
   return style.isColour ? `${ESCAPE}[${COLOURS[colour]}m${text}${ESCAPE}[0m` : text;
 }
 
-/** An ISO time in the reader's zone: `11:37` today, `28 Nov 11:37` on other days; other text stays as it is. */
+/** An ISO time in the reader's zone: `11:37 CET` today, `28 Nov 11:37 CET` on other days; other text stays as it is. */
 export function formatTime(iso: string, timeZone: string, nowMs = Date.now()): string {
   const time = new Date(iso);
   if (Number.isNaN(time.getTime())) return escapeControl(iso);
   const day = new Intl.DateTimeFormat('en-GB', { timeZone, day: 'numeric', month: 'short' });
-  const clock = new Intl.DateTimeFormat('en-GB', { timeZone, hour: '2-digit', minute: '2-digit' }).format(time);
+  const clock = time.toLocaleTimeString('en-GB', {
+    timeZone,
+    hour: '2-digit',
+    minute: '2-digit',
+    timeZoneName: 'short',
+  });
   return day.format(time) === day.format(nowMs) ? clock : `${day.format(time)} ${clock}`;
 }
 

@@ -43,9 +43,9 @@ describe('text for a terminal', () => {
 
   it("writes times in the reader's zone, in summer and winter, and names the day unless it is today", () => {
     const nowMs = Date.parse('2026-03-01T20:00:00.000Z');
-    expect(formatTime('2026-03-01T13:00:00.000Z', 'Europe/Paris', nowMs)).toBe('14:00');
-    expect(formatTime('2026-07-01T13:00:00.000Z', 'Europe/Paris', nowMs)).toBe('1 Jul 15:00');
-    expect(formatTime('2026-07-01T13:00:00.000Z', 'UTC', nowMs)).toBe('1 Jul 13:00');
+    expect(formatTime('2026-03-01T13:00:00.000Z', 'Europe/Paris', nowMs)).toBe('14:00 CET');
+    expect(formatTime('2026-07-01T13:00:00.000Z', 'Europe/Paris', nowMs)).toBe('1 Jul 15:00 CEST');
+    expect(formatTime('2026-07-01T13:00:00.000Z', 'UTC', nowMs)).toBe('1 Jul 13:00 UTC');
   });
 
   it('formats durations as people say them', () => {
