@@ -1,4 +1,4 @@
-import { accessSync, constants, existsSync, readdirSync } from 'node:fs';
+import { accessSync, constants, existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import PQueue from 'p-queue';
 import { checkAppToken, checkBotToken } from '../bot/connection/self-check.ts';
@@ -7,7 +7,7 @@ import { openConfiguredPolicy } from '../commands/open.ts';
 import { planEnroll } from '../commands/planning/plan.ts';
 import { approversOfPlan, gateFor } from '../commands/policy/rules.ts';
 import type { BotConfig, PartialConfig, SharedConfig, WorkerPart } from '../config/index.ts';
-import { IMPORT_COPY, isPackaged } from '../config/installation.ts';
+import { isPackaged } from '../config/installation.ts';
 import { ConfigError, ExternalError, KeybuzzError, RedisReplyError } from '../core/errors.ts';
 import { createRedact, type Secret } from '../core/secret.ts';
 import { count, listNames } from '../core/text.ts';
@@ -137,7 +137,7 @@ function requireWritable(directory: string): void {
   }
 }
 
-async function checkCredentials({ credentialsDirectory, importDirectory }: WorkerPart): Promise<Result> {
+async function checkCredentials({ credentialsDirectory }: WorkerPart): Promise<Result> {
   requireWritable(credentialsDirectory);
   const credentials = openCredentials(credentialsDirectory);
   const saved: string[] = [];
@@ -145,10 +145,7 @@ async function checkCredentials({ credentialsDirectory, importDirectory }: Worke
     const own = specs.filter(({ of = name }) => of === name);
     if ((await credentials.load(name, own)).size > 0) saved.push(name);
   }
-  const summary = saved.length === 0 ? 'None saved yet' : `Saved for ${saved.join(', ')}`;
-  // Our own copy only has the files that are still needed.
-  const found = importDirectory === IMPORT_COPY && existsSync(IMPORT_COPY) ? readdirSync(IMPORT_COPY) : [];
-  return result('pass', found.length === 0 ? summary : `${summary}; \`adopt\` will read ${listNames(found)}`);
+  return result('pass', saved.length === 0 ? 'None saved yet' : `Saved for ${saved.join(', ')}`);
 }
 
 /** Missing files are only a warning: a new fleet has nothing to import. */

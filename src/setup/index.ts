@@ -8,7 +8,7 @@ import { diagnose } from './doctor.ts';
 import { repairHosts } from './hosts.ts';
 import { findInventoryFile, repairInventory } from './inventory.ts';
 import { repairPolicy, repairSlackIds } from './people.ts';
-import { repairRedis, repairServices, requireValidSettings } from './services.ts';
+import { repairRedis, repairServices, requireValidSettings, warnOfDebianRedis } from './services.ts';
 import { findPath, repairSettings } from './settings.ts';
 import { hasSlack, readGivenToken, repairChannel, repairHetzner, repairSlack } from './tokens.ts';
 import { repairImport, repairUsers, repairWorkerFiles } from './users.ts';
@@ -26,12 +26,12 @@ interface Step {
 const STEPS: Step[] = [
   {
     repairs: [repairInventory, repairUsers, repairSettings, repairWorkerFiles, repairImport, repairChannel],
-    checks: ['settings', 'inventory', 'ssh-key', 'credentials'],
+    checks: ['settings', 'inventory', 'ssh-key', 'credentials', 'import'],
   },
   { repairs: [repairHosts], checks: ['host-keys', 'ssh-login'], isOptional: true },
   { repairs: [repairPolicy], checks: ['policy'] },
   { repairs: [repairSlack, repairChannel, repairHetzner], checks: ['hetzner'], isOptional: true },
-  { repairs: [requireValidSettings, repairRedis], checks: ['redis'] },
+  { repairs: [requireValidSettings, warnOfDebianRedis, repairRedis], checks: ['redis'] },
   // `hello` needs a running bot, which then needs a restart for its channel.
   { repairs: [repairServices, repairSlackIds, repairServices], checks: ['services', 'slack'] },
 ];

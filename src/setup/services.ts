@@ -73,6 +73,13 @@ export async function repairRedis(setup: Pick<Setup, 'change'>): Promise<void> {
   await repairUnit(setup, UNITS.redis, [REDIS_FILE, REDIS_USERS_FILE]);
 }
 
+/** The package only needs the program `redis-server`, but Debian also starts it, without a password. Warns once. */
+export async function warnOfDebianRedis({ print }: Setup): Promise<void> {
+  const hasOwn = readSettings().REDIS_URL?.includes(`${OWN_REDIS.host}:${OWN_REDIS.port}`) === true;
+  if (!hasOwn || existsSync(REDIS_FILE) || !(await readUnit('redis-server')).isActive) return;
+  print("! KeyBuzz doesn't use Debian's Redis. Unless you do, run `sudo systemctl disable --now redis-server`.");
+}
+
 /** Moves aside the units and the wrapper of an installation from a Git clone. */
 async function retireManualInstallation({ change, print }: Setup): Promise<void> {
   const runsClone = (file: string) => readText(file)?.includes('dist/cli.js') === true && lstatSync(file).isFile();

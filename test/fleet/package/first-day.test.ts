@@ -90,7 +90,7 @@ describe('the first day, on an install-01 without Node', () => {
     const seconds = (performance.now() - startMs) / 1000;
     process.stderr.write(`Installed and set up in ${seconds.toFixed(0)} s\n`);
     expect(screen).toMatch(/KeyBuzz is set up.*Next: sudo keybuzz adopt all\n$/s);
-    expect(screen).toMatch(/adopt`? will read redis\.env/);
+    expect(screen).toMatch(/Found credentials of redis.*disable --now redis-server/s);
     expect(exitCode).toBe(0);
     expect(seconds).toBeLessThan(120);
     for (const token of [slack.botToken, slack.appToken, hetzner.token]) expect(screen).not.toContain(token);
