@@ -282,11 +282,11 @@ export function failedChecksMessage(alert: Alert): Message {
   const module = findModule(alert.subject);
   const all = module?.checks ?? [];
   const health = module === undefined ? undefined : assessHealth(module, { results: checks, unreachable: [] });
-  const culprits = new Set(checks.flatMap(({ stopped = [] }) => stopped.map(({ host }) => host)));
-  const hasOneCause = checks.length > 1 && checks.every(({ stopped = [] }) => stopped.length > 0);
-  const because = hasOneCause ? `, all because of ${listNames([...culprits])}` : '';
+  const downHosts = new Set(checks.flatMap(({ stopped = [] }) => stopped.map(({ host }) => host)));
+  const isShared = checks.length > 1 && downHosts.size === 1 && checks.every(({ stopped }) => stopped !== undefined);
+  const shared = isShared ? `, each involving ${listNames([...downHosts])}` : '';
   return {
-    title: [`${checks.length} of ${count(all.length, 'check')} failed${because}`],
+    title: [`${checks.length} of ${count(all.length, 'check')} failed${shared}`],
     // Neither the headline of an outage nor the checks' lines say which node has stopped.
     lines: health?.state === 'down' && health.isNodeDown ? [[health.cause]] : [],
     parts: [{ kind: 'lines', lines: checkLines(all, checks) }],

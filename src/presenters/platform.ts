@@ -1,8 +1,7 @@
 import type { Monitored, LatestResults } from '../jobs/alerts/latest-results.ts';
-import type { CheckResult } from '../modules/contract/checks.ts';
 import type { Module } from '../modules/contract/module.ts';
 import { groupBy } from './run/changes.ts';
-import { assessHealth, STATES, type ModuleState } from './run/health.ts';
+import { assessHealth, onlyLacksDeploy, STATES, type ModuleState } from './run/health.ts';
 
 export interface PlatformFacts {
   /** ISO 8601, UTC. */
@@ -44,10 +43,8 @@ type Assessment = Pick<ModuleStatus, 'state' | 'cause'>;
 /** Hosts that were never deployed only need attention for what a deploy wouldn't correct, such as a full disk. */
 function assessResults(module: PlatformFacts['modules'][number], latest: LatestResults): Assessment {
   const health = assessHealth(module, latest);
-  if (latest.isUnmanaged !== true || health.state !== 'degraded' || latest.unreachable.length > 0) return health;
-  const isAcute = ({ check, answer }: CheckResult) =>
-    answer === 'fail' && module.checks.some(({ id, isBeyondDeploy }) => id === check && isBeyondDeploy);
-  return latest.results.some(isAcute) ? health : { state: 'not-deployed', cause: 'not managed yet' };
+  const isNew = latest.isUnmanaged === true && health.state === 'degraded' && onlyLacksDeploy(module, latest);
+  return isNew ? { state: 'not-deployed', cause: 'not managed yet' } : health;
 }
 
 function assessModule(
@@ -65,7 +62,8 @@ function assessModule(
   const { state, cause } = problem === '' ? assessResults(module, latest) : unknown(problem);
   if (!isOld(latest, schedule, now)) return { state, cause };
   const when = `last checked ${age(latest.at, now)} ago`;
-  return unknown(state === 'unknown' ? when : `${state} when ${when}${cause === '' ? '' : ` (${cause})`}`);
+  if (state === 'unknown' || state === 'not-deployed') return unknown(when);
+  return unknown(`${state} when ${when}${cause === '' ? '' : ` (${cause})`}`);
 }
 
 /** A module's state, or that of a monitored part of it if that is as bad or worse. */

@@ -6,7 +6,7 @@ import { findRemedy } from '../modules/contract/remedy.ts';
 import { logActions } from './app-messages.ts';
 import type { Action } from './message/actions.ts';
 import { ANSWER_MARKS } from './run/checklist-message.ts';
-import { assessHealth, firstProblem, type Health, type ModuleState } from './run/health.ts';
+import { assessHealth, listFindings, onlyLacksDeploy, type Health, type ModuleState } from './run/health.ts';
 import { describePassed } from './run/results.ts';
 import type { Fact, Message } from './message/message.ts';
 import { bold, join, mark, plainText, quoted, say, type Text } from './message/rich-text.ts';
@@ -115,9 +115,7 @@ function warningLines({ checks }: Shown, results: readonly CheckResult[]): Text[
 function listUnsafeSettings({ checks }: Shown, results: readonly CheckResult[]): string[] {
   const failed = results.filter(({ answer }) => !isPassing(answer));
   const settings = checks.filter(({ id, isSetting }) => isSetting && failed.some(({ check }) => check === id));
-  return failed.length > 1 && settings.length === failed.length
-    ? failed.map(({ text }) => `• ${firstProblem(text)}`)
-    : [];
+  return failed.length > 1 && settings.length === failed.length ? failed.flatMap(({ text }) => listFindings(text)) : [];
 }
 
 /** True for a checked host that we can't log in to. */
@@ -138,7 +136,9 @@ export function statusMessage(module: Shown, run: StatusRun): Message {
   const health = assessStatus(module, run);
   const { state } = health;
   const isUnmanaged = run.management === 'unmanaged' && module.adoption === undefined;
-  if (isUnmanaged && state === 'degraded' && unreachable.length === 0) return unmanagedMessage(module, run);
+  if (isUnmanaged && state === 'degraded' && onlyLacksDeploy(module, { results: checks, unreachable })) {
+    return unmanagedMessage(module, run);
+  }
   const facts = module.service === undefined || isAbsent ? [] : listFacts(module.service, checks);
   const actions = nextActions(module, state, run);
   const title = stateTitle(module, health);

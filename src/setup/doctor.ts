@@ -164,7 +164,8 @@ async function checkImport(
   if (missing.length === 0) {
     return result('pass', found.length === 0 ? 'Nothing left to import' : `Found credentials of ${found.join(', ')}`);
   }
-  const text = `${importDirectory} lacks credentials of ${missing.join(', ')}.`;
+  const others = found.length === 0 ? '' : `, but has those of ${found.join(', ')}`;
+  const text = `${importDirectory} lacks credentials of ${missing.join(', ')}${others}.`;
   return result('warn', text, 'To adopt these modules, put their files there.');
 }
 

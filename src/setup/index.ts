@@ -9,7 +9,7 @@ import { repairHosts } from './hosts.ts';
 import { findInventoryFile, repairInventory } from './inventory.ts';
 import { repairPolicy, repairSlackIds } from './people.ts';
 import { repairRedis, repairServices, requireValidSettings, warnOfDebianRedis } from './services.ts';
-import { findPath, repairSettings } from './settings.ts';
+import { findPath, repairSettings, warnOfIgnoredSettings } from './settings.ts';
 import { hasSlack, readGivenToken, repairChannel, repairHetzner, repairSlack } from './tokens.ts';
 import { repairImport, repairUsers, repairWorkerFiles } from './users.ts';
 
@@ -67,6 +67,7 @@ export async function* runSetup(setup: Setup): AsyncGenerator<Finding> {
     const missing = await listMissingAnswers(setup);
     if (missing.length > 0) throw configError('This unattended setup', 'KEYBUZZ_ANSWERS_MISSING', missing);
   }
+  warnOfIgnoredSettings(setup);
   for (const { repairs, checks, isOptional } of STEPS) {
     for (const repair of repairs) await repair(setup);
     if (setup.options.isDryRun) continue;

@@ -32,6 +32,14 @@ const OLD_SECRETS = `${SETTINGS_DIRECTORY}/secrets.env`;
 /** Taken from the environment of `setup`, unless they are saved already. Tokens are tested first, and saved later. */
 const INHERITED = ['KEYBUZZ_SSH_PORT', 'KEYBUZZ_PAGE_URL', 'KEYBUZZ_HEARTBEAT_URL', 'SLACK_API_URL', 'HCLOUD_ENDPOINT'];
 
+/** Says which settings of the environment are ignored, because another value is saved. */
+export function warnOfIgnoredSettings({ environment, print }: Setup): void {
+  const saved = readSettings();
+  for (const name of INHERITED.filter((one) => environment[one] && saved[one] && environment[one] !== saved[one])) {
+    print(`Kept the saved ${name}. To replace it, first delete its line in /etc/keybuzz/*.env.`);
+  }
+}
+
 /** The path that a variable has, or will have once the settings are written. */
 export function findPath(variable: keyof typeof DEFAULT_PATHS): string {
   return readSettings()[variable] ?? DEFAULT_PATHS[variable];

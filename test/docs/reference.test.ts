@@ -100,7 +100,7 @@ function settingsPage(): string[] {
     '## Environment variables',
     '`setup` writes its own paths and addresses to [the files in `/etc/keybuzz`](../setup.md#where-things-are), in place of these defaults.',
     '### All processes',
-    'In both `keybuzz.env` and `bot.env`.',
+    'In both `keybuzz.env` and `bot.env`, but each has its own `REDIS_URL`. The worker has its `KEYBUZZ_HTTP` in `worker.env`.',
     settingsTable(SharedVariables),
     '### Bot',
     'In `bot.env`.',

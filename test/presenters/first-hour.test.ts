@@ -26,6 +26,11 @@ describe('status base', () => {
     expect(message.actions?.map(toCommand)).toEqual(['deploy base']);
   });
 
+  it('calls them degraded if a disk is full', () => {
+    const disk: CheckResult = { check: 'disk', answer: 'fail', value: '', text: '/ is 99% full' };
+    expect(slackMessage(show('unmanaged', [...failed, disk])).text).toBe('Hosts are degraded: / is 99% full');
+  });
+
   it('names a cause instead of counting checks', () => {
     expect(slackMessage(show('deployed', failed)).text).toBe('Hosts are degraded: Swap is on (redis-01)');
   });

@@ -47,7 +47,7 @@ export const SETUP_CHECKS: Check<Cluster>[] = [
     isBeyondDeploy: true,
     assess(cluster) {
       const describe = (unit: string, hosts: string) =>
-        `${unit} on ${hosts} uses docker run -d, so it keeps failing or stops Patroni (disable it without --now, set Restart=no with systemctl edit, then reset-failed)`;
+        `${unit} on ${hosts} uses docker run -d, so it keeps failing or stops Patroni. Run systemctl disable ${unit} without --now, set Restart=no with systemctl edit, then reset-failed`;
       return {
         ...assessDefects(cluster, 'detached-unit', describe),
         passText: 'No unit starts Patroni with docker run -d',

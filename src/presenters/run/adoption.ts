@@ -1,4 +1,3 @@
-import { count } from '../../core/text.ts';
 import { describeLeftOut, hasMissedModule, listLeftOutModules } from '../../jobs/run/left-out.ts';
 import { hasTouched } from '../../jobs/run/next-action.ts';
 import { groupChecks, mainSteps } from '../../jobs/run/results.ts';
@@ -8,6 +7,7 @@ import { moduleOfStep } from '../../modules/contract/plan.ts';
 import { findModule } from '../../modules/index.ts';
 import { paragraph, type Fact, type Message, type Part } from '../message/message.ts';
 import { bold, code, quoted, say, type Text } from '../message/rich-text.ts';
+import { listFindings } from './health.ts';
 import { newestOfRun } from './results.ts';
 import { chooseWords } from './words.ts';
 
@@ -19,15 +19,7 @@ function listProblems(state: RunState) {
 export function adoptionFindings(state: RunState): Part[] {
   const problems = state.plan.verb === 'adopt' ? listProblems(state) : [];
   if (problems.length === 0) return [];
-  // A check lists its findings host by host: the first host's stand for the others.
-  const lines = problems.flatMap(({ text }) => {
-    const findings = text.split('; ');
-    const kinds = findings.map((finding) => finding.replace(/-\d+\b/, ''));
-    return [...new Set(kinds)].map((kind): Text => {
-      const more = kinds.filter((one) => one === kind).length - 1;
-      return [`• ${findings[kinds.indexOf(kind)] ?? ''}${more === 0 ? '' : ` (also on ${count(more, 'other host')})`}`];
-    });
-  });
+  const lines = problems.flatMap(({ text }) => listFindings(text)).map((line) => [line]);
   return paragraph([bold('What is wrong'), " · adopting doesn't fix it"], ...lines);
 }
 

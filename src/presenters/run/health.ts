@@ -1,9 +1,10 @@
-import { listNames } from '../../core/text.ts';
+import { count, listNames } from '../../core/text.ts';
 import type { HostProblem } from '../../jobs/run/events.ts';
 import { gravestAnswer, groupChecks } from '../../jobs/run/results.ts';
 import {
   findCausal,
   findOutages,
+  isPassing,
   type CheckResult,
   type CheckSpec,
   type StoppedService,
@@ -84,6 +85,23 @@ function findCause({ checks, title }: Checked, { results, unreachable }: Finding
   return first.answer === 'fail' && firstProblem(first.text) !== first.text
     ? (findSpec(first)?.failure ?? first.text)
     : first.text;
+}
+
+/** Whether a deploy would correct all that fails: not so with a full disk, or a host that we can't log in to. */
+export function onlyLacksDeploy({ checks }: Checked, { results, unreachable }: Findings): boolean {
+  const isAcute = ({ check, answer }: CheckResult) =>
+    !isPassing(answer) && checks.some(({ id, isBeyondDeploy }) => id === check && isBeyondDeploy);
+  return unreachable.length === 0 && !results.some(isAcute);
+}
+
+/** A bullet for each kind of finding in a check's text. They come host by host: the first host's stands for the others. */
+export function listFindings(text: string): string[] {
+  const findings = text.split('; ');
+  const kinds = findings.map((finding) => finding.replace(/-\d+\b/, ''));
+  return [...new Set(kinds)].map((kind) => {
+    const more = kinds.filter((one) => one === kind).length - 1;
+    return `• ${findings[kinds.indexOf(kind)] ?? ''}${more === 0 ? '' : ` (also on ${count(more, 'other host')})`}`;
+  });
 }
 
 /** A module's state by the results of its checks, and why. */

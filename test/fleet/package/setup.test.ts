@@ -169,7 +169,8 @@ describe('setup', () => {
   });
 
   it('saves a setting from its environment later, too, but replaces none', async () => {
-    for (const port of [22, 2222]) await attempt(`${SUDO} KEYBUZZ_SSH_PORT=${port} keybuzz setup`);
+    await attempt(`${SUDO} KEYBUZZ_SSH_PORT=22 keybuzz setup`);
+    expect(await attempt(`${SUDO} KEYBUZZ_SSH_PORT=2222 keybuzz setup`)).toContain('Kept the saved KEYBUZZ_SSH_PORT');
     expect(await real.asRoot('grep -h SSH_PORT /etc/keybuzz/*.env | sort -u')).toBe('KEYBUZZ_SSH_PORT=22');
   });
 

@@ -54,7 +54,7 @@ main() {
   # It has no ports, so nothing would show that it stops a node of a cluster.
   if [[ $RUNTIME == systemd && $(systemctl show -p ExecStart "$SERVICE") =~ docker\ run(\ .*)?\ (-d|--detach)\  ]]; then
     refuse "$SERVICE starts a container that it doesn't supervise." \
-      "Restart the container by its own name. If the unit keeps failing, disable it without --now, and set Restart=no with systemctl edit."
+      "Restart the container by its own name. If the unit keeps failing, disable it without --now, set Restart=no with systemctl edit, then reset-failed."
   fi
   ports=$(cut -d ' ' -f 7 <<<"$listed")
   if service_is_down; then action=start; else fact_if_set interrupts "$ports"; fi

@@ -100,7 +100,7 @@ report_images() {
       1) age='1 day' ;;
       *) age="$((seconds / 86400)) days" ;;
     esac
-    remark "Containers keep the packages of their image: rebuild $name ($age old) to update them"
+    remark "Containers keep the packages of their image: pull or rebuild $name ($age old) to update them"
   done < <(ask_docker ps --quiet | xargs -r timeout 10 docker inspect --format '{{.Config.Image}} {{.Image}}' | sort -u)
 }
 
