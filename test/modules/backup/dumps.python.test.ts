@@ -1,4 +1,5 @@
-import { describe, expect, it } from '@jest/globals';
+import { expect, it } from '@jest/globals';
+import { describeWithPython } from '../../helpers/tools.ts';
 import { runShell } from '../shell.ts';
 
 const PROGRAM = `import dumps, script, snapshots
@@ -19,7 +20,7 @@ async function assess(counts: number[], rebuiltAtHour = 0) {
   return { offered: Number(facts.offered), kept: facts.kept?.split(' ').map(Number) };
 }
 
-describe('the dumps of a source', () => {
+describeWithPython()('the dumps of a source', () => {
   it.each([
     ['the last one with data when the source was emptied', [5, 5, 0, 0], 1],
     ['the one before the loss when applications have written a little since', [9000, 9000, 3, 40, 700], 1],

@@ -1,4 +1,5 @@
-import { describe, expect, it } from '@jest/globals';
+import { expect, it } from '@jest/globals';
+import { describeWithPython } from '../../helpers/tools.ts';
 import { listNeeds, loadFunctions, runShell } from '../shell.ts';
 
 const SCRIPT = 'redis/restore-fetch.sh';
@@ -17,7 +18,7 @@ function check(settings: { OWN?: string; INCLUDED?: string; ARGUMENTS?: string }
   });
 }
 
-describe('the restore of a stopped Redis', () => {
+describeWithPython()('the restore of a stopped Redis', () => {
   it.each([
     ['dbfilename', { OWN: 'dbfilename "shop.rdb"' }],
     ['appenddirname', { INCLUDED: 'appenddirname shop' }],
