@@ -15,9 +15,12 @@ interface Built {
   user: User;
 }
 
+/** Unlike the official image's Node, it would read OpenSSL's settings from where it was installed, in root's home. */
+const FOR_CONDA_NODE = { OPENSSL_CONF: '/dev/null' };
+
 function inside(built: Built, argv: readonly string[], extra: Record<string, string> = {}): string[] {
   const program = ['sh', '-c', 'cd "$0" && exec "$@"', built.workdir, ...argv];
-  return inRoot(built.root, built.user, { ...built.environment, ...extra }, program);
+  return inRoot(built.root, built.user, { ...FOR_CONDA_NODE, ...built.environment, ...extra }, program);
 }
 
 function copy(built: Built, { flags, words }: Instruction, stages: ReadonlyMap<string, Built>): void {

@@ -28,7 +28,9 @@ exec grep -aH . /proc/[0-9]*/cmdline`;
 /** Runs a script in the clone; its processes see only each other, and end with it. */
 function inClone(root: string, user: User, script: string): string[] {
   const apart = ['unshare', '--mount', '--pid', '--fork', '--kill-child', `--mount-proc=${root}/proc`];
-  return [...apart, ...inRoot(root, user, CERTIFICATES, ['bash', '-c', `cd ~/keybuzz\n${script}`])];
+  // As on a real machine, / must be a mount point, or findmnt finds no file system.
+  const mounted = ['sh', '-c', 'mount --rbind "$0" "$0" && exec "$@"', root];
+  return [...apart, ...mounted, ...inRoot(root, user, CERTIFICATES, ['bash', '-c', `cd ~/keybuzz\n${script}`])];
 }
 
 /** Runs the demo until the bot has replied, and ends it. Throws without a reply, or if anything is left behind. */

@@ -36,6 +36,8 @@ export function makeRoot(root: string, packages: readonly string[], nodePrefix?:
   must(['mmdebstrap', '--variant=minbase', `--include=${include}`, 'bookworm', root], 'a fresh Debian 12');
   if (nodePrefix === undefined) copyOwnNode(root);
   else must(['cp', '-a', `${nodePrefix}/.`, join(root, 'usr/local')], 'Node');
+  // conda-forge's Node looks for its libraries through /proc, which isn't mounted here.
+  must(['chroot', root, 'ldconfig'], 'its libraries');
   must(['chroot', root, 'useradd', '-m', '-u', String(NODE_UID), 'node'], 'user node');
   // Open to everybody, as on a machine that has booted.
   chmodSync(join(root, 'dev/shm'), 0o1777);
