@@ -3,7 +3,7 @@ import { groupChecks } from '../jobs/run/results.ts';
 import type { HostState, RunState } from '../jobs/run/state.ts';
 import { BACKUP } from '../modules/backup/index.ts';
 import { isPassing, ONE_PRIMARY, type HostService, type Vitals } from '../modules/contract/checks.ts';
-import { isDown, SERVICES_MODULE } from '../modules/contract/services.ts';
+import { isDown, toStopped, SERVICES_MODULE } from '../modules/contract/services.ts';
 import { describeLastBackup } from './backups-message.ts';
 import type { Action } from './message/actions.ts';
 import { paragraph, type Fact, type Message, type Part } from './message/message.ts';
@@ -117,7 +117,7 @@ function describeVerdict(state: RunState): Pick<Message, 'mark' | 'title'> {
 /** What to do about a service that is down, else about pending updates, else the way to the host's logs. */
 function offerNext(host: string, services: readonly HostService[], { disk, securityUpdates = 0 }: Vitals): Action[] {
   const down = services.find((service) => isDown(service) && !service.isStale);
-  if (down !== undefined) return serviceActions({ host, service: down.name });
+  if (down !== undefined) return serviceActions(toStopped(down));
   const list: Action = { id: 'retry', value: `services ${host}`, label: 'Logs and restart' };
   const update: Action = { id: 'retry', value: `update ${host}`, label: 'Plan update' };
   return securityUpdates === 0 || disk?.isFailing === true ? [list] : [update, { ...list, isMinor: true }];

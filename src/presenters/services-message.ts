@@ -1,7 +1,14 @@
 import { andMore, count, listNames } from '../core/text.ts';
 import type { HostState, RunState, StepState } from '../jobs/run/state.ts';
 import type { HostService, StoppedService } from '../modules/contract/checks.ts';
-import { describeService, isDown, isSystemUnit, URLS_CHECK } from '../modules/contract/services.ts';
+import {
+  describeService,
+  DETACHED_FIX,
+  isDown,
+  isSystemUnit,
+  toStopped,
+  URLS_CHECK,
+} from '../modules/contract/services.ts';
 import { choiceRows } from './choices.ts';
 import type { Action } from './message/actions.ts';
 import { paragraph, type Message, type Part } from './message/message.ts';
@@ -12,12 +19,10 @@ import { groupBy } from './run/changes.ts';
 const NAMED_MAX = 8;
 
 /** What to do about a container or unit that is down. */
-export function serviceActions({ host, service }: StoppedService): Action[] {
+export function serviceActions({ host, service, danger }: StoppedService): Action[] {
   const value = `${host} ${service}`;
-  return [
-    { id: 'logs', value, label: 'Show log' },
-    { id: 'restart', value, label: 'Plan restart' },
-  ];
+  const log: Action = { id: 'logs', value, label: 'Show log' };
+  return danger === undefined ? [log, { id: 'restart', value, label: 'Plan restart' }] : [log];
 }
 
 function downLine(service: HostService): Text {
@@ -79,9 +84,14 @@ export function servicesMessage({ checks, hosts }: Pick<StepState, 'checks' | 'h
   return {
     mark: first?.isStale === false || urls.length > 0 ? 'degraded' : unknown.length > 0 ? 'unknown' : 'healthy',
     title: [bold(`${running} running on ${where}${first === undefined ? '' : `, ${down.length} down`}`)],
-    lines: [...down.map(downLine), ...urls.map((text) => say`${mark('down')} ${text}`), ...lines],
+    lines: [
+      ...down.map(downLine),
+      ...(down.some(({ isDetached }) => isDetached) ? [quoted(DETACHED_FIX)] : []),
+      ...urls.map((text) => say`${mark('down')} ${text}`),
+      ...lines,
+    ],
     parts: [...(only === undefined ? overview(byHost) : [hostTable(all)]), { kind: 'note', text: next }],
-    actions: first === undefined ? [] : serviceActions({ host: first.host, service: first.name }),
+    actions: first === undefined ? [] : serviceActions(toStopped(first)),
   };
 }
 

@@ -29,6 +29,17 @@ describe('the services of all hosts', () => {
     expect(JSON.stringify(blocks)).toContain('*redis-01, redis-02, redis-03*: redis');
   });
 
+  it('come with a fix, and no restart, for a unit with docker run -d', () => {
+    const facts = { services: '1', 'service.1': 'wiki.service systemd restarting 9 0 - -', detached: 'wiki.service' };
+    const looping = answers.map((answer) => ({ ...answer, facts }));
+    const message = servicesMessage({
+      checks: hostServices.assess(inventory, looping),
+      hosts: looping as unknown as HostState[],
+    });
+    expect(JSON.stringify(slackMessage(message).blocks)).toContain('Disable it without `--now`');
+    expect(message.actions?.map(({ label }) => label)).toEqual(['Show log']);
+  });
+
   it('are unknown when a list is incomplete', () => {
     const cut = answers.map((answer) => ({ ...answer, facts: { ...answer.facts, services: '3' } }));
     expect(hostServices.assess(inventory, cut)[0]).toMatchObject({ answer: 'unknown' });

@@ -1,6 +1,14 @@
 import { withoutFullStop } from '../../core/text.ts';
 import { isPassing, type HostAnswer, type HostService } from '../../modules/contract/checks.ts';
-import { describeService, isDown, roleServing, SERVICES_MODULE, URLS_CHECK } from '../../modules/contract/services.ts';
+import {
+  describeService,
+  DETACHED_FIX,
+  isDown,
+  roleServing,
+  SERVICES_MODULE,
+  toStopped,
+  URLS_CHECK,
+} from '../../modules/contract/services.ts';
 import { CHECK_RULE, type Observation } from '../alerts/alarm-rules.ts';
 import type { SubjectState } from '../alerts/state.ts';
 import type { AlertStore } from '../alerts/store.ts';
@@ -25,14 +33,13 @@ function isCovered({ modules, inventory }: Platform, subjects: readonly SubjectS
 }
 
 function describeFailure(service: HostService): Observation {
-  const { host, name, state: value } = service;
-  const stopped = [{ service: name, host }];
   return {
     key: formatKey(service),
     answer: 'fail',
-    value,
+    value: service.state,
     text: describeService(service),
-    stopped,
+    stopped: [toStopped(service)],
+    ...(service.isDetached && { fix: DETACHED_FIX }),
     severity: 'critical',
   };
 }

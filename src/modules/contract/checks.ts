@@ -68,6 +68,8 @@ export const HostService = z.object({
   isStale: z.boolean(),
   /** It is meant to go away: a container with `--rm`, a transient unit, or one that a timer or socket starts. */
   isTemporary: z.literal(true).optional(),
+  /** It is down, and starts a container with `docker run -d`: a restart would stop that container, and not help. */
+  isDetached: z.literal(true).optional(),
   /** The name of the container that this unit runs. */
   container: z.string().optional(),
   /** Empty without a container. */

@@ -1,5 +1,5 @@
 import { select, type Inventory } from '../../inventory/index.ts';
-import type { HostService } from './checks.ts';
+import type { HostService, StoppedService } from './checks.ts';
 import type { Module, Role } from './module.ts';
 
 /** The name of the module that lists what runs on each host. */
@@ -27,6 +27,15 @@ export function isSystemUnit({ name }: HostService): boolean {
 export function describeService({ name, state, host }: HostService): string {
   const what = state === 'restarting' ? 'keeps restarting' : state === 'failed' ? 'has failed' : `is ${state}`;
   return `${name} ${what} on ${host}`;
+}
+
+/** What to do about a unit that `isDetached`. */
+export const DETACHED_FIX =
+  "Don't restart a unit with `docker run -d`. Disable it without `--now`, set `Restart=no` with `systemctl edit`, then run `systemctl reset-failed`.";
+
+/** A service that is down, as alerts and buttons refer to it. */
+export function toStopped({ name, host, isDetached }: HostService): StoppedService {
+  return { service: name, host, ...(isDetached && { danger: `${name} would stop its container` }) };
 }
 
 /** The role of a module that a service on these TCP ports plays, and its other hosts; undefined: it plays none. */

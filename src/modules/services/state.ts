@@ -38,9 +38,11 @@ function parseService(host: Host, line: string): HostService | undefined {
 }
 
 function listServices(host: Host, facts: HostAnswer['facts']): HostService[] {
+  const detached = facts.detached?.split(' ') ?? [];
   return Object.entries(facts)
     .filter(([name]) => name.startsWith('service.'))
     .flatMap(([, line]) => parseService(host, line) ?? [])
+    .map((service): HostService => (detached.includes(service.name) ? { ...service, isDetached: true } : service))
     .sort((a, b) => a.name.localeCompare(b.name));
 }
 

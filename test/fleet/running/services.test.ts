@@ -140,6 +140,9 @@ describe('services of a host without a module', () => {
     await real.sh(HOST, `sed s/--rm/-d/ ${units}/cache-docker.service >${units}/late.service; systemctl enable late`);
     const { steps } = await command(real, `services ${HOST}`);
     expect(steps[0]?.checks[0]?.text).toContain('late.service is stopped');
+    const detached = steps[0]?.checks[0]?.services?.[HOST]?.filter(({ isDetached }) => isDetached);
+    expect(detached).toMatchObject([{ name: 'late.service' }]);
+    await shown('Disable it without `--now`');
     expect(describeOutcome(await command(real, `restart ${HOST} late`))).toMatch(/^refused: .*doesn't supervise/);
     await real.expectNoHarm();
   });

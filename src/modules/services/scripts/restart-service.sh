@@ -52,7 +52,7 @@ main() {
     refuse "$SERVICE is not an enabled daemon." "If it has to be, restart it on the host."
   fi
   # It has no ports, so nothing would show that it stops a node of a cluster.
-  if [[ $RUNTIME == systemd && $(systemctl show -p ExecStart "$SERVICE") =~ docker\ run(\ .*)?\ (-d|--detach)\  ]]; then
+  if [[ $RUNTIME == systemd ]] && is_detached "$SERVICE"; then
     refuse "$SERVICE starts a container that it doesn't supervise." \
       "Restart the container by its own name. If the unit keeps failing, disable it without --now, set Restart=no with systemctl edit, then reset-failed."
   fi

@@ -20,6 +20,15 @@ report_url() {
   fact "url.$1" "$result"
 }
 
+# report_detached <list of services>: names the units with `docker run -d` that are down.
+report_detached() {
+  local name runtime state units=()
+  while read -r name runtime state _; do
+    if [[ $runtime == systemd && ! $state =~ ^(running|exited)$ ]] && is_detached "$name"; then units+=("$name"); fi
+  done <<<"$1"
+  fact_if_set detached "${units[*]}"
+}
+
 main() {
   local all line index count=0
   for index in "${!URLS[@]}"; do report_url "$index" & done
@@ -28,6 +37,7 @@ main() {
     if [[ -n $line ]]; then fact "service.$((count += 1))" "$line"; fi
   done <<<"$all"
   fact services "$count"
+  report_detached "$all"
   if [[ -s $ADOPTED_SERVICES ]]; then fact adopted "$(cut -d ' ' -f 1 "$ADOPTED_SERVICES" | paste -sd ,)"; fi
   wait
 }
