@@ -19,6 +19,7 @@ import { readUnit, systemctl, UNITS } from './units.ts';
 import { WORKER_ONLY, WORKER_USER } from './users.ts';
 
 const START_MS = 60_000;
+const NOTICE_MS = 10_000;
 const POLL_MS = 100;
 
 const REDIS_FILE = join(SETTINGS_DIRECTORY, 'redis.conf');
@@ -105,13 +106,18 @@ async function retireManualInstallation({ change, print }: Setup): Promise<void>
 }
 
 /** Waits until the unit's health endpoint responds with success. Throws ExternalError. */
-async function awaitEndpoint(unit: string, { http }: SharedConfig, path: string): Promise<void> {
+async function awaitEndpoint({ print }: Setup, unit: string, { http }: SharedConfig, path: string): Promise<void> {
   if (http === undefined) return;
   const url = `http://${http.host.includes(':') ? `[${http.host}]` : http.host}:${http.port}${path}`;
   const signal = AbortSignal.timeout(START_MS);
-  while ((await fetch(url, { signal }).catch(() => undefined))?.ok !== true) {
-    if (signal.aborted || !(await readUnit(unit)).isActive) throw failedToStart(unit);
-    await delay(POLL_MS);
+  const notice = setTimeout(() => print(`Waiting for ${unit}. Its log: journalctl -fu ${unit}`), NOTICE_MS);
+  try {
+    while ((await fetch(url, { signal }).catch(() => undefined))?.ok !== true) {
+      if (signal.aborted || !(await readUnit(unit)).isActive) throw failedToStart(unit);
+      await delay(POLL_MS);
+    }
+  } finally {
+    clearTimeout(notice);
   }
 }
 
@@ -150,7 +156,8 @@ export async function repairServices(setup: Setup): Promise<void> {
   await repairUnit(setup, UNITS.worker, [...common, shared, worker, findPath('KEYBUZZ_SSH_KEY')]);
   if (hasSlack()) await repairUnit(setup, UNITS.bot, [...common, bot]);
   if (setup.options.isDryRun) return;
-  await awaitEndpoint(UNITS.worker, loadWorker(), '/readyz');
+  await awaitEndpoint(setup, UNITS.worker, loadWorker(), '/readyz');
   // Only a person is about to use Slack. An upgrade doesn't wait for it.
-  if (hasSlack()) await awaitEndpoint(UNITS.bot, loadBot(), setup.prompts === undefined ? '/healthz' : '/readyz');
+  if (hasSlack())
+    await awaitEndpoint(setup, UNITS.bot, loadBot(), setup.prompts === undefined ? '/healthz' : '/readyz');
 }
