@@ -277,7 +277,8 @@ export function failedChecksMessage(alert: Alert): Message {
   const checks = listAlarmingChecks(alert);
   if (COLLECTIONS.includes(alert.subject)) {
     const texts = [...new Set(checks.map(({ text }) => text))];
-    return { title: [count(texts.length, 'problem')], lines: texts.map((text) => [text]) };
+    // It stays in the thread after the alert is resolved.
+    return { title: [`${count(texts.length, 'problem')} found`], lines: texts.map((text) => [text]) };
   }
   const module = findModule(alert.subject);
   const all = module?.checks ?? [];
