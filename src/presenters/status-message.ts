@@ -111,11 +111,16 @@ function warningLines({ checks }: Shown, results: readonly CheckResult[]): Text[
     .map(({ text, fix }) => say`${mark(ANSWER_MARKS.warn)} ${quoted(fix === undefined ? text : `${text}. ${fix}`)}`);
 }
 
-/** The settings behind "3 settings are unsafe". Empty if anything else fails, or the title names the only one. */
-function listUnsafeSettings({ checks }: Shown, results: readonly CheckResult[]): string[] {
+/** The settings behind "3 settings are unsafe", with their fixes if no deploy corrects them. Empty if anything else fails. */
+function listUnsafeSettings({ checks }: Shown, { checks: results, management }: StatusRun): string[] {
   const failed = results.filter(({ answer }) => !isPassing(answer));
-  const settings = checks.filter(({ id, isSetting }) => isSetting && failed.some(({ check }) => check === id));
-  return failed.length > 1 && settings.length === failed.length ? failed.flatMap(({ text }) => listFindings(text)) : [];
+  const findSpec = ({ check }: CheckResult) => checks.find(({ id }) => id === check);
+  if (!failed.every((result) => findSpec(result)?.isSetting)) return [];
+  return failed.flatMap((result) => [
+    // The title names a single one.
+    ...(failed.length > 1 ? listFindings(result.text) : []),
+    management === 'adopted' && result.answer === 'fail' ? (findSpec(result)?.manualFix ?? '') : '',
+  ]);
 }
 
 /** True for a checked host that we can't log in to. */
@@ -157,7 +162,7 @@ export function statusMessage(module: Shown, run: StatusRun): Message {
   const refusal = unreachable.find(({ fix }) => fix !== '');
   const lines = [
     consequence(module, health),
-    ...(state === 'degraded' ? listUnsafeSettings(module, checks) : []),
+    ...(state === 'degraded' ? listUnsafeSettings(module, run) : []),
     isAbsent ? '' : (findRemedy(module, checks).fix ?? ''),
     refusal === undefined ? '' : `${refusal.reason} ${refusal.fix}`,
   ];

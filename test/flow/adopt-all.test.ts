@@ -82,6 +82,9 @@ describe('adopt all, on a running fleet without MinIO', () => {
       ['haproxy', 'rabbitmq'],
     ]);
     expect(readable(await setup.reportedInFull(runId))).toMatch(/`deploy redis` to repair.*apps: Already managed/s);
+    expect(findMessages(setup.slack, runId).map(readable).join()).toMatch(
+      /What is wrong.*allkeys-lru.*`maxmemory-policy noeviction`.*can't follow a failover.*type `deploy redis`/s,
+    );
   });
 
   it('exits 0 if all that it leaves out is not installed', async () => {

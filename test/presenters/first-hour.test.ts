@@ -44,12 +44,18 @@ describe('status base', () => {
 describe('the status of an adopted module', () => {
   const fail = (check: string, text: string): CheckResult => ({ check, answer: 'fail', value: '', text });
   const unsafe = [fail('eviction', 'Keys are evicted'), fail('password', 'Sentinel has no password')];
-  const show = (checks: CheckResult[]) =>
-    JSON.stringify(slackMessage(statusMessage(redis, { runId: 'a', hosts: [], checks })).blocks);
+  const show = (checks: CheckResult[], management: 'adopted' | 'deployed' = 'adopted') =>
+    JSON.stringify(slackMessage(statusMessage(redis, { runId: 'a', hosts: [], checks, management })).blocks);
 
   it('names its unsafe settings, unless something else is wrong', () => {
     expect(show(unsafe)).toMatch(/2 settings are unsafe.*Keys are evicted.*Sentinel has no password/);
     expect(show([...unsafe, fail('disk', 'The disk is full')])).not.toContain('evicted');
+  });
+
+  it('tells how to correct each of them by hand, unless a deploy does that', () => {
+    expect(show(unsafe)).toMatch(/Keys are evicted.*`maxmemory-policy noeviction`.*no password.*`requirepass`/);
+    expect(show(unsafe.slice(0, 1))).toContain('`maxmemory-policy noeviction`');
+    expect(show(unsafe, 'deployed')).not.toContain('maxmemory-policy');
   });
 });
 

@@ -34,6 +34,8 @@ export interface CheckSpec {
   isCause?: true;
   /** It judges configuration, not health. On an adopted module it is shown, but only an outage alerts or blocks a failover. */
   isSetting?: true;
+  /** How a person makes it pass on an adopted module, which KeyBuzz doesn't configure: in sentences. */
+  manualFix?: string;
   /** The modules that require this one may be deployed although it fails. */
   isAdvisory?: true;
   /** A deploy can't make it pass, unless by starting a service, so none is offered. `deploy base` doesn't wait for it. */

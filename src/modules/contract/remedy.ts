@@ -1,4 +1,4 @@
-import { findCausal, type CheckResult, type CheckSpec } from './checks.ts';
+import { findCausal, type CheckResult, type CheckSpec, type NamedRepair } from './checks.ts';
 import type { Module } from './module.ts';
 
 /** What to do about failed checks. Both are left out when KeyBuzz knows nothing that would help. */
@@ -10,6 +10,8 @@ export interface Remedy {
 }
 
 const hasAdvice = ({ fix, repair }: CheckResult): boolean => (fix ?? repair) !== undefined;
+
+const formatRepair = (module: string, { target = '' }: NamedRepair): string => `repair ${module} ${target}`.trim();
 
 const lacksHost = (results: readonly CheckResult[]): boolean => results.some(({ isPartial }) => isPartial);
 
@@ -39,7 +41,7 @@ export function findRemedy(
   const causal = [findCausal(failed) ?? [], failed.filter(({ cause }) => cause !== undefined)].flat();
   const { repair, fix } = [...causal, ...(failed.length > 0 ? failed : results)].find(hasAdvice) ?? {};
   const advice = fix === undefined ? {} : { fix };
-  if (repair !== undefined) return { ...advice, command: `repair ${name} ${repair.target ?? ''}`.trim() };
+  if (repair !== undefined) return { ...advice, command: formatRepair(name, repair) };
 
   // Beside an unreachable host, a service that doesn't respond may only be waiting for it.
   const stopped = failed
@@ -53,6 +55,18 @@ export function findRemedy(
     : 'deploy' in operations && needsDeploy(checks, failed);
   if (helpsToDeploy) return { ...advice, command: `deploy ${name}` };
   return stopped === undefined ? advice : { ...advice, command: `services ${stopped.host}` };
+}
+
+/** What to do about one result of a module that is about to be adopted, in sentences; empty if it did not fail, or nothing is known. */
+export function adviseBeforeAdoption(
+  module: Pick<Module, 'name' | 'checks' | 'adoption'>,
+  result: CheckResult,
+): string {
+  if (result.answer !== 'fail') return '';
+  const repair = module.adoption?.repair;
+  if (repair?.check === result.check) return `After adopting, type \`deploy ${module.name}\` to ${repair.purpose}.`;
+  if (result.repair !== undefined) return `After adopting, type \`${formatRepair(module.name, result.repair)}\`.`;
+  return result.fix ?? module.checks.find(({ id }) => id === result.check)?.manualFix ?? '';
 }
 
 /** What to do before a command that these results have stopped, if they name a repair or a fix. */

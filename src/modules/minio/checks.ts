@@ -223,6 +223,7 @@ const entry: Check<Cluster> = {
   criterion: 'on each node, the S3 endpoint accepts a request signed with our password, and rejects an unsigned one',
   isBeyondDeploy: true,
   isSetting: true,
+  manualFix: 'Check where its DNS name leads.',
   gates: ['failover'],
   assess(cluster) {
     const { entries, platform } = cluster;
@@ -244,6 +245,7 @@ const dnsRecords: Check<Cluster> = {
   failure: 'DNS names of MinIO have wrong addresses',
   criterion: 'on each node, the names of all nodes and s3 resolve to exactly their addresses in servers.tsv',
   isSetting: true,
+  manualFix: 'Correct the DNS records or `/etc/hosts`.',
   gates: ['failover'],
   assess({ resolvers, peers, platform }) {
     const hosts = resolvers.map(({ host }) => host);

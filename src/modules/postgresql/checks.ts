@@ -57,6 +57,7 @@ export const CHECKS: Check<Cluster>[] = [
     criterion:
       'it is installed in the application database, and computes the distance between [1,2,3] and [4,6,3] as 5',
     isSetting: true,
+    manualFix: 'If your apps need it, install pgvector on each node and run `CREATE EXTENSION vector`.',
     assess: ({ primary, missingPrimary }) => ({
       findings: primary === undefined ? missingPrimary : attempt(() => testVectors(primary)),
       value: primary?.known.distance ?? '-',

@@ -196,6 +196,7 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
     criterion: 'commits wait for a streaming replica, so a failover loses none; platform.yaml can turn this off',
     gates: ['failover'],
     isSetting: true,
+    manualFix: 'Set `synchronous_mode: true` with `patronictl edit-config`.',
     assess(cluster) {
       const { wantsSynchronous, primary, missingPrimary } = cluster;
       if (!wantsSynchronous)

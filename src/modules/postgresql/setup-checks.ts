@@ -27,6 +27,8 @@ export const SETUP_CHECKS: Check<Cluster>[] = [
     failure: 'Patroni can be controlled without a password',
     criterion: "Patroni's file on each node has a password for the REST API, and for RAFT if that is the store",
     isSetting: true,
+    manualFix:
+      "Set `restapi.authentication` and `raft.password` in Patroni's file. For RAFT, restart all nodes together.",
     assess(cluster) {
       const describe = (part: string, hosts: string) =>
         `${part === 'raft' ? 'RAFT' : "Patroni's REST API"} has no password on ${hosts}`;

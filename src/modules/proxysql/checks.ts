@@ -51,6 +51,8 @@ export const CHECKS: Check<Cluster>[] = [
     failure: 'ProxySQL accepts the default admin password',
     criterion: 'both proxies accept ADMIN_PASSWORD for the admin interface, and refuse the default login admin:admin',
     isSetting: true,
+    manualFix:
+      "Change `admin-admin_credentials`, and write the password as `ADMIN_PASSWORD` into KeyBuzz's `proxysql.env`.",
     gates: ['failover'],
     test: ({ host, facts }) => facts.factory && fail(`ProxySQL on ${host.name} accepts the default admin password`),
     passText: 'The default admin password is disabled on both proxies',
@@ -62,6 +64,7 @@ export const CHECKS: Check<Cluster>[] = [
     failure: 'The admin port of ProxySQL is open to other hosts',
     criterion: "the proxies can't connect to each other's port 6032",
     isSetting: true,
+    manualFix: 'Let port 6032 listen on 127.0.0.1 only.',
     assess({ connections }) {
       const { findings } = testEach(connections, ({ host, facts }) => {
         const peer = connections.find((other) => other.host !== host)?.host.name ?? 'the other proxy';
@@ -78,6 +81,7 @@ export const CHECKS: Check<Cluster>[] = [
     failure: 'ProxySQL does not limit writes to one node',
     criterion: 'both proxies have one active row in runtime_mysql_galera_hostgroups, with max_writers 1',
     isSetting: true,
+    manualFix: 'Keep one active row in `mysql_galera_hostgroups`, with `max_writers` 1.',
     gates: ['failover'],
     test({ host, facts }) {
       const [row, ...others] = facts.galera;
@@ -132,6 +136,7 @@ export const CHECKS: Check<Cluster>[] = [
     failure: 'The proxies do not use the same writer',
     criterion: 'on both proxies, the same MariaDB node is the only one ONLINE in the writer hostgroup',
     isSetting: true,
+    manualFix: 'Give both proxies the same `mysql_servers` and `mysql_galera_hostgroups`, with `max_writers` 1.',
     gates: ['failover'],
     assess(cluster) {
       const { admins, targets } = cluster;
@@ -185,6 +190,7 @@ export const CHECKS: Check<Cluster>[] = [
     criterion:
       'on both proxies, servers, users, query rules and hostgroups are the same in memory and on a mounted disk',
     isSetting: true,
+    manualFix: 'Run `SAVE MYSQL SERVERS TO DISK`, and the same for `USERS` and `QUERY RULES`.',
     gates: ['failover'],
     assess({ admins, disks }) {
       const { findings, value } = testEach(
@@ -206,6 +212,7 @@ export const CHECKS: Check<Cluster>[] = [
     failure: 'ProxySQL does not send all queries to the writer',
     criterion: 'on both proxies, the application user and all active query rules use the writer hostgroup',
     isSetting: true,
+    manualFix: 'Use the writer hostgroup in `mysql_users` and `mysql_query_rules`.',
     gates: ['failover'],
     test({ host, facts: { users, rules }, hostgroups }) {
       if (hostgroups === undefined) return unknownHostgroup(host.name);

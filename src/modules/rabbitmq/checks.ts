@@ -224,6 +224,8 @@ export const CHECKS: Check<Cluster>[] = [
     failure: 'New RabbitMQ queues are not quorum queues',
     criterion: "the applications' virtual host exists, and its default queue type is quorum",
     isSetting: true,
+    manualFix:
+      'Once your apps support quorum queues, run `rabbitmqctl update_vhost_metadata <vhost> --default-queue-type quorum`.',
     test({ facts: { 'vhost.name': name, 'vhost.type': type } }) {
       if (type === 'missing') return fail(`The virtual host ${name} is missing`);
       return type !== 'quorum' && fail(`New queues in the virtual host ${name} are ${type} queues`);
@@ -261,6 +263,7 @@ export const CHECKS: Check<Cluster>[] = [
     title: 'HAProxy routes to all nodes',
     failure: 'HAProxy does not route to all RabbitMQ nodes',
     criterion: 'applications can log in to their virtual host through each HAProxy, which sees all 3 nodes up',
+    manualFix: "If HAProxy's health check expects `000a`, delete its `tcp-check` lines and restart it.",
     isVital: true,
     gates: ['failover'],
     assess({ servers, proxies }) {

@@ -119,6 +119,7 @@ export const NODE_CHECKS: Check<Cluster>[] = [
     failure: 'Redis has a policy that evicts keys',
     criterion: 'maxmemory-policy is noeviction on all nodes',
     isSetting: true,
+    manualFix: 'Unless Redis is only a cache, set `maxmemory-policy noeviction` on each node.',
     test: ({ label, facts: { maxmemory_policy: policy } }) =>
       policy !== 'noeviction' && fail(`${label} has the eviction policy ${policy}`),
     passText: 'The policy is noeviction on all nodes',
@@ -131,6 +132,7 @@ export const NODE_CHECKS: Check<Cluster>[] = [
     failure: 'Redis or Sentinel does not require a password',
     criterion: 'every Redis and Sentinel rejects a PING without a password',
     isSetting: true,
+    manualFix: 'Give the clients a password first, then set it as `requirepass`.',
     isBeyondDeploy: true,
     assess(cluster) {
       const { findings, value } = testBoth(cluster, {
@@ -154,6 +156,7 @@ export const NODE_CHECKS: Check<Cluster>[] = [
       'every Redis has an append-only file and would start in its current role, ' +
       "and every Sentinel's file has the last failover",
     isSetting: true,
+    manualFix: 'Run `CONFIG SET appendonly yes`. Start Redis and Sentinel from files that they can rewrite.',
     assess(cluster) {
       const tested = testBoth(cluster, {
         redis(server) {

@@ -1,26 +1,35 @@
 import { describeLeftOut, hasMissedModule, listLeftOutModules } from '../../jobs/run/left-out.ts';
 import { hasTouched } from '../../jobs/run/next-action.ts';
-import { groupChecks, mainSteps } from '../../jobs/run/results.ts';
+import { groupChecks, mainSteps, newestChecks } from '../../jobs/run/results.ts';
 import type { RunState } from '../../jobs/run/state.ts';
 import { isPassing } from '../../modules/contract/checks.ts';
+import type { Module } from '../../modules/contract/module.ts';
 import { moduleOfStep } from '../../modules/contract/plan.ts';
+import { adviseBeforeAdoption } from '../../modules/contract/remedy.ts';
 import { findModule } from '../../modules/index.ts';
 import { paragraph, type Fact, type Message, type Part } from '../message/message.ts';
 import { bold, code, quoted, say, type Text } from '../message/rich-text.ts';
 import { listFindings } from './health.ts';
-import { newestOfRun } from './results.ts';
 import { chooseWords } from './words.ts';
 
-function listProblems(state: RunState) {
-  return groupChecks(newestOfRun(state)).filter(({ answer }) => answer === 'fail' || answer === 'unknown');
+function listAdopted(state: RunState): string[] {
+  return mainSteps(state).flatMap(({ step }) => (step.kind === 'adopt' ? step.module : []));
+}
+
+/** A module's findings, each followed by its fix. */
+function listProblems({ plan, steps }: RunState, module: Module): string[] {
+  const results = newestChecks(steps.filter(({ id }) => moduleOfStep(plan, id) === module.name));
+  return groupChecks(results.filter(({ answer }) => !isPassing(answer))).flatMap(({ text, checks }) => [
+    ...listFindings(text),
+    ...new Set(checks.map((result) => adviseBeforeAdoption(module, result))),
+  ]);
 }
 
 /** What is wrong with the services that a run adopts; nothing for other runs. */
 export function adoptionFindings(state: RunState): Part[] {
-  const problems = state.plan.verb === 'adopt' ? listProblems(state) : [];
-  if (problems.length === 0) return [];
-  const lines = problems.flatMap(({ text }) => listFindings(text)).map((line) => [line]);
-  return paragraph([bold('What is wrong'), " · adopting doesn't fix it"], ...lines);
+  const modules = state.plan.verb === 'adopt' ? listAdopted(state).flatMap((name) => findModule(name) ?? []) : [];
+  const lines = modules.flatMap((module) => listProblems(state, module)).map(quoted);
+  return lines.length === 0 ? [] : paragraph([bold('What is wrong'), " · adopting doesn't fix it"], ...lines);
 }
 
 /** Says what the changes of an adoption are, since "22 changes" reads like a deploy. Nothing for other runs. */
@@ -74,7 +83,7 @@ function adviseAfterAdoption({ plan, steps }: RunState, module: string): Text[] 
 
 /** How a successful `adopt` ended, and what to do next. */
 export function adoptionResult(state: RunState): Message {
-  const modules = mainSteps(state).flatMap(({ step }) => (step.kind === 'adopt' ? step.module : []));
+  const modules = listAdopted(state);
   const { done } = chooseWords({ plan: { ...state.plan, subject: modules.join(', ') } });
   const lines = modules.flatMap((module) => adviseAfterAdoption(state, module));
   return {
