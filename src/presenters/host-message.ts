@@ -3,7 +3,7 @@ import { groupChecks } from '../jobs/run/results.ts';
 import type { HostState, RunState } from '../jobs/run/state.ts';
 import { BACKUP } from '../modules/backup/index.ts';
 import { isPassing, ONE_PRIMARY, type HostService, type Vitals } from '../modules/contract/checks.ts';
-import { isDown, toStopped, SERVICES_MODULE } from '../modules/contract/services.ts';
+import { isDown, SERVICES_MODULE, toStopped } from '../modules/contract/services.ts';
 import { describeLastBackup } from './backups-message.ts';
 import type { Action } from './message/actions.ts';
 import { paragraph, type Fact, type Message, type Part } from './message/message.ts';
@@ -11,7 +11,7 @@ import { bold, mark, quoted, say, type Text } from './message/rich-text.ts';
 import { ANSWER_MARKS } from './run/checklist-message.ts';
 import { findChecked, findDiskResult, listOwnResults, listServed, type Served } from './run/host-checks.ts';
 import { worstOfRun } from './run/results.ts';
-import { listRunning, serviceActions } from './services-message.ts';
+import { listRunning, serviceActions, serviceAdvice } from './services-message.ts';
 import { assessStatus, consequence, isUnreachable, stateTitle } from './status-message.ts';
 
 const MEMORY_WARN_PERCENT = 95;
@@ -136,7 +136,11 @@ export function hostMessage(state: RunState): Message {
   const reboot: Action = { id: 'retry', value: `reboot ${host}`, label: 'Plan reboot', isMinor: true };
   return {
     ...describeVerdict(state),
-    lines: [...problems.map(({ answer, text }) => say`${mark(ANSWER_MARKS[answer])} ${text}`), ...warnOfMemory(vitals)],
+    lines: [
+      ...problems.map(({ answer, text }) => say`${mark(ANSWER_MARKS[answer])} ${text}`),
+      ...serviceAdvice(services ?? []),
+      ...warnOfMemory(vitals),
+    ],
     parts: describeHost(state, [...running, ...listVitals(vitals)]),
     actions: [
       ...(services === undefined ? [] : offerNext(host, services, vitals)),

@@ -2,8 +2,8 @@ import { andMore, count, listNames } from '../core/text.ts';
 import type { HostState, RunState, StepState } from '../jobs/run/state.ts';
 import type { HostService, StoppedService } from '../modules/contract/checks.ts';
 import {
+  adviseOnService,
   describeService,
-  DETACHED_FIX,
   isDown,
   isSystemUnit,
   toStopped,
@@ -23,6 +23,14 @@ export function serviceActions({ host, service, danger }: StoppedService): Actio
   const value = `${host} ${service}`;
   const log: Action = { id: 'logs', value, label: 'Show log' };
   return danger === undefined ? [log, { id: 'restart', value, label: 'Plan restart' }] : [log];
+}
+
+/** What to do about the first of these services that a restart wouldn't help. */
+export function serviceAdvice(services: readonly HostService[]): Text[] {
+  return services
+    .flatMap((service) => adviseOnService(service) ?? [])
+    .slice(0, 1)
+    .map(quoted);
 }
 
 function downLine(service: HostService): Text {
@@ -86,7 +94,7 @@ export function servicesMessage({ checks, hosts }: Pick<StepState, 'checks' | 'h
     title: [bold(`${running} running on ${where}${first === undefined ? '' : `, ${down.length} down`}`)],
     lines: [
       ...down.map(downLine),
-      ...(down.some(({ isDetached }) => isDetached) ? [quoted(DETACHED_FIX)] : []),
+      ...serviceAdvice(down),
       ...urls.map((text) => say`${mark('down')} ${text}`),
       ...lines,
     ],

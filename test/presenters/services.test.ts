@@ -36,7 +36,7 @@ describe('the services of all hosts', () => {
       checks: hostServices.assess(inventory, looping),
       hosts: looping as unknown as HostState[],
     });
-    expect(JSON.stringify(slackMessage(message).blocks)).toContain('Disable it without `--now`');
+    expect(JSON.stringify(slackMessage(message).blocks)).toMatch(/wiki.service on \S+ uses.*without `--now`/);
     expect(message.actions?.map(({ label }) => label)).toEqual(['Show log']);
   });
 

@@ -1,8 +1,8 @@
 import { withoutFullStop } from '../../core/text.ts';
 import { isPassing, type HostAnswer, type HostService } from '../../modules/contract/checks.ts';
 import {
+  adviseOnService,
   describeService,
-  DETACHED_FIX,
   isDown,
   roleServing,
   SERVICES_MODULE,
@@ -39,7 +39,7 @@ function describeFailure(service: HostService): Observation {
     value: service.state,
     text: describeService(service),
     stopped: [toStopped(service)],
-    ...(service.isDetached && { fix: DETACHED_FIX }),
+    fix: adviseOnService(service),
     severity: 'critical',
   };
 }

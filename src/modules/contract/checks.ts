@@ -70,7 +70,7 @@ export const HostService = z.object({
   isStale: z.boolean(),
   /** It is meant to go away: a container with `--rm`, a transient unit, or one that a timer or socket starts. */
   isTemporary: z.literal(true).optional(),
-  /** It is down, and starts a container with `docker run -d`: a restart would stop that container, and not help. */
+  /** It is down and not needed: it runs `docker run -d` for a container that Docker keeps running by itself. */
   isDetached: z.literal(true).optional(),
   /** The name of the container that this unit runs. */
   container: z.string().optional(),

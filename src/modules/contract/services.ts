@@ -29,9 +29,14 @@ export function describeService({ name, state, host }: HostService): string {
   return `${name} ${what} on ${host}`;
 }
 
-/** What to do about a unit that `isDetached`. */
+/** How to retire a unit that runs `docker run -d`. Stopping it could stop its container. */
 export const DETACHED_FIX =
-  "Don't restart a unit with `docker run -d`. Disable it without `--now`, set `Restart=no` with `systemctl edit`, then run `systemctl reset-failed`.";
+  'Disable that unit without `--now`, set `Restart=no` with `systemctl edit`, then run `systemctl reset-failed`.';
+
+/** What to do about a service that is down, in sentences; undefined: read its log and restart it. */
+export function adviseOnService({ name, host, isDetached }: HostService): string | undefined {
+  return isDetached && `${name} on ${host} uses \`docker run -d\`, and its container doesn't need it. ${DETACHED_FIX}`;
+}
 
 /** A service that is down, as alerts and buttons refer to it. */
 export function toStopped({ name, host, isDetached }: HostService): StoppedService {

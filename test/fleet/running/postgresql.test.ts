@@ -84,7 +84,7 @@ describe('PostgreSQL in the containers of the running fleet', () => {
     const before = await starts();
     const run = await command(real, 'adopt postgresql');
     expect(describeOutcome(run)).toMatch(/^ok/);
-    expect(JSON.stringify(await real.events(run))).toContain('systemctl disable patroni-docker.service');
+    expect(JSON.stringify(await real.events(run))).toMatch(/patroni-docker.service on [^"]+ uses docker run -d/);
     expect(await starts()).toEqual(before);
     const records = ['db-slave-01', 'haproxy-01'].map((host) => real.sh(host, 'cat /var/lib/keybuzz/services'));
     expect(await Promise.all(records)).toEqual([

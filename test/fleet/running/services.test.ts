@@ -138,11 +138,16 @@ describe('services of a host without a module', () => {
   it('notices an enabled daemon that never started, but does not restart a unit with docker run -d', async () => {
     const units = '/etc/systemd/system';
     await real.sh(HOST, `sed s/--rm/-d/ ${units}/cache-docker.service >${units}/late.service; systemctl enable late`);
+    await real.sh(
+      HOST,
+      `sed 's/--rm --name cache/-dit --name bystander/' ${units}/cache-docker.service >${units}/spare.service; systemctl enable spare`,
+    );
     const { steps } = await command(real, `services ${HOST}`);
     expect(steps[0]?.checks[0]?.text).toContain('late.service is stopped');
+    // Only the container of the other unit has a restart policy.
     const detached = steps[0]?.checks[0]?.services?.[HOST]?.filter(({ isDetached }) => isDetached);
-    expect(detached).toMatchObject([{ name: 'late.service' }]);
-    await shown('Disable it without `--now`');
+    expect(detached).toMatchObject([{ name: 'spare.service' }]);
+    await shown('Disable that unit without `--now`');
     expect(describeOutcome(await command(real, `restart ${HOST} late`))).toMatch(/^refused: .*doesn't supervise/);
     await real.expectNoHarm();
   });

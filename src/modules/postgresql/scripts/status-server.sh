@@ -75,12 +75,11 @@ report_settings() {
 # detached_unit: prints an enabled unit that starts Patroni's container with `docker run -d`. That returns at once, so systemd
 # stops the container again; and while the container exists, it fails.
 detached_unit() {
-  local file unit settings
+  local file unit
   if [[ -z $CONTAINER ]]; then return 1; fi
   while read -r file; do
     unit=${file##*/}
-    settings=$(systemctl show -p ExecStart,RemainAfterExit "$unit")
-    if [[ $settings =~ \ (-d|--detach)\  && $settings =~ --name[=\ ]"$CONTAINER " && $settings == *RemainAfterExit=no* ]]; then
+    if [[ $(detached_container "$unit") == "$CONTAINER" && $(systemctl show -p RemainAfterExit --value "$unit") == no ]]; then
       printf '%s' "$unit"
       return 0
     fi

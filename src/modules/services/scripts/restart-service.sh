@@ -54,7 +54,7 @@ main() {
   # It has no ports, so nothing would show that it stops a node of a cluster.
   if [[ $RUNTIME == systemd ]] && is_detached "$SERVICE"; then
     refuse "$SERVICE starts a container that it doesn't supervise." \
-      "Restart the container by its own name. If the unit keeps failing, disable it without --now, set Restart=no with systemctl edit, then reset-failed."
+      "Restart the container by its own name. If it no longer exists, start the unit on the host."
   fi
   ports=$(cut -d ' ' -f 7 <<<"$listed")
   if service_is_down; then action=start; else fact_if_set interrupts "$ports"; fi

@@ -20,11 +20,15 @@ report_url() {
   fact "url.$1" "$result"
 }
 
-# report_detached <list of services>: names the units with `docker run -d` that are down.
+# report_detached <list of services>: names the units with `docker run -d` that are down, and not needed: Docker itself starts
+# their container again.
 report_detached() {
-  local name runtime state units=()
+  local name runtime state container units=()
   while read -r name runtime state _; do
-    if [[ $runtime == systemd && ! $state =~ ^(running|exited)$ ]] && is_detached "$name"; then units+=("$name"); fi
+    if [[ $runtime != systemd || $state =~ ^(running|exited)$ ]] || ! container=$(detached_container "$name"); then continue; fi
+    case $(inspect_container "$container" '{{.HostConfig.RestartPolicy.Name}}' || true) in
+      always | unless-stopped) units+=("$name") ;;
+    esac
   done <<<"$1"
   fact_if_set detached "${units[*]}"
 }

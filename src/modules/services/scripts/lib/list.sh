@@ -116,9 +116,6 @@ list_services() {
   done <<<"$units"
 }
 
-# is_detached <unit>: whether it starts a container with `docker run -d`, which returns at once.
-is_detached() { [[ $(systemctl show -p ExecStart "$1") =~ docker\ run(\ .*)?\ (-d|--detach)\  ]]; }
-
 # use_named <name in lower case>: makes that container or unit the service, or refuses with those that exist.
 use_named() {
   local all
