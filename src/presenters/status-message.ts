@@ -111,16 +111,17 @@ function warningLines({ checks }: Shown, results: readonly CheckResult[]): Text[
     .map(({ text, fix }) => say`${mark(ANSWER_MARKS.warn)} ${quoted(fix === undefined ? text : `${text}. ${fix}`)}`);
 }
 
-/** The settings behind "3 settings are unsafe", with their fixes if no deploy corrects them. Empty if anything else fails. */
-function listUnsafeSettings({ checks }: Shown, { checks: results, management }: StatusRun): string[] {
+/** What is misconfigured, as in "3 settings are unsafe", with the fixes for an adopted module. Empty if anything else fails. */
+function listMisconfigured({ checks }: Shown, { checks: results, management }: StatusRun): string[] {
   const failed = results.filter(({ answer }) => !isPassing(answer));
   const findSpec = ({ check }: CheckResult) => checks.find(({ id }) => id === check);
-  if (!failed.every((result) => findSpec(result)?.isSetting)) return [];
-  return failed.flatMap((result) => [
-    // The title names a single one.
-    ...(failed.length > 1 ? listFindings(result.text) : []),
-    management === 'adopted' && result.answer === 'fail' ? (findSpec(result)?.manualFix ?? '') : '',
-  ]);
+  const findFix = (result: CheckResult) =>
+    management === 'adopted' && result.answer === 'fail' && result.fix === undefined
+      ? findSpec(result)?.manualFix
+      : undefined;
+  if (!failed.every((result) => findSpec(result)?.isSetting ?? findFix(result) !== undefined)) return [];
+  // The title names a single one.
+  return failed.flatMap((result) => [...(failed.length > 1 ? listFindings(result.text) : []), findFix(result) ?? '']);
 }
 
 /** True for a checked host that we can't log in to. */
@@ -162,7 +163,7 @@ export function statusMessage(module: Shown, run: StatusRun): Message {
   const refusal = unreachable.find(({ fix }) => fix !== '');
   const lines = [
     consequence(module, health),
-    ...(state === 'degraded' ? listUnsafeSettings(module, run) : []),
+    ...(state === 'unknown' || health.isNodeDown ? [] : listMisconfigured(module, run)),
     isAbsent ? '' : (findRemedy(module, checks).fix ?? ''),
     refusal === undefined ? '' : `${refusal.reason} ${refusal.fix}`,
   ];

@@ -5,6 +5,7 @@ import type { RunState } from '../../src/jobs/run/state.ts';
 import { createBase } from '../../src/modules/base/index.ts';
 import type { CheckResult } from '../../src/modules/contract/checks.ts';
 import { MODULES } from '../../src/modules/index.ts';
+import { rabbitmq } from '../../src/modules/rabbitmq/index.ts';
 import { redis } from '../../src/modules/redis/index.ts';
 import { toCommand } from '../../src/presenters/message/actions.ts';
 import { changeCount } from '../../src/presenters/run/changes.ts';
@@ -53,9 +54,21 @@ describe('the status of an adopted module', () => {
   });
 
   it('tells how to correct each of them by hand, unless a deploy does that', () => {
-    expect(show(unsafe)).toMatch(/Keys are evicted.*`maxmemory-policy noeviction`.*no password.*`requirepass`/);
+    expect(show(unsafe)).toMatch(/Keys are evicted.*`maxmemory-policy noeviction`.*no password.*Plan a downtime/);
     expect(show(unsafe.slice(0, 1))).toContain('`maxmemory-policy noeviction`');
     expect(show(unsafe, 'deployed')).not.toContain('maxmemory-policy');
+  });
+
+  it("prefers a finding's own fix", () => {
+    expect(show([{ ...fail('eviction', 'Keys are evicted'), fix: 'Call Anne.' }])).not.toContain('maxmemory-policy');
+  });
+
+  it('has the fix for a proxy that routes to no node, unless a node is down', () => {
+    const entry = { ...fail('entry', 'HAProxy routes to no node'), count: { ok: 0, of: 2 } };
+    const linesFor = (result: CheckResult) =>
+      JSON.stringify(statusMessage(rabbitmq, { runId: 'a', hosts: [], checks: [result], management: 'adopted' }).lines);
+    expect(linesFor(entry)).toContain('tcp-check');
+    expect(linesFor({ ...entry, stopped: [{ service: 'HAProxy', host: 'haproxy-01' }] })).not.toContain('tcp-check');
   });
 });
 

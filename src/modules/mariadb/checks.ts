@@ -257,7 +257,8 @@ const REPLICATION_CHECKS: Check<Cluster>[] = [
     criterion:
       'binlog_format is ROW, innodb_autoinc_lock_mode 2, and the cluster name equal; different versions are a warning',
     isSetting: true,
-    manualFix: "Correct it in MariaDB's file, and restart one node at a time.",
+    manualFix:
+      "Correct it in MariaDB's file, then type `restart <host> <service>`. A restart by hand could split the cluster.",
     gates: ['failover'],
     assess({ nodes }) {
       const { findings, value } = testEach(nodes, (node) =>

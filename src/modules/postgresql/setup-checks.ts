@@ -1,4 +1,5 @@
 import { listNames } from '../../core/text.ts';
+import { DETACHED_FIX } from '../contract/services.ts';
 import type { Check } from '../shared/checks.ts';
 import { attempt, fail, type Assessment } from '../shared/findings.ts';
 import type { Cluster } from './cluster.ts';
@@ -28,7 +29,7 @@ export const SETUP_CHECKS: Check<Cluster>[] = [
     criterion: "Patroni's file on each node has a password for the REST API, and for RAFT if that is the store",
     isSetting: true,
     manualFix:
-      "Set `restapi.authentication` and `raft.password` in Patroni's file. For RAFT, restart all nodes together.",
+      "Set `restapi.authentication` and `raft.password` in Patroni's file. Plan a downtime for RAFT's: all nodes must be stopped, the primary last.",
     assess(cluster) {
       const describe = (part: string, hosts: string) =>
         `${part === 'raft' ? 'RAFT' : "Patroni's REST API"} has no password on ${hosts}`;
@@ -46,10 +47,11 @@ export const SETUP_CHECKS: Check<Cluster>[] = [
     failure: "A systemd unit can stop Patroni's container",
     criterion: "no enabled unit starts Patroni's container with docker run -d, which systemd takes for its end",
     isSetting: true,
+    manualFix: DETACHED_FIX,
     isBeyondDeploy: true,
     assess(cluster) {
       const describe = (unit: string, hosts: string) =>
-        `${unit} on ${hosts} uses docker run -d, so it keeps failing or stops Patroni. Run systemctl disable ${unit} without --now, set Restart=no with systemctl edit, then reset-failed`;
+        `${unit} on ${hosts} uses docker run -d, so it keeps failing or stops Patroni`;
       return {
         ...assessDefects(cluster, 'detached-unit', describe),
         passText: 'No unit starts Patroni with docker run -d',

@@ -52,7 +52,7 @@ export const CHECKS: Check<Cluster>[] = [
     criterion: 'both proxies accept ADMIN_PASSWORD for the admin interface, and refuse the default login admin:admin',
     isSetting: true,
     manualFix:
-      "Change `admin-admin_credentials`, and write the password as `ADMIN_PASSWORD` into KeyBuzz's `proxysql.env`.",
+      "Change `admin-admin_credentials`, load it to runtime and save it to disk. Write the password as `ADMIN_PASSWORD` into KeyBuzz's `proxysql.env`.",
     gates: ['failover'],
     test: ({ host, facts }) => facts.factory && fail(`ProxySQL on ${host.name} accepts the default admin password`),
     passText: 'The default admin password is disabled on both proxies',
@@ -81,7 +81,8 @@ export const CHECKS: Check<Cluster>[] = [
     failure: 'ProxySQL does not limit writes to one node',
     criterion: 'both proxies have one active row in runtime_mysql_galera_hostgroups, with max_writers 1',
     isSetting: true,
-    manualFix: 'Keep one active row in `mysql_galera_hostgroups`, with `max_writers` 1.',
+    manualFix:
+      'Make sure that the monitor user can log in. Then keep one active row in `mysql_galera_hostgroups` with `max_writers` 1, load it to runtime and save it to disk.',
     gates: ['failover'],
     test({ host, facts }) {
       const [row, ...others] = facts.galera;
@@ -136,7 +137,7 @@ export const CHECKS: Check<Cluster>[] = [
     failure: 'The proxies do not use the same writer',
     criterion: 'on both proxies, the same MariaDB node is the only one ONLINE in the writer hostgroup',
     isSetting: true,
-    manualFix: 'Give both proxies the same `mysql_servers` and `mysql_galera_hostgroups`, with `max_writers` 1.',
+    manualFix: 'Both proxies need the same `mysql_servers` and `mysql_galera_hostgroups` at runtime.',
     gates: ['failover'],
     assess(cluster) {
       const { admins, targets } = cluster;
@@ -212,7 +213,8 @@ export const CHECKS: Check<Cluster>[] = [
     failure: 'ProxySQL does not send all queries to the writer',
     criterion: 'on both proxies, the application user and all active query rules use the writer hostgroup',
     isSetting: true,
-    manualFix: 'Use the writer hostgroup in `mysql_users` and `mysql_query_rules`.',
+    manualFix:
+      'Use the writer hostgroup in `mysql_users` and `mysql_query_rules`, load them to runtime and save them to disk.',
     gates: ['failover'],
     test({ host, facts: { users, rules }, hostgroups }) {
       if (hostgroups === undefined) return unknownHostgroup(host.name);

@@ -225,7 +225,7 @@ export const CHECKS: Check<Cluster>[] = [
     criterion: "the applications' virtual host exists, and its default queue type is quorum",
     isSetting: true,
     manualFix:
-      'Once your apps support quorum queues, run `rabbitmqctl update_vhost_metadata <vhost> --default-queue-type quorum`.',
+      "Once your apps support quorum queues, set the default with `rabbitmqctl update_vhost_metadata`. If they use another virtual host, set `ADOPTED_VHOST` in KeyBuzz's `rabbitmq.env`.",
     test({ facts: { 'vhost.name': name, 'vhost.type': type } }) {
       if (type === 'missing') return fail(`The virtual host ${name} is missing`);
       return type !== 'quorum' && fail(`New queues in the virtual host ${name} are ${type} queues`);
@@ -263,7 +263,8 @@ export const CHECKS: Check<Cluster>[] = [
     title: 'HAProxy routes to all nodes',
     failure: 'HAProxy does not route to all RabbitMQ nodes',
     criterion: 'applications can log in to their virtual host through each HAProxy, which sees all 3 nodes up',
-    manualFix: "If HAProxy's health check expects `000a`, delete its `tcp-check` lines and restart it.",
+    manualFix:
+      "If HAProxy's health check expects `000a`, delete its `tcp-check` lines and restart it, one proxy at a time.",
     isVital: true,
     gates: ['failover'],
     assess({ servers, proxies }) {

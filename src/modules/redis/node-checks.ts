@@ -119,7 +119,8 @@ export const NODE_CHECKS: Check<Cluster>[] = [
     failure: 'Redis has a policy that evicts keys',
     criterion: 'maxmemory-policy is noeviction on all nodes',
     isSetting: true,
-    manualFix: 'Unless Redis is only a cache, set `maxmemory-policy noeviction` on each node.',
+    manualFix:
+      'Unless Redis is only a cache, set `maxmemory-policy noeviction` on each node. First make sure that it uses well under `maxmemory`: a full Redis then refuses writes.',
     test: ({ label, facts: { maxmemory_policy: policy } }) =>
       policy !== 'noeviction' && fail(`${label} has the eviction policy ${policy}`),
     passText: 'The policy is noeviction on all nodes',
@@ -132,7 +133,8 @@ export const NODE_CHECKS: Check<Cluster>[] = [
     failure: 'Redis or Sentinel does not require a password',
     criterion: 'every Redis and Sentinel rejects a PING without a password',
     isSetting: true,
-    manualFix: 'Give the clients a password first, then set it as `requirepass`.',
+    manualFix:
+      "Plan a downtime for this: nodes, Sentinels, HAProxy, your apps and KeyBuzz's `redis.env` must all get the password together.",
     isBeyondDeploy: true,
     assess(cluster) {
       const { findings, value } = testBoth(cluster, {
@@ -156,7 +158,8 @@ export const NODE_CHECKS: Check<Cluster>[] = [
       'every Redis has an append-only file and would start in its current role, ' +
       "and every Sentinel's file has the last failover",
     isSetting: true,
-    manualFix: 'Run `CONFIG SET appendonly yes`. Start Redis and Sentinel from files that they can rewrite.',
+    manualFix:
+      'Start Redis and Sentinel from files that they can rewrite. If the append-only file is off, run `CONFIG SET appendonly yes` before any restart.',
     assess(cluster) {
       const tested = testBoth(cluster, {
         redis(server) {

@@ -120,7 +120,8 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
     failure: 'Redis writes are not protected by a replica',
     criterion: `a replica keeps up, min-replicas-to-write >= 1, min-replicas-max-lag <= ${MIN_REPLICAS_MAX_LAG_MAX}`,
     isSetting: true,
-    manualFix: 'Set `min-replicas-to-write 1` and `min-replicas-max-lag 10` on each node.',
+    manualFix:
+      'While both replicas are in sync, set `min-replicas-to-write 1` and `min-replicas-max-lag 10` on each node.',
     assess(cluster) {
       const { servers, primary, missingPrimary } = cluster;
       const { findings } = testEach(servers, (server) => [
