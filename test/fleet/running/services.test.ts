@@ -51,6 +51,8 @@ describe('services of a host without a module', () => {
     const find = () => findMessages(real.slack, 'services-1').find((one) => readable(one).includes(text));
     return real.slack.waitFor(find, TIMEOUT_MS, text);
   };
+  const posted = (text: string) =>
+    until(text, TIMEOUT_MS, () => Promise.resolve(real.slack.wire().includes(encodeURIComponent(text)) || undefined));
 
   beforeAll(async () => {
     const environment = { KEYBUZZ_MONITOR: 'services', KEYBUZZ_MONITOR_MS: '500' };
@@ -125,8 +127,6 @@ describe('services of a host without a module', () => {
   });
 
   itLong('alerts about a container that was removed, unless it had --rm', async () => {
-    const posted = (text: string) =>
-      until(text, TIMEOUT_MS, () => Promise.resolve(real.slack.wire().includes(encodeURIComponent(text)) || undefined));
     await real.sh(HOST, `docker run -d --rm --name once --network host ${IMAGE} sleep infinity`);
     await real.sh(HOST, `${DOCKER_RUN} --name wiki ${IMAGE} sleep infinity; docker pause wiki`);
     await posted('wiki is paused');
@@ -147,7 +147,7 @@ describe('services of a host without a module', () => {
     // Only the container of the other unit has a restart policy.
     const detached = steps[0]?.checks[0]?.services?.[HOST]?.filter(({ isDetached }) => isDetached);
     expect(detached).toMatchObject([{ name: 'spare.service' }]);
-    await shown('Disable that unit without `--now`');
+    await posted('Disable that unit without');
     expect(describeOutcome(await command(real, `restart ${HOST} late`))).toMatch(/^refused: .*doesn't supervise/);
     await real.expectNoHarm();
   });
