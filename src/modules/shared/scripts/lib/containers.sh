@@ -21,3 +21,11 @@ list_containers() {
 
 # container_mounts: prints `<path in the container> <path on the host>` of each mount of CONTAINER, parents first.
 container_mounts() { inspect_container "$CONTAINER" '{{range .Mounts}}{{println .Destination .Source}}{{end}}' | sed '/^$/d' | sort; }
+
+# is_detached <unit>: whether it starts a container with `docker run -d`, which returns at once.
+is_detached() { [[ $(systemctl show -p ExecStart "$1") =~ docker(\ container)?\ run(\ .*)?\ (-[it]*d[it]*|--detach)\  ]]; }
+
+# detached_container <unit>: prints the name of the container that it starts that way. Fails for other units.
+detached_container() {
+  is_detached "$1" && [[ $(systemctl show -p ExecStart "$1") =~ --name[=\ ]([^ ]+) ]] && printf '%s' "${BASH_REMATCH[1]}"
+}

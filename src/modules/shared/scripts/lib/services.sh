@@ -183,14 +183,6 @@ require_startable() {
   require_rejoin
 }
 
-# is_detached <unit>: whether it starts a container with `docker run -d`, which returns at once.
-is_detached() { [[ $(systemctl show -p ExecStart "$1") =~ docker(\ container)?\ run(\ .*)?\ (-[it]*d[it]*|--detach)\  ]]; }
-
-# detached_container <unit>: prints the name of the container that it starts that way. Fails for other units.
-detached_container() {
-  is_detached "$1" && [[ $(systemctl show -p ExecStart "$1") =~ --name[=\ ]([^ ]+) ]] && printf '%s' "${BASH_REMATCH[1]}"
-}
-
 require_stoppable() {
   require_manageable
   require_startable
