@@ -66,7 +66,7 @@ export const STARTUP_CHECKS: Check<Cluster>[] = [
     criterion: "no node starts with --wsrep-new-cluster, an empty gcomm:// or one of Bitnami's bootstrap variables",
     isSetting: true,
     manualFix:
-      'While the other nodes are in sync, remove that setting and list all nodes in `gcomm://`. Recreate a container with the same name and mounts.',
+      'While the other nodes are in sync, remove that setting and list all nodes in `gcomm://`. If it runs in a container, recreate that with the same name and mounts.',
     gates: ['reboot'],
     test: ({ label, facts: { 'mariadb.bootstrap-setting': setting } }) =>
       setting !== 'none' && fail(`${label} starts with ${setting}, so a restart or reboot could split the cluster`),

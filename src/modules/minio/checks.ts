@@ -223,7 +223,7 @@ const entry: Check<Cluster> = {
   criterion: 'on each node, the S3 endpoint accepts a request signed with our password, and rejects an unsigned one',
   isBeyondDeploy: true,
   isSetting: true,
-  manualFix: 'Check where its DNS name leads.',
+  manualFix: 'Check that the DNS name of the S3 endpoint points to MinIO.',
   gates: ['failover'],
   assess(cluster) {
     const { entries, platform } = cluster;

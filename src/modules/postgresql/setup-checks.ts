@@ -29,7 +29,7 @@ export const SETUP_CHECKS: Check<Cluster>[] = [
     criterion: "Patroni's file on each node has a password for the REST API, and for RAFT if that is the store",
     isSetting: true,
     manualFix:
-      "Set `restapi.authentication` and `raft.password` in Patroni's file. Plan a downtime for RAFT's: all nodes must be stopped, the primary last.",
+      "Set `restapi.authentication` and `raft.password` in Patroni's file. The RAFT password needs a downtime: stop all nodes, the primary last, and start the primary first.",
     assess(cluster) {
       const describe = (part: string, hosts: string) =>
         `${part === 'raft' ? 'RAFT' : "Patroni's REST API"} has no password on ${hosts}`;

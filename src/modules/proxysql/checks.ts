@@ -64,7 +64,7 @@ export const CHECKS: Check<Cluster>[] = [
     failure: 'The admin port of ProxySQL is open to other hosts',
     criterion: "the proxies can't connect to each other's port 6032",
     isSetting: true,
-    manualFix: 'Let port 6032 listen on 127.0.0.1 only.',
+    manualFix: 'Bind the admin port 6032 to 127.0.0.1.',
     assess({ connections }) {
       const { findings } = testEach(connections, ({ host, facts }) => {
         const peer = connections.find((other) => other.host !== host)?.host.name ?? 'the other proxy';

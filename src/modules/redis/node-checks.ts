@@ -120,7 +120,7 @@ export const NODE_CHECKS: Check<Cluster>[] = [
     criterion: 'maxmemory-policy is noeviction on all nodes',
     isSetting: true,
     manualFix:
-      'Unless Redis is only a cache, set `maxmemory-policy noeviction` on each node. First make sure that it uses well under `maxmemory`: a full Redis then refuses writes.',
+      'Without eviction, a full Redis refuses writes. If it is well under `maxmemory` and not just a cache, set `maxmemory-policy noeviction` on each node.',
     test: ({ label, facts: { maxmemory_policy: policy } }) =>
       policy !== 'noeviction' && fail(`${label} has the eviction policy ${policy}`),
     passText: 'The policy is noeviction on all nodes',
@@ -134,7 +134,7 @@ export const NODE_CHECKS: Check<Cluster>[] = [
     criterion: 'every Redis and Sentinel rejects a PING without a password',
     isSetting: true,
     manualFix:
-      "Plan a downtime for this: nodes, Sentinels, HAProxy, your apps and KeyBuzz's `redis.env` must all get the password together.",
+      "Plan a downtime: nodes, Sentinels, HAProxy, your apps and KeyBuzz's `redis.env` must all get the password together.",
     isBeyondDeploy: true,
     assess(cluster) {
       const { findings, value } = testBoth(cluster, {
