@@ -1,6 +1,6 @@
 import { eachNodeIn, matchNodes, testEach, type Check } from '../shared/checks.ts';
 import { findUnwritable } from '../shared/disk.ts';
-import { attempt, cause, fail, unknown, warn, type Findings } from '../shared/findings.ts';
+import { attempt, cause, fail, unknown, warn, type Finding, type Findings } from '../shared/findings.ts';
 import { tally } from '../shared/primary.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
 import { patroniName, reportOn, type Cluster, type Patroni, type Route, type Server, type Stream } from './cluster.ts';
@@ -49,6 +49,23 @@ function explainDetached({ servers, setups, primary }: Cluster, name: string): F
   return cause(`${name} can only catch up from the archive: ${gone}`, {
     fix: `If its log shows no progress, type \`repair postgresql ${name}\`.`,
   });
+}
+
+/**
+ * A replica that follows the primary without a connection to it. That is normal just after a failover. But Patroni also
+ * leaves it so for good if its WAL has diverged on the primary's own timeline, which only its log shows.
+ */
+function adviseOnDisconnected(cluster: Cluster): Pick<Finding, 'fix'> {
+  const { servers, patronis, primary } = cluster;
+  if (primary === undefined || servers.some(({ problem }) => problem !== undefined)) return {};
+  const followers = patronis.filter((patroni) => findLeader(patroni) === patroniName(cluster, primary.host));
+  const name = matchStreams(cluster).missing.find((one) => reportOn(followers, one) !== undefined);
+  if (name === undefined) return {};
+  return {
+    fix:
+      `If ${name} doesn't reconnect within a minute, type \`services ${name}\` for its log. ` +
+      `If it is stuck at a bad WAL record or on another timeline, type \`repair postgresql ${name}\`.`,
+  };
 }
 
 /** Patroni takes a `failover_priority` of 0 for `nofailover`. */
@@ -144,10 +161,11 @@ export const REPLICATION_CHECKS: Check<Cluster>[] = [
       const { ours, outsiders, missing } = matchStreams(cluster, isStreaming);
       const streaming = [...new Set(toNames(ours))];
       const listed = `${streaming.join(', ') || 'none'} (${streaming.length}/${REPLICA_COUNT})`;
+      const tooFew = { ...fail(`Replicas streaming from ${primaryName}: ${listed}`), ...adviseOnDisconnected(cluster) };
       return {
         findings: [
           listProblems(cluster),
-          primary && missing.length > 0 && fail(`Replicas streaming from ${primaryName}: ${listed}`),
+          primary && missing.length > 0 && tooFew,
           listDetached(cluster).map((name) => explainDetached(cluster, name)),
           testTimelines(cluster),
         ],

@@ -69,8 +69,8 @@ async function awaitAdvice(cluster: Cluster, judge: Judge): Promise<Verdict> {
     const verdict = await judge.nextVerdict();
     const remedy = chooseRemedy(cluster, verdict) ?? '';
     if (remedy !== since.remedy) since = { remedy, ms: performance.now() };
-    // "Logs and restart" is also offered for a node that is still starting, as its log would show.
-    const patienceMs = remedy.startsWith('restart') ? 40_000 : 9_000;
+    // Other advice is also given for a node that is still starting or reconnecting, as its log would show.
+    const patienceMs = offersRepair(verdict) ? 9_000 : 40_000;
     if (verdict.state === 'healthy' || (remedy !== '' && performance.now() - since.ms > patienceMs)) return verdict;
     if (performance.now() > deadline) throw new Error(`Nothing is offered for: ${describeVerdict(verdict)}`);
   }

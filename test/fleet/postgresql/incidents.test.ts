@@ -80,6 +80,17 @@ describeLong('incidents of PostgreSQL', () => {
     expect(await sh(replica, `cat ${DATA}.removed-*/PG_VERSION`)).toBe('17');
   });
 
+  it("leads to the rebuild of a replica whose WAL has diverged on the primary's timeline", async () => {
+    const [primary, replica] = [await findPrimary(real), await resolveHost(real, 'replica')];
+    // The same happens when two nodes are promoted within seconds, and both choose the same timeline.
+    const writeAlone = `runuser -u postgres -- /usr/lib/postgresql/*/bin/postgres --single -D ${DATA} postgres`;
+    await sh(replica, `systemctl stop patroni; rm ${DATA}/standby.signal; ${writeAlone} <<<'checkpoint'`);
+    await sh(primary, psql("select pg_logical_emit_message(true, 'test', repeat('x', 100000))"));
+    await sh(replica, 'systemctl start patroni');
+    await expectStatus(real, /^degraded/, 'button: none', new RegExp(`fix: .*repair postgresql ${replica}`));
+    await expectRepair(real, `repair postgresql ${replica}`);
+  });
+
   it('is down close to transaction ID wraparound', async () => {
     const launcher = `"$(${psql("select pid from pg_stat_activity where backend_type = 'autovacuum launcher'")})"`;
     const age = `update pg_database set datfrozenxid = (txid_current() + 4294967296 - 2145000000)::text::xid

@@ -8,10 +8,9 @@ import { assessAnswers, buildInventory, clusterJson, patroniJson, SERVERS, withF
 const MB = 1024 ** 2;
 const [PRIMARY, OTHER, BROKEN] = ['db-master-01', 'db-slave-01', 'db-slave-02'];
 
-const WAL_GONE: Fault[] = [
-  [PRIMARY, { 'postgresql.replicas': `name=${OTHER},state=streaming,sync=sync,lag=0` }],
-  [BROKEN, { 'postgresql.position': '50331648', 'postgresql.timeline': '' }],
-];
+const STREAM = `name=${OTHER},state=streaming,sync=sync,lag=0`;
+const DISCONNECTED: Fault = [PRIMARY, { 'postgresql.replicas': STREAM }];
+const WAL_GONE: Fault[] = [DISCONNECTED, [BROKEN, { 'postgresql.position': '50331648', 'postgresql.timeline': '' }]];
 
 const restoring = (host: string): Fault => [
   host,
@@ -88,6 +87,22 @@ describe('incidents of PostgreSQL', () => {
     const { command, fix } = findRemedy(postgresql, results);
     expect(`${state}: ${cause}`).toContain(headline);
     expect(command ?? fix ?? 'nothing').toContain(remedy);
+  });
+
+  it('names the log and the repair of a replica that is disconnected for no known reason, but offers no button', () => {
+    expect(findRemedy(postgresql, assessAnswers(withFaults(DISCONNECTED)))).toEqual({
+      fix: expect.stringMatching(/`services db-slave-02`.*`repair postgresql db-slave-02`/),
+    });
+  });
+
+  it.each<[string, Fault]>([
+    ['is catching up', [PRIMARY, { 'postgresql.replicas': `${STREAM} name=${BROKEN},state=catchup,sync=async,lag=9` }]],
+    ['is stopped', [BROKEN, { postgresql: 'stopped', 'postgresql.recovery': '' }]],
+    ['has no Patroni', [BROKEN, { patroni: 'stopped', 'patroni.cluster': '' }]],
+    ['is cut off', [BROKEN, { 'network.cut-off': '5432' }]],
+  ])('advises no rebuild of a replica that %s', (_, fault) => {
+    const { command, fix } = findRemedy(postgresql, assessAnswers(withFaults(DISCONNECTED, fault)));
+    expect([command, fix].join()).not.toContain('repair');
   });
 
   it('offers no deploy or repair while a restore has left all nodes without data', () => {
