@@ -53,7 +53,7 @@ function explainDetached({ servers, setups, primary }: Cluster, name: string): F
 
 /**
  * A replica that follows the primary without a connection to it. That is normal just after a failover. But Patroni also
- * leaves it so for good if its WAL has diverged on the primary's own timeline, which only its log shows.
+ * leaves it so for good if it can't follow the WAL of two quick promotions, which only its log shows.
  */
 function adviseOnDisconnected(cluster: Cluster): Pick<Finding, 'fix'> {
   const { servers, patronis, primary } = cluster;
@@ -64,7 +64,7 @@ function adviseOnDisconnected(cluster: Cluster): Pick<Finding, 'fix'> {
   return {
     fix:
       `If ${name} doesn't reconnect within a minute, type \`services ${name}\` for its log. ` +
-      `If it is stuck at a bad WAL record or on another timeline, type \`repair postgresql ${name}\`.`,
+      `If that repeats an error about a WAL record, segment or timeline, type \`repair postgresql ${name}\`.`,
   };
 }
 
