@@ -161,6 +161,11 @@ describe('postgresql migrates from RAFT to etcd3 and runs on it, on real hosts',
     expect(await on(host, `${read} | ${post}`)).toMatch(/^HTTP\/1\.\d 4\d\d/);
   });
 
+  it('hashes the passwords cheaply, so that Patroni can log in to a busy etcd in time', async () => {
+    const listCosts = "grep -aoP '[$]2a[$]\\K\\d\\d' /opt/keybuzz/postgresql/etcd/member/snap/db | sort -u";
+    expect(await on('db-master-01', listCosts)).toBe('04\n');
+  });
+
   it('changes and restarts nothing on a second deploy', async () => {
     const before = await onServers(UNITS);
     expect(describeEnding(await real.run('deploy', ON_ETCD))).toBe('ok: Nothing to change.');

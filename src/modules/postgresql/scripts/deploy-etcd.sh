@@ -21,6 +21,8 @@ ETCD_INITIAL_CLUSTER_TOKEN=$CLUSTER
 ETCD_INITIAL_CLUSTER_STATE=new
 ETCD_AUTO_COMPACTION_MODE=periodic
 ETCD_AUTO_COMPACTION_RETENTION=1h
+# The passwords are random, and Patroni may never recover from a login that times out.
+ETCD_BCRYPT_COST=4
 END
 }
 
