@@ -1,10 +1,11 @@
 import { RefusedError } from '../../core/errors.ts';
+import { select } from '../../inventory/index.ts';
 import type { CheckResult } from '../../modules/contract/checks.ts';
 import type { Module } from '../../modules/contract/module.ts';
 import { findRemedy } from '../../modules/contract/remedy.ts';
 import { roleServing } from '../../modules/contract/services.ts';
 import { FUTILE } from '../run/preview.ts';
-import { askChecks } from '../steps/checks.ts';
+import { askChecks, type Checker } from '../steps/checks.ts';
 import type { WorkerContext } from '../steps/worker-context.ts';
 
 /** Throws RefusedError, with what would help, when a check that forbids this verb has found a cause. */
@@ -51,5 +52,15 @@ export async function guardStart(
     const outages = results.filter(({ isOutage, repair }) => isOutage && repair?.target === undefined);
     refuseBeforeRepair(module, outages);
     refuseDanger(module, service.host, results);
+  }
+}
+
+/** Like `refuseFutile`, for a reboot. It also starts nodes that are stopped or starting, and so have no open port yet. */
+export async function guardReboot({ modules, inventory }: WorkerContext, host: string, check: Checker): Promise<void> {
+  for (const module of modules) {
+    const role = module.roles?.servers;
+    const isNode = role !== undefined && select(inventory, role.hosts).some(({ name }) => name === host);
+    const mayForbid = module.checks.some(({ forbids }) => forbids?.includes('restart'));
+    if (isNode && mayForbid) refuseFutile(module, 'restart', (await check(module)).results);
   }
 }

@@ -11,7 +11,7 @@ import { collectChanges, problemOfResult } from '../steps/host-task.ts';
 import { refuseLockout } from '../steps/sshd-trial.ts';
 import { getModule, getSshTarget, loadScriptCall, type WorkerContext } from '../steps/worker-context.ts';
 import { isRedisFailure } from '../store/redis.ts';
-import { guardDeploy, guardStart } from './futile-guard.ts';
+import { guardDeploy, guardReboot, guardStart } from './futile-guard.ts';
 import { guardHandover, guardRestart } from './restart-guard.ts';
 
 /** A script whose check mode takes longer than this is faulty. */
@@ -60,6 +60,7 @@ export async function previewScript(
     if ('out-of-service' in facts)
       await guardDeploy(context, getModule(context, moduleOfStep(state.plan, step.id)), signal);
     if (starts !== undefined) await guardStart(context, { host, ports: portsIn(starts) }, signal);
+    if (interrupts !== undefined && state.plan.verb === 'reboot') await guardReboot(context, host, check);
     if (interrupts !== undefined) await guardRestart(context, { host, ports: portsIn(interrupts) }, check);
     const found = collectChanges(step.id, host, result);
     // A module's own plans have preflight checks for this; a step in another plan has none.

@@ -24,6 +24,9 @@ systemctl restart --no-block mariadb
 until [[ $(systemctl show -p SubState --value mariadb) == start ]] && journalctl -Iu mariadb | grep -q 'Non-primary view'; do sleep 0.5; done
 systemd-run sh -c "tail --pid=$(systemctl show -p MainPID --value mariadb) -f /dev/null; ip route flush type blackhole"`;
 
+const STOP_WAITING_NODE =
+  'systemctl stop --no-block mariadb; systemctl kill -s KILL mariadb || true; systemctl stop mariadb';
+
 describeLong('incidents of MariaDB', () => {
   let real: LiveDeployment;
 
@@ -54,7 +57,9 @@ describeLong('incidents of MariaDB', () => {
       const findAlert = () =>
         [messageWith(real.slack, 'mariadb-1', 'retry')].find((one) => readable(one).includes(ALL_DOWN));
       await real.slack.waitFor(findAlert, 120_000, 'the alert');
-      for (const text of ['restart maria-01 mariadb', 'deploy mariadb']) {
+      // Like a node that has only just begun to start, it has no open port.
+      await on(real.fleet, 'maria-03', STOP_WAITING_NODE);
+      for (const text of ['restart maria-01 mariadb', 'reboot maria-03', 'deploy mariadb']) {
         await expectRefusal(real, text, `${ALL_DOWN}. Type \`repair mariadb\`.`);
       }
       const alert = await real.slack.waitFor(findAlert, 120_000, 'the alert');
