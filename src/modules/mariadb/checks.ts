@@ -78,7 +78,10 @@ function comparePeers(node: Node, nodes: readonly Node[]): { missing: string[]; 
     other.problem === undefined
       ? outsiders.length === 0 || identifyComponent(other) !== identifyComponent(node)
       : hasOurAddresses;
-  const away = nodes.filter(isAway).map(({ host }) => host.name);
+  // A node that is rejoining may not list itself yet.
+  const away = nodes
+    .filter((other) => other.host.name !== node.host.name && isAway(other))
+    .map(({ host }) => host.name);
   return { missing: missing.filter((name) => away.includes(name)), outsiders: hasOurAddresses ? outsiders : [] };
 }
 
@@ -216,7 +219,7 @@ const REPLICATION_CHECKS: Check<Cluster>[] = [
     failure: 'A node slows down the MariaDB cluster',
     criterion: `flow control pauses less than ${PAUSED_PERCENT_WARN}% of the time (fails from ${PAUSED_PERCENT_MAX}%)`,
     gates: ['failover'],
-    assess({ nodes }) {
+    assess({ nodes, disks }) {
       const { findings, values } = measureEach(
         nodes,
         (facts) => facts['paused-percent'],
@@ -227,7 +230,7 @@ const REPLICATION_CHECKS: Check<Cluster>[] = [
       );
       const value = `${Math.max(0, ...values)}%`;
       return {
-        findings: [findings, nodes.map(testStalled)],
+        findings: [findings, nodes.map((node) => testStalled(node, disks))],
         value,
         passText: `Flow control paused nodes for at most ${value} of the time`,
       };

@@ -1,4 +1,5 @@
 import type { Check } from '../shared/checks.ts';
+import { findUnwritable, type DiskReport } from '../shared/disk.ts';
 import { attempt, cause, warn, type Findings } from '../shared/findings.ts';
 import type { Cluster, Node } from './cluster.ts';
 import { isFull } from './errors.ts';
@@ -31,9 +32,13 @@ export function testWritable(nodes: readonly Node[]): Findings {
 }
 
 /** An outage if a node has applied nothing for seconds, and keeps the others waiting. */
-export function testStalled({ host: { name }, known }: Node): Findings {
+export function testStalled({ host: { name }, known }: Node, disks: readonly DiskReport[]): Findings {
   const isStuck = known['caught-up'] === false && known.wsrep_local_state === '4';
   if (!isStuck || (known['paused-percent'] ?? 0) < STALLED_PERCENT) return [];
+  const [unwritable] = disks.filter(({ host }) => host.name === name).map(findUnwritable);
+  if (unwritable !== undefined) {
+    return { ...unwritable, text: `${unwritable.text}, and all writes wait for that node`, isOutage: true };
+  }
   return cause(`All writes wait for ${name}, which does not apply them`, {
     isOutage: true,
     fix: `Look for a locked table or a full disk on ${name}.`,

@@ -1,5 +1,6 @@
 import { describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
+import { findCausal } from '../../../src/modules/contract/checks.ts';
 import type { Fault } from '../answers.ts';
 import { healthy, notPassing, assessAnswers, stopped, withFaults, withSilence } from './cluster.ts';
 import { FAULTS } from './faults.ts';
@@ -32,6 +33,7 @@ describe('the checks of mariadb', () => {
     ['maria-01:0,,maria-02.internal:0,10.0.0.172:0', '; not checked: an arbitrator'],
     ['10.0.0.170,10.0.0.171,10.0.0.172,10.0.0.99', '; not checked: 10.0.0.99'],
     ['AUTO,AUTO,AUTO,', ''],
+    ['10.0.0.171:3306,10.0.0.172:3306', ''],
     ['10.0.0.170:3306,AUTO,AUTO', '; not checked: AUTO'],
   ])('finds all three nodes in %s', (addresses, rest) => {
     const result = findResult(withFaults(listing(addresses)), 'cluster-size');
@@ -48,6 +50,15 @@ describe('the checks of mariadb', () => {
       });
     },
   );
+
+  it.each([
+    ['maria-03', 'The disk of maria-03 is 100% full, and all writes wait for that node'],
+    ['maria-02', 'All writes wait for maria-03, which does not apply them'],
+  ])('blames a full disk for stalled writes only on the node that stalls them: %s', (full, cause) => {
+    const stalled: Fault = ['maria-03', { 'mariadb.paused-percent': '100', 'mariadb.caught-up': 'no' }];
+    const results = assessAnswers(withFaults(stalled, [full, { 'disk.used': '100' }]));
+    expect(findCausal(results)).toMatchObject({ cause, isOutage: true });
+  });
 
   it('says which node is the donor', () => {
     const result = findResult(withFaults(['maria-02', { 'mariadb.wsrep_local_state': '2' }]), 'synced');
