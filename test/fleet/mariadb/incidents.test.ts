@@ -58,8 +58,8 @@ describeLong('incidents of MariaDB', () => {
         [messageWith(real.slack, 'mariadb-1', 'retry')].find((one) => readable(one).includes(ALL_DOWN));
       await real.slack.waitFor(findAlert, 120_000, 'the alert');
       // Like a node that has only just begun to start, it has no open port.
-      await on(real.fleet, 'maria-03', STOP_WAITING_NODE);
-      for (const text of ['restart maria-01 mariadb', 'reboot maria-03', 'deploy mariadb']) {
+      await on(real.fleet, 'maria-02', STOP_WAITING_NODE);
+      for (const text of ['restart maria-01 mariadb', 'reboot maria-02', 'deploy mariadb']) {
         await expectRefusal(real, text, `${ALL_DOWN}. Type \`repair mariadb\`.`);
       }
       const alert = await real.slack.waitFor(findAlert, 120_000, 'the alert');
