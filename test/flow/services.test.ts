@@ -7,6 +7,7 @@ import { createExecute, POLICY_VERBS } from '../../src/commands/index.ts';
 import { listApprovalSubjects } from '../../src/commands/policy/rules.ts';
 import { parsePolicy } from '../../src/commands/policy/schema.ts';
 import { parseRedisUrl } from '../../src/config/redis-url.ts';
+import { writeMonitored } from '../../src/jobs/alerts/latest-results.ts';
 import { openBase, type Base } from '../../src/jobs/engine.ts';
 import type { RunState } from '../../src/jobs/index.ts';
 import type { WorkerContext } from '../../src/jobs/steps/worker-context.ts';
@@ -93,6 +94,7 @@ beforeEach(async () => {
     keys.released,
     keys.deployed,
     keys.seen,
+    keys.monitored,
     keys.alertSubjects,
     keys.runsByCommand('deploy', 'redis'),
   );
@@ -347,6 +349,15 @@ describe('alerts', () => {
       expect(actions.map(toCommand)).toContain('services redis-03');
       expect(actions.map(toCommand)).not.toContain('deploy redis');
     }
+  });
+
+  it("leave a node to its module even if that module's next check is not due yet", async () => {
+    await setAdopted(base.store, 'redis', true);
+    await writeMonitored(base.store, [{ module: 'redis', everyMs: 0 }]);
+    getHost('redis-03').isKilled = true;
+    addContainer('redis-03', 'new', { state: 'stopped' });
+    expect(await listAlarms('services')).toEqual(['redis-03/new']);
+    expect((await bench.engine.alerts.subject('redis')).alert).toBeDefined();
   });
 
   it('are not raised for hosts that were never enrolled', async () => {

@@ -7,7 +7,7 @@ import type { CheckResult } from '../../modules/contract/checks.ts';
 import { HETZNER } from '../../modules/contract/cloud.ts';
 import { listCheckedHosts, type Module } from '../../modules/contract/module.ts';
 import { SERVICES_MODULE } from '../../modules/contract/services.ts';
-import { saveLatestResults, type Monitored } from '../alerts/latest-results.ts';
+import { readMonitored, saveLatestResults, type Monitored } from '../alerts/latest-results.ts';
 import { CHECK_RULE, isSuspect } from '../alerts/alarm-rules.ts';
 import { HOSTS_SUBJECT, silenceAt } from '../alerts/state.ts';
 import type { AlertStore } from '../alerts/store.ts';
@@ -25,7 +25,7 @@ import { observeHosts } from './host-alerts.ts';
 import { listObservations } from './observations.ts';
 import { observeSelf } from './own-alerts.ts';
 import { keepSchedule } from './schedule.ts';
-import { observeServices } from './service-alerts.ts';
+import { listSuspectModules, observeServices } from './service-alerts.ts';
 import { listExcusedHosts, readSuppressions } from './suppressions.ts';
 import { observeGone, trackApps } from './vanished.ts';
 
@@ -127,6 +127,14 @@ async function needsRecheck(context: WorkerContext, alerts: AlertStore, module: 
   return !hosts.some((host) => busy.hosts.has(host)) && !module.requires.some((name) => busy.modules.has(name));
 }
 
+/** Checks ahead of time the modules that may own a failed service. If it were confirmed first, it would get two alerts. */
+async function checkSuspectModules(context: WorkerContext, alerts: AlertStore, signal: AbortSignal): Promise<void> {
+  const names = listSuspectModules(context, await alerts.subject(SERVICES_MODULE));
+  const suspects = (await readMonitored(context.store)).filter(({ module }) => names.includes(module));
+  // A module that can't be checked records that itself, and must not hold back the service's alert.
+  await Promise.allSettled(suspects.map((suspect) => monitorOnce(context, alerts, suspect, signal)));
+}
+
 /** Checks a module, and again within seconds until a new failure has passed or opened its alert. */
 async function checkAndConfirm(
   context: WorkerContext,
@@ -138,6 +146,7 @@ async function checkAndConfirm(
     const nextMs = performance.now() + RECHECK_PACE * due.everyMs;
     await checkModule(context, alerts, { ...due, isRecheck: round > 1 }, signal);
     if (round === CHECK_RULE.of || !(await needsRecheck(context, alerts, due.module))) return;
+    if (due.module.name === SERVICES_MODULE) await checkSuspectModules(context, alerts, signal);
     await delay(Math.max(0, nextMs - performance.now()), undefined, { signal });
   }
 }

@@ -1,5 +1,6 @@
 import { withoutFullStop } from '../../core/text.ts';
 import { isPassing, type HostAnswer, type HostService } from '../../modules/contract/checks.ts';
+import { hostsOfModule } from '../../modules/contract/module.ts';
 import {
   adviseOnService,
   describeService,
@@ -9,7 +10,7 @@ import {
   toStopped,
   URLS_CHECK,
 } from '../../modules/contract/services.ts';
-import { CHECK_RULE, type Observation } from '../alerts/alarm-rules.ts';
+import { CHECK_RULE, isSuspect, type Observation } from '../alerts/alarm-rules.ts';
 import type { SubjectState } from '../alerts/state.ts';
 import type { AlertStore } from '../alerts/store.ts';
 import type { ProbeAnswers } from '../steps/checks.ts';
@@ -30,6 +31,16 @@ function isCovered({ modules, inventory }: Platform, subjects: readonly SubjectS
     const isMissed = watches.some(({ stopped = [] }) => stopped.some(({ host }) => host === service.host));
     return isMissed && (isPortless || roleServing(module, inventory, service) !== undefined);
   });
+}
+
+/** Names the modules on whose hosts a failed service awaits confirmation. Takes the state of the subject `services`. */
+export function listSuspectModules({ modules, inventory }: Platform, { watches }: SubjectState): string[] {
+  const hosts = Object.entries(watches).flatMap(([key, watch]) => (isSuspect(watch) ? [parseHost(key)] : []));
+  return modules
+    .filter(
+      (module) => module.service !== undefined && hostsOfModule(module, inventory).some((host) => hosts.includes(host)),
+    )
+    .map(({ name }) => name);
 }
 
 function describeFailure(service: HostService): Observation {
