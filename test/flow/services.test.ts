@@ -360,6 +360,26 @@ describe('alerts', () => {
     expect((await bench.engine.alerts.subject('redis')).alert).toBeDefined();
   });
 
+  it('leave a node to its module however often it dies', async () => {
+    await setAdopted(base.store, 'redis', true);
+    await writeMonitored(base.store, [{ module: 'redis', everyMs: 0 }]);
+    for (let deaths = 0; deaths < 3; deaths += 1) {
+      getHost('redis-03').isKilled = false;
+      await listAlarms('redis');
+      getHost('redis-03').isKilled = true;
+      expect(await listAlarms('services')).toEqual([]);
+    }
+  });
+
+  it("don't count a check ahead of time against the grace period of an unreachable host", async () => {
+    await setAdopted(base.store, 'redis', true);
+    await writeMonitored(base.store, [{ module: 'redis', everyMs: 0 }]);
+    const reconnect = await bench.fleet.lines.get('redis-02')?.refuse();
+    addContainer('redis-03', 'new', { state: 'stopped' });
+    await listAlarms('services').finally(reconnect);
+    expect((await bench.engine.alerts.subject('redis')).unreachable).toEqual({ 'redis-02': 0 });
+  });
+
   it('are not raised for hosts that were never enrolled', async () => {
     const hosts = bench.inventory.hosts.map((host) => ({ ...host, name: `new-${host.name}`, privateIp: '127.0.0.9' }));
     expect(await listAlarms('services', { ...context, inventory: { ...bench.inventory, hosts } })).toEqual([]);

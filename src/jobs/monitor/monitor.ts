@@ -132,19 +132,21 @@ async function checkSuspectModules(context: WorkerContext, alerts: AlertStore, s
   const names = listSuspectModules(context, await alerts.subject(SERVICES_MODULE));
   const suspects = (await readMonitored(context.store)).filter(({ module }) => names.includes(module));
   // A module that can't be checked records that itself, and must not hold back the service's alert.
-  await Promise.allSettled(suspects.map((suspect) => monitorOnce(context, alerts, suspect, signal)));
+  await Promise.allSettled(
+    suspects.map((suspect) => monitorOnce(context, alerts, { ...suspect, isEarly: true }, signal)),
+  );
 }
 
 /** Checks a module, and again within seconds until a new failure has passed or opened its alert. */
 async function checkAndConfirm(
   context: WorkerContext,
   alerts: AlertStore,
-  due: { module: Module; everyMs: number },
+  due: { module: Module; everyMs: number; isEarly?: boolean },
   signal: AbortSignal,
 ): Promise<void> {
   for (let round = 1; ; round += 1) {
     const nextMs = performance.now() + RECHECK_PACE * due.everyMs;
-    await checkModule(context, alerts, { ...due, isRecheck: round > 1 }, signal);
+    await checkModule(context, alerts, { ...due, isRecheck: round > 1 || due.isEarly === true }, signal);
     if (round === CHECK_RULE.of || !(await needsRecheck(context, alerts, due.module))) return;
     if (due.module.name === SERVICES_MODULE) await checkSuspectModules(context, alerts, signal);
     await delay(Math.max(0, nextMs - performance.now()), undefined, { signal });
@@ -165,11 +167,11 @@ async function watchCloud(
   }
 }
 
-/** Checks one module, unless the previous check is still running. */
+/** Checks one module, unless the previous check is still running. `isEarly`: the check is not due yet. */
 export async function monitorOnce(
   context: WorkerContext,
   alerts: AlertStore,
-  monitored: Monitored,
+  monitored: Monitored & { isEarly?: boolean },
   stop: AbortSignal,
 ): Promise<void> {
   const { store, worker } = context;
@@ -181,7 +183,7 @@ export async function monitorOnce(
   const signal = AbortSignal.any([stop, lease.signal]);
   const watching = watchCloud(context, alerts, module, signal);
   try {
-    await checkAndConfirm(context, alerts, { module, everyMs: monitored.everyMs }, signal);
+    await checkAndConfirm(context, alerts, { ...monitored, module }, signal);
   } catch (error) {
     signal.throwIfAborted();
     // That is no problem of the module, whose new results may already be stored.

@@ -116,7 +116,13 @@ export async function observeServices(
     unreachable: [],
     suppressedBy: '',
   });
-  const isOver = (key: string) => state.watches[key]?.isAlarming === false && !state.watches[key].recent.includes('1');
+  // What was counted before a module took over would add up, and look like flapping.
+  const covered = Object.values(lists)
+    .flat()
+    .filter((service) => isDown(service) && isCovered(platform, subjects, service))
+    .map(formatKey);
+  const isOver = (key: string) =>
+    state.watches[key]?.isAlarming === false && (covered.includes(key) || !state.watches[key].recent.includes('1'));
   const keys = Object.keys(watches).filter(
     (key) => isOver(key) || !answers.hosts.some(({ host }) => host === parseHost(key)),
   );
