@@ -56,8 +56,8 @@ function explainDetached({ servers, setups, primary }: Cluster, name: string): F
  * leaves it so for good if it can't follow the WAL of two quick promotions, which only its log shows.
  */
 function adviseOnDisconnected(cluster: Cluster): Pick<Finding, 'fix'> {
-  const { servers, patronis, primary } = cluster;
-  if (primary === undefined || servers.some(({ problem }) => problem !== undefined)) return {};
+  const { servers, patronis, primary, routes } = cluster;
+  if (primary === undefined || [...servers, ...routes.write].some(({ problem }) => problem !== undefined)) return {};
   const followers = patronis.filter((patroni) => findLeader(patroni) === patroniName(cluster, primary.host));
   const name = matchStreams(cluster).missing.find((one) => reportOn(followers, one) !== undefined);
   if (name === undefined) return {};

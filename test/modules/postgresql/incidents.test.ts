@@ -105,6 +105,11 @@ describe('incidents of PostgreSQL', () => {
     expect([command, fix].join()).not.toContain('repair');
   });
 
+  it('gives no advice on a disconnected replica while applications are refused', () => {
+    const refused: Fault = ['haproxy-01', { write: 'refuses', 'write.error': '28000 no login' }];
+    expect(findRemedy(postgresql, assessAnswers(withFaults(DISCONNECTED, refused))).fix).toBeUndefined();
+  });
+
   it('offers no deploy or repair while a restore has left all nodes without data', () => {
     const proxies = ['haproxy-01', 'haproxy-02'].map((host): Fault => [host, { write: 'silent' }]);
     const results = assessAnswers(withFaults(...[PRIMARY, OTHER, BROKEN].map(restoring), ...proxies));
