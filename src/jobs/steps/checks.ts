@@ -189,8 +189,8 @@ export async function askChecks(context: WorkerContext, request: CheckRequest, s
   return (await askProbes(context, request, signal)).answers;
 }
 
-/** Runs a module's checks. */
-export type Checker = (module: Module) => Promise<Answers>;
+/** Runs a module's checks. `unmounted` names the hosts on which a volume with its data is missing. */
+export type Checker = (module: Module) => Promise<Answers & { unmounted: string[] }>;
 
 /** A checker that asks the hosts of each module only once, however many guards of a preview need their answers. */
 export function createChecker(context: WorkerContext, signal: AbortSignal): Checker {
@@ -200,7 +200,9 @@ export function createChecker(context: WorkerContext, signal: AbortSignal): Chec
     asked.set(module.name, asking);
     const { answers, reports } = await asking;
     // An adopted module assesses the same reports differently.
-    return { ...answers, results: module.assess(context.inventory, reports).map(redactResult).map(withoutLog) };
+    const results = module.assess(context.inventory, reports).map(redactResult).map(withoutLog);
+    const unmounted = reports.filter(({ facts }) => 'disk.unmounted' in facts).map(({ host }) => host);
+    return { ...answers, results, unmounted };
   };
 }
 

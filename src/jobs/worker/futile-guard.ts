@@ -1,7 +1,7 @@
 import { RefusedError } from '../../core/errors.ts';
 import { select } from '../../inventory/index.ts';
 import type { CheckResult } from '../../modules/contract/checks.ts';
-import type { Module } from '../../modules/contract/module.ts';
+import { hostsOfModule, type Module } from '../../modules/contract/module.ts';
 import { findRemedy } from '../../modules/contract/remedy.ts';
 import { roleServing } from '../../modules/contract/services.ts';
 import { FUTILE } from '../run/preview.ts';
@@ -28,8 +28,15 @@ function refuseDanger(module: Module, host: string, results: readonly CheckResul
     .flatMap(({ stopped = [] }) => stopped)
     .find((one) => one.host === host && one.danger !== undefined);
   if (found === undefined) return;
-  const { fix = `Type \`status ${module.name}\` to see what is wrong.` } = findRemedy(module, results);
+  const { command = `status ${module.name}`, fix = `Type \`${command}\`.` } = findRemedy(module, results);
   throw new RefusedError(`${found.danger}.`, { code: FUTILE, fix });
+}
+
+function refuseStart(module: Module, host: string, results: readonly CheckResult[]): void {
+  refuseFutile(module, 'restart', results);
+  const outages = results.filter(({ isOutage, repair }) => isOutage && repair?.target === undefined);
+  refuseBeforeRepair(module, outages);
+  refuseDanger(module, host, results);
 }
 
 /** Like `refuseFutile`, for a deploy whose script has found its node out of service. One that needs a repair would not start either. */
@@ -48,19 +55,22 @@ export async function guardStart(
   for (const module of context.modules) {
     if (roleServing(module, context.inventory, service) === undefined) continue;
     const { results } = await askChecks(context, { module }, signal);
-    refuseFutile(module, 'restart', results);
-    const outages = results.filter(({ isOutage, repair }) => isOutage && repair?.target === undefined);
-    refuseBeforeRepair(module, outages);
-    refuseDanger(module, service.host, results);
+    refuseStart(module, service.host, results);
   }
 }
 
-/** Like `refuseFutile`, for a reboot. It also starts nodes that are stopped or starting, and so have no open port yet. */
-export async function guardReboot({ modules, inventory }: WorkerContext, host: string, check: Checker): Promise<void> {
+/** The same for a reboot. It also starts nodes that are stopped or starting, and so have no open port yet. */
+export async function guardReboot(
+  { modules, inventory }: Pick<WorkerContext, 'modules' | 'inventory'>,
+  host: string,
+  check: Checker,
+): Promise<void> {
   for (const module of modules) {
     const role = module.roles?.servers;
     const isNode = role !== undefined && select(inventory, role.hosts).some(({ name }) => name === host);
-    const mayForbid = module.checks.some(({ forbids }) => forbids?.includes('restart'));
-    if (isNode && mayForbid) refuseFutile(module, 'restart', (await check(module)).results);
+    if (!isNode || !hostsOfModule(module, inventory).includes(host)) continue;
+    const { results, unmounted } = await check(module);
+    // A reboot is how such a node gets its data back, without which the repair may be refused.
+    if (!unmounted.includes(host)) refuseStart(module, host, results);
   }
 }

@@ -200,8 +200,10 @@ async function takeBaselines(
   const events = turn.run.plan.steps.map(async (step): Promise<EventBody[]> => {
     if (step.kind !== 'checks' || !ids.includes(step.id)) return [];
     const module = getModule({ ...context, modules: all }, step.of ?? '');
-    const answers = await (step.hosts ? askChecks(context, { module, hosts: step.hosts }, signal) : check(module));
-    return [{ type: 'checks.answered', step: step.id, ...answers }];
+    const { results, hosts } = await (step.hosts
+      ? askChecks(context, { module, hosts: step.hosts }, signal)
+      : check(module));
+    return [{ type: 'checks.answered', step: step.id, results, hosts }];
   });
   return (await Promise.all(events)).flat();
 }

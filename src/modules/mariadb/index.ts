@@ -7,6 +7,7 @@ import { checksStep, removalTask, ROLLING, TEST, type Installation } from '../sh
 import { listBackupSources } from './backups.ts';
 import { CHECKS } from './checks.ts';
 import { readCluster } from './cluster.ts';
+import { withDanger } from './outage.ts';
 import { REPAIRS } from './repairs.ts';
 
 const PORT = 3306;
@@ -44,7 +45,7 @@ export const mariadb = defineCluster({
 
   status: ({ servers }) => [{ script: 'status-server.sh', on: servers, timeoutSeconds: 60 }],
   checks: CHECKS,
-  read: readCluster,
+  read: (site, answers) => withDanger(readCluster(site, answers)),
   service: {
     facts: [
       { label: 'Nodes', check: 'ready', counts: 'ready' },

@@ -47,3 +47,16 @@ export function findFirstNode({ startups }: Cluster): Startup | undefined {
   const isCovered = (node: Startup) => !mayHaveData(node) || (readPosition(node).seqno ?? Infinity) <= last;
   return startups.every((node) => node === only || isCovered(node)) ? only : undefined;
 }
+
+/** Marks the nodes of a cluster that was stopped cleanly: started as usual, none of them bootstraps it. */
+export function withDanger(cluster: Cluster): Cluster {
+  const first = findFirstNode(cluster);
+  if (first === undefined || !mayHaveData(first)) return cluster;
+  const nodes = cluster.nodes.map((node) => {
+    const { host, problem } = node;
+    if (problem?.stopped === undefined) return node;
+    const danger = `MariaDB is stopped on all nodes, so ${host.name} would have no cluster to join`;
+    return { ...node, problem: { ...problem, stopped: { ...problem.stopped, danger } } };
+  });
+  return { ...cluster, nodes };
+}

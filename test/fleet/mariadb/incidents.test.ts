@@ -75,6 +75,15 @@ describeLong('incidents of MariaDB', () => {
     await real.start('worker');
   });
 
+  it('comes back after a clean stop by a deploy, and refuses to start one node alone', async () => {
+    for (const host of servers) await on(real.fleet, host, 'systemctl stop mariadb');
+    for (const text of ['restart maria-03 mariadb', 'reboot maria-02']) {
+      await expectRefusal(real, text, 'MariaDB is stopped on all nodes');
+    }
+    expect(describeOutcome(await command(real, 'deploy mariadb'))).toBe(HEALTHY);
+    expect(await countRows('first')).toEqual(['1', '1', '1']);
+  });
+
   it('rebuilds a node with damaged data on a volume, and keeps that data', async () => {
     await expectRefusal(real, 'repair mariadb maria-02', 'MariaDB on maria-02 has not failed to start');
     await withWitness(real, async () => {

@@ -104,7 +104,9 @@ describe('RabbitMQ in the containers of the running fleet', () => {
   it('does not restart a node that has lost its data, which the steps of the README bring back', async () => {
     await real.sh('queue-03', 'docker kill rabbitmq; find /opt/keybuzz/rabbitmq/data -mindepth 1 -delete');
     await untilVerdict(real, rabbitmq, /^degraded: .* has lost its data on queue-03$/);
-    expect(describeOutcome(await command(real, 'restart queue-03 rabbitmq'))).toMatch(/^refused: .*cluster of its own/);
+    for (const text of ['restart queue-03 rabbitmq', 'reboot queue-03']) {
+      expect(describeOutcome(await command(real, text))).toMatch(/^refused: .*cluster of its own/);
+    }
     await real.sh('queue-01', 'docker exec rabbitmq rabbitmqctl forget_cluster_node rabbit@queue-03');
     await real.sh('queue-03', 'docker start rabbitmq');
     await until(

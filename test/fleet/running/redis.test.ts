@@ -207,7 +207,9 @@ describe('Redis in containers, as the running fleet has it', () => {
       await real.sh('redis-01', 'docker stop redis');
       expect(await ask(PROXIES['haproxy-01'], 'set theirs newest')).toBe('OK');
       await onEach(['redis-02', 'redis-03'], 'docker stop redis');
-      expect(await outcome('restart redis-01 redis')).toMatch(/^refused: .*stopped on all nodes.*`repair redis`/);
+      for (const text of ['restart redis-01 redis', 'reboot redis-01']) {
+        expect(await outcome(text)).toMatch(/^refused: .*stopped on all nodes.*`repair redis`/);
+      }
       expect(await outcome('repair redis')).toMatch(/^ok: \d+ pass, \d+ warn$/);
       for (const address of Object.values(SERVERS)) expect(await ask(address, 'get theirs')).toBe('newest');
     },

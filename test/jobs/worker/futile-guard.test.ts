@@ -1,0 +1,79 @@
+import { describe, expect, it } from '@jest/globals';
+import type { Inventory } from '../../../src/inventory/index.ts';
+import { guardReboot } from '../../../src/jobs/worker/futile-guard.ts';
+import type { HostAnswer } from '../../../src/modules/contract/checks.ts';
+import type { Module } from '../../../src/modules/contract/module.ts';
+import { mariadb } from '../../../src/modules/mariadb/index.ts';
+import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
+import { redis } from '../../../src/modules/redis/index.ts';
+import * as mariadbCluster from '../../modules/mariadb/cluster.ts';
+import * as rabbitmqCluster from '../../modules/rabbitmq/cluster.ts';
+import * as redisCluster from '../../modules/redis/cluster.ts';
+
+type Fault = Parameters<typeof redisCluster.withFaults>[number];
+
+function guard(module: Module, inventory: Inventory, host: string, hosts: HostAnswer[]): Promise<void> {
+  const unmounted = hosts.filter(({ facts }) => 'disk.unmounted' in facts).map((one) => one.host);
+  const check = () => Promise.resolve({ results: module.assess(inventory, hosts), hosts, unmounted });
+  return guardReboot({ modules: [module], inventory }, host, check);
+}
+
+describe('the reboot of a stopped Redis node', () => {
+  const stop = (host: string, written = '9000'): Fault => [
+    host,
+    { redis: 'stopped', 'redis.role': '', 'redis.written': written },
+  ];
+  const OTHERS = [stop('redis-02'), stop('redis-03')];
+  const reboot = (host: string, ...faults: Fault[]) =>
+    guard(redis, redisCluster.buildInventory(), host, redisCluster.withFaults(...faults));
+
+  it('is allowed while another is the primary', async () => {
+    await expect(reboot('redis-03', stop('redis-03', '1000'))).resolves.toBeUndefined();
+  });
+
+  it('is refused while all are stopped, since they have to start in order', async () => {
+    await expect(reboot('redis-02', stop('redis-01'), ...OTHERS)).rejects.toMatchObject({
+      fix: 'Type `repair redis`.',
+    });
+  });
+
+  it('is refused if the others might copy its old data', async () => {
+    await expect(reboot('redis-01', stop('redis-01', '1000'), ...OTHERS)).rejects.toThrow('could overwrite');
+  });
+
+  it('is allowed if the host needs it to get its volume back', async () => {
+    const unmounted: Fault = ['redis-01', { 'disk.unmounted': '/data' }];
+    await expect(reboot('redis-01', stop('redis-01', '0'), ...OTHERS, unmounted)).resolves.toBeUndefined();
+  });
+});
+
+describe('the reboot of an adopted RabbitMQ node', () => {
+  it('is refused once it has lost its data', async () => {
+    const facts = { broker: 'stopped', rabbitmq: 'stopped', amqp: 'no', 'broker.empty': '/data' };
+    const answers = rabbitmqCluster.healthy().map((one) => (one.host === 'queue-03' ? { ...one, facts } : one));
+    const rebooting = guard(rabbitmq, rabbitmqCluster.buildInventory(), 'queue-03', answers);
+    await expect(rebooting).rejects.toThrow('would start a cluster of its own');
+  });
+});
+
+describe('the reboot of a MariaDB node while all are stopped', () => {
+  const reboot = (positions: string[], inventory = mariadbCluster.buildInventory()) =>
+    guard(mariadb, inventory, 'maria-02', mariadbCluster.stopped(...positions));
+
+  it('is refused after a crash, which needs a repair', async () => {
+    await expect(reboot(['-1', '-1', '-1'])).rejects.toMatchObject({ fix: 'Type `repair mariadb`.' });
+  });
+
+  it('is refused after a clean stop, which needs a deploy', async () => {
+    await expect(reboot(['5*', '4', '3'])).rejects.toMatchObject({ fix: 'Type `deploy mariadb`.' });
+  });
+
+  it('is allowed before the first deploy', async () => {
+    await expect(reboot(['none', 'none', 'none'])).resolves.toBeUndefined();
+  });
+
+  it('is allowed if the inventory has too few hosts for a cluster', async () => {
+    const inventory = mariadbCluster.buildInventory((host) => (host.name === 'maria-03' ? undefined : host));
+    await expect(reboot(['none', 'none'], inventory)).resolves.toBeUndefined();
+  });
+});
