@@ -138,7 +138,7 @@ describe('deploy all and validate: the eleven modules on 25 real hosts, driven b
     async () => {
       const before = await starts();
       const state = await deployAll();
-      expect(state.ending).toMatchObject({ ending: 'ok', reason: 'Nothing to change.' });
+      expect(describeOutcome(state)).toBe('ok: Nothing to change.');
       expect([state.preview?.changes, state.approval]).toEqual([[], undefined]);
       expect(await starts()).toEqual(before);
     },
