@@ -103,7 +103,8 @@ function applyToThread(notes: Notes, state: RunState, { seq, at, body }: RunEven
 
 /**
  * The whole thread of a run, in order: its plan, the request for an approval, and the result. It follows from the log
- * alone, so it includes what happened while no bot was running. Only the logs of services come from `newest`.
+ * alone, so it includes what happened while no bot was running. Only the logs of services come from `newest`, and
+ * events after it are left out: a result that was posted without its log can't be edited.
  */
 export function buildThread(
   runId: string,
@@ -113,7 +114,7 @@ export function buildThread(
 ): Note[] {
   const notes: Notes = new Map();
   let state: RunState | undefined;
-  for (const event of events) {
+  for (const event of events.slice(0, newest?.seq)) {
     state = applyEvent(runId, state, event);
     const isCurrent = state.attempt === newest?.attempt && state.status === newest.status;
     const showsLogs = isCurrent && ['run.paused', 'run.ended'].includes(event.body.type);

@@ -111,6 +111,12 @@ describe('the messages of a run', () => {
     expect(keys([...reminded, ...WORKING.slice(ASKED.length)])).toEqual(['plan-6', 'approval-1']);
   });
 
+  it('hold back the result of a run that ended after its state was read, as that state has no logs', () => {
+    const lastKey = (state: RunState) => buildThread(RUN, buildEvents(DONE), () => approvers, state).at(-1)?.key;
+    expect(lastKey(stateAfter(DONE.slice(0, -1)))).toBe('approval-1');
+    expect(lastKey(stateAfter(DONE))).toBe('result');
+  });
+
   it('have a separate file for each plan', () => {
     const voided: EventBody = { type: 'approval.voided', approval: '1', reason: 'The plan has changed' };
     const again = { ...ASKED.at(-1), approval: '2' } as EventBody;
