@@ -175,9 +175,12 @@ export async function isAbsent(
   signal: AbortSignal,
 ): Promise<boolean> {
   const { traces, checks } = module;
-  if (await shouldExist(context.store, module.name)) return false;
-  if (module.cloud !== undefined) return results.some(({ check, count }) => check === 'exists' && count?.ok === 0);
+  if (module.cloud !== undefined) {
+    const hasNothing = results.some(({ check, count }) => check === 'exists' && count?.ok === 0);
+    return hasNothing && !(await shouldExist(context.store, module.name));
+  }
   if (traces === undefined || unreachable.length > 0 || findOutages(checks, results).length === 0) return false;
+  if (await shouldExist(context.store, module.name)) return false;
   const probe = { script: 'base/status-service.sh', inputs: { TRACES: traces }, timeoutSeconds: 20 };
   const hosts = listCheckedHosts(module, context.inventory);
   const replies = await Promise.all(hosts.map((host) => askHost(context, module, { ...probe, host }, signal)));
