@@ -130,19 +130,44 @@ export interface Cluster extends Replicated<Server> {
 /** Nodes that are stopped together write their last files within this time. */
 const STOP_SECONDS = 60;
 
-/** Marks a stopped node that may come up as the primary, although another has newer data. */
-function withDanger(server: Server, servers: readonly Server[]): Server {
-  const {
-    problem,
-    known: { written },
-  } = server;
-  if (written === undefined || problem?.stopped === undefined) return server;
-  if (servers.some(({ known }) => known.role === 'master')) return server;
-  const newer = servers.find(({ known }) =>
+/** The node that most Sentinels name as the primary. */
+export function findElected({ servers, sentinels }: Pick<Cluster, 'servers' | 'sentinels'>): Server | undefined {
+  const votes = sentinels.flatMap(({ known }) => known.ip ?? []);
+  return servers.find(({ host }) => 2 * votes.filter((ip) => matchesHost(host, ip)).length > servers.length);
+}
+
+/** The same, or else the node that a running replica follows. */
+export function findLastPrimary(cluster: Pick<Cluster, 'servers' | 'sentinels'>): Server | undefined {
+  const followed = cluster.servers.flatMap(({ known }) => known.master_host ?? []);
+  return findElected(cluster) ?? cluster.servers.find(({ host }) => followed.some((ip) => matchesHost(host, ip)));
+}
+
+/** A node whose data is certainly newer than that of this stopped one. */
+function findNewer({ known: { written } }: Server, servers: readonly Server[]): Server | undefined {
+  if (written === undefined) return undefined;
+  return servers.find(({ known }) =>
     known.role === 'slave' ? written === 0 : (known.written ?? 0) > written + STOP_SECONDS,
   );
+}
+
+/** A node whose data may be newer. If the last primary is unknown, any node's may be. */
+function findMaybeNewer(server: Server, servers: readonly Server[], last: Server | undefined): Server | undefined {
+  if (server === last) return undefined;
+  const hasRecentData = (one: Server) => one.known.written !== 0 && findNewer(one, servers) === undefined;
+  if (last === undefined) {
+    return server.known.written ? servers.find((one) => one !== server && hasRecentData(one)) : undefined;
+  }
+  return hasRecentData(last) ? last : servers.find(({ known }) => known.role === 'slave');
+}
+
+/** Marks a stopped node that must not start before there is a primary: it may become that, and the others would copy it. */
+function withDanger(server: Server, servers: readonly Server[], last: Server | undefined): Server {
+  const { problem } = server;
+  if (server.state !== 'stopped' || problem?.stopped === undefined) return server;
+  if (servers.some(({ known }) => known.role === 'master' || known.master_link_status === 'up')) return server;
+  const newer = findNewer(server, servers) ?? findMaybeNewer(server, servers, last);
   if (newer === undefined) return server;
-  const danger = `Redis has no primary, and ${server.host.name} could overwrite the newer data of ${newer.host.name}`;
+  const danger = `Redis has no primary, and ${server.host.name} could overwrite newer data on ${newer.host.name}`;
   return { ...server, problem: { ...problem, stopped: { ...problem.stopped, danger } } };
 }
 
@@ -152,7 +177,9 @@ export function readCluster(site: Site<'servers' | 'proxies'>, answers: readonly
     ...readReport(REDIS, host, answers),
     disk: readReport(DISK, host, answers),
   }));
-  const servers = nodes.map((node) => withDanger(node, nodes));
+  const sentinels = readReports(SENTINEL, site.servers, answers);
+  const last = findLastPrimary({ servers: nodes, sentinels });
+  const servers = nodes.map((node) => withDanger(node, nodes, last));
   const proxies = readReports(PROXY, site.proxies, answers);
   const roles = findPrimary('Redis', servers, {
     isPrimary: ({ known: { role } }) => role && role === 'master',
@@ -163,7 +190,7 @@ export function readCluster(site: Site<'servers' | 'proxies'>, answers: readonly
   return {
     ...roles,
     missingPrimary: roles.missingPrimary.map((finding) => (roles.primaries.length > 1 ? { ...finding, fix } : finding)),
-    sentinels: readReports(SENTINEL, site.servers, answers),
+    sentinels,
     proxies,
     networks: readReports(NETWORK, site.servers, answers),
     updaters: proxies.map((proxy) => ({ ...readReport(UPDATER, proxy.host, answers), proxy })),

@@ -1,9 +1,12 @@
 import { listNames } from '../../core/text.ts';
 import { findUnwritable } from '../shared/disk.ts';
 import { cause, type Findings } from '../shared/findings.ts';
-import { tally } from '../shared/primary.ts';
 import type { Repair } from '../shared/repairs.ts';
-import type { Cluster, Server } from './cluster.ts';
+import { findElected, findLastPrimary, type Cluster, type Server } from './cluster.ts';
+
+const GUIDE = '"There is no primary" in the README of redis';
+
+const mustWait = ({ problem }: Server): boolean => problem?.stopped?.danger !== undefined;
 
 /** Whether a stopped node has data, and no fault of its own. */
 function canStart({ known: { written = 0 }, problem, disk }: Server): boolean {
@@ -12,6 +15,19 @@ function canStart({ known: { written = 0 }, problem, disk }: Server): boolean {
 
 const areStopped = ({ servers }: Cluster): boolean => servers.every(({ state }) => state === 'stopped');
 
+/** Says where to begin while some nodes must not start. A node's own fault, such as a damaged file, has its own advice. */
+function testOrder(cluster: Cluster): Findings {
+  const last = findLastPrimary(cluster);
+  const down = cluster.servers.filter(({ problem }) => problem !== undefined);
+  // The failure of a single node ends with a failover.
+  if (down.length < 2 || !down.some(mustWait) || last?.problem?.isCause) return undefined;
+  const text = `Redis is not responding on ${listNames(down.map(({ host }) => host.name))}, and has no primary`;
+  if (last?.problem === undefined || mustWait(last)) return cause(text, { fix: `See ${GUIDE}.` });
+  const { stopped } = last.problem;
+  const fix = `First bring back Redis and Sentinel on ${last.host.name}, the last primary. If you can't, see ${GUIDE}.`;
+  return { ...cause(text, { fix }), ...(stopped && { stopped }) };
+}
+
 /** Finds a cluster that is down because its nodes are stopped, or that a restore has left halfway. */
 export function testStopped(cluster: Cluster): Findings {
   const restoring = cluster.servers.filter(({ known }) => known.restoring).map(({ host }) => host.name);
@@ -19,7 +35,8 @@ export function testStopped(cluster: Cluster): Findings {
     const fix = 'Resume its run. If that was abandoned, restore to the same time again.';
     return cause(`A restore is unfinished on ${listNames(restoring)}`, { fix });
   }
-  if (!areStopped(cluster) || !cluster.servers.some(canStart)) return undefined;
+  if (!areStopped(cluster)) return testOrder(cluster);
+  if (!cluster.servers.some(canStart)) return undefined;
   return cause('Redis is stopped on all nodes', { isOutage: true, repair: { name: 'start' } });
 }
 
@@ -27,20 +44,18 @@ export function testStopped(cluster: Cluster): Findings {
 export const START_ALL: Repair<'servers', Cluster> = {
   name: 'start',
   refuse(cluster) {
-    const { servers, sentinels } = cluster;
     if (!areStopped(cluster)) {
       return { reason: 'Redis is no longer stopped on all nodes.', fix: 'Type `status redis` to see all checks.' };
     }
-    const votes = tally(sentinels, ({ known }) => known.ip);
-    const last = servers.find(({ host }) => 2 * (votes.get(host.privateIp)?.length ?? 0) > servers.length);
+    const last = findElected(cluster);
     if (last === undefined) {
       const fix = 'Start the Sentinels, then type `repair redis`.';
       return { reason: 'No two Sentinels agree on the last primary.', fix };
     }
-    if (canStart(last) && last.problem?.stopped?.danger === undefined) return undefined;
+    if (canStart(last) && !mustWait(last)) return undefined;
     return {
       reason: `The Sentinels name ${last.host.name} as the primary, but its data is old, missing or damaged.`,
-      fix: 'See "All nodes are stopped" in the README of redis.',
+      fix: `See ${GUIDE}.`,
     };
   },
   tasks({ servers }) {

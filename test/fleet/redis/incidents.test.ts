@@ -3,9 +3,10 @@ import { Redis } from 'ioredis';
 import { redis } from '../../../src/modules/redis/index.ts';
 import { describeOutcome } from '../../helpers/slack/runs.ts';
 import { CANARIES } from '../deployment.ts';
+import { until } from '../host/process.ts';
 import { command, openLiveDeployment, type LiveDeployment } from '../operator.ts';
 import { reinstall } from '../power.ts';
-import { expectRoomRequired, on } from '../volumes/volume.ts';
+import { expectRoomRequired, on, readRefusal } from '../volumes/volume.ts';
 import { describeApplication } from '../witness/application.ts';
 import { witnessed } from '../witness/witness.ts';
 import { DATA, expectRebuilt, tearFile } from './damage.ts';
@@ -128,6 +129,47 @@ describe('incidents of Redis', () => {
     await ask(primary, 'bgsave');
     await verdict(`degraded: Redis on ${primary} can't write to its data directory`);
     expect(await findRedisPrimary(real)).not.toBe(primary);
+  });
+
+  describe('when the next primary fails before the first is back', () => {
+    const stop = (host: string, units = 'redis-sentinel redis-server') =>
+      on(real.fleet, host, `systemctl stop ${units}`);
+    let last: string;
+
+    beforeEach(async () => {
+      await ask(primary, 'set order old');
+      await stop(primary);
+      const isWritten = async () => (await write().catch(String)) === 'OK' || undefined;
+      await until('the next primary takes writes', 120_000, isWritten, 500);
+      last = await findRedisPrimary(real);
+    });
+
+    it('keeps the first stopped while the next is unreachable', async () => {
+      await real.fleet.linkDown(last);
+      await verdict('down: .* has no primary.*');
+      for (const text of [`restart ${primary} redis-server`, `reboot ${primary}`]) {
+        expect(await outcome(text)).toMatch(new RegExp(`^refused: .*could overwrite.* on ${last}, the last primary`));
+      }
+      await real.fleet.linkUp(last);
+      await verdict(String.raw`degraded: .* \[deploy redis\]`);
+      expect(await outcome('deploy redis')).toMatch(/^ok/);
+    });
+
+    it('leads to the last primary if that is stopped too', async () => {
+      await stop(last);
+      await verdict(String.raw`down: .* has no primary \[services ${last}\]`);
+      for (const unit of ['redis-server', 'redis-sentinel']) {
+        expect(await outcome(`restart ${last} ${unit}`)).toMatch(/^ok/);
+      }
+      expect(await outcome('deploy redis')).toMatch(/^ok/);
+    });
+
+    it('starts no node in a deploy once all are stopped', async () => {
+      await Promise.all(replicas.map((host) => stop(host, 'redis-server')));
+      expect(await readRefusal(real, 'deploy redis')).toContain('could overwrite newer data');
+      await command(real, 'repair redis');
+      expect(await outcome('deploy redis')).toMatch(/^ok/);
+    });
   });
 
   it('rebuilds two torn replicas, one after the other', async () => {

@@ -6,6 +6,7 @@ import type { Module } from '../../../src/modules/contract/module.ts';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
 import { rabbitmq } from '../../../src/modules/rabbitmq/index.ts';
 import { redis } from '../../../src/modules/redis/index.ts';
+import { silentAnswers } from '../../modules/answers.ts';
 import * as mariadbCluster from '../../modules/mariadb/cluster.ts';
 import * as rabbitmqCluster from '../../modules/rabbitmq/cluster.ts';
 import * as redisCluster from '../../modules/redis/cluster.ts';
@@ -21,7 +22,13 @@ function guard(module: Module, inventory: Inventory, host: string, hosts: HostAn
 describe('the reboot of a stopped Redis node', () => {
   const stop = (host: string, written = '9000'): Fault => [
     host,
-    { redis: 'stopped', 'redis.role': '', 'redis.written': written },
+    {
+      redis: 'stopped',
+      'redis.role': '',
+      'redis.master_host': '',
+      'redis.master_link_status': '',
+      'redis.written': written,
+    },
   ];
   const OTHERS = [stop('redis-02'), stop('redis-03')];
   const reboot = (host: string, ...faults: Fault[]) =>
@@ -39,6 +46,39 @@ describe('the reboot of a stopped Redis node', () => {
 
   it('is refused if the others might copy its old data', async () => {
     await expect(reboot('redis-01', stop('redis-01', '1000'), ...OTHERS)).rejects.toThrow('could overwrite');
+  });
+
+  describe('while the last primary is unreachable', () => {
+    function rebootBeside(link: string): Promise<void> {
+      const answers = redisCluster.withFaults(stop('redis-02'), ['redis-03', { 'redis.master_link_status': link }]);
+      return guard(redis, redisCluster.buildInventory(), 'redis-02', silentAnswers(answers, ['redis-01']));
+    }
+
+    it('is refused', async () => {
+      await expect(rebootBeside('down')).rejects.toMatchObject({
+        fix: expect.stringContaining('on redis-01, the last'),
+      });
+    });
+
+    it('is allowed if a replica still reaches it', async () => {
+      await expect(rebootBeside('up')).resolves.toBeUndefined();
+    });
+  });
+
+  it('is only allowed for the last primary, however close together two nodes have stopped', async () => {
+    const faults: Fault[] = [stop('redis-01'), stop('redis-02'), ['redis-03', { 'redis.master_link_status': 'down' }]];
+    await expect(reboot('redis-01', ...faults)).resolves.toBeUndefined();
+    await expect(reboot('redis-02', ...faults)).rejects.toThrow('could overwrite newer data on redis-01');
+  });
+
+  it('is refused while nothing runs that knows the last primary', async () => {
+    const faults = Object.keys(redisCluster.SERVERS).flatMap((host): Fault[] => [
+      stop(host),
+      [host, { sentinel: 'stopped', 'sentinel.ip': '' }],
+    ]);
+    await expect(reboot('redis-01', ...faults)).rejects.toMatchObject({
+      fix: expect.stringContaining('Start the Sentinels'),
+    });
   });
 
   it('is allowed if the host needs it to get its volume back', async () => {

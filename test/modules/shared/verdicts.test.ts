@@ -40,6 +40,8 @@ const WAL_IS_GONE = {
 const REDIS_STOPPED = {
   redis: 'stopped',
   'redis.role': '',
+  'redis.master_host': '',
+  'redis.master_link_status': '',
   'redis.written': '1000',
   'sentinel.ip': redis.SERVERS['redis-01'],
 };
@@ -62,7 +64,12 @@ describe('the verdict and its button', () => {
       { redis: REDIS_STOPPED, 'redis-01': { 'redis.written': '0' } },
       /^down: .*\[services redis-02]$/,
     ],
-    ['redis', 'stopped Sentinels too', { redis: { ...REDIS_STOPPED, sentinel: 'stopped' } }, /\[services redis-01]$/],
+    [
+      'redis',
+      'stopped Sentinels too',
+      { redis: { ...REDIS_STOPPED, sentinel: 'stopped', 'sentinel.ip': '' } },
+      /\[services redis-01]$/,
+    ],
     ['postgresql', 'a primary with little space', { master: FULL }, /^degraded: .* 100% full$/],
     ['postgresql', 'a primary without space', { master: EXHAUSTED }, /^down: .* 100% full$/],
     [

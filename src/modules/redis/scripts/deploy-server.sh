@@ -146,11 +146,16 @@ preflight_empty() {
   fi
 }
 
-# The seed can't see the data of stopped nodes. If it was reinstalled, it would start a new cluster and wipe them.
 preflight_stopped() {
-  if [[ $PRIMARY_FROM == nobody ]] && has_data; then
+  if [[ $REDIS_RUNNING == yes ]] || ! has_data; then return 0; fi
+  # The seed can't see the data of stopped nodes. If it was reinstalled, it would start a new cluster and wipe them.
+  if [[ $PRIMARY_FROM == nobody ]]; then
     refuse "Redis and Sentinel are stopped on every node, and this one has data." \
-      "Run systemctl start redis-server redis-sentinel on the nodes with data, then try again."
+      "Start the Sentinels, then run repair redis."
+  fi
+  # The Sentinels would promote it, however old its data is.
+  if [[ $PRIMARY != "$ADDRESS" && $(ask_redis "$PRIMARY" ROLE) != master* ]]; then
+    refuse "Redis has no primary, and this node could overwrite newer data." "See status redis."
   fi
 }
 
@@ -212,7 +217,7 @@ replica_in_sync() {
   fi
 }
 
-# follow_from_start: the file of a node that lost its data has its old role. It is not shown as a diff: Redis keeps a hash of its
+# follow_from_start: the file of a stopped node has its old role. It is not shown as a diff: Redis keeps a hash of its
 # password there.
 follow_from_start() {
   if [[ $(saved_primary "$REDIS_SEEDED") == "$PRIMARY" ]]; then return 0; fi
@@ -235,10 +240,8 @@ deploy_redis() {
     foreign) ensure_file "$REDIS_SEEDED" 0640 redis:redis redis_with_include ;;
     *) ensure_file "$REDIS_SEEDED" 0640 redis:redis redis_seed ;;
   esac
-  if starts_empty; then
-    if [[ $REDIS_STATE == ours && $PRIMARY != "$ADDRESS" ]]; then follow_from_start; fi
-    if applying; then allow_empty_start; fi
-  fi
+  if [[ $REDIS_RUNNING == no && $REDIS_STATE == ours && $PRIMARY != "$ADDRESS" ]]; then follow_from_start; fi
+  if starts_empty && applying; then allow_empty_start; fi
   ensure_service "$REDIS_UNIT"
   if applying && ! wait_until 60 redis_answers; then
     fail "Redis is not responding 60 s after its start." "See journalctl -u $REDIS_UNIT on the host."
