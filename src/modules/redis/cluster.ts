@@ -160,11 +160,20 @@ function findMaybeNewer(server: Server, servers: readonly Server[], last: Server
   return hasRecentData(last) ? last : servers.find(({ known }) => known.role === 'slave');
 }
 
+/** Seconds since a replica last heard from its primary; Sentinel pings every second. */
+export const LINK_IDLE_SECONDS_MAX = 10;
+
+/** If a primary vanishes, its replicas still report their link as up for a minute. */
+function provesPrimary({ known }: Server): boolean {
+  const { role, master_link_status: link, master_last_io_seconds_ago: silence = Infinity } = known;
+  return role === 'master' || (link === 'up' && silence < LINK_IDLE_SECONDS_MAX);
+}
+
 /** Marks a stopped node that must not start before there is a primary: it may become that, and the others would copy it. */
 function withDanger(server: Server, servers: readonly Server[], last: Server | undefined): Server {
   const { problem } = server;
   if (server.state !== 'stopped' || problem?.stopped === undefined) return server;
-  if (servers.some(({ known }) => known.role === 'master' || known.master_link_status === 'up')) return server;
+  if (servers.some(provesPrimary)) return server;
   const newer = findNewer(server, servers) ?? findMaybeNewer(server, servers, last);
   if (newer === undefined) return server;
   const danger = `Redis has no primary, and ${server.host.name} could overwrite newer data on ${newer.host.name}`;

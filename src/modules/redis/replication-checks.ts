@@ -2,13 +2,10 @@ import { testEach, type Check } from '../shared/checks.ts';
 import { attempt, fail, unknown, type Findings } from '../shared/findings.ts';
 import { nameAt } from '../shared/primary.ts';
 import { SERVER_COUNT } from '../shared/roles.ts';
-import { formatPeer, matchPeers, testWrites, type Cluster, type Server } from './cluster.ts';
+import { formatPeer, LINK_IDLE_SECONDS_MAX, matchPeers, testWrites, type Cluster, type Server } from './cluster.ts';
 
 const REPLICA_COUNT = SERVER_COUNT - 1;
 const MIB = 1024 ** 2;
-
-/** Seconds since a replica last heard from its primary; Sentinel pings every second. */
-const LINK_IDLE_SECONDS_MAX = 10;
 
 /** A replica must lag less than this. */
 const LAG_BYTES_MAX = MIB;

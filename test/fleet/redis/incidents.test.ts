@@ -150,6 +150,7 @@ describe('incidents of Redis', () => {
       for (const text of [`restart ${primary} redis-server`, `reboot ${primary}`]) {
         expect(await outcome(text)).toMatch(new RegExp(`^refused: .*could overwrite.* on ${last}, the last primary`));
       }
+      expect(await outcome(`restart ${primary} redis-sentinel`)).toMatch(/^ok/);
       await real.fleet.linkUp(last);
       await verdict(String.raw`degraded: .* \[deploy redis\]`);
       expect(await outcome('deploy redis')).toMatch(/^ok/);

@@ -49,19 +49,22 @@ describe('the reboot of a stopped Redis node', () => {
   });
 
   describe('while the last primary is unreachable', () => {
-    function rebootBeside(link: string): Promise<void> {
-      const answers = redisCluster.withFaults(stop('redis-02'), ['redis-03', { 'redis.master_link_status': link }]);
+    function rebootAfter(seconds: string): Promise<void> {
+      const answers = redisCluster.withFaults(stop('redis-02'), [
+        'redis-03',
+        { 'redis.master_last_io_seconds_ago': seconds },
+      ]);
       return guard(redis, redisCluster.buildInventory(), 'redis-02', silentAnswers(answers, ['redis-01']));
     }
 
-    it('is refused', async () => {
-      await expect(rebootBeside('down')).rejects.toMatchObject({
+    it('is refused, although a replica still reports its link as up', async () => {
+      await expect(rebootAfter('11')).rejects.toMatchObject({
         fix: expect.stringContaining('on redis-01, the last'),
       });
     });
 
-    it('is allowed if a replica still reaches it', async () => {
-      await expect(rebootBeside('up')).resolves.toBeUndefined();
+    it('is allowed if a replica still hears from it', async () => {
+      await expect(rebootAfter('1')).resolves.toBeUndefined();
     });
   });
 
