@@ -168,8 +168,10 @@ describe('incidents of Redis', () => {
     it('starts no node in a deploy once all are stopped', async () => {
       await Promise.all(replicas.map((host) => stop(host, 'redis-server')));
       expect(await readRefusal(real, 'deploy redis')).toContain('could overwrite newer data');
-      await command(real, 'repair redis');
-      expect(await outcome('deploy redis')).toMatch(/^ok/);
+      // A Sentinel that had not finished the failover keeps naming the first primary, so a majority needs the third.
+      expect(await outcome(`restart ${primary} redis-sentinel`)).toMatch(/^ok/);
+      await verdict(String.raw`down: Redis is stopped on all nodes \[repair redis\]`);
+      expect(await outcome('repair redis')).toMatch(/^ok/);
     });
   });
 
