@@ -110,21 +110,17 @@ async function act(context: ActionContext, id: ActionId, click: Click): Promise<
   }
 }
 
-/** All buttons of messages, and the choices in the menus behind them. */
+/** All buttons of messages, and the choices in the menus behind them. One listener: Bolt tries each on every envelope. */
 export function listenToActions(app: App, context: ActionContext): void {
-  for (const id of ACTION_IDS) {
-    app.action(`keybuzz_${id}`, async ({ body, ack }: Arguments) => {
-      // A form must open within 3 s of the click, a command must be stored before the ack.
-      await act(context, id, readClick(body, context));
-      await ack();
-    });
-  }
-  app.action('keybuzz_more', async ({ body, ack }: Arguments) => {
-    const [action] = body.actions;
-    const chosen = action?.type === 'overflow' ? action.selected_option.value : '';
-    const [id = '', ...value] = chosen.split(' ');
-    const known = ACTION_IDS.find((one) => one === id);
-    if (known !== undefined) await act(context, known, { ...readClick(body, context), value: value.join(' ') });
+  app.action(new RegExp(`^keybuzz_(?:more|${ACTION_IDS.join('|')})$`), async ({ action, body, ack }: Arguments) => {
+    const click = readClick(body, context);
+    const [name, ...value] =
+      action.type === 'overflow'
+        ? action.selected_option.value.split(' ')
+        : [action.action_id.replace('keybuzz_', ''), click.value];
+    const id = ACTION_IDS.find((one) => one === name);
+    // A form must open within 3 s of the click, a command must be stored before the ack.
+    if (id !== undefined) await act(context, id, { ...click, value: value.join(' ') });
     await ack();
   });
 }
