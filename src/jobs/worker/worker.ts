@@ -107,7 +107,9 @@ export async function startAdvancing(
     failed: (error) => context.warn('could not continue a run', error),
   });
   const timer = setInterval(() => {
-    sweep(context, sweepMs).catch((error: unknown) => context.warn('could not look for waiting runs', error));
+    sweep(context, sweepMs).catch((error: unknown) => {
+      if (!stop.signal.aborted) context.warn('could not look for waiting runs', error);
+    });
   }, sweepMs);
   const stopPruning = startPruning(context, sweepMs);
   return async () => {
