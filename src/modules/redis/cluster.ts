@@ -150,14 +150,13 @@ function findNewer({ known: { written } }: Server, servers: readonly Server[]): 
   );
 }
 
-/** A node whose data may be newer. If the last primary is unknown, any node's may be. */
+/** A node whose data may be newer. If the last primary is unknown or has lost its data, any node's may be. */
 function findMaybeNewer(server: Server, servers: readonly Server[], last: Server | undefined): Server | undefined {
   if (server === last) return undefined;
   const hasRecentData = (one: Server) => one.known.written !== 0 && findNewer(one, servers) === undefined;
-  if (last === undefined) {
-    return server.known.written ? servers.find((one) => one !== server && hasRecentData(one)) : undefined;
-  }
-  return hasRecentData(last) ? last : servers.find(({ known }) => known.role === 'slave');
+  if (last !== undefined && hasRecentData(last)) return last;
+  const replica = servers.find(({ known }) => known.role === 'slave');
+  return replica ?? (server.known.written ? servers.find((one) => one !== server && hasRecentData(one)) : undefined);
 }
 
 /** Seconds since a replica last heard from its primary; Sentinel pings every second. */

@@ -175,6 +175,30 @@ describe('incidents of Redis', () => {
     });
   });
 
+  it("leaves the choice to a person if all are stopped and the last primary's data is lost", async () => {
+    const [older = '', newer = ''] = replicas;
+    await ask(primary, 'set order old');
+    await on(real.fleet, older, 'systemctl stop redis-server');
+    await write();
+    await until(
+      'the replica has the write',
+      10_000,
+      async () => (await ask(newer, 'get order')) === 'kept' || undefined,
+    );
+    await on(real.fleet, newer, 'systemctl stop redis-server');
+    await on(real.fleet, primary, `systemctl stop redis-server; find ${DATA} -mindepth 1 -delete`);
+    await verdict('down: .*');
+    for (const text of [`restart ${older} redis-server`, `reboot ${older}`, 'repair redis']) {
+      expect(await outcome(text)).toMatch(/^refused: .*There is no primary/);
+    }
+
+    await on(real.fleet, newer, 'systemctl start redis-server');
+    const isPromoted = async () => (await ask(newer, 'role')).startsWith('master') || undefined;
+    await until('the Sentinels try again', 300_000, isPromoted, 1000);
+    await verdict('down: .*');
+    expect(await outcome('deploy redis')).toMatch(/^ok/);
+  });
+
   it('rebuilds two torn replicas, one after the other', async () => {
     for (const host of replicas) await tearFile(real, host);
     await verdict(String.raw`down: .* is damaged \[repair redis ${replicas[0]}\]`);

@@ -74,6 +74,12 @@ describe('the reboot of a stopped Redis node', () => {
     await expect(reboot('redis-02', ...faults)).rejects.toThrow('could overwrite newer data on redis-01');
   });
 
+  it('is refused if the last primary has lost its data, unless no other node has recent data', async () => {
+    const faults = [stop('redis-01', '0'), stop('redis-02')];
+    await expect(reboot('redis-02', ...faults, stop('redis-03', '9030'))).rejects.toThrow('newer data on redis-03');
+    await expect(reboot('redis-02', ...faults, stop('redis-03', '1000'))).resolves.toBeUndefined();
+  });
+
   it('is refused while nothing runs that knows the last primary', async () => {
     const faults = Object.keys(redisCluster.SERVERS).flatMap((host): Fault[] => [
       stop(host),

@@ -62,7 +62,7 @@ describe('the verdict and its button', () => {
       'redis',
       'an empty last primary',
       { redis: REDIS_STOPPED, 'redis-01': { 'redis.written': '0' } },
-      /^down: .*\[services redis-02]$/,
+      /^down: Redis is stopped on all nodes$/,
     ],
     [
       'redis',
