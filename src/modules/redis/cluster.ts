@@ -152,11 +152,13 @@ function findNewer({ known: { written } }: Server, servers: readonly Server[]): 
 
 /** A node whose data may be newer. If the last primary is unknown or has lost its data, any node's may be. */
 function findMaybeNewer(server: Server, servers: readonly Server[], last: Server | undefined): Server | undefined {
-  if (server === last) return undefined;
+  const { written } = server.known;
+  if (server === last && written !== 0) return undefined;
   const hasRecentData = (one: Server) => one.known.written !== 0 && findNewer(one, servers) === undefined;
   if (last !== undefined && hasRecentData(last)) return last;
   const replica = servers.find(({ known }) => known.role === 'slave');
-  return replica ?? (server.known.written ? servers.find((one) => one !== server && hasRecentData(one)) : undefined);
+  if (replica !== undefined || written === undefined) return replica;
+  return servers.find((one) => one !== server && hasRecentData(one));
 }
 
 /** Seconds since a replica last heard from its primary; Sentinel pings every second. */
@@ -168,10 +170,10 @@ function provesPrimary({ known }: Server): boolean {
   return role === 'master' || (link === 'up' && silence < LINK_IDLE_SECONDS_MAX);
 }
 
-/** Marks a stopped node that must not start before there is a primary: it may become that, and the others would copy it. */
+/** Marks a stopped or hung node that must not start without a primary: it may become that, and the others would copy it. */
 function withDanger(server: Server, servers: readonly Server[], last: Server | undefined): Server {
   const { problem } = server;
-  if (server.state !== 'stopped' || problem?.stopped === undefined) return server;
+  if (problem?.stopped === undefined) return server;
   if (servers.some(provesPrimary)) return server;
   const newer = findNewer(server, servers) ?? findMaybeNewer(server, servers, last);
   if (newer === undefined) return server;

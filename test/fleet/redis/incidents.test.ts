@@ -165,6 +165,17 @@ describe('incidents of Redis', () => {
       expect(await outcome('deploy redis')).toMatch(/^ok/);
     });
 
+    it('points no node at the first if that comes back alone', async () => {
+      await Promise.all(replicas.map((host) => stop(host)));
+      await on(real.fleet, primary, 'systemctl start redis-server redis-sentinel');
+      expect(await readRefusal(real, 'deploy redis')).toContain('Too few Sentinels confirm the primary');
+      await stop(primary, 'redis-server');
+      for (const host of replicas) await on(real.fleet, host, 'systemctl start redis-server');
+      for (const host of replicas) await on(real.fleet, host, 'systemctl start redis-sentinel');
+      await verdict(String.raw`degraded: .* \[deploy redis\]`);
+      expect(await outcome('deploy redis')).toMatch(/^ok/);
+    });
+
     it('starts no node in a deploy once all are stopped', async () => {
       await Promise.all(replicas.map((host) => stop(host, 'redis-server')));
       expect(await readRefusal(real, 'deploy redis')).toContain('could overwrite newer data');

@@ -80,6 +80,19 @@ describe('the reboot of a stopped Redis node', () => {
     await expect(reboot('redis-02', ...faults, stop('redis-03', '1000'))).resolves.toBeUndefined();
   });
 
+  it('is refused for a node that hangs, unless it is the last primary', async () => {
+    const hang = (host: string): Fault => [host, { ...stop(host, '')[1], redis: 'silent' }];
+    await expect(reboot('redis-02', stop('redis-01'), hang('redis-02'), stop('redis-03'))).rejects.toThrow(
+      'could overwrite',
+    );
+    await expect(reboot('redis-01', hang('redis-01'), ...OTHERS)).resolves.toBeUndefined();
+  });
+
+  it('is refused for an empty node while the others are unreachable', async () => {
+    const answers = silentAnswers(redisCluster.withFaults(stop('redis-01', '0')), ['redis-02', 'redis-03']);
+    await expect(guard(redis, redisCluster.buildInventory(), 'redis-01', answers)).rejects.toThrow('could overwrite');
+  });
+
   it('is refused while nothing runs that knows the last primary', async () => {
     const faults = Object.keys(redisCluster.SERVERS).flatMap((host): Fault[] => [
       stop(host),

@@ -146,6 +146,17 @@ preflight_empty() {
   fi
 }
 
+must_follow() { [[ $REDIS_RUNNING == no && $REDIS_STATE == ours && $PRIMARY != "$ADDRESS" ]]; }
+
+is_elected() {
+  local address reply votes=0
+  for address in "${SERVER_ADDRESSES[@]}"; do
+    reply=$(ask_sentinel "$address" SENTINEL GET-MASTER-ADDR-BY-NAME "$CLUSTER") || continue
+    if [[ $reply == "$PRIMARY"[[:space:]]* ]]; then votes=$((votes + 1)); fi
+  done
+  ((votes >= QUORUM))
+}
+
 preflight_stopped() {
   if [[ $REDIS_RUNNING == yes ]] || ! has_data; then return 0; fi
   # The seed can't see the data of stopped nodes. If it was reinstalled, it would start a new cluster and wipe them.
@@ -156,6 +167,11 @@ preflight_stopped() {
   # The Sentinels would promote it, however old its data is.
   if [[ $PRIMARY != "$ADDRESS" && $(ask_redis "$PRIMARY" ROLE) != master* ]]; then
     refuse "Redis has no primary, and this node could overwrite newer data." "See status redis."
+  fi
+  # An old primary that has booted alone still has its role, and its own Sentinel's vote.
+  if must_follow && [[ $(saved_primary "$REDIS_SEEDED") != "$PRIMARY" ]] && ! is_elected; then
+    refuse "Too few Sentinels confirm the primary, and this node may have newer data." \
+      "Stop Redis on $PRIMARY, start all Sentinels, then see status redis."
   fi
 }
 
@@ -240,7 +256,7 @@ deploy_redis() {
     foreign) ensure_file "$REDIS_SEEDED" 0640 redis:redis redis_with_include ;;
     *) ensure_file "$REDIS_SEEDED" 0640 redis:redis redis_seed ;;
   esac
-  if [[ $REDIS_RUNNING == no && $REDIS_STATE == ours && $PRIMARY != "$ADDRESS" ]]; then follow_from_start; fi
+  if must_follow; then follow_from_start; fi
   if starts_empty && applying; then allow_empty_start; fi
   ensure_service "$REDIS_UNIT"
   if applying && ! wait_until 60 redis_answers; then
