@@ -115,9 +115,7 @@ export function listenToActions(app: App, context: ActionContext): void {
   app.action(new RegExp(`^keybuzz_(?:more|${ACTION_IDS.join('|')})$`), async ({ action, body, ack }: Arguments) => {
     const click = readClick(body, context);
     const [name, ...value] =
-      action.type === 'overflow'
-        ? action.selected_option.value.split(' ')
-        : [action.action_id.replace('keybuzz_', ''), click.value];
+      action.type === 'overflow' ? click.value.split(' ') : [action.action_id.replace('keybuzz_', ''), click.value];
     const id = ACTION_IDS.find((one) => one === name);
     // A form must open within 3 s of the click, a command must be stored before the ack.
     if (id !== undefined) await act(context, id, { ...click, value: value.join(' ') });

@@ -17,10 +17,14 @@ export interface Click {
   responseUrl: string;
 }
 
+function readValue({ actions: [action] }: BlockAction): string {
+  if (action?.type === 'overflow') return action.selected_option.value;
+  return action?.type === 'button' ? (action.value ?? '') : '';
+}
+
 /** Reads a click, which anybody could have forged. */
 export function readClick(body: BlockAction, { clients }: ListenerContext): Click {
-  const [action] = body.actions;
-  const value = action?.type === 'button' ? (action.value ?? '') : '';
+  const value = readValue(body);
   return {
     triggerId: body.trigger_id,
     userId: body.user.id,
