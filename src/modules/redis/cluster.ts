@@ -72,6 +72,10 @@ const REDIS = {
     empty: text.optional(),
     /** When a stopped node last wrote a file, in Unix seconds; 0 if it has none. */
     written: wholeNumber.optional(),
+    /** The same for its append-only files, if it has any. A snapshot is written at every stop, however old its data is. */
+    appended: wholeNumber.optional(),
+    /** A stopped node has a unit or container. */
+    installed: flag().optional(),
     /** A restore has stopped it or its Sentinel, and not started it yet. */
     restoring: flag().optional(),
   },
@@ -127,28 +131,38 @@ export interface Cluster extends Replicated<Server> {
   networks: NetworkReport[];
 }
 
+type Nodes = Pick<Cluster, 'servers' | 'sentinels'>;
+
 /** Nodes that are stopped together write their last files within this time. */
 const STOP_SECONDS = 60;
 
 /** The node that most Sentinels name as the primary. */
-export function findElected({ servers, sentinels }: Pick<Cluster, 'servers' | 'sentinels'>): Server | undefined {
+export function findElected({ servers, sentinels }: Nodes): Server | undefined {
   const votes = sentinels.flatMap(({ known }) => known.ip ?? []);
   return servers.find(({ host }) => 2 * votes.filter((ip) => matchesHost(host, ip)).length > servers.length);
 }
 
-/** The same, or else the node that a running replica follows. */
-export function findLastPrimary(cluster: Pick<Cluster, 'servers' | 'sentinels'>): Server | undefined {
-  const followed = cluster.servers.flatMap(({ known }) => known.master_host ?? []);
-  return findElected(cluster) ?? cluster.servers.find(({ host }) => followed.some((ip) => matchesHost(host, ip)));
+/** The same, or else the node that the running replicas follow, unless a Sentinel names another. */
+export function findLastPrimary(nodes: Nodes): Server | undefined {
+  const elected = findElected(nodes);
+  const followed = nodes.servers.flatMap(({ known }) => known.master_host ?? []);
+  if (elected !== undefined || followed.length === 0) return elected;
+  // The Sentinel that leads a failover names the old primary until all replicas follow the new one.
+  const settled = nodes.sentinels.filter(({ known }) => !known.flags?.includes('failover_in_progress'));
+  const named = [...followed, ...settled.flatMap(({ known }) => known.ip ?? [])];
+  return nodes.servers.find(({ host }) => named.every((ip) => matchesHost(host, ip)));
 }
 
 /** A node whose data is certainly newer than that of this stopped one. */
 function findNewer({ known: { written } }: Server, servers: readonly Server[]): Server | undefined {
   if (written === undefined) return undefined;
   return servers.find(({ known }) =>
-    known.role === 'slave' ? written === 0 : (known.written ?? 0) > written + STOP_SECONDS,
+    known.role === 'slave' ? written === 0 : (known.appended ?? known.written ?? 0) > written + STOP_SECONDS,
   );
 }
+
+const isAbsent = ({ state, known }: Server): boolean =>
+  state === 'stopped' && known.written === undefined && !known.installed;
 
 /** A node whose data may be newer. If the last primary is unknown or has lost its data, any node's may be. */
 function findMaybeNewer(server: Server, servers: readonly Server[], last: Server | undefined): Server | undefined {
@@ -157,7 +171,7 @@ function findMaybeNewer(server: Server, servers: readonly Server[], last: Server
   const hasRecentData = (one: Server) => one.known.written !== 0 && findNewer(one, servers) === undefined;
   if (last !== undefined && hasRecentData(last)) return last;
   const replica = servers.find(({ known }) => known.role === 'slave');
-  if (replica !== undefined || written === undefined) return replica;
+  if (replica !== undefined || isAbsent(server)) return replica;
   return servers.find((one) => one !== server && hasRecentData(one));
 }
 
@@ -165,19 +179,36 @@ function findMaybeNewer(server: Server, servers: readonly Server[], last: Server
 export const LINK_IDLE_SECONDS_MAX = 10;
 
 /** If a primary vanishes, its replicas still report their link as up for a minute. */
-function provesPrimary({ known }: Server): boolean {
-  const { role, master_link_status: link, master_last_io_seconds_ago: silence = Infinity } = known;
-  return role === 'master' || (link === 'up' && silence < LINK_IDLE_SECONDS_MAX);
+function hearsFrom({ known }: Server, primary: Server): boolean {
+  const { master_host: ip = '', master_link_status: link, master_last_io_seconds_ago: silence = Infinity } = known;
+  return matchesHost(primary.host, ip) && link === 'up' && silence < LINK_IDLE_SECONDS_MAX;
 }
 
-/** Marks a stopped or hung node that must not start without a primary: it may become that, and the others would copy it. */
-function withDanger(server: Server, servers: readonly Server[], last: Server | undefined): Server {
+function isStillPrimary(last: Server, { servers, sentinels }: Nodes): boolean {
+  if (last.known.role === 'master' || servers.some((server) => hearsFrom(server, last))) return true;
+  // Without a free connection it refuses us, but still replies to the Sentinels.
+  return last.state === 'refuses' && sentinels.some(({ known }) => known.flags === 'master');
+}
+
+/** Why a stopped or hung node must not start. Without a primary it may become that, and the others would copy it. */
+function findDanger(server: Server, nodes: Nodes): string | undefined {
+  const { name } = server.host;
+  const last = findLastPrimary(nodes);
+  if (last !== undefined && isStillPrimary(last, nodes)) return undefined;
+  const unconfirmed = nodes.servers.find(({ known }) => known.role === 'master');
+  if (last === undefined && unconfirmed !== undefined) {
+    if (isAbsent(server) || server.known.written === 0) return undefined;
+    return `Until two Sentinels confirm ${unconfirmed.host.name} as the primary, it could overwrite newer data on ${name}`;
+  }
+  const newer = findNewer(server, nodes.servers) ?? findMaybeNewer(server, nodes.servers, last);
+  return newer && `Redis has no primary, and ${name} could overwrite newer data on ${newer.host.name}`;
+}
+
+function withDanger(server: Server, nodes: Nodes): Server {
   const { problem } = server;
   if (problem?.stopped === undefined) return server;
-  if (servers.some(provesPrimary)) return server;
-  const newer = findNewer(server, servers) ?? findMaybeNewer(server, servers, last);
-  if (newer === undefined) return server;
-  const danger = `Redis has no primary, and ${server.host.name} could overwrite newer data on ${newer.host.name}`;
+  const danger = findDanger(server, nodes);
+  if (danger === undefined) return server;
   return { ...server, problem: { ...problem, stopped: { ...problem.stopped, danger } } };
 }
 
@@ -188,8 +219,7 @@ export function readCluster(site: Site<'servers' | 'proxies'>, answers: readonly
     disk: readReport(DISK, host, answers),
   }));
   const sentinels = readReports(SENTINEL, site.servers, answers);
-  const last = findLastPrimary({ servers: nodes, sentinels });
-  const servers = nodes.map((node) => withDanger(node, nodes, last));
+  const servers = nodes.map((node) => withDanger(node, { servers: nodes, sentinels }));
   const proxies = readReports(PROXY, site.proxies, answers);
   const roles = findPrimary('Redis', servers, {
     isPrimary: ({ known: { role } }) => role && role === 'master',

@@ -21,6 +21,11 @@ function testOrder(cluster: Cluster): Findings {
   const down = cluster.servers.filter(({ problem }) => problem !== undefined);
   // The failure of a single node ends with a failover.
   if (down.length < 2 || !down.some(mustWait) || last?.problem?.isCause) return undefined;
+  const [unconfirmed] = cluster.primaries;
+  if (last === undefined && unconfirmed !== undefined) {
+    const fix = 'Its data may be old. Before you start anything, see "Only one node is left" in the README of redis.';
+    return cause(`Too few Sentinels confirm ${unconfirmed.host.name} as the primary`, { fix });
+  }
   const text = `Redis is not responding on ${listNames(down.map(({ host }) => host.name))}, and has no primary`;
   if (last?.problem === undefined || mustWait(last)) return cause(text, { fix: `See ${GUIDE}.` });
   const { stopped } = last.problem;

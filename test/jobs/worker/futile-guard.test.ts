@@ -30,6 +30,8 @@ describe('the reboot of a stopped Redis node', () => {
       'redis.written': written,
     },
   ];
+  const stopSentinels = (...hosts: string[]) =>
+    hosts.map((host): Fault => [host, { sentinel: 'stopped', 'sentinel.ip': '' }]);
   const OTHERS = [stop('redis-02'), stop('redis-03')];
   const reboot = (host: string, ...faults: Fault[]) =>
     guard(redis, redisCluster.buildInventory(), host, redisCluster.withFaults(...faults));
@@ -94,13 +96,58 @@ describe('the reboot of a stopped Redis node', () => {
   });
 
   it('is refused while nothing runs that knows the last primary', async () => {
-    const faults = Object.keys(redisCluster.SERVERS).flatMap((host): Fault[] => [
-      stop(host),
-      [host, { sentinel: 'stopped', 'sentinel.ip': '' }],
-    ]);
+    const faults = Object.keys(redisCluster.SERVERS).flatMap((host): Fault[] => [stop(host), ...stopSentinels(host)]);
     await expect(reboot('redis-01', ...faults)).rejects.toMatchObject({
       fix: expect.stringContaining('Start the Sentinels'),
     });
+  });
+
+  describe('after a failover to redis-02', () => {
+    const knows = (host: string): Fault => [host, { 'sentinel.ip': redisCluster.SERVERS['redis-02'] }];
+
+    it('is only allowed for that node while the first primary runs', async () => {
+      const faults = [...OTHERS, knows('redis-02'), knows('redis-03')];
+      await expect(reboot('redis-03', ...faults)).rejects.toThrow('newer data on redis-02');
+      await expect(reboot('redis-02', ...faults)).resolves.toBeUndefined();
+    });
+
+    it('is refused while the first primary runs with only its own Sentinel', async () => {
+      await expect(reboot('redis-02', ...OTHERS, ...stopSentinels('redis-02', 'redis-03'))).rejects.toMatchObject({
+        fix: expect.stringContaining('Only one node is left'),
+      });
+    });
+
+    it('is refused in favour of the repair, although the first primary has the latest snapshot', async () => {
+      const snapshot: Fault[] = [stop('redis-01', '9900'), ['redis-01', { 'redis.appended': '1000' }]];
+      await expect(
+        reboot('redis-01', ...snapshot, ...OTHERS, knows('redis-02'), knows('redis-03')),
+      ).rejects.toMatchObject({
+        fix: 'Type `repair redis`.',
+      });
+    });
+
+    it('is refused for the first primary, although a replica still follows it', async () => {
+      const behind: Fault = ['redis-03', { 'redis.master_link_status': 'down' }];
+      const sentinels = [...stopSentinels('redis-01', 'redis-02'), knows('redis-03')];
+      await expect(reboot('redis-01', stop('redis-01'), stop('redis-02'), behind, ...sentinels)).rejects.toThrow(
+        'could overwrite',
+      );
+    });
+  });
+
+  it('is refused if its data and the last primary are unknown, unless Redis is not installed', async () => {
+    const hosts = Object.keys(redisCluster.SERVERS);
+    const faults = [...hosts.map((host) => stop(host, '')), ...stopSentinels(...hosts)];
+    await expect(reboot('redis-01', ...faults, ['redis-01', { 'redis.installed': 'yes' }])).rejects.toThrow(
+      'could overwrite',
+    );
+    await expect(reboot('redis-01', ...faults)).resolves.toBeUndefined();
+  });
+
+  it('is allowed while the primary has no free connection', async () => {
+    await expect(
+      reboot('redis-02', ['redis-01', { redis: 'refuses', 'redis.role': '' }], ...OTHERS),
+    ).resolves.toBeUndefined();
   });
 
   it('is allowed if the host needs it to get its volume back', async () => {

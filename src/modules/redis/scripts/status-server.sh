@@ -93,7 +93,11 @@ report_data() {
   report_service_volumes "$DATA"
   # Before it comes to that, base warns of a disk that fills up.
   if is_in_trouble && directory=$(data_directory); then report_data_disks "$directory"; fi
-  if [[ ${STATE['redis']} == stopped ]]; then fact_if_set redis.written "$(last_write)"; fi
+  if [[ ${STATE['redis']} == stopped ]]; then
+    fact_if_set redis.written "$(last_write)"
+    fact_if_set redis.appended "$(last_append)"
+    if [[ -n $(start_command) ]]; then fact redis.installed yes; fi
+  fi
   if is_restoring; then fact redis.restoring yes; fi
   if is_deployed && ! has_data; then fact redis.empty "$DATA"; fi
 }

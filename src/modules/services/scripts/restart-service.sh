@@ -29,7 +29,9 @@ report_starting_node() {
   elif [[ $SERVICE == rabbitmq-server.service || $(adopted_service 5672) == "$RUNTIME $SERVICE" ]]; then
     port=5672
   elif [[ $SERVICE == redis-server.service || $(adopted_service 6379) == "$RUNTIME $SERVICE" ]]; then
-    port=6379
+    # One that hangs still listens, and has missed as much as one that is stopped.
+    fact starts 6379
+    return 0
   else
     return 0
   fi
