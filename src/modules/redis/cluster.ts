@@ -198,7 +198,7 @@ function findDanger(server: Server, nodes: Nodes): string | undefined {
   const unconfirmed = nodes.servers.find(({ known }) => known.role === 'master');
   if (last === undefined && unconfirmed !== undefined) {
     if (isAbsent(server) || server.known.written === 0) return undefined;
-    return `Until two Sentinels confirm ${unconfirmed.host.name} as the primary, it could overwrite newer data on ${name}`;
+    return `${unconfirmed.host.name} may be an old primary, and could overwrite newer data on ${name}`;
   }
   const newer = findNewer(server, nodes.servers) ?? findMaybeNewer(server, nodes.servers, last);
   return newer && `Redis has no primary, and ${name} could overwrite newer data on ${newer.host.name}`;
