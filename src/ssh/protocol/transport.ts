@@ -27,6 +27,18 @@ const SYSTEM_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bi
 const KEPT =
   'SSH_CONNECTION|KEYBUZZ_ALONE|BASH*|EPOCH*|FUNCNAME|HOSTNAME|IFS|LINENO|OPTIND|PIPESTATUS|PWD|RANDOM|SRANDOM|SECONDS';
 
+/**
+ * Start-up files may set anything, such as DOCKER_HOST. A read-only variable can at least be kept from programs. The
+ * names pass through the pipe of a here-string, because a command substitution would fork.
+ */
+const UNSET_VARIABLES = [
+  'shopt -s extglob',
+  `{ compgen -v -X '@(${KEPT})' >/dev/fd/0 || exit 1; read -r -N 65536 KEYBUZZ_NAMES; } <<<''`,
+  'shopt -u extglob',
+  '{ unset -v $KEYBUZZ_NAMES || export -n $KEYBUZZ_NAMES; } 2>/dev/null',
+  'unset -v KEYBUZZ_NAMES BASH_ENV',
+].join('\n');
+
 const VARIABLE_NAME = /^[A-Z][A-Z0-9_]{0,99}$/;
 
 /** These would change the behaviour of the shell or its children. */
@@ -105,11 +117,7 @@ export function wrap(text: string, args: readonly string[] = []): Transport {
   const stdin = [
     // A shell that .bashrc or a forced command starts instead of our command would take stdin for its own script.
     'test "${KEYBUZZ_TEXT+ours}" || exit 1',
-    // Start-up files may set anything, such as DOCKER_HOST. A read-only variable can at least be kept from programs.
-    'for name in $(compgen -v); do',
-    `  case $name in ${KEPT}) ;; *) unset -v "$name" || export -n "$name" ;; esac`,
-    'done 2>/dev/null',
-    'unset -v name BASH_ENV',
+    UNSET_VARIABLES,
     `export HOME=~ LC_ALL=C PATH=${SYSTEM_PATH}`,
     `set -- ${quoteAll(args)}`,
     buildStart(nonce),
