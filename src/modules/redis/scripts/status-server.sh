@@ -96,7 +96,7 @@ report_data() {
   if [[ ${STATE['redis']} == stopped ]]; then
     fact_if_set redis.written "$(last_write)"
     fact_if_set redis.appended "$(last_append)"
-    if [[ -n $(start_command) ]]; then fact redis.installed yes; fi
+    if [[ -n $(adopted_service "$REDIS_PORT") || -n $(start_command) ]]; then fact redis.installed yes; fi
   fi
   if is_restoring; then fact redis.restoring yes; fi
   if is_deployed && ! has_data; then fact redis.empty "$DATA"; fi
