@@ -29,7 +29,7 @@ const KEPT =
 
 /**
  * Start-up files may set anything, such as DOCKER_HOST. A read-only variable can at least be kept from programs. The
- * names pass through the pipe of a here-string, because a command substitution would fork.
+ * names pass through the pipe of a here-string, which holds 64 KiB, because a command substitution would fork.
  */
 const UNSET_VARIABLES = [
   'shopt -s extglob',
