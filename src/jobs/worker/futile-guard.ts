@@ -23,9 +23,10 @@ function refuseBeforeRepair(module: Module, results: readonly CheckResult[]): vo
   throw new RefusedError(`${found.cause}.`, { code: FUTILE, fix: `Type \`${findRemedy(module, [found]).command}\`.` });
 }
 
-function refuseDanger(module: Module, host: string, results: readonly CheckResult[]): void {
+function refuseDanger(module: Module, host: string, results: readonly CheckResult[], program?: string): void {
   const found = results
     .flatMap(({ stopped = [] }) => stopped)
+    .filter(({ service }) => program === undefined || service === program)
     .find((one) => one.host === host && one.danger !== undefined);
   if (found === undefined) return;
   const { command = `status ${module.name}`, fix = `Type \`${command}\`.` } = findRemedy(module, results);
@@ -46,16 +47,22 @@ export async function guardDeploy(context: WorkerContext, module: Module, signal
   refuseBeforeRepair(module, results);
 }
 
-/** The same for the start of a service that will listen on these ports. */
+/**
+ * The same for the start of a node that will listen on these ports. With `program`, it is not the node that starts but
+ * a program beside it, such as Sentinel. A repair may need that, so only its own danger counts.
+ */
 export async function guardStart(
-  context: WorkerContext,
-  service: { host: string; ports: readonly number[] },
-  signal: AbortSignal,
+  { modules, inventory }: Pick<WorkerContext, 'modules' | 'inventory'>,
+  service: { host: string; ports: readonly number[]; program: string | undefined },
+  check: Checker,
 ): Promise<void> {
-  for (const module of context.modules) {
-    if (roleServing(module, context.inventory, service) === undefined) continue;
-    const { results } = await askChecks(context, { module }, signal);
-    refuseStart(module, service.host, results);
+  for (const module of modules) {
+    const role = roleServing(module, inventory, service)?.role;
+    // A proxy may use the same port.
+    if (role === undefined || role !== module.roles?.servers) continue;
+    const { results } = await check(module);
+    if (service.program === undefined) refuseStart(module, service.host, results);
+    else refuseDanger(module, service.host, results, service.program);
   }
 }
 

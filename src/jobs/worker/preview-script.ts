@@ -56,10 +56,10 @@ export async function previewScript(
     });
     const facts = collectFacts(result.lines);
     await refuseLockout(context, { host, inputs, facts }, signal);
-    const { interrupts, starts } = facts;
+    const { interrupts, starts, program } = facts;
     if ('out-of-service' in facts)
       await guardDeploy(context, getModule(context, moduleOfStep(state.plan, step.id)), signal);
-    if (starts !== undefined) await guardStart(context, { host, ports: portsIn(starts) }, signal);
+    if (starts !== undefined) await guardStart(context, { host, ports: portsIn(starts), program }, check);
     if (interrupts !== undefined && state.plan.verb === 'reboot') await guardReboot(context, host, check);
     if (interrupts !== undefined) await guardRestart(context, { host, ports: portsIn(interrupts) }, check);
     const found = collectChanges(step.id, host, result);

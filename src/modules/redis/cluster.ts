@@ -153,7 +153,7 @@ export function findLastPrimary(nodes: Nodes): Server | undefined {
   return nodes.servers.find(({ host }) => named.every((ip) => matchesHost(host, ip)));
 }
 
-/** A node whose data is certainly newer than that of this stopped one. */
+/** A node whose files are newer than those of this stopped one. */
 function findNewer({ known: { written } }: Server, servers: readonly Server[]): Server | undefined {
   if (written === undefined) return undefined;
   return servers.find(({ known }) =>
@@ -168,11 +168,11 @@ const isAbsent = ({ state, known }: Server): boolean =>
 function findMaybeNewer(server: Server, servers: readonly Server[], last: Server | undefined): Server | undefined {
   const { written } = server.known;
   if (server === last && written !== 0) return undefined;
-  const hasRecentData = (one: Server) => one.known.written !== 0 && findNewer(one, servers) === undefined;
-  if (last !== undefined && hasRecentData(last)) return last;
+  // Newer files don't overrule the Sentinels: an old primary that runs alone writes to them whenever a key expires.
+  if (last !== undefined && last.known.written !== 0) return last;
   const replica = servers.find(({ known }) => known.role === 'slave');
   if (replica !== undefined || isAbsent(server)) return replica;
-  return servers.find((one) => one !== server && hasRecentData(one));
+  return servers.find((one) => one !== server && one.known.written !== 0 && findNewer(one, servers) === undefined);
 }
 
 /** Seconds since a replica last heard from its primary; Sentinel pings every second. */
@@ -190,36 +190,52 @@ function isStillPrimary(last: Server, { servers, sentinels }: Nodes): boolean {
   return last.state === 'refuses' && sentinels.some(({ known }) => known.flags === 'master');
 }
 
+/** A node that acts as the primary, although nothing confirms that it was the last one. */
+function findUnconfirmed(nodes: Nodes): Server | undefined {
+  return findLastPrimary(nodes) === undefined ? nodes.servers.find(({ known }) => known.role === 'master') : undefined;
+}
+
+const mayHaveData = (server: Server): boolean => !isAbsent(server) && server.known.written !== 0;
+
+const describeOldPrimary = (primary: Server, other: Server): string =>
+  `${primary.host.name} may be an old primary, and could overwrite newer data on ${other.host.name}`;
+
 /** Why a stopped or hung node must not start. Without a primary it may become that, and the others would copy it. */
 function findDanger(server: Server, nodes: Nodes): string | undefined {
   const { name } = server.host;
   const last = findLastPrimary(nodes);
   if (last !== undefined && isStillPrimary(last, nodes)) return undefined;
-  const unconfirmed = nodes.servers.find(({ known }) => known.role === 'master');
-  if (last === undefined && unconfirmed !== undefined) {
-    if (isAbsent(server) || server.known.written === 0) return undefined;
-    return `${unconfirmed.host.name} may be an old primary, and could overwrite newer data on ${name}`;
-  }
+  const unconfirmed = findUnconfirmed(nodes);
+  if (unconfirmed !== undefined) return mayHaveData(server) ? describeOldPrimary(unconfirmed, server) : undefined;
   const newer = findNewer(server, nodes.servers) ?? findMaybeNewer(server, nodes.servers, last);
   return newer && `Redis has no primary, and ${name} could overwrite newer data on ${newer.host.name}`;
 }
 
-function withDanger(server: Server, nodes: Nodes): Server {
-  const { problem } = server;
-  if (problem?.stopped === undefined) return server;
-  const danger = findDanger(server, nodes);
-  if (danger === undefined) return server;
-  return { ...server, problem: { ...problem, stopped: { ...problem.stopped, danger } } };
+/** Why a stopped Sentinel must not start: two of them would promote an old primary within seconds. */
+function findSentinelDanger({ host }: Sentinel, nodes: Nodes): string | undefined {
+  const unconfirmed = findUnconfirmed(nodes);
+  if (unconfirmed === undefined || nodes.servers.some((one) => one.host === host && isAbsent(one))) return undefined;
+  const other = nodes.servers.find((one) => one.problem !== undefined && mayHaveData(one));
+  return other && describeOldPrimary(unconfirmed, other);
+}
+
+function withDanger<One extends Server | Sentinel>(report: One, danger: string | undefined): One {
+  const { problem } = report;
+  if (problem?.stopped === undefined || danger === undefined) return report;
+  return { ...report, problem: { ...problem, stopped: { ...problem.stopped, danger } } };
 }
 
 /** Combines the hosts' answers. */
 export function readCluster(site: Site<'servers' | 'proxies'>, answers: readonly HostAnswer[]): Cluster {
-  const nodes = site.servers.map((host) => ({
-    ...readReport(REDIS, host, answers),
-    disk: readReport(DISK, host, answers),
-  }));
-  const sentinels = readReports(SENTINEL, site.servers, answers);
-  const servers = nodes.map((node) => withDanger(node, { servers: nodes, sentinels }));
+  const nodes = {
+    servers: site.servers.map((host) => ({
+      ...readReport(REDIS, host, answers),
+      disk: readReport(DISK, host, answers),
+    })),
+    sentinels: readReports(SENTINEL, site.servers, answers),
+  };
+  const servers = nodes.servers.map((one) => withDanger(one, findDanger(one, nodes)));
+  const sentinels = nodes.sentinels.map((one) => withDanger(one, findSentinelDanger(one, nodes)));
   const proxies = readReports(PROXY, site.proxies, answers);
   const roles = findPrimary('Redis', servers, {
     isPrimary: ({ known: { role } }) => role && role === 'master',

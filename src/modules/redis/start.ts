@@ -59,7 +59,7 @@ export const START_ALL: Repair<'servers', Cluster> = {
     }
     if (canStart(last) && !mustWait(last)) return undefined;
     return {
-      reason: `The Sentinels name ${last.host.name} as the primary, but its data is old, missing or damaged.`,
+      reason: `The Sentinels name ${last.host.name} as the primary, but its files are missing, damaged or older than another node's.`,
       fix: `See ${GUIDE}.`,
     };
   },

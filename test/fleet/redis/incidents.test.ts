@@ -169,16 +169,32 @@ describe('incidents of Redis', () => {
       await Promise.all(replicas.map((host) => stop(host)));
       await on(real.fleet, primary, 'systemctl start redis-server redis-sentinel');
       expect(await readRefusal(real, 'deploy redis')).toContain('Too few Sentinels confirm the primary');
-      expect(await outcome(`restart ${last} redis-server`)).toMatch(/^refused: .*Only one node is left/);
+      for (const unit of ['redis-server', 'redis-sentinel']) {
+        expect(await outcome(`restart ${last} ${unit}`)).toMatch(/^refused: .*Only one node is left/);
+      }
       await on(real.fleet, primary, 'systemctl kill -s STOP redis-server');
       expect(await outcome(`restart ${primary} redis-server`)).toMatch(/^refused: .*could overwrite/);
       await on(real.fleet, primary, 'systemctl kill -s CONT redis-server');
       await stop(primary, 'redis-server');
       // As if it had run alone for ten minutes.
-      await on(real.fleet, primary, `touch -d '10 minutes' ${DATA}/dump.rdb`);
-      for (const host of replicas) await on(real.fleet, host, 'systemctl start redis-sentinel');
+      await on(real.fleet, primary, `touch -d '10 minutes' ${DATA}/dump.rdb ${DATA}/appendonlydir/*.manifest`);
+      for (const host of replicas) expect(await outcome(`restart ${host} redis-sentinel`)).toMatch(/^ok/);
       await verdict(String.raw`down: Redis is stopped on all nodes \[repair redis\]`);
       expect(await outcome('repair redis')).toMatch(/^ok/);
+    });
+
+    it('leaves the start to a person if the first has the newest files', async () => {
+      await Promise.all(replicas.map((host) => stop(host, 'redis-server')));
+      // As if it had run alone for ten minutes, while keys expired.
+      await on(real.fleet, primary, `touch -d '10 minutes' ${DATA}/appendonlydir/*; systemctl start redis-sentinel`);
+      await verdict('down: Redis is stopped on all nodes');
+      for (const text of [`restart ${primary} redis-server`, 'repair redis']) {
+        expect(await outcome(text)).toMatch(/^refused: .*There is no primary/);
+      }
+
+      await on(real.fleet, last, 'systemctl start redis-server');
+      await verdict('down: .*');
+      expect(await outcome('deploy redis')).toMatch(/^ok/);
     });
 
     it('starts no node in a deploy once all are stopped', async () => {

@@ -215,6 +215,18 @@ describe('Redis in containers, as the running fleet has it', () => {
     },
   );
 
+  itLong('starts a Sentinel only once the primary that runs alone is stopped', async () => {
+    await onEach(Object.keys(SERVERS), 'docker stop redis-sentinel');
+    await onEach(Object.keys(SERVERS), 'docker stop redis');
+    await real.sh('redis-01', 'docker start redis redis-sentinel');
+    const askRole = () => real.sh('redis-01', redisCli(SERVERS['redis-01'], 'role')).catch(String);
+    await until('redis-01 is a primary', 30_000, async () => (await askRole()).startsWith('master') || undefined);
+    expect(await outcome('restart redis-02 redis-sentinel')).toMatch(/^refused: .*Only one node is left/);
+    await real.sh('redis-01', 'docker stop redis');
+    for (const host of ['redis-02', 'redis-03']) expect(await outcome(`restart ${host} redis-sentinel`)).toMatch(/^ok/);
+    expect(await outcome('repair redis')).toMatch(/^ok: \d+ pass, \d+ warn$/);
+  });
+
   itLong('notices a file that HAProxy has not loaded, whether replaced or edited', async () => {
     await real.sh('haproxy-01', `sed -i s/30s/40s/ ${ENTRY_FILE}`);
     await real.sh('haproxy-02', `echo '# edited' >>${ENTRY_FILE}`);

@@ -1,6 +1,7 @@
 import { describe, expect, it } from '@jest/globals';
 import type { Inventory } from '../../../src/inventory/index.ts';
-import { guardReboot } from '../../../src/jobs/worker/futile-guard.ts';
+import type { Checker } from '../../../src/jobs/steps/checks.ts';
+import { guardReboot, guardStart } from '../../../src/jobs/worker/futile-guard.ts';
 import type { HostAnswer } from '../../../src/modules/contract/checks.ts';
 import type { Module } from '../../../src/modules/contract/module.ts';
 import { mariadb } from '../../../src/modules/mariadb/index.ts';
@@ -13,26 +14,30 @@ import * as redisCluster from '../../modules/redis/cluster.ts';
 
 type Fault = Parameters<typeof redisCluster.withFaults>[number];
 
-function guard(module: Module, inventory: Inventory, host: string, hosts: HostAnswer[]): Promise<void> {
+function answerWith(inventory: Inventory, hosts: HostAnswer[]): Checker {
   const unmounted = hosts.filter(({ facts }) => 'disk.unmounted' in facts).map((one) => one.host);
-  const check = () => Promise.resolve({ results: module.assess(inventory, hosts), hosts, unmounted });
-  return guardReboot({ modules: [module], inventory }, host, check);
+  return (module) => Promise.resolve({ results: module.assess(inventory, hosts), hosts, unmounted });
 }
 
+function guard(module: Module, inventory: Inventory, host: string, hosts: HostAnswer[]): Promise<void> {
+  return guardReboot({ modules: [module], inventory }, host, answerWith(inventory, hosts));
+}
+
+const stop = (host: string, written = '9000'): Fault => [
+  host,
+  {
+    redis: 'stopped',
+    'redis.role': '',
+    'redis.master_host': '',
+    'redis.master_link_status': '',
+    'redis.written': written,
+  },
+];
+const stopSentinels = (...hosts: string[]) =>
+  hosts.map((host): Fault => [host, { sentinel: 'stopped', 'sentinel.ip': '' }]);
+const OTHERS = [stop('redis-02'), stop('redis-03')];
+
 describe('the reboot of a stopped Redis node', () => {
-  const stop = (host: string, written = '9000'): Fault => [
-    host,
-    {
-      redis: 'stopped',
-      'redis.role': '',
-      'redis.master_host': '',
-      'redis.master_link_status': '',
-      'redis.written': written,
-    },
-  ];
-  const stopSentinels = (...hosts: string[]) =>
-    hosts.map((host): Fault => [host, { sentinel: 'stopped', 'sentinel.ip': '' }]);
-  const OTHERS = [stop('redis-02'), stop('redis-03')];
   const reboot = (host: string, ...faults: Fault[]) =>
     guard(redis, redisCluster.buildInventory(), host, redisCluster.withFaults(...faults));
 
@@ -117,6 +122,16 @@ describe('the reboot of a stopped Redis node', () => {
       });
     });
 
+    it('is refused for an empty node, too, whose Sentinel would help to promote the first primary', async () => {
+      const faults = [stop('redis-02'), stop('redis-03', '0'), ...stopSentinels('redis-02', 'redis-03')];
+      await expect(reboot('redis-03', ...faults)).rejects.toThrow('newer data on redis-02');
+    });
+
+    it('is refused for the first primary, although expiring keys have made its files the newest', async () => {
+      const faults = [stop('redis-01', '9900'), ...OTHERS, knows('redis-02'), knows('redis-03')];
+      await expect(reboot('redis-01', ...faults)).rejects.toThrow('newer data on redis-02');
+    });
+
     it('is refused in favour of the repair, although the first primary has the latest snapshot', async () => {
       const snapshot: Fault[] = [stop('redis-01', '9900'), ['redis-01', { 'redis.appended': '1000' }]];
       await expect(
@@ -153,6 +168,36 @@ describe('the reboot of a stopped Redis node', () => {
   it('is allowed if the host needs it to get its volume back', async () => {
     const unmounted: Fault = ['redis-01', { 'disk.unmounted': '/data' }];
     await expect(reboot('redis-01', stop('redis-01', '0'), ...OTHERS, unmounted)).resolves.toBeUndefined();
+  });
+});
+
+describe('the start of a Sentinel', () => {
+  const start = (...faults: Fault[]) => {
+    const inventory = redisCluster.buildInventory();
+    const service = { host: 'redis-02', ports: [26379], program: 'Sentinel' };
+    const answers = redisCluster.withFaults(...faults, ...stopSentinels('redis-02', 'redis-03'));
+    return guardStart({ modules: [redis], inventory }, service, answerWith(inventory, answers));
+  };
+
+  it('is refused while a primary runs alone, which two Sentinels would promote', async () => {
+    await expect(start(...OTHERS)).rejects.toThrow('redis-01 may be an old primary');
+  });
+
+  it('is allowed if no other node has data', async () => {
+    await expect(start(stop('redis-02', '0'), stop('redis-03', '0'))).resolves.toBeUndefined();
+  });
+
+  it('is allowed while all nodes are stopped, since their repair needs it', async () => {
+    await expect(start(stop('redis-01'), ...OTHERS)).resolves.toBeUndefined();
+  });
+});
+
+describe('the start of HAProxy on the port of Redis', () => {
+  it('is allowed while all nodes are stopped', async () => {
+    const inventory = redisCluster.buildInventory();
+    const check = answerWith(inventory, redisCluster.withFaults(stop('redis-01'), ...OTHERS));
+    const service = { host: 'haproxy-01', ports: [6379], program: undefined };
+    await expect(guardStart({ modules: [redis], inventory }, service, check)).resolves.toBeUndefined();
   });
 });
 

@@ -54,9 +54,9 @@ describe('the verdict and its button', () => {
     ['redis', 'stopped nodes', { redis: REDIS_STOPPED }, /^down: Redis is stopped on all nodes \[repair redis]$/],
     [
       'redis',
-      'a last primary with old data',
+      'a last primary with older files',
       { redis: REDIS_STOPPED, 'redis-03': { 'redis.written': '2000' } },
-      /^down: .*\[services redis-03]$/,
+      /^down: Redis is stopped on all nodes$/,
     ],
     [
       'redis',

@@ -32,6 +32,9 @@ report_starting_node() {
     # One that hangs still listens, and has missed as much as one that is stopped.
     fact starts 6379
     return 0
+  elif [[ $SERVICE == redis-sentinel.service || $(adopted_service 26379) == "$RUNTIME $SERVICE" ]]; then
+    port=26379
+    fact program Sentinel
   else
     return 0
   fi

@@ -65,9 +65,9 @@ last_write() {
   { stat -c %Y -- "$directory"/{*.rdb,*.aof,appendonlydir/*} 2>/dev/null || echo 0; } | sort -n | tail -n 1
 }
 
-# last_append: the same for its append-only files; prints nothing without any.
+# last_append: the same for its append-only files; prints nothing without any. Redis 8 rewrites their manifest at every stop.
 last_append() {
   local directory
   directory=$(data_directory) || return 0
-  { stat -c %Y -- "$directory"/{*.aof,appendonlydir/*} 2>/dev/null || true; } | sort -n | tail -n 1
+  { stat -c %Y -- "$directory"/{*.aof,appendonlydir/*.{aof,rdb}} 2>/dev/null || true; } | sort -n | tail -n 1
 }
