@@ -1,5 +1,6 @@
 import { afterEach, beforeAll, describe, expect, it } from '@jest/globals';
 import fc from 'fast-check';
+import { readConfirmForm } from '../../src/bot/views/modals.ts';
 import { parse } from '../../src/commands/grammar/parse.ts';
 import { buildGrammar } from '../../src/commands/verbs/index.ts';
 import { personOfSlack } from '../../src/commands/policy/rules.ts';
@@ -71,6 +72,11 @@ describe('any payload from Slack', () => {
     expect(app.recorded.map(({ text }) => text)).toEqual(
       expect.arrayContaining(['deploy redis', 'approve lusab-babad lusab-babad-2', 'reject lusab-babad no']),
     );
+  });
+
+  it("is escaped where a form's error repeats it", () => {
+    const result = readConfirmForm('run approval <!channel>\u202e', { name: 'redis', code: undefined });
+    expect(result).toEqual({ problem: 'Type &lt;!channel&gt;' });
   });
 
   it.each([undefined, null, '', 0, [], 'x', [[]]])('is acked when its body is %j', async (body) => {

@@ -3,7 +3,7 @@ import type { RunState } from '../../jobs/index.ts';
 import type { Message } from '../../presenters/message/message.ts';
 import { confirmMessage, nameToConfirm } from '../../presenters/run/plan.ts';
 import { chooseWords } from '../../presenters/run/words.ts';
-import { plain } from './mrkdwn.ts';
+import { line, plain } from './mrkdwn.ts';
 import { slackMessage } from './slack-message.ts';
 
 export const RUN_MODAL = { callback: 'keybuzz_home_run', module: 'module', how: 'how' } as const;
@@ -208,7 +208,7 @@ export function readConfirmForm(
 ): { command: string } | { problem: string; field?: string } {
   const [run = '', approval = '', name = ''] = metadata.split(' ');
   const code = given.code?.replace(/\s+/g, '');
-  if (given.name.trim().toLowerCase() !== name.toLowerCase()) return { problem: `Type ${name}` };
+  if (given.name.trim().toLowerCase() !== name.toLowerCase()) return { problem: `Type ${line(name, 40)}` };
   const confirm = name === '' ? '' : ` --confirm ${name}`;
   if (code === undefined) return { command: `approve ${run} ${approval}${confirm}` };
   if (!/^\d{6}$/.test(code)) return { problem: 'A one-time code has six digits', field: CONFIRM_MODAL.code };
