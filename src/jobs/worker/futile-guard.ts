@@ -26,7 +26,7 @@ function refuseBeforeRepair(module: Module, results: readonly CheckResult[]): vo
 function refuseDanger(module: Module, host: string, results: readonly CheckResult[], program?: string): void {
   const found = results
     .flatMap(({ stopped = [] }) => stopped)
-    .filter(({ service }) => program === undefined || service === program)
+    .filter(({ service, isSafeWithNode }) => (program === undefined ? !isSafeWithNode : service === program))
     .find((one) => one.host === host && one.danger !== undefined);
   if (found === undefined) return;
   const { command = `status ${module.name}`, fix = `Type \`${command}\`.` } = findRemedy(module, results);

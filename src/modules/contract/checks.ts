@@ -56,6 +56,8 @@ export const StoppedService = z.object({
   hasLeft: z.literal(true).optional(),
   /** Why it must not be started as it is: a sentence without a full stop. */
   danger: z.string().optional(),
+  /** There is no danger if the node on its host starts too, as in a reboot. */
+  isSafeWithNode: z.literal(true).optional(),
 });
 export type StoppedService = z.infer<typeof StoppedService>;
 

@@ -1,8 +1,8 @@
 import * as z from 'zod';
 import { matchesHost, type Host } from '../../inventory/index.ts';
-import type { HostAnswer } from '../contract/checks.ts';
+import type { HostAnswer, StoppedService } from '../contract/checks.ts';
 import { matchNodes } from '../shared/checks.ts';
-import { DISK, type DiskReport } from '../shared/disk.ts';
+import { DISK, findUnwritable, type DiskReport } from '../shared/disk.ts';
 import {
   flag,
   groups,
@@ -89,6 +89,8 @@ const SENTINEL = {
     ip: text,
     flags: text,
     'role-reported-time': wholeNumber,
+    /** Of the last failover that it knows of; 0 if none. */
+    epoch: wholeNumber.optional(),
     /** `ok`, or Sentinel's reply. */
     ckquorum: text,
     peers: groups(Peer.extend({ role: text })),
@@ -161,6 +163,11 @@ function findNewer({ known: { written } }: Server, servers: readonly Server[]): 
   );
 }
 
+/** Whether a stopped node has data, and no fault of its own. */
+export function canStart({ known: { written = 0 }, problem, disk }: Server): boolean {
+  return written > 0 && problem?.isCause !== true && findUnwritable(disk) === undefined;
+}
+
 const isAbsent = ({ state, known }: Server): boolean =>
   state === 'stopped' && known.written === undefined && !known.installed;
 
@@ -211,18 +218,28 @@ function findDanger(server: Server, nodes: Nodes): string | undefined {
   return newer && `Redis has no primary, and ${name} could overwrite newer data on ${newer.host.name}`;
 }
 
-/** Why a stopped Sentinel must not start: two of them would promote an old primary within seconds. */
-function findSentinelDanger({ host }: Sentinel, nodes: Nodes): string | undefined {
+type Danger = Pick<StoppedService, 'danger' | 'isSafeWithNode'>;
+
+/** Why a stopped Sentinel must not start: within seconds, two of them promote a running node, however old its data is. */
+function findSentinelDanger({ host }: Sentinel, nodes: Nodes): Danger | undefined {
+  const { servers } = nodes;
+  if (findElected(nodes) !== undefined || servers.some((one) => one.host === host && isAbsent(one))) return undefined;
   const unconfirmed = findUnconfirmed(nodes);
-  if (unconfirmed === undefined || nodes.servers.some((one) => one.host === host && isAbsent(one))) return undefined;
-  const other = nodes.servers.find((one) => one.problem !== undefined && mayHaveData(one));
-  return other && describeOldPrimary(unconfirmed, other);
+  if (unconfirmed !== undefined) {
+    const other = servers.find((one) => one.problem !== undefined && mayHaveData(one));
+    return other && { danger: describeOldPrimary(unconfirmed, other) };
+  }
+  const last = findLastPrimary(nodes);
+  // If the last primary can't come back, a promotion is the way out.
+  if (last === undefined || !canStart(last) || findDanger(last, nodes) !== undefined) return undefined;
+  const danger = `The Sentinels could promote a node with old data while Redis is stopped on ${last.host.name}, the last primary`;
+  return { danger, ...(last.host === host && { isSafeWithNode: true }) };
 }
 
-function withDanger<One extends Server | Sentinel>(report: One, danger: string | undefined): One {
+function withDanger<One extends Server | Sentinel>(report: One, found: Danger | undefined): One {
   const { problem } = report;
-  if (problem?.stopped === undefined || danger === undefined) return report;
-  return { ...report, problem: { ...problem, stopped: { ...problem.stopped, danger } } };
+  if (problem?.stopped === undefined || found?.danger === undefined) return report;
+  return { ...report, problem: { ...problem, stopped: { ...problem.stopped, ...found } } };
 }
 
 /** Combines the hosts' answers. */
@@ -234,7 +251,7 @@ export function readCluster(site: Site<'servers' | 'proxies'>, answers: readonly
     })),
     sentinels: readReports(SENTINEL, site.servers, answers),
   };
-  const servers = nodes.servers.map((one) => withDanger(one, findDanger(one, nodes)));
+  const servers = nodes.servers.map((one) => withDanger(one, { danger: findDanger(one, nodes) }));
   const sentinels = nodes.sentinels.map((one) => withDanger(one, findSentinelDanger(one, nodes)));
   const proxies = readReports(PROXY, site.proxies, answers);
   const roles = findPrimary('Redis', servers, {

@@ -1,19 +1,17 @@
 import { listNames } from '../../core/text.ts';
-import { findUnwritable } from '../shared/disk.ts';
 import { cause, type Findings } from '../shared/findings.ts';
 import type { Repair } from '../shared/repairs.ts';
-import { findElected, findLastPrimary, type Cluster, type Server } from './cluster.ts';
+import { canStart, findElected, findLastPrimary, type Cluster, type Server } from './cluster.ts';
 
 const GUIDE = '"There is no primary" in the README of redis';
 
 const mustWait = ({ problem }: Server): boolean => problem?.stopped?.danger !== undefined;
 
-/** Whether a stopped node has data, and no fault of its own. */
-function canStart({ known: { written = 0 }, problem, disk }: Server): boolean {
-  return written > 0 && problem?.isCause !== true && findUnwritable(disk) === undefined;
-}
-
 const areStopped = ({ servers }: Cluster): boolean => servers.every(({ state }) => state === 'stopped');
+
+/** A Sentinel that can't save its state names the first primary again once it has restarted. */
+const mayHaveForgotten = ({ sentinels }: Cluster): boolean =>
+  sentinels.every(({ known: { ip, saved, epoch = 0 } }) => ip === undefined || (saved !== true && epoch === 0));
 
 /** Says where to begin while some nodes must not start. A node's own fault, such as a damaged file, has its own advice. */
 function testOrder(cluster: Cluster): Findings {
@@ -29,7 +27,7 @@ function testOrder(cluster: Cluster): Findings {
   const text = `Redis is not responding on ${listNames(down.map(({ host }) => host.name))}, and has no primary`;
   if (last?.problem === undefined || mustWait(last)) return cause(text, { fix: `See ${GUIDE}.` });
   const { stopped } = last.problem;
-  const fix = `First bring back Redis and Sentinel on ${last.host.name}, the last primary. If you can't, see ${GUIDE}.`;
+  const fix = `First bring back Redis on ${last.host.name}, the last primary, then its Sentinel. If you can't, see ${GUIDE}.`;
   return { ...cause(text, { fix }), ...(stopped && { stopped }) };
 }
 
@@ -56,6 +54,12 @@ export const START_ALL: Repair<'servers', Cluster> = {
     if (last === undefined) {
       const fix = 'Start the Sentinels, then type `repair redis`.';
       return { reason: 'No two Sentinels agree on the last primary.', fix };
+    }
+    if (mayHaveForgotten(cluster)) {
+      return {
+        reason: `The Sentinels name ${last.host.name} as the primary, but they can't save their state, and may have forgotten a failover.`,
+        fix: `See ${GUIDE}.`,
+      };
     }
     if (canStart(last) && !mustWait(last)) return undefined;
     return {

@@ -134,13 +134,14 @@ describe('incidents of Redis', () => {
   describe('when the next primary fails before the first is back', () => {
     const stop = (host: string, units = 'redis-sentinel redis-server') =>
       on(real.fleet, host, `systemctl stop ${units}`);
+    const isWritten = async () => (await write().catch(String)) === 'OK' || undefined;
+    const untilWritten = () => until('the next primary takes writes', 120_000, isWritten, 500);
     let last: string;
 
     beforeEach(async () => {
       await ask(primary, 'set order old');
       await stop(primary);
-      const isWritten = async () => (await write().catch(String)) === 'OK' || undefined;
-      await until('the next primary takes writes', 120_000, isWritten, 500);
+      await untilWritten();
       last = await findRedisPrimary(real);
     });
 
@@ -159,6 +160,25 @@ describe('incidents of Redis', () => {
     it('leads to the last primary if that is stopped too', async () => {
       await stop(last);
       await verdict(String.raw`down: .* has no primary \[services ${last}\]`);
+      for (const unit of ['redis-server', 'redis-sentinel']) {
+        expect(await outcome(`restart ${last} ${unit}`)).toMatch(/^ok/);
+      }
+      expect(await outcome('deploy redis')).toMatch(/^ok/);
+    });
+
+    it('starts no Sentinel that would promote a replica with old data', async () => {
+      const behind = replicas.find((host) => host !== last) ?? '';
+      await ask(last, 'set order old');
+      await stop(behind, 'redis-server');
+      await on(real.fleet, primary, 'systemctl start redis-server redis-sentinel');
+      await untilWritten();
+      await Promise.all([primary, last].map((host) => stop(host)));
+      await on(real.fleet, behind, 'systemctl start redis-server');
+      for (const host of [primary, last]) {
+        expect(await outcome(`restart ${host} redis-sentinel`)).toMatch(
+          /^refused: .*could promote a node with old data/,
+        );
+      }
       for (const unit of ['redis-server', 'redis-sentinel']) {
         expect(await outcome(`restart ${last} ${unit}`)).toMatch(/^ok/);
       }

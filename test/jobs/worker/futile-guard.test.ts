@@ -36,6 +36,7 @@ const stop = (host: string, written = '9000'): Fault => [
 const stopSentinels = (...hosts: string[]) =>
   hosts.map((host): Fault => [host, { sentinel: 'stopped', 'sentinel.ip': '' }]);
 const OTHERS = [stop('redis-02'), stop('redis-03')];
+const CUT_OFF: Fault = ['redis-03', { 'redis.master_link_status': 'down' }];
 
 describe('the reboot of a stopped Redis node', () => {
   const reboot = (host: string, ...faults: Fault[]) =>
@@ -76,9 +77,14 @@ describe('the reboot of a stopped Redis node', () => {
   });
 
   it('is only allowed for the last primary, however close together two nodes have stopped', async () => {
-    const faults: Fault[] = [stop('redis-01'), stop('redis-02'), ['redis-03', { 'redis.master_link_status': 'down' }]];
+    const faults: Fault[] = [stop('redis-01'), stop('redis-02'), CUT_OFF];
     await expect(reboot('redis-01', ...faults)).resolves.toBeUndefined();
     await expect(reboot('redis-02', ...faults)).rejects.toThrow('could overwrite newer data on redis-01');
+  });
+
+  it('is allowed for the last primary, although its Sentinel must not start before it', async () => {
+    const faults = [stop('redis-01'), stop('redis-02'), CUT_OFF, ...stopSentinels('redis-01', 'redis-02')];
+    await expect(reboot('redis-01', ...faults)).resolves.toBeUndefined();
   });
 
   it('is refused if the last primary has lost its data, unless no other node has recent data', async () => {
@@ -142,9 +148,8 @@ describe('the reboot of a stopped Redis node', () => {
     });
 
     it('is refused for the first primary, although a replica still follows it', async () => {
-      const behind: Fault = ['redis-03', { 'redis.master_link_status': 'down' }];
       const sentinels = [...stopSentinels('redis-01', 'redis-02'), knows('redis-03')];
-      await expect(reboot('redis-01', stop('redis-01'), stop('redis-02'), behind, ...sentinels)).rejects.toThrow(
+      await expect(reboot('redis-01', stop('redis-01'), stop('redis-02'), CUT_OFF, ...sentinels)).rejects.toThrow(
         'could overwrite',
       );
     });
@@ -172,12 +177,27 @@ describe('the reboot of a stopped Redis node', () => {
 });
 
 describe('the start of a Sentinel', () => {
-  const start = (...faults: Fault[]) => {
+  function startOn(host: string, ...faults: Fault[]): Promise<void> {
     const inventory = redisCluster.buildInventory();
-    const service = { host: 'redis-02', ports: [26379], program: 'Sentinel' };
-    const answers = redisCluster.withFaults(...faults, ...stopSentinels('redis-02', 'redis-03'));
-    return guardStart({ modules: [redis], inventory }, service, answerWith(inventory, answers));
-  };
+    const check = answerWith(inventory, redisCluster.withFaults(...faults));
+    return guardStart({ modules: [redis], inventory }, { host, ports: [26379], program: 'Sentinel' }, check);
+  }
+
+  const start = (...faults: Fault[]) => startOn('redis-02', ...faults, ...stopSentinels('redis-02', 'redis-03'));
+
+  describe.each(['redis-01', 'redis-02'])('on %s, while a replica runs alone', (host) => {
+    const faults = [stop('redis-02'), CUT_OFF, ...stopSentinels('redis-01', 'redis-02')];
+
+    it('is refused until the last primary is back', async () => {
+      await expect(startOn(host, stop('redis-01'), ...faults)).rejects.toMatchObject({
+        fix: expect.stringContaining('First bring back Redis on redis-01'),
+      });
+    });
+
+    it('is allowed if the last primary has lost its data', async () => {
+      await expect(startOn(host, stop('redis-01', '0'), ...faults)).resolves.toBeUndefined();
+    });
+  });
 
   it('is refused while a primary runs alone, which two Sentinels would promote', async () => {
     await expect(start(...OTHERS)).rejects.toThrow('redis-01 may be an old primary');

@@ -1,0 +1,23 @@
+import { describe, expect, it } from '@jest/globals';
+import { redis } from '../../../src/modules/redis/index.ts';
+import type { Fault } from '../answers.ts';
+import { buildInventory, SERVERS, withFaults } from './cluster.ts';
+import { SILENT_REDIS } from './faults.ts';
+
+const STOPPED = { ...SILENT_REDIS, redis: 'stopped', 'redis.written': '9000' };
+
+function refuse(sentinel: Record<string, string>): string {
+  const answers = withFaults(...Object.keys(SERVERS).map((host): Fault => [host, { ...STOPPED, ...sentinel }]));
+  return redis.chooseRepair?.(buildInventory(), answers, { name: 'start' })?.refusal?.reason ?? 'allowed';
+}
+
+describe('the safety rule for starting all Redis nodes', () => {
+  it("refuses if the Sentinels can't save their state, and know of no failover", () => {
+    expect(refuse({ 'sentinel.saved': 'no', 'sentinel.epoch': '0' })).toContain('may have forgotten a failover');
+  });
+
+  it('trusts Sentinels that save their state, or still know of a failover', () => {
+    expect(refuse({ 'sentinel.saved': 'yes', 'sentinel.epoch': '0' })).toBe('allowed');
+    expect(refuse({ 'sentinel.saved': 'no', 'sentinel.epoch': '2' })).toBe('allowed');
+  });
+});
