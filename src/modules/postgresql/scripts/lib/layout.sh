@@ -5,7 +5,8 @@
 # Purpose: find how this host's part of the cluster is set up, whoever installed it.
 
 # patroni_python <Python file> <argument>...: runs it with the interpreter that has Patroni's libraries. After read_patroni_file.
-patroni_python() { service_run 5 "${PATRONI_PYTHON[@]}" -c "${PYTHON_FILES[$1]}" "${@:2}" 2>/dev/null; }
+# The time limit is for starting it, which takes seconds on a busy host. Requests have their own, shorter limits.
+patroni_python() { service_run 10 "${PATRONI_PYTHON[@]}" -c "${PYTHON_FILES[$1]}" "${@:2}" 2>/dev/null; }
 
 # read_patroni_file: makes Patroni the service, and sets the variables below from the file that it was started with. Fails
 # when Patroni is not running, or the file can't be read.
