@@ -48,6 +48,16 @@ const S3_WRITE_EVERY_MS = 500;
 /** For the set-up, and for the update: 26 hosts share a machine with two cores. */
 const TIMEOUT_MS = 2_400_000;
 
+/**
+ * On real servers, one host's package work can't delay the checks of another. Here all share two cores, so each session
+ * that calls apt gets a tenth of the usual share (sched(7), "The autogroup feature").
+ */
+const GIVE_WAY = `install /dev/stdin /usr/local/bin/apt-get <<'END'
+#!/bin/sh
+{ echo 10 >/proc/self/autogroup; } 2>/dev/null
+exec nice -n 10 /usr/bin/apt-get "$@"
+END`;
+
 let real: WholePlatform;
 
 const listRebooted = () => real.hosts.filter((host) => host !== ORCHESTRATOR);
@@ -112,6 +122,7 @@ describeLong('update all, on five services, their proxies, Kubernetes, a reserve
     s3 = await startBalancer(real.fleet.netns, { address: S3.host, ports: [S3.port], targets });
     await offerUpdates(real.fleet, real.hosts, PACKAGES, { suffix: SUFFIX });
     for (const host of listRebooted()) await real.on(host, 'touch /run/reboot-required');
+    await Promise.all(real.hosts.map((host) => real.on(host, GIVE_WAY)));
     before = await readPlatform();
   }, TIMEOUT_MS);
 
