@@ -89,8 +89,6 @@ const SENTINEL = {
     ip: text,
     flags: text,
     'role-reported-time': wholeNumber,
-    /** Of the last failover that it knows of; 0 if none. */
-    epoch: wholeNumber.optional(),
     /** `ok`, or Sentinel's reply. */
     ckquorum: text,
     peers: groups(Peer.extend({ role: text })),
@@ -144,8 +142,20 @@ export function findElected({ servers, sentinels }: Nodes): Server | undefined {
   return servers.find(({ host }) => 2 * votes.filter((ip) => matchesHost(host, ip)).length > servers.length);
 }
 
-/** The same, or else the node that the running replicas follow, unless a Sentinel names another. */
+/**
+ * A Sentinel that can't save its state names the first primary again after a restart. That shows: it learns the replicas
+ * from that node, so it knows only those that have followed it since.
+ */
+export function mayHaveForgotten({ servers, sentinels }: Nodes): boolean {
+  const running = sentinels.filter(({ known }) => known.ip !== undefined);
+  const remembers = ({ known: { saved, peers = [] } }: Sentinel) =>
+    saved === true || peers.filter(({ role }) => role === 'replica').length >= servers.length - 1;
+  return running.length > 0 && !running.some(remembers);
+}
+
+/** The elected node, or else the one that the running replicas follow, unless a Sentinel names another. */
 export function findLastPrimary(nodes: Nodes): Server | undefined {
+  if (mayHaveForgotten(nodes)) return nodes.servers.find((one) => nodes.servers.some((other) => hearsFrom(other, one)));
   const elected = findElected(nodes);
   const followed = nodes.servers.flatMap(({ known }) => known.master_host ?? []);
   if (elected !== undefined || followed.length === 0) return elected;
@@ -229,11 +239,17 @@ function findSentinelDanger({ host }: Sentinel, nodes: Nodes): Danger | undefine
     const other = servers.find((one) => one.problem !== undefined && mayHaveData(one));
     return other && { danger: describeOldPrimary(unconfirmed, other) };
   }
+  const replica = servers.find(({ known }) => known.role === 'slave');
+  const down = servers.filter(({ problem }) => problem !== undefined);
+  // If only the primary is down, a replica has its last writes.
+  if (replica === undefined || down.length < 2) return undefined;
   const last = findLastPrimary(nodes);
   // If the last primary can't come back, a promotion is the way out.
-  if (last === undefined || !canStart(last) || findDanger(last, nodes) !== undefined) return undefined;
-  const danger = `The Sentinels could promote a node with old data while Redis is stopped on ${last.host.name}, the last primary`;
-  return { danger, ...(last.host === host && { isSafeWithNode: true }) };
+  if (last !== undefined && findDanger(last, nodes) !== undefined) return undefined;
+  const newer = (last === undefined ? down : [last]).find(canStart);
+  if (newer === undefined) return undefined;
+  const danger = `The Sentinels could promote ${replica.host.name}, which may have older data than ${newer.host.name}`;
+  return { danger, ...(last?.host === host && { isSafeWithNode: true }) };
 }
 
 function withDanger<One extends Server | Sentinel>(report: One, found: Danger | undefined): One {

@@ -1,17 +1,13 @@
 import { listNames } from '../../core/text.ts';
 import { cause, type Findings } from '../shared/findings.ts';
 import type { Repair } from '../shared/repairs.ts';
-import { canStart, findElected, findLastPrimary, type Cluster, type Server } from './cluster.ts';
+import { canStart, findElected, findLastPrimary, mayHaveForgotten, type Cluster, type Server } from './cluster.ts';
 
 const GUIDE = '"There is no primary" in the README of redis';
 
 const mustWait = ({ problem }: Server): boolean => problem?.stopped?.danger !== undefined;
 
 const areStopped = ({ servers }: Cluster): boolean => servers.every(({ state }) => state === 'stopped');
-
-/** A Sentinel that can't save its state names the first primary again once it has restarted. */
-const mayHaveForgotten = ({ sentinels }: Cluster): boolean =>
-  sentinels.every(({ known: { ip, saved, epoch = 0 } }) => ip === undefined || (saved !== true && epoch === 0));
 
 /** Says where to begin while some nodes must not start. A node's own fault, such as a damaged file, has its own advice. */
 function testOrder(cluster: Cluster): Findings {

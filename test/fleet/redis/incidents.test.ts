@@ -175,9 +175,7 @@ describe('incidents of Redis', () => {
       await Promise.all([primary, last].map((host) => stop(host)));
       await on(real.fleet, behind, 'systemctl start redis-server');
       for (const host of [primary, last]) {
-        expect(await outcome(`restart ${host} redis-sentinel`)).toMatch(
-          /^refused: .*could promote a node with old data/,
-        );
+        expect(await outcome(`restart ${host} redis-sentinel`)).toMatch(/^refused: .*may have older data/);
       }
       for (const unit of ['redis-server', 'redis-sentinel']) {
         expect(await outcome(`restart ${last} ${unit}`)).toMatch(/^ok/);

@@ -229,6 +229,7 @@ describe('Redis in containers, as the running fleet has it', () => {
     await real.sh('redis-01', 'docker stop redis');
     for (const host of ['redis-02', 'redis-03']) expect(await outcome(`restart ${host} redis-sentinel`)).toMatch(/^ok/);
     expect(await outcome('repair redis')).toMatch(/^refused: .*forgotten a failover.*There is no primary/);
+    expect(await outcome('restart redis-01 redis')).toMatch(/^refused: .*could overwrite.*There is no primary/);
 
     // The steps of the README.
     const follow = (address: string, primary: string) =>
@@ -238,6 +239,7 @@ describe('Redis in containers, as the running fleet has it', () => {
         async () => (await ask(address, `replicaof ${primary}`)).startsWith('OK') || undefined,
       );
     await real.sh('redis-02', 'docker start redis');
+    expect(await outcome('reboot redis-01')).toMatch(/^refused: .*could overwrite newer data on redis-02/);
     await follow(newest, 'no one');
     for (const address of Object.values(SERVERS)) {
       const settings = `auth-pass '${PASSWORD}' down-after-milliseconds 5000 failover-timeout 60000`;

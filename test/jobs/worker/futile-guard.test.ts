@@ -149,9 +149,35 @@ describe('the reboot of a stopped Redis node', () => {
 
     it('is refused for the first primary, although a replica still follows it', async () => {
       const sentinels = [...stopSentinels('redis-01', 'redis-02'), knows('redis-03')];
-      await expect(reboot('redis-01', stop('redis-01'), stop('redis-02'), CUT_OFF, ...sentinels)).rejects.toThrow(
-        'could overwrite',
+      await expect(reboot('redis-01', stop('redis-01'), stop('redis-02'), CUT_OFF, ...sentinels)).rejects.toMatchObject(
+        {
+          fix: expect.stringContaining('See "There is no primary"'),
+        },
       );
+    });
+  });
+
+  describe('once the Sentinels may have forgotten a failover', () => {
+    const forgetful = Object.keys(redisCluster.SERVERS).map((host): Fault => [
+      host,
+      { 'sentinel.saved': 'no', 'sentinel.peers': '' },
+    ]);
+
+    it.each<[string, Fault[]]>([
+      ['all are stopped', OTHERS],
+      ['a replica follows it', [stop('redis-02'), CUT_OFF]],
+    ])('is refused for the node that they name, if %s', async (_, faults) => {
+      await expect(reboot('redis-01', stop('redis-01'), ...faults, ...forgetful)).rejects.toMatchObject({
+        fix: expect.stringContaining('See "There is no primary"'),
+      });
+    });
+
+    it('is refused while that node runs alone', async () => {
+      await expect(reboot('redis-02', ...OTHERS, ...forgetful)).rejects.toThrow('redis-01 may be an old primary');
+    });
+
+    it('is allowed while that node has a replica', async () => {
+      await expect(reboot('redis-02', stop('redis-02'), ...forgetful)).resolves.toBeUndefined();
     });
   });
 
@@ -194,6 +220,11 @@ describe('the start of a Sentinel', () => {
       });
     });
 
+    it('is refused if the replica and its Sentinel disagree on the last primary', async () => {
+      const knows: Fault = ['redis-03', { 'sentinel.ip': redisCluster.SERVERS['redis-02'] }];
+      await expect(startOn(host, stop('redis-01'), ...faults, knows)).rejects.toThrow('could promote redis-03');
+    });
+
     it('is allowed if the last primary has lost its data', async () => {
       await expect(startOn(host, stop('redis-01', '0'), ...faults)).resolves.toBeUndefined();
     });
@@ -201,6 +232,11 @@ describe('the start of a Sentinel', () => {
 
   it('is refused while a primary runs alone, which two Sentinels would promote', async () => {
     await expect(start(...OTHERS)).rejects.toThrow('redis-01 may be an old primary');
+  });
+
+  it('is allowed if only the primary is stopped', async () => {
+    const cutOff: Fault = ['redis-02', CUT_OFF[1]];
+    await expect(start(stop('redis-01'), cutOff, CUT_OFF)).resolves.toBeUndefined();
   });
 
   it('is allowed if no other node has data', async () => {

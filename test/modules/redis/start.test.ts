@@ -12,12 +12,12 @@ function refuse(sentinel: Record<string, string>): string {
 }
 
 describe('the safety rule for starting all Redis nodes', () => {
-  it("refuses if the Sentinels can't save their state, and know of no failover", () => {
-    expect(refuse({ 'sentinel.saved': 'no', 'sentinel.epoch': '0' })).toContain('may have forgotten a failover');
+  it("refuses if the Sentinels can't save their state, and know no replica", () => {
+    expect(refuse({ 'sentinel.saved': 'no', 'sentinel.peers': '' })).toContain('may have forgotten a failover');
   });
 
-  it('trusts Sentinels that save their state, or still know of a failover', () => {
-    expect(refuse({ 'sentinel.saved': 'yes', 'sentinel.epoch': '0' })).toBe('allowed');
-    expect(refuse({ 'sentinel.saved': 'no', 'sentinel.epoch': '2' })).toBe('allowed');
+  it('trusts Sentinels that save their state, or still know the replicas', () => {
+    expect(refuse({ 'sentinel.saved': 'yes', 'sentinel.peers': '' })).toBe('allowed');
+    expect(refuse({ 'sentinel.saved': 'no' })).toBe('allowed');
   });
 });

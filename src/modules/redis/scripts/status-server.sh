@@ -78,7 +78,7 @@ report_programs() {
   done
   if [[ ${STATE['redis.has-file']:-} == yes ]]; then report_saved_role "${STATE['saved.redis.config_file']}"; fi
   if [[ ${STATE['sentinel']:-} == answers ]]; then
-    report_saved "${STATE['saved.sentinel.config_file']}" "${STATE['saved.sentinel.name']}" "${STATE['sentinel.epoch']}"
+    report_saved "${STATE['saved.sentinel.config_file']}" "${STATE['saved.sentinel.name']}" "${STATE['saved.sentinel.epoch']}"
   fi
 }
 

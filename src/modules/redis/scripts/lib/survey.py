@@ -140,7 +140,7 @@ def sentinel_status(address, members):
     yield from pick("sentinel.", {"tilt": info.get("sentinel_tilt")}, ["tilt"])
     yield "saved.sentinel.config_file", info.get("config_file", "")
     yield "saved.sentinel.name", name
-    yield "sentinel.epoch", master.get("config-epoch") or "0"
+    yield "saved.sentinel.epoch", master.get("config-epoch") or "0"
     yield from check_password("sentinel", address, SENTINEL_PORT)
     yield from check_quorum(address, name)
     with suppress(*ERRORS):
