@@ -58,6 +58,20 @@ const GIVE_WAY = `install /dev/stdin /usr/local/bin/apt-get <<'END'
 exec nice -n 10 /usr/bin/apt-get "$@"
 END`;
 
+/**
+ * Nor can the checks of 25 other hosts delay a service. With the usual share, a login to RabbitMQ takes a second while
+ * all turns begin, and its witness sees a pause although no node has left. Likewise for MinIO.
+ */
+const GO_FIRST = `for unit in rabbitmq-server minio; do
+  systemctl is-active --quiet $unit || continue
+  install -D -m 644 /dev/stdin /etc/systemd/system/$unit.service.d/go-first.conf <<'END'
+[Service]
+ExecStartPost=-+/bin/sh -c 'echo -10 >/proc/$MAINPID/autogroup'
+END
+  systemctl daemon-reload
+  echo -10 >/proc/$(systemctl show -P MainPID $unit)/autogroup || true
+done`;
+
 let real: WholePlatform;
 
 const listRebooted = () => real.hosts.filter((host) => host !== ORCHESTRATOR);
@@ -122,7 +136,7 @@ describeLong('update all, on five services, their proxies, Kubernetes, a reserve
     s3 = await startBalancer(real.fleet.netns, { address: S3.host, ports: [S3.port], targets });
     await offerUpdates(real.fleet, real.hosts, PACKAGES, { suffix: SUFFIX });
     for (const host of listRebooted()) await real.on(host, 'touch /run/reboot-required');
-    await Promise.all(real.hosts.map((host) => real.on(host, GIVE_WAY)));
+    for (const script of [GIVE_WAY, GO_FIRST]) await Promise.all(real.hosts.map((host) => real.on(host, script)));
     before = await readPlatform();
   }, TIMEOUT_MS);
 
