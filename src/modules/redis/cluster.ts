@@ -143,14 +143,14 @@ export function findElected({ servers, sentinels }: Nodes): Server | undefined {
 }
 
 /**
- * A Sentinel that can't save its state names the first primary again after a restart. That shows: it learns the replicas
- * from that node, so it knows only those that have followed it since.
+ * Whether no running Sentinel is sure to know of the last failover. One that can't save its state names the first primary
+ * again after a restart. That shows: it learns the replicas from that node, so it knows only those that have followed it since.
  */
 export function mayHaveForgotten({ servers, sentinels }: Nodes): boolean {
   const running = sentinels.filter(({ known }) => known.ip !== undefined);
   const remembers = ({ known: { saved, peers = [] } }: Sentinel) =>
     saved === true || peers.filter(({ role }) => role === 'replica').length >= servers.length - 1;
-  return running.length > 0 && !running.some(remembers);
+  return !running.some(remembers);
 }
 
 /** The elected node, or else the one that the running replicas follow, unless a Sentinel names another. */
@@ -240,13 +240,11 @@ function findSentinelDanger({ host }: Sentinel, nodes: Nodes): Danger | undefine
     return other && { danger: describeOldPrimary(unconfirmed, other) };
   }
   const replica = servers.find(({ known }) => known.role === 'slave');
-  const down = servers.filter(({ problem }) => problem !== undefined);
-  // If only the primary is down, a replica has its last writes.
-  if (replica === undefined || down.length < 2) return undefined;
+  if (replica === undefined) return undefined;
   const last = findLastPrimary(nodes);
   // If the last primary can't come back, a promotion is the way out.
   if (last !== undefined && findDanger(last, nodes) !== undefined) return undefined;
-  const newer = (last === undefined ? down : [last]).find(canStart);
+  const newer = (last === undefined ? servers : [last]).find(canStart);
   if (newer === undefined) return undefined;
   const danger = `The Sentinels could promote ${replica.host.name}, which may have older data than ${newer.host.name}`;
   return { danger, ...(last?.host === host && { isSafeWithNode: true }) };

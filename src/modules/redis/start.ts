@@ -1,11 +1,19 @@
 import { listNames } from '../../core/text.ts';
 import { cause, type Findings } from '../shared/findings.ts';
 import type { Repair } from '../shared/repairs.ts';
-import { canStart, findElected, findLastPrimary, mayHaveForgotten, type Cluster, type Server } from './cluster.ts';
+import {
+  canStart,
+  findElected,
+  findLastPrimary,
+  mayHaveForgotten,
+  type Cluster,
+  type Sentinel,
+  type Server,
+} from './cluster.ts';
 
 const GUIDE = '"There is no primary" in the README of redis';
 
-const mustWait = ({ problem }: Server): boolean => problem?.stopped?.danger !== undefined;
+const mustWait = ({ problem }: Server | Sentinel): boolean => problem?.stopped?.danger !== undefined;
 
 const areStopped = ({ servers }: Cluster): boolean => servers.every(({ state }) => state === 'stopped');
 
@@ -13,9 +21,11 @@ const areStopped = ({ servers }: Cluster): boolean => servers.every(({ state }) 
 function testOrder(cluster: Cluster): Findings {
   const last = findLastPrimary(cluster);
   const down = cluster.servers.filter(({ problem }) => problem !== undefined);
-  // The failure of a single node ends with a failover.
-  if (down.length < 2 || !down.some(mustWait) || last?.problem?.isCause) return undefined;
   const [unconfirmed] = cluster.primaries;
+  // The failure of a single node ends with a failover, unless the Sentinels have lost track of the primary.
+  const failsOver = down.length < 2 && (last ?? unconfirmed) !== undefined;
+  const isStuck = cluster.sentinels.some(mustWait) || (down.some(mustWait) && !failsOver);
+  if (!isStuck || last?.problem?.isCause) return undefined;
   if (last === undefined && unconfirmed !== undefined) {
     const fix = 'Its data may be old. Before you start anything, see "Only one node is left" in the README of redis.';
     return cause(`Too few Sentinels confirm ${unconfirmed.host.name} as the primary`, { fix });

@@ -37,6 +37,7 @@ const stopSentinels = (...hosts: string[]) =>
   hosts.map((host): Fault => [host, { sentinel: 'stopped', 'sentinel.ip': '' }]);
 const OTHERS = [stop('redis-02'), stop('redis-03')];
 const CUT_OFF: Fault = ['redis-03', { 'redis.master_link_status': 'down' }];
+const BOTH_CUT_OFF: Fault[] = [['redis-02', CUT_OFF[1]], CUT_OFF];
 
 describe('the reboot of a stopped Redis node', () => {
   const reboot = (host: string, ...faults: Fault[]) =>
@@ -113,6 +114,13 @@ describe('the reboot of a stopped Redis node', () => {
     });
   });
 
+  it('is refused for the node that the replicas follow while no Sentinel confirms it', async () => {
+    const sentinels = stopSentinels(...Object.keys(redisCluster.SERVERS));
+    await expect(reboot('redis-01', stop('redis-01'), ...BOTH_CUT_OFF, ...sentinels)).rejects.toMatchObject({
+      fix: expect.stringContaining('See "There is no primary"'),
+    });
+  });
+
   describe('after a failover to redis-02', () => {
     const knows = (host: string): Fault => [host, { 'sentinel.ip': redisCluster.SERVERS['redis-02'] }];
 
@@ -168,6 +176,12 @@ describe('the reboot of a stopped Redis node', () => {
       ['a replica follows it', [stop('redis-02'), CUT_OFF]],
     ])('is refused for the node that they name, if %s', async (_, faults) => {
       await expect(reboot('redis-01', stop('redis-01'), ...faults, ...forgetful)).rejects.toMatchObject({
+        fix: expect.stringContaining('See "There is no primary"'),
+      });
+    });
+
+    it('points to the README if only that node is stopped', async () => {
+      await expect(reboot('redis-01', stop('redis-01'), ...BOTH_CUT_OFF, ...forgetful)).rejects.toMatchObject({
         fix: expect.stringContaining('See "There is no primary"'),
       });
     });
@@ -234,9 +248,10 @@ describe('the start of a Sentinel', () => {
     await expect(start(...OTHERS)).rejects.toThrow('redis-01 may be an old primary');
   });
 
-  it('is allowed if only the primary is stopped', async () => {
-    const cutOff: Fault = ['redis-02', CUT_OFF[1]];
-    await expect(start(stop('redis-01'), cutOff, CUT_OFF)).resolves.toBeUndefined();
+  it('is refused if only the primary is stopped, since a replica may have missed its writes', async () => {
+    await expect(start(stop('redis-01'), ...BOTH_CUT_OFF)).rejects.toMatchObject({
+      fix: expect.stringContaining('First bring back Redis on redis-01'),
+    });
   });
 
   it('is allowed if no other node has data', async () => {
