@@ -61,6 +61,24 @@ is_primary() {
   fi
 }
 
+is_open() { [[ $(http_code "$ADDRESS" "$PATRONI_PORT" /health) == 200 ]]; }
+
+# Patroni starts the data as a replica, and promotes it after loop_wait. A request saves that time, so it may fail.
+ask_to_promote() {
+  local name
+  name=$(patroni_field "$ADDRESS" /patroni patroni name) || return 0
+  ask_patroni "$ADDRESS" POST /failover <<<"$(json_object candidate "$name")" >/dev/null || true
+}
+
+await_primary() {
+  # Only prepare_node reads the password, and a resumed run may be past it.
+  if [[ -v PATRONI_PASSWORD ]]; then
+    wait_for 300 is_open || return 1
+    ask_to_promote
+  fi
+  wait_for 300 is_primary
+}
+
 main() {
   if [[ $HOST == "$SEED" ]]; then change data postgresql "started with the restored data"; fi
   if ! applying; then return 0; fi
@@ -72,7 +90,7 @@ main() {
   if [[ ! -d $DATA/global ]]; then install_data; fi
   rm -df -- "$DATA/.restore" "$DATA/$PLACEHOLDER" "$RESTORE_FILE"
   control_service start
-  if ! wait_for 300 is_primary; then fail_service "start with the restored data"; fi
+  if ! await_primary; then fail_service "start with the restored data"; fi
 }
 
 main "$@" </dev/null
