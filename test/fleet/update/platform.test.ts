@@ -45,7 +45,7 @@ const WRITE_EVERY_MS = 300;
 const S3 = { host: '10.0.0.30', port: 9000 };
 const S3_WRITE_EVERY_MS = 500;
 
-/** For the set-up, and for each update: 26 hosts share a machine with two cores. */
+/** For the set-up, and for the update: 26 hosts share a machine with two cores. */
 const TIMEOUT_MS = 2_400_000;
 
 /**
@@ -123,23 +123,6 @@ const readPlatform = async () => ({
 
 const requestUpdate = async () => real.when(await real.run('operator', 'update all'), hasStopped);
 
-/** Offers new packages to these hosts, and has all but the orchestrator ask for a reboot. */
-async function makeOutdated(hosts: readonly string[]): Promise<void> {
-  await offerUpdates(real.fleet, hosts, PACKAGES, { suffix: SUFFIX });
-  for (const host of hosts) if (host !== ORCHESTRATOR) await real.on(host, 'touch /run/reboot-required');
-}
-
-/** Approves an update that leaves nothing out, and expects it to end well without asking again. */
-async function approveUpdate(requested: RunState): Promise<RunState> {
-  expect(describeOutcome(requested)).toMatch(/^waiting-approval/);
-  expect(requested.preview?.leftOut).toEqual([]);
-  const run = await real.when(await real.decide('approver', requested, 'approve'), hasStopped, TIMEOUT_MS);
-  expect(describeOutcome(run)).toMatch(/^ok/);
-  expect((await real.events(run)).filter(({ type }) => type === 'approval.requested')).toHaveLength(1);
-  return run;
-}
-
-// Kubernetes gets its updates after the services. Together they take more than two cores, and checks time out.
 describeLong('update all, on five services, their proxies, Kubernetes, a reserve host and the orchestrator', () => {
   const witnesses = new Map<Service, Witness>();
   let before: Awaited<ReturnType<typeof readPlatform>>;
@@ -151,7 +134,8 @@ describeLong('update all, on five services, their proxies, Kubernetes, a reserve
     await setUpPlatform(real);
     const targets = () => Object.values(MINIO_NODES);
     s3 = await startBalancer(real.fleet.netns, { address: S3.host, ports: [S3.port], targets });
-    await makeOutdated(real.hosts.filter((host) => !listNodes(real).includes(host)));
+    await offerUpdates(real.fleet, real.hosts, PACKAGES, { suffix: SUFFIX });
+    for (const host of listRebooted()) await real.on(host, 'touch /run/reboot-required');
     for (const script of [GIVE_WAY, GO_FIRST]) await Promise.all(real.hosts.map((host) => real.on(host, script)));
     before = await readPlatform();
   }, TIMEOUT_MS);
@@ -163,11 +147,15 @@ describeLong('update all, on five services, their proxies, Kubernetes, a reserve
   });
 
   it(
-    'updates the services after one approval',
+    'ends well after one approval',
     async () => {
-      const requested = await requestUpdate();
+      run = await requestUpdate();
+      expect(describeOutcome(run)).toMatch(/^waiting-approval/);
+      expect(run.preview?.leftOut).toEqual([]);
       for (const service of SERVICES) witnesses.set(service, await startWitness(await describeClients(service)));
-      run = await approveUpdate(requested);
+      run = await real.when(await real.decide('approver', run, 'approve'), hasStopped, TIMEOUT_MS);
+      expect(describeOutcome(run)).toMatch(/^ok/);
+      expect((await real.events(run)).filter(({ type }) => type === 'approval.requested')).toHaveLength(1);
     },
     TIMEOUT_MS,
   );
@@ -182,15 +170,6 @@ describeLong('update all, on five services, their proxies, Kubernetes, a reserve
     expect(objectionsTo({ outageSeconds }, record)).toEqual([]);
     for (const { pause } of summarizeRecord(record)) expect(pause.seconds).toBeLessThanOrEqual(PAUSE_SECONDS_MAX);
   });
-
-  it(
-    'updates Kubernetes after one approval',
-    async () => {
-      await makeOutdated(listNodes(real));
-      await approveUpdate(await requestUpdate());
-    },
-    TIMEOUT_MS,
-  );
 
   it('installs the new versions', async () => {
     expect(PACKAGES.filter((name) => !before.versions.some((line) => line.includes(` ${name}`)))).toEqual([]);
@@ -221,11 +200,11 @@ describeLong('update all, on five services, their proxies, Kubernetes, a reserve
       expect(real.hetzner.balancer(name)?.targets).toHaveLength(2);
   });
 
-  it('has nothing left to do', async () => {
+  it('has nothing to do the second time', async () => {
     const updated = await readPlatform();
-    const again = await requestUpdate();
-    expect(describeOutcome(again)).toMatch(/^ok/);
-    expect([again.approval, again.preview?.changes, again.preview?.leftOut]).toEqual([undefined, [], []]);
+    const second = await requestUpdate();
+    expect(describeOutcome(second)).toMatch(/^ok/);
+    expect([second.approval, second.preview?.changes, second.preview?.leftOut]).toEqual([undefined, [], []]);
     expect(await readPlatform()).toEqual(updated);
   });
 });
