@@ -37,6 +37,9 @@ interface EndContext {
   timeoutSeconds: number;
 }
 
+const wasKilled = (end: ScriptEnd): boolean =>
+  (end.kind === 'signalled' && end.signal === 'SIGKILL') || (end.kind === 'exited' && end.code === 137);
+
 /**
  * Runs a script that changes nothing, in one round trip. Connection problems give a result with the outcome `unknown`,
  * not an exception. Throws DefectError for an incomplete script or a forbidden variable name.
@@ -45,8 +48,9 @@ export async function runRead(pool: SshPool, target: SshTarget, request: ReadReq
   const transport = buildRead(request);
   let reader = createOutputReader(request);
   const state = { hasOutput: false };
-  const attempt = (): Promise<ScriptEnd> =>
-    execScript(pool, target, {
+  const attempt = async (): Promise<ScriptEnd> => {
+    const limit = performance.now() + request.timeoutSeconds * 1000;
+    const end = await execScript(pool, target, {
       ...transport,
       redact: request.redact,
       onData: (chunk) => {
@@ -56,6 +60,9 @@ export async function runRead(pool: SshPool, target: SshTarget, request: ReadReq
       timeoutMs: request.timeoutSeconds * 1000 + GRACE_MS,
       signal: request.signal,
     });
+    // The host kills a script that outlasts its limit and SIGTERM, together with the shell that would exit with 124.
+    return wasKilled(end) && performance.now() > limit ? { kind: 'exited', code: 124 } : end;
+  };
   try {
     let end = await attempt();
     if (isWorthRetrying(end, state.hasOutput)) {

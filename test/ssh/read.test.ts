@@ -101,6 +101,11 @@ describeWithSshd('runRead against sshd', () => {
     expect(result.reason).toContain('timed out after 1 s');
   });
 
+  it('reports a timeout if the script has to be killed after its time limit', async () => {
+    const result = await read(`trap '' TERM\nsleep 60`, { timeoutSeconds: 1 });
+    expect(result.reason).toContain('timed out after 1 s');
+  });
+
   it('reports a script killed by a signal as failed', async () => {
     expect(await read('kill -KILL $$')).toMatchObject({
       outcome: 'failed',
