@@ -57,7 +57,8 @@ export function writeProbeTasks(host: Host, endpoints: string[], outageSeconds: 
     timeoutSeconds,
   });
   return {
-    start: task('probe-start', 'Start test writes', 'start', 60),
+    // It may install the service's client, after waiting for apt.
+    start: task('probe-start', 'Start test writes', 'start', 900),
     stop: { ...task('probe-stop', 'Stop test writes', 'stop', 120), always: true },
     verdict: { ...task('verdict', 'Measure the outage', 'verdict', 20), risk: 'none', mode: 'read' },
   } satisfies Record<string, ScriptTask>;
