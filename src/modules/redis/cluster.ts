@@ -240,7 +240,8 @@ function findSentinelDanger({ host }: Sentinel, nodes: Nodes): Danger | undefine
     return other && { danger: describeOldPrimary(unconfirmed, other) };
   }
   const replica = servers.find(({ known }) => known.role === 'slave');
-  if (replica === undefined) return undefined;
+  // The first Sentinel can't promote it, and may know the last primary.
+  if (replica === undefined || nodes.sentinels.every(({ state }) => state === 'stopped')) return undefined;
   const last = findLastPrimary(nodes);
   // If the last primary can't come back, a promotion is the way out.
   if (last !== undefined && findDanger(last, nodes) !== undefined) return undefined;

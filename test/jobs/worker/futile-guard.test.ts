@@ -254,6 +254,10 @@ describe('the start of a Sentinel', () => {
     });
   });
 
+  it("is allowed while no Sentinel runs, since one alone can't promote a replica", async () => {
+    await expect(start(stop('redis-01'), ...BOTH_CUT_OFF, ...stopSentinels('redis-01'))).resolves.toBeUndefined();
+  });
+
   it('is allowed if no other node has data', async () => {
     await expect(start(stop('redis-02', '0'), stop('redis-03', '0'))).resolves.toBeUndefined();
   });
