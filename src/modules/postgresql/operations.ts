@@ -82,7 +82,7 @@ export function migrateToEtcd(site: ClusterSite): Task[] {
     script: 'migrate-server.sh',
     on: servers,
     order: 'one-by-one',
-    timeoutSeconds: 420,
+    timeoutSeconds: 900,
     onlyChanged: true,
   } as const;
   const healthy = listGating(CHECKS, 'failover');
