@@ -63,7 +63,7 @@ is_primary() {
 
 is_open() { [[ $(http_code "$ADDRESS" "$PATRONI_PORT" /health) == 200 ]]; }
 
-# Patroni starts the data as a replica, and promotes it after loop_wait. A request saves that time, so it may fail.
+# Patroni starts the data as a replica, and promotes it after loop_wait. Asking only saves that wait, so a failure is ignored.
 ask_to_promote() {
   local name
   name=$(patroni_field "$ADDRESS" /patroni patroni name) || return 0
@@ -71,7 +71,7 @@ ask_to_promote() {
 }
 
 await_primary() {
-  # Only prepare_node reads the password, and a resumed run may be past it.
+  # Only prepare_node reads the password. A standalone server has none, and a resumed run may be past that.
   if [[ -v PATRONI_PASSWORD ]]; then
     wait_for 300 is_open || return 1
     ask_to_promote
