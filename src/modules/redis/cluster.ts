@@ -43,6 +43,8 @@ const REDIS = {
     master_link_status: text,
     /** Redis reports -1 while the link is down. */
     master_last_io_seconds_ago: wholeNumber,
+    /** Only while the link is down. Redis reports -1 if it has had none since its start. */
+    master_link_down_since_seconds: wholeNumber,
     master_repl_offset: wholeNumber,
     replicas: groups(Peer.extend({ offset: measure, lag: measure })).default([]),
     min_slaves_good_slaves: wholeNumber,
@@ -68,6 +70,8 @@ const REDIS = {
     'has-file': flag(),
     /** The address that it would follow after a restart, or `none`. */
     'saved-primary': text,
+    /** We deployed it. */
+    ours: flag().optional(),
     /** The data directory, if it has lost its data. */
     empty: text.optional(),
     /** When a stopped node last wrote a file, in Unix seconds; 0 if it has none. */
@@ -153,12 +157,20 @@ export function mayHaveForgotten({ servers, sentinels }: Nodes): boolean {
   return !running.some(remembers);
 }
 
+/** Whether a replica has been connected to a primary since its start. */
+const wasConnected = ({ known }: Server): boolean =>
+  known.master_link_status === 'up' || known.master_link_down_since_seconds !== undefined;
+
+/** Whether a replica would know of the last failover. Ours save their role; an adopted one may restart in its first. */
+const isWitness = (server: Server): boolean =>
+  server.known.role === 'slave' && (server.known.ours === true || wasConnected(server));
+
 /** The elected node, or else the one that the running replicas follow, unless a Sentinel names another. */
 export function findLastPrimary(nodes: Nodes): Server | undefined {
   if (mayHaveForgotten(nodes)) return nodes.servers.find((one) => nodes.servers.some((other) => hearsFrom(other, one)));
   const elected = findElected(nodes);
+  if (elected !== undefined || !nodes.servers.some(isWitness)) return elected;
   const followed = nodes.servers.flatMap(({ known }) => known.master_host ?? []);
-  if (elected !== undefined || followed.length === 0) return elected;
   // The Sentinel that leads a failover names the old primary until all replicas follow the new one.
   const settled = nodes.sentinels.filter(({ known }) => !known.flags?.includes('failover_in_progress'));
   const named = [...followed, ...settled.flatMap(({ known }) => known.ip ?? [])];
@@ -223,7 +235,11 @@ function findDanger(server: Server, nodes: Nodes): string | undefined {
   const last = findLastPrimary(nodes);
   if (last !== undefined && isStillPrimary(last, nodes)) return undefined;
   const unconfirmed = findUnconfirmed(nodes);
-  if (unconfirmed !== undefined) return mayHaveData(server) ? describeOldPrimary(unconfirmed, server) : undefined;
+  if (unconfirmed !== undefined) {
+    if (mayHaveData(server)) return describeOldPrimary(unconfirmed, server);
+    const isFollowed = nodes.servers.some(({ known }) => matchesHost(server.host, known.master_host ?? ''));
+    if (!isFollowed) return undefined;
+  }
   const newer = findNewer(server, nodes.servers) ?? findMaybeNewer(server, nodes.servers, last);
   return newer && `Redis has no primary, and ${name} could overwrite newer data on ${newer.host.name}`;
 }
@@ -243,12 +259,15 @@ function findSentinelDanger({ host }: Sentinel, nodes: Nodes): Danger | undefine
   // The first Sentinel can't promote it, and may know the last primary.
   if (replica === undefined || nodes.sentinels.every(({ state }) => state === 'stopped')) return undefined;
   const last = findLastPrimary(nodes);
-  // If the last primary can't come back, a promotion is the way out.
-  if (last !== undefined && findDanger(last, nodes) !== undefined) return undefined;
-  const newer = (last === undefined ? servers : [last]).find(canStart);
+  if (last !== undefined && isStillPrimary(last, nodes)) return undefined;
+  const canComeBack = last !== undefined && canStart(last) && findDanger(last, nodes) === undefined;
+  // Without the last primary, a promotion is the way out. Sentinel skips a replica that lost its link long ago,
+  // but not one that has had none since its start.
+  if (last !== undefined && !canComeBack && wasConnected(replica)) return undefined;
+  const newer = canComeBack ? last : servers.find(canStart);
   if (newer === undefined) return undefined;
   const danger = `The Sentinels could promote ${replica.host.name}, which may have older data than ${newer.host.name}`;
-  return { danger, ...(last?.host === host && { isSafeWithNode: true }) };
+  return { danger, ...(canComeBack && last.host === host && { isSafeWithNode: true }) };
 }
 
 function withDanger<One extends Server | Sentinel>(report: One, found: Danger | undefined): One {

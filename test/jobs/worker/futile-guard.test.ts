@@ -36,7 +36,13 @@ const stop = (host: string, written = '9000'): Fault => [
 const stopSentinels = (...hosts: string[]) =>
   hosts.map((host): Fault => [host, { sentinel: 'stopped', 'sentinel.ip': '' }]);
 const OTHERS = [stop('redis-02'), stop('redis-03')];
-const CUT_OFF: Fault = ['redis-03', { 'redis.master_link_status': 'down' }];
+const cutOff = (seconds: string): Fault => [
+  'redis-03',
+  { 'redis.master_link_status': 'down', 'redis.master_link_down_since_seconds': seconds },
+];
+const CUT_OFF = cutOff('5');
+const RESTARTED = cutOff('-1');
+const ADOPTED: Fault = ['redis-03', { 'redis.ours': '' }];
 const BOTH_CUT_OFF: Fault[] = [['redis-02', CUT_OFF[1]], CUT_OFF];
 
 describe('the reboot of a stopped Redis node', () => {
@@ -86,6 +92,25 @@ describe('the reboot of a stopped Redis node', () => {
   it('is allowed for the last primary, although its Sentinel must not start before it', async () => {
     const faults = [stop('redis-01'), stop('redis-02'), CUT_OFF, ...stopSentinels('redis-01', 'redis-02')];
     await expect(reboot('redis-01', ...faults)).resolves.toBeUndefined();
+  });
+
+  describe('that only one Sentinel and one replica name as the primary', () => {
+    const faults = [stop('redis-01'), stop('redis-02'), ...stopSentinels('redis-02', 'redis-03')];
+
+    it('is allowed if the replica has saved its role, or has not restarted', async () => {
+      await expect(reboot('redis-01', ...faults, RESTARTED)).resolves.toBeUndefined();
+      await expect(reboot('redis-01', ...faults, ADOPTED, CUT_OFF)).resolves.toBeUndefined();
+    });
+
+    it('is refused if the replica may have restarted in its first role', async () => {
+      await expect(reboot('redis-01', ...faults, ADOPTED, RESTARTED)).rejects.toThrow('could overwrite');
+    });
+
+    it('is refused if it is empty, although another node acts as the primary', async () => {
+      const promoted: Fault = ['redis-02', { 'redis.role': 'master', 'redis.master_host': '' }];
+      const others = [promoted, ADOPTED, RESTARTED, ...stopSentinels('redis-01', 'redis-02')];
+      await expect(reboot('redis-01', stop('redis-01', '0'), ...others)).rejects.toThrow('could overwrite');
+    });
   });
 
   it('is refused if the last primary has lost its data, unless no other node has recent data', async () => {
@@ -242,6 +267,12 @@ describe('the start of a Sentinel', () => {
     it('is allowed if the last primary has lost its data', async () => {
       await expect(startOn(host, stop('redis-01', '0'), ...faults)).resolves.toBeUndefined();
     });
+
+    it('is refused even then if the replica has restarted, unless no other node has data', async () => {
+      const restarted = [stop('redis-01', '0'), ...faults, RESTARTED];
+      await expect(startOn(host, ...restarted)).rejects.toThrow('older data than redis-02');
+      await expect(startOn(host, ...restarted, stop('redis-02', '0'))).resolves.toBeUndefined();
+    });
   });
 
   it('is refused while a primary runs alone, which two Sentinels would promote', async () => {
@@ -256,6 +287,10 @@ describe('the start of a Sentinel', () => {
 
   it("is allowed while no Sentinel runs, since one alone can't promote a replica", async () => {
     await expect(start(stop('redis-01'), ...BOTH_CUT_OFF, ...stopSentinels('redis-01'))).resolves.toBeUndefined();
+  });
+
+  it('is allowed while the primary runs and a replica connects to it', async () => {
+    await expect(start(stop('redis-02'), RESTARTED)).resolves.toBeUndefined();
   });
 
   it('is allowed if no other node has data', async () => {

@@ -106,7 +106,7 @@ describe('the checks of redis', () => {
     for (const answer of healthy()) {
       for (const key of Object.keys(answer.facts)) {
         if (
-          /version|connected|slave_repl|quorum$|proxy\.(?:role|up|ours)|updater\.since|run_id$/.test(key) &&
+          /version|connected|slave_repl|quorum$|proxy\.(?:role|up)|\.ours|updater\.since|run_id$/.test(key) &&
           !key.includes('ckquorum')
         )
           continue;

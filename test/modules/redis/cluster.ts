@@ -67,6 +67,7 @@ export function healthy(): HostAnswer[] {
       'redis.has-file': 'yes',
       'redis.saved-primary': redis['redis.master_host'] ?? 'none',
       sentinel: 'answers',
+      'redis.ours': 'yes',
       'sentinel.password': 'yes',
       'sentinel.saved': 'yes',
       'sentinel.ip': SERVERS['redis-01'],

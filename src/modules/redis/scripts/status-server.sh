@@ -99,7 +99,10 @@ report_data() {
     if [[ -n $(adopted_service "$REDIS_PORT") || -n $(start_command) ]]; then fact redis.installed yes; fi
   fi
   if is_restoring; then fact redis.restoring yes; fi
-  if is_deployed && ! has_data; then fact redis.empty "$DATA"; fi
+  if is_deployed; then
+    fact redis.ours yes
+    if ! has_data; then fact redis.empty "$DATA"; fi
+  fi
 }
 
 main() {

@@ -26,6 +26,7 @@ INFO_FIELDS = (
     "master_host",
     "master_link_status",
     "master_last_io_seconds_ago",
+    "master_link_down_since_seconds",
     "master_repl_offset",
     "min_slaves_good_slaves",
     "loading",
