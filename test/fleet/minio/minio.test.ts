@@ -204,7 +204,14 @@ describeWithConda(MINIO)('the real MinIO on real hosts, driven by Slack messages
         for (const text of ['drill minio', 'restart minio-02 minio']) {
           expect(describeOutcome(await command(real, text))).toMatch(/has not healed MinIO/);
         }
+        // As if it had missed the deletion of a bucket, too.
+        await on(
+          real,
+          'minio-03',
+          `cd ${DRIVE}; mkdir -p deleted/left; touch deleted/left/xl.meta; chown -R --reference=. deleted`,
+        );
         expect(describeOutcome(await command(real, 'repair minio'))).toBe(HEALTHY);
+        await on(real, 'minio-03', `rm -rf ${DRIVE}/deleted`);
       });
     });
 

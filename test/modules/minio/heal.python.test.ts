@@ -53,6 +53,19 @@ describeWithMinio('a heal of the real MinIO', () => {
     expect(output).toMatch(/^::check heal warn \S+ \d+ objects are complete, 1 gone/);
   });
 
+  it('gets past a bucket that is deleted meanwhile, where MinIO gives up', async () => {
+    // MinIO heals the newest bucket first, and pauses when 1000 results have not been fetched.
+    await run(`cd ${server.root}; ${put('behind')}; rm -r drive2/shop/behind
+      s3_expect create $AT PUT /deleted; s3_expect create $AT PUT /newest; s3_expect put $AT PUT /newest/0 /dev/null
+      for bucket in drive?/newest; do mkdir $bucket/{1..1000}; tee $bucket/{1..1000}/xl.meta <$bucket/0/xl.meta >/dev/null; done
+      rm -r drive2/newest/0`);
+    const meanwhile = `eval "real_$(declare -f start_heal)"; wait_for_drives() { :; }
+      start_heal() { real_start_heal "$@"; wait_for 60 test -d drive2/newest/0; s3_ask $AT DELETE /deleted; }`;
+    const { facts } = await run(`cd ${server.root}; ${meanwhile}; ${heal}; rm -r drive?/newest/*`);
+    expect(facts).toEqual({ result: 'healed' });
+    expect(existsSync(join(server.root, 'drive2/shop/behind'))).toBe(true);
+  });
+
   it('does not count when a connection was lost meanwhile', async () => {
     const lost = during('minio_sockets() { echo self 1; }');
     expect((await run(`wait_for_drives() { :; }; ${lost}; ${heal}; ${isRecorded}`)).facts).toEqual({

@@ -57,7 +57,7 @@ start_heal() {
   HEAL_QUERY=clientToken=$(run_python heal_status.print_token <"$S3_DIRECTORY/answer" 2>/dev/null)
 }
 
-# poll_heal <address>: sets HEAL_STATE (running, finished, stopped), HEAL_VISITED, HEAL_GONE, HEAL_BAD and HEAL_FIRST_BAD.
+# poll_heal <address>: sets HEAL_STATE (running, finished, stopped, bucket-gone), HEAL_VISITED, HEAL_GONE, HEAL_BAD and HEAL_FIRST_BAD.
 poll_heal() {
   local visited gone incomplete
   ask_heal "$1" "$HEAL_QUERY" || return 1
@@ -86,25 +86,57 @@ wait_for_drives() {
   done
 }
 
-# visit_objects: heals every object through this node, however long that takes. Sets HEALED to their number and GONE to that of
-# the objects that no longer exist, or fails and sets HEAL_ERROR.
-visit_objects() {
-  local bad=0 first=''
-  HEALED=0 GONE=0 HEAL_STATE=running
+# run_heal [<bucket>]: heals one bucket or everything, however long that takes, and adds to the counts of visit_objects.
+# Fails and sets HEAL_ERROR if it does not get to the end.
+run_heal() {
+  local HEAL_PATH=$HEAL_PATH${1:-}
+  HEAL_STATE=running
   if ! start_heal "$ADDRESS" '{"recursive":true,"scanMode":1}'; then
     HEAL_ERROR="MinIO did not start to heal: $(s3_error)."
     return 1
   fi
   while [[ $HEAL_STATE == running ]]; do
     sleep 0.5
-    if ! poll_heal "$ADDRESS" || [[ $HEAL_STATE == stopped ]]; then
-      HEAL_ERROR="The heal broke off after $HEALED objects."
+    if ! poll_heal "$ADDRESS"; then
+      HEAL_ERROR="The heal broke off after $HEALED objects: $(s3_error)."
       return 1
     fi
-    HEALED=$((HEALED + HEAL_VISITED - HEAL_GONE)) GONE=$((GONE + HEAL_GONE)) bad=$((bad + HEAL_BAD)) first=${first:-$HEAL_FIRST_BAD}
+    HEALED=$((HEALED + HEAL_VISITED - HEAL_GONE)) GONE=$((GONE + HEAL_GONE))
+    INCOMPLETE=$((INCOMPLETE + HEAL_BAD)) FIRST_INCOMPLETE=${FIRST_INCOMPLETE:-$HEAL_FIRST_BAD}
   done
-  HEAL_ERROR="MinIO could not heal $bad of $HEALED objects, first $first."
-  ((bad == 0))
+  if [[ $HEAL_STATE != finished ]]; then
+    HEAL_ERROR="The heal broke off after $HEALED objects: $(run_python heal_status.print_reason <"$S3_DIRECTORY/answer" 2>/dev/null)."
+    return 1
+  fi
+}
+
+is_bucket_deleted() {
+  s3_ask "$ADDRESS:$API_PORT" GET "/$1?location="
+  [[ $CODE == 404 ]]
+}
+
+# heal_each_bucket: like run_heal for all buckets, but gets past those that have been deleted.
+heal_each_bucket() {
+  local buckets bucket
+  s3_ask "$ADDRESS:$API_PORT" GET /
+  if [[ $CODE != 200 ]] || ! buckets=$(run_python heal_status.print_buckets <"$S3_DIRECTORY/answer" 2>/dev/null); then
+    HEAL_ERROR="MinIO did not list its buckets: $(s3_error)."
+    return 1
+  fi
+  HEALED=0
+  for bucket in $buckets; do run_heal "$bucket" || is_bucket_deleted "$bucket" || return 1; done
+}
+
+# visit_objects: heals every object through this node. Sets HEALED to their number and GONE to that of the objects that no longer
+# exist, or fails and sets HEAL_ERROR.
+visit_objects() {
+  HEALED=0 GONE=0 INCOMPLETE=0 FIRST_INCOMPLETE=''
+  if ! run_heal; then
+    # MinIO gives up at a deleted bucket, which it lists for as long as one of three nodes has some of it left.
+    [[ $HEAL_STATE == bucket-gone ]] && heal_each_bucket || return 1
+  fi
+  HEAL_ERROR="MinIO could not heal $INCOMPLETE of $HEALED objects, first $FIRST_INCOMPLETE."
+  ((INCOMPLETE == 0))
 }
 
 # heal_objects: gives every drive its part of every object, and records that. Sets HEALED and GONE, or fails and sets HEAL_ERROR.
