@@ -1,6 +1,6 @@
 import { existsSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from '@jest/globals';
+import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { install, OLD_CURL } from '../../helpers/conda.ts';
 import { runShell } from '../shell.ts';
 import { describeWithMinio, INPUTS, SECRETS, startServer, type Server } from './server.ts';
@@ -53,17 +53,31 @@ describeWithMinio('a heal of the real MinIO', () => {
     expect(output).toMatch(/^::check heal warn \S+ \d+ objects are complete, 1 gone/);
   });
 
-  it('gets past a bucket that is deleted meanwhile, where MinIO gives up', async () => {
-    // MinIO heals the newest bucket first, and pauses when 1000 results have not been fetched.
-    await run(`cd ${server.root}; ${put('behind')}; rm -r drive2/shop/behind
-      s3_expect create $AT PUT /deleted; s3_expect create $AT PUT /newest; s3_expect put $AT PUT /newest/0 /dev/null
-      for bucket in drive?/newest; do mkdir $bucket/{1..1000}; tee $bucket/{1..1000}/xl.meta <$bucket/0/xl.meta >/dev/null; done
-      rm -r drive2/newest/0`);
-    const meanwhile = `eval "real_$(declare -f start_heal)"; wait_for_drives() { :; }
-      start_heal() { real_start_heal "$@"; wait_for 60 test -d drive2/newest/0; s3_ask $AT DELETE /deleted; }`;
-    const { facts } = await run(`cd ${server.root}; ${meanwhile}; ${heal}; rm -r drive?/newest/*`);
-    expect(facts).toEqual({ result: 'healed' });
-    expect(existsSync(join(server.root, 'drive2/shop/behind'))).toBe(true);
+  // MinIO heals the newest bucket first, and pauses when 1000 results have not been fetched.
+  describe('that takes a while', () => {
+    const fill = 'mkdir $bucket/{1..1000}; tee $bucket/{1..1000}/xl.meta <$bucket/0/xl.meta >/dev/null';
+    const meanwhile = (event: string) =>
+      `cd ${server.root}; rm -r drive2/newest/0; eval "real_$(declare -f start_heal)"; wait_for_drives() { :; }
+      start_heal() { real_start_heal "$@"; wait_for 60 test -d drive2/newest/0; ${event}; }`;
+
+    beforeAll(async () => {
+      await run(`for bucket in new deleted newest; do s3_expect create $AT PUT /$bucket; done
+        s3_expect put $AT PUT /newest/0 /dev/null; for bucket in ${server.root}/drive?/newest; do ${fill}; done`);
+    });
+
+    afterAll(() => run(`rm -r ${server.root}/drive?/newest/*`));
+
+    it('gets past a bucket that is deleted meanwhile, and past an abandoned heal of another', async () => {
+      await run(`${put('behind')}; rm -r ${server.root}/drive2/shop/behind
+        HEAL_SCOPE=newest start_heal $ADDRESS '{"recursive":true,"dryRun":true}'`);
+      expect((await run(`${meanwhile('s3_ask $AT DELETE /deleted')}; ${heal}`)).facts).toEqual({ result: 'healed' });
+      expect(existsSync(join(server.root, 'drive2/shop/behind'))).toBe(true);
+    });
+
+    it('does not believe MinIO that it has finished if someone stops it', async () => {
+      const stop = `{ S3_DIRECTORY=${server.root} ask_heal $ADDRESS forceStop=true '{}' & }`;
+      expect((await run(`${meanwhile(stop)}; ${heal}; wait`)).facts.result).toContain('someone stopped it');
+    });
   });
 
   it('does not count when a connection was lost meanwhile', async () => {
@@ -79,11 +93,6 @@ describeWithMinio('a heal of the real MinIO', () => {
     expect((await run(`${record}; ${isRecorded}`)).facts).toEqual({ recorded: 'yes' });
     const another = 'SERVER_ADDRESSES+=(127.0.0.2)';
     expect((await run(`${another}; ${isRecorded}; rm $HEAL_RECORD/finished`)).facts).toEqual({ recorded: 'no' });
-  });
-
-  it('does not believe MinIO that a heal has finished which someone stopped', async () => {
-    const stop = `start_heal $ADDRESS '{"recursive":true}'; ask_heal $ADDRESS forceStop=true '{}'`;
-    expect((await run(`${stop}; poll_heal $ADDRESS; fact state $HEAL_STATE`)).facts.state).toBe('stopped');
   });
 
   it('fails while the node does not write to a drive, and names what is incomplete', async () => {

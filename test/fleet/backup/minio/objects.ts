@@ -57,6 +57,16 @@ function describeBackups(get: () => Cluster): void {
     await withS3(real, 's3 files/broken -X DELETE');
   });
 
+  it('leaves out a deleted bucket that one node still has', async () => {
+    const { real } = get();
+    const onDrives = (text: string) =>
+      sh(real, 'minio-03', `for drive in $(find /opt/keybuzz/minio -name .minio.sys -printf '%h '); do ${text}; done`);
+    await onDrives('cp -a $drive/site $drive/deleted');
+    expect(await runJob(real, 'backup', 'minio')).toContain('backup of');
+    expect(await runJob(real, 'restore-test', 'minio')).toContain('in 5 buckets');
+    await onDrives('rm -rf $drive/deleted');
+  });
+
   it('names an object that is damaged in the mirror', async () => {
     const { real } = get();
     await sh(real, STORE, `echo damage >$(grep -rl welcome ${MIRROR}/site)`);

@@ -8,6 +8,8 @@
 # one node's record is enough. See docs/decisions/0060-minio-is-healed-after-every-absence.md.
 HEAL_RECORD=/run/keybuzz-minio-heal
 HEAL_PATH=/minio/admin/v3/heal/
+# The bucket that ask_heal is about; empty for everything.
+HEAL_SCOPE=
 
 # minio_sockets: prints `<address> <inode>` of MinIO's connections with each other node, and `self <inode>` where it listens.
 minio_sockets() {
@@ -47,7 +49,7 @@ ask_heal() {
   local S3_SECONDS=60
   s3_prepare
   printf '%s' "${3:-}" >"$S3_DIRECTORY/options"
-  s3_ask "$1:$API_PORT" POST "$HEAL_PATH?$2" "$S3_DIRECTORY/options"
+  s3_ask "$1:$API_PORT" POST "$HEAL_PATH$HEAL_SCOPE?$2" "$S3_DIRECTORY/options"
   [[ $S3_STATE == answers && $CODE == 200 ]]
 }
 
@@ -89,7 +91,7 @@ wait_for_drives() {
 # run_heal [<bucket>]: heals one bucket or everything, however long that takes, and adds to the counts of visit_objects.
 # Fails and sets HEAL_ERROR if it does not get to the end.
 run_heal() {
-  local HEAL_PATH=$HEAL_PATH${1:-}
+  local HEAL_SCOPE=${1:-}
   HEAL_STATE=running
   if ! start_heal "$ADDRESS" '{"recursive":true,"scanMode":1}'; then
     HEAL_ERROR="MinIO did not start to heal: $(s3_error)."
@@ -104,6 +106,11 @@ run_heal() {
     HEALED=$((HEALED + HEAL_VISITED - HEAL_GONE)) GONE=$((GONE + HEAL_GONE))
     INCOMPLETE=$((INCOMPLETE + HEAL_BAD)) FIRST_INCOMPLETE=${FIRST_INCOMPLETE:-$HEAL_FIRST_BAD}
   done
+  # A heal that someone has stopped looks finished too, until MinIO forgets it a second later.
+  if [[ $HEAL_STATE == finished ]]; then
+    sleep 2
+    poll_heal "$ADDRESS" || HEAL_STATE=stopped
+  fi
   if [[ $HEAL_STATE != finished ]]; then
     HEAL_ERROR="The heal broke off after $HEALED objects: $(run_python heal_status.print_reason <"$S3_DIRECTORY/answer" 2>/dev/null)."
     return 1
@@ -112,7 +119,7 @@ run_heal() {
 
 is_bucket_deleted() {
   s3_ask "$ADDRESS:$API_PORT" GET "/$1?location="
-  [[ $CODE == 404 ]]
+  [[ $(s3_error) == NoSuchBucket ]]
 }
 
 # heal_each_bucket: like run_heal for all buckets, but gets past those that have been deleted.
@@ -123,8 +130,14 @@ heal_each_bucket() {
     HEAL_ERROR="MinIO did not list its buckets: $(s3_error)."
     return 1
   fi
+  # An abandoned heal of shop-logs would block that of shop for a day.
+  for bucket in $buckets; do HEAL_SCOPE=$bucket ask_heal "$ADDRESS" forceStop=true '{}' || true; done
   HEALED=0
-  for bucket in $buckets; do run_heal "$bucket" || is_bucket_deleted "$bucket" || return 1; done
+  for bucket in $buckets; do
+    if run_heal "$bucket"; then continue; fi
+    is_bucket_deleted "$bucket" || return 1
+    if [[ $bucket != keybuzz-probe* ]]; then check buckets warn gone "The bucket $bucket has been deleted, or too few drives have it"; fi
+  done
 }
 
 # visit_objects: heals every object through this node. Sets HEALED to their number and GONE to that of the objects that no longer

@@ -67,7 +67,7 @@ def print_reason():
 
 def print_buckets():
     """Prints the names in S3's list of buckets, one on each line and encoded for a URL."""
-    for name in ElementTree.parse(sys.stdin.buffer).iterfind("{*}Buckets/{*}Bucket/{*}Name"):
+    for name in ElementTree.parse(sys.stdin.buffer).find("{*}Buckets").iterfind("{*}Bucket/{*}Name"):
         print(quote(name.text, safe=""))
 
 

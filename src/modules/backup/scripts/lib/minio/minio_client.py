@@ -149,7 +149,8 @@ class Client:
         names = [one.text for one in ElementTree.fromstring(self.ask(Request(""))).iterfind(".//{*}Bucket/{*}Name")]
         if not all(re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9._:-]{2,62}", name) for name in names):
             raise ValueError("a bucket has an invalid name")
-        return [name for name in names if not re.match(r"keybuzz-probe(-|$)", name)]
+        # MinIO lists a deleted bucket for as long as one of three nodes has some of it left.
+        return [name for name in names if not re.match(r"keybuzz-probe(-|$)", name) and self.has(name)]
 
     def list_objects(self, bucket):
         """Yields the bucket's current objects."""
