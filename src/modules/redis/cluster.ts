@@ -43,8 +43,8 @@ const REDIS = {
     master_link_status: text,
     /** Redis reports -1 while the link is down. */
     master_last_io_seconds_ago: wholeNumber,
-    /** Only while the link is down. Redis reports -1 if it has had none since its start. */
-    master_link_down_since_seconds: wholeNumber,
+    /** Only while the link is down. If it has had none since its start, Redis reports -1, and Redis 6.0 the Unix time. */
+    master_link_down_since_seconds: wholeNumber.refine((seconds) => seconds < 1e9),
     master_repl_offset: wholeNumber,
     replicas: groups(Peer.extend({ offset: measure, lag: measure })).default([]),
     min_slaves_good_slaves: wholeNumber,
@@ -255,16 +255,19 @@ function findSentinelDanger({ host }: Sentinel, nodes: Nodes): Danger | undefine
     const other = servers.find((one) => one.problem !== undefined && mayHaveData(one));
     return other && { danger: describeOldPrimary(unconfirmed, other) };
   }
-  const replica = servers.find(({ known }) => known.role === 'slave');
+  const replicas = servers.filter(({ known }) => known.role === 'slave');
+  // Sentinel skips a replica that lost its link long ago, but not one that has had none since its start.
+  const restarted = replicas.find((one) => !wasConnected(one));
+  const replica = restarted ?? replicas[0];
   // The first Sentinel can't promote it, and may know the last primary.
   if (replica === undefined || nodes.sentinels.every(({ state }) => state === 'stopped')) return undefined;
   const last = findLastPrimary(nodes);
   if (last !== undefined && isStillPrimary(last, nodes)) return undefined;
   const canComeBack = last !== undefined && canStart(last) && findDanger(last, nodes) === undefined;
-  // Without the last primary, a promotion is the way out. Sentinel skips a replica that lost its link long ago,
-  // but not one that has had none since its start.
-  if (last !== undefined && !canComeBack && wasConnected(replica)) return undefined;
-  const newer = canComeBack ? last : servers.find(canStart);
+  // Without the last primary, a promotion is the way out.
+  if (last !== undefined && !canComeBack && restarted === undefined) return undefined;
+  const skipped = restarted && replicas.find((one) => one !== restarted);
+  const newer = canComeBack ? last : (skipped ?? servers.find(canStart));
   if (newer === undefined) return undefined;
   const danger = `The Sentinels could promote ${replica.host.name}, which may have older data than ${newer.host.name}`;
   return { danger, ...(canComeBack && last.host === host && { isSafeWithNode: true }) };

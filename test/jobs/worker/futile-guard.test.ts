@@ -104,6 +104,8 @@ describe('the reboot of a stopped Redis node', () => {
 
     it('is refused if the replica may have restarted in its first role', async () => {
       await expect(reboot('redis-01', ...faults, ADOPTED, RESTARTED)).rejects.toThrow('could overwrite');
+      const onRedis6 = cutOff('1799000000');
+      await expect(reboot('redis-01', ...faults, ADOPTED, onRedis6)).rejects.toThrow('could overwrite');
     });
 
     it('is refused if it is empty, although another node acts as the primary', async () => {
@@ -283,6 +285,14 @@ describe('the start of a Sentinel', () => {
     await expect(start(stop('redis-01'), ...BOTH_CUT_OFF)).rejects.toMatchObject({
       fix: expect.stringContaining('First bring back Redis on redis-01'),
     });
+  });
+
+  it('is refused if the primary is lost and a replica has restarted, which they would prefer to the other', async () => {
+    const lost = [stop('redis-01', '0'), ...BOTH_CUT_OFF];
+    await expect(start(...lost)).resolves.toBeUndefined();
+    await expect(start(...lost, RESTARTED)).rejects.toThrow(
+      'promote redis-03, which may have older data than redis-02',
+    );
   });
 
   it("is allowed while no Sentinel runs, since one alone can't promote a replica", async () => {
