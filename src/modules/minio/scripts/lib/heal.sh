@@ -124,7 +124,7 @@ is_bucket_deleted() {
 
 # heal_each_bucket: like run_heal for all buckets, but gets past those that have been deleted.
 heal_each_bucket() {
-  local buckets bucket
+  local buckets bucket earlier=$INCOMPLETE
   s3_ask "$ADDRESS:$API_PORT" GET /
   if [[ $CODE != 200 ]] || ! buckets=$(run_python heal_status.print_buckets <"$S3_DIRECTORY/answer" 2>/dev/null); then
     HEAL_ERROR="MinIO did not list its buckets: $(s3_error)."
@@ -132,12 +132,14 @@ heal_each_bucket() {
   fi
   # An abandoned heal of shop-logs would block that of shop for a day.
   for bucket in $buckets; do HEAL_SCOPE=$bucket ask_heal "$ADDRESS" forceStop=true '{}' || true; done
-  HEALED=0
+  HEALED=0 INCOMPLETE=0
   for bucket in $buckets; do
     if run_heal "$bucket"; then continue; fi
     is_bucket_deleted "$bucket" || return 1
     if [[ $bucket != keybuzz-probe* ]]; then check buckets warn gone "The bucket $bucket has been deleted, or too few drives have it"; fi
   done
+  # The first attempt visited some of the same objects, and MinIO's own.
+  if ((earlier > INCOMPLETE)); then INCOMPLETE=$earlier; fi
 }
 
 # visit_objects: heals every object through this node. Sets HEALED to their number and GONE to that of the objects that no longer
