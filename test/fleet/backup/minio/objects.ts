@@ -57,13 +57,13 @@ function describeBackups(get: () => Cluster): void {
     await withS3(real, 's3 files/broken -X DELETE');
   });
 
-  it('leaves out a deleted bucket that one node still has', async () => {
+  it('saves the other buckets when only one node has a bucket, and names that', async () => {
     const { real } = get();
     const onDrives = (text: string) =>
       sh(real, 'minio-03', `for drive in $(find /opt/keybuzz/minio -name .minio.sys -printf '%h '); do ${text}; done`);
     await onDrives('cp -a $drive/site $drive/deleted');
-    expect(await runJob(real, 'backup', 'minio')).toContain('backup of');
-    expect(await runJob(real, 'restore-test', 'minio')).toContain('in 5 buckets');
+    expect(await runJob(real, 'backup', 'minio')).toContain('The backup lacks the bucket deleted');
+    expect(await runJob(real, 'restore-test', 'minio')).toMatch(/in 5 buckets.*lacks the bucket deleted/);
     await onDrives('rm -rf $drive/deleted');
   });
 

@@ -53,7 +53,8 @@ def require_space(info, size):
 def make_plan(client, scratch):
     """An abandoned restore of the same backup goes on, as the buckets that it was filling are no longer empty."""
     backup, earlier = read_json(scratch.work / "backup.json"), read_json(UNFINISHED)
-    info, present = client.read_info(), client.list_buckets()
+    info = client.read_info()
+    present, _gone = client.list_buckets()
     subject = {"at": backup["at"], "cluster": info["deploymentID"]}
     buckets = sorted(scratch.dump.glob("buckets/*"))
     targets = {one.name: choose_target(client, one) if one.name in present else one.name for one in buckets}

@@ -145,12 +145,17 @@ class Client:
         return json.loads(self.ask(Request(f"{ADMIN}/info")))
 
     def list_buckets(self):
-        """Without those of our test writes. The names are safe as names of files."""
+        """Returns those that exist and those that are gone, without those of our test writes.
+
+        MinIO lists a deleted or lost bucket for as long as one of three nodes has some of it left.
+        The names are safe as names of files.
+        """
         names = [one.text for one in ElementTree.fromstring(self.ask(Request(""))).iterfind(".//{*}Bucket/{*}Name")]
         if not all(re.fullmatch(r"[A-Za-z0-9][A-Za-z0-9._:-]{2,62}", name) for name in names):
             raise ValueError("a bucket has an invalid name")
-        # MinIO lists a deleted bucket for as long as one of three nodes has some of it left.
-        return [name for name in names if not re.match(r"keybuzz-probe(-|$)", name) and self.has(name)]
+        listed = [name for name in names if not re.match(r"keybuzz-probe(-|$)", name)]
+        present = list(filter(self.has, listed))
+        return present, [name for name in listed if name not in present]
 
     def list_objects(self, bucket):
         """Yields the bucket's current objects."""

@@ -131,9 +131,11 @@ def prune_mirror(buckets, saved_at):
     return unfetched + unsaved
 
 
-def describe_unread(snapshot):
-    unread = snapshot.notes["unread"]
-    return f"; it lacks {count(unread, 'unreadable object')}" if unread else ""
+def describe_gaps(snapshot):
+    gaps = [f"the bucket {name}" for name in snapshot.notes.get("gone", [])]
+    if unread := snapshot.notes["unread"]:
+        gaps.append(count(unread, "unreadable object"))
+    return f"; it lacks {', '.join(gaps)}" if gaps else ""
 
 
 def require_finished():
@@ -177,16 +179,22 @@ class MinioDriver(DumpDriver):
         client.ask(Request("minio/health/cluster/read"))
         identity = client.read_info()["deploymentID"][:64]
         (directory / "users.zip").write_bytes(client.ask(Request(f"{ADMIN}/export-iam")))
-        buckets = {name: list(client.list_objects(name)) for name in client.list_buckets()}
+        present, gone = client.list_buckets()
+        buckets = {name: list(client.list_objects(name)) for name in present}
         require_room(prune_mirror(buckets, catalog.stat().st_mtime if catalog.exists() else 0), "a backup")
         errors = dump_buckets(client, directory / "buckets", buckets)
         require_finished()
         items = sum(1 for bucket in directory.glob("buckets/*") for _ in list_objects(bucket))
-        return {"items": items, "identity": identity, "unread": len(errors), "why": errors[0].reason if errors else ""}
+        why = errors[0].reason if errors else ""
+        return {"items": items, "identity": identity, "gone": gone, "unread": len(errors), "why": why}
 
     def take_snapshot(self, source):
         result = super().take_snapshot(source)
         notes = self.open_repository(source).list_snapshots()[-1].notes
+        if notes["gone"]:
+            reason = f"The backup lacks the bucket {notes['gone'][0]}: it has been deleted, or too few drives have it."
+            fix = "If it was deleted, delete its directory on every drive. Otherwise restore an earlier backup."
+            raise BackupError(reason, fix)
         if notes["unread"]:
             reason = f"The backup lacks {count(notes['unread'], 'object')}. {notes['why']}"
             raise BackupError(reason, "Heal, replace or delete that object, then type `backup minio`.")
@@ -212,7 +220,7 @@ class MinioDriver(DumpDriver):
             sample = random.sample(files, min(len(files), SAMPLE_OBJECTS))
             text += f"; a sample of {sum(map(partial(compare_live, Client(scratch.source)), sample))} matches MinIO"
         return {
-            "text": text + describe_unread(snapshot),
+            "text": text + describe_gaps(snapshot),
             "notBackedUp": "old versions, object locks, server settings, and any key a/b beside an object a",
             "command": f"grep -r --include='*.json' key {scratch.dump}/buckets",
         }
@@ -223,4 +231,4 @@ class MinioDriver(DumpDriver):
         Scratch(source, "upload").remove()
         self.make_copy(scratch, snapshot)
         write_json(scratch.work / "backup.json", {"at": snapshot.at, "identity": snapshot.notes["identity"]})
-        return f"It has the data of {format_time(snapshot.at)}{describe_unread(snapshot)}"
+        return f"It has the data of {format_time(snapshot.at)}{describe_gaps(snapshot)}"
