@@ -257,7 +257,7 @@ function findSentinelDanger({ host }: Sentinel, nodes: Nodes): Danger | undefine
   }
   const replicas = servers.filter(({ known }) => known.role === 'slave');
   // Sentinel skips a replica that lost its link long ago, but not one that has had none since its start.
-  const restarted = replicas.find((one) => !wasConnected(one));
+  const restarted = replicas.find((one) => !wasConnected(one) && one.known.slave_priority !== 0);
   const replica = restarted ?? replicas[0];
   // The first Sentinel can't promote it, and may know the last primary.
   if (replica === undefined || nodes.sentinels.every(({ state }) => state === 'stopped')) return undefined;

@@ -293,6 +293,7 @@ describe('the start of a Sentinel', () => {
     await expect(start(...lost, RESTARTED)).rejects.toThrow(
       'promote redis-03, which may have older data than redis-02',
     );
+    await expect(start(...lost, RESTARTED, ['redis-03', { 'redis.slave_priority': '0' }])).resolves.toBeUndefined();
   });
 
   it("is allowed while no Sentinel runs, since one alone can't promote a replica", async () => {
