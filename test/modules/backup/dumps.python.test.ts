@@ -20,6 +20,28 @@ async function assess(counts: number[], rebuiltAtHour = 0) {
   return { offered: Number(facts.offered), kept: facts.kept?.split(' ').map(Number) };
 }
 
+const GAP_PROGRAM = `import dumps, script, snapshots, store, types
+def main(*gone):
+    store.read_settings = lambda: {"timeZone": "UTC"}
+    notes = [{"items": 1, "gone": names.split()} for names in gone]
+    daily = [snapshots.Snapshot(day, day * store.DAY, 1, one) for day, one in enumerate(notes)]
+    expired = dumps.list_expired(daily, None, 100 * store.DAY)
+    script.fact("kept", " ".join(str(one.id) for one in daily if one not in expired))
+    try:
+        dumps.choose_snapshot(types.SimpleNamespace(name="minio"), daily, None)
+    except store.BackupError as error:
+        script.fact("fix", error.fix)`;
+
+/** Takes the buckets that each day's dump lacks. Returns the days kept on day 100, and the fix of a refused restore. */
+async function assessGaps(gone: string[]) {
+  const { facts } = await runShell('PYTHON_FILES[case.py]=$GAP_PROGRAM; run_python case.main "$@"', {
+    needs: ['lib.sh', 'python.sh', 'script.py', 'backup/dumps.py'],
+    inputs: { GAP_PROGRAM },
+    args: gone,
+  });
+  return { kept: facts.kept?.split(' ').map(Number), fix: facts.fix };
+}
+
 describeWithPython()('the dumps of a source', () => {
   it.each([
     ['the last one with data when the source was emptied', [5, 5, 0, 0], 1],
@@ -37,5 +59,15 @@ describeWithPython()('the dumps of a source', () => {
   it('accepts a loss after two days, but keeps the dump before it like a daily one', async () => {
     const { offered, kept } = await assess([9000, 9000, ...Array<number>(78).fill(10)]);
     expect([offered, kept?.slice(0, 4)]).toEqual([79, [1, 23, 31, 32]]);
+  });
+
+  it('keeps the last dump with each lost bucket, and names it when a restore has no time', async () => {
+    const { kept, fix } = await assessGaps(['', '', 'a', 'a', 'a b', 'a b', 'a b']);
+    expect(kept).toEqual([1, 3, 5, 6]);
+    expect(fix).toMatch(/1970-01-04.* for the last one with it, or .*1970-01-07/);
+  });
+
+  it('lets that dump expire once no bucket is missing', async () => {
+    expect(await assessGaps(['', 'a', 'a', ''])).toEqual({ kept: [2, 3], fix: undefined });
   });
 });

@@ -64,6 +64,7 @@ function describeBackups(get: () => Cluster): void {
     await onDrives('cp -a $drive/site $drive/deleted');
     expect(await runJob(real, 'backup', 'minio')).toContain('The backup lacks the bucket deleted');
     expect(await runJob(real, 'restore-test', 'minio')).toMatch(/in 5 buckets.*lacks the bucket deleted/);
+    expect(await attempt(real, 'restore minio')).toMatch(/^refused: .*lacks a bucket/);
     await onDrives('rm -rf $drive/deleted');
   });
 

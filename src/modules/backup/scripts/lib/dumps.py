@@ -34,13 +34,23 @@ def list_losses(snapshots):
     ]
 
 
+def read_gone(snapshot):
+    return set(snapshot.notes.get("gone", []))
+
+
+def list_before_gaps(snapshots):
+    """For each bucket that the newest snapshot lacks, the last one before it went missing."""
+    return [one for one, later in pairwise(snapshots) if (read_gone(later) - read_gone(one)) & read_gone(snapshots[-1])]
+
+
 def list_expired(snapshots, tested, now):
     """`tested` is the ID of the one that last passed its test. It is kept, as are the two newest."""
+    kept = {tested, *(one.id for one in list_before_gaps(snapshots))}
     lasting = [*list_daily(snapshots), *(before for before, _ in list_losses(snapshots))]
     return [
         one
         for one in snapshots[:-2]
-        if one.id != tested and one.at < now - (KEEP_DAILY_DAYS if one in lasting else KEEP_ALL_DAYS) * DAY
+        if one.id not in kept and one.at < now - (KEEP_DAILY_DAYS if one in lasting else KEEP_ALL_DAYS) * DAY
     ]
 
 
@@ -62,6 +72,9 @@ def choose_snapshot(source, snapshots, moment):
         if filled := find_last_filled(snapshots):
             fix = f"Use {format_flag(filled.at)} for the last one with data, or {format_flag(snapshots[-1].at)}."
             raise BackupError(f"The newest backup of {source.name} is empty or almost empty.", fix)
+        if before := list_before_gaps(snapshots):
+            fix = f"Use {format_flag(before[-1].at)} for the last one with it, or {format_flag(snapshots[-1].at)}."
+            raise BackupError(f"The newest backup of {source.name} lacks a bucket.", fix)
         return snapshots[-1]
     earlier = [snapshot for snapshot in snapshots if snapshot.at <= moment]
     if earlier and earlier[-1].at == moment:
@@ -75,7 +88,7 @@ def choose_snapshot(source, snapshots, moment):
 
 def describe_copy(snapshot, checked):
     doubt = f", but may differ in {checked['notCompared']}" if checked.get("notCompared") else ""
-    return f"It has the data of {format_time(snapshot.at)}{doubt}"
+    return f"It has the data of {format_time(snapshot.at)}{doubt}{checked.get('gaps', '')}"
 
 
 class DumpDriver(ABC):
@@ -86,14 +99,15 @@ class DumpDriver(ABC):
         """Writes all data into the empty directory, or raises BackupError. Returns the snapshot's notes.
 
         `software` among them is the version for its scratch copies, as the source's hosts have pushed it.
-        `identity`, if the source has one, changes when it is rebuilt.
+        `identity`, if the source has one, changes when it is rebuilt. `gone` names buckets that may be lost.
         """
 
     @abstractmethod
     def check_copy(self, scratch, snapshot):
         """Starts the copy from the files in `scratch.dump` and checks it, without the source, which may be down.
 
-        Returns `text`: what was compared. Optional: `notCompared`, `notBackedUp`, and the `command` that opens it.
+        Returns `text`: what was compared. Optional: `notCompared`, `notBackedUp`, the `command` that opens it,
+        and `gaps`, a clause on what this snapshot lacks.
         """
 
     def back_up(self, source):

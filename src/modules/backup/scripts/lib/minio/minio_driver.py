@@ -14,7 +14,7 @@ import random
 import re
 from functools import partial
 
-from dumps import DumpDriver
+from dumps import DumpDriver, describe_copy
 from minio_client import ADMIN, Client, Request, hash_file, map_in_parallel, parsing
 from scratch import Scratch
 from store import (
@@ -22,7 +22,6 @@ from store import (
     BackupError,
     count,
     format_flag,
-    format_time,
     quote,
     read_json,
     require_room,
@@ -193,7 +192,10 @@ class MinioDriver(DumpDriver):
         notes = self.open_repository(source).list_snapshots()[-1].notes
         if notes["gone"]:
             reason = f"The backup lacks the bucket {notes['gone'][0]}: it has been deleted, or too few drives have it."
-            fix = "If it was deleted, delete its directory on every drive. Otherwise restore an earlier backup."
+            fix = (
+                "If it is lost, type `restore minio`. "
+                "If it was deleted and only one node has its directory, delete that, then type `backup minio`."
+            )
             raise BackupError(reason, fix)
         if notes["unread"]:
             reason = f"The backup lacks {count(notes['unread'], 'object')}. {notes['why']}"
@@ -221,6 +223,7 @@ class MinioDriver(DumpDriver):
             text += f"; a sample of {sum(map(partial(compare_live, Client(scratch.source)), sample))} matches MinIO"
         return {
             "text": text + describe_gaps(snapshot),
+            "gaps": describe_gaps(snapshot),
             "notBackedUp": "old versions, object locks, server settings, and any key a/b beside an object a",
             "command": f"grep -r --include='*.json' key {scratch.dump}/buckets",
         }
@@ -229,6 +232,6 @@ class MinioDriver(DumpDriver):
         """The backup host itself uploads it: see minio/scripts/lib/upload.py."""
         snapshot, scratch = self.choose(source, moment), Scratch(source, "restore")
         Scratch(source, "upload").remove()
-        self.make_copy(scratch, snapshot)
+        checked = self.make_copy(scratch, snapshot)
         write_json(scratch.work / "backup.json", {"at": snapshot.at, "identity": snapshot.notes["identity"]})
-        return f"It has the data of {format_time(snapshot.at)}{describe_gaps(snapshot)}"
+        return describe_copy(snapshot, checked)
