@@ -17,6 +17,9 @@ const SERVICE_SECONDS = 120;
 /** Like a pool, the client with a connection for each write opens only so many to an address at once. */
 const CONNECTIONS_MAX = 20;
 
+/** How long a lasting client waits for a connection before it opens another beside it. */
+const PATIENCE_MS = 500;
+
 /** Errors after which a load balancer would choose another address. */
 const UNREACHABLE = ['ECONNREFUSED', 'EHOSTUNREACH', 'ETIMEDOUT'];
 
@@ -43,6 +46,28 @@ function getAddress(turn: number): Address {
 }
 
 const connect = (turn: number) => CONNECT[application.service](getAddress(turn), application);
+
+/**
+ * Resolves with the first of several attempts to connect, and rejects when the oldest fails. An attempt that began just
+ * before the service came back hangs until its timeout, which is no pause of the service.
+ */
+function connectSoonest(turn: number): Promise<Connection> {
+  return new Promise<Connection>((resolve, reject) => {
+    let isOver = false;
+    const end = () => {
+      isOver = true;
+      clearInterval(timer);
+    };
+    const attempt = async () => {
+      const connection = await connect(turn);
+      if (isOver) close(connection);
+      end();
+      resolve(connection);
+    };
+    const timer = setInterval(() => void attempt().catch(() => undefined), PATIENCE_MS);
+    attempt().catch(reject).finally(end);
+  });
+}
 
 /** Writes the next value and records the result. Returns the error, if any. */
 async function write(writes: Write[], turn: number, open: () => Promise<Connection>): Promise<unknown> {
@@ -85,7 +110,7 @@ async function writeOnLastingConnection(writes: Write[], first: number): Promise
   let turn = first;
   while (!stopping.signal.aborted) {
     const next = delay(writeEveryMs);
-    const error = await write(writes, turn, async () => (connection ??= await connect(turn)));
+    const error = await write(writes, turn, async () => (connection ??= await connectSoonest(turn)));
     if (error instanceof Error && 'code' in error && UNREACHABLE.includes(String(error.code))) turn += 1;
     if (connection?.isClosed() === true) {
       close(connection);
