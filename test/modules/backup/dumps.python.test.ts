@@ -64,7 +64,7 @@ describeWithPython()('the dumps of a source', () => {
   it('keeps the last dump with each lost bucket, and names it when a restore has no time', async () => {
     const { kept, fix } = await assessGaps(['', '', 'a', 'a', 'a b', 'a b', 'a b']);
     expect(kept).toEqual([1, 3, 5, 6]);
-    expect(fix).toMatch(/1970-01-04.* for the last one with it, or .*1970-01-07/);
+    expect(fix).toMatch(/1970-01-04.* for the one before the loss, or .*1970-01-07/);
   });
 
   it('lets that dump expire once no bucket is missing', async () => {

@@ -73,7 +73,7 @@ def choose_snapshot(source, snapshots, moment):
             fix = f"Use {format_flag(filled.at)} for the last one with data, or {format_flag(snapshots[-1].at)}."
             raise BackupError(f"The newest backup of {source.name} is empty or almost empty.", fix)
         if before := list_before_gaps(snapshots):
-            fix = f"Use {format_flag(before[-1].at)} for the last one with it, or {format_flag(snapshots[-1].at)}."
+            fix = f"Use {format_flag(before[-1].at)} for the one before the loss, or {format_flag(snapshots[-1].at)}."
             raise BackupError(f"The newest backup of {source.name} lacks a bucket.", fix)
         return snapshots[-1]
     earlier = [snapshot for snapshot in snapshots if snapshot.at <= moment]

@@ -194,7 +194,7 @@ class MinioDriver(DumpDriver):
             reason = f"The backup lacks the bucket {notes['gone'][0]}: it has been deleted, or too few drives have it."
             fix = (
                 "If it is lost, type `restore minio`. "
-                "If it was deleted and only one node has its directory, delete that, then type `backup minio`."
+                "If it was deleted and only one node has it, remove its directory there, then type `backup minio`."
             )
             raise BackupError(reason, fix)
         if notes["unread"]:
