@@ -20,24 +20,29 @@ async function assess(counts: number[], rebuiltAtHour = 0) {
   return { offered: Number(facts.offered), kept: facts.kept?.split(' ').map(Number) };
 }
 
-const GAP_PROGRAM = `import dumps, script, snapshots, store, types
-def main(*gone):
+const GAP_PROGRAM = `import dumps, json, script, snapshots, store, types
+def main(days, today):
     store.read_settings = lambda: {"timeZone": "UTC"}
-    notes = [{"items": 1, "gone": names.split()} for names in gone]
+    notes = [{"items": 1, "missing": {name: day * store.DAY for name, day in one.items()}} for one in json.loads(days)]
     daily = [snapshots.Snapshot(day, day * store.DAY, 1, one) for day, one in enumerate(notes)]
-    expired = dumps.list_expired(daily, None, 100 * store.DAY)
-    script.fact("kept", " ".join(str(one.id) for one in daily if one not in expired))
+    for day in range(int(today) + 1):
+        expired = dumps.list_expired(daily, None, day * store.DAY)
+        daily = [one for one in daily if one not in expired]
+    script.fact("kept", " ".join(str(one.id) for one in daily))
     try:
         dumps.choose_snapshot(types.SimpleNamespace(name="minio"), daily, None)
     except store.BackupError as error:
         script.fact("fix", error.fix)`;
 
-/** Takes the buckets that each day's dump lacks. Returns the days kept on day 100, and the fix of a refused restore. */
-async function assessGaps(gone: string[]) {
+/**
+ * Takes the buckets that each day's dump lacks, each with the last day that has it. Returns the days that are still kept
+ * on `today`, and the fix of a refused restore.
+ */
+async function assessGaps(days: Record<string, number>[], today: number) {
   const { facts } = await runShell('PYTHON_FILES[case.py]=$GAP_PROGRAM; run_python case.main "$@"', {
     needs: ['lib.sh', 'python.sh', 'script.py', 'backup/dumps.py'],
     inputs: { GAP_PROGRAM },
-    args: gone,
+    args: [JSON.stringify(days), String(today)],
   });
   return { kept: facts.kept?.split(' ').map(Number), fix: facts.fix };
 }
@@ -61,13 +66,16 @@ describeWithPython()('the dumps of a source', () => {
     expect([offered, kept?.slice(0, 4)]).toEqual([79, [1, 23, 31, 32]]);
   });
 
-  it('keeps the last dump with each lost bucket, and names it when a restore has no time', async () => {
-    const { kept, fix } = await assessGaps(['', '', 'a', 'a', 'a b', 'a b', 'a b']);
+  it('keeps the last dump with each lost bucket, and names both when a restore has no time', async () => {
+    const both = { a: 1, b: 3 };
+    const { kept, fix } = await assessGaps([{}, {}, { a: 1 }, { a: 1 }, both, both, both], 100);
     expect(kept).toEqual([1, 3, 5, 6]);
-    expect(fix).toMatch(/1970-01-04.* for the one before the loss, or .*1970-01-07/);
+    expect(fix).toMatch(/1970-01-02\S+ for a, .*1970-01-04\S+ for b, or .*1970-01-07\S+ for the newest/);
   });
 
-  it('lets that dump expire once no bucket is missing', async () => {
-    expect(await assessGaps(['', 'a', 'a', ''])).toEqual({ kept: [2, 3], fix: undefined });
+  it('keeps that dump for two more weeks when the bucket is no longer listed, or has been created again', async () => {
+    const days = [{}, { a: 0 }, { a: 0 }, { a: 0 }, {}, {}];
+    expect(await assessGaps(days, 17)).toEqual({ kept: [0, 3, 4, 5], fix: undefined });
+    expect((await assessGaps(days, 19)).kept).toEqual([4, 5]);
   });
 });

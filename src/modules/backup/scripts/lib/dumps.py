@@ -8,7 +8,7 @@ from itertools import pairwise
 
 from scratch import Scratch, find_software
 from snapshots import Repository, find_predecessor
-from store import DAY, BackupError, format_flag, format_size, format_time, locked, read_json, require_room
+from store import DAY, BackupError, format_flag, format_size, format_time, list_names, locked, read_json, require_room
 
 KEEP_ALL_DAYS = 2
 KEEP_DAILY_DAYS = 14
@@ -34,18 +34,18 @@ def list_losses(snapshots):
     ]
 
 
-def read_gone(snapshot):
-    return set(snapshot.notes.get("gone", []))
-
-
-def list_before_gaps(snapshots):
-    """For each bucket that the newest snapshot lacks, the last one before it went missing."""
-    return [one for one, later in pairwise(snapshots) if (read_gone(later) - read_gone(one)) & read_gone(snapshots[-1])]
+def read_missing(snapshot):
+    """Maps each bucket that it lacks to the time of the last snapshot that has it, or to None."""
+    return snapshot.notes.get("missing", {})
 
 
 def list_expired(snapshots, tested, now):
-    """`tested` is the ID of the one that last passed its test. It is kept, as are the two newest."""
-    kept = {tested, *(one.id for one in list_before_gaps(snapshots))}
+    """`tested` is the ID of the one that last passed its test.
+
+    It is kept, as are the two newest, and the last one with a bucket for as long as any snapshot lacks that.
+    """
+    needed = {at for one in snapshots for at in read_missing(one).values()}
+    kept = {tested, *(one.id for one in snapshots if one.at in needed)}
     lasting = [*list_daily(snapshots), *(before for before, _ in list_losses(snapshots))]
     return [
         one
@@ -64,6 +64,13 @@ def find_last_filled(snapshots):
     return filled[-1] if filled and filled[-1] != snapshots[-1] else None
 
 
+def offer_missing(snapshots):
+    """Yields what to type for the buckets that the newest snapshot lacks."""
+    for one in snapshots:
+        if names := [name for name, at in read_missing(snapshots[-1]).items() if at == one.at]:
+            yield f"{format_flag(one.at)} for {list_names(names)}"
+
+
 def choose_snapshot(source, snapshots, moment):
     """Returns that of exactly this time, or for None the newest. Raises BackupError with those that would work."""
     if not snapshots:
@@ -72,8 +79,8 @@ def choose_snapshot(source, snapshots, moment):
         if filled := find_last_filled(snapshots):
             fix = f"Use {format_flag(filled.at)} for the last one with data, or {format_flag(snapshots[-1].at)}."
             raise BackupError(f"The newest backup of {source.name} is empty or almost empty.", fix)
-        if before := list_before_gaps(snapshots):
-            fix = f"Use {format_flag(before[-1].at)} for the one before the loss, or {format_flag(snapshots[-1].at)}."
+        if offers := ", ".join(offer_missing(snapshots)):
+            fix = f"Use {offers}, or {format_flag(snapshots[-1].at)} for the newest."
             raise BackupError(f"The newest backup of {source.name} lacks a bucket.", fix)
         return snapshots[-1]
     earlier = [snapshot for snapshot in snapshots if snapshot.at <= moment]
@@ -99,7 +106,7 @@ class DumpDriver(ABC):
         """Writes all data into the empty directory, or raises BackupError. Returns the snapshot's notes.
 
         `software` among them is the version for its scratch copies, as the source's hosts have pushed it.
-        `identity`, if the source has one, changes when it is rebuilt. `gone` names buckets that may be lost.
+        `identity`, if the source has one, changes when it is rebuilt. For `missing`, see `read_missing`.
         """
 
     @abstractmethod

@@ -69,6 +69,11 @@ class Repository:
         listed = json.loads(self.restic("snapshots", "--no-lock", "--json", timeout=LIST_SECONDS))
         return sorted(filter(None, map(parse_snapshot, listed)), key=lambda snapshot: snapshot.at)
 
+    def find_last_with(self, path):
+        """Returns the time of the last snapshot that has this file, or None."""
+        ids = {found["snapshot"] for found in json.loads(self.restic("find", "--no-lock", "--json", f"/{path}"))}
+        return max((snapshot.at for snapshot in self.list_snapshots() if snapshot.id in ids), default=None)
+
     def update_catalog(self):
         write_json(self.catalog, [asdict(snapshot) for snapshot in self.fetch_snapshots()])
 

@@ -14,7 +14,7 @@ import random
 import re
 from functools import partial
 
-from dumps import DumpDriver, describe_copy
+from dumps import DumpDriver, describe_copy, read_missing
 from minio_client import ADMIN, Client, Request, hash_file, map_in_parallel, parsing
 from scratch import Scratch
 from store import (
@@ -131,7 +131,7 @@ def prune_mirror(buckets, saved_at):
 
 
 def describe_gaps(snapshot):
-    gaps = [f"the bucket {name}" for name in snapshot.notes.get("gone", [])]
+    gaps = [f"the bucket {name}" for name in read_missing(snapshot)]
     if unread := snapshot.notes["unread"]:
         gaps.append(count(unread, "unreadable object"))
     return f"; it lacks {', '.join(gaps)}" if gaps else ""
@@ -173,25 +173,27 @@ class MinioDriver(DumpDriver):
     @parsing()
     def dump(self, source, directory):
         require_finished()
-        client, catalog = Client(source), self.open_repository(source).catalog
+        client, repository = Client(source), self.open_repository(source)
         MIRROR.mkdir(mode=0o700, exist_ok=True)
         client.ask(Request("minio/health/cluster/read"))
         identity = client.read_info()["deploymentID"][:64]
         (directory / "users.zip").write_bytes(client.ask(Request(f"{ADMIN}/export-iam")))
         present, gone = client.list_buckets()
         buckets = {name: list(client.list_objects(name)) for name in present}
-        require_room(prune_mirror(buckets, catalog.stat().st_mtime if catalog.exists() else 0), "a backup")
+        saved_at = repository.catalog.stat().st_mtime if repository.catalog.exists() else 0
+        require_room(prune_mirror(buckets, saved_at), "a backup")
         errors = dump_buckets(client, directory / "buckets", buckets)
         require_finished()
         items = sum(1 for bucket in directory.glob("buckets/*") for _ in list_objects(bucket))
         why = errors[0].reason if errors else ""
-        return {"items": items, "identity": identity, "gone": gone, "unread": len(errors), "why": why}
+        missing = {name: repository.find_last_with(f"buckets/{name}/settings.zip") for name in gone}
+        return {"items": items, "identity": identity, "missing": missing, "unread": len(errors), "why": why}
 
     def take_snapshot(self, source):
         result = super().take_snapshot(source)
         notes = self.open_repository(source).list_snapshots()[-1].notes
-        if notes["gone"]:
-            reason = f"The backup lacks the bucket {notes['gone'][0]}: it has been deleted, or too few drives have it."
+        if bucket := min(notes["missing"], default=None):
+            reason = f"The backup lacks the bucket {bucket}: it has been deleted, or too few drives have it."
             fix = (
                 "If it is lost, type `restore minio`. "
                 "If it was deleted and only one node has it, remove its directory there, then type `backup minio`."
