@@ -27,7 +27,8 @@ const PUBLIC = JSON.stringify({
 });
 
 /** Five buckets, one with more than a page of objects, and a user. */
-export const FILL = `for bucket in files empty site many ${LONG}; do put $bucket ''; done
+export const FILL = `for bucket in files site many ${LONG}; do put $bucket ''; done
+put empty '' -H 'x-amz-bucket-object-lock-enabled: true'
 for key in ${KEYS}; do put files/$key "\${key##*/}"; done
 head -c 3000000 /dev/urandom | gzip >packed
 put files/packed @packed -H 'content-type: text/csv' -H 'content-encoding: gzip' -H 'cache-control: no-store' \\

@@ -22,6 +22,10 @@ const MIRROR = `${VOLUME}/minio-mirror`;
 const setQuota = (bytes: number) =>
   `put 'minio/admin/v3/set-bucket-quota?bucket=files' '{"quota": ${bytes}, "quotatype": "hard"}' -H 'content-type: application/json'`;
 
+/** Runs shell for each `$drive` of a node. */
+const onDrives = (real: LiveDeployment, host: string, text: string) =>
+  sh(real, host, `for drive in $(find /opt/keybuzz/minio -name .minio.sys -printf '%h '); do ${text}; done`);
+
 function describeBackups(get: () => Cluster): void {
   it('is backed up without showing a credential, and names what is missing', async () => {
     const { real } = get();
@@ -59,13 +63,25 @@ function describeBackups(get: () => Cluster): void {
 
   it('saves the other buckets when only one node has a bucket, and names that', async () => {
     const { real } = get();
-    const onDrives = (text: string) =>
-      sh(real, 'minio-03', `for drive in $(find /opt/keybuzz/minio -name .minio.sys -printf '%h '); do ${text}; done`);
-    await onDrives('cp -a $drive/site $drive/deleted');
+    await onDrives(real, 'minio-03', 'cp -a $drive/site $drive/deleted');
     expect(await runJob(real, 'backup', 'minio')).toContain('The backup lacks the bucket deleted');
     expect(await runJob(real, 'restore-test', 'minio')).toMatch(/in 5 buckets.*lacks the bucket deleted/);
-    expect(await attempt(real, 'restore minio')).toMatch(/^refused: .*lacks a bucket/);
-    await onDrives('rm -rf $drive/deleted');
+    await onDrives(real, 'minio-03', 'rm -rf $drive/deleted');
+  });
+
+  it('brings a bucket back with its settings after two nodes have lost it', async () => {
+    const { real } = get();
+    await Promise.all(['minio-01', 'minio-02'].map((host) => onDrives(real, host, 'rm -r $drive/site')));
+    expect(await runJob(real, 'backup', 'minio')).toContain('The backup lacks the bucket site');
+    const refusal = await attempt(real, 'restore minio');
+    const offer = /^refused: .*lacks a bucket.*`(--at [^`]+)` for site, or `(--at [^`]+)`/s;
+    expect(refusal).toMatch(offer);
+    const [, withIt, newest] = offer.exec(refusal) ?? [];
+    expect(describeRun(await succeed(real, `restore minio --copy ${newest}`))).toContain('it lacks the bucket site');
+    expect(describeRun(await succeed(real, `restore minio ${withIt}`))).toContain('Filled 1 bucket: site');
+    const read = "curl -s localhost:9000/site/index; s3 'site?versioning='";
+    expect(await withS3(real, read)).toMatch(/^welcome.*Enabled/s);
+    expect(await runJob(real, 'backup', 'minio')).toContain('backup of');
   });
 
   it('names an object that is damaged in the mirror', async () => {
@@ -125,8 +141,8 @@ export function describeObjects(get: () => Cluster): void {
     expect(describeRun(await resume(real, paused))).toMatch(/^ok.*(?:\npass .*)*$/);
     expect(await withS3(real, readFiles('files'))).toBe(before);
     expect(await withS3(real, 'login=shop:shop-secret s3 many/1')).toBe('newer');
-    const settings = "curl -s localhost:9000/site/index; s3 'site?versioning='; s3 empty";
-    expect(await withS3(real, settings)).toMatch(/^welcome.*Enabled.*<Name>empty/s);
+    const settings = "curl -s localhost:9000/site/index; s3 'site?versioning='; s3 'empty?object-lock='";
+    expect(await withS3(real, settings)).toMatch(/^welcome.*Enabled.*<ObjectLockEnabled>Enabled/s);
   });
 
   it('goes on with its backups, and tells them from those of the lost cluster', async () => {

@@ -64,6 +64,7 @@ def make_plan(client, scratch):
     return {
         **subject,
         "targets": {name: target for name, target in targets.items() if target},
+        "missing": [one.name for one in buckets if one.name not in present],
         "isRebuilt": info["deploymentID"] != backup["identity"],
     }
 
@@ -95,9 +96,13 @@ def import_settings(client, bucket):
         check("settings", "warn", "refused", f"{bucket.name} lacks some of its settings: {quote(errors[0])}")
 
 
-def upload_bucket(client, bucket, target):
-    if not client.has(target):
+def upload_bucket(client, bucket, target, was_missing):
+    """The settings come second: creating a bucket resets them, and their import doesn't create one that was lost."""
+    if is_new := not client.has(target):
         client.ask(Request(target, method="PUT", allowed=(200, 409)))
+    # An earlier attempt may have ended right after it created the bucket.
+    if was_missing and (is_new or not any(client.list_objects(target))):
+        import_settings(client, bucket)
     list(map_in_parallel(partial(upload_object, client, target), list_objects(bucket)))
 
 
@@ -106,9 +111,7 @@ def upload_all(client, directory, plan):
     write_json(UNFINISHED, plan)
     for done, (name, target) in enumerate(plan["targets"].items()):
         progress(f"{done}/{len(plan['targets'])}", name)
-        if target == name and not client.has(name):
-            import_settings(client, directory / "buckets" / name)
-        upload_bucket(client, directory / "buckets" / name, target)
+        upload_bucket(client, directory / "buckets" / name, target, name in plan["missing"])
     # Users come last, so that none of them sees a half-filled bucket.
     if plan["isRebuilt"] and has_users(client):
         check("users", "warn", "kept", "Users and policies were left alone, as this new MinIO already has users")
