@@ -256,9 +256,10 @@ function findSentinelDanger({ host }: Sentinel, nodes: Nodes): Danger | undefine
     return other && { danger: describeOldPrimary(unconfirmed, other) };
   }
   const replicas = servers.filter(({ known }) => known.role === 'slave');
+  const candidates = replicas.filter(({ known }) => known.slave_priority !== 0);
   // Sentinel skips a replica that lost its link long ago, but not one that has had none since its start.
-  const restarted = replicas.find((one) => !wasConnected(one) && one.known.slave_priority !== 0);
-  const replica = restarted ?? replicas[0];
+  const restarted = candidates.find((one) => !wasConnected(one));
+  const replica = restarted ?? candidates[0];
   // The first Sentinel can't promote it, and may know the last primary.
   if (replica === undefined || nodes.sentinels.every(({ state }) => state === 'stopped')) return undefined;
   const last = findLastPrimary(nodes);

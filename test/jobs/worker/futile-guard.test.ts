@@ -266,6 +266,11 @@ describe('the start of a Sentinel', () => {
       await expect(startOn(host, stop('redis-01'), ...faults, knows)).rejects.toThrow('could promote redis-03');
     });
 
+    it('is allowed if the replica has priority 0, which is never promoted', async () => {
+      const passive: Fault = ['redis-03', { 'redis.slave_priority': '0' }];
+      await expect(startOn(host, stop('redis-01'), ...faults, passive)).resolves.toBeUndefined();
+    });
+
     it('is allowed if the last primary has lost its data', async () => {
       await expect(startOn(host, stop('redis-01', '0'), ...faults)).resolves.toBeUndefined();
     });
