@@ -14,7 +14,7 @@ const START_SECONDS = 60;
 /** How long the service gets to create the table or the like, to give its values back, and to remove it. */
 const SERVICE_SECONDS = 120;
 
-/** Like a pool, the client with a connection for each write opens only so many to an address at once. */
+/** Like a pool, a client opens only so many connections to an address at once. */
 const CONNECTIONS_MAX = 20;
 
 /** How long a lasting client waits for a connection before it opens another beside it. */
@@ -64,7 +64,11 @@ function connectSoonest(turn: number): Promise<Connection> {
       end();
       resolve(connection);
     };
-    const timer = setInterval(() => void attempt().catch(() => undefined), PATIENCE_MS);
+    let attempts = 1;
+    const timer = setInterval(() => {
+      attempts += 1;
+      if (attempts <= CONNECTIONS_MAX) void attempt().catch(() => undefined);
+    }, PATIENCE_MS);
     attempt().catch(reject).finally(end);
   });
 }
