@@ -53,6 +53,13 @@ describeWithMinio('a heal of the real MinIO', () => {
     expect(output).toMatch(/^::check heal warn \S+ \d+ objects are complete, 1 gone/);
   });
 
+  it("counts an object that can't be healed once, although a deleted bucket makes the heal start again", async () => {
+    const visitShop = 'HEALED=$((HEALED + 2)) INCOMPLETE=$((INCOMPLETE + 1)) FIRST_INCOMPLETE=shop/stuck';
+    const fake = `run_heal() { if [[ \${1:-shop} == shop ]]; then ${visitShop}; fi; HEAL_STATE=bucket-gone; (($#)); }`;
+    const { facts } = await run(`${fake}; ${heal}`);
+    expect(facts).toEqual({ result: 'MinIO could not heal 1 of 2 objects, first shop/stuck.' });
+  });
+
   // MinIO heals the newest bucket first, and pauses when 1000 results have not been fetched.
   describe('that takes a while', () => {
     const fill = 'mkdir $bucket/{1..1000}; tee $bucket/{1..1000}/xl.meta <$bucket/0/xl.meta >/dev/null';
