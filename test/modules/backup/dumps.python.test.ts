@@ -70,7 +70,7 @@ describeWithPython()('the dumps of a source', () => {
     const both = { a: 1, b: 3 };
     const { kept, fix } = await assessGaps([{}, {}, { a: 1 }, { a: 1 }, both, both, both], 100);
     expect(kept).toEqual([1, 3, 5, 6]);
-    expect(fix).toMatch(/1970-01-02\S+ for a, .*1970-01-04\S+ for b, or .*1970-01-07\S+ for the newest/);
+    expect(fix).toMatch(/1970-01-04\S+ for b, then .*1970-01-02\S+ for a, or .*1970-01-07\S+ for the newest/);
   });
 
   it('keeps that dump for two more weeks when the bucket is no longer listed, or has been created again', async () => {

@@ -65,8 +65,11 @@ def find_last_filled(snapshots):
 
 
 def offer_missing(snapshots):
-    """Yields what to type for the buckets that the newest snapshot lacks."""
-    for one in snapshots:
+    """Yields what to type for the buckets that the newest snapshot lacks.
+
+    The latest comes first: an earlier one would bring back an older state of the other buckets too.
+    """
+    for one in reversed(snapshots):
         if names := [name for name, at in read_missing(snapshots[-1]).items() if at == one.at]:
             yield f"{format_flag(one.at)} for {list_names(names)}"
 
@@ -79,7 +82,7 @@ def choose_snapshot(source, snapshots, moment):
         if filled := find_last_filled(snapshots):
             fix = f"Use {format_flag(filled.at)} for the last one with data, or {format_flag(snapshots[-1].at)}."
             raise BackupError(f"The newest backup of {source.name} is empty or almost empty.", fix)
-        if offers := ", ".join(offer_missing(snapshots)):
+        if offers := ", then ".join(offer_missing(snapshots)):
             fix = f"Use {offers}, or {format_flag(snapshots[-1].at)} for the newest."
             raise BackupError(f"The newest backup of {source.name} lacks a bucket.", fix)
         return snapshots[-1]
