@@ -138,7 +138,13 @@ export function describeObjects(get: () => Cluster): void {
     const paused = await command(real, `restore minio ${/--at [^`]+/.exec(refusal)?.[0]}`);
     expect(describeRun(paused)).toMatch(/Could not write .*files\/packed/);
     await withS3(real, `${setQuota(1e9)}; put many ''; put many/1 newer`);
-    expect(describeRun(await resume(real, paused))).toMatch(/^ok.*(?:\npass .*)*$/);
+    // Without this file, the next attempt ends after it has created the bucket, and an application writes to that.
+    const file = await sh(real, STORE, `find ${VOLUME} -path '*upload*/site/settings.zip'`);
+    await sh(real, STORE, `mv ${file} /tmp/settings.zip`);
+    const pausedAgain = await resume(real, paused);
+    await withS3(real, 'put site/new page');
+    await sh(real, STORE, `mv /tmp/settings.zip ${file}`);
+    expect(describeRun(await resume(real, pausedAgain))).toMatch(/^ok.*(?:\npass .*)*$/);
     expect(await withS3(real, readFiles('files'))).toBe(before);
     expect(await withS3(real, 'login=shop:shop-secret s3 many/1')).toBe('newer');
     const settings = "curl -s localhost:9000/site/index; s3 'site?versioning='; s3 'empty?object-lock='";

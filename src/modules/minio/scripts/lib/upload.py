@@ -64,7 +64,6 @@ def make_plan(client, scratch):
     return {
         **subject,
         "targets": {name: target for name, target in targets.items() if target},
-        "missing": [one.name for one in buckets if one.name not in present],
         "isRebuilt": info["deploymentID"] != backup["identity"],
     }
 
@@ -96,22 +95,30 @@ def import_settings(client, bucket):
         check("settings", "warn", "refused", f"{bucket.name} lacks some of its settings: {quote(errors[0])}")
 
 
-def upload_bucket(client, bucket, target, was_missing):
+def create_with_settings(client, bucket, plan):
     """The settings come second: creating a bucket resets them, and their import doesn't create one that was lost."""
-    if is_new := not client.has(target):
+    write_json(UNFINISHED, {**plan, "creating": bucket.name})
+    client.ask(Request(bucket.name, method="PUT", allowed=(200, 409)))
+    import_settings(client, bucket)
+    write_json(UNFINISHED, {**plan, "creating": None})
+
+
+def upload_bucket(client, bucket, target):
+    if not client.has(target):
         client.ask(Request(target, method="PUT", allowed=(200, 409)))
-    # An earlier attempt may have ended right after it created the bucket.
-    if was_missing and (is_new or not any(client.list_objects(target))):
-        import_settings(client, bucket)
     list(map_in_parallel(partial(upload_object, client, target), list_objects(bucket)))
 
 
 def upload_all(client, directory, plan):
     MIRROR.mkdir(mode=0o700, exist_ok=True)
-    write_json(UNFINISHED, plan)
+    # An earlier attempt may have left a bucket without its settings.
+    creating = (read_json(UNFINISHED) or {}).get("creating")
+    write_json(UNFINISHED, {**plan, "creating": creating})
     for done, (name, target) in enumerate(plan["targets"].items()):
         progress(f"{done}/{len(plan['targets'])}", name)
-        upload_bucket(client, directory / "buckets" / name, target, name in plan["missing"])
+        if target == name and (name == creating or not client.has(name)):
+            create_with_settings(client, directory / "buckets" / name, plan)
+        upload_bucket(client, directory / "buckets" / name, target)
     # Users come last, so that none of them sees a half-filled bucket.
     if plan["isRebuilt"] and has_users(client):
         check("users", "warn", "kept", "Users and policies were left alone, as this new MinIO already has users")
