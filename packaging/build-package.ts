@@ -83,7 +83,11 @@ async function buildSnapshot(node: string, home: string): Promise<void> {
 
 async function copySystemFiles(root: string): Promise<void> {
   await copy(projectFile('packaging/keybuzz'), join(root, 'usr/bin/keybuzz'));
-  await copy(projectFile('packaging/units'), join(root, 'usr/lib/systemd/system'));
+  for (const unit of await readdir(projectFile('packaging/units'))) {
+    const target = join(root, 'usr/lib/systemd/system', unit);
+    await copy(projectFile(`packaging/units/${unit}`), target);
+    await copy(projectFile('packaging/hardening.conf'), `${target}.d/hardening.conf`);
+  }
   await copy(projectFile('packaging/debian'), join(root, 'DEBIAN'));
   await copy(projectFile('CHANGELOG.md'), join(root, 'usr/share/doc/keybuzz/CHANGELOG.md'));
   for (const folder of ['docs', 'inventory', 'src'])

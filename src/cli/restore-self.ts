@@ -18,7 +18,7 @@ import { formatAge } from '../core/text.ts';
 import { requireEmptyRedis, restoreState } from '../jobs/restore-state.ts';
 import { OWN_STATE } from '../modules/backup/sources.ts';
 import { runProgram } from '../process/program.ts';
-import { repairRedis } from '../setup/services.ts';
+import { repairRedis } from '../setup/redis.ts';
 import { repairSettings, saveSettings } from '../setup/settings.ts';
 import { systemctl, UNITS } from '../setup/units.ts';
 import { repairUsers } from '../setup/users.ts';
@@ -126,9 +126,10 @@ async function restoreFiles(archive: string, redisUrl: string): Promise<string> 
 }
 
 /** The steps of `setup` that give a new host its users and an empty Redis. Returns REDIS_URL. */
-async function prepareHost(): Promise<string> {
+async function prepareHost(print: (line: string) => void): Promise<string> {
   const setup = {
     environment: {},
+    print,
     async change(_title: string, apply: () => unknown) {
       await apply();
     },
@@ -154,7 +155,7 @@ async function preflight(): Promise<void> {
  */
 export async function restoreSelf(request: RestoreSelfRequest): Promise<string[]> {
   await preflight();
-  const redisUrl = await prepareHost();
+  const redisUrl = await prepareHost(request.showProgress);
   const target = parseRedisUrl(redisUrl);
   await requireEmptyRedis(target);
   // /tmp may be in memory.

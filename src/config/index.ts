@@ -82,7 +82,7 @@ function checkRedis(reading: Reading, redis: RedisEndpoint, inventory: Inventory
       findHost({ hosts }, host) ?? listLoadBalancers(inventory.platform).find(({ address }) => address === host);
     if (owner === undefined) continue;
     const what = `${host} is ${owner.name}, part of the Redis that KeyBuzz manages`;
-    addFault(reading, 'REDIS_URL', what, 'Use a separate Redis, such as redis://127.0.0.1:6379/0 on install-01.');
+    addFault(reading, 'REDIS_URL', what, 'Use a separate Redis, such as the one that `keybuzz setup` installs.');
   }
 }
 

@@ -5,7 +5,6 @@ interface Options {
   db: number;
   username: string | undefined;
   password: Secret | undefined;
-  tls: boolean;
 }
 
 export interface Address {
@@ -13,15 +12,20 @@ export interface Address {
   port: number;
 }
 
-/** How to connect to KeyBuzz's Redis: directly, or to the primary found through Sentinel. */
-export type RedisEndpoint =
-  (Options & Address & { kind: 'single' }) | (Options & { kind: 'sentinel'; sentinels: Address[]; master: string });
+/** How to connect to KeyBuzz's Redis: through a Unix socket, over TCP, or to the primary found through Sentinel. */
+export type RedisEndpoint = Options &
+  (
+    | { kind: 'socket'; path: string }
+    | (Address & { kind: 'single'; tls: boolean })
+    | { kind: 'sentinel'; sentinels: Address[]; master: string }
+  );
 
 /** Default port of each supported scheme. */
 const PORTS: Record<string, number> = { redis: 6379, rediss: 6379, 'redis+sentinel': 26379 };
 
 /** The last `@` ends the password, which may contain `@`, `#` and `?`. */
 const URL_PATTERN = /^([a-z+]+):\/\/(?:(.*)@)?([^@/?#]+)(\/[^?#]*)?$/;
+const SOCKET_URL_PATTERN = /^redis\+unix:\/\/(?:(.*)@)?(\/[^@?#]+)(?:\?db=([^@]*))?$/;
 const HOST_PATTERN = /^(?:\[([0-9a-f:.]+)\]|([a-z0-9._-]+))(?::([0-9]{1,5}))?$/i;
 
 /** `what` must not contain the URL, which may include a password. */
@@ -63,17 +67,27 @@ function parseLogin(login: string): Pick<Options, 'username' | 'password'> {
   };
 }
 
+function parseSocketUrl(url: string): RedisEndpoint {
+  const [, login = '', path, db = ''] = SOCKET_URL_PATTERN.exec(url) ?? [];
+  if (path === undefined) throw fault("doesn't end in the socket's absolute path, with an optional ?db=<number>");
+  return { kind: 'socket', ...parseLogin(login), path, db: parseDatabase(db) };
+}
+
 /**
- * The endpoint of `redis://[user:password@]host[:port][/db]`, `rediss://` (TLS) or
- * `redis+sentinel://[user:password@]h1[:p1],h2[:p2]/master-name[/db]`. Throws ConfigError.
+ * Reads a Redis URL in one of these forms. Throws ConfigError.
+ *
+ * - `redis+unix://[user:password@]/path[?db=N]`
+ * - `redis://[user:password@]host[:port][/db]`, or `rediss://` for TLS
+ * - `redis+sentinel://[user:password@]h1[:p1],h2[:p2]/master-name[/db]`
  */
 export function parseRedisUrl(url: string): RedisEndpoint {
+  if (url.startsWith('redis+unix://')) return parseSocketUrl(url);
   const [, scheme = '', login = '', authority = '', path = ''] = URL_PATTERN.exec(url) ?? [];
   const defaultPort = PORTS[scheme];
   if (defaultPort === undefined) throw fault('is not a Redis URL');
   const hosts = authority.split(',').map((part) => parseAddress(part, defaultPort));
   const parts = path.split('/').slice(1);
-  const shared = { ...parseLogin(login), tls: scheme === 'rediss' };
+  const shared = parseLogin(login);
   if (scheme === 'redis+sentinel') {
     const [master = '', db = '', ...rest] = parts;
     if (!/^[a-z0-9._-]+$/i.test(master)) throw fault('has no `master-name` after the Sentinels');
@@ -83,10 +97,11 @@ export function parseRedisUrl(url: string): RedisEndpoint {
   const [first, second] = hosts;
   if (first === undefined || second !== undefined) throw fault('has more than one host');
   if (parts.length > 1) throw fault('has extra text after the database');
-  return { kind: 'single', ...shared, ...first, db: parseDatabase(parts[0] ?? '') };
+  return { kind: 'single', ...shared, ...first, tls: scheme === 'rediss', db: parseDatabase(parts[0] ?? '') };
 }
 
-/** The addresses to connect to first: of the server, or of its Sentinels. */
+/** The TCP addresses to connect to first: of the server, or of its Sentinels. A Unix socket has none. */
 export function listAddresses(endpoint: RedisEndpoint): Address[] {
+  if (endpoint.kind === 'socket') return [];
   return endpoint.kind === 'single' ? [{ host: endpoint.host, port: endpoint.port }] : endpoint.sentinels;
 }

@@ -87,7 +87,9 @@ export const LOG_LEVELS = ['trace', 'debug', 'info', 'warn', 'error', 'fatal', '
 export const SharedVariables = z.object({
   REDIS_URL: redisUrl
     .prefault('redis://127.0.0.1:6379/0')
-    .describe("KeyBuzz's own Redis; also `rediss://`, or `redis+sentinel://[:password@]host:26379,host:26379/<name>`"),
+    .describe(
+      "KeyBuzz's own Redis; also `redis+unix://[user:password@]/path[?db=0]`, `rediss://`, or `redis+sentinel://[:password@]host:26379,host:26379/<name>`",
+    ),
   KEYBUZZ_REDIS_PREFIX: z
     .string()
     .regex(/^[A-Za-z0-9_-]{1,40}$/, 'is not a word of at most 40 letters, digits, - and _')
@@ -160,7 +162,7 @@ export const WorkerVariables = z.object({
 /** How to correct each variable. */
 export const VARIABLE_FIXES: Record<string, string> = {
   REDIS_URL:
-    'Use redis://[user:password@]host[:port][/db], rediss://... or redis+sentinel://host:port,host:port/master-name.',
+    'Use redis://[user:password@]host[:port][/db], rediss://..., redis+unix://[user:password@]/path[?db=0] or redis+sentinel://host:port,host:port/master-name.',
   KEYBUZZ_REDIS_PREFIX: 'Use a word such as keybuzz.',
   KEYBUZZ_INVENTORY: 'Set it to the path of a valid servers.tsv.',
   KEYBUZZ_POLICY: 'Set it to the path of policy.yaml.',

@@ -68,9 +68,10 @@ export async function requireEmptyRedis(endpoint: RedisEndpoint): Promise<void> 
   } finally {
     redis.disconnect();
   }
+  const example = `${endpoint.kind === 'socket' ? '?db=' : '/'}${endpoint.db + 1}`;
   throw new RefusedError(`Database ${endpoint.db} of the Redis at REDIS_URL is not empty.`, {
     code: 'KEYBUZZ_REDIS_NOT_EMPTY',
-    fix: `KeyBuzz deletes no data. End REDIS_URL with the number of an empty one, such as /${endpoint.db + 1}.`,
+    fix: `KeyBuzz deletes no data. End REDIS_URL with the number of an empty one, such as ${example}.`,
   });
 }
 

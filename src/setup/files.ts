@@ -37,6 +37,16 @@ export async function saveFile(path: string, content: string | Buffer, { mode, o
   await rename(temporary, file);
 }
 
+/** Writes a file that `setup` derives from others, unless the file has this text already. */
+export async function updateFile(
+  setup: Pick<Setup, 'change'>,
+  file: string,
+  text: string,
+  permissions: Permissions,
+): Promise<void> {
+  if (readText(file) !== text) await setup.change(`Write ${file}`, () => saveFile(file, text, permissions));
+}
+
 /** Writes the file unless it exists. */
 export async function createFile(
   setup: Pick<Setup, 'change'>,

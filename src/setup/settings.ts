@@ -13,6 +13,7 @@ import { quote } from '../core/quote.ts';
 import { BOT_USER } from '../jobs/store/bot-user.ts';
 import type { Setup } from './context.ts';
 import { createFile, PRIVATE, readText, saveFile } from './files.ts';
+import { createOwnRedisUrl, parseOwnRedisUrl } from './own-redis-url.ts';
 
 export const DEFAULT_PATHS = {
   KEYBUZZ_INVENTORY: `${SETTINGS_DIRECTORY}/inventory/servers.tsv`,
@@ -22,9 +23,6 @@ export const DEFAULT_PATHS = {
   KEYBUZZ_CREDENTIALS: `${SETTINGS_DIRECTORY}/credentials`,
   KEYBUZZ_IMPORT: IMPORT_COPY,
 };
-
-/** Where keybuzz-redis.service listens. Debian's own Redis has 6379. */
-export const OWN_REDIS = { host: '127.0.0.1', port: 6390 };
 
 /** An installation that ran `keybuzz start` has the settings of bot and worker in this file. */
 const OLD_SECRETS = `${SETTINGS_DIRECTORY}/secrets.env`;
@@ -80,14 +78,10 @@ function pick(settings: Environment, names: readonly string[]): Environment {
   return Object.fromEntries(Object.entries(settings).filter(([name]) => names.includes(name)));
 }
 
-const createSecret = () => randomBytes(32).toString('hex');
-const createRedisUrl = (user: string, database = '0') =>
-  `redis://${user}:${createSecret()}@${OWN_REDIS.host}:${OWN_REDIS.port}/${database}`;
-
 /** A REDIS_URL for the bot. In any Redis but our own we can't create a user, so there it is the worker's. */
 function createBotUrl(workerUrl: string): string {
-  const [, database] = workerUrl.split(`@${OWN_REDIS.host}:${OWN_REDIS.port}/`);
-  return database === undefined ? workerUrl : createRedisUrl(BOT_USER, database);
+  const own = parseOwnRedisUrl(workerUrl);
+  return own === undefined ? workerUrl : createOwnRedisUrl(BOT_USER, own.db);
 }
 
 /** Saves those of a file's settings that were given in the environment, and that it lacks. */
@@ -102,8 +96,8 @@ async function addInherited(setup: Pick<Setup, 'change' | 'environment'>, file: 
 export async function repairSettings(setup: Pick<Setup, 'change' | 'environment'>): Promise<void> {
   const shared = readSettingsFile(SETTINGS_FILES.shared);
   const all = {
-    REDIS_URL: createRedisUrl(''),
-    KEYBUZZ_TOTP_KEY: createSecret(),
+    REDIS_URL: createOwnRedisUrl(''),
+    KEYBUZZ_TOTP_KEY: randomBytes(32).toString('hex'),
     ...DEFAULT_PATHS,
     ...(usesAgent() && { KEYBUZZ_SSH_KEY: '' }),
     // An earlier installation may have relied on the default.

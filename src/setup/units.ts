@@ -1,4 +1,7 @@
+import { tryStat } from '../config/environment.ts';
+import { ExternalError } from '../core/errors.ts';
 import { runProgram } from '../process/program.ts';
+import type { Setup } from './context.ts';
 
 export const UNITS = { redis: 'keybuzz-redis', worker: 'keybuzz-worker', bot: 'keybuzz-bot' };
 
@@ -24,4 +27,23 @@ export async function readUnit(unit: string): Promise<UnitState> {
     isEnabled: read('UnitFileState') === 'enabled',
     startedMs: Date.parse(`${day}T${time}Z`),
   };
+}
+
+/** The error for a unit that did not start, with the command that shows why. */
+export function failedToStart(unit: string): ExternalError {
+  const fix = `See why with \`journalctl -eu ${unit}\`, then run \`sudo keybuzz setup\` again.`;
+  return new ExternalError(`${unit} failed to start.`, { code: 'KEYBUZZ_UNIT_FAILED', fix });
+}
+
+/** Starts a unit, or restarts it if one of its input files has changed since it was started. Throws ExternalError. */
+export async function repairUnit(setup: Pick<Setup, 'change'>, unit: string, inputs: readonly string[]): Promise<void> {
+  const { isActive, isEnabled, startedMs } = await readUnit(unit);
+  if (!isEnabled) await setup.change(`Enable ${unit}`, () => systemctl('enable', unit));
+  // Not mtime, which dpkg and tar set to the past.
+  if (isActive && inputs.every((file) => (tryStat(file)?.ctimeMs ?? 0) <= startedMs)) return;
+  await setup.change(`${isActive ? 'Restart' : 'Start'} ${unit}`, async () => {
+    // One of the inputs may be a part of the unit itself.
+    await systemctl('daemon-reload');
+    await systemctl('restart', unit).catch(() => Promise.reject(failedToStart(unit)));
+  });
 }

@@ -47,6 +47,13 @@ describe('parseRedisUrl', () => {
     expect(() => parseRedisUrl(`redis://:${password}@127.0.0.1/0`)).toThrow(`write it as ${escape}`);
   });
 
+  it('reads the path, database and login of a Unix socket', () => {
+    const endpoint = parseRedisUrl('redis+unix://bot:p@s?s@/run/own/redis.sock?db=2');
+    expect(endpoint).toMatchObject({ kind: 'socket', path: '/run/own/redis.sock', db: 2, username: 'bot' });
+    expect([endpoint.password?.reveal(), listAddresses(endpoint)]).toEqual(['p@s?s', []]);
+    expect(parseRedisUrl('redis+unix:///redis.sock')).toEqual({ kind: 'socket', path: '/redis.sock', db: 0 });
+  });
+
   it('uses TLS for rediss', () => {
     expect(parseRedisUrl('rediss://h')).toMatchObject({ tls: true, port: 6379 });
   });
@@ -70,6 +77,11 @@ describe('parseRedisUrl', () => {
     'redis://a,b',
     'redis://a b',
     'redis://:%zz@h',
+    'redis+unix://',
+    'redis+unix://run/redis.sock',
+    'redis+unix://:p/ss@/redis.sock',
+    'redis+unix:///redis.sock?db=x',
+    'redis+unix:///redis.sock?password=x',
     'redis+sentinel://h',
     'redis+sentinel://h,/m',
     'redis+sentinel://h/m/0/1',
@@ -87,6 +99,7 @@ describe('parseRedisUrl', () => {
     const text = fc.oneof(
       fc.string(),
       fc.string().map((rest) => `redis://${rest}`),
+      fc.string().map((rest) => `redis+unix://${rest}`),
       fc.webUrl(),
     );
     fc.assert(

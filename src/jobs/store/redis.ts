@@ -1,4 +1,4 @@
-import { Redis, type CommonRedisOptions } from 'ioredis';
+import { Redis } from 'ioredis';
 import type { RedisEndpoint } from '../../config/index.ts';
 import { ConfigError, ExternalError, RedisReplyError } from '../../core/errors.ts';
 import { BOT_USER } from './bot-user.ts';
@@ -12,9 +12,29 @@ const RETRY_DELAY_MAX_MS = 1_000;
 /** How often a command is retried after a reconnect (null: forever), and its timeout. */
 type RetryOptions = { maxRetriesPerRequest: number; commandTimeout: number } | { maxRetriesPerRequest: null };
 
+/** The options of ioredis that say where Redis is. */
+function locate(endpoint: RedisEndpoint) {
+  switch (endpoint.kind) {
+    case 'socket':
+      return { path: endpoint.path };
+    case 'single':
+      return { host: endpoint.host, port: endpoint.port, ...(endpoint.tls ? { tls: {} } : {}) };
+    case 'sentinel':
+      return {
+        sentinels: endpoint.sentinels,
+        name: endpoint.master,
+        // A Sentinel without a password accepts any.
+        ...(endpoint.password === undefined ? {} : { sentinelPassword: endpoint.password.reveal() }),
+        // As a Sentinel's default user, the bot could send the workers to a Redis of its own.
+        ...(endpoint.username === BOT_USER ? { sentinelUsername: BOT_USER } : {}),
+      };
+  }
+}
+
 /** Connects, and keeps reconnecting: every process survives a restart of Redis. */
 function connect(endpoint: RedisEndpoint, retry: RetryOptions, name?: string): Redis {
-  const shared = {
+  const redis = new Redis({
+    ...locate(endpoint),
     ...retry,
     ...(name === undefined ? {} : { connectionName: name }),
     db: endpoint.db,
@@ -22,18 +42,7 @@ function connect(endpoint: RedisEndpoint, retry: RetryOptions, name?: string): R
     retryStrategy: (times: number) => Math.min(50 * 2 ** Math.min(times, 6), RETRY_DELAY_MAX_MS),
     ...(endpoint.username === undefined ? {} : { username: endpoint.username }),
     ...(endpoint.password === undefined ? {} : { password: endpoint.password.reveal() }),
-  } satisfies CommonRedisOptions;
-  const tls = endpoint.tls ? { tls: {} } : {};
-  const sentinelLogin = {
-    // A Sentinel without a password accepts any.
-    ...(shared.password === undefined ? {} : { sentinelPassword: shared.password }),
-    // As a Sentinel's default user, the bot could send the workers to a Redis of its own.
-    ...(shared.username === BOT_USER ? { sentinelUsername: BOT_USER } : {}),
-  };
-  const redis =
-    endpoint.kind === 'single'
-      ? new Redis({ ...shared, ...tls, host: endpoint.host, port: endpoint.port })
-      : new Redis({ ...shared, ...tls, ...sentinelLogin, sentinels: endpoint.sentinels, name: endpoint.master });
+  });
   // Each command reports its own failure; without a listener a lost connection would end the process.
   redis.on('error', (error) => {
     // After a refused SELECT ioredis would go on in database 0. Make it fail as it does for a wrong password.

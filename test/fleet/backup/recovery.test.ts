@@ -1,6 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { until } from '../host/process.ts';
 import { itLong } from '../long.ts';
+import { REDIS_CLI } from '../package/bastion.ts';
 import { describeBotIsolation, readIsolation } from '../platform/bot-isolation.ts';
 import { sh, STORE, VOLUME } from './backups.ts';
 import { OFF_SITE_STORE, openOrchestrated, ORCHESTRATOR, type Orchestrated } from './orchestrator.ts';
@@ -8,8 +9,8 @@ import { OFF_SITE_STORE, openOrchestrated, ORCHESTRATOR, type Orchestrated } fro
 const LIST_FILES = `find /etc/keybuzz -type f ! -name keybuzz.env ! -name bot.env \
   -exec stat -c '%n %a %U' {} + -exec sha256sum {} + | sort`;
 
-const REDIS_PASSWORD = `$(sed -n 's|^REDIS_URL=redis://:\\(.*\\)@.*|\\1|p' /etc/keybuzz/keybuzz.env)`;
-const redis = `REDISCLI_AUTH=${REDIS_PASSWORD} redis-cli -p 6390`;
+const REDIS_PASSWORD = `$(sed -n 's|^REDIS_URL=.*://:\\(.*\\)@.*|\\1|p' /etc/keybuzz/keybuzz.env)`;
+const redis = `REDISCLI_AUTH=${REDIS_PASSWORD} ${REDIS_CLI}`;
 
 /** Flips a byte in the largest pack of a repository; the second time, back. */
 const flipByte = (repository: string) => `python3 - "$(ls -S ${repository}/data/*/* | head -1)" <<'END'
@@ -86,7 +87,8 @@ describe('the backups of KeyBuzz and the off-site copy', () => {
   });
 
   itLong('find their Redis through Sentinel', async () => {
-    await real.asRoot(`printf 'sentinel monitor own 127.0.0.1 6390 1\\nrequirepass %s\\n' ${REDIS_PASSWORD} >/tmp/sentinel.conf
+    await real.asRoot(`${redis} config set bind 127.0.0.1 port 6390
+printf 'sentinel monitor own 127.0.0.1 6390 1\\nrequirepass %s\\n' ${REDIS_PASSWORD} >/tmp/sentinel.conf
 echo sentinel auth-pass own ${REDIS_PASSWORD} >>/tmp/sentinel.conf
 systemd-run --unit sentinel -p Type=notify redis-server /tmp/sentinel.conf --sentinel --supervised systemd
 systemd-run --unit replica redis-server --dir /tmp --port 6391 --replicaof 127.0.0.1 6390 --masterauth ${REDIS_PASSWORD}
@@ -94,7 +96,9 @@ ${redis} wait 1 60000
 echo REDIS_URL=redis+sentinel://:${REDIS_PASSWORD}@127.0.0.1:1,127.0.0.1/own >>/etc/keybuzz/worker.env`);
     await real.succeed('backup keybuzz');
     await real.succeed('validate backup keybuzz');
-    await real.asRoot("sed -i '$d' /etc/keybuzz/worker.env; systemctl stop sentinel replica");
+    await real.asRoot(
+      `sed -i '$d' /etc/keybuzz/worker.env; systemctl stop sentinel replica; ${redis} config set port 0`,
+    );
   });
 
   itLong('put no empty repository in place of one that has vanished', async () => {
@@ -145,7 +149,7 @@ describe('after a loss', () => {
     expect(await real.asRoot('systemctl stop keybuzz-worker keybuzz-bot; keybuzz restore keybuzz', sheet)).toContain(
       'is not empty',
     );
-    await real.asRoot("sed -i '/^REDIS_URL/s|/0|/1|' /etc/keybuzz/keybuzz.env");
+    await real.asRoot("sed -i '/^REDIS_URL/s|$|?db=1|' /etc/keybuzz/keybuzz.env");
     expect(await real.asRoot('keybuzz restore keybuzz; systemctl start keybuzz-worker', sheet)).toMatch(
       /from the backup host\nRestored KeyBuzz.*Kept: \/etc\/keybuzz.before-restore-/s,
     );

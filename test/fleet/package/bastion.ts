@@ -15,6 +15,9 @@ export const FOUND_INVENTORY = '/opt/keybuzz-installer/inventory/servers.tsv';
 export const SUDO = 'runuser -u olga -- sudo';
 export const APT_INSTALL = 'DEBIAN_FRONTEND=noninteractive apt-get -qqy --no-install-recommends install';
 
+/** Connects to the package's own Redis, without a login. */
+export const REDIS_CLI = 'redis-cli -s /run/keybuzz-redis/redis.sock';
+
 /** The owner, mode and time of the last change of KeyBuzz's files, and its processes. */
 export const DESCRIBE_INSTALLATION = `
 find /etc/keybuzz /etc/systemd/system /etc/passwd /var/lib/keybuzz-setup /root/.ssh -printf '%p %u %m %C@\\n' | sort

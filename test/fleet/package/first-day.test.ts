@@ -26,6 +26,7 @@ import {
   listOnly,
   onBastion,
   prepareBastion,
+  REDIS_CLI,
   SUDO,
   write,
 } from './bastion.ts';
@@ -34,6 +35,14 @@ const HOSTS = Object.keys({ ...SERVERS, ...PROXIES });
 const HELLO = /hello \d{4}-\d{4}/;
 
 const BREAK_DOCKER = write('/usr/local/bin/docker', '#!/bin/sh\n[ "$1" != stop ] && exec /usr/bin/docker "$@"', '755');
+
+/** Gives the installation the Redis settings of version 1.0.0: a TCP port, and the passwords "old-worker" and "old-bot". */
+const USE_OLD_PORT = `cd /etc/keybuzz
+sed -i 's|^REDIS_URL=.*|REDIS_URL=redis://:old-worker@127.0.0.1:6390/0|' keybuzz.env
+sed -i 's|^REDIS_URL=.*|REDIS_URL=redis://keybuzz-bot:old-bot@127.0.0.1:6390/0|' bot.env
+sed -i 's|^port 0|bind 127.0.0.1\\nport 6390|' redis.conf
+sed -i -E '/^user default/s/#\\w+/>old-worker/; s/#\\w+/>old-bot/' /var/lib/keybuzz-setup/redis-users.conf
+systemctl restart keybuzz-{redis,worker,bot}`;
 
 /** Prints the CPU time of each command as a multiple of Node's. Other tests on this machine would distort wall time. */
 const COMPARE_WITH_NODE = `python3 - <<'END'
@@ -161,6 +170,28 @@ ls hack*`;
     await sh(real, 'haproxy-01', 'rm /usr/local/bin/docker');
     expect(await real.type(`resume ${paused.runId}`)).toMatch(/^ok/);
     expect(await sh(real, 'haproxy-01', `cat ${ENTRY_FILE}`)).toContain('role:master');
+  });
+
+  it('moves the Redis of version 1.0.0 to a Unix socket in an upgrade, with new passwords and all runs', async () => {
+    await sh(real, BASTION, USE_OLD_PORT);
+    const listRuns = () => sh(real, BASTION, 'SUDO_USER=olga keybuzz runs --json | grep -o \'"runId".*\'');
+    const runs = await listRuns();
+    expect(await real.asRoot('keybuzz doctor')).toContain('can take its TCP port');
+
+    expect(await sh(real, BASTION, `dpkg -i ${await deliverPackage('1.0.1')}`)).toMatch(/`deploy backup`.*is set up/s);
+    expect(await real.asRoot('ss -Hltn sport 6390')).toBe('');
+    for (const login of ['default old-worker', 'keybuzz-bot old-bot']) {
+      expect(await real.asRoot(`${REDIS_CLI} auth ${login}`)).toMatch(/^WRONGPASS/);
+    }
+    expect(await listRuns()).toBe(runs);
+    expect(await sh(real, BASTION, 'keybuzz doctor')).toContain('✓ isolation');
+  });
+
+  it('has only units that systemd rates as well protected', async () => {
+    const units = (await sh(real, BASTION, "dpkg -L keybuzz | grep -o '[^/]*\\.service$'")).split('\n');
+    expect(units).toContain('keybuzz-worker.service');
+    // systemd rates the exposure from 0 to 100, and fails above the threshold.
+    for (const unit of units) await sh(real, BASTION, `systemd-analyze security --threshold=25 ${unit}`);
   });
 
   describe("with the key of Olga's assistant", () => {

@@ -24,7 +24,7 @@ const COUNT_KEYS = 'grep -c " keybuzz$" /root/.ssh/authorized_keys || true';
 const FORGET = `systemctl disable --quiet --now keybuzz-{bot,worker,redis}
 rm -rf /etc/keybuzz /var/lib/keybuzz-{redis,setup}; sed -i '/ keybuzz$/d' /root/.ssh/authorized_keys`;
 
-const MOVE_KEY_TO_AGENT = `cd /etc/keybuzz; export SSH_AUTH_SOCK=/var/lib/keybuzz-worker/agent
+const MOVE_KEY_TO_AGENT = `cd /etc/keybuzz; export SSH_AUTH_SOCK=/tmp/agent
 systemd-run --uid keybuzz --service-type forking ssh-agent -a $SSH_AUTH_SOCK; ssh-add - <id_ed25519
 echo SSH_AUTH_SOCK=$SSH_AUTH_SOCK >>keybuzz.env; rm id_ed25519* worker.env`;
 
@@ -112,6 +112,18 @@ describe('setup', () => {
     expect(await attempt(UNATTENDED)).toMatch(/Works on 3 hosts.*exit 0$/s);
   });
 
+  it('lets the worker write to a folder outside /etc/keybuzz that the settings name', async () => {
+    await sh(
+      real,
+      BASTION,
+      `cp -a /etc/keybuzz/ssh /srv/ssh; sed -i /redis-02/d /srv/ssh/known_hosts
+sed -i 's|^KEYBUZZ_KNOWN_HOSTS=.*|KEYBUZZ_KNOWN_HOSTS=/srv/ssh/known_hosts|' /etc/keybuzz/*.env`,
+    );
+    expect(await attempt(UNATTENDED)).toContain('Not enrolled: redis-02');
+    await real.succeed('enroll redis-02');
+    expect(await attempt(UNATTENDED)).toMatch(/Works on 3 hosts.*exit 0$/s);
+  });
+
   it("keeps the worker running if it couldn't read its key after a restart", async () => {
     const key = '/etc/keybuzz/id_ed25519';
     expect(await attempt(`chown root ${key}; ${UNATTENDED}`)).toMatch(/chown keybuzz.*exit 78$/s);
@@ -139,6 +151,7 @@ describe('setup', () => {
     await sh(real, BASTION, MOVE_KEY_TO_AGENT);
     expect(await attempt(UNATTENDED)).toMatch(/Works on 3 hosts.*exit 0$/s);
     expect(await real.asRoot('ls /etc/keybuzz')).not.toContain('id_ed25519');
+    await real.succeed('services redis-01');
   });
 
   it("proposes Hetzner's servers, asks again for a wrong token, and continues after Ctrl-C", async () => {

@@ -74,7 +74,7 @@ describe('keybuzz doctor', () => {
     try {
       await shared.start('bot', { REDIS_URL: shared.redis.url, HCLOUD_TOKEN: 'canary' });
       expect(collectTexts(await diagnoseWith({ REDIS_URL: shared.redis.url }), 'warn').isolation).toMatch(
-        /can write runs.*no Unix user.*has HCLOUD_TOKEN.*no password.*no one-time code/,
+        /can write runs.*no Unix user.*has HCLOUD_TOKEN.*no password.*take its TCP port.*no one-time code/,
       );
     } finally {
       await shared.close();

@@ -28,7 +28,7 @@ PATH_VARIABLES = [f"KEYBUZZ_{name}" for name in ("INVENTORY", "POLICY", "KNOWN_H
 KEY_VARIABLE = "KEYBUZZ_SSH_KEY"
 
 # Like that in src/config/redis-url.ts.
-REDIS_URL = re.compile(r"([a-z+]+)://(?:([^:]*):?(.*)@)?([^@/]+)/?(.*)")
+REDIS_URL = re.compile(r"([a-z+]+)://(?:([^:]*):?(.*)@)?([^@/]*)/?([^@]*)")
 
 AUDITOR = {
     "people": {"root": {"name": "root", "logins": ["root"]}},
@@ -58,7 +58,10 @@ def find_primary(sentinels, name, password):
 def save_redis(path):
     """Returns the snapshot's notes about it. Its first run tells a Redis from one that was emptied."""
     scheme, user, password, hosts, rest = REDIS_URL.fullmatch(os.getenv("REDIS_URL") or "redis://127.0.0.1").groups("")
-    if scheme == "redis+sentinel":
+    if scheme == "redis+unix":
+        socket, _, rest = rest.partition("?db=")
+        address = ["-s", f"/{socket}"]
+    elif scheme == "redis+sentinel":
         name, _, rest = rest.partition("/")
         address = find_primary(hosts.split(","), name, password)
     else:
