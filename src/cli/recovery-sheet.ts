@@ -1,9 +1,12 @@
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { chmod, chown, mkdtemp } from 'node:fs/promises';
+import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
-import { CommandError, RefusedError } from '../core/errors.ts';
+import { CommandError, ConfigError, RefusedError } from '../core/errors.ts';
 import { sha256 } from '../core/hash.ts';
 import { OFF_SITE, OWN_STATE } from '../modules/backup/sources.ts';
 import { runProgram } from '../process/program.ts';
+import { findUser, RESTORE_USER } from '../setup/users.ts';
 
 /** `deploy backup` writes the first, and its checks read the second. */
 const SHEET_FILE = '/etc/keybuzz-backup/repositories.ini';
@@ -50,9 +53,37 @@ export function parseSheet(text: string): Sheet {
   return { own, offSite: sections.get(OFF_SITE) };
 }
 
-/** Runs a command of restic that only reads. */
-export function restic(repository: Repository, args: string[], timeoutMs = 0): Promise<string> {
-  return runProgram('restic', ['--no-lock', '--no-cache', ...args], { variables: repository, timeoutMs });
+async function findRestoreUser() {
+  const user = await findUser(RESTORE_USER);
+  if (user !== undefined) return user;
+  const fix = 'Run `keybuzz setup`, then try again.';
+  throw new ConfigError(`The user ${RESTORE_USER} is missing.`, { code: 'KEYBUZZ_NOT_SET_UP', fix });
+}
+
+/**
+ * Runs a command of restic that only reads the repository, and returns its output. restic runs without rights, because
+ * the backup host has the key of the off-site copy, and could have put anything there. Throws ExternalError.
+ */
+export async function restic(repository: Repository, args: string[], timeoutMs = 0): Promise<string> {
+  const options = { variables: repository, timeoutMs, user: await findRestoreUser() };
+  return runProgram('restic', ['--no-lock', '--no-cache', ...args], options);
+}
+
+/**
+ * Unpacks a snapshot into a new folder in `parent`, and returns that folder. `args` are the snapshot's ID and further
+ * options of `restic restore`. Throws ExternalError.
+ *
+ * A forged snapshot can make restic write wherever its user can. Each snapshot therefore gets a folder that did not
+ * exist while an earlier snapshot was unpacked.
+ */
+export async function unpack(repository: Repository, parent: string, args: string[]): Promise<string> {
+  const { uid, gid } = await findRestoreUser();
+  await chown(parent, 0, gid);
+  await chmod(parent, 0o710);
+  const target = await mkdtemp(join(parent, 'snapshot-'));
+  await chown(target, uid, gid);
+  await restic(repository, ['restore', ...args, '--target', target]);
+  return target;
 }
 
 /** Throws ExternalError unless it responds and accepts the key. */

@@ -22,7 +22,7 @@ import { repairRedis } from '../setup/redis.ts';
 import { repairSettings, saveSettings } from '../setup/settings.ts';
 import { systemctl, UNITS } from '../setup/units.ts';
 import { repairUsers } from '../setup/users.ts';
-import { requireOpen, restic, type Repository, type Sheet } from './recovery-sheet.ts';
+import { requireOpen, restic, unpack, type Repository, type Sheet } from './recovery-sheet.ts';
 
 /** See snapshots.py. */
 const TAG = 'keybuzz';
@@ -60,7 +60,10 @@ async function listSnapshots(repository: Repository) {
     .sort((one, other) => one.at - other.at);
 }
 
-/** Returns its notes. The timer also backs up a Redis that has lost its data, and that is not what people want back. */
+/**
+ * Unpacks the newest backup up to `at`, and returns its notes and its folder. The timer also backs up a Redis that has
+ * lost its data, and that is not what people want back.
+ */
 async function fetchNewest(repository: Repository, at: number, directory: string) {
   const all = await listSnapshots(repository);
   const newest = all.findLast((one) => one.at <= at);
@@ -70,8 +73,7 @@ async function fetchNewest(repository: Repository, at: number, directory: string
     const fix = `Use ${formatFlag(predecessor.at)} for the old data, or ${formatFlag(newest.at)} for the new.`;
     throw refuse("KeyBuzz's Redis was emptied, and both its old and new data are backed up.", fix);
   }
-  await restic(repository, ['restore', newest.id, '--target', directory]);
-  return newest;
+  return { ...newest, folder: await unpack(repository, directory, [newest.id]) };
 }
 
 /** From the backup host, which has the newest, or else from the off-site copy of its repository. */
@@ -86,11 +88,12 @@ async function fetchBackup({ at, askForSheet, showProgress }: RestoreSelfRequest
   }
   const fetchFrom = async (copy: { id: string; at: number } | undefined) => {
     if (copy === undefined) throw explainMissing();
-    const [target, path] = [join(directory, copy.id), `/pushed/${OWN_STATE}`];
-    await restic(offSite, ['restore', copy.id, '--target', target, '--include', path]);
+    const path = `/pushed/${OWN_STATE}`;
+    const target = await unpack(offSite, directory, [copy.id, '--include', path]);
     if (!existsSync(join(target, path, 'config'))) {
       throw refuse('That off-site copy has no backup of KeyBuzz.', `Try ${formatFlag(copy.at - 1)} or earlier.`);
     }
+    // The backup host lacks the key of this inner repository, so it can't have forged what we unpack next.
     return fetchNewest({ ...own, RESTIC_REPOSITORY: join(target, path) }, at, directory);
   };
   // A backup goes off-site with the next copy, unless the volume was lost in between.
@@ -161,9 +164,9 @@ export async function restoreSelf(request: RestoreSelfRequest): Promise<string[]
   // /tmp may be in memory.
   const directory = await mkdtemp('/var/tmp/keybuzz-restore-');
   try {
-    const { at, database, prefix } = await fetchBackup(request, directory);
-    return await withScratchRedis(directory, async (socket) => {
-      const kept = await restoreFiles(join(directory, 'files.tar'), redisUrl);
+    const { at, database, prefix, folder } = await fetchBackup(request, directory);
+    return await withScratchRedis(folder, async (socket) => {
+      const kept = await restoreFiles(join(folder, 'files.tar'), redisUrl);
       const abandoned = await restoreState({ socket, database, prefix }, target);
       return [
         `Restored KeyBuzz as of ${formatAge(Date.now() / 1000 - at)} ago. A change freeze is on.`,

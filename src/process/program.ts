@@ -9,14 +9,18 @@ interface ProgramOptions {
   variables?: Record<string, string | undefined>;
   input?: string;
   timeoutMs?: number;
+  /** The user who runs the program. Defaults to the user of this process. */
+  user?: { uid: number; gid: number };
 }
 
 /** Runs a program on this machine, and returns its output. Throws ExternalError with its own words. */
 export async function runProgram(program: string, args: string[], options: ProgramOptions = {}): Promise<string> {
-  const { variables, input, timeoutMs: timeout } = options;
+  const { variables, input, timeoutMs: timeout, user } = options;
   try {
     const env = { ...ENVIRONMENT, ...variables };
-    const running = promisify(execFile)(program, args, { env, maxBuffer: Infinity, timeout });
+    // Another user may have no access to our working directory.
+    const asUser = user && { uid: user.uid, gid: user.gid, cwd: '/' };
+    const running = promisify(execFile)(program, args, { env, maxBuffer: Infinity, timeout, ...asUser });
     // A program that ends without reading its input says why in its exit status.
     running.child.stdin?.on('error', () => undefined).end(input);
     return (await running).stdout;

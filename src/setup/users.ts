@@ -12,20 +12,25 @@ import { createFile, readText } from './files.ts';
 import { DEFAULT_PATHS, findPath, usesAgent } from './settings.ts';
 
 export const WORKER_USER = 'keybuzz';
+/** Reads backups for `restore keybuzz`. This user owns no other file, and runs no other process. */
+export const RESTORE_USER = 'keybuzz-restore';
 export const WORKER_ONLY = { mode: 0o600, owner: WORKER_USER };
 
 /** The Unix user with this login. `name` is their full name, or empty. */
-export async function findUser(login: string): Promise<{ uid: number; name: string; home: string } | undefined> {
+export async function findUser(
+  login: string,
+): Promise<{ uid: number; gid: number; name: string; home: string } | undefined> {
   const entry = await runProgram('getent', ['passwd', login]).catch(() => '');
-  const [, , uid, , comment = '', home = ''] = entry.split(':');
-  return uid === undefined ? undefined : { uid: Number(uid), name: comment.replace(/,.*/, ''), home };
+  const [, , uid, gid, comment = '', home = ''] = entry.split(':');
+  return uid === undefined ? undefined : { uid: Number(uid), gid: Number(gid), name: comment.replace(/,.*/, ''), home };
 }
 
-/** Creates the users of worker and bot. */
+/** Creates the users of the worker, the bot and `restore keybuzz`. */
 export async function repairUsers({ change }: Pick<Setup, 'change'>): Promise<void> {
   const homes = {
     [WORKER_USER]: ['--home-dir', '/var/lib/keybuzz-worker', '--create-home'],
     [BOT_USER]: ['--home-dir', '/nonexistent'],
+    [RESTORE_USER]: ['--home-dir', '/nonexistent'],
   };
   for (const [user, home] of Object.entries(homes)) {
     if ((await findUser(user)) !== undefined) continue;
