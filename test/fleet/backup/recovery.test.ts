@@ -1,16 +1,13 @@
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import { until } from '../host/process.ts';
 import { itLong } from '../long.ts';
-import { REDIS_CLI } from '../package/bastion.ts';
+import { REDIS_PASSWORD, WORKERS_REDIS_CLI } from '../package/bastion.ts';
 import { describeBotIsolation, readIsolation } from '../platform/bot-isolation.ts';
 import { sh, STORE, VOLUME } from './backups.ts';
 import { OFF_SITE_STORE, openOrchestrated, ORCHESTRATOR, type Orchestrated } from './orchestrator.ts';
 
 const LIST_FILES = `find /etc/keybuzz -type f ! -name keybuzz.env ! -name bot.env \
   -exec stat -c '%n %a %U' {} + -exec sha256sum {} + | sort`;
-
-const REDIS_PASSWORD = `$(sed -n 's|^REDIS_URL=.*://:\\(.*\\)@.*|\\1|p' /etc/keybuzz/keybuzz.env)`;
-const redis = `REDISCLI_AUTH=${REDIS_PASSWORD} ${REDIS_CLI}`;
 
 /** Flips a byte in the largest pack of a repository; the second time, back. */
 const flipByte = (repository: string) => `python3 - "$(ls -S ${repository}/data/*/* | head -1)" <<'END'
@@ -73,9 +70,9 @@ describe('the backups of KeyBuzz and the off-site copy', () => {
   });
 
   itLong("fail the restore test if a run's log is missing", async () => {
-    const log = `{keybuzz}:run:${await real.asRoot(`${redis} zrange '{keybuzz}:runs' 0 0`)}:log`;
+    const log = `{keybuzz}:run:${await real.asRoot(`${WORKERS_REDIS_CLI} zrange '{keybuzz}:runs' 0 0`)}:log`;
     await real.asRoot(
-      `${redis} rename ${log} hidden; systemctl start keybuzz-backup@keybuzz; ${redis} rename hidden ${log}`,
+      `${WORKERS_REDIS_CLI} rename ${log} hidden; systemctl start keybuzz-backup@keybuzz; ${WORKERS_REDIS_CLI} rename hidden ${log}`,
     );
     expect(await real.type('validate backup keybuzz')).toContain('The audit log of the copy is not intact');
   });
@@ -87,17 +84,17 @@ describe('the backups of KeyBuzz and the off-site copy', () => {
   });
 
   itLong('find their Redis through Sentinel', async () => {
-    await real.asRoot(`${redis} config set bind 127.0.0.1 port 6390
+    await real.asRoot(`${WORKERS_REDIS_CLI} config set bind 127.0.0.1 port 6390
 printf 'sentinel monitor own 127.0.0.1 6390 1\\nrequirepass %s\\n' ${REDIS_PASSWORD} >/tmp/sentinel.conf
 echo sentinel auth-pass own ${REDIS_PASSWORD} >>/tmp/sentinel.conf
 systemd-run --unit sentinel -p Type=notify redis-server /tmp/sentinel.conf --sentinel --supervised systemd
 systemd-run --unit replica redis-server --dir /tmp --port 6391 --replicaof 127.0.0.1 6390 --masterauth ${REDIS_PASSWORD}
-${redis} wait 1 60000
+${WORKERS_REDIS_CLI} wait 1 60000
 echo REDIS_URL=redis+sentinel://:${REDIS_PASSWORD}@127.0.0.1:1,127.0.0.1/own >>/etc/keybuzz/worker.env`);
     await real.succeed('backup keybuzz');
     await real.succeed('validate backup keybuzz');
     await real.asRoot(
-      `sed -i '$d' /etc/keybuzz/worker.env; systemctl stop sentinel replica; ${redis} config set port 0`,
+      `sed -i '$d' /etc/keybuzz/worker.env; systemctl stop sentinel replica; ${WORKERS_REDIS_CLI} config set port 0`,
     );
   });
 
@@ -172,7 +169,7 @@ describe('after a loss', () => {
   });
 
   itLong("nor does the backup of KeyBuzz's emptied Redis", async () => {
-    const flush = `systemctl stop keybuzz-worker keybuzz-bot; ${redis} flushall`;
+    const flush = `systemctl stop keybuzz-worker keybuzz-bot; ${WORKERS_REDIS_CLI} flushall`;
     await real.asRoot('touch /etc/keybuzz/newest; systemctl start keybuzz-backup@keybuzz');
     await real.asRoot(`${flush}; systemctl start keybuzz-backup@keybuzz; systemctl start keybuzz-worker`);
     await until('the alert', 60_000, async () => (await real.type('alerts')).includes('database-1') || undefined);

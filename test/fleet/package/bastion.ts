@@ -18,6 +18,10 @@ export const APT_INSTALL = 'DEBIAN_FRONTEND=noninteractive apt-get -qqy --no-ins
 /** Connects to the package's own Redis, without a login. */
 export const REDIS_CLI = 'redis-cli -s /run/keybuzz-redis/redis.sock';
 
+/** A shell expression for the worker's Redis password. */
+export const REDIS_PASSWORD = `$(sed -n 's|^REDIS_URL=.*://:\\(.*\\)@.*|\\1|p' /etc/keybuzz/keybuzz.env)`;
+export const WORKERS_REDIS_CLI = `REDISCLI_AUTH=${REDIS_PASSWORD} ${REDIS_CLI}`;
+
 /** The owner, mode and time of the last change of KeyBuzz's files, and its processes. */
 export const DESCRIBE_INSTALLATION = `
 find /etc/keybuzz /etc/systemd/system /etc/passwd /var/lib/keybuzz-setup /root/.ssh -printf '%p %u %m %C@\\n' | sort

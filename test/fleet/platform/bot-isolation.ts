@@ -3,7 +3,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from '@jest/globals';
 import type { Diagnosis } from '../../../src/terminal/doctor.ts';
 import type { Orchestrated } from '../backup/orchestrator.ts';
-import { REDIS_CLI, write } from '../package/bastion.ts';
+import { until } from '../host/process.ts';
+import { REDIS_CLI, WORKERS_REDIS_CLI, write } from '../package/bastion.ts';
 
 const POLICY = '/etc/keybuzz/inventory/policy.yaml';
 const TOKEN = 'canaryHetznerToken';
@@ -106,7 +107,11 @@ ${REDIS_CLI} set {keybuzz}:freeze 1`;
       await getReal().asRoot('systemctl stop keybuzz-redis');
       const whileStopped = [await runInBotUnit(POSE_AS_REDIS), await asOlga()];
       await getReal().asRoot('systemctl start keybuzz-redis');
-      expect([...whileStopped, await asOlga()]).toEqual(Array(3).fill('Permission denied'));
+      expect([...whileStopped, await asOlga()]).toEqual([
+        'Read-only file system',
+        'Permission denied',
+        'Permission denied',
+      ]);
       await getReal().succeed('services install-01');
     });
 
@@ -122,6 +127,8 @@ ${REDIS_CLI} set {keybuzz}:freeze 1`;
     });
 
     it('is isolated according to doctor, until others than root can write the policy', async () => {
+      const listClients = () => getReal().asRoot(`${WORKERS_REDIS_CLI} client list`);
+      await until('the bot', 60_000, async () => (await listClients()).includes('name=keybuzz-bot:') || undefined);
       expect(await readIsolation(getReal())).toMatch(/^pass/);
       await getReal().asRoot(`chown keybuzz ${POLICY}`);
       expect(await readIsolation(getReal())).toBe(`warn: Not only root can write ${POLICY}.`);
